@@ -96,9 +96,9 @@ type Node struct {
 	upstream   *upstream.Client
 	handler    http.Handler
 
-	private     *privateState    // nil: the network is open
-	members     *members.Members // likewise
-	primary     *Node            // of a further network: the node whose listeners it uses
+	private     *privateState // nil: the network is open
+	members     *members.List // likewise
+	primary     *Node         // of a further network: the node whose listeners it uses
 	secondaries *secondaries
 
 	token            string

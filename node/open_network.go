@@ -51,6 +51,9 @@ func (n *Node) openNetwork() (err error) {
 		n.records.open(nil)
 		return n.host.Close()
 	})
+	if n.members != nil {
+		n.members.Subscribe(n.host.MembersChanged)
+	}
 	if err := n.openSwarm(); err != nil {
 		return err
 	}

@@ -149,8 +149,15 @@ func (n *Node) openMembers() (err error) {
 			return err
 		}
 	}
-	cfg := members.Config{Invitation: p.Invitation, Me: n.me.ID, Called: p.localName, Left: p.left, Store: n.store, Ledger: n.ledger, Now: n.safeNow}
-	if n.members, err = members.Open(cfg, n.log); err != nil {
+	cfg := members.ListConfig{
+		Invitation: p.Invitation,
+		Me:         n.me.ID,
+		LocalName:  p.localName,
+		Left:       p.left,
+		Online:     n.online,
+	}
+	deps := members.ListDeps{Store: n.store.Storage(), Subjects: n.store, Ledger: n.ledger, Now: n.safeNow}
+	if n.members, err = members.OpenList(cfg, deps, n.log); err != nil {
 		return fmt.Errorf("reading the list of members: %w", err)
 	}
 	return nil

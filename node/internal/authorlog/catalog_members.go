@@ -11,9 +11,6 @@ import (
 type MemberList interface {
 	// CheckAppend is nil if an author's log may grow by leaves, which begin at an index. They are not verified yet.
 	CheckAppend(author ledger.AuthorID, from uint64, leaves [][]byte) error
-	// Membership is the statement that this node's author has to sign before any other, or nil. The error says why
-	// nobody would take in its log.
-	Membership(context.Context) (ledger.Statement, error)
 	// AuthorOf finds the author who has a name, or "".
 	AuthorOf(name string) ledger.AuthorID
 	// Names are those of all members' authors. Callers do not change them.
@@ -39,13 +36,12 @@ func (c *Catalog) IsPrivate() bool { return c.deps.Members != nil }
 
 type openMembership struct{}
 
-func (openMembership) CheckAppend(ledger.AuthorID, uint64, [][]byte) error  { return nil }
-func (openMembership) Membership(context.Context) (ledger.Statement, error) { return nil, nil }
-func (openMembership) AuthorOf(string) ledger.AuthorID                      { return "" }
-func (openMembership) Names() map[ledger.AuthorID]string                    { return nil }
-func (openMembership) IsMember(ledger.AuthorID) bool                        { return false }
-func (openMembership) Prefix() string                                       { return "" }
-func (openMembership) OnEntries([]*ledger.Entry)                            {}
+func (openMembership) CheckAppend(ledger.AuthorID, uint64, [][]byte) error { return nil }
+func (openMembership) AuthorOf(string) ledger.AuthorID                     { return "" }
+func (openMembership) Names() map[ledger.AuthorID]string                   { return nil }
+func (openMembership) IsMember(ledger.AuthorID) bool                       { return false }
+func (openMembership) Prefix() string                                      { return "" }
+func (openMembership) OnEntries([]*ledger.Entry)                           {}
 
 // OnMembersChanged asks the peers again for logs that were refused, and has members' images found first.
 func (syncer *Syncer) OnMembersChanged() {
@@ -69,10 +65,10 @@ type joiningKey struct{}
 
 // signMembership puts the membership into this author's log, if that needs one.
 func (signer *Signer) signMembership(ctx context.Context) error {
-	if ctx.Value(joiningKey{}) != nil {
+	if signer.deps.Membership == nil || ctx.Value(joiningKey{}) != nil {
 		return nil
 	}
-	st, err := signer.deps.Catalog.Members().Membership(ctx)
+	st, err := signer.deps.Membership(ctx)
 	if st == nil || err != nil || signer.deps.Validator.IsFrozen(signer.deps.Me.ID) {
 		return err
 	}

@@ -1,6 +1,7 @@
 package authorlog
 
 import (
+	"context"
 	"log/slog"
 	"sync"
 	"sync/atomic"
@@ -30,6 +31,9 @@ type SignerDeps struct {
 	CopyFinder *CopyFinder
 	Syncer     *Syncer
 	Witnesses  *Witnesses
+	// Membership returns the statement to sign before any other, if there is one, or an error if the other members
+	// would reject this author's log. It is nil in an open network.
+	Membership func(context.Context) (ledger.Statement, error)
 }
 
 // Signer signs for "me".

@@ -40,54 +40,58 @@ type RemoveRequest struct {
 	authorlog.Way
 }
 
-// NormalizeName writes the name of a member or network as it is written.
+// NormalizeName returns the canonical form of a member or network name.
 func NormalizeName(name string) string { return strings.ToLower(typed.Word(name)) }
 
-func (m *Members) checkMayEdit() error {
-	if i := m.Invitation(); m.cfg.Me != i.Founder {
-		return fmt.Errorf("%w: the founder of %s is %s", errdefs.ErrNotFounder, i.Network, m.deps.Catalog.NameOf(i.Founder))
+func (s *Service) checkMayEdit() error {
+	if i := s.list.Invitation(); s.list.cfg.Me != i.Founder {
+		return fmt.Errorf("%w: the founder of %s is %s", errdefs.ErrNotFounder, i.Network, s.deps.NameOf(i.Founder))
 	}
 	return nil
 }
 
-// EnsureFounder writes the first entry of the list, unless it is there.
-func (m *Members) EnsureFounder(ctx context.Context) error {
-	i := m.Invitation()
-	if m.cfg.Me != i.Founder || len(m.list.Load().members) > 0 || m.left.Load() {
+// EnsureFounder lists the founder as the first member, if this is the founder's node and the list is empty.
+func (s *Service) EnsureFounder(ctx context.Context) error {
+	i := s.list.Invitation()
+	if s.list.cfg.Me != i.Founder || len(s.list.snapshot.Load().members) > 0 || s.list.left.Load() {
 		return nil
 	}
-	_, err := m.sign(ctx, ledger.Member{Name: i.Member, Key: i.publicKey()}, authorlog.Way{}, func() error { return nil })
+	founder := ledger.Member{Name: i.Member, Key: i.publicKey()}
+	_, err := s.sign(ctx, founder, authorlog.Way{}, func() error { return nil })
 	return err
 }
 
-func (m *Members) sign(ctx context.Context, who ledger.Member, way authorlog.Way, may func() error) (authorlog.Appended, error) {
-	st, err := who.Attest(m.cfg.Me)
+func (s *Service) sign(
+	ctx context.Context, who ledger.Member, way authorlog.Way, check func() error,
+) (authorlog.Appended, error) {
+	st, err := who.Attest(s.list.cfg.Me)
 	if err != nil {
 		return authorlog.Appended{}, authorlog.WrapBadEntry(err)
 	}
-	return m.deps.Signer.AppendStatement(ctx, st, way, func() (uint64, bool, error) { return 0, false, may() })
+	return s.deps.Signer.AppendStatement(ctx, st, way, func() (uint64, bool, error) { return 0, false, check() })
 }
 
-// Invite lists a new key.
-func (m *Members) Invite(ctx context.Context, req InviteRequest) (Invited, error) {
-	if err := m.checkMayEdit(); err != nil {
+// Invite adds a new key to the list, and returns its invitation.
+func (s *Service) Invite(ctx context.Context, req InviteRequest) (Invited, error) {
+	if err := s.checkMayEdit(); err != nil {
 		return Invited{}, err
 	}
-	i, err := m.Invitation().withNewKey(NormalizeName(req.Name), req.Until)
+	i, err := s.list.Invitation().withNewKey(NormalizeName(req.Name), req.Until)
 	if err != nil {
 		return Invited{}, err
 	}
-	if isExpired(i.Until, m.cfg.Now()) {
+	if isExpired(i.Until, s.list.deps.Now()) {
 		return Invited{}, fmt.Errorf("%w: the invitation would be expired already", errdefs.ErrBadRequest)
 	}
-	if i.At, err = m.addressesFor(req.At); err != nil {
+	if i.At, err = s.addressesFor(req.At); err != nil {
 		return Invited{}, err
 	}
-	if err := m.EnsureFounder(ctx); err != nil {
+	if err := s.EnsureFounder(ctx); err != nil {
 		return Invited{}, err
 	}
-	said, err := m.sign(ctx, ledger.Member{Name: i.Member, Key: i.publicKey(), ReadOnly: req.ReadOnly, Until: i.Until}, req.Way, func() error {
-		if has := m.list.Load().current(i.Member); has != nil && has.Until.IsZero() {
+	invited := ledger.Member{Name: i.Member, Key: i.publicKey(), ReadOnly: req.ReadOnly, Until: i.Until}
+	appended, err := s.sign(ctx, invited, req.Way, func() error {
+		if has := s.list.snapshot.Load().current(i.Member); has != nil && has.Until.IsZero() {
 			return fmt.Errorf("%w: %s is a member of %s already", errdefs.ErrMemberExists, i.Member, i.Network)
 		}
 		return nil
@@ -95,12 +99,12 @@ func (m *Members) Invite(ctx context.Context, req InviteRequest) (Invited, error
 	if err != nil {
 		return Invited{}, err
 	}
-	return Invited{Appended: said, Name: i.Member, Invitation: i.Encode(), Addresses: len(i.At)}, nil
+	return Invited{Appended: appended, Name: i.Member, Invitation: i.Encode(), Addresses: len(i.At)}, nil
 }
 
-func (m *Members) addressesFor(asked []string) ([]string, error) {
+func (s *Service) addressesFor(asked []string) ([]string, error) {
 	if len(asked) == 0 {
-		own := m.addresses()
+		own := s.deps.Addresses()
 		return own[:min(len(own), MaxAddresses)], nil
 	}
 	if len(asked) > MaxAddresses {
@@ -114,31 +118,31 @@ func (m *Members) addressesFor(asked []string) ([]string, error) {
 	return asked, nil
 }
 
-// Remove puts out all keys that have a name. Their logs stay as long as they are here now.
-func (m *Members) Remove(ctx context.Context, req RemoveRequest) (said authorlog.Appended, err error) {
-	if err := m.checkMayEdit(); err != nil {
-		return said, err
+// Remove removes all keys with the requested name. Their logs stay valid up to the sizes that they have on this node.
+func (s *Service) Remove(ctx context.Context, req RemoveRequest) (appended authorlog.Appended, err error) {
+	if err := s.checkMayEdit(); err != nil {
+		return appended, err
 	}
-	name, l := NormalizeName(req.Name), m.list.Load()
-	all := slices.DeleteFunc(slices.Clone(l.members), func(who *member) bool { return who.Name != name || who.Removed })
+	name, snap := NormalizeName(req.Name), s.list.snapshot.Load()
+	all := slices.DeleteFunc(slices.Clone(snap.members), func(m *member) bool { return m.Name != name || m.Removed })
 	switch {
 	case len(all) == 0:
-		return said, fmt.Errorf("%w: %s has no member %s", errdefs.ErrNoMember, m.cfg.Called, name)
-	case all[0] == l.members[0]:
-		return said, fmt.Errorf("%w: %s founded %s and cannot be removed", errdefs.ErrBadRequest, name, m.cfg.Called)
+		return appended, fmt.Errorf("%w: %s has no member %s", errdefs.ErrNoMember, s.list.cfg.LocalName, name)
+	case all[0] == snap.members[0]:
+		return appended, fmt.Errorf("%w: %s founded %s and cannot be removed", errdefs.ErrBadRequest, name, s.list.cfg.LocalName)
 	case req.Propose: // a proposal is one entry: the newest key goes first
 		all = all[len(all)-1:]
 	}
 	for _, who := range all {
 		out := ledger.Member{Name: name, Key: who.Key, Removed: true, Logs: map[ledger.AuthorID]uint64{}}
 		for _, a := range who.authors[:min(len(who.authors), ledger.MaxRemovedLogs)] {
-			if head, err := m.cfg.Ledger.Head(a.id); err == nil {
+			if head, err := s.list.deps.Ledger.Head(a.id); err == nil {
 				out.Logs[a.id] = head.Size
 			}
 		}
-		if said, err = m.sign(ctx, out, req.Way, func() error { return nil }); err != nil {
-			return said, err
+		if appended, err = s.sign(ctx, out, req.Way, func() error { return nil }); err != nil {
+			return appended, err
 		}
 	}
-	return said, nil
+	return appended, nil
 }

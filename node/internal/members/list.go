@@ -1,167 +1,218 @@
+// Package members decides who belongs to a private network.
+//
+// The founder's log lists the members' keys (ledger.Member), and every other log proves which key it belongs to
+// (ledger.Membership). A [List] reads both, and decides which connections and log entries the node accepts.
+// A [Service] invites and removes members, and reports their status.
+//
+// The package keeps one record in the bucket store.Storage, with the nodes that this one was connected to:
+//
+//	members-seen -> {"KEY, base64":{"nodes":["PEER-ID",…],"seen":"TIME"},…}
 package members
 
 import (
-	"cmp"
-	"crypto/ed25519"
-	"errors"
-	"maps"
+	"context"
+	"log/slog"
 	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
 
+	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// keyID is a member's key, for maps.
-type keyID string
-
-// member is a key that the founder listed.
-type member struct {
-	ledger.Member        // as it was invited; Removed and Logs are of its removal
-	entry         uint64 // of the invitation, in the founder's log
-	authors       []author
+// ListConfig identifies a private network and this node's place in it.
+type ListConfig struct {
+	Invitation Invitation
+	Me         ledger.AuthorID // this node's author
+	LocalName  string          // the network's name on this machine
+	Left       bool            // this node has left the network, and keeps its images
+	Online     bool            // logs can arrive from peers, so lookups may wait for them
 }
 
-type author struct {
-	id    ledger.AuthorID
-	since int64
+// ListDeps are the stores that a [List] uses.
+type ListDeps struct {
+	Store    kv.Bucket
+	Subjects subjectIndex
+	Ledger   *ledger.Ledger
+	Now      func() time.Time
 }
 
-// memberList is what the logs here say. It is never changed.
-type memberList struct {
-	members []*member // in the order of their invitations
-	byKey   map[keyID]*member
-	keysOf  map[ledger.AuthorID][]keyID // listed or not
-	names   map[ledger.AuthorID]string
-	authors map[string]ledger.AuthorID
-	size    uint64 // of the founder's log
+// A subjectIndex finds log entries by their subject. [store.Store] implements it.
+type subjectIndex interface {
+	EachAbout(subject string, by ledger.AuthorID, yield func(store.EntryAt) bool) error
 }
 
-// readList reads all entries about members.
-func readList(s *store.Store, l *ledger.Ledger, founder ledger.AuthorID) (*memberList, error) {
-	out := &memberList{byKey: map[keyID]*member{}, keysOf: map[ledger.AuthorID][]keyID{}}
-	if head, err := l.Head(founder); err == nil {
-		out.size = head.Size
-	}
-	var places []store.EntryAt
-	if err := s.EachAbout(string(ledger.MembersSubject), "", func(at store.EntryAt) bool { places = append(places, at); return true }); err != nil {
+// A List is the member list of a private network, according to the logs on this node.
+// It implements p2p.Members and authorlog.MemberList.
+type List struct {
+	cfg    ListConfig
+	deps   ListDeps
+	log    *slog.Logger
+	opened time.Time
+	seen   *presenceTable
+
+	invitation  atomic.Pointer[Invitation]
+	left        atomic.Bool
+	snapshot    atomic.Pointer[snapshot]
+	credentials atomic.Pointer[[]byte]
+	reloadMu    sync.Mutex // serializes reloads, so that the newest snapshot wins
+
+	mu          sync.Mutex
+	changed     chan struct{}                        // closed and replaced when snapshot or refusal changes
+	refusal     string                               // why the last member to answer refused this node, or ""
+	offered     *cache.LRU[ledger.AuthorID, []keyID] // memberships in logs that are still being downloaded
+	subscribers []func()
+}
+
+// OpenList reads the list from the stored logs, so that peers can be checked from the first connection on.
+func OpenList(cfg ListConfig, deps ListDeps, log *slog.Logger) (*List, error) {
+	seen, err := loadPresence(deps.Store)
+	if err != nil {
 		return nil, err
 	}
-	since := map[keyID][]author{}
-	for _, at := range places {
-		e, err := entryAt(l, at)
+	l := &List{
+		cfg:     cfg,
+		deps:    deps,
+		log:     log.With("component", "members"),
+		opened:  time.Now(),
+		seen:    seen,
+		changed: make(chan struct{}),
+		offered: cache.New[ledger.AuthorID, []keyID](maxOffered),
+	}
+	l.invitation.Store(&cfg.Invitation)
+	l.left.Store(cfg.Left)
+	if _, err := l.reload(); err != nil {
+		return nil, err
+	}
+	return l, nil
+}
+
+// Subscribe registers f to be called when members or their names change, and when this node leaves.
+func (l *List) Subscribe(f func()) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.subscribers = append(l.subscribers, f)
+}
+
+// publish calls the subscribers in order, without holding mu.
+func (l *List) publish() {
+	l.mu.Lock()
+	subscribers := l.subscribers
+	l.mu.Unlock()
+	for _, f := range subscribers {
+		f()
+	}
+}
+
+// Invitation returns the invitation that this node joined with.
+func (l *List) Invitation() Invitation { return *l.invitation.Load() }
+
+// Renew switches to another invitation to the same network.
+func (l *List) Renew(i Invitation) error {
+	l.invitation.Store(&i)
+	l.left.Store(false)
+	l.Heard(i.key, "")
+	_, err := l.reload()
+	return err
+}
+
+// Leave makes the list refuse all peers, and notifies the subscribers so that open connections end.
+func (l *List) Leave() {
+	l.left.Store(true)
+	l.publish()
+}
+
+// reload reads the list from the logs again, and reports whether it changed.
+func (l *List) reload() (changed bool, err error) {
+	l.reloadMu.Lock()
+	defer l.reloadMu.Unlock()
+	i := l.Invitation()
+	now, err := readSnapshot(l.deps.Subjects, l.deps.Ledger, i.Founder)
+	if err != nil {
+		return false, err
+	}
+	var shown []byte
+	if own := now.member(i.publicKey()); own != nil {
+		p, err := l.deps.Ledger.Prove(context.Background(), i.Founder, own.entry)
 		if err != nil {
-			return nil, err
+			return false, err
 		}
-		if e == nil {
-			continue
-		}
-		if m, ok := ledger.MemberIn(e); ok && e.Author == founder {
-			if err := out.add(l, e, m); err != nil {
-				return nil, err
-			}
-		} else if m, ok := ledger.MembershipIn(e); ok && m.Founder == founder && e.Author != founder && !slices.Contains(out.keysOf[e.Author], keyID(m.Key)) {
-			out.keysOf[e.Author] = append(out.keysOf[e.Author], keyID(m.Key))
-			since[keyID(m.Key)] = append(since[keyID(m.Key)], author{e.Author, m.Since.Unix()})
-		}
+		shown = p.Encode()
 	}
-	for i, m := range out.members {
-		m.authors = slices.SortedFunc(slices.Values(since[keyID(m.Key)]), func(a, b author) int { return cmp.Or(cmp.Compare(a.since, b.since), cmp.Compare(a.id, b.id)) })
-		if i == 0 {
-			m.authors = slices.Insert(m.authors, 0, author{id: founder})
-		}
-	}
-	out.assignNames()
-	return out, nil
+	l.credentials.Store(&shown)
+	before := l.snapshot.Swap(now)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.notify()
+	return before == nil || !before.equal(now), nil
 }
 
-// entryAt is nil where a log was replaced by a shorter one, or is gone.
-func entryAt(l *ledger.Ledger, at store.EntryAt) (*ledger.Entry, error) {
-	head, err := l.Head(at.Author)
-	if errors.Is(err, ledger.ErrUnknownAuthor) || err == nil && at.Index >= head.Size {
-		return nil, nil
+// notify wakes the goroutines that wait on changed. The caller holds mu.
+func (l *List) notify() {
+	close(l.changed)
+	l.changed = make(chan struct{})
+}
+
+// OnEntries reloads the list if newly indexed entries affect it.
+func (l *List) OnEntries(entries []*ledger.Entry) {
+	founder := l.Invitation().Founder
+	matters := func(e *ledger.Entry) bool {
+		switch s := e.Statement.(type) {
+		case *ledger.Attest:
+			return s.Subject == ledger.MembersSubject
+		case *ledger.Recover, *ledger.Revoke:
+			return e.Author == founder
+		}
+		return false
 	}
+	if !slices.ContainsFunc(entries, matters) {
+		return
+	}
+	changed, err := l.reload()
 	if err != nil {
-		return nil, err
+		l.log.Error("cannot read the list of members; the earlier one stays in use", "err", err)
 	}
-	leaves, err := l.Leaves(at.Author, at.Index, at.Index+1)
-	if err != nil {
-		return nil, err
+	if changed {
+		l.publish()
 	}
-	return ledger.DecodeEntry(at.Author, at.Index, leaves[0])
 }
 
-// add takes an entry of the founder. What a thief of the founder's key wrote counts no longer once the founder has
-// recovered. While the log is only frozen, removals still count: a fork must let nobody back in.
-func (l *memberList) add(led *ledger.Ledger, e *ledger.Entry, m ledger.Member) error {
-	why, err := led.Stands(e)
-	if err != nil {
-		return err
-	}
-	if why != "" {
-		if _, err := led.Fault(e.Author); err != nil || !m.Removed {
-			return nil //nolint:nilerr // there is no fault
+// namesTimeout is how long after its start a node waits for the logs that resolve a name.
+const namesTimeout = 15 * time.Second
+
+// AuthorOf returns the author with the given name, or "". A CI runner pulls as soon as its node starts, so until
+// namesTimeout has passed, AuthorOf waits for the list and then for the named member's log.
+func (l *List) AuthorOf(name string) ledger.AuthorID {
+	for {
+		l.mu.Lock()
+		changed, refusal := l.changed, l.refusal
+		l.mu.Unlock()
+		snap, left := l.snapshot.Load(), time.Until(l.opened.Add(namesTimeout))
+		mayWait := left > 0 && l.cfg.Online && !l.left.Load() && !isPermanent(refusal)
+		if id := snap.authors[name]; id != "" || !mayWait || !snap.mayResolveLater(name) {
+			return id
 		}
-	}
-	known := l.byKey[keyID(m.Key)]
-	switch {
-	case known == nil:
-		l.byKey[keyID(m.Key)] = &member{Member: m, entry: e.Index}
-		l.members = append(l.members, l.byKey[keyID(m.Key)])
-	case m.Removed && !known.Removed:
-		known.Removed, known.Logs = true, m.Logs
-	}
-	return nil
-}
-
-// suffixSize is how much of an id tells the further authors of a member apart.
-const suffixSize = 8
-
-// assignNames gives a name to the earliest author of the latest member who has that name and an author. An author of several
-// members has the latest one's name, and is found by all.
-func (l *memberList) assignNames() {
-	l.names, l.authors = map[ledger.AuthorID]string{}, map[string]ledger.AuthorID{}
-	for _, m := range slices.Backward(l.members) {
-		for _, a := range m.authors {
-			if _, counts := m.Logs[a.id]; m.ReadOnly || m.Removed && !counts {
-				continue
-			}
-			name := m.Name
-			if other, taken := l.authors[name]; taken && other != a.id {
-				name += "-" + string(a.id[len(a.id)-suffixSize:])
-			}
-			if _, taken := l.authors[name]; !taken {
-				l.authors[name] = a.id
-				l.names[a.id] = cmp.Or(l.names[a.id], name)
-			}
+		select {
+		case <-changed:
+		case <-time.After(left):
 		}
 	}
 }
 
-// current is the latest member of a name who was not removed, or nil.
-func (l *memberList) current(name string) *member {
-	for _, m := range slices.Backward(l.members) {
-		if m.Name == name && !m.Removed {
-			return m
-		}
-	}
-	return nil
-}
+// Names returns the names of all members' authors. The caller must not modify the map.
+func (l *List) Names() map[ledger.AuthorID]string { return l.snapshot.Load().names }
 
-// mayResolveLater reports whether logs that are not here yet may give a name an author.
-func (l *memberList) mayResolveLater(name string) bool {
-	if len(l.members) == 0 {
-		return ledger.CheckMemberName(name) == nil
-	}
-	return slices.ContainsFunc(l.members, func(m *member) bool {
-		return m.Name == name && !m.ReadOnly && (!m.Removed || len(m.Logs) > 0)
-	})
-}
+// Prefix returns the network's name on this machine.
+func (l *List) Prefix() string { return l.cfg.LocalName }
 
-func (l *memberList) member(key ed25519.PublicKey) *member { return l.byKey[keyID(key)] }
-
-// equal reports whether two lists let in and name the same.
-func (l *memberList) equal(other *memberList) bool {
-	return maps.Equal(l.names, other.names) && slices.EqualFunc(l.members, other.members, func(a, b *member) bool {
-		return a.Key.Equal(b.Key) && a.Removed == b.Removed
+// IsMember reports whether author belongs to a member who may publish and has not been removed.
+func (l *List) IsMember(author ledger.AuthorID) bool {
+	snap := l.snapshot.Load()
+	return author == l.Invitation().Founder || slices.ContainsFunc(snap.keysOf[author], func(key keyID) bool {
+		listed := snap.byKey[key]
+		return listed != nil && !listed.Removed && !listed.ReadOnly
 	})
 }

@@ -13,7 +13,7 @@ import (
 
 // A bench is a node that gets logs which no honest node would send.
 type bench struct {
-	*Members
+	*List
 	t       *testing.T
 	here    *nodetest.Stores
 	founder *nodetest.Author
@@ -25,7 +25,7 @@ func newBench(t *testing.T) *bench {
 	i := sample(t)
 	i.Founder = b.founder.ID
 	var err error
-	if b.Members, err = Open(Config{Invitation: i, Me: b.here.Me.ID, Store: b.here.Store, Ledger: b.here.Ledger, Now: time.Now}, nodetest.DiscardLogger); err != nil {
+	if b.List, err = OpenList(ListConfig{Invitation: i, Me: b.here.Me.ID}, ListDeps{Store: b.here.Store.Storage(), Subjects: b.here.Store, Ledger: b.here.Ledger, Now: time.Now}, nodetest.DiscardLogger); err != nil {
 		t.Fatal(err)
 	}
 	return b
@@ -160,11 +160,11 @@ func TestLateRefusalOfAnEarlierKey(t *testing.T) {
 		t.Fatal(err)
 	}
 	b.Heard(earlier.key, "the invitation expired")
-	if state, why := b.state(); state != StateWaiting {
+	if state, why := b.state(nil); state != StateWaiting {
 		t.Errorf("after a refusal of the earlier key it is %s: %s", state, why)
 	}
 	b.Heard(renewed.key, "ci was removed")
-	if state, why := b.state(); state != StateRefused {
+	if state, why := b.state(nil); state != StateRefused {
 		t.Errorf("after a refusal of its key it is %s: %s", state, why)
 	}
 }

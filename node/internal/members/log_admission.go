@@ -9,19 +9,19 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// maxOffered bounds the logs whose memberships are remembered before the logs are here.
+// maxOffered limits the partly downloaded logs whose memberships are cached.
 const maxOffered = 4096
 
-// CheckAppend implements logs.MemberList. The log of a member whose time has run out is still taken in: newcomers need it, and
-// that member cannot bring more of it.
-func (m *Members) CheckAppend(author ledger.AuthorID, from uint64, leaves [][]byte) error {
-	i, l := m.Invitation(), m.list.Load()
-	if author == m.cfg.Me || m.IsMember(author) {
+// CheckAppend returns an error unless author's log may grow by leaves, which start at index from. It accepts the log
+// of an expired member: new members need it, and its author can no longer connect to extend it.
+func (l *List) CheckAppend(author ledger.AuthorID, from uint64, leaves [][]byte) error {
+	i, snap := l.Invitation(), l.snapshot.Load()
+	if author == l.cfg.Me || l.IsMember(author) {
 		return nil
 	}
 	why := "it belongs to no member of " + i.Network
-	for _, key := range slices.Concat(l.keysOf[author], m.recordOffered(author, from, leaves)) {
-		switch listed := l.byKey[key]; {
+	for _, key := range slices.Concat(snap.keysOf[author], l.recordOffered(author, from, leaves)) {
+		switch listed := snap.byKey[key]; {
 		case listed == nil:
 		case listed.ReadOnly:
 			why = listed.Name + " may only read"
@@ -34,48 +34,50 @@ func (m *Members) CheckAppend(author ledger.AuthorID, from uint64, leaves [][]by
 	return fmt.Errorf("%w: the log of %s is not taken in: %s", errdefs.ErrNotMember, author, why)
 }
 
-// recordOffered finds the memberships of a log that comes in parts. Their signatures need nothing else of the log.
-func (m *Members) recordOffered(author ledger.AuthorID, from uint64, leaves [][]byte) []keyID {
+// recordOffered caches the memberships in one batch of a log, and returns the keys of all found so far. Their
+// signatures can be verified without the rest of the log.
+func (l *List) recordOffered(author ledger.AuthorID, from uint64, leaves [][]byte) []keyID {
 	var found []keyID
 	for n, leaf := range leaves {
 		e, err := ledger.DecodeEntry(author, from+uint64(n), leaf) //nolint:gosec // an index
 		if err != nil {
 			break
 		}
-		if said, ok := ledger.MembershipIn(e); ok && said.Founder == m.Invitation().Founder && m.list.Load().member(said.Key) != nil {
-			found = append(found, keyID(said.Key))
+		claim, ok := ledger.MembershipIn(e)
+		if ok && claim.Founder == l.Invitation().Founder && l.snapshot.Load().member(claim.Key) != nil {
+			found = append(found, keyID(claim.Key))
 		}
 	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	keys, _ := l.offered.Get(author)
 	if len(found) > 0 {
-		if len(m.offered) >= maxOffered {
-			clear(m.offered)
-		}
-		found = append(found, m.offered[author]...)
+		found = append(found, keys...)
 		slices.Sort(found)
-		m.offered[author] = slices.Compact(found)
+		keys = slices.Compact(found)
+		l.offered.Set(author, keys)
 	}
-	return m.offered[author]
+	return keys
 }
 
-// Membership implements logs.MemberList.
-func (m *Members) Membership(ctx context.Context) (ledger.Statement, error) {
-	i, me := m.Invitation(), m.cfg.Me
-	if me == i.Founder && !m.left.Load() {
+// Membership returns the statement that this node's author must sign before any other, or nil if none is needed. It
+// returns an error if other members would reject the author's log. The host is nil offline.
+func (l *List) Membership(ctx context.Context, host Host) (ledger.Statement, error) {
+	i, me := l.Invitation(), l.cfg.Me
+	if me == i.Founder && !l.left.Load() {
 		return nil, nil
 	}
-	m.AwaitListed(ctx)
-	l := m.list.Load()
-	own := l.member(i.publicKey())
-	if _, why := m.state(); own == nil || isPermanent(why) {
+	l.AwaitListed(ctx)
+	snap := l.snapshot.Load()
+	own := snap.member(i.publicKey())
+	if _, why := l.state(host); own == nil || isPermanent(why) {
 		return nil, fmt.Errorf("%w: %s", errdefs.ErrNotMember, why)
 	}
 	if own.ReadOnly {
 		return nil, fmt.Errorf("%w: %s may only read in %s", errdefs.ErrReadOnlyMember, own.Name, i.Network)
 	}
-	if slices.Contains(l.keysOf[me], keyID(i.publicKey())) {
+	if slices.Contains(snap.keysOf[me], keyID(i.publicKey())) {
 		return nil, nil
 	}
-	return ledger.NewMembership(i.Founder, me, i.key, m.cfg.Now()).Attest(me)
+	return ledger.NewMembership(i.Founder, me, i.key, l.deps.Now()).Attest(me)
 }

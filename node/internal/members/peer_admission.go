@@ -11,60 +11,61 @@ import (
 )
 
 // Secret implements p2p.Members.
-func (m *Members) Secret() []byte { return m.Invitation().secret }
+func (l *List) Secret() []byte { return l.Invitation().secret }
 
 // Credentials implements p2p.Members.
-func (m *Members) Credentials() (ed25519.PrivateKey, []byte) {
-	if m.left.Load() {
+func (l *List) Credentials() (ed25519.PrivateKey, []byte) {
+	if l.left.Load() {
 		return nil, nil
 	}
-	return m.Invitation().key, *m.credentials.Load()
+	return l.Invitation().key, *l.credentials.Load()
 }
 
-// errUnlisted is the one refusal that may pass: the other end's list may be behind.
+// errUnlisted is the only temporary refusal: the refusing node's list may be out of date.
 var errUnlisted = errors.New("its key is not in the list of members here")
 
 // Admit implements p2p.Members.
-func (m *Members) Admit(key ed25519.PublicKey, shown []byte) error {
-	l, i := m.list.Load(), m.Invitation()
-	if m.left.Load() {
+func (l *List) Admit(key ed25519.PublicKey, proof []byte) error {
+	snap, i := l.snapshot.Load(), l.Invitation()
+	if l.left.Load() {
 		return errors.New("this node has left " + i.Network)
 	}
-	if listed := l.member(key); listed != nil {
-		err := m.checkActive(listed.Member)
+	if listed := snap.member(key); listed != nil {
+		err := l.checkActive(listed.Member)
 		if err == nil {
-			m.recordSeen(key)
+			l.seen.touch(key, l.deps.Now())
 		}
 		return err
 	}
-	if said, ok := m.readNewerEntry(shown, l); ok && said.Key.Equal(key) {
-		return m.checkActive(said)
+	if entry, ok := l.readNewerEntry(proof, snap); ok && entry.Key.Equal(key) {
+		return l.checkActive(entry)
 	}
-	if len(l.members) == 0 && m.cfg.Me != i.Founder {
+	if len(snap.members) == 0 && l.cfg.Me != i.Founder {
 		return nil // a newcomer has only the secret to go by
 	}
 	return errUnlisted
 }
 
-// readNewerEntry reads an entry of the founder that comes after those here. An earlier one that the list lacks was made void.
-func (m *Members) readNewerEntry(shown []byte, l *memberList) (ledger.Member, bool) {
-	p, err := ledger.DecodeProved(shown)
-	if err != nil || p.Author() != m.Invitation().Founder || p.Index < l.size {
+// readNewerEntry verifies a proof of a founder's entry that is newer than snap. An older entry that snap lacks has
+// been voided.
+func (l *List) readNewerEntry(proof []byte, snap *snapshot) (ledger.Member, bool) {
+	p, err := ledger.DecodeProved(proof)
+	if err != nil || p.Author() != l.Invitation().Founder || p.Index < snap.size {
 		return ledger.Member{}, false
 	}
-	e, err := m.cfg.Ledger.Check(p)
+	e, err := l.deps.Ledger.Check(p)
 	if behind := new(*ledger.Behind); err != nil && !errors.As(err, behind) {
 		return ledger.Member{}, false
 	}
 	return ledger.MemberIn(e)
 }
 
-// checkActive is nil for a member who is in now.
-func (m *Members) checkActive(who ledger.Member) error {
-	switch network := m.Invitation().Network; {
+// checkActive returns an error if a member was removed or has expired.
+func (l *List) checkActive(who ledger.Member) error {
+	switch network := l.Invitation().Network; {
 	case who.Removed:
 		return fmt.Errorf("%s was removed from %s", who.Name, network)
-	case isExpired(who.Until, m.cfg.Now()):
+	case isExpired(who.Until, l.deps.Now()):
 		return expiredError(who.Name, network, who.Until)
 	}
 	return nil
@@ -77,31 +78,32 @@ func expiredError(member, network string, until time.Time) error {
 }
 
 // Heard implements p2p.Members. An answer to the key of an earlier invitation may arrive late, and does not count.
-func (m *Members) Heard(own ed25519.PrivateKey, refusal string) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if refusal == m.refusal || !own.Equal(m.Invitation().key) {
+func (l *List) Heard(own ed25519.PrivateKey, refusal string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if refusal == l.refusal || !own.Equal(l.Invitation().key) {
 		return
 	}
 	if refusal != "" {
-		m.log.Warn("a member refuses this node", "network", m.cfg.Called, "reason", refusal)
+		l.log.Warn("a member refuses this node", "network", l.cfg.LocalName, "reason", refusal)
 	}
-	m.refusal = refusal
-	m.notify()
+	l.refusal = refusal
+	l.notify()
 }
 
-// listedTimeout is how long whoever is about to sign waits for the list at a new node.
+// listedTimeout is how long a new node waits for the list before it signs.
 const listedTimeout = 10 * time.Second
 
-// AwaitListed returns when the list here has this node's key, a member has refused it for good, or ctx ends.
-func (m *Members) AwaitListed(ctx context.Context) {
+// AwaitListed waits until the list has this node's key, a member refuses the key permanently, listedTimeout passes or
+// ctx ends.
+func (l *List) AwaitListed(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, listedTimeout)
 	defer cancel()
-	for m.host != nil && !m.left.Load() {
-		m.mu.Lock()
-		changed, refusal := m.changed, m.refusal
-		m.mu.Unlock()
-		if m.list.Load().member(m.Invitation().publicKey()) != nil || isPermanent(refusal) {
+	for l.cfg.Online && !l.left.Load() {
+		l.mu.Lock()
+		changed, refusal := l.changed, l.refusal
+		l.mu.Unlock()
+		if l.snapshot.Load().member(l.Invitation().publicKey()) != nil || isPermanent(refusal) {
 			return
 		}
 		select {

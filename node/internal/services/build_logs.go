@@ -1,6 +1,9 @@
 package services
 
 import (
+	"context"
+
+	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/journalcopies"
 	"github.com/dockchains/dockchain/node/internal/members"
@@ -144,6 +147,7 @@ func (s *Services) buildReplication(cfg Config, deps Deps) (err error) {
 		CopyFinder: s.CopyFinder,
 		Syncer:     s.Syncer,
 		Witnesses:  s.Witnesses,
+		Membership: membership(deps),
 	}, s.Log)
 	s.Copier = journalcopies.New(cfg.JournalCopies, journalcopies.Deps{
 		Me:      deps.Me,
@@ -153,12 +157,29 @@ func (s *Services) buildReplication(cfg Config, deps Deps) (err error) {
 		Catalog: s.Catalog,
 		Syncer:  s.Syncer,
 	}, s.Log)
+	if deps.Members != nil {
+		deps.Members.Subscribe(s.Syncer.OnMembersChanged)
+	}
+	return nil
+}
+
+// Members returns the service that manages the network, which must be private.
+func (s *Services) Members() *members.Service {
+	deps := s.Deps
+	return members.NewService(deps.Members, members.ServiceDeps{
+		Host:      deps.MemberHost,
+		Signer:    s.Signer,
+		NameOf:    s.Catalog.NameOf,
+		Addresses: deps.InviteAddresses,
+	})
+}
+
+// membership returns the signer's membership check, or nil in an open network.
+func membership(deps Deps) func(context.Context) (ledger.Statement, error) {
 	if deps.Members == nil {
 		return nil
 	}
-	return deps.Members.Attach(members.Deps{
-		Catalog: s.Catalog,
-		Syncer:  s.Syncer,
-		Signer:  s.Signer,
-	}, deps.MemberHost, deps.InviteAddresses)
+	return func(ctx context.Context) (ledger.Statement, error) {
+		return deps.Members.Membership(ctx, deps.MemberHost)
+	}
 }

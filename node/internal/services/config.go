@@ -73,7 +73,7 @@ type Deps struct {
 	Pause       peers.Pause
 
 	// These are nil in an open network.
-	Members         *members.Members
+	Members         *members.List
 	MemberHost      members.Host
 	InviteAddresses func() []string
 

@@ -1,0 +1,182 @@
+package members
+
+import (
+	"cmp"
+	"crypto/ed25519"
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/store"
+)
+
+// keyID is a member's key, for maps.
+type keyID string
+
+// member is a key that the founder listed.
+type member struct {
+	ledger.Member        // as it was invited; Removed and Logs are of its removal
+	entry         uint64 // of the invitation, in the founder's log
+	authors       []author
+}
+
+type author struct {
+	id    ledger.AuthorID
+	since int64
+}
+
+// A snapshot is the member list at one moment. It is immutable.
+type snapshot struct {
+	members []*member // in the order of their invitations
+	byKey   map[keyID]*member
+	keysOf  map[ledger.AuthorID][]keyID // listed or not
+	names   map[ledger.AuthorID]string
+	authors map[string]ledger.AuthorID
+	size    uint64 // of the founder's log
+}
+
+// readSnapshot builds a snapshot from all stored entries about members.
+func readSnapshot(index subjectIndex, l *ledger.Ledger, founder ledger.AuthorID) (*snapshot, error) {
+	out := &snapshot{byKey: map[keyID]*member{}, keysOf: map[ledger.AuthorID][]keyID{}}
+	if head, err := l.Head(founder); err == nil {
+		out.size = head.Size
+	}
+	var places []store.EntryAt
+	err := index.EachAbout(string(ledger.MembersSubject), "", func(at store.EntryAt) bool {
+		places = append(places, at)
+		return true
+	})
+	if err != nil {
+		return nil, err
+	}
+	since := map[keyID][]author{}
+	for _, at := range places {
+		e, err := entryAt(l, at)
+		if err != nil {
+			return nil, err
+		}
+		if e == nil {
+			continue
+		}
+		if m, ok := ledger.MemberIn(e); ok && e.Author == founder {
+			if err := out.add(l, e, m); err != nil {
+				return nil, err
+			}
+		} else if m, ok := ledger.MembershipIn(e); ok && m.Founder == founder && e.Author != founder &&
+			!slices.Contains(out.keysOf[e.Author], keyID(m.Key)) {
+			out.keysOf[e.Author] = append(out.keysOf[e.Author], keyID(m.Key))
+			since[keyID(m.Key)] = append(since[keyID(m.Key)], author{e.Author, m.Since.Unix()})
+		}
+	}
+	for i, m := range out.members {
+		m.authors = slices.SortedFunc(slices.Values(since[keyID(m.Key)]), func(a, b author) int { return cmp.Or(cmp.Compare(a.since, b.since), cmp.Compare(a.id, b.id)) })
+		if i == 0 {
+			m.authors = slices.Insert(m.authors, 0, author{id: founder})
+		}
+	}
+	out.assignNames()
+	return out, nil
+}
+
+// entryAt returns an entry, or nil if its log was deleted or replaced by a shorter one.
+func entryAt(l *ledger.Ledger, at store.EntryAt) (*ledger.Entry, error) {
+	head, err := l.Head(at.Author)
+	if errors.Is(err, ledger.ErrUnknownAuthor) || err == nil && at.Index >= head.Size {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	leaves, err := l.Leaves(at.Author, at.Index, at.Index+1)
+	if err != nil {
+		return nil, err
+	}
+	return ledger.DecodeEntry(at.Author, at.Index, leaves[0])
+}
+
+// add applies an entry of the founder. Entries signed with a stolen key are ignored once the founder has recovered.
+// While the log is only frozen, removals still apply, so that a fork readmits nobody.
+func (s *snapshot) add(led *ledger.Ledger, e *ledger.Entry, m ledger.Member) error {
+	why, err := led.Stands(e)
+	if err != nil {
+		return err
+	}
+	if why != "" {
+		if _, err := led.Fault(e.Author); err != nil || !m.Removed {
+			return nil //nolint:nilerr // there is no fault
+		}
+	}
+	known := s.byKey[keyID(m.Key)]
+	switch {
+	case known == nil:
+		s.byKey[keyID(m.Key)] = &member{Member: m, entry: e.Index}
+		s.members = append(s.members, s.byKey[keyID(m.Key)])
+	case m.Removed && !known.Removed:
+		known.Removed, known.Logs = true, m.Logs
+	}
+	return nil
+}
+
+// suffixSize is the length of the ID suffix that distinguishes a member's additional authors.
+const suffixSize = 8
+
+// assignNames gives a name to the earliest author of the latest member who has that name and an author. An author of several
+// members has the latest one's name, and is found by all.
+func (s *snapshot) assignNames() {
+	s.names, s.authors = map[ledger.AuthorID]string{}, map[string]ledger.AuthorID{}
+	for _, m := range slices.Backward(s.members) {
+		for _, a := range m.authors {
+			if _, counts := m.Logs[a.id]; m.ReadOnly || m.Removed && !counts {
+				continue
+			}
+			name := m.Name
+			if other, taken := s.authors[name]; taken && other != a.id {
+				name += "-" + string(a.id[len(a.id)-suffixSize:])
+			}
+			if _, taken := s.authors[name]; !taken {
+				s.authors[name] = a.id
+				s.names[a.id] = cmp.Or(s.names[a.id], name)
+			}
+		}
+	}
+}
+
+// current returns the newest member with the given name who has not been removed, or nil.
+func (s *snapshot) current(name string) *member {
+	for _, m := range slices.Backward(s.members) {
+		if m.Name == name && !m.Removed {
+			return m
+		}
+	}
+	return nil
+}
+
+// mayResolveLater reports whether logs that are not here yet may give a name an author.
+func (s *snapshot) mayResolveLater(name string) bool {
+	if len(s.members) == 0 {
+		return ledger.CheckMemberName(name) == nil
+	}
+	return slices.ContainsFunc(s.members, func(m *member) bool {
+		return m.Name == name && !m.ReadOnly && (!m.Removed || len(m.Logs) > 0)
+	})
+}
+
+func (s *snapshot) member(key ed25519.PublicKey) *member { return s.byKey[keyID(key)] }
+
+// equal reports whether two snapshots have the same members and names.
+func (s *snapshot) equal(other *snapshot) bool {
+	return maps.Equal(s.names, other.names) && slices.EqualFunc(s.members, other.members, func(a, b *member) bool {
+		return a.Key.Equal(b.Key) && a.Removed == b.Removed
+	})
+}
+
+func (s *snapshot) permissionOf(who *member) string {
+	switch {
+	case who == s.members[0]:
+		return "invite"
+	case who.ReadOnly:
+		return "read"
+	}
+	return "publish"
+}

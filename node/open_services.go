@@ -128,8 +128,9 @@ func (n *Node) features() (*services.Features, error) {
 			KeyFile: n.cfg.authorDir().ReaderKeyFile(),
 			Journal: n.cfg.journalTrustees(),
 		},
-		Talk:   talk.Config{Home: n.cfg.Home, Signer: n.keyring.Local},
-		Claims: n.cfg.Names,
+		Talk:    talk.Config{Home: n.cfg.Home},
+		TalkKey: n.keyring.Local,
+		Claims:  n.cfg.Names,
 		ClaimsEnv: claims.Environment{
 			LocalLinks: n.cfg.LocalLinks,
 			UserAgent:  "dockchain/" + n.cfg.Version,

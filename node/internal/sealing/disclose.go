@@ -70,7 +70,7 @@ func (s *Sealer) Disclose(ctx context.Context, req DiscloseRequest) (out Disclos
 	return out, nil
 }
 
-// audience is nobody where it is everybody.
+// audience returns the named authors and their reader's keys, or nil for "all".
 func (s *Sealer) audience(ctx context.Context, names []string) (to []ledger.AuthorID, recipients []string, err error) {
 	switch names = splitNames(names); {
 	case len(names) == 1 && strings.EqualFold(names[0], "all"):

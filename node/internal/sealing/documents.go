@@ -38,7 +38,7 @@ type subject struct {
 	Digest map[string]string `json:"digest"`
 }
 
-// Seal signs a sealed document.
+// Seal encrypts a document for its readers and trustees, and records it in this node's log.
 func (s *Sealer) Seal(ctx context.Context, req SealRequest) (none authorlog.Appended, err error) {
 	readers, err := s.resolveAuthors(req.For)
 	if err != nil {
@@ -48,7 +48,7 @@ func (s *Sealer) Seal(ctx context.Context, req SealRequest) (none authorlog.Appe
 	if err != nil {
 		return none, err
 	}
-	a, err := s.deps.Signer.BuildAttest(ctx, req.AttestRequest, s.cfg.Sources)
+	a, err := s.deps.Signer.BuildAttest(ctx, req.AttestRequest, s.deps.Sources)
 	if err != nil {
 		return none, err
 	}
@@ -167,7 +167,7 @@ func (s *Sealer) documentAt(ctx context.Context, at store.EntryAt) (seal, error)
 	return of, err
 }
 
-// unseal finds the key of a document, and reads it.
+// unseal returns the key of a document and its decrypted statement.
 func (s *Sealer) unseal(ctx context.Context, of seal) (key []byte, st statement, err error) {
 	have, err := s.secretsOf(ctx, of, false)
 	if err != nil {
@@ -207,7 +207,7 @@ func (s *Sealer) unseal(ctx context.Context, of seal) (key []byte, st statement,
 	return nil, st, errors.Join(append(wrong, why)...)
 }
 
-// parseStatement wants one by the seal's author, about its image.
+// parseStatement decodes a statement, and checks that its author and image match the seal.
 func (of seal) parseStatement(plain []byte) (st statement, err error) {
 	about := of.attest.Subject
 	if json.Unmarshal(plain, &st) != nil || st.Author != of.at.Author || len(st.Subject) != 1 || st.Subject[0].Digest[string(about.Algorithm())] != about.Encoded() {

@@ -12,6 +12,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/attachments"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
@@ -22,16 +23,16 @@ import (
 
 const (
 	wantedKey = "sealed-wanted/"
-	// Unasked, documents of people whom the user named come while all take less than maxPrefetchBytes bytes, and those of strangers
-	// while they take less than maxUntrustedBytes. Nothing is ever removed.
+	// Documents of trusted authors are prefetched while all documents take less than maxPrefetchBytes, and those of
+	// other authors while they take less than maxUntrustedBytes. Documents are never evicted.
 	maxPrefetchBytes, maxUntrustedBytes = 256 << 20, 16 << 20
-	// maxUntrustedPerRound is how many of theirs are asked for in one round.
+	// maxUntrustedPerRound limits the documents of untrusted authors that one round requests.
 	maxUntrustedPerRound = 32
 )
 
 func dhtKey(d digest.Digest) []byte { return []byte("/sealed/" + d.String()) }
 
-// onEntries remembers the documents that are for this author.
+// onEntries queues the download of documents that were sealed for this author, or disclosed to it.
 func (s *Sealer) onEntries(entries []*ledger.Entry) {
 	for _, e := range entries {
 		a, ok := e.Statement.(*ledger.Attest)
@@ -47,7 +48,7 @@ func (s *Sealer) onEntries(entries []*ledger.Entry) {
 		if !isWanted {
 			continue
 		}
-		if err := s.deps.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(wantedKeyOf(at), nil) }); err != nil {
+		if err := s.deps.Store.Update(func(tx kv.Txn) error { return tx.Set(wantedKeyOf(at), nil) }); err != nil {
 			s.log.Warn("cannot note that a sealed document is wanted", "author", at.Author, "entry", at.Index, "err", err)
 		}
 		s.notify()
@@ -65,10 +66,11 @@ func (s *Sealer) notify() {
 	}
 }
 
-// Run brings the documents that are wanted, and announces those that are here, until ctx ends.
+// Run downloads queued documents and announces stored ones, until ctx ends.
 func (s *Sealer) Run(ctx context.Context) {
 	announced := map[digest.Digest]bool{}
-	for pause := time.Second; ; pause = min(2*pause, 10*time.Minute) {
+	backoff := retry.Backoff{Min: time.Second, Max: 10 * time.Minute}
+	for pause := backoff.Min; ; pause = backoff.Next(pause) {
 		s.fetchWanted(ctx)
 		for _, d := range s.files.All() {
 			if !announced[d] && ctx.Err() == nil && len(s.wake) == 0 {
@@ -80,7 +82,7 @@ func (s *Sealer) Run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-s.wake:
-			pause = time.Second
+			pause = backoff.Min
 		case <-time.After(pause):
 		}
 	}
@@ -89,7 +91,7 @@ func (s *Sealer) Run(ctx context.Context) {
 func (s *Sealer) fetchWanted(ctx context.Context) {
 	var wanted []store.EntryAt
 	strangers := 0
-	err := s.deps.Store.Storage().View(func(tx kv.Txn) error {
+	err := s.deps.Store.View(func(tx kv.Txn) error {
 		for key := range kv.Keys(tx, wantedKey, "") {
 			author, index, _ := strings.Cut(key, "/")
 			at := store.EntryAt{Author: ledger.AuthorID(author)}
@@ -111,9 +113,9 @@ func (s *Sealer) fetchWanted(ctx context.Context) {
 				_, err = s.ensureFile(ctx, of)
 			}
 			if err != nil && !errors.Is(err, errdefs.ErrBadRequest) {
-				return nil // later again
+				return nil // retry in the next round
 			}
-			return s.deps.Store.Storage().Update(func(tx kv.Txn) error { return tx.Delete(wantedKeyOf(at)) })
+			return s.deps.Store.Update(func(tx kv.Txn) error { return tx.Delete(wantedKeyOf(at)) })
 		})
 	}
 	if err = errors.Join(err, g.Wait()); err != nil && ctx.Err() == nil {
@@ -121,7 +123,7 @@ func (s *Sealer) fetchWanted(ctx context.Context) {
 	}
 }
 
-// ensureFile is that of a document: from the disk, or from a peer, and then it stays.
+// ensureFile returns the encrypted file of a document. If the file is missing or corrupt, it downloads and stores it.
 func (s *Sealer) ensureFile(ctx context.Context, of seal) ([]byte, error) {
 	b, here := s.files.Get(of.Document)
 	if here == nil {

@@ -1,8 +1,9 @@
-// Package sealing seals documents and the copies of this machine's journal, opens them, and discloses them to others. Package
-// sealed has the formats.
+// Package sealing encrypts documents and copies of this machine's journal, decrypts them, and discloses their keys to
+// other people. Package sealed defines the formats.
 //
-// The reader's key is the file author/reader.key, as age writes it. Sealed documents are papers of the kind "sealed". Their author
-// keeps them, and so does everybody for whom they are, whether the image is here or not. Until one has come, the bucket store.Storage has
+// The reader's key is the age identity in author/reader.key. Sealed documents are attachments of the kind "sealed".
+// Their author, readers and trustees keep them, with or without the image. A document that has not been downloaded yet
+// has a record in the bucket store.Storage:
 //
 //	sealed-wanted/AUTHOR/ENTRY
 package sealing
@@ -18,38 +19,21 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/attachments"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
-	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/identity"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/sealed"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/typed"
 )
 
-// Config says where things are, and who can open copies of the journal.
+// Config holds the settings of a [Sealer].
 type Config struct {
-	Home    string
-	KeyFile string
-	Sources authorlog.Sources // of the images that documents are about
-	Journal Trustees          // none: copies are plain
+	Home    string   // the data directory
+	KeyFile string   // the path of the reader's key
+	Journal Trustees // without trustees, copies of the journal are not encrypted
 }
 
-// Deps are the dependencies of [Sealer].
-type Deps struct {
-	Me      *identity.Author
-	Store   *store.Store
-	Ledger  *ledger.Ledger
-	Clock   clock.Source
-	Net     peers.Network // nil offline
-	Pause   peers.Pause
-	Peers   *peers.Peers
-	Catalog *authorlog.Catalog
-	Syncer  *authorlog.Syncer
-	Signer  *authorlog.Signer
-}
-
-// Sealer is the room.
+// A Sealer seals, opens and discloses documents and journal days on behalf of this node's author.
 type Sealer struct {
 	deps  Deps
 	cfg   Config
@@ -57,14 +41,14 @@ type Sealer struct {
 	files *attachments.Store
 	wake  chan struct{}
 
-	keyMu   sync.Mutex // while a reader's key is made
+	keyMu   sync.Mutex // serializes the creation of the reader's key
 	journal ownJournal
 }
 
-// New hears of sealed documents from now on.
+// New returns a Sealer with the documents stored in cfg.Home, and subscribes it to new log entries.
 func New(cfg Config, deps Deps, log *slog.Logger) (*Sealer, error) {
 	network := attachments.Deps{Net: deps.Net, Pause: deps.Pause, Peers: deps.Peers}
-	shelf, err := attachments.Open(attachments.Config{Home: cfg.Home, Kind: "sealed", Max: sealed.MaxDocument}, network)
+	files, err := attachments.Open(attachments.Config{Home: cfg.Home, Kind: "sealed", Max: sealed.MaxDocument}, network)
 	if err != nil {
 		return nil, fmt.Errorf("opening the sealed documents: %w", err)
 	}
@@ -72,17 +56,17 @@ func New(cfg Config, deps Deps, log *slog.Logger) (*Sealer, error) {
 		deps:  deps,
 		cfg:   cfg,
 		log:   log.With("component", "sealing"),
-		files: shelf,
+		files: files,
 		wake:  make(chan struct{}, 1),
 	}
 	deps.Catalog.Subscribe(s.onEntries)
 	return s, nil
 }
 
-// Operations are what this room answers peers.
+// Operations returns the peer requests that s serves.
 func (s *Sealer) Operations() []peers.Operation { return []peers.Operation{s.files.Operation()} }
 
-// seal is one with its place.
+// A seal is a parsed seal with its log entry.
 type seal struct {
 	sealed.Seal
 	at     store.EntryAt
@@ -106,7 +90,7 @@ func (s *Sealer) sealAt(at store.EntryAt) (seal, error) {
 	return seal{}, fmt.Errorf("%w: entry %d of %s is not sealed: %s", errdefs.ErrBadRequest, at.Index, s.deps.Catalog.NameOf(at.Author), authorlog.DescribeStatement(e.Statement))
 }
 
-// resolveAuthors finds authors by names, which commas or spaces may separate.
+// resolveAuthors returns the distinct authors with the given names, which commas or spaces may separate.
 func (s *Sealer) resolveAuthors(names []string) (all []ledger.AuthorID, err error) {
 	for _, name := range splitNames(names) {
 		id, err := s.deps.Catalog.ResolveAuthor(typed.Word(name))
@@ -123,7 +107,7 @@ func (s *Sealer) resolveAuthors(names []string) (all []ledger.AuthorID, err erro
 	return all, nil
 }
 
-// refresh asks peers for the logs of some authors, as they are now.
+// refresh updates the given authors' logs from peers, for at most three seconds.
 func (s *Sealer) refresh(ctx context.Context, authors ...ledger.AuthorID) {
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
@@ -134,7 +118,7 @@ func (s *Sealer) refresh(ctx context.Context, authors ...ledger.AuthorID) {
 			if _, err := s.deps.Ledger.Head(a); err != nil {
 				s.deps.Syncer.FetchLog(ctx, a)
 			} else {
-				_, _ = s.deps.Syncer.Refresh(ctx, a) // what is here has to do then
+				_, _ = s.deps.Syncer.Refresh(ctx, a) // fall back to the stored log
 			}
 		})
 	}

@@ -22,10 +22,9 @@ func (s *Services) buildAuthorFeatures(f *Features, deps Deps, log *slog.Logger)
 		Catalog:   s.Catalog,
 		Signer:    s.Signer,
 	}, log)
-	f.Sealing.Sources = authorlog.SourcesOf(s.Puller, deps.Pushed)
 	s.Sealer, err = sealing.New(f.Sealing, sealing.Deps{
 		Me:      deps.Me,
-		Store:   deps.Store,
+		Store:   deps.Store.Storage(),
 		Ledger:  deps.Ledger,
 		Clock:   deps.Clock,
 		Net:     deps.Net,
@@ -34,24 +33,27 @@ func (s *Services) buildAuthorFeatures(f *Features, deps Deps, log *slog.Logger)
 		Catalog: s.Catalog,
 		Syncer:  s.Syncer,
 		Signer:  s.Signer,
+		Sources: authorlog.SourcesOf(s.Puller, deps.Pushed),
 	}, log)
 	if err != nil {
 		return err
 	}
-	f.Talk.Circle = s.Rater.Circle
 	s.Talk, err = talk.New(f.Talk, talk.Deps{
-		Me:        deps.Me,
-		Store:     deps.Store,
-		Ledger:    deps.Ledger,
-		Clock:     deps.Clock,
-		Net:       deps.Net,
-		Pause:     deps.Pause,
-		Peers:     s.Peers,
-		Validator: s.Validator,
-		Catalog:   s.Catalog,
-		Quotas:    s.Quotas,
-		Syncer:    s.Syncer,
-		Signer:    s.Signer,
+		Me:         deps.Me,
+		Store:      deps.Store.Storage(),
+		Entries:    deps.Store,
+		Ledger:     deps.Ledger,
+		Clock:      deps.Clock,
+		Net:        deps.Net,
+		Pause:      deps.Pause,
+		Peers:      s.Peers,
+		Catalog:    s.Catalog,
+		Syncer:     s.Syncer,
+		Signer:     s.Signer,
+		IsFrozen:   s.Validator.IsFrozen,
+		VouchesFor: s.Quotas.VouchesFor,
+		Circle:     s.Rater.Circle,
+		Key:        f.TalkKey,
 	}, log)
 	return err
 }

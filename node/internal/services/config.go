@@ -96,8 +96,9 @@ type Deps struct {
 type Features struct {
 	Journal    *journal.Journal
 	Timestamps timestamps.Config
-	Sealing    sealing.Config // New sets Sources
-	Talk       talk.Config    // New sets Circle
+	Sealing    sealing.Config
+	Talk       talk.Config
+	TalkKey    func() (ledger.Key, error) // signs the delivery of private texts
 
 	Claims    claims.Config
 	ClaimsEnv claims.Environment

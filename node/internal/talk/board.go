@@ -18,8 +18,6 @@ const (
 	maxEntriesPerAuthor = 5000
 	// maxThreads bounds the newest threads of a repository that are shown, beside the inbox, and maxTexts the last texts of one.
 	maxThreads, maxTexts = 500, 200
-	// maxBoards bounds those that stay in memory although their talk is not kept up to date.
-	maxBoards = 1000
 )
 
 // Why a text is shown here, the best reason first.
@@ -65,13 +63,13 @@ func idOf(place string) string {
 
 func (x *message) entryKey() string { return ledger.TalkPlace(x.at.Author, x.at.Index) }
 
-// applyEvents takes in what was heard, and who counts now. The caller holds mu.
+// applyEvents invalidates the boards that new entries or a changed circle affect. The caller holds mu.
 func (t *Talk) applyEvents() {
 	t.eventsMu.Lock()
 	heard := t.events
 	t.events = nil
 	t.eventsMu.Unlock()
-	if circle := t.cfg.Circle(); !slices.Equal(circle, t.circle) {
+	if circle := t.deps.Circle(); !slices.Equal(circle, t.circle) {
 		t.circle = circle
 		t.invalidateBoards()
 	}
@@ -79,15 +77,8 @@ func (t *Talk) applyEvents() {
 		if h.repo != "" && !t.flags.has(aboutKey+h.repo) && (h.author == t.deps.Me.ID || t.isMine(h.repo)) {
 			t.track(h.repo)
 		}
-		boards := t.boards
-		if h.repo != "" {
-			boards = map[string]*board{h.repo: t.boards[h.repo]}
-		}
-		for repo, b := range boards {
-			if b == nil {
-				continue
-			}
-			owner, _ := ownerOf(repo)
+		for _, b := range t.boards.matching(h.repo) {
+			owner, _ := ownerOf(b.repo)
 			_, wasRead := b.byAuthor[h.author]
 			if delete(b.byAuthor, h.author); wasRead || h.repo != "" && owner == t.deps.Me.ID {
 				b.isStale, t.inbox = true, nil
@@ -96,16 +87,16 @@ func (t *Talk) applyEvents() {
 	}
 }
 
-// invalidateBoards has all boards made again. The caller holds mu.
+// invalidateBoards marks all boards as stale. The caller holds mu.
 func (t *Talk) invalidateBoards() {
-	for _, b := range t.boards {
+	for _, b := range t.boards.matching("") {
 		b.isStale = true
 	}
 	t.inbox = nil
 	signal(t.wakeSync)
 }
 
-// track has the talk about a repository kept up to date from now on. The caller holds mu.
+// track keeps the threads of repo up to date from now on. The caller holds mu.
 func (t *Talk) track(repo string) {
 	if t.flags.has(aboutKey + repo) {
 		return
@@ -116,15 +107,11 @@ func (t *Talk) track(repo string) {
 	t.inbox = nil
 }
 
-// board gives that of a repository. The caller holds mu, and has caught up.
+// board returns the current board of repo. The caller holds mu and has called applyEvents.
 func (t *Talk) board(repo string) (*board, error) {
-	b := t.boards[repo]
-	if b == nil {
-		if len(t.boards) >= maxBoards && len(t.boards)%maxBoards == 0 {
-			maps.DeleteFunc(t.boards, func(repo string, _ *board) bool { return !t.flags.has(aboutKey + repo) })
-		}
-		b = &board{repo: repo, byAuthor: map[ledger.AuthorID][]*message{}, isStale: true}
-		t.boards[repo] = b
+	b := t.boards.get(repo)
+	if t.flags.has(aboutKey + repo) {
+		t.boards.pin(repo)
 	}
 	if b.isStale {
 		if err := t.readBoard(b); err != nil {
@@ -135,13 +122,13 @@ func (t *Talk) board(repo string) (*board, error) {
 	return b, nil
 }
 
-// messagesBy are an author's entries about a repository that count, in order.
+// messagesBy returns an author's valid entries about a repository, in log order.
 func (t *Talk) messagesBy(b *board, author ledger.AuthorID) ([]*message, error) {
 	if all, ok := b.byAuthor[author]; ok {
 		return all, nil
 	}
 	var places []store.EntryAt
-	err := t.deps.Store.EachAbout(string(ledger.TalkSubject(b.repo)), author, func(at store.EntryAt) bool {
+	err := t.deps.Entries.EachAbout(string(ledger.TalkSubject(b.repo)), author, func(at store.EntryAt) bool {
 		places = append(places[max(len(places)+1-maxEntriesPerAuthor, 0):], at)
 		return true
 	})
@@ -149,7 +136,7 @@ func (t *Talk) messagesBy(b *board, author ledger.AuthorID) ([]*message, error) 
 	for _, at := range places {
 		e, why, err := t.deps.Catalog.EntryAt(at)
 		if err != nil {
-			continue // its log has made room, or this history was given up
+			continue // the log was evicted or replaced
 		}
 		if a, ok := e.Statement.(*ledger.Attest); ok {
 			if said, ok := ledger.TalkIn(a); ok && said.Repo == b.repo && (why == "" || said.Act == ledger.TalkTakeBack) {
@@ -220,7 +207,7 @@ func (b *board) applyModeration(said []*message) map[string]*moderation {
 	return all
 }
 
-// participants are those whose entries are read. Only the repository's author hears everybody.
+// participants returns the authors whose entries are read. Only the repository's author reads everyone's.
 func (t *Talk) participants(b *board, decided map[string]*moderation) (map[ledger.AuthorID]bool, error) {
 	owner, _ := ownerOf(b.repo)
 	all := map[ledger.AuthorID]bool{owner: true, t.deps.Me.ID: true}
@@ -235,7 +222,7 @@ func (t *Talk) participants(b *board, decided map[string]*moderation) (map[ledge
 	if !t.isMine(b.repo) {
 		return all, nil
 	}
-	err := t.deps.Store.EachAbout(string(ledger.TalkSubject(b.repo)), "", func(at store.EntryAt) bool {
+	err := t.deps.Entries.EachAbout(string(ledger.TalkSubject(b.repo)), "", func(at store.EntryAt) bool {
 		all[at.Author] = true
 		return true
 	})

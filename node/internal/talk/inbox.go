@@ -11,7 +11,7 @@ import (
 // inbox says which texts of strangers this author sees.
 type inbox struct {
 	admitted map[*message]bool
-	overflow map[string]int // by repository: the questions that found no room
+	overflow map[string]int // by repository: the number of questions that did not fit
 }
 
 // question is what one stranger says in one thread.
@@ -67,7 +67,7 @@ func (t *Talk) questionsIn(repo string, th *thread, asked map[ledger.AuthorID]in
 		}
 		if by[author] == nil {
 			q := &question{repo: repo, work: t.workOf(author), nth: asked[author], isLocal: t.public.Has(x.Text)}
-			q.vouches, _ = t.deps.Quotas.VouchesFor(author) // else none
+			q.vouches, _ = t.deps.VouchesFor(author) // else none
 			by[author], all = q, append(all, q)
 			asked[author]++
 		}

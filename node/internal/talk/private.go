@@ -24,9 +24,9 @@ func (t *Talk) privateTexts() map[digest.Digest]ledger.TalkText {
 	return all
 }
 
-// privateThreads are those about a repository, or with "" about any. Each has one text.
+// privateThreads returns one thread for each private text about repo, or about any repository if repo is "".
 func (t *Talk) privateThreads(repo string) (all []Thread) {
-	circle := t.cfg.Circle()
+	circle := t.deps.Circle()
 	for d, doc := range t.privateTexts() {
 		id, isOwn, isSent := idOf(d.String()), doc.By == t.deps.Me.ID, t.flags.has(sentKey+d.String())
 		if repo != "" && doc.Repo != repo {
@@ -45,12 +45,12 @@ func (t *Talk) privateThreads(repo string) (all []Thread) {
 	return all
 }
 
-// queuePrivate keeps a text until a node of the repository's author has taken it.
+// queuePrivate stores a private text for delivery, and makes the first attempt.
 func (t *Talk) queuePrivate(ctx context.Context, doc ledger.TalkText) (Done, error) {
 	if t.isMine(doc.Repo) {
 		return Done{}, fmt.Errorf("%w: the repository is yours", errdefs.ErrBadRequest)
 	}
-	if _, err := t.cfg.Signer(); err != nil {
+	if _, err := t.deps.Key(); err != nil {
 		return Done{}, err
 	}
 	if keys, _ := t.deps.Ledger.Keys(t.deps.Me.ID); keys.Threshold > 1 {

@@ -13,6 +13,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
@@ -44,7 +45,7 @@ func (t *Talk) token(author ledger.AuthorID, purpose string, of ...any) ledger.C
 }
 
 func (t *Talk) signToken(purpose string, of ...any) ([]byte, error) {
-	key, err := t.cfg.Signer()
+	key, err := t.deps.Key()
 	if err != nil {
 		return nil, err
 	}
@@ -56,9 +57,10 @@ func isSigned(signed []byte, want ledger.Checkpoint, keys ledger.KeyState) bool 
 	return err == nil && got.Root == want.Root
 }
 
-// deliver sends what waits, again and again, until ctx ends.
+// deliver sends queued private texts, with retries, until ctx ends.
 func (t *Talk) deliver(ctx context.Context) {
-	for pause := time.Second; ; pause = min(2*pause, 5*time.Minute) {
+	backoff := retry.Backoff{Min: minRetryDelay, Max: maxRetryDelay}
+	for pause := backoff.Min; ; pause = backoff.Next(pause) {
 		var again <-chan time.Time
 		for d, doc := range t.privateTexts() {
 			if doc.By == t.deps.Me.ID && !t.flags.has(sentKey+d.String()) {
@@ -73,13 +75,13 @@ func (t *Talk) deliver(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-t.wakeDelivery:
-			pause = time.Second / 2
+			pause = 0
 		case <-again:
 		}
 	}
 }
 
-// send reports whether a text has arrived.
+// send delivers a private text to a node of the repository's author, and reports whether it arrived.
 func (t *Talk) send(ctx context.Context, d digest.Digest, doc ledger.TalkText) bool {
 	if t.deps.Net == nil {
 		return false
@@ -89,7 +91,7 @@ func (t *Talk) send(ctx context.Context, d digest.Digest, doc ledger.TalkText) b
 	keys, err := t.deps.Ledger.Keys(owner)
 	me, perr := t.deps.Ledger.Prove(ctx, t.deps.Me.ID, 0)
 	signed, serr := t.signToken("text", d)
-	if errors.Join(err, perr, serr) != nil || t.deps.Validator.IsFrozen(owner) {
+	if errors.Join(err, perr, serr) != nil || t.deps.IsFrozen(owner) {
 		return false
 	}
 	keys.Threshold = 1 // any of several people may read it
@@ -151,14 +153,14 @@ func (t *Talk) handlePrivate(_ context.Context, from peer.ID, req []byte) ([]byt
 	return nil, t.acceptPrivate(doc, q.Text)
 }
 
-// acceptPrivate refuses a text for which there is no room: its writer tries again.
+// acceptPrivate stores a private text, unless its writer is muted or a limit is reached. The sender then retries.
 func (t *Talk) acceptPrivate(doc ledger.TalkText, b []byte) error {
 	t.writeMu.Lock()
 	defer t.writeMu.Unlock()
 	if t.private.Has(digest.FromBytes(b)) {
 		return nil
 	}
-	circle, his, strangers := t.cfg.Circle(), 0, 0
+	circle, his, strangers := t.deps.Circle(), 0, 0
 	for _, other := range t.privateTexts() {
 		if other.By == doc.By {
 			his++

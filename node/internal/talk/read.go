@@ -84,7 +84,7 @@ func (c Counts) String() string {
 }
 
 func (t *Talk) hasEntries(repo string) (has bool) {
-	_ = t.deps.Store.EachAbout(string(ledger.TalkSubject(repo)), "", func(store.EntryAt) bool {
+	_ = t.deps.Entries.EachAbout(string(ledger.TalkSubject(repo)), "", func(store.EntryAt) bool {
 		has = true
 		return false
 	})

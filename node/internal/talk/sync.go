@@ -11,14 +11,18 @@ import (
 	"github.com/opencontainers/go-digest"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/attachments"
-	"github.com/dockchains/dockchain/node/internal/peers"
 )
 
 const (
-	// syncDebounce is how long a flood of entries is put together, and trustPollInterval how often the node looks whether its user trusts others.
-	syncDebounce, trustPollInterval = 200 * time.Millisecond, 5 * time.Second
+	// syncDebounce is how long new entries are collected into one sync.
+	syncDebounce = 200 * time.Millisecond
+	// trustPollInterval is how often the user's circle is checked for changes.
+	trustPollInterval = 5 * time.Second
+	// minRetryDelay and maxRetryDelay bound the backoff for downloading or delivering a text.
+	minRetryDelay, maxRetryDelay = time.Second, 5 * time.Minute
 	// roundTimeout bounds the fetching of one round, so that texts that nobody has hold nothing up.
 	roundTimeout = 20 * time.Second
 	// maxLogRequests bounds the logs that are asked for at once.
@@ -63,7 +67,7 @@ func (t *Talk) document(x *message) (ledger.TalkText, bool) {
 	return t.check(x, b)
 }
 
-// withinQuota are the texts that have room here, the most trusted first.
+// withinQuota returns the texts that fit into maxStoredBytes, most trusted first.
 func withinQuota(all []boardView) (texts []*message) {
 	for _, s := range all {
 		for _, th := range s.threads {
@@ -165,7 +169,7 @@ func (t *Talk) requestLogs(ctx context.Context, authors []ledger.AuthorID) {
 	}
 }
 
-// Run keeps the texts up to what is shown, and delivers private ones, until ctx ends.
+// Run downloads visible texts, deletes the others and delivers private texts, until ctx ends.
 func (t *Talk) Run(ctx context.Context) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
@@ -194,21 +198,23 @@ func (t *Talk) Run(ctx context.Context) {
 			}
 			work <- all
 			t.notify()
-			peers.Sleep(ctx, syncDebounce)
+			retry.Sleep(ctx, syncDebounce)
 		}
 	}
 }
 
-// fetchAttempt is the last one for a text. Each has its own pause, so that texts that nobody has cause little traffic.
+// A fetchAttempt is the last attempt to download a text. Each text has its own backoff, so that unavailable texts
+// cause little traffic.
 type fetchAttempt struct {
-	at      time.Time
-	backoff time.Duration
+	at    time.Time
+	delay time.Duration
 }
 
-// runFetch fetches what is missing of the latest talk, again and again, and announces what is here.
+// runFetch downloads the texts missing from the latest views, with retries, and announces their repositories.
 func (t *Talk) runFetch(ctx context.Context, work chan []boardView) {
 	var all []boardView
 	var again <-chan time.Time
+	backoff := retry.Backoff{Min: minRetryDelay, Max: maxRetryDelay}
 	announced, tries := map[string]bool{}, map[digest.Digest]fetchAttempt{}
 	for {
 		select {
@@ -222,8 +228,8 @@ func (t *Talk) runFetch(ctx context.Context, work chan []boardView) {
 		tries, again = map[digest.Digest]fetchAttempt{}, nil
 		for _, x := range t.missing(all) {
 			last := before[x.Text]
-			if time.Since(last.at) >= last.backoff {
-				due, last = append(due, x), fetchAttempt{time.Now(), min(max(2*last.backoff, time.Second), 5*time.Minute)}
+			if time.Since(last.at) >= last.delay {
+				due, last = append(due, x), fetchAttempt{time.Now(), backoff.Next(last.delay)}
 			}
 			tries[x.Text] = last
 		}

@@ -47,14 +47,14 @@ func (t *Talk) release(ctx context.Context, repo, tag string) (index.Record, err
 	return t.deps.Catalog.Newest(ctx, owner, name, func(has string) bool { return has == tag || tag == "" && !strings.HasPrefix(has, "sha256-") })
 }
 
-// subjectName names a repository, with the tag under which an image came out last in it.
+// subjectName returns the display name of repo, with the tag of the latest release of image in it.
 func (t *Talk) subjectName(repo string, image digest.Digest) string {
 	owner, name := ownerOf(repo)
 	text := t.deps.Catalog.NameOf(owner) + "/" + name
 	if image == "" {
 		return text
 	}
-	places, _ := t.deps.Store.ReleasesOfDigestBy(image, owner) // else it has no tag
+	places, _ := t.deps.Entries.ReleasesOfDigestBy(image, owner) // else it has no tag
 	for _, at := range slices.Backward(places) {
 		if e, _, err := t.deps.Catalog.EntryAt(store.EntryAt(at)); err == nil && e.Release != nil && e.Release.Repo == name {
 			return text + ":" + e.Release.Tag

@@ -1,0 +1,60 @@
+package talk
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/ledger"
+)
+
+// maxBoards limits the cached boards of untracked repositories.
+const maxBoards = 1000
+
+// A boardCache holds boards by AUTHOR-ID/REPO. The boards of tracked repositories are pinned, because every sync reads
+// them and the inbox points to their messages. It is not safe for concurrent use.
+type boardCache struct {
+	pinned map[string]*board
+	recent *cache.LRU[string, *board]
+}
+
+func newBoardCache() *boardCache {
+	return &boardCache{pinned: map[string]*board{}, recent: cache.New[string, *board](maxBoards)}
+}
+
+// get returns the board of repo. If there is none, it adds an empty one that is marked as stale.
+func (c *boardCache) get(repo string) *board {
+	if b, ok := c.pinned[repo]; ok {
+		return b
+	}
+	b, ok := c.recent.Get(repo)
+	if !ok {
+		b = &board{repo: repo, byAuthor: map[ledger.AuthorID][]*message{}, isStale: true}
+		c.recent.Set(repo, b)
+	}
+	return b
+}
+
+// pin protects the board of repo from eviction.
+func (c *boardCache) pin(repo string) {
+	c.pinned[repo] = c.get(repo)
+	c.recent.Delete(repo)
+}
+
+// matching returns the board of repo if it is cached, or all boards if repo is "".
+func (c *boardCache) matching(repo string) []*board {
+	if repo == "" {
+		all := slices.Collect(maps.Values(c.pinned))
+		for _, b := range c.recent.All() {
+			all = append(all, b)
+		}
+		return all
+	}
+	if b, ok := c.pinned[repo]; ok {
+		return []*board{b}
+	}
+	if b, ok := c.recent.Peek(repo); ok {
+		return []*board{b}
+	}
+	return nil
+}

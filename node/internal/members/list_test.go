@@ -9,23 +9,25 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
+	"github.com/dockchains/dockchain/node/kv"
 )
 
 // A bench is a node that gets logs which no honest node would send.
 type bench struct {
 	*List
 	t       *testing.T
-	here    *nodetest.Stores
+	here    *nodetest.MemLogs
 	founder *nodetest.Author
 }
 
 func newBench(t *testing.T) *bench {
 	t.Helper()
-	b := &bench{t: t, here: nodetest.OpenStores(t), founder: nodetest.NewAuthor(t)}
+	b := &bench{t: t, here: nodetest.NewMemLogs(t), founder: nodetest.NewAuthor(t)}
 	i := sample(t)
 	i.Founder = b.founder.ID
 	var err error
-	if b.List, err = OpenList(ListConfig{Invitation: i, Me: b.here.Me.ID}, ListDeps{Store: b.here.Store.Storage(), Subjects: b.here.Store, Ledger: b.here.Ledger, Now: time.Now}, nodetest.DiscardLogger); err != nil {
+	deps := ListDeps{Store: &kv.Mem{}, Subjects: b.here, Ledger: b.here.Ledger, Now: time.Now}
+	if b.List, err = OpenList(ListConfig{Invitation: i, Me: b.here.Named("me").ID}, deps, nodetest.DiscardLogger); err != nil {
 		t.Fatal(err)
 	}
 	return b
@@ -70,7 +72,10 @@ func (b *bench) leaves(a *nodetest.Author) [][]byte {
 func (b *bench) hear(a *nodetest.Author) {
 	b.t.Helper()
 	nodetest.ImportLog(b.t, b.here.Ledger, a)
-	err := b.here.Ledger.EntriesOf(b.t.Context(), a.ID, 0, func(e *ledger.Entry) error { return b.here.Store.NoteAbout(e) })
+	err := b.here.Ledger.EntriesOf(b.t.Context(), a.ID, 0, func(e *ledger.Entry) error {
+		b.here.Index(e)
+		return nil
+	})
 	if _, rerr := b.reload(); err != nil || rerr != nil {
 		b.t.Fatal(err, rerr)
 	}

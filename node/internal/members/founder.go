@@ -129,7 +129,8 @@ func (s *Service) Remove(ctx context.Context, req RemoveRequest) (appended autho
 	case len(all) == 0:
 		return appended, fmt.Errorf("%w: %s has no member %s", errdefs.ErrNoMember, s.list.cfg.LocalName, name)
 	case all[0] == snap.members[0]:
-		return appended, fmt.Errorf("%w: %s founded %s and cannot be removed", errdefs.ErrBadRequest, name, s.list.cfg.LocalName)
+		return appended, fmt.Errorf("%w: %s founded %s and cannot be removed",
+			errdefs.ErrBadRequest, name, s.list.cfg.LocalName)
 	case req.Propose: // a proposal is one entry: the newest key goes first
 		all = all[len(all)-1:]
 	}

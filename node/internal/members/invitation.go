@@ -24,7 +24,7 @@ const (
 	Scheme = "dockchain:"
 	// MaxText bounds the text that an invitation is looked for in, such as a whole mail.
 	MaxText = 64 << 10
-	// MaxName bounds the name of a network, so that its protocols' names have room for what comes of the secret.
+	// MaxName limits the length of a network's name, so that protocol names can hold the suffix of WireName.
 	MaxName = 24
 	// MaxAddresses bounds the addresses in an invitation.
 	MaxAddresses = 3
@@ -66,7 +66,8 @@ func NewNetwork(network, member string) (Invitation, error) {
 // withNewKey is an invitation to the same network with a new key.
 func (i Invitation) withNewKey(member string, until time.Time) (_ Invitation, err error) {
 	if ledger.CheckMemberName(member) != nil {
-		return Invitation{}, fmt.Errorf("%w: a member's name is at most %d letters and digits, with - or _ between them, and not me or localhost", errdefs.ErrBadRequest, ledger.MaxMemberName)
+		return Invitation{}, fmt.Errorf("%w: a member's name is at most %d letters and digits, with - or _ between them, and not me or localhost",
+			errdefs.ErrBadRequest, ledger.MaxMemberName)
 	}
 	if member == i.Network {
 		return Invitation{}, fmt.Errorf("%w: a member cannot have the name of the network", errdefs.ErrBadRequest)
@@ -82,7 +83,8 @@ func CheckName(name string) error {
 	case name == "public" || name == "me" || name == "localhost":
 		return fmt.Errorf("%w: a private network cannot be called %s", errdefs.ErrBadRequest, name)
 	case len(name) > MaxName || ledger.CheckMemberName(name) != nil || ledger.CheckNetwork(name) != nil:
-		return fmt.Errorf("%w: a network's name is at most %d lower-case letters and digits, with - or _ between them, and no dot", errdefs.ErrBadRequest, MaxName)
+		return fmt.Errorf("%w: a network's name is at most %d lower-case letters and digits, with - or _ between them, and no dot",
+			errdefs.ErrBadRequest, MaxName)
 	}
 	return nil
 }

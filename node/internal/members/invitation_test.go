@@ -69,7 +69,8 @@ func TestDamagedInvitations(t *testing.T) {
 			}
 		}
 	}
-	if shown := fmt.Sprintf("%v %+v %#v %s %x", i, i, &i, i, i); strings.Count(shown, "the invitation of bob to acme") != 5 {
+	if shown := fmt.Sprintf("%v %+v %#v %s %x",
+		i, i, &i, i, i); strings.Count(shown, "the invitation of bob to acme") != 5 {
 		t.Errorf("printed, it is %s", shown)
 	}
 }

@@ -27,7 +27,8 @@ func newBench(t *testing.T) *bench {
 	i.Founder = b.founder.ID
 	var err error
 	deps := ListDeps{Store: &kv.Mem{}, Subjects: b.here, Ledger: b.here.Ledger, Now: time.Now}
-	if b.List, err = OpenList(ListConfig{Invitation: i, Me: b.here.Named("me").ID}, deps, nodetest.DiscardLogger); err != nil {
+	cfg := ListConfig{Invitation: i, Me: b.here.Named("me").ID}
+	if b.List, err = OpenList(cfg, deps, nodetest.DiscardLogger); err != nil {
 		t.Fatal(err)
 	}
 	return b

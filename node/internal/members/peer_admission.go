@@ -74,7 +74,8 @@ func (l *List) checkActive(who ledger.Member) error {
 func isExpired(until, now time.Time) bool { return !until.IsZero() && !now.Before(until) }
 
 func expiredError(member, network string, until time.Time) error {
-	return fmt.Errorf("the invitation of %s to %s expired on %s", member, network, until.UTC().Format("2006-01-02 15:04 UTC"))
+	return fmt.Errorf("the invitation of %s to %s expired on %s",
+		member, network, until.UTC().Format("2006-01-02 15:04 UTC"))
 }
 
 // Heard implements p2p.Members. An answer to the key of an earlier invitation may arrive late, and does not count.

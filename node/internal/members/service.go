@@ -52,7 +52,13 @@ func NewService(list *List, deps ServiceDeps) *Service {
 // Network returns this node's status in the network.
 func (s *Service) Network() Network {
 	i, snap := s.list.Invitation(), s.list.snapshot.Load()
-	n := Network{Name: s.list.cfg.LocalName, Private: true, Member: i.Member, Until: i.Until, Founder: string(i.Founder)}
+	n := Network{
+		Name:    s.list.cfg.LocalName,
+		Private: true,
+		Member:  i.Member,
+		Until:   i.Until,
+		Founder: string(i.Founder),
+	}
 	n.State, n.Reason = s.list.state(s.deps.Host)
 	if own := snap.member(i.publicKey()); own != nil {
 		n.May, n.Until = snap.permissionOf(own), own.Until

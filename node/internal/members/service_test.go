@@ -159,7 +159,8 @@ func TestRemovalKeepsKnownEntries(t *testing.T) {
 			w.check(alice.remove("bob"))
 			head, err := w.Ledger.Head(bob.me.ID)
 			w.check(err)
-			if err := alice.list.CheckAppend(bob.me.ID, 0, make([][]byte, head.Size+tt.extra)); !errors.Is(err, tt.want) {
+			leaves := make([][]byte, head.Size+tt.extra)
+			if err := alice.list.CheckAppend(bob.me.ID, 0, leaves); !errors.Is(err, tt.want) {
 				t.Errorf("CheckAppend: got %v, want %v", err, tt.want)
 			}
 		})
@@ -184,8 +185,8 @@ func TestAuthorNames(t *testing.T) {
 			w.check(first.signMembership())
 			time.Sleep(time.Second)
 			w.check(second.signMembership())
-			id := second.me.ID
-			want := map[ledger.AuthorID]string{alice.me.ID: "alice", first.me.ID: "bob", id: "bob-" + string(id[len(id)-8:])}
+			suffixed := "bob-" + string(second.me.ID[len(second.me.ID)-8:])
+			want := map[ledger.AuthorID]string{alice.me.ID: "alice", first.me.ID: "bob", second.me.ID: suffixed}
 			if got := alice.list.Names(); !maps.Equal(got, want) {
 				t.Errorf("Names = %v, want %v", got, want)
 			}

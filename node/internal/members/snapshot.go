@@ -70,7 +70,9 @@ func readSnapshot(index subjectIndex, l *ledger.Ledger, founder ledger.AuthorID)
 		}
 	}
 	for i, m := range out.members {
-		m.authors = slices.SortedFunc(slices.Values(since[keyID(m.Key)]), func(a, b author) int { return cmp.Or(cmp.Compare(a.since, b.since), cmp.Compare(a.id, b.id)) })
+		m.authors = slices.SortedFunc(slices.Values(since[keyID(m.Key)]), func(a, b author) int {
+			return cmp.Or(cmp.Compare(a.since, b.since), cmp.Compare(a.id, b.id))
+		})
 		if i == 0 {
 			m.authors = slices.Insert(m.authors, 0, author{id: founder})
 		}
@@ -121,8 +123,8 @@ func (s *snapshot) add(led *ledger.Ledger, e *ledger.Entry, m ledger.Member) err
 // suffixSize is the length of the ID suffix that distinguishes a member's additional authors.
 const suffixSize = 8
 
-// assignNames gives a name to the earliest author of the latest member who has that name and an author. An author of several
-// members has the latest one's name, and is found by all.
+// assignNames gives each name to the earliest author of the newest member who has that name and an author. An author
+// that belongs to several members is shown under the newest one's name, but all their names resolve to it.
 func (s *snapshot) assignNames() {
 	s.names, s.authors = map[ledger.AuthorID]string{}, map[string]ledger.AuthorID{}
 	for _, m := range slices.Backward(s.members) {

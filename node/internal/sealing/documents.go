@@ -68,7 +68,8 @@ func (s *Sealer) Seal(ctx context.Context, req SealRequest) (none authorlog.Appe
 	}
 	box, err := sealed.Encrypt(plain, append(recipients[:len(readers)], own.Recipient().String())...)
 	if err == nil && len(box) > sealed.MaxDocument {
-		err = fmt.Errorf("%w: the sealed document has %d bytes, the limit is %d", errdefs.ErrBadRequest, len(box), sealed.MaxDocument)
+		err = fmt.Errorf("%w: the sealed document has %d bytes, the limit is %d",
+			errdefs.ErrBadRequest, len(box), sealed.MaxDocument)
 	}
 	if err != nil {
 		return none, err
@@ -90,7 +91,8 @@ func (s *Sealer) Seal(ctx context.Context, req SealRequest) (none authorlog.Appe
 
 func (s *Sealer) statementOf(a *ledger.Attest) ([]byte, error) {
 	if a.Content != nil || len(a.Predicate) == 0 || a.Predicate[0] != '{' || !strings.Contains(a.PredicateType, ":") {
-		return nil, fmt.Errorf("%w: a sealed document is a JSON object, and needs a URI as its type", errdefs.ErrBadRequest)
+		return nil, fmt.Errorf("%w: a sealed document is a JSON object, and needs a URI as its type",
+			errdefs.ErrBadRequest)
 	}
 	var b bytes.Buffer
 	enc := json.NewEncoder(&b)
@@ -162,7 +164,8 @@ func (s *Sealer) documentAt(ctx context.Context, at store.EntryAt) (seal, error)
 		of, err = s.sealAt(at)
 	}
 	if err == nil && of.IsJournal() {
-		err = fmt.Errorf("%w: that entry seals a journal: use dockchain journal --all, or dockchain disclose --journal", errdefs.ErrBadRequest)
+		err = fmt.Errorf("%w: that entry seals a journal: use dockchain journal --all, or dockchain disclose --journal",
+			errdefs.ErrBadRequest)
 	}
 	return of, err
 }
@@ -202,7 +205,8 @@ func (s *Sealer) unseal(ctx context.Context, of seal) (key []byte, st statement,
 			st, err = of.parseStatement(plain)
 			return k.key, st, err
 		}
-		wrong = append(wrong, fmt.Errorf("%w: the key from %s does not open it", errdefs.ErrSealed, s.deps.Catalog.NameOf(k.from)))
+		wrong = append(wrong, fmt.Errorf("%w: the key from %s does not open it",
+			errdefs.ErrSealed, s.deps.Catalog.NameOf(k.from)))
 	}
 	return nil, st, errors.Join(append(wrong, why)...)
 }
@@ -211,7 +215,8 @@ func (s *Sealer) unseal(ctx context.Context, of seal) (key []byte, st statement,
 func (of seal) parseStatement(plain []byte) (st statement, err error) {
 	about := of.attest.Subject
 	if json.Unmarshal(plain, &st) != nil || st.Author != of.at.Author || len(st.Subject) != 1 || st.Subject[0].Digest[string(about.Algorithm())] != about.Encoded() {
-		return statement{}, fmt.Errorf("%w: the document is by another author, or about another image, than its entry says", errdefs.ErrSealed)
+		return statement{}, fmt.Errorf("%w: the document is by another author, or about another image, than its entry says",
+			errdefs.ErrSealed)
 	}
 	return st, nil
 }

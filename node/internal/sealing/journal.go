@@ -154,21 +154,22 @@ func (s *Sealer) openDays(ctx context.Context, author ledger.AuthorID, days []Lo
 	return out
 }
 
-func (have secrets) openDay(d LockedDay) ([]byte, error) {
+func (sc secrets) openDay(d LockedDay) ([]byte, error) {
 	var lock dayLock
 	if err := json.Unmarshal(d.Lock, &lock); err != nil {
 		return nil, fmt.Errorf("%w: the lock of that day is damaged", errdefs.ErrSealed)
 	}
-	keys, why := have.candidateKeys(lock.Lock, dayContext(have.seal.at.Author, d.Day.Day), &d.Day.Day)
-	if have.seal.at.Author == have.sealer.deps.Me.ID {
-		secret, _ := have.sealer.decrypt(have.seal.Own) // without it, the key is wrong
-		keys = append(keys, candidateKey{dayKey(secret, d.Day.Day), have.sealer.deps.Me.ID})
+	keys, why := sc.candidateKeys(lock.Lock, dayContext(sc.seal.at.Author, d.Day.Day), &d.Day.Day)
+	if sc.seal.at.Author == sc.sealer.deps.Me.ID {
+		secret, _ := sc.sealer.decrypt(sc.seal.Own) // without it, the key is wrong
+		keys = append(keys, candidateKey{dayKey(secret, d.Day.Day), sc.sealer.deps.Me.ID})
 	}
 	for _, k := range keys {
 		if slices.Equal(sealed.Derive(k.key, "check"), lock.Check) {
 			return k.key, nil
 		}
-		why = fmt.Errorf("%w: the key from %s does not open it", errdefs.ErrSealed, have.sealer.deps.Catalog.NameOf(k.from))
+		why = fmt.Errorf("%w: the key from %s does not open it",
+			errdefs.ErrSealed, sc.sealer.deps.Catalog.NameOf(k.from))
 	}
 	return nil, why
 }
@@ -180,7 +181,8 @@ func (s *Sealer) journalDisclosures(ctx context.Context, author ledger.AuthorID,
 	}
 	first, last := journal.DayOf(since), journal.DayOf(until.Add(-1))
 	if !since.Before(until) || last-first >= sealed.MaxDays {
-		return nil, fmt.Errorf("%w: a stretch must have begun, end after its beginning, and have at most %d days", errdefs.ErrBadRequest, sealed.MaxDays)
+		return nil, fmt.Errorf("%w: a stretch must have begun, end after its beginning, and have at most %d days",
+			errdefs.ErrBadRequest, sealed.MaxDays)
 	}
 	out.Since, out.Until = journal.Day{Day: first}.Begins(), journal.Day{Day: last + 1}.Begins()
 	s.refresh(ctx, author)
@@ -189,7 +191,8 @@ func (s *Sealer) journalDisclosures(ctx context.Context, author ledger.AuthorID,
 		return nil, err
 	}
 	if len(seals) == 0 {
-		return nil, fmt.Errorf("%w: no sealed journal of %s is known here", errdefs.ErrNotFound, s.deps.Catalog.NameOf(author))
+		return nil, fmt.Errorf("%w: no sealed journal of %s is known here",
+			errdefs.ErrNotFound, s.deps.Catalog.NameOf(author))
 	}
 	for _, of := range seals {
 		d, derive := sealed.Disclosure{Author: author, Entry: of.at.Index, Day: first, Days: last - first + 1, IsPart: author != s.deps.Me.ID}, dayKey
@@ -216,5 +219,6 @@ func (s *Sealer) journalDisclosures(ctx context.Context, author ledger.AuthorID,
 	case err != nil:
 		return nil, err
 	}
-	return nil, fmt.Errorf("%w: you are no trustee of the journal of %s", errdefs.ErrSealed, s.deps.Catalog.NameOf(author))
+	return nil, fmt.Errorf("%w: you are no trustee of the journal of %s",
+		errdefs.ErrSealed, s.deps.Catalog.NameOf(author))
 }

@@ -57,7 +57,8 @@ func (s *Sealer) checkOwnKey() error {
 	if id, err := s.identity(); err == nil && id.Recipient().String() == recipient {
 		return nil
 	}
-	return fmt.Errorf("%w: your log announces one, but %s does not have it; restore that file from a backup, or run dockchain author reader-key --replace", errdefs.ErrNoReaderKey, s.cfg.KeyFile)
+	return fmt.Errorf("%w: your log announces one, but %s does not have it; restore that file from a backup, or run dockchain author reader-key --replace",
+		errdefs.ErrNoReaderKey, s.cfg.KeyFile)
 }
 
 // ReaderKey makes a key unless there is one, and announces it.
@@ -104,7 +105,8 @@ func (s *Sealer) recipients(authors []ledger.AuthorID) (all []string, err error)
 		}
 	}
 	if without != nil {
-		return nil, fmt.Errorf("%w: %s must first run dockchain author reader-key, on a node that is online", errdefs.ErrNoReaderKey, s.formatNames(without))
+		return nil, fmt.Errorf("%w: %s must first run dockchain author reader-key, on a node that is online",
+			errdefs.ErrNoReaderKey, s.formatNames(without))
 	}
 	return all, nil
 }

@@ -76,7 +76,8 @@ type seal struct {
 func (s *Sealer) sealAt(at store.EntryAt) (seal, error) {
 	head, err := s.deps.Ledger.Head(at.Author)
 	if err != nil || at.Index >= head.Size {
-		return seal{}, fmt.Errorf("%w: entry %d of %s is not here", errdefs.ErrNotFound, at.Index, s.deps.Catalog.NameOf(at.Author))
+		return seal{}, fmt.Errorf("%w: entry %d of %s is not here",
+			errdefs.ErrNotFound, at.Index, s.deps.Catalog.NameOf(at.Author))
 	}
 	e, _, err := s.deps.Catalog.EntryAt(at)
 	if err != nil {
@@ -87,7 +88,8 @@ func (s *Sealer) sealAt(at store.EntryAt) (seal, error) {
 			return seal{found, at, a}, nil
 		}
 	}
-	return seal{}, fmt.Errorf("%w: entry %d of %s is not sealed: %s", errdefs.ErrBadRequest, at.Index, s.deps.Catalog.NameOf(at.Author), authorlog.DescribeStatement(e.Statement))
+	return seal{}, fmt.Errorf("%w: entry %d of %s is not sealed: %s",
+		errdefs.ErrBadRequest, at.Index, s.deps.Catalog.NameOf(at.Author), authorlog.DescribeStatement(e.Statement))
 }
 
 // resolveAuthors returns the distinct authors with the given names, which commas or spaces may separate.
@@ -102,7 +104,8 @@ func (s *Sealer) resolveAuthors(names []string) (all []ledger.AuthorID, err erro
 		}
 	}
 	if len(all) > sealed.MaxReaders {
-		return nil, fmt.Errorf("%w: %d people are named, the limit is %d", errdefs.ErrBadRequest, len(all), sealed.MaxReaders)
+		return nil, fmt.Errorf("%w: %d people are named, the limit is %d",
+			errdefs.ErrBadRequest, len(all), sealed.MaxReaders)
 	}
 	return all, nil
 }

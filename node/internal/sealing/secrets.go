@@ -59,11 +59,12 @@ func secretIn(d authorlog.Disclosure, day *uint32) (secret []byte, covers bool) 
 	return secret, true
 }
 
-// candidateKeys are those that may open a lock: from the trustees' parts first, and then as people gave them. why says what the parts lack.
-func (have secrets) candidateKeys(lock sealed.Lock, context string, day *uint32) (keys []candidateKey, why error) {
-	of, me := have.seal, have.sealer.deps.Me.ID
+// candidateKeys returns the keys that may open lock: first the one recovered from the trustees' parts, then those
+// that were disclosed whole. If the parts do not suffice, why says which are missing.
+func (sc secrets) candidateKeys(lock sealed.Lock, context string, day *uint32) (keys []candidateKey, why error) {
+	of, me := sc.seal, sc.sealer.deps.Me.ID
 	parts := make([][]byte, len(of.Trustees))
-	if own := have.own; own != nil {
+	if own := sc.own; own != nil {
 		if day != nil {
 			own = partOf(own, *day)
 		}
@@ -72,7 +73,7 @@ func (have secrets) candidateKeys(lock sealed.Lock, context string, day *uint32)
 		}
 	}
 	wrong := map[ledger.AuthorID]bool{}
-	for _, d := range have.disclosed {
+	for _, d := range sc.disclosed {
 		switch secret, covers := secretIn(d, day); {
 		case !covers:
 		case !d.IsPart && len(secret) == sealed.KeySize:
@@ -86,12 +87,12 @@ func (have secrets) candidateKeys(lock sealed.Lock, context string, day *uint32)
 	if key := lock.Open(parts, of.Need); key != nil && of.Need > 0 {
 		return append([]candidateKey{{key, of.at.Author}}, keys...), nil
 	}
-	return keys, have.describeMissing(parts, wrong)
+	return keys, sc.describeMissing(parts, wrong)
 }
 
-// describeMissing says who could open a seal for this author.
-func (have secrets) describeMissing(parts [][]byte, wrong map[ledger.AuthorID]bool) error {
-	s, of := have.sealer, have.seal
+// describeMissing returns an error that names the people who could open the seal for this author.
+func (sc secrets) describeMissing(parts [][]byte, wrong map[ledger.AuthorID]bool) error {
+	s, of := sc.sealer, sc.seal
 	var says []string
 	if !of.IsJournal() {
 		says = append(says, "its readers are "+s.formatNames(append([]ledger.AuthorID{of.at.Author}, of.For...)))
@@ -106,7 +107,8 @@ func (have secrets) describeMissing(parts [][]byte, wrong map[ledger.AuthorID]bo
 	}
 	switch {
 	case gave != nil:
-		says = append(says, fmt.Sprintf("too few trustees have disclosed it to you: %d are needed, and you have the part of %s, but not of %s", of.Need, s.formatNames(gave), s.formatNames(others)))
+		says = append(says, fmt.Sprintf("too few trustees have disclosed it to you: %d are needed, and you have the part of %s, but not of %s",
+			of.Need, s.formatNames(gave), s.formatNames(others)))
 	case others != nil:
 		says = append(says, fmt.Sprintf("%d of the trustees %s can disclose it", of.Need, s.formatNames(others)))
 	}

@@ -76,7 +76,8 @@ func (s *Sealer) ownPart(of seal) ([]byte, error) {
 	}
 	part, err := s.decrypt(of.Trustees[i].Box)
 	if err == nil && !of.Lock.VerifyPart(i, part, of.Context(of.at.Author)) {
-		err = fmt.Errorf("%w: your part in entry %d of %s is wrong, or belongs to something else", errdefs.ErrSealed, of.at.Index, s.deps.Catalog.NameOf(of.at.Author))
+		err = fmt.Errorf("%w: your part in entry %d of %s is wrong, or belongs to something else",
+			errdefs.ErrSealed, of.at.Index, s.deps.Catalog.NameOf(of.at.Author))
 	}
 	return part, err
 }

@@ -76,13 +76,14 @@ func (w *world) node(name string) *testNode {
 	}
 	n := &testNode{world: w, me: w.Named(name)}
 	home, net := w.t.TempDir(), fakeNet{world: w, id: peer.ID(name)}
+	peerDeps := peers.Deps{Net: net, Reputation: reputation.New(reputation.Config{})}
 	var err error
 	n.Talk, err = New(Config{Home: home}, Deps{
 		Me:      n.me,
 		Store:   &kv.Mem{},
 		Ledger:  w.Ledger,
 		Net:     net,
-		Peers:   peers.New(peers.Deps{Net: net, Reputation: reputation.New(reputation.Config{})}, nodetest.DiscardLogger),
+		Peers:   peers.New(peerDeps, nodetest.DiscardLogger),
 		Catalog: w,
 		Syncer:  w,
 		Signer:  n,

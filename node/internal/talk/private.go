@@ -54,7 +54,8 @@ func (t *Talk) queuePrivate(ctx context.Context, doc ledger.TalkText) (Done, err
 		return Done{}, err
 	}
 	if keys, _ := t.deps.Ledger.Keys(t.deps.Me.ID); keys.Threshold > 1 {
-		return Done{}, fmt.Errorf("%w: several people must sign for your author, so send it as an author of your own", errdefs.ErrBadRequest)
+		return Done{}, fmt.Errorf("%w: several people must sign for your author, so send it as an author of your own",
+			errdefs.ErrBadRequest)
 	}
 	owner, _ := ownerOf(doc.Repo)
 	doc.At = t.deps.Clock.Now().UTC().Truncate(time.Second)
@@ -84,7 +85,8 @@ func (t *Talk) replyToPrivate(d digest.Digest, req ReplyRequest) (Done, error) {
 	case req.Close:
 		return Done{Thread: id, Says: "it is deleted here"}, t.forget(t.private.Remove, d)
 	}
-	return Done{}, fmt.Errorf("%w: a private text has no thread: answer by the means that it names, and delete it with --close", errdefs.ErrBadRequest)
+	return Done{}, fmt.Errorf("%w: a private text has no thread: answer by the means that it names, and delete it with --close",
+		errdefs.ErrBadRequest)
 }
 
 func (t *Talk) retractPrivate(d digest.Digest) (Done, error) {

@@ -257,7 +257,8 @@ func (t *Talk) find(id string) (f threadMatch, err error) {
 	}
 	switch {
 	case err == nil && len(ids) == 0:
-		err = fmt.Errorf("%w: no thread here is called %s; dockchain talk AUTHOR/REPO lists those of a repository", errdefs.ErrNotFound, id)
+		err = fmt.Errorf("%w: no thread here is called %s; dockchain talk AUTHOR/REPO lists those of a repository",
+			errdefs.ErrNotFound, id)
 	case len(ids) > 1:
 		err = fmt.Errorf("%w: %s can mean %s", errdefs.ErrBadRequest, id, strings.Join(ids, " or "))
 	}

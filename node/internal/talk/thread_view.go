@@ -19,7 +19,8 @@ import (
 func (t *Talk) repoOf(ctx context.Context, name string) (repo, version string, err error) {
 	target, err := t.deps.Catalog.ParseTarget(name)
 	if err == nil && target.Magnet != nil {
-		err = fmt.Errorf("%w: name the image as AUTHOR/REPO, as dockchain show does for this link", errdefs.ErrBadRequest)
+		err = fmt.Errorf("%w: name the image as AUTHOR/REPO, as dockchain show does for this link",
+			errdefs.ErrBadRequest)
 	}
 	if err != nil {
 		return "", "", err
@@ -33,7 +34,8 @@ func (t *Talk) repoOf(ctx context.Context, name string) (repo, version string, e
 		o, err = t.deps.Ledger.Ownership(owner, ref.Repo)
 	}
 	if err == nil && !o.Owned && o.Transferred == "" {
-		err = fmt.Errorf("%w: %s has no repository %s, as far as this node knows", errdefs.ErrNotFound, t.deps.Catalog.NameOf(owner), ref.Repo)
+		err = fmt.Errorf("%w: %s has no repository %s, as far as this node knows",
+			errdefs.ErrNotFound, t.deps.Catalog.NameOf(owner), ref.Repo)
 	}
 	if version = ref.Digest.String(); version == "" && strings.HasSuffix(strings.TrimSpace(name), ":"+ref.Tag) {
 		version = ref.Tag
@@ -78,7 +80,8 @@ func (t *Talk) awaitedAuthor(repo string) string {
 	status, _ := t.deps.Signer.Author(context.Background(), string(owner))
 	switch {
 	case o.Transferred != "":
-		return fmt.Sprintf("%s, who gave the repository away: ask about %s/%s", who, t.deps.Catalog.NameOf(o.Transferred), name)
+		return fmt.Sprintf("%s, who gave the repository away: ask about %s/%s",
+			who, t.deps.Catalog.NameOf(o.Transferred), name)
 	case status.Retired:
 		return who + ", who has retired and cannot answer"
 	case status.Frozen != "":

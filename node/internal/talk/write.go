@@ -128,7 +128,8 @@ func (t *Talk) startThread(ctx context.Context, repo, version string, req SayReq
 	if s := all[0]; !t.isMine(repo) && s.off {
 		return Done{}, fmt.Errorf("%w: %s takes no questions", errdefs.ErrNoQuestions, t.subjectName(repo, ""))
 	} else if !t.isMine(repo) && s.redirect != "" {
-		return Done{}, fmt.Errorf("%w: %s takes them at %s", errdefs.ErrNoQuestions, t.subjectName(repo, ""), s.redirect)
+		return Done{}, fmt.Errorf("%w: %s takes them at %s",
+			errdefs.ErrNoQuestions, t.subjectName(repo, ""), s.redirect)
 	}
 	return t.write(ctx, doc, ledger.Talk{}, req.Way)
 }
@@ -179,7 +180,8 @@ func (t *Talk) checkWrite(said ledger.Talk) error {
 	}
 	today := slices.DeleteFunc(slices.Clone(b.byAuthor[t.deps.Me.ID]), func(x *message) bool { return x.Act != "" || x.At.Unix()/86400 != said.At.Unix()/86400 })
 	if len(today) >= maxPerDay && !t.isMine(said.Repo) {
-		return fmt.Errorf("%w: you can write %d texts a day (UTC) about one repository", errdefs.ErrNoQuestions, maxPerDay)
+		return fmt.Errorf("%w: you can write %d texts a day (UTC) about one repository",
+			errdefs.ErrNoQuestions, maxPerDay)
 	}
 	return nil
 }
@@ -187,7 +189,8 @@ func (t *Talk) checkWrite(said ledger.Talk) error {
 // signAction signs a decision of a repository's author, or a take-back, and deletes what is not shown any more.
 func (t *Talk) signAction(ctx context.Context, said ledger.Talk, way authorlog.Way, says string) (Done, error) {
 	if said.Act != ledger.TalkTakeBack && !t.isMine(said.Repo) {
-		return Done{}, fmt.Errorf("%w: only the author of %s decides that", errdefs.ErrNotYours, t.subjectName(said.Repo, ""))
+		return Done{}, fmt.Errorf("%w: only the author of %s decides that",
+			errdefs.ErrNotYours, t.subjectName(said.Repo, ""))
 	}
 	said.At = t.deps.Clock.Now().UTC().Truncate(time.Second)
 	signed, err := t.sign(ctx, said, way)
@@ -277,7 +280,8 @@ func (t *Talk) lastRead(f threadMatch) (to *message, err error) {
 		}
 	}
 	if to == nil && len(his) > 0 {
-		return nil, fmt.Errorf("%w: its text has not arrived yet, and your answer would publish it unread", errdefs.ErrNotFound)
+		return nil, fmt.Errorf("%w: its text has not arrived yet, and your answer would publish it unread",
+			errdefs.ErrNotFound)
 	}
 	return to, nil
 }

@@ -1,0 +1,31 @@
+package exchange_test
+
+import (
+	"testing"
+
+	"github.com/dockchains/dockchain/node"
+	"github.com/dockchains/dockchain/node/internal/nodetest"
+)
+
+// The Exchange of a node has its own copy of the author, which must follow key rotations.
+func TestMeFollowsKeyRotation(t *testing.T) {
+	t.Parallel()
+	n, err := node.OpenOffline(node.Config{Home: t.TempDir(), Network: "test", WorkBits: -1}, nodetest.DiscardLogger)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer n.Close()
+	x := n.Exchange()
+	for i := range 2 {
+		next, err := x.Me.Files.Next()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := x.RotateKeys(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		if got, want := x.Me.Key.Public().Fingerprint(), next.Public().Fingerprint(); got != want {
+			t.Errorf("after rotation %d, Me.Key is %s, want %s", i+1, got, want)
+		}
+	}
+}

@@ -6,13 +6,13 @@ import (
 	"github.com/dockchains/dockchain/node/internal/images"
 )
 
-// From contents.
+// The contents of an image.
 type (
 	Contents        = images.Contents
 	ContentsRequest = images.ContentsRequest
 )
 
-// Contents tells what an image is made of, which need not be here.
+// Contents describes the contents of an image, which need not be local.
 func (x *Exchange) Contents(ctx context.Context, req ContentsRequest) (Contents, error) {
 	return x.services().ContentsReader.Read(ctx, req)
 }

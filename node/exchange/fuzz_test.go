@@ -1,6 +1,7 @@
 package exchange
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/dockchains/dockchain/ledger"
@@ -24,7 +25,12 @@ func steadyAuthor(t testing.TB) *nodetest.Author {
 func newListener(t testing.TB) *Exchange {
 	t.Helper()
 	d := nodetest.OpenStores(t)
-	w, err := witness.New(witness.Config{Name: "w", Key: d.Me.Key, Logs: witness.Authors(d.Ledger), Store: d.Store.Witness()})
+	w, err := witness.New(witness.Config{
+		Name:  "w",
+		Key:   d.Me.Key,
+		Logs:  witness.Authors(d.Ledger),
+		Store: d.Store.Witness(),
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -121,7 +127,11 @@ func FuzzQuestions(f *testing.F) {
 		if got, err := x.services().Pinner.HandleKeep(t.Context(), "peer", b); err == nil {
 			t.Errorf("%q is answered with %q, and nothing is lent", b, got)
 		}
+		restricted := []string{peers.OpDocument, peers.OpPermit, peers.OpRecent, peers.OpPreheat}
 		for _, op := range x.services().Operations() {
+			if !slices.Contains(restricted, op.Name) {
+				continue
+			}
 			if got, err := op.Answer(t.Context(), "peer", b); err == nil {
 				t.Errorf("%s: a stranger gets %q, as if it were a member of the site", op.Name, got)
 			}

@@ -28,12 +28,12 @@ func (x *Exchange) KeepJournal(ctx context.Context, j Journal) {
 	x.services().Witnesses.RunJournalCosigning(ctx, j)
 }
 
-// CheckJournal asks them what they saw of it.
+// CheckJournal asks this author's witnesses what they have seen of j.
 func (x *Exchange) CheckJournal(ctx context.Context, j SignedJournal) []JournalSeen {
 	return x.services().Witnesses.CheckJournal(ctx, j)
 }
 
-// KnownJournals asks them which journals of this author they cosigned.
+// KnownJournals asks this author's witnesses which of its journals they have cosigned.
 func (x *Exchange) KnownJournals(ctx context.Context, j authorlog.JournalQuerySigner) []witness.KnownJournal {
 	return x.services().Witnesses.KnownJournals(ctx, j)
 }
@@ -41,5 +41,5 @@ func (x *Exchange) KnownJournals(ctx context.Context, j authorlog.JournalQuerySi
 // JournalCosignedBy is how many entries witnesses have seen, and how many of them have.
 func JournalCosignedBy(seen []JournalSeen) (size uint64, by int) { return authorlog.CosignedBy(seen) }
 
-// HasWitnesses tells whether there are any to ask.
+// HasWitnesses reports whether any witnesses are configured.
 func (x *Exchange) HasWitnesses() bool { return len(x.services().Witnesses.Set.Clients) > 0 }

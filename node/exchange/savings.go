@@ -18,26 +18,16 @@ func (x *Exchange) Savings(ctx context.Context, req FiguresRequest) ([]RegistryF
 	return x.services().Transfers.Savings.Savings(ctx, req)
 }
 
-// SavingsSince are those since the start by registry, of which there are not many, for metrics.
+// SavingsSince returns the pull statistics of each registry since the start, for metrics.
 func (x *Exchange) SavingsSince() map[string]PullFigures {
 	return x.services().Transfers.Savings.Totals()
 }
 
-// Gives is told by what name a client gets something that was not pushed here, and whether it
-// had not to be waited for. What it gives counts the bytes as they go.
+// Gives returns a function that counts the bytes of pulled content served to a client under name. If here is set,
+// the client did not have to wait for them.
 func (x *Exchange) Gives(name string, here bool) (count func(n int64)) {
-	registry := transfers.ReleasedLabel
-	if x.services().Puller.IsThirdParty(name) {
-		registry = transfers.RegistryOf(name)
-	}
-	return func(n int64) { x.services().Transfers.Savings.AddServed(registry, n, here) }
+	return x.services().Puller.ServedCounter(name, here)
 }
 
-// today are the figures of this day, nil where nobody pulled anything.
-func (x *Exchange) today() (*PullFigures, error) {
-	f, err := x.services().Transfers.Savings.Today()
-	if err != nil || f.Pulls == 0 {
-		return nil, err
-	}
-	return &f, nil
-}
+// Found returns how many bytes of fetched layers were copied from local layers since the start.
+func (x *Exchange) Found() int64 { return x.services().Updater.ReusedBytes.Load() }

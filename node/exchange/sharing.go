@@ -12,8 +12,8 @@ type (
 	SharedImage  = mirror.Shared
 )
 
-// Share gives an image of another registry to everybody, and says in this author's log what its
-// tag is today.
+// Share shares an image of another registry with everyone, and records its tag's current digest in this author's
+// log.
 func (x *Exchange) Share(ctx context.Context, req ShareRequest, report func(Progress)) (SharedImage, error) {
 	return x.services().Sharer.Share(ctx, req, report)
 }
@@ -23,7 +23,7 @@ func (x *Exchange) Shares(ctx context.Context) ([]SharedImage, error) {
 	return x.services().Sharer.Shares(ctx)
 }
 
-// Unshare ends that an image is given to others. What was signed stays.
+// Unshare stops sharing an image. Signed entries remain.
 func (x *Exchange) Unshare(ctx context.Context, name string) error {
 	return x.services().Sharer.Unshare(ctx, name)
 }

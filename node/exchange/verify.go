@@ -6,7 +6,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/trustpolicy"
 )
 
-// From verifying.
+// Image verification.
 type (
 	Verified      = trustpolicy.Verified
 	VerifyRequest = trustpolicy.VerifyRequest
@@ -23,12 +23,12 @@ func (x *Exchange) Verify(ctx context.Context, text string, report func(Progress
 	return x.services().Verifier.VerifyImage(ctx, VerifyRequest{Target: text}, report)
 }
 
-// VerifyImage is Verify with more to say.
+// VerifyImage is like Verify, with options.
 func (x *Exchange) VerifyImage(ctx context.Context, req VerifyRequest, report func(Progress)) (Verified, error) {
 	return x.services().Verifier.VerifyImage(ctx, req, report)
 }
 
-// VerifyAll tells of each image that the Docker Engine has whether it may be used.
+// VerifyAll reports for each image in the Docker Engine whether it may be used.
 func (x *Exchange) VerifyAll(ctx context.Context, report func(Progress)) (CheckedAll, error) {
 	return x.services().Verifier.VerifyAll(ctx, report)
 }

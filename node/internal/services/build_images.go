@@ -6,7 +6,6 @@ import (
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/trustpolicy"
-	"github.com/dockchains/dockchain/node/internal/views"
 )
 
 // buildImages builds the services that seed, fetch and publish signed images.
@@ -239,21 +238,5 @@ func (s *Services) buildVerification(_ Config, deps Deps) error {
 		Puller:    s.Puller,
 		People:    s.Approver.People,
 	}, s.Log)
-	return nil
-}
-
-// buildViews builds the queries that combine several services.
-func (s *Services) buildViews(_ Config, deps Deps) error {
-	s.Images = views.NewImages(views.ImagesDeps{
-		Ledger:    deps.Ledger,
-		Index:     deps.Index,
-		Validator: s.Validator,
-		Catalog:   s.Catalog,
-		Quotas:    s.Quotas,
-		Seeder:    s.Seeder,
-		Documents: s.Documents,
-		Approver:  s.Approver,
-		Rater:     s.Rater,
-	})
 	return nil
 }

@@ -79,8 +79,10 @@ type Services struct {
 	Collector *retention.Collector
 	Preheater *retention.Preheater
 
-	Images views.Images
-	Copier *journalcopies.Copier
+	Images       views.Images
+	StatusReader *views.StatusReader
+	Prover       *views.Prover
+	Copier       *journalcopies.Copier
 
 	// The rest is nil without Config.Features.
 	Stamper  *timestamps.Stamper

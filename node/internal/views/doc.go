@@ -1,4 +1,3 @@
-// Package views has the documents that a node's doors give to people and programs, where they
-// belong to no single room: searches and descriptions of images, its status, repositories,
-// statistics and events.
+// Package views defines and assembles the API responses that draw on several services: search results, image
+// descriptions, signature proofs, node status, repositories, statistics and events.
 package views

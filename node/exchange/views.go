@@ -2,7 +2,7 @@ package exchange
 
 import "github.com/dockchains/dockchain/node/internal/views"
 
-// From views.
+// Status, statistics and registry events.
 type (
 	JournalEndpoint    = views.JournalEndpoint
 	KeptEventsRequest  = views.KeptEventsRequest
@@ -25,7 +25,7 @@ type (
 	Addresses          = views.Addresses
 )
 
-// From views.
+// Event lists, event actions and sort orders.
 const (
 	OddEvents    = views.OddEvents
 	DeadEvents   = views.DeadEvents

@@ -24,25 +24,9 @@ func (x *Exchange) CopyJournal(ctx context.Context, j *journal.Journal, to []str
 	return x.services().Copier.Bring(ctx, j, to)
 }
 
-// JournalsCopied tells who keeps a copy of a journal of so many entries, and of whom this node
-// keeps one.
+// JournalsCopied returns the nodes that copy this node's journal, which has size entries, and the copies kept here.
 func (x *Exchange) JournalsCopied(size uint64) (to []JournalCopiedTo, here []JournalCopy) {
-	for _, t := range x.services().Copier.Targets(size) {
-		to = append(to, JournalCopiedTo(t))
-	}
-	if x.JournalCopying.Keeper == nil {
-		return to, nil
-	}
-	for _, s := range x.JournalCopying.Keeper.List() {
-		c := JournalCopy{
-			Author: string(s.Author), Name: x.services().Catalog.NameOf(s.Author), Entries: s.Entries, Heard: s.Heard, Silent: s.Silent, Wrong: s.Wrong, Missed: s.Missed,
-		}
-		if s.Wrong != "" {
-			c.Since = &s.Since
-		}
-		here = append(here, c)
-	}
-	return to, here
+	return x.services().StatusReader.JournalCopies(size)
 }
 
 // Entries of the journals of several machines.
@@ -51,8 +35,10 @@ type (
 	HostEntries = journalcopies.HostEntries
 )
 
-// AllJournals gives the last entries of this node's journal and of those that are copied here, by
-// time, or those behind where a request before ended; then it waits for one.
-func (x *Exchange) AllJournals(ctx context.Context, own *journal.Journal, f journal.Filter, from copies.Ends, limit int, wait time.Duration) (HostEntries, error) {
+// AllJournals returns the latest entries of this node's journal and of the copies here, ordered by time. With from,
+// it continues an earlier call, and waits for a new entry.
+func (x *Exchange) AllJournals(
+	ctx context.Context, own *journal.Journal, f journal.Filter, from copies.Ends, limit int, wait time.Duration,
+) (HostEntries, error) {
 	return x.services().Copier.All(ctx, own, f, from, limit, wait)
 }

@@ -20,7 +20,7 @@ func (x *Exchange) TagsOf(_ context.Context, name string, d digest.Digest) ([]st
 	return x.services().Catalog.TagsOf(name, d)
 }
 
-// Repositories lists those that this node's author released likewise, as "me/app".
+// Repositories lists up to limit repositories of this node's author after the given one, in the form "me/app".
 func (x *Exchange) Repositories(_ context.Context, after string, limit int) ([]string, error) {
 	return x.services().Catalog.OwnRepositories(after, limit)
 }
@@ -28,6 +28,8 @@ func (x *Exchange) Repositories(_ context.Context, after string, limit int) ([]s
 // UpstreamTags asks another registry for a page of the tags of a repository, HOST/REPO.
 // The query says which, as that registry wants it: n and last, or what next was before.
 // An empty next is that of the last page.
-func (x *Exchange) UpstreamTags(ctx context.Context, name string, query url.Values) (tags []string, next url.Values, err error) {
+func (x *Exchange) UpstreamTags(
+	ctx context.Context, name string, query url.Values,
+) (tags []string, next url.Values, err error) {
 	return x.services().Tags.List(ctx, name, query)
 }

@@ -1,0 +1,113 @@
+package exchange
+
+import (
+	"context"
+
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/identity"
+	"github.com/dockchains/dockchain/node/internal/peers"
+)
+
+// The identity of a node and its view of the network.
+type (
+	Author      = identity.Author
+	AuthorFiles = identity.AuthorFiles
+	Copies      = identity.Copies
+	Copy        = identity.Copy
+	Network     = peers.Network
+	PeerInfo    = peers.PeerInfo
+	PeerStatus  = peers.PeerStatus
+)
+
+// Changes to this author's log.
+type (
+	AcceptRequest   = authorlog.AcceptRequest
+	AttestRequest   = authorlog.AttestRequest
+	AuthorStatus    = authorlog.AuthorStatus
+	EndorseRequest  = authorlog.EndorseRequest
+	KeyChange       = authorlog.KeyChange
+	RecoverRequest  = authorlog.RecoverRequest
+	Recovered       = authorlog.Recovered
+	RevokeRequest   = authorlog.RevokeRequest
+	Revoked         = authorlog.Revoked
+	RevokedKey      = authorlog.RevokedKey
+	Said            = authorlog.Appended
+	TransferRequest = authorlog.TransferRequest
+	Voice           = authorlog.SigningIdentity
+	VouchRequest    = authorlog.VouchRequest
+	Way             = authorlog.Way
+)
+
+// NewRestored returns the state of an author whose keys are marked as restored.
+var NewRestored = identity.NewRestored
+
+// AcceptRepository accepts a repository that another author transferred to this one.
+func (x *Exchange) AcceptRepository(ctx context.Context, req AcceptRequest) (Said, error) {
+	return x.services().Signer.AcceptRepository(ctx, req)
+}
+
+// AppendProposal adds this node's signature to a proposal that enough others have signed, and appends it to the log.
+func (x *Exchange) AppendProposal(ctx context.Context, proposal string) (Said, error) {
+	return x.services().AppendProposal(ctx, proposal)
+}
+
+// Attest signs an attestation about an image.
+func (x *Exchange) Attest(ctx context.Context, req AttestRequest) (Said, error) {
+	return x.services().Signer.Attest(ctx, req, authorlog.SourcesOf(x.services().Puller, x.Pushed))
+}
+
+// Author returns the keys that sign for an author.
+func (x *Exchange) Author(ctx context.Context, name string) (AuthorStatus, error) {
+	return x.services().Signer.Author(ctx, name)
+}
+
+// Voice returns the identity that this node signs as. No copy of its data directory may use it at the same time.
+func (x *Exchange) Voice() Voice { return x.services().Signer.Identity() }
+
+// Endorse signs an endorsement of an image.
+func (x *Exchange) Endorse(ctx context.Context, req EndorseRequest) (Said, error) {
+	return x.services().Signer.Endorse(ctx, req, authorlog.SourcesOf(x.services().Puller, x.Pushed))
+}
+
+// ProposeKeys proposes to change the keys, which the new ones have to sign.
+func (x *Exchange) ProposeKeys(ctx context.Context, req KeyChange) (Said, error) {
+	return x.services().Signer.ProposeKeys(ctx, req)
+}
+
+// RecoverKeys makes the next key the one that signs, as RotateKeys does, and
+// takes entries back.
+func (x *Exchange) RecoverKeys(ctx context.Context, req RecoverRequest) (Recovered, error) {
+	return x.services().Signer.RecoverKeys(ctx, req)
+}
+
+// NobodyElse records the user's statement that no one else has the log of a restored author.
+func (x *Exchange) NobodyElse(ctx context.Context) (AuthorStatus, error) {
+	return x.services().Signer.Restoration.NobodyElse(ctx)
+}
+
+// RetireAuthor ends this author's log, for good.
+func (x *Exchange) RetireAuthor(ctx context.Context) (AuthorStatus, error) {
+	return x.services().Signer.RetireAuthor(ctx)
+}
+
+// Revoke revokes a tag until its next release. It can also permanently revoke a digest, including an endorsed or
+// attested one, or what a key signed.
+func (x *Exchange) Revoke(ctx context.Context, req RevokeRequest) (Revoked, error) {
+	return x.services().Signer.Revoke(ctx, req)
+}
+
+// RotateKeys makes the next key the one that signs, and commits to a new next
+// one.
+func (x *Exchange) RotateKeys(ctx context.Context) (AuthorStatus, error) {
+	return x.services().Signer.RotateKeys(ctx)
+}
+
+// Transfer gives a repository to another author, who has to accept it.
+func (x *Exchange) Transfer(ctx context.Context, req TransferRequest) (Said, error) {
+	return x.services().Signer.Transfer(ctx, req)
+}
+
+// Vouch vouches for another author until a given time, replacing any earlier vouch.
+func (x *Exchange) Vouch(ctx context.Context, req VouchRequest) (Said, error) {
+	return x.services().Signer.Vouch(ctx, req)
+}

@@ -1,0 +1,65 @@
+package exchange
+
+import (
+	"context"
+
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+)
+
+// The catalog of releases.
+type (
+	Alias           = authorlog.Alias
+	Attestation     = authorlog.Attestation
+	AttestedContent = authorlog.AttestedContent
+	Endorsement     = authorlog.Endorsement
+	Found           = authorlog.Found
+	Shared          = authorlog.Shared
+	SaidDigest      = authorlog.SaidDigest
+	Likeness        = authorlog.Likeness
+	Move            = authorlog.Move
+	Opinions        = authorlog.Opinions
+	Owner           = authorlog.Owner
+	SearchRequest   = authorlog.SearchRequest
+	Shown           = authorlog.Shown
+	ShownBlob       = authorlog.ShownBlob
+	Voucher         = authorlog.Voucher
+)
+
+// Kinds of Owner, and the name of this node's author.
+const (
+	OwnerAuthor = authorlog.OwnerAuthor
+	OwnerMe     = authorlog.OwnerMe
+	OwnerNone   = authorlog.OwnerNone
+	SelfAuthor  = authorlog.SelfAuthor
+)
+
+// Aliases lists the user's local names for authors.
+func (x *Exchange) Aliases(ctx context.Context) ([]Alias, error) {
+	return x.services().Catalog.Aliases(ctx)
+}
+
+// OwnerOf returns the owner of the image names that start with the given component.
+func (x *Exchange) OwnerOf(first string) (Owner, error) {
+	return x.services().Catalog.OwnerOf(first)
+}
+
+// RebuildIndex drops the search index and rebuilds it from the ledger.
+func (x *Exchange) RebuildIndex(ctx context.Context, report func(Progress)) (int, error) {
+	return x.services().Catalog.RebuildIndex(ctx, report)
+}
+
+// Released reports whether the ledger here has a release of a reference, whatever
+// the verdict on it; it asks nobody.
+func (x *Exchange) Released(ctx context.Context, ref string) (bool, error) {
+	return x.services().Catalog.IsReleased(ctx, ref)
+}
+
+// RemoveAlias removes a local name for an author.
+func (x *Exchange) RemoveAlias(ctx context.Context, name string) error {
+	return x.services().Syncer.RemoveAlias(ctx, name)
+}
+
+// SetAlias gives an author a local name.
+func (x *Exchange) SetAlias(ctx context.Context, a Alias) error {
+	return x.services().SetAlias(ctx, a)
+}

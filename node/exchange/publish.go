@@ -1,0 +1,34 @@
+package exchange
+
+import (
+	"context"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/internal/images"
+)
+
+// Importing and publishing images.
+type (
+	Attached       = images.Attached
+	Importer       = images.Importer
+	PublishRequest = images.PublishRequest
+	Published      = images.Published
+	Pushed         = images.Pushed
+	Tagged         = images.Tagged
+)
+
+// EngineTransport is the transport name of the Docker Engine.
+const EngineTransport = images.EngineTransport
+
+// Publish imports an image, derives its torrents, releases it in this node's log
+// and announces it.
+func (x *Exchange) Publish(ctx context.Context, req PublishRequest, report func(Progress)) (Published, error) {
+	return x.services().Publisher.Publish(ctx, req, report)
+}
+
+// PublishReferrers releases what was pushed to a repository of this node's author and
+// refers to a digest, if that is in an image which was released there.
+func (x *Exchange) PublishReferrers(ctx context.Context, name string, subject digest.Digest) error {
+	return x.services().Publisher.PublishReferrers(ctx, name, subject)
+}

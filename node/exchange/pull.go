@@ -1,0 +1,78 @@
+package exchange
+
+import (
+	"context"
+	"os"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/mirror"
+	"github.com/dockchains/dockchain/node/internal/pull"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+)
+
+// Pulls and their progress.
+type (
+	Content      = transfers.Content
+	Progress     = transfers.Progress
+	PullConfig   = transfers.PullConfig
+	PullRecord   = transfers.PullRecord
+	PullRequest  = transfers.PullRequest
+	Pulled       = transfers.Pulled
+	PullsRequest = transfers.PullsRequest
+	Transfer     = transfers.Transfer
+)
+
+// States of a PullRecord.
+const (
+	PullDone    = transfers.PullDone
+	PullFailed  = transfers.PullFailed
+	PullRunning = transfers.PullRunning
+)
+
+// ErrBusy means that too many transfers are running.
+var ErrBusy = transfers.ErrBusy
+
+// The pull-through cache.
+type (
+	ReferrersRequest = mirror.ReferrersRequest
+	Upstream         = mirror.Upstream
+	UpstreamStats    = mirror.UpstreamStats
+)
+
+// OpenContent opens a blob of an image that was pulled by name, such as "alice/app", or of an accepted local image.
+// Reads fail once ctx is done.
+func (x *Exchange) OpenContent(ctx context.Context, name string, d digest.Digest) (transfers.Content, error) {
+	return x.services().Pulls.Open(ctx, pull.Blob{Name: name, Digest: d}, pull.Options{})
+}
+
+// Whole returns the file behind c, at its current offset, so that it can be sent without copying. It returns nil if
+// c is still downloading.
+func Whole(c Content) *os.File { return transfers.CompleteFile(c) }
+
+// Pull resolves a name and returns as soon as the documents of the image are here, and
+// the verdict on its release and the user's own rules let it be used.
+func (x *Exchange) Pull(ctx context.Context, req PullRequest) (Pulled, error) {
+	return x.services().Pulls.Pull(ctx, req, pull.Options{Interactive: true})
+}
+
+// Pulls lists what clients pulled, the newest first.
+func (x *Exchange) Pulls(ctx context.Context, req PullsRequest) ([]PullRecord, error) {
+	return x.services().Transfers.Pulls(ctx, req)
+}
+
+// Referrers lists what refers to a digest under a name, beside what was pushed here.
+func (x *Exchange) Referrers(ctx context.Context, req ReferrersRequest) ([]image.Descriptor, error) {
+	return x.services().Puller.Referrers(ctx, req)
+}
+
+// Transfers lists the running fetches, oldest first.
+func (x *Exchange) Transfers() []Transfer {
+	return x.services().Transfers.Transfers()
+}
+
+// UpstreamStats returns the counters of third-party registries, for metrics.
+func (x *Exchange) UpstreamStats() UpstreamStats {
+	return x.services().Puller.UpstreamStats()
+}

@@ -1,0 +1,78 @@
+package exchange
+
+import (
+	"context"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/quota"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/peers"
+)
+
+// Quotas on other authors' logs.
+type (
+	LimitStatus    = authorlog.LimitStatus
+	OverQuotaError = authorlog.OverQuotaError
+)
+
+// A Judgement is the result of validating a gossip message.
+type Judgement = authorlog.Judgement
+
+// Results of gossip validation.
+const (
+	Accept = authorlog.Accept
+	Ignore = authorlog.Ignore
+	Reject = authorlog.Reject
+)
+
+// Parameters of log replication.
+const (
+	ManyParts = authorlog.MultiPartSize
+	// KeepEvery is how often what changes all the time is written to the store.
+	KeepEvery = peers.FlushInterval
+)
+
+// CatchUp fetches, verifies and indexes the missing part of an author's log from a peer.
+func (x *Exchange) CatchUp(ctx context.Context, author ledger.AuthorID, from peer.ID) error {
+	return x.services().Syncer.CatchUp(ctx, author, from)
+}
+
+// CheckRecord verifies a record, and that it agrees with what is known here of
+// its author's log.
+func (x *Exchange) CheckRecord(p *ledger.Proved) (*ledger.Entry, error) {
+	return x.services().Forks.CheckRecord(p)
+}
+
+// CompareRecords looks for a contradiction between two records of one author.
+func (x *Exchange) CompareRecords(a, b *ledger.Proved) {
+	x.services().Forks.CompareRecords(a, b)
+}
+
+// Judge verifies a gossiped entry before it is passed on: its author's
+// signatures, its place in the author's log, and that this log is a continuation
+// of the one this node has seen.
+func (x *Exchange) Judge(ctx context.Context, from peer.ID, data []byte) Judgement {
+	return x.services().Syncer.ValidateGossip(ctx, from, data)
+}
+
+// JudgeEvidence is the gossip validator of evidence against authors.
+func (x *Exchange) JudgeEvidence(ctx context.Context, from peer.ID, data []byte) Judgement {
+	return x.services().Forks.ValidateEvidence(ctx, from, data)
+}
+
+// Limits returns the quotas and their current usage.
+func (x *Exchange) Limits() LimitStatus {
+	return x.services().Quotas.Limits()
+}
+
+// QuotaStats returns the quota counters, for metrics.
+func (x *Exchange) QuotaStats() quota.Stats {
+	return x.services().Quotas.QuotaStats()
+}
+
+// Receive takes an entry that Judge accepted.
+func (x *Exchange) Receive(ctx context.Context, from peer.ID, data []byte) {
+	x.services().Syncer.Receive(ctx, from, data)
+}

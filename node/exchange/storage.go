@@ -1,0 +1,67 @@
+package exchange
+
+import (
+	"context"
+
+	"github.com/dockchains/dockchain/node/internal/retention"
+)
+
+// Pins and storage limits.
+type (
+	Followed      = retention.Followed
+	Pin           = retention.Pin
+	PinRequest    = retention.PinRequest
+	Pins          = retention.Pins
+	StorageConfig = retention.StorageConfig
+)
+
+// Disk usage and garbage collection.
+type (
+	CollectRequest = retention.CollectRequest
+	Collected      = retention.Collected
+	CollectedItem  = retention.CollectedItem
+	ImageHere      = retention.ImageHere
+	ImagesHere     = retention.ImagesHere
+	ImagesRequest  = retention.ImagesRequest
+	KindHere       = retention.KindHere
+	Shelf          = retention.Shelf
+	StorageFigures = retention.StorageFigures
+	StorageStatus  = retention.StorageStatus
+	Sweep          = retention.Sweep
+)
+
+// Kinds of what fills the disk besides images.
+const (
+	KindUnfinished = retention.KindUnfinished
+	KindDatabase   = retention.KindDatabase
+)
+
+// ListImages lists the images that are here, the largest first, and what fills the blob store.
+func (x *Exchange) ListImages(ctx context.Context, req ImagesRequest) (ImagesHere, error) {
+	return x.services().Collector.Images(ctx, req)
+}
+
+// Collect removes unused data, and evicts images if storage exceeds the quota.
+func (x *Exchange) Collect(ctx context.Context, req CollectRequest, report func(Progress)) (Collected, error) {
+	return x.services().Collector.Collect(ctx, req, report)
+}
+
+// Pin keeps an image, which is fetched if it is not here.
+func (x *Exchange) Pin(ctx context.Context, req PinRequest, report func(Progress)) (Pin, error) {
+	return x.services().Pinner.Pin(ctx, req, report)
+}
+
+// Pins lists the pins, the oldest first.
+func (x *Exchange) Pins(ctx context.Context) (Pins, error) {
+	return x.services().Pinner.Pins(ctx)
+}
+
+// StorageFigures returns the storage counters, for metrics.
+func (x *Exchange) StorageFigures() StorageFigures {
+	return x.services().Collector.StorageStats()
+}
+
+// Unpin removes a pin, or stops following.
+func (x *Exchange) Unpin(ctx context.Context, target string) error {
+	return x.services().Pinner.Unpin(ctx, target)
+}

@@ -1,0 +1,45 @@
+package services
+
+import "github.com/dockchains/dockchain/node/internal/views"
+
+// buildViews builds the queries that combine several services.
+func (s *Services) buildViews(cfg Config, deps Deps) error {
+	s.Images = views.NewImages(views.ImagesDeps{
+		Ledger:    deps.Ledger,
+		Index:     deps.Index,
+		Validator: s.Validator,
+		Catalog:   s.Catalog,
+		Quotas:    s.Quotas,
+		Seeder:    s.Seeder,
+		Documents: s.Documents,
+		Approver:  s.Approver,
+		Rater:     s.Rater,
+	})
+	s.StatusReader = views.NewStatusReader(views.StatusReaderDeps{
+		Me:         deps.Me,
+		Blobs:      deps.Blobs,
+		Ledger:     deps.Ledger,
+		Index:      deps.Index,
+		Net:        deps.Net,
+		Peers:      s.Peers,
+		Transfers:  s.Transfers,
+		Catalog:    s.Catalog,
+		Quotas:     s.Quotas,
+		Reader:     s.Reader,
+		CopyFinder: s.CopyFinder,
+		Signer:     s.Signer,
+		Seeder:     s.Seeder,
+		Site:       s.Site,
+		Tags:       s.Tags,
+		Collector:  s.Collector,
+		Copier:     s.Copier,
+		Keeper:     cfg.JournalCopies.Keeper,
+	})
+	s.Prover = views.NewProver(views.ProverDeps{
+		Catalog:  s.Catalog,
+		Reader:   s.Reader,
+		Puller:   s.Puller,
+		Approver: s.Approver,
+	})
+	return nil
+}

@@ -19,8 +19,17 @@ func (n *Node) Backup(ctx context.Context, w io.Writer, images bool) error {
 	}
 	_, off := os.Stat(datadir.MainlineFile(n.cfg.Home))
 	return backup.Write(ctx, w, backup.Source{
-		About: backup.About{Program: n.cfg.Version, Network: n.cfg.Network, Author: string(n.me.ID), Images: images, Mainline: off == nil},
-		Home:  n.cfg.Home, Config: n.cfg.File, Store: n.store, Blobs: n.blobs,
+		About: backup.About{
+			Program:  n.cfg.Version,
+			Network:  n.cfg.Network,
+			Author:   string(n.me.ID),
+			Images:   images,
+			Mainline: off == nil,
+		},
+		Home:   n.cfg.Home,
+		Config: n.cfg.File,
+		Store:  n.store,
+		Blobs:  n.blobs,
 	})
 }
 
@@ -37,7 +46,9 @@ func MayRestore(home string) error { return datadir.MayRestore(home) }
 
 // Restore unpacks a backup into the data directory home, or leaves nothing behind. The restored author signs nothing
 // until the current size of its log is known, unless nobodyElse states that no one else has the log.
-func Restore(ctx context.Context, archive io.Reader, home string, nobodyElse bool, log *slog.Logger) (backup.Summary, error) {
+func Restore(
+	ctx context.Context, archive io.Reader, home string, nobodyElse bool, log *slog.Logger,
+) (backup.Summary, error) {
 	return datadir.Restore(ctx, archive, home, nobodyElse, log)
 }
 

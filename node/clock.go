@@ -43,7 +43,7 @@ func lastWritten(dir string) (last time.Time) {
 
 // medianPeerTime is what the clocks of connected peers say, in the middle.
 func (n *Node) medianPeerTime(ctx context.Context) (time.Time, bool) {
-	s, err := n.exchange.Clock(ctx)
+	s, err := n.services.Peers.Clock(ctx)
 	return s.Now.Add(-time.Duration(s.Ahead * float64(time.Second))), err == nil && s.Peers > 0
 }
 

@@ -319,7 +319,15 @@ func (c Config) Validate() error {
 			errs = append(errs, fmt.Errorf("network: %w", err))
 		}
 	}
-	for name, addr := range map[string]string{"registry": c.Registry, "mirror": c.Mirror, "api": c.API, "bittorrent": c.BitTorrent, "events": c.Events, "metrics": c.Metrics, "mainline-listen": c.MainlineListen} {
+	for name, addr := range map[string]string{
+		"registry":        c.Registry,
+		"mirror":          c.Mirror,
+		"api":             c.API,
+		"bittorrent":      c.BitTorrent,
+		"events":          c.Events,
+		"metrics":         c.Metrics,
+		"mainline-listen": c.MainlineListen,
+	} {
 		if addr == "" {
 			continue
 		}
@@ -333,7 +341,7 @@ func (c Config) Validate() error {
 		}
 	}
 	errs = append(append(errs, c.validateListeners()...), c.validateServed(), c.Guests.Validate(), c.Dates.Validate())
-	if _, err := c.guests(); err != nil {
+	if _, err := c.loginPolicy(); err != nil {
 		errs = append(errs, err)
 	}
 	if !slices.Contains([]string{"", "auto", "public", "private"}, c.Reach) {
@@ -346,7 +354,8 @@ func (c Config) Validate() error {
 		errs = append(errs, errors.New("require-witnesses: it needs a witness-policy"))
 	}
 	if c.WitnessMaxAge < 0 || c.WitnessMaxAge > 0 && !c.RequireWitnesses {
-		errs = append(errs, fmt.Errorf("witness-max-age: %v: it must not be negative, and needs require-witnesses", c.WitnessMaxAge))
+		errs = append(errs, fmt.Errorf("witness-max-age: %v: it must not be negative, and needs require-witnesses",
+			c.WitnessMaxAge))
 	}
 	if err := c.validateSite(); err != nil {
 		errs = append(errs, fmt.Errorf("site: %w", err))

@@ -15,5 +15,6 @@ func (c Config) announcesToMainline() bool {
 		return c.MainlineDHT
 	}
 	_, err := os.Stat(datadir.MainlineFile(c.Home))
-	return err == nil && c.Network == datadir.DefaultNetwork && !p2p.OnlyLoopback(c.Peer) && c.BitTorrent != "" && !listeners.IsLoopback(c.BitTorrent)
+	return err == nil && c.Network == datadir.DefaultNetwork && !p2p.OnlyLoopback(c.Peer) &&
+		c.BitTorrent != "" && !listeners.IsLoopback(c.BitTorrent)
 }

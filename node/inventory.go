@@ -11,7 +11,7 @@ import (
 
 // Images lists the images that are here, and adds to the sums what else the data directory has.
 func (b backend) Images(ctx context.Context, req retention.ImagesRequest) (retention.ImagesHere, error) {
-	here, err := b.Exchange.ListImages(ctx, req)
+	here, err := b.node.services.Collector.Images(ctx, req)
 	if err != nil {
 		return here, err
 	}

@@ -30,7 +30,8 @@ func IsNew(home string) bool {
 
 // isInvitation tells the line itself, or a part of it that has secrets, from the name of a file.
 func isInvitation(s string) bool {
-	return strings.HasPrefix(strings.ToLower(strings.TrimLeft(s, " \t\r\n\"'<`")), members.Scheme) || strings.Contains(s, "?member=") || strings.Contains(s, "secret=") || strings.Contains(s, "&key=")
+	return strings.HasPrefix(strings.ToLower(strings.TrimLeft(s, " \t\r\n\"'<`")), members.Scheme) ||
+		strings.Contains(s, "?member=") || strings.Contains(s, "secret=") || strings.Contains(s, "&key=")
 }
 
 // ReadInvitation gives the text of a file, or the line itself.
@@ -64,7 +65,9 @@ func InvitationText(b []byte) (string, error) {
 
 // BeginPrivate makes a private network the first one of a new data directory: it founds it, or joins by an invitation.
 // Of cfg it uses Home, Version, Bootstrap and Now. After a refusal nothing is written.
-func BeginPrivate(ctx context.Context, cfg Config, req api.NetworkRequest, log *slog.Logger) (out api.Joined, err error) {
+func BeginPrivate(
+	ctx context.Context, cfg Config, req api.NetworkRequest, log *slog.Logger,
+) (out api.Joined, err error) {
 	if out.Met, err = initPrimary(ctx, cfg, req); err != nil {
 		return out, err
 	}
@@ -92,8 +95,8 @@ func initPrimary(ctx context.Context, cfg Config, req api.NetworkRequest) (met b
 	return met, writePrivate(cfg.Home, i, called)
 }
 
-// applyInvitation reads Config.Invitation. In a new data directory it becomes the first network; else it is returned, for
-// joinInvited.
+// applyInvitation reads Config.Invitation. In a new data directory it becomes the first network; else it is
+// returned, for joinInvited.
 func applyInvitation(ctx context.Context, cfg Config, log *slog.Logger) (string, error) {
 	if cfg.Invitation == "" {
 		return "", nil

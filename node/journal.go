@@ -22,8 +22,16 @@ func (n *Node) openJournal() (err error) {
 		return fmt.Errorf("checking whether the author was restored: %w", err)
 	}
 	n.journal, err = journal.Open(journal.Config{
-		Dir: filepath.Join(n.cfg.Home, "journal"), Origin: ledger.Origin(n.cfg.Network, n.me.ID), Limits: n.cfg.Journal,
-		MaySign: n.keyring.MaySign, Signer: n.keyring.Current, Notes: n.store.Storage(), Restored: restored, Now: n.cfg.Now, Certain: n.safeNow, Log: n.log.With("component", "journal"),
+		Dir:      filepath.Join(n.cfg.Home, "journal"),
+		Origin:   ledger.Origin(n.cfg.Network, n.me.ID),
+		Limits:   n.cfg.Journal,
+		MaySign:  n.keyring.MaySign,
+		Signer:   n.keyring.Current,
+		Notes:    n.store.Storage(),
+		Restored: restored,
+		Now:      n.cfg.Now,
+		Certain:  n.safeNow,
+		Log:      n.log.With("component", "journal"),
 	})
 	if err != nil {
 		return err

@@ -8,15 +8,14 @@ import (
 	"github.com/dockchains/dockchain/node/internal/listeners"
 )
 
-// metricsServer is the listener that serves metrics and nothing else. Whoever reaches it may read them:
-// they have figures, and names of registries, endpoints, authors and peers, but none of images, clients
-// or keys.
+// metricsServer serves only metrics, without authentication. They name registries, endpoints, authors and peers, but
+// no images, clients or keys.
 type metricsServer struct {
 	listener net.Listener
 	handler  http.Handler
 }
 
-// openMetrics opens that listener, if there is to be one.
+// openMetrics binds the metrics listener, if one is configured.
 func (n *Node) openMetrics(metrics http.Handler) error {
 	if n.cfg.Metrics == "" {
 		return nil

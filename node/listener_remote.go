@@ -10,8 +10,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/services"
 )
 
-// servedMirror is where machines without a node find docker.io, if Config.Mirror names no other
-// address.
+// servedMirror is the default of Config.Mirror when Config.Serve is set.
 const servedMirror = "127.0.0.1:5005"
 
 // withServed adds the mirror that clients without a node need.
@@ -24,13 +23,14 @@ func (c Config) withServed() Config {
 
 func (c Config) validateServed() error {
 	if len(c.Serve) > 0 && c.OnlyThisMachine {
-		return errors.New("serve: it opens the registry to other machines, and only-this-machine closes it to them; use one of the two")
+		return errors.New("serve: it opens the registry to other machines, and only-this-machine closes it to them; " +
+			"use one of the two")
 	}
 	_, err := listeners.ParseRanges(c.Serve, c.ServePublic)
 	return err
 }
 
-// remoteListener is a listener of the registry or the mirror that others may use too.
+// remoteListener is a registry or mirror listener that is shared with other machines.
 type remoteListener struct {
 	mux  *listeners.Mux
 	host string // the registry that it mirrors, if any
@@ -64,7 +64,8 @@ func (n *Node) remoteTasks() (tasks []services.Task) {
 	}
 	filter := listeners.NewRangeFilter(all, n.log)
 	others := listeners.RemoteClients{Ranges: all, Upstream: n.upstream, Admit: n.services.Puller.AdmitGuest}
-	n.log.Info("serving public images to other machines", "ranges", strings.Join(n.cfg.Serve, ","), "registry", n.cfg.Registry, "mirror", n.cfg.Mirror)
+	n.log.Info("serving public images to other machines",
+		"ranges", strings.Join(n.cfg.Serve, ","), "registry", n.cfg.Registry, "mirror", n.cfg.Mirror)
 	for _, s := range n.remoteListeners {
 		tasks = append(tasks, s.mux.Run, serveHTTP(s.mux.Remote(), filter.Guard(n.registry.Served(s.host, others))))
 	}

@@ -17,11 +17,11 @@ import (
 	"github.com/dockchains/dockchain/p2p"
 )
 
-// ErrExposed: a listener that others can reach has no certificate, or lets anybody
-// in. The node does not start.
+// ErrExposed means that a listener which other machines can reach lacks TLS or authentication. The node does not
+// start.
 var ErrExposed = errors.New("reachable from other machines")
 
-// listenerConfig is one kind of listener as the configuration has it.
+// listenerConfig holds the settings of one listener, and the names of their options.
 type listenerConfig struct {
 	name, addr            string
 	cert, key             string
@@ -33,8 +33,15 @@ type listenerConfig struct {
 func (c Config) listeners() []listenerConfig {
 	registry := func(name, addr string) listenerConfig {
 		return listenerConfig{
-			name: name, addr: addr, cert: c.RegistryCert, key: c.RegistryKey, certOption: "registry-cert", keyOption: "registry-key",
-			users: cmp.Or(c.RegistryHtpasswd, c.RegistryReaders), usersOption: "registry-htpasswd", requiresUsers: true,
+			name:          name,
+			addr:          addr,
+			cert:          c.RegistryCert,
+			key:           c.RegistryKey,
+			certOption:    "registry-cert",
+			keyOption:     "registry-key",
+			users:         cmp.Or(c.RegistryHtpasswd, c.RegistryReaders),
+			usersOption:   "registry-htpasswd",
+			requiresUsers: true,
 		}
 	}
 	return []listenerConfig{
@@ -43,7 +50,7 @@ func (c Config) listeners() []listenerConfig {
 	}
 }
 
-// validateListeners wants TLS and credentials of what is reachable from other machines.
+// validateListeners requires TLS and credentials on listeners that other machines can reach.
 func (c Config) validateListeners() (errs []error) {
 	for _, d := range c.listeners() {
 		if d.addr == "" {
@@ -59,17 +66,18 @@ func (c Config) validateListeners() (errs []error) {
 			continue // others may only read what is public
 		}
 		if d.cert == "" && d.key == "" {
-			errs = append(errs, fmt.Errorf("%s: %s is %w: it needs %s and %s", d.name, d.addr, ErrExposed, d.certOption, d.keyOption))
+			errs = append(errs, fmt.Errorf("%s: %s is %w: it needs %s and %s",
+				d.name, d.addr, ErrExposed, d.certOption, d.keyOption))
 		}
 		if d.requiresUsers && d.users == "" {
-			errs = append(errs, fmt.Errorf("%s: %s is %w: it needs %s, which says who may use it", d.name, d.addr, ErrExposed, d.usersOption))
+			errs = append(errs, fmt.Errorf("%s: %s is %w: it needs %s, which says who may use it",
+				d.name, d.addr, ErrExposed, d.usersOption))
 		}
 	}
 	return errs
 }
 
-// isRegistry tells whether a host or host:port, as names of images begin with, is that of
-// this node's registry.
+// isRegistry reports whether host, with or without a port, names this node's registry.
 func (n *Node) isRegistry(host string) bool {
 	if n.primary != nil {
 		return n.primary.isRegistry(host)
@@ -125,7 +133,7 @@ func certificate(cert, key string) (*api.Certificate, error) {
 	return api.LoadCertificate(cert, key)
 }
 
-// listen binds a TCP address behind a door, or nothing where it is empty.
+// listen binds a TCP address guarded by d. It returns nil if addr is empty.
 func (n *Node) listen(addr string, d api.Door) (net.Listener, error) {
 	if addr == "" {
 		return nil, nil
@@ -138,7 +146,7 @@ func (n *Node) listen(addr string, d api.Door) (net.Listener, error) {
 	return d.Listen(l), nil
 }
 
-// stars are those of a repository, as docker search shows them.
+// stars returns the star count of a repository, for docker search.
 func (n *Node) stars(ctx context.Context, name string) int {
 	d, err := n.notify.Repository(ctx, name)
 	if err != nil {
@@ -150,16 +158,15 @@ func (n *Node) stars(ctx context.Context, name string) int {
 // withSearch adds docker search to a registry.
 func (n *Node) withSearch(next http.Handler) http.Handler {
 	mux := http.NewServeMux()
-	mux.Handle("/v1/", registry.SearchHandler(n.exchange, n.stars, n.log))
+	mux.Handle("/v1/", registry.SearchHandler(n.services.Images, n.stars, n.log))
 	mux.Handle("/", next)
 	return mux
 }
 
-// mirroredRegistry is the registry whose names the mirror's clients mean: Docker has no
-// mirrors of another.
+// mirroredRegistry is the registry that the mirror stands in for. Docker supports mirrors for no other.
 const mirroredRegistry = "docker.io"
 
-// pageURL is where browsers find the node's page; "" where its API listens on no address.
+// pageURL returns the URL of the web page, or "" if the API has no TCP listener.
 func (n *Node) pageURL() string {
 	if n.apiTCP == nil {
 		return ""
@@ -182,4 +189,9 @@ func (c Config) forContainer(addr string) string {
 		return addr
 	}
 	return net.JoinHostPort("0.0.0.0", port)
+}
+
+// loginPolicy returns nil if every client may use this node's logins.
+func (c Config) loginPolicy() (*listeners.LoginPolicy, error) {
+	return listeners.ParseLoginPolicy(c.LoginsFor, c.RegistryHtpasswd != "" || c.RegistryReaders != "")
 }

@@ -29,7 +29,11 @@ func (n *Node) saveHints(ctx context.Context) {
 // links returns the addresses for magnet links. Offline, they are those that the node had when it last ran.
 func (n *Node) links() images.Links {
 	if n.online {
-		return images.Links{Peers: n.peerHints, Trackers: linkhints.PublicTrackers(n.cfg.Trackers), WebSeeds: n.cfg.WebSeeds}
+		return images.Links{
+			Peers:    n.peerHints,
+			Trackers: linkhints.PublicTrackers(n.cfg.Trackers),
+			WebSeeds: n.cfg.WebSeeds,
+		}
 	}
 	last := linkhints.Load(n.cfg.linksFile())
 	return images.Links{

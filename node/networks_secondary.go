@@ -45,7 +45,8 @@ func secondaryNames(home string) ([]string, error) {
 	}
 	var names []string
 	for _, e := range entries {
-		if _, err := os.Stat(filepath.Join(FurtherHome(home, e.Name()), invitationFile)); err == nil && members.CheckName(e.Name()) == nil {
+		_, err := os.Stat(filepath.Join(FurtherHome(home, e.Name()), invitationFile))
+		if err == nil && members.CheckName(e.Name()) == nil {
 			names = append(names, e.Name())
 		}
 	}
@@ -136,7 +137,8 @@ func (f *secondaries) open(name string) (*Node, error) {
 		n, err = open(cfg, f.primary.log.With("network", name), f.primary.host != nil, f.primary)
 	}
 	if errors.Is(err, syscall.EADDRINUSE) {
-		f.primary.log.Warn("a network's port is taken, so it uses another one until the next start; its invitations do not lead here", "network", name, "err", err)
+		f.primary.log.Warn("a network's port is taken, so it uses another one until the next start; "+
+			"its invitations do not lead here", "network", name, "err", err)
 		for i := range cfg.Peer {
 			cfg.Peer[i] = listeners.WithPort(cfg.Peer[i], 0)
 		}
@@ -254,8 +256,8 @@ func (f *secondaries) handler(name string) (http.Handler, error) {
 	return n.handler, nil
 }
 
-// registry is that of the further network whose name a repository begins with; nil: there is none. The names of one that
-// does not open are refused: the first network must not take what is pushed under them.
+// registry is that of the further network whose name a repository begins with; nil: there is none. The names of
+// one that does not open are refused: the first network must not take what is pushed under them.
 func (f *secondaries) registry(name string) (http.Handler, error) {
 	if f.find(name) == nil {
 		return nil, nil

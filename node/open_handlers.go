@@ -5,6 +5,7 @@ import (
 	"net/http"
 
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/internal/listeners"
 	"github.com/dockchains/dockchain/node/registry"
 	"github.com/dockchains/dockchain/node/web"
 )
@@ -29,13 +30,12 @@ func (n *Node) openRegistry() error {
 	if cfg.Uploads.Now == nil {
 		cfg.Uploads.Now = n.safeNow
 	}
-	guests, err := n.cfg.guests()
+	logins, err := n.cfg.loginPolicy()
 	if err != nil {
 		return err
 	}
-	if guests != nil {
-		guests.admit = n.services.Puller.AdmitGuest
-		cfg.Guests = guests
+	if logins != nil {
+		cfg.Guests = listeners.Guests{LoginPolicy: logins, Admit: n.services.Puller.AdmitGuest}
 	}
 	if n.registry, err = registry.New(cfg); err != nil {
 		return fmt.Errorf("opening the registry: %w", err)
@@ -95,14 +95,14 @@ func (n *Node) apiOptions(b backend) api.Options {
 		Statistics: n.notify,
 		Savings:    s.Transfers.Savings,
 		Site:       s.Site,
-		Readmes:    n.exchange,
+		Readmes:    s.Images,
 		Fetches:    allFetches{s.Fetches, s.Starter, s.Names, s.Catalog},
 		Mounts:     s.Starter,
 		Preheating: s.Preheater,
 		Loads:      n.loads(),
 		Shares:     s.Sharer,
 		News:       s.News,
-		Top:        topImages{n.tally, n.exchange},
+		Top:        topImages{n.tally, s.Catalog},
 		Stock:      b,
 		Remover:    s.Collector,
 		Events:     n.notify.Handler(""), // the API's middleware checks the token

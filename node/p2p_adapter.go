@@ -20,7 +20,7 @@ import (
 	"github.com/dockchains/dockchain/reputation"
 )
 
-// networkAdapter is the host as the exchange sees it.
+// networkAdapter implements [peers.Network] on the host.
 type networkAdapter struct {
 	*p2p.Host
 	node *Node
@@ -48,15 +48,21 @@ func (n networkAdapter) PeerInfos() []peers.PeerInfo {
 	out := make([]peers.PeerInfo, len(connected))
 	for i, p := range connected {
 		out[i] = peers.PeerInfo{ID: p.ID, Status: peers.PeerStatus{
-			ID: p.ID.String(), Addrs: p.Addrs, Connected: true,
-			Direction: p.Direction, Road: string(p.Road), Near: p.Near, Punched: p.Punched,
-			LatencyMS: float64(p.Latency.Microseconds()) / 1000, Agent: p.Agent,
+			ID:        p.ID.String(),
+			Addrs:     p.Addrs,
+			Connected: true,
+			Direction: p.Direction,
+			Road:      string(p.Road),
+			Near:      p.Near,
+			Punched:   p.Punched,
+			LatencyMS: float64(p.Latency.Microseconds()) / 1000,
+			Agent:     p.Agent,
 		}}
 	}
 	return out
 }
 
-// neighbourAdapter are the neighbours as the exchange sees them.
+// neighbourAdapter implements mirror.SiteNetwork on the host and the swarm.
 type neighbourAdapter struct{ n *Node }
 
 func (a neighbourAdapter) IsNear(p peer.ID) bool { return a.n.host.IsNear(p) }
@@ -79,7 +85,7 @@ func (a neighbourAdapter) OpenStream(ctx context.Context, p peer.ID) (net.Conn, 
 	return a.n.swarm.OpenBeside(ctx, p.String())
 }
 
-// routeSideStream hands a stream that is about no torrent to whom its first byte says.
+// routeSideStream routes a non-torrent stream by its first byte.
 func (n *Node) routeSideStream(from string, c net.Conn) {
 	p, err := peer.Decode(from)
 	first := make([]byte, 1)
@@ -95,14 +101,14 @@ func (n *Node) routeSideStream(from string, c net.Conn) {
 	case first[0] == lazypull.StreamMagic:
 		n.services.Starter.ServeStream(p, c)
 	default:
-		n.exchange.GiveNeighbour(context.Background(), p, &prefixedConn{c, first})
+		n.services.Site.ServeStream(context.Background(), p, &prefixedConn{c, first})
 	}
 }
 
-// firstByteTimeout is how long a peer may take to say what it opened a stream for.
+// firstByteTimeout is how long a peer may take to send the first byte of a stream.
 const firstByteTimeout = 10 * time.Second
 
-// prefixedConn is a connection with bytes that were read from it too soon.
+// prefixedConn replays bytes that were already read from a connection.
 type prefixedConn struct {
 	net.Conn
 	prefix []byte
@@ -117,7 +123,7 @@ func (u *prefixedConn) Read(b []byte) (int, error) {
 	return n, nil
 }
 
-// copiesAdapter are the nodes with this node's key as the exchange sees them.
+// copiesAdapter implements [identity.Copies]: it finds other nodes with this node's key.
 type copiesAdapter struct{ host *p2p.Host }
 
 func (c copiesAdapter) Copies() []identity.Copy { return copiesOf(c.host.Copies()) }
@@ -137,18 +143,17 @@ func copiesOf(seen []p2p.Copy) []identity.Copy {
 	return out
 }
 
-// registerHandlers gives the host its callers: gossip, requests and new peers go to the
-// exchange, raw streams to the swarm.
+// registerHandlers routes gossip, requests and peer events to the services, and raw streams to the swarm.
 func (n *Node) registerHandlers() {
-	x := n.exchange
+	s := n.services
 	n.records.open(n.services.Forks)
 	n.host.Handle(news.Op, news.MaxResponse, n.services.News.HandleTag)
-	n.host.SetGossip(gossipValidator(x.Judge), x.Receive)
-	n.host.SetEvidence(gossipValidator(x.JudgeEvidence), nil)
-	n.host.SetScore(x.PeerScore)
-	n.host.OnConnect(x.Connected)
-	n.host.OnDisconnect(x.Disconnected)
-	n.host.SetClaim(func() p2p.Claim { return p2p.Claim(x.Voice()) })
+	n.host.SetGossip(gossipValidator(s.Syncer.ValidateGossip), s.Syncer.Receive)
+	n.host.SetEvidence(gossipValidator(s.Forks.ValidateEvidence), nil)
+	n.host.SetScore(s.Peers.PeerScore)
+	n.host.OnConnect(s.OnConnect)
+	n.host.OnDisconnect(s.Site.Disconnected)
+	n.host.SetClaim(func() p2p.Claim { return p2p.Claim(s.Signer.Identity()) })
 	for _, op := range n.services.Operations() {
 		n.host.Handle(op.Name, op.MaxAnswer, func(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
 			if err := n.checkNotPaused(op.Name); err != nil {
@@ -162,8 +167,10 @@ func (n *Node) registerHandlers() {
 	n.host.HandleStream(func(from peer.ID, c net.Conn) { n.swarm.Accept(from.String(), c) })
 }
 
-// gossipValidator says the exchange's judgements in the words of the host.
-func gossipValidator(judge func(context.Context, peer.ID, []byte) authorlog.Judgement) func(context.Context, peer.ID, []byte) p2p.Judgement {
+// gossipValidator converts the results of judge to those of package p2p.
+func gossipValidator(
+	judge func(context.Context, peer.ID, []byte) authorlog.Judgement,
+) func(context.Context, peer.ID, []byte) p2p.Judgement {
 	return func(ctx context.Context, from peer.ID, data []byte) p2p.Judgement {
 		switch judge(ctx, from, data) {
 		case authorlog.Accept:
@@ -176,7 +183,7 @@ func gossipValidator(judge func(context.Context, peer.ID, []byte) authorlog.Judg
 	}
 }
 
-// remoteError says our errors in the words of the direct protocol.
+// remoteError converts err to the error that a peer receives.
 func remoteError(err error) error {
 	switch {
 	case errors.Is(err, errdefs.ErrNotFound):
@@ -187,7 +194,7 @@ func remoteError(err error) error {
 	return err
 }
 
-// reachOf says the setting in the words of the host.
+// reachOf converts Config.Reach.
 func reachOf(s string) p2p.Reach {
 	if s == "auto" {
 		return p2p.ReachAuto
@@ -203,7 +210,7 @@ func (n *Node) dialSwarm(ctx context.Context, id string) (net.Conn, error) {
 	return n.host.DialStream(ctx, p)
 }
 
-// peerRecord is what others must know of a peer to dial it.
+// peerRecord returns the record that others need to dial a peer.
 func (n *Node) peerRecord(id string) []byte {
 	p, err := peer.Decode(id)
 	if err != nil {
@@ -212,7 +219,7 @@ func (n *Node) peerRecord(id string) []byte {
 	return n.host.Card(p)
 }
 
-// addPeerRecord remembers how a peer can be reached that another one introduced.
+// addPeerRecord stores the addresses of a peer that another peer introduced.
 func (n *Node) addPeerRecord(id string, card []byte) error {
 	p, err := peer.Decode(id)
 	if err != nil {
@@ -221,7 +228,7 @@ func (n *Node) addPeerRecord(id string, card []byte) error {
 	return n.host.Meet(p, card)
 }
 
-// knownPeers are the addresses of peers met before, best first.
+// knownPeers returns the addresses of previously seen peers, best first.
 func (n *Node) knownPeers() []string {
 	peers, err := n.store.Peers()
 	if err != nil {

@@ -21,7 +21,7 @@ func (n *Node) siteConfig() mirror.Config {
 // memberStatus describes this node to the other members of its site.
 func (n *Node) memberStatus(ctx context.Context) mirror.MemberStatus {
 	m := mirror.MemberStatus{Version: n.cfg.Version, RateLimits: n.rateLimits()}
-	s, err := n.exchange.Status(ctx)
+	s, err := n.services.StatusReader.Status(ctx)
 	if err != nil {
 		n.log.Debug("members do not hear all of this node", "err", err)
 	}
@@ -36,7 +36,11 @@ func (n *Node) rateLimits() (all []mirror.RateLimit) {
 	}
 	for _, a := range n.upstream.Allowances() {
 		all = append(all, mirror.RateLimit{
-			Registry: a.Registry, Limit: a.Limit, Remaining: a.Remaining, Window: int(a.Window.Seconds()), Checked: a.Checked.UTC(),
+			Registry:  a.Registry,
+			Limit:     a.Limit,
+			Remaining: a.Remaining,
+			Window:    int(a.Window.Seconds()),
+			Checked:   a.Checked.UTC(),
 		})
 	}
 	return all
@@ -45,7 +49,8 @@ func (n *Node) rateLimits() (all []mirror.RateLimit) {
 // validateSite wants a secret, unless a private network has one.
 func (c Config) validateSite() error {
 	site := c.Site
-	if _, err := os.Stat(filepath.Join(c.Home, invitationFile)); err == nil || c.Invitation != "" && IsNew(c.Home) && c.Network != datadir.DefaultNetwork {
+	_, err := os.Stat(filepath.Join(c.Home, invitationFile))
+	if err == nil || c.Invitation != "" && IsNew(c.Home) && c.Network != datadir.DefaultNetwork {
 		site.NetworkSecret = "of the invitation"
 	}
 	return site.Validate()

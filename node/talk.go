@@ -8,7 +8,7 @@ import (
 
 // Search adds the numbers of threads.
 func (b backend) Search(ctx context.Context, req authorlog.SearchRequest) ([]authorlog.Found, int, error) {
-	all, total, err := b.Exchange.Search(ctx, req)
+	all, total, err := b.node.services.Images.Search(ctx, req)
 	for i := range all {
 		b.countTalk(&all[i])
 	}

@@ -5,22 +5,22 @@ import (
 	"path/filepath"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/exchange"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/journal/tally"
 )
 
-// topImages tells how images did here, and by which releases others know them.
+// topImages adds release names to the run statistics of images.
 type topImages struct {
 	*tally.Tally
-	exchange *exchange.Exchange
+	catalog *authorlog.Catalog
 }
 
 // Top implements api.Top.
 func (t topImages) Top(_ context.Context, req api.TopRequest) (api.TopImages, error) {
 	images, total := t.Tally.Top(req)
 	for i := range images {
-		images[i].Release = t.exchange.ReleasedAs(images[i].Digest)
+		images[i].Release = t.catalog.ReleasedAs(images[i].Digest)
 	}
 	return api.TopImages{Images: images, Total: total}, nil
 }

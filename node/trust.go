@@ -14,7 +14,7 @@ import (
 // aliasTrusted gives the authors whom the user trusts their names, so that alice/app is hers
 // here too, and tells which names mean something else already.
 func (n *Node) aliasTrusted(ctx context.Context) (notes []string) {
-	for _, a := range n.exchange.Unnamed() {
+	for _, a := range n.services.Approver.Unnamed() {
 		n.services.Names.CheckSoon(ledger.AuthorID(a.Author))
 		switch err := n.setAlias(ctx, a); {
 		case errors.Is(err, errdefs.ErrAliasTaken):
@@ -31,14 +31,16 @@ func (n *Node) syncTrusted(ctx context.Context) {
 	for _, note := range n.aliasTrusted(ctx) {
 		n.log.Info("a name is already taken", "note", note)
 	}
-	n.exchange.MeetTrusted()
+	n.services.Approver.PrefetchLogs()
 }
 
-// Trust gives a person keys, and her author her name. A domain without keys is asked for its author, unless it is an alias.
+// Trust gives a person keys, and her author her name. A domain without keys is asked for its author, unless it is
+// an alias.
 func (b backend) Trust(ctx context.Context, req trustpolicy.TrustRequest) (trustpolicy.TrustStatus, error) {
 	if domain, err := nameproof.Parse(req.Name); err == nil && len(req.Keys) == 0 {
 		if nameproof.KindOf(domain) != nameproof.Domain {
-			return trustpolicy.TrustStatus{}, fmt.Errorf("%w: a person needs a short name; give one with dockchain alias add NAME %s, and trust NAME", errdefs.ErrBadRequest, domain)
+			return trustpolicy.TrustStatus{}, fmt.Errorf("%w: a person needs a short name; "+
+				"give one with dockchain alias add NAME %s, and trust NAME", errdefs.ErrBadRequest, domain)
 		}
 		if _, err := b.node.store.Alias(domain); err != nil {
 			author, err := b.node.services.Names.Lookup(ctx, domain)
@@ -48,18 +50,18 @@ func (b backend) Trust(ctx context.Context, req trustpolicy.TrustRequest) (trust
 			req = trustpolicy.TrustRequest{Name: domain, Keys: []string{string(author)}}
 		}
 	}
-	s, err := b.Exchange.Trust(ctx, req)
+	s, err := b.node.services.Approver.Trust(ctx, req)
 	if err != nil {
 		return s, err
 	}
 	s.Notes = append(s.Notes, b.node.aliasTrusted(ctx)...)
-	b.Exchange.MeetTrusted()
+	b.node.services.Approver.PrefetchLogs()
 	return s, nil
 }
 
 // Trusted tells whom the user trusts, and names those whom somebody wrote into the file.
 func (b backend) Trusted(ctx context.Context) (trustpolicy.TrustStatus, error) {
-	s, err := b.Exchange.Trusted(ctx)
+	s, err := b.node.services.Approver.Trusted(ctx)
 	if err == nil {
 		s.Notes = b.node.aliasTrusted(ctx)
 	}

@@ -16,7 +16,7 @@ import (
 type RemoteClients struct {
 	Ranges   Ranges
 	Upstream *upstream.Client
-	Admit    func(ctx context.Context, name, reference string) (context.Context, error)
+	Admit    AdmitFunc
 }
 
 // IsGuest implements registry.Guests.

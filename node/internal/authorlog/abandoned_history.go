@@ -1,0 +1,39 @@
+package authorlog
+
+import (
+	"context"
+	"strings"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/ledger/witness"
+)
+
+// IsHistoryAbandoned reports whether the author of the cosigned checkpoint r has replaced it with the history in l.
+func IsHistoryAbandoned(ctx context.Context, l *ledger.Ledger, origin string, r witness.Record) bool {
+	_, name, _ := strings.Cut(origin, "/l/")
+	author, err := ledger.ParseAuthorID(name)
+	if err != nil {
+		return false
+	}
+	p, err := l.Prove(ctx, author, 0)
+	if err != nil {
+		return false
+	}
+	_, c, err := p.Verify()
+	if err != nil {
+		return false
+	}
+	keys, err := p.KeysAt(c.Size)
+	if err != nil {
+		return false
+	}
+	if root, err := l.RootAt(author, r.Size); err == nil && root == r.Root {
+		return false // r belongs to the local history
+	}
+	var signers ledger.KeyState
+	if _, err := ledger.ParseCheckpoint(r.Checkpoint, origin, keys); err == nil {
+		signers = keys
+	}
+	given, err := l.GivenUp(author, r.Size, signers)
+	return err == nil && given
+}

@@ -1,0 +1,57 @@
+package listeners
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/dockchains/dockchain/node/api"
+)
+
+// LoginPolicy decides which registry clients may use this node's logins to other registries. The rest are guests.
+type LoginPolicy struct {
+	denyAll bool     // nobody may use the logins
+	allowed []string // the users who may
+}
+
+// ParseLoginPolicy parses the value of --logins-for. It returns nil if every client may use the logins. hasUsers is
+// whether clients log in to this node.
+func ParseLoginPolicy(loginsFor string, hasUsers bool) (*LoginPolicy, error) {
+	switch text := strings.TrimSpace(loginsFor); {
+	case strings.EqualFold(text, "all"), text == "" && !hasUsers:
+		return nil, nil
+	case strings.EqualFold(text, "none"), text == "":
+		return &LoginPolicy{denyAll: true}, nil
+	case !hasUsers:
+		return nil, fmt.Errorf("logins-for: %q names users, "+
+			"but nobody can log in here without registry-htpasswd or registry-readers; use all or none", text)
+	default:
+		names := strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(", \t", r) })
+		if len(names) == 0 {
+			return nil, errors.New("logins-for: use all, none, or some users, such as alice,bob")
+		}
+		return &LoginPolicy{allowed: names}, nil
+	}
+}
+
+// IsGuest reports whether the client of req may not use the logins.
+func (p *LoginPolicy) IsGuest(req *http.Request) bool {
+	return !api.IsLoader(req.Context()) && (p.denyAll || !slices.Contains(p.allowed, api.UserOf(req.Context())))
+}
+
+// An AdmitFunc checks that an image needs no login, and returns the context in which a guest pulls it.
+type AdmitFunc func(ctx context.Context, name, reference string) (context.Context, error)
+
+// Guests implements registry.Guests for the clients that a LoginPolicy excludes.
+type Guests struct {
+	*LoginPolicy
+	Admit AdmitFunc
+}
+
+// AdmitGuest calls g.Admit.
+func (g Guests) AdmitGuest(ctx context.Context, name, reference string) (context.Context, error) {
+	return g.Admit(ctx, name, reference)
+}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/cosign"
 	"github.com/dockchains/dockchain/node/blobs"
@@ -59,41 +60,52 @@ type ApproverDeps struct {
 	IsRegistry func(host string) bool
 }
 
-// Approver asks the rules. Its zero file asks for nothing.
+// An Approver decides whether the user's rules allow an image. Without a policy file it allows every image.
 type Approver struct {
 	deps      ApproverDeps
 	log       *slog.Logger
 	file      *policyFile
 	decisions decisionCache
 	syncs     *logSyncs
-	forged    forgeryCache
-	parents   parentIndexes
-	approved  approvedBlobs
+	// forged caches invalid signatures. Anyone can write thousands, so each is verified only once.
+	forged  *cache.LRU[forgery, struct{}]
+	parents parentIndexes
+	// approved caches the blobs of approved images, which clients request next. An entry is valid only in the state
+	// that approved it.
+	approved *cache.LRU[repoBlob, policyState]
 }
 
-// NewApprover reads the file of people and rules; path is "" where there is none. A file that cannot
-// be read is no error here, but see [Approver.Broken].
+// NewApprover returns an Approver for the policy file at path, which is "" if there is none.
+// [Approver.PolicyError] reports a file that cannot be read.
 func NewApprover(path string, deps ApproverDeps, log *slog.Logger) *Approver {
-	x := &Approver{deps: deps, log: log, syncs: newLogSyncs()}
+	x := &Approver{
+		deps:      deps,
+		log:       log,
+		decisions: decisionCache{entries: cache.New[string, cachedDecision](maxDecisions)},
+		syncs:     newLogSyncs(),
+		forged:    cache.New[forgery, struct{}](maxForgeries),
+		parents:   parentIndexes{byManifest: cache.New[digest.Digest, []digest.Digest](maxIndexedManifests)},
+		approved:  cache.New[repoBlob, policyState](maxApprovedBlobs),
+	}
 	x.file = &policyFile{path: path, log: log, normalize: x.normalizePolicy}
 	return x
 }
 
 // PolicyError is why the file of people and rules cannot be used, or nil. Nothing that a rule
 // might refuse is given before it was read once.
-func (approver *Approver) PolicyError() error {
-	_, _, err := approver.file.read()
+func (ap *Approver) PolicyError() error {
+	_, _, err := ap.file.read()
 	return err
 }
 
 // OnEntries is told of new entries: they may be signatures that were missing, or take some
 // back.
-func (approver *Approver) OnEntries(entries []*ledger.Entry) {
+func (ap *Approver) OnEntries(entries []*ledger.Entry) {
 	for _, e := range entries {
 		switch e.Statement.(type) {
 		case *ledger.Vouch, *ledger.Transfer, *ledger.Accept:
 		default:
-			approver.decisions.invalidate()
+			ap.decisions.invalidate()
 			return
 		}
 	}

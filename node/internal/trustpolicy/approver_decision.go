@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/node/people"
 )
 
@@ -15,14 +16,14 @@ const (
 	approvalTTL = time.Minute
 	// refusalTTL is how long a refusal counts without news.
 	refusalTTL = 2 * time.Second
-	// maxDecisions bounds the answers remembered; beyond it all are forgotten.
+	// maxDecisions bounds the cache of decisions.
 	maxDecisions = 10_000
 )
 
-// decisionCache are those of the rules, until something is heard that may change them.
+// A decisionCache holds the rules' decisions until a log entry arrives that may change them.
 type decisionCache struct {
 	mu         sync.Mutex
-	entries    map[string]cachedDecision
+	entries    *cache.LRU[string, cachedDecision]
 	generation int
 }
 
@@ -35,13 +36,13 @@ func (a *decisionCache) invalidate() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.generation++
-	a.entries = nil
+	a.entries.Clear()
 }
 
 func (a *decisionCache) get(key string, now time.Time) (_ people.Answer, ok bool, news int) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	was, ok := a.entries[key]
+	was, ok := a.entries.Get(key)
 	age, limit := now.Sub(was.at).Abs(), approvalTTL
 	if !was.Enough() {
 		limit = refusalTTL
@@ -55,41 +56,38 @@ func (a *decisionCache) set(key string, is people.Answer, now time.Time, news in
 	if a.generation != news {
 		return
 	}
-	if a.entries == nil || len(a.entries) >= maxDecisions {
-		a.entries = map[string]cachedDecision{}
-	}
-	a.entries[key] = cachedDecision{is, now}
+	a.entries.Set(key, cachedDecision{is, now})
 }
 
 // evaluateRule counts the signatures on an image for a rule. What is here is asked first. Only if
 // that is not enough, others are: the registry of the image for what cosign signed, and peers
 // for what the missing people said since.
-func (approver *Approver) evaluateRule(ctx context.Context, trust *people.Trust, changes int, r people.Rule, u Use) people.Answer {
+func (ap *Approver) evaluateRule(ctx context.Context, trust *people.Trust, changes int, r people.Rule, u Use) people.Answer {
 	key := fmt.Sprint(changes, r.Images, " ", r.As, " ", u.Publisher, u.Outside, strings.Join(u.Repositories, ","), u.digests())
-	a, known, news := approver.decisions.get(key, approver.deps.Clock.Now())
+	a, known, news := ap.decisions.get(key, ap.deps.Clock.Now())
 	if known {
 		return a
 	}
-	a = trust.Answer(r, approver.localSignatures(ctx, trust, r, u), approver.deps.Clock.Now())
+	a = trust.Answer(r, ap.localSignatures(ctx, trust, r, u), ap.deps.Clock.Now())
 	if !a.Enough() {
-		a = approver.fetchSignatures(ctx, trust, r, u)
+		a = ap.fetchSignatures(ctx, trust, r, u)
 	}
 	if ctx.Err() == nil {
-		approver.decisions.set(key, a, approver.deps.Clock.Now(), news)
+		ap.decisions.set(key, a, ap.deps.Clock.Now(), news)
 	}
 	return a
 }
 
 // fetchSignatures looks for signatures that are not here.
-func (approver *Approver) fetchSignatures(ctx context.Context, trust *people.Trust, r people.Rule, u Use) people.Answer {
+func (ap *Approver) fetchSignatures(ctx context.Context, trust *people.Trust, r people.Rule, u Use) people.Answer {
 	var wg sync.WaitGroup
 	var fromRegistry []people.Said
 	var why error
-	wg.Go(func() { fromRegistry, why = approver.cosignSignatures(ctx, trust, r, u) })
-	unread := approver.syncLogs(ctx, trust.PeopleOf(r))
-	approver.checkNamespace(ctx, trust.PeopleOf(r), u)
+	wg.Go(func() { fromRegistry, why = ap.cosignSignatures(ctx, trust, r, u) })
+	unread := ap.syncLogs(ctx, trust.PeopleOf(r))
+	ap.checkNamespace(ctx, trust.PeopleOf(r), u)
 	wg.Wait()
-	a := trust.Answer(r, append(approver.localSignatures(ctx, trust, r, u), fromRegistry...), approver.deps.Clock.Now())
+	a := trust.Answer(r, append(ap.localSignatures(ctx, trust, r, u), fromRegistry...), ap.deps.Clock.Now())
 	if a.Enough() {
 		return a
 	}

@@ -32,34 +32,34 @@ type Use struct {
 
 // repositories finds what a target is called by its one names. own: it is this user's, and
 // not asked about.
-func (approver *Approver) repositories(target string) (u Use, own bool, err error) {
-	if approver.deps.ThirdParty != nil && approver.deps.IsThirdParty(target) {
+func (ap *Approver) repositories(target string) (u Use, own bool, err error) {
+	if ap.deps.ThirdParty != nil && ap.deps.IsThirdParty(target) {
 		ref, err := upstream.ParseRef(target)
 		if err != nil {
 			return u, false, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 		}
 		return Use{Repositories: []string{ref.Repository()}, Outside: ref.Name()}, false, nil
 	}
-	t, err := approver.deps.Catalog.ParseTarget(target)
+	t, err := ap.deps.Catalog.ParseTarget(target)
 	if err != nil || t.Magnet != nil {
 		return u, false, err
 	}
 	first := string(t.Author) + "/" + t.Ref.Repo
-	if t, err = approver.deps.Catalog.FollowMoves(t); err != nil {
+	if t, err = ap.deps.Catalog.FollowMoves(t); err != nil {
 		return u, false, err
 	}
 	u.Repositories = []string{string(t.Author) + "/" + t.Ref.Repo}
 	if u.Repositories[0] != first {
 		u.Repositories = append(u.Repositories, first)
 	}
-	u.Domains = approver.domainNames(u.Repositories)
-	return u, t.Author == approver.deps.Me.ID, nil
+	u.Domains = ap.domainNames(u.Repositories)
+	return u, t.Author == ap.deps.Me.ID, nil
 }
 
-func (approver *Approver) domainNames(repositories []string) (all []string) {
+func (ap *Approver) domainNames(repositories []string) (all []string) {
 	for _, r := range repositories {
 		author, repo, _ := strings.Cut(r, "/")
-		for _, n := range approver.deps.Catalog.Claims().NamesOf(ledger.AuthorID(author)) {
+		for _, n := range ap.deps.Catalog.Claims().NamesOf(ledger.AuthorID(author)) {
 			if !n.Registry && !strings.Contains(n.Name, "/") {
 				all = append(all, n.Name+"/"+repo)
 			}
@@ -83,18 +83,18 @@ func matchingRules(t *people.Trust, u Use) (all []people.Rule) {
 
 // Evaluate says whether the user's rules let an image be used. ok is false where there is
 // nothing to say: no rule, and nobody who is trusted signed it.
-func (approver *Approver) Evaluate(ctx context.Context, u Use) (reason ledger.Reason, ok bool) {
-	trust, changes, broken := approver.file.read()
+func (ap *Approver) Evaluate(ctx context.Context, u Use) (reason ledger.Reason, ok bool) {
+	trust, changes, broken := ap.file.read()
 	if trust == nil {
 		return ledger.Reason{Rule: RuleTrusted, Text: fmt.Sprintf("Cannot tell whose signatures it needs: %v.", broken)}, true
 	}
 	asked := matchingRules(trust, u)
 	if len(asked) == 0 {
-		return approver.reasonWithoutRule(ctx, trust, u)
+		return ap.reasonWithoutRule(ctx, trust, u)
 	}
 	reason = ledger.Reason{Rule: RuleTrusted, OK: true}
 	for _, r := range asked {
-		a := approver.evaluateRule(ctx, trust, changes, r, u)
+		a := ap.evaluateRule(ctx, trust, changes, r, u)
 		if reason.Text != "" {
 			reason.Text += " "
 		}
@@ -105,11 +105,11 @@ func (approver *Approver) Evaluate(ctx context.Context, u Use) (reason ledger.Re
 }
 
 // reasonWithoutRule tells who signed an image of which no rule asks anything.
-func (approver *Approver) reasonWithoutRule(ctx context.Context, trust *people.Trust, u Use) (reason ledger.Reason, ok bool) {
+func (ap *Approver) reasonWithoutRule(ctx context.Context, trust *people.Trust, u Use) (reason ledger.Reason, ok bool) {
 	if len(trust.People) == 0 {
 		return reason, false
 	}
-	a := trust.Answer(people.Rule{}, approver.localSignatures(ctx, trust, people.Rule{}, u), approver.deps.Clock.Now())
+	a := trust.Answer(people.Rule{}, ap.localSignatures(ctx, trust, people.Rule{}, u), ap.deps.Clock.Now())
 	return ledger.Reason{Rule: RuleTrusted, OK: true, Text: a.Text()}, a.Got > 0
 }
 
@@ -119,14 +119,14 @@ func Refusal(ref string, reason ledger.Reason) error {
 }
 
 // resolvePublisher notes who released an image under one of its names, or an index that has it.
-func (approver *Approver) resolvePublisher(ctx context.Context, u *Use) error {
+func (ap *Approver) resolvePublisher(ctx context.Context, u *Use) error {
 	for _, d := range u.digests() {
-		places, err := approver.deps.Store.ReleasesOfDigest(d)
+		places, err := ap.deps.Store.ReleasesOfDigest(d)
 		if err != nil {
 			return err
 		}
 		for _, at := range places {
-			rec, err := approver.deps.Catalog.RecordAt(ctx, at)
+			rec, err := ap.deps.Catalog.RecordAt(ctx, at)
 			if err == nil && slices.Contains(u.Repositories, string(at.Author)+"/"+rec.Repo) {
 				u.Publisher = at.Author
 				return nil
@@ -140,8 +140,8 @@ func (u Use) digests() []digest.Digest { return append([]digest.Digest{u.Digest}
 
 // isAttachment tells a signature, an SBOM or a list of them from an image: clients must have it
 // to find out who signed, and there is nothing in it to run.
-func (approver *Approver) isAttachment(root image.Descriptor, tag string) bool {
-	b, err := approver.deps.Seeder.ReadBlob(root.Digest, image.MaxManifest)
+func (ap *Approver) isAttachment(root image.Descriptor, tag string) bool {
+	b, err := ap.deps.Seeder.ReadBlob(root.Digest, image.MaxManifest)
 	if err != nil {
 		return false
 	}

@@ -13,23 +13,23 @@ import (
 // CheckLocal says whether an image may be used that somebody has already, by the name of its
 // repository: AUTHOR/REPO, or HOST/REPO in another registry. It is one image by all digests,
 // and who signed it by one of them, signed it. ok is false where there is nothing to say.
-func (approver *Approver) CheckLocal(ctx context.Context, name string, digests []digest.Digest) (reason ledger.Reason, ok bool, err error) {
-	u, own, err := approver.repositories(name)
+func (ap *Approver) CheckLocal(ctx context.Context, name string, digests []digest.Digest) (reason ledger.Reason, ok bool, err error) {
+	u, own, err := ap.repositories(name)
 	if err != nil || own || len(digests) == 0 {
 		return reason, false, err
 	}
 	u.Digest, u.Inside = digests[0], slices.Clone(digests[1:])
 	for _, d := range digests {
-		for _, in := range approver.indexesWith(u, d) {
+		for _, in := range ap.indexesWith(u, d) {
 			if !slices.Contains(u.digests(), in) {
 				u.Inside = append(u.Inside, in)
 			}
 		}
 	}
-	if err := approver.resolvePublisher(ctx, &u); err != nil {
+	if err := ap.resolvePublisher(ctx, &u); err != nil {
 		return reason, false, err
 	}
-	reason, ok = approver.Evaluate(ctx, u)
+	reason, ok = ap.Evaluate(ctx, u)
 	if ctx.Err() != nil {
 		return reason, false, context.Cause(ctx)
 	}
@@ -37,10 +37,10 @@ func (approver *Approver) CheckLocal(ctx context.Context, name string, digests [
 }
 
 // Trusts tells whether an author is somebody whom this node's user trusts, or the user.
-func (approver *Approver) Trusts(author ledger.AuthorID) bool {
-	trust, _, _ := approver.file.read()
-	if trust == nil || author == approver.deps.Me.ID {
-		return author == approver.deps.Me.ID
+func (ap *Approver) Trusts(author ledger.AuthorID) bool {
+	trust, _, _ := ap.file.read()
+	if trust == nil || author == ap.deps.Me.ID {
+		return author == ap.deps.Me.ID
 	}
 	_, _, ok := trust.Owner(string(author))
 	return ok
@@ -48,9 +48,9 @@ func (approver *Approver) Trusts(author ledger.AuthorID) bool {
 
 // AuthorSuffices reports whether the user's rules accept an image with nothing but its author's signature. Others sign
 // its digest, which says nothing of its first bytes before all of them are here.
-func (approver *Approver) AuthorSuffices(name string, author ledger.AuthorID) bool {
-	u, own, err := approver.repositories(name)
-	trust, _, _ := approver.file.read()
+func (ap *Approver) AuthorSuffices(name string, author ledger.AuthorID) bool {
+	u, own, err := ap.repositories(name)
+	trust, _, _ := ap.file.read()
 	if err != nil || trust == nil || own {
 		return own
 	}
@@ -58,5 +58,5 @@ func (approver *Approver) AuthorSuffices(name string, author ledger.AuthorID) bo
 	if _, key, ok := trust.Owner(string(author)); ok {
 		said = []people.Said{{Key: key.ID()}}
 	}
-	return !slices.ContainsFunc(matchingRules(trust, u), func(r people.Rule) bool { return !trust.Answer(r, said, approver.deps.Clock.Now()).Enough() })
+	return !slices.ContainsFunc(matchingRules(trust, u), func(r people.Rule) bool { return !trust.Answer(r, said, ap.deps.Clock.Now()).Enough() })
 }

@@ -74,15 +74,15 @@ func (a *logSync) isDone() bool {
 }
 
 // Stop ends what others are asked.
-func (approver *Approver) Stop() {
-	approver.syncs.stop()
-	approver.syncs.wg.Wait()
+func (ap *Approver) Stop() {
+	ap.syncs.stop()
+	ap.syncs.wg.Wait()
 }
 
 // syncLogs asks others for what people said that is not here yet, and tells by name of whom
 // nothing was ever read.
-func (approver *Approver) syncLogs(ctx context.Context, all []people.Person) (unread map[string]bool) {
-	for _, a := range approver.startSyncs(all) {
+func (ap *Approver) syncLogs(ctx context.Context, all []people.Person) (unread map[string]bool) {
+	for _, a := range ap.startSyncs(all) {
 		select {
 		case <-a.done:
 		case <-ctx.Done():
@@ -91,7 +91,7 @@ func (approver *Approver) syncLogs(ctx context.Context, all []people.Person) (un
 	unread = map[string]bool{}
 	for _, p := range all {
 		for _, author := range p.Authors() {
-			if _, err := approver.deps.Ledger.Head(author); err != nil {
+			if _, err := ap.deps.Ledger.Head(author); err != nil {
 				unread[p.Name] = true
 			}
 		}
@@ -100,13 +100,13 @@ func (approver *Approver) syncLogs(ctx context.Context, all []people.Person) (un
 }
 
 // startSyncs begins to ask where it is time, and gives what to wait for.
-func (approver *Approver) startSyncs(all []people.Person) (waits []*logSync) {
+func (ap *Approver) startSyncs(all []people.Person) (waits []*logSync) {
 	for _, p := range all {
 		for _, author := range p.Authors() {
-			if approver.deps.Net == nil || author == approver.deps.Me.ID {
+			if ap.deps.Net == nil || author == ap.deps.Me.ID {
 				continue
 			}
-			if a := approver.syncs.start(author, approver.deps.Clock.Now(), approver.syncLog); a != nil {
+			if a := ap.syncs.start(author, ap.deps.Clock.Now(), ap.syncLog); a != nil {
 				waits = append(waits, a)
 			}
 		}
@@ -115,25 +115,25 @@ func (approver *Approver) startSyncs(all []people.Person) (waits []*logSync) {
 }
 
 // syncLog reads an author's log, or what is new of it, and tells whether it is here.
-func (approver *Approver) syncLog(ctx context.Context, author ledger.AuthorID) bool {
-	if _, err := approver.deps.Ledger.Head(author); err != nil {
+func (ap *Approver) syncLog(ctx context.Context, author ledger.AuthorID) bool {
+	if _, err := ap.deps.Ledger.Head(author); err != nil {
 		ctx, cancel := context.WithTimeout(ctx, firstSyncTimeout)
 		defer cancel()
-		return approver.deps.Syncer.FetchLog(ctx, author)
+		return ap.deps.Syncer.FetchLog(ctx, author)
 	}
 	ctx, cancel := context.WithTimeout(ctx, logRefreshTimeout)
 	defer cancel()
-	_, err := approver.deps.Syncer.Refresh(ctx, author)
+	_, err := ap.deps.Syncer.Refresh(ctx, author)
 	if err != nil {
-		approver.log.Debug("log not refreshed", "author", author, "err", err)
+		ap.log.Debug("log not refreshed", "author", author, "err", err)
 	}
 	return err == nil
 }
 
 // PrefetchLogs begins to read the logs of people who were just named, so that their signatures are
 // here when they are asked for.
-func (approver *Approver) PrefetchLogs() {
-	trust := approver.People()
-	approver.deps.Catalog.SetTrustedAuthors(trust.Authors()) // no limit keeps out what they say
-	approver.startSyncs(trust.People)
+func (ap *Approver) PrefetchLogs() {
+	trust := ap.People()
+	ap.deps.Catalog.SetTrustedAuthors(trust.Authors()) // no limit keeps out what they say
+	ap.startSyncs(trust.People)
 }

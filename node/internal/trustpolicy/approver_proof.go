@@ -26,34 +26,34 @@ const (
 // ProveSigned proves who signed an image in one repository, as far as it is known here:
 // release is that by its publisher, or nil. Where there is no room for all, the people whom
 // the user trusts come first, and then authors who have a name here.
-func (approver *Approver) ProveSigned(ctx context.Context, repository string, d digest.Digest, release *store.EntryAt) (*ledger.Signed, error) {
+func (ap *Approver) ProveSigned(ctx context.Context, repository string, d digest.Digest, release *store.EntryAt) (*ledger.Signed, error) {
 	found := &entrySet{byAuthor: map[ledger.AuthorID][]uint64{}}
 	if release != nil {
 		found.add(*release)
 	}
-	trust, _, err := approver.file.read()
+	trust, _, err := ap.file.read()
 	if trust == nil {
 		return nil, err
 	}
 	u := Use{Repositories: []string{repository}, Digest: d}
 	for _, p := range trust.People {
 		for _, k := range p.Keys {
-			if err := approver.addKeyEntries(ctx, k, u, found); err != nil {
+			if err := ap.addKeyEntries(ctx, k, u, found); err != nil {
 				return nil, err
 			}
 		}
 	}
-	if err := approver.addOtherEntries(ctx, u, found); err != nil {
+	if err := ap.addOtherEntries(ctx, u, found); err != nil {
 		return nil, err
 	}
 	var logs []*ledger.SignedLog
 	for _, author := range found.authors {
-		log, err := approver.deps.Ledger.ProveSigned(ctx, author, d, found.byAuthor[author]...)
+		log, err := ap.deps.Ledger.ProveSigned(ctx, author, d, found.byAuthor[author]...)
 		switch {
 		case ctx.Err() != nil:
 			return nil, context.Cause(ctx)
 		case err != nil: // a frozen log proves nothing
-			approver.log.Warn("what an author signed cannot be proven", "author", author, "err", err)
+			ap.log.Warn("what an author signed cannot be proven", "author", author, "err", err)
 			continue
 		}
 		logs = append(logs, log)
@@ -63,7 +63,7 @@ func (approver *Approver) ProveSigned(ctx context.Context, repository string, d 
 	}
 	p, n := ledger.NewSigned(repository, d, logs...)
 	if n < len(logs) {
-		approver.log.Warn("the proof of an image has no room for all signatures", "digest", d, "logs", len(logs), "in_it", n)
+		ap.log.Warn("the proof of an image has no room for all signatures", "digest", d, "logs", len(logs), "in_it", n)
 	}
 	return p, nil
 }
@@ -84,14 +84,14 @@ func (p *entrySet) add(at store.EntryAt) {
 }
 
 // addKeyEntries adds for each role the signature of a key that counts, or else the last one that does not, for people to see why.
-func (approver *Approver) addKeyEntries(ctx context.Context, k people.Key, u Use, found *entrySet) error {
+func (ap *Approver) addKeyEntries(ctx context.Context, k people.Key, u Use, found *entrySet) error {
 	if k.Cosign != nil {
 		return nil // no log has these
 	}
 	last, counts := map[string]store.EntryAt{}, map[string]bool{}
 	for _, subject := range subjectsOf(k, u.digests()) {
-		err := approver.deps.Store.EachAbout(subject, k.Author, func(at store.EntryAt) bool {
-			if s, ok := approver.signature(k, at, u); ok && !counts[s.Role] {
+		err := ap.deps.Store.EachAbout(subject, k.Author, func(at store.EntryAt) bool {
+			if s, ok := ap.signature(k, at, u); ok && !counts[s.Role] {
 				last[s.Role], counts[s.Role] = at, s.Fault == nil
 			}
 			return len(last) < maxRoles && ctx.Err() == nil
@@ -107,23 +107,23 @@ func (approver *Approver) addKeyEntries(ctx context.Context, k people.Key, u Use
 }
 
 // addOtherEntries adds what this user, authors with a name here, and strangers signed.
-func (approver *Approver) addOtherEntries(ctx context.Context, u Use, found *entrySet) error {
-	named, err := approver.deps.Catalog.NamedAuthors()
+func (ap *Approver) addOtherEntries(ctx context.Context, u Use, found *entrySet) error {
+	named, err := ap.deps.Catalog.NamedAuthors()
 	if err != nil {
 		return err
 	}
 	for author := range named {
-		if err := approver.addKeyEntries(ctx, people.Key{Author: author}, u, found); err != nil {
+		if err := ap.addKeyEntries(ctx, people.Key{Author: author}, u, found); err != nil {
 			return err
 		}
 	}
 	looked, of := 0, map[ledger.AuthorID]int{}
-	err = approver.deps.Store.EachAbout(string(u.Digest), "", func(at store.EntryAt) bool {
+	err = ap.deps.Store.EachAbout(string(u.Digest), "", func(at store.EntryAt) bool {
 		if of[at.Author]++; of[at.Author] > maxEntriesPerLog {
 			return true
 		}
 		looked++
-		if e, why, err := approver.deps.Catalog.EntryAt(at); err == nil && why == "" {
+		if e, why, err := ap.deps.Catalog.EntryAt(at); err == nil && why == "" {
 			signed, err := ledger.SignatureOf(e)
 			if err == nil && signed.Repository == u.Repositories[0] && e.Release == nil {
 				found.add(at)

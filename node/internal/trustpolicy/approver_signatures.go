@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"sync"
 
 	"github.com/opencontainers/go-digest"
 
@@ -16,10 +15,10 @@ import (
 )
 
 // localSignatures are the signatures here on an image by the people of a rule.
-func (approver *Approver) localSignatures(ctx context.Context, trust *people.Trust, r people.Rule, u Use) (all []people.Said) {
+func (ap *Approver) localSignatures(ctx context.Context, trust *people.Trust, r people.Rule, u Use) (all []people.Said) {
 	u.role = r.As
 	for _, p := range trust.PeopleOf(r) {
-		if r.As != "" && approver.isPublisher(ctx, p, u) {
+		if r.As != "" && ap.isPublisher(ctx, p, u) {
 			all = append(all, p.AsPublisher(r))
 			continue
 		}
@@ -27,22 +26,22 @@ func (approver *Approver) localSignatures(ctx context.Context, trust *people.Tru
 			if ctx.Err() != nil {
 				return all
 			}
-			all = slices.Concat(all, approver.signaturesBy(p, k, u), approver.namespaceSignature(ctx, k, u))
+			all = slices.Concat(all, ap.signaturesBy(p, k, u), ap.namespaceSignature(ctx, k, u))
 		}
 	}
 	return all
 }
 
 // isPublisher reports whether an image is a person's own: by its release, its repository, or its namespace in a registry.
-func (approver *Approver) isPublisher(ctx context.Context, p people.Person, u Use) bool {
+func (ap *Approver) isPublisher(ctx context.Context, p people.Person, u Use) bool {
 	return slices.Contains(p.Authors(), u.Publisher) || slices.ContainsFunc(u.Repositories, func(repository string) bool {
-		owner, _ := approver.deps.Catalog.Claims().NamespaceOf(ctx, repository, false)
+		owner, _ := ap.deps.Catalog.Claims().NamespaceOf(ctx, repository, false)
 		return p.Owns(repository) || slices.Contains(p.Authors(), owner)
 	})
 }
 
 // signaturesBy stops at the first signature of a person's key that counts.
-func (approver *Approver) signaturesBy(p people.Person, k people.Key, u Use) (all []people.Said) {
+func (ap *Approver) signaturesBy(p people.Person, k people.Key, u Use) (all []people.Said) {
 	if k.Author != "" && k.Author == u.Publisher {
 		return []people.Said{{Key: k.ID()}}
 	}
@@ -55,7 +54,7 @@ func (approver *Approver) signaturesBy(p people.Person, k people.Key, u Use) (al
 	}
 	for _, log := range logs {
 		for _, subject := range subjectsOf(k, u.digests()) {
-			found := approver.signaturesInLog(log, subject, p, k, u)
+			found := ap.signaturesInLog(log, subject, p, k, u)
 			if n := len(found); n > 0 && found[n-1].Fault == nil {
 				return found[n-1:]
 			}
@@ -67,11 +66,11 @@ func (approver *Approver) signaturesBy(p people.Person, k people.Key, u Use) (al
 
 // signaturesInLog reads what one log, or with "" all, have of a key on a subject, up to the first
 // signature that counts.
-func (approver *Approver) signaturesInLog(log ledger.AuthorID, subject string, p people.Person, k people.Key, u Use) (all []people.Said) {
-	err := approver.deps.Store.EachAbout(subject, log, func(at store.EntryAt) bool {
-		s, ok := approver.signature(k, at, u)
+func (ap *Approver) signaturesInLog(log ledger.AuthorID, subject string, p people.Person, k people.Key, u Use) (all []people.Said) {
+	err := ap.deps.Store.EachAbout(subject, log, func(at store.EntryAt) bool {
+		s, ok := ap.signature(k, at, u)
 		if ok && s.Fault == nil && k.OpenPGP != nil {
-			s.Fault = approver.hasRevoked(p, at, u)
+			s.Fault = ap.hasRevoked(p, at, u)
 		}
 		if ok {
 			all = append(all, s)
@@ -79,7 +78,7 @@ func (approver *Approver) signaturesInLog(log ledger.AuthorID, subject string, p
 		return !ok || s.Fault != nil
 	})
 	if err != nil {
-		approver.log.Warn("cannot read signatures", "err", err)
+		ap.log.Warn("cannot read signatures", "err", err)
 	}
 	return all
 }
@@ -99,12 +98,12 @@ func subjectsOf(k people.Key, digests []digest.Digest) (subjects []string) {
 }
 
 // signature reads an entry as a signature by a key on the image. ok is false where it is none.
-func (approver *Approver) signature(k people.Key, at store.EntryAt, u Use) (s people.Said, ok bool) {
+func (ap *Approver) signature(k people.Key, at store.EntryAt, u Use) (s people.Said, ok bool) {
 	s.Key = k.ID()
-	if k.OpenPGP != nil && approver.forged.has(forgery{at, s.Key}) {
+	if _, forged := ap.forged.Get(forgery{at, s.Key}); forged && k.OpenPGP != nil {
 		return s, false
 	}
-	e, why, err := approver.deps.Catalog.EntryAt(at)
+	e, why, err := ap.deps.Catalog.EntryAt(at)
 	if err != nil {
 		return s, false
 	}
@@ -116,8 +115,8 @@ func (approver *Approver) signature(k people.Key, at store.EntryAt, u Use) (s pe
 		signed, err := ledger.SignatureIn(said)
 		s.Role = signed.Role
 		if ok = err == nil && slices.Contains(u.Repositories, signed.Repository) && (len(signed.OpenPGP) > 0) == (k.OpenPGP != nil); ok && k.OpenPGP != nil {
-			if s.Fault, s.Outlived = approver.verifyOpenPGP(k, signed, at); s.Fault != nil && s.Fault.Word == openpgp.Altered {
-				approver.forged.add(forgery{at, s.Key}) // by a stranger
+			if s.Fault, s.Outlived = ap.verifyOpenPGP(k, signed, at); s.Fault != nil && s.Fault.Word == openpgp.Altered {
+				ap.forged.Set(forgery{at, s.Key}, struct{}{}) // by a stranger
 				return s, false
 			}
 		}
@@ -130,19 +129,19 @@ func (approver *Approver) signature(k people.Key, at store.EntryAt, u Use) (s pe
 
 // hasRevoked tells whether a person took an image back in a log of her own, where somebody else
 // has her OpenPGP signature on it in theirs.
-func (approver *Approver) hasRevoked(p people.Person, at store.EntryAt, u Use) *people.Fault {
+func (ap *Approver) hasRevoked(p people.Person, at store.EntryAt, u Use) *people.Fault {
 	own := p.Authors()
 	if slices.Contains(own, at.Author) {
 		return nil
 	}
 	for _, author := range own {
-		head, err := approver.deps.Ledger.Head(author)
+		head, err := ap.deps.Ledger.Head(author)
 		if err != nil {
 			continue // it was never read
 		}
 		for _, d := range u.digests() {
 			next := &ledger.Entry{Author: author, Index: head.Size, Statement: &ledger.Attest{Subject: d}}
-			if why, err := approver.deps.Ledger.Stands(next); err == nil && why != "" {
+			if why, err := ap.deps.Ledger.Stands(next); err == nil && why != "" {
 				return &people.Fault{Word: openpgp.Revoked, Why: why}
 			}
 		}
@@ -151,14 +150,14 @@ func (approver *Approver) hasRevoked(p people.Person, at store.EntryAt, u Use) *
 }
 
 // verifyOpenPGP checks an OpenPGP signature on an image. Whose log it is in matters only for its date.
-func (approver *Approver) verifyOpenPGP(k people.Key, signed ledger.ImageSignature, at store.EntryAt) (_ *people.Fault, outlived bool) {
+func (ap *Approver) verifyOpenPGP(k people.Key, signed ledger.ImageSignature, at store.EntryAt) (_ *people.Fault, outlived bool) {
 	found, err := openpgp.ReadSignatures(signed.OpenPGP)
 	if err != nil || len(found) != 1 {
 		return &people.Fault{Word: openpgp.Altered}, false
 	}
 	data := openpgp.Over(found...)
 	_, _ = data.Write(signed.Text()) // hashes take all
-	f, outlived := k.OpenPGP.CheckDated(found[0], data, approver.deps.Clock.Now(), approver.deps.Dates.TimeOf(at))
+	f, outlived := k.OpenPGP.CheckDated(found[0], data, ap.deps.Clock.Now(), ap.deps.Dates.TimeOf(at))
 	if f != nil {
 		return &people.Fault{Word: f.Word, Why: f.Why}, false
 	}
@@ -167,7 +166,7 @@ func (approver *Approver) verifyOpenPGP(k people.Key, signed ledger.ImageSignatu
 
 // cosignSignatures are the signatures of cosign that the registry of an image has. An error says
 // that they could not be read.
-func (approver *Approver) cosignSignatures(ctx context.Context, trust *people.Trust, r people.Rule, u Use) (all []people.Said, err error) {
+func (ap *Approver) cosignSignatures(ctx context.Context, trust *people.Trust, r people.Rule, u Use) (all []people.Said, err error) {
 	var keys []people.Key
 	for _, p := range trust.PeopleOf(r) {
 		keys = append(keys, p.Keys...)
@@ -177,7 +176,7 @@ func (approver *Approver) cosignSignatures(ctx context.Context, trust *people.Tr
 		return nil, nil
 	}
 	for _, d := range u.digests() {
-		found, cerr := approver.deps.Signatures.CosignSignatures(ctx, u.Repositories[0], d)
+		found, cerr := ap.deps.Signatures.CosignSignatures(ctx, u.Repositories[0], d)
 		if cerr != nil {
 			err = cerr // there may be others than those that were found
 		}
@@ -201,25 +200,5 @@ type forgery struct {
 	key string
 }
 
-// forgeryCache are remembered, for anybody may write a thousand of them: each is checked once.
-type forgeryCache struct {
-	mu    sync.Mutex
-	known map[forgery]bool
-}
-
+// maxForgeries bounds the cache of invalid signatures.
 const maxForgeries = 100_000
-
-func (f *forgeryCache) has(one forgery) bool {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	return f.known[one]
-}
-
-func (f *forgeryCache) add(one forgery) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if f.known == nil || len(f.known) >= maxForgeries {
-		f.known = map[forgery]bool{}
-	}
-	f.known[one] = true
-}

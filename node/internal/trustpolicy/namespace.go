@@ -23,18 +23,18 @@ import (
 const RuleRegistry = "registry"
 
 // namespaceSignature is an author's release as a signature on the same image in a namespace that names the author.
-func (approver *Approver) namespaceSignature(ctx context.Context, k people.Key, u Use) (all []people.Said) {
+func (ap *Approver) namespaceSignature(ctx context.Context, k people.Key, u Use) (all []people.Said) {
 	if k.Author == "" || u.Outside == "" {
 		return nil
 	}
-	author, repo := approver.deps.Catalog.Claims().NamespaceOf(ctx, u.Repositories[0], false)
+	author, repo := ap.deps.Catalog.Claims().NamespaceOf(ctx, u.Repositories[0], false)
 	if author != k.Author {
 		return nil
 	}
 	for _, d := range u.digests() {
-		records, err := approver.releasesBy(ctx, author, repo, d)
+		records, err := ap.releasesBy(ctx, author, repo, d)
 		if err != nil {
-			approver.log.Warn("cannot read releases", "author", author, "err", err)
+			ap.log.Warn("cannot read releases", "author", author, "err", err)
 		}
 		for _, rec := range records {
 			if rec.Revoked == "" {
@@ -47,15 +47,15 @@ func (approver *Approver) namespaceSignature(ctx context.Context, k people.Key, 
 }
 
 // checkNamespace asks whom the namespace of an image names, if one of some people has released that image.
-func (approver *Approver) checkNamespace(ctx context.Context, all []people.Person, u Use) {
+func (ap *Approver) checkNamespace(ctx context.Context, all []people.Person, u Use) {
 	if u.Outside == "" {
 		return
 	}
 	for _, p := range all {
 		for _, author := range p.Authors() {
 			for _, d := range u.digests() {
-				if places, _ := approver.deps.Store.ReleasesOfDigestBy(d, author); len(places) > 0 { // namespaceSignature logs errors
-					approver.deps.Catalog.Claims().NamespaceOf(ctx, u.Repositories[0], true)
+				if places, _ := ap.deps.Store.ReleasesOfDigestBy(d, author); len(places) > 0 { // namespaceSignature logs errors
+					ap.deps.Catalog.Claims().NamespaceOf(ctx, u.Repositories[0], true)
 					return
 				}
 			}
@@ -64,17 +64,17 @@ func (approver *Approver) checkNamespace(ctx context.Context, all []people.Perso
 }
 
 // releasesBy are those of a digest in an author's repository, the latest first, however many strangers released it too.
-func (approver *Approver) releasesBy(ctx context.Context, author ledger.AuthorID, repo string, d digest.Digest) (all []index.Record, err error) {
-	places, err := approver.deps.Store.ReleasesOfDigestBy(d, author)
+func (ap *Approver) releasesBy(ctx context.Context, author ledger.AuthorID, repo string, d digest.Digest) (all []index.Record, err error) {
+	places, err := ap.deps.Store.ReleasesOfDigestBy(d, author)
 	if err != nil || len(places) == 0 {
 		return nil, err
 	}
-	stands, err := approver.deps.Ledger.StandingSize(author)
+	stands, err := ap.deps.Ledger.StandingSize(author)
 	if err != nil {
 		return nil, err
 	}
 	for _, at := range slices.DeleteFunc(places, func(at store.ReleaseAt) bool { return at.Index >= stands }) {
-		rec, err := approver.deps.Catalog.RecordAt(ctx, at)
+		rec, err := ap.deps.Catalog.RecordAt(ctx, at)
 		if err != nil {
 			return nil, err
 		}
@@ -87,21 +87,21 @@ func (approver *Approver) releasesBy(ctx context.Context, author ledger.AuthorID
 
 // withNamespace adds to an answer whether a registry has what the author released whom its namespace names. img is the
 // image that was read, if any.
-func (verifier *Verifier) withNamespace(ctx context.Context, target string, img *Image, v Verified, err error) (Verified, error) {
-	ref, ok, _ := verifier.deps.Catalog.Shares.ParseUpstreamRef(strings.TrimPrefix(target, "docker://"))
-	if !ok || err != nil && !errdefs.IsNoRelease(err) || verifier.deps.Upstream == nil {
+func (vf *Verifier) withNamespace(ctx context.Context, target string, img *Image, v Verified, err error) (Verified, error) {
+	ref, ok, _ := vf.deps.Catalog.Shares.ParseUpstreamRef(strings.TrimPrefix(target, "docker://"))
+	if !ok || err != nil && !errdefs.IsNoRelease(err) || vf.deps.Upstream == nil {
 		return v, err
 	}
-	author, repo := verifier.deps.Catalog.Claims().NamespaceOf(ctx, ref.Repository(), true)
+	author, repo := vf.deps.Catalog.Claims().NamespaceOf(ctx, ref.Repository(), true)
 	if author == "" {
 		return v, err
 	}
-	c, failed := verifier.compare(ctx, ref, author, repo)
+	c, failed := vf.compare(ctx, ref, author, repo)
 	switch {
 	case failed != nil && err != nil:
 		return v, failed
 	case failed != nil:
-		verifier.log.Debug("an image is not compared with its release", "ref", ref, "err", failed)
+		vf.log.Debug("an image is not compared with its release", "ref", ref, "err", failed)
 		return v, nil
 	case err == nil:
 		v.add(c.reason)
@@ -109,7 +109,7 @@ func (verifier *Verifier) withNamespace(ctx context.Context, target string, img 
 	case img != nil && c.reason.OK && !intersects(img.Configs, c.configs):
 		return v, fmt.Errorf("%w. %s The image here is another one", err, c.reason.Text)
 	}
-	return verifier.namespaceVerdict(ctx, ref, c, img != nil)
+	return vf.namespaceVerdict(ctx, ref, c, img != nil)
 }
 
 // comparison is an image of a registry beside a release.
@@ -121,25 +121,25 @@ type comparison struct {
 }
 
 // compare asks the registry. docker push and publish give one image two digests, so configs are compared too.
-func (verifier *Verifier) compare(ctx context.Context, ref upstream.Ref, author ledger.AuthorID, repo string) (c comparison, err error) {
-	if c.root, err = verifier.deps.Puller.DigestOf(ctx, ref); err != nil {
+func (vf *Verifier) compare(ctx context.Context, ref upstream.Ref, author ledger.AuthorID, repo string) (c comparison, err error) {
+	if c.root, err = vf.deps.Puller.DigestOf(ctx, ref); err != nil {
 		return c, fmt.Errorf("asking for %s: %w", ref, err)
 	}
-	if c.release, err = verifier.namespaceRelease(ctx, ref, author, repo, c.root); err != nil {
+	if c.release, err = vf.namespaceRelease(ctx, ref, author, repo, c.root); err != nil {
 		return c, err
 	}
-	c.configs, _ = verifier.configs(ctx, c.root, func(ctx context.Context, d digest.Digest) ([]byte, error) { // else the digest decides
-		if _, err := verifier.deps.Puller.DigestOf(ctx, upstream.Ref{Host: ref.Host, Repo: ref.Repo, Digest: d}); err != nil {
+	c.configs, _ = vf.configs(ctx, c.root, func(ctx context.Context, d digest.Digest) ([]byte, error) { // else the digest decides
+		if _, err := vf.deps.Puller.DigestOf(ctx, upstream.Ref{Host: ref.Host, Repo: ref.Repo, Digest: d}); err != nil {
 			return nil, err
 		}
-		return verifier.localDocument(ctx, d)
+		return vf.localDocument(ctx, d)
 	})
-	name := verifier.deps.Catalog.RefOf(author, c.release.Repo, c.release.Tag)
+	name := vf.deps.Catalog.RefOf(author, c.release.Repo, c.release.Tag)
 	c.reason = ledger.Reason{Rule: RuleRegistry, OK: true, Text: fmt.Sprintf("The registry %s has what was released as %s.", ref.Host, name)}
 	if c.root == c.release.Digest {
 		return c, nil
 	}
-	released, err := verifier.releaseConfigs(ctx, c.release)
+	released, err := vf.releaseConfigs(ctx, c.release)
 	switch {
 	case len(c.configs) > 0 && !slices.ContainsFunc(c.configs, func(d digest.Digest) bool { return !slices.Contains(released, d) }):
 		c.reason.Text = fmt.Sprintf("The registry %s has the image that was released as %s, packed in another way: as %s, which the release does not sign.", ref.Host, name, c.root)
@@ -152,37 +152,37 @@ func (verifier *Verifier) compare(ctx context.Context, ref upstream.Ref, author 
 }
 
 // namespaceRelease finds the release of the tag, or else one of the digest.
-func (verifier *Verifier) namespaceRelease(ctx context.Context, ref upstream.Ref, author ledger.AuthorID, repo string, root digest.Digest) (index.Record, error) {
+func (vf *Verifier) namespaceRelease(ctx context.Context, ref upstream.Ref, author ledger.AuthorID, repo string, root digest.Digest) (index.Record, error) {
 	if ref.Tag != "" {
-		if rec, err := verifier.deps.Catalog.Resolve(ctx, author, repo, ref.Tag); !errdefs.IsNotFound(err) && !errors.Is(err, ledger.ErrNotFound) {
+		if rec, err := vf.deps.Catalog.Resolve(ctx, author, repo, ref.Tag); !errdefs.IsNotFound(err) && !errors.Is(err, ledger.ErrNotFound) {
 			return rec, err
 		}
 	}
-	all, err := verifier.deps.Approver.releasesBy(ctx, author, repo, root)
+	all, err := vf.deps.Approver.releasesBy(ctx, author, repo, root)
 	if err != nil {
 		return index.Record{}, err
 	}
 	if len(all) == 0 {
-		return index.Record{}, fmt.Errorf("%w: the namespace of %s names the author %s, who has not released it", errdefs.ErrNotFound, ref, verifier.deps.Catalog.NameOf(author))
+		return index.Record{}, fmt.Errorf("%w: the namespace of %s names the author %s, who has not released it", errdefs.ErrNotFound, ref, vf.deps.Catalog.NameOf(author))
 	}
 	return all[0], nil
 }
 
 // namespaceVerdict is the verdict on the release, and by the rules for the name in the registry.
-func (verifier *Verifier) namespaceVerdict(ctx context.Context, ref upstream.Ref, c comparison, local bool) (Verified, error) {
-	t, err := verifier.deps.Catalog.MovedTarget(c.release.Ref())
+func (vf *Verifier) namespaceVerdict(ctx context.Context, ref upstream.Ref, c comparison, local bool) (Verified, error) {
+	t, err := vf.deps.Catalog.MovedTarget(c.release.Ref())
 	if err != nil {
 		return Verified{}, err
 	}
-	v := verifier.describe(t, c.release)
+	v := vf.describe(t, c.release)
 	v.Ref, v.Digest, v.Local = ref.String(), c.root.String(), local
-	p, err := verifier.deps.Ledger.Prove(ctx, c.release.Author, c.release.Index)
+	p, err := vf.deps.Ledger.Prove(ctx, c.release.Author, c.release.Index)
 	if err != nil {
 		return v, err
 	}
-	v.Verdict = verifier.deps.Witnesses.Verdict(ctx, &ledger.Claim{Proved: p})
+	v.Verdict = vf.deps.Witnesses.Verdict(ctx, &ledger.Claim{Proved: p})
 	v.add(c.reason)
-	why, said, err := verifier.deps.Approver.CheckLocal(ctx, ref.Name(), []digest.Digest{c.root})
+	why, said, err := vf.deps.Approver.CheckLocal(ctx, ref.Name(), []digest.Digest{c.root})
 	if said {
 		v.add(why)
 	}

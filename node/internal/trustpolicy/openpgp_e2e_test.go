@@ -108,7 +108,7 @@ func BenchmarkForgedSignatures(b *testing.B) {
 			for b.Loop() {
 				w.decisions.invalidate()
 				if forget {
-					w.forged = forgeryCache{}
+					w.forged.Clear()
 				}
 				w.wants("forged", false, "alice did not")
 			}

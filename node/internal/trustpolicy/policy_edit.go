@@ -57,12 +57,12 @@ type TrustRequest struct {
 }
 
 // Trusted tells whom this node's user trusts.
-func (approver *Approver) Trusted(context.Context) (TrustStatus, error) {
-	trust, _, err := approver.file.read()
+func (ap *Approver) Trusted(context.Context) (TrustStatus, error) {
+	trust, _, err := ap.file.read()
 	if trust == nil {
 		return TrustStatus{}, err
 	}
-	s := approver.status(trust)
+	s := ap.status(trust)
 	if err != nil {
 		s.Problem = err.Error()
 	}
@@ -70,20 +70,20 @@ func (approver *Approver) Trusted(context.Context) (TrustStatus, error) {
 }
 
 // PolicyText is the file that counts.
-func (approver *Approver) PolicyText(context.Context) ([]byte, error) {
-	if trust, _, err := approver.file.read(); trust == nil {
+func (ap *Approver) PolicyText(context.Context) ([]byte, error) {
+	if trust, _, err := ap.file.read(); trust == nil {
 		return nil, err
 	}
-	approver.file.mu.Lock()
-	defer approver.file.mu.Unlock()
-	if approver.file.text == nil {
-		return approver.file.trust.Write(nil) // there is no file yet
+	ap.file.mu.Lock()
+	defer ap.file.mu.Unlock()
+	if ap.file.text == nil {
+		return ap.file.trust.Write(nil) // there is no file yet
 	}
-	return approver.file.text, nil
+	return ap.file.text, nil
 }
 
-func (approver *Approver) status(t *people.Trust) TrustStatus {
-	s := TrustStatus{People: []TrustedPerson{}, Rules: []TrustRule{}, File: approver.file.path}
+func (ap *Approver) status(t *people.Trust) TrustStatus {
+	s := TrustStatus{People: []TrustedPerson{}, Rules: []TrustRule{}, File: ap.file.path}
 	for _, p := range t.People {
 		out := TrustedPerson{Name: p.Name}
 		for _, k := range p.Keys {
@@ -91,7 +91,7 @@ func (approver *Approver) status(t *people.Trust) TrustStatus {
 			if k.OpenPGP != nil {
 				key.Names = k.OpenPGP.Names()
 			}
-			if f := k.State(approver.deps.Clock.Now()); f != nil {
+			if f := k.State(ap.deps.Clock.Now()); f != nil {
 				key.Fault = f.String()
 			}
 			out.Keys = append(out.Keys, key)
@@ -105,7 +105,7 @@ func (approver *Approver) status(t *people.Trust) TrustStatus {
 }
 
 // Trust gives a person keys, beside those that she has.
-func (approver *Approver) Trust(_ context.Context, req TrustRequest) (TrustStatus, error) {
+func (ap *Approver) Trust(_ context.Context, req TrustRequest) (TrustStatus, error) {
 	name := strings.ToLower(typed.Word(req.Name))
 	if err := people.CheckName(name); err != nil {
 		return TrustStatus{}, err
@@ -116,7 +116,7 @@ func (approver *Approver) Trust(_ context.Context, req TrustRequest) (TrustStatu
 	var keys []people.Key
 	for _, text := range req.Keys {
 		if people.CheckName(typed.Word(text)) == nil {
-			id, err := approver.deps.Catalog.ResolveAuthor(text)
+			id, err := ap.deps.Catalog.ResolveAuthor(text)
 			if err != nil {
 				return TrustStatus{}, err
 			}
@@ -128,69 +128,69 @@ func (approver *Approver) Trust(_ context.Context, req TrustRequest) (TrustStatu
 		}
 		keys = append(keys, more...)
 	}
-	return approver.updatePolicy(func(t *people.Trust) error { t.Add(name, keys...); return nil })
+	return ap.updatePolicy(func(t *people.Trust) error { t.Add(name, keys...); return nil })
 }
 
 // updatePolicy changes the file, and tells what there is then.
-func (approver *Approver) updatePolicy(change func(*people.Trust) error) (TrustStatus, error) {
-	t, err := approver.file.update(change)
+func (ap *Approver) updatePolicy(change func(*people.Trust) error) (TrustStatus, error) {
+	t, err := ap.file.update(change)
 	if err != nil {
 		return TrustStatus{}, err
 	}
-	return approver.status(t), nil
+	return ap.status(t), nil
 }
 
 // Distrust forgets a person, or some keys of hers, by their ids.
-func (approver *Approver) Distrust(_ context.Context, name string, keys ...string) (TrustStatus, error) {
-	return approver.updatePolicy(func(t *people.Trust) error { return t.Remove(strings.ToLower(typed.Word(name)), keys...) })
+func (ap *Approver) Distrust(_ context.Context, name string, keys ...string) (TrustStatus, error) {
+	return ap.updatePolicy(func(t *people.Trust) error { return t.Remove(strings.ToLower(typed.Word(name)), keys...) })
 }
 
 // Require has images need signatures from now on.
-func (approver *Approver) Require(_ context.Context, r TrustRule) (TrustStatus, error) {
-	images, err := approver.portablePattern(r.Images)
+func (ap *Approver) Require(_ context.Context, r TrustRule) (TrustStatus, error) {
+	images, err := ap.portablePattern(r.Images)
 	if err != nil {
 		return TrustStatus{}, err
 	}
 	notes := []string{"the rule covers " + people.Covers(images)}
-	s, err := approver.updatePolicy(func(t *people.Trust) error {
+	s, err := ap.updatePolicy(func(t *people.Trust) error {
 		for _, name := range r.Of {
 			if t.Person(name) == nil {
 				notes = append(notes, fmt.Sprintf("this node has no key of %s yet: dockchain trust add %s KEY", name, name))
 			}
 		}
-		return t.Require(people.Rule{Images: images, Signatures: r.Signatures, Of: r.Of, As: r.As}, approver.deps.Clock.Now())
+		return t.Require(people.Rule{Images: images, Signatures: r.Signatures, Of: r.Of, As: r.As}, ap.deps.Clock.Now())
 	})
 	s.Notes = notes
 	return s, err
 }
 
 // Unrequire takes the rule for some images away.
-func (approver *Approver) Unrequire(ctx context.Context, images string) (TrustStatus, error) {
-	return approver.UnrequireAs(ctx, images, "")
+func (ap *Approver) Unrequire(ctx context.Context, images string) (TrustStatus, error) {
+	return ap.UnrequireAs(ctx, images, "")
 }
 
 // UnrequireAs does so for the rule that asks for a role.
-func (approver *Approver) UnrequireAs(_ context.Context, images, role string) (TrustStatus, error) {
-	images, err := approver.portablePattern(images)
+func (ap *Approver) UnrequireAs(_ context.Context, images, role string) (TrustStatus, error) {
+	images, err := ap.portablePattern(images)
 	if err != nil {
 		return TrustStatus{}, err
 	}
-	return approver.updatePolicy(func(t *people.Trust) error { return t.ForgetAs(images, role) })
+	return ap.updatePolicy(func(t *people.Trust) error { return t.ForgetAs(images, role) })
 }
 
 // portablePattern writes what a rule is for as it means the same on other machines: without this
 // node's own address, and with the id of an author whom only this node calls so.
-func (approver *Approver) portablePattern(images string) (string, error) {
-	images = approver.withoutHost(images)
+func (ap *Approver) portablePattern(images string) (string, error) {
+	images = ap.withoutHost(images)
 	first, rest, more := strings.Cut(images, "/")
-	trust, _, err := approver.file.read()
+	trust, _, err := ap.file.read()
 	if trust == nil {
 		return "", err
 	}
 	if p := trust.Person(first); !more || p != nil && len(p.Authors()) > 0 {
 		return images, nil
 	}
-	id, err := approver.deps.Catalog.ResolveAuthor(first)
+	id, err := ap.deps.Catalog.ResolveAuthor(first)
 	if errors.Is(err, errdefs.ErrNoAlias) {
 		return images, nil
 	}
@@ -199,38 +199,38 @@ func (approver *Approver) portablePattern(images string) (string, error) {
 
 // withoutHost takes this node's own registry off what a rule is for. What is left may be "*", all
 // that this node gives.
-func (approver *Approver) withoutHost(images string) string {
+func (ap *Approver) withoutHost(images string) string {
 	images = image.Meant(images)
 	first, rest, more := strings.Cut(images, "/")
 	switch {
-	case approver.deps.IsRegistry == nil || !more || !approver.deps.IsRegistry(first):
+	case ap.deps.IsRegistry == nil || !more || !ap.deps.IsRegistry(first):
 		return images
 	case rest == "":
 		return "*"
 	}
-	return approver.withoutHost(rest)
+	return ap.withoutHost(rest)
 }
 
 // normalizePolicy reads a file as it is meant at this node, or refuses it.
-func (approver *Approver) normalizePolicy(t *people.Trust) (*people.Trust, error) {
-	if err := approver.checkNames(t); err != nil {
+func (ap *Approver) normalizePolicy(t *people.Trust) (*people.Trust, error) {
+	if err := ap.checkNames(t); err != nil {
 		return nil, err
 	}
-	if !slices.ContainsFunc(t.Rules, func(r people.Rule) bool { return approver.withoutHost(r.Images) != r.Images }) {
+	if !slices.ContainsFunc(t.Rules, func(r people.Rule) bool { return ap.withoutHost(r.Images) != r.Images }) {
 		return t, nil
 	}
 	return t.Change(func(t *people.Trust) error {
 		for i := range t.Rules {
-			t.Rules[i].Images = approver.withoutHost(t.Rules[i].Images)
+			t.Rules[i].Images = ap.withoutHost(t.Rules[i].Images)
 		}
 		return nil
 	})
 }
 
 // checkNames refuses a file in which a name means another author than dockchain alias says.
-func (approver *Approver) checkNames(t *people.Trust) error {
+func (ap *Approver) checkNames(t *people.Trust) error {
 	for _, p := range t.People {
-		id, err := approver.deps.Store.Alias(p.Name)
+		id, err := ap.deps.Store.Alias(p.Name)
 		if errors.Is(err, store.ErrNotFound) {
 			continue
 		}
@@ -245,8 +245,8 @@ func (approver *Approver) checkNames(t *people.Trust) error {
 }
 
 // CheckAlias refuses a name for an author that is somebody else's whom the user trusts.
-func (approver *Approver) CheckAlias(name string, author ledger.AuthorID) error {
-	trust, _, _ := approver.file.read()
+func (ap *Approver) CheckAlias(name string, author ledger.AuthorID) error {
+	trust, _, _ := ap.file.read()
 	if trust == nil {
 		return nil
 	}
@@ -257,13 +257,13 @@ func (approver *Approver) CheckAlias(name string, author ledger.AuthorID) error 
 }
 
 // Unnamed are the authors among the people who have no name here yet.
-func (approver *Approver) Unnamed() (all []authorlog.Alias) {
-	trust, _, _ := approver.file.read()
+func (ap *Approver) Unnamed() (all []authorlog.Alias) {
+	trust, _, _ := ap.file.read()
 	if trust == nil {
 		return nil
 	}
 	for _, p := range trust.People {
-		if _, err := approver.deps.Store.Alias(p.Name); errors.Is(err, store.ErrNotFound) && len(p.Authors()) > 0 && p.Authors()[0] != approver.deps.Me.ID {
+		if _, err := ap.deps.Store.Alias(p.Name); errors.Is(err, store.ErrNotFound) && len(p.Authors()) > 0 && p.Authors()[0] != ap.deps.Me.ID {
 			all = append(all, authorlog.Alias{Name: p.Name, Author: string(p.Authors()[0])})
 		}
 	}

@@ -38,35 +38,35 @@ const maxFullNames = 20
 //
 // Anybody can make an id that looks like another one when it is short. So only people may use
 // short names, at a terminal or the page, and choose where there are several.
-func (judge *Rater) FullImages(ctx context.Context, text string, look bool) ([]FullName, error) {
-	name := judge.deps.Catalog.Normalize(text)
+func (rt *Rater) FullImages(ctx context.Context, text string, look bool) ([]FullName, error) {
+	name := rt.deps.Catalog.Normalize(text)
 	if name != image.Meant(text) { // it was named with this node's registry
 		return nil, nil
 	}
 	author, rest, several := strings.Cut(name, "/")
 	if !several {
-		return judge.releasedAs(ctx, name, look)
+		return rt.releasedAs(ctx, name, look)
 	}
-	ids, err := judge.authorsLike(author)
+	ids, err := rt.authorsLike(author)
 	names := make([]FullName, 0, len(ids))
 	for _, id := range ids {
-		full, err := judge.fullName(id, judge.deps.Catalog.NameOf(id)+"/"+rest)
+		full, err := rt.fullName(id, rt.deps.Catalog.NameOf(id)+"/"+rest)
 		if err != nil {
 			return nil, err
 		}
 		repo, _, _ := strings.Cut(strings.ReplaceAll(rest, "@", ":"), ":")
-		full.Standing, _ = judge.Of(id, repo)
+		full.Standing, _ = rt.Of(id, repo)
 		names = append(names, full)
 	}
 	return names, err
 }
 
 // FullAuthors gives the authors that a short id may mean, and none for any other name.
-func (judge *Rater) FullAuthors(_ context.Context, text string) ([]FullName, error) {
-	ids, err := judge.authorsLike(strings.TrimRight(typed.Word(text), "/"))
+func (rt *Rater) FullAuthors(_ context.Context, text string) ([]FullName, error) {
+	ids, err := rt.authorsLike(strings.TrimRight(typed.Word(text), "/"))
 	names := make([]FullName, 0, len(ids))
 	for _, id := range ids {
-		full, err := judge.fullName(id, string(id))
+		full, err := rt.fullName(id, string(id))
 		if err != nil {
 			return nil, err
 		}
@@ -75,25 +75,25 @@ func (judge *Rater) FullAuthors(_ context.Context, text string) ([]FullName, err
 	return names, err
 }
 
-func (judge *Rater) fullName(author ledger.AuthorID, name string) (FullName, error) {
-	known, err := judge.deps.Catalog.Trusts(author)
+func (rt *Rater) fullName(author ledger.AuthorID, name string) (FullName, error) {
+	known, err := rt.deps.Catalog.Trusts(author)
 	return FullName{Name: name, Author: string(author), Known: known}, err
 }
 
 // releasedAs finds the releases that have a name without its author.
-func (judge *Rater) releasedAs(ctx context.Context, name string, look bool) ([]FullName, error) {
+func (rt *Rater) releasedAs(ctx context.Context, name string, look bool) ([]FullName, error) {
 	ref, err := image.ParseRef(authorlog.SelfAuthor + "/" + name)
 	if _, is := image.BareDigest(name); is || err != nil {
 		return nil, nil //nolint:nilerr // a digest, a link, or what others tell is wrong
 	}
-	hub, _, err := judge.deps.Catalog.Shares.ParseUpstreamRef(name)
+	hub, _, err := rt.deps.Catalog.Shares.ParseUpstreamRef(name)
 	if err != nil {
 		return nil, err
 	}
-	if sharers, _, err := judge.deps.Catalog.Shares.Of(hub.String()); err != nil || len(sharers) > 0 {
+	if sharers, _, err := rt.deps.Catalog.Shares.Of(hub.String()); err != nil || len(sharers) > 0 {
 		return nil, err
 	}
-	hits, _, err := judge.deps.Index.Search(ctx, index.Query{Repo: ref.Repo, Tag: ref.Tag, Digest: string(ref.Digest), Limit: maxFullNames})
+	hits, _, err := rt.deps.Index.Search(ctx, index.Query{Repo: ref.Repo, Tag: ref.Tag, Digest: string(ref.Digest), Limit: maxFullNames})
 	if err != nil {
 		return nil, err
 	}
@@ -102,43 +102,43 @@ func (judge *Rater) releasedAs(ctx context.Context, name string, look bool) ([]F
 		if h.Author == "" { // somebody shares it as another registry's
 			continue
 		}
-		ref.Author = judge.deps.Catalog.NameOf(h.Author)
-		full, err := judge.fullName(h.Author, ref.String())
+		ref.Author = rt.deps.Catalog.NameOf(h.Author)
+		full, err := rt.fullName(h.Author, ref.String())
 		if err != nil {
 			return nil, err
 		}
-		full.Standing, _ = judge.Of(h.Author, ref.Repo)
+		full.Standing, _ = rt.Of(h.Author, ref.Repo)
 		names = append(names, full)
 	}
-	if look && len(names) > 0 && judge.isAtRegistry(ctx, hub) {
+	if look && len(names) > 0 && rt.isAtRegistry(ctx, hub) {
 		return []FullName{{Name: hub.String(), Known: true}}, nil
 	}
 	return names, nil
 }
 
 // isAtRegistry tells whether a registry has an image, or had it the last time.
-func (judge *Rater) isAtRegistry(ctx context.Context, ref upstream.Ref) bool {
-	if _, known := judge.deps.Puller.CachedTag(ref); known {
+func (rt *Rater) isAtRegistry(ctx context.Context, ref upstream.Ref) bool {
+	if _, known := rt.deps.Puller.CachedTag(ref); known {
 		return true
 	}
 	ctx, cancel := context.WithTimeout(ctx, registryTimeout)
 	defer cancel()
-	_, err := judge.deps.Puller.DigestOf(ctx, ref)
+	_, err := rt.deps.Puller.DigestOf(ctx, ref)
 	return err == nil
 }
 
 // authorsLike finds the authors known here who have a short id. There are none where it is a
 // name that this user gave to somebody.
-func (judge *Rater) authorsLike(short string) (ids []ledger.AuthorID, err error) {
+func (rt *Rater) authorsLike(short string) (ids []ledger.AuthorID, err error) {
 	begins, ends, marked, ok := typed.ShortID(short)
 	if !ok {
 		return nil, nil
 	}
-	if owner, err := judge.deps.Catalog.OwnerOf(short); err != nil || owner != authorlog.OwnerNone {
+	if owner, err := rt.deps.Catalog.OwnerOf(short); err != nil || owner != authorlog.OwnerNone {
 		return nil, err
 	}
 	for after := ledger.AuthorID(begins); len(ids) < maxFullNames; {
-		heads, err := judge.deps.Ledger.Heads(after, 256)
+		heads, err := rt.deps.Ledger.Heads(after, 256)
 		if err != nil {
 			return nil, err
 		}

@@ -53,7 +53,7 @@ type RaterDeps struct {
 	People func() *people.Trust
 }
 
-// Rater knows how images stand.
+// A Rater computes the standing of images, from 0 to 100, from the user's own runs and trusted people's reports.
 type Rater struct {
 	deps      RaterDeps
 	log       *slog.Logger
@@ -74,7 +74,7 @@ type standingEvents struct {
 	requested    chan metainfo.Infohash
 }
 
-// NewRater has equal answers of searches come in an order of this node's own.
+// NewRater returns a Rater. It breaks ties between search results in a random order that is specific to this node.
 func NewRater(deps RaterDeps, log *slog.Logger) *Rater {
 	x := &Rater{
 		deps:      deps,
@@ -95,15 +95,15 @@ func NewRater(deps RaterDeps, log *slog.Logger) *Rater {
 }
 
 // tieBreakSecret is the secret by which equal answers are ordered, made at the first start.
-func (judge *Rater) tieBreakSecret() (secret []byte, err error) {
-	err = judge.deps.Store.Standing().View(func(txn kv.Txn) error {
+func (rt *Rater) tieBreakSecret() (secret []byte, err error) {
+	err = rt.deps.Store.Standing().View(func(txn kv.Txn) error {
 		secret, err = txn.Get("order")
 		return err
 	})
 	if !errors.Is(err, kv.ErrNotFound) {
 		return secret, err
 	}
-	err = judge.deps.Store.Standing().Update(func(txn kv.Txn) error {
+	err = rt.deps.Store.Standing().Update(func(txn kv.Txn) error {
 		secret = make([]byte, 32)
 		_, _ = rand.Read(secret) // it never fails
 		return txn.Set("order", secret)
@@ -121,32 +121,32 @@ const (
 )
 
 // Run keeps the index up to how images stand, until ctx ends.
-func (judge *Rater) Run(ctx context.Context) {
+func (rt *Rater) Run(ctx context.Context) {
 	look := time.NewTicker(trustPollInterval)
 	defer look.Stop()
-	if judge.deps.Net != nil {
+	if rt.deps.Net != nil {
 		var wg sync.WaitGroup
 		defer wg.Wait()
-		wg.Go(func() { judge.runDiscovery(ctx) })
-		wg.Go(func() { judge.runReports(ctx) })
+		wg.Go(func() { rt.runDiscovery(ctx) })
+		wg.Go(func() { rt.runReports(ctx) })
 	}
 	for unread := 0; ctx.Err() == nil; {
-		if err := judge.Rescore(); err != nil && ctx.Err() == nil {
-			judge.log.Warn("search results still follow the old standing of images", "err", err)
+		if err := rt.Rescore(); err != nil && ctx.Err() == nil {
+			rt.log.Warn("search results still follow the old standing of images", "err", err)
 		}
-		n := len(judge.unsyncedAuthors())
+		n := len(rt.unsyncedAuthors())
 		if n > unread {
-			signal(judge.events.newAuthor)
+			signal(rt.events.newAuthor)
 		}
 		unread = n
 		for weighed, again := time.Now(), false; !again; {
 			select {
 			case <-ctx.Done():
 				return
-			case <-judge.events.changed:
+			case <-rt.events.changed:
 				again = true
 			case <-look.C:
-				again = time.Since(weighed) >= rescoreInterval || !judge.scores.Load().matches(judge.deps.People())
+				again = time.Since(weighed) >= rescoreInterval || !rt.scores.Load().matches(rt.deps.People())
 			}
 		}
 		select {
@@ -168,21 +168,21 @@ type watchedAuthors struct {
 }
 
 // OnEntries is told of new entries.
-func (judge *Rater) OnEntries(entries []*ledger.Entry) {
-	judge.followed.mu.Lock()
-	defer judge.followed.mu.Unlock()
+func (rt *Rater) OnEntries(entries []*ledger.Entry) {
+	rt.followed.mu.Lock()
+	defer rt.followed.mu.Unlock()
 	for _, e := range entries {
-		if e.Share != nil && judge.followed.isAwaited(e.Share) {
-			judge.followed.stale = true
-			signal(judge.events.changed)
+		if e.Share != nil && rt.followed.isAwaited(e.Share) {
+			rt.followed.stale = true
+			signal(rt.events.changed)
 		}
-		if _, ok := judge.followed.dirty[e.Author]; !ok || e.Release != nil || e.Share != nil {
+		if _, ok := rt.followed.dirty[e.Author]; !ok || e.Release != nil || e.Share != nil {
 			continue
 		}
-		judge.followed.dirty[e.Author], judge.followed.stale = true, true
-		signal(judge.events.changed)
-		if e.Author == judge.deps.Me.ID {
-			signal(judge.events.ownStatement)
+		rt.followed.dirty[e.Author], rt.followed.stale = true, true
+		signal(rt.events.changed)
+		if e.Author == rt.deps.Me.ID {
+			signal(rt.events.ownStatement)
 		}
 	}
 }
@@ -227,24 +227,24 @@ func (h *watchedAuthors) setStale(stale bool) {
 
 // Of is how a repository stands, as it was weighed last, and how all of its author's do; nil where
 // nobody who counts says anything.
-func (judge *Rater) Of(author ledger.AuthorID, repo string) (image, all *runs.Standing) {
-	t := judge.scores.Load()
+func (rt *Rater) Of(author ledger.AuthorID, repo string) (image, all *runs.Standing) {
+	t := rt.scores.Load()
 	return t.repos[index.Repo{Author: author, Name: repo}], t.authors[author]
 }
 
 // RescoreIfStale weighs anew where people said something since, or others are trusted.
-func (judge *Rater) RescoreIfStale() error {
-	if judge.followed.isFresh() && judge.scores.Load().matches(judge.deps.People()) {
+func (rt *Rater) RescoreIfStale() error {
+	if rt.followed.isFresh() && rt.scores.Load().matches(rt.deps.People()) {
 		return nil
 	}
-	return judge.Rescore()
+	return rt.Rescore()
 }
 
 // Circle are the authors whose word counts, in order: the user, the people whom he trusts, and those whose judgement they recommend.
-func (judge *Rater) Circle() []ledger.AuthorID {
-	_ = judge.RescoreIfStale() // else the last ones count, and Run says why
-	return judge.scores.Load().circle
+func (rt *Rater) Circle() []ledger.AuthorID {
+	_ = rt.RescoreIfStale() // else the last ones count, and Run says why
+	return rt.scores.Load().circle
 }
 
 // SetJournal replaces the journal. It exists for the released Exchange.CountRuns, and must be called before Run.
-func (judge *Rater) SetJournal(j Journal) { judge.deps.Journal = j }
+func (rt *Rater) SetJournal(j Journal) { rt.deps.Journal = j }

@@ -11,6 +11,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/store"
@@ -29,53 +30,52 @@ const (
 	// maxAnnounced bounds the images on which the DHT has this author's word: the newest.
 	maxAnnounced       = 200
 	maxParallelQueries = 8
+	// maxRecentQueries bounds the images whose last query time is cached.
+	maxRecentQueries = 1000
 )
 
 // RequestOpinions begins to ask for what people say of an image who count.
-func (judge *Rater) RequestOpinions(ih metainfo.Infohash) {
+func (rt *Rater) RequestOpinions(ih metainfo.Infohash) {
 	select {
-	case judge.events.requested <- ih:
+	case rt.events.requested <- ih:
 	default: // many are looked for already
 	}
 }
 
 // runDiscovery announces what this author says, and finds what others do, until ctx ends.
-func (judge *Rater) runDiscovery(ctx context.Context) {
+func (rt *Rater) runDiscovery(ctx context.Context) {
 	bring := time.NewTicker(logSyncInterval)
 	defer bring.Stop()
-	asked := map[metainfo.Infohash]time.Time{}
+	asked := cache.New[metainfo.Infohash, time.Time](maxRecentQueries)
 	for told := false; ; {
-		told = told || judge.announce(ctx)
-		judge.syncLogs(ctx)
+		told = told || rt.announce(ctx)
+		rt.syncLogs(ctx)
 		for again := false; !again; {
 			select {
 			case <-ctx.Done():
 				return
-			case <-judge.events.ownStatement:
+			case <-rt.events.ownStatement:
 				told, again = false, true
-			case <-judge.events.newAuthor:
+			case <-rt.events.newAuthor:
 				again = true
 			case <-bring.C:
 				again = true
-			case ih := <-judge.events.requested:
-				if time.Since(asked[ih]) < logSyncInterval {
+			case ih := <-rt.events.requested:
+				if last, _ := asked.Get(ih); time.Since(last) < logSyncInterval {
 					continue
 				}
-				if len(asked) >= 1000 {
-					clear(asked)
-				}
-				asked[ih] = time.Now()
-				judge.queryOpinions(ctx, ih)
+				asked.Set(ih, time.Now())
+				rt.queryOpinions(ctx, ih)
 			}
 		}
 	}
 }
 
 // unsyncedAuthors are the authors of those who count of whose logs nothing is here.
-func (judge *Rater) unsyncedAuthors() (all []ledger.AuthorID) {
-	for _, p := range judge.scores.Load().people {
+func (rt *Rater) unsyncedAuthors() (all []ledger.AuthorID) {
+	for _, p := range rt.scores.Load().people {
 		for _, id := range p.Authors {
-			if _, err := judge.deps.Ledger.Head(ledger.AuthorID(id)); err != nil {
+			if _, err := rt.deps.Ledger.Head(ledger.AuthorID(id)); err != nil {
 				all = append(all, ledger.AuthorID(id))
 			}
 		}
@@ -84,16 +84,16 @@ func (judge *Rater) unsyncedAuthors() (all []ledger.AuthorID) {
 }
 
 // syncLogs has the logs come here of those who count.
-func (judge *Rater) syncLogs(ctx context.Context) {
-	forEachParallel(judge.unsyncedAuthors(), func(author ledger.AuthorID) { judge.deps.Syncer.FetchLog(ctx, author) })
+func (rt *Rater) syncLogs(ctx context.Context) {
+	forEachParallel(rt.unsyncedAuthors(), func(author ledger.AuthorID) { rt.deps.Syncer.FetchLog(ctx, author) })
 }
 
 // queryOpinions reads in the DHT what those say of an image of whose logs nothing is here.
-func (judge *Rater) queryOpinions(ctx context.Context, ih metainfo.Infohash) {
+func (rt *Rater) queryOpinions(ctx context.Context, ih metainfo.Infohash) {
 	ctx, cancel := context.WithTimeout(ctx, peers.AnnounceWait)
 	defer cancel()
-	forEachParallel(judge.unsyncedAuthors(), func(author ledger.AuthorID) {
-		value, err := judge.deps.Net.GetValue(ctx, peers.OpinionKey(ih, author))
+	forEachParallel(rt.unsyncedAuthors(), func(author ledger.AuthorID) {
+		value, err := rt.deps.Net.GetValue(ctx, peers.OpinionKey(ih, author))
 		if err != nil {
 			return
 		}
@@ -102,8 +102,8 @@ func (judge *Rater) queryOpinions(ctx context.Context, ih metainfo.Infohash) {
 			return
 		}
 		if e, _, err := p.Verify(); err == nil && e.Author == author {
-			judge.followed.addRemote(e)
-			signal(judge.events.changed)
+			rt.followed.addRemote(e)
+			signal(rt.events.changed)
 		}
 	})
 }
@@ -143,9 +143,9 @@ func (h *watchedAuthors) remoteEntries(author ledger.AuthorID) []*ledger.Entry {
 
 // announce puts into the DHT what this author said last of each image, and where its log is. It
 // reports whether all of it is there, which p2p repeats from then on.
-func (judge *Rater) announce(ctx context.Context) bool {
+func (rt *Rater) announce(ctx context.Context) bool {
 	var places []store.EntryAt
-	if err := judge.deps.Store.EachAbout(store.Judged, judge.deps.Me.ID, func(at store.EntryAt) bool {
+	if err := rt.deps.Store.EachAbout(store.Judged, rt.deps.Me.ID, func(at store.EntryAt) bool {
 		places = append(places, at)
 		return true
 	}); err != nil || len(places) == 0 {
@@ -153,26 +153,26 @@ func (judge *Rater) announce(ctx context.Context) bool {
 	}
 	ctx, cancel := context.WithTimeout(ctx, peers.AnnounceWait)
 	defer cancel()
-	all := judge.announceOnce(string(judge.deps.Me.ID), func() error { return judge.deps.Net.Provide(ctx, peers.LogKey(judge.deps.Me.ID)) })
+	all := rt.announceOnce(string(rt.deps.Me.ID), func() error { return rt.deps.Net.Provide(ctx, peers.LogKey(rt.deps.Me.ID)) })
 	seen := map[string]bool{}
 	for _, at := range slices.Backward(places) {
-		e, why, err := judge.deps.Catalog.EntryAt(at)
+		e, why, err := rt.deps.Catalog.EntryAt(at)
 		if err != nil || why != "" {
 			continue
 		}
-		for _, key := range judge.opinionKeys(e) {
+		for _, key := range rt.opinionKeys(e) {
 			if seen[key] {
 				continue
 			}
 			if seen[key] = true; len(seen) > maxAnnounced {
 				return all
 			}
-			all = judge.announceOnce(fmt.Sprint(key, at.Index), func() error {
-				p, err := judge.deps.Ledger.Prove(ctx, at.Author, at.Index)
+			all = rt.announceOnce(fmt.Sprint(key, at.Index), func() error {
+				p, err := rt.deps.Ledger.Prove(ctx, at.Author, at.Index)
 				if err != nil {
 					return err
 				}
-				return judge.deps.Net.PutValue(ctx, key, p.Encode())
+				return rt.deps.Net.PutValue(ctx, key, p.Encode())
 			}) && all
 		}
 	}
@@ -180,19 +180,19 @@ func (judge *Rater) announce(ctx context.Context) bool {
 }
 
 // announceOnce does what was not done yet.
-func (judge *Rater) announceOnce(what string, f func() error) bool {
-	if !judge.announced[what] {
+func (rt *Rater) announceOnce(what string, f func() error) bool {
+	if !rt.announced[what] {
 		err := f()
-		if judge.announced[what] = err == nil; err != nil {
-			judge.log.Debug("not announced", "what", what, "err", err)
+		if rt.announced[what] = err == nil; err != nil {
+			rt.log.Debug("not announced", "what", what, "err", err)
 		}
 	}
-	return judge.announced[what]
+	return rt.announced[what]
 }
 
 // opinionKeys are where the DHT has what an entry of this author's says of an image: one for each
 // torrent under which others know it. None: it is about no image that somebody released or shares.
-func (judge *Rater) opinionKeys(e *ledger.Entry) (keys []string) {
+func (rt *Rater) opinionKeys(e *ledger.Entry) (keys []string) {
 	var repo index.Repo
 	var image digest.Digest
 	s := &statements{}
@@ -205,13 +205,13 @@ func (judge *Rater) opinionKeys(e *ledger.Entry) (keys []string) {
 	default:
 		return nil
 	}
-	torrents, err := judge.torrents(repo, image)
+	torrents, err := rt.torrents(repo, image)
 	if err != nil {
-		judge.log.Debug("not announced", "digest", image, "err", err)
+		rt.log.Debug("not announced", "digest", image, "err", err)
 	}
 	for _, text := range torrents {
 		if ih, err := metainfo.ParseInfohash(text); err == nil {
-			keys = append(keys, peers.OpinionKey(ih, judge.deps.Me.ID))
+			keys = append(keys, peers.OpinionKey(ih, rt.deps.Me.ID))
 		}
 	}
 	return keys
@@ -222,16 +222,16 @@ func (judge *Rater) opinionKeys(e *ledger.Entry) (keys []string) {
 const maxTorrents = 4
 
 // torrents are the infohashes of an image in a repository: one of a release.
-func (judge *Rater) torrents(repo index.Repo, image digest.Digest) ([]string, error) {
+func (rt *Rater) torrents(repo index.Repo, image digest.Digest) ([]string, error) {
 	if repo.Author == "" {
-		return judge.deps.Catalog.Shares.Torrents(repo.Name, image, maxTorrents)
+		return rt.deps.Catalog.Shares.Torrents(repo.Name, image, maxTorrents)
 	}
-	places, err := judge.deps.Store.ReleasesOfDigest(image)
+	places, err := rt.deps.Store.ReleasesOfDigest(image)
 	for _, at := range places {
 		if at.Author != repo.Author {
 			continue
 		}
-		if r, _, err := judge.deps.Catalog.EntryAt(store.EntryAt(at)); err == nil && r.Release != nil {
+		if r, _, err := rt.deps.Catalog.EntryAt(store.EntryAt(at)); err == nil && r.Release != nil {
 			return []string{r.Release.Infohash}, nil
 		}
 	}

@@ -26,17 +26,17 @@ type JudgementRequest struct {
 }
 
 // TrustJudgement says in this author's log that another one judges images well, as the last word on it.
-func (judge *Rater) TrustJudgement(ctx context.Context, req JudgementRequest) (authorlog.Appended, error) {
-	author, err := judge.deps.Catalog.ResolveAuthor(req.Author)
+func (rt *Rater) TrustJudgement(ctx context.Context, req JudgementRequest) (authorlog.Appended, error) {
+	author, err := rt.deps.Catalog.ResolveAuthor(req.Author)
 	if errors.Is(err, errdefs.ErrNoAlias) {
-		if p := judge.deps.People().Person(req.Author); p != nil && len(p.Authors()) > 0 {
+		if p := rt.deps.People().Person(req.Author); p != nil && len(p.Authors()) > 0 {
 			author, err = p.Authors()[0], nil
 		}
 	}
 	if err != nil {
 		return authorlog.Appended{}, err
 	}
-	if author == judge.deps.Me.ID {
+	if author == rt.deps.Me.ID {
 		return authorlog.Appended{}, fmt.Errorf("%w: you cannot vouch for your own judgement", errdefs.ErrBadRequest)
 	}
 	j := ledger.Judgement{Of: author, Until: req.Until.UTC().Truncate(time.Second)}
@@ -44,12 +44,12 @@ func (judge *Rater) TrustJudgement(ctx context.Context, req JudgementRequest) (a
 	if err != nil {
 		return authorlog.Appended{}, authorlog.WrapBadEntry(err)
 	}
-	return judge.deps.Signer.AppendStatement(ctx, st, req.Way, func() (uint64, bool, error) { return judge.isLatestJudgement(st) })
+	return rt.deps.Signer.AppendStatement(ctx, st, req.Way, func() (uint64, bool, error) { return rt.isLatestJudgement(st) })
 }
 
 // isLatestJudgement tells whether this author's last word on somebody's judgement is a statement.
-func (judge *Rater) isLatestJudgement(st *ledger.Attest) (entry uint64, is bool, err error) {
-	err = judge.eachOwnStatement(func(at uint64, a *ledger.Attest) bool {
+func (rt *Rater) isLatestJudgement(st *ledger.Attest) (entry uint64, is bool, err error) {
+	err = rt.eachOwnStatement(func(at uint64, a *ledger.Attest) bool {
 		if a.PredicateType != st.PredicateType || a.Subject != st.Subject {
 			return true
 		}
@@ -61,16 +61,16 @@ func (judge *Rater) isLatestJudgement(st *ledger.Attest) (entry uint64, is bool,
 
 // eachOwnStatement gives what this author attests of images and people that still counts, the newest first,
 // until f returns false.
-func (judge *Rater) eachOwnStatement(f func(at uint64, a *ledger.Attest) bool) error {
+func (rt *Rater) eachOwnStatement(f func(at uint64, a *ledger.Attest) bool) error {
 	var places []store.EntryAt
-	if err := judge.deps.Store.EachAbout(store.Judged, judge.deps.Me.ID, func(at store.EntryAt) bool {
+	if err := rt.deps.Store.EachAbout(store.Judged, rt.deps.Me.ID, func(at store.EntryAt) bool {
 		places = append(places, at)
 		return true
 	}); err != nil {
 		return err
 	}
 	for _, at := range slices.Backward(places) {
-		e, why, err := judge.deps.Catalog.EntryAt(at)
+		e, why, err := rt.deps.Catalog.EntryAt(at)
 		if err != nil {
 			return err
 		}
@@ -108,18 +108,18 @@ type RepositoryStanding struct {
 
 // Standings tells who counts and, with an author's name, how that one's images stand, or with
 // HOST/REPO, how those do.
-func (judge *Rater) Standings(_ context.Context, of string) (Standings, error) {
-	if err := judge.RescoreIfStale(); err != nil {
+func (rt *Rater) Standings(_ context.Context, of string) (Standings, error) {
+	if err := rt.RescoreIfStale(); err != nil {
 		return Standings{}, err
 	}
-	t := judge.scores.Load()
+	t := rt.scores.Load()
 	s := Standings{People: t.people}
 	if of == "" {
 		return s, nil
 	}
-	author, err := judge.deps.Catalog.ResolveAuthor(of)
+	author, err := rt.deps.Catalog.ResolveAuthor(of)
 	if err != nil {
-		ref, ok, merr := judge.deps.Catalog.Shares.ParseUpstreamRef(of)
+		ref, ok, merr := rt.deps.Catalog.Shares.ParseUpstreamRef(of)
 		stands := t.repos[index.Repo{Name: ref.Name()}]
 		if merr != nil || !ok || stands == nil && !strings.Contains(of, "/") { // one word is rather an author's name
 			return s, err
@@ -132,7 +132,7 @@ func (judge *Rater) Standings(_ context.Context, of string) (Standings, error) {
 	s.Author = t.authors[author]
 	for repo, stands := range t.repos {
 		if repo.Author == author {
-			s.Repositories = append(s.Repositories, RepositoryStanding{judge.deps.Catalog.NameOf(author) + "/" + repo.Name, *stands})
+			s.Repositories = append(s.Repositories, RepositoryStanding{rt.deps.Catalog.NameOf(author) + "/" + repo.Name, *stands})
 		}
 	}
 	slices.SortFunc(s.Repositories, func(a, b RepositoryStanding) int {

@@ -56,8 +56,8 @@ type reportState struct {
 	LastPeriod time.Time `json:"told,omitzero"` // the four weeks on which all is signed begin here
 }
 
-func (judge *Rater) loadReportState() (s reportState, err error) {
-	err = judge.deps.Store.Standing().View(func(txn kv.Txn) error {
+func (rt *Rater) loadReportState() (s reportState, err error) {
+	err = rt.deps.Store.Standing().View(func(txn kv.Txn) error {
 		b, err := txn.Get("share")
 		if err != nil {
 			return ignore(err, kv.ErrNotFound)
@@ -67,22 +67,22 @@ func (judge *Rater) loadReportState() (s reportState, err error) {
 	return s, err
 }
 
-func (judge *Rater) saveReportState(s reportState) error {
+func (rt *Rater) saveReportState(s reportState) error {
 	b, err := json.Marshal(s)
 	if err != nil {
 		return err
 	}
-	return judge.deps.Store.Standing().Update(func(txn kv.Txn) error { return txn.Set("share", b) })
+	return rt.deps.Store.Standing().Update(func(txn kv.Txn) error { return txn.Set("share", b) })
 }
 
 // Reports tells what would become public now, and signs nothing.
-func (judge *Rater) Reports(context.Context) (Reports, error) {
-	s, err := judge.loadReportState()
+func (rt *Rater) Reports(context.Context) (Reports, error) {
+	s, err := rt.loadReportState()
 	if err != nil {
 		return Reports{}, err
 	}
-	all, err := judge.reports()
-	r := Reports{On: s.On, Next: ledger.ReportFrom(judge.deps.Clock.Now()).AddDate(0, 0, ledger.ReportDays), Reports: []RanReport{}}
+	all, err := rt.reports()
+	r := Reports{On: s.On, Next: ledger.ReportFrom(rt.deps.Clock.Now()).AddDate(0, 0, ledger.ReportDays), Reports: []RanReport{}}
 	for _, one := range all {
 		r.Reports = append(r.Reports, toRanReport(one))
 	}
@@ -94,41 +94,41 @@ func toRanReport(r *ledger.Report) RanReport {
 }
 
 // ShareReports begins to sign reports, with those of the last four weeks, or ends it.
-func (judge *Rater) ShareReports(ctx context.Context, req ReportsRequest) (Reports, error) {
+func (rt *Rater) ShareReports(ctx context.Context, req ReportsRequest) (Reports, error) {
 	if !req.On {
-		if err := judge.saveReportState(reportState{}); err != nil {
+		if err := rt.saveReportState(reportState{}); err != nil {
 			return Reports{}, err
 		}
-		return judge.Reports(ctx)
+		return rt.Reports(ctx)
 	}
-	if err := judge.deps.Signer.CheckSingleKey(false); err != nil {
+	if err := rt.deps.Signer.CheckSingleKey(false); err != nil {
 		return Reports{}, err
 	}
-	if judge.deps.Journal == nil {
+	if rt.deps.Journal == nil {
 		return Reports{}, fmt.Errorf("%w: this node keeps no journal of containers", errdefs.ErrNotFound)
 	}
-	if err := judge.saveReportState(reportState{On: true}); err != nil {
+	if err := rt.saveReportState(reportState{On: true}); err != nil {
 		return Reports{}, err
 	}
-	signed, err := judge.publishReports(ctx)
+	signed, err := rt.publishReports(ctx)
 	if err != nil {
 		return Reports{}, err
 	}
-	r, err := judge.Reports(ctx)
+	r, err := rt.Reports(ctx)
 	r.Reports = signed
 	return r, err
 }
 
 // publishReports signs what is due.
-func (judge *Rater) publishReports(ctx context.Context) ([]RanReport, error) {
-	judge.reportMu.Lock()
-	defer judge.reportMu.Unlock()
-	s, err := judge.loadReportState()
-	last := lastPeriodStart(judge.deps.Clock.Now())
+func (rt *Rater) publishReports(ctx context.Context) ([]RanReport, error) {
+	rt.reportMu.Lock()
+	defer rt.reportMu.Unlock()
+	s, err := rt.loadReportState()
+	last := lastPeriodStart(rt.deps.Clock.Now())
 	if err != nil || !s.On || !s.LastPeriod.Before(last) {
 		return []RanReport{}, err
 	}
-	all, err := judge.reports()
+	all, err := rt.reports()
 	if err != nil {
 		return nil, err
 	}
@@ -138,7 +138,7 @@ func (judge *Rater) publishReports(ctx context.Context) ([]RanReport, error) {
 		if err != nil {
 			return signed, err
 		}
-		out, err := judge.deps.Signer.AppendStatement(ctx, st, authorlog.Way{}, func() (uint64, bool, error) { return judge.findDuplicate(st) })
+		out, err := rt.deps.Signer.AppendStatement(ctx, st, authorlog.Way{}, func() (uint64, bool, error) { return rt.findDuplicate(st) })
 		if err != nil {
 			return signed, fmt.Errorf("reporting on %s: %w", r.Repository(), err)
 		}
@@ -146,16 +146,16 @@ func (judge *Rater) publishReports(ctx context.Context) ([]RanReport, error) {
 		one.Entry = out.Entry
 		signed = append(signed, one)
 	}
-	return signed, judge.saveReportState(reportState{On: true, LastPeriod: last})
+	return signed, rt.saveReportState(reportState{On: true, LastPeriod: last})
 }
 
 // runReports signs every four weeks, until ctx ends.
-func (judge *Rater) runReports(ctx context.Context) {
+func (rt *Rater) runReports(ctx context.Context) {
 	for ctx.Err() == nil {
-		if signed, err := judge.publishReports(ctx); err != nil && ctx.Err() == nil {
-			judge.log.Warn("cannot report what ran here; trying again", "err", err)
+		if signed, err := rt.publishReports(ctx); err != nil && ctx.Err() == nil {
+			rt.log.Warn("cannot report what ran here; trying again", "err", err)
 		} else if len(signed) > 0 {
-			judge.log.Info("published a report of what ran here in four weeks", "images", len(signed))
+			rt.log.Info("published a report of what ran here in four weeks", "images", len(signed))
 		}
 		select {
 		case <-ctx.Done():
@@ -165,8 +165,8 @@ func (judge *Rater) runReports(ctx context.Context) {
 }
 
 // findDuplicate tells where this author says the same already.
-func (judge *Rater) findDuplicate(st *ledger.Attest) (entry uint64, is bool, err error) {
-	err = judge.eachOwnStatement(func(at uint64, a *ledger.Attest) bool {
+func (rt *Rater) findDuplicate(st *ledger.Attest) (entry uint64, is bool, err error) {
+	err = rt.eachOwnStatement(func(at uint64, a *ledger.Attest) bool {
 		if a.PredicateType == st.PredicateType && a.Subject == st.Subject && bytes.Equal(a.Predicate, st.Predicate) {
 			entry, is = at, true
 		}
@@ -182,13 +182,13 @@ func lastPeriodStart(now time.Time) time.Time {
 
 // reports are on the images that ran here in the last four weeks that are over, and that others
 // released or somebody shares; nothing else is known to everybody.
-func (judge *Rater) reports() (all []*ledger.Report, err error) {
-	if judge.deps.Journal == nil {
+func (rt *Rater) reports() (all []*ledger.Report, err error) {
+	if rt.deps.Journal == nil {
 		return nil, nil
 	}
-	from := lastPeriodStart(judge.deps.Clock.Now())
-	for image, days := range judge.deps.Journal.Ran(from, from.AddDate(0, 0, ledger.ReportDays)) {
-		r, err := judge.report(image, days, from)
+	from := lastPeriodStart(rt.deps.Clock.Now())
+	for image, days := range rt.deps.Journal.Ran(from, from.AddDate(0, 0, ledger.ReportDays)) {
+		r, err := rt.report(image, days, from)
 		if err != nil {
 			return nil, err
 		}
@@ -202,12 +202,12 @@ func (judge *Rater) reports() (all []*ledger.Report, err error) {
 	return all[:min(len(all), MaxReports)], nil
 }
 
-func (judge *Rater) report(image digest.Digest, days runs.Days, from time.Time) (*ledger.Report, error) {
-	repo, release, err := judge.ranAs(image)
+func (rt *Rater) report(image digest.Digest, days runs.Days, from time.Time) (*ledger.Report, error) {
+	repo, release, err := rt.ranAs(image)
 	if err != nil || repo.Name == "" || repo.Author != "" && release == 0 || days.Clean+days.Bad == 0 {
 		return nil, err
 	}
-	if by, err := judge.releasers(image); err != nil || repo.Author == judge.deps.Me.ID || repo.Author == "" && slices.Contains(by, judge.deps.Me.ID) {
+	if by, err := rt.releasers(image); err != nil || repo.Author == rt.deps.Me.ID || repo.Author == "" && slices.Contains(by, rt.deps.Me.ID) {
 		return nil, err // this author's own
 	}
 	r := &ledger.Report{Author: repo.Author, Repo: repo.Name, Release: release, Digest: image, From: from, Days: roundDays(days.Clean + days.Bad), Bad: roundDays(days.Bad)}

@@ -49,33 +49,33 @@ func trustFingerprint(trusted *people.Trust) string {
 }
 
 // Rescore weighs what people say now, and has the index rank by it.
-func (judge *Rater) Rescore() (err error) {
-	judge.scoreMu.Lock()
-	defer judge.scoreMu.Unlock()
-	judge.followed.setStale(false)
+func (rt *Rater) Rescore() (err error) {
+	rt.scoreMu.Lock()
+	defer rt.scoreMu.Unlock()
+	rt.followed.setStale(false)
 	defer func() {
 		if err != nil {
-			judge.followed.setStale(true)
+			rt.followed.setStale(true)
 		}
 	}()
-	trusted := judge.deps.People()
-	c, err := judge.buildCircle(trusted)
+	trusted := rt.deps.People()
+	c, err := rt.buildCircle(trusted)
 	if err != nil {
 		return fmt.Errorf("reading whose word counts: %w", err)
 	}
-	w := &scoring{standings: judge, circle: c, trusted: trusted, voices: map[index.Repo]map[string]*runs.Voice{}, ownerships: map[index.Repo]ownership{}}
+	w := &scoring{standings: rt, circle: c, trusted: trusted, voices: map[index.Repo]map[string]*runs.Voice{}, ownerships: map[index.Repo]ownership{}}
 	if err := w.readAll(); err != nil {
 		return fmt.Errorf("reading what people say about images: %w", err)
 	}
 	t := w.table()
 	t.fingerprint, t.people = trustFingerprint(trusted), w.countedPeople()
 	t.circle = slices.Sorted(maps.Keys(c.owner))
-	judge.scores.Store(t)
+	rt.scores.Store(t)
 	ranks := make(map[index.Repo]int, len(t.repos))
 	for repo, s := range t.repos {
 		ranks[repo] = s.Score
 	}
-	return judge.deps.Index.Stand(ranks)
+	return rt.deps.Index.Stand(ranks)
 }
 
 // scoring is one of them.
@@ -224,17 +224,17 @@ func (w *scoring) readJournal() error {
 // by its name in another registry, and is shared as that, is of there. Others can release the same
 // bytes: whom this user trusts goes first, and else whoever was the only one when that was asked
 // first. None: nobody can say.
-func (judge *Rater) ranAs(image digest.Digest) (repo index.Repo, release uint64, err error) {
-	if repo, err = judge.ranAsThirdParty(image); err != nil || repo.Name != "" {
+func (rt *Rater) ranAs(image digest.Digest) (repo index.Repo, release uint64, err error) {
+	if repo, err = rt.ranAsThirdParty(image); err != nil || repo.Name != "" {
 		return repo, 0, err
 	}
-	places, err := judge.deps.Store.ReleasesOfDigest(image)
+	places, err := rt.deps.Store.ReleasesOfDigest(image)
 	if err != nil || len(places) == 0 {
 		return repo, 0, err
 	}
 	all := map[index.Repo]uint64{}
 	for _, at := range places {
-		e, why, err := judge.deps.Catalog.EntryAt(store.EntryAt(at))
+		e, why, err := rt.deps.Catalog.EntryAt(store.EntryAt(at))
 		if err != nil || why != "" || e.Release == nil {
 			continue // of a history that was given up, or taken back
 		}
@@ -243,7 +243,7 @@ func (judge *Rater) ranAs(image digest.Digest) (repo index.Repo, release uint64,
 	}
 	var ofFriends []index.Repo
 	for r := range all {
-		if trusted, err := judge.deps.Catalog.Trusts(r.Author); err == nil && trusted {
+		if trusted, err := rt.deps.Catalog.Trusts(r.Author); err == nil && trusted {
 			ofFriends = append(ofFriends, r)
 		}
 	}
@@ -254,7 +254,7 @@ func (judge *Rater) ranAs(image digest.Digest) (repo index.Repo, release uint64,
 		return repo, all[repo], nil
 	}
 	key := "ran/" + string(image)
-	was, err := judge.loadAttribution(key)
+	was, err := rt.loadAttribution(key)
 	author, name, _ := strings.Cut(was, "/")
 	repo = index.Repo{Author: ledger.AuthorID(author), Name: name}
 	if !errors.Is(err, kv.ErrNotFound) || len(all) != 1 {
@@ -263,13 +263,13 @@ func (judge *Rater) ranAs(image digest.Digest) (repo index.Repo, release uint64,
 	for r := range all {
 		repo = r
 	}
-	judge.saveAttribution(key, string(repo.Author)+"/"+repo.Name)
+	rt.saveAttribution(key, string(repo.Author)+"/"+repo.Name)
 	return repo, all[repo], nil
 }
 
 // loadAttribution is as whose image something ran, or kv.ErrNotFound.
-func (judge *Rater) loadAttribution(key string) (value string, err error) {
-	err = judge.deps.Store.Standing().View(func(txn kv.Txn) error {
+func (rt *Rater) loadAttribution(key string) (value string, err error) {
+	err = rt.deps.Store.Standing().View(func(txn kv.Txn) error {
 		b, err := txn.Get(key)
 		value = string(b)
 		return err
@@ -277,9 +277,9 @@ func (judge *Rater) loadAttribution(key string) (value string, err error) {
 	return value, err
 }
 
-func (judge *Rater) saveAttribution(key, value string) {
-	if err := judge.deps.Store.Standing().Update(func(txn kv.Txn) error { return txn.Set(key, []byte(value)) }); err != nil {
-		judge.log.Debug("as whose image something ran is not noted", "key", key, "err", err) // as on a full disk
+func (rt *Rater) saveAttribution(key, value string) {
+	if err := rt.deps.Store.Standing().Update(func(txn kv.Txn) error { return txn.Set(key, []byte(value)) }); err != nil {
+		rt.log.Debug("as whose image something ran is not noted", "key", key, "err", err) // as on a full disk
 	}
 }
 

@@ -20,36 +20,36 @@ import (
 // ranAsThirdParty finds the repository of another registry as whose image something ran here, if it is
 // shared as that. The first name by which it ran counts: one that gives the same bytes later, as a
 // lookalike does, inherits nothing.
-func (judge *Rater) ranAsThirdParty(d digest.Digest) (repo index.Repo, err error) {
+func (rt *Rater) ranAsThirdParty(d digest.Digest) (repo index.Repo, err error) {
 	key := "named/" + string(d)
-	name, err := judge.loadAttribution(key)
+	name, err := rt.loadAttribution(key)
 	if errors.Is(err, kv.ErrNotFound) {
-		if name = judge.thirdPartyName(d); name != "" {
-			judge.saveAttribution(key, name)
+		if name = rt.thirdPartyName(d); name != "" {
+			rt.saveAttribution(key, name)
 		}
 		err = nil
 	}
 	if err != nil || name == "" {
 		return repo, err
 	}
-	judge.followed.await(name, d, true) // before it is asked: who shares it meanwhile is not missed
-	shared, err := judge.deps.Catalog.Shares.Torrents(name, d, 1)
+	rt.followed.await(name, d, true) // before it is asked: who shares it meanwhile is not missed
+	shared, err := rt.deps.Catalog.Shares.Torrents(name, d, 1)
 	if err != nil || len(shared) == 0 {
 		return repo, err
 	}
-	judge.followed.await(name, d, false)
+	rt.followed.await(name, d, false)
 	return index.Repo{Name: name}, nil
 }
 
 // thirdPartyName is the repository by whose name containers were made of an image; "" where it is
 // none of another registry.
-func (judge *Rater) thirdPartyName(d digest.Digest) string {
-	for _, ran := range judge.deps.Journal.Names(d) {
-		name := judge.deps.Catalog.Normalize(ran)
+func (rt *Rater) thirdPartyName(d digest.Digest) string {
+	for _, ran := range rt.deps.Journal.Names(d) {
+		name := rt.deps.Catalog.Normalize(ran)
 		if host, _, ok := strings.Cut(name, "/"); name != image.Meant(ran) && !(ok && upstream.IsHost(host)) {
 			continue // it was pushed to this node's registry
 		}
-		if ref, ok, err := judge.deps.Catalog.Shares.ParseUpstreamRef(name); err == nil && ok {
+		if ref, ok, err := rt.deps.Catalog.Shares.ParseUpstreamRef(name); err == nil && ok {
 			return ref.Name()
 		}
 	}
@@ -84,8 +84,8 @@ func (w *scoring) isOwn(who string, d digest.Digest) (bool, error) {
 }
 
 // releasers are the authors who released an image.
-func (judge *Rater) releasers(d digest.Digest) (all []ledger.AuthorID, err error) {
-	places, err := judge.deps.Store.ReleasesOfDigest(d)
+func (rt *Rater) releasers(d digest.Digest) (all []ledger.AuthorID, err error) {
+	places, err := rt.deps.Store.ReleasesOfDigest(d)
 	for _, at := range places {
 		all = append(all, at.Author)
 	}

@@ -39,37 +39,37 @@ type endorsement struct {
 }
 
 // statementsOf reads what an author says, unless that is known.
-func (judge *Rater) statementsOf(author ledger.AuthorID) (*statements, error) {
-	if stale := judge.followed.begin(author); !stale && judge.byAuthor[author] != nil {
-		return judge.byAuthor[author], nil
+func (rt *Rater) statementsOf(author ledger.AuthorID) (*statements, error) {
+	if stale := rt.followed.begin(author); !stale && rt.byAuthor[author] != nil {
+		return rt.byAuthor[author], nil
 	}
 	s := &statements{}
-	judge.byAuthor[author] = s
-	if judge.deps.Validator.IsFrozen(author) { // of two histories neither counts
+	rt.byAuthor[author] = s
+	if rt.deps.Validator.IsFrozen(author) { // of two histories neither counts
 		return s, nil
 	}
-	if _, err := judge.deps.Ledger.Head(author); err != nil {
-		for _, e := range judge.followed.remoteEntries(author) {
+	if _, err := rt.deps.Ledger.Head(author); err != nil {
+		for _, e := range rt.followed.remoteEntries(author) {
 			s.add(e.Statement)
 		}
 		s.keepLatest()
 		return s, nil
 	}
 	var places []store.EntryAt
-	if err := judge.deps.Store.EachAbout(store.Judged, author, func(at store.EntryAt) bool {
+	if err := rt.deps.Store.EachAbout(store.Judged, author, func(at store.EntryAt) bool {
 		places = append(places, at)
 		return true
 	}); err != nil {
-		delete(judge.byAuthor, author)
+		delete(rt.byAuthor, author)
 		return nil, err
 	}
 	for _, at := range places[max(len(places)-maxStatements, 0):] {
-		e, why, err := judge.deps.Catalog.EntryAt(at)
+		e, why, err := rt.deps.Catalog.EntryAt(at)
 		if errdefs.IsNotFound(err) || errors.Is(err, ledger.ErrNotFound) || err == nil && why != "" {
 			continue // it was of a history that was given up, or is taken back
 		}
 		if err != nil {
-			delete(judge.byAuthor, author)
+			delete(rt.byAuthor, author)
 			return nil, fmt.Errorf("reading entry %d of %s: %w", at.Index, author, err)
 		}
 		s.add(e.Statement)
@@ -152,7 +152,7 @@ type trustCircle struct {
 	weights map[string]map[string]float64 // by whose vouches are left out
 }
 
-func (judge *Rater) buildCircle(trusted *people.Trust) (*trustCircle, error) {
+func (rt *Rater) buildCircle(trusted *people.Trust) (*trustCircle, error) {
 	c := &trustCircle{authors: map[string][]ledger.AuthorID{}, owner: map[ledger.AuthorID]string{}, vouches: map[string][]string{}, weights: map[string]map[string]float64{}}
 	add := func(who string, authors ...ledger.AuthorID) {
 		for _, a := range authors {
@@ -162,10 +162,10 @@ func (judge *Rater) buildCircle(trusted *people.Trust) (*trustCircle, error) {
 			}
 		}
 	}
-	add(selfName, judge.deps.Me.ID)
+	add(selfName, rt.deps.Me.ID)
 	for _, p := range trusted.People {
 		who := p.Name
-		if slices.Contains(p.Authors(), judge.deps.Me.ID) {
+		if slices.Contains(p.Authors(), rt.deps.Me.ID) {
 			who = selfName // the file names this user too
 		}
 		add(who, p.Authors()...)
@@ -176,11 +176,11 @@ func (judge *Rater) buildCircle(trusted *people.Trust) (*trustCircle, error) {
 	slices.Sort(c.named)
 	for _, who := range c.named {
 		for _, a := range c.authors[who] {
-			s, err := judge.statementsOf(a)
+			s, err := rt.statementsOf(a)
 			if err != nil {
 				return nil, err
 			}
-			for _, other := range s.vouched(judge.deps.Clock.Now()) {
+			for _, other := range s.vouched(rt.deps.Clock.Now()) {
 				c.vouches[who] = append(c.vouches[who], cmp.Or(c.owner[other], string(other)))
 			}
 		}

@@ -57,13 +57,13 @@ type VerifierDeps struct {
 	Pulls      *pull.Service
 }
 
-// Verifier verifies.
+// A Verifier checks releases and local images against their verdicts and the user's rules.
 type Verifier struct {
 	deps VerifierDeps
 	log  *slog.Logger
 }
 
-// NewVerifier makes a Verifier.
+// NewVerifier returns a Verifier that uses deps.
 func NewVerifier(deps VerifierDeps, log *slog.Logger) *Verifier {
 	return &Verifier{deps: deps, log: log}
 }

@@ -20,7 +20,7 @@ import (
 
 // equivalentDigests are the digests that an image has, as far as is known here. Its config is what makes
 // them one: who signed a manifest, signed the config in it.
-func (verifier *Verifier) equivalentDigests(ctx context.Context, img Image) []digest.Digest {
+func (vf *Verifier) equivalentDigests(ctx context.Context, img Image) []digest.Digest {
 	all := []digest.Digest{img.Root}
 	add := func(d digest.Digest) {
 		if image.CheckDigest(d) == nil && !slices.Contains(all, d) {
@@ -30,18 +30,18 @@ func (verifier *Verifier) equivalentDigests(ctx context.Context, img Image) []di
 	for _, origin := range img.Origins {
 		_, d, _ := strings.Cut(origin, "@")
 		// Docker compared it as it pulled. What is here of it is better than its word.
-		if configs, err := verifier.configs(ctx, digest.Digest(d), verifier.localDocument); err != nil || intersects(configs, img.Configs) {
+		if configs, err := vf.configs(ctx, digest.Digest(d), vf.localDocument); err != nil || intersects(configs, img.Configs) {
 			add(digest.Digest(d))
 		}
 	}
 	for _, config := range img.Configs {
-		for _, ih := range verifier.deps.Seeder.Inventory.WithBlob(config) {
-			hold, ok := verifier.deps.Seeder.Inventory.Get(ih)
+		for _, ih := range vf.deps.Seeder.Inventory.WithBlob(config) {
+			hold, ok := vf.deps.Seeder.Inventory.Get(ih)
 			if !ok {
 				continue
 			}
 			root := hold.Map.Image.Digest
-			if configs, err := verifier.configs(ctx, root, verifier.localDocument); err == nil && slices.Contains(configs, config) {
+			if configs, err := vf.configs(ctx, root, vf.localDocument); err == nil && slices.Contains(configs, config) {
 				add(root)
 			}
 		}
@@ -59,12 +59,12 @@ const maxManifests = 1000
 // manifestGetter gives a manifest or an index.
 type manifestGetter func(context.Context, digest.Digest) ([]byte, error)
 
-func (verifier *Verifier) localDocument(_ context.Context, d digest.Digest) ([]byte, error) {
-	return verifier.deps.Seeder.ReadBlob(d, image.MaxManifest)
+func (vf *Verifier) localDocument(_ context.Context, d digest.Digest) ([]byte, error) {
+	return vf.deps.Seeder.ReadBlob(d, image.MaxManifest)
 }
 
 // configs are those of all platforms of an image.
-func (verifier *Verifier) configs(ctx context.Context, root digest.Digest, get manifestGetter) (all []digest.Digest, err error) {
+func (vf *Verifier) configs(ctx context.Context, root digest.Digest, get manifestGetter) (all []digest.Digest, err error) {
 	todo := []digest.Digest{root}
 	for n := 0; n < len(todo); n++ {
 		if n == maxManifests {
@@ -97,8 +97,8 @@ func (verifier *Verifier) configs(ctx context.Context, root digest.Digest, get m
 const documentTimeout = 5 * time.Second
 
 // releaseConfigs are the configs of a release. Its documents come from who has them.
-func (verifier *Verifier) releaseConfigs(ctx context.Context, rec index.Record) ([]digest.Digest, error) {
-	if configs, err := verifier.configs(ctx, rec.Digest, verifier.localDocument); err == nil && len(configs) > 0 {
+func (vf *Verifier) releaseConfigs(ctx context.Context, rec index.Record) ([]digest.Digest, error) {
+	if configs, err := vf.configs(ctx, rec.Digest, vf.localDocument); err == nil && len(configs) > 0 {
 		return configs, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, documentTimeout)
@@ -106,11 +106,11 @@ func (verifier *Verifier) releaseConfigs(ctx context.Context, rec index.Record) 
 	name := string(rec.Author) + "/" + rec.Repo
 	req := transfers.PullRequest{Target: name + "@" + rec.Digest.String(), Peek: true}
 	opts := pull.Options{SkipRules: pull.InspectOnly}
-	if _, err := verifier.deps.Pulls.Pull(ctx, req, opts); err != nil {
+	if _, err := vf.deps.Pulls.Pull(ctx, req, opts); err != nil {
 		return nil, err
 	}
-	return verifier.configs(ctx, rec.Digest, func(ctx context.Context, d digest.Digest) ([]byte, error) {
-		c, err := verifier.deps.Pulls.Open(ctx, pull.Blob{Name: name, Digest: d, Resolved: true, Peek: true}, opts)
+	return vf.configs(ctx, rec.Digest, func(ctx context.Context, d digest.Digest) ([]byte, error) {
+		c, err := vf.deps.Pulls.Open(ctx, pull.Blob{Name: name, Digest: d, Resolved: true, Peek: true}, opts)
 		if err != nil {
 			return nil, err
 		}
@@ -134,12 +134,12 @@ func (p imageLocation) target() string { return string(p.author) + "/" + p.repo 
 
 // parseLocation reads a name as docker images shows it. ok is false for what was pushed to this
 // node under no author's name.
-func (verifier *Verifier) parseLocation(name string, loaded func(string) (imageLocation, bool)) (p imageLocation, ok bool) {
+func (vf *Verifier) parseLocation(name string, loaded func(string) (imageLocation, bool)) (p imageLocation, ok bool) {
 	if p, ok := loaded(name); ok {
 		return p, true
 	}
 	host, rest, more := strings.Cut(name, "/")
-	own := more && verifier.deps.IsRegistry != nil && verifier.deps.IsRegistry(host)
+	own := more && vf.deps.IsRegistry != nil && vf.deps.IsRegistry(host)
 	if !own {
 		rest = name
 	}
@@ -148,12 +148,12 @@ func (verifier *Verifier) parseLocation(name string, loaded func(string) (imageL
 		repo, tag = rest[:i], rest[i+1:]
 	}
 	first, below, more := strings.Cut(repo, "/")
-	if owner, err := verifier.deps.Catalog.OwnerOf(first); more && err == nil && owner != authorlog.OwnerNone {
-		author, err := verifier.deps.Catalog.ResolveAuthor(first)
+	if owner, err := vf.deps.Catalog.OwnerOf(first); more && err == nil && owner != authorlog.OwnerNone {
+		author, err := vf.deps.Catalog.ResolveAuthor(first)
 		return imageLocation{author: author, repo: below, tag: tag, viaOwnRegistry: own}, err == nil
 	}
 	p.full = qualifyName(rest)
-	return p, !own || verifier.deps.Puller.IsThirdParty(rest)
+	return p, !own || vf.deps.Puller.IsThirdParty(rest)
 }
 
 // qualifyName writes a name with its registry, as Docker reads it.

@@ -64,7 +64,7 @@ func sentence(s string) string {
 }
 
 // evaluate finds out by what releases and signatures an image is known, and what they say.
-func (verifier *Verifier) evaluate(ctx context.Context, img Image) (finding, error) {
+func (vf *Verifier) evaluate(ctx context.Context, img Image) (finding, error) {
 	name := img.displayName()
 	switch {
 	case img.Altered != nil:
@@ -72,10 +72,10 @@ func (verifier *Verifier) evaluate(ctx context.Context, img Image) (finding, err
 	case img.Unread != nil:
 		return finding{state: Unread, reason: img.Unread.Error(), Verified: Verified{Ref: name}}, nil
 	}
-	same := verifier.equivalentDigests(ctx, img)
+	same := vf.equivalentDigests(ctx, img)
 	out := finding{state: Unknown, reason: nobody}
 	for _, name := range img.Names {
-		f, err := verifier.checkName(ctx, img, name, same)
+		f, err := vf.checkName(ctx, img, name, same)
 		if err != nil {
 			return f, fmt.Errorf("verifying %s: %w", name, err)
 		}
@@ -84,7 +84,7 @@ func (verifier *Verifier) evaluate(ctx context.Context, img Image) (finding, err
 		}
 	}
 	if out.state == Unknown && out.Author == "" {
-		f, err := verifier.findTrustedRelease(ctx, same)
+		f, err := vf.findTrustedRelease(ctx, same)
 		if err != nil || f.worse(out) {
 			out = f
 		}
@@ -104,9 +104,9 @@ func (img Image) displayName() string {
 	return img.Root.String()
 }
 
-func (verifier *Verifier) checkName(ctx context.Context, img Image, name string, same []digest.Digest) (finding, error) {
-	p, ok := verifier.parseLocation(name, func(name string) (imageLocation, bool) {
-		repo, id, ok := images.Loaded(verifier.deps.Store.Storage(), name)
+func (vf *Verifier) checkName(ctx context.Context, img Image, name string, same []digest.Digest) (finding, error) {
+	p, ok := vf.parseLocation(name, func(name string) (imageLocation, bool) {
+		repo, id, ok := images.Loaded(vf.deps.Store.Storage(), name)
 		if !ok || img.ID == "" { // names in archives are of other machines
 			return imageLocation{}, false
 		}
@@ -117,15 +117,15 @@ func (verifier *Verifier) checkName(ctx context.Context, img Image, name string,
 	case !ok:
 		return finding{state: Unknown, reason: name + " was pushed here, but not published"}, nil
 	case p.author == "":
-		return verifier.checkRegistryName(ctx, img, name, p.full, same)
+		return vf.checkRegistryName(ctx, img, name, p.full, same)
 	}
-	return verifier.checkAuthorName(ctx, img, name, p, same)
+	return vf.checkAuthorName(ctx, img, name, p, same)
 }
 
 // checkRegistryName asks the rules for the name that an image has in another registry.
-func (verifier *Verifier) checkRegistryName(ctx context.Context, img Image, name, full string, same []digest.Digest) (finding, error) {
+func (vf *Verifier) checkRegistryName(ctx context.Context, img Image, name, full string, same []digest.Digest) (finding, error) {
 	f := finding{state: Unknown, reason: nobody}
-	why, ok, err := verifier.deps.Approver.CheckLocal(ctx, full, same)
+	why, ok, err := vf.deps.Approver.CheckLocal(ctx, full, same)
 	if err != nil || !ok {
 		return f, err
 	}
@@ -142,46 +142,46 @@ func (verifier *Verifier) checkRegistryName(ctx context.Context, img Image, name
 }
 
 // checkAuthorName compares an image with what an author released under its name.
-func (verifier *Verifier) checkAuthorName(ctx context.Context, img Image, name string, p imageLocation, same []digest.Digest) (finding, error) {
-	unknown := finding{state: Unknown, reason: fmt.Sprintf("%s is not known to have released it", verifier.deps.Catalog.NameOf(p.author))}
-	rec, found, err := verifier.releaseOf(ctx, p, same)
+func (vf *Verifier) checkAuthorName(ctx context.Context, img Image, name string, p imageLocation, same []digest.Digest) (finding, error) {
+	unknown := finding{state: Unknown, reason: fmt.Sprintf("%s is not known to have released it", vf.deps.Catalog.NameOf(p.author))}
+	rec, found, err := vf.releaseOf(ctx, p, same)
 	if err != nil {
 		return unknown, err
 	}
 	var now []index.Record
 	if p.tag != "" && (!found || rec.Tag != p.tag) {
-		t, err := verifier.deps.Catalog.MovedTarget(p.target() + ":" + p.tag)
+		t, err := vf.deps.Catalog.MovedTarget(p.target() + ":" + p.tag)
 		if err != nil {
 			return unknown, err
 		}
-		if now, err = verifier.deps.Catalog.LocalRecords(ctx, t); err != nil {
+		if now, err = vf.deps.Catalog.LocalRecords(ctx, t); err != nil {
 			return unknown, err
 		}
 	}
 	switch {
 	case found && len(now) == 0:
-		return verifier.checkRelease(ctx, rec, same)
+		return vf.checkRelease(ctx, rec, same)
 	case found:
-		return alteredFinding(name, fmt.Sprintf("%s was released as another image: these are the bytes of %s", verifier.deps.Catalog.RefOf(rec.Author, rec.Repo, p.tag), verifier.deps.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag))), nil
+		return alteredFinding(name, fmt.Sprintf("%s was released as another image: these are the bytes of %s", vf.deps.Catalog.RefOf(rec.Author, rec.Repo, p.tag), vf.deps.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag))), nil
 	case !p.viaOwnRegistry && !p.isOrigin && (len(now) == 0 || img.isFrom(name)):
-		return verifier.checkRegistryName(ctx, img, name, qualifyName(name), same)
+		return vf.checkRegistryName(ctx, img, name, qualifyName(name), same)
 	case len(now) == 0:
 		return unknown, nil
 	}
-	configs, err := verifier.releaseConfigs(ctx, now[0])
+	configs, err := vf.releaseConfigs(ctx, now[0])
 	switch {
 	case ctx.Err() != nil:
 		return unknown, context.Cause(ctx)
 	case err != nil:
-		unknown.reason = fmt.Sprintf("it could not be compared with %s: %v", verifier.deps.Catalog.RefOf(now[0].Author, now[0].Repo, now[0].Tag), err)
+		unknown.reason = fmt.Sprintf("it could not be compared with %s: %v", vf.deps.Catalog.RefOf(now[0].Author, now[0].Repo, now[0].Tag), err)
 		return unknown, nil
 	case intersects(configs, img.Configs):
-		return verifier.checkRelease(ctx, now[0], append(same, now[0].Digest))
+		return vf.checkRelease(ctx, now[0], append(same, now[0].Digest))
 	case p.isOrigin:
-		unknown.reason = fmt.Sprintf("it came from %s, but it is no longer known which release it was", verifier.deps.Catalog.RefOf(p.author, p.repo, p.tag))
+		unknown.reason = fmt.Sprintf("it came from %s, but it is no longer known which release it was", vf.deps.Catalog.RefOf(p.author, p.repo, p.tag))
 		return unknown, nil
 	}
-	return alteredFinding(name, fmt.Sprintf("%s was released as other bytes", verifier.deps.Catalog.RefOf(now[0].Author, now[0].Repo, now[0].Tag))), nil
+	return alteredFinding(name, fmt.Sprintf("%s was released as other bytes", vf.deps.Catalog.RefOf(now[0].Author, now[0].Repo, now[0].Tag))), nil
 }
 
 // isFrom tells whether Docker pulled the image by a name, or pushed it there.
@@ -194,13 +194,13 @@ func (img Image) isFrom(name string) bool {
 }
 
 // releaseOf finds the release of a place that has one of the digests, best under its tag.
-func (verifier *Verifier) releaseOf(ctx context.Context, p imageLocation, same []digest.Digest) (rec index.Record, found bool, err error) {
+func (vf *Verifier) releaseOf(ctx context.Context, p imageLocation, same []digest.Digest) (rec index.Record, found bool, err error) {
 	for _, d := range same {
-		t, err := verifier.deps.Catalog.MovedTarget(p.target() + "@" + d.String())
+		t, err := vf.deps.Catalog.MovedTarget(p.target() + "@" + d.String())
 		if err != nil {
 			return rec, false, err
 		}
-		records, err := verifier.deps.Catalog.LocalRecords(ctx, t)
+		records, err := vf.deps.Catalog.LocalRecords(ctx, t)
 		if err != nil {
 			return rec, false, err
 		}
@@ -215,38 +215,38 @@ func (verifier *Verifier) releaseOf(ctx context.Context, p imageLocation, same [
 }
 
 // checkRelease gives the verdict on an image that is one that was released.
-func (verifier *Verifier) checkRelease(ctx context.Context, rec index.Record, same []digest.Digest) (finding, error) {
+func (vf *Verifier) checkRelease(ctx context.Context, rec index.Record, same []digest.Digest) (finding, error) {
 	f := finding{}
-	t, err := verifier.deps.Catalog.MovedTarget(rec.Ref())
+	t, err := vf.deps.Catalog.MovedTarget(rec.Ref())
 	if err != nil {
 		return f, err
 	}
-	f.Verified = verifier.describe(t, rec)
+	f.Verified = vf.describe(t, rec)
 	f.Local = true
-	p, err := verifier.deps.Ledger.Prove(ctx, rec.Author, rec.Index)
+	p, err := vf.deps.Ledger.Prove(ctx, rec.Author, rec.Index)
 	if err != nil {
 		return f, err
 	}
-	f.Verdict = verifier.deps.Witnesses.Verdict(ctx, &ledger.Claim{Proved: p, Content: &ledger.Content{Digest: rec.Digest}})
-	why, said, err := verifier.deps.Approver.CheckLocal(ctx, string(rec.Author)+"/"+rec.Repo, same)
+	f.Verdict = vf.deps.Witnesses.Verdict(ctx, &ledger.Claim{Proved: p, Content: &ledger.Content{Digest: rec.Digest}})
+	why, said, err := vf.deps.Approver.CheckLocal(ctx, string(rec.Author)+"/"+rec.Repo, same)
 	if err != nil {
 		return f, err
 	}
 	if said {
 		f.add(why)
 	}
-	name := verifier.deps.Catalog.NameOf(rec.Author)
+	name := vf.deps.Catalog.NameOf(rec.Author)
 	switch {
 	case !f.Verdict.Accepted:
 		f.state, f.reason = Refused, failedReasons(f.Verdict)
-	case rec.Author == verifier.deps.Me.ID:
+	case rec.Author == vf.deps.Me.ID:
 		f.state, f.reason = Trusted, "you released it"
 	case said:
 		f.state, f.reason = Trusted, why.Text
 	default:
 		f.state, f.reason = Unknown, fmt.Sprintf("released by %s, whom you do not trust", name)
 	}
-	f.Opinions, err = verifier.deps.Catalog.OpinionsOf(rec, verifier.deps.Approver.People())
+	f.Opinions, err = vf.deps.Catalog.OpinionsOf(rec, vf.deps.Approver.People())
 	return f, err
 }
 
@@ -263,26 +263,26 @@ func failedReasons(v ledger.Verdict) string {
 
 // findTrustedRelease finds a release of an image under any name: by this user, or by somebody trusted.
 // What strangers released says nothing for it, and their taking it back nothing against it.
-func (verifier *Verifier) findTrustedRelease(ctx context.Context, same []digest.Digest) (finding, error) {
+func (vf *Verifier) findTrustedRelease(ctx context.Context, same []digest.Digest) (finding, error) {
 	out := finding{state: Unknown, reason: nobody}
 	var stranger *store.ReleaseAt
 	for _, d := range same {
-		places, err := verifier.deps.Store.ReleasesOfDigest(d)
+		places, err := vf.deps.Store.ReleasesOfDigest(d)
 		if err != nil {
 			return out, err
 		}
 		for _, at := range places {
-			if !verifier.deps.Approver.Trusts(at.Author) {
+			if !vf.deps.Approver.Trusts(at.Author) {
 				if stranger == nil {
 					stranger = &at
 				}
 				continue
 			}
-			rec, err := verifier.deps.Catalog.RecordAt(ctx, at)
+			rec, err := vf.deps.Catalog.RecordAt(ctx, at)
 			if err != nil {
 				return out, err
 			}
-			f, err := verifier.checkRelease(ctx, rec, same)
+			f, err := vf.checkRelease(ctx, rec, same)
 			if err != nil || f.state == Trusted {
 				return f, err
 			}
@@ -294,11 +294,11 @@ func (verifier *Verifier) findTrustedRelease(ctx context.Context, same []digest.
 	if out.Ref != "" || stranger == nil {
 		return out, nil
 	}
-	rec, err := verifier.deps.Catalog.RecordAt(ctx, *stranger)
+	rec, err := vf.deps.Catalog.RecordAt(ctx, *stranger)
 	if err != nil || rec.Revoked != "" {
 		return out, err
 	}
-	f, err := verifier.checkRelease(ctx, rec, same)
+	f, err := vf.checkRelease(ctx, rec, same)
 	if f.state == Refused && !isRefusedByRule(f.Verdict) {
 		return out, err
 	}

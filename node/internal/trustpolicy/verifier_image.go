@@ -29,36 +29,36 @@ type VerifyRequest struct {
 // VerifyImage tells whether an image may be used. A name is a release's if one is known, and else
 // an image's that the Docker Engine has. Whoever shares an image of another registry neither
 // signed nor released it.
-func (verifier *Verifier) VerifyImage(ctx context.Context, req VerifyRequest, report func(transfers.Progress)) (Verified, error) {
-	v, img, err := verifier.verify(ctx, req, report)
+func (vf *Verifier) VerifyImage(ctx context.Context, req VerifyRequest, report func(transfers.Progress)) (Verified, error) {
+	v, img, err := vf.verify(ctx, req, report)
 	if !req.Quick && ctx.Err() == nil {
-		v, err = verifier.withNamespace(ctx, req.Target, img, v, err)
+		v, err = vf.withNamespace(ctx, req.Target, img, v, err)
 	}
 	if v.Author != "" || ctx.Err() != nil || IsSource(req.Target) {
 		return v, err
 	}
 	var same []digest.Digest
 	if img != nil && err != nil {
-		same = verifier.equivalentDigests(ctx, *img)
+		same = vf.equivalentDigests(ctx, *img)
 	}
-	return verifier.withSharers(ctx, req.Target, same, v, err)
+	return vf.withSharers(ctx, req.Target, same, v, err)
 }
 
 // verify also gives the image, if one was read.
-func (verifier *Verifier) verify(ctx context.Context, req VerifyRequest, report func(transfers.Progress)) (v Verified, _ *Image, err error) {
+func (vf *Verifier) verify(ctx context.Context, req VerifyRequest, report func(transfers.Progress)) (v Verified, _ *Image, err error) {
 	report = transfers.Reporter(report)
 	var unreleased error
 	if !IsSource(req.Target) {
-		v, err := verifier.VerifyRelease(ctx, req, report)
-		if err == nil || verifier.deps.ImageReader == nil || metainfo.IsMagnet(req.Target) || ctx.Err() != nil || !errdefs.IsNoRelease(err) {
+		v, err := vf.VerifyRelease(ctx, req, report)
+		if err == nil || vf.deps.ImageReader == nil || metainfo.IsMagnet(req.Target) || ctx.Err() != nil || !errdefs.IsNoRelease(err) {
 			return v, nil, err
 		}
 		unreleased = err
 	}
-	if verifier.deps.ImageReader == nil {
+	if vf.deps.ImageReader == nil {
 		return Verified{}, nil, errdefs.ErrOffline
 	}
-	img, err := verifier.deps.ImageReader.Read(ctx, req.Target, req.Insecure, func(item string, done, total int64) {
+	img, err := vf.deps.ImageReader.Read(ctx, req.Target, req.Insecure, func(item string, done, total int64) {
 		report(transfers.Progress{Step: "verify", Item: item, Done: done, Total: total})
 	})
 	d, isDigest := image.MeantDigest(req.Target)
@@ -72,7 +72,7 @@ func (verifier *Verifier) verify(ctx context.Context, req VerifyRequest, report 
 	case img.Unread != nil:
 		return Verified{}, nil, img.Unread
 	}
-	f, err := verifier.evaluate(ctx, img)
+	f, err := vf.evaluate(ctx, img)
 	if err != nil {
 		return Verified{}, nil, err
 	}
@@ -120,22 +120,22 @@ type CheckedAll struct {
 const maxParallelVerifies = 8
 
 // VerifyAll tells of all images that the Docker Engine has.
-func (verifier *Verifier) VerifyAll(ctx context.Context, report func(transfers.Progress)) (CheckedAll, error) {
+func (vf *Verifier) VerifyAll(ctx context.Context, report func(transfers.Progress)) (CheckedAll, error) {
 	report = transfers.Reporter(report)
-	if verifier.deps.ImageReader == nil {
+	if vf.deps.ImageReader == nil {
 		return CheckedAll{}, errdefs.ErrOffline
 	}
 	var wg sync.WaitGroup
 	var mu sync.Mutex
 	slots := make(chan struct{}, maxParallelVerifies)
 	all := CheckedAll{Images: []Checked{}}
-	err := verifier.deps.ImageReader.ReadEngine(ctx, func(done, total int64) {
+	err := vf.deps.ImageReader.ReadEngine(ctx, func(done, total int64) {
 		report(transfers.Progress{Step: "verify", Item: "images", Done: done, Total: total})
 	}, func(img Image) {
 		slots <- struct{}{}
 		wg.Go(func() {
 			defer func() { <-slots }()
-			f, err := verifier.evaluate(ctx, img)
+			f, err := vf.evaluate(ctx, img)
 			if err != nil {
 				f.state, f.reason = Unread, err.Error()
 			}

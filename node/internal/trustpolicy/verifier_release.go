@@ -38,74 +38,74 @@ type Verified struct {
 // VerifyRelease asks for the verdict on a release that this node knows. Where its
 // content is here, every byte is hashed again, unless it is to be quick. A verdict
 // against it is an answer, not an error.
-func (verifier *Verifier) VerifyRelease(ctx context.Context, req VerifyRequest, report func(transfers.Progress)) (Verified, error) {
-	t, err := verifier.deps.Catalog.MovedTarget(req.Target)
+func (vf *Verifier) VerifyRelease(ctx context.Context, req VerifyRequest, report func(transfers.Progress)) (Verified, error) {
+	t, err := vf.deps.Catalog.MovedTarget(req.Target)
 	if err != nil {
 		return Verified{}, err
 	}
-	records, err := verifier.deps.Catalog.LocalRecords(ctx, t)
+	records, err := vf.deps.Catalog.LocalRecords(ctx, t)
 	if err != nil {
 		return Verified{}, err
 	}
 	if len(records) == 0 {
-		if err := verifier.deps.Quotas.RefusalReason(t.Author); err != nil {
+		if err := vf.deps.Quotas.RefusalReason(t.Author); err != nil {
 			return Verified{}, err
 		}
-		return Verified{}, verifier.deps.Catalog.NotFoundError(t)
+		return Verified{}, vf.deps.Catalog.NotFoundError(t)
 	}
 	var out Verified
 	for _, rec := range records {
-		if out, err = verifier.verifyRecord(ctx, t, rec, req.Quick, report); err != nil || out.Verdict.Accepted {
+		if out, err = vf.verifyRecord(ctx, t, rec, req.Quick, report); err != nil || out.Verdict.Accepted {
 			break
 		}
 	}
 	return out, err
 }
 
-func (verifier *Verifier) verifyRecord(ctx context.Context, t authorlog.Target, rec index.Record, quick bool, report func(transfers.Progress)) (Verified, error) {
-	verifier.deps.Quotas.Touch(rec.Author, false)
+func (vf *Verifier) verifyRecord(ctx context.Context, t authorlog.Target, rec index.Record, quick bool, report func(transfers.Progress)) (Verified, error) {
+	vf.deps.Quotas.Touch(rec.Author, false)
 	ih, err := metainfo.ParseInfohash(rec.Infohash)
 	if err != nil {
-		return verifier.describe(t, rec), err
+		return vf.describe(t, rec), err
 	}
-	verifier.deps.Seeder.FindHolders(ctx, ih)
-	v := verifier.describe(t, rec)
-	p, err := verifier.deps.Ledger.Prove(ctx, rec.Author, rec.Index)
+	vf.deps.Seeder.FindHolders(ctx, ih)
+	v := vf.describe(t, rec)
+	p, err := vf.deps.Ledger.Prove(ctx, rec.Author, rec.Index)
 	if err != nil {
 		return v, err
 	}
 	claim := t.Claim(p)
-	if hold, ok := verifier.deps.Seeder.Inventory.Get(ih); ok && quick {
+	if hold, ok := vf.deps.Seeder.Inventory.Get(ih); ok && quick {
 		claim.Content = &ledger.Content{Digest: hold.Map.Image.Digest, Infohash: ih.String()}
 	} else if ok {
-		claim.Content = verifier.hashContent(ctx, hold, rec.Digest, report)
+		claim.Content = vf.hashContent(ctx, hold, rec.Digest, report)
 		if ctx.Err() != nil {
 			return v, context.Cause(ctx)
 		}
 		if claim.Content.Err == nil {
-			if v.Foreign, err = verifier.deps.Seeder.CountForeignLayers(ctx, hold.Map); err != nil {
+			if v.Foreign, err = vf.deps.Seeder.CountForeignLayers(ctx, hold.Map); err != nil {
 				return v, err
 			}
 		}
 	}
-	v.Verdict = verifier.deps.Witnesses.Verdict(ctx, &claim)
-	why, err := verifier.deps.Approver.CheckRelease(t.Text)(ctx, rec.Author, rec.Repo, rec.Digest)
+	v.Verdict = vf.deps.Witnesses.Verdict(ctx, &claim)
+	why, err := vf.deps.Approver.CheckRelease(t.Text)(ctx, rec.Author, rec.Repo, rec.Digest)
 	if why != nil {
 		v.add(*why)
 	} else if err != nil {
 		return v, err
 	}
-	v.Opinions, err = verifier.deps.Catalog.OpinionsOf(rec, verifier.deps.Approver.People())
+	v.Opinions, err = vf.deps.Catalog.OpinionsOf(rec, vf.deps.Approver.People())
 	return v, err
 }
 
 // describe tells of a release what needs no proof.
-func (verifier *Verifier) describe(t authorlog.Target, rec index.Record) Verified {
-	v := Verified{Ref: verifier.deps.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag), Digest: rec.Digest.String(), Author: string(rec.Author), Moved: t.Moved}
-	v.Names = verifier.deps.Catalog.Claims().NamesOf(rec.Author)
+func (vf *Verifier) describe(t authorlog.Target, rec index.Record) Verified {
+	v := Verified{Ref: vf.deps.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag), Digest: rec.Digest.String(), Author: string(rec.Author), Moved: t.Moved}
+	v.Names = vf.deps.Catalog.Claims().NamesOf(rec.Author)
 	if ih, err := metainfo.ParseInfohash(rec.Infohash); err == nil {
-		_, v.Local = verifier.deps.Seeder.Inventory.Complete(ih)
-		v.Magnet = verifier.deps.Seeder.LinkTo(ih, rec.Author, rec.Repo+":"+rec.Tag, rec.Size).String()
+		_, v.Local = vf.deps.Seeder.Inventory.Complete(ih)
+		v.Magnet = vf.deps.Seeder.LinkTo(ih, rec.Author, rec.Repo+":"+rec.Tag, rec.Size).String()
 	}
 	return v
 }
@@ -117,11 +117,11 @@ func (v *Verified) add(why ledger.Reason) {
 }
 
 // hashContent hashes every blob of a held image again, and derives its torrent if all of it is here.
-func (verifier *Verifier) hashContent(ctx context.Context, hold *images.LocalImage, root digest.Digest, report func(transfers.Progress)) *ledger.Content {
+func (vf *Verifier) hashContent(ctx context.Context, hold *images.LocalImage, root digest.Digest, report func(transfers.Progress)) *ledger.Content {
 	done := int64(0)
 	for i, b := range hold.Map.Blobs {
-		if err := verifier.deps.Blobs.Verify(ctx, b.Digest); err != nil {
-			images.MarkSuspect(verifier.deps.Seeder, hold.Map.Blobs[i:]...)
+		if err := vf.deps.Blobs.Verify(ctx, b.Digest); err != nil {
+			images.MarkSuspect(vf.deps.Seeder, hold.Map.Blobs[i:]...)
 			return &ledger.Content{Digest: root, Err: fmt.Errorf("blob %s: %w", b.Digest, err)}
 		}
 		done += b.Size
@@ -130,7 +130,7 @@ func (verifier *Verifier) hashContent(ctx context.Context, hold *images.LocalIma
 	if hold.Subset != nil && hold.Map.Image.Digest == root {
 		return &ledger.Content{Digest: root, Infohash: hold.Record.Infohash}
 	}
-	files := verifier.deps.Seeder.ImageSources(hold.Map)
+	files := vf.deps.Seeder.ImageSources(hold.Map)
 	_, ih, err := metainfo.BuildImage(ctx, image.LayoutName(root), files, nil)
 	if err == nil && hold.Map.Image.Digest != root {
 		err = errors.New("another image is stored under this infohash")

@@ -15,18 +15,18 @@ import (
 
 // withSharers adds to an answer who shares the image, which is neither a signature nor a
 // release. Nobody's sharing makes an image known that is not.
-func (verifier *Verifier) withSharers(ctx context.Context, target string, same []digest.Digest, v Verified, err error) (Verified, error) {
+func (vf *Verifier) withSharers(ctx context.Context, target string, same []digest.Digest, v Verified, err error) (Verified, error) {
 	if err != nil && !errdefs.IsNoRelease(err) {
 		return v, err
 	}
-	name, k, unknown := verifier.deps.Catalog.Shares.Lookup(ctx, verifier.deps.Approver.People(), target)
+	name, k, unknown := vf.deps.Catalog.Shares.Lookup(ctx, vf.deps.Approver.People(), target)
 	if unknown != nil {
 		return v, err
 	}
-	if v.Shared = k.View(name, verifier.deps.Seeder.LinkTo); err == nil {
+	if v.Shared = k.View(name, vf.deps.Seeder.LinkTo); err == nil {
 		return v, nil
 	}
-	if signed, ok := verifier.checkSignatures(ctx, name, k); ok {
+	if signed, ok := vf.checkSignatures(ctx, name, k); ok {
 		signed.Shared = v.Shared
 		return signed, nil
 	}
@@ -35,13 +35,13 @@ func (verifier *Verifier) withSharers(ctx context.Context, target string, same [
 
 // checkSignatures tells what signatures and the user's rules say of an image that is shared, and need not be
 // here. ok is false where they say nothing.
-func (verifier *Verifier) checkSignatures(ctx context.Context, name string, k *authorlog.KnownImage) (v Verified, ok bool) {
+func (vf *Verifier) checkSignatures(ctx context.Context, name string, k *authorlog.KnownImage) (v Verified, ok bool) {
 	ref, err := upstream.ParseRef(name)
 	if err != nil || len(k.Said) == 0 {
 		return v, false
 	}
 	d := k.Said[0].Digest
-	why, ok, err := verifier.deps.Approver.CheckLocal(ctx, ref.Name(), []digest.Digest{d})
+	why, ok, err := vf.deps.Approver.CheckLocal(ctx, ref.Name(), []digest.Digest{d})
 	if err != nil || !ok {
 		return v, false
 	}
@@ -49,8 +49,8 @@ func (verifier *Verifier) checkSignatures(ctx context.Context, name string, k *a
 	f.Ref, f.Digest = name, d.String()
 	f.Verdict.Accepted = true
 	f.add(why)
-	if f.Opinions, err = verifier.deps.Catalog.OpinionsOf(index.Record{Digest: d, Repo: ref.Repository()}, verifier.deps.Approver.People()); err != nil {
-		verifier.log.Warn("cannot read what others say about an image", "digest", d, "err", err)
+	if f.Opinions, err = vf.deps.Catalog.OpinionsOf(index.Record{Digest: d, Repo: ref.Repository()}, vf.deps.Approver.People()); err != nil {
+		vf.log.Warn("cannot read what others say about an image", "digest", d, "err", err)
 	}
 	return f.Verified, true
 }

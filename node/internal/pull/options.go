@@ -34,7 +34,7 @@ func (o Options) notifyFetched(got images.Fetched) {
 type Blob struct {
 	Name   string // the repository: "alice/app" or "quay.io/org/app"
 	Digest digest.Digest
-	// Resolved says that Name comes from [authorlog.RepoName] and is not parsed again. For a magnet link, such a
+	// Resolved says that Name comes from authorlog.RepoName and is not parsed again. For a magnet link, such a
 	// name is not a valid reference.
 	Resolved bool
 	// Peek keeps the read of a released image from counting as a pull.

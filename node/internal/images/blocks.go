@@ -10,21 +10,21 @@ import (
 )
 
 // WithdrawBlocked stops seeding what is blocked. The seeder does so by itself too, but after it has judged all images.
-func (seeder *Seeder) WithdrawBlocked(ctx context.Context) {
-	if seeder.deps.Swarm == nil || seeder.deps.Net == nil {
+func (s *Seeder) WithdrawBlocked(ctx context.Context) {
+	if s.deps.Swarm == nil || s.deps.Net == nil {
 		return
 	}
-	for _, hold := range seeder.Inventory.All() {
-		if seeder.deps.Validator.HasBlockedEntry(hold.Record.Infohash) {
-			seeder.review(ctx, hold)
+	for _, hold := range s.Inventory.All() {
+		if s.deps.Validator.HasBlockedEntry(hold.Record.Infohash) {
+			s.review(ctx, hold)
 		}
 	}
 }
 
 // checkNotBlocked is the refusal of an image that is about to be released here, or nil.
-func (publisher *Publisher) checkNotBlocked(repo string, root digest.Digest) error {
-	blocks := publisher.deps.Blocks
-	if b := cmp.Or(blocks.Of(root.String()), blocks.OfRepository(publisher.deps.Me.ID, repo)); b != nil {
+func (p *Publisher) checkNotBlocked(repo string, root digest.Digest) error {
+	blocks := p.deps.Blocks
+	if b := cmp.Or(blocks.Of(root.String()), blocks.OfRepository(p.deps.Me.ID, repo)); b != nil {
 		return b.Refusal(authorlog.SelfAuthor + "/" + repo)
 	}
 	return nil

@@ -86,15 +86,15 @@ type Layer struct {
 }
 
 // Read describes an image that this node has heard of.
-func (reader *ContentsReader) Read(ctx context.Context, req ContentsRequest) (Contents, error) {
-	root, ih, err := reader.find(ctx, req.Target)
+func (r *ContentsReader) Read(ctx context.Context, req ContentsRequest) (Contents, error) {
+	root, ih, err := r.find(ctx, req.Target)
 	if err != nil {
 		return Contents{}, err
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, contentsTimeout, fmt.Errorf("%w: nobody sent the description of the image", errdefs.ErrTimeout))
 	defer cancel()
 	docs := &documentGetter{
-		seeder: reader.deps.Seeder, peers: reader.deps.Peers, net: reader.deps.Net,
+		seeder: r.deps.Seeder, peers: r.deps.Peers, net: r.deps.Net,
 		ih: ih, budget: MaxContentsBytes,
 	}
 	out := Contents{}
@@ -107,7 +107,7 @@ func (reader *ContentsReader) Read(ctx context.Context, req ContentsRequest) (Co
 	if err != nil {
 		return out, err
 	}
-	return out, reader.describe(ctx, &out, m, docs)
+	return out, r.describe(ctx, &out, m, docs)
 }
 
 // choosePlatform takes the manifest of a platform. Without one it is this machine's, or the first.
@@ -127,7 +127,7 @@ func choosePlatform(ctx context.Context, root image.Descriptor, platform string,
 }
 
 // describe reads a manifest and its config.
-func (reader *ContentsReader) describe(ctx context.Context, out *Contents, m image.Descriptor, docs *documentGetter) error {
+func (r *ContentsReader) describe(ctx context.Context, out *Contents, m image.Descriptor, docs *documentGetter) error {
 	b, err := docs.get(ctx, m)
 	if err != nil {
 		return err
@@ -138,7 +138,7 @@ func (reader *ContentsReader) describe(ctx context.Context, out *Contents, m ima
 	}
 	out.Digest, out.Layers = m.Digest.String(), make([]Layer, len(doc.Layers))
 	for i, l := range doc.Layers {
-		_, err := reader.deps.Blobs.Stat(l.Digest)
+		_, err := r.deps.Blobs.Stat(l.Digest)
 		out.Layers[i] = Layer{Digest: l.Digest.String(), Size: l.Size, Local: err == nil}
 		out.Size += l.Size
 	}
@@ -158,24 +158,24 @@ func (reader *ContentsReader) describe(ctx context.Context, out *Contents, m ima
 
 // find gives the first document of an image, and its infohash, as the logs here have them: that
 // of a release, or, by its link, of what somebody shares.
-func (reader *ContentsReader) find(ctx context.Context, target string) (root image.Descriptor, ih metainfo.Infohash, err error) {
-	t, err := reader.deps.Catalog.MovedTarget(target)
+func (r *ContentsReader) find(ctx context.Context, target string) (root image.Descriptor, ih metainfo.Infohash, err error) {
+	t, err := r.deps.Catalog.MovedTarget(target)
 	if err != nil {
 		return root, ih, err
 	}
-	records, err := reader.deps.Catalog.LocalRecords(ctx, t)
+	records, err := r.deps.Catalog.LocalRecords(ctx, t)
 	if err != nil {
 		return root, ih, err
 	}
 	if len(records) > 0 {
-		root, err = reader.releaseRoot(ctx, records[0])
+		root, err = r.releaseRoot(ctx, records[0])
 		if err == nil {
 			ih, err = metainfo.ParseInfohash(records[0].Infohash)
 		}
 		return root, ih, err
 	}
 	if t.Magnet != nil {
-		sharers, _, err := reader.deps.Catalog.Shares.Of(t.Infohash())
+		sharers, _, err := r.deps.Catalog.Shares.Of(t.Infohash())
 		if err != nil {
 			return root, ih, err
 		}
@@ -184,12 +184,12 @@ func (reader *ContentsReader) find(ctx context.Context, target string) (root ima
 			return image.Descriptor{MediaType: d.MediaType, Digest: d.Digest, Size: d.Size}, t.Magnet.Infohash, nil
 		}
 	}
-	return root, ih, reader.deps.Catalog.NotFoundError(t)
+	return root, ih, r.deps.Catalog.NotFoundError(t)
 }
 
 // releaseRoot names the document of a release, whose log alone tells its size.
-func (reader *ContentsReader) releaseRoot(ctx context.Context, rec index.Record) (image.Descriptor, error) {
-	p, err := reader.deps.Ledger.Prove(ctx, rec.Author, rec.Index)
+func (r *ContentsReader) releaseRoot(ctx context.Context, rec index.Record) (image.Descriptor, error) {
+	p, err := r.deps.Ledger.Prove(ctx, rec.Author, rec.Index)
 	if err != nil {
 		return image.Descriptor{}, err
 	}
@@ -200,36 +200,36 @@ func (reader *ContentsReader) releaseRoot(ctx context.Context, rec index.Record)
 	if e.Release == nil {
 		return image.Descriptor{}, fmt.Errorf("entry %d of %s is not a release", rec.Index, rec.Author)
 	}
-	r := e.Release.Image
-	return image.Descriptor{MediaType: r.MediaType, Digest: r.Digest, Size: r.Size}, nil
+	desc := e.Release.Image
+	return image.Descriptor{MediaType: desc.MediaType, Digest: desc.Digest, Size: desc.Size}, nil
 }
 
 // Discover asks others for an image that this node has not heard of, as when somebody pastes a
 // link. It is known here afterwards.
-func (reader *ContentsReader) Discover(ctx context.Context, target string) error {
-	if reader.deps.Net == nil {
+func (r *ContentsReader) Discover(ctx context.Context, target string) error {
+	if r.deps.Net == nil {
 		return errdefs.ErrOffline
 	}
-	t, err := reader.deps.Catalog.MovedTarget(target)
+	t, err := r.deps.Catalog.MovedTarget(target)
 	if err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, discoverTimeout, errdefs.ErrTimeout)
 	defer cancel()
-	c, err := reader.deps.Fetcher.Find(ctx, t)
+	c, err := r.deps.Fetcher.Find(ctx, t)
 	if err != nil {
 		return t.WrapNotFound(err)
 	}
 	for {
-		for _, p := range reader.deps.Net.Connected() {
-			if _, _, err := reader.find(ctx, target); !errdefs.IsNotFound(err) {
+		for _, p := range r.deps.Net.Connected() {
+			if _, _, err := r.find(ctx, target); !errdefs.IsNotFound(err) {
 				return err
 			}
-			if err := reader.deps.Syncer.CatchUp(ctx, c.Author, p); err != nil {
-				reader.log.Debug("the log of an image is not brought", "peer", p, "err", err)
+			if err := r.deps.Syncer.CatchUp(ctx, c.Author, p); err != nil {
+				r.log.Debug("the log of an image is not brought", "peer", p, "err", err)
 			}
 		}
-		if _, _, err := reader.find(ctx, target); !errdefs.IsNotFound(err) {
+		if _, _, err := r.find(ctx, target); !errdefs.IsNotFound(err) {
 			return err
 		}
 		select {

@@ -50,9 +50,9 @@ type deliveryClients struct {
 	finished   bool
 }
 
-func (fetcher *Fetcher) newDelivery(s *preview, manifest digest.Digest) *delivery {
+func (f *Fetcher) newDelivery(s *preview, manifest digest.Digest) *delivery {
 	d := &delivery{
-		fetcher: fetcher, preview: s, manifest: manifest, requestsAtStart: s.requestCount(), blobs: map[digest.Digest]image.TorrentBlob{},
+		fetcher: f, preview: s, manifest: manifest, requestsAtStart: s.requestCount(), blobs: map[digest.Digest]image.TorrentBlob{},
 		start: make(chan struct{}), wants: make(chan digest.Digest, 64),
 	}
 	p := &selection{manifest, s.platforms}
@@ -67,8 +67,8 @@ func (fetcher *Fetcher) newDelivery(s *preview, manifest digest.Digest) *deliver
 }
 
 // joinDelivery joins the delivery that has a layer of an image, or prepares one.
-func (fetcher *Fetcher) joinDelivery(s *preview, layer digest.Digest) (*transfers.Task[*delivery], func(), error) {
-	t, leave, ok := fetcher.deliveries.Find(func(d *delivery) bool {
+func (f *Fetcher) joinDelivery(s *preview, layer digest.Digest) (*transfers.Task[*delivery], func(), error) {
+	t, leave, ok := f.deliveries.Find(func(d *delivery) bool {
 		_, has := d.blobs[layer]
 		return has && d.preview.key == s.key && !d.isStale(s)
 	})
@@ -76,8 +76,8 @@ func (fetcher *Fetcher) joinDelivery(s *preview, layer digest.Digest) (*transfer
 		return t, leave, nil
 	}
 	manifest := s.manifestWith(layer)
-	return fetcher.deliveries.Join(s.key+"/"+string(manifest),
-		func() *delivery { return fetcher.newDelivery(s, manifest) },
+	return f.deliveries.Join(s.key+"/"+string(manifest),
+		func() *delivery { return f.newDelivery(s, manifest) },
 		func(ctx context.Context, t *transfers.Task[*delivery]) error { return t.Value.run(ctx) })
 }
 

@@ -53,9 +53,9 @@ type download struct {
 	downloadStats
 }
 
-func (fetcher *Fetcher) newDownload(ctx context.Context, ih metainfo.Infohash, report func(transfers.Progress)) *download {
+func (f *Fetcher) newDownload(ctx context.Context, ih metainfo.Infohash, report func(transfers.Progress)) *download {
 	ctx, stop := context.WithCancel(ctx)
-	d := &download{fetcher: fetcher, ih: ih, holders: peers.NewHolders(), ctx: ctx, stop: stop, downloadStats: downloadStats{from: map[string]int64{}, seen: map[digest.Digest]bool{}}}
+	d := &download{fetcher: f, ih: ih, holders: peers.NewHolders(), ctx: ctx, stop: stop, downloadStats: downloadStats{from: map[string]int64{}, seen: map[digest.Digest]bool{}}}
 	d.external.done = make(chan struct{})
 	d.report = d.external.trackProgress(report)
 	d.lookups.Go(func() { d.findHolders(ctx) })

@@ -61,7 +61,7 @@ func NewFetcher(deps FetcherDeps, log *slog.Logger) *Fetcher {
 }
 
 // Stop cancels the downloads that registry clients started.
-func (fetcher *Fetcher) Stop() {
-	fetcher.previewTasks.StopAll()
-	fetcher.deliveries.StopAll()
+func (f *Fetcher) Stop() {
+	f.previewTasks.StopAll()
+	f.deliveries.StopAll()
 }

@@ -32,15 +32,15 @@ var errContentUnavailable = errors.New("no node has the content of this release"
 
 // findAndObtain finds a release of the target whose content can be had, and
 // obtains it.
-func (fetcher *Fetcher) findAndObtain(ctx context.Context, t authorlog.Target, req approvalRequest, stall *transfers.Stall, report func(transfers.Progress)) (*Candidate, *fetchResult, error) {
+func (f *Fetcher) findAndObtain(ctx context.Context, t authorlog.Target, req approvalRequest, stall *transfers.Stall, report func(transfers.Progress)) (*Candidate, *fetchResult, error) {
 	var refused *errdefs.RejectedError // what was wrong with one
 	var liars, absent []ledger.AuthorID
 	overtaken := 0
 	for first := true; ; first = false {
 		report(transfers.Progress{Step: "find", Item: t.Text})
 		t.SkipAuthors = slices.Concat(liars, absent)
-		c, err := fetcher.findAlternative(ctx, t)
-		if further, far := fetcher.followNewMoves(ctx, t, err); far {
+		c, err := f.findAlternative(ctx, t)
+		if further, far := f.followNewMoves(ctx, t, err); far {
 			t = further
 			continue
 		}
@@ -60,7 +60,7 @@ func (fetcher *Fetcher) findAndObtain(ctx context.Context, t authorlog.Target, r
 			stall.Progressed()
 		}
 		t.SkipAuthors = slices.Concat(liars, []ledger.AuthorID{c.Author})
-		got, err := fetcher.tryCandidate(ctx, t, c, req, stall, report)
+		got, err := f.tryCandidate(ctx, t, c, req, stall, report)
 		switch {
 		case errdefs.IsSuperseded(err) && overtaken < errdefs.MaxSupersededRetries:
 			overtaken++
@@ -77,26 +77,26 @@ func (fetcher *Fetcher) findAndObtain(ctx context.Context, t authorlog.Target, r
 }
 
 // findAlternative is find, but does not look for long when there was one already.
-func (fetcher *Fetcher) findAlternative(ctx context.Context, t authorlog.Target) (*Candidate, error) {
+func (f *Fetcher) findAlternative(ctx context.Context, t authorlog.Target) (*Candidate, error) {
 	if len(t.SkipAuthors) > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, alternativeTimeout)
 		defer cancel()
 	}
-	return fetcher.Find(ctx, t)
+	return f.Find(ctx, t)
 }
 
 // hasAlternative says whether there is a release of the target by somebody whom it does not
 // pass over.
-func (fetcher *Fetcher) hasAlternative(ctx context.Context, t authorlog.Target) bool {
-	_, err := fetcher.findAlternative(ctx, t)
+func (f *Fetcher) hasAlternative(ctx context.Context, t authorlog.Target) bool {
+	_, err := f.findAlternative(ctx, t)
 	return err == nil
 }
 
 // tryCandidate obtains the content of a release, and gives up early where there is another
 // one, by somebody whom t does not pass over.
-func (fetcher *Fetcher) tryCandidate(ctx context.Context, t authorlog.Target, c *Candidate, req approvalRequest, whole *transfers.Stall, report func(transfers.Progress)) (*fetchResult, error) {
-	done := fetcher.deps.Transfers.Fetches.Begin(t.Text, c.Release.Size)
+func (f *Fetcher) tryCandidate(ctx context.Context, t authorlog.Target, c *Candidate, req approvalRequest, whole *transfers.Stall, report func(transfers.Progress)) (*fetchResult, error) {
+	done := f.deps.Transfers.Fetches.Begin(t.Text, c.Release.Size)
 	defer done.End()
 	own, outer := whole, ctx
 	var moves atomic.Int64
@@ -105,10 +105,10 @@ func (fetcher *Fetcher) tryCandidate(ctx context.Context, t authorlog.Target, c 
 		defer own.Cancel(nil)
 		own.PauseWhile(func() bool {
 			before := moves.Load()
-			return fetcher.deps.Pause.Active() || !fetcher.hasAlternative(ctx, t) || moves.Load() > before
+			return f.deps.Pause.Active() || !f.hasAlternative(ctx, t) || moves.Load() > before
 		})
 	}
-	whole.PauseWhile(fetcher.deps.Pause.Active)
+	whole.PauseWhile(f.deps.Pause.Active)
 	defer whole.PauseWhile(nil)
 	grown := transfers.OnAdvance(func() {
 		moves.Add(1)
@@ -126,20 +126,20 @@ func (fetcher *Fetcher) tryCandidate(ctx context.Context, t authorlog.Target, c 
 		}
 		return err
 	}
-	err := fetcher.fetchParentIndex(ctx, c, tell)
+	err := f.fetchParentIndex(ctx, c, tell)
 	if err == nil {
 		err = req.checkApproved(ctx, c)
 	}
 	if err != nil {
 		return nil, orAbsent(err)
 	}
-	report(transfers.Progress{Step: "find", Item: t.Text, Found: &transfers.Found{Ref: c.Ref(fetcher.deps.Catalog), Digest: c.Release.Image.Digest, Size: c.Release.Size}})
+	report(transfers.Progress{Step: "find", Item: t.Text, Found: &transfers.Found{Ref: c.Ref(f.deps.Catalog), Digest: c.Release.Image.Digest, Size: c.Release.Size}})
 	pick, err := pickPlatform(req.Platform)
 	if err != nil {
 		return nil, err
 	}
-	onward := fetcher.newStreamingExport(outer, req.FetchRequest, c, report)
-	got, err := fetcher.ensureContent(ctx, t, c, pick, exportHooks(onward), tell)
+	onward := f.newStreamingExport(outer, req.FetchRequest, c, report)
+	got, err := f.ensureContent(ctx, t, c, pick, exportHooks(onward), tell)
 	err = orAbsent(err)
 	onward.FetchDone(err)
 	if err != nil {

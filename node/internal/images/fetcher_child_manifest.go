@@ -27,15 +27,15 @@ const (
 
 // platformOf finds, for the digest of a manifest that no release names, the image that it is in and
 // the platform for which it is. cause is why no release was found.
-func (fetcher *Fetcher) platformOf(ctx context.Context, t authorlog.Target, cause error) (in authorlog.Target, platform string, ok bool) {
+func (f *Fetcher) platformOf(ctx context.Context, t authorlog.Target, cause error) (in authorlog.Target, platform string, ok bool) {
 	if !mayBeChildManifest(t, cause) {
 		return t, "", false
 	}
-	in, c, err := fetcher.releaseWithBlob(ctx, t)
+	in, c, err := f.releaseWithBlob(ctx, t)
 	if err != nil {
 		return t, "", false
 	}
-	s, err := fetcher.preview(ctx, in, c)
+	s, err := f.preview(ctx, in, c)
 	if err != nil {
 		return t, "", false
 	}
@@ -48,7 +48,7 @@ func (fetcher *Fetcher) platformOf(ctx context.Context, t authorlog.Target, caus
 	if err != nil {
 		return t, "", false
 	}
-	d, err := pick(ctx, c.root(), fetcher.deps.Seeder.ReadDocument)
+	d, err := pick(ctx, c.root(), f.deps.Seeder.ReadDocument)
 	return in, s.platforms[i].platforms[0], err == nil && d == t.Ref.Digest
 }
 
@@ -59,61 +59,61 @@ func mayBeChildManifest(t authorlog.Target, cause error) bool {
 
 // pullChildManifest pulls a manifest that no release names, as that of one platform: by the image that it is
 // in. cause is why no release was found.
-func (fetcher *Fetcher) pullChildManifest(ctx context.Context, req transfers.PullRequest, t authorlog.Target, o *transfers.TrackedPull, cause error) (image.Descriptor, error) {
+func (f *Fetcher) pullChildManifest(ctx context.Context, req transfers.PullRequest, t authorlog.Target, o *transfers.TrackedPull, cause error) (image.Descriptor, error) {
 	if !mayBeChildManifest(t, cause) {
 		return image.Descriptor{}, cause
 	}
-	in, c, err := fetcher.releaseWithBlob(ctx, t)
+	in, c, err := f.releaseWithBlob(ctx, t)
 	if err != nil {
 		return image.Descriptor{}, cause
 	}
-	s, err := fetcher.preview(ctx, in, c)
+	s, err := f.preview(ctx, in, c)
 	if err != nil {
 		return image.Descriptor{}, err
 	}
 	s.recordRequest(t)
 	// Rules may let the image through and not know the manifest by itself.
 	_ = req.Approve(ctx, c.root())
-	d, ok := fetcher.localDocument(ctx, t)
+	d, ok := f.localDocument(ctx, t)
 	if !ok {
 		return image.Descriptor{}, cause
 	}
 	if err := req.Approve(ctx, d); err != nil {
 		return image.Descriptor{}, err
 	}
-	fetcher.recordPullSource(o, authorlog.RepoName(t), d.Digest)
+	f.recordPullSource(o, authorlog.RepoName(t), d.Digest)
 	return d, nil
 }
 
 // releaseWithBlob finds the release of a repository whose image has a blob.
-func (fetcher *Fetcher) releaseWithBlob(ctx context.Context, t authorlog.Target) (authorlog.Target, *Candidate, error) {
-	moved, err := fetcher.deps.Catalog.FollowMoves(t)
+func (f *Fetcher) releaseWithBlob(ctx context.Context, t authorlog.Target) (authorlog.Target, *Candidate, error) {
+	moved, err := f.deps.Catalog.FollowMoves(t)
 	if err != nil {
 		return t, nil, err
 	}
 	for _, author := range slices.Compact([]ledger.AuthorID{moved.Author, t.Author}) {
-		all, err := fetcher.indexReleases(ctx, author, t.Ref.Repo)
+		all, err := f.indexReleases(ctx, author, t.Ref.Repo)
 		if err != nil {
 			return t, nil, err
 		}
-		r := fetcher.firstWithBlob(ctx, all, t.Ref.Digest)
+		r := f.firstWithBlob(ctx, all, t.Ref.Digest)
 		if r == nil {
 			continue
 		}
-		in, err := fetcher.deps.Catalog.ParseTarget(string(author) + "/" + r.Repo + "@" + r.Image.Digest.String())
+		in, err := f.deps.Catalog.ParseTarget(string(author) + "/" + r.Repo + "@" + r.Image.Digest.String())
 		if err != nil {
 			return t, nil, err
 		}
-		c, err := fetcher.Find(ctx, in)
+		c, err := f.Find(ctx, in)
 		return in, c, err
 	}
 	return t, nil, errdefs.ErrNotFound
 }
 
 // indexReleases are the releases of a repository that have other manifests in them, the newest first.
-func (fetcher *Fetcher) indexReleases(ctx context.Context, author ledger.AuthorID, repo string) ([]*ledger.Release, error) {
+func (f *Fetcher) indexReleases(ctx context.Context, author ledger.AuthorID, repo string) ([]*ledger.Release, error) {
 	var all []*ledger.Release
-	err := fetcher.deps.Ledger.EntriesOf(ctx, author, 0, func(e *ledger.Entry) error {
+	err := f.deps.Ledger.EntriesOf(ctx, author, 0, func(e *ledger.Entry) error {
 		if r := e.Release; r != nil && r.Repo == repo && image.IsIndex(r.Image.MediaType) {
 			all = slices.DeleteFunc(all, func(old *ledger.Release) bool { return old.Infohash == r.Infohash })
 			all = append(all, r)
@@ -126,8 +126,8 @@ func (fetcher *Fetcher) indexReleases(ctx context.Context, author ledger.AuthorI
 }
 
 // firstWithBlob finds one of some releases whose image has a blob; nil: none is known to.
-func (fetcher *Fetcher) firstWithBlob(ctx context.Context, all []*ledger.Release, d digest.Digest) (found *ledger.Release) {
-	ctx, cancel := context.WithTimeout(ctx, fetcher.deps.Transfers.PullConfig.Patience)
+func (f *Fetcher) firstWithBlob(ctx context.Context, all []*ledger.Release, d digest.Digest) (found *ledger.Release) {
+	ctx, cancel := context.WithTimeout(ctx, f.deps.Transfers.PullConfig.Patience)
 	defer cancel()
 	var mu sync.Mutex
 	var g errgroup.Group
@@ -137,7 +137,7 @@ func (fetcher *Fetcher) firstWithBlob(ctx context.Context, all []*ledger.Release
 			break
 		}
 		g.Go(func() error {
-			m, err := fetcher.torrentMap(ctx, r)
+			m, err := f.torrentMap(ctx, r)
 			if err == nil && slices.ContainsFunc(m.Blobs, func(b image.TorrentBlob) bool { return b.Digest == d }) {
 				mu.Lock()
 				defer mu.Unlock()
@@ -152,8 +152,8 @@ func (fetcher *Fetcher) firstWithBlob(ctx context.Context, all []*ledger.Release
 }
 
 // torrentMap gets the list of an image's blobs, from peers if need be. It stays for a while.
-func (fetcher *Fetcher) torrentMap(ctx context.Context, r *ledger.Release) (m image.TorrentMap, err error) {
-	if m, err = fetcher.deps.Seeder.ReadMap(r.Torrents.Digest); err == nil || fetcher.deps.Net == nil {
+func (f *Fetcher) torrentMap(ctx context.Context, r *ledger.Release) (m image.TorrentMap, err error) {
+	if m, err = f.deps.Seeder.ReadMap(r.Torrents.Digest); err == nil || f.deps.Net == nil {
 		return m, err
 	}
 	ih, err := infohashOf(r)
@@ -163,7 +163,7 @@ func (fetcher *Fetcher) torrentMap(ctx context.Context, r *ledger.Release) (m im
 	ctx, cancel := context.WithTimeout(ctx, torrentMapTimeout)
 	defer cancel()
 	from := &documentGetter{
-		seeder: fetcher.deps.Seeder, peers: fetcher.deps.Peers, net: fetcher.deps.Net,
+		seeder: f.deps.Seeder, peers: f.deps.Peers, net: f.deps.Net,
 		ih: ih, budget: image.MaxManifest,
 	}
 	b, err := from.get(ctx, image.Descriptor{Digest: r.Torrents.Digest, Size: r.Torrents.Size})
@@ -171,7 +171,7 @@ func (fetcher *Fetcher) torrentMap(ctx context.Context, r *ledger.Release) (m im
 		return m, err
 	}
 	if m, err = image.ParseTorrentMap(b); err == nil {
-		_, err = fetcher.deps.Seeder.PutBytes(ctx, b)
+		_, err = f.deps.Seeder.PutBytes(ctx, b)
 	}
 	return m, err
 }

@@ -27,52 +27,52 @@ const defaultTimeout = time.Minute
 // FetchReleased finds a release of the target, checks its verdict, calls approve, and downloads the missing content.
 // It then checks the verdict on that content, and seeds and announces the image. An export starts during the
 // download, but an image that either verdict refuses is never kept, loaded or exported.
-func (fetcher *Fetcher) FetchReleased(
+func (f *Fetcher) FetchReleased(
 	ctx context.Context, req FetchRequest, approve Approve, report func(transfers.Progress),
 ) (Fetched, error) {
-	t, err := fetcher.deps.Catalog.ParseTarget(req.Target)
+	t, err := f.deps.Catalog.ParseTarget(req.Target)
 	if err == nil {
-		t, err = fetcher.followRemoteMoves(ctx, t)
+		t, err = f.followRemoteMoves(ctx, t)
 	}
 	if err != nil {
 		return Fetched{}, err
 	}
-	got, err := fetcher.FetchTarget(ctx, t, req, approve, report)
-	if in, platform, ok := fetcher.platformOf(ctx, t, err); ok && req.Platform == "" {
+	got, err := f.FetchTarget(ctx, t, req, approve, report)
+	if in, platform, ok := f.platformOf(ctx, t, err); ok && req.Platform == "" {
 		req.Platform = platform
-		return fetcher.FetchTarget(ctx, in, req, approve, report)
+		return f.FetchTarget(ctx, in, req, approve, report)
 	}
 	return got, err
 }
 
 // FetchTarget is FetchReleased for a target that the caller has resolved.
-func (fetcher *Fetcher) FetchTarget(ctx context.Context, t authorlog.Target, req FetchRequest, approve Approve, report func(transfers.Progress)) (Fetched, error) {
+func (f *Fetcher) FetchTarget(ctx context.Context, t authorlog.Target, req FetchRequest, approve Approve, report func(transfers.Progress)) (Fetched, error) {
 	start := time.Now()
 	report = transfers.Reporter(report)
 	timeout := req.Timeout
 	if timeout <= 0 {
 		timeout = defaultTimeout
 	}
-	defer fetcher.deps.Blobs.Lease()()
+	defer f.deps.Blobs.Lease()()
 	if !req.Behind {
-		defer fetcher.deps.Transfers.Priority.Foreground()()
+		defer f.deps.Transfers.Priority.Foreground()()
 	}
 	stall, ctx := transfers.NewStall(ctx, timeout, errdefs.ErrTimeout)
 	defer stall.Cancel(nil)
-	c, got, err := fetcher.findAndObtain(ctx, t, approvalRequest{req, approve}, stall, report)
+	c, got, err := f.findAndObtain(ctx, t, approvalRequest{req, approve}, stall, report)
 	if err != nil {
 		return Fetched{}, t.WrapNotFound(transfers.StallError(ctx, errdefs.SpaceError(err)))
 	}
 	defer got.export.Abort(ErrExportAborted)
-	if t, err = fetcher.deps.Catalog.FollowMoves(t); err != nil {
+	if t, err = f.deps.Catalog.FollowMoves(t); err != nil {
 		return Fetched{}, err
 	}
 	res := Fetched{
-		Ref:            c.Ref(fetcher.deps.Catalog),
+		Ref:            c.Ref(f.deps.Catalog),
 		Digest:         c.Release.Image.Digest.String(),
 		Author:         string(c.Publisher()),
 		SharedBy:       c.Sharer(),
-		Magnet:         fetcher.deps.Seeder.LinkTo(got.infohash, c.Publisher(), c.Name(), c.Release.Size).String(),
+		Magnet:         f.deps.Seeder.LinkTo(got.infohash, c.Publisher(), c.Name(), c.Release.Size).String(),
 		Size:           got.local.Map.Size,
 		Platform:       typed.Word(req.Platform),
 		BytesFromPeers: got.fromPeers,
@@ -83,25 +83,25 @@ func (fetcher *Fetcher) FetchTarget(ctx context.Context, t authorlog.Target, req
 	}
 	claim := t.Claim(c.proved)
 	claim.Content = &ledger.Content{Digest: got.local.Map.Image.Digest, Infohash: got.infohash.String()}
-	res.Verdict = fetcher.deps.Witnesses.Verdict(ctx, &claim)
+	res.Verdict = f.deps.Witnesses.Verdict(ctx, &claim)
 	res.Verdict.Reasons = append(res.Verdict.Reasons, c.trusted...)
 	if !res.Verdict.Accepted {
 		return res, &errdefs.RejectedError{Ref: res.Ref, Verdict: res.Verdict}
 	}
 	stall.Stop() // what follows is local
-	fetcher.deps.Seeder.AddParentIndex(got.infohash, c.Share)
-	fetcher.deps.Quotas.Touch(c.Author, true)
+	f.deps.Seeder.AddParentIndex(got.infohash, c.Share)
+	f.deps.Quotas.Touch(c.Author, true)
 	if !req.Behind {
-		fetcher.deps.Seeder.RecordName(c.NamedImage)
+		f.deps.Seeder.RecordName(c.NamedImage)
 	}
-	if res.Foreign, err = fetcher.deps.Seeder.CountForeignLayers(ctx, got.local.Map); err != nil {
+	if res.Foreign, err = f.deps.Seeder.CountForeignLayers(ctx, got.local.Map); err != nil {
 		return res, err
 	}
 	handed, begun, err := got.export.Commit()
 	if !begun {
-		handed, err = fetcher.deliver(ctx, req, c, RootOf(got.local.Map), fetcher.deps.Blobs, report)
+		handed, err = f.deliver(ctx, req, c, RootOf(got.local.Map), f.deps.Blobs, report)
 		if err = errdefs.DamageError(err); errors.Is(err, errdefs.ErrDamaged) {
-			MarkSuspect(fetcher.deps.Seeder, got.local.Map.Blobs...)
+			MarkSuspect(f.deps.Seeder, got.local.Map.Blobs...)
 		}
 	}
 	res.Loaded, res.Exported = handed.Loaded, handed.Exported
@@ -122,40 +122,40 @@ type fetchResult struct {
 
 // ensureContent makes sure that the content of a release is here, checks it against
 // the release, and holds it. Others read it meanwhile; nobody, where s is nil.
-func (fetcher *Fetcher) ensureContent(ctx context.Context, t authorlog.Target, c *Candidate, pick picker, s *downloadHooks, report func(transfers.Progress)) (got *fetchResult, err error) {
+func (f *Fetcher) ensureContent(ctx context.Context, t authorlog.Target, c *Candidate, pick picker, s *downloadHooks, report func(transfers.Progress)) (got *fetchResult, err error) {
 	ih, err := metainfo.ParseInfohash(c.Release.Infohash)
 	if err != nil {
 		return nil, err
 	}
-	defer fetcher.deps.Blobs.Lease()() // what comes or is found here stays until it is held
-	if held, ok := UseIntact(ctx, fetcher.deps.Seeder, ih); ok && held.Map.Image.Digest == c.Release.Image.Digest {
+	defer f.deps.Blobs.Lease()() // what comes or is found here stays until it is held
+	if held, ok := UseIntact(ctx, f.deps.Seeder, ih); ok && held.Map.Image.Digest == c.Release.Image.Digest {
 		return &fetchResult{local: held, infohash: ih, fromDisk: held.Map.Size}, nil
 	}
-	if fetcher.deps.Seeder.Inventory.isLost(ih) {
+	if f.deps.Seeder.Inventory.isLost(ih) {
 		pick = nil
 	}
-	if held, ok := fetcher.selectLocal(ctx, c, ih, pick); ok {
+	if held, ok := f.selectLocal(ctx, c, ih, pick); ok {
 		return &fetchResult{local: held, infohash: ih, fromDisk: held.Map.Size}, nil
 	}
-	err = fetcher.download(ctx, t, c, ih, report, func(ctx context.Context, dl *download) error {
-		got, err = fetcher.downloadContent(ctx, dl, c, pick, s, report)
+	err = f.download(ctx, t, c, ih, report, func(ctx context.Context, dl *download) error {
+		got, err = f.downloadContent(ctx, dl, c, pick, s, report)
 		return err
 	})
 	return got, err
 }
 
 // download brings something of an image. It ends early where the author takes the release back, or
-// there is no room.
-func (fetcher *Fetcher) download(ctx context.Context, t authorlog.Target, c *Candidate, ih metainfo.Infohash, report func(transfers.Progress), bring func(context.Context, *download) error) error {
-	if fetcher.deps.Net == nil {
+// there is not enough disk space.
+func (f *Fetcher) download(ctx context.Context, t authorlog.Target, c *Candidate, ih metainfo.Infohash, report func(transfers.Progress), bring func(context.Context, *download) error) error {
+	if f.deps.Net == nil {
 		return errdefs.ErrOffline
 	}
-	if fetcher.deps.Pause.Active() {
+	if f.deps.Pause.Active() {
 		return errdefs.ErrPaused
 	}
 	ctx, refuse := context.WithCancelCause(ctx)
 	defer refuse(nil)
-	dl := fetcher.newDownload(ctx, ih, report)
+	dl := f.newDownload(ctx, ih, report)
 	dl.repo = c.Repo()
 	for _, p := range c.holders {
 		dl.holders.Add(p)
@@ -173,22 +173,22 @@ func (fetcher *Fetcher) download(ctx context.Context, t authorlog.Target, c *Can
 	}
 	if err == nil {
 		dl.close()
-		if err := fetcher.deps.Blobs.DropPartial(dl.flatKey()); err != nil {
-			fetcher.log.Warn("cannot remove what came of the image torrent", "err", err)
+		if err := f.deps.Blobs.DropPartial(dl.flatKey()); err != nil {
+			f.log.Warn("cannot remove what came of the image torrent", "err", err)
 		}
 	}
 	return err
 }
 
 // downloadContent brings the image by a download.
-func (fetcher *Fetcher) downloadContent(ctx context.Context, dl *download, c *Candidate, pick picker, s *downloadHooks, report func(transfers.Progress)) (*fetchResult, error) {
+func (f *Fetcher) downloadContent(ctx context.Context, dl *download, c *Candidate, pick picker, s *downloadHooks, report func(transfers.Progress)) (*fetchResult, error) {
 	m, mapDigest, err := dl.fetchMetadata(ctx, c)
 	if err != nil {
 		return nil, err
 	}
-	readme := fetcher.deps.Documents.Prefetch(c.Author, c.Release.Image.Digest, c.Release.Infohash)
-	if dl.hashing, err = fetcher.deps.Seeder.NewImageHashing(c.root(), m); err != nil {
-		return nil, fetcher.rejectContent(ctx, c, "", fmt.Errorf("its torrent map does not describe an image: %w", err))
+	readme := f.deps.Documents.Prefetch(c.Author, c.Release.Image.Digest, c.Release.Infohash)
+	if dl.hashing, err = f.deps.Seeder.NewImageHashing(c.root(), m); err != nil {
+		return nil, f.rejectContent(ctx, c, "", fmt.Errorf("its torrent map does not describe an image: %w", err))
 	}
 	dl.lookups.Go(func() { dl.fetchInfo(dl.ctx) })
 	var picked *selection
@@ -196,16 +196,16 @@ func (fetcher *Fetcher) downloadContent(ctx context.Context, dl *download, c *Ca
 		if err := dl.fetchDocuments(ctx, c, m); err != nil {
 			return nil, err
 		}
-		if picked, err = fetcher.selectPlatform(ctx, c, m, pick); err != nil {
+		if picked, err = f.selectPlatform(ctx, c, m, pick); err != nil {
 			return nil, err
 		}
 	}
 	want := picked.filter(m)
-	room, err := fetcher.deps.Blobs.Reserve(ctx, WantsOf(want))
+	unreserve, err := f.deps.Blobs.Reserve(ctx, WantsOf(want))
 	if err != nil {
 		return nil, err
 	}
-	defer room()
+	defer unreserve()
 	var wants <-chan digest.Digest
 	if s != nil {
 		wants = s.wants
@@ -213,26 +213,26 @@ func (fetcher *Fetcher) downloadContent(ctx context.Context, dl *download, c *Ca
 	}
 	err = dl.fetchBlobs(ctx, want, wants)
 	if errors.Is(err, swarm.ErrWrongContent) || errors.Is(err, metainfo.ErrBadInfo) {
-		return nil, fetcher.rejectContent(ctx, c, "", err)
+		return nil, f.rejectContent(ctx, c, "", err)
 	}
 	if err != nil {
 		return nil, err
 	}
-	held, err := fetcher.registerSelection(ctx, c, m, mapDigest, picked)
+	held, err := f.registerSelection(ctx, c, m, mapDigest, picked)
 	if err != nil {
 		return nil, err
 	}
 	if held == nil {
 		dl.loadStoredInfo()
-		if held, err = fetcher.verifyContent(ctx, c, m, dl.hashing, mapDigest, report); err != nil {
+		if held, err = f.verifyContent(ctx, c, m, dl.hashing, mapDigest, report); err != nil {
 			return nil, err
 		}
 	}
 	readme()
 	fromPeers, sources := dl.sources()
-	fetcher.deps.Reputation.Observe(peers.AuthorSubject(c.Author), reputation.Verified, max(fromPeers, 1))
+	f.deps.Reputation.Observe(peers.AuthorSubject(c.Author), reputation.Verified, max(fromPeers, 1))
 	select {
-	case fetcher.deps.Seeder.AnnounceQueue <- held:
+	case f.deps.Seeder.AnnounceQueue <- held:
 	default: // announced at the next start
 	}
 	return &fetchResult{local: held, infohash: dl.ih, fromPeers: fromPeers, onWire: dl.wireBytes(fromPeers), fromDisk: dl.resumedBytes(), sources: sources}, nil
@@ -242,36 +242,36 @@ func (fetcher *Fetcher) downloadContent(ctx context.Context, dl *download, c *Ca
 // torrents, and holds the image if they are what its author signed. What passed
 // by while it was fetched, and had its digest, is not read again, and nothing is
 // where the info dict of the image torrent was learned.
-func (fetcher *Fetcher) verifyContent(ctx context.Context, c *Candidate, m image.TorrentMap, hashed *ImageHashing, mapDigest digest.Digest, report func(transfers.Progress)) (*LocalImage, error) {
-	img, err := image.Walk(ctx, c.root(), fetcher.deps.Seeder.ReadDocument)
+func (f *Fetcher) verifyContent(ctx context.Context, c *Candidate, m image.TorrentMap, hashed *ImageHashing, mapDigest digest.Digest, report func(transfers.Progress)) (*LocalImage, error) {
+	img, err := image.Walk(ctx, c.root(), f.deps.Seeder.ReadDocument)
 	if err != nil {
-		return nil, fetcher.rejectContent(ctx, c, "", fmt.Errorf("the image cannot be read: %w", err))
+		return nil, f.rejectContent(ctx, c, "", fmt.Errorf("the image cannot be read: %w", err))
 	}
 	if !SameBlobs(img, m) {
-		return nil, fetcher.rejectContent(ctx, c, "", ErrMapMismatch)
+		return nil, f.rejectContent(ctx, c, "", ErrMapMismatch)
 	}
-	d, err := fetcher.deps.Seeder.DeriveTorrents(ctx, img, hashed.Torrent, func(done, total int64) {
+	d, err := f.deps.Seeder.DeriveTorrents(ctx, img, hashed.Torrent, func(done, total int64) {
 		report(transfers.Progress{Step: "verify", Item: img.Root.Digest.String(), Done: done, Total: total})
 	})
 	if err != nil {
 		return nil, fmt.Errorf("verifying the content: %w", err)
 	}
 	if !bytes.Equal(d.MapBytes, m.Encode()) {
-		return nil, fetcher.rejectContent(ctx, c, d.Infohash.String(), errors.New("its bytes do not match the torrents of the release"))
+		return nil, f.rejectContent(ctx, c, d.Infohash.String(), errors.New("its bytes do not match the torrents of the release"))
 	}
-	if err := fetcher.deps.Seeder.RecordTorrent(d); err != nil {
+	if err := f.deps.Seeder.RecordTorrent(d); err != nil {
 		return nil, err
 	}
-	return fetcher.deps.Seeder.Register(ctx, d.Map, mapDigest)
+	return f.deps.Seeder.Register(ctx, d.Map, mapDigest)
 }
 
 // rejectContent is the verdict against content that is not what was signed.
-func (fetcher *Fetcher) rejectContent(ctx context.Context, c *Candidate, infohash string, cause error) error {
-	fetcher.deps.Reputation.Observe(peers.AuthorSubject(c.Author), reputation.BrokenPromise, 1)
-	v := fetcher.deps.Validator.Verdict(ctx, ledger.Claim{
+func (f *Fetcher) rejectContent(ctx context.Context, c *Candidate, infohash string, cause error) error {
+	f.deps.Reputation.Observe(peers.AuthorSubject(c.Author), reputation.BrokenPromise, 1)
+	v := f.deps.Validator.Verdict(ctx, ledger.Claim{
 		Proved: c.proved, Infohash: c.Release.Infohash,
 		Content: &ledger.Content{Digest: c.Release.Image.Digest, Infohash: infohash, Err: cause},
 	})
 	v.Accepted = false
-	return &errdefs.RejectedError{Ref: c.Ref(fetcher.deps.Catalog), Verdict: v}
+	return &errdefs.RejectedError{Ref: c.Ref(f.deps.Catalog), Verdict: v}
 }

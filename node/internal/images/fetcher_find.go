@@ -40,8 +40,8 @@ func (c *Candidate) root() image.Descriptor {
 // requiredLogSize is how much of an author's log is to be had for a release: up to it,
 // or, where witnesses are required, all that they may have seen, so that what the
 // author said since is known.
-func (fetcher *Fetcher) requiredLogSize(e *ledger.Entry, c ledger.Checkpoint) uint64 {
-	if fetcher.deps.Validator.Rule.Required {
+func (f *Fetcher) requiredLogSize(e *ledger.Entry, c ledger.Checkpoint) uint64 {
+	if f.deps.Validator.Rule.Required {
 		return c.Size
 	}
 	return e.Index + 1
@@ -53,80 +53,80 @@ const lookupTimeout = 10 * time.Second
 // Find looks for a release of the target: here first, then among peers. What was refused
 // on the way is told when nothing better came. A magnet link is looked for until ctx
 // ends; a name that the whole log of its author does not have is not.
-func (fetcher *Fetcher) Find(ctx context.Context, t authorlog.Target) (*Candidate, error) {
-	c, refused, err := fetcher.findLocal(ctx, t)
+func (f *Fetcher) Find(ctx context.Context, t authorlog.Target) (*Candidate, error) {
+	c, refused, err := f.findLocal(ctx, t)
 	if c != nil || err != nil {
 		return c, err
 	}
-	if !t.IsAnyAuthor() && fetcher.isFinal(t, refused) {
-		if fetcher.deps.Net == nil || !t.IsByTag() {
+	if !t.IsAnyAuthor() && f.isFinal(t, refused) {
+		if f.deps.Net == nil || !t.IsByTag() {
 			return nil, refused
 		}
-		return fetcher.findRenewed(ctx, t, refused)
+		return f.findRenewed(ctx, t, refused)
 	}
-	if t.Magnet != nil && fetcher.deps.Net != nil {
-		return fetcher.findAmongPeers(ctx, t, refused)
+	if t.Magnet != nil && f.deps.Net != nil {
+		return f.findAmongPeers(ctx, t, refused)
 	}
-	if refused != nil && (fetcher.deps.Net == nil || authorlog.LacksWitnesses(refused.Verdict)) {
+	if refused != nil && (f.deps.Net == nil || authorlog.LacksWitnesses(refused.Verdict)) {
 		return nil, refused // whoever could help was asked
 	}
-	if fetcher.deps.Net == nil {
-		return nil, fetcher.deps.Catalog.NotFoundError(t)
+	if f.deps.Net == nil {
+		return nil, f.deps.Catalog.NotFoundError(t)
 	}
-	whole, err := fetcher.deps.Syncer.Refresh(ctx, t.Author)
+	whole, err := f.deps.Syncer.Refresh(ctx, t.Author)
 	if err != nil {
 		return nil, err
 	}
-	if next, err := fetcher.deps.Catalog.FollowMoves(t); err != nil {
+	if next, err := f.deps.Catalog.FollowMoves(t); err != nil {
 		return nil, err
 	} else if next.Author != t.Author {
 		return nil, errMoved
 	}
-	if c, refused, err = fetcher.findLocal(ctx, t); c != nil || err != nil {
+	if c, refused, err = f.findLocal(ctx, t); c != nil || err != nil {
 		return c, err
 	}
 	switch {
 	case whole && refused != nil:
 		return nil, refused
 	case whole:
-		return nil, fetcher.deps.Catalog.NotFoundError(t)
+		return nil, f.deps.Catalog.NotFoundError(t)
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, lookupTimeout, errdefs.ErrTimeout)
 	defer cancel()
-	return fetcher.findAmongPeers(ctx, t, refused)
+	return f.findAmongPeers(ctx, t, refused)
 }
 
 // reuseChunks looks for a release of the target in the logs here, and tells what was
 // refused.
-func (fetcher *Fetcher) findLocal(ctx context.Context, t authorlog.Target) (c *Candidate, refused *errdefs.RejectedError, err error) {
+func (f *Fetcher) findLocal(ctx context.Context, t authorlog.Target) (c *Candidate, refused *errdefs.RejectedError, err error) {
 	for again := true; again; {
-		here, err := fetcher.localReleases(ctx, t)
+		here, err := f.localReleases(ctx, t)
 		if err != nil {
 			return nil, nil, err
 		}
 		again = false
 		for _, p := range here {
-			c, err := fetcher.evaluate(ctx, t, p)
+			c, err := f.evaluate(ctx, t, p)
 			if err == nil {
 				return c, nil, nil
 			}
-			if r := (*errdefs.RejectedError)(nil); errors.As(err, &r) && (refused == nil || fetcher.isFinal(t, refused)) {
+			if r := (*errdefs.RejectedError)(nil); errors.As(err, &r) && (refused == nil || f.isFinal(t, refused)) {
 				refused = r
 			}
-			again = again || !authorlog.SameText(fetcher.deps.Validator.NewestCheckpoint(p), p.Checkpoint) // asking for witnesses brought more of the log
+			again = again || !authorlog.SameText(f.deps.Validator.NewestCheckpoint(p), p.Checkpoint) // asking for witnesses brought more of the log
 		}
 	}
 	return nil, refused, nil
 }
 
 // localReleases are those of the target in this node's ledger, and what shares it.
-func (fetcher *Fetcher) localReleases(ctx context.Context, t authorlog.Target) ([]*ledger.Proved, error) {
-	places, err := fetcher.localShares(t)
+func (f *Fetcher) localReleases(ctx context.Context, t authorlog.Target) ([]*ledger.Proved, error) {
+	places, err := f.localShares(t)
 	if err != nil {
 		return nil, err
 	}
 	if t.Shared.Host == "" {
-		records, err := fetcher.deps.Catalog.LocalRecords(ctx, t)
+		records, err := f.deps.Catalog.LocalRecords(ctx, t)
 		if err != nil {
 			return nil, err
 		}
@@ -138,7 +138,7 @@ func (fetcher *Fetcher) localReleases(ctx context.Context, t authorlog.Target) (
 	}
 	var out []*ledger.Proved
 	for _, at := range places {
-		p, err := fetcher.deps.Ledger.Prove(ctx, at.Author, at.Index)
+		p, err := f.deps.Ledger.Prove(ctx, at.Author, at.Index)
 		if err != nil {
 			return nil, err
 		}
@@ -149,9 +149,9 @@ func (fetcher *Fetcher) localReleases(ctx context.Context, t authorlog.Target) (
 
 // evaluate asks for the verdict on a release, as far as it goes without the
 // content.
-func (fetcher *Fetcher) evaluate(ctx context.Context, t authorlog.Target, p *ledger.Proved) (*Candidate, error) {
+func (f *Fetcher) evaluate(ctx context.Context, t authorlog.Target, p *ledger.Proved) (*Candidate, error) {
 	claim := t.Claim(p)
-	v := fetcher.deps.Witnesses.Verdict(ctx, &claim)
+	v := f.deps.Witnesses.Verdict(ctx, &claim)
 	p = claim.Proved
 	if !v.Accepted && ctx.Err() != nil {
 		return nil, context.Cause(ctx) // it says that the check was interrupted
@@ -166,7 +166,7 @@ func (fetcher *Fetcher) evaluate(ctx context.Context, t authorlog.Target, p *led
 	if slices.Contains(t.SkipAuthors, entry.Author) {
 		return nil, fmt.Errorf("%w: ignoring what %s released under this link", errdefs.ErrMalformed, entry.Author)
 	}
-	c := &Candidate{NamedImage: NamedImage{Author: entry.Author, Release: entry.Release}, proved: p, size: fetcher.requiredLogSize(entry, checkpoint)}
+	c := &Candidate{NamedImage: NamedImage{Author: entry.Author, Release: entry.Release}, proved: p, size: f.requiredLogSize(entry, checkpoint)}
 	if entry.Share != nil {
 		if s, ok := t.MatchShare(*entry.Share, entry.Author); ok {
 			c.Release, c.Share, c.ByName = &s.Release, s, t.Shared.Host != ""
@@ -184,7 +184,7 @@ func (fetcher *Fetcher) evaluate(ctx context.Context, t authorlog.Target, p *led
 }
 
 // findAmongPeers asks peers until one answers with an acceptable release.
-func (fetcher *Fetcher) findAmongPeers(ctx context.Context, t authorlog.Target, refused *errdefs.RejectedError) (*Candidate, error) {
+func (f *Fetcher) findAmongPeers(ctx context.Context, t authorlog.Target, refused *errdefs.RejectedError) (*Candidate, error) {
 	whole := ctx
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -202,7 +202,7 @@ func (fetcher *Fetcher) findAmongPeers(ctx context.Context, t authorlog.Target, 
 		var r *errdefs.RejectedError
 		if errors.As(err, &r) {
 			refused = r
-			if !t.IsAnyAuthor() && fetcher.isFinal(t, r) {
+			if !t.IsAnyAuthor() && f.isFinal(t, r) {
 				cancel()
 			}
 		}
@@ -216,7 +216,7 @@ func (fetcher *Fetcher) findAmongPeers(ctx context.Context, t authorlog.Target, 
 		others.Add(1)
 		wg.Go(func() {
 			defer others.Add(-1)
-			take(fetcher.queryDHT(ctx, t))
+			take(f.queryDHT(ctx, t))
 		})
 	}
 	key := peers.LogKey(t.Author)
@@ -226,19 +226,19 @@ func (fetcher *Fetcher) findAmongPeers(ctx context.Context, t authorlog.Target, 
 			others.Add(1)
 			wg.Go(func() {
 				defer others.Add(-1)
-				if err := fetcher.deps.Net.Connect(ctx, addrs...); err != nil {
-					fetcher.log.Debug("peer in the link does not answer", "peer", id, "err", err)
+				if err := f.deps.Net.Connect(ctx, addrs...); err != nil {
+					f.log.Debug("peer in the link does not answer", "peer", id, "err", err)
 					return
 				}
-				take(fetcher.queryPeer(ctx, t, id))
+				take(f.queryPeer(ctx, t, id))
 			})
 		}
 	}
-	fetcher.deps.Peers.EachPeer(ctx, key, func(p peer.ID) { take(fetcher.queryPeer(ctx, t, p)) }, func() bool {
+	f.deps.Peers.EachPeer(ctx, key, func(p peer.ID) { take(f.queryPeer(ctx, t, p)) }, func() bool {
 		mu.Lock()
 		defer mu.Unlock()
 		return others.Load() == 0 && refused != nil &&
-			(authorlog.LacksWitnesses(refused.Verdict) || fetcher.isFinal(t, refused)) // witnesses were asked too
+			(authorlog.LacksWitnesses(refused.Verdict) || f.isFinal(t, refused)) // witnesses were asked too
 	})
 	cancel()
 	wg.Wait()
@@ -247,8 +247,8 @@ func (fetcher *Fetcher) findAmongPeers(ctx context.Context, t authorlog.Target, 
 		return found, nil
 	case moved:
 		return nil, errMoved
-	case whole.Err() == nil && !t.IsAnyAuthor() && fetcher.isFinal(t, refused):
-		return fetcher.findRenewed(whole, t, refused)
+	case whole.Err() == nil && !t.IsAnyAuthor() && f.isFinal(t, refused):
+		return f.findRenewed(whole, t, refused)
 	case refused != nil:
 		return nil, refused
 	case errors.Is(context.Cause(ctx), context.Canceled):
@@ -259,8 +259,8 @@ func (fetcher *Fetcher) findAmongPeers(ctx context.Context, t authorlog.Target, 
 }
 
 // queryDHT reads the record that the link's author put into the DHT.
-func (fetcher *Fetcher) queryDHT(ctx context.Context, t authorlog.Target) (*Candidate, error) {
-	value, err := fetcher.deps.Net.GetValue(ctx, peers.RecordKey(t.Magnet.Infohash, t.Author))
+func (f *Fetcher) queryDHT(ctx context.Context, t authorlog.Target) (*Candidate, error) {
+	value, err := f.deps.Net.GetValue(ctx, peers.RecordKey(t.Magnet.Infohash, t.Author))
 	if err != nil {
 		return nil, err
 	}
@@ -268,36 +268,36 @@ func (fetcher *Fetcher) queryDHT(ctx context.Context, t authorlog.Target) (*Cand
 	if err != nil {
 		return nil, err
 	}
-	if _, err := fetcher.deps.Forks.Check(ctx, p); err != nil {
-		fetcher.log.Debug("record could not be checked", "err", err)
+	if _, err := f.deps.Forks.Check(ctx, p); err != nil {
+		f.log.Debug("record could not be checked", "err", err)
 	}
-	return fetcher.evaluate(ctx, t, p)
+	return f.evaluate(ctx, t, p)
 }
 
 // queryPeer asks one peer for its releases of the target, and brings our copy of
 // their authors' logs up to them, so that growth is checked now and remembered.
-func (fetcher *Fetcher) queryPeer(ctx context.Context, t authorlog.Target, p peer.ID) (*Candidate, error) {
+func (f *Fetcher) queryPeer(ctx context.Context, t authorlog.Target, p peer.ID) (*Candidate, error) {
 	ask, cancel := context.WithTimeout(ctx, peers.QueryTimeout)
 	defer cancel()
 	op, q := peers.OpReleases, peers.Encode(peers.ReleasesRequest{Infohash: t.Infohash()})
 	if t.Magnet == nil {
 		op, q = peers.OpRelease, peers.Encode(peers.ReleaseRequest{Author: string(t.Author), Repo: t.Ref.Repo, Tag: t.Ref.Tag})
 	}
-	b, err := fetcher.deps.Net.Request(ask, p, op, q)
+	b, err := f.deps.Net.Request(ask, p, op, q)
 	if err != nil {
-		return nil, fetcher.orMoved(ctx, t, p, err)
+		return nil, f.orMoved(ctx, t, p, err)
 	}
 	releases, err := peers.DecodeReleases(b)
 	if err != nil {
-		fetcher.deps.Peers.Penalize(p, reputation.BrokenPromise)
+		f.deps.Peers.Penalize(p, reputation.BrokenPromise)
 		return nil, err
 	}
-	if err := fetcher.deps.Quotas.ChargePeer(p, len(releases), len(b)); err != nil {
+	if err := f.deps.Quotas.ChargePeer(p, len(releases), len(b)); err != nil {
 		return nil, err
 	}
 	var last error
 	for _, proved := range t.SortByLinkName(releases) {
-		c, err := fetcher.evaluateRemote(ctx, t, proved, p)
+		c, err := f.evaluateRemote(ctx, t, proved, p)
 		if err == nil {
 			return c, nil
 		}
@@ -307,16 +307,16 @@ func (fetcher *Fetcher) queryPeer(ctx context.Context, t authorlog.Target, p pee
 }
 
 // evaluateRemote considers a release that a peer told us.
-func (fetcher *Fetcher) evaluateRemote(ctx context.Context, t authorlog.Target, proved *ledger.Proved, from peer.ID) (*Candidate, error) {
-	_, err := fetcher.deps.Forks.Check(ctx, proved)
+func (f *Fetcher) evaluateRemote(ctx context.Context, t authorlog.Target, proved *ledger.Proved, from peer.ID) (*Candidate, error) {
+	_, err := f.deps.Forks.Check(ctx, proved)
 	var behind *ledger.Behind
 	if errors.As(err, &behind) {
-		defer fetcher.deps.Quotas.State.MarkAwaited(behind.Author)()
-		if err := fetcher.deps.Syncer.CatchUp(ctx, ledger.AuthorIDOf(proved.Inception), from); err != nil {
-			fetcher.log.Debug("release without its log", "peer", from, "err", err)
+		defer f.deps.Quotas.State.MarkAwaited(behind.Author)()
+		if err := f.deps.Syncer.CatchUp(ctx, ledger.AuthorIDOf(proved.Inception), from); err != nil {
+			f.log.Debug("release without its log", "peer", from, "err", err)
 		}
 	} else if err != nil && !errors.Is(err, ledger.ErrFork) && !errors.Is(err, ledger.ErrSuperseded) {
-		fetcher.deps.Peers.Penalize(from, reputation.BadSignature)
+		f.deps.Peers.Penalize(from, reputation.BadSignature)
 	}
-	return fetcher.evaluate(ctx, t, proved)
+	return f.evaluate(ctx, t, proved)
 }

@@ -11,20 +11,20 @@ import (
 )
 
 // followRemoteMoves follows a name to authors whose logs are not here yet.
-func (fetcher *Fetcher) followRemoteMoves(ctx context.Context, t authorlog.Target) (authorlog.Target, error) {
+func (f *Fetcher) followRemoteMoves(ctx context.Context, t authorlog.Target) (authorlog.Target, error) {
 	for range authorlog.MaxMoves {
 		var err error
-		if t, err = fetcher.deps.Catalog.FollowMoves(t); err != nil || len(t.Moved) == 0 {
+		if t, err = f.deps.Catalog.FollowMoves(t); err != nil || len(t.Moved) == 0 {
 			return t, err
 		}
 		last := t.Moved[len(t.Moved)-1]
 		if last.Accept > 0 {
 			return t, nil
 		}
-		if _, err := fetcher.deps.Ledger.Head(ledger.AuthorID(last.To)); !errors.Is(err, ledger.ErrUnknownAuthor) || fetcher.deps.Net == nil {
+		if _, err := f.deps.Ledger.Head(ledger.AuthorID(last.To)); !errors.Is(err, ledger.ErrUnknownAuthor) || f.deps.Net == nil {
 			return t, nil
 		}
-		if !fetcher.deps.Syncer.FetchLog(ctx, ledger.AuthorID(last.To)) {
+		if !f.deps.Syncer.FetchLog(ctx, ledger.AuthorID(last.To)) {
 			return t, nil
 		}
 	}
@@ -38,14 +38,14 @@ var errMoved = errors.New("the repository was transferred to another author")
 // orMoved turns the answer of a peer that knows no release under a name into
 // errMoved, if the author's log, which is brought for that, gives the repository
 // away.
-func (fetcher *Fetcher) orMoved(ctx context.Context, t authorlog.Target, from peer.ID, err error) error {
+func (f *Fetcher) orMoved(ctx context.Context, t authorlog.Target, from peer.ID, err error) error {
 	if t.Magnet != nil || len(t.Moved) > 0 {
 		return err
 	}
-	if _, unknown := fetcher.deps.Ledger.Head(t.Author); !errors.Is(unknown, ledger.ErrUnknownAuthor) || fetcher.deps.Syncer.CatchUp(ctx, t.Author, from) != nil {
+	if _, unknown := f.deps.Ledger.Head(t.Author); !errors.Is(unknown, ledger.ErrUnknownAuthor) || f.deps.Syncer.CatchUp(ctx, t.Author, from) != nil {
 		return err
 	}
-	if next, followed := fetcher.deps.Catalog.FollowMoves(t); followed == nil && len(next.Moved) > 0 {
+	if next, followed := f.deps.Catalog.FollowMoves(t); followed == nil && len(next.Moved) > 0 {
 		return errors.Join(errMoved, err)
 	}
 	return err
@@ -53,11 +53,11 @@ func (fetcher *Fetcher) orMoved(ctx context.Context, t authorlog.Target, from pe
 
 // followNewMoves follows a name further than before, where a search brought the log of
 // its author.
-func (fetcher *Fetcher) followNewMoves(ctx context.Context, t authorlog.Target, err error) (further authorlog.Target, far bool) {
+func (f *Fetcher) followNewMoves(ctx context.Context, t authorlog.Target, err error) (further authorlog.Target, far bool) {
 	wasMoved := errors.Is(err, errMoved)
 	if t.Magnet != nil || err != nil && !wasMoved {
 		return t, false
 	}
-	further, err = fetcher.followRemoteMoves(ctx, t)
+	further, err = f.followRemoteMoves(ctx, t)
 	return further, err == nil && (wasMoved || further.Author != t.Author)
 }

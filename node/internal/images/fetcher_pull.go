@@ -17,21 +17,21 @@ import (
 )
 
 // TrackPull adds req to the list of pulls. It returns nil for a peek.
-func (fetcher *Fetcher) TrackPull(req transfers.PullRequest, repo string) *transfers.TrackedPull {
+func (f *Fetcher) TrackPull(req transfers.PullRequest, repo string) *transfers.TrackedPull {
 	if req.Peek {
 		return nil
 	}
-	return fetcher.deps.Transfers.PullList.Begin(req, repo)
+	return f.deps.Transfers.PullList.Begin(req, repo)
 }
 
 // RecordResolved records the answer to req in the list of pulls.
-func (fetcher *Fetcher) RecordResolved(
+func (f *Fetcher) RecordResolved(
 	req transfers.PullRequest, repo string, o *transfers.TrackedPull, got transfers.Pulled, err error,
 ) {
 	if req.Peek && err == nil {
-		fetcher.deps.Transfers.PullList.RecordTagLookup(req, repo, got.Root.Digest)
+		f.deps.Transfers.PullList.RecordTagLookup(req, repo, got.Root.Digest)
 	}
-	fetcher.deps.Transfers.PullList.SetResolved(o, got, err)
+	f.deps.Transfers.PullList.SetResolved(o, got, err)
 }
 
 // PullReleased resolves an author's image. It returns as soon as the manifests are stored and the release's verdict
@@ -39,27 +39,27 @@ func (fetcher *Fetcher) RecordResolved(
 // content, and a refused image is no longer kept, seeded or opened.
 //
 // Concurrent pulls of an image share one download, which continues for a while after the last client leaves.
-func (fetcher *Fetcher) PullReleased(ctx context.Context, req transfers.PullRequest) (transfers.Pulled, error) {
-	t, err := fetcher.deps.Catalog.ParseTarget(req.Target)
+func (f *Fetcher) PullReleased(ctx context.Context, req transfers.PullRequest) (transfers.Pulled, error) {
+	t, err := f.deps.Catalog.ParseTarget(req.Target)
 	if err != nil {
 		return transfers.Pulled{}, err
 	}
 	repo := authorlog.RepoName(t)
-	o := fetcher.TrackPull(req, repo)
-	endPhase := fetcher.deps.Transfers.PullList.StartPhase(o, transfers.PhaseResolve)
-	root, err := fetcher.pullLatest(ctx, req, t, o)
+	o := f.TrackPull(req, repo)
+	endPhase := f.deps.Transfers.PullList.StartPhase(o, transfers.PhaseResolve)
+	root, err := f.pullLatest(ctx, req, t, o)
 	endPhase()
 	got := transfers.Pulled{Root: root}
-	fetcher.RecordResolved(req, repo, o, got, err)
+	f.RecordResolved(req, repo, o, got, err)
 	return got, err
 }
 
 // pullLatest calls pullCurrent, and retries if a newer release replaces the one being pulled.
-func (fetcher *Fetcher) pullLatest(
+func (f *Fetcher) pullLatest(
 	ctx context.Context, req transfers.PullRequest, t authorlog.Target, o *transfers.TrackedPull,
 ) (image.Descriptor, error) {
 	for overtaken := 0; ; overtaken++ {
-		root, err := fetcher.pullCurrent(ctx, req, t, o)
+		root, err := f.pullCurrent(ctx, req, t, o)
 		if overtaken == errdefs.MaxSupersededRetries || !errdefs.IsSuperseded(err) {
 			return root, err
 		}
@@ -67,27 +67,27 @@ func (fetcher *Fetcher) pullLatest(
 }
 
 // pullCurrent pulls the release that a name has now. Its layers come when the client asks for them.
-func (fetcher *Fetcher) pullCurrent(ctx context.Context, req transfers.PullRequest, t authorlog.Target, o *transfers.TrackedPull) (image.Descriptor, error) {
-	if d, ok := fetcher.localDocument(ctx, t); ok {
+func (f *Fetcher) pullCurrent(ctx context.Context, req transfers.PullRequest, t authorlog.Target, o *transfers.TrackedPull) (image.Descriptor, error) {
+	if d, ok := f.localDocument(ctx, t); ok {
 		if err := req.Approve(ctx, d); err != nil {
 			return image.Descriptor{}, err
 		}
-		fetcher.recordPullSource(o, authorlog.RepoName(t), d.Digest)
+		f.recordPullSource(o, authorlog.RepoName(t), d.Digest)
 		return d, nil
 	}
 	asked := t
-	c, t, err := fetcher.findToPull(ctx, t)
+	c, t, err := f.findToPull(ctx, t)
 	if err != nil {
-		return fetcher.pullChildManifest(ctx, req, asked, o, err)
+		return f.pullChildManifest(ctx, req, asked, o, err)
 	}
 	if t.IsByTag() { // clients look for a tag, and then take what it means by its digest
-		defer fetcher.deps.Seeder.RecordName(c.NamedImage)
+		defer f.deps.Seeder.RecordName(c.NamedImage)
 	}
-	if root, held, err := fetcher.localRoot(ctx, t, c); held || err != nil {
+	if root, held, err := f.localRoot(ctx, t, c); held || err != nil {
 		if err == nil {
 			err = req.Approve(ctx, root)
 		}
-		fetcher.deps.Transfers.PullList.Update(o, func(o *transfers.TrackedPull) {
+		f.deps.Transfers.PullList.Update(o, func(o *transfers.TrackedPull) {
 			if held && o.FromDisk+o.FromPeers == 0 {
 				o.FromDisk = c.Release.Size
 				o.AddReason("it was already here")
@@ -95,7 +95,7 @@ func (fetcher *Fetcher) pullCurrent(ctx context.Context, req transfers.PullReque
 		})
 		return root, err
 	}
-	s, err := fetcher.preview(ctx, t, c)
+	s, err := f.preview(ctx, t, c)
 	if err != nil {
 		return image.Descriptor{}, err
 	}
@@ -109,15 +109,15 @@ func (fetcher *Fetcher) pullCurrent(ctx context.Context, req transfers.PullReque
 }
 
 // findToPull finds a release of the target whose verdict is good.
-func (fetcher *Fetcher) findToPull(ctx context.Context, t authorlog.Target) (*Candidate, authorlog.Target, error) {
-	stall, ctx := transfers.NewStall(ctx, fetcher.deps.Transfers.PullConfig.Patience, errdefs.ErrTimeout)
+func (f *Fetcher) findToPull(ctx context.Context, t authorlog.Target) (*Candidate, authorlog.Target, error) {
+	stall, ctx := transfers.NewStall(ctx, f.deps.Transfers.PullConfig.Patience, errdefs.ErrTimeout)
 	defer stall.Cancel(nil)
-	defer fetcher.deps.Transfers.Priority.Foreground()()
-	t, err := fetcher.followRemoteMoves(ctx, t)
+	defer f.deps.Transfers.Priority.Foreground()()
+	t, err := f.followRemoteMoves(ctx, t)
 	for err == nil {
 		var c *Candidate
-		c, err = fetcher.Find(ctx, t)
-		if further, far := fetcher.followNewMoves(ctx, t, err); far {
+		c, err = f.Find(ctx, t)
+		if further, far := f.followNewMoves(ctx, t, err); far {
 			t, err = further, nil
 			continue
 		}
@@ -130,39 +130,39 @@ func (fetcher *Fetcher) findToPull(ctx context.Context, t authorlog.Target) (*Ca
 
 // localRoot gives the root of an image that is held already, if the verdict on its
 // content is good too.
-func (fetcher *Fetcher) localRoot(ctx context.Context, t authorlog.Target, c *Candidate) (image.Descriptor, bool, error) {
+func (f *Fetcher) localRoot(ctx context.Context, t authorlog.Target, c *Candidate) (image.Descriptor, bool, error) {
 	ih, err := metainfo.ParseInfohash(c.Release.Infohash)
 	if err != nil {
 		return image.Descriptor{}, false, err
 	}
-	held, ok := UseIntact(ctx, fetcher.deps.Seeder, ih)
+	held, ok := UseIntact(ctx, f.deps.Seeder, ih)
 	if !ok || held.Map.Image.Digest != c.Release.Image.Digest {
 		return image.Descriptor{}, false, nil
 	}
 	claim := t.Claim(c.proved)
 	claim.Content = &ledger.Content{Digest: held.Map.Image.Digest, Infohash: ih.String()}
-	if v := fetcher.deps.Witnesses.Verdict(ctx, &claim); !v.Accepted {
+	if v := f.deps.Witnesses.Verdict(ctx, &claim); !v.Accepted {
 		return image.Descriptor{}, false, &errdefs.RejectedError{Ref: t.Text, Verdict: v}
 	}
-	fetcher.deps.Quotas.Touch(c.Author, true)
+	f.deps.Quotas.Touch(c.Author, true)
 	return RootOf(held.Map), true, nil
 }
 
 // localDocument finds a document that is named by its digest inside an image that
 // may be read already, as that of one platform, which no release names.
-func (fetcher *Fetcher) localDocument(ctx context.Context, t authorlog.Target) (image.Descriptor, bool) {
+func (f *Fetcher) localDocument(ctx context.Context, t authorlog.Target) (image.Descriptor, bool) {
 	if t.Magnet != nil || t.Ref.Digest == "" {
 		return image.Descriptor{}, false
 	}
-	f, err := fetcher.OpenReleased(ctx, authorlog.RepoName(t), t.Ref.Digest, true)
+	file, err := f.OpenReleased(ctx, authorlog.RepoName(t), t.Ref.Digest, true)
 	if err != nil {
 		return image.Descriptor{}, false
 	}
-	defer f.Close()
-	if f.Size() > image.MaxManifest {
+	defer file.Close()
+	if file.Size() > image.MaxManifest {
 		return image.Descriptor{}, false
 	}
-	b, err := io.ReadAll(f)
+	b, err := io.ReadAll(file)
 	if err != nil || t.Ref.Digest.Algorithm().FromBytes(b) != t.Ref.Digest {
 		return image.Descriptor{}, false
 	}
@@ -175,13 +175,13 @@ func (fetcher *Fetcher) localDocument(ctx context.Context, t authorlog.Target) (
 
 // recordPullSource tells a pull of an image by digest, after somebody looked at its tag, where
 // its bytes come from: out of what is held, or with the layers that its client asks for next.
-func (fetcher *Fetcher) recordPullSource(o *transfers.TrackedPull, name string, d digest.Digest) {
+func (f *Fetcher) recordPullSource(o *transfers.TrackedPull, name string, d digest.Digest) {
 	if o == nil {
 		return
 	}
-	for _, ih := range fetcher.deps.Seeder.Inventory.WithBlob(d) {
-		if hold, ok := fetcher.deps.Seeder.Inventory.Get(ih); ok && hold.hasManifest(d) {
-			fetcher.deps.Transfers.PullList.Update(o, func(o *transfers.TrackedPull) {
+	for _, ih := range f.deps.Seeder.Inventory.WithBlob(d) {
+		if hold, ok := f.deps.Seeder.Inventory.Get(ih); ok && hold.hasManifest(d) {
+			f.deps.Transfers.PullList.Update(o, func(o *transfers.TrackedPull) {
 				if o.FromDisk+o.FromPeers == 0 {
 					o.FromDisk = hold.Map.Size
 					o.AddReason("it was already here")
@@ -190,7 +190,7 @@ func (fetcher *Fetcher) recordPullSource(o *transfers.TrackedPull, name string, 
 			return
 		}
 	}
-	if s, ok := fetcher.previews.find(name, d); ok {
+	if s, ok := f.previews.find(name, d); ok {
 		s.addPull(o)
 	}
 }
@@ -198,19 +198,19 @@ func (fetcher *Fetcher) recordPullSource(o *transfers.TrackedPull, name string, 
 // OpenReleased opens a blob that is here and may be given, or that belongs to an image which was
 // asked for by the name. What is not here begins to come with the first read, unless somebody only
 // peeks.
-func (fetcher *Fetcher) OpenReleased(ctx context.Context, name string, d digest.Digest, peek bool) (transfers.Content, error) {
-	s, seen := fetcher.previews.find(name, d)
+func (f *Fetcher) OpenReleased(ctx context.Context, name string, d digest.Digest, peek bool) (transfers.Content, error) {
+	s, seen := f.previews.find(name, d)
 	if seen && !peek {
 		s.recordRead(d)
 	}
 	if !peek {
-		fetcher.deps.Transfers.PullList.BeginRead(ctx, name, d)
+		f.deps.Transfers.PullList.BeginRead(ctx, name, d)
 	}
-	if fetcher.deps.Seeder.MayServeBlob(ctx, d) {
-		for _, ih := range fetcher.deps.Seeder.Inventory.WithBlob(d) {
-			fetcher.deps.Seeder.UseLocal(ih)
+	if f.deps.Seeder.MayServeBlob(ctx, d) {
+		for _, ih := range f.deps.Seeder.Inventory.WithBlob(d) {
+			f.deps.Seeder.UseLocal(ih)
 		}
-		if c, err := fetcher.deps.Transfers.OpenComplete(d); err == nil || !errors.Is(err, errdefs.ErrNotFound) {
+		if c, err := f.deps.Transfers.OpenComplete(d); err == nil || !errors.Is(err, errdefs.ErrNotFound) {
 			return c, err
 		}
 	}
@@ -218,13 +218,13 @@ func (fetcher *Fetcher) OpenReleased(ctx context.Context, name string, d digest.
 		return nil, fmt.Errorf("%w: %s", errdefs.ErrNotFound, d)
 	}
 	t, release := s.release()
-	if b := release.blockOf(fetcher.deps.Blocks); b != nil { // since it was looked at
+	if b := release.blockOf(f.deps.Blocks); b != nil { // since it was looked at
 		return nil, b.Refusal(t.Text)
 	}
 	if _, ok := s.documents[d]; ok {
-		return fetcher.openDocument(ctx, s, d)
+		return f.openDocument(ctx, s, d)
 	}
-	e, leave, err := fetcher.joinDelivery(s, d)
+	e, leave, err := f.joinDelivery(s, d)
 	if err != nil {
 		return nil, err
 	}
@@ -232,7 +232,7 @@ func (fetcher *Fetcher) OpenReleased(ctx context.Context, name string, d digest.
 		leave()
 		return nil, e.Err
 	}
-	c := fetcher.deps.Transfers.OpenPartial(ctx, d, e.Value.blobs[d].Size, e.Done, func() error { return e.Err }, leave)
+	c := f.deps.Transfers.OpenPartial(ctx, d, e.Value.blobs[d].Size, e.Done, func() error { return e.Err }, leave)
 	if !peek {
 		c.OnFirstRead(func() { e.Value.prioritize(d) })
 	}
@@ -240,20 +240,20 @@ func (fetcher *Fetcher) OpenReleased(ctx context.Context, name string, d digest.
 }
 
 // openDocument opens a document of an image that clients looked at, as long as its release is
-// accepted. It is fetched again where its room was needed.
-func (fetcher *Fetcher) openDocument(ctx context.Context, s *preview, d digest.Digest) (transfers.Content, error) {
+// accepted. It is fetched again if it was evicted.
+func (f *Fetcher) openDocument(ctx context.Context, s *preview, d digest.Digest) (transfers.Content, error) {
 	t, c := s.release()
 	ih, err := infohashOf(c.Release)
 	if err != nil {
 		return nil, err
 	}
-	if !fetcher.deps.Validator.MayServe(ctx, ih) {
+	if !f.deps.Validator.MayServe(ctx, ih) {
 		return nil, fmt.Errorf("%w: %s", errdefs.ErrNotFound, d)
 	}
-	if _, err := fetcher.deps.Blobs.Use(d); err != nil {
-		if _, err := fetcher.preview(ctx, t, c); err != nil {
+	if _, err := f.deps.Blobs.Use(d); err != nil {
+		if _, err := f.preview(ctx, t, c); err != nil {
 			return nil, err
 		}
 	}
-	return fetcher.deps.Transfers.OpenComplete(d)
+	return f.deps.Transfers.OpenComplete(d)
 }

@@ -17,29 +17,29 @@ import (
 const authorCheckTimeout = 250 * time.Millisecond
 
 // isFinal reports whether to look further for a release of the target is in vain.
-func (fetcher *Fetcher) isFinal(t authorlog.Target, refused *errdefs.RejectedError) bool {
-	return refused != nil && fetcher.deps.Validator.IsFinal(t.Author, refused.Verdict)
+func (f *Fetcher) isFinal(t authorlog.Target, refused *errdefs.RejectedError) bool {
+	return refused != nil && f.deps.Validator.IsFinal(t.Author, refused.Verdict)
 }
 
 // findRenewed gives the release of a target that its author made after one that was
 // taken back, or says why that one is refused.
-func (fetcher *Fetcher) findRenewed(ctx context.Context, t authorlog.Target, refused *errdefs.RejectedError) (*Candidate, error) {
+func (f *Fetcher) findRenewed(ctx context.Context, t authorlog.Target, refused *errdefs.RejectedError) (*Candidate, error) {
 	if t.IsByTag() { // other bytes, which a tag alone may mean
 		ask, cancel := context.WithTimeout(ctx, authorCheckTimeout)
 		defer cancel()
-		if _, err := fetcher.deps.Syncer.Refresh(ask, t.Author); err != nil && ask.Err() == nil {
+		if _, err := f.deps.Syncer.Refresh(ask, t.Author); err != nil && ask.Err() == nil {
 			return nil, err
 		}
 	}
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}
-	if next, err := fetcher.deps.Catalog.FollowMoves(t); err != nil {
+	if next, err := f.deps.Catalog.FollowMoves(t); err != nil {
 		return nil, err
 	} else if next.Author != t.Author {
 		return nil, errMoved
 	}
-	c, still, err := fetcher.findLocal(ctx, t)
+	c, still, err := f.findLocal(ctx, t)
 	if c != nil || err != nil {
 		return c, err
 	}

@@ -53,15 +53,15 @@ func (p *selection) filter(m image.TorrentMap) image.TorrentMap {
 }
 
 // selectPlatform picks of an image whose documents are here. It is nil also where that is all there is.
-func (fetcher *Fetcher) selectPlatform(ctx context.Context, c *Candidate, m image.TorrentMap, pick picker) (*selection, error) {
+func (f *Fetcher) selectPlatform(ctx context.Context, c *Candidate, m image.TorrentMap, pick picker) (*selection, error) {
 	if pick == nil {
 		return nil, nil
 	}
-	d, err := pick(ctx, c.root(), fetcher.deps.Seeder.ReadDocument)
+	d, err := pick(ctx, c.root(), f.deps.Seeder.ReadDocument)
 	if err != nil {
 		return nil, err
 	}
-	all, err := platformManifests(ctx, c.root(), fetcher.deps.Seeder.ReadDocument)
+	all, err := platformManifests(ctx, c.root(), f.deps.Seeder.ReadDocument)
 	if err != nil {
 		return nil, err
 	}
@@ -73,34 +73,34 @@ func (fetcher *Fetcher) selectPlatform(ctx context.Context, c *Candidate, m imag
 }
 
 // selectLocal finds what is picked of an image that is held in part.
-func (fetcher *Fetcher) selectLocal(ctx context.Context, c *Candidate, ih metainfo.Infohash, pick picker) (*LocalImage, bool) {
-	if hold, ok := fetcher.deps.Seeder.Inventory.Get(ih); pick == nil || !ok || hold.Map.Image.Digest != c.Release.Image.Digest {
+func (f *Fetcher) selectLocal(ctx context.Context, c *Candidate, ih metainfo.Infohash, pick picker) (*LocalImage, bool) {
+	if hold, ok := f.deps.Seeder.Inventory.Get(ih); pick == nil || !ok || hold.Map.Image.Digest != c.Release.Image.Digest {
 		return nil, false
 	}
-	d, err := pick(ctx, c.root(), fetcher.deps.Seeder.ReadDocument)
+	d, err := pick(ctx, c.root(), f.deps.Seeder.ReadDocument)
 	if err != nil {
 		return nil, false
 	}
-	return fetcher.deps.Seeder.localSubset(ctx, ih, d)
+	return f.deps.Seeder.localSubset(ctx, ih, d)
 }
 
 // registerSelection holds what was picked, now that it is here. Each document and layer has the digest by
 // which the signed one names it; that others get the layers by the torrents in the map is checked
 // here. It is nil where all of the image is here by now, to be held as a whole.
-func (fetcher *Fetcher) registerSelection(ctx context.Context, c *Candidate, m image.TorrentMap, mapDigest digest.Digest, p *selection) (*LocalImage, error) {
-	if p == nil || fetcher.deps.Seeder.checkBlobsExist(m.Blobs) == nil {
+func (f *Fetcher) registerSelection(ctx context.Context, c *Candidate, m image.TorrentMap, mapDigest digest.Digest, p *selection) (*LocalImage, error) {
+	if p == nil || f.deps.Seeder.checkBlobsExist(m.Blobs) == nil {
 		return nil, nil
 	}
 	for _, b := range p.filter(m).Blobs {
-		ih, err := fetcher.deps.Seeder.layerTorrent(ctx, b.Digest, b.Size)
+		ih, err := f.deps.Seeder.layerTorrent(ctx, b.Digest, b.Size)
 		if err != nil {
 			return nil, fmt.Errorf("verifying %s: %w", b.Digest, err)
 		}
 		if ih != b.Infohash {
-			return nil, fetcher.rejectContent(ctx, c, "", errors.New("its bytes do not match the torrents of the release"))
+			return nil, f.rejectContent(ctx, c, "", errors.New("its bytes do not match the torrents of the release"))
 		}
 	}
-	return fetcher.deps.Seeder.registerPlatform(m, mapDigest, p.platforms, p.manifest)
+	return f.deps.Seeder.registerPlatform(m, mapDigest, p.platforms, p.manifest)
 }
 
 func infohashOf(r *ledger.Release) (metainfo.Infohash, error) {

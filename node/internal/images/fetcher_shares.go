@@ -17,11 +17,11 @@ const maxSharers = 16
 
 // localShares are the entries by which a link's image is shared, whom this user trusts first. It
 // comes as a release does, but has the name that it has in its registry, and no author.
-func (fetcher *Fetcher) localShares(t authorlog.Target) (places []store.EntryAt, err error) {
+func (f *Fetcher) localShares(t authorlog.Target) (places []store.EntryAt, err error) {
 	if t.Magnet == nil || t.Shared.Host != "" {
 		return t.SharedAt[:min(len(t.SharedAt), maxSharers)], nil
 	}
-	all, err := fetcher.deps.Catalog.Shares.Names(t.Infohash(), maxSharers)
+	all, err := f.deps.Catalog.Shares.Names(t.Infohash(), maxSharers)
 	for _, s := range all {
 		if _, ok := t.MatchShare(*s.Share, s.Author); ok {
 			places = append(places, store.EntryAt{Author: s.Author, Index: s.Entry})
@@ -32,32 +32,32 @@ func (fetcher *Fetcher) localShares(t authorlog.Target) (places []store.EntryAt,
 
 // fetchParentIndex gets what the tag was, where only one platform of it is shared, and makes sure that
 // this is one of them: anybody may say so.
-func (fetcher *Fetcher) fetchParentIndex(ctx context.Context, c *Candidate, report func(transfers.Progress)) error {
+func (f *Fetcher) fetchParentIndex(ctx context.Context, c *Candidate, report func(transfers.Progress)) error {
 	if c.Share == nil || c.Share.Index == nil {
 		return nil
 	}
 	index := *c.Share.Index
 	refuse := func(why error) error {
-		return fetcher.rejectContent(ctx, c, "", fmt.Errorf("what the tag was: %w", why))
+		return f.rejectContent(ctx, c, "", fmt.Errorf("what the tag was: %w", why))
 	}
 	if index.Size > peers.MaxDirectBlob {
 		return refuse(fmt.Errorf("%d bytes are more than an index has", index.Size))
 	}
-	if size, err := fetcher.deps.Blobs.Use(index.Digest); err != nil || size != index.Size {
-		if fetcher.deps.Net == nil {
+	if size, err := f.deps.Blobs.Use(index.Digest); err != nil || size != index.Size {
+		if f.deps.Net == nil {
 			return errdefs.ErrOffline
 		}
 		ih, err := metainfo.ParseInfohash(c.Release.Infohash)
 		if err != nil {
 			return err
 		}
-		d := fetcher.newDownload(ctx, ih, report)
+		d := f.newDownload(ctx, ih, report)
 		defer d.close()
 		if err := d.fetchDirect(ctx, index.Digest, index.Size); err != nil {
 			return fmt.Errorf("fetching what the tag was: %w", err)
 		}
 	}
-	if err := fetcher.deps.Seeder.CheckIndexContains(index.Digest, c.Release.Image.Digest); err != nil {
+	if err := f.deps.Seeder.CheckIndexContains(index.Digest, c.Release.Image.Digest); err != nil {
 		return refuse(err)
 	}
 	return nil

@@ -16,7 +16,7 @@ type ImageHashing struct {
 
 // NewImageHashing lays the image out as its torrent map lists it; that the map is right is
 // found out later.
-func (seeder *Seeder) NewImageHashing(root image.Descriptor, m image.TorrentMap) (*ImageHashing, error) {
+func (s *Seeder) NewImageHashing(root image.Descriptor, m image.TorrentMap) (*ImageHashing, error) {
 	img := &image.Image{Root: root}
 	for _, b := range m.Blobs {
 		img.Blobs = append(img.Blobs, image.Blob{Descriptor: image.Descriptor{Digest: b.Digest, Size: b.Size}})
@@ -28,7 +28,7 @@ func (seeder *Seeder) NewImageHashing(root image.Descriptor, m image.TorrentMap)
 		}
 	}
 	var err error
-	h.Torrent, err = metainfo.NewImageHasher(image.LayoutName(root.Digest), seeder.LayoutSources(img))
+	h.Torrent, err = metainfo.NewImageHasher(image.LayoutName(root.Digest), s.LayoutSources(img))
 	return h, err
 }
 

@@ -17,10 +17,10 @@ import (
 )
 
 // UseLocal finds a held image for who uses it.
-func (seeder *Seeder) UseLocal(ih metainfo.Infohash) (*LocalImage, bool) {
-	held, ok := seeder.Inventory.Use(ih, seeder.deps.Clock.Now())
-	if part, here := seeder.Inventory.Get(ih); here {
-		seeder.Touch(part.Map.Image.Digest)
+func (s *Seeder) UseLocal(ih metainfo.Infohash) (*LocalImage, bool) {
+	held, ok := s.Inventory.Use(ih, s.deps.Clock.Now())
+	if part, here := s.Inventory.Get(ih); here {
+		s.Touch(part.Map.Image.Digest)
 	}
 	return held, ok
 }
@@ -299,35 +299,35 @@ func (h *Inventory) Partial() []*LocalImage {
 // loadInventory reads the records of held images back at the start. A record
 // whose torrent map or blobs are gone is passed over with a warning: the image
 // can be fetched again.
-func (seeder *Seeder) loadInventory() error {
-	records, err := seeder.deps.Store.AllHeld()
+func (s *Seeder) loadInventory() error {
+	records, err := s.deps.Store.AllHeld()
 	if err != nil {
 		return err
 	}
 	for _, rec := range records {
-		hold, ih, err := seeder.ReadLocalImage(rec)
+		hold, ih, err := s.ReadLocalImage(rec)
 		if err != nil {
-			seeder.log.Warn("an image is incomplete on the disk", "digest", rec.Root.Digest, "err", err)
-			seeder.Inventory.SetLost(ih, true)
+			s.log.Warn("an image is incomplete on the disk", "digest", rec.Root.Digest, "err", err)
+			s.Inventory.SetLost(ih, true)
 			continue
 		}
-		seeder.Inventory.Add(ih, hold)
-		if at := seeder.LastAccess(rec.Root.Digest, rec.Added); at.After(rec.Added) {
-			seeder.Inventory.Use(ih, at)
+		s.Inventory.Add(ih, hold)
+		if at := s.LastAccess(rec.Root.Digest, rec.Added); at.After(rec.Added) {
+			s.Inventory.Use(ih, at)
 		}
 	}
-	if err := seeder.loadSubsets(); err != nil {
+	if err := s.loadSubsets(); err != nil {
 		return err
 	}
-	return loadParentIndexes(seeder)
+	return loadParentIndexes(s)
 }
 
 // RestoreOwnReleases holds the images of this node's own releases that are here but
 // not held: a crash came between the signing and the holding.
-func (seeder *Seeder) RestoreOwnReleases(ctx context.Context) error {
-	return seeder.deps.Ledger.EntriesOf(ctx, seeder.deps.Me.ID, 0, func(e *ledger.Entry) error {
+func (s *Seeder) RestoreOwnReleases(ctx context.Context) error {
+	return s.deps.Ledger.EntriesOf(ctx, s.deps.Me.ID, 0, func(e *ledger.Entry) error {
 		if e.Release != nil {
-			RestoreOwn(ctx, seeder, e.Release)
+			RestoreOwn(ctx, s, e.Release)
 		}
 		return nil
 	})
@@ -371,22 +371,22 @@ func Unregister(ctx context.Context, x *Seeder, ih metainfo.Infohash) error {
 
 // ReadLocalImage reads the torrent map of a held image, and looks whether all of its blobs
 // are here.
-func (seeder *Seeder) ReadLocalImage(rec store.Held) (*LocalImage, metainfo.Infohash, error) {
+func (s *Seeder) ReadLocalImage(rec store.Held) (*LocalImage, metainfo.Infohash, error) {
 	ih, err := metainfo.ParseInfohash(rec.Infohash)
 	if err != nil {
 		return nil, ih, err
 	}
-	m, err := seeder.ReadMap(rec.Map)
+	m, err := s.ReadMap(rec.Map)
 	if err != nil {
 		return nil, ih, fmt.Errorf("reading its torrent map: %w", err)
 	}
-	return &LocalImage{Record: rec, Map: m}, ih, seeder.checkBlobsExist(m.Blobs)
+	return &LocalImage{Record: rec, Map: m}, ih, s.checkBlobsExist(m.Blobs)
 }
 
 // checkBlobsExist is an error unless all of these blobs are here.
-func (seeder *Seeder) checkBlobsExist(blobs []image.TorrentBlob) error {
+func (s *Seeder) checkBlobsExist(blobs []image.TorrentBlob) error {
 	for _, b := range blobs {
-		size, err := seeder.deps.Blobs.Stat(b.Digest)
+		size, err := s.deps.Blobs.Stat(b.Digest)
 		if err != nil {
 			return fmt.Errorf("looking for blob %s: %w", b.Digest, err)
 		}
@@ -398,8 +398,8 @@ func (seeder *Seeder) checkBlobsExist(blobs []image.TorrentBlob) error {
 }
 
 // ReadMap reads a torrent map that is here.
-func (seeder *Seeder) ReadMap(d digest.Digest) (image.TorrentMap, error) {
-	b, err := seeder.ReadBlob(d, image.MaxManifest)
+func (s *Seeder) ReadMap(d digest.Digest) (image.TorrentMap, error) {
+	b, err := s.ReadBlob(d, image.MaxManifest)
 	if err != nil {
 		return image.TorrentMap{}, err
 	}

@@ -68,8 +68,8 @@ func DecodeIndexes(b []byte) (all Indexes, err error) {
 }
 
 // IndexOf makes the index of a layer that is here.
-func (seeder *Seeder) IndexOf(ctx context.Context, layer digest.Digest) ([]byte, error) {
-	f, err := seeder.deps.Blobs.Open(layer)
+func (s *Seeder) IndexOf(ctx context.Context, layer digest.Digest) ([]byte, error) {
+	f, err := s.deps.Blobs.Open(layer)
 	if err != nil {
 		return nil, err
 	}
@@ -82,12 +82,12 @@ func (seeder *Seeder) IndexOf(ctx context.Context, layer digest.Digest) ([]byte,
 }
 
 // indexLayer makes the index of a layer, and tells of its tar if it is a gzip file.
-func (seeder *Seeder) indexLayer(ctx context.Context, layer digest.Digest) (index []byte, _ SignedTar, err error) {
-	if !seeder.IsGzip(layer) {
-		index, err = seeder.IndexOf(ctx, layer)
+func (s *Seeder) indexLayer(ctx context.Context, layer digest.Digest) (index []byte, _ SignedTar, err error) {
+	if !s.IsGzip(layer) {
+		index, err = s.IndexOf(ctx, layer)
 		return index, SignedTar{}, err
 	}
-	t, err := seeder.TarOf(ctx, layer)
+	t, err := s.TarOf(ctx, layer)
 	if err != nil {
 		return nil, SignedTar{}, err
 	}
@@ -95,7 +95,7 @@ func (seeder *Seeder) indexLayer(ctx context.Context, layer digest.Digest) (inde
 }
 
 // startIndexing lists the indexes of an image beside other work. The document is nil if the image gets none.
-func (publisher *Publisher) startIndexing(ctx context.Context, img *image.Image) (document func(report func(transfers.Progress)) []byte) {
+func (p *Publisher) startIndexing(ctx context.Context, img *image.Image) (document func(report func(transfers.Progress)) []byte) {
 	ready := make(chan []byte, 1)
 	go func() {
 		defer close(ready)
@@ -108,9 +108,9 @@ func (publisher *Publisher) startIndexing(ctx context.Context, img *image.Image)
 				continue
 			}
 			g.Go(func() error {
-				index, tar, err := publisher.deps.Seeder.indexLayer(ctx, b.Digest)
+				index, tar, err := p.deps.Seeder.indexLayer(ctx, b.Digest)
 				if err != nil {
-					publisher.log.Debug("a layer gets no index", "digest", b.Digest, "err", err)
+					p.log.Debug("a layer gets no index", "digest", b.Digest, "err", err)
 					return nil
 				}
 				mu.Lock()
@@ -146,19 +146,19 @@ type Previewed struct {
 }
 
 // Previewed finds the release that has a manifest and was asked for by a name, AUTHOR-ID/REPO.
-func (fetcher *Fetcher) Previewed(ctx context.Context, name string, manifest digest.Digest) (Previewed, bool) {
-	if s, ok := fetcher.previews.find(name, manifest); ok {
+func (f *Fetcher) Previewed(ctx context.Context, name string, manifest digest.Digest) (Previewed, bool) {
+	if s, ok := f.previews.find(name, manifest); ok {
 		_, c := s.release()
 		return Previewed{c.Author, c.Release, s.torrents.Blobs, c.holders}, c.Share == nil
 	}
-	for _, ih := range fetcher.deps.Seeder.Inventory.WithBlob(manifest) {
-		hold, ok := fetcher.deps.Seeder.Inventory.Get(ih)
-		places, err := fetcher.deps.Store.ReleasesOf(ih.String())
+	for _, ih := range f.deps.Seeder.Inventory.WithBlob(manifest) {
+		hold, ok := f.deps.Seeder.Inventory.Get(ih)
+		places, err := f.deps.Store.ReleasesOf(ih.String())
 		if !ok || err != nil {
 			continue
 		}
 		for _, at := range places {
-			e, revoked, err := fetcher.deps.Catalog.EntryAt(store.EntryAt(at))
+			e, revoked, err := f.deps.Catalog.EntryAt(store.EntryAt(at))
 			if err == nil && revoked == "" && e.Release != nil && string(at.Author)+"/"+e.Release.Repo == name {
 				return Previewed{Author: at.Author, Release: e.Release, Blobs: hold.Map.Blobs}, ctx.Err() == nil
 			}
@@ -173,8 +173,8 @@ func (fetcher *Fetcher) Previewed(ctx context.Context, name string, manifest dig
 const MountedKey = "mounted/"
 
 // MountedBlobs lists the files of these layers. They stay on the disk, whatever becomes of their images.
-func (seeder *Seeder) MountedBlobs() (all []digest.Digest, err error) {
-	err = seeder.deps.Store.Storage().View(func(tx kv.Txn) error {
+func (s *Seeder) MountedBlobs() (all []digest.Digest, err error) {
+	err = s.deps.Store.Storage().View(func(tx kv.Txn) error {
 		for key, b := range tx.Each(MountedKey, "") {
 			all = append(all, digest.Digest(path.Dir(key)))
 			var coming struct{ Index, Info digest.Digest }

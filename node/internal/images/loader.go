@@ -91,22 +91,22 @@ type Loader struct {
 // Load puts an image into the Docker Engine and tells its name there, or its id where it
 // has none. A name that nobody chose goes to it if it is free, or has another release of
 // the same repository.
-func (loader *Loader) Load(ctx context.Context, repo Repo, chosen bool, root image.Descriptor, src Source, l Loading) (string, error) {
+func (l *Loader) Load(ctx context.Context, repo Repo, chosen bool, root image.Descriptor, src Source, loading Loading) (string, error) {
 	if !chosen {
-		l.Yields = func(digests []digest.Digest) bool { return loader.isRelease(ctx, repo, l.Name, digests) }
+		loading.Yields = func(digests []digest.Digest) bool { return l.isRelease(ctx, repo, loading.Name, digests) }
 	}
-	careful, ok := loader.deps.Engine.(GuardedEngine)
+	careful, ok := l.deps.Engine.(GuardedEngine)
 	if !ok {
-		return l.Name, loader.deps.Engine.Load(ctx, root, src, l.Name, l.Platform, l.Progress)
+		return loading.Name, l.deps.Engine.Load(ctx, root, src, loading.Name, loading.Platform, loading.Progress)
 	}
-	id, err := careful.LoadAs(ctx, root, src, l)
-	if err != nil || l.Name == "" {
+	id, err := careful.LoadAs(ctx, root, src, loading)
+	if err != nil || loading.Name == "" {
 		return id, err
 	}
-	if err := loader.recordLoaded(repo, l.Name, id, root.Digest); err != nil {
-		loader.Log.Warn("the next release may not get this name in the Docker Engine", "name", l.Name, "err", err)
+	if err := l.recordLoaded(repo, loading.Name, id, root.Digest); err != nil {
+		l.Log.Warn("the next release may not get this name in the Docker Engine", "name", loading.Name, "err", err)
 	}
-	return l.Name, nil
+	return loading.Name, nil
 }
 
 // loadedKey begins the records of what has which name in the Docker Engine: its id there,
@@ -118,17 +118,17 @@ const loadedKey = "loaded/"
 // and the digest of the manifest or index.
 const loadedRootKey = "loaded-root/"
 
-func (loader *Loader) recordLoaded(repo Repo, name, id string, root digest.Digest) error {
-	return loader.deps.Store.Storage().Update(func(tx kv.Txn) error {
+func (l *Loader) recordLoaded(repo Repo, name, id string, root digest.Digest) error {
+	return l.deps.Store.Storage().Update(func(tx kv.Txn) error {
 		return errors.Join(tx.Set(loadedKey+name, []byte(id+" "+repo.String())), tx.Set(loadedRootKey+name, []byte(id+" "+root.String())))
 	})
 }
 
 // isRelease tells whether one of the digests, of a root, a manifest or a config, is that of
 // a release of a repository.
-func (loader *Loader) isRelease(ctx context.Context, repo Repo, name string, digests []digest.Digest) bool {
+func (l *Loader) isRelease(ctx context.Context, repo Repo, name string, digests []digest.Digest) bool {
 	var noted string
-	err := loader.deps.Store.Storage().View(func(tx kv.Txn) error {
+	err := l.deps.Store.Storage().View(func(tx kv.Txn) error {
 		b, err := tx.Get(loadedKey + name)
 		noted = string(b)
 		return err
@@ -137,15 +137,15 @@ func (loader *Loader) isRelease(ctx context.Context, repo Repo, name string, dig
 		return true
 	}
 	for _, d := range digests {
-		if loader.isShared(repo, string(d)) {
+		if l.isShared(repo, string(d)) {
 			return true
 		}
-		at, err := loader.deps.Store.ReleasesOfDigest(d)
-		if err == nil && loader.anyOfRepo(ctx, repo, at) {
+		at, err := l.deps.Store.ReleasesOfDigest(d)
+		if err == nil && l.anyOfRepo(ctx, repo, at) {
 			return true
 		}
-		for _, ih := range loader.deps.Seeder.Inventory.WithBlob(d) {
-			if at, err := loader.deps.Store.ReleasesOf(ih.String()); err == nil && loader.anyOfRepo(ctx, repo, at) || loader.isShared(repo, ih.String()) {
+		for _, ih := range l.deps.Seeder.Inventory.WithBlob(d) {
+			if at, err := l.deps.Store.ReleasesOf(ih.String()); err == nil && l.anyOfRepo(ctx, repo, at) || l.isShared(repo, ih.String()) {
 				return true
 			}
 		}
@@ -154,17 +154,17 @@ func (loader *Loader) isRelease(ctx context.Context, repo Repo, name string, dig
 }
 
 // isShared tells whether an image is known to have been in a repository of another registry.
-func (loader *Loader) isShared(repo Repo, image string) bool {
-	all, _, err := loader.deps.Catalog.Shares.Of(image)
+func (l *Loader) isShared(repo Repo, image string) bool {
+	all, _, err := l.deps.Catalog.Shares.Of(image)
 	return err == nil && slices.ContainsFunc(all, func(s authorlog.Sharer) bool { return s.Registry == string(repo.Author) && s.Repo == repo.Name })
 }
 
-func (loader *Loader) anyOfRepo(ctx context.Context, repo Repo, places []store.ReleaseAt) bool {
+func (l *Loader) anyOfRepo(ctx context.Context, repo Repo, places []store.ReleaseAt) bool {
 	return slices.ContainsFunc(places, func(at store.ReleaseAt) bool {
 		if at.Author != repo.Author {
 			return false
 		}
-		rec, err := loader.deps.Catalog.RecordAt(ctx, at)
+		rec, err := l.deps.Catalog.RecordAt(ctx, at)
 		return err == nil && rec.Repo == repo.Name
 	})
 }

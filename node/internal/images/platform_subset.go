@@ -74,29 +74,29 @@ func subsetOf(rec store.Held, m image.TorrentMap, all []platformManifest, manife
 }
 
 // SignedMap is the torrent map that an author signed, also of an image that is here in part.
-func (hold *LocalImage) SignedMap() image.TorrentMap {
-	if hold.Subset != nil {
-		return hold.Subset.FullMap
+func (li *LocalImage) SignedMap() image.TorrentMap {
+	if li.Subset != nil {
+		return li.Subset.FullMap
 	}
-	return hold.Map
+	return li.Map
 }
 
 // hasManifest reports whether a manifest is here with its layers.
-func (hold *LocalImage) hasManifest(manifest digest.Digest) bool {
-	return hold.Subset == nil || slices.Contains(hold.Subset.manifests, manifest)
+func (li *LocalImage) hasManifest(manifest digest.Digest) bool {
+	return li.Subset == nil || slices.Contains(li.Subset.manifests, manifest)
 }
 
 // FillLocalStatus notes whether an image is here, or which platforms of it are.
-func (seeder *Seeder) FillLocalStatus(ih metainfo.Infohash, f *authorlog.Found) {
-	hold, ok := seeder.Inventory.Get(ih)
+func (s *Seeder) FillLocalStatus(ih metainfo.Infohash, f *authorlog.Found) {
+	hold, ok := s.Inventory.Get(ih)
 	if f.Local = ok && hold.Subset == nil; ok && hold.Subset != nil {
 		f.LocalPlatforms = hold.Subset.Platforms
 	}
 }
 
 // HasPlatform reports whether an image is here for a platform, as a fetch for that would find it.
-func (seeder *Seeder) HasPlatform(ctx context.Context, ih metainfo.Infohash, platform string) bool {
-	hold, ok := seeder.Inventory.Get(ih)
+func (s *Seeder) HasPlatform(ctx context.Context, ih metainfo.Infohash, platform string) bool {
+	hold, ok := s.Inventory.Get(ih)
 	if !ok || hold.Subset == nil {
 		return ok
 	}
@@ -104,62 +104,62 @@ func (seeder *Seeder) HasPlatform(ctx context.Context, ih metainfo.Infohash, pla
 	if err != nil || pick == nil {
 		return false
 	}
-	d, err := pick(ctx, RootOf(hold.Map), seeder.ReadDocument)
+	d, err := pick(ctx, RootOf(hold.Map), s.ReadDocument)
 	return err == nil && hold.hasManifest(d)
 }
 
 // IsSubsetIntact reports whether an image that is held in part lost nothing of that. Else it is to be
 // fetched again.
-func (seeder *Seeder) IsSubsetIntact(ctx context.Context, ih metainfo.Infohash) bool {
-	hold, ok := seeder.Inventory.Get(ih)
+func (s *Seeder) IsSubsetIntact(ctx context.Context, ih metainfo.Infohash) bool {
+	hold, ok := s.Inventory.Get(ih)
 	if !ok {
 		return false
 	}
-	seeder.verifySuspects(ctx, hold.Map.Blobs)
-	return seeder.checkBlobsExist(hold.Map.Blobs) == nil
+	s.verifySuspects(ctx, hold.Map.Blobs)
+	return s.checkBlobsExist(hold.Map.Blobs) == nil
 }
 
 // registerPlatform adds a manifest to what is held of an accepted image. Its files and their torrents are
 // here, and stay until then.
-func (seeder *Seeder) registerPlatform(m image.TorrentMap, mapDigest digest.Digest, all []platformManifest, manifest digest.Digest) (*LocalImage, error) {
-	seeder.subsetMu.Lock()
-	defer seeder.subsetMu.Unlock()
+func (s *Seeder) registerPlatform(m image.TorrentMap, mapDigest digest.Digest, all []platformManifest, manifest digest.Digest) (*LocalImage, error) {
+	s.subsetMu.Lock()
+	defer s.subsetMu.Unlock()
 	ih, err := metainfo.ParseInfohash(m.Infohash)
 	if err != nil {
 		return nil, err
 	}
 	manifests := []digest.Digest{manifest}
-	if old, here := seeder.Inventory.Get(ih); here {
+	if old, here := s.Inventory.Get(ih); here {
 		if old.hasManifest(manifest) {
-			seeder.UseLocal(ih)
+			s.UseLocal(ih)
 			return old, nil
 		}
 		manifests = append(manifests, old.Subset.manifests...)
 	}
-	rec := store.Held{Infohash: m.Infohash, Root: RootOf(m), Map: mapDigest, Size: m.Size, Added: seeder.deps.Clock.Now().UTC()}
+	rec := store.Held{Infohash: m.Infohash, Root: RootOf(m), Map: mapDigest, Size: m.Size, Added: s.deps.Clock.Now().UTC()}
 	hold := subsetOf(rec, m, all, manifests)
 	b := peers.Encode(subsetRecord{Held: rec, Manifests: manifests})
-	if err := seeder.deps.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(subsetKey+m.Infohash, b) }); err != nil {
+	if err := s.deps.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(subsetKey+m.Infohash, b) }); err != nil {
 		return nil, fmt.Errorf("recording a part of the image: %w", errdefs.SpaceError(err))
 	}
-	seeder.Inventory.Add(ih, hold)
-	seeder.UseLocal(ih)
-	seeder.clearRemoved(m.Infohash)
+	s.Inventory.Add(ih, hold)
+	s.UseLocal(ih)
+	s.clearRemoved(m.Infohash)
 	return hold, nil
 }
 
 // localSubset finds an image of which a manifest is held with all that belongs to it. What was lost
 // of that is to be fetched again.
-func (seeder *Seeder) localSubset(ctx context.Context, ih metainfo.Infohash, manifest digest.Digest) (*LocalImage, bool) {
-	hold, ok := seeder.Inventory.Get(ih)
+func (s *Seeder) localSubset(ctx context.Context, ih metainfo.Infohash, manifest digest.Digest) (*LocalImage, bool) {
+	hold, ok := s.Inventory.Get(ih)
 	if !ok || hold.Subset == nil || !hold.hasManifest(manifest) {
 		return nil, false
 	}
-	seeder.UseLocal(ih)
+	s.UseLocal(ih)
 	needed := filterBlobs(hold.Subset.FullMap, hold.Subset.platformManifests, []digest.Digest{manifest})
-	seeder.verifySuspects(ctx, needed)
-	if err := seeder.checkBlobsExist(needed); err != nil {
-		seeder.log.Warn("a part of an image was lost", "infohash", ih, "err", err)
+	s.verifySuspects(ctx, needed)
+	if err := s.checkBlobsExist(needed); err != nil {
+		s.log.Warn("a part of an image was lost", "infohash", ih, "err", err)
 		return nil, false
 	}
 	return hold, true
@@ -167,12 +167,12 @@ func (seeder *Seeder) localSubset(ctx context.Context, ih metainfo.Infohash, man
 
 // loadSubsets reads back, at the start, of which images there are parts. Manifests that lost a file
 // are passed over: they can be fetched again.
-func (seeder *Seeder) loadSubsets() error {
+func (s *Seeder) loadSubsets() error {
 	var stale []string
-	err := seeder.deps.Store.Storage().View(func(tx kv.Txn) error {
+	err := s.deps.Store.Storage().View(func(tx kv.Txn) error {
 		for key, b := range tx.Each(subsetKey, "") {
-			if err := seeder.loadSubset(b); err != nil {
-				seeder.log.Warn("files are missing from an image that is partly here", "infohash", key, "err", err)
+			if err := s.loadSubset(b); err != nil {
+				s.log.Warn("files are missing from an image that is partly here", "infohash", key, "err", err)
 				stale = append(stale, subsetKey+key)
 			}
 		}
@@ -181,15 +181,15 @@ func (seeder *Seeder) loadSubsets() error {
 	if err != nil {
 		return err
 	}
-	return deleteKeys(seeder.deps.Store.Storage(), stale)
+	return deleteKeys(s.deps.Store.Storage(), stale)
 }
 
-func (seeder *Seeder) loadSubset(b []byte) error {
+func (s *Seeder) loadSubset(b []byte) error {
 	rec, err := decodeSubset(b)
 	if err != nil {
 		return err
 	}
-	hold, err := seeder.readSubset(rec)
+	hold, err := s.readSubset(rec)
 	if err != nil {
 		return err
 	}
@@ -197,26 +197,26 @@ func (seeder *Seeder) loadSubset(b []byte) error {
 	if err != nil {
 		return err
 	}
-	seeder.Inventory.Add(ih, hold) // unless it is held whole: a crash came before this was forgotten
-	if at := seeder.LastAccess(rec.Held.Root.Digest, rec.Held.Added); at.After(rec.Held.Added) {
-		seeder.Inventory.Use(ih, at)
+	s.Inventory.Add(ih, hold) // unless it is held whole: a crash came before this was forgotten
+	if at := s.LastAccess(rec.Held.Root.Digest, rec.Held.Added); at.After(rec.Held.Added) {
+		s.Inventory.Use(ih, at)
 	}
 	return nil
 }
 
 // readSubset finds what is here of an image, by its documents.
-func (seeder *Seeder) readSubset(rec subsetRecord) (*LocalImage, error) {
-	m, err := seeder.ReadMap(rec.Held.Map)
+func (s *Seeder) readSubset(rec subsetRecord) (*LocalImage, error) {
+	m, err := s.ReadMap(rec.Held.Map)
 	if err != nil {
 		return nil, fmt.Errorf("reading its torrent map: %w", err)
 	}
-	all, err := platformManifests(context.Background(), RootOf(m), seeder.ReadDocument)
+	all, err := platformManifests(context.Background(), RootOf(m), s.ReadDocument)
 	if err != nil {
 		return nil, err
 	}
 	var whole []digest.Digest
 	for _, manifest := range rec.Manifests {
-		if err = seeder.checkBlobsExist(filterBlobs(m, all, []digest.Digest{manifest})); err == nil {
+		if err = s.checkBlobsExist(filterBlobs(m, all, []digest.Digest{manifest})); err == nil {
 			whole = append(whole, manifest)
 		}
 	}
@@ -227,9 +227,9 @@ func (seeder *Seeder) readSubset(rec subsetRecord) (*LocalImage, error) {
 }
 
 // DeleteRecord removes the record of an image that was held.
-func (seeder *Seeder) DeleteRecord(hold *LocalImage) error {
+func (s *Seeder) DeleteRecord(hold *LocalImage) error {
 	if hold.Subset == nil {
-		return seeder.deps.Store.DeleteHeld(hold.Record.Infohash)
+		return s.deps.Store.DeleteHeld(hold.Record.Infohash)
 	}
-	return deleteKeys(seeder.deps.Store.Storage(), []string{subsetKey + hold.Record.Infohash})
+	return deleteKeys(s.deps.Store.Storage(), []string{subsetKey + hold.Record.Infohash})
 }

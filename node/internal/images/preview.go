@@ -176,14 +176,14 @@ func (s *preview) has(name string, d digest.Digest) bool {
 type previewTask struct{ result *preview }
 
 // preview waits with others for the documents of a release. Where they are here, nobody is asked.
-func (fetcher *Fetcher) preview(ctx context.Context, t authorlog.Target, c *Candidate) (*preview, error) {
-	if s, err := fetcher.readPreview(ctx, t, c); err == nil {
-		return fetcher.previews.add(s), nil
+func (f *Fetcher) preview(ctx context.Context, t authorlog.Target, c *Candidate) (*preview, error) {
+	if s, err := f.readPreview(ctx, t, c); err == nil {
+		return f.previews.add(s), nil
 	}
-	task, leave, err := fetcher.previewTasks.Join(c.Release.Infohash+"/"+string(c.Author),
+	task, leave, err := f.previewTasks.Join(c.Release.Infohash+"/"+string(c.Author),
 		func() *previewTask { return &previewTask{} },
 		func(ctx context.Context, task *transfers.Task[*previewTask]) (err error) {
-			task.Value.result, err = fetcher.fetchDocuments(ctx, t, c)
+			task.Value.result, err = f.fetchDocuments(ctx, t, c)
 			return err
 		})
 	if err != nil {
@@ -195,23 +195,23 @@ func (fetcher *Fetcher) preview(ctx context.Context, t authorlog.Target, c *Cand
 		if task.Err != nil {
 			return nil, task.Err
 		}
-		return fetcher.previews.add(task.Value.result), nil
+		return f.previews.add(task.Value.result), nil
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}
 }
 
 // fetchDocuments fetches the documents of a release.
-func (fetcher *Fetcher) fetchDocuments(ctx context.Context, t authorlog.Target, c *Candidate) (s *preview, err error) {
-	defer fetcher.deps.Blobs.Lease()()
-	stall, ctx := transfers.NewStall(ctx, fetcher.deps.Transfers.PullConfig.Patience, errdefs.ErrTimeout)
+func (f *Fetcher) fetchDocuments(ctx context.Context, t authorlog.Target, c *Candidate) (s *preview, err error) {
+	defer f.deps.Blobs.Lease()()
+	stall, ctx := transfers.NewStall(ctx, f.deps.Transfers.PullConfig.Patience, errdefs.ErrTimeout)
 	defer stall.Cancel(nil)
-	stall.PauseWhile(fetcher.deps.Pause.Active)
+	stall.PauseWhile(f.deps.Pause.Active)
 	ih, err := infohashOf(c.Release)
 	if err != nil {
 		return nil, err
 	}
-	err = fetcher.download(ctx, t, c, ih, transfers.OnAdvance(stall.Progressed), func(ctx context.Context, dl *download) error {
+	err = f.download(ctx, t, c, ih, transfers.OnAdvance(stall.Progressed), func(ctx context.Context, dl *download) error {
 		m, _, err := dl.fetchMetadata(ctx, c)
 		if err != nil {
 			return err
@@ -219,7 +219,7 @@ func (fetcher *Fetcher) fetchDocuments(ctx context.Context, t authorlog.Target, 
 		if err := dl.fetchDocuments(ctx, c, m); err != nil {
 			return err
 		}
-		if s, err = fetcher.readPreview(ctx, t, c); err == nil {
+		if s, err = f.readPreview(ctx, t, c); err == nil {
 			c.holders = dl.holders.List()
 		}
 		return err
@@ -231,15 +231,15 @@ func (fetcher *Fetcher) fetchDocuments(ctx context.Context, t authorlog.Target, 
 }
 
 // readPreview reads an image whose documents are here, with the author's log up to its release.
-func (fetcher *Fetcher) readPreview(ctx context.Context, t authorlog.Target, c *Candidate) (*preview, error) {
-	if head, err := fetcher.deps.Ledger.Head(c.Author); err != nil || head.Size < c.size {
+func (f *Fetcher) readPreview(ctx context.Context, t authorlog.Target, c *Candidate) (*preview, error) {
+	if head, err := f.deps.Ledger.Head(c.Author); err != nil || head.Size < c.size {
 		return nil, errors.Join(err, errdefs.ErrNotFound)
 	}
-	m, err := fetcher.deps.Seeder.ReadMap(c.Release.Torrents.Digest)
+	m, err := f.deps.Seeder.ReadMap(c.Release.Torrents.Digest)
 	if err != nil {
 		return nil, err
 	}
-	img, err := image.Walk(ctx, c.root(), fetcher.deps.Seeder.ReadDocument)
+	img, err := image.Walk(ctx, c.root(), f.deps.Seeder.ReadDocument)
 	if err != nil {
 		return nil, err
 	}
@@ -254,11 +254,11 @@ func (fetcher *Fetcher) readPreview(ctx context.Context, t authorlog.Target, c *
 		if b.Role == image.RoleLayer {
 			continue
 		}
-		if _, err := fetcher.deps.Blobs.Use(b.Digest); err != nil {
+		if _, err := f.deps.Blobs.Use(b.Digest); err != nil {
 			return nil, err
 		}
 		s.documents[b.Digest] = b.Size
 	}
-	s.platforms, err = platformManifests(ctx, c.root(), fetcher.deps.Seeder.ReadDocument)
+	s.platforms, err = platformManifests(ctx, c.root(), f.deps.Seeder.ReadDocument)
 	return s, err
 }

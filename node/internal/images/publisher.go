@@ -47,6 +47,6 @@ func NewPublisher(deps PublisherDeps, log *slog.Logger) *Publisher {
 }
 
 // Import reads an image into the blob store, from a source as in a PublishRequest. Only a lease keeps it there.
-func (publisher *Publisher) Import(ctx context.Context, source string, insecure bool, report func(transfers.Progress)) (image.Descriptor, error) {
-	return publisher.importImage(ctx, PublishRequest{Source: source, Insecure: insecure}, report)
+func (p *Publisher) Import(ctx context.Context, source string, insecure bool, report func(transfers.Progress)) (image.Descriptor, error) {
+	return p.importImage(ctx, PublishRequest{Source: source, Insecure: insecure}, report)
 }

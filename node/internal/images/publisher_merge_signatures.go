@@ -14,14 +14,14 @@ import (
 // mergeTags adds manifests under tags to others. cosign has the signatures of an image as the
 // layers of one manifest, each with its annotations: where two sources have other ones, the
 // layers of both are in it.
-func (publisher *Publisher) mergeTags(ctx context.Context, have, more []Tagged) ([]Tagged, error) {
+func (p *Publisher) mergeTags(ctx context.Context, have, more []Tagged) ([]Tagged, error) {
 	for _, t := range more {
 		i := slices.IndexFunc(have, func(h Tagged) bool { return h.Tag == t.Tag })
 		if i < 0 {
 			have = append(have, t)
 			continue
 		}
-		joined, err := publisher.mergeManifests(ctx, have[i].Root, t.Root)
+		joined, err := p.mergeManifests(ctx, have[i].Root, t.Root)
 		if err != nil {
 			return have, fmt.Errorf("joining what is at %s: %w", t.Tag, err)
 		}
@@ -31,12 +31,12 @@ func (publisher *Publisher) mergeTags(ctx context.Context, have, more []Tagged) 
 }
 
 // mergeManifests gives a manifest with the layers of two. What does not read is left out.
-func (publisher *Publisher) mergeManifests(ctx context.Context, a, b image.Descriptor) (image.Descriptor, error) {
+func (p *Publisher) mergeManifests(ctx context.Context, a, b image.Descriptor) (image.Descriptor, error) {
 	if a.Digest == b.Digest {
 		return a, nil
 	}
-	first, ferr := publisher.readSignatureManifest(a)
-	second, serr := publisher.readSignatureManifest(b)
+	first, ferr := p.readSignatureManifest(a)
+	second, serr := p.readSignatureManifest(b)
 	switch {
 	case serr != nil:
 		return a, nil //nolint:nilerr // it is no manifest of signatures
@@ -53,12 +53,12 @@ func (publisher *Publisher) mergeManifests(ctx context.Context, a, b image.Descr
 	if len(first.Layers) == n {
 		return a, nil
 	}
-	config, err := publisher.putJSON(ctx, first.Config.MediaType, first.config)
+	config, err := p.putJSON(ctx, first.Config.MediaType, first.config)
 	if err != nil {
 		return a, err
 	}
 	first.Config = config
-	return publisher.putJSON(ctx, a.MediaType, first.Manifest)
+	return p.putJSON(ctx, a.MediaType, first.Manifest)
 }
 
 // signatureManifest is one whose layers are signatures.
@@ -67,8 +67,8 @@ type signatureManifest struct {
 	config ocispec.Image
 }
 
-func (publisher *Publisher) readSignatureManifest(d image.Descriptor) (m signatureManifest, err error) {
-	b, err := publisher.deps.Seeder.ReadBlob(d.Digest, image.MaxManifest)
+func (p *Publisher) readSignatureManifest(d image.Descriptor) (m signatureManifest, err error) {
+	b, err := p.deps.Seeder.ReadBlob(d.Digest, image.MaxManifest)
 	if err != nil {
 		return m, err
 	}
@@ -78,7 +78,7 @@ func (publisher *Publisher) readSignatureManifest(d image.Descriptor) (m signatu
 	if err := json.Unmarshal(b, &m.Manifest); err != nil {
 		return m, err
 	}
-	if b, err = publisher.deps.Seeder.ReadBlob(m.Config.Digest, image.MaxManifest); err != nil {
+	if b, err = p.deps.Seeder.ReadBlob(m.Config.Digest, image.MaxManifest); err != nil {
 		return m, err
 	}
 	if err := json.Unmarshal(b, &m.config); err != nil {
@@ -99,11 +99,11 @@ func sameLayer(a, b image.Descriptor) bool {
 	return a.Digest == b.Digest && a.Annotations[signature] == b.Annotations[signature]
 }
 
-func (publisher *Publisher) putJSON(ctx context.Context, mediaType string, v any) (image.Descriptor, error) {
+func (p *Publisher) putJSON(ctx context.Context, mediaType string, v any) (image.Descriptor, error) {
 	b, err := json.Marshal(v)
 	if err != nil {
 		return image.Descriptor{}, err
 	}
-	d, err := publisher.deps.Seeder.PutBytes(ctx, b)
+	d, err := p.deps.Seeder.PutBytes(ctx, b)
 	return image.Descriptor{MediaType: mediaType, Digest: d, Size: int64(len(b))}, err
 }

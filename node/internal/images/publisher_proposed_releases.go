@@ -33,20 +33,20 @@ func DecodeProposed(b []byte) (p ProposedRelease, err error) {
 }
 
 // RetainProposed keeps the content of a release, or of an image to share, until it is signed.
-func (publisher *Publisher) RetainProposed(root, torrents digest.Digest) error {
-	return publisher.deps.Store.Storage().Update(func(tx kv.Txn) error {
-		return tx.Set(proposedKey+root.String(), peers.Encode(ProposedRelease{Root: root, Map: torrents, At: publisher.deps.Clock.Now().UTC()}))
+func (p *Publisher) RetainProposed(root, torrents digest.Digest) error {
+	return p.deps.Store.Storage().Update(func(tx kv.Txn) error {
+		return tx.Set(proposedKey+root.String(), peers.Encode(ProposedRelease{Root: root, Map: torrents, At: p.deps.Clock.Now().UTC()}))
 	})
 }
 
 // Proposed are the releases that wait to be signed. Those that waited for too long
 // are forgotten.
-func (publisher *Publisher) Proposed() (all []ProposedRelease, err error) {
+func (p *Publisher) Proposed() (all []ProposedRelease, err error) {
 	var old []string
-	err = publisher.deps.Store.Storage().View(func(tx kv.Txn) error {
+	err = p.deps.Store.Storage().View(func(tx kv.Txn) error {
 		for key, b := range tx.Each(proposedKey, "") {
-			if p, err := DecodeProposed(b); err == nil && publisher.deps.Clock.SafeNow().Sub(p.At) < proposalTTL {
-				all = append(all, p)
+			if proposed, err := DecodeProposed(b); err == nil && p.deps.Clock.SafeNow().Sub(proposed.At) < proposalTTL {
+				all = append(all, proposed)
 			} else {
 				old = append(old, proposedKey+key)
 			}
@@ -56,7 +56,7 @@ func (publisher *Publisher) Proposed() (all []ProposedRelease, err error) {
 	if err != nil || len(old) == 0 {
 		return all, err
 	}
-	return all, publisher.deps.Store.Storage().Update(func(tx kv.Txn) error {
+	return all, p.deps.Store.Storage().Update(func(tx kv.Txn) error {
 		var errs []error
 		for _, key := range old {
 			errs = append(errs, tx.Delete(key))

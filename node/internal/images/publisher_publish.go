@@ -26,68 +26,68 @@ const EngineTransport = "docker-daemon"
 
 // Publish imports an image, derives its torrents, releases it in this node's log
 // and announces it. When it returns without error the release is durable.
-func (publisher *Publisher) Publish(ctx context.Context, req PublishRequest, report func(transfers.Progress)) (Published, error) {
+func (p *Publisher) Publish(ctx context.Context, req PublishRequest, report func(transfers.Progress)) (Published, error) {
 	report = transfers.Reporter(report)
-	ref, err := publisher.ownRef(req.As)
+	ref, err := p.ownRef(req.As)
 	if err != nil {
 		return Published{}, err
 	}
 	if err := checkReadme(req); err != nil {
 		return Published{}, err
 	}
-	if publisher.deps.Me.Restored.Unsure() { // else it is asked when the release is signed
-		if err := publisher.checkCanSign(ctx); err != nil {
+	if p.deps.Me.Restored.Unsure() { // else it is asked when the release is signed
+		if err := p.checkCanSign(ctx); err != nil {
 			return Published{}, fmt.Errorf("signing the release: nothing was read yet: %w", err)
 		}
 	}
-	defer publisher.deps.Blobs.Lease()() // what comes stays until it is held
+	defer p.deps.Blobs.Lease()() // what comes stays until it is held
 	brought := newImportedReferrers(&req)
-	root, err := publisher.importImage(ctx, req, report)
+	root, err := p.importImage(ctx, req, report)
 	if err != nil {
 		return Published{}, fmt.Errorf("importing %s: %w", req.Source, errdefs.SpaceError(err))
 	}
-	img, err := image.Walk(ctx, root, publisher.deps.Seeder.ReadDocument)
+	img, err := image.Walk(ctx, root, p.deps.Seeder.ReadDocument)
 	if err != nil {
 		return Published{}, fmt.Errorf("reading the image: %w", err)
 	}
-	if err := image.CheckLayers(ctx, root, publisher.deps.Seeder.ReadDocument); err != nil {
+	if err := image.CheckLayers(ctx, root, p.deps.Seeder.ReadDocument); err != nil {
 		return Published{}, err
 	}
-	if err := cmp.Or(publisher.checkNotBlocked(ref.Repo, root.Digest), publisher.deps.Seeder.CheckLeak(ctx, root.Digest, req.FromPrivate)); err != nil {
+	if err := cmp.Or(p.checkNotBlocked(ref.Repo, root.Digest), p.deps.Seeder.CheckLeak(ctx, root.Digest, req.FromPrivate)); err != nil {
 		return Published{}, err
 	}
-	toUpdate, stop := publisher.startCostEstimate(ctx, ref, img)
+	toUpdate, stop := p.startCostEstimate(ctx, ref, img)
 	defer stop()
-	indexing := publisher.startIndexing(ctx, img)
-	d, mapDigest, err := publisher.deriveTorrents(ctx, img, report)
+	indexing := p.startIndexing(ctx, img)
+	d, mapDigest, err := p.deriveTorrents(ctx, img, report)
 	indexes := indexing(report)
 	if err != nil {
 		return Published{}, err
 	}
 	if req.Propose {
-		if err := publisher.RetainProposed(root.Digest, mapDigest); err != nil {
+		if err := p.RetainProposed(root.Digest, mapDigest); err != nil {
 			return Published{}, errdefs.SpaceError(err)
 		}
-		return publisher.proposeRelease(ctx, ref, releaseOf(req, ref, img, d, mapDigest, publisher.deps.Clock.Now()))
+		return p.proposeRelease(ctx, ref, releaseOf(req, ref, img, d, mapDigest, p.deps.Clock.Now()))
 	}
 	if indexes != nil { // who hears of the release finds them
-		if _, err := publisher.deps.Documents.Sign(ctx, IndexesKind, root.Digest, ref.Repo+":"+ref.Tag, indexes); err != nil {
+		if _, err := p.deps.Documents.Sign(ctx, IndexesKind, root.Digest, ref.Repo+":"+ref.Tag, indexes); err != nil {
 			return Published{}, fmt.Errorf("signing the release: %w", errdefs.SpaceError(err))
 		}
 	}
 	var announcing sync.WaitGroup
 	defer announcing.Wait()
-	said, err := publisher.sign(ctx, req, ref, img, d, mapDigest, brought, &announcing)
+	said, err := p.sign(ctx, req, ref, img, d, mapDigest, brought, &announcing)
 	if err != nil {
 		return Published{}, err
 	}
 	report(transfers.Progress{Step: "announce", Item: d.Infohash.String()})
-	publisher.deps.Seeder.Announce(ctx, d.Infohash, d.Map, said.proved)
+	p.deps.Seeder.Announce(ctx, d.Infohash, d.Map, said.proved)
 	return Published{
 		Ref:    ref.String(),
 		Digest: root.Digest.String(),
-		Author: string(publisher.deps.Me.ID),
-		Magnet: publisher.deps.Seeder.LinkTo(d.Infohash, publisher.deps.Me.ID, ref.Repo+":"+ref.Tag, d.Map.Size).String(),
+		Author: string(p.deps.Me.ID),
+		Magnet: p.deps.Seeder.LinkTo(d.Infohash, p.deps.Me.ID, ref.Repo+":"+ref.Tag, d.Map.Size).String(),
 		Size:   d.Map.Size,
 		Layers: img.Layers(),
 		Beside: Beside{Foreign: len(img.Foreign), Referrers: said.referrers},
@@ -97,21 +97,21 @@ func (publisher *Publisher) Publish(ctx context.Context, req PublishRequest, rep
 }
 
 // checkCanSign wants restored data to be as long as the author's log is by now.
-func (publisher *Publisher) checkCanSign(ctx context.Context) error {
-	publisher.deps.Signer.AppendMu.Lock()
-	defer publisher.deps.Signer.AppendMu.Unlock()
-	return publisher.deps.Signer.EnsureReady(ctx)
+func (p *Publisher) checkCanSign(ctx context.Context) error {
+	p.deps.Signer.AppendMu.Lock()
+	defer p.deps.Signer.AppendMu.Unlock()
+	return p.deps.Signer.EnsureReady(ctx)
 }
 
 // startCostEstimate finds out what an update to an image costs, while that is hashed, signed and announced.
 // Who wants to be told then waits a quarter as long again, or a second.
-func (publisher *Publisher) startCostEstimate(ctx context.Context, ref image.Ref, img *image.Image) (told func() int64, stop func()) {
-	began, before := time.Now(), publisher.deps.Clock.Now()
+func (p *Publisher) startCostEstimate(ctx context.Context, ref image.Ref, img *image.Image) (told func() int64, stop func()) {
+	began, before := time.Now(), p.deps.Clock.Now()
 	ctx, cancel := context.WithCancel(ctx)
 	n, done := int64(0), make(chan struct{})
 	go func() {
 		defer close(done)
-		n = publisher.deps.Updater.Cost(ctx, publisher.deps.Me.ID, ref.Repo, ref.Tag, img, before)
+		n = p.deps.Updater.Cost(ctx, p.deps.Me.ID, ref.Repo, ref.Tag, img, before)
 	}()
 	stop = func() {
 		cancel()
@@ -126,18 +126,18 @@ func (publisher *Publisher) startCostEstimate(ctx context.Context, ref image.Ref
 }
 
 // deriveTorrents makes and records the torrents of an image, and gives the digest of their map.
-func (publisher *Publisher) deriveTorrents(ctx context.Context, img *image.Image, report func(transfers.Progress)) (*DerivedTorrents, digest.Digest, error) {
-	d, err := publisher.deps.Seeder.DeriveTorrents(ctx, img, nil, func(done, total int64) {
+func (p *Publisher) deriveTorrents(ctx context.Context, img *image.Image, report func(transfers.Progress)) (*DerivedTorrents, digest.Digest, error) {
+	d, err := p.deps.Seeder.DeriveTorrents(ctx, img, nil, func(done, total int64) {
 		report(transfers.Progress{Step: "hash", Item: img.Root.Digest.String(), Done: done, Total: total})
 	})
 	if err != nil {
 		return nil, "", fmt.Errorf("deriving torrents: %w", err)
 	}
-	mapDigest, err := publisher.deps.Seeder.PutBytes(ctx, d.MapBytes)
+	mapDigest, err := p.deps.Seeder.PutBytes(ctx, d.MapBytes)
 	if err != nil {
 		return nil, "", fmt.Errorf("storing the torrent map: %w", err)
 	}
-	return d, mapDigest, errdefs.SpaceError(publisher.deps.Seeder.RecordTorrent(d))
+	return d, mapDigest, errdefs.SpaceError(p.deps.Seeder.RecordTorrent(d))
 }
 
 // signResult is what the log says now.
@@ -149,30 +149,30 @@ type signResult struct {
 }
 
 // sign releases an image, after what refers to it, and holds it.
-func (publisher *Publisher) sign(ctx context.Context, req PublishRequest, ref image.Ref, img *image.Image, d *DerivedTorrents, mapDigest digest.Digest, brought *importedReferrers, announcing *sync.WaitGroup) (s signResult, err error) {
-	publisher.referrersMu.Lock()
-	defer publisher.referrersMu.Unlock()
-	if publisher.deps.Pushed != nil {
-		if s.referrers, err = publisher.releaseAttached(ctx, ref, referrerSources{req.Pushed, brought}, documentsOf(img), announcing); err != nil {
+func (p *Publisher) sign(ctx context.Context, req PublishRequest, ref image.Ref, img *image.Image, d *DerivedTorrents, mapDigest digest.Digest, brought *importedReferrers, announcing *sync.WaitGroup) (s signResult, err error) {
+	p.referrersMu.Lock()
+	defer p.referrersMu.Unlock()
+	if p.deps.Pushed != nil {
+		if s.referrers, err = p.releaseAttached(ctx, ref, referrerSources{req.Pushed, brought}, documentsOf(img), announcing); err != nil {
 			return s, err
 		}
 	}
-	if s.readme, err = publisher.signReadme(ctx, req, ref, img.Root.Digest); err != nil { // who hears of the release finds it
+	if s.readme, err = p.signReadme(ctx, req, ref, img.Root.Digest); err != nil { // who hears of the release finds it
 		return s, fmt.Errorf("signing the README: %w", err)
 	}
-	if s.proved, s.existed, err = publisher.release(ctx, ref, releaseOf(req, ref, img, d, mapDigest, publisher.deps.Clock.Now())); err != nil {
+	if s.proved, s.existed, err = p.release(ctx, ref, releaseOf(req, ref, img, d, mapDigest, p.deps.Clock.Now())); err != nil {
 		return s, fmt.Errorf("signing the release: %w", errdefs.SpaceError(err))
 	}
 	// Only now: what nobody signed is not seeded. A crash in between is mended by
 	// holdReleased at the next start.
-	publisher.deps.Seeder.RegisterSigned(ctx, d.Map, mapDigest)
-	publisher.deps.Seeder.RecordName(NamedImage{Author: publisher.deps.Me.ID, Release: &ledger.Release{Repo: ref.Repo, Tag: ref.Tag, Infohash: d.Infohash.String()}})
+	p.deps.Seeder.RegisterSigned(ctx, d.Map, mapDigest)
+	p.deps.Seeder.RecordName(NamedImage{Author: p.deps.Me.ID, Release: &ledger.Release{Repo: ref.Repo, Tag: ref.Tag, Infohash: d.Infohash.String()}})
 	return s, nil
 }
 
 // ownRef parses a name under "me", or under this author's own id. Without either it is under "me".
-func (publisher *Publisher) ownRef(s string) (image.Ref, error) {
-	name := publisher.deps.Catalog.Normalize(s)
+func (p *Publisher) ownRef(s string) (image.Ref, error) {
+	name := p.deps.Catalog.Normalize(s)
 	if name != "" && !strings.Contains(name, "/") {
 		name = authorlog.SelfAuthor + "/" + name
 	}
@@ -186,14 +186,14 @@ func (publisher *Publisher) ownRef(s string) (image.Ref, error) {
 	if ref.Digest != "" {
 		return ref, fmt.Errorf("%w: a release is named by a tag, not by a digest: %s", errdefs.ErrBadRequest, s)
 	}
-	author, err := publisher.deps.Catalog.ResolveAuthor(ref.Author)
+	author, err := p.deps.Catalog.ResolveAuthor(ref.Author)
 	if errors.Is(err, errdefs.ErrNoAlias) {
 		return ref, fmt.Errorf("%w: %w", err, errdefs.ErrOwnName)
 	}
 	if err != nil {
 		return ref, err
 	}
-	if author != publisher.deps.Me.ID {
+	if author != p.deps.Me.ID {
 		return ref, fmt.Errorf("%w: %s", errdefs.ErrNotYours, s)
 	}
 	ref.Author = authorlog.SelfAuthor
@@ -202,9 +202,9 @@ func (publisher *Publisher) ownRef(s string) (image.Ref, error) {
 
 // importImage brings the image into the blob store and picks the platform that
 // was asked for.
-func (publisher *Publisher) importImage(ctx context.Context, req PublishRequest, report func(transfers.Progress)) (image.Descriptor, error) {
-	transport, name := splitSource(req.Source, publisher.deps.Importers)
-	imp, ok := publisher.deps.Importers[transport]
+func (p *Publisher) importImage(ctx context.Context, req PublishRequest, report func(transfers.Progress)) (image.Descriptor, error) {
+	transport, name := splitSource(req.Source, p.deps.Importers)
+	imp, ok := p.deps.Importers[transport]
 	if !ok {
 		return image.Descriptor{}, fmt.Errorf("%w: unknown transport %q", errdefs.ErrBadRequest, transport)
 	}
@@ -214,11 +214,11 @@ func (publisher *Publisher) importImage(ctx context.Context, req PublishRequest,
 	if err != nil || req.Platform == "" {
 		return root, err
 	}
-	p, err := image.ParsePlatform(typed.Word(req.Platform))
+	parsed, err := image.ParsePlatform(typed.Word(req.Platform))
 	if err != nil {
 		return root, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
-	return image.Select(ctx, root, p, publisher.deps.Seeder.ReadDocument)
+	return image.Select(ctx, root, parsed, p.deps.Seeder.ReadDocument)
 }
 
 // splitSource splits "transport:name"; a source without a known transport is the
@@ -269,41 +269,41 @@ func labelOf(img *image.Image, key string) string {
 
 // release appends to this author's log, unless the log's latest word on the tag
 // is the same already, and was not taken back.
-func (publisher *Publisher) release(ctx context.Context, ref image.Ref, r ledger.Release) (p *ledger.Proved, existed bool, err error) {
-	publisher.deps.Signer.AppendMu.Lock()
-	defer publisher.deps.Signer.AppendMu.Unlock()
-	if err := publisher.deps.Signer.EnsureReady(ctx); err != nil {
+func (p *Publisher) release(ctx context.Context, ref image.Ref, r ledger.Release) (proved *ledger.Proved, existed bool, err error) {
+	p.deps.Signer.AppendMu.Lock()
+	defer p.deps.Signer.AppendMu.Unlock()
+	if err := p.deps.Signer.EnsureReady(ctx); err != nil {
 		return nil, false, err
 	}
-	rec, err := publisher.deps.Catalog.Resolve(ctx, publisher.deps.Me.ID, ref.Repo, ref.Tag)
+	rec, err := p.deps.Catalog.Resolve(ctx, p.deps.Me.ID, ref.Repo, ref.Tag)
 	if err == nil && rec.Revoked == "" && rec.Digest == r.Image.Digest {
-		p, err := publisher.deps.Ledger.Prove(ctx, publisher.deps.Me.ID, rec.Index)
+		proved, err := p.deps.Ledger.Prove(ctx, p.deps.Me.ID, rec.Index)
 		if err != nil {
 			return nil, false, err
 		}
-		if said, _, err := p.Verify(); err == nil && said.Release != nil && sameRelease(*said.Release, r) {
-			return p, true, nil
+		if said, _, err := proved.Verify(); err == nil && said.Release != nil && sameRelease(*said.Release, r) {
+			return proved, true, nil
 		}
 	}
 	if err != nil && !errdefs.IsNotFound(err) {
 		return nil, false, err
 	}
-	if err := publisher.deps.Signer.CheckSingleKey(false); err != nil {
+	if err := p.deps.Signer.CheckSingleKey(false); err != nil {
 		return nil, false, err
 	}
-	p, err = publisher.deps.Ledger.AppendRelease(ctx, publisher.deps.Me.ID, publisher.deps.Me.Key, r)
+	proved, err = p.deps.Ledger.AppendRelease(ctx, p.deps.Me.ID, p.deps.Me.Key, r)
 	if err != nil {
 		return nil, false, err
 	}
 	// It is signed now. What the index lacks is read again at the next start.
-	head, err := publisher.deps.Ledger.Head(publisher.deps.Me.ID)
+	head, err := p.deps.Ledger.Head(p.deps.Me.ID)
 	if err == nil {
-		_, err = publisher.deps.Catalog.IndexLog(context.WithoutCancel(ctx), publisher.deps.Me.ID, p.Index, head.Size)
+		_, err = p.deps.Catalog.IndexLog(context.WithoutCancel(ctx), p.deps.Me.ID, proved.Index, head.Size)
 	}
 	if err != nil {
-		publisher.log.Warn("your release is missing from the search index", "entry", p.Index, "err", err)
+		p.log.Warn("your release is missing from the search index", "entry", proved.Index, "err", err)
 	}
-	return p, false, nil
+	return proved, false, nil
 }
 
 // sameRelease tells whether two releases of an image say the same of it.
@@ -314,16 +314,16 @@ func sameRelease(a, b ledger.Release) bool {
 
 // proposeRelease leaves the signing to several people. Nothing is held or
 // announced before they have.
-func (publisher *Publisher) proposeRelease(ctx context.Context, ref image.Ref, r ledger.Release) (Published, error) {
-	publisher.deps.Signer.AppendMu.Lock()
-	defer publisher.deps.Signer.AppendMu.Unlock()
-	said, err := publisher.deps.Signer.Propose(ctx, &r, publisher.deps.Me.Key)
+func (p *Publisher) proposeRelease(ctx context.Context, ref image.Ref, r ledger.Release) (Published, error) {
+	p.deps.Signer.AppendMu.Lock()
+	defer p.deps.Signer.AppendMu.Unlock()
+	said, err := p.deps.Signer.Propose(ctx, &r, p.deps.Me.Key)
 	if err != nil {
 		return Published{}, fmt.Errorf("proposing the release: %w", err)
 	}
 	ih, err := metainfo.ParseInfohash(r.Infohash)
 	return Published{
 		Ref: ref.String(), Digest: r.Image.Digest.String(), Author: said.Author, Entry: said.Entry, Size: r.Size, Layers: r.Layers,
-		Magnet: publisher.deps.Seeder.LinkTo(ih, publisher.deps.Me.ID, ref.Repo+":"+ref.Tag, r.Size).String(), Proposal: said.Proposal,
+		Magnet: p.deps.Seeder.LinkTo(ih, p.deps.Me.ID, ref.Repo+":"+ref.Tag, r.Size).String(), Proposal: said.Proposal,
 	}, err
 }

@@ -23,10 +23,10 @@ func checkReadme(req PublishRequest) error {
 }
 
 // signReadme signs the README of a request, if it has one.
-func (publisher *Publisher) signReadme(ctx context.Context, req PublishRequest, ref image.Ref, root digest.Digest) (*authorlog.AttestedContent, error) {
+func (p *Publisher) signReadme(ctx context.Context, req PublishRequest, ref image.Ref, root digest.Digest) (*authorlog.AttestedContent, error) {
 	if req.Readme == "" {
 		return nil, nil
 	}
-	d, err := publisher.deps.Documents.Sign(ctx, ReadmeKind, root, ref.Repo+":"+ref.Tag, []byte(req.Readme))
+	d, err := p.deps.Documents.Sign(ctx, ReadmeKind, root, ref.Repo+":"+ref.Tag, []byte(req.Readme))
 	return &authorlog.AttestedContent{MediaType: d.MediaType, Digest: d.Digest.String(), Size: d.Size}, err
 }

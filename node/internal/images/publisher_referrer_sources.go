@@ -44,14 +44,14 @@ func (b *importedReferrers) attached(subject digest.Digest) Attached {
 
 // collectReferrers gathers what refers to a manifest. The signatures that several sources have under
 // one tag are put together.
-func (publisher *Publisher) collectReferrers(ctx context.Context, ref image.Ref, others referrerSources, subject digest.Digest) (all Attached, err error) {
+func (p *Publisher) collectReferrers(ctx context.Context, ref image.Ref, others referrerSources, subject digest.Digest) (all Attached, err error) {
 	names := []string{ref.Name()}
 	if others.pushed != "" && others.pushed != ref.Name() {
 		names = append(names, others.pushed)
 	}
 	found := []Attached{others.imported.attached(subject)}
 	for _, name := range names {
-		a, err := publisher.deps.Pushed.Attached(name, subject)
+		a, err := p.deps.Pushed.Attached(name, subject)
 		if err != nil {
 			return all, err
 		}
@@ -60,7 +60,7 @@ func (publisher *Publisher) collectReferrers(ctx context.Context, ref image.Ref,
 	for _, a := range found {
 		all.Referrers = append(all.Referrers, a.Referrers...)
 		all.Deleted = all.Deleted || a.Deleted
-		if all.Tags, err = publisher.mergeTags(ctx, all.Tags, a.Tags); err != nil {
+		if all.Tags, err = p.mergeTags(ctx, all.Tags, a.Tags); err != nil {
 			return all, err
 		}
 	}

@@ -70,31 +70,31 @@ type attachment struct {
 // PublishReferrers releases what was pushed to a repository of this node's author, "me/app",
 // and refers to a digest, if that is in an image which was released there: else it goes with
 // the image.
-func (publisher *Publisher) PublishReferrers(ctx context.Context, name string, subject digest.Digest) error {
-	ref, err := publisher.ownRef(name + ":" + image.ReferrersTag(subject))
-	if err != nil || publisher.deps.Pushed == nil {
+func (p *Publisher) PublishReferrers(ctx context.Context, name string, subject digest.Digest) error {
+	ref, err := p.ownRef(name + ":" + image.ReferrersTag(subject))
+	if err != nil || p.deps.Pushed == nil {
 		return err
 	}
-	defer publisher.deps.Blobs.Lease()()
+	defer p.deps.Blobs.Lease()()
 	var announcing sync.WaitGroup
 	defer announcing.Wait()
-	publisher.referrersMu.Lock()
-	defer publisher.referrersMu.Unlock()
-	if covered, err := publisher.isManifestReleased(ctx, ref, subject); err != nil || !covered {
+	p.referrersMu.Lock()
+	defer p.referrersMu.Unlock()
+	if covered, err := p.isManifestReleased(ctx, ref, subject); err != nil || !covered {
 		return err
 	}
-	_, err = publisher.releaseAttached(ctx, ref, referrerSources{}, []digest.Digest{subject}, &announcing)
+	_, err = p.releaseAttached(ctx, ref, referrerSources{}, []digest.Digest{subject}, &announcing)
 	return err
 }
 
 // isManifestReleased reports whether a manifest is in an image that was released in a repository.
-func (publisher *Publisher) isManifestReleased(ctx context.Context, ref image.Ref, d digest.Digest) (bool, error) {
-	for _, ih := range publisher.deps.Seeder.Inventory.WithBlob(d) {
-		hold, ok := publisher.deps.Seeder.Inventory.Complete(ih)
+func (p *Publisher) isManifestReleased(ctx context.Context, ref image.Ref, d digest.Digest) (bool, error) {
+	for _, ih := range p.deps.Seeder.Inventory.WithBlob(d) {
+		hold, ok := p.deps.Seeder.Inventory.Complete(ih)
 		if !ok {
 			continue
 		}
-		released, err := publisher.deps.Catalog.IsReleased(ctx, ref.Name()+"@"+hold.Map.Image.Digest.String())
+		released, err := p.deps.Catalog.IsReleased(ctx, ref.Name()+"@"+hold.Map.Image.Digest.String())
 		if released || err != nil {
 			return released, err
 		}
@@ -105,7 +105,7 @@ func (publisher *Publisher) isManifestReleased(ctx context.Context, ref image.Re
 // releaseAttached releases what was pushed to the repository of ref, or is in other sources,
 // and refers to manifests or to what refers to them. It gives how much that is, in all. The
 // caller holds attaching, and waits for the announcements.
-func (publisher *Publisher) releaseAttached(ctx context.Context, ref image.Ref, others referrerSources, subjects []digest.Digest, announcing *sync.WaitGroup) (n int, err error) {
+func (p *Publisher) releaseAttached(ctx context.Context, ref image.Ref, others referrerSources, subjects []digest.Digest, announcing *sync.WaitGroup) (n int, err error) {
 	var all []attachment // each after what it belongs to
 	seen := map[digest.Digest]bool{}
 	for len(subjects) > 0 {
@@ -115,7 +115,7 @@ func (publisher *Publisher) releaseAttached(ctx context.Context, ref image.Ref, 
 			continue
 		}
 		seen[subject] = true
-		more, err := publisher.attachedTo(ctx, ref, others, subject)
+		more, err := p.attachedTo(ctx, ref, others, subject)
 		if err != nil {
 			return 0, fmt.Errorf("reading the referrers of %s: %w", subject, err)
 		}
@@ -131,7 +131,7 @@ func (publisher *Publisher) releaseAttached(ctx context.Context, ref image.Ref, 
 		}
 		r := ref
 		r.Tag = a.Tag
-		if err := publisher.releaseOne(ctx, r, a.img, announcing); err != nil {
+		if err := p.releaseOne(ctx, r, a.img, announcing); err != nil {
 			return 0, fmt.Errorf("publishing %s: %w", r, err)
 		}
 	}
@@ -139,43 +139,43 @@ func (publisher *Publisher) releaseAttached(ctx context.Context, ref image.Ref, 
 }
 
 // releaseOne releases an image whose documents were read.
-func (publisher *Publisher) releaseOne(ctx context.Context, ref image.Ref, img *image.Image, announcing *sync.WaitGroup) error {
-	d, mapDigest, err := publisher.deriveTorrents(ctx, img, transfers.Reporter(nil))
+func (p *Publisher) releaseOne(ctx context.Context, ref image.Ref, img *image.Image, announcing *sync.WaitGroup) error {
+	d, mapDigest, err := p.deriveTorrents(ctx, img, transfers.Reporter(nil))
 	if err != nil {
 		return err
 	}
-	proved, _, err := publisher.release(ctx, ref, releaseOf(PublishRequest{}, ref, img, d, mapDigest, publisher.deps.Clock.Now()))
+	proved, _, err := p.release(ctx, ref, releaseOf(PublishRequest{}, ref, img, d, mapDigest, p.deps.Clock.Now()))
 	if err != nil {
 		return fmt.Errorf("signing the release: %w", errdefs.SpaceError(err))
 	}
-	publisher.deps.Seeder.RegisterSigned(ctx, d.Map, mapDigest)
-	announcing.Go(func() { publisher.deps.Seeder.Announce(ctx, d.Infohash, d.Map, proved) })
+	p.deps.Seeder.RegisterSigned(ctx, d.Map, mapDigest)
+	announcing.Go(func() { p.deps.Seeder.Announce(ctx, d.Infohash, d.Map, proved) })
 	return nil
 }
 
 // attachedTo gives the releases that a manifest is to have beside it.
-func (publisher *Publisher) attachedTo(ctx context.Context, ref image.Ref, others referrerSources, subject digest.Digest) ([]attachment, error) {
-	pushed, err := publisher.collectReferrers(ctx, ref, others, subject)
+func (p *Publisher) attachedTo(ctx context.Context, ref image.Ref, others referrerSources, subject digest.Digest) ([]attachment, error) {
+	pushed, err := p.collectReferrers(ctx, ref, others, subject)
 	if err != nil {
 		return nil, err
 	}
 	var all []attachment
 	for _, t := range pushed.Tags {
-		img, err := image.Walk(ctx, t.Root, publisher.deps.Seeder.ReadDocument)
+		img, err := image.Walk(ctx, t.Root, p.deps.Seeder.ReadDocument)
 		if err != nil {
-			publisher.log.Warn("something pushed beside an image was not published with it", "tag", t.Tag, "err", err)
+			p.log.Warn("something pushed beside an image was not published with it", "tag", t.Tag, "err", err)
 			continue
 		}
-		all = append(all, attachment{Tagged: t, img: img, referrers: 1, existed: publisher.isReleased(ctx, ref.Repo, t)})
+		all = append(all, attachment{Tagged: t, img: img, referrers: 1, existed: p.isReleased(ctx, ref.Repo, t)})
 	}
 	if len(pushed.Referrers) == 0 && !pushed.Deleted {
 		return all, nil
 	}
-	l, err := publisher.buildReferrersIndex(ctx, ref, subject, pushed.Referrers)
+	l, err := p.buildReferrersIndex(ctx, ref, subject, pushed.Referrers)
 	if err != nil || l.Root.Digest == "" {
 		return all, err
 	}
-	if l.img, err = image.Walk(ctx, l.Root, publisher.deps.Seeder.ReadDocument); err != nil {
+	if l.img, err = image.Walk(ctx, l.Root, p.deps.Seeder.ReadDocument); err != nil {
 		return nil, err
 	}
 	return append(all, l), nil
@@ -193,18 +193,18 @@ func documentsOf(img *image.Image) (all []digest.Digest) {
 
 // isReleased reports whether this author's latest word on a tag is that image, which is
 // held here.
-func (publisher *Publisher) isReleased(ctx context.Context, repo string, t Tagged) bool {
-	rec, err := publisher.deps.Catalog.Resolve(ctx, publisher.deps.Me.ID, repo, t.Tag)
-	return err == nil && rec.Revoked == "" && rec.Digest == t.Root.Digest && len(publisher.deps.Seeder.Inventory.WithBlob(rec.Digest)) > 0
+func (p *Publisher) isReleased(ctx context.Context, repo string, t Tagged) bool {
+	rec, err := p.deps.Catalog.Resolve(ctx, p.deps.Me.ID, repo, t.Tag)
+	return err == nil && rec.Revoked == "" && rec.Digest == t.Root.Digest && len(p.deps.Seeder.Inventory.WithBlob(rec.Digest)) > 0
 }
 
 // buildReferrersIndex gives the index of what refers to a manifest: what an earlier one has and was not
 // deleted since, though its push may be gone, and what was pushed. Where there never was
 // any, it has no root.
-func (publisher *Publisher) buildReferrersIndex(ctx context.Context, ref image.Ref, subject digest.Digest, pushed []image.Descriptor) (attachment, error) {
+func (p *Publisher) buildReferrersIndex(ctx context.Context, ref image.Ref, subject digest.Digest, pushed []image.Descriptor) (attachment, error) {
 	l := attachment{Tagged: Tagged{Tag: image.ReferrersTag(subject)}}
-	last, had := publisher.lastReferrersIndex(ctx, ref.Repo, l.Tag)
-	all, err := publisher.deps.Pushed.Left(ref.Name(), had)
+	last, had := p.lastReferrersIndex(ctx, ref.Repo, l.Tag)
+	all, err := p.deps.Pushed.Left(ref.Name(), had)
 	if err != nil {
 		return l, err
 	}
@@ -212,20 +212,20 @@ func (publisher *Publisher) buildReferrersIndex(ctx context.Context, ref image.R
 		if slices.ContainsFunc(all, func(b image.Descriptor) bool { return b.Digest == d.Digest }) {
 			continue
 		}
-		if _, err := image.Walk(ctx, d, publisher.deps.Seeder.ReadDocument); ctx.Err() != nil {
+		if _, err := image.Walk(ctx, d, p.deps.Seeder.ReadDocument); ctx.Err() != nil {
 			return l, context.Cause(ctx)
 		} else if err != nil {
-			publisher.log.Warn("a referrer of an image was not published with it", "digest", d.Digest, "subject", subject, "err", err)
+			p.log.Warn("a referrer of an image was not published with it", "digest", d.Digest, "subject", subject, "err", err)
 			continue
 		}
 		all = append(all, d)
 	}
 	if newest := newestOf(all); len(newest) < len(all) {
-		publisher.log.Warn("only the newest referrers of an image were published with it", "subject", subject, "of", len(all), "published", len(newest))
+		p.log.Warn("only the newest referrers of an image were published with it", "subject", subject, "of", len(all), "published", len(newest))
 		all = newest
 	}
 	l.referrers = len(all)
-	if sameList(all, had) && (last.Digest == "" || len(publisher.deps.Seeder.Inventory.WithBlob(last.Digest)) > 0) {
+	if sameList(all, had) && (last.Digest == "" || len(p.deps.Seeder.Inventory.WithBlob(last.Digest)) > 0) {
 		l.Root, l.existed = last, true
 		return l, nil
 	}
@@ -235,20 +235,20 @@ func (publisher *Publisher) buildReferrersIndex(ctx context.Context, ref image.R
 	if err != nil {
 		return l, err
 	}
-	d, err := publisher.deps.Seeder.PutBytes(ctx, b)
+	d, err := p.deps.Seeder.PutBytes(ctx, b)
 	l.Root = image.Descriptor{MediaType: ocispec.MediaTypeImageIndex, Digest: d, Size: int64(len(b))}
 	return l, err
 }
 
 // lastReferrersIndex is the index that was released last, and what it has.
-func (publisher *Publisher) lastReferrersIndex(ctx context.Context, repo, tag string) (image.Descriptor, []image.Descriptor) {
-	rec, err := publisher.deps.Catalog.Resolve(ctx, publisher.deps.Me.ID, repo, tag)
+func (p *Publisher) lastReferrersIndex(ctx context.Context, repo, tag string) (image.Descriptor, []image.Descriptor) {
+	rec, err := p.deps.Catalog.Resolve(ctx, p.deps.Me.ID, repo, tag)
 	if err != nil || rec.Revoked != "" || !image.IsIndex(rec.MediaType) {
 		return image.Descriptor{}, nil
 	}
-	b, err := publisher.deps.Seeder.ReadBlob(rec.Digest, image.MaxManifest)
+	b, err := p.deps.Seeder.ReadBlob(rec.Digest, image.MaxManifest)
 	if err != nil {
-		publisher.log.Warn("the last list of an image's referrers is missing", "tag", tag, "err", err)
+		p.log.Warn("the last list of an image's referrers is missing", "tag", tag, "err", err)
 		return image.Descriptor{}, nil
 	}
 	doc, err := image.Parse(rec.MediaType, b)

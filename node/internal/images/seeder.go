@@ -97,18 +97,18 @@ func NewSeeder(cfg SeederConfig, deps SeederDeps, log *slog.Logger) (*Seeder, er
 }
 
 // Run seeds and announces what may be given, until ctx ends.
-func (seeder *Seeder) Run(ctx context.Context) {
+func (s *Seeder) Run(ctx context.Context) {
 	var wg sync.WaitGroup
-	wg.Go(func() { seeder.announceAll(ctx) })
-	wg.Go(func() { seeder.announceLoop(ctx) })
-	wg.Go(func() { seeder.reviewLoop(ctx) })
+	wg.Go(func() { s.announceAll(ctx) })
+	wg.Go(func() { s.announceLoop(ctx) })
+	wg.Go(func() { s.reviewLoop(ctx) })
 	wg.Wait()
 }
 
 // CheckLeak asks LeakCheck, unless the user said that the image may leave.
-func (seeder *Seeder) CheckLeak(ctx context.Context, root digest.Digest, mayLeave bool) error {
-	if mayLeave || seeder.deps.LeakCheck == nil {
+func (s *Seeder) CheckLeak(ctx context.Context, root digest.Digest, mayLeave bool) error {
+	if mayLeave || s.deps.LeakCheck == nil {
 		return nil
 	}
-	return seeder.deps.LeakCheck(ctx, root)
+	return s.deps.LeakCheck(ctx, root)
 }

@@ -20,24 +20,24 @@ type accessTimes struct {
 }
 
 // Touch notes that an image is used now, which is written down now and then.
-func (seeder *Seeder) Touch(root digest.Digest) {
-	seeder.accessTimes.mu.Lock()
-	defer seeder.accessTimes.mu.Unlock()
-	if seeder.accessTimes.at == nil {
-		seeder.accessTimes.at = map[digest.Digest]time.Time{}
+func (s *Seeder) Touch(root digest.Digest) {
+	s.accessTimes.mu.Lock()
+	defer s.accessTimes.mu.Unlock()
+	if s.accessTimes.at == nil {
+		s.accessTimes.at = map[digest.Digest]time.Time{}
 	}
-	seeder.accessTimes.at[root] = seeder.deps.Clock.Now()
+	s.accessTimes.at[root] = s.deps.Clock.Now()
 }
 
 // LastAccess is when an image was used last; otherwise, if nobody used it since.
-func (seeder *Seeder) LastAccess(root digest.Digest, otherwise time.Time) time.Time {
-	seeder.accessTimes.mu.Lock()
-	at, ok := seeder.accessTimes.at[root]
-	seeder.accessTimes.mu.Unlock()
+func (s *Seeder) LastAccess(root digest.Digest, otherwise time.Time) time.Time {
+	s.accessTimes.mu.Lock()
+	at, ok := s.accessTimes.at[root]
+	s.accessTimes.mu.Unlock()
 	if ok {
 		return at
 	}
-	err := seeder.deps.Store.Storage().View(func(tx kv.Txn) error {
+	err := s.deps.Store.Storage().View(func(tx kv.Txn) error {
 		b, err := tx.Get(usedKey + root.String())
 		if err == nil {
 			at, err = DecodeUsed(b)
@@ -54,15 +54,15 @@ func (seeder *Seeder) LastAccess(root digest.Digest, otherwise time.Time) time.T
 func DecodeUsed(b []byte) (time.Time, error) { return time.Parse(time.RFC3339, string(b)) }
 
 // FlushAccessTimes writes down what was used.
-func (seeder *Seeder) FlushAccessTimes() {
-	st := &seeder.accessTimes
+func (s *Seeder) FlushAccessTimes() {
+	st := &s.accessTimes
 	st.mu.Lock()
 	all := maps.Clone(st.at)
 	st.mu.Unlock()
 	if len(all) == 0 {
 		return
 	}
-	err := seeder.deps.Store.Storage().Update(func(tx kv.Txn) error {
+	err := s.deps.Store.Storage().Update(func(tx kv.Txn) error {
 		for root, at := range all {
 			if err := tx.Set(usedKey+root.String(), at.UTC().AppendFormat(nil, time.RFC3339)); err != nil {
 				return err
@@ -71,7 +71,7 @@ func (seeder *Seeder) FlushAccessTimes() {
 		return nil
 	})
 	if err != nil {
-		seeder.log.Warn("cannot save when images were used", "err", err)
+		s.log.Warn("cannot save when images were used", "err", err)
 		return
 	}
 	st.mu.Lock()
@@ -85,11 +85,11 @@ func (seeder *Seeder) FlushAccessTimes() {
 
 // DeleteAccessTime forgets when an image was used that is here no more. That it is not
 // forgotten costs a record.
-func (seeder *Seeder) DeleteAccessTime(root digest.Digest) {
-	seeder.accessTimes.mu.Lock()
-	delete(seeder.accessTimes.at, root)
-	seeder.accessTimes.mu.Unlock()
-	if err := kv.MakeRoom(seeder.deps.Store.Storage(), func(tx kv.Txn) error { return tx.Delete(usedKey + root.String()) }); err != nil {
-		seeder.log.Warn("cannot remove the record of a removed image", "digest", root, "err", err)
+func (s *Seeder) DeleteAccessTime(root digest.Digest) {
+	s.accessTimes.mu.Lock()
+	delete(s.accessTimes.at, root)
+	s.accessTimes.mu.Unlock()
+	if err := kv.MakeRoom(s.deps.Store.Storage(), func(tx kv.Txn) error { return tx.Delete(usedKey + root.String()) }); err != nil {
+		s.log.Warn("cannot remove the record of a removed image", "digest", root, "err", err)
 	}
 }

@@ -23,8 +23,8 @@ const (
 // Announce tells the network of a held image: gossip for those who listen, the
 // DHT for those who come later. Each part may fail without harm; p2p repeats
 // provider records on its own, and Run repeats all of it at the next start.
-func (seeder *Seeder) Announce(ctx context.Context, ih metainfo.Infohash, m image.TorrentMap, p *ledger.Proved) {
-	if seeder.deps.Net == nil {
+func (s *Seeder) Announce(ctx context.Context, ih metainfo.Infohash, m image.TorrentMap, p *ledger.Proved) {
+	if s.deps.Net == nil {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, peers.AnnounceWait)
@@ -34,23 +34,23 @@ func (seeder *Seeder) Announce(ctx context.Context, ih metainfo.Infohash, m imag
 	try := func(what string, f func() error) {
 		g.Go(func() error {
 			if err := f(); err != nil {
-				seeder.log.Debug("not announced", "what", what, "infohash", ih, "err", err)
+				s.log.Debug("not announced", "what", what, "infohash", ih, "err", err)
 			}
 			return nil
 		})
 	}
 	if p != nil {
-		try("gossip", func() error { return seeder.deps.Net.Publish(ctx, p.Encode()) })
+		try("gossip", func() error { return s.deps.Net.Publish(ctx, p.Encode()) })
 	}
-	try("holder", func() error { return seeder.deps.Net.Provide(ctx, peers.InfohashKey(ih)) })
+	try("holder", func() error { return s.deps.Net.Provide(ctx, peers.InfohashKey(ih)) })
 	if p != nil {
 		if isRelease(p) {
-			try("record", func() error { return seeder.putRecord(ctx, ih, p) })
+			try("record", func() error { return s.putRecord(ctx, ih, p) })
 		}
-		try("log", func() error { return seeder.deps.Net.Provide(ctx, peers.LogKey(ledger.AuthorIDOf(p.Inception))) })
+		try("log", func() error { return s.deps.Net.Provide(ctx, peers.LogKey(ledger.AuthorIDOf(p.Inception))) })
 	}
 	for _, key := range blobKeys(m) {
-		try("blob", func() error { return seeder.deps.Net.Provide(ctx, key) })
+		try("blob", func() error { return s.deps.Net.Provide(ctx, key) })
 	}
 	_ = g.Wait() // every part reports itself
 }
@@ -79,14 +79,14 @@ type batchProvider interface {
 
 // provide has the DHT told of a held image, with others where the network does that: there
 // may be ten thousand.
-func (seeder *Seeder) provide(ctx context.Context, ih metainfo.Infohash, m image.TorrentMap) {
-	many, ok := seeder.deps.Net.(batchProvider)
+func (s *Seeder) provide(ctx context.Context, ih metainfo.Infohash, m image.TorrentMap) {
+	many, ok := s.deps.Net.(batchProvider)
 	if !ok {
-		seeder.Announce(ctx, ih, m, nil)
+		s.Announce(ctx, ih, m, nil)
 		return
 	}
 	if err := many.ProvideAll(append(blobKeys(m), peers.InfohashKey(ih))...); err != nil {
-		seeder.log.Warn("cannot announce an image", "infohash", ih, "err", err)
+		s.log.Warn("cannot announce an image", "infohash", ih, "err", err)
 	}
 }
 
@@ -96,24 +96,24 @@ const maxDHTRecords = 1000
 
 // putRecord puts a record of a release into the DHT, in the place of the oldest one where
 // there are too many.
-func (seeder *Seeder) putRecord(ctx context.Context, ih metainfo.Infohash, p *ledger.Proved) error {
+func (s *Seeder) putRecord(ctx context.Context, ih metainfo.Infohash, p *ledger.Proved) error {
 	key := peers.RecordKey(ih, ledger.AuthorIDOf(p.Inception))
-	seeder.dhtRecords.Lock()
-	if !slices.Contains(seeder.dhtRecords.keys, key) {
-		seeder.dhtRecords.keys = append(seeder.dhtRecords.keys, key)
+	s.dhtRecords.Lock()
+	if !slices.Contains(s.dhtRecords.keys, key) {
+		s.dhtRecords.keys = append(s.dhtRecords.keys, key)
 	}
-	if len(seeder.dhtRecords.keys) > maxDHTRecords {
-		seeder.deps.Net.StopValue(seeder.dhtRecords.keys[0])
-		seeder.dhtRecords.keys = seeder.dhtRecords.keys[1:]
+	if len(s.dhtRecords.keys) > maxDHTRecords {
+		s.deps.Net.StopValue(s.dhtRecords.keys[0])
+		s.dhtRecords.keys = s.dhtRecords.keys[1:]
 	}
-	seeder.dhtRecords.Unlock()
-	return seeder.deps.Net.PutValue(ctx, key, p.Encode())
+	s.dhtRecords.Unlock()
+	return s.deps.Net.PutValue(ctx, key, p.Encode())
 }
 
 // announceAll seeds and announces, at the start, what is held from before.
-func (seeder *Seeder) announceAll(ctx context.Context) {
+func (s *Seeder) announceAll(ctx context.Context) {
 	var given []*LocalImage
-	for _, hold := range seeder.Inventory.All() {
+	for _, hold := range s.Inventory.All() {
 		if ctx.Err() != nil {
 			return
 		}
@@ -122,21 +122,21 @@ func (seeder *Seeder) announceAll(ctx context.Context) {
 			continue // loadInventory parsed it
 		}
 		// Noted first: the verdict may change while it is asked for.
-		seeder.Inventory.setWithdrawn(ih, true)
-		if !seeder.deps.Validator.MayServe(ctx, ih) {
-			seeder.log.Info("an image is not seeded, because none of its releases is accepted", "infohash", ih)
+		s.Inventory.setWithdrawn(ih, true)
+		if !s.deps.Validator.MayServe(ctx, ih) {
+			s.log.Info("an image is not seeded, because none of its releases is accepted", "infohash", ih)
 			continue
 		}
-		if seeder.Inventory.setWithdrawn(ih, false) && seeder.startServing(ctx, ih, hold) {
+		if s.Inventory.setWithdrawn(ih, false) && s.startServing(ctx, ih, hold) {
 			given = append(given, hold)
 		}
 	}
-	seeder.announceOwn(ctx, given)
+	s.announceOwn(ctx, given)
 }
 
 // announceOwn tells of this author's releases, the newest first. Gossip has that one alone:
 // it leads to the whole log.
-func (seeder *Seeder) announceOwn(ctx context.Context, given []*LocalImage) {
+func (s *Seeder) announceOwn(ctx context.Context, given []*LocalImage) {
 	slices.SortFunc(given, func(a, b *LocalImage) int { return b.Record.Added.Compare(a.Record.Added) })
 	var g errgroup.Group
 	g.SetLimit(announceParallel)
@@ -146,12 +146,12 @@ func (seeder *Seeder) announceOwn(ctx context.Context, given []*LocalImage) {
 		if err != nil || ctx.Err() != nil || own == maxDHTRecords {
 			continue
 		}
-		p := seeder.OwnRelease(ctx, ih)
+		p := s.OwnRelease(ctx, ih)
 		if p == nil {
 			continue
 		}
 		if own++; own == 1 {
-			seeder.Announce(ctx, ih, hold.Map, p)
+			s.Announce(ctx, ih, hold.Map, p)
 			continue
 		}
 		if !isRelease(p) {
@@ -160,8 +160,8 @@ func (seeder *Seeder) announceOwn(ctx context.Context, given []*LocalImage) {
 		g.Go(func() error {
 			ctx, cancel := context.WithTimeout(ctx, peers.AnnounceWait)
 			defer cancel()
-			if err := seeder.putRecord(ctx, ih, p); err != nil {
-				seeder.log.Debug("not announced", "what", "record", "infohash", ih, "err", err)
+			if err := s.putRecord(ctx, ih, p); err != nil {
+				s.log.Debug("not announced", "what", "record", "infohash", ih, "err", err)
 			}
 			return nil
 		})
@@ -170,14 +170,14 @@ func (seeder *Seeder) announceOwn(ctx context.Context, given []*LocalImage) {
 }
 
 // announceLoop announces what is fetched while the node runs.
-func (seeder *Seeder) announceLoop(ctx context.Context) {
+func (s *Seeder) announceLoop(ctx context.Context) {
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case hold := <-seeder.AnnounceQueue:
-			if ih, err := metainfo.ParseInfohash(hold.Record.Infohash); err == nil && seeder.Inventory.has(hold.Record.Infohash) { // else it was removed at once
-				seeder.provide(ctx, ih, hold.Map)
+		case hold := <-s.AnnounceQueue:
+			if ih, err := metainfo.ParseInfohash(hold.Record.Infohash); err == nil && s.Inventory.has(hold.Record.Infohash) { // else it was removed at once
+				s.provide(ctx, ih, hold.Map)
 			}
 		}
 	}
@@ -185,23 +185,23 @@ func (seeder *Seeder) announceLoop(ctx context.Context) {
 
 // OwnRelease is this author's release of an image, or else what it says where it shares that;
 // nil where there is neither.
-func (seeder *Seeder) OwnRelease(ctx context.Context, ih metainfo.Infohash) *ledger.Proved {
-	places, err := seeder.deps.Store.ReleasesOf(ih.String())
+func (s *Seeder) OwnRelease(ctx context.Context, ih metainfo.Infohash) *ledger.Proved {
+	places, err := s.deps.Store.ReleasesOf(ih.String())
 	if err != nil {
 		return nil
 	}
 	for _, at := range places {
-		if at.Author == seeder.deps.Me.ID {
-			if p, err := seeder.deps.Ledger.Prove(ctx, at.Author, at.Index); err == nil {
+		if at.Author == s.deps.Me.ID {
+			if p, err := s.deps.Ledger.Prove(ctx, at.Author, at.Index); err == nil {
 				return p
 			}
 		}
 	}
-	shares, err := seeder.deps.Store.Shares(ih.String(), seeder.deps.Me.ID, 1)
+	shares, err := s.deps.Store.Shares(ih.String(), s.deps.Me.ID, 1)
 	if err != nil || len(shares) == 0 {
 		return nil
 	}
-	p, err := seeder.deps.Ledger.Prove(ctx, shares[0].Author, shares[0].Index)
+	p, err := s.deps.Ledger.Prove(ctx, shares[0].Author, shares[0].Index)
 	if err != nil {
 		return nil
 	}

@@ -38,38 +38,38 @@ type holderLister interface {
 }
 
 // HoldersOf are addresses of up to max other nodes that are known to have an image.
-func (seeder *Seeder) HoldersOf(ih metainfo.Infohash, max int) []string {
-	if net, ok := seeder.deps.Net.(holderLister); ok {
+func (s *Seeder) HoldersOf(ih metainfo.Infohash, max int) []string {
+	if net, ok := s.deps.Net.(holderLister); ok {
 		return net.Holders(peers.InfohashKey(ih), max)
 	}
 	return nil
 }
 
 // FindHolders asks the network for a moment who has an image, where nobody is known to.
-func (seeder *Seeder) FindHolders(ctx context.Context, ih metainfo.Infohash) {
-	if _, here := seeder.Inventory.Complete(ih); here || seeder.deps.Net == nil || len(seeder.deps.Net.Connected()) == 0 || len(seeder.HoldersOf(ih, 1)) > 0 {
+func (s *Seeder) FindHolders(ctx context.Context, ih metainfo.Infohash) {
+	if _, here := s.Inventory.Complete(ih); here || s.deps.Net == nil || len(s.deps.Net.Connected()) == 0 || len(s.HoldersOf(ih, 1)) > 0 {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, findHoldersTimeout)
 	defer cancel()
-	for range seeder.deps.Net.FindProviders(ctx, peers.InfohashKey(ih), 1) { // the network remembers them
+	for range s.deps.Net.FindProviders(ctx, peers.InfohashKey(ih), 1) { // the network remembers them
 	}
 }
 
 // LinkTo is the link to an image that may be elsewhere: it names others who are known to
 // have it. This node is named as one who finds more of them, and is not asked for the bytes
 // of what it does not have.
-func (seeder *Seeder) LinkTo(ih metainfo.Infohash, author ledger.AuthorID, name string, size int64) metainfo.Magnet {
-	m := metainfo.Magnet{Infohash: ih, Name: name, Size: size, Author: string(author), Trackers: seeder.Links.Trackers}
-	if seeder.deps.Catalog.IsPrivate() {
-		m.Network = seeder.deps.Ledger.Network()
+func (s *Seeder) LinkTo(ih metainfo.Infohash, author ledger.AuthorID, name string, size int64) metainfo.Magnet {
+	m := metainfo.Magnet{Infohash: ih, Name: name, Size: size, Author: string(author), Trackers: s.Links.Trackers}
+	if s.deps.Catalog.IsPrivate() {
+		m.Network = s.deps.Ledger.Network()
 	}
-	if seeder.Links.Peers != nil {
-		m.Addrs, m.Peers = seeder.Links.Peers()
+	if s.Links.Peers != nil {
+		m.Addrs, m.Peers = s.Links.Peers()
 	}
-	others := seeder.HoldersOf(ih, maxLinkOthers)
-	if _, here := seeder.Inventory.Complete(ih); here {
-		m.WebSeeds = seeder.Links.WebSeeds
+	others := s.HoldersOf(ih, maxLinkOthers)
+	if _, here := s.Inventory.Complete(ih); here {
+		m.WebSeeds = s.Links.WebSeeds
 		m.Addrs = slices.Concat(m.Addrs, others)
 		if len(m.Trackers) == 0 && len(m.Peers) > 0 { // many clients know nothing of x.pe
 			m.Trackers = []string{"http://" + m.Peers[0] + swarm.AnnouncePath}

@@ -16,38 +16,38 @@ const nameKey = "name/"
 func (c NamedImage) recordKey() string { return c.Repo().String() + ":" + c.Release.Tag }
 
 // RecordName remembers by which name the user has an image. Without the record, it has one name less.
-func (seeder *Seeder) RecordName(c NamedImage) {
+func (s *Seeder) RecordName(c NamedImage) {
 	key, infohash := nameKey+c.recordKey(), c.Release.Infohash
-	if c.Release.Tag == "" || seeder.LookupName(c.recordKey()) == infohash {
+	if c.Release.Tag == "" || s.LookupName(c.recordKey()) == infohash {
 		return
 	}
-	if err := seeder.deps.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(key, []byte(infohash)) }); err != nil {
-		seeder.log.Warn("cannot save the name of an image", "infohash", infohash, "err", err)
+	if err := s.deps.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(key, []byte(infohash)) }); err != nil {
+		s.log.Warn("cannot save the name of an image", "infohash", infohash, "err", err)
 	}
 }
 
 // LookupName is the image that has a name here, by its infohash; "" if none has.
-func (seeder *Seeder) LookupName(name string) (infohash string) {
-	err := seeder.deps.Store.Storage().View(func(tx kv.Txn) error {
+func (s *Seeder) LookupName(name string) (infohash string) {
+	err := s.deps.Store.Storage().View(func(tx kv.Txn) error {
 		b, err := tx.Get(nameKey + name)
 		infohash = string(b)
 		return err
 	})
 	if err != nil && !errors.Is(err, kv.ErrNotFound) {
-		seeder.log.Warn("cannot read the saved name of an image", "err", err)
+		s.log.Warn("cannot read the saved name of an image", "err", err)
 	}
 	return infohash
 }
 
 // NamesOf are the names that an image has here.
-func (seeder *Seeder) NamesOf(infohash string) (names []string, err error) {
-	return seeder.names(func(of string) bool { return of == infohash })
+func (s *Seeder) NamesOf(infohash string) (names []string, err error) {
+	return s.names(func(of string) bool { return of == infohash })
 }
 
 // AllNames are the images that have names here, by infohash.
-func (seeder *Seeder) AllNames() (infohashes map[string]string, err error) {
+func (s *Seeder) AllNames() (infohashes map[string]string, err error) {
 	infohashes = map[string]string{}
-	err = seeder.deps.Store.Storage().View(func(tx kv.Txn) error {
+	err = s.deps.Store.Storage().View(func(tx kv.Txn) error {
 		for name, infohash := range tx.Each(nameKey, "") {
 			infohashes[name] = string(infohash)
 		}
@@ -56,8 +56,8 @@ func (seeder *Seeder) AllNames() (infohashes map[string]string, err error) {
 	return infohashes, err
 }
 
-func (seeder *Seeder) names(is func(infohash string) bool) (names []string, err error) {
-	err = seeder.deps.Store.Storage().View(func(tx kv.Txn) error {
+func (s *Seeder) names(is func(infohash string) bool) (names []string, err error) {
+	err = s.deps.Store.Storage().View(func(tx kv.Txn) error {
 		for name, infohash := range tx.Each(nameKey, "") {
 			if is(string(infohash)) {
 				names = append(names, name)
@@ -69,9 +69,9 @@ func (seeder *Seeder) names(is func(infohash string) bool) (names []string, err 
 }
 
 // RemoveNames takes names away from the images that have them.
-func (seeder *Seeder) RemoveNames(names ...string) error {
+func (s *Seeder) RemoveNames(names ...string) error {
 	for some := range slices.Chunk(names, 1000) { // a transaction has its limits
-		err := kv.MakeRoom(seeder.deps.Store.Storage(), func(tx kv.Txn) error {
+		err := kv.MakeRoom(s.deps.Store.Storage(), func(tx kv.Txn) error {
 			var errs []error
 			for _, name := range some {
 				errs = append(errs, tx.Delete(nameKey+name))
@@ -86,10 +86,10 @@ func (seeder *Seeder) RemoveNames(names ...string) error {
 }
 
 // PruneNames forgets the names of images that are not here.
-func (seeder *Seeder) PruneNames() error {
-	names, err := seeder.names(func(infohash string) bool { return !seeder.Inventory.has(infohash) })
+func (s *Seeder) PruneNames() error {
+	names, err := s.names(func(infohash string) bool { return !s.Inventory.has(infohash) })
 	if err != nil {
 		return err
 	}
-	return seeder.RemoveNames(names...)
+	return s.RemoveNames(names...)
 }

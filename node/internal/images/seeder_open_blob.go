@@ -12,14 +12,14 @@ import (
 
 // OpenBlob opens a blob that an accepted image covers, for a door that hands it
 // to somebody: what lies here without an accepted release stays here.
-func (seeder *Seeder) OpenBlob(d digest.Digest) (*os.File, error) {
+func (s *Seeder) OpenBlob(d digest.Digest) (*os.File, error) {
 	if err := d.Validate(); err != nil {
 		return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
-	if !seeder.MayServeBlob(context.Background(), d) {
+	if !s.MayServeBlob(context.Background(), d) {
 		return nil, fmt.Errorf("%w: %s", errdefs.ErrNotFound, d)
 	}
-	f, err := seeder.deps.Blobs.Open(d)
+	f, err := s.deps.Blobs.Open(d)
 	if errdefs.IsNotFound(err) {
 		return nil, fmt.Errorf("%w: %s", errdefs.ErrNotFound, d)
 	}

@@ -18,19 +18,19 @@ import (
 const parentIndexKey = "beside/"
 
 // AddParentIndex has what a shared tag was given with the one platform of it that is held.
-func (seeder *Seeder) AddParentIndex(ih metainfo.Infohash, s *ledger.Share) {
-	if s == nil || s.Index == nil || !seeder.Inventory.addParentIndex(ih, s.Index.Digest) {
+func (s *Seeder) AddParentIndex(ih metainfo.Infohash, share *ledger.Share) {
+	if share == nil || share.Index == nil || !s.Inventory.addParentIndex(ih, share.Index.Digest) {
 		return
 	}
-	key := parentIndexKey + ih.String() + "/" + s.Index.Digest.String()
-	if err := seeder.deps.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(key, nil) }); err != nil {
-		seeder.log.Warn("cannot save what a tag was; the node will not share it after a restart", "infohash", ih, "err", err)
+	key := parentIndexKey + ih.String() + "/" + share.Index.Digest.String()
+	if err := s.deps.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(key, nil) }); err != nil {
+		s.log.Warn("cannot save what a tag was; the node will not share it after a restart", "infohash", ih, "err", err)
 	}
 }
 
 // CheckIndexContains is an error unless an index that is here has an image in it.
-func (seeder *Seeder) CheckIndexContains(index, d digest.Digest) error {
-	b, err := seeder.ReadBlob(index, image.MaxManifest)
+func (s *Seeder) CheckIndexContains(index, d digest.Digest) error {
+	b, err := s.ReadBlob(index, image.MaxManifest)
 	if err != nil {
 		return err
 	}

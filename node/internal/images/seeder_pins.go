@@ -13,8 +13,8 @@ const PinKey = "pin/"
 
 // IsPinned reports whether the user pinned an image, by its root. One whose pin cannot be read
 // counts as pinned.
-func (seeder *Seeder) IsPinned(root digest.Digest) bool {
-	err := seeder.deps.Store.Storage().View(func(tx kv.Txn) error {
+func (s *Seeder) IsPinned(root digest.Digest) bool {
+	err := s.deps.Store.Storage().View(func(tx kv.Txn) error {
 		_, err := tx.Get(PinKey + root.String())
 		return err
 	})

@@ -16,9 +16,9 @@ import (
 // asks here, and what no door gives any more is not seeded or announced either.
 
 // MayServeBlob reports whether a held image that may be given has the blob.
-func (seeder *Seeder) MayServeBlob(ctx context.Context, d digest.Digest) bool {
-	for _, ih := range seeder.Inventory.WithBlob(d) {
-		if seeder.deps.Validator.MayServe(ctx, ih) {
+func (s *Seeder) MayServeBlob(ctx context.Context, d digest.Digest) bool {
+	for _, ih := range s.Inventory.WithBlob(d) {
+		if s.deps.Validator.MayServe(ctx, ih) {
 			return true
 		}
 	}
@@ -26,7 +26,7 @@ func (seeder *Seeder) MayServeBlob(ctx context.Context, d digest.Digest) bool {
 }
 
 // OnEntries does so where entries call for it.
-func (seeder *Seeder) OnEntries(entries []*ledger.Entry) {
+func (s *Seeder) OnEntries(entries []*ledger.Entry) {
 	for _, e := range entries {
 		if e.Inception != nil {
 			continue // nothing of this author was held before
@@ -37,11 +37,11 @@ func (seeder *Seeder) OnEntries(entries []*ledger.Entry) {
 		}
 		switch e.Statement.(type) {
 		case *ledger.Attest, *ledger.Endorse, *ledger.Vouch, *ledger.Release:
-			if released == nil || !seeder.Inventory.has(released.Infohash) {
+			if released == nil || !s.Inventory.has(released.Infohash) {
 				continue
 			}
 		}
-		seeder.deps.Validator.Invalidate()
+		s.deps.Validator.Invalidate()
 		return
 	}
 }
@@ -60,10 +60,10 @@ const minReviewInterval = time.Minute
 
 // reviewLoop stops seeding and announcing what may not be given any more, and
 // begins again with what may.
-func (seeder *Seeder) reviewLoop(ctx context.Context) {
+func (s *Seeder) reviewLoop(ctx context.Context) {
 	var old <-chan time.Time // cosignatures may be
-	if seeder.deps.Validator.Rule.Required && seeder.deps.Validator.Rule.MaxAge > 0 {
-		t := time.NewTicker(max(minReviewInterval, seeder.deps.Validator.Rule.MaxAge/16))
+	if s.deps.Validator.Rule.Required && s.deps.Validator.Rule.MaxAge > 0 {
+		t := time.NewTicker(max(minReviewInterval, s.deps.Validator.Rule.MaxAge/16))
 		defer t.Stop()
 		old = t.C
 	}
@@ -72,63 +72,63 @@ func (seeder *Seeder) reviewLoop(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-old:
-			seeder.deps.Validator.Verdicts.Invalidate()
-		case <-seeder.deps.Validator.Verdicts.Changed:
+			s.deps.Validator.Verdicts.Invalidate()
+		case <-s.deps.Validator.Verdicts.Changed:
 		}
-		for _, hold := range seeder.Inventory.All() {
+		for _, hold := range s.Inventory.All() {
 			if ctx.Err() != nil {
 				return
 			}
-			seeder.review(ctx, hold)
+			s.review(ctx, hold)
 		}
 	}
 }
 
 // review stops or begins to seed and announce a held image, where the verdict on
 // it has changed.
-func (seeder *Seeder) review(ctx context.Context, hold *LocalImage) {
+func (s *Seeder) review(ctx context.Context, hold *LocalImage) {
 	ih, err := metainfo.ParseInfohash(hold.Record.Infohash)
 	if err != nil {
 		return // loadInventory parsed it
 	}
-	may := seeder.deps.Validator.MayServe(ctx, ih)
-	if ctx.Err() != nil || !seeder.Inventory.setWithdrawn(ih, !may) {
+	may := s.deps.Validator.MayServe(ctx, ih)
+	if ctx.Err() != nil || !s.Inventory.setWithdrawn(ih, !may) {
 		return
 	}
 	if !may {
-		seeder.Unseed(ctx, ih, hold)
-		seeder.log.Info("an image is no longer seeded, because none of its releases is accepted", "infohash", ih)
+		s.Unseed(ctx, ih, hold)
+		s.log.Info("an image is no longer seeded, because none of its releases is accepted", "infohash", ih)
 		return
 	}
-	if seeder.startServing(ctx, ih, hold) {
-		if p := seeder.OwnRelease(ctx, ih); p != nil {
-			seeder.Announce(ctx, ih, hold.Map, p)
+	if s.startServing(ctx, ih, hold) {
+		if p := s.OwnRelease(ctx, ih); p != nil {
+			s.Announce(ctx, ih, hold.Map, p)
 		}
 	}
 }
 
 // startServing seeds a held image, and has its holders' keys announced.
-func (seeder *Seeder) startServing(ctx context.Context, ih metainfo.Infohash, hold *LocalImage) bool {
-	if err := seeder.seed(ctx, hold); err != nil {
-		seeder.log.Warn("cannot seed an image", "infohash", ih, "err", err)
+func (s *Seeder) startServing(ctx context.Context, ih metainfo.Infohash, hold *LocalImage) bool {
+	if err := s.seed(ctx, hold); err != nil {
+		s.log.Warn("cannot seed an image", "infohash", ih, "err", err)
 		return false
 	}
-	seeder.provide(ctx, ih, hold.Map)
+	s.provide(ctx, ih, hold.Map)
 	return true
 }
 
 // Unseed undoes seed and announce, but for layers that another image covers.
-func (seeder *Seeder) Unseed(ctx context.Context, ih metainfo.Infohash, hold *LocalImage) {
-	seeder.deps.Swarm.Unseed(ih)
-	seeder.deps.Net.StopProvide(peers.InfohashKey(ih))
-	seeder.deps.Net.StopValue(peers.RecordKey(ih, seeder.deps.Me.ID))
+func (s *Seeder) Unseed(ctx context.Context, ih metainfo.Infohash, hold *LocalImage) {
+	s.deps.Swarm.Unseed(ih)
+	s.deps.Net.StopProvide(peers.InfohashKey(ih))
+	s.deps.Net.StopValue(peers.RecordKey(ih, s.deps.Me.ID))
 	for _, b := range hold.Map.Blobs {
-		if seeder.MayServeBlob(ctx, b.Digest) {
+		if s.MayServeBlob(ctx, b.Digest) {
 			continue
 		}
-		seeder.deps.Net.StopProvide(peers.BlobKey(b.Digest))
+		s.deps.Net.StopProvide(peers.BlobKey(b.Digest))
 		if lih, err := metainfo.ParseInfohash(b.Infohash); err == nil {
-			seeder.deps.Swarm.Unseed(lih)
+			s.deps.Swarm.Unseed(lih)
 		}
 	}
 }

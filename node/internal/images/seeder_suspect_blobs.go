@@ -83,17 +83,17 @@ func IsIntact(ctx context.Context, x *Seeder, ih metainfo.Infohash, hold *LocalI
 }
 
 // verifySuspects hashes those of some blobs that may be damaged.
-func (seeder *Seeder) verifySuspects(ctx context.Context, all []image.TorrentBlob) {
-	for _, d := range seeder.suspects.among(all) {
-		err := seeder.deps.Blobs.Verify(ctx, d)
+func (s *Seeder) verifySuspects(ctx context.Context, all []image.TorrentBlob) {
+	for _, d := range s.suspects.among(all) {
+		err := s.deps.Blobs.Verify(ctx, d)
 		if errors.Is(err, blobs.ErrDigestMismatch) {
-			err = demoteToPartial(seeder, d)
+			err = demoteToPartial(s, d)
 		}
 		switch {
 		case err == nil, errors.Is(err, blobs.ErrNotFound):
-			seeder.suspects.remove(d)
+			s.suspects.remove(d)
 		default:
-			seeder.log.Warn("cannot remove a blob that may be damaged", "digest", d, "err", err)
+			s.log.Warn("cannot remove a blob that may be damaged", "digest", d, "err", err)
 		}
 	}
 }

@@ -46,13 +46,13 @@ type tarCache struct {
 }
 
 // TarFile is where the Tar of a layer is kept.
-func (seeder *Seeder) TarFile(layer digest.Digest) string {
-	return filepath.Join(seeder.tars.dir, layer.Encoded())
+func (s *Seeder) TarFile(layer digest.Digest) string {
+	return filepath.Join(s.tars.dir, layer.Encoded())
 }
 
 // IsGzip reports whether a layer is here, and a gzip file.
-func (seeder *Seeder) IsGzip(layer digest.Digest) bool {
-	f, err := seeder.deps.Blobs.Open(layer)
+func (s *Seeder) IsGzip(layer digest.Digest) bool {
+	f, err := s.deps.Blobs.Open(layer)
 	if err != nil {
 		return false
 	}
@@ -61,26 +61,26 @@ func (seeder *Seeder) IsGzip(layer digest.Digest) bool {
 }
 
 // TarOf reads or makes the Tar of such a layer.
-func (seeder *Seeder) TarOf(ctx context.Context, layer digest.Digest) (*Tar, error) {
-	unlock, err := seeder.tars.locks.Lock(ctx, layer.String())
+func (s *Seeder) TarOf(ctx context.Context, layer digest.Digest) (*Tar, error) {
+	unlock, err := s.tars.locks.Lock(ctx, layer.String())
 	if err != nil {
 		return nil, err
 	}
 	defer unlock()
-	if t, err := readTar(seeder.TarFile(layer)); err == nil {
+	if t, err := readTar(s.TarFile(layer)); err == nil {
 		return t, nil
 	}
-	f, err := seeder.deps.Blobs.Open(layer)
+	f, err := s.deps.Blobs.Open(layer)
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
 	info, err := f.Stat()
-	if err := errors.Join(err, os.MkdirAll(seeder.tars.dir, 0o700)); err != nil {
+	if err := errors.Join(err, os.MkdirAll(s.tars.dir, 0o700)); err != nil {
 		return nil, err
 	}
 	var t *Tar
-	err = durable.WriteFunc(seeder.TarFile(layer), 0o600, func(windows io.Writer) (err error) {
+	err = durable.WriteFunc(s.TarFile(layer), 0o600, func(windows io.Writer) (err error) {
 		if t, err = scanTar(ctx, f, info.Size(), layer.Encoded(), windows); err != nil {
 			return err
 		}
@@ -172,12 +172,12 @@ func tee(most int64, source func(io.Writer) error, readers ...func(io.Reader) er
 }
 
 // PruneTars removes the files of layers that are gone.
-func (seeder *Seeder) PruneTars() {
-	all, _ := os.ReadDir(seeder.tars.dir) // there may be none
+func (s *Seeder) PruneTars() {
+	all, _ := os.ReadDir(s.tars.dir) // there may be none
 	for _, e := range all {
 		if d := digest.NewDigestFromEncoded(digest.SHA256, e.Name()); d.Validate() == nil {
-			if _, err := seeder.deps.Blobs.Stat(d); errors.Is(err, blobs.ErrNotFound) {
-				_ = os.Remove(seeder.TarFile(d)) // it is tried again
+			if _, err := s.deps.Blobs.Stat(d); errors.Is(err, blobs.ErrNotFound) {
+				_ = os.Remove(s.TarFile(d)) // it is tried again
 			}
 		}
 	}

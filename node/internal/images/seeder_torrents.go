@@ -18,8 +18,8 @@ import (
 
 // ReadBlob reads a small blob into memory, and checks it: what is on a disk for
 // years is not always what was written.
-func (seeder *Seeder) ReadBlob(d digest.Digest, limit int64) ([]byte, error) {
-	f, err := seeder.deps.Blobs.Open(d)
+func (s *Seeder) ReadBlob(d digest.Digest, limit int64) ([]byte, error) {
+	f, err := s.deps.Blobs.Open(d)
 	if err != nil {
 		return nil, err
 	}
@@ -38,14 +38,14 @@ func (seeder *Seeder) ReadBlob(d digest.Digest, limit int64) ([]byte, error) {
 }
 
 // ReadDocument is the image.Getter over the blob store.
-func (seeder *Seeder) ReadDocument(_ context.Context, d image.Descriptor) ([]byte, error) {
-	return seeder.ReadBlob(d.Digest, image.MaxManifest)
+func (s *Seeder) ReadDocument(_ context.Context, d image.Descriptor) ([]byte, error) {
+	return s.ReadBlob(d.Digest, image.MaxManifest)
 }
 
 // blobSource is a file of a torrent that is a blob.
-func (seeder *Seeder) blobSource(path []string, d digest.Digest, size int64) metainfo.Source {
+func (s *Seeder) blobSource(path []string, d digest.Digest, size int64) metainfo.Source {
 	return metainfo.Source{Path: path, Size: size, Open: func() (io.ReaderAt, io.Closer, error) {
-		f, err := seeder.deps.Blobs.Open(d)
+		f, err := s.deps.Blobs.Open(d)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -55,23 +55,23 @@ func (seeder *Seeder) blobSource(path []string, d digest.Digest, size int64) met
 
 // ImageSources are the files of an image torrent, from the torrent map that
 // names them in order.
-func (seeder *Seeder) ImageSources(m image.TorrentMap) []metainfo.Source {
+func (s *Seeder) ImageSources(m image.TorrentMap) []metainfo.Source {
 	img := &image.Image{Root: RootOf(m)}
 	for _, b := range m.Blobs {
 		img.Blobs = append(img.Blobs, image.Blob{Descriptor: image.Descriptor{Digest: b.Digest, Size: b.Size}})
 	}
-	return seeder.LayoutSources(img)
+	return s.LayoutSources(img)
 }
 
 // LayoutSources are the files of an image torrent, from the image.
-func (seeder *Seeder) LayoutSources(img *image.Image) []metainfo.Source {
+func (s *Seeder) LayoutSources(img *image.Image) []metainfo.Source {
 	var files []metainfo.Source
 	for _, f := range image.LayoutFiles(img) {
 		if f.Digest == "" {
 			files = append(files, metainfo.Source{Path: f.Path, Size: f.Size, Data: f.Data})
 			continue
 		}
-		files = append(files, seeder.blobSource(f.Path, f.Digest, f.Size))
+		files = append(files, s.blobSource(f.Path, f.Digest, f.Size))
 	}
 	return files
 }
@@ -83,8 +83,8 @@ func RootOf(m image.TorrentMap) image.Descriptor {
 
 // CountForeignLayers counts the layers of an image held here that no node has, as only their
 // maker may distribute them.
-func (seeder *Seeder) CountForeignLayers(ctx context.Context, m image.TorrentMap) (int, error) {
-	img, err := image.Walk(ctx, RootOf(m), seeder.ReadDocument)
+func (s *Seeder) CountForeignLayers(ctx context.Context, m image.TorrentMap) (int, error) {
+	img, err := image.Walk(ctx, RootOf(m), s.ReadDocument)
 	if err != nil {
 		return 0, err
 	}
@@ -102,10 +102,10 @@ type DerivedTorrents struct {
 // DeriveTorrents computes the torrents of an image whose blobs are all here, and
 // records those of its layers, which need not be computed twice. hasher is the
 // image's where some of its bytes passed by already, else nil.
-func (seeder *Seeder) DeriveTorrents(ctx context.Context, img *image.Image, hasher *metainfo.ImageHasher, report func(done, total int64)) (*DerivedTorrents, error) {
+func (s *Seeder) DeriveTorrents(ctx context.Context, img *image.Image, hasher *metainfo.ImageHasher, report func(done, total int64)) (*DerivedTorrents, error) {
 	if hasher == nil {
 		var err error
-		if hasher, err = metainfo.NewImageHasher(image.LayoutName(img.Root.Digest), seeder.LayoutSources(img)); err != nil {
+		if hasher, err = metainfo.NewImageHasher(image.LayoutName(img.Root.Digest), s.LayoutSources(img)); err != nil {
 			return nil, err
 		}
 	}
@@ -118,7 +118,7 @@ func (seeder *Seeder) DeriveTorrents(ctx context.Context, img *image.Image, hash
 	})
 	g.Go(func() error {
 		for _, b := range img.Blobs {
-			ih, err := seeder.layerTorrent(gctx, b.Digest, b.Size)
+			ih, err := s.layerTorrent(gctx, b.Digest, b.Size)
 			if err != nil {
 				return fmt.Errorf("deriving the torrent of %s: %w", b.Digest, err)
 			}
@@ -139,8 +139,8 @@ func (seeder *Seeder) DeriveTorrents(ctx context.Context, img *image.Image, hash
 
 // KnownLayer is the torrent of a blob, if it was derived before. One that has another
 // form than now is not known: it is of an earlier version.
-func (seeder *Seeder) KnownLayer(d digest.Digest) (store.Torrent, error) {
-	t, err := seeder.deps.Store.TorrentOf(store.LayerTorrent, d)
+func (s *Seeder) KnownLayer(d digest.Digest) (store.Torrent, error) {
+	t, err := s.deps.Store.TorrentOf(store.LayerTorrent, d)
 	if err == nil {
 		err = metainfo.CheckLayerInfo(t.Info, d.Encoded(), t.Size)
 	}
@@ -149,29 +149,29 @@ func (seeder *Seeder) KnownLayer(d digest.Digest) (store.Torrent, error) {
 
 // layerTorrent returns the infohash of a blob's torrent, which it computes
 // unless the store has it. An empty blob has none.
-func (seeder *Seeder) layerTorrent(ctx context.Context, d digest.Digest, size int64) (string, error) {
+func (s *Seeder) layerTorrent(ctx context.Context, d digest.Digest, size int64) (string, error) {
 	if size == 0 {
 		return "", nil
 	}
-	if t, err := seeder.KnownLayer(d); err == nil {
+	if t, err := s.KnownLayer(d); err == nil {
 		return t.Infohash, nil
 	}
-	f, err := seeder.deps.Blobs.Open(d)
+	f, err := s.deps.Blobs.Open(d)
 	if err != nil {
 		return "", err
 	}
 	defer f.Close()
-	info, ih, err := metainfo.BuildLayer(ctx, d.Encoded(), size, f, seeder.hashes.get(d))
+	info, ih, err := metainfo.BuildLayer(ctx, d.Encoded(), size, f, s.hashes.get(d))
 	if err != nil {
 		return "", err
 	}
-	return ih.String(), seeder.deps.Store.PutTorrent(store.Torrent{Infohash: ih.String(), Kind: store.LayerTorrent, Digest: d, Size: size, Info: info})
+	return ih.String(), s.deps.Store.PutTorrent(store.Torrent{Infohash: ih.String(), Kind: store.LayerTorrent, Digest: d, Size: size, Info: info})
 }
 
 // RecordTorrent keeps the image torrent, which says nothing yet about whether
 // the image is accepted.
-func (seeder *Seeder) RecordTorrent(d *DerivedTorrents) error {
-	err := seeder.deps.Store.PutTorrent(store.Torrent{
+func (s *Seeder) RecordTorrent(d *DerivedTorrents) error {
+	err := s.deps.Store.PutTorrent(store.Torrent{
 		Infohash: d.Infohash.String(), Kind: store.ImageTorrent,
 		Digest: d.Map.Image.Digest, Size: d.Map.Size, Info: d.Info,
 	})
@@ -184,58 +184,58 @@ func (seeder *Seeder) RecordTorrent(d *DerivedTorrents) error {
 // Register records an accepted image, whose blobs and torrents are here, and opens it to the
 // swarm. Where it cannot be recorded it is held all the same, until the next start: an error
 // together with a holding says so.
-func (seeder *Seeder) Register(ctx context.Context, m image.TorrentMap, mapDigest digest.Digest) (*LocalImage, error) {
+func (s *Seeder) Register(ctx context.Context, m image.TorrentMap, mapDigest digest.Digest) (*LocalImage, error) {
 	hold := &LocalImage{Map: m, Record: store.Held{
-		Infohash: m.Infohash, Root: RootOf(m), Map: mapDigest, Size: m.Size, Added: seeder.deps.Clock.Now().UTC(),
+		Infohash: m.Infohash, Root: RootOf(m), Map: mapDigest, Size: m.Size, Added: s.deps.Clock.Now().UTC(),
 	}}
 	ih, err := metainfo.ParseInfohash(m.Infohash)
 	if err != nil {
 		return nil, err
 	}
-	part, partly := seeder.Inventory.Get(ih)
-	seeder.Inventory.Add(ih, hold)
-	seeder.UseLocal(ih)
-	if seeder.deps.Swarm != nil {
-		if err := seeder.seed(ctx, hold); err != nil {
-			seeder.log.Warn("cannot seed an image", "infohash", ih, "err", err)
+	part, partly := s.Inventory.Get(ih)
+	s.Inventory.Add(ih, hold)
+	s.UseLocal(ih)
+	if s.deps.Swarm != nil {
+		if err := s.seed(ctx, hold); err != nil {
+			s.log.Warn("cannot seed an image", "infohash", ih, "err", err)
 		}
 	}
-	if err := seeder.deps.Store.PutHeld(hold.Record); err != nil {
+	if err := s.deps.Store.PutHeld(hold.Record); err != nil {
 		return hold, fmt.Errorf("recording the image: %w", err)
 	}
 	if partly && part.Subset != nil {
-		if err := seeder.DeleteRecord(part); err != nil { // the next start passes it over
-			seeder.log.Debug("that an image was here in part is not forgotten", "infohash", ih, "err", err)
+		if err := s.DeleteRecord(part); err != nil { // the next start passes it over
+			s.log.Debug("that an image was here in part is not forgotten", "infohash", ih, "err", err)
 		}
 	}
-	seeder.clearRemoved(m.Infohash)
+	s.clearRemoved(m.Infohash)
 	return hold, nil
 }
 
 // RegisterSigned does so for a release that was signed just now: nothing may fail any more.
-func (seeder *Seeder) RegisterSigned(ctx context.Context, m image.TorrentMap, mapDigest digest.Digest) {
-	if _, err := seeder.Register(ctx, m, mapDigest); err != nil {
-		seeder.log.Warn("your release will be recorded only at the next start", "infohash", m.Infohash, "err", err)
+func (s *Seeder) RegisterSigned(ctx context.Context, m image.TorrentMap, mapDigest digest.Digest) {
+	if _, err := s.Register(ctx, m, mapDigest); err != nil {
+		s.log.Warn("your release will be recorded only at the next start", "infohash", m.Infohash, "err", err)
 	}
 }
 
 // seed opens a held image to ordinary BitTorrent clients; nodes find its layers
 // through ResolveTorrent.
-func (seeder *Seeder) seed(ctx context.Context, hold *LocalImage) error {
+func (s *Seeder) seed(ctx context.Context, hold *LocalImage) error {
 	if hold.Subset != nil {
 		return nil // only nodes ask for single layers
 	}
-	t, err := seeder.deps.Store.Torrent(hold.Record.Infohash)
+	t, err := s.deps.Store.Torrent(hold.Record.Infohash)
 	if err != nil {
 		return err
 	}
-	return seeder.deps.Swarm.Seed(ctx, t.Info, seeder.ImageSources(hold.Map))
+	return s.deps.Swarm.Seed(ctx, t.Info, s.ImageSources(hold.Map))
 }
 
 // PutBytes stores a small document and returns its digest.
-func (seeder *Seeder) PutBytes(ctx context.Context, b []byte) (digest.Digest, error) {
+func (s *Seeder) PutBytes(ctx context.Context, b []byte) (digest.Digest, error) {
 	d := digest.FromBytes(b)
-	return d, errdefs.SpaceError(seeder.deps.Blobs.Put(ctx, d, int64(len(b)), bytes.NewReader(b)))
+	return d, errdefs.SpaceError(s.deps.Blobs.Put(ctx, d, int64(len(b)), bytes.NewReader(b)))
 }
 
 // WantsOf returns an image's blobs in the form needed to reserve disk space.

@@ -22,21 +22,21 @@ type LayoutFile struct {
 }
 
 // servableImage finds the held image whose torrent has a name, if it may be given.
-func (seeder *Seeder) servableImage(ctx context.Context, name string) (*LocalImage, error) {
+func (s *Seeder) servableImage(ctx context.Context, name string) (*LocalImage, error) {
 	alg, hex, ok := strings.Cut(name, "-")
 	root := digest.Digest(alg + ":" + hex)
 	if !ok || image.CheckDigest(root) != nil {
 		return nil, fmt.Errorf("%w: no image is called %.140q", errdefs.ErrNotFound, name)
 	}
-	for _, ih := range seeder.Inventory.WithBlob(root) {
-		hold, held := seeder.Inventory.Complete(ih)
+	for _, ih := range s.Inventory.WithBlob(root) {
+		hold, held := s.Inventory.Complete(ih)
 		if !held || hold.Map.Image.Digest != root {
 			continue
 		}
-		if seeder.deps.Validator.MayServe(ctx, ih) {
+		if s.deps.Validator.MayServe(ctx, ih) {
 			return hold, nil
 		}
-		if err := seeder.deps.Validator.Rejection(ctx, ih); err != nil {
+		if err := s.deps.Validator.Rejection(ctx, ih); err != nil {
 			return nil, fmt.Errorf("%w: this node does not share the image %s: %v", errdefs.ErrNotFound, root, err)
 		}
 	}
@@ -45,8 +45,8 @@ func (seeder *Seeder) servableImage(ctx context.Context, name string) (*LocalIma
 
 // OpenLayout opens a file of the layout of an image that is seeded: name and path are
 // those in its torrent.
-func (seeder *Seeder) OpenLayout(ctx context.Context, name, path string) (LayoutFile, error) {
-	hold, err := seeder.servableImage(ctx, name)
+func (s *Seeder) OpenLayout(ctx context.Context, name, path string) (LayoutFile, error) {
+	hold, err := s.servableImage(ctx, name)
 	if err != nil {
 		return LayoutFile{}, err
 	}
@@ -61,7 +61,7 @@ func (seeder *Seeder) OpenLayout(ctx context.Context, name, path string) (Layout
 		if f.Digest == "" {
 			return LayoutFile{ReadSeekCloser: memoryFile{bytes.NewReader(f.Data)}}, nil
 		}
-		blob, err := seeder.deps.Blobs.Open(f.Digest)
+		blob, err := s.deps.Blobs.Open(f.Digest)
 		if err != nil {
 			return LayoutFile{}, fmt.Errorf("%w: %w", errdefs.ErrNotFound, err)
 		}
@@ -75,14 +75,14 @@ type memoryFile struct{ *bytes.Reader }
 func (memoryFile) Close() error { return nil }
 
 // TorrentFile is the .torrent file of an image that is seeded.
-func (seeder *Seeder) TorrentFile(ctx context.Context, name string) ([]byte, error) {
-	hold, err := seeder.servableImage(ctx, name)
+func (s *Seeder) TorrentFile(ctx context.Context, name string) ([]byte, error) {
+	hold, err := s.servableImage(ctx, name)
 	if err != nil {
 		return nil, err
 	}
-	t, err := seeder.deps.Store.Torrent(hold.Record.Infohash)
+	t, err := s.deps.Store.Torrent(hold.Record.Infohash)
 	if err != nil {
 		return nil, err
 	}
-	return metainfo.TorrentFile(t.Info, seeder.Links.Trackers, seeder.Links.WebSeeds), nil
+	return metainfo.TorrentFile(t.Info, s.Links.Trackers, s.Links.WebSeeds), nil
 }

@@ -116,11 +116,11 @@ func (l *layerDownload) downloadOnce(ctx context.Context) error {
 		l.partial.MarkComplete()
 		return nil
 	}
-	room, err := x.deps.Blobs.Reserve(ctx, []blobs.Want{{Digest: l.desc.Digest, Size: l.desc.Size}})
+	unreserve, err := x.deps.Blobs.Reserve(ctx, []blobs.Want{{Digest: l.desc.Digest, Size: l.desc.Size}})
 	if err != nil {
 		return errdefs.SpaceError(err)
 	}
-	defer room()
+	defer unreserve()
 	l.lan.want = x.deps.Site.Want(l.desc, x.checkVisibility(l.ref), l.partial)
 	defer l.lan.want.End()
 	stall, ctx := transfers.NewStall(ctx, x.deps.Transfers.PullConfig.Patience, errdefs.ErrTimeout)

@@ -52,8 +52,8 @@ func (ts *Tags) recordSuccess(ref upstream.Ref) {
 }
 
 // list appends those that failed lately, by the clock of the user.
-func (all failingHosts) list(to []UnreachableRegistry, now time.Time) []UnreachableRegistry {
-	for host, f := range all {
+func (h failingHosts) list(to []UnreachableRegistry, now time.Time) []UnreachableRegistry {
+	for host, f := range h {
 		if time.Since(f.last) <= unreachableIdleTTL {
 			to = append(to, UnreachableRegistry{host, now.Add(-time.Since(f.since)).UTC(), f.staleServed})
 		}

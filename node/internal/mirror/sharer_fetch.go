@@ -47,55 +47,55 @@ type SharedName struct {
 
 // Lookup reports whether target names an image of another registry, and finds who shares it. A name without a host
 // counts only if somebody shares it, because it may belong to an unknown author. Offline, no name counts.
-func (sharer *Sharer) Lookup(target string) (name SharedName, ok bool, err error) {
-	ref, ok, err := sharer.deps.Catalog.Shares.ParseUpstreamRef(target)
-	if err != nil || !ok || sharer.deps.Net == nil {
+func (s *Sharer) Lookup(target string) (name SharedName, ok bool, err error) {
+	ref, ok, err := s.deps.Catalog.Shares.ParseUpstreamRef(target)
+	if err != nil || !ok || s.deps.Net == nil {
 		return SharedName{}, false, nil //nolint:nilerr // parsing it as an author's name reports the error
 	}
-	sharers, more, err := sharer.deps.Catalog.Shares.Of(cmp.Or(string(ref.Digest), ref.String()))
+	sharers, more, err := s.deps.Catalog.Shares.Of(cmp.Or(string(ref.Digest), ref.String()))
 	if err != nil {
 		return SharedName{}, false, err
 	}
-	first, _, _ := strings.Cut(sharer.deps.Catalog.Normalize(target), "/")
+	first, _, _ := strings.Cut(s.deps.Catalog.Normalize(target), "/")
 	return SharedName{ref, sharers, more}, len(sharers) > 0 || upstream.IsHost(first), nil
 }
 
 // FetchShared fetches an image from the nodes that share it, even if its registry no longer serves it. It falls back
 // to [Sharer.FetchUpstream] if nobody shares the image or the sharers time out.
-func (sharer *Sharer) FetchShared(
+func (s *Sharer) FetchShared(
 	ctx context.Context, name SharedName, req images.FetchRequest,
 	approve images.Approve, report func(transfers.Progress),
 ) (got images.Fetched, err error) {
 	ref := name.ref
 	report = transfers.Reporter(report)
 	report(transfers.Progress{Step: "find", Item: ref.String()})
-	root, answers, err := sharer.resolve(ctx, ref, name.sharers, name.more)
+	root, answers, err := s.resolve(ctx, ref, name.sharers, name.more)
 	if err != nil {
 		return got, err
 	}
-	shared, err := sharer.findShared(ref, root, req.Platform)
+	shared, err := s.findShared(ref, root, req.Platform)
 	switch {
 	case err == nil:
-		got, err = sharer.fromSharers(ctx, shared, answers, req, approve, report)
+		got, err = s.fromSharers(ctx, shared, answers, req, approve, report)
 		if !answers || !errors.Is(err, errdefs.ErrTimeout) {
 			return got, err
 		}
 	case !answers:
 		return got, err
 	}
-	return sharer.FetchUpstream(ctx, ref, root, req, approve, report)
+	return s.FetchUpstream(ctx, ref, root, req, approve, report)
 }
 
 // resolve tells which image a name means: the one that the registry says, as long as it answers;
 // else the one on which all agree whom this user trusts. answers tells whether it did.
-func (sharer *Sharer) resolve(ctx context.Context, ref upstream.Ref, sharers []authorlog.Sharer, more int) (root digest.Digest, answers bool, err error) {
+func (s *Sharer) resolve(ctx context.Context, ref upstream.Ref, sharers []authorlog.Sharer, more int) (root digest.Digest, answers bool, err error) {
 	if ref.Digest != "" {
-		return ref.Digest, sharer.deps.Upstream != nil, nil
+		return ref.Digest, s.deps.Upstream != nil, nil
 	}
 	why := errdefs.ErrOffline
-	if sharer.deps.Upstream != nil {
+	if s.deps.Upstream != nil {
 		asking, cancel := context.WithTimeoutCause(ctx, sharedTagTimeout, fmt.Errorf("%w: it does not answer", errdefs.ErrUpstream))
-		root, why = sharer.deps.Puller.DigestOf(asking, ref)
+		root, why = s.deps.Puller.DigestOf(asking, ref)
 		cancel()
 	}
 	switch {
@@ -108,16 +108,16 @@ func (sharer *Sharer) resolve(ctx context.Context, ref upstream.Ref, sharers []a
 	case errors.Is(why, errdefs.ErrNotFound):
 		return "", true, fmt.Errorf("%w; it was %s", why, authorlog.Choices(ref, sharers, more))
 	}
-	sharer.log.Debug("registry cannot be asked what a tag is", "ref", ref, "err", why)
+	s.log.Debug("registry cannot be asked what a tag is", "ref", ref, "err", why)
 	agreed, trusted := digest.Digest(""), 0
-	for _, s := range sharers {
-		if !s.Trusted {
+	for _, share := range sharers {
+		if !share.Trusted {
 			continue
 		}
-		if trusted++; agreed != "" && agreed != s.Root().Digest {
+		if trusted++; agreed != "" && agreed != share.Root().Digest {
 			return "", false, fmt.Errorf("%w: its registry does not answer, and the people you trust disagree: %s", errdefs.ErrUndecided, authorlog.Choices(ref, sharers, more))
 		}
-		agreed = s.Root().Digest
+		agreed = share.Root().Digest
 	}
 	if trusted == 0 {
 		return "", false, fmt.Errorf("%w: its registry does not answer, and nobody you trust shares it; strangers say that it was %s", errdefs.ErrUndecided, authorlog.Choices(ref, sharers, more))
@@ -127,14 +127,14 @@ func (sharer *Sharer) resolve(ctx context.Context, ref upstream.Ref, sharers []a
 
 // fromSharers fetches what a tag is as the first of these that comes: whoever shares the smallest
 // may be away. answers tells whether the registry can be asked after them.
-func (sharer *Sharer) fromSharers(ctx context.Context, shared []authorlog.Target, answers bool, req images.FetchRequest, approve images.Approve, report func(transfers.Progress)) (got images.Fetched, err error) {
+func (s *Sharer) fromSharers(ctx context.Context, shared []authorlog.Target, answers bool, req images.FetchRequest, approve images.Approve, report func(transfers.Progress)) (got images.Fetched, err error) {
 	if len(shared) > 1 {
 		soon := req
 		if soon.Timeout == 0 || soon.Timeout > sharerAttemptTimeout {
 			soon.Timeout = sharerAttemptTimeout
 		}
 		for _, t := range shared {
-			got, err = sharer.deps.Fetcher.FetchTarget(ctx, t, soon, approve, report)
+			got, err = s.deps.Fetcher.FetchTarget(ctx, t, soon, approve, report)
 			if !errors.Is(err, errdefs.ErrTimeout) {
 				return got, err
 			}
@@ -143,11 +143,11 @@ func (sharer *Sharer) fromSharers(ctx context.Context, shared []authorlog.Target
 			return got, err
 		}
 	}
-	return sharer.deps.Fetcher.FetchTarget(ctx, shared[0], req, approve, report)
+	return s.deps.Fetcher.FetchTarget(ctx, shared[0], req, approve, report)
 }
 
 // findShared finds what people share of what a tag is that has a platform, the smallest first.
-func (sharer *Sharer) findShared(ref upstream.Ref, root digest.Digest, platform string) (t []authorlog.Target, err error) {
+func (s *Sharer) findShared(ref upstream.Ref, root digest.Digest, platform string) (t []authorlog.Target, err error) {
 	want := "linux/" + runtime.GOARCH
 	if platform != "" {
 		p, err := image.ParsePlatform(typed.Word(platform))
@@ -156,19 +156,19 @@ func (sharer *Sharer) findShared(ref upstream.Ref, root digest.Digest, platform 
 		}
 		want = image.FormatPlatform(p)
 	}
-	all, err := sharer.deps.Catalog.Shares.Names(string(root), maxTagStatements)
+	all, err := s.deps.Catalog.Shares.Names(string(root), maxTagStatements)
 	if err != nil {
 		return t, err
 	}
-	all = slices.DeleteFunc(all, func(s authorlog.Sharer) bool { return s.Registry+"/"+s.Repo != ref.Name() })
+	all = slices.DeleteFunc(all, func(share authorlog.Sharer) bool { return share.Registry+"/"+share.Repo != ref.Name() })
 	var fitting []*ledger.Share
 	var have []string
-	for _, s := range all {
-		fits := len(s.Platforms) == 0 || slices.ContainsFunc(s.Platforms, func(p string) bool { return p == want || strings.HasPrefix(p, want+"/") })
-		if fits && !slices.ContainsFunc(fitting, func(f *ledger.Share) bool { return f.Infohash == s.Infohash }) {
-			fitting = append(fitting, s.Share)
+	for _, share := range all {
+		fits := len(share.Platforms) == 0 || slices.ContainsFunc(share.Platforms, func(p string) bool { return p == want || strings.HasPrefix(p, want+"/") })
+		if fits && !slices.ContainsFunc(fitting, func(f *ledger.Share) bool { return f.Infohash == share.Infohash }) {
+			fitting = append(fitting, share.Share)
 		}
-		for _, p := range s.Platforms {
+		for _, p := range share.Platforms {
 			if !slices.Contains(have, p) {
 				have = append(have, p)
 			}
@@ -192,9 +192,9 @@ func (sharer *Sharer) findShared(ref upstream.Ref, root digest.Digest, platform 
 			return nil, err
 		}
 		one := authorlog.Target{Text: ref.String(), Magnet: &metainfo.Magnet{Infohash: ih}, Ref: image.Ref{Digest: root}, Shared: ref}
-		for _, s := range all {
-			if s.Infohash == f.Infohash {
-				one.SharedAt = append(one.SharedAt, store.EntryAt{Author: s.Author, Index: s.Entry})
+		for _, share := range all {
+			if share.Infohash == f.Infohash {
+				one.SharedAt = append(one.SharedAt, store.EntryAt{Author: share.Author, Index: share.Entry})
 			}
 		}
 		t = append(t, one)
@@ -204,24 +204,24 @@ func (sharer *Sharer) findShared(ref upstream.Ref, root digest.Digest, platform 
 
 // FetchUpstream downloads image d as a client's pull would, from neighbours or its registry, and loads or exports it
 // if req says so. The image is not seeded.
-func (sharer *Sharer) FetchUpstream(
+func (s *Sharer) FetchUpstream(
 	ctx context.Context, ref upstream.Ref, d digest.Digest, req images.FetchRequest,
 	approve images.Approve, report func(transfers.Progress),
 ) (got images.Fetched, err error) {
 	report = transfers.Reporter(report)
 	start := time.Now()
-	defer sharer.deps.Blobs.Lease()()
+	defer s.deps.Blobs.Lease()()
 	at := ref
 	at.Tag, at.Digest = "", d
 	peek := transfers.PullRequest{Target: at.String(), Client: transfers.SelfClient, Peek: true}
-	if _, err := sharer.deps.Puller.PullUpstream(ctx, peek); err != nil {
+	if _, err := s.deps.Puller.PullUpstream(ctx, peek); err != nil {
 		return got, err
 	}
-	root, err := sharer.deps.Puller.Document(ctx, at)
+	root, err := s.deps.Puller.Document(ctx, at)
 	if err != nil {
 		return got, err
 	}
-	b := imageDownload{sharer: sharer, ref: ref, report: report}
+	b := imageDownload{sharer: s, ref: ref, report: report}
 	t, err := b.selectImage(ctx, root, ShareRequest{Platform: req.Platform})
 	if err != nil {
 		return got, err
@@ -238,7 +238,7 @@ func (sharer *Sharer) FetchUpstream(
 		got.Verdict.Reasons = append(got.Verdict.Reasons, *why)
 	}
 	for _, blob := range img.Blobs {
-		if sharer.deps.Puller.HasBlob(blob.Descriptor) {
+		if s.deps.Puller.HasBlob(blob.Descriptor) {
 			got.BytesFromDisk += blob.Size
 		}
 	}
@@ -248,8 +248,8 @@ func (sharer *Sharer) FetchUpstream(
 	if rest := got.Size - got.BytesFromDisk; rest > 0 {
 		got.Sources = map[string]int64{ref.Host: rest}
 	}
-	s := &ledger.Share{Registry: ref.Host, Release: ledger.Release{Repo: ref.Repo, Tag: ref.Tag}}
-	handed, err := images.ExportLocal(ctx, sharer.deps.Fetcher, req, images.NamedImage{Release: &s.Release, Share: s, ByName: true}, img.Root, report)
+	share := &ledger.Share{Registry: ref.Host, Release: ledger.Release{Repo: ref.Repo, Tag: ref.Tag}}
+	handed, err := images.ExportLocal(ctx, s.deps.Fetcher, req, images.NamedImage{Release: &share.Release, Share: share, ByName: true}, img.Root, report)
 	got.Loaded, got.Exported, got.Seconds = handed.Loaded, handed.Exported, time.Since(start).Seconds()
 	return got, err
 }

@@ -14,18 +14,18 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// alone is a room that can ask no registry.
+// alone returns a Sharer that has no registry to ask.
 func alone(t *testing.T) *Sharer {
 	t.Helper()
 	return newFixture(t).Sharer
 }
 
 // says has a new author share the n-th postgres:17, since a day.
-func (sharer *Sharer) says(t *testing.T, n, day int) ledger.AuthorID {
+func (s *Sharer) says(t *testing.T, n, day int) ledger.AuthorID {
 	t.Helper()
-	s := &ledger.Share{Registry: "docker.io", Release: ledgertest.Release("library/postgres", "17", n)}
-	s.Created = time.Date(2026, 12, day, 0, 0, 0, 0, time.UTC)
-	st, err := s.Attest()
+	share := &ledger.Share{Registry: "docker.io", Release: ledgertest.Release("library/postgres", "17", n)}
+	share.Created = time.Date(2026, 12, day, 0, 0, 0, 0, time.UTC)
+	st, err := share.Attest()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -33,8 +33,8 @@ func (sharer *Sharer) says(t *testing.T, n, day int) ledger.AuthorID {
 	if _, err := a.Ledger.Append(t.Context(), a.ID, []ledger.Key{a.Key}, st); err != nil {
 		t.Fatal(err)
 	}
-	nodetest.ImportLog(t, sharer.deps.Ledger, a)
-	if _, err := sharer.deps.Catalog.IndexLog(t.Context(), a.ID, 0, 2); err != nil {
+	nodetest.ImportLog(t, s.deps.Ledger, a)
+	if _, err := s.deps.Catalog.IndexLog(t.Context(), a.ID, 0, 2); err != nil {
 		t.Fatal(err)
 	}
 	return a.ID

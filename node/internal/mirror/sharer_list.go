@@ -11,33 +11,33 @@ import (
 )
 
 // Shares tells what this node shares, by name.
-func (sharer *Sharer) Shares(context.Context) ([]Shared, error) {
-	all, err := sharer.records("")
+func (s *Sharer) Shares(context.Context) ([]Shared, error) {
+	all, err := s.records("")
 	if err != nil {
 		return nil, err
 	}
 	out := []Shared{}
 	for _, e := range all {
-		s, err := sharer.describe(e)
+		share, err := s.describe(e)
 		if errdefs.IsNotFound(err) {
 			continue // it was never signed, or is taken back
 		}
 		if err != nil {
 			return nil, err
 		}
-		out = append(out, s)
+		out = append(out, share)
 	}
 	return out, nil
 }
 
 // describe tells what the log says of a record.
-func (sharer *Sharer) describe(e shareEntry) (Shared, error) {
-	places, err := sharer.deps.Store.Shares(e.Current.Infohash, sharer.deps.Me.ID, 16)
+func (s *Sharer) describe(e shareEntry) (Shared, error) {
+	places, err := s.deps.Store.Shares(e.Current.Infohash, s.deps.Me.ID, 16)
 	if err != nil {
 		return Shared{}, err
 	}
 	for _, at := range places {
-		said, err := sharer.deps.Catalog.Shares.At(at, e.name)
+		said, err := s.deps.Catalog.Shares.At(at, e.name)
 		if errdefs.IsNotFound(err) {
 			continue // by another name, or taken back
 		}
@@ -50,7 +50,7 @@ func (sharer *Sharer) describe(e shareEntry) (Shared, error) {
 		}
 		out := Shared{
 			Name: e.name, Digest: said.Share.Root().Digest.String(), Since: said.Share.Created, Size: said.Share.Size, Entry: at.Index, Follow: e.Follow,
-			Magnet: sharer.deps.Seeder.LinkTo(ih, "", e.name, said.Share.Size).String(),
+			Magnet: s.deps.Seeder.LinkTo(ih, "", e.name, said.Share.Size).String(),
 			State:  State{Checked: e.Checked, Failed: e.Failed},
 		}
 		if out.Platform = e.platform; e.platform == allPlatforms {
@@ -58,7 +58,7 @@ func (sharer *Sharer) describe(e shareEntry) (Shared, error) {
 				out.Platform = said.Share.Platforms[0]
 			}
 		}
-		_, out.Given = sharer.deps.Seeder.Inventory.Complete(ih)
+		_, out.Given = s.deps.Seeder.Inventory.Complete(ih)
 		return out, nil
 	}
 	return Shared{}, fmt.Errorf("%w: your log does not say that you share %s", errdefs.ErrNotFound, e.name)
@@ -66,17 +66,17 @@ func (sharer *Sharer) describe(e shareEntry) (Shared, error) {
 
 // Unshare ends that an image is given to others, and that its tag is followed. What was signed
 // stays in the log.
-func (sharer *Sharer) Unshare(ctx context.Context, name string) error {
-	ref, err := sharer.parseTag(name)
+func (s *Sharer) Unshare(ctx context.Context, name string) error {
+	ref, err := s.parseTag(name)
 	if err != nil {
 		return err
 	}
-	unlock, err := sharer.nameLocks.Lock(ctx, ref.String())
+	unlock, err := s.nameLocks.Lock(ctx, ref.String())
 	if err != nil {
 		return err
 	}
 	defer unlock()
-	all, err := sharer.records(ref.String())
+	all, err := s.records(ref.String())
 	if err != nil {
 		return err
 	}
@@ -84,7 +84,7 @@ func (sharer *Sharer) Unshare(ctx context.Context, name string) error {
 		return fmt.Errorf("%w: you do not share %s", errdefs.ErrNotFound, ref)
 	}
 	var images []seededImage
-	err = kv.MakeRoom(sharer.deps.Store.Sharing(), func(tx kv.Txn) error {
+	err = kv.MakeRoom(s.deps.Store.Sharing(), func(tx kv.Txn) error {
 		var errs []error
 		for _, e := range all {
 			images = append(append(images, e.Current), e.Previous...)
@@ -95,5 +95,5 @@ func (sharer *Sharer) Unshare(ctx context.Context, name string) error {
 	if err != nil {
 		return fmt.Errorf("saving that it is no longer shared: %w", err)
 	}
-	return sharer.stopSeeding(ctx, images)
+	return s.stopSeeding(ctx, images)
 }

@@ -27,49 +27,49 @@ type taggedImage struct {
 
 // publish signs what the tag is, and holds and announces the image; or proposes to sign that, and
 // keeps the image until it is signed.
-func (sharer *Sharer) publish(ctx context.Context, b imageDownload, t taggedImage, req ShareRequest) (out Shared, err error) {
-	d, err := sharer.deps.Seeder.DeriveTorrents(ctx, t.img, nil, func(done, total int64) {
+func (s *Sharer) publish(ctx context.Context, b imageDownload, t taggedImage, req ShareRequest) (out Shared, err error) {
+	d, err := s.deps.Seeder.DeriveTorrents(ctx, t.img, nil, func(done, total int64) {
 		b.report(transfers.Progress{Step: "hash", Item: t.img.Root.Digest.String(), Done: done, Total: total})
 	})
 	if err != nil {
 		return out, fmt.Errorf("deriving torrents: %w", err)
 	}
-	mapDigest, err := sharer.deps.Seeder.PutBytes(ctx, d.MapBytes)
+	mapDigest, err := s.deps.Seeder.PutBytes(ctx, d.MapBytes)
 	if err == nil {
-		err = errdefs.SpaceError(sharer.deps.Seeder.RecordTorrent(d))
+		err = errdefs.SpaceError(s.deps.Seeder.RecordTorrent(d))
 	}
 	if err != nil {
 		return out, fmt.Errorf("storing the torrent map: %w", err)
 	}
-	s := sharer.statement(b.ref, t.root, t.img, d, mapDigest)
+	share := s.statement(b.ref, t.root, t.img, d, mapDigest)
 	// Before it is signed: what a crash leaves is held at the next start, if it was signed.
-	err = sharer.updateRecord(shareEntry{name: s.Name(), platform: t.platform, shareRecord: shareRecord{Follow: req.Follow, Current: seededImage{Infohash: s.Infohash, Root: t.root.Digest}}})
+	err = s.updateRecord(shareEntry{name: share.Name(), platform: t.platform, shareRecord: shareRecord{Follow: req.Follow, Current: seededImage{Infohash: share.Infohash, Root: t.root.Digest}}})
 	if err == nil && req.Propose {
-		err = sharer.deps.Publisher.RetainProposed(t.root.Digest, mapDigest)
+		err = s.deps.Publisher.RetainProposed(t.root.Digest, mapDigest)
 	}
 	if err != nil {
 		return out, errdefs.SpaceError(err)
 	}
-	said, p, err := authorlog.Share(ctx, sharer.deps.Signer, s, req.Way)
+	said, p, err := authorlog.Share(ctx, s.deps.Signer, share, req.Way)
 	if err != nil {
 		return out, fmt.Errorf("signing what %s is: %w", b.ref, err)
 	}
 	if said.Proposal != "" {
 		return Shared{
-			Name: s.Name(), Digest: t.root.Digest.String(), Since: s.Created, Size: s.Size, Entry: said.Entry, Came: Came{Proposal: said.Proposal},
-			Magnet: sharer.deps.Seeder.LinkTo(d.Infohash, "", s.Name(), s.Size).String(), Follow: req.Follow,
+			Name: share.Name(), Digest: t.root.Digest.String(), Since: share.Created, Size: share.Size, Entry: said.Entry, Came: Came{Proposal: said.Proposal},
+			Magnet: s.deps.Seeder.LinkTo(d.Infohash, "", share.Name(), share.Size).String(), Follow: req.Follow,
 		}, nil
 	}
-	sharer.deps.Seeder.RegisterSigned(ctx, d.Map, mapDigest)
-	sharer.deps.Seeder.RecordName(images.NamedImage{Author: sharer.deps.Me.ID, Release: &s.Release, Share: s})
-	sharer.deps.Seeder.AddParentIndex(d.Infohash, s)
-	b.report(transfers.Progress{Step: "announce", Item: s.Infohash})
-	sharer.deps.Seeder.Announce(ctx, d.Infohash, d.Map, p)
-	e, _, err := sharer.find(s.Name(), t.platform)
+	s.deps.Seeder.RegisterSigned(ctx, d.Map, mapDigest)
+	s.deps.Seeder.RecordName(images.NamedImage{Author: s.deps.Me.ID, Release: &share.Release, Share: share})
+	s.deps.Seeder.AddParentIndex(d.Infohash, share)
+	b.report(transfers.Progress{Step: "announce", Item: share.Infohash})
+	s.deps.Seeder.Announce(ctx, d.Infohash, d.Map, p)
+	e, _, err := s.find(share.Name(), t.platform)
 	if err != nil {
 		return out, err
 	}
-	if out, err = sharer.describe(e); err == nil {
+	if out, err = s.describe(e); err == nil {
 		out.Existed, out.Foreign = said.Existed, len(t.img.Foreign)
 	}
 	return out, err
@@ -77,8 +77,8 @@ func (sharer *Sharer) publish(ctx context.Context, b imageDownload, t taggedImag
 
 // OnSigned gives an image whose sharing others had to sign, now that they have. It is told of each
 // entry that was proposed.
-func (sharer *Sharer) OnSigned(ctx context.Context, index uint64) error {
-	p, err := sharer.deps.Ledger.Prove(ctx, sharer.deps.Me.ID, index)
+func (s *Sharer) OnSigned(ctx context.Context, index uint64) error {
+	p, err := s.deps.Ledger.Prove(ctx, s.deps.Me.ID, index)
 	if err != nil {
 		return err
 	}
@@ -90,27 +90,27 @@ func (sharer *Sharer) OnSigned(ctx context.Context, index uint64) error {
 	if !ok {
 		return nil
 	}
-	s, err := ledger.ShareIn(a)
+	share, err := ledger.ShareIn(a)
 	if err != nil {
 		return nil //nolint:nilerr // it says something else
 	}
-	if err := sharer.HoldShared(ctx); err != nil {
+	if err := s.HoldShared(ctx); err != nil {
 		return err
 	}
-	ih, err := metainfo.ParseInfohash(s.Infohash)
+	ih, err := metainfo.ParseInfohash(share.Infohash)
 	if err != nil {
 		return err
 	}
-	hold, here := sharer.deps.Seeder.Inventory.Complete(ih)
+	hold, here := s.deps.Seeder.Inventory.Complete(ih)
 	if !here {
-		return fmt.Errorf("%w: the content of %s; share it again", errdefs.ErrNotFound, s.Name())
+		return fmt.Errorf("%w: the content of %s; share it again", errdefs.ErrNotFound, share.Name())
 	}
-	sharer.deps.Seeder.Announce(ctx, ih, hold.Map, p)
+	s.deps.Seeder.Announce(ctx, ih, hold.Map, p)
 	return nil
 }
 
 // statement is what the log will say.
-func (sharer *Sharer) statement(ref upstream.Ref, root image.Descriptor, img *image.Image, d *images.DerivedTorrents, mapDigest digest.Digest) *ledger.Share {
+func (s *Sharer) statement(ref upstream.Ref, root image.Descriptor, img *image.Image, d *images.DerivedTorrents, mapDigest digest.Digest) *ledger.Share {
 	label := func(key string) string { return authorlog.FirstNonEmpty(img.Annotations[key], img.Labels[key]) }
 	r := ledger.Release{
 		Repo: ref.Repo, Tag: ref.Tag,
@@ -121,14 +121,14 @@ func (sharer *Sharer) statement(ref upstream.Ref, root image.Descriptor, img *im
 		Title:       label("org.opencontainers.image.title"),
 		Description: label("org.opencontainers.image.description"),
 		Labels:      maps.Clone(img.Labels),
-		Created:     sharer.deps.Clock.Now().UTC().Truncate(24 * time.Hour),
+		Created:     s.deps.Clock.Now().UTC().Truncate(24 * time.Hour),
 	}
 	for _, p := range img.Platforms {
 		r.Platforms = append(r.Platforms, image.FormatPlatform(p))
 	}
-	s := &ledger.Share{Registry: ref.Host, Release: r.Fit()}
+	share := &ledger.Share{Registry: ref.Host, Release: r.Fit()}
 	if root.Digest != img.Root.Digest {
-		s.Index = &ledger.Descriptor{MediaType: root.MediaType, Digest: root.Digest, Size: root.Size}
+		share.Index = &ledger.Descriptor{MediaType: root.MediaType, Digest: root.Digest, Size: root.Size}
 	}
-	return s
+	return share
 }

@@ -60,16 +60,16 @@ type shareEntry struct {
 func (e shareEntry) key() string { return e.name + " " + e.platform }
 
 // records are those of a name, or with "" all.
-func (sharer *Sharer) records(name string) (all []shareEntry, err error) {
+func (s *Sharer) records(name string) (all []shareEntry, err error) {
 	prefix := ""
 	if name != "" {
 		prefix = name + " "
 	}
-	err = sharer.deps.Store.Sharing().View(func(tx kv.Txn) error {
+	err = s.deps.Store.Sharing().View(func(tx kv.Txn) error {
 		for key, b := range tx.Each(prefix, "") {
 			r, err := decodeShareRecord(b)
 			if err != nil {
-				sharer.log.Warn("cannot read a record of what you share", "key", prefix+key, "err", err)
+				s.log.Warn("cannot read a record of what you share", "key", prefix+key, "err", err)
 				continue
 			}
 			name, platform, _ := strings.Cut(prefix+key, " ")
@@ -80,20 +80,20 @@ func (sharer *Sharer) records(name string) (all []shareEntry, err error) {
 	return all, err
 }
 
-func (sharer *Sharer) put(e shareEntry) error {
+func (s *Sharer) put(e shareEntry) error {
 	b, err := json.Marshal(e.shareRecord)
 	if err != nil {
 		return err
 	}
-	if err := sharer.deps.Store.Sharing().Update(func(tx kv.Txn) error { return tx.Set(e.key(), b) }); err != nil {
+	if err := s.deps.Store.Sharing().Update(func(tx kv.Txn) error { return tx.Set(e.key(), b) }); err != nil {
 		return fmt.Errorf("saving what you share: %w", err)
 	}
 	return nil
 }
 
-func (sharer *Sharer) find(name, platform string) (shareEntry, bool, error) {
+func (s *Sharer) find(name, platform string) (shareEntry, bool, error) {
 	e := shareEntry{name: name, platform: platform}
-	err := sharer.deps.Store.Sharing().View(func(tx kv.Txn) error {
+	err := s.deps.Store.Sharing().View(func(tx kv.Txn) error {
 		b, err := tx.Get(e.key())
 		if err == nil {
 			e.shareRecord, err = decodeShareRecord(b)
@@ -107,14 +107,14 @@ func (sharer *Sharer) find(name, platform string) (shareEntry, bool, error) {
 }
 
 // IsShared tells whether an image is what a shared tag is now: then it stays.
-func (sharer *Sharer) IsShared(infohash string) bool {
-	all, err := sharer.records("")
+func (s *Sharer) IsShared(infohash string) bool {
+	all, err := s.records("")
 	return err != nil || slices.ContainsFunc(all, func(e shareEntry) bool { return e.Current.Infohash == infohash })
 }
 
 // SharedAs are the names, HOST/REPO:TAG, under which an image is shared now.
-func (sharer *Sharer) SharedAs(infohash string) (names []string, err error) {
-	all, err := sharer.records("")
+func (s *Sharer) SharedAs(infohash string) (names []string, err error) {
+	all, err := s.records("")
 	for _, e := range all {
 		if e.Current.Infohash == infohash && !slices.Contains(names, e.name) {
 			names = append(names, e.name)
@@ -125,8 +125,8 @@ func (sharer *Sharer) SharedAs(infohash string) (names []string, err error) {
 
 // stopSeeding ends that images are given, but for what is shared by another name, what this author
 // released, and what is pinned.
-func (sharer *Sharer) stopSeeding(ctx context.Context, list []seededImage) error {
-	all, err := sharer.records("")
+func (s *Sharer) stopSeeding(ctx context.Context, list []seededImage) error {
+	all, err := s.records("")
 	if err != nil {
 		return err
 	}
@@ -141,17 +141,17 @@ func (sharer *Sharer) stopSeeding(ctx context.Context, list []seededImage) error
 		if err != nil {
 			return err
 		}
-		releases, err := sharer.deps.Store.ReleasesOf(g.Infohash)
+		releases, err := s.deps.Store.ReleasesOf(g.Infohash)
 		if err != nil {
 			return err
 		}
 		for _, at := range releases {
-			kept[g.Infohash] = kept[g.Infohash] || at.Author == sharer.deps.Me.ID
+			kept[g.Infohash] = kept[g.Infohash] || at.Author == s.deps.Me.ID
 		}
-		if hold, here := sharer.deps.Seeder.Inventory.Complete(ih); here && (sharer.deps.Seeder.IsPinned(g.Root) || sharer.deps.Seeder.IsPinned(hold.Record.Root.Digest)) || kept[g.Infohash] {
+		if hold, here := s.deps.Seeder.Inventory.Complete(ih); here && (s.deps.Seeder.IsPinned(g.Root) || s.deps.Seeder.IsPinned(hold.Record.Root.Digest)) || kept[g.Infohash] {
 			continue
 		}
-		if err := images.Unregister(ctx, sharer.deps.Seeder, ih); err != nil {
+		if err := images.Unregister(ctx, s.deps.Seeder, ih); err != nil {
 			return err
 		}
 	}
@@ -160,28 +160,28 @@ func (sharer *Sharer) stopSeeding(ctx context.Context, list []seededImage) error
 
 // HoldShared holds what is shared and here but not held: a crash came in between. What was not
 // signed before one is not shared.
-func (sharer *Sharer) HoldShared(ctx context.Context) error {
-	all, err := sharer.records("")
+func (s *Sharer) HoldShared(ctx context.Context) error {
+	all, err := s.records("")
 	if err != nil {
 		return err
 	}
 	for _, e := range all {
 		for _, g := range append(e.Previous, e.Current) {
-			places, err := sharer.deps.Store.Shares(g.Infohash, sharer.deps.Me.ID, 1)
+			places, err := s.deps.Store.Shares(g.Infohash, s.deps.Me.ID, 1)
 			if err != nil {
 				return err
 			}
 			if len(places) == 0 {
 				continue // the next look at the tag signs it, or whoever shares it again
 			}
-			said, err := sharer.deps.Catalog.Shares.At(places[0], g.Infohash)
+			said, err := s.deps.Catalog.Shares.At(places[0], g.Infohash)
 			if err != nil {
-				sharer.log.Debug("what is shared was taken back", "name", e.name, "err", err)
+				s.log.Debug("what is shared was taken back", "name", e.name, "err", err)
 				continue
 			}
-			images.RestoreOwn(ctx, sharer.deps.Seeder, &said.Share.Release)
+			images.RestoreOwn(ctx, s.deps.Seeder, &said.Share.Release)
 			if ih, err := metainfo.ParseInfohash(g.Infohash); err == nil {
-				sharer.deps.Seeder.AddParentIndex(ih, said.Share)
+				s.deps.Seeder.AddParentIndex(ih, said.Share)
 			}
 		}
 	}

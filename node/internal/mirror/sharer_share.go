@@ -65,31 +65,31 @@ const oldDigestTTL = 30 * 24 * time.Hour
 
 // Share brings an image, says in this author's log what its tag is today, and gives it to
 // everybody from then on. When it returns without error that is durable.
-func (sharer *Sharer) Share(ctx context.Context, req ShareRequest, report func(transfers.Progress)) (Shared, error) {
-	ref, err := sharer.parseTag(req.Name)
+func (s *Sharer) Share(ctx context.Context, req ShareRequest, report func(transfers.Progress)) (Shared, error) {
+	ref, err := s.parseTag(req.Name)
 	if err != nil {
 		return Shared{}, err
 	}
-	unlock, err := sharer.nameLocks.Lock(ctx, ref.String())
+	unlock, err := s.nameLocks.Lock(ctx, ref.String())
 	if err != nil {
 		return Shared{}, err
 	}
 	defer unlock()
-	return sharer.share(ctx, ref, req, transfers.Reporter(report))
+	return s.share(ctx, ref, req, transfers.Reporter(report))
 }
 
 // share does so while nobody else changes what is shared under the name.
-func (sharer *Sharer) share(ctx context.Context, ref upstream.Ref, req ShareRequest, report func(transfers.Progress)) (Shared, error) {
-	defer sharer.deps.Blobs.Lease()() // what comes stays until it is held
+func (s *Sharer) share(ctx context.Context, ref upstream.Ref, req ShareRequest, report func(transfers.Progress)) (Shared, error) {
+	defer s.deps.Blobs.Lease()() // what comes stays until it is held
 	report(transfers.Progress{Step: "find", Item: ref.String()})
-	root, err := sharer.queryTag(ctx, ref)
+	root, err := s.queryTag(ctx, ref)
 	if err != nil {
 		return Shared{}, fmt.Errorf("asking for %s: %w", ref, err)
 	}
-	if err := sharer.deps.Grants.checkBlocked(ref.Name(), root.Digest); err != nil {
+	if err := s.deps.Grants.checkBlocked(ref.Name(), root.Digest); err != nil {
 		return Shared{}, err
 	}
-	b := imageDownload{sharer: sharer, ref: ref, report: report}
+	b := imageDownload{sharer: s, ref: ref, report: report}
 	t, err := b.selectImage(ctx, root, req)
 	if err != nil {
 		return Shared{}, err
@@ -97,20 +97,20 @@ func (sharer *Sharer) share(ctx context.Context, ref upstream.Ref, req ShareRequ
 	if err := b.downloadAll(ctx, t.img); err != nil {
 		return Shared{}, fmt.Errorf("fetching %s: %w", ref, errdefs.SpaceError(err))
 	}
-	if err := image.CheckLayers(ctx, t.img.Root, sharer.deps.Seeder.ReadDocument); err != nil {
+	if err := image.CheckLayers(ctx, t.img.Root, s.deps.Seeder.ReadDocument); err != nil {
 		return Shared{}, err
 	}
-	u, ok := sharer.deps.Upstream.(visibilityUpstream)
+	u, ok := s.deps.Upstream.(visibilityUpstream)
 	isWorldwide := ok && !u.IsInner(ctx, ref) // so its layers are known from there
-	if err := sharer.deps.Seeder.CheckLeak(ctx, t.img.Root.Digest, req.FromPrivate || isWorldwide); err != nil {
+	if err := s.deps.Seeder.CheckLeak(ctx, t.img.Root.Digest, req.FromPrivate || isWorldwide); err != nil {
 		return Shared{}, err
 	}
-	return sharer.publish(ctx, b, t, req)
+	return s.publish(ctx, b, t, req)
 }
 
 // parseTag reads the name of a tag in another registry.
-func (sharer *Sharer) parseTag(name string) (upstream.Ref, error) {
-	ref, ok, err := sharer.deps.Catalog.Shares.ParseUpstreamRef(name)
+func (s *Sharer) parseTag(name string) (upstream.Ref, error) {
+	ref, ok, err := s.deps.Catalog.Shares.ParseUpstreamRef(name)
 	switch {
 	case err != nil:
 		return ref, err
@@ -123,11 +123,11 @@ func (sharer *Sharer) parseTag(name string) (upstream.Ref, error) {
 }
 
 // queryTag asks the registry what a tag is, and whether it gives that to anybody.
-func (sharer *Sharer) queryTag(ctx context.Context, ref upstream.Ref) (root image.Descriptor, err error) {
-	if sharer.deps.Net == nil {
+func (s *Sharer) queryTag(ctx context.Context, ref upstream.Ref) (root image.Descriptor, err error) {
+	if s.deps.Net == nil {
 		return root, errdefs.ErrOffline
 	}
-	ref.Digest, err = sharer.deps.Puller.DigestOf(ctx, ref)
+	ref.Digest, err = s.deps.Puller.DigestOf(ctx, ref)
 	if errors.Is(err, errdefs.ErrUpstreamDenied) { // Docker Hub says the same of names that it does not know
 		return root, fmt.Errorf("%w, or does not exist: %v", errdefs.ErrNotOpen, err) //nolint:errorlint // a login would not help
 	}
@@ -135,7 +135,7 @@ func (sharer *Sharer) queryTag(ctx context.Context, ref upstream.Ref) (root imag
 		return root, err
 	}
 	ref.Tag = ""
-	registry, ok := sharer.deps.Upstream.(visibilitySource)
+	registry, ok := s.deps.Upstream.(visibilitySource)
 	if !ok {
 		return root, errdefs.ErrOffline
 	}
@@ -146,13 +146,13 @@ func (sharer *Sharer) queryTag(ctx context.Context, ref upstream.Ref) (root imag
 	if !open {
 		return root, errdefs.ErrNotOpen
 	}
-	return sharer.deps.Puller.Document(ctx, ref)
+	return s.deps.Puller.Document(ctx, ref)
 }
 
 // updateRecord replaces the record of a name. What the tag was before is given for a while yet.
-func (sharer *Sharer) updateRecord(e shareEntry) error {
-	now := sharer.deps.Clock.Now().UTC()
-	old, known, err := sharer.find(e.name, e.platform)
+func (s *Sharer) updateRecord(e shareEntry) error {
+	now := s.deps.Clock.Now().UTC()
+	old, known, err := s.find(e.name, e.platform)
 	if err != nil {
 		return err
 	}
@@ -165,7 +165,7 @@ func (sharer *Sharer) updateRecord(e shareEntry) error {
 		}
 		e.Previous = slices.DeleteFunc(e.Previous, func(g seededImage) bool { return g.Infohash == e.Current.Infohash })
 	}
-	return sharer.put(e)
+	return s.put(e)
 }
 
 // selectImage finds out what is to be shared of what a tag is, and reads its documents.

@@ -3,10 +3,9 @@ package notify
 import (
 	"errors"
 	"fmt"
-	"net/url"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/lazyregexp"
+	"github.com/dockchains/dockchain/node/internal/webhook"
 )
 
 // Config is what the records may hold, and who is told. Zero is the default.
@@ -76,12 +75,8 @@ type Endpoint struct {
 	References bool
 }
 
-// Limits.
-const (
-	maxEndpoints = 16
-	maxBackoff   = 5 * time.Minute
-	maxNamed     = 1500 // days, tags and actors of a repository: one transaction may change all of them
-)
+// maxNamed limits the days, tags and actors of a repository, because one transaction may change all of them.
+const maxNamed = 1500
 
 func setDefault[T comparable](v *T, byDefault T) {
 	var zero T
@@ -118,7 +113,7 @@ func (e Endpoint) withDefaults() Endpoint {
 	return e
 }
 
-// Validate tells everything that is wrong at once.
+// Validate returns all problems of c, joined.
 func (c Config) Validate() error {
 	var errs []error
 	for name, n := range map[string]int{
@@ -137,35 +132,16 @@ func (c Config) Validate() error {
 	if c.IDAge < 0 {
 		errs = append(errs, fmt.Errorf("id_age: %v: use a time", c.IDAge))
 	}
-	if len(c.Endpoints) > maxEndpoints {
-		errs = append(errs, fmt.Errorf("endpoints: %d, of at most %d", len(c.Endpoints), maxEndpoints))
-	}
-	named := map[string]bool{}
-	for _, e := range c.Endpoints {
-		if err := e.validate(); err != nil {
-			errs = append(errs, fmt.Errorf("endpoint %q: %w", e.Name, err))
-		}
-		if named[e.Name] {
-			errs = append(errs, fmt.Errorf("endpoint %q: the name appears twice", e.Name))
-		}
-		named[e.Name] = true
-	}
+	nameOf := func(e Endpoint) string { return e.Name }
+	errs = append(errs, webhook.ValidateEndpoints(c.Endpoints, nameOf, Endpoint.validate))
 	return errors.Join(errs...)
 }
 
-var endpointNameRegexp = lazyregexp.New(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
-
+// validate checks every setting except the name, which [webhook.ValidateEndpoints] checks.
 func (e Endpoint) validate() error {
 	var errs []error
-	if !endpointNameRegexp().MatchString(e.Name) {
-		errs = append(errs, errors.New("name: use letters, digits, dots and dashes, at most 64"))
-	}
-	u, err := url.Parse(e.URL)
-	switch {
-	case err != nil:
-		errs = append(errs, fmt.Errorf("url: %w", err))
-	case u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil:
-		errs = append(errs, errors.New("url: use http://HOST/PATH or https://HOST/PATH, without a password"))
+	if _, err := webhook.ParseURL(e.URL); err != nil {
+		errs = append(errs, err)
 	}
 	if e.Version != "" && e.Version != "v1" && e.Version != "v2" {
 		errs = append(errs, fmt.Errorf("version: %q: use v1 or v2", e.Version))
@@ -176,7 +152,7 @@ func (e Endpoint) validate() error {
 	if e.Threshold < 0 || e.Attempts < 0 {
 		errs = append(errs, errors.New("threshold, attempts: must be numbers, 1 or more"))
 	}
-	if _, err := e.roots(); err != nil {
+	if _, err := webhook.ParseCA(e.CA); err != nil {
 		errs = append(errs, err)
 	}
 	return errors.Join(errs...)

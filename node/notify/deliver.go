@@ -1,25 +1,22 @@
 package notify
 
 import (
-	"bytes"
 	"context"
-	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
-	"io"
-	"math/rand/v2"
 	"net/http"
 	"sync/atomic"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/node/internal/webhook"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
 // endpoint is an Endpoint with its client.
 type endpoint struct {
 	Endpoint
-	client *http.Client
+	client *webhook.Client
 	wake   chan struct{}
 
 	delivered, failures atomic.Int64
@@ -28,38 +25,19 @@ type endpoint struct {
 }
 
 func newEndpoint(e Endpoint) (*endpoint, error) {
-	roots, err := e.roots()
+	client, err := webhook.NewClient(webhook.Config{
+		URL:       e.URL,
+		Headers:   e.Headers,
+		Token:     e.Token,
+		CA:        e.CA,
+		Timeout:   e.Timeout,
+		Backoff:   e.Backoff,
+		Threshold: e.Threshold,
+	})
 	if err != nil {
 		return nil, err
 	}
-	t := &http.Transport{
-		Proxy:                  http.ProxyFromEnvironment,
-		TLSClientConfig:        &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12},
-		MaxIdleConnsPerHost:    1,
-		IdleConnTimeout:        time.Minute,
-		MaxResponseHeaderBytes: 64 << 10,
-		ForceAttemptHTTP2:      true,
-	}
-	return &endpoint{
-		Endpoint: e, wake: make(chan struct{}, 1),
-		client: &http.Client{
-			Transport: t, Timeout: e.Timeout,
-			// Where an answer leads is not where the operator sent it.
-			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-		},
-	}, nil
-}
-
-// roots are those of CA; nil: the system's.
-func (e Endpoint) roots() (*x509.CertPool, error) {
-	if e.CA == nil {
-		return nil, nil
-	}
-	pool := x509.NewCertPool()
-	if !pool.AppendCertsFromPEM(e.CA) {
-		return nil, errors.New("ca: it contains no certificate")
-	}
-	return pool, nil
+	return &endpoint{Endpoint: e, client: client, wake: make(chan struct{}, 1)}, nil
 }
 
 func (s *Service) wakeEndpoints() {
@@ -68,12 +46,15 @@ func (s *Service) wakeEndpoints() {
 	}
 }
 
-// deliveryPageSize is how many events are sent before they are taken out of the outbox: after
-// a crash so many may be sent again.
+// deliveryPageSize is how many events are sent before they are removed from the outbox.
+// After a crash, that many may be sent again.
 const deliveryPageSize = 32
 
-// deliver sends what is in the outbox of an endpoint, in order, each event until
-// it is delivered or given up, until ctx ends.
+// outboxRetryDelay is the wait after an outbox could not be read.
+const outboxRetryDelay = 5 * time.Second
+
+// deliver sends the events in ep's outbox in order, until ctx is done.
+// It retries each event until it is delivered or becomes a dead letter.
 func (s *Service) deliver(ctx context.Context, ep *endpoint) {
 	defer ep.client.CloseIdleConnections()
 	var fails failureStreak
@@ -81,7 +62,7 @@ func (s *Service) deliver(ctx context.Context, ep *endpoint) {
 		list, err := s.peekOutbox(ep.Name, deliveryPageSize)
 		if err != nil {
 			s.log.Warn("cannot read an outbox", "endpoint", ep.Name, "err", err)
-			sleep(ctx, maxBackoff/60)
+			retry.Sleep(ctx, outboxRetryDelay)
 			continue
 		}
 		if len(list) == 0 {
@@ -92,24 +73,24 @@ func (s *Service) deliver(ctx context.Context, ep *endpoint) {
 			continue
 		}
 		pause := s.send(ctx, ep, list, &fails)
-		sleep(ctx, pause)
+		retry.Sleep(ctx, pause)
 	}
 }
 
-// failureStreak is failures in a row.
+// A failureStreak counts consecutive failures.
 type failureStreak struct {
 	all     int
-	refused int // answers, to the same event
+	refused int // rejections of the current event
 }
 
-// send sends a page up to its first failure, and tells how long to wait.
+// send posts the events in list up to the first failure, and returns how long to wait before the next attempt.
 func (s *Service) send(ctx context.Context, ep *endpoint, list []pendingEvent, fails *failureStreak) time.Duration {
 	var delivered []string
 	var dead []pendingEvent
 	var pause time.Duration
 	why := ""
 	for _, w := range list {
-		err := s.attempt(ctx, ep, w)
+		err := ep.post(ctx, w)
 		if err == nil {
 			*fails = failureStreak{}
 			delivered = append(delivered, w.key)
@@ -126,12 +107,13 @@ func (s *Service) send(ctx context.Context, ep *endpoint, list []pendingEvent, f
 		if fails.all == 1 || fails.all == ep.Threshold {
 			s.log.Warn("cannot notify an endpoint", "endpoint", ep.Name, "failures", fails.all, "err", err)
 		}
-		// Right after a sleep, or while the clock is ahead, events seem old that were hardly tried.
-		old := fails.all >= ep.Threshold && !w.event.Timestamp.IsZero() && s.cfg.Now().Sub(w.event.Timestamp) > ep.MaxAge
+		// After a suspend, or while the clock is ahead, events look old although they were hardly tried.
+		old := fails.all >= ep.Threshold && !w.event.Timestamp.IsZero() &&
+			s.cfg.Now().Sub(w.event.Timestamp) > ep.MaxAge
 		if old || fails.refused >= ep.Attempts {
 			dead, why, fails.refused = append(dead, w), err.Error(), 0
 		}
-		pause = ep.backoff(fails.all)
+		pause = ep.client.RetryDelay(fails.all)
 		break
 	}
 	if err := s.ack(ep.Name, delivered, dead, why); err != nil {
@@ -141,16 +123,6 @@ func (s *Service) send(ctx context.Context, ep *endpoint, list []pendingEvent, f
 	return pause
 }
 
-// backoff is the one after so many failures in a row.
-func (e Endpoint) backoff(failures int) time.Duration {
-	d := e.Backoff
-	for n := e.Threshold; n < failures && d < maxBackoff; n++ {
-		d *= 2
-	}
-	d = min(d, max(maxBackoff, e.Backoff))
-	return d/2 + rand.N(d+1)
-}
-
 func (e Endpoint) contentType() string {
 	if e.Version == "v1" {
 		return ContentTypeV1
@@ -158,54 +130,43 @@ func (e Endpoint) contentType() string {
 	return ContentTypeV2
 }
 
-// errRejected says that the endpoint is there and does not take the event.
+// errRejected reports that the endpoint is up but does not accept the event.
 var errRejected = errors.New("the endpoint does not accept it")
 
-// attempt sends one event.
-func (s *Service) attempt(ctx context.Context, ep *endpoint, w pendingEvent) error {
-	body := append(append([]byte(`{"events":[`), w.raw...), "]}"...)
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, ep.URL, bytes.NewReader(body))
-	if err != nil {
-		return err
+// isRejection reports whether the HTTP status of a failed attempt blames the event, rather than an outage or
+// overload of the endpoint. Status 0 means that there was no response.
+func isRejection(status int) bool {
+	switch status {
+	case 0, http.StatusRequestTimeout, http.StatusTooManyRequests:
+		return false
 	}
-	for name, values := range ep.Headers {
-		for _, v := range values {
-			req.Header.Add(name, v)
-		}
-	}
-	if ep.Token != "" {
-		req.Header.Set("Authorization", "Bearer "+ep.Token)
-	}
-	if req.Header.Get("Content-Type") == "" { // else the user has a reason
-		req.Header.Set("Content-Type", ep.contentType())
-	}
-	res, err := ep.client.Do(req)
-	if err != nil {
-		ep.status.Store(0)
-		return ep.failed(err)
-	}
-	defer res.Body.Close()
-	_, _ = io.Copy(io.Discard, io.LimitReader(res.Body, 64<<10)) // for the connection to be used again
-	ep.status.Store(int64(res.StatusCode))
-	switch code := res.StatusCode; {
-	case code/100 == 2:
-		ep.problem.Store(nil)
-		return nil
-	case code == http.StatusTooManyRequests, code == http.StatusRequestTimeout, code >= 500:
-		return ep.failed(fmt.Errorf("it answered %s", res.Status))
-	default:
-		return ep.failed(fmt.Errorf("%w: it answered %s", errRejected, res.Status))
-	}
+	return status < http.StatusInternalServerError
 }
 
-func (ep *endpoint) failed(err error) error {
+// post makes one attempt to deliver an event, and records the outcome for [Service.Stats].
+func (ep *endpoint) post(ctx context.Context, w pendingEvent) error {
+	body := fmt.Appendf(nil, `{"events":[%s]}`, w.raw)
+	res, err := ep.client.Post(ctx, webhook.Request{ContentType: ep.contentType(), Body: body})
+	ep.status.Store(int64(res.StatusCode))
+	if err == nil {
+		ep.problem.Store(nil)
+		return nil
+	}
+	if isRejection(res.StatusCode) {
+		err = fmt.Errorf("%w: %w", errRejected, err)
+	}
 	message := sanitizeLine(err.Error(), maxText)
 	ep.problem.Store(&message)
 	return err
 }
 
 func (s *Service) endpointStats(ep *endpoint) EndpointStats {
-	st := EndpointStats{Name: ep.Name, Delivered: ep.delivered.Load(), Failures: ep.failures.Load(), LastStatus: int(ep.status.Load())}
+	st := EndpointStats{
+		Name:       ep.Name,
+		Delivered:  ep.delivered.Load(),
+		Failures:   ep.failures.Load(),
+		LastStatus: int(ep.status.Load()),
+	}
 	if p := ep.problem.Load(); p != nil {
 		st.LastError = *p
 	}

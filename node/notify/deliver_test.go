@@ -246,20 +246,11 @@ func TestOutboxIsBounded(t *testing.T) {
 	}
 }
 
-func TestPauses(t *testing.T) {
+func TestIsRejection(t *testing.T) {
 	t.Parallel()
-	e := Endpoint{Backoff: time.Second, Threshold: 3}.withDefaults()
-	for failures, want := range map[int]time.Duration{1: time.Second, 3: time.Second, 4: 2 * time.Second, 6: 8 * time.Second, 1000: maxBackoff} {
-		seen := map[time.Duration]bool{}
-		for range 50 {
-			got := e.backoff(failures)
-			if got < want/2 || got > want*3/2 {
-				t.Errorf("after %d failures %v, want about %v", failures, got, want)
-			}
-			seen[got] = true
-		}
-		if len(seen) < 2 {
-			t.Errorf("after %d failures always the same", failures)
+	for status, want := range map[int]bool{0: false, 307: true, 400: true, 408: false, 429: false, 500: false} {
+		if got := isRejection(status); got != want {
+			t.Errorf("isRejection(%d) = %t, want %t", status, got, want)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/internal/views"
 )
 
@@ -98,7 +99,7 @@ func (s *Service) flushPulls() error {
 	return s.commit(&job{})
 }
 
-// runPullWriter writes the pulls that wait, and at the end of ctx the last ones.
+// runPullWriter flushes buffered pulls until ctx is done, and once more before it returns.
 func (s *Service) runPullWriter(ctx context.Context) {
 	for ctx.Err() == nil {
 		select {
@@ -114,7 +115,7 @@ func (s *Service) runPullWriter(ctx context.Context) {
 		}
 		if err := s.flushPulls(); err != nil {
 			s.log.Warn("cannot count pulls yet", "err", err)
-			sleep(ctx, time.Second)
+			retry.Sleep(ctx, time.Second)
 			wake(s.pulls.nonEmpty)
 			wake(s.pulls.flushNow)
 		}

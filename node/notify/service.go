@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/sync/semaphore"
@@ -81,18 +80,6 @@ func (s *Service) Run(ctx context.Context) error {
 
 // Close writes the pulls that were observed after Run ended.
 func (s *Service) Close() error { return s.flushPulls() }
-
-// sleep waits, and tells whether ctx has not ended meanwhile.
-func sleep(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-ctx.Done():
-		return false
-	case <-t.C:
-		return true
-	}
-}
 
 // Stats is what was done since the start, and what waits.
 type Stats struct {

@@ -1,7 +1,6 @@
 package forward
 
 import (
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -10,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dockchains/dockchain/internal/lazyregexp"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/webhook"
 	"github.com/dockchains/dockchain/node/kv"
 )
 
@@ -70,11 +69,6 @@ type Endpoint struct {
 	Threshold int
 }
 
-const (
-	maxEndpoints = 16
-	maxBackoff   = 5 * time.Minute
-)
-
 func setDefault[T comparable](v *T, byDefault T) {
 	var zero T
 	if *v == zero {
@@ -90,37 +84,20 @@ func (e Endpoint) withDefaults() Endpoint {
 	return e
 }
 
-// Validate tells everything that is wrong with endpoints at once.
+// Validate returns all problems of the endpoints for a [Service], joined.
 func Validate(endpoints []Endpoint) error { return validate(endpoints, CloudEvents, OTLP) }
 
-// ValidateSenders does so for those of a [Sender].
+// ValidateSenders is like [Validate] for the endpoints of a [Sender], which may also use the format [Text].
 func ValidateSenders(endpoints []Endpoint) error { return validate(endpoints, CloudEvents, OTLP, Text) }
 
 func validate(endpoints []Endpoint, formats ...string) error {
-	var errs []error
-	if len(endpoints) > maxEndpoints {
-		errs = append(errs, fmt.Errorf("endpoints: %d, of at most %d", len(endpoints), maxEndpoints))
-	}
-	named := map[string]bool{}
-	for _, e := range endpoints {
-		if err := e.validate(formats); err != nil {
-			errs = append(errs, fmt.Errorf("endpoint %q: %w", e.Name, err))
-		}
-		if named[e.Name] {
-			errs = append(errs, fmt.Errorf("endpoint %q: the name appears twice", e.Name))
-		}
-		named[e.Name] = true
-	}
-	return errors.Join(errs...)
+	nameOf := func(e Endpoint) string { return e.Name }
+	return webhook.ValidateEndpoints(endpoints, nameOf, func(e Endpoint) error { return e.validate(formats) })
 }
 
-var endpointNameRegexp = lazyregexp.New(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
-
+// validate checks every setting except the name, which [webhook.ValidateEndpoints] checks.
 func (e Endpoint) validate(formats []string) error {
 	var errs []error
-	if !endpointNameRegexp().MatchString(e.Name) {
-		errs = append(errs, errors.New("name: use letters, digits, dots and dashes, at most 64"))
-	}
 	if _, err := e.target(); err != nil {
 		errs = append(errs, err)
 	}
@@ -134,21 +111,21 @@ func (e Endpoint) validate(formats []string) error {
 	if e.Threshold < 0 {
 		errs = append(errs, errors.New("threshold: must be a number, 1 or more"))
 	}
-	if _, err := e.roots(); err != nil {
+	if _, err := webhook.ParseCA(e.CA); err != nil {
 		errs = append(errs, err)
 	}
 	return errors.Join(errs...)
 }
 
-// target is the URL as requests have it, and as it is signed: with a path, and without what
-// goes without saying, so that receivers can put it together again.
+// target returns the URL that is requested and signed. It is normalized so that receivers can reconstruct it:
+// it has a lower-case host and a path, and neither a default port nor a fragment.
 func (e Endpoint) target() (*url.URL, error) {
-	u, err := url.Parse(e.URL)
+	u, err := webhook.ParseURL(e.URL)
 	if err != nil {
-		return nil, fmt.Errorf("url: %w", err)
+		return nil, err
 	}
-	if u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" || u.User != nil {
-		return nil, errors.New("url: use http://HOST/PATH or https://HOST/PATH, without a password")
+	if u.Hostname() == "" { // only a port
+		return nil, webhook.ErrUnsupportedURL
 	}
 	u.Host = strings.ToLower(u.Host)
 	if port := u.Port(); port == "" || port == map[string]string{"http": "80", "https": "443"}[u.Scheme] {
@@ -162,16 +139,4 @@ func (e Endpoint) target() (*url.URL, error) {
 	}
 	u.Fragment, u.RawFragment = "", ""
 	return u, nil
-}
-
-// roots are those of CA; nil: the system's.
-func (e Endpoint) roots() (*x509.CertPool, error) {
-	if e.CA == nil {
-		return nil, nil
-	}
-	pool := x509.NewCertPool()
-	if !pool.AppendCertsFromPEM(e.CA) {
-		return nil, errors.New("ca: it contains no certificate")
-	}
-	return pool, nil
 }

@@ -1,29 +1,26 @@
 package forward
 
 import (
-	"bytes"
 	"context"
-	"crypto/tls"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"io"
 	"net/http"
-	"net/url"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/dockchains/dockchain/node/internal/webhook"
 )
 
-// endpoint is an Endpoint with its client, and how far it is.
+// An endpoint is an Endpoint with its client and its position in the journal.
 type endpoint struct {
 	Endpoint
-	client    *http.Client
-	target    *url.URL
+	client *webhook.Client
+
+	// Only the goroutine that sends to the endpoint uses these fields.
 	format    format
-	batchSize int  // entries in the next batch, for who runs it
-	warned    bool // the user, that it refuses entries, for who runs it
+	batchSize int  // entries in the next batch
+	warned    bool // whether a refused entry has been logged
 
 	mu       sync.Mutex
 	pos      cursor
@@ -31,30 +28,30 @@ type endpoint struct {
 }
 
 func (s *Service) newEndpoint(e Endpoint) (*endpoint, error) {
-	roots, err := e.roots()
+	target, err := e.target()
 	if err != nil {
 		return nil, err
 	}
-	target, err := e.target()
+	client, err := webhook.NewClient(webhook.Config{
+		URL:       target.String(),
+		Headers:   e.Headers,
+		Token:     e.Token,
+		UserAgent: "dockchain/" + s.cfg.Version,
+		CA:        e.CA,
+		Timeout:   e.Timeout,
+		Backoff:   e.Backoff,
+		Threshold: e.Threshold,
+	})
 	if err != nil {
 		return nil, err
 	}
 	source := s.cfg.Source + "/journal"
 	ep := &endpoint{
-		Endpoint: e, target: target, format: cloudEvents{source: source, host: s.cfg.Host}, batchSize: maxEntries, counters: Stats{Name: e.Name, Disabled: e.Disabled},
-		client: &http.Client{
-			Transport: &http.Transport{
-				Proxy:                  http.ProxyFromEnvironment,
-				TLSClientConfig:        &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12},
-				MaxIdleConnsPerHost:    1,
-				IdleConnTimeout:        time.Minute,
-				MaxResponseHeaderBytes: 64 << 10,
-				ForceAttemptHTTP2:      true,
-			},
-			Timeout: e.Timeout,
-			// Where an answer leads is not where the operator sent it.
-			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-		},
+		Endpoint:  e,
+		client:    client,
+		format:    cloudEvents{source: source, host: s.cfg.Host},
+		batchSize: maxEntries,
+		counters:  Stats{Name: e.Name, Disabled: e.Disabled},
 	}
 	if e.Format == OTLP {
 		ep.format = otlp{source: source, host: s.cfg.Host, version: s.cfg.Version, now: s.cfg.Now}
@@ -102,23 +99,12 @@ func (ep *endpoint) recordRefused(n int64) {
 	ep.counters.Refused += n
 }
 
-// retryAfterError is an answer that says when to come again.
-type retryAfterError struct {
-	error
-	wait time.Duration
+// retryDelay returns how long to wait after the given number of consecutive failures, of which err is the last.
+func (ep *endpoint) retryDelay(failures int, err error) time.Duration {
+	return max(ep.client.RetryDelay(failures), webhook.RetryAfter(err))
 }
 
-func (e retryAfterError) Unwrap() error { return e.error }
-
-// retryAfter is how long an endpoint wants to be left alone, within bounds.
-func retryAfter(err error) time.Duration {
-	if later, ok := errors.AsType[retryAfterError](err); ok {
-		return min(later.wait, maxBackoff)
-	}
-	return 0
-}
-
-// post sends a batch. Only an answer with 2xx is none of its errors.
+// post encodes b and sends it with postBody.
 func (s *Service) post(ctx context.Context, ep *endpoint, b batch) error {
 	body, err := json.Marshal(ep.format.body(b.entries))
 	if err != nil {
@@ -127,58 +113,31 @@ func (s *Service) post(ctx context.Context, ep *endpoint, b batch) error {
 	return s.postBody(ctx, ep, ep.format.contentType(), body)
 }
 
-// postBody does so with what is written already.
+// postBody signs body and makes one attempt to deliver it. It returns an error unless the status is 2xx.
+// The error wraps errRefused if the body may be the cause.
 func (s *Service) postBody(ctx context.Context, ep *endpoint, contentType string, body []byte) error {
 	key, err := s.cfg.Signer()
 	if err != nil {
 		return fmt.Errorf("signing: %w", err)
 	}
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, ep.target.String(), bytes.NewReader(body))
-	if err != nil {
-		return err
-	}
-	for name, values := range ep.Headers {
-		for _, v := range values {
-			req.Header.Add(name, v)
-		}
-	}
-	if ep.Token != "" {
-		req.Header.Set("Authorization", "Bearer "+ep.Token)
-	}
-	for name, usual := range map[string]string{"User-Agent": "dockchain/" + s.cfg.Version, "Content-Type": contentType} {
-		if req.Header.Get(name) == "" { // else the user has a reason
-			req.Header.Set(name, usual)
-		}
-	}
-	sign(req, body, key, s.cfg.Now())
-	res, err := ep.client.Do(req)
-	if err != nil {
-		ep.recordStatus(0)
-		return err
-	}
-	defer res.Body.Close()
-	answer, _ := io.ReadAll(io.LimitReader(res.Body, 64<<10)) // read, the connection can be used again
+	res, err := ep.client.Post(ctx, webhook.Request{
+		ContentType: contentType,
+		Body:        body,
+		Sign:        func(req *http.Request) { sign(req, body, key, s.cfg.Now()) },
+	})
 	ep.recordStatus(res.StatusCode)
-	if res.StatusCode/100 != 2 {
-		return responseError(res)
+	switch {
+	case res.StatusCode == http.StatusUnsupportedMediaType:
+		return fmt.Errorf("%w: %w", errNoBatches, err)
+	case isRefused(res.StatusCode):
+		return fmt.Errorf("%w: %w", errRefused, err)
+	case err != nil:
+		return err
 	}
-	if n, why := parseRejected(answer); ep.Format == OTLP && n > 0 {
+	if n, why := parseRejected(res.Body); ep.Format == OTLP && n > 0 {
 		ep.recordRefused(n)
-		s.log.Warn("an endpoint does not keep some entries of the journal", "endpoint", ep.Name, "entries", n, "why", why)
+		s.log.Warn("an endpoint does not keep some entries of the journal",
+			"endpoint", ep.Name, "entries", n, "why", why)
 	}
 	return nil
-}
-
-func responseError(res *http.Response) error {
-	err := fmt.Errorf("it answered %s", res.Status)
-	switch code := res.StatusCode; {
-	case code == http.StatusUnsupportedMediaType:
-		err = fmt.Errorf("%w: %w", errNoBatches, err)
-	case isRefused(code):
-		err = fmt.Errorf("%w: %w", errRefused, err)
-	}
-	if seconds, bad := strconv.Atoi(res.Header.Get("Retry-After")); bad == nil && seconds > 0 {
-		return retryAfterError{err, time.Duration(min(seconds, 3600)) * time.Second}
-	}
-	return err
 }

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/dockchains/dockchain/internal/retry"
 )
 
 // Message is something else than an entry of the journal that an endpoint is told.
@@ -43,7 +45,8 @@ func NewSender(cfg Config, about string, e Endpoint) (*Sender, error) {
 // Close ends the connections.
 func (s *Sender) Close() { s.endpoint.client.CloseIdleConnections() }
 
-// Send tells a message, and tries again until the endpoint took or refused it, or ctx ends.
+// Send delivers m, retrying until the endpoint accepts or refuses it, or ctx is done.
+// A refusal is logged, and is not an error.
 func (s *Sender) Send(ctx context.Context, m Message) error {
 	ep := s.endpoint
 	for failures := 1; ; failures++ {
@@ -57,12 +60,14 @@ func (s *Sender) Send(ctx context.Context, m Message) error {
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case errors.Is(err, errRefused):
-			s.service.log.Warn("an endpoint does not accept a message, which is left out", "endpoint", ep.Name, "id", m.ID, "err", err)
+			s.service.log.Warn("an endpoint does not accept a message, which is left out",
+				"endpoint", ep.Name, "id", m.ID, "err", err)
 			return nil
 		case failures == 1 || failures == ep.Threshold:
-			s.service.log.Warn("cannot reach an endpoint; it gets everything later", "endpoint", ep.Name, "failures", failures, "err", err)
+			s.service.log.Warn("cannot reach an endpoint; it gets everything later",
+				"endpoint", ep.Name, "failures", failures, "err", err)
 		}
-		sleep(ctx, max(ep.backoff(failures), retryAfter(err)))
+		retry.Sleep(ctx, ep.retryDelay(failures, err))
 	}
 }
 

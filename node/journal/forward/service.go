@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"math/rand/v2"
 	"sync"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
@@ -66,8 +66,7 @@ func (s *Service) Run(ctx context.Context) error {
 	return nil
 }
 
-// runEndpoint sends an endpoint what it does not have yet, until ctx ends. While it waits it holds
-// nothing of the journal.
+// runEndpoint sends ep the entries that it lacks, until ctx is done. It holds no entries while it waits.
 func (s *Service) runEndpoint(ctx context.Context, ep *endpoint) {
 	defer ep.client.CloseIdleConnections()
 	for failures := 0; ctx.Err() == nil; {
@@ -79,9 +78,10 @@ func (s *Service) runEndpoint(ctx context.Context, ep *endpoint) {
 			failures++
 			ep.recordFailure(err)
 			if failures == 1 || failures == ep.Threshold {
-				s.log.Warn("cannot send the journal to an endpoint", "endpoint", ep.Name, "failures", failures, "err", err)
+				s.log.Warn("cannot send the journal to an endpoint",
+					"endpoint", ep.Name, "failures", failures, "err", err)
 			}
-			sleep(ctx, max(ep.backoff(failures), retryAfter(err)))
+			retry.Sleep(ctx, ep.retryDelay(failures, err))
 		case sent:
 			if failures >= ep.Threshold {
 				s.log.Info("the journal is sent to an endpoint again", "endpoint", ep.Name)
@@ -121,25 +121,6 @@ func (s *Service) advance(ep *endpoint, b batch) {
 	ep.recordSent(b)
 	if err := s.saveCursor(ep.Name, b.after); err != nil {
 		s.log.Warn("cannot save the progress of an endpoint; after a restart, it gets some entries again", "endpoint", ep.Name, "err", err)
-	}
-}
-
-// backoff is the one after so many failures in a row.
-func (e Endpoint) backoff(failures int) time.Duration {
-	d := e.Backoff
-	for n := e.Threshold; n < failures && d < maxBackoff; n++ {
-		d *= 2
-	}
-	d = min(d, max(maxBackoff, e.Backoff))
-	return d/2 + rand.N(d+1)
-}
-
-func sleep(ctx context.Context, d time.Duration) {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-ctx.Done():
-	case <-t.C:
 	}
 }
 

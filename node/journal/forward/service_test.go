@@ -13,7 +13,6 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -303,16 +302,6 @@ func TestTargets(t *testing.T) {
 		u, err := Endpoint{URL: c.url, Format: c.format}.target()
 		if err != nil || u.String() != c.want {
 			t.Errorf("%s: %v, %v, want %s", c.url, u, err, c.want)
-		}
-	}
-}
-
-func TestPauses(t *testing.T) {
-	t.Parallel()
-	e := Endpoint{Backoff: time.Second, Threshold: 3}.withDefaults()
-	for failures, want := range map[int]time.Duration{1: time.Second, 3: time.Second, 4: 2 * time.Second, 6: 8 * time.Second, 1000: maxBackoff} {
-		if got := e.backoff(failures); got < want/2 || got > want*3/2 {
-			t.Errorf("after %d failures %v, want about %v", failures, got, want)
 		}
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
-	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/bandwidth"
@@ -154,73 +153,4 @@ func (a limitsAPI) Activity(context.Context) (api.Activity, error) {
 	return api.Activity{
 		Time: time.Now().UTC(), Peers: len(a.n.host.Peers()), Transfers: a.n.exchange.Transfers(), Limits: a.n.bandwidth.Status(),
 	}, nil
-}
-
-// trafficMetrics shows what passes between this node and its peers, and what bounds
-// it.
-type trafficMetrics struct {
-	stats  func() swarm.Stats
-	status func() bandwidth.Status
-}
-
-var (
-	trafficBytes  = limitDesc("traffic_bytes_total", "Bytes to and from peers, including protocol overhead: of torrents, and of direct requests.", "direction", "class", "kind")
-	trafficLimit  = limitDesc("traffic_limit_bytes", "Current limits, in bytes per second; 0: no limit.", "direction", "class")
-	trafficConns  = limitDesc("swarm_connections", "BitTorrent connections, including those inside libp2p.", "class")
-	trafficBudget = limitDesc("swarm_budget", "Limits on what may be open for peers.", "of")
-	trafficPaused = limitDesc("swarm_paused", "1 while traffic with peers is paused.")
-	swarmTorrents = limitDesc("swarm_torrents", "Torrents that are loaded, and those with connected peers.", "state")
-	swarmFailures = limitDesc("swarm_dial_failures_total", "Connections to peers that could not be made.")
-	swarmBanned   = limitDesc("swarm_banned_total", "Peers that were banned, once for each torrent for which they sent wrong data.")
-	swarmRefused  = limitDesc("swarm_refused_total", "Connections of peers refused because the budget was used up.")
-	trafficDescs  = []*prometheus.Desc{trafficBytes, trafficLimit, trafficConns, trafficBudget, trafficPaused, swarmTorrents, swarmFailures, swarmBanned, swarmRefused}
-)
-
-// Describe implements prometheus.Collector.
-func (m trafficMetrics) Describe(out chan<- *prometheus.Desc) {
-	for _, d := range trafficDescs {
-		out <- d
-	}
-}
-
-// Collect implements prometheus.Collector.
-func (m trafficMetrics) Collect(out chan<- prometheus.Metric) {
-	gauge := func(d *prometheus.Desc, v float64, labels ...string) {
-		out <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, v, labels...)
-	}
-	count := func(d *prometheus.Desc, v int64, labels ...string) {
-		out <- prometheus.MustNewConstMetric(d, prometheus.CounterValue, float64(v), labels...)
-	}
-	stats, status := m.stats(), m.status()
-	for _, t := range stats.Traffic {
-		class := t.Class.String()
-		count(trafficBytes, t.TorrentUp, "up", class, "torrent")
-		count(trafficBytes, t.TorrentDown, "down", class, "torrent")
-		count(trafficBytes, t.RequestUp, "up", class, "request")
-		count(trafficBytes, t.RequestDown, "down", class, "request")
-		gauge(trafficConns, float64(t.Conns), class)
-	}
-	limit := func(class string, r swarm.Rates) {
-		gauge(trafficLimit, float64(r.Upload), "up", class)
-		gauge(trafficLimit, float64(r.Download), "down", class)
-	}
-	limit("all", status.Rates)
-	for _, c := range status.Classes {
-		limit(c.Name, c.Rates)
-	}
-	b := status.Budget
-	gauge(trafficBudget, float64(b.Connections), "connections")
-	gauge(trafficBudget, float64(b.ConnectionsPerTorrent), "connections_per_torrent")
-	gauge(trafficBudget, float64(b.Peers), "peers")
-	gauge(trafficBudget, float64(b.RequestMemory), "request_memory_bytes")
-	paused := 0.0
-	if status.Paused {
-		paused = 1
-	}
-	gauge(trafficPaused, paused)
-	gauge(swarmTorrents, float64(stats.Loaded), "loaded")
-	gauge(swarmTorrents, float64(stats.Active), "active")
-	count(swarmFailures, stats.Unreachable)
-	count(swarmBanned, stats.Banned)
-	count(swarmRefused, stats.Refused)
 }

@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"github.com/dockchains/dockchain/internal/nameproof"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
@@ -76,19 +74,4 @@ func (b backend) RemoveAlias(ctx context.Context, name string) error {
 		return nil
 	}
 	return err
-}
-
-// claimMetrics counts the checks of names.
-type claimMetrics struct{ names *claims.Names }
-
-var namesChecked = limitDesc("names_checked_total", "Checks of names that authors claim: named, nobody, changed (another author than before), or away.", "result")
-
-// Describe implements prometheus.Collector.
-func (claimMetrics) Describe(out chan<- *prometheus.Desc) { out <- namesChecked }
-
-// Collect implements prometheus.Collector.
-func (m claimMetrics) Collect(out chan<- prometheus.Metric) {
-	for result, n := range m.names.Results() {
-		out <- prometheus.MustNewConstMetric(namesChecked, prometheus.CounterValue, float64(n), result)
-	}
 }

@@ -6,8 +6,6 @@ import (
 	"net"
 	"net/http"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/internal/listeners"
 	"github.com/dockchains/dockchain/node/notify"
@@ -80,41 +78,4 @@ func (n *Node) openEvents() error {
 	mux.Handle("/events", n.notify.Handler(token))
 	n.events = &eventsServer{l, door.Clients(mux)}
 	return nil
-}
-
-// notifyMetrics shows notifications: what came, and what waits for whom.
-type notifyMetrics struct{ stats func() notify.Stats }
-
-var (
-	eventsCounter   = limitDesc("events_total", "Events of registries: received, of those duplicates, odd ones set aside, own, dropped for lack of room, failed.", "event")
-	pendingGauge    = limitDesc("notifications_pending", "Events that wait for an endpoint.", "endpoint")
-	notifiedCounter = limitDesc("notifications_events_total", "Events for an endpoint: delivered, dropped for lack of room, given up; and attempts that failed.", "endpoint", "event")
-	statusGauge     = limitDesc("notifications_status", "HTTP status of an endpoint's last answer; 0: none came.", "endpoint")
-)
-
-// Describe implements prometheus.Collector.
-func (m notifyMetrics) Describe(out chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{eventsCounter, pendingGauge, notifiedCounter, statusGauge} {
-		out <- d
-	}
-}
-
-// Collect implements prometheus.Collector.
-func (m notifyMetrics) Collect(out chan<- prometheus.Metric) {
-	s := m.stats()
-	count := func(d *prometheus.Desc, n int64, labels ...string) {
-		out <- prometheus.MustNewConstMetric(d, prometheus.CounterValue, float64(n), labels...)
-	}
-	for event, n := range map[string]int64{
-		"received": s.Received, "duplicate": s.Duplicates, "odd": s.Odd, "own": s.Own, "dropped": s.Dropped, "failed": s.Failed,
-	} {
-		count(eventsCounter, n, event)
-	}
-	for _, e := range s.Endpoints {
-		out <- prometheus.MustNewConstMetric(pendingGauge, prometheus.GaugeValue, float64(e.Pending), e.Name)
-		out <- prometheus.MustNewConstMetric(statusGauge, prometheus.GaugeValue, float64(e.LastStatus), e.Name)
-		for event, n := range map[string]int64{"delivered": e.Delivered, "failure": e.Failures, "dropped": e.Dropped, "dead": e.Dead} {
-			count(notifiedCounter, n, e.Name, event)
-		}
-	}
 }

@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"sync"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
@@ -90,28 +88,4 @@ func (d journalAPI) VerifyJournal(ctx context.Context) (c api.JournalCheck, err 
 	asking.Wait()
 	c.Cosigned, c.CosignedBy = authorlog.CosignedBy(c.Witnesses)
 	return c, nil
-}
-
-// journalMetrics are the figures of the journal.
-type journalMetrics struct{ journal *journal.Journal }
-
-var (
-	journalEntries  = limitDesc("journal_entries", "Entries ever written to the journal.")
-	journalUnsigned = limitDesc("journal_entries_not_cosigned", "Entries at its end that no witness has cosigned yet.")
-	journalGaps     = limitDesc("journal_gaps_total", "Times since the start that events were missed.")
-)
-
-// Describe implements prometheus.Collector.
-func (m journalMetrics) Describe(out chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{journalEntries, journalUnsigned, journalGaps} {
-		out <- d
-	}
-}
-
-// Collect implements prometheus.Collector.
-func (m journalMetrics) Collect(out chan<- prometheus.Metric) {
-	size, cosigned := m.journal.Size(), m.journal.CosignedSize()
-	out <- prometheus.MustNewConstMetric(journalEntries, prometheus.GaugeValue, float64(size))
-	out <- prometheus.MustNewConstMetric(journalUnsigned, prometheus.GaugeValue, float64(size-min(size, cosigned)))
-	out <- prometheus.MustNewConstMetric(journalGaps, prometheus.CounterValue, float64(m.journal.Gaps()))
 }

@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/internal/journalcopies"
 	"github.com/dockchains/dockchain/node/journal"
@@ -44,36 +42,4 @@ func (c Config) validateJournalCopies() error {
 func (d journalAPI) AllJournals(ctx context.Context, req api.JournalRequest) (api.HostEntries, error) {
 	f := journal.Filter{Image: req.Image, Container: req.Container, Since: req.Since, Until: req.Until}
 	return d.n.exchange.AllJournals(ctx, d.n.journal, f, req.Ends, req.Limit, req.Wait)
-}
-
-// copyMetrics shows copies of journals: here, and of the one here.
-type copyMetrics struct{ n *Node }
-
-var (
-	copySilent   = limitDesc("journal_copy_silent", "1: a machine whose journal is copied here is silent.", "author")
-	copyMismatch = limitDesc("journal_copy_wrong", "1: the journal on its machine no longer matches the copy here.", "author")
-	copyLag      = limitDesc("journal_copied_behind", "Entries of this machine's journal that a node has not copied yet.", "peer")
-)
-
-// Describe implements prometheus.Collector.
-func (m copyMetrics) Describe(out chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{copySilent, copyMismatch, copyLag} {
-		out <- d
-	}
-}
-
-// Collect implements prometheus.Collector.
-func (m copyMetrics) Collect(out chan<- prometheus.Metric) {
-	gauge := func(d *prometheus.Desc, v float64, label string) {
-		out <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, v, label)
-	}
-	is := map[bool]float64{true: 1}
-	to, here := m.n.exchange.JournalsCopied(m.n.journal.Size())
-	for _, c := range here {
-		gauge(copySilent, is[c.Silent], c.Author)
-		gauge(copyMismatch, is[c.Wrong != ""], c.Author)
-	}
-	for _, t := range to {
-		gauge(copyLag, float64(t.Behind), t.Peer)
-	}
 }

@@ -2,9 +2,6 @@ package node
 
 import (
 	"os"
-	"time"
-
-	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/views"
@@ -43,52 +40,4 @@ func (n *Node) journalEndpoints() (out []views.JournalEndpoint) {
 		out = append(out, e)
 	}
 	return out
-}
-
-// forwardMetrics shows how far the endpoints of the journal are.
-type forwardMetrics struct {
-	stats func() []forward.Stats
-	now   func() time.Time
-}
-
-var (
-	endpointLag    = limitDesc("journal_endpoint_behind", "Entries of the journal that an endpoint does not have yet.", "endpoint")
-	endpointAge    = limitDesc("journal_endpoint_behind_seconds", "Age in seconds of the oldest of these entries; 0: it has all.", "endpoint")
-	endpointStatus = limitDesc("journal_endpoint_status", "HTTP status of an endpoint's last answer; 0: none came.", "endpoint")
-	endpointEvents = limitDesc("journal_endpoint_entries_total", "Entries for an endpoint: delivered, and of those refused; and attempts that failed.", "endpoint", "event")
-)
-
-// Describe implements prometheus.Collector.
-func (m forwardMetrics) Describe(out chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{endpointLag, endpointAge, endpointStatus, endpointEvents} {
-		out <- d
-	}
-}
-
-// Collect implements prometheus.Collector.
-func (m forwardMetrics) Collect(out chan<- prometheus.Metric) {
-	for _, s := range m.stats() {
-		age := 0.0
-		if !s.Oldest.IsZero() {
-			age = max(0, m.now().Sub(s.Oldest).Seconds())
-		}
-		for d, v := range map[*prometheus.Desc]float64{endpointLag: float64(s.Behind), endpointAge: age, endpointStatus: float64(s.LastStatus)} {
-			out <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, v, s.Name)
-		}
-		for event, v := range map[string]int64{"delivered": s.Delivered, "refused": s.Refused, "failure": s.Failures} {
-			out <- prometheus.MustNewConstMetric(endpointEvents, prometheus.CounterValue, float64(v), s.Name, event)
-		}
-	}
-}
-
-// registerForwardMetrics adds them to those of the node.
-func (n *Node) registerForwardMetrics(reg *prometheus.Registry) {
-	if n.forwarding == nil {
-		return
-	}
-	now := n.cfg.Now
-	if now == nil {
-		now = time.Now
-	}
-	reg.MustRegister(forwardMetrics{n.forwarding.Stats, now})
 }

@@ -5,8 +5,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/claims"
@@ -63,24 +61,4 @@ func (all allFetches) Fetches(ctx context.Context) ([]api.FetchRecord, error) {
 		slices.SortStableFunc(list, func(a, b api.FetchRecord) int { return cmp.Compare(b.Started.UnixNano(), a.Started.UnixNano()) })
 	}
 	return list, err
-}
-
-// mountMetrics counts the layers that podman has from here.
-type mountMetrics struct{ starter *lazypull.Starter }
-
-var lazyMounts = limitDesc("early_mounts", "Layers that are mounted for podman: early (still being fetched), whole, or failed.", "state")
-
-// Describe implements prometheus.Collector.
-func (mountMetrics) Describe(out chan<- *prometheus.Desc) { out <- lazyMounts }
-
-// Collect implements prometheus.Collector.
-func (m mountMetrics) Collect(out chan<- prometheus.Metric) {
-	all, _ := m.starter.Mounts(context.Background()) // it reads memory
-	counts := map[string]float64{lazypull.Early: 0, lazypull.Whole: 0, lazypull.Failed: 0}
-	for _, l := range all.Layers {
-		counts[l.State]++
-	}
-	for state, n := range counts {
-		out <- prometheus.MustNewConstMetric(lazyMounts, prometheus.GaugeValue, n, state)
-	}
 }

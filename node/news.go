@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/opencontainers/go-digest"
-	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/dockchains/dockchain/node/engine"
 	"github.com/dockchains/dockchain/node/internal/imageio"
@@ -49,28 +48,4 @@ func (d *dockerImages) list(ctx context.Context) ([]news.DockerImage, error) {
 		d.pulled[img.ID] = img.IsPulled()
 	}
 	return out, nil
-}
-
-// newsMetrics counts news by kind.
-type newsMetrics struct{ news *news.News }
-
-var newsOpen = limitDesc("news_open", "News of the images on this machine that nobody has read yet.", "kind")
-
-// Describe implements prometheus.Collector.
-func (m newsMetrics) Describe(out chan<- *prometheus.Desc) { out <- newsOpen }
-
-// Collect implements prometheus.Collector.
-func (m newsMetrics) Collect(out chan<- prometheus.Metric) {
-	counts, err := m.news.Counts(context.Background())
-	if err != nil {
-		out <- prometheus.NewInvalidMetric(newsOpen, err)
-		return
-	}
-	for _, kind := range news.Kinds() {
-		n := 0
-		if counts != nil {
-			n = counts.Kinds[kind]
-		}
-		out <- prometheus.MustNewConstMetric(newsOpen, prometheus.GaugeValue, float64(n), kind)
-	}
 }

@@ -5,16 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"net/http"
 	"os"
 	"strings"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/opencontainers/go-digest"
-	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/collectors"
-	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/exchange"
@@ -139,75 +135,4 @@ func (n *Node) readinessChecks() []api.Check {
 		}},
 		{Name: "trust", Warning: true, Run: func(context.Context) error { return n.exchange.TrustBroken() }},
 	}
-}
-
-// metrics is the Prometheus exposition of this node.
-func (n *Node) metrics() http.Handler {
-	reg := prometheus.NewRegistry()
-	reg.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
-	gauge := func(name, help string, value func() float64) {
-		reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Namespace: "dockchain", Name: name, Help: help}, value))
-	}
-	counter := func(name, help string, value func() float64) {
-		reg.MustRegister(prometheus.NewCounterFunc(prometheus.CounterOpts{Namespace: "dockchain", Name: name, Help: help}, value))
-	}
-	status := func(f func(views.Status) float64) func() float64 {
-		return func() float64 {
-			s, err := n.exchange.Status(context.Background())
-			if err != nil {
-				return 0
-			}
-			return f(s)
-		}
-	}
-	reg.MustRegister(guestMetrics{n.services.Guests}, timestampMetrics{n.services.Stamper})
-	gauge("images", "Images held and seeded.", status(func(s views.Status) float64 { return float64(s.Images) }))
-	gauge("blob_bytes", "Bytes in the blob store.", status(func(s views.Status) float64 { return float64(s.Bytes) }))
-	gauge("ledger_authors", "Authors whose logs are known.", status(func(s views.Status) float64 { return float64(s.Authors) }))
-	gauge("ledger_entries", "Ledger entries known.", status(func(s views.Status) float64 { return float64(s.Entries) }))
-	gauge("transfers", "Fetches under way.", status(func(s views.Status) float64 { return float64(len(s.Transfers)) }))
-	counter("upstream_bytes_total", "Bytes from third-party registries.", func() float64 { return float64(n.exchange.UpstreamStats().Bytes) })
-	counter("upstream_stale_total", "Old answers that were used because the registry did not answer.", func() float64 { return float64(n.exchange.UpstreamStats().Stale) })
-	if n.upstream != nil {
-		counter("upstream_requests_total", "Requests to third-party registries.", func() float64 { return float64(n.upstream.Stats().Requests) })
-		counter("upstream_transfers_total", "Blobs, or parts of them, requested from third-party registries.", func() float64 { return float64(n.upstream.Stats().Transfers) })
-		counter("upstream_rate_limited_total", "Times that a third-party registry asked for fewer requests.", func() float64 { return float64(n.upstream.Stats().RateLimited) })
-	}
-	reg.MustRegister(limitMetrics{n.exchange.Limits, n.exchange.QuotaStats})
-	reg.MustRegister(notifyMetrics{n.notify.Stats})
-	reg.MustRegister(journalMetrics{n.journal})
-	if n.watcher != nil {
-		reg.MustRegister(watchMetrics{n.watcher.Stats})
-	}
-	reg.MustRegister(storageMetrics{n.exchange.StorageFigures})
-	svc := n.services
-	reg.MustRegister(pullMetrics{n.cfg.Version, svc.Transfers.PullList.Outcomes, n.rateLimits, svc.Tags.Unreachable})
-	reg.MustRegister(newsMetrics{n.services.News}, mountMetrics{n.services.Starter}, claimMetrics{n.services.Names})
-	reg.MustRegister(savingsMetrics{n.exchange.SavingsSince})
-	n.registerForwardMetrics(reg)
-	if n.host == nil {
-		return promhttp.HandlerFor(reg, promhttp.HandlerOpts{})
-	}
-	counter("strangers_refused_total", "Connections that the node's private networks refused.", func() float64 { return float64(n.secondaries.refusedConns()) })
-	reg.MustRegister(copyMetrics{n})
-	reg.MustRegister(trafficMetrics{n.swarm.Stats, n.bandwidth.Status})
-	counter("swarm_sent_bytes_total", "Bytes of pieces sent to peers.", func() float64 { return float64(n.swarm.Stats().Sent) })
-	counter("swarm_received_bytes_total", "Bytes of pieces received from peers.", func() float64 { return float64(n.swarm.Stats().Received) })
-	counter("swarm_wasted_bytes_total", "Bytes of received pieces that were already here or not requested.", func() float64 { return float64(n.swarm.Stats().Wasted) })
-	counter("swarm_saved_bytes_total", "Bytes saved by compression between nodes, in both directions.", func() float64 { return float64(n.swarm.Stats().Saved()) })
-	counter("registry_saved_bytes_total", "Bytes saved by sending compressed blobs to clients.", func() float64 { return float64(n.registry.Saved()) })
-	counter("found_bytes_total", "Bytes of fetched layers that were copied from layers already here.", func() float64 { return float64(n.exchange.Found()) })
-	host := n.host.Stats
-	gauge("peers", "Peers connected.", func() float64 { return float64(host().Peers) })
-	reg.MustRegister(transportMetrics{host})
-	counter("dead_connections_total", "Connections closed because they gave no sign of life while in use.", func() float64 { return float64(host().DeadConns) })
-	gauge("gossip_graylisted", "Peers whose gossip is ignored because of what they sent.", func() float64 { return float64(host().Graylisted) })
-	counter("gossip_accepted_total", "Gossiped entries verified and passed on.", func() float64 { return float64(host().GossipAccepted) })
-	counter("gossip_rejected_total", "Gossiped entries refused.", func() float64 { return float64(host().GossipRejected) })
-	counter("evidence_accepted_total", "Gossiped proofs against authors that froze a log.", func() float64 { return float64(host().EvidenceAccepted) })
-	counter("evidence_rejected_total", "Gossiped proofs against authors that prove nothing.", func() float64 { return float64(host().EvidenceRejected) })
-	counter("requests_served_total", "Direct requests answered.", func() float64 { return float64(host().RequestsServed) })
-	counter("requests_refused_total", "Direct requests over a limit.", func() float64 { return float64(host().RequestsRefused) })
-	counter("records_refused_total", "DHT records refused by the validator.", func() float64 { return float64(host().RecordsRefused) })
-	return promhttp.HandlerFor(reg, promhttp.HandlerOpts{})
 }

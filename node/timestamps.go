@@ -3,8 +3,6 @@ package node
 import (
 	"context"
 
-	"github.com/prometheus/client_golang/prometheus"
-
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/timestamps"
 )
@@ -28,19 +26,4 @@ func (b backend) withDates(ctx context.Context, target string, prove func(contex
 		b.node.services.Dates.AddTo(ctx, &p)
 	}
 	return p, err
-}
-
-// timestampMetrics count the requests for dates.
-type timestampMetrics struct{ stamper *timestamps.Stamper }
-
-var timestampRequests = limitDesc("timestamps_total", "Requests for dates, by service and by result: dated, pending or failed.", "service", "result")
-
-// Describe implements prometheus.Collector.
-func (timestampMetrics) Describe(out chan<- *prometheus.Desc) { out <- timestampRequests }
-
-// Collect implements prometheus.Collector.
-func (m timestampMetrics) Collect(out chan<- prometheus.Metric) {
-	for r, n := range m.stamper.Results() {
-		out <- prometheus.MustNewConstMetric(timestampRequests, prometheus.CounterValue, float64(n), r.Service, r.Result)
-	}
 }

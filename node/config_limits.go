@@ -1,0 +1,17 @@
+package node
+
+import (
+	"github.com/dockchains/dockchain/ledger/quota"
+	"github.com/dockchains/dockchain/node/internal/retention"
+)
+
+// These aliases let callers fill in [Config.Quota] without importing package quota.
+type (
+	Quota      = quota.Config
+	QuotaRate  = quota.Rate
+	QuotaRoom  = quota.Room
+	QuotaTotal = quota.Total
+)
+
+// Storage is the type of [Config.Storage].
+type Storage = retention.StorageConfig

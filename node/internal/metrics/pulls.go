@@ -1,0 +1,81 @@
+package metrics
+
+import (
+	"context"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/dockchains/dockchain/node/internal/lazypull"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+)
+
+func pullsTable(read func() transfers.PullOutcomes) prometheus.Collector {
+	return newTable(read,
+		histogram("pull_seconds", "Seconds that pulls took that are done.",
+			func(s transfers.PullOutcomes) (uint64, float64, map[float64]uint64) {
+				return s.ByState[transfers.PullDone], s.Seconds, s.Buckets
+			}),
+		counterVec("pulls_ended_total", "Pulls that are over, by state: done or failed.",
+			labels{"state"}, func(s transfers.PullOutcomes, emit emitFunc) {
+				emitMap(emit, s.ByState)
+			}),
+	)
+}
+
+// savingsTable reports pulls by registry. The source limits that label to 102 values.
+func savingsTable(read func() map[string]transfers.PullFigures) prometheus.Collector {
+	return newTable(read,
+		counterVec("pulls_total", "Images that clients pulled, by registry.",
+			labels{"registry"}, func(totals map[string]transfers.PullFigures, emit emitFunc) {
+				for registry, f := range totals {
+					emit(float64(f.Pulls), registry)
+				}
+			}),
+		counterVec("pulls_asked_total", "Pulls for which the registry gave something.",
+			labels{"registry"}, func(totals map[string]transfers.PullFigures, emit emitFunc) {
+				for registry, f := range totals {
+					emit(float64(f.Asked), registry)
+				}
+			}),
+		counterVec("pulled_bytes_total",
+			"Bytes for pulls: from the registry, from neighbours, from other peers, and to clients of what was here.",
+			labels{"registry", "source"}, func(totals map[string]transfers.PullFigures, emit emitFunc) {
+				for registry, f := range totals {
+					emit(float64(f.FromUpstream), registry, "registry")
+					emit(float64(f.FromNeighbours), registry, "neighbours")
+					emit(float64(f.FromPeers-f.FromNeighbours), registry, "peers")
+					emit(float64(f.FromDisk), registry, "disk")
+				}
+			}),
+		counterVec("saved_bytes_total", "Bytes that clients got and the registry did not have to send.",
+			labels{"registry"}, func(totals map[string]transfers.PullFigures, emit emitFunc) {
+				for registry, f := range totals {
+					emit(float64(f.Saved), registry)
+				}
+			}),
+	)
+}
+
+func reusedBytesTable(read func() int64) prometheus.Collector {
+	return newTable(read,
+		counter("found_bytes_total", "Bytes of fetched layers that were copied from layers already here.",
+			func(n int64) float64 { return float64(n) }),
+	)
+}
+
+func mountsTable(mounts func(context.Context) (lazypull.MountsStatus, error)) prometheus.Collector {
+	read := func() lazypull.MountsStatus {
+		s, _ := mounts(context.Background()) // only reads memory, and cannot fail
+		return s
+	}
+	return newTable(read,
+		gaugeVec("early_mounts", "Layers that are mounted for podman: early (still being fetched), whole, or failed.",
+			labels{"state"}, func(s lazypull.MountsStatus, emit emitFunc) {
+				counts := map[string]int64{lazypull.Early: 0, lazypull.Whole: 0, lazypull.Failed: 0}
+				for _, layer := range s.Layers {
+					counts[layer.State]++
+				}
+				emitMap(emit, counts)
+			}),
+	)
+}

@@ -1,0 +1,36 @@
+package metrics
+
+import (
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/dockchains/dockchain/node/internal/retention"
+)
+
+func storageTable(read func() retention.StorageFigures) prometheus.Collector {
+	return newTable(read,
+		gauge("storage_used_bytes", "Bytes of all content files, with those under way.",
+			func(s retention.StorageFigures) float64 { return float64(s.Used()) }),
+		gauge("storage_staged_bytes", "Bytes of these that are being transferred, or reserved for transfers.",
+			func(s retention.StorageFigures) float64 { return float64(s.Staged) }),
+		gauge("storage_quota_bytes", "Bytes that all content files may have; 0 for no limit.",
+			func(s retention.StorageFigures) float64 { return float64(s.Quota) }),
+		gauge("storage_free_bytes", "Bytes free on the disk.",
+			func(s retention.StorageFigures) float64 { return float64(s.Free) }),
+		gauge("storage_keep_free_bytes", "Bytes of the disk that are left free.",
+			func(s retention.StorageFigures) float64 { return float64(s.KeepFree) }),
+		gauge("storage_pinned_images", "Images pinned.",
+			func(s retention.StorageFigures) float64 { return float64(s.Pinned) }),
+		gauge("storage_scarce_images", "Pinned images with fewer holders than keep_seeders.",
+			func(s retention.StorageFigures) float64 { return float64(s.Scarce) }),
+		gauge("storage_lent_bytes", "Bytes of images kept for others.",
+			func(s retention.StorageFigures) float64 { return float64(s.Lent) }),
+		counter("gc_runs_total", "Times that unneeded files were removed.",
+			func(s retention.StorageFigures) float64 { return float64(s.Runs) }),
+		counter("gc_bytes_total", "Bytes of unneeded files that were removed.",
+			func(s retention.StorageFigures) float64 { return float64(s.Collected) }),
+		counter("gc_evicted_images_total", "Images that were removed to make room.",
+			func(s retention.StorageFigures) float64 { return float64(s.Evicted) }),
+		counter("gc_refused_total", "Times that no room could be made.",
+			func(s retention.StorageFigures) float64 { return float64(s.Refused) }),
+	)
+}

@@ -2,10 +2,81 @@ package node
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"strings"
 
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/exchange"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/imageio"
+	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/transfers"
 )
+
+// backend implements [api.Backend]. It overrides the methods of the Exchange that need other parts of the node.
+type backend struct {
+	*exchange.Exchange
+	node *Node
+}
+
+// Show adds where a release was built from, and the number of its threads.
+func (b backend) Show(ctx context.Context, target string) (authorlog.Shown, error) {
+	s, err := b.node.services.Images.Show(ctx, target)
+	if err == nil {
+		b.node.services.Comparer.Describe(ctx, &s)
+		b.countTalk(&s.Found)
+	}
+	return s, err
+}
+
+// Publish also makes a name visible again that was deleted in the registry.
+func (b backend) Publish(
+	ctx context.Context, req images.PublishRequest, report func(transfers.Progress),
+) (images.Published, error) {
+	got, err := b.node.services.Publisher.Publish(ctx, req, report)
+	if err != nil {
+		return got, err
+	}
+	name, _ := strings.CutPrefix(got.Ref, authorlog.SelfAuthor+"/")
+	if err := b.node.registry.Released(name, digest.Digest(got.Digest)); err != nil {
+		b.node.log.Warn("a released image stays deleted in the registry", "ref", got.Ref, "err", err)
+	}
+	if repo, tag, ok := strings.Cut(name, ":"); ok && got.Proposal == "" {
+		got.Guests = b.node.services.Guests.Links(repo, tag)
+	}
+	return got, nil
+}
+
+// RecoverKeys also changes the peer ID at the next start if copies of the data directory are left behind. Peers hear
+// only one of the nodes that share an ID.
+func (b backend) RecoverKeys(ctx context.Context, req authorlog.RecoverRequest) (authorlog.Recovered, error) {
+	got, err := b.node.services.Signer.RecoverKeys(ctx, req)
+	if err != nil || !req.Alone {
+		return got, err
+	}
+	return got, b.resetPeerID()
+}
+
+// RotateKeys also changes the peer ID at the next start if a copy of this node is running.
+func (b backend) RotateKeys(ctx context.Context) (authorlog.AuthorStatus, error) {
+	copied := b.node.host != nil && len(b.node.host.Copies()) > 0
+	got, err := b.node.services.Signer.RotateKeys(ctx)
+	if err != nil || !copied {
+		return got, err
+	}
+	return got, b.resetPeerID()
+}
+
+func (b backend) resetPeerID() error {
+	if err := os.Remove(b.node.cfg.peerKey()); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("the keys were changed, but copies of this node keep its peer id: %w", err)
+	}
+	return nil
+}
 
 // ExportLog writes a log to dir, which is the client's directory if it lends its files.
 func (b backend) ExportLog(ctx context.Context, name, dir string) (authorlog.ExportedLog, error) {

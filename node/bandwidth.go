@@ -66,7 +66,11 @@ func (c Config) validateBandwidth() error {
 	if err := b.Validate(); err != nil {
 		return fmt.Errorf("limits: %w", err)
 	}
-	s := swarm.Config{Conns: c.Budget.Connections, ConnsPerTorrent: c.Budget.ConnectionsPerTorrent, RequestMemory: c.Budget.RequestMemory}
+	s := swarm.Config{
+		Conns:           c.Budget.Connections,
+		ConnsPerTorrent: c.Budget.ConnectionsPerTorrent,
+		RequestMemory:   c.Budget.RequestMemory,
+	}
 	if err := s.Validate(); err != nil {
 		return fmt.Errorf("limits: %w", err)
 	}
@@ -90,7 +94,11 @@ func lowWater(b Budget) int { return b.Peers / 3 }
 func (n *Node) openBandwidth() (err error) {
 	c := n.cfg.Bandwidth
 	c.Limits, c.Budget, c.Kept = n.cfg.limits(), n.cfg.Budget, n.store.Limits()
-	s := swarm.Config{Conns: c.Budget.Connections, ConnsPerTorrent: c.Budget.ConnectionsPerTorrent, RequestMemory: c.Budget.RequestMemory}
+	s := swarm.Config{
+		Conns:           c.Budget.Connections,
+		ConnsPerTorrent: c.Budget.ConnectionsPerTorrent,
+		RequestMemory:   c.Budget.RequestMemory,
+	}
 	c.Budget.Connections, c.Budget.ConnectionsPerTorrent, c.Budget.RequestMemory = s.Budget()
 	if c.Budget.Peers == 0 {
 		c.Budget.Peers = defaultPeers
@@ -151,6 +159,9 @@ func (a limitsAPI) SetLimits(_ context.Context, r api.LimitsRequest) (api.Limits
 
 func (a limitsAPI) Activity(context.Context) (api.Activity, error) {
 	return api.Activity{
-		Time: time.Now().UTC(), Peers: len(a.n.host.Peers()), Transfers: a.n.exchange.Transfers(), Limits: a.n.bandwidth.Status(),
+		Time:      time.Now().UTC(),
+		Peers:     len(a.n.host.Peers()),
+		Transfers: a.n.services.Transfers.Transfers(),
+		Limits:    a.n.bandwidth.Status(),
 	}, nil
 }

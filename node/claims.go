@@ -20,9 +20,11 @@ import (
 type NamesConfig = claims.Config
 
 // Pin pins an image, and looks up its domain if that has no registry.
-func (b backend) Pin(ctx context.Context, req retention.PinRequest, report func(transfers.Progress)) (got retention.Pin, err error) {
+func (b backend) Pin(
+	ctx context.Context, req retention.PinRequest, report func(transfers.Progress),
+) (got retention.Pin, err error) {
 	err = b.node.services.Names.WithDomainLookup(ctx, req.Target, func() error {
-		got, err = b.Exchange.Pin(ctx, req, report)
+		got, err = b.node.services.Pinner.Pin(ctx, req, report)
 		return err
 	})
 	return got, err
@@ -64,12 +66,12 @@ func (n *Node) setAlias(ctx context.Context, a authorlog.Alias) error {
 		}
 	}
 	a.Force = false
-	return n.exchange.SetAlias(ctx, a)
+	return n.services.SetAlias(ctx, a)
 }
 
 // RemoveAlias also forgets whom a name meant that no longer counts.
 func (b backend) RemoveAlias(ctx context.Context, name string) error {
-	err := b.Exchange.RemoveAlias(ctx, name)
+	err := b.node.services.Syncer.RemoveAlias(ctx, name)
 	if errors.Is(err, errdefs.ErrNoAlias) && b.node.services.Names.Forget(name) {
 		return nil
 	}

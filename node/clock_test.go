@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// A node that starts with another clock than it ended with has doubts, and so have its svc.
+// If the clock jumped between two runs, the node and its services treat the jump as possible skew.
 func TestClockAtTheNextStart(t *testing.T) {
 	t.Parallel()
 	cfg := Config{Home: t.TempDir(), Network: "test"}

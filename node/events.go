@@ -36,7 +36,8 @@ func (c Config) validateEvents() error {
 	case c.Events == "" && (c.EventsCert != "" || c.EventsTokenFile != ""):
 		errs = append(errs, errors.New("events: set an address on which to listen for notifications"))
 	case c.Events != "" && !listeners.IsLoopback(c.Events) && (c.EventsCert == "" || c.EventsTokenFile == ""):
-		errs = append(errs, fmt.Errorf("events: %s is %w: it needs events-cert, events-key and events-token-file", c.Events, ErrExposed))
+		errs = append(errs, fmt.Errorf("events: %s is %w: it needs events-cert, events-key and events-token-file",
+			c.Events, ErrExposed))
 	}
 	if err := c.Notify.Validate(); err != nil {
 		errs = append(errs, fmt.Errorf("notifications: %w", err))

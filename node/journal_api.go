@@ -47,7 +47,7 @@ func (d journalAPI) JournalEntries(ctx context.Context, req api.JournalRequest) 
 
 // ProveJournal implements api.Journal.
 func (d journalAPI) ProveJournal(ctx context.Context, entry uint64) (api.JournalProof, error) {
-	id := d.n.exchange.Me.ID
+	id := d.n.me.ID
 	head, err := d.n.ledger.Head(id)
 	if err != nil {
 		return api.JournalProof{}, err
@@ -81,10 +81,10 @@ func (d journalAPI) VerifyJournal(ctx context.Context) (c api.JournalCheck, err 
 		c.Dates = &dates
 	}
 	c.Before = j.Predecessor()
-	c.Journal, c.Configured = j.Number(), d.n.exchange.HasWitnesses()
+	c.Journal, c.Configured = j.Number(), len(d.n.services.Witnesses.Set.Clients) > 0
 	var asking sync.WaitGroup
-	asking.Go(func() { c.Lost = j.Lost(d.n.exchange.KnownJournals(ctx, j)) })
-	c.Witnesses = d.n.exchange.CheckJournal(ctx, j)
+	asking.Go(func() { c.Lost = j.Lost(d.n.services.Witnesses.KnownJournals(ctx, j)) })
+	c.Witnesses = d.n.services.Witnesses.CheckJournal(ctx, j)
 	asking.Wait()
 	c.Cosigned, c.CosignedBy = authorlog.CosignedBy(c.Witnesses)
 	return c, nil

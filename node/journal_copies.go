@@ -16,15 +16,23 @@ import (
 // openJournalCopies opens what is kept here of the journals of other machines.
 func (n *Node) openJournalCopies() (journalcopies.Config, error) {
 	keeper, err := journals.Open(journals.Config{
-		Dir: filepath.Join(n.cfg.Home, "journal-copies"), Limits: n.cfg.Journal, Now: n.cfg.Now, Certain: n.safeNow, Log: n.log.With("component", "journal"),
+		Dir:     filepath.Join(n.cfg.Home, "journal-copies"),
+		Limits:  n.cfg.Journal,
+		Now:     n.cfg.Now,
+		Certain: n.safeNow,
+		Log:     n.log.With("component", "journal"),
 	})
 	if err != nil {
 		return journalcopies.Config{}, err
 	}
 	n.onClose(keeper.Close)
 	return journalcopies.Config{
-		Keeper: keeper, Of: n.cfg.JournalCopiesOf, To: n.cfg.JournalCopy, IsOld: func(err error) bool { return errors.Is(err, p2p.ErrUnknownOp) },
-		Sealer: func() journalcopies.Sealer { return n.services.Sealer }, Seals: len(n.cfg.JournalTrustees) > 0,
+		Keeper: keeper,
+		Of:     n.cfg.JournalCopiesOf,
+		To:     n.cfg.JournalCopy,
+		IsOld:  func(err error) bool { return errors.Is(err, p2p.ErrUnknownOp) },
+		Sealer: func() journalcopies.Sealer { return n.services.Sealer },
+		Seals:  len(n.cfg.JournalTrustees) > 0,
 	}, nil
 }
 
@@ -41,5 +49,5 @@ func (c Config) validateJournalCopies() error {
 // AllJournals implements api.AllJournals.
 func (d journalAPI) AllJournals(ctx context.Context, req api.JournalRequest) (api.HostEntries, error) {
 	f := journal.Filter{Image: req.Image, Container: req.Container, Since: req.Since, Until: req.Until}
-	return d.n.exchange.AllJournals(ctx, d.n.journal, f, req.Ends, req.Limit, req.Wait)
+	return d.n.services.Copier.All(ctx, d.n.journal, f, req.Ends, req.Limit, req.Wait)
 }

@@ -21,8 +21,15 @@ func (n *Node) openForwarding() (err error) {
 		n.log.Debug("this machine has no name", "err", err)
 	}
 	n.forwarding, err = forward.New(forward.Config{
-		Journal: n.journal, Endpoints: n.cfg.JournalEndpoints, Source: ledger.Origin(n.cfg.Network, n.me.ID), Host: host, Version: n.cfg.Version,
-		Signer: n.keyring.Current, Places: n.store.Storage(), Now: n.cfg.Now, Log: n.log,
+		Journal:   n.journal,
+		Endpoints: n.cfg.JournalEndpoints,
+		Source:    ledger.Origin(n.cfg.Network, n.me.ID),
+		Host:      host,
+		Version:   n.cfg.Version,
+		Signer:    n.keyring.Current,
+		Places:    n.store.Storage(),
+		Now:       n.cfg.Now,
+		Log:       n.log,
 	})
 	return err
 }

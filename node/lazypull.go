@@ -39,7 +39,14 @@ func (all allFetches) Fetches(ctx context.Context) ([]api.FetchRecord, error) {
 	list, err := all.backgroundFetches.Fetches(ctx)
 	pulled := all.starter.Fetches()
 	for _, f := range pulled {
-		r := api.FetchRecord{ID: "podman-" + f.Manifest.Encoded()[:8], Target: f.Image, Ref: f.Image, Digest: f.Manifest.String(), Started: f.Started, Ended: f.Ended}
+		r := api.FetchRecord{
+			ID:      "podman-" + f.Manifest.Encoded()[:8],
+			Target:  f.Image,
+			Ref:     f.Image,
+			Digest:  f.Manifest.String(),
+			Started: f.Started,
+			Ended:   f.Ended,
+		}
 		r.Done, r.Total, r.Rate, r.Peers, r.Why = f.Done, f.Total, f.Rate, f.Peers, f.Why
 		switch hasEnded := !f.Ended.IsZero(); {
 		case f.Declined:
@@ -58,7 +65,9 @@ func (all allFetches) Fetches(ctx context.Context) ([]api.FetchRecord, error) {
 		list = append(list, r)
 	}
 	if len(pulled) > 0 {
-		slices.SortStableFunc(list, func(a, b api.FetchRecord) int { return cmp.Compare(b.Started.UnixNano(), a.Started.UnixNano()) })
+		slices.SortStableFunc(list, func(a, b api.FetchRecord) int {
+			return cmp.Compare(b.Started.UnixNano(), a.Started.UnixNano())
+		})
 	}
 	return list, err
 }

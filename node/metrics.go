@@ -10,7 +10,7 @@ import (
 func (n *Node) metrics() http.Handler {
 	src := metrics.Sources{
 		Now:           n.cfg.Now,
-		Status:        n.exchange.Status,
+		Status:        n.services.StatusReader.Status,
 		News:          n.services.News.Counts,
 		Mounts:        n.services.Starter.Mounts,
 		Storage:       n.services.Collector.StorageStats,
@@ -55,7 +55,7 @@ func (n *Node) journalStats() metrics.JournalStats {
 }
 
 func (n *Node) journalCopyStats() metrics.JournalCopies {
-	targets, held := n.exchange.JournalsCopied(n.journal.Size())
+	targets, held := n.services.StatusReader.JournalCopies(n.journal.Size())
 	return metrics.JournalCopies{Targets: targets, Held: held}
 }
 

@@ -22,8 +22,8 @@ import (
 // networksAPI are the first network and the further ones, as the API has them.
 type networksAPI struct{ *secondaries }
 
-// NetworksIn names the networks of a data directory from its files, the first one first. It opens nothing, so only Name,
-// Network, Private, First and Location are set.
+// NetworksIn names the networks of a data directory from its files, the first one first. It opens nothing, so only
+// Name, Network, Private, First and Location are set.
 func NetworksIn(home string) ([]api.Network, error) {
 	names, err := secondaryNames(home)
 	if err != nil {
@@ -68,7 +68,13 @@ func (all networksAPI) Networks(context.Context) ([]api.Network, error) {
 	}
 	for _, name := range names {
 		if n, err := all.node(name); err != nil {
-			list = append(list, api.Network{Name: name, Private: true, State: members.StateBroken, Reason: err.Error(), Location: FurtherHome(all.primary.cfg.Home, name)})
+			list = append(list, api.Network{
+				Name:     name,
+				Private:  true,
+				State:    members.StateBroken,
+				Reason:   err.Error(),
+				Location: FurtherHome(all.primary.cfg.Home, name),
+			})
 		} else {
 			list = append(list, n.networkStatus())
 		}
@@ -104,7 +110,9 @@ func (all networksAPI) Invite(ctx context.Context, network string, req api.Invit
 }
 
 // RemoveMember implements api.Networks.
-func (all networksAPI) RemoveMember(ctx context.Context, network string, req api.RemoveMemberRequest) (api.Said, error) {
+func (all networksAPI) RemoveMember(
+	ctx context.Context, network string, req api.RemoveMemberRequest,
+) (api.Said, error) {
 	n, err := all.private(network)
 	if err != nil {
 		return api.Said{}, err
@@ -180,7 +188,7 @@ func (all networksAPI) findByInvitation(i members.Invitation) *Node {
 // checkName wants a name that means nothing else in the registry.
 func (all networksAPI) checkName(ctx context.Context, name string) error {
 	first := all.primary
-	owner, err := first.exchange.OwnerOf(name)
+	owner, err := first.services.Catalog.OwnerOf(name)
 	switch {
 	case err != nil:
 		return err
@@ -209,14 +217,16 @@ func (all networksAPI) add(ctx context.Context, i members.Invitation, called str
 		return nil, err
 	}
 	if i.Founder == placeholderFounder() {
-		if _, err := initPrivateDir(ctx, Config{Home: home, Version: all.primary.cfg.Version, Now: all.primary.cfg.Now}, all.primary.log); err != nil {
+		cfg := Config{Home: home, Version: all.primary.cfg.Version, Now: all.primary.cfg.Now}
+		if _, err := initPrivateDir(ctx, cfg, all.primary.log); err != nil {
 			return nil, err
 		}
 	}
 	return all.open(called)
 }
 
-// initPrivateDir opens the data directory of a private network once, so that it has an author, and a founder's has a list.
+// initPrivateDir opens the data directory of a private network once, so that it has an author, and a founder's has
+// a list.
 func initPrivateDir(ctx context.Context, cfg Config, log *slog.Logger) (_ api.Network, err error) {
 	n, err := OpenOffline(cfg, log)
 	if err != nil {
@@ -232,8 +242,10 @@ const rejoinTimeout = 5 * time.Second
 
 // rejoin has a node go on with another invitation to its network, or come back after it left.
 func (n *Node) rejoin(ctx context.Context, i members.Invitation) error {
-	if was := n.members.Invitation(); n.me.ID == was.Founder && !was.IsSameKey(i) && n.networkStatus().State != members.StateLeft {
-		return fmt.Errorf("%w: this node founded %s; the invitation is for the node of %s", errdefs.ErrBadRequest, n.prefix(), i.Member)
+	was := n.members.Invitation()
+	if n.me.ID == was.Founder && !was.IsSameKey(i) && n.networkStatus().State != members.StateLeft {
+		return fmt.Errorf("%w: this node founded %s; the invitation is for the node of %s",
+			errdefs.ErrBadRequest, n.prefix(), i.Member)
 	}
 	if err := writePrivate(n.cfg.Home, i, n.prefix()); err != nil {
 		return err
@@ -263,7 +275,8 @@ func (all networksAPI) Leave(ctx context.Context, req api.LeaveRequest) (api.Lef
 	defer all.changeMu.Unlock()
 	if !isBroken {
 		if s := n.networkStatus(); s.May == "invite" && !req.Force {
-			return api.Left{}, fmt.Errorf("%w: this node founded %s, and without it nobody can be invited or removed; back it up, and add --force", errdefs.ErrBadRequest, name)
+			return api.Left{}, fmt.Errorf("%w: this node founded %s, and without it nobody can be invited or removed; "+
+				"back it up, and add --force", errdefs.ErrBadRequest, name)
 		}
 		if err := durable.Write(filepath.Join(n.cfg.Home, leftFile), nil, 0o600); err != nil {
 			return api.Left{}, err
@@ -290,7 +303,8 @@ func (n *Node) removeImages(ctx context.Context) error {
 	var digests []string
 	err := n.eachImage(ctx, func(img api.ImageHere) { digests = append(digests, img.Digest) })
 	for _, d := range digests {
-		if _, failed := n.services.Collector.Remove(ctx, api.RemoveRequest{Image: d, Yes: true}); !errdefs.IsNotFound(failed) {
+		_, failed := n.services.Collector.Remove(ctx, api.RemoveRequest{Image: d, Yes: true})
+		if !errdefs.IsNotFound(failed) {
 			err = errors.Join(err, failed)
 		}
 	}
@@ -300,7 +314,7 @@ func (n *Node) removeImages(ctx context.Context) error {
 func (n *Node) eachImage(ctx context.Context, do func(api.ImageHere)) error {
 	const page = 1000
 	for offset := 0; ; offset += page {
-		here, err := backend{n.exchange, n}.Images(ctx, api.ImagesRequest{Limit: page, Offset: offset})
+		here, err := n.services.Collector.Images(ctx, api.ImagesRequest{Limit: page, Offset: offset})
 		for _, img := range here.Images {
 			do(img)
 		}

@@ -1,5 +1,5 @@
 // Package node wires a dockchain node together: data directory, host, swarm,
-// exchange, API. It decides nothing itself.
+// services, API. It decides nothing itself.
 //
 // A data directory holds
 //
@@ -224,7 +224,7 @@ func (n *Node) openData() (err error) {
 	return nil
 }
 
-// openUpstream makes what asks third-party registries.
+// openUpstream returns the client for third-party registries.
 func (n *Node) openUpstream() *upstream.Client {
 	cfg := n.cfg.Upstream
 	if n.cfg.UpstreamLogin && cfg.Credentials == nil && cfg.Logins == nil {
@@ -241,8 +241,8 @@ func (n *Node) openUpstream() *upstream.Client {
 	return c
 }
 
-// openIndex opens the catalogue, or an empty one in place of a damaged one: the
-// exchange fills it from the ledger.
+// openIndex opens the search index. It replaces a damaged one with an empty one, which the services refill from the
+// ledger.
 func openIndex(dir string, log *slog.Logger) (*index.Index, error) {
 	i, err := index.Open(dir, log)
 	if !errors.Is(err, index.ErrRebuild) {
@@ -267,14 +267,14 @@ func (n *Node) Close() error {
 	return errors.Join(errs...)
 }
 
-// Handler is the API without guards, for a caller in this process.
+// Handler returns the HTTP API without authentication, for callers in this process.
 func (n *Node) Handler() http.Handler { return n.handler }
 
-// Exchange is the junction of the roads, for a caller in this process.
+// Exchange returns the Go API of the node's services.
 func (n *Node) Exchange() *exchange.Exchange { return n.exchange }
 
-// Registry is what clients push to, for a caller in this process.
+// Registry returns the OCI registry.
 func (n *Node) Registry() *registry.Registry { return n.registry }
 
-// Host is the peer-to-peer host, for a caller in this process; nil offline.
+// Host returns the peer-to-peer host, or nil offline.
 func (n *Node) Host() *p2p.Host { return n.host }

@@ -40,7 +40,7 @@ func (n *Node) openServices() error {
 	if !n.online {
 		return nil
 	}
-	if err := n.exchange.TrustBroken(); err != nil {
+	if err := n.services.Approver.PolicyError(); err != nil {
 		return fmt.Errorf("reading the people you trust: %w", err)
 	}
 	if n.members != nil {
@@ -171,7 +171,11 @@ func (n *Node) guestsEnvironment() (*guests.Environment, error) {
 	if cfg.Name == "" || n.host == nil {
 		return nil, nil
 	}
-	env := guests.Environment{Dir: filepath.Join(n.cfg.Home, "guests"), Rate: n.bandwidth.OfGuests, Observe: n.notify.Observe}
+	env := guests.Environment{
+		Dir:     filepath.Join(n.cfg.Home, "guests"),
+		Rate:    n.bandwidth.OfGuests,
+		Observe: n.notify.Observe,
+	}
 	if cfg.Cert != "" {
 		cert, err := api.LoadCertificate(cfg.Cert, cfg.Key)
 		if err != nil {

@@ -16,6 +16,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/lazypull"
 	"github.com/dockchains/dockchain/node/internal/news"
 	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/p2p"
 	"github.com/dockchains/dockchain/reputation"
 )
@@ -245,4 +246,11 @@ func (n *Node) knownPeers() []string {
 		out = append(out, addrs[id]...)
 	}
 	return out
+}
+
+// rememberPeer saves a peer's addresses, for rejoining the network after a restart.
+func (n *Node) rememberPeer(id peer.ID, addrs []string) {
+	if err := n.store.SavePeers(store.Peer{ID: id.String(), Addrs: addrs, Seen: time.Now()}); err != nil {
+		n.log.Warn("cannot save a peer", "peer", id, "err", err)
+	}
 }

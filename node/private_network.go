@@ -84,8 +84,8 @@ func placeholderFounder() ledger.AuthorID {
 	return ledger.AuthorIDOf([]byte("the author of this data directory"))
 }
 
-// openPrivate reads whether the network is private, and closes the doors that must be closed then. Nothing else has read
-// the configuration yet.
+// openPrivate reads whether the network is private, and closes the doors that must be closed then. Nothing else
+// has read the configuration yet.
 func (n *Node) openPrivate() (err error) {
 	if n.private, err = readPrivate(n.cfg.Home); err != nil || n.private == nil {
 		return err
@@ -116,11 +116,13 @@ func (c Config) checkPrivateOptions() error {
 		{"tracker", len(c.Trackers) > 0}, {"web-seed", len(c.WebSeeds) > 0},
 	} {
 		if door.asked {
-			errs = append(errs, fmt.Errorf("%w: --%s: %w, because it is open to BitTorrent clients, which are no members", errdefs.ErrBadRequest, door.flag, ErrClosedDoor))
+			errs = append(errs, fmt.Errorf("%w: --%s: %w, because it is open to BitTorrent clients, which are no members",
+				errdefs.ErrBadRequest, door.flag, ErrClosedDoor))
 		}
 	}
 	if c.Guests.Name != "" {
-		errs = append(errs, fmt.Errorf("%w: --guests: %w, because guests are no members", errdefs.ErrBadRequest, ErrClosedDoor))
+		errs = append(errs, fmt.Errorf("%w: --guests: %w, because guests are no members",
+			errdefs.ErrBadRequest, ErrClosedDoor))
 	}
 	return errors.Join(errs...)
 }
@@ -132,7 +134,8 @@ func (n *Node) markPrivate() error {
 	}
 	is, err := n.store.IsPrivate()
 	if is {
-		return fmt.Errorf("%w: %s belongs to a private network, and its file %s is gone; restore it from a backup", errdefs.ErrBadInvitation, n.cfg.Home, invitationFile)
+		return fmt.Errorf("%w: %s belongs to a private network, and its file %s is gone; restore it from a backup",
+			errdefs.ErrBadInvitation, n.cfg.Home, invitationFile)
 	}
 	return err
 }
@@ -170,7 +173,8 @@ func (n *Node) warnOfWitnesses() {
 	}
 	for _, w := range rule.Policy.Witnesses {
 		if strings.HasPrefix(w.URL, "http") {
-			n.log.Warn("a witness outside the private network sees your author's id, the sizes of its log, and when it grows", "witness", w.Name, "network", n.private.localName)
+			n.log.Warn("a witness outside the private network sees your author's id, the sizes of its log, "+
+				"and when it grows", "witness", w.Name, "network", n.private.localName)
 		}
 	}
 }

@@ -12,15 +12,17 @@ type DatesConfig = timestamps.Config
 
 // ProveRelease adds the dates of the release.
 func (b backend) ProveRelease(ctx context.Context, target string) (authorlog.LedgerProof, error) {
-	return b.withDates(ctx, target, b.Exchange.ProveRelease)
+	return b.withDates(ctx, target, b.node.services.Reader.ProveRelease)
 }
 
 // ProveSignatures adds those of all signers.
 func (b backend) ProveSignatures(ctx context.Context, target string) (authorlog.LedgerProof, error) {
-	return b.withDates(ctx, target, b.Exchange.ProveSignatures)
+	return b.withDates(ctx, target, b.node.services.Prover.ProveSignatures)
 }
 
-func (b backend) withDates(ctx context.Context, target string, prove func(context.Context, string) (authorlog.LedgerProof, error)) (authorlog.LedgerProof, error) {
+func (b backend) withDates(
+	ctx context.Context, target string, prove func(context.Context, string) (authorlog.LedgerProof, error),
+) (authorlog.LedgerProof, error) {
 	p, err := prove(ctx, target)
 	if err == nil {
 		b.node.services.Dates.AddTo(ctx, &p)

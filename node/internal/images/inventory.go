@@ -354,17 +354,17 @@ func RestoreOwn(ctx context.Context, x *Seeder, r *ledger.Release) {
 }
 
 // Unregister removes an image from the inventory. Its files stay until their disk space is needed.
-func Unregister(ctx context.Context, x *Seeder, ih metainfo.Infohash) error {
-	hold, held := x.Inventory.Get(ih)
+func (s *Seeder) Unregister(ctx context.Context, ih metainfo.Infohash) error {
+	hold, held := s.Inventory.Get(ih)
 	if !held {
 		return nil
 	}
-	if err := x.DeleteRecord(hold); err != nil {
+	if err := s.DeleteRecord(hold); err != nil {
 		return fmt.Errorf("removing the record of an image: %w", err)
 	}
-	x.Inventory.Remove(ih)
-	if x.deps.Net != nil && x.deps.Swarm != nil {
-		x.Unseed(ctx, ih, hold)
+	s.Inventory.Remove(ih)
+	if s.deps.Net != nil && s.deps.Swarm != nil {
+		s.Unseed(ctx, ih, hold)
 	}
 	return nil
 }

@@ -59,7 +59,7 @@ func (s *suspectBlobs) remove(d digest.Digest) {
 // where that is possible now.
 func UseIntact(ctx context.Context, x *Seeder, ih metainfo.Infohash) (*LocalImage, bool) {
 	held, ok := x.UseLocal(ih)
-	if ok && x.deps.Net != nil && !x.deps.Pause.Active() && !IsIntact(ctx, x, ih, held) {
+	if ok && x.deps.Net != nil && !x.deps.Pause.Active() && !x.IsIntact(ctx, ih, held) {
 		return nil, false
 	}
 	return held, ok
@@ -67,17 +67,17 @@ func UseIntact(ctx context.Context, x *Seeder, ih metainfo.Infohash) (*LocalImag
 
 // IsIntact tells whether a held image is here still. One that lost files, or has damaged ones, is
 // not held any more, so that it can be fetched.
-func IsIntact(ctx context.Context, x *Seeder, ih metainfo.Infohash, hold *LocalImage) bool {
-	x.verifySuspects(ctx, hold.Map.Blobs)
-	_, _, err := x.ReadLocalImage(hold.Record)
+func (s *Seeder) IsIntact(ctx context.Context, ih metainfo.Infohash, hold *LocalImage) bool {
+	s.verifySuspects(ctx, hold.Map.Blobs)
+	_, _, err := s.ReadLocalImage(hold.Record)
 	if err == nil {
 		return true
 	}
-	x.log.Warn("part of an image is missing on the disk", "infohash", ih, "err", err)
-	x.Inventory.Remove(ih)
-	x.Inventory.SetLost(ih, true)
-	if x.deps.Net != nil && x.deps.Swarm != nil {
-		x.Unseed(ctx, ih, hold)
+	s.log.Warn("part of an image is missing on the disk", "infohash", ih, "err", err)
+	s.Inventory.Remove(ih)
+	s.Inventory.SetLost(ih, true)
+	if s.deps.Net != nil && s.deps.Swarm != nil {
+		s.Unseed(ctx, ih, hold)
 	}
 	return false
 }

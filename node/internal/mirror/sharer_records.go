@@ -151,7 +151,7 @@ func (s *Sharer) stopSeeding(ctx context.Context, list []seededImage) error {
 		if hold, here := s.deps.Seeder.Inventory.Complete(ih); here && (s.deps.Seeder.IsPinned(g.Root) || s.deps.Seeder.IsPinned(hold.Record.Root.Digest)) || kept[g.Infohash] {
 			continue
 		}
-		if err := images.Unregister(ctx, s.deps.Seeder, ih); err != nil {
+		if err := s.deps.Seeder.Unregister(ctx, ih); err != nil {
 			return err
 		}
 	}

@@ -10,7 +10,7 @@ import (
 // WalkBlobs tells each blob that a document refers to, with its size, whether or not it
 // is here, and itself. A document that is not here, or is none, refers to nothing;
 // one that cannot be read is an error, for what it refers to must stay.
-func (k *Pinner) WalkBlobs(root digest.Digest, tell func(d digest.Digest, size int64)) error {
+func (pn *Pinner) WalkBlobs(root digest.Digest, tell func(d digest.Digest, size int64)) error {
 	seen := map[digest.Digest]bool{}
 	var walk func(d digest.Digest, size int64, depth int) error
 	walk = func(d digest.Digest, size int64, depth int) error {
@@ -18,7 +18,7 @@ func (k *Pinner) WalkBlobs(root digest.Digest, tell func(d digest.Digest, size i
 			return nil
 		}
 		seen[d] = true
-		have, err := k.deps.Blobs.Stat(d)
+		have, err := pn.deps.Blobs.Stat(d)
 		if errdefs.IsNotFound(err) {
 			tell(d, size)
 			return nil
@@ -30,7 +30,7 @@ func (k *Pinner) WalkBlobs(root digest.Digest, tell func(d digest.Digest, size i
 		if have > image.MaxManifest {
 			return nil
 		}
-		b, err := k.deps.Seeder.ReadBlob(d, image.MaxManifest)
+		b, err := pn.deps.Seeder.ReadBlob(d, image.MaxManifest)
 		if err != nil {
 			return err
 		}

@@ -69,7 +69,7 @@ type CollectedItem struct {
 
 // collection is one run.
 type collection struct {
-	collector *Collector
+	gc        *Collector
 	req       CollectRequest
 	began     time.Time
 	grace     time.Duration
@@ -79,8 +79,8 @@ type collection struct {
 
 // Collect removes what nobody needs, and has images give way where there is more
 // than the quota.
-func (collector *Collector) Collect(ctx context.Context, req CollectRequest, report func(transfers.Progress)) (Collected, error) {
-	c := &collection{collector: collector, req: req, grace: collector.deps.PinState.Cfg.Grace}
+func (gc *Collector) Collect(ctx context.Context, req CollectRequest, report func(transfers.Progress)) (Collected, error) {
+	c := &collection{gc: gc, req: req, grace: gc.deps.PinState.Cfg.Grace}
 	if req.Grace != nil {
 		if *req.Grace < 0 {
 			return Collected{}, fmt.Errorf("%w: the grace period must not be negative", errdefs.ErrBadRequest)
@@ -96,7 +96,7 @@ func (collector *Collector) Collect(ctx context.Context, req CollectRequest, rep
 
 // runExclusive runs when no other does.
 func (c *collection) runExclusive(ctx context.Context, report func(transfers.Progress)) error {
-	st := c.collector.disk
+	st := c.gc.disk
 	done, err := st.lock(ctx)
 	if err != nil {
 		return err
@@ -104,7 +104,7 @@ func (c *collection) runExclusive(ctx context.Context, report func(transfers.Pro
 	defer done()
 	c.began = time.Now()
 	err = c.run(ctx, report)
-	u := c.collector.deps.Blobs.Usage()
+	u := c.gc.deps.Blobs.Usage()
 	c.res.DryRun, c.res.Used, c.res.Quota = c.req.DryRun, u.Used(), u.Quota
 	c.res.Seconds = time.Since(c.began).Seconds()
 	if c.res.Items == nil {
@@ -118,10 +118,10 @@ func (c *collection) runExclusive(ctx context.Context, report func(transfers.Pro
 	st.collected.Add(c.res.Freed)
 	st.evicted.Add(int64(c.res.Images))
 	st.mu.Lock()
-	st.lastRun = c.collector.deps.Clock.Now().UTC()
+	st.lastRun = c.gc.deps.Clock.Now().UTC()
 	st.mu.Unlock()
 	if c.res.Freed > 0 || err != nil {
-		c.collector.log.Info("removed unneeded files", "images", c.res.Images, "files", c.res.Files, "bytes", c.res.Freed, "elapsed", time.Since(c.began), "err", err)
+		c.gc.log.Info("removed unneeded files", "images", c.res.Images, "files", c.res.Files, "bytes", c.res.Freed, "elapsed", time.Since(c.began), "err", err)
 	}
 	return err
 }
@@ -131,10 +131,10 @@ func (c *collection) add(i CollectedItem) { c.res.Items = append(c.res.Items, i)
 func (c *collection) run(ctx context.Context, report func(transfers.Progress)) error {
 	report(transfers.Progress{Step: "look"})
 	// What is relied on now stays, also when it is no longer by the time the files go.
-	began := c.collector.deps.Blobs.Cutoff(c.began)
-	before := c.collector.deps.Blobs.Cutoff(c.cutoff(c.grace))
-	sweep := Sweep{Before: before, DryRun: c.req.DryRun, Untagged: c.req.Untagged || c.collector.deps.PinState.Cfg.Untagged}
-	s, err := c.collector.buildLiveSet(ctx, sweep, c.add)
+	began := c.gc.deps.Blobs.Cutoff(c.began)
+	before := c.gc.deps.Blobs.Cutoff(c.cutoff(c.grace))
+	sweep := Sweep{Before: before, DryRun: c.req.DryRun, Untagged: c.req.Untagged || c.gc.deps.PinState.Cfg.Untagged}
+	s, err := c.gc.buildLiveSet(ctx, sweep, c.add)
 	if err != nil {
 		return err
 	}
@@ -157,8 +157,8 @@ func (c *collection) run(ctx context.Context, report func(transfers.Progress)) e
 		}
 	}
 	went := file("file", "nothing needs it")
-	err = c.collector.deps.Blobs.Collect(before, c.req.DryRun, func(d digest.Digest) bool {
-		if size, err := c.collector.deps.Blobs.Stat(d); err == nil && !needed[d] {
+	err = c.gc.deps.Blobs.Collect(before, c.req.DryRun, func(d digest.Digest) bool {
+		if size, err := c.gc.deps.Blobs.Stat(d); err == nil && !needed[d] {
 			c.res.Recent += size
 		}
 		return needed[d]
@@ -170,22 +170,22 @@ func (c *collection) run(ctx context.Context, report func(transfers.Progress)) e
 	if pressed || c.req.Grace != nil {
 		left = before
 	}
-	err = errors.Join(err, c.collector.deps.Blobs.CollectPartials(left, c.req.DryRun, file("download", "it was abandoned")))
+	err = errors.Join(err, c.gc.deps.Blobs.CollectPartials(left, c.req.DryRun, file("download", "it was abandoned")))
 	if pressed || c.req.Grace != nil { // else they stay for as long as the registry has it
 		upload := file("upload", "it was abandoned")
-		err = errors.Join(err, c.collector.deps.Blobs.CollectUploads(c.uploadCutoff(before), c.req.DryRun, func(_ string, size int64) { upload("", size) }))
+		err = errors.Join(err, c.gc.deps.Blobs.CollectUploads(c.uploadCutoff(before), c.req.DryRun, func(_ string, size int64) { upload("", size) }))
 	}
 	if c.req.DryRun {
 		return errdefs.SpaceError(err)
 	}
-	return errdefs.SpaceError(errors.Join(err, c.pruneTorrents(needed), c.collector.deps.Seeder.PruneNames()))
+	return errdefs.SpaceError(errors.Join(err, c.gc.pruneTorrents(needed, c.began), c.gc.deps.Seeder.PruneNames()))
 }
 
 // cutoff is so long before this run. Where nobody said how long, a clock that jumped ahead makes nothing
 // older.
 func (c *collection) cutoff(d time.Duration) time.Time {
 	if c.req.Grace == nil {
-		d += c.collector.deps.Clock.Skew()
+		d += c.gc.deps.Clock.Skew()
 	}
 	return c.began.Add(-d)
 }
@@ -197,13 +197,13 @@ func (c *collection) uploadCutoff(before time.Time) time.Time {
 	if c.req.Grace != nil {
 		return before
 	}
-	return before.Add(-c.collector.deps.PinState.Cfg.Settle)
+	return before.Add(-c.gc.deps.PinState.Cfg.Settle)
 }
 
 // target is how many bytes may be used afterwards; pressed tells that it is fewer
 // than are.
 func (c *collection) target() (bytes int64, pressed bool) {
-	u := c.collector.deps.Blobs.Usage()
+	u := c.gc.deps.Blobs.Usage()
 	used := u.Used()
 	bytes = used
 	if c.req.To != nil {
@@ -225,50 +225,49 @@ func (c *collection) target() (bytes int64, pressed bool) {
 // pinned: they can be fetched again.
 func (c *collection) dropStale(s *liveSet) {
 	for _, rec := range s.stale {
-		if !c.collector.deps.Blobs.IsIdle(rec.Root.Digest, c.began) {
+		if !c.gc.deps.Blobs.IsIdle(rec.Root.Digest, c.began) {
 			continue // it is just being held
 		}
 		c.add(CollectedItem{Kind: "image", Digest: rec.Root.Digest.String(), Why: "it is incomplete"})
 		if c.req.DryRun {
 			continue
 		}
-		if err := c.collector.deps.Store.DeleteHeld(rec.Infohash); err != nil {
-			c.collector.log.Warn("cannot remove the record of an incomplete image", "digest", rec.Root.Digest, "err", err)
+		if err := c.gc.deps.Store.DeleteHeld(rec.Infohash); err != nil {
+			c.gc.log.Warn("cannot remove the record of an incomplete image", "digest", rec.Root.Digest, "err", err)
 		} else if ih, err := metainfo.ParseInfohash(rec.Infohash); err == nil {
-			c.collector.deps.Seeder.Inventory.SetLost(ih, false)
+			c.gc.deps.Inventory.SetLost(ih, false)
 		}
 	}
 }
 
 // pruneTorrents forgets the torrents of layers that are not here and of images that
 // are not held, and ends their being seeded and announced.
-func (c *collection) pruneTorrents(needed map[digest.Digest]bool) error {
-	x := c.collector
-	all, err := x.deps.Store.AllTorrents()
+func (gc *Collector) pruneTorrents(needed map[digest.Digest]bool, idleSince time.Time) error {
+	all, err := gc.deps.Store.AllTorrents()
 	if err != nil {
 		return err
 	}
 	var going []store.Torrent
 	for _, t := range all {
 		ih, err := metainfo.ParseInfohash(t.Infohash)
-		if err != nil || needed[t.Digest] || !x.deps.Blobs.IsIdle(t.Digest, c.began) {
+		if err != nil || needed[t.Digest] || !gc.deps.Blobs.IsIdle(t.Digest, idleSince) {
 			continue
 		}
-		if _, held := x.deps.Seeder.Inventory.Get(ih); held {
+		if _, held := gc.deps.Inventory.Get(ih); held {
 			continue
 		}
-		if _, err := x.deps.Blobs.Stat(t.Digest); err == nil {
+		if _, err := gc.deps.Blobs.Stat(t.Digest); err == nil {
 			continue // it is to be collected another time
 		}
 		going = append(going, t)
-		if x.deps.Net != nil && t.Kind == store.LayerTorrent {
-			x.deps.Net.StopProvide(peers.BlobKey(t.Digest))
+		if gc.deps.Net != nil && t.Kind == store.LayerTorrent {
+			gc.deps.Net.StopProvide(peers.BlobKey(t.Digest))
 		}
-		if x.deps.Swarm != nil {
-			x.deps.Swarm.Unseed(ih)
+		if gc.deps.Swarm != nil {
+			gc.deps.Swarm.Unseed(ih)
 		}
 	}
-	if err := x.deps.Store.DeleteTorrents(going...); err != nil {
+	if err := gc.deps.Store.DeleteTorrents(going...); err != nil {
 		return fmt.Errorf("forgetting torrents: %w", err)
 	}
 	return nil

@@ -4,43 +4,98 @@ import (
 	"context"
 	"log/slog"
 	"sync"
+	"time"
 
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/clock"
-	"github.com/dockchains/dockchain/node/internal/identity"
 	"github.com/dockchains/dockchain/node/internal/images"
-	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/internal/trustpolicy"
+	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // CollectorDeps are the dependencies of [Collector].
 type CollectorDeps struct {
-	Me            *identity.Author
-	Store         *store.Store
+	Me            ledger.AuthorID
+	Store         imageRecords
+	Upstream      kv.Bucket // tags and images of other registries
 	Blobs         *blobs.Store
 	Clock         clock.Source
 	Net           peers.Network // nil offline
 	Swarm         images.Swarm  // nil offline
 	LocalRegistry Shelf         // nil without a local registry
-	Transfers     *transfers.Transfers
-	Validator     *authorlog.Validator
+	Clients       activePulls
+	Validator     validator
 	Blocks        *authorlog.Blocks
-	Catalog       *authorlog.Catalog
-	Seeder        *images.Seeder
-	Documents     *images.Documents
-	Publisher     *images.Publisher
-	Grants        *mirror.Grants
-	Puller        *mirror.Puller
-	Sharer        *mirror.Sharer
+	Catalog       catalog
+	Shares        shareIndex
+	Seeder        collectorSeeder
+	Inventory     *images.Inventory
+	Documents     attachmentIndex
+	Publisher     proposalLister
+	Grants        interface{ Invalidate() }
+	Puller        upstreamCache
+	Sharer        ownShares
 	Approver      *trustpolicy.Approver
 	PinState      *PinState
 	Fetches       *Fetches
 	Pinner        *Pinner
 	Donor         *Donor
+}
+
+// imageRecords is the part of [store.Store] that records local images and their torrents.
+type imageRecords interface {
+	AllHeld() ([]store.Held, error)
+	DeleteHeld(infohash string) error
+	ReleasesOf(infohash string) ([]store.ReleaseAt, error)
+	AllTorrents() ([]store.Torrent, error)
+	DeleteTorrents(...store.Torrent) error
+}
+
+// collectorSeeder is the part of [images.Seeder] that a Collector uses.
+type collectorSeeder interface {
+	imageRemover
+	imageNames
+	ReadMap(digest.Digest) (image.TorrentMap, error)
+	MountedBlobs() ([]digest.Digest, error)
+	LastAccess(root digest.Digest, otherwise time.Time) time.Time
+	DeleteAccessTime(root digest.Digest)
+	DeleteRecord(*images.LocalImage) error
+	Unseed(context.Context, metainfo.Infohash, *images.LocalImage)
+	WithdrawBlocked(context.Context)
+}
+
+// imageNames is the part of [images.Seeder] that knows the names and links of local images.
+type imageNames interface {
+	LookupName(name string) (infohash string)
+	NamesOf(infohash string) ([]string, error)
+	RemoveNames(...string) error
+	PruneNames() error
+	LinkTo(ih metainfo.Infohash, author ledger.AuthorID, name string, size int64) metainfo.Magnet
+}
+
+// An attachmentIndex lists the READMEs and other documents of images. [images.Documents] implements it.
+type attachmentIndex interface {
+	Referenced(isKept func(image digest.Digest) bool) (map[digest.Digest][]digest.Digest, error)
+}
+
+// A proposalLister lists releases that await signatures. [images.Publisher] implements it.
+type proposalLister interface {
+	Proposed() ([]images.ProposedRelease, error)
+}
+
+// ownShares tracks the images of other registries that the user shares.
+type ownShares interface {
+	IsShared(infohash string) bool
+	SharedAs(infohash string) ([]string, error)
+	Unshare(ctx context.Context, name string) error
 }
 
 // Collector frees the disk.
@@ -52,18 +107,18 @@ type Collector struct {
 
 // NewCollector bounds the files that are here.
 func NewCollector(deps CollectorDeps, log *slog.Logger) *Collector {
-	x := &Collector{deps: deps, log: log, disk: newDiskState()}
-	deps.Blobs.SetLimits(deps.PinState.Cfg.Limits(deps.Blobs.Usage().Disk), x.reclaim)
-	return x
+	gc := &Collector{deps: deps, log: log, disk: newDiskState()}
+	deps.Blobs.SetLimits(deps.PinState.Cfg.Limits(deps.Blobs.Usage().Disk), gc.reclaim)
+	return gc
 }
 
 // Run collects now and then, and with a network sees to it that others hold what is
 // pinned, until ctx ends.
-func (collector *Collector) Run(ctx context.Context) {
+func (gc *Collector) Run(ctx context.Context) {
 	var wg sync.WaitGroup
-	wg.Go(func() { collector.runGC(ctx) })
-	if collector.deps.Net != nil {
-		wg.Go(func() { collector.runReplication(ctx) })
+	wg.Go(func() { gc.runGC(ctx) })
+	if gc.deps.Net != nil {
+		wg.Go(func() { gc.runReplication(ctx) })
 	}
 	wg.Wait()
 }

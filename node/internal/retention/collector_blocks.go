@@ -33,36 +33,36 @@ type BlockRequest struct {
 }
 
 // Blocks lists what is blocked, the newest first.
-func (collector *Collector) Blocks(context.Context) (all []authorlog.Block, _ error) {
-	for _, r := range collector.deps.Blocks.All() {
+func (gc *Collector) Blocks(context.Context) (all []authorlog.Block, _ error) {
+	for _, r := range gc.deps.Blocks.All() {
 		all = append(all, r.Block)
 	}
 	return all, nil
 }
 
 // Block has the node neither give nor fetch something. When it returns, the swarm has dropped it too.
-func (collector *Collector) Block(ctx context.Context, req BlockRequest) (authorlog.Block, error) {
+func (gc *Collector) Block(ctx context.Context, req BlockRequest) (authorlog.Block, error) {
 	reason := strings.Join(strings.Fields(req.Reason), " ")
 	isHidden := func(r rune) bool { return unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) }
 	if reason == "" || !utf8.ValidString(reason) || utf8.RuneCountInString(reason) > maxReason || strings.ContainsFunc(reason, isHidden) {
 		return authorlog.Block{}, fmt.Errorf("%w: a block needs a reason, as plain text of at most %d characters", errdefs.ErrBadRequest, maxReason)
 	}
-	r, err := collector.resolveBlock(ctx, typed.Word(req.Target))
+	r, err := gc.resolveBlock(ctx, typed.Word(req.Target))
 	if err != nil {
 		return authorlog.Block{}, err
 	}
-	r.Reason, r.Since = reason, collector.deps.Clock.Now().UTC()
-	if err := collector.deps.Blocks.Put(r); err != nil {
+	r.Reason, r.Since = reason, gc.deps.Clock.Now().UTC()
+	if err := gc.deps.Blocks.Put(r); err != nil {
 		return authorlog.Block{}, fmt.Errorf("saving the block: %w", err)
 	}
-	collector.deps.Seeder.WithdrawBlocked(context.WithoutCancel(ctx))
-	collector.log.Info("blocked", "kind", r.Kind, "id", r.ID)
+	gc.deps.Seeder.WithdrawBlocked(context.WithoutCancel(ctx))
+	gc.log.Info("blocked", "kind", r.Kind, "id", r.ID)
 	return r.Block, nil
 }
 
 // Unblock ends a block: the one that is listed so, or else the one that Block would make of the target.
-func (collector *Collector) Unblock(ctx context.Context, target string) (authorlog.Block, error) {
-	all := collector.deps.Blocks.All()
+func (gc *Collector) Unblock(ctx context.Context, target string) (authorlog.Block, error) {
+	all := gc.deps.Blocks.All()
 	target = typed.Word(target)
 	i := slices.IndexFunc(all, func(r authorlog.BlockRecord) bool { return r.Name == target || r.ID == target })
 	if begins, ok := image.BareDigest(target); ok && i < 0 {
@@ -71,7 +71,7 @@ func (collector *Collector) Unblock(ctx context.Context, target string) (authorl
 		})
 	}
 	if i < 0 {
-		meant, err := collector.resolveBlock(ctx, target)
+		meant, err := gc.resolveBlock(ctx, target)
 		if err != nil && !errdefs.IsNoRelease(err) {
 			return authorlog.Block{}, err
 		}
@@ -82,33 +82,33 @@ func (collector *Collector) Unblock(ctx context.Context, target string) (authorl
 	if i < 0 {
 		return authorlog.Block{}, fmt.Errorf("%w: there is no block of %.200q", errdefs.ErrNotFound, target)
 	}
-	if err := collector.deps.Blocks.Delete(all[i].ID); err != nil {
+	if err := gc.deps.Blocks.Delete(all[i].ID); err != nil {
 		return authorlog.Block{}, fmt.Errorf("ending the block: %w", err)
 	}
 	return all[i].Block, nil
 }
 
 // resolveBlock finds what a text means. Without a tag, a name is the whole repository.
-func (collector *Collector) resolveBlock(ctx context.Context, text string) (r authorlog.BlockRecord, err error) {
+func (gc *Collector) resolveBlock(ctx context.Context, text string) (r authorlog.BlockRecord, err error) {
 	text = strings.TrimSuffix(text, "/*")
 	_, isDigest := image.BareDigest(text)
 	switch last := text[strings.LastIndexByte(text, '/')+1:]; {
 	case text == "":
 		return r, fmt.Errorf("%w: name an image, a repository or an author", errdefs.ErrBadRequest)
 	case isDigest || metainfo.IsMagnet(text) || strings.ContainsAny(last, ":@"):
-		return collector.resolveImageBlock(ctx, text)
+		return gc.resolveImageBlock(ctx, text)
 	case last == text:
-		author, err := collector.deps.Catalog.ResolveAuthor(text)
-		r.Block = authorlog.Block{Kind: authorlog.BlockedAuthor, ID: string(author), Name: collector.deps.Catalog.NameOf(author)}
+		author, err := gc.deps.Catalog.ResolveAuthor(text)
+		r.Block = authorlog.Block{Kind: authorlog.BlockedAuthor, ID: string(author), Name: gc.deps.Catalog.NameOf(author)}
 		return r, err
-	case collector.deps.Puller.IsThirdParty(text):
-		return collector.resolveThirdPartyBlock(text)
+	case gc.deps.Puller.IsThirdParty(text):
+		return gc.resolveThirdPartyBlock(text)
 	}
-	t, err := collector.deps.Catalog.MovedTarget(text)
+	t, err := gc.deps.Catalog.MovedTarget(text)
 	if err != nil {
 		return r, err
 	}
-	r.Block = authorlog.Block{Kind: authorlog.BlockedRepository, ID: authorlog.RepoName(t), Name: collector.deps.Catalog.NameOf(t.Author) + "/" + t.Ref.Repo}
+	r.Block = authorlog.Block{Kind: authorlog.BlockedRepository, ID: authorlog.RepoName(t), Name: gc.deps.Catalog.NameOf(t.Author) + "/" + t.Ref.Repo}
 	for _, m := range t.Moved {
 		if m.Accept > 0 {
 			r.Also = append(r.Also, m.From+"/"+t.Ref.Repo)
@@ -117,13 +117,13 @@ func (collector *Collector) resolveBlock(ctx context.Context, text string) (r au
 	return r, nil
 }
 
-func (collector *Collector) resolveThirdPartyBlock(text string) (r authorlog.BlockRecord, err error) {
+func (gc *Collector) resolveThirdPartyBlock(text string) (r authorlog.BlockRecord, err error) {
 	ref, err := upstream.ParseRef(text)
 	if err != nil {
 		return r, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
 	r.Block = authorlog.Block{Kind: authorlog.BlockedRepository, ID: ref.Repository(), Name: ref.Repository()}
-	all, err := collector.pulledImages()
+	all, err := gc.pulledImages()
 	if err != nil {
 		return r, err
 	}
@@ -133,17 +133,17 @@ func (collector *Collector) resolveThirdPartyBlock(text string) (r authorlog.Blo
 			roots = append(roots, p.root)
 		}
 	}
-	r.Parts, err = collector.filesOf(roots...)
+	r.Parts, err = gc.filesOf(roots...)
 	return r, err
 }
 
-func (collector *Collector) resolveImageBlock(ctx context.Context, text string) (r authorlog.BlockRecord, err error) {
+func (gc *Collector) resolveImageBlock(ctx context.Context, text string) (r authorlog.BlockRecord, err error) {
 	r.Block = authorlog.Block{Kind: authorlog.BlockedImage, Name: text}
 	if m, err := metainfo.ParseMagnet(text); err == nil {
 		r.ID = m.Infohash.String()
 		r.Name, r.Also = metainfo.Magnet{Infohash: m.Infohash}.String(), []string{r.ID}
 	}
-	root, err := collector.resolveBlockRoot(ctx, text)
+	root, err := gc.resolveBlockRoot(ctx, text)
 	if root == "" {
 		if r.ID != "" { // a link that nobody here has heard of
 			err = nil
@@ -151,23 +151,23 @@ func (collector *Collector) resolveImageBlock(ctx context.Context, text string) 
 		return r, err
 	}
 	r.ID = root.String()
-	r.Parts, err = collector.filesOf(root)
+	r.Parts, err = gc.filesOf(root)
 	return r, err
 }
 
 // resolveBlockRoot finds the digest of an image by what is here. It asks nobody.
-func (collector *Collector) resolveBlockRoot(ctx context.Context, text string) (digest.Digest, error) {
+func (gc *Collector) resolveBlockRoot(ctx context.Context, text string) (digest.Digest, error) {
 	if d, ok := image.MeantDigest(text[strings.LastIndexByte(text, '@')+1:]); ok {
 		return d, nil
 	}
-	if t, err := collector.deps.Catalog.MovedTarget(text); err == nil {
-		if records, err := collector.deps.Catalog.LocalRecords(ctx, t); err != nil {
+	if t, err := gc.deps.Catalog.MovedTarget(text); err == nil {
+		if records, err := gc.deps.Catalog.LocalRecords(ctx, t); err != nil {
 			return "", err
 		} else if len(records) > 0 {
 			return records[0].Digest, nil
 		}
 	}
-	c, err := collector.find(ctx, text)
+	c, err := gc.find(ctx, text)
 	switch {
 	case err != nil:
 		return "", err
@@ -179,10 +179,10 @@ func (collector *Collector) resolveBlockRoot(ctx context.Context, text string) (
 	return "", fmt.Errorf("%w: this node does not know which image %.200q is; block its digest, or the repository without a tag", errdefs.ErrNotFound, text)
 }
 
-func (collector *Collector) filesOf(roots ...digest.Digest) ([]digest.Digest, error) {
+func (gc *Collector) filesOf(roots ...digest.Digest) ([]digest.Digest, error) {
 	files := map[digest.Digest]bool{}
 	for _, root := range roots {
-		if err := collector.deps.Pinner.WalkBlobs(root, func(d digest.Digest, _ int64) { files[d] = true }); err != nil {
+		if err := gc.deps.Pinner.WalkBlobs(root, func(d digest.Digest, _ int64) { files[d] = true }); err != nil {
 			return nil, fmt.Errorf("reading %s: %w", root, err)
 		}
 	}

@@ -29,8 +29,8 @@ type revokedCache struct {
 }
 
 // Revoked are the images that are here and that their authors take back, the first of them by name.
-func (collector *Collector) Revoked(ctx context.Context) ([]RevokedImage, error) {
-	l := &collector.disk.revoked
+func (gc *Collector) Revoked(ctx context.Context) ([]RevokedImage, error) {
+	l := &gc.disk.revoked
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	began := time.Now()
@@ -38,8 +38,8 @@ func (collector *Collector) Revoked(ctx context.Context) ([]RevokedImage, error)
 		return l.all, nil
 	}
 	all := []RevokedImage{}
-	for _, held := range collector.deps.Seeder.Inventory.All() {
-		ref, why, err := collector.revocationOf(ctx, held.Record.Infohash)
+	for _, held := range gc.deps.Inventory.All() {
+		ref, why, err := gc.revocationOf(ctx, held.Record.Infohash)
 		if err != nil {
 			return nil, fmt.Errorf("looking for revoked images: %w", err)
 		}
@@ -54,15 +54,15 @@ func (collector *Collector) Revoked(ctx context.Context) ([]RevokedImage, error)
 
 // revocationOf is why an author takes back all that it released of an image, and its name there; "" where
 // none does.
-func (collector *Collector) revocationOf(ctx context.Context, infohash string) (ref, why string, err error) {
-	places, err := collector.deps.Store.ReleasesOf(infohash)
+func (gc *Collector) revocationOf(ctx context.Context, infohash string) (ref, why string, err error) {
+	places, err := gc.deps.Store.ReleasesOf(infohash)
 	if err != nil {
 		return "", "", err
 	}
 	stand, refs := map[ledger.AuthorID]bool{}, map[ledger.AuthorID][2]string{}
 	var authors []ledger.AuthorID
 	for _, at := range places {
-		rec, err := collector.deps.Catalog.RecordAt(ctx, at)
+		rec, err := gc.deps.Catalog.RecordAt(ctx, at)
 		if err != nil {
 			return "", "", err
 		}
@@ -71,7 +71,7 @@ func (collector *Collector) revocationOf(ctx context.Context, infohash string) (
 			continue
 		}
 		authors = append(authors, at.Author)
-		refs[at.Author] = [2]string{collector.deps.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag), rec.Revoked}
+		refs[at.Author] = [2]string{gc.deps.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag), rec.Revoked}
 	}
 	for _, author := range authors {
 		if !stand[author] {

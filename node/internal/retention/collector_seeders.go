@@ -19,8 +19,8 @@ const (
 // runReplication looks after pinned images until ctx ends: what was lost of them is
 // fetched again, their holders are counted, and where there are too few it is done
 // more often, they are announced anew and others are asked to hold them too.
-func (collector *Collector) runReplication(ctx context.Context) {
-	cfg := collector.deps.PinState.Cfg
+func (gc *Collector) runReplication(ctx context.Context) {
+	cfg := gc.deps.PinState.Cfg
 	tries := map[metainfo.Infohash]int{}
 	next := map[digest.Digest]time.Time{}
 	wait := min(time.Second, cfg.CheckEvery)
@@ -30,12 +30,12 @@ func (collector *Collector) runReplication(ctx context.Context) {
 		case <-ctx.Done():
 			timer.Stop()
 			return
-		case <-collector.deps.PinState.Pins.Changed:
+		case <-gc.deps.PinState.Pins.Changed:
 			timer.Stop()
 		case <-timer.C:
 		}
-		collector.deps.Pinner.SyncFollowed(ctx)
-		for _, rec := range collector.deps.PinState.Pins.List() {
+		gc.deps.Pinner.SyncFollowed(ctx)
+		for _, rec := range gc.deps.PinState.Pins.List() {
 			if ctx.Err() != nil {
 				return
 			}
@@ -43,27 +43,27 @@ func (collector *Collector) runReplication(ctx context.Context) {
 				continue
 			}
 			every := cfg.CheckEvery
-			if collector.deps.Pinner.MaintainPin(ctx, rec, tries) {
-				every /= ScarceSpeedup
+			if gc.deps.Pinner.MaintainPin(ctx, rec, tries) {
+				every /= scarceSpeedup
 			}
 			next[rec.Digest] = time.Now().Add(every)
 		}
-		collector.countUnpinned(ctx)
-		wait = max(cfg.CheckEvery/ScarceSpeedup, 10*time.Millisecond)
+		gc.countUnpinned(ctx)
+		wait = max(cfg.CheckEvery/scarceSpeedup, 10*time.Millisecond)
 	}
 }
 
 // countUnpinned counts the holders of those images that give way first, when that is
 // near.
-func (collector *Collector) countUnpinned(ctx context.Context) {
-	u := collector.deps.Blobs.Usage()
+func (gc *Collector) countUnpinned(ctx context.Context) {
+	u := gc.deps.Blobs.Usage()
 	if (u.Quota == 0 || u.Used() < u.Quota/10*8) && (u.Free == 0 || u.Free > 2*u.KeepFree) {
 		return
 	}
 	s := newLiveSet()
 	s.brief = true
-	if err := collector.markLocalImages(ctx, s); err != nil {
-		collector.log.Warn("cannot count the holders of images", "err", err)
+	if err := gc.markLocalImages(ctx, s); err != nil {
+		gc.log.Warn("cannot count the holders of images", "err", err)
 		return
 	}
 	s.images = slices.DeleteFunc(s.images, (*storedImage).isProtected)
@@ -73,8 +73,8 @@ func (collector *Collector) countUnpinned(ctx context.Context) {
 		if err != nil || ctx.Err() != nil {
 			continue
 		}
-		if c, known := collector.deps.PinState.Counts.Get(ih); !known || collector.deps.Clock.Now().Sub(c.At) > collector.deps.PinState.Cfg.CheckEvery {
-			collector.deps.Pinner.CountHolders(ctx, ih, v.root)
+		if c, known := gc.deps.PinState.counts.Get(ih); !known || gc.deps.Clock.Now().Sub(c.At) > gc.deps.PinState.Cfg.CheckEvery {
+			gc.deps.Pinner.CountHolders(ctx, ih, v.root)
 		}
 	}
 }

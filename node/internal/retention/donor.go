@@ -5,33 +5,43 @@ import (
 	"log/slog"
 	"sync"
 
+	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/blobs"
-	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/pull"
-	"github.com/dockchains/dockchain/node/internal/transfers"
-	"github.com/dockchains/dockchain/node/internal/trustpolicy"
-	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // DonorDeps are the dependencies of [Donor].
 type DonorDeps struct {
-	Store     *store.Store
+	Store     sharedImageLister
+	Records   kv.Bucket
 	Blobs     *blobs.Store
 	Clock     clock.Source
 	Net       peers.Network // nil offline
 	Pause     peers.Pause
-	Transfers *transfers.Transfers
-	Validator *authorlog.Validator
-	Catalog   *authorlog.Catalog
-	Seeder    *images.Seeder
-	Approver  *trustpolicy.Approver
+	Transfers interface{ IsBusy(fetches int) bool }
+	Validator validator
+	Catalog   authorTrust
+	Shares    shareIndex
+	Seeder    imageRemover
+	Inventory *images.Inventory
+	Approver  releaseChecker
 	PinState  *PinState
 	Pinner    *Pinner
-	Pulls     *pull.Service
+	Pulls     pullService
+}
+
+// A sharedImageLister lists the images that anyone shares, each with up to maxAuthors of its sharers.
+type sharedImageLister interface {
+	SharedImages(maxAuthors int, visit func(infohash string, by []ledger.AuthorID)) error
+}
+
+// authorTrust reports whether the user trusts an author.
+type authorTrust interface {
+	Trusts(ledger.AuthorID) (bool, error)
 }
 
 // Donor is what is lent.
@@ -44,19 +54,19 @@ type Donor struct {
 
 // NewDonor reads back what is held.
 func NewDonor(deps DonorDeps, log *slog.Logger) (*Donor, error) {
-	x := &Donor{deps: deps, log: log, donations: map[metainfo.Infohash]donation{}}
-	return x, x.load()
+	d := &Donor{deps: deps, log: log, donations: map[metainfo.Infohash]donation{}}
+	return d, d.load()
 }
 
 // Run fills the room until ctx ends, or empties it where none is lent any more.
-func (l *Donor) Run(ctx context.Context) {
+func (d *Donor) Run(ctx context.Context) {
 	for {
-		l.prune(ctx)
-		if l.capacity() <= 0 || !l.awaitRound(ctx) {
+		d.prune(ctx)
+		if d.capacity() <= 0 || !d.awaitRound(ctx) {
 			return
 		}
-		l.fill(ctx)
+		d.fill(ctx)
 	}
 }
 
-func (l *Donor) capacity() int64 { return l.deps.PinState.Cfg.ShareRoom }
+func (d *Donor) capacity() int64 { return d.deps.PinState.Cfg.ShareRoom }

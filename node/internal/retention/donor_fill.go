@@ -9,9 +9,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/images"
-	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/pull"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -30,114 +30,114 @@ const (
 )
 
 // awaitRound waits for the next round, as long as between two counts of holders.
-func (l *Donor) awaitRound(ctx context.Context) bool {
-	return peers.Sleep(ctx, l.deps.PinState.Cfg.CheckEvery)
+func (d *Donor) awaitRound(ctx context.Context) bool {
+	return retry.Sleep(ctx, d.deps.PinState.Cfg.CheckEvery)
 }
 
 // prune lets go of what is taken back or refused by now, and of what is more than the room, the
 // images first that the most others hold.
-func (l *Donor) prune(ctx context.Context) {
-	held := l.all()
+func (d *Donor) prune(ctx context.Context) {
+	held := d.all()
 	order := slices.SortedFunc(maps.Keys(held), func(a, b metainfo.Infohash) int {
-		i, _ := l.deps.PinState.Counts.Of(a)
-		j, _ := l.deps.PinState.Counts.Of(b)
+		i, _ := d.deps.PinState.otherHolders(a)
+		j, _ := d.deps.PinState.otherHolders(b)
 		return cmp.Or(cmp.Compare(j, i), cmp.Compare(a.String(), b.String()))
 	})
-	_, used := l.Usage()
+	_, used := d.Usage()
 	for _, ih := range order {
 		if ctx.Err() != nil {
 			return
 		}
-		_, here := l.deps.Seeder.Inventory.Complete(ih)
-		if here && used <= l.capacity() && l.deps.Validator.MayServe(ctx, ih) && l.isAllowed(ctx, ih) {
+		_, here := d.deps.Inventory.Complete(ih)
+		if here && used <= d.capacity() && d.deps.Validator.MayServe(ctx, ih) && d.isAllowed(ctx, ih) {
 			continue
 		}
 		if ctx.Err() != nil {
 			return
 		}
-		if err := images.Unregister(ctx, l.deps.Seeder, ih); err != nil {
-			l.log.Warn("cannot remove an image held for everybody", "infohash", ih, "err", err)
+		if err := d.deps.Seeder.Unregister(ctx, ih); err != nil {
+			d.log.Warn("cannot remove an image held for everybody", "infohash", ih, "err", err)
 			continue
 		}
-		l.Forget(ih)
+		d.Forget(ih)
 		used -= held[ih].Size
 	}
 }
 
 // isAllowed asks the user's rules about an image that is here.
-func (l *Donor) isAllowed(ctx context.Context, ih metainfo.Infohash) bool {
-	sharers, _, err := l.deps.Catalog.Shares.Of(ih.String())
+func (d *Donor) isAllowed(ctx context.Context, ih metainfo.Infohash) bool {
+	sharers, _, err := d.deps.Shares.Of(ih.String())
 	if err != nil || len(sharers) == 0 {
 		return false
 	}
 	s := sharers[0]
-	_, err = l.deps.Approver.CheckRelease(s.Name())(ctx, "", s.Registry+"/"+s.Repo, s.Image.Digest, s.Root().Digest)
+	_, err = d.deps.Approver.CheckRelease(s.Name())(ctx, "", s.Registry+"/"+s.Repo, s.Image.Digest, s.Root().Digest)
 	return err == nil || ctx.Err() != nil
 }
 
 // fill brings a few images that few hold.
-func (l *Donor) fill(ctx context.Context) {
-	held, wanted := l.all(), l.candidates(ctx)
-	chosen, as := chooseCandidates(wanted, slices.Collect(maps.Values(held)), l.capacity())
+func (d *Donor) fill(ctx context.Context) {
+	held, wanted := d.all(), d.candidates(ctx)
+	chosen, as := chooseCandidates(wanted, slices.Collect(maps.Values(held)), d.capacity())
 	if len(chosen) == 0 {
-		l.evictReplicated(ctx, held, wanted)
+		d.evictReplicated(ctx, held, wanted)
 	}
 	for i, c := range chosen[:min(len(chosen), fetchesPerRound)] {
-		if !l.awaitIdle(ctx) {
+		if !d.awaitIdle(ctx) {
 			return
 		}
-		if !l.fits(c.size) {
+		if !d.fits(c.size) {
 			continue
 		}
-		if err := l.fetchWhileIdle(ctx, c, as[i]); err != nil && ctx.Err() == nil {
-			l.log.Debug("image is not held for everybody", "infohash", c.infohash, "err", err)
+		if err := d.fetchWhileIdle(ctx, c, as[i]); err != nil && ctx.Err() == nil {
+			d.log.Debug("image is not held for everybody", "infohash", c.infohash, "err", err)
 		}
 	}
 }
 
 // evictReplicated lets go of an image that enough others hold by now, where a rarer one has no room. The
 // next round brings that.
-func (l *Donor) evictReplicated(ctx context.Context, held map[metainfo.Infohash]donation, wanted []candidate) {
+func (d *Donor) evictReplicated(ctx context.Context, held map[metainfo.Infohash]donation, wanted []candidate) {
 	oldest := slices.SortedFunc(maps.Keys(held), func(a, b metainfo.Infohash) int {
-		i, _ := l.deps.PinState.Counts.Get(a)
-		j, _ := l.deps.PinState.Counts.Get(b)
+		i, _ := d.deps.PinState.counts.Get(a)
+		j, _ := d.deps.PinState.counts.Get(b)
 		return cmp.Or(i.At.Compare(j.At), cmp.Compare(a.String(), b.String()))
 	})
 	for _, ih := range oldest[:min(len(oldest), recountsPerRound)] {
 		without := maps.Clone(held)
 		delete(without, ih)
-		if chosen, _ := chooseCandidates(wanted, slices.Collect(maps.Values(without)), l.capacity()); len(chosen) == 0 {
+		if chosen, _ := chooseCandidates(wanted, slices.Collect(maps.Values(without)), d.capacity()); len(chosen) == 0 {
 			continue
 		}
-		hold, here := l.deps.Seeder.Inventory.Complete(ih)
-		if !here || len(l.deps.Pinner.CountHolders(ctx, ih, hold.Record.Root.Digest).Peers) < enoughHolders || ctx.Err() != nil {
+		hold, here := d.deps.Inventory.Complete(ih)
+		if !here || len(d.deps.Pinner.CountHolders(ctx, ih, hold.Record.Root.Digest).Peers) < enoughHolders || ctx.Err() != nil {
 			continue
 		}
-		if err := images.Unregister(ctx, l.deps.Seeder, ih); err != nil {
-			l.log.Warn("cannot remove an image held for everybody", "infohash", ih, "err", err)
+		if err := d.deps.Seeder.Unregister(ctx, ih); err != nil {
+			d.log.Warn("cannot remove an image held for everybody", "infohash", ih, "err", err)
 			continue
 		}
-		l.Forget(ih)
+		d.Forget(ih)
 		return
 	}
 }
 
 // candidates are shared images that are not here, with their holders: of too many those that come
 // first in an order of this node's own, whom this user trusts before all others.
-func (l *Donor) candidates(ctx context.Context) []candidate {
+func (d *Donor) candidates(ctx context.Context) []candidate {
 	var all []candidate
-	err := l.deps.Store.SharedImages(enoughHolders, func(infohash string, by []ledger.AuthorID) {
+	err := d.deps.Store.SharedImages(enoughHolders, func(infohash string, by []ledger.AuthorID) {
 		ih, err := metainfo.ParseInfohash(infohash)
 		if err != nil {
 			return
 		}
-		if _, here := l.deps.Seeder.Inventory.Complete(ih); here || l.deps.Seeder.IsRemoved(infohash) {
+		if _, here := d.deps.Inventory.Complete(ih); here || d.deps.Seeder.IsRemoved(infohash) {
 			return
 		}
-		place := sha256.Sum256([]byte(infohash + string(l.deps.Net.ID())))
+		place := sha256.Sum256([]byte(infohash + string(d.deps.Net.ID())))
 		c := candidate{infohash: ih, orderKey: place[:]}
 		for _, a := range by {
-			if trusted, err := l.deps.Catalog.Trusts(a); err == nil && trusted {
+			if trusted, err := d.deps.Catalog.Trusts(a); err == nil && trusted {
 				c.trusted = append(c.trusted, a)
 			}
 		}
@@ -146,7 +146,7 @@ func (l *Donor) candidates(ctx context.Context) []candidate {
 		}
 	})
 	if err != nil {
-		l.log.Warn("cannot read what others share", "err", err)
+		d.log.Warn("cannot read what others share", "err", err)
 	}
 	slices.SortFunc(all, func(a, b candidate) int {
 		return cmp.Or(cmp.Compare(min(len(b.trusted), 1), min(len(a.trusted), 1)), slices.Compare(a.orderKey, b.orderKey))
@@ -156,7 +156,7 @@ func (l *Donor) candidates(ctx context.Context) []candidate {
 		if len(out) == countsPerRound || ctx.Err() != nil {
 			break
 		}
-		if l.describe(ctx, &c) {
+		if d.describe(ctx, &c) {
 			out = append(out, c)
 		}
 	}
@@ -164,8 +164,8 @@ func (l *Donor) candidates(ctx context.Context) []candidate {
 }
 
 // describe finds out who shares an image as far as that stands, and who has it.
-func (l *Donor) describe(ctx context.Context, c *candidate) bool {
-	sharers, _, err := l.deps.Catalog.Shares.Of(c.infohash.String())
+func (d *Donor) describe(ctx context.Context, c *candidate) bool {
+	sharers, _, err := d.deps.Shares.Of(c.infohash.String())
 	if err != nil || len(sharers) == 0 {
 		return false
 	}
@@ -178,12 +178,12 @@ func (l *Donor) describe(ctx context.Context, c *candidate) bool {
 		}
 	}
 	c.size = sharers[0].Size
-	if len(c.trusted) == 0 && len(c.untrusted) < minSponsors || c.size > l.capacity() {
+	if len(c.trusted) == 0 && len(c.untrusted) < minSponsors || c.size > d.capacity() {
 		return false
 	}
-	n := l.deps.Pinner.CountHolders(ctx, c.infohash, sharers[0].Image.Digest)
+	n := d.deps.Pinner.CountHolders(ctx, c.infohash, sharers[0].Image.Digest)
 	c.holders = len(n.Peers)
-	for _, p := range l.deps.Net.PeerInfos() {
+	for _, p := range d.deps.Net.PeerInfos() {
 		if !slices.Contains(n.Peers, p.ID) {
 			continue
 		}
@@ -198,8 +198,8 @@ func (l *Donor) describe(ctx context.Context, c *candidate) bool {
 }
 
 // fits reports whether there is room without anything else giving way.
-func (l *Donor) fits(size int64) bool {
-	u := l.deps.Blobs.Usage()
+func (d *Donor) fits(size int64) bool {
+	u := d.deps.Blobs.Usage()
 	free := func(most, used int64) bool { return most-used-most/headroom >= size }
 	return (u.Quota == 0 || free(u.Quota, u.Used())) && (u.Free == 0 || u.Free-u.KeepFree-u.KeepFree/headroom >= size)
 }
@@ -209,33 +209,33 @@ var errBusy = errors.New("something else is wanted here")
 
 // fetchWhileIdle fetches an image as long as nothing else is fetched or pulled. What came by then stays, and
 // the next round goes on with it. It is noted before, so that what a crash leaves counts as held so.
-func (l *Donor) fetchWhileIdle(ctx context.Context, c candidate, r donation) error {
-	r.At = l.deps.Clock.Now().UTC().Truncate(time.Second)
-	if err := l.save(c.infohash, r); err != nil {
+func (d *Donor) fetchWhileIdle(ctx context.Context, c candidate, r donation) error {
+	r.At = d.deps.Clock.Now().UTC().Truncate(time.Second)
+	if err := d.save(c.infohash, r); err != nil {
 		return err
 	}
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	go func() {
-		for peers.Sleep(ctx, busyPollInterval) {
-			if l.deps.Transfers.IsBusy(1) {
+		for retry.Sleep(ctx, busyPollInterval) {
+			if d.deps.Transfers.IsBusy(1) {
 				stop(errBusy)
 			}
 		}
 	}()
 	target := metainfo.Magnet{Infohash: c.infohash}.String()
 	req := images.FetchRequest{Target: target, Timeout: donorIdleTimeout, Behind: true}
-	_, err := l.deps.Pulls.Fetch(ctx, req, pull.Options{})
+	_, err := d.deps.Pulls.Fetch(ctx, req, pull.Options{})
 	if err != nil {
-		l.Forget(c.infohash)
+		d.Forget(c.infohash)
 	}
 	return err
 }
 
 // awaitIdle waits until nothing is fetched or pulled here.
-func (l *Donor) awaitIdle(ctx context.Context) bool {
-	for l.deps.Transfers.IsBusy(0) || l.deps.Pause.Active() {
-		if !peers.Sleep(ctx, busyPollInterval) {
+func (d *Donor) awaitIdle(ctx context.Context) bool {
+	for d.deps.Transfers.IsBusy(0) || d.deps.Pause.Active() {
+		if !retry.Sleep(ctx, busyPollInterval) {
 			return false
 		}
 	}

@@ -28,14 +28,14 @@ func decodeDonation(b []byte) (r donation, err error) {
 	return r, err
 }
 
-func (l *Donor) load() error {
-	err := l.deps.Store.Storage().View(func(tx kv.Txn) error {
+func (d *Donor) load() error {
+	err := d.deps.Records.View(func(tx kv.Txn) error {
 		for key, b := range tx.Each(donationKey, "") {
 			ih, err := metainfo.ParseInfohash(key)
 			if err != nil {
 				return fmt.Errorf("%s%s: %w", donationKey, key, err)
 			}
-			if l.donations[ih], err = decodeDonation(b); err != nil {
+			if d.donations[ih], err = decodeDonation(b); err != nil {
 				return fmt.Errorf("%s%s: %w", donationKey, key, err)
 			}
 		}
@@ -48,52 +48,52 @@ func (l *Donor) load() error {
 }
 
 // Has reports whether an image is held so.
-func (l *Donor) Has(ih metainfo.Infohash) bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	_, is := l.donations[ih]
+func (d *Donor) Has(ih metainfo.Infohash) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	_, is := d.donations[ih]
 	return is
 }
 
 // Usage is how many images are held so, and their bytes.
-func (l *Donor) Usage() (images int, bytes int64) {
-	for _, r := range l.all() {
+func (d *Donor) Usage() (images int, bytes int64) {
+	for _, r := range d.all() {
 		images++
 		bytes += r.Size
 	}
 	return images, bytes
 }
 
-func (l *Donor) all() map[metainfo.Infohash]donation {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return maps.Clone(l.donations)
+func (d *Donor) all() map[metainfo.Infohash]donation {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return maps.Clone(d.donations)
 }
 
-func (l *Donor) save(ih metainfo.Infohash, r donation) error {
+func (d *Donor) save(ih metainfo.Infohash, r donation) error {
 	b, err := json.Marshal(r)
 	if err == nil {
-		err = l.deps.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(donationKey+ih.String(), b) })
+		err = d.deps.Records.Update(func(tx kv.Txn) error { return tx.Set(donationKey+ih.String(), b) })
 	}
 	if err != nil {
 		return fmt.Errorf("saving the images held for everybody: %w", err)
 	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.donations[ih] = r
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.donations[ih] = r
 	return nil
 }
 
 // Forget forgets that an image was held so: it is gone, or somebody here wants it.
-func (l *Donor) Forget(ih metainfo.Infohash) {
-	if !l.Has(ih) {
+func (d *Donor) Forget(ih metainfo.Infohash) {
+	if !d.Has(ih) {
 		return
 	}
-	if err := kv.MakeRoom(l.deps.Store.Storage(), func(tx kv.Txn) error { return tx.Delete(donationKey + ih.String()) }); err != nil {
-		l.log.Warn("cannot save that an image is no longer held for everybody", "infohash", ih, "err", err)
+	if err := kv.MakeRoom(d.deps.Records, func(tx kv.Txn) error { return tx.Delete(donationKey + ih.String()) }); err != nil {
+		d.log.Warn("cannot save that an image is no longer held for everybody", "infohash", ih, "err", err)
 		return
 	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	delete(l.donations, ih)
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	delete(d.donations, ih)
 }

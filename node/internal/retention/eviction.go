@@ -6,15 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"math/rand/v2"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/internal/mirror"
-	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -38,12 +37,12 @@ func (c *collection) evictTo(ctx context.Context, s *liveSet, before time.Time, 
 	if err != nil {
 		return err
 	}
-	victims := p.choose(s.images, c.collector.deps.PinState.Cfg.KeepSeeders, c.collector.deps.Clock.Now(), c.evictionCutoff(), target)
-	if c.wantBytes > 0 && p.used > c.collector.deps.Blobs.Usage().Used()-c.wantBytes {
+	victims := p.choose(s.images, c.gc.deps.PinState.Cfg.KeepSeeders, c.gc.deps.Clock.Now(), c.evictionCutoff(), target)
+	if c.wantBytes > 0 && p.used > c.gc.deps.Blobs.Usage().Used()-c.wantBytes {
 		return nil
 	}
 	for _, v := range victims {
-		if !c.req.DryRun && !c.collector.evict(ctx, v, c.evictionCutoff()) {
+		if !c.req.DryRun && !c.gc.evict(ctx, v, c.evictionCutoff()) {
 			continue
 		}
 		c.res.Images++
@@ -55,8 +54,8 @@ func (c *collection) evictTo(ctx context.Context, s *liveSet, before time.Time, 
 
 // evictionCutoff is since when an image must not have been used to give way.
 func (c *collection) evictionCutoff() time.Time {
-	age := max(time.Since(c.collector.deps.Blobs.Oldest()), c.collector.deps.PinState.Cfg.Settle)
-	return c.collector.deps.Clock.SafeNow().Add(-age)
+	age := max(time.Since(c.gc.deps.Blobs.Oldest()), c.gc.deps.PinState.Cfg.Settle)
+	return c.gc.deps.Clock.SafeNow().Add(-age)
 }
 
 func (c *collection) evictionReason(u *storedImage) string {
@@ -81,7 +80,7 @@ type evictionPlan struct {
 
 // newPlan counts what is used when what nothing needs is gone.
 func (c *collection) newPlan(s *liveSet, before time.Time) (*evictionPlan, error) {
-	p := &evictionPlan{sizes: map[digest.Digest]int64{}, refCount: map[digest.Digest]int{}, frees: map[*storedImage]int64{}, used: c.collector.deps.Blobs.Usage().Used()}
+	p := &evictionPlan{sizes: map[digest.Digest]int64{}, refCount: map[digest.Digest]int{}, frees: map[*storedImage]int64{}, used: c.gc.deps.Blobs.Usage().Used()}
 	for _, set := range []map[digest.Digest]bool{s.registry, s.loose} {
 		for d := range set {
 			p.refCount[d]++
@@ -92,9 +91,9 @@ func (c *collection) newPlan(s *liveSet, before time.Time) (*evictionPlan, error
 			p.refCount[d]++
 		}
 	}
-	err := c.collector.deps.Blobs.Walk(func(d digest.Digest, size int64) error {
+	err := c.gc.deps.Blobs.Walk(func(d digest.Digest, size int64) error {
 		p.sizes[d] = size
-		if p.refCount[d] == 0 && c.collector.deps.Blobs.IsIdle(d, before) {
+		if p.refCount[d] == 0 && c.gc.deps.Blobs.IsIdle(d, before) {
 			p.used -= size
 		}
 		return nil
@@ -102,8 +101,8 @@ func (c *collection) newPlan(s *liveSet, before time.Time) (*evictionPlan, error
 	if err != nil {
 		return nil, err
 	}
-	err = c.collector.deps.Blobs.CollectPartials(before, true, func(_ digest.Digest, size int64) { p.used -= size })
-	return p, errors.Join(err, c.collector.deps.Blobs.CollectUploads(c.uploadCutoff(before), true, func(_ string, size int64) { p.used -= size }))
+	err = c.gc.deps.Blobs.CollectPartials(before, true, func(_ digest.Digest, size int64) { p.used -= size })
+	return p, errors.Join(err, c.gc.deps.Blobs.CollectUploads(c.uploadCutoff(before), true, func(_ string, size int64) { p.used -= size }))
 }
 
 // choose picks the images that go: of those that may, and that nobody used since
@@ -165,55 +164,55 @@ func (u *storedImage) evictionScore(now time.Time) float64 {
 
 // evict gives an image up, unless somebody used it since settled or pinned it. What
 // a crash in it leaves, the next collection finds.
-func (collector *Collector) evict(ctx context.Context, u *storedImage, settled time.Time) bool {
-	if collector.deps.PinState.IsPinned(u.root) {
+func (gc *Collector) evict(ctx context.Context, u *storedImage, settled time.Time) bool {
+	if gc.deps.PinState.IsPinned(u.root) {
 		return false
 	}
 	var err error
 	if u.infohash == "" {
-		err = collector.evictUpstream(u, settled)
+		err = gc.evictUpstream(u, settled)
 	} else {
-		err = collector.evictLocal(ctx, u, settled)
+		err = gc.evictLocal(ctx, u, settled)
 	}
 	if err != nil {
 		if !errors.Is(err, errInUse) {
-			collector.log.Warn("cannot remove an image to make room", "digest", u.root, "err", err)
+			gc.log.Warn("cannot remove an image to make room", "digest", u.root, "err", err)
 		}
 		return false
 	}
-	collector.deps.Seeder.DeleteAccessTime(u.root)
+	gc.deps.Seeder.DeleteAccessTime(u.root)
 	return true
 }
 
 var errInUse = errors.New("somebody uses it")
 
-func (collector *Collector) evictLocal(ctx context.Context, u *storedImage, settled time.Time) error {
+func (gc *Collector) evictLocal(ctx context.Context, u *storedImage, settled time.Time) error {
 	ih, err := metainfo.ParseInfohash(u.infohash)
 	if err != nil {
 		return err
 	}
-	hold, ok := collector.deps.Seeder.Inventory.RemoveIdle(ih, settled)
+	hold, ok := gc.deps.Inventory.RemoveIdle(ih, settled)
 	if !ok {
 		return errInUse
 	}
-	if err := collector.deps.Seeder.DeleteRecord(hold); err != nil {
-		collector.deps.Seeder.Inventory.Add(ih, hold) // it is here as before
+	if err := gc.deps.Seeder.DeleteRecord(hold); err != nil {
+		gc.deps.Inventory.Add(ih, hold) // it is here as before
 		return err
 	}
-	collector.deps.Pinner.ForgetReplica(ih)
-	collector.deps.Donor.Forget(ih)
-	if collector.deps.Net != nil && collector.deps.Swarm != nil {
-		collector.deps.Seeder.Unseed(ctx, ih, hold)
+	gc.deps.Pinner.ForgetReplica(ih)
+	gc.deps.Donor.Forget(ih)
+	if gc.deps.Net != nil && gc.deps.Swarm != nil {
+		gc.deps.Seeder.Unseed(ctx, ih, hold)
 	}
 	return nil
 }
 
 // evictUpstream forgets an image of another registry, and which tags meant it.
-func (collector *Collector) evictUpstream(u *storedImage, settled time.Time) error {
-	if !collector.deps.Seeder.LastAccess(u.root, time.Time{}).Before(settled) {
+func (gc *Collector) evictUpstream(u *storedImage, settled time.Time) error {
+	if !gc.deps.Seeder.LastAccess(u.root, time.Time{}).Before(settled) {
 		return errInUse
 	}
-	err := kv.MakeRoom(collector.deps.Store.Upstream(), func(tx kv.Txn) error {
+	err := kv.MakeRoom(gc.deps.Upstream, func(tx kv.Txn) error {
 		var keys []string
 		for _, name := range u.names {
 			keys = append(keys, mirror.ImageKey+name+"@"+u.root.String())
@@ -230,25 +229,25 @@ func (collector *Collector) evictUpstream(u *storedImage, settled time.Time) err
 		return nil
 	})
 	if err == nil {
-		collector.deps.Grants.Invalidate()
+		gc.deps.Grants.Invalidate()
 	}
 	return err
 }
 
 // reclaim makes room for so many more bytes, if it can be made: it is the
 // blobs.MakeRoom of this node.
-func (collector *Collector) reclaim(ctx context.Context, need int64) {
-	st := collector.disk
+func (gc *Collector) reclaim(ctx context.Context, need int64) {
+	st := gc.disk
 	st.mu.Lock()
-	vain := time.Since(st.reclaimFailedAt) < reclaimCooldown && need >= st.reclaimFailedBytes
+	failedRecently := time.Since(st.reclaimFailedAt) < reclaimCooldown && need >= st.reclaimFailedBytes
 	st.mu.Unlock()
-	if vain {
+	if failedRecently {
 		st.refused.Add(1)
 		return
 	}
-	c := &collection{collector: collector, grace: collector.deps.PinState.Cfg.Grace, wantBytes: need}
+	c := &collection{gc: gc, grace: gc.deps.PinState.Cfg.Grace, wantBytes: need}
 	if err := c.runExclusive(ctx, func(transfers.Progress) {}); err != nil {
-		collector.log.Warn("cannot make room", "err", err)
+		gc.log.Warn("cannot make room", "err", err)
 	}
 	if c.res.Freed < need {
 		st.refused.Add(1)
@@ -259,14 +258,14 @@ func (collector *Collector) reclaim(ctx context.Context, need int64) {
 }
 
 // runGC collects now and then, until ctx ends.
-func (collector *Collector) runGC(ctx context.Context) {
-	every := collector.deps.PinState.Cfg.Every
+func (gc *Collector) runGC(ctx context.Context) {
+	every := gc.deps.PinState.Cfg.Every
 	if every <= 0 {
 		return
 	}
-	for wait := min(every, 5*time.Minute); peers.Sleep(ctx, wait-rand.N(wait/10+1)); wait = every {
-		if _, err := collector.Collect(ctx, CollectRequest{}, nil); err != nil && ctx.Err() == nil {
-			collector.log.Warn("cannot remove unneeded files", "err", err)
+	for wait := min(every, 5*time.Minute); retry.Sleep(ctx, retry.Jitter(wait, 0.9, 1)); wait = every {
+		if _, err := gc.Collect(ctx, CollectRequest{}, nil); err != nil && ctx.Err() == nil {
+			gc.log.Warn("cannot remove unneeded files", "err", err)
 		}
 	}
 }

@@ -1,94 +1,158 @@
 package retention
 
 import (
+	"bytes"
 	"fmt"
-	"slices"
 	"testing"
 	"time"
 
-	"github.com/opencontainers/go-digest"
+	"github.com/dockchains/dockchain/node/blobs"
 )
 
-// Which images give way, and in which order.
-func TestWhoGivesWay(t *testing.T) {
+// storage.md, "What is deleted, and what stays": fetched and pulled images are deleted when space is short. Pinned
+// and pushed images, podman's layers and the user's unrevoked releases never are.
+func TestEvictionSparesProtectedImages(t *testing.T) {
 	t.Parallel()
-	now := time.Date(2026, 11, 27, 12, 0, 0, 0, time.UTC)
-	layer := func(name string) digest.Digest { return digest.FromString("layer of " + name) }
-	made := func(name, why string, hours, holders int) *storedImage {
-		return &storedImage{
-			root: digest.FromString(name), name: name, reason: why, lastUsed: now.Add(-time.Duration(hours) * time.Hour),
-			holderInfo: holderInfo{holders, true}, files: []digest.Digest{layer(name)},
-		}
-	}
-	all := func() []*storedImage {
-		refused := made("refused", fetchedImage, 2, 0)
-		refused.refused = true
-		return []*storedImage{
-			made("own", ownImage, 1000, 50), made("pinned", pinnedImage, 1000, 50), made("used now", fetchedImage, 0, 50),
-			made("old and rare", fetchedImage, 100, 1), made("young and rare", fetchedImage, 1, 0), made("young and common", fetchedImage, 20, 9),
-			made("of a registry", upstreamImage, 30, 0), made("lent", replicaImage, 10, 4), refused,
-		}
-	}
 	for name, tt := range map[string]struct {
-		keep   int
-		target int64
-		want   []string
+		image string
+		is    condition
+		stays bool
 	}{
-		"nothing":    {0, 900, nil},
-		"a little":   {0, 750, []string{"refused", "old and rare"}}, // (100 h, 2 have it) and (20 h, 10 have it) weigh the same
-		"more":       {0, 650, []string{"refused", "old and rare", "young and common"}},
-		"all":        {0, 0, []string{"refused", "old and rare", "young and common", "of a registry", "lent", "young and rare"}},
-		"rare stays": {3, 0, []string{"refused", "young and common", "of a registry", "lent", "old and rare", "young and rare"}},
+		"fetched":          {"alice/app:1", plain, false},
+		"pulled":           {upstreamTag, plain, false},
+		"donated":          {"alice/app:1", donated, false},
+		"pinned":           {"alice/app:1", pinned, true},
+		"followed tag":     {upstreamTag, followed, true},
+		"shared":           {"alice/app:1", shared, true},
+		"pushed":           {"alice/app:1", pushed, true},
+		"used by podman":   {"alice/app:1", mounted, true},
+		"own":              {"me/app:1", plain, true},
+		"own, unwitnessed": {"me/app:1", unwitnessed, true},
+		"own, revoked":     {"me/app:1", revoked, false},
 	} {
-		units := all()
-		p := &evictionPlan{sizes: map[digest.Digest]int64{}, refCount: map[digest.Digest]int{}, frees: map[*storedImage]int64{}}
-		for _, u := range units {
-			for _, d := range u.files {
-				p.sizes[d] = 100
-				p.refCount[d]++
-				p.used += 100
-			}
-		}
-		var got []string
-		for _, u := range p.choose(units, tt.keep, now, now.Add(-time.Minute), tt.target) {
-			got = append(got, u.name)
-			if p.frees[u] != 100 {
-				t.Errorf("%s: %s frees %d", name, u.name, p.frees[u])
-			}
-		}
-		if name == "a little" { // either of the two that weigh the same
-			got, tt.want = got[:1], tt.want[:1]
-		}
-		sortEven(got)
-		sortEven(tt.want)
-		if !slices.Equal(got, tt.want) {
-			t.Errorf("%s: %q, want %q", name, got, tt.want)
+		runNode(t, name, StorageConfig{}, func(t *testing.T, n *testNode) {
+			img := n.add(tt.image)
+			tt.is(n, img)
+			advance(1000 * time.Hour)
+			n.collect(CollectRequest{})
+			expect(t, "stays while space is plenty", n.hasLayer(img), true)
+
+			dry := n.collect(CollectRequest{To: new(int64), DryRun: true})
+			expect(t, "stays in a dry run", n.hasLayer(img), true)
+
+			res := n.collect(CollectRequest{To: new(int64)})
+			expect(t, "stays", n.hasLayer(img), tt.stays)
+			expect(t, "items of the dry run", dry.Items, res.Items)
+		})
+	}
+}
+
+// storage.md, "What is deleted, and what stays": rejected images go first, then those unused longest and held by the
+// most nodes. Images with fewer holders than --keep-seeders go last. mirrors.md: donated space is freed first.
+func TestEvictionOrder(t *testing.T) {
+	t.Parallel()
+	type state struct {
+		idle    time.Duration
+		holders int
+		is      condition
+	}
+	const h = time.Hour
+	for name, tt := range map[string]struct {
+		keepSeeders int
+		goes, stays state
+	}{
+		"rejected first":         {3, state{h, 0, revoked}, state{100 * h, 9, plain}},
+		"donated first":          {3, state{h, 0, donated}, state{100 * h, 9, plain}},
+		"longest unused":         {0, state{2 * h, 1, plain}, state{h, 1, plain}},
+		"most holders":           {0, state{h, 2, plain}, state{h, 1, plain}},
+		"holders outweigh age":   {0, state{h, 9, plain}, state{2 * h, 1, plain}},
+		"age outweighs holders":  {0, state{100 * h, 1, plain}, state{h, 3, plain}},
+		"too few holders last":   {3, state{h, 3, plain}, state{100 * h, 1, plain}},
+		"not within --gc-settle": {0, state{61 * time.Second, 0, plain}, state{59 * time.Second, 9, revoked}},
+	} {
+		for victim := range 2 { // both ways round, so that no tie-break decides
+			cfg := StorageConfig{KeepSeeders: tt.keepSeeders}
+			runNode(t, fmt.Sprint(name, "/", victim), cfg, func(t *testing.T, n *testNode) {
+				n.add("alice/app:0")
+				n.add("alice/app:1")
+				advance(1000 * h)
+				for i, s := range map[int]state{victim: tt.goes, 1 - victim: tt.stays} {
+					img := n.images[i]
+					img.holders = s.holders
+					s.is(n, img)
+					n.pinner.CountHolders(t.Context(), img.infohash, img.Digest)
+					n.inventory.Use(img.infohash, time.Now().Add(-s.idle))
+				}
+				to := int64(imageSize * 3 / 2)
+				n.collect(CollectRequest{To: &to})
+				expect(t, "stored images", n.which(n.hasLayer), []int{1 - victim})
+				expect(t, "seeded images", n.which(n.isSeeded), []int{1 - victim})
+			})
 		}
 	}
 }
 
-// sortEven puts the two that weigh the same in one order.
-func sortEven(names []string) {
-	i, j := slices.Index(names, "young and common"), slices.Index(names, "old and rare")
-	if i >= 0 && j == i+1 {
-		names[i], names[j] = names[j], names[i]
+// storage.md, "Limit the disk usage": images are evicted to stay within the quota, but an image that does not fit is
+// refused before anything is deleted for it.
+func TestQuota(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		size int
+		err  error
+		left []int
+	}{
+		"fits":                  {imageSize / 2, nil, []int{0, 1, 2}},
+		"evicts one":            {imageSize, nil, []int{0, 2}},
+		"evicts two":            {2 * imageSize, nil, []int{0}},
+		"needs the pin's space": {3 * imageSize, blobs.ErrQuota, []int{0, 1, 2}},
+		"exceeds the quota":     {5 * imageSize, blobs.ErrQuota, []int{0, 1, 2}},
+	} {
+		runNode(t, name, StorageConfig{Quota: 4 * imageSize}, func(t *testing.T, n *testNode) {
+			pinned(n, n.add("alice/app:0"))
+			for _, name := range []string{"alice/app:1", "alice/app:2"} {
+				n.add(name)
+				advance(time.Hour)
+			}
+			expectError(t, n.putBlob(t.Context(), bytes.Repeat([]byte("x"), tt.size)), tt.err)
+			expect(t, "stored images", n.which(n.hasLayer), tt.left)
+		})
 	}
 }
 
-// What images share is free when the last of them goes.
+// storage.md, "Limit the disk usage": unused files stay for --gc-grace and are collected every --gc-every.
+func TestUnusedFilesExpire(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		cfg   StorageConfig
+		after time.Duration
+		stays bool
+	}{
+		"within a day":   {StorageConfig{}, 24 * time.Hour, true},
+		"after a day":    {StorageConfig{}, 25 * time.Hour, false},
+		"short grace":    {StorageConfig{Grace: time.Hour}, 2 * time.Hour, false},
+		"collection off": {StorageConfig{Every: -1}, 100 * time.Hour, true},
+	} {
+		runNode(t, name, tt.cfg, func(t *testing.T, n *testNode) {
+			img := n.release("alice/app:1")
+			n.check(n.putBlob(t.Context(), img.layer))
+			n.runFor(tt.after, n.gc.Run)
+			expect(t, "stays", n.hasLayer(img), tt.stays)
+		})
+	}
+}
+
+// A layer that two images share counts as freed with the second one.
 func TestSharedLayersAreFreedLast(t *testing.T) {
 	t.Parallel()
-	now := time.Now()
-	base := digest.FromString("base")
-	p := &evictionPlan{sizes: map[digest.Digest]int64{base: 1000}, refCount: map[digest.Digest]int{base: 3}, used: 1030, frees: map[*storedImage]int64{}}
-	var units []*storedImage
-	for i := range 3 {
-		top := digest.FromString(fmt.Sprint(i))
-		p.sizes[top], p.refCount[top] = 10, 1
-		units = append(units, &storedImage{root: top, reason: fetchedImage, lastUsed: now.Add(-time.Duration(10-i) * time.Hour), files: []digest.Digest{top, base}})
-	}
-	got := p.choose(units, 0, now, now, 0)
-	if len(got) != 3 || p.frees[got[0]] != 10 || p.frees[got[1]] != 10 || p.frees[got[2]] != 1010 || p.used != 0 {
-		t.Errorf("%d go, freeing %v; %d are used", len(got), p.frees, p.used)
-	}
+	runNode(t, "two images", StorageConfig{}, func(t *testing.T, n *testNode) {
+		first := n.add("alice/app:1")
+		advance(time.Hour)
+		n.check(n.store(t.Context(), n.releaseLayer("alice/app:2", first.layer)))
+		advance(time.Hour)
+		to := int64(imageSize)
+		res := n.collect(CollectRequest{To: &to})
+		expect(t, "evicted images", res.Images, 2)
+		expect(t, "bytes of the first", res.Items[0].Bytes, int64(len(first.manifest)))
+		expect(t, "bytes used", res.Used, 0)
+	})
 }

@@ -7,11 +7,9 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/pull"
-	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/node/kv"
 )
 
 const (
@@ -29,12 +27,12 @@ const (
 
 // FetchesDeps are the dependencies of [Fetches].
 type FetchesDeps struct {
-	Store   *store.Store
+	Records kv.Bucket
 	Clock   clock.Source
 	Net     peers.Network // nil offline
 	Pause   peers.Pause
-	Catalog *authorlog.Catalog
-	Pulls   *pull.Service
+	Catalog nameResolver
+	Pulls   pullService
 }
 
 // Fetches are those of the list.
@@ -52,42 +50,42 @@ type Fetches struct {
 
 // NewFetches reads the list back.
 func NewFetches(deps FetchesDeps, log *slog.Logger) (*Fetches, error) {
-	x := &Fetches{deps: deps, log: log, wake: make(chan struct{}, 1)}
-	if err := x.load(); err != nil {
+	f := &Fetches{deps: deps, log: log, wake: make(chan struct{}, 1)}
+	if err := f.load(); err != nil {
 		return nil, fmt.Errorf("reading the list of fetches: %w", err)
 	}
-	return x, nil
+	return f, nil
 }
 
 // Run fetches until ctx ends. What is under way then goes on with the next Run.
-func (fetches *Fetches) Run(ctx context.Context) {
-	fetches.mu.Lock()
-	fetches.runCtx = ctx
-	fetches.mu.Unlock()
+func (f *Fetches) Run(ctx context.Context) {
+	f.mu.Lock()
+	f.runCtx = ctx
+	f.mu.Unlock()
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {
 		select {
 		case <-ctx.Done():
-			fetches.mu.Lock()
-			fetches.runCtx = nil
-			fetches.mu.Unlock()
-			fetches.wg.Wait()
+			f.mu.Lock()
+			f.runCtx = nil
+			f.mu.Unlock()
+			f.wg.Wait()
 			return
-		case <-fetches.wake:
+		case <-f.wake:
 		case <-timer.C:
 		}
-		fetches.mu.Lock()
-		timer.Reset(fetches.schedule())
-		fetches.mu.Unlock()
+		f.mu.Lock()
+		timer.Reset(f.schedule())
+		f.mu.Unlock()
 	}
 }
 
 // Connected tries soon what is waited for: the peer may have it.
-func (fetches *Fetches) Connected() {
-	fetches.mu.Lock()
-	defer fetches.mu.Unlock()
-	for _, e := range fetches.list {
+func (f *Fetches) Connected() {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for _, e := range f.list {
 		if e.isWaiting() {
 			e.backoff = max(e.backoff/4, minFetchBackoff)
 			if soon := e.lastAttempt.Add(e.backoff); soon.Before(e.due) {
@@ -95,12 +93,12 @@ func (fetches *Fetches) Connected() {
 			}
 		}
 	}
-	fetches.wakeUp()
+	f.wakeUp()
 }
 
-func (fetches *Fetches) wakeUp() {
+func (f *Fetches) wakeUp() {
 	select {
-	case fetches.wake <- struct{}{}:
+	case f.wake <- struct{}{}:
 	default: // it is about to look
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
@@ -17,15 +18,15 @@ import (
 )
 
 // schedule starts what may go on now, and tells when to look again. The caller holds mu.
-func (fetches *Fetches) schedule() time.Duration {
-	_ = fetches.prune(0) // nobody wants room
-	if fetches.runCtx == nil || fetches.runCtx.Err() != nil || fetches.deps.Net == nil {
+func (f *Fetches) schedule() time.Duration {
+	_ = f.prune(0) // nobody wants room
+	if f.runCtx == nil || f.runCtx.Err() != nil || f.deps.Net == nil {
 		return maxFetchBackoff
 	}
 	now, wait := time.Now(), maxFetchBackoff
 	busy, all := 0, 0
 	var waiting []*fetchEntry
-	for _, e := range fetches.list {
+	for _, e := range f.list {
 		switch {
 		case e.isWaiting():
 			waiting = append(waiting, e)
@@ -35,13 +36,13 @@ func (fetches *Fetches) schedule() time.Duration {
 			wait = min(wait, stallThreshold-now.Sub(e.lastProgress))
 		default:
 			all++
-			if e.State == Running && !fetches.deps.Pause.Active() {
+			if e.State == Running && !f.deps.Pause.Active() {
 				e.State, e.Why = Waiting, "nobody is sending it now; it continues as soon as somebody does"
 				e.Rate, e.Peers = 0, 0
 			}
 		}
 	}
-	if len(waiting) > 0 && fetches.deps.Pause.Active() {
+	if len(waiting) > 0 && f.deps.Pause.Active() {
 		return min(wait, pausePollInterval)
 	}
 	slices.SortStableFunc(waiting, func(a, b *fetchEntry) int { // what was never tried comes first
@@ -56,7 +57,7 @@ func (fetches *Fetches) schedule() time.Duration {
 			break // the end of another one begins it
 		}
 		all, busy = all+1, busy+1
-		fetches.start(e, now)
+		f.start(e, now)
 	}
 	return max(wait, 10*time.Millisecond)
 }
@@ -70,44 +71,44 @@ func (e *fetchEntry) priority() int {
 }
 
 // start begins an attempt. The caller holds mu.
-func (fetches *Fetches) start(e *fetchEntry, now time.Time) {
-	ctx, stop := context.WithCancel(fetches.runCtx)
+func (f *Fetches) start(e *fetchEntry, now time.Time) {
+	ctx, stop := context.WithCancel(f.runCtx)
 	e.stop, e.lastProgress, e.sum = stop, now, transfers.ProgressSum{}
 	if e.lastAttempt.IsZero() { // else it waits until something comes
 		e.State = Running
 	}
-	fetches.wg.Go(func() {
+	f.wg.Go(func() {
 		defer stop()
-		opts := pull.Options{Progress: func(p transfers.Progress) { fetches.progress(e, p) }}
-		got, err := fetches.deps.Pulls.Fetch(ctx, images.FetchRequest{Target: e.Target}, opts)
-		fetches.mu.Lock()
-		defer fetches.mu.Unlock()
-		fetches.finishAttempt(e, got, err, ctx.Err() != nil)
-		fetches.schedule()
-		fetches.wakeUp()
+		opts := pull.Options{Progress: func(p transfers.Progress) { f.progress(e, p) }}
+		got, err := f.deps.Pulls.Fetch(ctx, images.FetchRequest{Target: e.Target}, opts)
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		f.finishAttempt(e, got, err, ctx.Err() != nil)
+		f.schedule()
+		f.wakeUp()
 	})
 }
 
 // setRelease notes which release a fetch brings. The caller holds mu.
-func (fetches *Fetches) setRelease(e *fetchEntry, f *transfers.Found) {
-	if e.Digest == f.Digest.String() && e.Ref == f.Ref || !slices.Contains(fetches.list, e) {
+func (f *Fetches) setRelease(e *fetchEntry, found *transfers.Found) {
+	if e.Digest == found.Digest.String() && e.Ref == found.Ref || !slices.Contains(f.list, e) {
 		return
 	}
-	if e.Digest != f.Digest.String() {
+	if e.Digest != found.Digest.String() {
 		e.Done = 0 // the tag has another image by now
 	}
-	e.Ref, e.Digest, e.Total = f.Ref, f.Digest.String(), f.Size
-	if err := fetches.save(e); err != nil {
-		fetches.log.Debug("what a fetch brings is not noted", "err", err)
+	e.Ref, e.Digest, e.Total = found.Ref, found.Digest.String(), found.Size
+	if err := f.save(e); err != nil {
+		f.log.Debug("what a fetch brings is not noted", "err", err)
 	}
 }
 
 // progress notes how far a fetch is, which never goes back: what came stays here.
-func (fetches *Fetches) progress(e *fetchEntry, p transfers.Progress) {
-	fetches.mu.Lock()
-	defer fetches.mu.Unlock()
+func (f *Fetches) progress(e *fetchEntry, p transfers.Progress) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
 	if p.Found != nil {
-		fetches.setRelease(e, p.Found)
+		f.setRelease(e, p.Found)
 	}
 	if p.Step != "fetch" {
 		if p.Done > 0 {
@@ -128,36 +129,36 @@ func (fetches *Fetches) progress(e *fetchEntry, p transfers.Progress) {
 }
 
 // finishAttempt notes what became of an attempt. The caller holds mu.
-func (fetches *Fetches) finishAttempt(e *fetchEntry, got images.Fetched, err error, stopped bool) {
+func (f *Fetches) finishAttempt(e *fetchEntry, got images.Fetched, err error, stopped bool) {
 	e.stop, e.Rate, e.Peers = nil, 0, 0
 	e.lastAttempt = time.Now()
-	if !slices.Contains(fetches.list, e) {
+	if !slices.Contains(f.list, e) {
 		return // somebody took it off
 	}
 	switch {
 	case err == nil:
-		e.State, e.Why, e.Code, e.Ended = Done, "", "", fetches.deps.Clock.Now().UTC()
+		e.State, e.Why, e.Code, e.Ended = Done, "", "", f.deps.Clock.Now().UTC()
 		e.Ref, e.Digest, e.Total, e.Done = got.Ref, got.Digest, got.Size, got.Size
 	case stopped: // the node stops
-	case fetches.isTransient(err):
+	case f.isTransient(err):
 		e.State = Waiting
 		e.Why, e.Code = explain(err)
-		e.backoff = min(max(2*e.backoff, minFetchBackoff), maxFetchBackoff)
+		e.backoff = retry.Backoff{Min: minFetchBackoff, Max: maxFetchBackoff}.Next(e.backoff)
 		if isNoSpace(err) {
 			e.backoff = min(e.backoff, maxNoSpaceBackoff)
 		}
 		e.due = e.lastAttempt.Add(e.backoff)
 		return
 	default:
-		fetches.fail(e, err)
+		f.fail(e, err)
 	}
-	if err := fetches.save(e); err != nil {
-		fetches.log.Warn("cannot save that a fetch ended; it will be tried again after a restart", "err", err)
+	if err := f.save(e); err != nil {
+		f.log.Warn("cannot save that a fetch ended; it will be tried again after a restart", "err", err)
 	}
 }
 
-func (fetches *Fetches) fail(e *fetchEntry, err error) {
-	e.State, e.Ended = Failed, fetches.deps.Clock.Now().UTC()
+func (f *Fetches) fail(e *fetchEntry, err error) {
+	e.State, e.Ended = Failed, f.deps.Clock.Now().UTC()
 	e.Why, e.Code = explain(err)
 	var rejected *errdefs.RejectedError
 	if errors.As(err, &rejected) {
@@ -166,11 +167,11 @@ func (fetches *Fetches) fail(e *fetchEntry, err error) {
 }
 
 // isTransient reports whether what an attempt ended with may be over by itself.
-func (fetches *Fetches) isTransient(err error) bool {
-	alone := len(fetches.deps.Net.Connected()) == 0
+func (f *Fetches) isTransient(err error) bool {
+	alone := len(f.deps.Net.Connected()) == 0
 	var rejected *errdefs.RejectedError
 	if errors.As(err, &rejected) { // by a wrong clock, cosignatures are too old or in the future
-		return (alone || fetches.deps.Clock.IsOff()) && authorlog.LacksWitnesses(rejected.Verdict)
+		return (alone || f.deps.Clock.IsOff()) && authorlog.LacksWitnesses(rejected.Verdict)
 	}
 	if isNoSpace(err) {
 		return true

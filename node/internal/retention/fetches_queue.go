@@ -86,50 +86,50 @@ func (e *fetchEntry) isWaiting() bool { return !e.ended() && e.stop == nil }
 
 // AskFetch puts an image on the list, and answers when it is written down there. What is there
 // already, and has not ended, is the same fetch, and is tried at once.
-func (fetches *Fetches) AskFetch(_ context.Context, req Request) (Record, error) {
+func (f *Fetches) AskFetch(_ context.Context, req Request) (Record, error) {
 	if req.Target == "" {
 		return Record{}, fmt.Errorf("%w: no image is named", errdefs.ErrBadRequest)
 	}
 	if len(req.Target) > maxTarget {
 		return Record{}, fmt.Errorf("%w: a name or link of %d bytes is longer than the %d allowed", errdefs.ErrBadRequest, len(req.Target), maxTarget)
 	}
-	key, bad := fetches.keyOf(req.Target)
-	fetches.mu.Lock()
-	defer fetches.mu.Unlock()
-	old := slices.IndexFunc(fetches.list, func(e *fetchEntry) bool { return e.key == key })
+	key, bad := f.keyOf(req.Target)
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	old := slices.IndexFunc(f.list, func(e *fetchEntry) bool { return e.key == key })
 	now := time.Now()
-	if old >= 0 && !fetches.list[old].ended() {
-		e := fetches.list[old]
+	if old >= 0 && !f.list[old].ended() {
+		e := f.list[old]
 		if e.isWaiting() { // whoever asks again may have made room for it
 			e.due, e.backoff = now, 0
-			fetches.schedule()
-			fetches.wakeUp()
+			f.schedule()
+			f.wakeUp()
 		}
-		return fetches.recordOf(e), nil
+		return f.recordOf(e), nil
 	}
-	e := &fetchEntry{key: key, order: fetches.next, due: now, Record: Record{ID: rand.Text(), Target: req.Target, Outcome: Outcome{State: Waiting}, Started: fetches.deps.Clock.Now().UTC()}}
+	e := &fetchEntry{key: key, order: f.next, due: now, Record: Record{ID: rand.Text(), Target: req.Target, Outcome: Outcome{State: Waiting}, Started: f.deps.Clock.Now().UTC()}}
 	if bad != nil {
-		fetches.fail(e, bad)
+		f.fail(e, bad)
 	}
-	if err := fetches.prune(1); err != nil {
+	if err := f.prune(1); err != nil {
 		return Record{}, err
 	}
-	if err := fetches.save(e); err != nil {
+	if err := f.save(e); err != nil {
 		return Record{}, fmt.Errorf("saving the fetch: %w", errdefs.SpaceError(err))
 	}
-	fetches.next++
-	if old = slices.IndexFunc(fetches.list, func(e *fetchEntry) bool { return e.key == key }); old >= 0 {
-		fetches.drop(fetches.list[old])
+	f.next++
+	if old = slices.IndexFunc(f.list, func(e *fetchEntry) bool { return e.key == key }); old >= 0 {
+		f.drop(f.list[old])
 	}
-	fetches.list = append(fetches.list, e)
-	fetches.schedule()
-	fetches.wakeUp() // for its next pause
-	return fetches.recordOf(e), nil
+	f.list = append(f.list, e)
+	f.schedule()
+	f.wakeUp() // for its next pause
+	return f.recordOf(e), nil
 }
 
 // keyOf is the same for every way to write a target.
-func (fetches *Fetches) keyOf(target string) (string, error) {
-	t, err := fetches.deps.Catalog.ParseTarget(target)
+func (f *Fetches) keyOf(target string) (string, error) {
+	t, err := f.deps.Catalog.ParseTarget(target)
 	switch {
 	case err != nil:
 		return target, err
@@ -140,28 +140,28 @@ func (fetches *Fetches) keyOf(target string) (string, error) {
 }
 
 // Fetches tells of all, the newest first.
-func (fetches *Fetches) Fetches(context.Context) ([]Record, error) {
-	fetches.mu.Lock()
-	defer fetches.mu.Unlock()
-	_ = fetches.prune(0) // nobody wants room
-	out := make([]Record, 0, len(fetches.list))
-	for _, e := range slices.Backward(fetches.list) {
-		out = append(out, fetches.recordOf(e))
+func (f *Fetches) Fetches(context.Context) ([]Record, error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	_ = f.prune(0) // nobody wants room
+	out := make([]Record, 0, len(f.list))
+	for _, e := range slices.Backward(f.list) {
+		out = append(out, f.recordOf(e))
 	}
 	return out, nil
 }
 
 // recordOf is how people see a fetch now. The caller holds mu.
-func (fetches *Fetches) recordOf(e *fetchEntry) Record {
+func (f *Fetches) recordOf(e *fetchEntry) Record {
 	r := e.Record
 	if e.ended() {
 		return r
 	}
 	var err error
 	switch {
-	case fetches.deps.Net == nil:
+	case f.deps.Net == nil:
 		err = errdefs.ErrOffline
-	case fetches.deps.Pause.Active():
+	case f.deps.Pause.Active():
 		err = errdefs.ErrPaused
 	case r.State == Waiting && r.Why == "":
 		r.Why = "others are fetched first"
@@ -175,62 +175,62 @@ func (fetches *Fetches) recordOf(e *fetchEntry) Record {
 
 // StopFetch ends a fetch, which is named by its id or its target, and takes it off the list. What
 // came of it stays for a while, for whoever asks again.
-func (fetches *Fetches) StopFetch(_ context.Context, which string) error {
-	key, _ := fetches.keyOf(which) // of a text that is no target, itself
-	fetches.mu.Lock()
-	defer fetches.mu.Unlock()
-	i := slices.IndexFunc(fetches.list, func(e *fetchEntry) bool { return e.ID == which })
+func (f *Fetches) StopFetch(_ context.Context, which string) error {
+	key, _ := f.keyOf(which) // of a text that is no target, itself
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	i := slices.IndexFunc(f.list, func(e *fetchEntry) bool { return e.ID == which })
 	if i < 0 {
-		i = slices.IndexFunc(fetches.list, func(e *fetchEntry) bool { return e.key == key })
+		i = slices.IndexFunc(f.list, func(e *fetchEntry) bool { return e.key == key })
 	}
 	if i < 0 {
 		return fmt.Errorf("%w: no such fetch is on the list", errdefs.ErrNotFound)
 	}
-	e := fetches.list[i]
-	if err := fetches.deleteStored(e); err != nil {
+	e := f.list[i]
+	if err := f.deleteStored(e); err != nil {
 		return fmt.Errorf("removing the fetch from the list: %w", errdefs.SpaceError(err))
 	}
-	fetches.list = slices.Delete(fetches.list, i, i+1)
+	f.list = slices.Delete(f.list, i, i+1)
 	if e.stop != nil {
 		e.stop()
 	}
-	fetches.wakeUp()
+	f.wakeUp()
 	return nil
 }
 
 // prune drops those that ended long ago or are too many, and makes room for more. The caller
 // holds mu.
-func (fetches *Fetches) prune(more int) error {
+func (f *Fetches) prune(more int) error {
 	ended := 0
-	for _, e := range slices.Backward(slices.Clone(fetches.list)) {
+	for _, e := range slices.Backward(slices.Clone(f.list)) {
 		if !e.ended() {
 			continue
 		}
-		if ended++; ended > maxEnded || fetches.deps.Clock.SafeNow().Sub(e.Ended) > endedTTL {
-			fetches.drop(e)
+		if ended++; ended > maxEnded || f.deps.Clock.SafeNow().Sub(e.Ended) > endedTTL {
+			f.drop(e)
 		}
 	}
-	for len(fetches.list)+more > maxFetches {
-		i := slices.IndexFunc(fetches.list, (*fetchEntry).ended)
+	for len(f.list)+more > maxFetches {
+		i := slices.IndexFunc(f.list, (*fetchEntry).ended)
 		if i < 0 {
-			return fmt.Errorf("%w: %d are waiting or running", errdefs.ErrManyFetches, len(fetches.list))
+			return fmt.Errorf("%w: %d are waiting or running", errdefs.ErrManyFetches, len(f.list))
 		}
-		fetches.drop(fetches.list[i])
+		f.drop(f.list[i])
 	}
 	return nil
 }
 
 // drop takes one that ended off the list. The caller holds mu.
-func (fetches *Fetches) drop(e *fetchEntry) {
-	if err := fetches.deleteStored(e); err != nil {
-		fetches.log.Warn("cannot remove a fetch that ended; it returns with the next start", "err", err)
+func (f *Fetches) drop(e *fetchEntry) {
+	if err := f.deleteStored(e); err != nil {
+		f.log.Warn("cannot remove a fetch that ended; it returns with the next start", "err", err)
 	}
-	fetches.list = slices.DeleteFunc(fetches.list, func(other *fetchEntry) bool { return other == e })
+	f.list = slices.DeleteFunc(f.list, func(other *fetchEntry) bool { return other == e })
 }
 
 // hasPending reports whether a fetch of the list has yet to end.
-func (fetches *Fetches) hasPending(key string) bool {
-	fetches.mu.Lock()
-	defer fetches.mu.Unlock()
-	return slices.ContainsFunc(fetches.list, func(e *fetchEntry) bool { return e.key == key && !e.ended() })
+func (f *Fetches) hasPending(key string) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return slices.ContainsFunc(f.list, func(e *fetchEntry) bool { return e.key == key && !e.ended() })
 }

@@ -33,36 +33,36 @@ func decodeStoredFetch(b []byte) (k storedFetch, err error) {
 }
 
 // load reads the list. What had not ended begins anew.
-func (fetches *Fetches) load() error {
-	return fetches.deps.Store.Storage().View(func(tx kv.Txn) error {
+func (f *Fetches) load() error {
+	return f.deps.Records.View(func(tx kv.Txn) error {
 		for _, b := range tx.Each(fetchKey, "") {
 			k, err := decodeStoredFetch(b)
 			if err != nil {
-				fetches.log.Warn("cannot read a saved fetch", "err", err)
+				f.log.Warn("cannot read a saved fetch", "err", err)
 				continue
 			}
 			e := &fetchEntry{Record: k.Record, order: k.Order, due: time.Now()}
-			e.key, _ = fetches.keyOf(e.Target) // a name that nobody has any more fails later
+			e.key, _ = f.keyOf(e.Target) // a name that nobody has any more fails later
 			if !e.ended() {
 				e.State, e.Why, e.Code, e.Rate, e.Peers = Waiting, "", "", 0, 0
 			}
-			fetches.list = append(fetches.list, e)
-			fetches.next = max(fetches.next, k.Order+1)
+			f.list = append(f.list, e)
+			f.next = max(f.next, k.Order+1)
 		}
-		slices.SortFunc(fetches.list, func(a, b *fetchEntry) int { return cmp.Compare(a.order, b.order) })
+		slices.SortFunc(f.list, func(a, b *fetchEntry) int { return cmp.Compare(a.order, b.order) })
 		return tx.Err()
 	})
 }
 
 // save writes a fetch down.
-func (fetches *Fetches) save(e *fetchEntry) error {
+func (f *Fetches) save(e *fetchEntry) error {
 	b, err := json.Marshal(storedFetch{e.Record, e.order})
 	if err != nil {
 		return err
 	}
-	return fetches.deps.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(fetchKey+e.ID, b) })
+	return f.deps.Records.Update(func(tx kv.Txn) error { return tx.Set(fetchKey+e.ID, b) })
 }
 
-func (fetches *Fetches) deleteStored(e *fetchEntry) error {
-	return kv.MakeRoom(fetches.deps.Store.Storage(), func(tx kv.Txn) error { return tx.Delete(fetchKey + e.ID) })
+func (f *Fetches) deleteStored(e *fetchEntry) error {
+	return kv.MakeRoom(f.deps.Records, func(tx kv.Txn) error { return tx.Delete(fetchKey + e.ID) })
 }

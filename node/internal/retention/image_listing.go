@@ -12,7 +12,6 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/index"
-	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/kv"
@@ -116,15 +115,15 @@ func (l *inventoryCache) invalidate() {
 	l.value = nil
 }
 
-func (collector *Collector) inventory(ctx context.Context) (*inventory, error) {
-	l := &collector.disk.listed
+func (gc *Collector) inventory(ctx context.Context) (*inventory, error) {
+	l := &gc.disk.listed
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	began := time.Now()
 	if l.value != nil && began.Before(l.expires) {
 		return l.value, nil
 	}
-	inv, err := collector.newInventory(ctx)
+	inv, err := gc.newInventory(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -133,10 +132,10 @@ func (collector *Collector) inventory(ctx context.Context) (*inventory, error) {
 }
 
 // newInventory takes stock without telling anybody that something is used.
-func (collector *Collector) newInventory(ctx context.Context) (*inventory, error) {
+func (gc *Collector) newInventory(ctx context.Context) (*inventory, error) {
 	s := newLiveSet()
 	s.brief = true
-	if err := collector.markLive(ctx, s, Sweep{DryRun: true}, func(CollectedItem) {}); err != nil {
+	if err := gc.markLive(ctx, s, Sweep{DryRun: true}, func(CollectedItem) {}); err != nil {
 		return nil, err
 	}
 	inv := &inventory{images: mergeDuplicates(s.images)}
@@ -146,10 +145,10 @@ func (collector *Collector) newInventory(ctx context.Context) (*inventory, error
 		images[u.kind()]++
 	}
 	of, bytes := s.kinds(inv.images), map[string]int64{}
-	err := collector.deps.Blobs.Walk(func(d digest.Digest, size int64) error {
+	err := gc.deps.Blobs.Walk(func(d digest.Digest, size int64) error {
 		kind := of[d]
 		if kind == "" {
-			if kind = KindUnfinished; collector.deps.Blobs.IsIdle(d, time.Now()) {
+			if kind = KindUnfinished; gc.deps.Blobs.IsIdle(d, time.Now()) {
 				kind = KindUnneeded
 			}
 		}
@@ -230,14 +229,14 @@ func (u *storedImage) kind() string {
 }
 
 // Images lists the images that are here, the largest first, and what else the blob store has.
-func (collector *Collector) Images(ctx context.Context, req ImagesRequest) (ImagesHere, error) {
+func (gc *Collector) Images(ctx context.Context, req ImagesRequest) (ImagesHere, error) {
 	if req.Kind != "" && !slices.Contains(imageKinds(), req.Kind) {
 		return ImagesHere{}, fmt.Errorf("%w: the kind of an image must be one of %s, not %.100q", errdefs.ErrBadRequest, strings.Join(imageKinds(), ", "), req.Kind)
 	}
 	if req.Limit < 0 || req.Offset < 0 {
 		return ImagesHere{}, fmt.Errorf("%w: limit and offset must not be negative", errdefs.ErrBadRequest)
 	}
-	inv, err := collector.inventory(ctx)
+	inv, err := gc.inventory(ctx)
 	if err != nil {
 		return ImagesHere{}, fmt.Errorf("listing the images: %w", err)
 	}
@@ -250,14 +249,14 @@ func (collector *Collector) Images(ctx context.Context, req ImagesRequest) (Imag
 	out.Total = len(page)
 	page = page[min(req.Offset, len(page)):]
 	for _, u := range page[:min(cmp.Or(req.Limit, defaultPageSize), maxPageSize, len(page))] {
-		out.Images = append(out.Images, collector.describeImage(ctx, u))
+		out.Images = append(out.Images, gc.describeImage(ctx, u))
 	}
 	return out, ctx.Err()
 }
 
 // describeImage tells of one image what is only looked up for those that are shown.
-func (collector *Collector) describeImage(ctx context.Context, u *storedImage) ImageHere {
-	i := ImageHere{Digest: u.root.String(), Size: u.size, Kind: u.kind(), Pinned: collector.deps.PinState.IsPinned(u.root), Used: u.lastUsed.UTC()}
+func (gc *Collector) describeImage(ctx context.Context, u *storedImage) ImageHere {
+	i := ImageHere{Digest: u.root.String(), Size: u.size, Kind: u.kind(), Pinned: gc.deps.PinState.IsPinned(u.root), Used: u.lastUsed.UTC()}
 	if u.counted {
 		i.Holders = &u.holders
 	}
@@ -267,27 +266,27 @@ func (collector *Collector) describeImage(ctx context.Context, u *storedImage) I
 	}
 	var names []string
 	if ih, err := metainfo.ParseInfohash(u.infohash); err == nil {
-		_, i.Revoked, _ = collector.revocationOf(ctx, u.infohash)                           // likewise
-		for n, rec := range collector.sortOwnFirst(collector.releasesOf(ctx, u.infohash)) { // without them it has its digest for a name
-			if names = append(names, collector.deps.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag)); n == 0 {
-				i.Magnet = collector.deps.Seeder.LinkTo(ih, rec.Author, rec.Repo+":"+rec.Tag, signed).String()
-				i.Signer, _ = collector.deps.Approver.SignerOf(rec.Author)
+		_, i.Revoked, _ = gc.revocationOf(ctx, u.infohash)                    // likewise
+		for n, rec := range gc.sortOwnFirst(gc.releasesOf(ctx, u.infohash)) { // without them it has its digest for a name
+			if names = append(names, gc.deps.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag)); n == 0 {
+				i.Magnet = gc.deps.Seeder.LinkTo(ih, rec.Author, rec.Repo+":"+rec.Tag, signed).String()
+				i.Signer, _ = gc.deps.Approver.SignerOf(rec.Author)
 			}
 			if !i.Partial {
 				i.Platforms = rec.Platforms
 			}
 		}
 		if i.Magnet == "" {
-			i.Magnet = collector.deps.Seeder.LinkTo(ih, "", "", signed).String()
+			i.Magnet = gc.deps.Seeder.LinkTo(ih, "", "", signed).String()
 		}
 	}
 	if len(names) == 0 && u.infohash != "" {
-		sharers, _, _ := authorlog.Shares{Catalog: collector.deps.Catalog}.Of(u.infohash) // likewise
+		sharers, _, _ := gc.deps.Shares.Of(u.infohash) // likewise
 		for _, s := range sharers {
 			names = append(names, s.Name())
 		}
 	}
-	names = append(names, collector.upstreamNames(u)...)
+	names = append(names, gc.upstreamNames(u)...)
 	slices.Sort(names[min(1, len(names)):])
 	names = slices.Compact(names)
 	if i.Ref = i.Digest; len(names) > 0 {
@@ -298,12 +297,12 @@ func (collector *Collector) describeImage(ctx context.Context, u *storedImage) I
 
 // sortOwnFirst puts releases first whose names the user chose or asked for, and of these the user's own. Earlier
 // releases of this program did not record such names.
-func (collector *Collector) sortOwnFirst(all []index.Record) []index.Record {
+func (gc *Collector) sortOwnFirst(all []index.Record) []index.Record {
 	rank := func(r index.Record) (rank int) {
-		if collector.deps.Seeder.LookupName(string(r.Author)+"/"+r.Repo+":"+r.Tag) != r.Infohash {
+		if gc.deps.Seeder.LookupName(string(r.Author)+"/"+r.Repo+":"+r.Tag) != r.Infohash {
 			rank += 2
 		}
-		if r.Author != collector.deps.Me.ID {
+		if r.Author != gc.deps.Me {
 			rank++
 		}
 		return rank
@@ -313,11 +312,11 @@ func (collector *Collector) sortOwnFirst(all []index.Record) []index.Record {
 }
 
 // upstreamNames are those by which an image was pulled from other registries.
-func (collector *Collector) upstreamNames(u *storedImage) (names []string) {
+func (gc *Collector) upstreamNames(u *storedImage) (names []string) {
 	if len(u.names) == 0 {
 		return nil
 	}
-	err := collector.deps.Store.Upstream().View(func(tx kv.Txn) error {
+	err := gc.deps.Upstream.View(func(tx kv.Txn) error {
 		for _, name := range u.names {
 			keys := mirror.TagKeysOf(tx, name, u.root)
 			for _, key := range keys {
@@ -330,7 +329,7 @@ func (collector *Collector) upstreamNames(u *storedImage) (names []string) {
 		return tx.Err()
 	})
 	if err != nil {
-		collector.log.Debug("names of an image do not read", "digest", u.root, "err", err)
+		gc.log.Debug("names of an image do not read", "digest", u.root, "err", err)
 	}
 	return names
 }

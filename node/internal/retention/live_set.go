@@ -97,28 +97,28 @@ func (s *liveSet) protected() func(root digest.Digest) bool {
 
 // buildLiveSet finds out what is needed. Whoever brings something meanwhile is known to
 // the blob store.
-func (collector *Collector) buildLiveSet(ctx context.Context, sweep Sweep, gone func(CollectedItem)) (*liveSet, error) {
-	collector.deps.Puller.TouchServed()
+func (gc *Collector) buildLiveSet(ctx context.Context, sweep Sweep, gone func(CollectedItem)) (*liveSet, error) {
+	gc.deps.Puller.TouchServed()
 	s := newLiveSet()
-	return s, collector.markLive(ctx, s, sweep, gone)
+	return s, gc.markLive(ctx, s, sweep, gone)
 }
 
-func (collector *Collector) markLive(ctx context.Context, s *liveSet, sweep Sweep, gone func(CollectedItem)) error {
-	if err := collector.markLocalImages(ctx, s); err != nil {
+func (gc *Collector) markLive(ctx context.Context, s *liveSet, sweep Sweep, gone func(CollectedItem)) error {
+	if err := gc.markLocalImages(ctx, s); err != nil {
 		return fmt.Errorf("reading the images held: %w", err)
 	}
-	if err := collector.markUpstreamImages(s); err != nil {
+	if err := gc.markUpstreamImages(s); err != nil {
 		return fmt.Errorf("reading the images of other registries: %w", err)
 	}
-	if err := collector.markLoose(s); err != nil {
+	if err := gc.markLoose(s); err != nil {
 		return fmt.Errorf("reading pins: %w", err)
 	}
-	if err := collector.markAttachments(s); err != nil {
+	if err := gc.markAttachments(s); err != nil {
 		return fmt.Errorf("reading which READMEs there are: %w", err)
 	}
 	sweep.Stays = s.protected()
-	if collector.deps.LocalRegistry != nil {
-		if err := collector.deps.LocalRegistry.Needs(ctx, sweep, func(d digest.Digest) { s.registry[d] = true }, gone); err != nil {
+	if gc.deps.LocalRegistry != nil {
+		if err := gc.deps.LocalRegistry.Needs(ctx, sweep, func(d digest.Digest) { s.registry[d] = true }, gone); err != nil {
 			return err
 		}
 	}
@@ -127,8 +127,8 @@ func (collector *Collector) markLive(ctx context.Context, s *liveSet, sweep Swee
 
 // markLocalImages are the images that are held, and the records of those that are not
 // whole.
-func (collector *Collector) markLocalImages(ctx context.Context, s *liveSet) error {
-	records, err := collector.deps.Store.AllHeld()
+func (gc *Collector) markLocalImages(ctx context.Context, s *liveSet) error {
+	records, err := gc.deps.Store.AllHeld()
 	if err != nil {
 		return err
 	}
@@ -137,20 +137,20 @@ func (collector *Collector) markLocalImages(ctx context.Context, s *liveSet) err
 		if err != nil {
 			return err
 		}
-		hold, ok := collector.deps.Seeder.Inventory.Complete(ih)
+		hold, ok := gc.deps.Inventory.Complete(ih)
 		if ok {
-			err = collector.markLocalImage(ctx, s, ih, hold)
+			err = gc.markLocalImage(ctx, s, ih, hold)
 		} else {
-			err = collector.markPartial(ctx, s, rec, ih)
+			err = gc.markPartial(ctx, s, rec, ih)
 		}
 		if err != nil {
 			return err
 		}
 	}
-	for _, hold := range collector.deps.Seeder.Inventory.Partial() {
+	for _, hold := range gc.deps.Inventory.Partial() {
 		ih, err := metainfo.ParseInfohash(hold.Record.Infohash)
 		if err == nil {
-			err = collector.markLocalImage(ctx, s, ih, hold)
+			err = gc.markLocalImage(ctx, s, ih, hold)
 		}
 		if err != nil {
 			return err
@@ -160,23 +160,23 @@ func (collector *Collector) markLocalImages(ctx context.Context, s *liveSet) err
 }
 
 // markLocalImage is for an image that is held, with as much of it as is here.
-func (collector *Collector) markLocalImage(ctx context.Context, s *liveSet, ih metainfo.Infohash, hold *images.LocalImage) (err error) {
+func (gc *Collector) markLocalImage(ctx context.Context, s *liveSet, ih metainfo.Infohash, hold *images.LocalImage) (err error) {
 	rec := hold.Record
 	u := &storedImage{
 		root: rec.Root.Digest, infohash: rec.Infohash, size: hold.Map.Size, files: []digest.Digest{rec.Map},
-		lastUsed: collector.deps.Seeder.Inventory.LastUse(ih), part: hold.Subset,
+		lastUsed: gc.deps.Inventory.LastUse(ih), part: hold.Subset,
 	}
 	for _, b := range hold.Map.Blobs {
 		u.files = append(u.files, b.Digest)
 	}
-	u.files = append(u.files, collector.deps.Seeder.Inventory.ParentIndexes(ih)...)
-	if u.reason, err = collector.retentionReason(ih, rec.Root.Digest); err != nil {
+	u.files = append(u.files, gc.deps.Inventory.ParentIndexes(ih)...)
+	if u.reason, err = gc.retentionReason(ih, rec.Root.Digest); err != nil {
 		return err
 	}
-	u.holders, u.counted = collector.deps.PinState.Counts.Of(ih)
+	u.holders, u.counted = gc.deps.PinState.otherHolders(ih)
 	if !s.brief {
-		u.name = collector.imageName(ctx, ih, rec.Root.Digest)
-		u.refused = (!u.isProtected() || u.reason == ownImage && collector.isRevoked(ctx, ih)) && !collector.deps.Validator.MayServe(ctx, ih)
+		u.name = gc.imageName(ctx, ih, rec.Root.Digest)
+		u.refused = (!u.isProtected() || u.reason == ownImage && gc.isRevoked(ctx, ih)) && !gc.deps.Validator.MayServe(ctx, ih)
 	}
 	s.images = append(s.images, u)
 	return nil
@@ -184,17 +184,17 @@ func (collector *Collector) markLocalImage(ctx context.Context, s *liveSet, ih m
 
 // markPartial is for an image that is not here whole. What is left of one that would stay is needed:
 // nobody else may have it.
-func (collector *Collector) markPartial(ctx context.Context, s *liveSet, rec store.Held, ih metainfo.Infohash) error {
-	why, err := collector.retentionReason(ih, rec.Root.Digest)
+func (gc *Collector) markPartial(ctx context.Context, s *liveSet, rec store.Held, ih metainfo.Infohash) error {
+	why, err := gc.retentionReason(ih, rec.Root.Digest)
 	if err != nil {
 		return err
 	}
-	u := storedImage{reason: why, refused: why == ownImage && collector.isRevoked(ctx, ih)}
+	u := storedImage{reason: why, refused: why == ownImage && gc.isRevoked(ctx, ih)}
 	if !u.isProtected() {
 		s.stale = append(s.stale, rec)
 		return nil
 	}
-	if m, err := collector.deps.Seeder.ReadMap(rec.Map); err == nil {
+	if m, err := gc.deps.Seeder.ReadMap(rec.Map); err == nil {
 		s.loose[rec.Map] = true
 		for _, b := range m.Blobs {
 			s.loose[b.Digest] = true
@@ -203,24 +203,24 @@ func (collector *Collector) markPartial(ctx context.Context, s *liveSet, rec sto
 	return nil
 }
 
-func (collector *Collector) retentionReason(ih metainfo.Infohash, root digest.Digest) (string, error) {
-	if collector.deps.PinState.IsPinned(root) {
+func (gc *Collector) retentionReason(ih metainfo.Infohash, root digest.Digest) (string, error) {
+	if gc.deps.PinState.IsPinned(root) {
 		return pinnedImage, nil
 	}
-	places, err := collector.deps.Store.ReleasesOf(ih.String())
+	places, err := gc.deps.Store.ReleasesOf(ih.String())
 	if err != nil {
 		return "", err
 	}
-	if slices.ContainsFunc(places, func(at store.ReleaseAt) bool { return at.Author == collector.deps.Me.ID }) {
+	if slices.ContainsFunc(places, func(at store.ReleaseAt) bool { return at.Author == gc.deps.Me }) {
 		return ownImage, nil
 	}
-	if collector.deps.Sharer.IsShared(ih.String()) {
+	if gc.deps.Sharer.IsShared(ih.String()) {
 		return sharedImage, nil
 	}
-	if collector.deps.Donor.Has(ih) {
+	if gc.deps.Donor.Has(ih) {
 		return donatedImage, nil
 	}
-	if collector.deps.Pinner.IsReplica(ih) {
+	if gc.deps.Pinner.IsReplica(ih) {
 		return replicaImage, nil
 	}
 	return fetchedImage, nil
@@ -228,31 +228,31 @@ func (collector *Collector) retentionReason(ih metainfo.Infohash, root digest.Di
 
 // isRevoked reports whether the newest release of an image was revoked. What is refused
 // for another reason, as for want of witnesses, may be accepted later.
-func (collector *Collector) isRevoked(ctx context.Context, ih metainfo.Infohash) bool {
+func (gc *Collector) isRevoked(ctx context.Context, ih metainfo.Infohash) bool {
 	var e *errdefs.RejectedError
-	return errors.As(collector.deps.Validator.Rejection(ctx, ih), &e) && slices.ContainsFunc(e.Verdict.Reasons, func(r ledger.Reason) bool {
+	return errors.As(gc.deps.Validator.Rejection(ctx, ih), &e) && slices.ContainsFunc(e.Verdict.Reasons, func(r ledger.Reason) bool {
 		return r.Rule == ledger.RuleUnrevoked && !r.OK
 	})
 }
 
 // imageName is what a person would call an image.
-func (collector *Collector) imageName(ctx context.Context, ih metainfo.Infohash, root digest.Digest) string {
-	places, err := collector.deps.Store.ReleasesOf(ih.String())
+func (gc *Collector) imageName(ctx context.Context, ih metainfo.Infohash, root digest.Digest) string {
+	places, err := gc.deps.Store.ReleasesOf(ih.String())
 	if err == nil && len(places) > 0 {
-		if rec, err := collector.deps.Catalog.RecordAt(ctx, places[0]); err == nil {
-			return collector.deps.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag)
+		if rec, err := gc.deps.Catalog.RecordAt(ctx, places[0]); err == nil {
+			return gc.deps.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag)
 		}
 	}
-	if all, _, err := collector.deps.Catalog.Shares.Of(ih.String()); err == nil && len(all) > 0 {
+	if all, _, err := gc.deps.Shares.Of(ih.String()); err == nil && len(all) > 0 {
 		return all[0].Name()
 	}
 	return root.String()
 }
 
 // markUpstreamImages are the images that were pulled from other registries.
-func (collector *Collector) markUpstreamImages(s *liveSet) error {
+func (gc *Collector) markUpstreamImages(s *liveSet) error {
 	byRoot := map[digest.Digest]*storedImage{}
-	err := collector.deps.Store.Upstream().View(func(tx kv.Txn) error {
+	err := gc.deps.Upstream.View(func(tx kv.Txn) error {
 		for key, b := range tx.Each(mirror.ImageKey, "") {
 			a, err := mirror.DecodeTagRecord(b)
 			if err != nil {
@@ -261,7 +261,7 @@ func (collector *Collector) markUpstreamImages(s *liveSet) error {
 			name, _, _ := strings.Cut(key, "@")
 			u := byRoot[a.Root.Digest]
 			if u == nil {
-				u = &storedImage{root: a.Root.Digest, name: name + "@" + a.Root.Digest.String(), reason: upstreamImage, lastUsed: collector.deps.Seeder.LastAccess(a.Root.Digest, a.Checked)}
+				u = &storedImage{root: a.Root.Digest, name: name + "@" + a.Root.Digest.String(), reason: upstreamImage, lastUsed: gc.deps.Seeder.LastAccess(a.Root.Digest, a.Checked)}
 				byRoot[a.Root.Digest] = u
 			}
 			u.names = append(u.names, name)
@@ -272,10 +272,10 @@ func (collector *Collector) markUpstreamImages(s *liveSet) error {
 		return err
 	}
 	for _, u := range byRoot {
-		if collector.deps.PinState.IsPinned(u.root) {
+		if gc.deps.PinState.IsPinned(u.root) {
 			u.reason = pinnedImage
 		}
-		err := collector.deps.Pinner.WalkBlobs(u.root, func(d digest.Digest, size int64) {
+		err := gc.deps.Pinner.WalkBlobs(u.root, func(d digest.Digest, size int64) {
 			u.files = append(u.files, d)
 			u.size += size
 		})
@@ -288,12 +288,12 @@ func (collector *Collector) markUpstreamImages(s *liveSet) error {
 }
 
 // markLoose are what pins need that are no units, proposals, and the layers that podman has from here.
-func (collector *Collector) markLoose(s *liveSet) error {
+func (gc *Collector) markLoose(s *liveSet) error {
 	roots := map[digest.Digest]bool{}
-	for _, p := range collector.deps.PinState.Pins.List() {
+	for _, p := range gc.deps.PinState.Pins.List() {
 		roots[p.Digest] = true
 	}
-	proposed, err := collector.deps.Publisher.Proposed()
+	proposed, err := gc.deps.Publisher.Proposed()
 	if err != nil {
 		return err
 	}
@@ -301,14 +301,14 @@ func (collector *Collector) markLoose(s *liveSet) error {
 		roots[p.Root] = true
 		s.loose[p.Map] = true
 	}
-	if s.mounted, err = collector.deps.Seeder.MountedBlobs(); err != nil {
+	if s.mounted, err = gc.deps.Seeder.MountedBlobs(); err != nil {
 		return err
 	}
 	for _, d := range s.mounted {
 		s.loose[d] = true
 	}
 	for root := range roots {
-		if err := collector.deps.Pinner.WalkBlobs(root, func(d digest.Digest, _ int64) { s.loose[d] = true }); err != nil {
+		if err := gc.deps.Pinner.WalkBlobs(root, func(d digest.Digest, _ int64) { s.loose[d] = true }); err != nil {
 			return err
 		}
 	}
@@ -316,12 +316,12 @@ func (collector *Collector) markLoose(s *liveSet) error {
 }
 
 // markAttachments are the READMEs and other documents of the images that are here: they go when these do.
-func (collector *Collector) markAttachments(s *liveSet) error {
+func (gc *Collector) markAttachments(s *liveSet) error {
 	units := map[digest.Digest][]*storedImage{}
 	for _, u := range s.images {
 		units[u.root] = append(units[u.root], u)
 	}
-	needs, err := collector.deps.Documents.Referenced(func(image digest.Digest) bool { return units[image] != nil || s.loose[image] })
+	needs, err := gc.deps.Documents.Referenced(func(image digest.Digest) bool { return units[image] != nil || s.loose[image] })
 	for image, documents := range needs {
 		for _, u := range units[image] {
 			u.files = append(u.files, documents...)

@@ -12,15 +12,10 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/blobs"
-	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/transfers"
-	"github.com/dockchains/dockchain/node/internal/trustpolicy"
 	"github.com/dockchains/dockchain/node/kv"
-	"github.com/dockchains/dockchain/node/store"
 )
 
 // loadKey + the key of something followed -> loadRecord. It is apart from the follow's own record, which
@@ -124,15 +119,15 @@ func (r loadRecord) nextAttempt(newest digest.Digest, now time.Time) time.Time {
 
 // LoadsDeps are the dependencies of [Loads].
 type LoadsDeps struct {
-	Store     *store.Store
-	Blobs     *blobs.Store
-	Clock     clock.Source
-	Net       peers.Network // nil offline
-	Transfers *transfers.Transfers
-	Catalog   *authorlog.Catalog
-	Seeder    *images.Seeder
-	Approver  *trustpolicy.Approver
-	PinState  *PinState
+	Records  kv.Bucket
+	Blobs    *blobs.Store
+	Clock    clock.Source
+	Net      peers.Network // nil offline
+	Clients  activePulls
+	Catalog  releaseCatalog
+	Seeder   blobReader
+	Approver releaseChecker
+	PinState *PinState
 	// IsRegistry reports whether a host or host:port names this node's registry. It may be nil.
 	IsRegistry func(host string) bool
 }
@@ -163,7 +158,7 @@ func NewLoads(deps LoadsDeps, log *slog.Logger) (*Loads, error) {
 		records: map[string]loadRecord{},
 		changed: make(chan struct{}),
 	}
-	err := deps.Store.Storage().View(func(tx kv.Txn) error {
+	err := deps.Records.View(func(tx kv.Txn) error {
 		for key, b := range tx.Each(loadKey, "") {
 			rec, err := decodeLoad(b)
 			if err != nil {
@@ -193,7 +188,7 @@ func (l *Loads) enable(key string) error {
 
 // put saves a record. The caller holds mu.
 func (l *Loads) put(key string, rec loadRecord) error {
-	if err := l.deps.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(loadKey+key, peers.Encode(rec)) }); err != nil {
+	if err := l.deps.Records.Update(func(tx kv.Txn) error { return tx.Set(loadKey+key, peers.Encode(rec)) }); err != nil {
 		return fmt.Errorf("saving what is loaded into Docker: %w", errdefs.SpaceError(err))
 	}
 	l.records[key] = rec

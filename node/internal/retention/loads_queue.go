@@ -12,6 +12,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
@@ -156,7 +157,7 @@ func (l *Loads) due() (keys []string, waits bool) {
 			}
 		}
 	}
-	if l.job != nil || l.problem != nil && time.Since(l.lastProbe) < engineRetryInterval || l.deps.Transfers.PullList.HasActiveClients() {
+	if l.job != nil || l.problem != nil && time.Since(l.lastProbe) < engineRetryInterval || l.deps.Clients.HasActiveClients() {
 		return nil, waits || l.job != nil
 	}
 	slices.SortStableFunc(keys, func(a, b string) int { return l.records[a].At.Compare(l.records[b].At) })
@@ -270,7 +271,7 @@ func (l *Loads) ReportLoad(_ context.Context, r LoadReport) error {
 func (l *Loads) scheduleRetry(job *runningJob, why string) {
 	s := loadFailure{Digest: digest.Digest(job.Digest), State: LoadFailed, Reason: why, Backoff: minLoadBackoff}
 	if last := l.records[job.key].Failure; last.Digest == s.Digest && last.State == LoadFailed {
-		s.Backoff = min(2*last.Backoff, maxLoadBackoff)
+		s.Backoff = retry.Backoff{Min: minLoadBackoff, Max: maxLoadBackoff}.Next(last.Backoff)
 	}
 	l.recordFailure(job.key, s)
 }

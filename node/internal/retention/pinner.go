@@ -4,22 +4,31 @@ import (
 	"context"
 	"log/slog"
 	"sync"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/peers"
-	"github.com/dockchains/dockchain/node/internal/pull"
+	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/node/upstream"
+	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 	"github.com/dockchains/dockchain/reputation"
 )
 
 // PinnerDeps are the dependencies of [Pinner].
 type PinnerDeps struct {
-	Store      *store.Store
+	Store      digestIndex
+	Records    kv.Bucket
+	Upstream   kv.Bucket // tags and images of other registries
 	Blobs      *blobs.Store
 	Ledger     *ledger.Ledger
 	Reputation *reputation.Book
@@ -27,34 +36,72 @@ type PinnerDeps struct {
 	Net        peers.Network // nil offline
 	Swarm      images.Swarm  // nil offline
 	Pause      peers.Pause
-	Peers      *peers.Peers
-	Catalog    *authorlog.Catalog
+	Peers      peerScorer
+	Catalog    catalog
+	Shares     shareIndex
 	Syncer     *authorlog.Syncer
-	Seeder     *images.Seeder
-	Fetcher    *images.Fetcher
-	Puller     *mirror.Puller
-	Tags       *mirror.Tags
+	Seeder     pinnerSeeder
+	Inventory  *images.Inventory
+	Fetcher    releaseFinder
+	Puller     upstreamCache
+	Tags       tagResolver
 	PinState   *PinState
 	Loads      *Loads
-	Pulls      *pull.Service
+	Pulls      pullService
+}
+
+// pinnerSeeder is the part of [images.Seeder] that a Pinner uses.
+type pinnerSeeder interface {
+	blobReader
+	UseLocal(metainfo.Infohash) (*images.LocalImage, bool)
+	HasPlatform(ctx context.Context, ih metainfo.Infohash, platform string) bool
+	IsIntact(context.Context, metainfo.Infohash, *images.LocalImage) bool
+	IsSubsetIntact(context.Context, metainfo.Infohash) bool
+	IsRemoved(infohash string) bool
+	OwnRelease(context.Context, metainfo.Infohash) *ledger.Proved
+	Announce(context.Context, metainfo.Infohash, image.TorrentMap, *ledger.Proved)
+	LinkTo(ih metainfo.Infohash, author ledger.AuthorID, name string, size int64) metainfo.Magnet
+}
+
+// A digestIndex finds the releases of an image. [store.Store] implements it.
+type digestIndex interface {
+	ReleasesOfDigest(digest.Digest) ([]store.ReleaseAt, error)
+}
+
+// A releaseFinder finds a release without downloading it. [images.Fetcher] implements it.
+type releaseFinder interface {
+	Find(context.Context, authorlog.Target) (*images.Candidate, error)
+}
+
+// A tagResolver resolves tags of other registries. [mirror.Tags] implements it.
+type tagResolver interface {
+	Recent(ctx context.Context, ref upstream.Ref, maxAge time.Duration) (mirror.TagRecord, error)
+	Cached(upstream.Ref) (mirror.TagRecord, bool)
+}
+
+// A peerScorer reads and lowers the reputation of peers. [peers.Peers] implements it.
+type peerScorer interface {
+	PeerScore(peer.ID) float64
+	Penalize(peer.ID, reputation.Event)
 }
 
 // Pinner keeps what is pinned.
 type Pinner struct {
-	deps PinnerDeps
-	log  *slog.Logger
+	deps     PinnerDeps
+	log      *slog.Logger
+	replicas replicaState
 }
 
 // NewPinner returns a Pinner, and loads the images that this node holds for peers.
 func NewPinner(deps PinnerDeps, log *slog.Logger) (*Pinner, error) {
-	k := &Pinner{deps: deps, log: log}
-	return k, k.loadReplicas()
+	pn := &Pinner{deps: deps, log: log}
+	return pn, pn.loadReplicas()
 }
 
 // Run holds what others ask for, and follows tags of other registries, until ctx ends.
-func (k *Pinner) Run(ctx context.Context) {
+func (pn *Pinner) Run(ctx context.Context) {
 	var wg sync.WaitGroup
-	wg.Go(func() { k.acceptReplicas(ctx) })
-	wg.Go(func() { k.pollTags(ctx) })
+	wg.Go(func() { pn.acceptReplicas(ctx) })
+	wg.Go(func() { pn.pollTags(ctx) })
 	wg.Wait()
 }

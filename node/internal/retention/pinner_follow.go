@@ -12,7 +12,6 @@ import (
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -46,8 +45,8 @@ func decodeFollow(b []byte) (f followRecord, err error) {
 }
 
 // parseFollow parses AUTHOR/REPO[:TAG] or HOST/REPO[:TAG].
-func (k *Pinner) parseFollow(name string) (key string, err error) {
-	if name = k.normalizeName(name); k.deps.Puller.IsThirdParty(name) {
+func (pn *Pinner) parseFollow(name string) (key string, err error) {
+	if name = pn.normalizeName(name); pn.deps.Puller.IsThirdParty(name) {
 		return parseFollowedTag(name)
 	}
 	ref, err := image.ParseRef(name)
@@ -57,7 +56,7 @@ func (k *Pinner) parseFollow(name string) (key string, err error) {
 	if ref.Digest != "" {
 		return "", fmt.Errorf("%w: to follow a repository, give its name without a digest", errdefs.ErrBadRequest)
 	}
-	author, err := k.deps.Catalog.ResolveAuthor(ref.Author)
+	author, err := pn.deps.Catalog.ResolveAuthor(ref.Author)
 	if err != nil {
 		return "", err
 	}
@@ -69,7 +68,7 @@ func (k *Pinner) parseFollow(name string) (key string, err error) {
 }
 
 // followName is what this user would call it.
-func followName(catalog *authorlog.Catalog, key string) string {
+func followName(catalog releaseCatalog, key string) string {
 	if isThirdPartyKey(key) {
 		return key
 	}
@@ -78,71 +77,71 @@ func followName(catalog *authorlog.Catalog, key string) string {
 }
 
 // isFollowed reports whether a name is followed.
-func (k *Pinner) isFollowed(name string) (key string, ok bool) {
-	key, err := k.parseFollow(name)
+func (pn *Pinner) isFollowed(name string) (key string, ok bool) {
+	key, err := pn.parseFollow(name)
 	if err != nil {
 		return "", false
 	}
-	_, ok = k.deps.PinState.Pins.followed(key)
+	_, ok = pn.deps.PinState.Pins.followed(key)
 	return key, ok
 }
 
 // pinFollowed begins to follow a repository or a tag, and pins its newest release if there is
 // one already.
-func (k *Pinner) pinFollowed(ctx context.Context, req PinRequest, report func(transfers.Progress)) (Pin, error) {
-	key, err := k.parseFollow(req.Target)
+func (pn *Pinner) pinFollowed(ctx context.Context, req PinRequest, report func(transfers.Progress)) (Pin, error) {
+	key, err := pn.parseFollow(req.Target)
 	if err != nil {
 		return Pin{}, err
 	}
-	pin := k.pinFollowedRepo
+	pin := pn.pinFollowedRepo
 	if host, _, _ := strings.Cut(key, "/"); isThirdPartyKey(key) {
 		if req.Load && strings.Contains(host, ":") {
 			return Pin{}, fmt.Errorf("%w: Docker cannot pull this image through a node, because its registry has a port in its name; follow it without loading it", errdefs.ErrBadRequest)
 		}
-		pin = k.pinFollowedTag
+		pin = pn.pinFollowedTag
 	}
 	rec, err := pin(ctx, key, req, report)
 	if err != nil {
 		return Pin{}, err
 	}
-	p := Pin{Follows: followName(k.deps.Catalog, key)}
+	p := Pin{Follows: followName(pn.deps.Catalog, key)}
 	if rec.Digest != "" {
-		p = k.describePin(rec)
+		p = pn.describePin(rec)
 	}
 	if req.Load {
-		if err := k.deps.Loads.enable(key); err != nil {
+		if err := pn.deps.Loads.enable(key); err != nil {
 			return p, err
 		}
-		p.Loader = k.deps.Loads.probeEngine(ctx)
+		p.Loader = pn.deps.Loads.probeEngine(ctx)
 	}
-	p.Docker = k.deps.Loads.describe(key, rec.Digest)
+	p.Docker = pn.deps.Loads.describe(key, rec.Digest)
 	return p, nil
 }
 
 // pinFollowedRepo is for an author's repository. The record is empty while that has no release to pin.
-func (k *Pinner) pinFollowedRepo(ctx context.Context, key string, req PinRequest, report func(transfers.Progress)) (pinRecord, error) {
+func (pn *Pinner) pinFollowedRepo(ctx context.Context, key string, req PinRequest, report func(transfers.Progress)) (pinRecord, error) {
 	author, _, _ := strings.Cut(key, "/")
-	if _, err := k.deps.Ledger.Head(ledger.AuthorID(author)); errors.Is(err, ledger.ErrUnknownAuthor) {
-		k.deps.Syncer.FetchLog(ctx, ledger.AuthorID(author))
+	if _, err := pn.deps.Ledger.Head(ledger.AuthorID(author)); errors.Is(err, ledger.ErrUnknownAuthor) {
+		pn.deps.Syncer.FetchLog(ctx, ledger.AuthorID(author))
 	}
-	if err := k.checkReleased(ctx, key, req.Target); err != nil {
+	if err := pn.checkReleased(ctx, key, req.Target); err != nil {
 		return pinRecord{}, err
 	}
-	if unlock, ok := k.deps.PinState.Pins.fetchLocks.TryLock(key); ok {
-		defer k.deps.PinState.Pins.wake()
+	if unlock, ok := pn.deps.PinState.Pins.fetchLocks.TryLock(key); ok {
+		defer pn.deps.PinState.Pins.wake()
 		defer unlock()
 	}
 	wanted, err := parsePlatforms(req.Platform)
 	if err == nil {
-		err = k.follow(key, wanted)
+		err = pn.follow(key, wanted)
 	}
 	if err == nil && req.Load { // also if this first fetch breaks off
-		err = k.deps.Loads.enable(key)
+		err = pn.deps.Loads.enable(key)
 	}
 	if err != nil {
 		return pinRecord{}, err
 	}
-	rec, err := k.pinNewest(ctx, key, req, true, report)
+	rec, err := pn.pinNewest(ctx, key, req, true, report)
 	if errors.Is(err, errdefs.ErrNotFound) { // it is pinned when there is one
 		return pinRecord{}, nil
 	}
@@ -151,40 +150,40 @@ func (k *Pinner) pinFollowedRepo(ctx context.Context, key string, req PinRequest
 
 // checkReleased refuses a name under which its author never released anything: it is
 // mistyped more often than it is early.
-func (k *Pinner) checkReleased(ctx context.Context, key, typed string) error {
+func (pn *Pinner) checkReleased(ctx context.Context, key, typed string) error {
 	author, rest, _ := strings.Cut(key, "/")
 	repo, tag, tagged := strings.Cut(rest, ":")
 	is := func() (bool, error) { // by the log: the index may not have read it yet
 		if tagged {
-			_, err := k.deps.Ledger.Tagged(ledger.AuthorID(author), repo, tag)
+			_, err := pn.deps.Ledger.Tagged(ledger.AuthorID(author), repo, tag)
 			if errdefs.IsNotFound(err) || errors.Is(err, ledger.ErrNotFound) {
 				return false, nil
 			}
 			return err == nil, err
 		}
-		tags, err := k.deps.Ledger.Tags(ledger.AuthorID(author), repo, "", 1)
+		tags, err := pn.deps.Ledger.Tags(ledger.AuthorID(author), repo, "", 1)
 		return len(tags) > 0, err
 	}
 	known, err := is()
 	if known || err != nil {
 		return err
 	}
-	if _, err := k.deps.Syncer.Refresh(ctx, ledger.AuthorID(author)); err != nil {
+	if _, err := pn.deps.Syncer.Refresh(ctx, ledger.AuthorID(author)); err != nil {
 		return err
 	}
 	if known, err = is(); known || err != nil {
 		return err
 	}
-	t, err := k.deps.Catalog.MovedTarget(typed)
+	t, err := pn.deps.Catalog.MovedTarget(typed)
 	if err != nil {
 		return err
 	}
-	return k.deps.Catalog.NotFoundError(t)
+	return pn.deps.Catalog.NotFoundError(t)
 }
 
 // follow begins to follow something, or adds platforms to it.
-func (k *Pinner) follow(key string, wanted platforms) error {
-	p := &k.deps.PinState.Pins
+func (pn *Pinner) follow(key string, wanted platforms) error {
+	p := &pn.deps.PinState.Pins
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	f, known := p.follows[key]
@@ -194,16 +193,16 @@ func (k *Pinner) follow(key string, wanted platforms) error {
 	case len(p.follows) >= maxPins:
 		return fmt.Errorf("%w: at most %d repositories can be followed", errdefs.ErrBadRequest, maxPins)
 	default:
-		f = followRecord{Added: k.deps.Clock.Now().UTC().Truncate(time.Second), platforms: wanted}
+		f = followRecord{Added: pn.deps.Clock.Now().UTC().Truncate(time.Second), platforms: wanted}
 	}
-	return k.putFollow(key, f)
+	return pn.putFollow(key, f)
 }
 
 var errNotFollowed = fmt.Errorf("%w: it is not followed", errdefs.ErrNotFound)
 
 // updateFollow changes what is still followed.
-func (k *Pinner) updateFollow(key string, change func(*followRecord)) error {
-	p := &k.deps.PinState.Pins
+func (pn *Pinner) updateFollow(key string, change func(*followRecord)) error {
+	p := &pn.deps.PinState.Pins
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	f, known := p.follows[key]
@@ -212,27 +211,27 @@ func (k *Pinner) updateFollow(key string, change func(*followRecord)) error {
 	}
 	change(&f)
 	p.follows[key] = f // a registry is not asked again at once because the disk is full
-	return k.putFollow(key, f)
+	return pn.putFollow(key, f)
 }
 
 // putFollow saves a record. The caller holds the lock of the pins.
-func (k *Pinner) putFollow(key string, f followRecord) error {
-	err := k.deps.Store.Storage().Update(func(tx kv.Txn) error {
+func (pn *Pinner) putFollow(key string, f followRecord) error {
+	err := pn.deps.Records.Update(func(tx kv.Txn) error {
 		return errors.Join(tx.Set(followStoreKey(key), peers.Encode(f)), f.platforms.write(tx, followStoreKey(key)))
 	})
 	if err != nil {
 		return fmt.Errorf("saving which repositories are followed: %w", errdefs.SpaceError(err))
 	}
-	k.deps.PinState.Pins.follows[key] = f
+	pn.deps.PinState.Pins.follows[key] = f
 	return nil
 }
 
-func (k *Pinner) unfollow(key string) error {
-	k.deps.Loads.forget(key)
-	p := &k.deps.PinState.Pins
+func (pn *Pinner) unfollow(key string) error {
+	pn.deps.Loads.forget(key)
+	p := &pn.deps.PinState.Pins
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	err := kv.MakeRoom(k.deps.Store.Storage(), func(tx kv.Txn) error {
+	err := kv.MakeRoom(pn.deps.Records, func(tx kv.Txn) error {
 		return errors.Join(tx.Delete(followStoreKey(key)), tx.Delete(loadKey+key), platforms(nil).write(tx, followStoreKey(key)))
 	})
 	if err != nil {
@@ -244,7 +243,7 @@ func (k *Pinner) unfollow(key string) error {
 
 // newestRelease is the release of a repository, or of one tag of it, that its author made
 // last and did not take back. A signature that came later is no newer image.
-func newestRelease(ctx context.Context, catalog *authorlog.Catalog, key string) (index.Record, error) {
+func newestRelease(ctx context.Context, catalog releaseCatalog, key string) (index.Record, error) {
 	author, rest, _ := strings.Cut(key, "/")
 	repo, tag, tagged := strings.Cut(rest, ":")
 	r, err := catalog.Newest(ctx, ledger.AuthorID(author), repo, func(t string) bool {
@@ -258,9 +257,9 @@ func newestRelease(ctx context.Context, catalog *authorlog.Catalog, key string) 
 
 // pinNewest pins the newest release of what is followed, and then takes the pin of
 // the one before back. A release that the user removed comes back only if he asked just now.
-func (k *Pinner) pinNewest(ctx context.Context, key string, req PinRequest, asked bool, report func(transfers.Progress)) (rec pinRecord, err error) {
+func (pn *Pinner) pinNewest(ctx context.Context, key string, req PinRequest, asked bool, report func(transfers.Progress)) (rec pinRecord, err error) {
 	defer func() {
-		p := &k.deps.PinState.Pins
+		p := &pn.deps.PinState.Pins
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		if f, ok := p.follows[key]; ok {
@@ -270,61 +269,61 @@ func (k *Pinner) pinNewest(ctx context.Context, key string, req PinRequest, aske
 			p.follows[key] = f
 		}
 	}()
-	r, err := newestRelease(ctx, k.deps.Catalog, key)
+	r, err := newestRelease(ctx, pn.deps.Catalog, key)
 	if err != nil {
 		return rec, err
 	}
-	have, known := k.deps.PinState.Pins.pin(r.Digest)
-	f, followed := k.deps.PinState.Pins.followed(key)
+	have, known := pn.deps.PinState.Pins.pin(r.Digest)
+	f, followed := pn.deps.PinState.Pins.followed(key)
 	if !followed {
-		return rec, fmt.Errorf("%w: %s is not followed", errdefs.ErrNotFound, followName(k.deps.Catalog, key))
+		return rec, fmt.Errorf("%w: %s is not followed", errdefs.ErrNotFound, followName(pn.deps.Catalog, key))
 	}
 	if known && f.Digest == r.Digest && have.platforms.cover(f.platforms) {
 		return have, nil
 	}
-	if !asked && k.deps.Seeder.IsRemoved(r.Infohash) { // after the look at its pin, which a removal takes later
+	if !asked && pn.deps.Seeder.IsRemoved(r.Infohash) { // after the look at its pin, which a removal takes later
 		return rec, nil
 	}
-	release := k.deps.Blobs.Lease()
+	release := pn.deps.Blobs.Lease()
 	defer release()
 	target := pinRecord{Infohash: r.Infohash, Author: r.Author, Name: r.Repo + ":" + r.Tag, Size: r.Size}.target()
 	for _, platform := range f.platforms.each() {
-		rec, err = k.findPin(ctx, PinRequest{Target: target, NoFetch: req.NoFetch, Timeout: req.Timeout, Platform: platform}, report)
+		rec, err = pn.findPin(ctx, PinRequest{Target: target, NoFetch: req.NoFetch, Timeout: req.Timeout, Platform: platform}, report)
 		if err != nil {
 			return rec, err
 		}
 	}
 	rec.platforms = f.platforms
-	return k.movePin(key, rec)
+	return pn.movePin(key, rec)
 }
 
 // movePin pins a new image of what is followed, and then takes the pin of the one before back.
-func (k *Pinner) movePin(key string, rec pinRecord) (pinRecord, error) {
+func (pn *Pinner) movePin(key string, rec pinRecord) (pinRecord, error) {
 	rec.Follows = key
-	rec, err := k.putPin(rec)
+	rec, err := pn.putPin(rec)
 	if err != nil {
 		return rec, err
 	}
-	if rec.Infohash != "" && k.deps.Seeder.IsRemoved(rec.Infohash) { // since it came
-		return rec, errors.Join(fmt.Errorf("%w: it was removed", errdefs.ErrNotFound), k.dropPin(rec.Digest))
+	if rec.Infohash != "" && pn.deps.Seeder.IsRemoved(rec.Infohash) { // since it came
+		return rec, errors.Join(fmt.Errorf("%w: it was removed", errdefs.ErrNotFound), pn.dropPin(rec.Digest))
 	}
-	err = k.updateFollow(key, func(f *followRecord) { f.Digest = rec.Digest })
+	err = pn.updateFollow(key, func(f *followRecord) { f.Digest = rec.Digest })
 	if errors.Is(err, errNotFollowed) { // since it began to come
-		return rec, errors.Join(err, k.dropFollowPins(key, ""))
+		return rec, errors.Join(err, pn.dropFollowPins(key, ""))
 	}
 	if err == nil {
-		err = k.dropFollowPins(key, rec.Digest)
+		err = pn.dropFollowPins(key, rec.Digest)
 	}
-	k.deps.PinState.Pins.wake()
-	k.deps.Loads.notify()
+	pn.deps.PinState.Pins.wake()
+	pn.deps.Loads.notify()
 	return rec, err
 }
 
 // dropFollowPins takes back the pins that something followed has, but for one. An image that is the newest under another
 // followed name too stays pinned for that.
-func (k *Pinner) dropFollowPins(key string, but digest.Digest) error {
-	follows := k.deps.PinState.Pins.allFollowed()
-	for _, old := range k.deps.PinState.Pins.List() {
+func (pn *Pinner) dropFollowPins(key string, but digest.Digest) error {
+	follows := pn.deps.PinState.Pins.allFollowed()
+	for _, old := range pn.deps.PinState.Pins.List() {
 		if old.Follows != key || old.Digest == but {
 			continue
 		}
@@ -335,9 +334,9 @@ func (k *Pinner) dropFollowPins(key string, but digest.Digest) error {
 		}
 		var err error
 		if old.Follows == key {
-			err = k.dropPin(old.Digest)
+			err = pn.dropPin(old.Digest)
 		} else {
-			_, err = k.putPin(old)
+			_, err = pn.putPin(old)
 		}
 		if err != nil {
 			return err
@@ -347,8 +346,8 @@ func (k *Pinner) dropFollowPins(key string, but digest.Digest) error {
 }
 
 // OnEntries has what is followed looked at when its author released something.
-func (k *Pinner) OnEntries(entries []*ledger.Entry) {
-	p := &k.deps.PinState.Pins
+func (pn *Pinner) OnEntries(entries []*ledger.Entry) {
+	p := &pn.deps.PinState.Pins
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, e := range entries {
@@ -366,21 +365,21 @@ func (k *Pinner) OnEntries(entries []*ledger.Entry) {
 }
 
 // SyncFollowed brings the newest releases of what is followed.
-func (k *Pinner) SyncFollowed(ctx context.Context) {
-	for key := range k.deps.PinState.Pins.allFollowed() {
+func (pn *Pinner) SyncFollowed(ctx context.Context) {
+	for key := range pn.deps.PinState.Pins.allFollowed() {
 		if isThirdPartyKey(key) {
 			continue // pollTags asks their registries
 		}
 		if ctx.Err() != nil {
 			return
 		}
-		unlock, ok := k.deps.PinState.Pins.fetchLocks.TryLock(key)
+		unlock, ok := pn.deps.PinState.Pins.fetchLocks.TryLock(key)
 		if !ok {
 			continue // the user's request does it. A second fetch might end after he has removed the image
 		}
-		_, err := k.pinNewest(ctx, key, PinRequest{}, false, nil)
+		_, err := pn.pinNewest(ctx, key, PinRequest{}, false, nil)
 		if unlock(); err != nil && !errors.Is(err, errdefs.ErrNotFound) {
-			k.log.Warn("cannot pin the newest release of a followed repository", "name", key, "err", err)
+			pn.log.Warn("cannot pin the newest release of a followed repository", "name", key, "err", err)
 		}
 	}
 }

@@ -11,11 +11,10 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/mirror"
-	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/pull"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -52,7 +51,7 @@ func parseFollowedTag(name string) (key string, err error) {
 }
 
 // pinFollowedTag begins to follow a tag, and pins what it is now. A tag that nobody has ever seen is refused.
-func (k *Pinner) pinFollowedTag(ctx context.Context, key string, req PinRequest, report func(transfers.Progress)) (pinRecord, error) {
+func (pn *Pinner) pinFollowedTag(ctx context.Context, key string, req PinRequest, report func(transfers.Progress)) (pinRecord, error) {
 	ref, err := upstream.ParseRef(key)
 	if err != nil {
 		return pinRecord{}, err
@@ -63,10 +62,10 @@ func (k *Pinner) pinFollowedTag(ctx context.Context, key string, req PinRequest,
 	}
 	now, err := mirror.TagRecord{}, error(errdefs.ErrOffline)
 	if !req.NoFetch {
-		now, err = k.deps.Tags.Recent(ctx, ref, 0)
+		now, err = pn.deps.Tags.Recent(ctx, ref, 0)
 	}
 	if err != nil {
-		last, known := k.deps.Tags.Cached(ref)
+		last, known := pn.deps.Tags.Cached(ref)
 		if !known && req.NoFetch {
 			return pinRecord{}, fmt.Errorf("%w: %s was not pulled", errdefs.ErrNotFound, key)
 		}
@@ -75,26 +74,26 @@ func (k *Pinner) pinFollowedTag(ctx context.Context, key string, req PinRequest,
 		}
 		now = last
 	}
-	if f, ok := k.deps.PinState.Pins.followed(key); ok {
+	if f, ok := pn.deps.PinState.Pins.followed(key); ok {
 		wanted = wanted.with(f.platforms)
 	}
-	defer k.deps.Blobs.Lease()()
-	rec, err := k.fetchTag(ctx, ref, now.Root, wanted, req.NoFetch, report)
+	defer pn.deps.Blobs.Lease()()
+	rec, err := pn.fetchTag(ctx, ref, now.Root, wanted, req.NoFetch, report)
 	if err != nil {
 		return rec, err
 	}
-	if err := k.follow(key, wanted); err != nil {
+	if err := pn.follow(key, wanted); err != nil {
 		return rec, err
 	}
-	if rec, err = k.movePin(key, rec); err != nil {
+	if rec, err = pn.movePin(key, rec); err != nil {
 		return rec, err
 	}
-	return rec, k.recordCheck(key, now.Checked, nil)
+	return rec, pn.recordCheck(key, now.Checked, nil)
 }
 
 // fetchTag brings some platforms of what a tag is, from neighbours first.
-func (k *Pinner) fetchTag(ctx context.Context, ref upstream.Ref, root image.Descriptor, wanted platforms, noFetch bool, report func(transfers.Progress)) (pinRecord, error) {
-	rec := pinRecord{Digest: root.Digest, Name: ref.String(), Added: k.deps.Clock.Now().UTC().Truncate(time.Second)}
+func (pn *Pinner) fetchTag(ctx context.Context, ref upstream.Ref, root image.Descriptor, wanted platforms, noFetch bool, report func(transfers.Progress)) (pinRecord, error) {
+	rec := pinRecord{Digest: root.Digest, Name: ref.String(), Added: pn.deps.Clock.Now().UTC().Truncate(time.Second)}
 	if image.IsIndex(root.MediaType) {
 		rec.platforms = wanted
 	}
@@ -103,29 +102,29 @@ func (k *Pinner) fetchTag(ctx context.Context, ref upstream.Ref, root image.Desc
 			break
 		}
 		opts := pull.Options{SkipRules: pull.StoreOnly, Progress: report}
-		if err := k.deps.Pulls.Download(ctx, ref, root.Digest, platform, opts); err != nil {
+		if err := pn.deps.Pulls.Download(ctx, ref, root.Digest, platform, opts); err != nil {
 			return rec, err
 		}
 	}
 	var whole bool
-	if rec.Size, whole = k.measure(ctx, rec); !whole {
+	if rec.Size, whole = pn.measure(ctx, rec); !whole {
 		return rec, fmt.Errorf("%w: %s is incomplete here", errdefs.ErrNotFound, ref)
 	}
 	return rec, nil
 }
 
 // measure tells the size of what is pinned of an image that nobody released, and whether all of that is here.
-func (k *Pinner) measure(ctx context.Context, rec pinRecord) (size int64, whole bool) {
+func (pn *Pinner) measure(ctx context.Context, rec pinRecord) (size int64, whole bool) {
 	whole = true
 	seen := map[digest.Digest]bool{}
 	for _, platform := range rec.platforms.each() {
 		root, err := rec.Digest, error(nil)
 		if platform != "" {
-			root, err = manifestFor(ctx, k.deps.Seeder, rec.Digest, platform)
+			root, err = manifestFor(ctx, pn.deps.Seeder, rec.Digest, platform)
 		}
 		if err == nil {
-			err = k.WalkBlobs(root, func(d digest.Digest, n int64) {
-				if _, err := k.deps.Blobs.Stat(d); err != nil {
+			err = pn.WalkBlobs(root, func(d digest.Digest, n int64) {
+				if _, err := pn.deps.Blobs.Stat(d); err != nil {
 					whole = false
 				}
 				if !seen[d] {
@@ -139,7 +138,7 @@ func (k *Pinner) measure(ctx context.Context, rec pinRecord) (size int64, whole 
 }
 
 // manifestFor finds the manifest of a platform among the documents that are here.
-func manifestFor(ctx context.Context, seeder *images.Seeder, root digest.Digest, platform string) (digest.Digest, error) {
+func manifestFor(ctx context.Context, seeder blobReader, root digest.Digest, platform string) (digest.Digest, error) {
 	read := func(_ context.Context, d image.Descriptor) ([]byte, error) {
 		return seeder.ReadBlob(d.Digest, image.MaxManifest)
 	}
@@ -160,22 +159,22 @@ func manifestFor(ctx context.Context, seeder *images.Seeder, root digest.Digest,
 }
 
 // pollTags asks for followed tags when it is time, until ctx ends.
-func (k *Pinner) pollTags(ctx context.Context) {
-	every := k.deps.PinState.Cfg.FollowEvery
-	for peers.Sleep(ctx, min(every/4, time.Second)) {
-		for _, key := range k.deps.PinState.Pins.tagsDue(k.deps.Clock.Now(), every) {
-			if ctx.Err() != nil || k.deps.Pause.Active() {
+func (pn *Pinner) pollTags(ctx context.Context) {
+	every := pn.deps.PinState.Cfg.FollowEvery
+	for retry.Sleep(ctx, min(every/4, time.Second)) {
+		for _, key := range pn.deps.PinState.Pins.tagsDue(pn.deps.Clock.Now(), every) {
+			if ctx.Err() != nil || pn.deps.Pause.Active() {
 				break
 			}
-			checked, err := k.checkTag(transfers.WithBackground(ctx), key)
+			checked, err := pn.checkTag(transfers.WithBackground(ctx), key)
 			if ctx.Err() != nil {
 				return
 			}
 			if err != nil {
-				k.log.Warn("cannot pin the newest image of a followed tag", "name", key, "err", err)
+				pn.log.Warn("cannot pin the newest image of a followed tag", "name", key, "err", err)
 			}
-			if err := k.recordCheck(key, checked, err); err != nil && !errors.Is(err, errNotFollowed) {
-				k.log.Warn("cannot save that a followed tag was checked", "name", key, "err", err)
+			if err := pn.recordCheck(key, checked, err); err != nil && !errors.Is(err, errNotFollowed) {
+				pn.log.Warn("cannot save that a followed tag was checked", "name", key, "err", err)
 			}
 		}
 	}
@@ -200,37 +199,37 @@ func hasElapsed(began time.Time, pause time.Duration, now time.Time) bool {
 }
 
 // checkTag pins what a tag is now, and tells when the registry said that.
-func (k *Pinner) checkTag(ctx context.Context, key string) (checked time.Time, err error) {
+func (pn *Pinner) checkTag(ctx context.Context, key string) (checked time.Time, err error) {
 	ref, err := upstream.ParseRef(key)
 	if err != nil {
 		return checked, err
 	}
-	now, err := k.deps.Tags.Recent(ctx, ref, k.deps.PinState.Cfg.FollowEvery*9/10)
+	now, err := pn.deps.Tags.Recent(ctx, ref, pn.deps.PinState.Cfg.FollowEvery*9/10)
 	if err != nil {
 		return checked, err
 	}
-	f, followed := k.deps.PinState.Pins.followed(key)
+	f, followed := pn.deps.PinState.Pins.followed(key)
 	if !followed {
 		return now.Checked, nil
 	}
 	if f.Digest == now.Root.Digest {
-		rec, pinned := k.deps.PinState.Pins.pin(f.Digest)
-		if _, whole := k.measure(ctx, rec); whole || !pinned { // one that the user removed stays so
+		rec, pinned := pn.deps.PinState.Pins.pin(f.Digest)
+		if _, whole := pn.measure(ctx, rec); whole || !pinned { // one that the user removed stays so
 			return now.Checked, nil
 		}
 	}
-	defer k.deps.Blobs.Lease()()
-	rec, err := k.fetchTag(ctx, ref, now.Root, f.platforms, false, nil)
+	defer pn.deps.Blobs.Lease()()
+	rec, err := pn.fetchTag(ctx, ref, now.Root, f.platforms, false, nil)
 	if err == nil {
-		_, err = k.movePin(key, rec)
+		_, err = pn.movePin(key, rec)
 	}
 	return now.Checked, err
 }
 
 // recordCheck saves how a check ended. The next one counts from the registry's answer, whoever had it: so all
 // members of a site ask at the same time, and one request serves them.
-func (k *Pinner) recordCheck(key string, checked time.Time, failed error) error {
-	return k.updateFollow(key, func(f *followRecord) {
+func (pn *Pinner) recordCheck(key string, checked time.Time, failed error) error {
+	return pn.updateFollow(key, func(f *followRecord) {
 		f.Asked, f.RetryAfter, f.Failed = checked, 0, ""
 		if !checked.IsZero() {
 			f.Checked = checked
@@ -238,7 +237,7 @@ func (k *Pinner) recordCheck(key string, checked time.Time, failed error) error 
 		if failed == nil {
 			return
 		}
-		f.Asked = k.deps.Clock.Now().UTC()
+		f.Asked = pn.deps.Clock.Now().UTC()
 		f.Failed, _ = explain(failed)
 		if limit, ok := errors.AsType[*upstream.RateError](failed); ok {
 			f.RetryAfter = limit.Until.Sub(f.Asked)

@@ -85,58 +85,58 @@ type Pins struct {
 
 // Pin keeps an image, which is fetched if it is not here. It is durable when Pin
 // returns.
-func (k *Pinner) Pin(ctx context.Context, req PinRequest, report func(transfers.Progress)) (Pin, error) {
+func (pn *Pinner) Pin(ctx context.Context, req PinRequest, report func(transfers.Progress)) (Pin, error) {
 	if req.Follow {
-		return k.pinFollowed(ctx, req, report)
+		return pn.pinFollowed(ctx, req, report)
 	}
 	if req.Load {
 		return Pin{}, fmt.Errorf("%w: only followed images are loaded; to load an image once, fetch it", errdefs.ErrBadRequest)
 	}
-	release := k.deps.Blobs.Lease() // so that it does not go between its coming and its pin
+	release := pn.deps.Blobs.Lease() // so that it does not go between its coming and its pin
 	defer release()
-	rec, err := k.findPin(ctx, req, report)
+	rec, err := pn.findPin(ctx, req, report)
 	if err == nil {
-		rec, err = k.putPin(rec)
+		rec, err = pn.putPin(rec)
 	}
 	if err != nil {
 		return Pin{}, err
 	}
-	k.deps.PinState.Pins.wake()
-	return k.describePin(rec), nil
+	pn.deps.PinState.Pins.wake()
+	return pn.describePin(rec), nil
 }
 
 // findPin finds what is to be pinned, and brings it.
-func (k *Pinner) findPin(ctx context.Context, req PinRequest, report func(transfers.Progress)) (pinRecord, error) {
-	rec := pinRecord{Added: k.deps.Clock.Now().UTC().Truncate(time.Second)}
+func (pn *Pinner) findPin(ctx context.Context, req PinRequest, report func(transfers.Progress)) (pinRecord, error) {
+	rec := pinRecord{Added: pn.deps.Clock.Now().UTC().Truncate(time.Second)}
 	wanted, err := parsePlatforms(req.Platform)
 	if err != nil {
 		return rec, err
 	}
 	rec.platforms = wanted
 	if d, ok := image.MeantDigest(req.Target); ok {
-		return k.pinDigest(ctx, rec, d, req, report)
+		return pn.pinDigest(ctx, rec, d, req, report)
 	}
-	req.Target = k.normalizeName(req.Target)
-	if k.deps.Puller.IsThirdParty(req.Target) {
+	req.Target = pn.normalizeName(req.Target)
+	if pn.deps.Puller.IsThirdParty(req.Target) {
 		if wanted != nil {
 			return rec, errOnlyAuthors
 		}
-		return k.pinThirdParty(ctx, rec, req, report)
+		return pn.pinThirdParty(ctx, rec, req, report)
 	}
-	t, err := k.deps.Catalog.ParseTarget(req.Target)
+	t, err := pn.deps.Catalog.ParseTarget(req.Target)
 	if err != nil {
 		return rec, err
 	}
 	if req.NoFetch {
-		return k.pinLocal(ctx, rec, t)
+		return pn.pinLocal(ctx, rec, t)
 	}
-	return k.pinFetched(ctx, rec, req, report)
+	return pn.pinFetched(ctx, rec, req, report)
 }
 
 // pinFetched fetches what is to be pinned.
-func (k *Pinner) pinFetched(ctx context.Context, rec pinRecord, req PinRequest, report func(transfers.Progress)) (pinRecord, error) {
+func (pn *Pinner) pinFetched(ctx context.Context, rec pinRecord, req PinRequest, report func(transfers.Progress)) (pinRecord, error) {
 	fetch := images.FetchRequest{Target: req.Target, Timeout: req.Timeout, Platform: req.Platform}
-	got, err := k.deps.Pulls.Fetch(ctx, fetch, pull.Options{SkipRules: pull.StoreOnly, Progress: report})
+	got, err := pn.deps.Pulls.Fetch(ctx, fetch, pull.Options{SkipRules: pull.StoreOnly, Progress: report})
 	if err != nil {
 		return rec, err
 	}
@@ -151,12 +151,12 @@ func (k *Pinner) pinFetched(ctx context.Context, rec pinRecord, req PinRequest, 
 }
 
 // pinLocal finds a release that is held.
-func (k *Pinner) pinLocal(ctx context.Context, rec pinRecord, t authorlog.Target) (pinRecord, error) {
-	t, err := k.deps.Catalog.FollowMoves(t)
+func (pn *Pinner) pinLocal(ctx context.Context, rec pinRecord, t authorlog.Target) (pinRecord, error) {
+	t, err := pn.deps.Catalog.FollowMoves(t)
 	if err != nil {
 		return rec, err
 	}
-	records, err := k.deps.Catalog.LocalRecords(ctx, t)
+	records, err := pn.deps.Catalog.LocalRecords(ctx, t)
 	if err != nil {
 		return rec, err
 	}
@@ -165,8 +165,8 @@ func (k *Pinner) pinLocal(ctx context.Context, rec pinRecord, t authorlog.Target
 		if err != nil {
 			return rec, err
 		}
-		k.deps.Seeder.UseLocal(ih)
-		if hold, ok := k.deps.Seeder.Inventory.Get(ih); ok && k.hasPlatforms(ctx, ih, rec.platforms) {
+		pn.deps.Seeder.UseLocal(ih)
+		if hold, ok := pn.deps.Inventory.Get(ih); ok && pn.hasPlatforms(ctx, ih, rec.platforms) {
 			rec.Digest, rec.Infohash, rec.Author, rec.Name, rec.Size = r.Digest, r.Infohash, r.Author, r.Repo+":"+r.Tag, hold.Map.Size
 			return rec, nil
 		}
@@ -176,28 +176,28 @@ func (k *Pinner) pinLocal(ctx context.Context, rec pinRecord, t authorlog.Target
 
 // pinDigest pins what is here under a digest: an image that is held, one that was
 // pushed or pulled from another registry, or else one that somebody released.
-func (k *Pinner) pinDigest(ctx context.Context, rec pinRecord, d digest.Digest, req PinRequest, report func(transfers.Progress)) (pinRecord, error) {
-	places, err := k.deps.Store.ReleasesOfDigest(d)
+func (pn *Pinner) pinDigest(ctx context.Context, rec pinRecord, d digest.Digest, req PinRequest, report func(transfers.Progress)) (pinRecord, error) {
+	places, err := pn.deps.Store.ReleasesOfDigest(d)
 	if err != nil {
 		return rec, err
 	}
 	for _, at := range places {
-		r, err := k.deps.Catalog.RecordAt(ctx, at)
+		r, err := pn.deps.Catalog.RecordAt(ctx, at)
 		if err != nil {
 			return rec, err
 		}
 		target := pinRecord{Infohash: r.Infohash, Author: r.Author, Name: r.Repo + ":" + r.Tag, Size: r.Size}.target()
-		if got, err := k.findPin(ctx, PinRequest{Target: target, NoFetch: req.NoFetch, Timeout: req.Timeout, Platform: req.Platform}, report); err == nil {
+		if got, err := pn.findPin(ctx, PinRequest{Target: target, NoFetch: req.NoFetch, Timeout: req.Timeout, Platform: req.Platform}, report); err == nil {
 			return got, nil
 		}
 	}
 	if rec.platforms != nil {
 		return rec, errOnlyAuthors
 	}
-	if _, err := k.deps.Blobs.Use(d); err != nil {
+	if _, err := pn.deps.Blobs.Use(d); err != nil {
 		return rec, fmt.Errorf("%w: %s is not here, and no known author has released it", errdefs.ErrNotFound, d)
 	}
-	b, err := k.deps.Seeder.ReadBlob(d, image.MaxManifest)
+	b, err := pn.deps.Seeder.ReadBlob(d, image.MaxManifest)
 	if err != nil {
 		return rec, err
 	}
@@ -205,13 +205,13 @@ func (k *Pinner) pinDigest(ctx context.Context, rec pinRecord, d digest.Digest, 
 		return rec, fmt.Errorf("%w: %s is not an image: %w", errdefs.ErrBadRequest, d, err)
 	}
 	rec.Digest = d
-	if k.isUpstreamRoot(d) {
-		return rec, k.measurePin(&rec)
+	if pn.isUpstreamRoot(d) {
+		return rec, pn.measurePin(&rec)
 	}
 	missing := digest.Digest("")
-	err = k.WalkBlobs(d, func(of digest.Digest, size int64) {
+	err = pn.WalkBlobs(d, func(of digest.Digest, size int64) {
 		rec.Size += size
-		if _, err := k.deps.Blobs.Use(of); err != nil {
+		if _, err := pn.deps.Blobs.Use(of); err != nil {
 			missing = of
 		}
 	})
@@ -223,36 +223,36 @@ func (k *Pinner) pinDigest(ctx context.Context, rec pinRecord, d digest.Digest, 
 
 // pinUpstream pins an image of another registry: what clients pulled of it, and pull
 // from now on, as only they know which platforms they want.
-func (k *Pinner) pinUpstream(ctx context.Context, rec pinRecord, req PinRequest) (pinRecord, error) {
+func (pn *Pinner) pinUpstream(ctx context.Context, rec pinRecord, req PinRequest) (pinRecord, error) {
 	ref, err := upstream.ParseRef(req.Target)
 	if err != nil {
 		return rec, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
-	if last, ok := k.deps.Puller.CachedTag(ref); ok && k.deps.Puller.HasBlob(last.Root) && req.NoFetch {
+	if last, ok := pn.deps.Puller.CachedTag(ref); ok && pn.deps.Puller.HasBlob(last.Root) && req.NoFetch {
 		rec.Digest = last.Root.Digest
-		return rec, k.measurePin(&rec)
+		return rec, pn.measurePin(&rec)
 	}
 	if req.NoFetch {
 		return rec, fmt.Errorf("%w: %s was not pulled", errdefs.ErrNotFound, req.Target)
 	}
 	peek := transfers.PullRequest{Target: req.Target, Client: transfers.SelfClient, Peek: true}
-	got, err := k.deps.Pulls.Pull(ctx, peek, pull.Options{SkipRules: pull.StoreOnly})
+	got, err := pn.deps.Pulls.Pull(ctx, peek, pull.Options{SkipRules: pull.StoreOnly})
 	if err != nil {
 		return rec, err
 	}
 	rec.Digest = got.Root.Digest
-	return rec, k.measurePin(&rec)
+	return rec, pn.measurePin(&rec)
 }
 
 // measurePin finds out how large an image is.
-func (k *Pinner) measurePin(rec *pinRecord) error {
-	return k.WalkBlobs(rec.Digest, func(_ digest.Digest, size int64) { rec.Size += size })
+func (pn *Pinner) measurePin(rec *pinRecord) error {
+	return pn.WalkBlobs(rec.Digest, func(_ digest.Digest, size int64) { rec.Size += size })
 }
 
 // isUpstreamRoot reports whether an image was pulled from another registry.
-func (k *Pinner) isUpstreamRoot(d digest.Digest) bool {
+func (pn *Pinner) isUpstreamRoot(d digest.Digest) bool {
 	found := false
-	err := k.deps.Store.Upstream().View(func(tx kv.Txn) error {
+	err := pn.deps.Upstream.View(func(tx kv.Txn) error {
 		for key := range tx.Each(mirror.ImageKey, "") {
 			if strings.HasSuffix(key, "@"+d.String()) {
 				found = true
@@ -266,24 +266,24 @@ func (k *Pinner) isUpstreamRoot(d digest.Digest) bool {
 
 // Unpin takes a pin back, or stops following. The image stays until its room is
 // needed.
-func (k *Pinner) Unpin(_ context.Context, target string) error {
-	match, err := k.pinMatcher(target)
+func (pn *Pinner) Unpin(_ context.Context, target string) error {
+	match, err := pn.pinMatcher(target)
 	if err != nil {
 		return err
 	}
-	key, isFollow := k.isFollowed(target)
+	key, isFollow := pn.isFollowed(target)
 	if isFollow {
-		if err := k.unfollow(key); err != nil {
+		if err := pn.unfollow(key); err != nil {
 			return err
 		}
-		if err := k.dropFollowPins(key, ""); err != nil {
+		if err := pn.dropFollowPins(key, ""); err != nil {
 			return err
 		}
 	}
 	n := 0
-	for _, rec := range k.deps.PinState.Pins.List() {
+	for _, rec := range pn.deps.PinState.Pins.List() {
 		if match(rec) && (!isFollow || rec.Follows == "") {
-			if err := k.dropPin(rec.Digest); err != nil {
+			if err := pn.dropPin(rec.Digest); err != nil {
 				return err
 			}
 			n++
@@ -296,23 +296,23 @@ func (k *Pinner) Unpin(_ context.Context, target string) error {
 }
 
 // pinMatcher tells the pins that a person means: by digest, link or name.
-func (k *Pinner) pinMatcher(target string) (func(pinRecord) bool, error) {
+func (pn *Pinner) pinMatcher(target string) (func(pinRecord) bool, error) {
 	if d, ok := image.MeantDigest(target); ok {
 		return func(p pinRecord) bool { return p.Digest == d }, nil
 	}
-	target = k.normalizeName(target)
-	if k.deps.Puller.IsThirdParty(target) {
+	target = pn.normalizeName(target)
+	if pn.deps.Puller.IsThirdParty(target) {
 		ref, err := upstream.ParseRef(target)
 		if err != nil {
 			return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 		}
-		last, ok := k.deps.Puller.CachedTag(ref)
-		shared, _, _ := k.deps.Catalog.Shares.ParseUpstreamRef(target) // it parses
+		last, ok := pn.deps.Puller.CachedTag(ref)
+		shared, _, _ := pn.deps.Shares.ParseUpstreamRef(target) // it parses
 		return func(p pinRecord) bool {
 			return ok && p.Digest == last.Root.Digest || p.Digest == ref.Digest || p.Author == "" && p.Name == shared.String()
 		}, nil
 	}
-	t, err := k.deps.Catalog.ParseTarget(target)
+	t, err := pn.deps.Catalog.ParseTarget(target)
 	if err != nil {
 		return nil, err
 	}
@@ -328,53 +328,53 @@ func (k *Pinner) pinMatcher(target string) (func(pinRecord) bool, error) {
 }
 
 // Pins lists the pins, the oldest first.
-func (k *Pinner) Pins(ctx context.Context) (Pins, error) {
-	all := Pins{Pins: []Pin{}, Follows: []Followed{}, Loader: k.deps.Loads.probeEngine(ctx)}
-	follows, inDocker := k.deps.PinState.Pins.allFollowed(), map[digest.Digest]*InDocker{}
+func (pn *Pinner) Pins(ctx context.Context) (Pins, error) {
+	all := Pins{Pins: []Pin{}, Follows: []Followed{}, Loader: pn.deps.Loads.probeEngine(ctx)}
+	follows, inDocker := pn.deps.PinState.Pins.allFollowed(), map[digest.Digest]*InDocker{}
 	for _, key := range slices.Sorted(maps.Keys(follows)) {
 		f := follows[key]
-		d := k.deps.Loads.describe(key, f.Digest)
+		d := pn.deps.Loads.describe(key, f.Digest)
 		if d != nil {
 			inDocker[f.Digest] = d
 		}
 		all.Follows = append(all.Follows, Followed{
-			Name: followName(k.deps.Catalog, key), Added: f.Added, Digest: f.Digest.String(), Error: cmp.Or(f.failed, f.Failed), Checked: f.Checked, Docker: d,
+			Name: followName(pn.deps.Catalog, key), Added: f.Added, Digest: f.Digest.String(), Error: cmp.Or(f.failed, f.Failed), Checked: f.Checked, Docker: d,
 		})
 	}
-	for _, rec := range k.deps.PinState.Pins.List() {
-		p := k.describePin(rec)
+	for _, rec := range pn.deps.PinState.Pins.List() {
+		p := pn.describePin(rec)
 		p.Docker = inDocker[rec.Digest]
 		all.Pins = append(all.Pins, p)
 	}
 	return all, nil
 }
 
-func (k *Pinner) describePin(rec pinRecord) Pin {
+func (pn *Pinner) describePin(rec pinRecord) Pin {
 	p := Pin{Digest: rec.Digest.String(), Infohash: rec.Infohash, Size: rec.Size, Added: rec.Added, Platforms: rec.platforms.String()}
 	if rec.Follows != "" {
-		p.Follows = followName(k.deps.Catalog, rec.Follows)
+		p.Follows = followName(pn.deps.Catalog, rec.Follows)
 	}
 	ih, err := metainfo.ParseInfohash(rec.Infohash)
 	if err != nil {
 		p.Ref = rec.Name
-		_, p.Whole = k.measure(context.Background(), rec)
+		_, p.Whole = pn.measure(context.Background(), rec)
 		return p
 	}
 	if repo, tag, ok := strings.Cut(rec.Name, ":"); rec.Author == "" {
 		p.Ref = rec.Name // in another registry
 	} else if ok {
-		p.Ref = k.deps.Catalog.RefOf(rec.Author, repo, tag)
+		p.Ref = pn.deps.Catalog.RefOf(rec.Author, repo, tag)
 	}
-	p.Whole = k.hasPlatforms(context.Background(), ih, rec.platforms)
+	p.Whole = pn.hasPlatforms(context.Background(), ih, rec.platforms)
 	size := rec.Size
 	if rec.platforms != nil {
 		size = 0 // of all of it, which is not known here
 	}
-	p.Magnet = k.deps.Seeder.LinkTo(ih, rec.Author, rec.Name, size).String()
-	c, known := k.deps.PinState.Counts.Get(ih)
+	p.Magnet = pn.deps.Seeder.LinkTo(ih, rec.Author, rec.Name, size).String()
+	c, known := pn.deps.PinState.counts.Get(ih)
 	if known {
 		n := c.others
-		if _, whole := k.deps.Seeder.Inventory.Complete(ih); whole {
+		if _, whole := pn.deps.Inventory.Complete(ih); whole {
 			n++
 		}
 		p.Holders, p.Counted = &n, c.At
@@ -383,10 +383,10 @@ func (k *Pinner) describePin(rec pinRecord) Pin {
 }
 
 // PinStats counts pins, and those with too few holders.
-func (k *Pinner) PinStats() (pinned, scarce int) {
-	for _, rec := range k.deps.PinState.Pins.List() {
+func (pn *Pinner) PinStats() (pinned, scarce int) {
+	for _, rec := range pn.deps.PinState.Pins.List() {
 		pinned++
-		if k.isUnderReplicated(rec) {
+		if pn.isUnderReplicated(rec) {
 			scarce++
 		}
 	}

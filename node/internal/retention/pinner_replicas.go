@@ -8,6 +8,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
+	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
@@ -36,16 +37,16 @@ type replicaState struct {
 	mu          sync.Mutex
 	busy        bool                        // somebody asks, or is given
 	sizes       map[metainfo.Infohash]int64 // bytes
-	lastRequest map[peer.ID]time.Time
+	lastRequest *cache.LRU[peer.ID, time.Time]
 	wg          sync.WaitGroup  // added to under mu, while ctx lasts
 	ctx         context.Context // of Run; nil: not running
 }
 
 // loadReplicas reads back what is kept for others.
-func (k *Pinner) loadReplicas() error {
-	l := &k.deps.PinState.replicas
-	l.sizes, l.lastRequest = map[metainfo.Infohash]int64{}, map[peer.ID]time.Time{}
-	return k.deps.Store.Storage().View(func(tx kv.Txn) error {
+func (pn *Pinner) loadReplicas() error {
+	l := &pn.replicas
+	l.sizes, l.lastRequest = map[metainfo.Infohash]int64{}, cache.New[peer.ID, time.Time](maxReplicaRequesters)
+	return pn.deps.Records.View(func(tx kv.Txn) error {
 		for key := range tx.Each(replicaKey, "") {
 			ih, err := metainfo.ParseInfohash(key)
 			if err != nil {
@@ -58,8 +59,8 @@ func (k *Pinner) loadReplicas() error {
 }
 
 // IsReplica reports whether an image is kept because another node asked for it.
-func (k *Pinner) IsReplica(ih metainfo.Infohash) bool {
-	l := &k.deps.PinState.replicas
+func (pn *Pinner) IsReplica(ih metainfo.Infohash) bool {
+	l := &pn.replicas
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	_, ok := l.sizes[ih]
@@ -67,12 +68,12 @@ func (k *Pinner) IsReplica(ih metainfo.Infohash) bool {
 }
 
 // ReplicaBytes is what the images kept for others take.
-func (k *Pinner) ReplicaBytes() (n int64) {
-	l := &k.deps.PinState.replicas
+func (pn *Pinner) ReplicaBytes() (n int64) {
+	l := &pn.replicas
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for ih, size := range l.sizes {
-		if hold, ok := k.deps.Seeder.Inventory.Complete(ih); ok {
+		if hold, ok := pn.deps.Inventory.Complete(ih); ok {
 			size = hold.Map.Size
 		}
 		n += size
@@ -81,21 +82,21 @@ func (k *Pinner) ReplicaBytes() (n int64) {
 }
 
 // ForgetReplica forgets that an image was kept for others.
-func (k *Pinner) ForgetReplica(ih metainfo.Infohash) {
-	if !k.IsReplica(ih) {
+func (pn *Pinner) ForgetReplica(ih metainfo.Infohash) {
+	if !pn.IsReplica(ih) {
 		return
 	}
-	l := &k.deps.PinState.replicas
+	l := &pn.replicas
 	l.mu.Lock()
 	delete(l.sizes, ih)
 	l.mu.Unlock()
-	if err := kv.MakeRoom(k.deps.Store.Storage(), func(tx kv.Txn) error { return tx.Delete(replicaKey + ih.String()) }); err != nil {
-		k.log.Warn("cannot save that an image is no longer kept for others", "infohash", ih, "err", err)
+	if err := kv.MakeRoom(pn.deps.Records, func(tx kv.Txn) error { return tx.Delete(replicaKey + ih.String()) }); err != nil {
+		pn.log.Warn("cannot save that an image is no longer kept for others", "infohash", ih, "err", err)
 	}
 }
 
 // HandleKeep takes on an image that a peer asks to be kept.
-func (k *Pinner) HandleKeep(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
+func (pn *Pinner) HandleKeep(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
 	var q keepRequest
 	if err := peers.DecodeStrict(req, &q); err != nil {
 		return nil, err
@@ -107,20 +108,20 @@ func (k *Pinner) HandleKeep(ctx context.Context, from peer.ID, req []byte) ([]by
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
-	if _, held := k.deps.Seeder.Inventory.Complete(ih); held {
+	if _, held := pn.deps.Inventory.Complete(ih); held {
 		return peers.Encode(keepResponse{}), nil
 	}
-	if k.deps.Seeder.IsRemoved(ih.String()) {
+	if pn.deps.Seeder.IsRemoved(ih.String()) {
 		return nil, errReplicaRefused
 	}
-	lending, done, err := k.acquireReplicaSlot(from)
+	lending, done, err := pn.acquireReplicaSlot(from)
 	if err != nil {
 		return nil, err
 	}
-	t, err := k.deps.Catalog.ParseTarget(metainfo.Magnet{Infohash: ih, Author: q.Author}.String())
+	t, err := pn.deps.Catalog.ParseTarget(metainfo.Magnet{Infohash: ih, Author: q.Author}.String())
 	var c *images.Candidate
 	if err == nil {
-		c, err = k.resolveReplica(ctx, t)
+		c, err = pn.resolveReplica(ctx, t)
 	}
 	if err != nil {
 		done()
@@ -128,8 +129,8 @@ func (k *Pinner) HandleKeep(ctx context.Context, from peer.ID, req []byte) ([]by
 	}
 	go func() {
 		defer done()
-		if err := k.fetchReplica(lending, ih, t, c.Release.Size); err != nil {
-			k.log.Debug("image is not kept for another", "infohash", ih, "err", err)
+		if err := pn.fetchReplica(lending, ih, t, c.Release.Size); err != nil {
+			pn.log.Debug("image is not kept for another", "infohash", ih, "err", err)
 		}
 	}()
 	return peers.Encode(keepResponse{New: true}), nil
@@ -137,22 +138,20 @@ func (k *Pinner) HandleKeep(ctx context.Context, from peer.ID, req []byte) ([]by
 
 // acquireReplicaSlot reports whether a peer may ask now, and takes the one place there is. What is
 // done for the peer ends with ctx.
-func (k *Pinner) acquireReplicaSlot(from peer.ID) (ctx context.Context, done func(), err error) {
-	l := &k.deps.PinState.replicas
+func (pn *Pinner) acquireReplicaSlot(from peer.ID) (ctx context.Context, done func(), err error) {
+	l := &pn.replicas
 	now := time.Now()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	last, known := l.lastRequest[from]
+	last, known := l.lastRequest.Get(from)
 	switch {
-	case k.deps.PinState.Cfg.Lend <= 0 || l.ctx == nil || l.ctx.Err() != nil || k.deps.Peers.PeerScore(from) < 0:
+	case pn.deps.PinState.Cfg.Lend <= 0 || l.ctx == nil || l.ctx.Err() != nil || pn.deps.Peers.PeerScore(from) < 0:
 		return nil, nil, errReplicaRefused
 	case l.busy || known && now.Sub(last) < replicaRequestInterval:
 		return nil, nil, errTooBusy
 	}
-	if len(l.lastRequest) >= maxReplicaRequesters {
-		clear(l.lastRequest)
-	}
-	l.busy, l.lastRequest[from] = true, now
+	l.busy = true
+	l.lastRequest.Set(from, now)
 	l.wg.Add(1)
 	return l.ctx, func() {
 		l.mu.Lock()
@@ -163,11 +162,11 @@ func (k *Pinner) acquireReplicaSlot(from peer.ID) (ctx context.Context, done fun
 }
 
 // resolveReplica finds the release, and whether there is room for it.
-func (k *Pinner) resolveReplica(ctx context.Context, t authorlog.Target) (*images.Candidate, error) {
+func (pn *Pinner) resolveReplica(ctx context.Context, t authorlog.Target) (*images.Candidate, error) {
 	ctx, cancel := context.WithTimeout(ctx, peers.QueryTimeout/2)
 	defer cancel()
-	c, err := k.deps.Fetcher.Find(ctx, t)
-	if err == nil && c.Release.Size > k.deps.PinState.Cfg.Lend-k.ReplicaBytes() {
+	c, err := pn.deps.Fetcher.Find(ctx, t)
+	if err == nil && c.Release.Size > pn.deps.PinState.Cfg.Lend-pn.ReplicaBytes() {
 		err = errReplicaRefused
 	}
 	return c, err
@@ -175,10 +174,10 @@ func (k *Pinner) resolveReplica(ctx context.Context, t authorlog.Target) (*image
 
 // fetchReplica fetches an image for others. It is noted before, so that what a crash leaves
 // counts as lent.
-func (k *Pinner) fetchReplica(ctx context.Context, ih metainfo.Infohash, t authorlog.Target, size int64) error {
-	l := &k.deps.PinState.replicas
-	if err := k.deps.Store.Storage().Update(func(tx kv.Txn) error {
-		return tx.Set(replicaKey+ih.String(), k.deps.Clock.Now().UTC().AppendFormat(nil, time.RFC3339))
+func (pn *Pinner) fetchReplica(ctx context.Context, ih metainfo.Infohash, t authorlog.Target, size int64) error {
+	l := &pn.replicas
+	if err := pn.deps.Records.Update(func(tx kv.Txn) error {
+		return tx.Set(replicaKey+ih.String(), pn.deps.Clock.Now().UTC().AppendFormat(nil, time.RFC3339))
 	}); err != nil {
 		return err
 	}
@@ -186,16 +185,16 @@ func (k *Pinner) fetchReplica(ctx context.Context, ih metainfo.Infohash, t autho
 	l.sizes[ih] = size
 	l.mu.Unlock()
 	req := images.FetchRequest{Target: t.Text, Timeout: replicaIdleTimeout}
-	_, err := k.deps.Pulls.Fetch(ctx, req, pull.Options{SkipRules: pull.StoreOnly})
+	_, err := pn.deps.Pulls.Fetch(ctx, req, pull.Options{SkipRules: pull.StoreOnly})
 	if err != nil {
-		k.ForgetReplica(ih)
+		pn.ForgetReplica(ih)
 	}
 	return err
 }
 
 // acceptReplicas lets peers ask until ctx ends, and waits for what is under way.
-func (k *Pinner) acceptReplicas(ctx context.Context) {
-	l := &k.deps.PinState.replicas
+func (pn *Pinner) acceptReplicas(ctx context.Context) {
+	l := &pn.replicas
 	l.mu.Lock()
 	l.ctx = ctx
 	l.mu.Unlock()

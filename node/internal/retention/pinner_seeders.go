@@ -26,9 +26,9 @@ const (
 	maxCounted = 32
 	// countTimeout bounds the count of one image.
 	countTimeout = 15 * time.Second
-	// scarceFaster is how much more often than others images are looked after that
+	// scarceSpeedup is how much more often than others images are looked after that
 	// have too few holders.
-	ScarceSpeedup = 5
+	scarceSpeedup = 5
 )
 
 // holderCount is how many others answered that they hold an image.
@@ -39,61 +39,39 @@ type holderCount struct {
 	Peers  []peer.ID
 }
 
-type holderCounts struct {
-	mu  sync.Mutex
-	all map[metainfo.Infohash]holderCount
-}
-
-// Get is the last count of the nodes that hold an image.
-func (c *holderCounts) Get(ih metainfo.Infohash) (holderCount, bool) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	n, ok := c.all[ih]
-	return n, ok
-}
-
-// Of is how many others hold an image, 0 where they were not counted.
-func (c *holderCounts) Of(ih metainfo.Infohash) (others int, counted bool) {
-	n, ok := c.Get(ih)
-	return n.others, ok
-}
-
-// maxCounts bounds the images whose holders are remembered.
+// maxCounts bounds the number of cached holder counts.
 const maxCounts = 100_000
 
-func (c *holderCounts) set(ih metainfo.Infohash, n holderCount) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.all == nil || len(c.all) >= maxCounts {
-		c.all = map[metainfo.Infohash]holderCount{}
-	}
-	c.all[ih] = n
+// otherHolders returns how many other nodes had an image at the last count, and whether there was a count.
+func (s *PinState) otherHolders(ih metainfo.Infohash) (others int, counted bool) {
+	n, ok := s.counts.Get(ih)
+	return n.others, ok
 }
 
 // isUnderReplicated reports whether fewer nodes than there should be hold a pinned image, as far
 // as is known.
-func (k *Pinner) isUnderReplicated(rec pinRecord) bool {
+func (pn *Pinner) isUnderReplicated(rec pinRecord) bool {
 	ih, err := metainfo.ParseInfohash(rec.Infohash)
-	if err != nil || k.deps.PinState.Cfg.KeepSeeders <= 0 || rec.platforms != nil {
+	if err != nil || pn.deps.PinState.Cfg.KeepSeeders <= 0 || rec.platforms != nil {
 		return false
 	}
-	c, known := k.deps.PinState.Counts.Get(ih)
+	c, known := pn.deps.PinState.counts.Get(ih)
 	holders := c.others
-	if _, whole := k.deps.Seeder.Inventory.Complete(ih); whole {
+	if _, whole := pn.deps.Inventory.Complete(ih); whole {
 		holders++
 	}
-	return known && holders < k.deps.PinState.Cfg.KeepSeeders
+	return known && holders < pn.deps.PinState.Cfg.KeepSeeders
 }
 
 // CountHolders asks whom the DHT names as holders of an image, and those connected,
 // whether they have it. Who answers has it as far as it says so: a liar can make an
 // image seem to be held by one more.
-func (k *Pinner) CountHolders(ctx context.Context, ih metainfo.Infohash, root digest.Digest) holderCount {
+func (pn *Pinner) CountHolders(ctx context.Context, ih metainfo.Infohash, root digest.Digest) holderCount {
 	ctx, cancel := context.WithTimeout(ctx, countTimeout)
 	defer cancel()
 	var mu sync.Mutex
 	var found []peer.ID
-	asked := map[peer.ID]bool{k.deps.Net.ID(): true}
+	asked := map[peer.ID]bool{pn.deps.Net.ID(): true}
 	var wg sync.WaitGroup
 	slots := make(chan struct{}, peers.MaxParallelQueries)
 	ask := func(p peer.ID) {
@@ -104,23 +82,23 @@ func (k *Pinner) CountHolders(ctx context.Context, ih metainfo.Infohash, root di
 		wg.Go(func() {
 			slots <- struct{}{}
 			defer func() { <-slots }()
-			if _, err := k.deps.Net.Request(ctx, p, peers.OpLayer, peers.Encode(mirror.LayerRequest{Digest: root})); err == nil {
+			if _, err := pn.deps.Net.Request(ctx, p, peers.OpLayer, peers.Encode(mirror.LayerRequest{Digest: root})); err == nil {
 				mu.Lock()
 				found = append(found, p)
 				mu.Unlock()
 			}
 		})
 	}
-	connected := k.deps.Net.Connected()
+	connected := pn.deps.Net.Connected()
 	for _, p := range connected[:min(len(connected), maxCounted)] {
 		ask(p)
 	}
-	for info := range k.deps.Net.FindProviders(ctx, peers.InfohashKey(ih), maxCounted) {
+	for info := range pn.deps.Net.FindProviders(ctx, peers.InfohashKey(ih), maxCounted) {
 		ask(info.ID)
 	}
 	wg.Wait()
-	n := holderCount{others: len(found), At: k.deps.Clock.Now().UTC(), Peers: found}
-	mine := holderOrderKey(ih, k.deps.Net.ID())
+	n := holderCount{others: len(found), At: pn.deps.Clock.Now().UTC(), Peers: found}
+	mine := holderOrderKey(ih, pn.deps.Net.ID())
 	for _, p := range found {
 		theirs := holderOrderKey(ih, p)
 		if bytes.Compare(theirs[:], mine[:]) < 0 {
@@ -129,7 +107,7 @@ func (k *Pinner) CountHolders(ctx context.Context, ih metainfo.Infohash, root di
 	}
 	kept := n
 	kept.Peers = nil
-	k.deps.PinState.Counts.set(ih, kept)
+	pn.deps.PinState.counts.Set(ih, kept)
 	return n
 }
 
@@ -140,51 +118,51 @@ func holderOrderKey(ih metainfo.Infohash, p peer.ID) [sha256.Size]byte {
 }
 
 // MaintainPin looks after one image, and reports whether it has to be soon again.
-func (k *Pinner) MaintainPin(ctx context.Context, rec pinRecord, tries map[metainfo.Infohash]int) (soon bool) {
+func (pn *Pinner) MaintainPin(ctx context.Context, rec pinRecord, tries map[metainfo.Infohash]int) (soon bool) {
 	ih, err := metainfo.ParseInfohash(rec.Infohash)
-	if err != nil || !k.deps.PinState.IsPinned(rec.Digest) {
+	if err != nil || !pn.deps.PinState.IsPinned(rec.Digest) {
 		return false // of another registry, where nobody can be asked for it; or unpinned meanwhile
 	}
-	if err := k.fetchMissing(ctx, ih, rec); err != nil {
-		k.log.Warn("a pinned image is incomplete here", "infohash", ih, "err", err)
+	if err := pn.fetchMissing(ctx, ih, rec); err != nil {
+		pn.log.Warn("a pinned image is incomplete here", "infohash", ih, "err", err)
 		soon = true
 	}
-	want := k.deps.PinState.Cfg.KeepSeeders
-	n := k.CountHolders(ctx, ih, rec.Digest)
-	hold, whole := k.deps.Seeder.Inventory.Complete(ih)
+	want := pn.deps.PinState.Cfg.KeepSeeders
+	n := pn.CountHolders(ctx, ih, rec.Digest)
+	hold, whole := pn.deps.Inventory.Complete(ih)
 	if want <= 0 || !whole {
 		return soon
 	}
 	if n.others+1 >= want {
 		delete(tries, ih)
-		k.deps.Swarm.Keep(ih, false)
+		pn.deps.Swarm.Keep(ih, false)
 		return soon
 	}
 	if tries[ih]++; tries[ih] == 1 {
-		k.log.Info("too few nodes hold a pinned image", "infohash", ih, "holders", n.others+1, "wanted", want)
+		pn.log.Info("too few nodes hold a pinned image", "infohash", ih, "holders", n.others+1, "wanted", want)
 	}
-	k.deps.Swarm.Keep(ih, true)
-	k.deps.Seeder.Announce(ctx, ih, hold.Map, k.deps.Seeder.OwnRelease(ctx, ih))
+	pn.deps.Swarm.Keep(ih, true)
+	pn.deps.Seeder.Announce(ctx, ih, hold.Map, pn.deps.Seeder.OwnRelease(ctx, ih))
 	if tries[ih] > n.rank { // those before this one had their turn
-		k.requestReplicas(ctx, ih, rec, want-n.others-1)
+		pn.requestReplicas(ctx, ih, rec, want-n.others-1)
 	}
 	return true
 }
 
 // fetchMissing fetches what is missing of a pinned image.
-func (k *Pinner) fetchMissing(ctx context.Context, ih metainfo.Infohash, rec pinRecord) error {
-	if hold, held := k.deps.Seeder.Inventory.Complete(ih); held && images.IsIntact(ctx, k.deps.Seeder, ih, hold) {
+func (pn *Pinner) fetchMissing(ctx context.Context, ih metainfo.Infohash, rec pinRecord) error {
+	if hold, held := pn.deps.Inventory.Complete(ih); held && pn.deps.Seeder.IsIntact(ctx, ih, hold) {
 		return nil
 	}
-	if !k.deps.PinState.IsPinned(rec.Digest) {
+	if !pn.deps.PinState.IsPinned(rec.Digest) {
 		return nil // it is missing because the user has just removed it
 	}
 	for _, platform := range rec.platforms.each() {
-		if platform != "" && k.deps.Seeder.HasPlatform(ctx, ih, platform) && k.deps.Seeder.IsSubsetIntact(ctx, ih) {
+		if platform != "" && pn.deps.Seeder.HasPlatform(ctx, ih, platform) && pn.deps.Seeder.IsSubsetIntact(ctx, ih) {
 			continue
 		}
 		req := images.FetchRequest{Target: rec.target(), Platform: platform}
-		if _, err := k.deps.Pulls.Fetch(ctx, req, pull.Options{SkipRules: pull.StoreOnly}); err != nil {
+		if _, err := pn.deps.Pulls.Fetch(ctx, req, pull.Options{SkipRules: pull.StoreOnly}); err != nil {
 			return err
 		}
 	}
@@ -193,25 +171,25 @@ func (k *Pinner) fetchMissing(ctx context.Context, ih metainfo.Infohash, rec pin
 
 // requestReplicas asks connected nodes, the best first, to hold an image too, until so many
 // said that they will.
-func (k *Pinner) requestReplicas(ctx context.Context, ih metainfo.Infohash, rec pinRecord, need int) {
+func (pn *Pinner) requestReplicas(ctx context.Context, ih metainfo.Infohash, rec pinRecord, need int) {
 	req := peers.Encode(keepRequest{Infohash: ih.String(), Author: string(rec.Author)})
-	for _, s := range k.deps.Reputation.Rank(reputation.Peer, peers.PeerStrings(k.deps.Net.Connected())) {
+	for _, s := range pn.deps.Reputation.Rank(reputation.Peer, peers.PeerStrings(pn.deps.Net.Connected())) {
 		p, err := peer.Decode(s)
 		if err != nil || need <= 0 || ctx.Err() != nil {
 			continue
 		}
 		ask, cancel := context.WithTimeout(ctx, peers.QueryTimeout)
-		b, err := k.deps.Net.Request(ask, p, peers.OpKeep, req)
+		b, err := pn.deps.Net.Request(ask, p, peers.OpKeep, req)
 		cancel()
 		if err != nil {
-			k.log.Debug("peer does not keep an image", "peer", p, "infohash", ih, "err", err)
+			pn.log.Debug("peer does not keep an image", "peer", p, "infohash", ih, "err", err)
 			continue
 		}
 		if new, err := decodeKeepResponse(b); err != nil {
-			k.deps.Peers.Penalize(p, reputation.BrokenPromise)
+			pn.deps.Peers.Penalize(p, reputation.BrokenPromise)
 		} else if new {
 			need--
-			k.log.Debug("peer keeps an image", "peer", p, "infohash", ih)
+			pn.log.Debug("peer keeps an image", "peer", p, "infohash", ih)
 		}
 	}
 }

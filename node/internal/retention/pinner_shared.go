@@ -14,10 +14,10 @@ import (
 
 // normalizeName writes what somebody typed for an image as names are written: postgres:17 is
 // docker.io/library/postgres:17 where people share that.
-func (k *Pinner) normalizeName(target string) string {
-	name := k.deps.Catalog.Normalize(target)
-	if !k.deps.Puller.IsThirdParty(name) {
-		if ref, sharers := k.sharedAs(target); len(sharers) > 0 {
+func (pn *Pinner) normalizeName(target string) string {
+	name := pn.deps.Catalog.Normalize(target)
+	if !pn.deps.Puller.IsThirdParty(name) {
+		if ref, sharers := pn.sharedAs(target); len(sharers) > 0 {
 			return ref.String()
 		}
 	}
@@ -26,25 +26,25 @@ func (k *Pinner) normalizeName(target string) string {
 
 // sharedAs reads a name as that of an image of another registry which people share; none do, where
 // there are no sharers.
-func (k *Pinner) sharedAs(name string) (ref upstream.Ref, sharers []authorlog.Sharer) {
-	ref, ok, err := k.deps.Catalog.Shares.ParseUpstreamRef(name)
+func (pn *Pinner) sharedAs(name string) (ref upstream.Ref, sharers []authorlog.Sharer) {
+	ref, ok, err := pn.deps.Shares.ParseUpstreamRef(name)
 	if err != nil || !ok {
 		return ref, nil
 	}
-	sharers, _, err = k.deps.Catalog.Shares.Of(cmp.Or(string(ref.Digest), ref.String()))
+	sharers, _, err = pn.deps.Shares.Of(cmp.Or(string(ref.Digest), ref.String()))
 	if err != nil {
-		k.log.Debug("who shares an image is not known", "ref", ref, "err", err)
+		pn.log.Debug("who shares an image is not known", "ref", ref, "err", err)
 	}
 	return ref, sharers
 }
 
 // pinThirdParty pins an image of another registry: as people share it where that is the same, or the
 // registry does not tell what it is.
-func (k *Pinner) pinThirdParty(ctx context.Context, rec pinRecord, req PinRequest, report func(transfers.Progress)) (pinRecord, error) {
-	got, err := k.pinUpstream(ctx, rec, req)
+func (pn *Pinner) pinThirdParty(ctx context.Context, rec pinRecord, req PinRequest, report func(transfers.Progress)) (pinRecord, error) {
+	got, err := pn.pinUpstream(ctx, rec, req)
 	if err == nil {
-		ref, sharers := k.sharedAs(req.Target)
-		if here, ok := k.findLocalShared(rec, ref, sharers); ok && here.Digest == got.Digest {
+		ref, sharers := pn.sharedAs(req.Target)
+		if here, ok := pn.findLocalShared(rec, ref, sharers); ok && here.Digest == got.Digest {
 			return here, nil
 		}
 		return got, nil
@@ -52,7 +52,7 @@ func (k *Pinner) pinThirdParty(ctx context.Context, rec pinRecord, req PinReques
 	if ctx.Err() != nil {
 		return got, err
 	}
-	if shared, ok, serr := k.pinShared(ctx, rec, req, report); ok {
+	if shared, ok, serr := pn.pinShared(ctx, rec, req, report); ok {
 		return shared, serr
 	}
 	return got, err
@@ -60,21 +60,21 @@ func (k *Pinner) pinThirdParty(ctx context.Context, rec pinRecord, req PinReques
 
 // pinShared pins an image of another registry as people share it: what is here or else, unless
 // only that is wanted, what a fetch by its name brings.
-func (k *Pinner) pinShared(ctx context.Context, rec pinRecord, req PinRequest, report func(transfers.Progress)) (_ pinRecord, ok bool, err error) {
-	ref, sharers := k.sharedAs(req.Target)
+func (pn *Pinner) pinShared(ctx context.Context, rec pinRecord, req PinRequest, report func(transfers.Progress)) (_ pinRecord, ok bool, err error) {
+	ref, sharers := pn.sharedAs(req.Target)
 	if len(sharers) == 0 {
 		return rec, false, nil
 	}
-	if here, ok := k.findLocalShared(rec, ref, sharers); ok || req.NoFetch {
+	if here, ok := pn.findLocalShared(rec, ref, sharers); ok || req.NoFetch {
 		return here, ok, nil
 	}
-	rec, err = k.pinFetched(ctx, rec, PinRequest{Target: ref.String(), Timeout: req.Timeout}, report)
+	rec, err = pn.pinFetched(ctx, rec, PinRequest{Target: ref.String(), Timeout: req.Timeout}, report)
 	return rec, true, err
 }
 
 // findLocalShared finds what is here of an image that people share. Whom this user trusts comes first,
 // and is heard alone. It is none where they say different things.
-func (k *Pinner) findLocalShared(rec pinRecord, ref upstream.Ref, sharers []authorlog.Sharer) (here pinRecord, ok bool) {
+func (pn *Pinner) findLocalShared(rec pinRecord, ref upstream.Ref, sharers []authorlog.Sharer) (here pinRecord, ok bool) {
 	var root digest.Digest
 	for _, s := range sharers {
 		if s.Trusted != sharers[0].Trusted {
@@ -84,7 +84,7 @@ func (k *Pinner) findLocalShared(rec pinRecord, ref upstream.Ref, sharers []auth
 		if err != nil || s.Registry+"/"+s.Repo != ref.Name() {
 			continue
 		}
-		hold, held := k.deps.Seeder.Inventory.Use(ih, k.deps.Clock.Now())
+		hold, held := pn.deps.Inventory.Use(ih, pn.deps.Clock.Now())
 		if !held && !s.Trusted {
 			continue // a stranger's word on what is not here
 		}

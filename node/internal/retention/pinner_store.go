@@ -10,6 +10,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
@@ -100,6 +101,13 @@ func (p *pinList) wake() {
 	}
 }
 
+// PinState is the state that the services share: the configuration, the pins and the holder counts.
+type PinState struct {
+	Cfg    StorageConfig
+	Pins   pinList
+	counts *cache.LRU[metainfo.Infohash, holderCount]
+}
+
 // IsPinned reports whether the image with this root digest is pinned.
 func (s *PinState) IsPinned(root digest.Digest) bool {
 	_, ok := s.Pins.pin(root)
@@ -108,8 +116,9 @@ func (s *PinState) IsPinned(root digest.Digest) bool {
 
 // OpenPinState loads the pins and followed names from records.
 func OpenPinState(cfg StorageConfig, records kv.Bucket) (*PinState, error) {
-	state := newPinState(cfg)
+	state := &PinState{Cfg: cfg.withDefaults(), counts: cache.New[metainfo.Infohash, holderCount](maxCounts)}
 	p := &state.Pins
+	p.Changed = make(chan struct{}, 1)
 	p.byRoot, p.follows = map[digest.Digest]pinRecord{}, map[string]followRecord{}
 	err := records.View(func(tx kv.Txn) error {
 		for key, b := range tx.Each(pinKey, "") {
@@ -139,8 +148,8 @@ func OpenPinState(cfg StorageConfig, records kv.Bucket) (*PinState, error) {
 }
 
 // putPin keeps a pin, together with what was pinned of the image before.
-func (k *Pinner) putPin(rec pinRecord) (pinRecord, error) {
-	p := &k.deps.PinState.Pins
+func (pn *Pinner) putPin(rec pinRecord) (pinRecord, error) {
+	p := &pn.deps.PinState.Pins
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if old, known := p.byRoot[rec.Digest]; known {
@@ -155,7 +164,7 @@ func (k *Pinner) putPin(rec pinRecord) (pinRecord, error) {
 	} else if len(p.byRoot) >= maxPins {
 		return rec, fmt.Errorf("%w: at most %d images can be pinned", errdefs.ErrBadRequest, maxPins)
 	}
-	err := k.deps.Store.Storage().Update(func(tx kv.Txn) error {
+	err := pn.deps.Records.Update(func(tx kv.Txn) error {
 		key := pinKey + rec.Digest.String()
 		return errors.Join(tx.Set(key, peers.Encode(rec)), rec.platforms.write(tx, key))
 	})
@@ -166,12 +175,12 @@ func (k *Pinner) putPin(rec pinRecord) (pinRecord, error) {
 	return rec, nil
 }
 
-func (k *Pinner) dropPin(root digest.Digest) error {
-	p := &k.deps.PinState.Pins
+func (pn *Pinner) dropPin(root digest.Digest) error {
+	p := &pn.deps.PinState.Pins
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	rec := p.byRoot[root]
-	err := kv.MakeRoom(k.deps.Store.Storage(), func(tx kv.Txn) error {
+	err := kv.MakeRoom(pn.deps.Records, func(tx kv.Txn) error {
 		key := pinKey + root.String()
 		return errors.Join(tx.Delete(key), platforms(nil).write(tx, key))
 	})
@@ -179,8 +188,8 @@ func (k *Pinner) dropPin(root digest.Digest) error {
 		return fmt.Errorf("removing the pin: %w", errdefs.SpaceError(err))
 	}
 	delete(p.byRoot, root)
-	if ih, err := metainfo.ParseInfohash(rec.Infohash); err == nil && k.deps.Swarm != nil {
-		k.deps.Swarm.Keep(ih, false)
+	if ih, err := metainfo.ParseInfohash(rec.Infohash); err == nil && pn.deps.Swarm != nil {
+		pn.deps.Swarm.Keep(ih, false)
 	}
 	return nil
 }

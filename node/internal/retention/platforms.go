@@ -83,9 +83,9 @@ func readPlatforms(tx kv.Txn, of string) (all platforms) {
 }
 
 // hasPlatforms reports whether an image is here for some platforms, or whole where none are named.
-func (k *Pinner) hasPlatforms(ctx context.Context, ih metainfo.Infohash, wanted platforms) bool {
-	if _, whole := k.deps.Seeder.Inventory.Complete(ih); whole || wanted == nil {
+func (pn *Pinner) hasPlatforms(ctx context.Context, ih metainfo.Infohash, wanted platforms) bool {
+	if _, whole := pn.deps.Inventory.Complete(ih); whole || wanted == nil {
 		return whole
 	}
-	return !slices.ContainsFunc(wanted, func(p string) bool { return !k.deps.Seeder.HasPlatform(ctx, ih, p) })
+	return !slices.ContainsFunc(wanted, func(p string) bool { return !pn.deps.Seeder.HasPlatform(ctx, ih, p) })
 }

@@ -28,8 +28,17 @@ const (
 // PreheaterDeps are the dependencies of [Preheater].
 type PreheaterDeps struct {
 	Net   peers.Network // nil offline
-	Site  *mirror.Site
-	Pulls *pull.Service
+	Site  site
+	Pulls pullService
+}
+
+// site is the part of [mirror.Site] that a Preheater uses.
+type site interface {
+	HasSecret() bool
+	AcceptsPreheats() bool
+	IsMember(peer.ID) bool
+	SiteMembers(context.Context) ([]mirror.MemberStatus, error)
+	QueryMember(ctx context.Context, p peer.ID, op string, req []byte) ([]byte, error)
 }
 
 // Preheater has members of the site fetch images before anybody pulls them, and this node for them.
@@ -145,53 +154,53 @@ func failedPreheat(err error) preheatResponse {
 }
 
 // fetch fetches an image when it is its turn, as far as the user's rules and the quota allow it.
-func (h *Preheater) fetch(ctx context.Context, q preheatQuery, of *preheatTask) error {
+func (h *Preheater) fetch(ctx context.Context, q preheatQuery, pt *preheatTask) error {
 	select {
 	case h.slots <- struct{}{}:
 		defer func() { <-h.slots }()
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
-	of.update(func() { of.running = true })
+	pt.update(func() { pt.running = true })
 	req := images.FetchRequest{Target: q.Image, Platform: q.Platform, Load: q.Load}
-	got, err := h.deps.Pulls.Fetch(transfers.WithBackground(ctx), req, pull.Options{Progress: of.progress})
-	of.update(func() { of.result, of.took = got, time.Since(of.began) })
+	got, err := h.deps.Pulls.Fetch(transfers.WithBackground(ctx), req, pull.Options{Progress: pt.progress})
+	pt.update(func() { pt.result, pt.took = got, time.Since(pt.began) })
 	return err
 }
 
-func (of *preheatTask) update(f func()) {
-	of.mu.Lock()
-	defer of.mu.Unlock()
+func (pt *preheatTask) update(f func()) {
+	pt.mu.Lock()
+	defer pt.mu.Unlock()
 	f()
 }
 
-func (of *preheatTask) progress(p transfers.Progress) {
-	of.mu.Lock()
-	defer of.mu.Unlock()
+func (pt *preheatTask) progress(p transfers.Progress) {
+	pt.mu.Lock()
+	defer pt.mu.Unlock()
 	if p.Found != nil {
-		of.total = p.Found.Size
+		pt.total = p.Found.Size
 	}
 	switch p.Step {
 	case "fetch":
-		of.sum.Add(p)
-		of.done = max(of.done, min(of.sum.Done, of.total))
+		pt.sum.Add(p)
+		pt.done = max(pt.done, min(pt.sum.Done, pt.total))
 	case "import":
-		of.done, of.total = max(of.done, p.Done), max(of.total, p.Total)
+		pt.done, pt.total = max(pt.done, p.Done), max(pt.total, p.Total)
 	}
 }
 
-func (of *preheatTask) response(t *transfers.Task[*preheatTask]) preheatResponse {
-	of.mu.Lock()
-	defer of.mu.Unlock()
+func (pt *preheatTask) response(t *transfers.Task[*preheatTask]) preheatResponse {
+	pt.mu.Lock()
+	defer pt.mu.Unlock()
 	switch {
-	case !t.IsDone() && !of.running:
+	case !t.IsDone() && !pt.running:
 		return preheatResponse{State: Waiting}
 	case !t.IsDone():
-		return preheatResponse{State: Running, Done: of.done, Total: of.total}
+		return preheatResponse{State: Running, Done: pt.done, Total: pt.total}
 	case transfers.IsStopping(t.Err):
 		return preheatResponse{State: Waiting} // until it is back
 	case t.Err != nil:
 		return failedPreheat(t.Err)
 	}
-	return preheatResponse{State: Done, Done: of.result.Size, Total: of.result.Size, Digest: of.result.Digest, Took: of.took.Seconds()}
+	return preheatResponse{State: Done, Done: pt.result.Size, Total: pt.result.Size, Digest: pt.result.Digest, Took: pt.took.Seconds()}
 }

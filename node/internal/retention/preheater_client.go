@@ -12,6 +12,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/peers"
@@ -150,7 +151,7 @@ func (h *Preheater) preheatMember(ctx context.Context, p *Preheated, q preheatQu
 				return
 			}
 		}
-		peers.Sleep(ctx, preheatPollInterval)
+		retry.Sleep(ctx, preheatPollInterval)
 	}
 }
 

@@ -10,7 +10,6 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/store"
@@ -36,23 +35,23 @@ type Removed struct {
 
 // Remove has an image go from this disk, and ends that it is given to others. Files that something
 // else needs stay. After a crash in the middle, the same request or a collection does the rest.
-func (collector *Collector) Remove(ctx context.Context, req RemoveRequest) (Removed, error) {
+func (gc *Collector) Remove(ctx context.Context, req RemoveRequest) (Removed, error) {
 	if req.Image == "" {
 		return Removed{}, fmt.Errorf("%w: no image is named", errdefs.ErrBadRequest)
 	}
-	done, err := collector.disk.lock(ctx)
+	done, err := gc.disk.lock(ctx)
 	if err != nil {
 		return Removed{}, err
 	}
 	defer done()
-	c, err := collector.selectImage(ctx, req.Image)
+	c, err := gc.selectImage(ctx, req.Image)
 	if err == nil && c.isEmpty() {
-		err = collector.notFoundError(ctx, req.Image)
+		err = gc.notFoundError(ctx, req.Image)
 	}
 	if err != nil {
 		return Removed{}, err
 	}
-	r, err := collector.newRemoval(ctx, c)
+	r, err := gc.newRemoval(ctx, c)
 	if err != nil {
 		return Removed{}, err
 	}
@@ -60,14 +59,14 @@ func (collector *Collector) Remove(ctx context.Context, req RemoveRequest) (Remo
 		return Removed{}, fmt.Errorf("%w: %s", errdefs.ErrKept, why)
 	}
 	out, err := r.run(context.WithoutCancel(ctx)) // half of it helps nobody
-	collector.disk.listed.invalidate()
-	collector.log.Info("image removed", "digest", r.digest, "freed", out.Freed, "err", err)
+	gc.disk.listed.invalidate()
+	gc.log.Info("image removed", "digest", r.digest, "freed", out.Freed, "err", err)
 	return out, errdefs.SpaceError(err)
 }
 
 // run does it. What is the user's goes first, so that nothing brings the image back meanwhile.
 func (r *removal) run(ctx context.Context) (out Removed, err error) {
-	before := r.deps.Blobs.Cutoff(time.Now())
+	before := r.gc.deps.Blobs.Cutoff(time.Now())
 	had, err := r.buildLiveSet(ctx)
 	if err != nil {
 		return out, err
@@ -97,12 +96,12 @@ func (r *removal) run(ctx context.Context) (out Removed, err error) {
 func (r *removal) buildLiveSet(ctx context.Context) (*liveSet, error) {
 	s := newLiveSet()
 	s.brief = true
-	return s, r.markLive(ctx, s, Sweep{DryRun: true}, func(CollectedItem) {})
+	return s, r.gc.markLive(ctx, s, Sweep{DryRun: true}, func(CollectedItem) {})
 }
 
 func (r *removal) unshare(ctx context.Context) error {
 	for _, name := range compacted(r.shared) {
-		if err := r.deps.Sharer.Unshare(ctx, name); err != nil && !errors.Is(err, errdefs.ErrNotFound) {
+		if err := r.gc.deps.Sharer.Unshare(ctx, name); err != nil && !errors.Is(err, errdefs.ErrNotFound) {
 			return err
 		}
 	}
@@ -112,7 +111,7 @@ func (r *removal) unshare(ctx context.Context) error {
 // recordRemoved comes before unpin: what follows a repository, and misses its pin, must find the reason.
 func (r *removal) recordRemoved(context.Context) error {
 	for _, rec := range r.removed {
-		if err := r.deps.Seeder.MarkRemoved(rec.Infohash); err != nil {
+		if err := r.gc.deps.Seeder.MarkRemoved(rec.Infohash); err != nil {
 			return err
 		}
 	}
@@ -123,7 +122,7 @@ func (r *removal) recordRemoved(context.Context) error {
 func (r *removal) unpin(context.Context) error {
 	r.findPins()
 	for _, root := range r.pinned {
-		if err := r.deps.Pinner.dropPin(root); err != nil {
+		if err := r.gc.deps.Pinner.dropPin(root); err != nil {
 			return err
 		}
 	}
@@ -135,21 +134,21 @@ func (r *removal) stopSeeding(ctx context.Context) error {
 	for _, rec := range r.removed {
 		ih, err := metainfo.ParseInfohash(rec.Infohash)
 		if err == nil {
-			err = images.Unregister(ctx, r.deps.Seeder, ih)
+			err = r.gc.deps.Seeder.Unregister(ctx, ih)
 		}
 		if err == nil {
-			err = r.deps.Store.DeleteHeld(rec.Infohash) // of one that is not here whole, too
+			err = r.gc.deps.Store.DeleteHeld(rec.Infohash) // of one that is not here whole, too
 		}
 		if err != nil {
 			return err
 		}
-		r.deps.Pinner.ForgetReplica(ih)
-		r.deps.Donor.Forget(ih)
+		r.gc.deps.Pinner.ForgetReplica(ih)
+		r.gc.deps.Donor.Forget(ih)
 	}
 	for _, root := range r.removedRoots() {
-		r.deps.Seeder.DeleteAccessTime(root)
+		r.gc.deps.Seeder.DeleteAccessTime(root)
 	}
-	return r.deps.Seeder.RemoveNames(r.seederNames...)
+	return r.gc.deps.Seeder.RemoveNames(r.seederNames...)
 }
 
 // untag forgets tags of other registries, so that the next pull asks these, and the images that have
@@ -158,7 +157,7 @@ func (r *removal) untag(context.Context) error {
 	if len(r.pulled) == 0 {
 		return nil
 	}
-	err := kv.MakeRoom(r.deps.Store.Upstream(), func(tx kv.Txn) error {
+	err := kv.MakeRoom(r.gc.deps.Upstream, func(tx kv.Txn) error {
 		var errs []error
 		for _, p := range slices.Concat(r.pulled, r.children) {
 			for _, tag := range p.tags {
@@ -173,26 +172,25 @@ func (r *removal) untag(context.Context) error {
 	if err != nil {
 		return fmt.Errorf("forgetting an image of another registry: %w", err)
 	}
-	r.deps.Grants.Invalidate()
+	r.gc.deps.Grants.Invalidate()
 	return nil
 }
 
 // free removes the files that were needed before and are not any more. What somebody relies on since
 // then goes later.
 func (r *removal) free(before time.Time, had, has map[digest.Digest]bool) (freed, later int64, err error) {
-	err = r.deps.Blobs.Collect(before, false, func(d digest.Digest) bool {
+	err = r.gc.deps.Blobs.Collect(before, false, func(d digest.Digest) bool {
 		if !had[d] || has[d] {
 			return true
 		}
-		size, _ := r.deps.Blobs.Stat(d) // of one that is gone, 0
+		size, _ := r.gc.deps.Blobs.Stat(d) // of one that is gone, 0
 		later += size
 		return false
 	}, func(_ digest.Digest, size int64) {
 		freed += size
 		later -= size
 	})
-	c := &collection{collector: r.Collector, began: time.Now()}
-	return freed, later, errors.Join(err, c.pruneTorrents(has))
+	return freed, later, errors.Join(err, r.gc.pruneTorrents(has, time.Now()))
 }
 
 // describe tells what went, and what did not.
@@ -212,14 +210,14 @@ func (r *removal) describe(has *liveSet) Removed {
 }
 
 // namesOf are the names of an image that is held, as images has them.
-func (collector *Collector) namesOf(ctx context.Context, rec store.Held) (names []string) {
-	for _, rel := range collector.releasesOf(ctx, rec.Infohash) {
-		names = append(names, collector.deps.Catalog.RefOf(rel.Author, rel.Repo, rel.Tag))
+func (gc *Collector) namesOf(ctx context.Context, rec store.Held) (names []string) {
+	for _, rel := range gc.releasesOf(ctx, rec.Infohash) {
+		names = append(names, gc.deps.Catalog.RefOf(rel.Author, rel.Repo, rel.Tag))
 	}
 	if len(names) > 0 {
 		return names
 	}
-	sharers, _, _ := collector.deps.Catalog.Shares.Of(rec.Infohash) // without them its digest is its name
+	sharers, _, _ := gc.deps.Shares.Of(rec.Infohash) // without them its digest is its name
 	for _, s := range sharers {
 		names = append(names, s.Name())
 	}

@@ -15,7 +15,7 @@ import (
 
 // removal is an image that goes, or loses a name, and what it is to the user.
 type removal struct {
-	*Collector
+	gc *Collector
 	selection
 	digest      digest.Digest
 	removed     []store.Held  // of those chosen, that have no other name
@@ -28,8 +28,8 @@ type removal struct {
 	pinned                      []digest.Digest
 }
 
-func (collector *Collector) newRemoval(ctx context.Context, c selection) (*removal, error) {
-	r := &removal{Collector: collector, selection: c, digest: c.root()}
+func (gc *Collector) newRemoval(ctx context.Context, c selection) (*removal, error) {
+	r := &removal{gc: gc, selection: c, digest: c.root()}
 	for _, rec := range c.local {
 		if err := r.inspect(ctx, rec); err != nil {
 			return nil, err
@@ -42,7 +42,7 @@ func (collector *Collector) newRemoval(ctx context.Context, c selection) (*remov
 		return nil, err
 	}
 	for _, root := range r.removedRoots() {
-		if collector.deps.Transfers.PullList.IsPulling(root) {
+		if gc.deps.Clients.IsPulling(root) {
 			return nil, fmt.Errorf("%w: a client is pulling it", errdefs.ErrInUse)
 		}
 	}
@@ -52,11 +52,11 @@ func (collector *Collector) newRemoval(ctx context.Context, c selection) (*remov
 
 // inspect finds out whether an image that is held goes, and what of it is the user's.
 func (r *removal) inspect(ctx context.Context, rec store.Held) error {
-	noted, err := r.deps.Seeder.NamesOf(rec.Infohash)
+	noted, err := r.gc.deps.Seeder.NamesOf(rec.Infohash)
 	if err != nil {
 		return err
 	}
-	shared, err := r.deps.Sharer.SharedAs(rec.Infohash)
+	shared, err := r.gc.deps.Sharer.SharedAs(rec.Infohash)
 	if err != nil {
 		return err
 	}
@@ -66,10 +66,10 @@ func (r *removal) inspect(ctx context.Context, rec store.Held) error {
 		}
 	}
 	r.removed, r.seederNames, r.shared = append(r.removed, rec), append(r.seederNames, noted...), append(r.shared, shared...)
-	r.names = append(r.names, r.namesOf(ctx, rec)...)
-	for _, rel := range r.releasesOf(ctx, rec.Infohash) {
-		if rel.Author == r.deps.Me.ID && rel.Revoked == "" {
-			r.published = append(r.published, r.deps.Catalog.RefOf(rel.Author, rel.Repo, rel.Tag))
+	r.names = append(r.names, r.gc.namesOf(ctx, rec)...)
+	for _, rel := range r.gc.releasesOf(ctx, rec.Infohash) {
+		if rel.Author == r.gc.deps.Me && rel.Revoked == "" {
+			r.published = append(r.published, r.gc.deps.Catalog.RefOf(rel.Author, rel.Repo, rel.Tag))
 		}
 	}
 	return nil
@@ -79,7 +79,7 @@ func (r *removal) inspect(ctx context.Context, rec store.Held) error {
 // the logs alone is not to lose.
 func (r *removal) dropName(noted, others, shared []string) error {
 	for _, name := range others {
-		r.otherNames = append(r.otherNames, r.displayName(name))
+		r.otherNames = append(r.otherNames, r.gc.displayName(name))
 	}
 	if len(noted) == 0 && len(r.pulled) == 0 {
 		return fmt.Errorf("%w: it is here only as %s", errdefs.ErrNotFound, strings.Join(compacted(r.otherNames), ", "))
@@ -94,24 +94,24 @@ func (r *removal) dropName(noted, others, shared []string) error {
 }
 
 // displayName writes a name that images.Seeder remembers as this user would.
-func (collector *Collector) displayName(noted string) string {
+func (gc *Collector) displayName(noted string) string {
 	first, rest, _ := strings.Cut(noted, "/")
 	if author, err := ledger.ParseAuthorID(first); err == nil {
 		repo, tag, _ := strings.Cut(rest, ":")
-		return collector.deps.Catalog.RefOf(author, repo, tag)
+		return gc.deps.Catalog.RefOf(author, repo, tag)
 	}
 	return noted
 }
 
 // findOtherNames finds the names that the image has here besides, in other registries and by other people.
 func (r *removal) findOtherNames(ctx context.Context) error {
-	all, err := r.pulledImages()
+	all, err := r.gc.pulledImages()
 	if err != nil {
 		return err
 	}
 	for _, p := range r.pulled {
 		if len(p.otherTags) == 0 {
-			parts, err := r.childManifests(p, all)
+			parts, err := r.gc.childManifests(p, all)
 			if err != nil {
 				return err
 			}
@@ -127,11 +127,11 @@ func (r *removal) findOtherNames(ctx context.Context) error {
 			r.otherNames = append(r.otherNames, p.withAllTags().names()...)
 		}
 	}
-	held, err := r.filterLocal(func(rec store.Held) bool {
+	held, err := r.gc.filterLocal(func(rec store.Held) bool {
 		return rec.Root.Digest == r.digest && !slices.ContainsFunc(r.local, func(h store.Held) bool { return h.Infohash == rec.Infohash })
 	})
 	for _, rec := range held {
-		r.otherNames = append(r.otherNames, r.namesOf(ctx, rec)...)
+		r.otherNames = append(r.otherNames, r.gc.namesOf(ctx, rec)...)
 	}
 	r.otherNames = compacted(r.otherNames)
 	return err
@@ -157,13 +157,13 @@ func (r *removal) removedRoots() (roots []digest.Digest) {
 func (r *removal) findPins() {
 	going := r.removedRoots()
 	r.pinned = nil
-	for _, rec := range r.deps.PinState.Pins.List() {
+	for _, rec := range r.gc.deps.PinState.Pins.List() {
 		if !slices.Contains(going, rec.Digest) && !slices.ContainsFunc(r.removed, func(h store.Held) bool { return h.Infohash == rec.Infohash }) {
 			continue
 		}
 		r.pinned = append(r.pinned, rec.Digest)
 		if rec.Follows != "" {
-			r.followed = append(r.followed, followName(r.deps.Catalog, rec.Follows))
+			r.followed = append(r.followed, followName(r.gc.deps.Catalog, rec.Follows))
 		}
 	}
 }

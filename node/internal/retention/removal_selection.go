@@ -66,16 +66,16 @@ func (p pulledImage) withAllTags() pulledImage {
 
 // selectImage finds the image on this disk that somebody means. One platform of an index that was pulled
 // does not go by itself, although clients ask for it by its digest: the index would lack it.
-func (collector *Collector) selectImage(ctx context.Context, text string) (selection, error) {
-	c, err := collector.find(ctx, text)
+func (gc *Collector) selectImage(ctx context.Context, text string) (selection, error) {
+	c, err := gc.find(ctx, text)
 	if err != nil || len(c.pulled) == 0 {
 		return c, err
 	}
-	all, err := collector.pulledImages()
+	all, err := gc.pulledImages()
 	for _, p := range all {
 		if err == nil && !slices.ContainsFunc(c.pulled, func(q pulledImage) bool { return q.name == p.name && q.root == p.root }) {
 			var parts []pulledImage
-			parts, err = collector.childManifests(p, c.pulled)
+			parts, err = gc.childManifests(p, c.pulled)
 			c.pulled = slices.DeleteFunc(c.pulled, func(q pulledImage) bool {
 				return slices.ContainsFunc(parts, func(part pulledImage) bool { return part.root == q.root })
 			})
@@ -85,14 +85,14 @@ func (collector *Collector) selectImage(ctx context.Context, text string) (selec
 }
 
 // childManifests are those images without a tag that belong to another one of their repository.
-func (collector *Collector) childManifests(whole pulledImage, all []pulledImage) (parts []pulledImage, err error) {
+func (gc *Collector) childManifests(whole pulledImage, all []pulledImage) (parts []pulledImage, err error) {
 	below := map[digest.Digest]bool{}
 	for _, p := range all {
 		if p.name != whole.name || p.root == whole.root || len(p.tags)+len(p.otherTags) > 0 {
 			continue
 		}
 		if len(below) == 0 {
-			if err := collector.deps.Pinner.WalkBlobs(whole.root, func(d digest.Digest, _ int64) { below[d] = true }); err != nil {
+			if err := gc.deps.Pinner.WalkBlobs(whole.root, func(d digest.Digest, _ int64) { below[d] = true }); err != nil {
 				return nil, err
 			}
 		}
@@ -103,25 +103,25 @@ func (collector *Collector) childManifests(whole pulledImage, all []pulledImage)
 	return parts, nil
 }
 
-func (collector *Collector) find(ctx context.Context, text string) (c selection, err error) {
+func (gc *Collector) find(ctx context.Context, text string) (c selection, err error) {
 	if begins, ok := image.BareDigest(text); ok {
-		return collector.byDigest(begins)
+		return gc.byDigest(begins)
 	}
 	if metainfo.IsMagnet(text) {
 		m, err := metainfo.ParseMagnet(text)
 		if err != nil {
 			return c, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 		}
-		c.local, err = collector.filterLocal(func(rec store.Held) bool { return rec.Infohash == m.Infohash.String() })
+		c.local, err = gc.filterLocal(func(rec store.Held) bool { return rec.Infohash == m.Infohash.String() })
 		return c, err
 	}
-	ref, outside, refErr := collector.deps.Catalog.Shares.ParseUpstreamRef(text)
+	ref, outside, refErr := gc.deps.Shares.ParseUpstreamRef(text)
 	if outside && refErr == nil {
-		if c, err = collector.byThirdPartyName(ref); err != nil || !c.isEmpty() {
+		if c, err = gc.byThirdPartyName(ref); err != nil || !c.isEmpty() {
 			return c, err
 		}
 	}
-	t, err := collector.deps.Catalog.MovedTarget(text)
+	t, err := gc.deps.Catalog.MovedTarget(text)
 	if err != nil {
 		if outside && refErr == nil { // as postgres:17, which is no author's
 			return c, nil
@@ -129,23 +129,23 @@ func (collector *Collector) find(ctx context.Context, text string) (c selection,
 		return c, err
 	}
 	if t.Ref.Digest == "" {
-		c.name = collector.deps.Catalog.RefOf(t.Author, t.Ref.Repo, t.Ref.Tag)
+		c.name = gc.deps.Catalog.RefOf(t.Author, t.Ref.Repo, t.Ref.Tag)
 		c.matches = func(name string) bool {
 			author, rest, _ := strings.Cut(name, "/")
 			return t.AcceptsAuthor(ledger.AuthorID(author)) && rest == t.Ref.Repo+":"+t.Ref.Tag
 		}
 	}
-	c.local, err = collector.byRelease(ctx, t)
+	c.local, err = gc.byRelease(ctx, t)
 	return c, err
 }
 
 // byDigest finds the one image whose digest begins so, under all of its names.
-func (collector *Collector) byDigest(begins string) (c selection, err error) {
+func (gc *Collector) byDigest(begins string) (c selection, err error) {
 	is := func(d digest.Digest) bool { return strings.HasPrefix(d.String(), begins) }
-	if c.local, err = collector.filterLocal(func(rec store.Held) bool { return is(rec.Root.Digest) }); err != nil {
+	if c.local, err = gc.filterLocal(func(rec store.Held) bool { return is(rec.Root.Digest) }); err != nil {
 		return c, err
 	}
-	all, err := collector.pulledImages()
+	all, err := gc.pulledImages()
 	if err != nil {
 		return c, err
 	}
@@ -164,17 +164,17 @@ func (collector *Collector) byDigest(begins string) (c selection, err error) {
 	return c, nil
 }
 
-func (collector *Collector) filterLocal(is func(store.Held) bool) ([]store.Held, error) {
-	all, err := collector.deps.Store.AllHeld()
-	for _, hold := range collector.deps.Seeder.Inventory.Partial() {
+func (gc *Collector) filterLocal(is func(store.Held) bool) ([]store.Held, error) {
+	all, err := gc.deps.Store.AllHeld()
+	for _, hold := range gc.deps.Inventory.Partial() {
 		all = append(all, hold.Record)
 	}
 	return slices.DeleteFunc(all, func(rec store.Held) bool { return !is(rec) }), err
 }
 
 // pulledImages are all of other registries, with no tag chosen.
-func (collector *Collector) pulledImages() (all []pulledImage, err error) {
-	err = collector.deps.Store.Upstream().View(func(tx kv.Txn) error {
+func (gc *Collector) pulledImages() (all []pulledImage, err error) {
+	err = gc.deps.Upstream.View(func(tx kv.Txn) error {
 		for key, b := range tx.Each(mirror.ImageKey, "") {
 			if a, err := mirror.DecodeTagRecord(b); err == nil { // else nothing can be read by it either
 				name, _, _ := strings.Cut(key, "@")
@@ -192,8 +192,8 @@ func (collector *Collector) pulledImages() (all []pulledImage, err error) {
 }
 
 // byThirdPartyName finds what was pulled from another registry by a name, and what others share by it.
-func (collector *Collector) byThirdPartyName(ref upstream.Ref) (c selection, err error) {
-	all, err := collector.pulledImages()
+func (gc *Collector) byThirdPartyName(ref upstream.Ref) (c selection, err error) {
+	all, err := gc.pulledImages()
 	if err != nil {
 		return c, err
 	}
@@ -216,8 +216,8 @@ func (collector *Collector) byThirdPartyName(ref upstream.Ref) (c selection, err
 			c.pulled = append(c.pulled, p)
 		}
 	}
-	if c.local, err = collector.localByName(c.name); len(c.local) == 0 && err == nil {
-		c.local, err = collector.filterLocal(func(rec store.Held) bool { return collector.isSharedAs(rec, ref) })
+	if c.local, err = gc.localByName(c.name); len(c.local) == 0 && err == nil {
+		c.local, err = gc.filterLocal(func(rec store.Held) bool { return gc.isSharedAs(rec, ref) })
 	}
 	c.local = newest(c.local)
 	return c, err
@@ -230,11 +230,11 @@ func hasTag(name, tag string) bool {
 }
 
 // isSharedAs reports whether an image that nobody released is shared by a name.
-func (collector *Collector) isSharedAs(rec store.Held, ref upstream.Ref) bool {
-	if places, err := collector.deps.Store.ReleasesOf(rec.Infohash); err != nil || len(places) > 0 {
+func (gc *Collector) isSharedAs(rec store.Held, ref upstream.Ref) bool {
+	if places, err := gc.deps.Store.ReleasesOf(rec.Infohash); err != nil || len(places) > 0 {
 		return false
 	}
-	sharers, _, err := collector.deps.Catalog.Shares.Of(rec.Infohash)
+	sharers, _, err := gc.deps.Shares.Of(rec.Infohash)
 	return err == nil && slices.ContainsFunc(sharers, func(s authorlog.Sharer) bool {
 		if s.Registry+"/"+s.Repo != ref.Name() {
 			return false
@@ -247,31 +247,31 @@ func (collector *Collector) isSharedAs(rec store.Held, ref upstream.Ref) bool {
 }
 
 // localByName finds the image that the user has by a name.
-func (collector *Collector) localByName(name string) ([]store.Held, error) {
-	infohash := collector.deps.Seeder.LookupName(name)
-	return collector.filterLocal(func(rec store.Held) bool { return rec.Infohash == infohash })
+func (gc *Collector) localByName(name string) ([]store.Held, error) {
+	infohash := gc.deps.Seeder.LookupName(name)
+	return gc.filterLocal(func(rec store.Held) bool { return rec.Infohash == infohash })
 }
 
 // byRelease finds the image that the user has by a name; where that is not known, the one that has it
 // now, or else the newest here that had it.
-func (collector *Collector) byRelease(ctx context.Context, t authorlog.Target) ([]store.Held, error) {
+func (gc *Collector) byRelease(ctx context.Context, t authorlog.Target) ([]store.Held, error) {
 	if t.Ref.Digest == "" {
-		if mine, err := collector.localByName(authorlog.RepoName(t) + ":" + t.Ref.Tag); err != nil || len(mine) > 0 {
+		if mine, err := gc.localByName(authorlog.RepoName(t) + ":" + t.Ref.Tag); err != nil || len(mine) > 0 {
 			return mine, err
 		}
 	}
-	records, err := collector.deps.Catalog.LocalRecords(ctx, t)
+	records, err := gc.deps.Catalog.LocalRecords(ctx, t)
 	if err != nil {
 		return nil, err
 	}
-	now, err := collector.filterLocal(func(rec store.Held) bool {
+	now, err := gc.filterLocal(func(rec store.Held) bool {
 		return slices.ContainsFunc(records, func(r index.Record) bool { return r.Infohash == rec.Infohash })
 	})
 	if err != nil || len(now) > 0 {
 		return newest(now), err
 	}
-	before, err := collector.filterLocal(func(rec store.Held) bool {
-		return slices.ContainsFunc(collector.releasesOf(ctx, rec.Infohash), func(r index.Record) bool {
+	before, err := gc.filterLocal(func(rec store.Held) bool {
+		return slices.ContainsFunc(gc.releasesOf(ctx, rec.Infohash), func(r index.Record) bool {
 			return t.AcceptsAuthor(r.Author) && r.Repo == t.Ref.Repo && r.Tag == t.Ref.Tag && t.Ref.Digest == ""
 		})
 	})
@@ -287,13 +287,13 @@ func newest(all []store.Held) []store.Held {
 }
 
 // releasesOf are all of an image that read.
-func (collector *Collector) releasesOf(ctx context.Context, infohash string) (all []index.Record) {
-	places, err := collector.deps.Store.ReleasesOf(infohash)
+func (gc *Collector) releasesOf(ctx context.Context, infohash string) (all []index.Record) {
+	places, err := gc.deps.Store.ReleasesOf(infohash)
 	if err != nil {
-		collector.log.Debug("releases of an image are not read", "infohash", infohash, "err", err)
+		gc.log.Debug("releases of an image are not read", "infohash", infohash, "err", err)
 	}
 	for _, at := range places {
-		if r, err := collector.deps.Catalog.RecordAt(ctx, at); err == nil {
+		if r, err := gc.deps.Catalog.RecordAt(ctx, at); err == nil {
 			all = append(all, r)
 		}
 	}
@@ -301,12 +301,12 @@ func (collector *Collector) releasesOf(ctx context.Context, infohash string) (al
 }
 
 // notFoundError tells why there is nothing to remove.
-func (collector *Collector) notFoundError(ctx context.Context, text string) error {
-	if key, err := collector.deps.Fetches.keyOf(text); err == nil && collector.deps.Fetches.hasPending(key) {
+func (gc *Collector) notFoundError(ctx context.Context, text string) error {
+	if key, err := gc.deps.Fetches.keyOf(text); err == nil && gc.deps.Fetches.hasPending(key) {
 		return fmt.Errorf("%w: it is being fetched", errdefs.ErrInUse)
 	}
 	if d, ok := image.MeantDigest(text[strings.LastIndex(text, "@")+1:]); ok {
-		whole, err := collector.parentImageName(ctx, d)
+		whole, err := gc.parentImageName(ctx, d)
 		if err != nil {
 			return err
 		}
@@ -318,16 +318,16 @@ func (collector *Collector) notFoundError(ctx context.Context, text string) erro
 }
 
 // parentImageName names the image that a manifest or another file belongs to; "" if none does.
-func (collector *Collector) parentImageName(ctx context.Context, d digest.Digest) (name string, err error) {
-	for _, ih := range collector.deps.Seeder.Inventory.WithBlob(d) {
-		if hold, ok := collector.deps.Seeder.Inventory.Get(ih); ok {
-			return collector.namesOf(ctx, hold.Record)[0], nil
+func (gc *Collector) parentImageName(ctx context.Context, d digest.Digest) (name string, err error) {
+	for _, ih := range gc.deps.Inventory.WithBlob(d) {
+		if hold, ok := gc.deps.Inventory.Get(ih); ok {
+			return gc.namesOf(ctx, hold.Record)[0], nil
 		}
 	}
-	all, err := collector.pulledImages()
+	all, err := gc.pulledImages()
 	for _, p := range all {
 		if err == nil && name == "" && p.root != d {
-			err = collector.deps.Pinner.WalkBlobs(p.root, func(part digest.Digest, _ int64) {
+			err = gc.deps.Pinner.WalkBlobs(p.root, func(part digest.Digest, _ int64) {
 				if part == d {
 					name = p.withAllTags().names()[0]
 				}

@@ -85,17 +85,3 @@ func (c StorageConfig) Limits(disk int64) blobs.Limits {
 	}
 	return l
 }
-
-// PinState is what stays here for a reason, and how many others hold it.
-type PinState struct {
-	Cfg      StorageConfig
-	Pins     pinList
-	Counts   holderCounts
-	replicas replicaState
-}
-
-func newPinState(cfg StorageConfig) *PinState {
-	k := &PinState{Cfg: cfg.withDefaults()}
-	k.Pins.Changed = make(chan struct{}, 1)
-	return k
-}

@@ -81,19 +81,19 @@ func (st *diskState) lock(ctx context.Context) (done func(), err error) {
 }
 
 // StorageStatus tells of the disk.
-func (collector *Collector) StorageStatus(ctx context.Context) (*StorageStatus, error) {
-	u := collector.deps.Blobs.Usage()
-	pins, err := collector.deps.Pinner.Pins(ctx)
+func (gc *Collector) StorageStatus(ctx context.Context) (*StorageStatus, error) {
+	u := gc.deps.Blobs.Usage()
+	pins, err := gc.deps.Pinner.Pins(ctx)
 	if err != nil {
 		return nil, err
 	}
-	st := collector.disk
+	st := gc.disk
 	s := &StorageStatus{
-		Used: u.Used(), Quota: u.Quota, Free: u.Free, KeepFree: u.KeepFree, Seeders: collector.deps.PinState.Cfg.KeepSeeders, Pins: pins.Pins, Pinned: len(pins.Pins),
-		Lent: collector.deps.Pinner.ReplicaBytes(), Runs: st.runs.Load(), Collected: st.collected.Load(), Evicted: st.evicted.Load(), Refused: st.refused.Load(),
+		Used: u.Used(), Quota: u.Quota, Free: u.Free, KeepFree: u.KeepFree, Seeders: gc.deps.PinState.Cfg.KeepSeeders, Pins: pins.Pins, Pinned: len(pins.Pins),
+		Lent: gc.deps.Pinner.ReplicaBytes(), Runs: st.runs.Load(), Collected: st.collected.Load(), Evicted: st.evicted.Load(), Refused: st.refused.Load(),
 	}
-	s.Spare.Images, s.Spare.Bytes = collector.deps.Donor.Usage()
-	s.Spare.Size = collector.deps.PinState.Cfg.ShareRoom
+	s.Spare.Images, s.Spare.Bytes = gc.deps.Donor.Usage()
+	s.Spare.Size = gc.deps.PinState.Cfg.ShareRoom
 	st.mu.Lock()
 	defer st.mu.Unlock()
 	s.Last = st.lastRun
@@ -109,11 +109,11 @@ type StorageFigures struct {
 }
 
 // StorageStats are for metrics.
-func (collector *Collector) StorageStats() StorageFigures {
-	st := collector.disk
-	pinned, scarce := collector.deps.Pinner.PinStats()
+func (gc *Collector) StorageStats() StorageFigures {
+	st := gc.disk
+	pinned, scarce := gc.deps.Pinner.PinStats()
 	return StorageFigures{
-		Usage: collector.deps.Blobs.Usage(), Pinned: pinned, Scarce: scarce, Lent: collector.deps.Pinner.ReplicaBytes(),
+		Usage: gc.deps.Blobs.Usage(), Pinned: pinned, Scarce: scarce, Lent: gc.deps.Pinner.ReplicaBytes(),
 		Runs: st.runs.Load(), Collected: st.collected.Load(), Evicted: st.evicted.Load(), Refused: st.refused.Load(),
 	}
 }

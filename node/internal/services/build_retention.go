@@ -9,7 +9,7 @@ func (s *Services) buildRetention(cfg Config, deps Deps) (err error) {
 		return err
 	}
 	s.Fetches, err = retention.NewFetches(retention.FetchesDeps{
-		Store:   deps.Store,
+		Records: deps.Store.Storage(),
 		Clock:   deps.Clock,
 		Net:     deps.Net,
 		Pause:   deps.Pause,
@@ -20,11 +20,11 @@ func (s *Services) buildRetention(cfg Config, deps Deps) (err error) {
 		return err
 	}
 	s.Loads, err = retention.NewLoads(retention.LoadsDeps{
-		Store:      deps.Store,
+		Records:    deps.Store.Storage(),
 		Blobs:      deps.Blobs,
 		Clock:      deps.Clock,
 		Net:        deps.Net,
-		Transfers:  s.Transfers,
+		Clients:    s.Transfers.PullList,
 		Catalog:    s.Catalog,
 		Seeder:     s.Seeder,
 		Approver:   s.Approver,
@@ -36,6 +36,8 @@ func (s *Services) buildRetention(cfg Config, deps Deps) (err error) {
 	}
 	s.Pinner, err = retention.NewPinner(retention.PinnerDeps{
 		Store:      deps.Store,
+		Records:    deps.Store.Storage(),
+		Upstream:   deps.Store.Upstream(),
 		Blobs:      deps.Blobs,
 		Ledger:     deps.Ledger,
 		Reputation: deps.Reputation,
@@ -45,8 +47,10 @@ func (s *Services) buildRetention(cfg Config, deps Deps) (err error) {
 		Pause:      deps.Pause,
 		Peers:      s.Peers,
 		Catalog:    s.Catalog,
+		Shares:     s.Catalog.Shares,
 		Syncer:     s.Syncer,
 		Seeder:     s.Seeder,
+		Inventory:  s.Seeder.Inventory,
 		Fetcher:    s.Fetcher,
 		Puller:     s.Puller,
 		Tags:       s.Tags,
@@ -59,6 +63,7 @@ func (s *Services) buildRetention(cfg Config, deps Deps) (err error) {
 	}
 	s.Donor, err = retention.NewDonor(retention.DonorDeps{
 		Store:     deps.Store,
+		Records:   deps.Store.Storage(),
 		Blobs:     deps.Blobs,
 		Clock:     deps.Clock,
 		Net:       deps.Net,
@@ -66,7 +71,9 @@ func (s *Services) buildRetention(cfg Config, deps Deps) (err error) {
 		Transfers: s.Transfers,
 		Validator: s.Validator,
 		Catalog:   s.Catalog,
+		Shares:    s.Catalog.Shares,
 		Seeder:    s.Seeder,
+		Inventory: s.Seeder.Inventory,
 		Approver:  s.Approver,
 		PinState:  s.PinState,
 		Pinner:    s.Pinner,
@@ -76,18 +83,21 @@ func (s *Services) buildRetention(cfg Config, deps Deps) (err error) {
 		return err
 	}
 	s.Collector = retention.NewCollector(retention.CollectorDeps{
-		Me:            deps.Me,
+		Me:            deps.Me.ID,
 		Store:         deps.Store,
+		Upstream:      deps.Store.Upstream(),
 		Blobs:         deps.Blobs,
 		Clock:         deps.Clock,
 		Net:           deps.Net,
 		Swarm:         deps.Swarm,
 		LocalRegistry: deps.LocalRegistry,
-		Transfers:     s.Transfers,
+		Clients:       s.Transfers.PullList,
 		Validator:     s.Validator,
 		Blocks:        s.Validator.Blocks,
 		Catalog:       s.Catalog,
+		Shares:        s.Catalog.Shares,
 		Seeder:        s.Seeder,
+		Inventory:     s.Seeder.Inventory,
 		Documents:     s.Documents,
 		Publisher:     s.Publisher,
 		Grants:        s.Grants,

@@ -58,6 +58,7 @@ func (f *Fetches) schedule() time.Duration {
 		}
 		all, busy = all+1, busy+1
 		f.start(e, now)
+		wait = min(wait, stallThreshold)
 	}
 	return max(wait, 10*time.Millisecond)
 }

@@ -55,13 +55,22 @@ func (d *Donor) prune(ctx context.Context) {
 		if ctx.Err() != nil {
 			return
 		}
+		if d.drop(ctx, ih) {
+			used -= held[ih].Size
+		}
+	}
+}
+
+// drop ends a donation and reports whether it did. The image stays seeded if the user has pinned it.
+func (d *Donor) drop(ctx context.Context, ih metainfo.Infohash) bool {
+	if img, ok := d.deps.Inventory.Get(ih); ok && !d.deps.PinState.IsPinned(img.Record.Root.Digest) {
 		if err := d.deps.Seeder.Unregister(ctx, ih); err != nil {
 			d.log.Warn("cannot remove an image held for everybody", "infohash", ih, "err", err)
-			continue
+			return false
 		}
-		d.Forget(ih)
-		used -= held[ih].Size
 	}
+	d.Forget(ih)
+	return true
 }
 
 // isAllowed asks the user's rules about an image that is here.
@@ -113,12 +122,9 @@ func (d *Donor) evictReplicated(ctx context.Context, held map[metainfo.Infohash]
 		if !here || len(d.deps.Pinner.CountHolders(ctx, ih, hold.Record.Root.Digest).Peers) < enoughHolders || ctx.Err() != nil {
 			continue
 		}
-		if err := d.deps.Seeder.Unregister(ctx, ih); err != nil {
-			d.log.Warn("cannot remove an image held for everybody", "infohash", ih, "err", err)
-			continue
+		if d.drop(ctx, ih) {
+			return
 		}
-		d.Forget(ih)
-		return
 	}
 }
 

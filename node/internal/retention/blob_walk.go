@@ -7,10 +7,9 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// WalkBlobs tells each blob that a document refers to, with its size, whether or not it
-// is here, and itself. A document that is not here, or is none, refers to nothing;
-// one that cannot be read is an error, for what it refers to must stay.
-func (pn *Pinner) WalkBlobs(root digest.Digest, tell func(d digest.Digest, size int64)) error {
+// WalkBlobs calls visit with the digest and size of root and of each blob that it refers to, stored or not. A missing
+// or invalid manifest refers to nothing. An unreadable one is an error, because its blobs must not be collected.
+func (pn *Pinner) WalkBlobs(root digest.Digest, visit func(d digest.Digest, size int64)) error {
 	seen := map[digest.Digest]bool{}
 	var walk func(d digest.Digest, size int64, depth int) error
 	walk = func(d digest.Digest, size int64, depth int) error {
@@ -20,13 +19,13 @@ func (pn *Pinner) WalkBlobs(root digest.Digest, tell func(d digest.Digest, size 
 		seen[d] = true
 		have, err := pn.deps.Blobs.Stat(d)
 		if errdefs.IsNotFound(err) {
-			tell(d, size)
+			visit(d, size)
 			return nil
 		}
 		if err != nil {
 			return err
 		}
-		tell(d, have)
+		visit(d, have)
 		if have > image.MaxManifest {
 			return nil
 		}
@@ -46,7 +45,7 @@ func (pn *Pinner) WalkBlobs(root digest.Digest, tell func(d digest.Digest, size 
 		leaf := func(l image.Descriptor) {
 			if !seen[l.Digest] && !image.IsForeign(l.MediaType) {
 				seen[l.Digest] = true
-				tell(l.Digest, l.Size)
+				visit(l.Digest, l.Size)
 			}
 		}
 		if doc.Config != nil {

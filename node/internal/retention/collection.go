@@ -15,20 +15,17 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// What nobody needs is collected in steps, each of which a crash may follow; the next
-// collection goes on from there.
+// A collection has four steps. After a crash in any of them, the next collection finishes the work.
 //
-//	1  links of the local registry that no manifest needs go, and where it is asked for
-//	   manifests that no tag leads to (registry.Keeper)
-//	2  images that make room for others: the record first, then they are not seeded
-//	   and announced any more
-//	3  files that nothing needs go (blobs.Store.Collect), with downloads given up
-//	4  torrents of what is not here are forgotten
+//  1. The local registry drops unused links and, on request, untagged manifests (registry.Keeper).
+//  2. Images are evicted: the record is deleted first, and then seeding and announcing stop.
+//  3. Unused files and abandoned downloads are deleted (blobs.Store.Collect).
+//  4. The torrents of deleted content are forgotten.
 //
-// What needs a file is found out before the first one goes. Whoever brings or finds
-// one after that is known to the blob store, which looks before each removal.
+// Files are marked before the first is deleted. The blob store tracks those that are added or used after that, and
+// checks before each deletion.
 
-// partialGrace is how long a download that nobody goes on with stays.
+// partialGrace is how long an abandoned download is kept.
 const partialGrace = 7 * 24 * time.Hour
 
 // CollectRequest asks to remove what nobody needs.
@@ -67,7 +64,7 @@ type CollectedItem struct {
 	Why    string `json:"why"`
 }
 
-// collection is one run.
+// collection is one run of the garbage collector.
 type collection struct {
 	gc        *Collector
 	req       CollectRequest
@@ -77,9 +74,10 @@ type collection struct {
 	res       Collected
 }
 
-// Collect removes what nobody needs, and has images give way where there is more
-// than the quota.
-func (gc *Collector) Collect(ctx context.Context, req CollectRequest, report func(transfers.Progress)) (Collected, error) {
+// Collect deletes unused files, and evicts images if the disk usage is over its limits.
+func (gc *Collector) Collect(
+	ctx context.Context, req CollectRequest, report func(transfers.Progress),
+) (Collected, error) {
 	c := &collection{gc: gc, req: req, grace: gc.deps.PinState.Cfg.Grace}
 	if req.Grace != nil {
 		if *req.Grace < 0 {
@@ -94,7 +92,7 @@ func (gc *Collector) Collect(ctx context.Context, req CollectRequest, report fun
 	return c.res, err
 }
 
-// runExclusive runs when no other does.
+// runExclusive waits for other collections and removals, runs c and updates the statistics.
 func (c *collection) runExclusive(ctx context.Context, report func(transfers.Progress)) error {
 	st := c.gc.disk
 	done, err := st.lock(ctx)
@@ -121,7 +119,9 @@ func (c *collection) runExclusive(ctx context.Context, report func(transfers.Pro
 	st.lastRun = c.gc.deps.Clock.Now().UTC()
 	st.mu.Unlock()
 	if c.res.Freed > 0 || err != nil {
-		c.gc.log.Info("removed unneeded files", "images", c.res.Images, "files", c.res.Files, "bytes", c.res.Freed, "elapsed", time.Since(c.began), "err", err)
+		c.gc.log.Info("removed unneeded files",
+			"images", c.res.Images, "files", c.res.Files, "bytes", c.res.Freed,
+			"elapsed", time.Since(c.began), "err", err)
 	}
 	return err
 }
@@ -173,7 +173,8 @@ func (c *collection) run(ctx context.Context, report func(transfers.Progress)) e
 	err = errors.Join(err, c.gc.deps.Blobs.CollectPartials(left, c.req.DryRun, file("download", "it was abandoned")))
 	if pressed || c.req.Grace != nil { // else they stay for as long as the registry has it
 		upload := file("upload", "it was abandoned")
-		err = errors.Join(err, c.gc.deps.Blobs.CollectUploads(c.uploadCutoff(before), c.req.DryRun, func(_ string, size int64) { upload("", size) }))
+		gone := func(_ string, size int64) { upload("", size) }
+		err = errors.Join(err, c.gc.deps.Blobs.CollectUploads(c.uploadCutoff(before), c.req.DryRun, gone))
 	}
 	if c.req.DryRun {
 		return errdefs.SpaceError(err)
@@ -181,8 +182,8 @@ func (c *collection) run(ctx context.Context, report func(transfers.Progress)) e
 	return errdefs.SpaceError(errors.Join(err, c.gc.pruneTorrents(needed, c.began), c.gc.deps.Seeder.PruneNames()))
 }
 
-// cutoff is so long before this run. Where nobody said how long, a clock that jumped ahead makes nothing
-// older.
+// cutoff returns the time d before the collection began. Unless the request sets a grace period, it allows for clock
+// skew, so that a clock that jumps ahead expires nothing.
 func (c *collection) cutoff(d time.Duration) time.Time {
 	if c.req.Grace == nil {
 		d += c.gc.deps.Clock.Skew()
@@ -190,9 +191,8 @@ func (c *collection) cutoff(d time.Duration) time.Time {
 	return c.began.Add(-d)
 }
 
-// uploadCutoff is since when nothing must have come to an upload that goes. Between two
-// pieces of one nobody writes to it, so that it is let be for a moment where nobody said
-// how long.
+// uploadCutoff returns the time since which an upload must have been idle to be deleted. An active upload is idle
+// between chunks, so it gets the settle time too, unless the request sets a grace period.
 func (c *collection) uploadCutoff(before time.Time) time.Time {
 	if c.req.Grace != nil {
 		return before
@@ -200,8 +200,7 @@ func (c *collection) uploadCutoff(before time.Time) time.Time {
 	return before.Add(-c.gc.deps.PinState.Cfg.Settle)
 }
 
-// target is how many bytes may be used afterwards; pressed tells that it is fewer
-// than are.
+// target returns the disk usage to reach, and whether that is below the current usage.
 func (c *collection) target() (bytes int64, pressed bool) {
 	u := c.gc.deps.Blobs.Usage()
 	used := u.Used()
@@ -221,8 +220,7 @@ func (c *collection) target() (bytes int64, pressed bool) {
 	return max(bytes, 0), bytes < used
 }
 
-// dropStale forgets records of images that are not here whole and that nobody
-// pinned: they can be fetched again.
+// dropStale deletes the records of incomplete, unprotected images. They can be fetched again.
 func (c *collection) dropStale(s *liveSet) {
 	for _, rec := range s.stale {
 		if !c.gc.deps.Blobs.IsIdle(rec.Root.Digest, c.began) {
@@ -240,8 +238,7 @@ func (c *collection) dropStale(s *liveSet) {
 	}
 }
 
-// pruneTorrents forgets the torrents of layers that are not here and of images that
-// are not held, and ends their being seeded and announced.
+// pruneTorrents deletes the torrents of layers and images that are gone, and stops seeding and announcing them.
 func (gc *Collector) pruneTorrents(needed map[digest.Digest]bool, idleSince time.Time) error {
 	all, err := gc.deps.Store.AllTorrents()
 	if err != nil {

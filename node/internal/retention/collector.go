@@ -98,22 +98,22 @@ type ownShares interface {
 	Unshare(ctx context.Context, name string) error
 }
 
-// Collector frees the disk.
+// Collector is the garbage collector. It deletes unused files, evicts images when space is short, and lists, removes
+// and blocks images for the user.
 type Collector struct {
 	deps CollectorDeps
 	log  *slog.Logger
 	disk *diskState
 }
 
-// NewCollector bounds the files that are here.
+// NewCollector returns a Collector. It sets the limits of deps.Blobs, which then calls it to reclaim space.
 func NewCollector(deps CollectorDeps, log *slog.Logger) *Collector {
 	gc := &Collector{deps: deps, log: log, disk: newDiskState()}
 	deps.Blobs.SetLimits(deps.PinState.Cfg.Limits(deps.Blobs.Usage().Disk), gc.reclaim)
 	return gc
 }
 
-// Run collects now and then, and with a network sees to it that others hold what is
-// pinned, until ctx ends.
+// Run collects periodically until ctx is done. If the node is online, it also keeps pinned images replicated.
 func (gc *Collector) Run(ctx context.Context) {
 	var wg sync.WaitGroup
 	wg.Go(func() { gc.runGC(ctx) })

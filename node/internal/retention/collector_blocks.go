@@ -32,7 +32,7 @@ type BlockRequest struct {
 	Reason string `json:"reason"` // one line of at most 500 characters, which guests can read
 }
 
-// Blocks lists what is blocked, the newest first.
+// Blocks returns all blocks, newest first.
 func (gc *Collector) Blocks(context.Context) (all []authorlog.Block, _ error) {
 	for _, r := range gc.deps.Blocks.All() {
 		all = append(all, r.Block)
@@ -40,12 +40,14 @@ func (gc *Collector) Blocks(context.Context) (all []authorlog.Block, _ error) {
 	return all, nil
 }
 
-// Block has the node neither give nor fetch something. When it returns, the swarm has dropped it too.
+// Block stops the node from serving and fetching the target. When it returns, the swarm has dropped it too.
 func (gc *Collector) Block(ctx context.Context, req BlockRequest) (authorlog.Block, error) {
 	reason := strings.Join(strings.Fields(req.Reason), " ")
 	isHidden := func(r rune) bool { return unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) }
-	if reason == "" || !utf8.ValidString(reason) || utf8.RuneCountInString(reason) > maxReason || strings.ContainsFunc(reason, isHidden) {
-		return authorlog.Block{}, fmt.Errorf("%w: a block needs a reason, as plain text of at most %d characters", errdefs.ErrBadRequest, maxReason)
+	if reason == "" || !utf8.ValidString(reason) || utf8.RuneCountInString(reason) > maxReason ||
+		strings.ContainsFunc(reason, isHidden) {
+		return authorlog.Block{}, fmt.Errorf("%w: a block needs a reason, as plain text of at most %d characters",
+			errdefs.ErrBadRequest, maxReason)
 	}
 	r, err := gc.resolveBlock(ctx, typed.Word(req.Target))
 	if err != nil {
@@ -60,7 +62,7 @@ func (gc *Collector) Block(ctx context.Context, req BlockRequest) (authorlog.Blo
 	return r.Block, nil
 }
 
-// Unblock ends a block: the one that is listed so, or else the one that Block would make of the target.
+// Unblock removes the block that is listed as target, or else the one that Block would create for target.
 func (gc *Collector) Unblock(ctx context.Context, target string) (authorlog.Block, error) {
 	all := gc.deps.Blocks.All()
 	target = typed.Word(target)
@@ -88,7 +90,7 @@ func (gc *Collector) Unblock(ctx context.Context, target string) (authorlog.Bloc
 	return all[i].Block, nil
 }
 
-// resolveBlock finds what a text means. Without a tag, a name is the whole repository.
+// resolveBlock returns the block that text describes. A name without a tag means the whole repository.
 func (gc *Collector) resolveBlock(ctx context.Context, text string) (r authorlog.BlockRecord, err error) {
 	text = strings.TrimSuffix(text, "/*")
 	_, isDigest := image.BareDigest(text)
@@ -99,7 +101,11 @@ func (gc *Collector) resolveBlock(ctx context.Context, text string) (r authorlog
 		return gc.resolveImageBlock(ctx, text)
 	case last == text:
 		author, err := gc.deps.Catalog.ResolveAuthor(text)
-		r.Block = authorlog.Block{Kind: authorlog.BlockedAuthor, ID: string(author), Name: gc.deps.Catalog.NameOf(author)}
+		r.Block = authorlog.Block{
+			Kind: authorlog.BlockedAuthor,
+			ID:   string(author),
+			Name: gc.deps.Catalog.NameOf(author),
+		}
 		return r, err
 	case gc.deps.Puller.IsThirdParty(text):
 		return gc.resolveThirdPartyBlock(text)
@@ -108,7 +114,11 @@ func (gc *Collector) resolveBlock(ctx context.Context, text string) (r authorlog
 	if err != nil {
 		return r, err
 	}
-	r.Block = authorlog.Block{Kind: authorlog.BlockedRepository, ID: authorlog.RepoName(t), Name: gc.deps.Catalog.NameOf(t.Author) + "/" + t.Ref.Repo}
+	r.Block = authorlog.Block{
+		Kind: authorlog.BlockedRepository,
+		ID:   authorlog.RepoName(t),
+		Name: gc.deps.Catalog.NameOf(t.Author) + "/" + t.Ref.Repo,
+	}
 	for _, m := range t.Moved {
 		if m.Accept > 0 {
 			r.Also = append(r.Also, m.From+"/"+t.Ref.Repo)
@@ -155,7 +165,7 @@ func (gc *Collector) resolveImageBlock(ctx context.Context, text string) (r auth
 	return r, err
 }
 
-// resolveBlockRoot finds the digest of an image by what is here. It asks nobody.
+// resolveBlockRoot returns the digest of an image, using only local data.
 func (gc *Collector) resolveBlockRoot(ctx context.Context, text string) (digest.Digest, error) {
 	if d, ok := image.MeantDigest(text[strings.LastIndexByte(text, '@')+1:]); ok {
 		return d, nil
@@ -176,7 +186,8 @@ func (gc *Collector) resolveBlockRoot(ctx context.Context, text string) (digest.
 	case !c.isEmpty():
 		return c.root(), nil
 	}
-	return "", fmt.Errorf("%w: this node does not know which image %.200q is; block its digest, or the repository without a tag", errdefs.ErrNotFound, text)
+	return "", fmt.Errorf("%w: this node does not know which image %.200q is; "+
+		"block its digest, or the repository without a tag", errdefs.ErrNotFound, text)
 }
 
 func (gc *Collector) filesOf(roots ...digest.Digest) ([]digest.Digest, error) {
@@ -187,7 +198,8 @@ func (gc *Collector) filesOf(roots ...digest.Digest) ([]digest.Digest, error) {
 		}
 	}
 	if len(files) > maxParts {
-		return nil, fmt.Errorf("%w: it has more than %d files here; remove images with dockchain rm first", errdefs.ErrBadRequest, maxParts)
+		return nil, fmt.Errorf("%w: it has more than %d files here; remove images with dockchain rm first",
+			errdefs.ErrBadRequest, maxParts)
 	}
 	return slices.Sorted(maps.Keys(files)), nil
 }

@@ -18,17 +18,17 @@ type RevokedImage struct {
 	Reason string `json:"reason"` // written as the end of a sentence
 }
 
-// maxRevoked bounds those that are told of.
+// maxRevoked bounds the result of [Collector.Revoked].
 const maxRevoked = 100
 
-// revokedCache is kept for a moment where it takes long to make.
+// revokedCache caches the revoked images, for a time proportional to the cost of listing them.
 type revokedCache struct {
 	mu      sync.Mutex
 	all     []RevokedImage
 	expires time.Time // until then
 }
 
-// Revoked are the images that are here and that their authors take back, the first of them by name.
+// Revoked returns up to maxRevoked local images that their authors revoked, sorted by name.
 func (gc *Collector) Revoked(ctx context.Context) ([]RevokedImage, error) {
 	l := &gc.disk.revoked
 	l.mu.Lock()
@@ -52,8 +52,8 @@ func (gc *Collector) Revoked(ctx context.Context) ([]RevokedImage, error) {
 	return l.all, nil
 }
 
-// revocationOf is why an author takes back all that it released of an image, and its name there; "" where
-// none does.
+// revocationOf returns an image's name and the reason if some author has revoked all their releases of it. Otherwise
+// both are empty.
 func (gc *Collector) revocationOf(ctx context.Context, infohash string) (ref, why string, err error) {
 	places, err := gc.deps.Store.ReleasesOf(infohash)
 	if err != nil {

@@ -11,14 +11,13 @@ import (
 )
 
 const (
-	// unpinnedCountsPerRound is how many images that may give way are counted in one round,
-	// once the quota is nearly used up, those first that were unused the longest.
+	// unpinnedCountsPerRound is how many evictable images have their holders counted in each round when the quota is
+	// nearly full. The least recently used come first.
 	unpinnedCountsPerRound = 16
 )
 
-// runReplication looks after pinned images until ctx ends: what was lost of them is
-// fetched again, their holders are counted, and where there are too few it is done
-// more often, they are announced anew and others are asked to hold them too.
+// runReplication maintains pinned images until ctx is done. It repairs them and counts their holders. Images with too
+// few are checked more often, announced again and offered to peers.
 func (gc *Collector) runReplication(ctx context.Context) {
 	cfg := gc.deps.PinState.Cfg
 	tries := map[metainfo.Infohash]int{}
@@ -53,8 +52,7 @@ func (gc *Collector) runReplication(ctx context.Context) {
 	}
 }
 
-// countUnpinned counts the holders of those images that give way first, when that is
-// near.
+// countUnpinned counts the holders of the next images to be evicted, if space is nearly exhausted.
 func (gc *Collector) countUnpinned(ctx context.Context) {
 	u := gc.deps.Blobs.Usage()
 	if (u.Quota == 0 || u.Used() < u.Quota/10*8) && (u.Free == 0 || u.Free > 2*u.KeepFree) {
@@ -73,7 +71,8 @@ func (gc *Collector) countUnpinned(ctx context.Context) {
 		if err != nil || ctx.Err() != nil {
 			continue
 		}
-		if c, known := gc.deps.PinState.counts.Get(ih); !known || gc.deps.Clock.Now().Sub(c.At) > gc.deps.PinState.Cfg.CheckEvery {
+		c, known := gc.deps.PinState.counts.Get(ih)
+		if !known || gc.deps.Clock.Now().Sub(c.At) > gc.deps.PinState.Cfg.CheckEvery {
 			gc.deps.Pinner.CountHolders(ctx, ih, v.root)
 		}
 	}

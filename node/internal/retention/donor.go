@@ -44,7 +44,8 @@ type authorTrust interface {
 	Trusts(ledger.AuthorID) (bool, error)
 }
 
-// Donor is what is lent.
+// Donor fills donated disk space (--share-room) with shared images of other registries that few nodes hold. It fetches
+// them one at a time, while the node is idle.
 type Donor struct {
 	deps      DonorDeps
 	log       *slog.Logger
@@ -52,13 +53,13 @@ type Donor struct {
 	donations map[metainfo.Infohash]donation
 }
 
-// NewDonor reads back what is held.
+// NewDonor returns a Donor with the donations saved in deps.Records.
 func NewDonor(deps DonorDeps, log *slog.Logger) (*Donor, error) {
 	d := &Donor{deps: deps, log: log, donations: map[metainfo.Infohash]donation{}}
 	return d, d.load()
 }
 
-// Run fills the room until ctx ends, or empties it where none is lent any more.
+// Run fills the donated space until ctx is done. If none is configured, it drops all donations and returns.
 func (d *Donor) Run(ctx context.Context) {
 	for {
 		d.prune(ctx)

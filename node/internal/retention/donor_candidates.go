@@ -11,17 +11,15 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// Authors cost little to make up, and so do those who say that they hold something. So nothing is
-// chosen for the number of either. An image that nobody trusted shares needs two authors, and
-// holders in two networks, and counts against these; none of them brings in more than its part of
-// the room.
+// Authors and holders are cheap to forge, so a large number of them earns an image nothing. An image without a
+// trusted sharer needs two authors, and holders in two subnets. It is charged to them, and each has a quota.
 const (
-	// enoughHolders holders need no help.
+	// enoughHolders is the number of holders at which an image needs no further copy.
 	enoughHolders = 8
-	// trustedQuotaDivisor and untrustedQuotaDivisor are which part of the room is the most that one author brings
-	// in whom this user trusts, and one whom she does not, or one network.
+	// trustedQuotaDivisor limits one trusted author to a fraction of the space. untrustedQuotaDivisor does the same
+	// for any other author, and for a subnet.
 	trustedQuotaDivisor, untrustedQuotaDivisor = 2, 8
-	// minSponsors are the authors and the networks that have to speak for an image.
+	// minSponsors is how many authors and subnets an image needs if no trusted author shares it.
 	minSponsors = 2
 )
 
@@ -36,8 +34,8 @@ type candidate struct {
 	orderKey  []byte   // in an order that is another one on each node
 }
 
-// chooseCandidates picks what is to be held beside what is, and on whose account: the rarest first, and of
-// those as rare what the most share whom this user trusts.
+// chooseCandidates returns the images to add to held, and the donation record for each. It prefers the rarest, and
+// then those with the most trusted sharers.
 func chooseCandidates(all []candidate, held []donation, room int64) (chosen []candidate, as []donation) {
 	used, spent := int64(0), map[string]int64{}
 	charge := func(r donation) {
@@ -53,7 +51,11 @@ func chooseCandidates(all []candidate, held []donation, room int64) (chosen []ca
 		charge(r)
 	}
 	slices.SortFunc(all, func(a, b candidate) int {
-		return cmp.Or(cmp.Compare(a.holders, b.holders), cmp.Compare(len(b.trusted), len(a.trusted)), bytes.Compare(a.orderKey, b.orderKey))
+		return cmp.Or(
+			cmp.Compare(a.holders, b.holders),
+			cmp.Compare(len(b.trusted), len(a.trusted)),
+			bytes.Compare(a.orderKey, b.orderKey),
+		)
 	})
 	for _, c := range all {
 		if c.holders == 0 || c.holders >= enoughHolders || c.size > room-used {
@@ -64,7 +66,8 @@ func chooseCandidates(all []candidate, held []donation, room int64) (chosen []ca
 		}
 		r := donation{Size: c.size, Sponsors: firstEligible(c.trusted, 1, may(trustedQuotaDivisor))}
 		if len(r.Sponsors) == 0 {
-			r.Sponsors, r.Subnets = firstEligible(c.untrusted, minSponsors, may(untrustedQuotaDivisor)), firstEligible(c.subnets, minSponsors, may(untrustedQuotaDivisor))
+			r.Sponsors = firstEligible(c.untrusted, minSponsors, may(untrustedQuotaDivisor))
+			r.Subnets = firstEligible(c.subnets, minSponsors, may(untrustedQuotaDivisor))
 			if len(r.Sponsors) < minSponsors || len(r.Subnets) < minSponsors {
 				continue
 			}
@@ -75,7 +78,7 @@ func chooseCandidates(all []candidate, held []donation, room int64) (chosen []ca
 	return chosen, as
 }
 
-// firstEligible are the first n that may.
+// firstEligible returns the first n elements for which may is true.
 func firstEligible[T ~string](all []T, n int, may func(string) bool) (out []T) {
 	for _, one := range all {
 		if len(out) < n && may(string(one)) {
@@ -85,8 +88,8 @@ func firstEligible[T ~string](all []T, n int, may func(string) bool) (out []T) {
 	return out
 }
 
-// subnetOf is the network of an address, of which one person may have all addresses: /24, or
-// /48 of IPv6. "" where the address does not tell, as behind a relay.
+// subnetOf returns the /24, or the IPv6 /48, of a multiaddr: one person may control all its addresses. It returns ""
+// if the IP address is unknown, as behind a relay.
 func subnetOf(addr string) string {
 	parts := strings.Split(addr, "/")
 	if len(parts) < 3 || slices.Contains(parts, "p2p-circuit") {

@@ -17,25 +17,24 @@ import (
 )
 
 const (
-	// countsPerRound is of how many images the holders are counted in one round, and brought how many come.
+	// countsPerRound and fetchesPerRound bound how many images a round counts the holders of, and fetches.
 	countsPerRound, fetchesPerRound = 32, 4
-	// recountsPerRound is of how many held images the holders are counted again in one, where the room is full.
+	// recountsPerRound bounds how many donations have their holders counted again when the space is full.
 	recountsPerRound = 8
-	// busyPollInterval is how often it is looked whether somebody here wants something else.
+	// busyPollInterval is how often the Donor checks for other transfers.
 	busyPollInterval = time.Second
 	// donorIdleTimeout is how long an image may make no progress.
 	donorIdleTimeout = time.Minute
-	// headroom is how much is left free of what others here may want, as a part of what is used.
+	// headroom makes donations leave a margin of 1/headroom of the quota and of the space to keep free.
 	headroom = 10
 )
 
-// awaitRound waits for the next round, as long as between two counts of holders.
+// awaitRound waits for the next round, and reports whether ctx is still live.
 func (d *Donor) awaitRound(ctx context.Context) bool {
 	return retry.Sleep(ctx, d.deps.PinState.Cfg.CheckEvery)
 }
 
-// prune lets go of what is taken back or refused by now, and of what is more than the room, the
-// images first that the most others hold.
+// prune drops donations that are revoked or rejected, or exceed the space. Those with the most holders go first.
 func (d *Donor) prune(ctx context.Context) {
 	held := d.all()
 	order := slices.SortedFunc(maps.Keys(held), func(a, b metainfo.Infohash) int {
@@ -73,7 +72,7 @@ func (d *Donor) drop(ctx context.Context, ih metainfo.Infohash) bool {
 	return true
 }
 
-// isAllowed asks the user's rules about an image that is here.
+// isAllowed reports whether the user's rules accept a local image.
 func (d *Donor) isAllowed(ctx context.Context, ih metainfo.Infohash) bool {
 	sharers, _, err := d.deps.Shares.Of(ih.String())
 	if err != nil || len(sharers) == 0 {
@@ -84,7 +83,7 @@ func (d *Donor) isAllowed(ctx context.Context, ih metainfo.Infohash) bool {
 	return err == nil || ctx.Err() != nil
 }
 
-// fill brings a few images that few hold.
+// fill fetches up to fetchesPerRound rare images.
 func (d *Donor) fill(ctx context.Context) {
 	held, wanted := d.all(), d.candidates(ctx)
 	chosen, as := chooseCandidates(wanted, slices.Collect(maps.Values(held)), d.capacity())
@@ -104,8 +103,8 @@ func (d *Donor) fill(ctx context.Context) {
 	}
 }
 
-// evictReplicated lets go of an image that enough others hold by now, where a rarer one has no room. The
-// next round brings that.
+// evictReplicated drops one donation that has enough holders, if that makes space for a rarer image. The next round
+// fetches that image.
 func (d *Donor) evictReplicated(ctx context.Context, held map[metainfo.Infohash]donation, wanted []candidate) {
 	oldest := slices.SortedFunc(maps.Keys(held), func(a, b metainfo.Infohash) int {
 		i, _ := d.deps.PinState.counts.Get(a)
@@ -119,7 +118,8 @@ func (d *Donor) evictReplicated(ctx context.Context, held map[metainfo.Infohash]
 			continue
 		}
 		hold, here := d.deps.Inventory.Complete(ih)
-		if !here || len(d.deps.Pinner.CountHolders(ctx, ih, hold.Record.Root.Digest).Peers) < enoughHolders || ctx.Err() != nil {
+		if !here || len(d.deps.Pinner.CountHolders(ctx, ih, hold.Record.Root.Digest).Peers) < enoughHolders ||
+			ctx.Err() != nil {
 			continue
 		}
 		if d.drop(ctx, ih) {
@@ -128,8 +128,8 @@ func (d *Donor) evictReplicated(ctx context.Context, held map[metainfo.Infohash]
 	}
 }
 
-// candidates are shared images that are not here, with their holders: of too many those that come
-// first in an order of this node's own, whom this user trusts before all others.
+// candidates returns up to countsPerRound shared images that the node lacks. It prefers those of trusted authors, and
+// otherwise uses an order that differs between nodes.
 func (d *Donor) candidates(ctx context.Context) []candidate {
 	var all []candidate
 	err := d.deps.Store.SharedImages(enoughHolders, func(infohash string, by []ledger.AuthorID) {
@@ -155,7 +155,10 @@ func (d *Donor) candidates(ctx context.Context) []candidate {
 		d.log.Warn("cannot read what others share", "err", err)
 	}
 	slices.SortFunc(all, func(a, b candidate) int {
-		return cmp.Or(cmp.Compare(min(len(b.trusted), 1), min(len(a.trusted), 1)), slices.Compare(a.orderKey, b.orderKey))
+		return cmp.Or(
+			cmp.Compare(min(len(b.trusted), 1), min(len(a.trusted), 1)),
+			slices.Compare(a.orderKey, b.orderKey),
+		)
 	})
 	var out []candidate
 	for _, c := range all {
@@ -169,7 +172,7 @@ func (d *Donor) candidates(ctx context.Context) []candidate {
 	return out
 }
 
-// describe finds out who shares an image as far as that stands, and who has it.
+// describe fills in the current sharers and holders of c, and reports whether c is eligible.
 func (d *Donor) describe(ctx context.Context, c *candidate) bool {
 	sharers, _, err := d.deps.Shares.Of(c.infohash.String())
 	if err != nil || len(sharers) == 0 {
@@ -203,18 +206,18 @@ func (d *Donor) describe(ctx context.Context, c *candidate) bool {
 	return true
 }
 
-// fits reports whether there is room without anything else giving way.
+// fits reports whether size bytes can be stored without evicting anything.
 func (d *Donor) fits(size int64) bool {
 	u := d.deps.Blobs.Usage()
 	free := func(most, used int64) bool { return most-used-most/headroom >= size }
 	return (u.Quota == 0 || free(u.Quota, u.Used())) && (u.Free == 0 || u.Free-u.KeepFree-u.KeepFree/headroom >= size)
 }
 
-// errBusy: somebody here wants something else.
+// errBusy cancels a donation's fetch when another transfer starts.
 var errBusy = errors.New("something else is wanted here")
 
-// fetchWhileIdle fetches an image as long as nothing else is fetched or pulled. What came by then stays, and
-// the next round goes on with it. It is noted before, so that what a crash leaves counts as held so.
+// fetchWhileIdle fetches an image until another transfer starts. A later round resumes the download. The record is
+// saved first, so that whatever a crash leaves counts as a donation.
 func (d *Donor) fetchWhileIdle(ctx context.Context, c candidate, r donation) error {
 	r.At = d.deps.Clock.Now().UTC().Truncate(time.Second)
 	if err := d.save(c.infohash, r); err != nil {
@@ -238,7 +241,7 @@ func (d *Donor) fetchWhileIdle(ctx context.Context, c candidate, r donation) err
 	return err
 }
 
-// awaitIdle waits until nothing is fetched or pulled here.
+// awaitIdle waits until no transfer runs and downloads are not paused. It reports whether ctx is still live.
 func (d *Donor) awaitIdle(ctx context.Context) bool {
 	for d.deps.Transfers.IsBusy(0) || d.deps.Pause.Active() {
 		if !retry.Sleep(ctx, busyPollInterval) {

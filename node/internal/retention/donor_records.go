@@ -13,7 +13,7 @@ import (
 
 const donationKey = "spare/"
 
-// donation is an image that is held, and on whose account.
+// donation records an image in donated space, and the authors and subnets that it is charged to.
 type donation struct {
 	Size     int64             `json:"size"`
 	At       time.Time         `json:"at"`
@@ -47,7 +47,7 @@ func (d *Donor) load() error {
 	return nil
 }
 
-// Has reports whether an image is held so.
+// Has reports whether an image is a donation.
 func (d *Donor) Has(ih metainfo.Infohash) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -55,7 +55,7 @@ func (d *Donor) Has(ih metainfo.Infohash) bool {
 	return is
 }
 
-// Usage is how many images are held so, and their bytes.
+// Usage returns the number and total size of the donations.
 func (d *Donor) Usage() (images int, bytes int64) {
 	for _, r := range d.all() {
 		images++
@@ -84,12 +84,13 @@ func (d *Donor) save(ih metainfo.Infohash, r donation) error {
 	return nil
 }
 
-// Forget forgets that an image was held so: it is gone, or somebody here wants it.
+// Forget stops treating an image as a donation, because it is gone or the user wants it.
 func (d *Donor) Forget(ih metainfo.Infohash) {
 	if !d.Has(ih) {
 		return
 	}
-	if err := kv.MakeRoom(d.deps.Records, func(tx kv.Txn) error { return tx.Delete(donationKey + ih.String()) }); err != nil {
+	err := kv.MakeRoom(d.deps.Records, func(tx kv.Txn) error { return tx.Delete(donationKey + ih.String()) })
+	if err != nil {
 		d.log.Warn("cannot save that an image is no longer held for everybody", "infohash", ih, "err", err)
 		return
 	}

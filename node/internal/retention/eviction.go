@@ -20,15 +20,14 @@ import (
 )
 
 const (
-	// lowWater: when images give way, a part of this many of the quota is left
-	// empty, so that the next fetch does not begin with it again.
+	// lowWater makes eviction free an extra 1/lowWater of the quota, so that the next fetch need not evict again.
 	lowWater = 10
-	// reclaimCooldown is how long it is not tried again to make room where none can be had.
+	// reclaimCooldown is how long reclaim fails fast after it could not free enough space.
 	reclaimCooldown = 10 * time.Second
 )
 
-// evictReplicated has images go until no more bytes are used than target, those first that
-// are missed least. Where somebody waits for room that cannot be made, none go.
+// evictTo evicts images until at most target bytes are used. It evicts nothing if a writer waits for more space than
+// eviction can free.
 func (c *collection) evictTo(ctx context.Context, s *liveSet, before time.Time, target int64, pressed bool) error {
 	if !pressed {
 		return nil
@@ -46,13 +45,19 @@ func (c *collection) evictTo(ctx context.Context, s *liveSet, before time.Time, 
 			continue
 		}
 		c.res.Images++
-		c.add(CollectedItem{Kind: "image", Name: v.name, Digest: v.root.String(), Bytes: p.frees[v], Why: c.evictionReason(v)})
+		c.add(CollectedItem{
+			Kind:   "image",
+			Name:   v.name,
+			Digest: v.root.String(),
+			Bytes:  p.frees[v],
+			Why:    c.evictionReason(v),
+		})
 		s.images = slices.DeleteFunc(s.images, func(u *storedImage) bool { return u == v })
 	}
 	return nil
 }
 
-// evictionCutoff is since when an image must not have been used to give way.
+// evictionCutoff returns the time since which an image must have been unused to be evicted.
 func (c *collection) evictionCutoff() time.Time {
 	age := max(time.Since(c.gc.deps.Blobs.Oldest()), c.gc.deps.PinState.Cfg.Settle)
 	return c.gc.deps.Clock.SafeNow().Add(-age)
@@ -70,7 +75,7 @@ func (c *collection) evictionReason(u *storedImage) string {
 	return strings.Join(parts, ", ")
 }
 
-// evictionPlan is what goes if certain images go.
+// evictionPlan computes how much space the eviction of images would free.
 type evictionPlan struct {
 	sizes    map[digest.Digest]int64 // of the files that are here
 	refCount map[digest.Digest]int   // how many need them
@@ -78,9 +83,14 @@ type evictionPlan struct {
 	frees    map[*storedImage]int64
 }
 
-// newPlan counts what is used when what nothing needs is gone.
+// newPlan returns a plan that starts from the disk usage without unused files.
 func (c *collection) newPlan(s *liveSet, before time.Time) (*evictionPlan, error) {
-	p := &evictionPlan{sizes: map[digest.Digest]int64{}, refCount: map[digest.Digest]int{}, frees: map[*storedImage]int64{}, used: c.gc.deps.Blobs.Usage().Used()}
+	p := &evictionPlan{
+		sizes:    map[digest.Digest]int64{},
+		refCount: map[digest.Digest]int{},
+		frees:    map[*storedImage]int64{},
+		used:     c.gc.deps.Blobs.Usage().Used(),
+	}
 	for _, set := range []map[digest.Digest]bool{s.registry, s.loose} {
 		for d := range set {
 			p.refCount[d]++
@@ -102,13 +112,13 @@ func (c *collection) newPlan(s *liveSet, before time.Time) (*evictionPlan, error
 		return nil, err
 	}
 	err = c.gc.deps.Blobs.CollectPartials(before, true, func(_ digest.Digest, size int64) { p.used -= size })
-	return p, errors.Join(err, c.gc.deps.Blobs.CollectUploads(c.uploadCutoff(before), true, func(_ string, size int64) { p.used -= size }))
+	return p, errors.Join(err, c.gc.deps.Blobs.CollectUploads(c.uploadCutoff(before), true, func(_ string, size int64) {
+		p.used -= size
+	}))
 }
 
-// choose picks the images that go: of those that may, and that nobody used since
-// settled, first what is not accepted any more, then what has holders enough, those
-// that were unused the longest and that the most others hold; what has too few
-// holders last.
+// choose returns the images to evict to reach target, ordered by class and then by score. It skips protected images
+// and those used since settled.
 func (p *evictionPlan) choose(units []*storedImage, keep int, now, settled time.Time, target int64) []*storedImage {
 	var may []*storedImage
 	for _, u := range units {
@@ -141,7 +151,7 @@ func (p *evictionPlan) choose(units []*storedImage, keep int, now, settled time.
 	return out
 }
 
-// evictionClass is which images go before others, whatever their age.
+// evictionClass ranks images regardless of age: rejected and donated ones go first, under-replicated ones last.
 func (u *storedImage) evictionClass(keep int) int {
 	switch {
 	case u.refused, u.reason == donatedImage:
@@ -152,8 +162,7 @@ func (u *storedImage) evictionClass(keep int) int {
 	return 1
 }
 
-// evictionScore grows with the time that an image was not used and with the number of those
-// who have it too. The registry that it came from is one of them.
+// evictionScore grows with an image's idle time and its number of holders. Its upstream registry counts as one.
 func (u *storedImage) evictionScore(now time.Time) float64 {
 	holders := float64(u.holders)
 	if u.reason == upstreamImage {
@@ -162,8 +171,8 @@ func (u *storedImage) evictionScore(now time.Time) float64 {
 	return math.Max(now.Sub(u.lastUsed).Seconds(), 0) * (1 + holders)
 }
 
-// evict gives an image up, unless somebody used it since settled or pinned it. What
-// a crash in it leaves, the next collection finds.
+// evict drops an image unless it was pinned, or used since settled, and reports whether it did. After a crash, the
+// next collection finishes the work.
 func (gc *Collector) evict(ctx context.Context, u *storedImage, settled time.Time) bool {
 	if gc.deps.PinState.IsPinned(u.root) {
 		return false
@@ -207,7 +216,7 @@ func (gc *Collector) evictLocal(ctx context.Context, u *storedImage, settled tim
 	return nil
 }
 
-// evictUpstream forgets an image of another registry, and which tags meant it.
+// evictUpstream deletes the records of an image of another registry and of its tags.
 func (gc *Collector) evictUpstream(u *storedImage, settled time.Time) error {
 	if !gc.deps.Seeder.LastAccess(u.root, time.Time{}).Before(settled) {
 		return errInUse
@@ -234,8 +243,7 @@ func (gc *Collector) evictUpstream(u *storedImage, settled time.Time) error {
 	return err
 }
 
-// reclaim makes room for so many more bytes, if it can be made: it is the
-// blobs.MakeRoom of this node.
+// reclaim tries to free need bytes. It is the node's blobs.MakeRoom.
 func (gc *Collector) reclaim(ctx context.Context, need int64) {
 	st := gc.disk
 	st.mu.Lock()
@@ -257,7 +265,7 @@ func (gc *Collector) reclaim(ctx context.Context, need int64) {
 	}
 }
 
-// runGC collects now and then, until ctx ends.
+// runGC collects periodically until ctx is done.
 func (gc *Collector) runGC(ctx context.Context) {
 	every := gc.deps.PinState.Cfg.Every
 	if every <= 0 {

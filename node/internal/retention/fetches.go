@@ -13,15 +13,15 @@ import (
 )
 
 const (
-	// maxActiveFetches is how many images come at a time.
+	// maxActiveFetches is how many images are downloaded at a time.
 	maxActiveFetches = 3
-	// maxRunningFetches bounds those too of which nothing comes: they let others pass.
+	// maxRunningFetches also counts stalled fetches, which let others start.
 	maxRunningFetches = 2 * maxActiveFetches
-	// stallThreshold is how long a fetch may bring nothing before others begin beside it.
+	// stallThreshold is how long a fetch may make no progress before it counts as stalled.
 	stallThreshold = 10 * time.Second
-	// minFetchBackoff and maxFetchBackoff are between two attempts at an image that nobody gives.
+	// minFetchBackoff and maxFetchBackoff bound the delay between attempts.
 	minFetchBackoff, maxFetchBackoff = time.Second, 10 * time.Minute
-	// pausePollInterval is how often it is seen whether a pause of all traffic is over.
+	// pausePollInterval is how often the queue checks whether downloads are still paused.
 	pausePollInterval = time.Second
 )
 
@@ -35,7 +35,7 @@ type FetchesDeps struct {
 	Pulls   pullService
 }
 
-// Fetches are those of the list.
+// Fetches is the persistent queue of background fetches. It retries transient failures with backoff.
 type Fetches struct {
 	deps FetchesDeps
 	log  *slog.Logger
@@ -48,7 +48,7 @@ type Fetches struct {
 	next   uint64          // order of the next one
 }
 
-// NewFetches reads the list back.
+// NewFetches returns the queue saved in deps.Records.
 func NewFetches(deps FetchesDeps, log *slog.Logger) (*Fetches, error) {
 	f := &Fetches{deps: deps, log: log, wake: make(chan struct{}, 1)}
 	if err := f.load(); err != nil {
@@ -57,7 +57,7 @@ func NewFetches(deps FetchesDeps, log *slog.Logger) (*Fetches, error) {
 	return f, nil
 }
 
-// Run fetches until ctx ends. What is under way then goes on with the next Run.
+// Run processes the queue until ctx is done. The next Run resumes unfinished fetches.
 func (f *Fetches) Run(ctx context.Context) {
 	f.mu.Lock()
 	f.runCtx = ctx
@@ -81,7 +81,7 @@ func (f *Fetches) Run(ctx context.Context) {
 	}
 }
 
-// Connected tries soon what is waited for: the peer may have it.
+// Connected shortens the backoff of waiting fetches, because a new peer may have their images.
 func (f *Fetches) Connected() {
 	f.mu.Lock()
 	defer f.mu.Unlock()

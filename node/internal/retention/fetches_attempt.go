@@ -17,9 +17,9 @@ import (
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
-// schedule starts what may go on now, and tells when to look again. The caller holds mu.
+// schedule starts the fetches that are due, and returns the time until it should run again. The caller holds mu.
 func (f *Fetches) schedule() time.Duration {
-	_ = f.prune(0) // nobody wants room
+	_ = f.prune(0) // cannot fail when nothing is added
 	if f.runCtx == nil || f.runCtx.Err() != nil || f.deps.Net == nil {
 		return maxFetchBackoff
 	}
@@ -63,7 +63,7 @@ func (f *Fetches) schedule() time.Duration {
 	return max(wait, 10*time.Millisecond)
 }
 
-// priority is 0 for what was not tried yet.
+// priority returns 0 before the first attempt, and 1 afterwards.
 func (e *fetchEntry) priority() int {
 	if e.lastAttempt.IsZero() {
 		return 0
@@ -90,7 +90,7 @@ func (f *Fetches) start(e *fetchEntry, now time.Time) {
 	})
 }
 
-// setRelease notes which release a fetch brings. The caller holds mu.
+// setRelease records the release that a fetch resolved to. The caller holds mu.
 func (f *Fetches) setRelease(e *fetchEntry, found *transfers.Found) {
 	if e.Digest == found.Digest.String() && e.Ref == found.Ref || !slices.Contains(f.list, e) {
 		return
@@ -104,7 +104,7 @@ func (f *Fetches) setRelease(e *fetchEntry, found *transfers.Found) {
 	}
 }
 
-// progress notes how far a fetch is, which never goes back: what came stays here.
+// progress records the progress of a fetch. It never decreases, because downloaded bytes are kept.
 func (f *Fetches) progress(e *fetchEntry, p transfers.Progress) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -129,7 +129,7 @@ func (f *Fetches) progress(e *fetchEntry, p transfers.Progress) {
 	}
 }
 
-// finishAttempt notes what became of an attempt. The caller holds mu.
+// finishAttempt records the result of an attempt. The caller holds mu.
 func (f *Fetches) finishAttempt(e *fetchEntry, got images.Fetched, err error, stopped bool) {
 	e.stop, e.Rate, e.Peers = nil, 0, 0
 	e.lastAttempt = time.Now()
@@ -167,7 +167,7 @@ func (f *Fetches) fail(e *fetchEntry, err error) {
 	}
 }
 
-// isTransient reports whether what an attempt ended with may be over by itself.
+// isTransient reports whether an attempt that failed with err should be retried.
 func (f *Fetches) isTransient(err error) bool {
 	alone := len(f.deps.Net.Connected()) == 0
 	var rejected *errdefs.RejectedError
@@ -182,7 +182,8 @@ func (f *Fetches) isTransient(err error) bool {
 	}
 	for _, final := range []error{
 		errdefs.ErrBadRequest, errdefs.ErrNoAlias, errdefs.ErrUnknownHash, errdefs.ErrUpstreamDenied,
-		ledger.ErrRevoked, ledger.ErrRetired, ledger.ErrFrozen, ledger.ErrTransferred, ledger.ErrWrongState, ledger.ErrBadSignature,
+		ledger.ErrRevoked, ledger.ErrRetired, ledger.ErrFrozen,
+		ledger.ErrTransferred, ledger.ErrWrongState, ledger.ErrBadSignature,
 	} {
 		if errors.Is(err, final) {
 			return false
@@ -191,14 +192,14 @@ func (f *Fetches) isTransient(err error) bool {
 	return true
 }
 
-// maxNoSpaceBackoff bounds the pauses of a fetch for which there is no room: somebody may make some any time.
+// maxNoSpaceBackoff caps the backoff while the disk or quota is full: the user may free space at any time.
 const maxNoSpaceBackoff = time.Minute
 
 func isNoSpace(err error) bool {
 	return errors.Is(err, errdefs.ErrNoSpace) || errors.Is(err, errdefs.ErrStorageQuota)
 }
 
-// explain is what people and programs are told of an error.
+// explain returns the truncated message and the API code of err.
 func explain(err error) (why, code string) {
 	code = "internal"
 	if p, ok := errdefs.Lookup(err); ok && p.Code != "" {

@@ -15,10 +15,10 @@ import (
 
 const (
 	maxFetches = 1000
-	// maxEnded and endedTTL are how many that ended stay on the list, and how long.
+	// maxEnded and endedTTL bound how many finished fetches stay listed, and for how long.
 	maxEnded = 100
 	endedTTL = 24 * time.Hour
-	// maxTarget bounds what names an image, in bytes. Links have addresses in them.
+	// maxTarget bounds the length of a target, in bytes. Magnet links can contain many addresses.
 	maxTarget    = 16 << 10
 	maxErrorText = 1000
 )
@@ -65,7 +65,7 @@ type Request struct {
 	Target string `json:"target"` // a magnet link or a reference, as in a FetchRequest
 }
 
-// fetchEntry is a fetch of the list, and what goes on for it.
+// fetchEntry is a queued fetch and its scheduling state.
 type fetchEntry struct {
 	Record
 	order uint64
@@ -81,17 +81,18 @@ type fetchEntry struct {
 
 func (e *fetchEntry) ended() bool { return e.State == Done || e.State == Failed }
 
-// isWaiting reports whether it is to be tried again.
+// isWaiting reports whether e waits for an attempt.
 func (e *fetchEntry) isWaiting() bool { return !e.ended() && e.stop == nil }
 
-// AskFetch puts an image on the list, and answers when it is written down there. What is there
-// already, and has not ended, is the same fetch, and is tried at once.
+// AskFetch queues an image, and returns once that is saved. If an unfinished fetch has the same target, AskFetch
+// retries it at once and returns it.
 func (f *Fetches) AskFetch(_ context.Context, req Request) (Record, error) {
 	if req.Target == "" {
 		return Record{}, fmt.Errorf("%w: no image is named", errdefs.ErrBadRequest)
 	}
 	if len(req.Target) > maxTarget {
-		return Record{}, fmt.Errorf("%w: a name or link of %d bytes is longer than the %d allowed", errdefs.ErrBadRequest, len(req.Target), maxTarget)
+		return Record{}, fmt.Errorf("%w: a name or link of %d bytes is longer than the %d allowed",
+			errdefs.ErrBadRequest, len(req.Target), maxTarget)
 	}
 	key, bad := f.keyOf(req.Target)
 	f.mu.Lock()
@@ -100,14 +101,24 @@ func (f *Fetches) AskFetch(_ context.Context, req Request) (Record, error) {
 	now := time.Now()
 	if old >= 0 && !f.list[old].ended() {
 		e := f.list[old]
-		if e.isWaiting() { // whoever asks again may have made room for it
+		if e.isWaiting() { // the user may have freed space
 			e.due, e.backoff = now, 0
 			f.schedule()
 			f.wakeUp()
 		}
 		return f.recordOf(e), nil
 	}
-	e := &fetchEntry{key: key, order: f.next, due: now, Record: Record{ID: rand.Text(), Target: req.Target, Outcome: Outcome{State: Waiting}, Started: f.deps.Clock.Now().UTC()}}
+	e := &fetchEntry{
+		key:   key,
+		order: f.next,
+		due:   now,
+		Record: Record{
+			ID:      rand.Text(),
+			Target:  req.Target,
+			Outcome: Outcome{State: Waiting},
+			Started: f.deps.Clock.Now().UTC(),
+		},
+	}
 	if bad != nil {
 		f.fail(e, bad)
 	}
@@ -127,7 +138,7 @@ func (f *Fetches) AskFetch(_ context.Context, req Request) (Record, error) {
 	return f.recordOf(e), nil
 }
 
-// keyOf is the same for every way to write a target.
+// keyOf returns the canonical form of target.
 func (f *Fetches) keyOf(target string) (string, error) {
 	t, err := f.deps.Catalog.ParseTarget(target)
 	switch {
@@ -139,11 +150,11 @@ func (f *Fetches) keyOf(target string) (string, error) {
 	return authorlog.RepoName(t) + ":" + t.Ref.Tag + "@" + t.Ref.Digest.String(), nil
 }
 
-// Fetches tells of all, the newest first.
+// Fetches returns all fetches, newest first.
 func (f *Fetches) Fetches(context.Context) ([]Record, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	_ = f.prune(0) // nobody wants room
+	_ = f.prune(0) // cannot fail when nothing is added
 	out := make([]Record, 0, len(f.list))
 	for _, e := range slices.Backward(f.list) {
 		out = append(out, f.recordOf(e))
@@ -151,7 +162,7 @@ func (f *Fetches) Fetches(context.Context) ([]Record, error) {
 	return out, nil
 }
 
-// recordOf is how people see a fetch now. The caller holds mu.
+// recordOf returns the state of e as shown to users. The caller holds mu.
 func (f *Fetches) recordOf(e *fetchEntry) Record {
 	r := e.Record
 	if e.ended() {
@@ -173,8 +184,8 @@ func (f *Fetches) recordOf(e *fetchEntry) Record {
 	return r
 }
 
-// StopFetch ends a fetch, which is named by its id or its target, and takes it off the list. What
-// came of it stays for a while, for whoever asks again.
+// StopFetch cancels and removes the fetch with the given id or target. Its partial downloads are kept for a while, for
+// a later fetch.
 func (f *Fetches) StopFetch(_ context.Context, which string) error {
 	key, _ := f.keyOf(which) // of a text that is no target, itself
 	f.mu.Lock()
@@ -198,8 +209,7 @@ func (f *Fetches) StopFetch(_ context.Context, which string) error {
 	return nil
 }
 
-// prune drops those that ended long ago or are too many, and makes room for more. The caller
-// holds mu.
+// prune drops expired and excess finished fetches, so that more entries fit. The caller holds mu.
 func (f *Fetches) prune(more int) error {
 	ended := 0
 	for _, e := range slices.Backward(slices.Clone(f.list)) {
@@ -220,7 +230,7 @@ func (f *Fetches) prune(more int) error {
 	return nil
 }
 
-// drop takes one that ended off the list. The caller holds mu.
+// drop removes a finished fetch. The caller holds mu.
 func (f *Fetches) drop(e *fetchEntry) {
 	if err := f.deleteStored(e); err != nil {
 		f.log.Warn("cannot remove a fetch that ended; it returns with the next start", "err", err)
@@ -228,7 +238,7 @@ func (f *Fetches) drop(e *fetchEntry) {
 	f.list = slices.DeleteFunc(f.list, func(other *fetchEntry) bool { return other == e })
 }
 
-// hasPending reports whether a fetch of the list has yet to end.
+// hasPending reports whether an unfinished fetch has this key.
 func (f *Fetches) hasPending(key string) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -13,7 +13,7 @@ import (
 // fetchKey begins the records of the list in the bucket store.Storage.
 const fetchKey = "fetching/"
 
-// storedFetch is a record of the list as it is written down.
+// storedFetch is the database record of a fetch.
 type storedFetch struct {
 	Record
 	Order uint64 `json:"order"`
@@ -32,7 +32,7 @@ func decodeStoredFetch(b []byte) (k storedFetch, err error) {
 	return k, nil
 }
 
-// load reads the list. What had not ended begins anew.
+// load reads the saved queue. Unfinished fetches are due at once.
 func (f *Fetches) load() error {
 	return f.deps.Records.View(func(tx kv.Txn) error {
 		for _, b := range tx.Each(fetchKey, "") {
@@ -54,7 +54,7 @@ func (f *Fetches) load() error {
 	})
 }
 
-// save writes a fetch down.
+// save writes e to the database.
 func (f *Fetches) save(e *fetchEntry) error {
 	b, err := json.Marshal(storedFetch{e.Record, e.order})
 	if err != nil {

@@ -32,14 +32,14 @@ const (
 	KindDatabase   = "database"   // records, logs and the index
 )
 
-// imageKinds are in the order in which files count that several images share.
+// imageKinds returns the kinds of images. A file that several kinds share counts for the first.
 func imageKinds() []string {
 	return []string{KindPublished, KindPinned, KindFetched, KindLent, KindRegistry, KindSpare}
 }
 
 const (
 	defaultPageSize, maxPageSize = 100, 1000
-	// cacheTTLFactor has a list that takes long to make serve for that many times as long.
+	// cacheTTLFactor is how long a list is cached, as a multiple of the time that it took to build.
 	cacheTTLFactor = 4
 )
 
@@ -101,14 +101,14 @@ type inventory struct {
 	sums   ImagesHere
 }
 
-// inventoryCache is kept for a moment where it takes long to make.
+// inventoryCache caches the inventory, for a time proportional to the cost of building it.
 type inventoryCache struct {
 	mu      sync.Mutex
 	value   *inventory
 	expires time.Time // until then
 }
 
-// invalidate has it made anew.
+// invalidate empties the cache.
 func (l *inventoryCache) invalidate() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -131,7 +131,7 @@ func (gc *Collector) inventory(ctx context.Context) (*inventory, error) {
 	return inv, nil
 }
 
-// newInventory takes stock without telling anybody that something is used.
+// newInventory lists the images without marking any as used.
 func (gc *Collector) newInventory(ctx context.Context) (*inventory, error) {
 	s := newLiveSet()
 	s.brief = true
@@ -139,7 +139,9 @@ func (gc *Collector) newInventory(ctx context.Context) (*inventory, error) {
 		return nil, err
 	}
 	inv := &inventory{images: mergeDuplicates(s.images)}
-	slices.SortFunc(inv.images, func(a, b *storedImage) int { return cmp.Or(cmp.Compare(b.size, a.size), cmp.Compare(a.root, b.root)) })
+	slices.SortFunc(inv.images, func(a, b *storedImage) int {
+		return cmp.Or(cmp.Compare(b.size, a.size), cmp.Compare(a.root, b.root))
+	})
 	images := map[string]int{}
 	for _, u := range inv.images {
 		images[u.kind()]++
@@ -164,7 +166,7 @@ func (gc *Collector) newInventory(ctx context.Context) (*inventory, error) {
 	return inv, err
 }
 
-// kinds tells for each file that something needs with which kind it counts.
+// kinds returns the kind that each needed file counts for.
 func (s *liveSet) kinds(images []*storedImage) map[digest.Digest]string {
 	of := map[digest.Digest]string{}
 	claim := func(kind string, d digest.Digest) {
@@ -190,7 +192,7 @@ func (s *liveSet) kinds(images []*storedImage) map[digest.Digest]string {
 	return of
 }
 
-// mergeDuplicates has each image once, also one that was released and pulled from a registry.
+// mergeDuplicates merges images with the same root, such as one that was both fetched and pulled from a registry.
 func mergeDuplicates(units []*storedImage) (out []*storedImage) {
 	byRoot := map[digest.Digest]*storedImage{}
 	for _, u := range units {
@@ -231,7 +233,8 @@ func (u *storedImage) kind() string {
 // Images lists the images that are here, the largest first, and what else the blob store has.
 func (gc *Collector) Images(ctx context.Context, req ImagesRequest) (ImagesHere, error) {
 	if req.Kind != "" && !slices.Contains(imageKinds(), req.Kind) {
-		return ImagesHere{}, fmt.Errorf("%w: the kind of an image must be one of %s, not %.100q", errdefs.ErrBadRequest, strings.Join(imageKinds(), ", "), req.Kind)
+		return ImagesHere{}, fmt.Errorf("%w: the kind of an image must be one of %s, not %.100q",
+			errdefs.ErrBadRequest, strings.Join(imageKinds(), ", "), req.Kind)
 	}
 	if req.Limit < 0 || req.Offset < 0 {
 		return ImagesHere{}, fmt.Errorf("%w: limit and offset must not be negative", errdefs.ErrBadRequest)
@@ -254,9 +257,15 @@ func (gc *Collector) Images(ctx context.Context, req ImagesRequest) (ImagesHere,
 	return out, ctx.Err()
 }
 
-// describeImage tells of one image what is only looked up for those that are shown.
+// describeImage looks up an image's details. It is called only for the requested page.
 func (gc *Collector) describeImage(ctx context.Context, u *storedImage) ImageHere {
-	i := ImageHere{Digest: u.root.String(), Size: u.size, Kind: u.kind(), Pinned: gc.deps.PinState.IsPinned(u.root), Used: u.lastUsed.UTC()}
+	i := ImageHere{
+		Digest: u.root.String(),
+		Size:   u.size,
+		Kind:   u.kind(),
+		Pinned: gc.deps.PinState.IsPinned(u.root),
+		Used:   u.lastUsed.UTC(),
+	}
 	if u.counted {
 		i.Holders = &u.holders
 	}
@@ -266,8 +275,8 @@ func (gc *Collector) describeImage(ctx context.Context, u *storedImage) ImageHer
 	}
 	var names []string
 	if ih, err := metainfo.ParseInfohash(u.infohash); err == nil {
-		_, i.Revoked, _ = gc.revocationOf(ctx, u.infohash)                    // likewise
-		for n, rec := range gc.sortOwnFirst(gc.releasesOf(ctx, u.infohash)) { // without them it has its digest for a name
+		_, i.Revoked, _ = gc.revocationOf(ctx, u.infohash) // optional in a listing
+		for n, rec := range gc.sortOwnFirst(gc.releasesOf(ctx, u.infohash)) {
 			if names = append(names, gc.deps.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag)); n == 0 {
 				i.Magnet = gc.deps.Seeder.LinkTo(ih, rec.Author, rec.Repo+":"+rec.Tag, signed).String()
 				i.Signer, _ = gc.deps.Approver.SignerOf(rec.Author)
@@ -281,7 +290,7 @@ func (gc *Collector) describeImage(ctx context.Context, u *storedImage) ImageHer
 		}
 	}
 	if len(names) == 0 && u.infohash != "" {
-		sharers, _, _ := gc.deps.Shares.Of(u.infohash) // likewise
+		sharers, _, _ := gc.deps.Shares.Of(u.infohash) // optional in a listing
 		for _, s := range sharers {
 			names = append(names, s.Name())
 		}
@@ -311,7 +320,7 @@ func (gc *Collector) sortOwnFirst(all []index.Record) []index.Record {
 	return all
 }
 
-// upstreamNames are those by which an image was pulled from other registries.
+// upstreamNames returns the names under which an image was pulled from other registries.
 func (gc *Collector) upstreamNames(u *storedImage) (names []string) {
 	if len(u.names) == 0 {
 		return nil

@@ -19,7 +19,7 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// Why an image stays. What has no such reason may make room for others.
+// The reasons why an image is stored. The first three protect it from eviction.
 const (
 	ownImage      = "released by this node"
 	pinnedImage   = "pinned"
@@ -51,12 +51,12 @@ type holderInfo struct {
 	counted bool
 }
 
-// isProtected reports whether the quota has no say in it.
+// isProtected reports whether u is exempt from eviction.
 func (u *storedImage) isProtected() bool {
 	return u.reason == ownImage && !u.refused || u.reason == pinnedImage || u.reason == sharedImage
 }
 
-// liveSet is what is needed, and by what.
+// liveSet is the result of the mark phase: the files in use, grouped by what uses them.
 type liveSet struct {
 	registry map[digest.Digest]bool // by the local registry
 	loose    map[digest.Digest]bool // by pins that are no units, and by proposals
@@ -70,7 +70,7 @@ func newLiveSet() *liveSet {
 	return &liveSet{registry: map[digest.Digest]bool{}, loose: map[digest.Digest]bool{}}
 }
 
-// needed is everything.
+// needed returns all files in s.
 func (s *liveSet) needed() map[digest.Digest]bool {
 	all := map[digest.Digest]bool{}
 	for _, set := range []map[digest.Digest]bool{s.registry, s.loose} {
@@ -86,7 +86,7 @@ func (s *liveSet) needed() map[digest.Digest]bool {
 	return all
 }
 
-// protected tells of images that the quota has no say in, whatever else they are.
+// protected returns a function that reports whether any record exempts an image from eviction.
 func (s *liveSet) protected() func(root digest.Digest) bool {
 	roots := map[digest.Digest]bool{}
 	for _, u := range s.images {
@@ -95,8 +95,7 @@ func (s *liveSet) protected() func(root digest.Digest) bool {
 	return func(root digest.Digest) bool { return roots[root] || s.loose[root] }
 }
 
-// buildLiveSet finds out what is needed. Whoever brings something meanwhile is known to
-// the blob store.
+// buildLiveSet marks the files in use. The blob store protects those that are added meanwhile.
 func (gc *Collector) buildLiveSet(ctx context.Context, sweep Sweep, gone func(CollectedItem)) (*liveSet, error) {
 	gc.deps.Puller.TouchServed()
 	s := newLiveSet()
@@ -118,15 +117,15 @@ func (gc *Collector) markLive(ctx context.Context, s *liveSet, sweep Sweep, gone
 	}
 	sweep.Stays = s.protected()
 	if gc.deps.LocalRegistry != nil {
-		if err := gc.deps.LocalRegistry.Needs(ctx, sweep, func(d digest.Digest) { s.registry[d] = true }, gone); err != nil {
+		mark := func(d digest.Digest) { s.registry[d] = true }
+		if err := gc.deps.LocalRegistry.Needs(ctx, sweep, mark, gone); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// markLocalImages are the images that are held, and the records of those that are not
-// whole.
+// markLocalImages marks the seeded images, and notes the records of incomplete ones.
 func (gc *Collector) markLocalImages(ctx context.Context, s *liveSet) error {
 	records, err := gc.deps.Store.AllHeld()
 	if err != nil {
@@ -159,8 +158,10 @@ func (gc *Collector) markLocalImages(ctx context.Context, s *liveSet) error {
 	return ctx.Err()
 }
 
-// markLocalImage is for an image that is held, with as much of it as is here.
-func (gc *Collector) markLocalImage(ctx context.Context, s *liveSet, ih metainfo.Infohash, hold *images.LocalImage) (err error) {
+// markLocalImage marks the stored platforms of a seeded image.
+func (gc *Collector) markLocalImage(
+	ctx context.Context, s *liveSet, ih metainfo.Infohash, hold *images.LocalImage,
+) (err error) {
 	rec := hold.Record
 	u := &storedImage{
 		root: rec.Root.Digest, infohash: rec.Infohash, size: hold.Map.Size, files: []digest.Digest{rec.Map},
@@ -176,14 +177,14 @@ func (gc *Collector) markLocalImage(ctx context.Context, s *liveSet, ih metainfo
 	u.holders, u.counted = gc.deps.PinState.otherHolders(ih)
 	if !s.brief {
 		u.name = gc.imageName(ctx, ih, rec.Root.Digest)
-		u.refused = (!u.isProtected() || u.reason == ownImage && gc.isRevoked(ctx, ih)) && !gc.deps.Validator.MayServe(ctx, ih)
+		u.refused = (!u.isProtected() || u.reason == ownImage && gc.isRevoked(ctx, ih)) &&
+			!gc.deps.Validator.MayServe(ctx, ih)
 	}
 	s.images = append(s.images, u)
 	return nil
 }
 
-// markPartial is for an image that is not here whole. What is left of one that would stay is needed:
-// nobody else may have it.
+// markPartial handles an image that has lost files. If it is protected, the rest is kept: no other node may have it.
 func (gc *Collector) markPartial(ctx context.Context, s *liveSet, rec store.Held, ih metainfo.Infohash) error {
 	why, err := gc.retentionReason(ih, rec.Root.Digest)
 	if err != nil {
@@ -230,12 +231,13 @@ func (gc *Collector) retentionReason(ih metainfo.Infohash, root digest.Digest) (
 // for another reason, as for want of witnesses, may be accepted later.
 func (gc *Collector) isRevoked(ctx context.Context, ih metainfo.Infohash) bool {
 	var e *errdefs.RejectedError
-	return errors.As(gc.deps.Validator.Rejection(ctx, ih), &e) && slices.ContainsFunc(e.Verdict.Reasons, func(r ledger.Reason) bool {
-		return r.Rule == ledger.RuleUnrevoked && !r.OK
-	})
+	return errors.As(gc.deps.Validator.Rejection(ctx, ih), &e) &&
+		slices.ContainsFunc(e.Verdict.Reasons, func(r ledger.Reason) bool {
+			return r.Rule == ledger.RuleUnrevoked && !r.OK
+		})
 }
 
-// imageName is what a person would call an image.
+// imageName returns the display name of an image.
 func (gc *Collector) imageName(ctx context.Context, ih metainfo.Infohash, root digest.Digest) string {
 	places, err := gc.deps.Store.ReleasesOf(ih.String())
 	if err == nil && len(places) > 0 {
@@ -249,7 +251,7 @@ func (gc *Collector) imageName(ctx context.Context, ih metainfo.Infohash, root d
 	return root.String()
 }
 
-// markUpstreamImages are the images that were pulled from other registries.
+// markUpstreamImages marks the images that were pulled from other registries.
 func (gc *Collector) markUpstreamImages(s *liveSet) error {
 	byRoot := map[digest.Digest]*storedImage{}
 	err := gc.deps.Upstream.View(func(tx kv.Txn) error {
@@ -261,7 +263,12 @@ func (gc *Collector) markUpstreamImages(s *liveSet) error {
 			name, _, _ := strings.Cut(key, "@")
 			u := byRoot[a.Root.Digest]
 			if u == nil {
-				u = &storedImage{root: a.Root.Digest, name: name + "@" + a.Root.Digest.String(), reason: upstreamImage, lastUsed: gc.deps.Seeder.LastAccess(a.Root.Digest, a.Checked)}
+				u = &storedImage{
+					root:     a.Root.Digest,
+					name:     name + "@" + a.Root.Digest.String(),
+					reason:   upstreamImage,
+					lastUsed: gc.deps.Seeder.LastAccess(a.Root.Digest, a.Checked),
+				}
 				byRoot[a.Root.Digest] = u
 			}
 			u.names = append(u.names, name)
@@ -287,7 +294,7 @@ func (gc *Collector) markUpstreamImages(s *liveSet) error {
 	return nil
 }
 
-// markLoose are what pins need that are no units, proposals, and the layers that podman has from here.
+// markLoose marks files that may belong to no storedImage: those of pins, of proposals and of podman's mounts.
 func (gc *Collector) markLoose(s *liveSet) error {
 	roots := map[digest.Digest]bool{}
 	for _, p := range gc.deps.PinState.Pins.List() {
@@ -315,13 +322,15 @@ func (gc *Collector) markLoose(s *liveSet) error {
 	return nil
 }
 
-// markAttachments are the READMEs and other documents of the images that are here: they go when these do.
+// markAttachments adds READMEs and other documents to their images, so that they are deleted together.
 func (gc *Collector) markAttachments(s *liveSet) error {
 	units := map[digest.Digest][]*storedImage{}
 	for _, u := range s.images {
 		units[u.root] = append(units[u.root], u)
 	}
-	needs, err := gc.deps.Documents.Referenced(func(image digest.Digest) bool { return units[image] != nil || s.loose[image] })
+	needs, err := gc.deps.Documents.Referenced(func(image digest.Digest) bool {
+		return units[image] != nil || s.loose[image]
+	})
 	for image, documents := range needs {
 		for _, u := range units[image] {
 			u.files = append(u.files, documents...)

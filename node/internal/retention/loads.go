@@ -98,12 +98,12 @@ func decodeLoad(b []byte) (r loadRecord, err error) {
 	return r, err
 }
 
-// needsLoad reports whether a release is yet to be loaded.
+// needsLoad reports whether the newest release has yet to be loaded.
 func (r loadRecord) needsLoad(newest digest.Digest) bool {
 	return newest != "" && (r.Forced || newest != r.Digest)
 }
 
-// nextAttempt is when a release may be loaded; zero: now.
+// nextAttempt returns when the newest release may be loaded, or zero if it may be now.
 func (r loadRecord) nextAttempt(newest digest.Digest, now time.Time) time.Time {
 	began, pause := r.At, minLoadInterval
 	if r.Failure.Digest == newest {
@@ -150,7 +150,7 @@ type Loads struct {
 	problem        *LoadProblem          // nil: Docker answered
 }
 
-// NewLoads reads what was loaded.
+// NewLoads returns a Loads with the state saved in deps.Records.
 func NewLoads(deps LoadsDeps, log *slog.Logger) (*Loads, error) {
 	l := &Loads{
 		deps:    deps,
@@ -177,7 +177,7 @@ func NewLoads(deps LoadsDeps, log *slog.Logger) (*Loads, error) {
 	return l, nil
 }
 
-// enable has the newest release of something followed loaded now, and each later one.
+// enable turns on loading for a followed name, and makes its newest release due at once.
 func (l *Loads) enable(key string) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -188,7 +188,8 @@ func (l *Loads) enable(key string) error {
 
 // put saves a record. The caller holds mu.
 func (l *Loads) put(key string, rec loadRecord) error {
-	if err := l.deps.Records.Update(func(tx kv.Txn) error { return tx.Set(loadKey+key, peers.Encode(rec)) }); err != nil {
+	err := l.deps.Records.Update(func(tx kv.Txn) error { return tx.Set(loadKey+key, peers.Encode(rec)) })
+	if err != nil {
 		return fmt.Errorf("saving what is loaded into Docker: %w", errdefs.SpaceError(err))
 	}
 	l.records[key] = rec
@@ -196,8 +197,7 @@ func (l *Loads) put(key string, rec loadRecord) error {
 	return nil
 }
 
-// forget ends the loads of what is not followed any more. Its record went with the follow's, and its images stay
-// in Docker.
+// forget stops loading a name that is no longer followed. The caller deletes its record. Its images stay in Docker.
 func (l *Loads) forget(key string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -208,20 +208,20 @@ func (l *Loads) forget(key string) {
 	l.notifyLocked()
 }
 
-// notify has the queue looked at again.
+// notify wakes everyone who waits for the queue to change.
 func (l *Loads) notify() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.notifyLocked()
 }
 
-// notifyLocked does the same. The caller holds mu.
+// notifyLocked is notify for callers that hold mu.
 func (l *Loads) notifyLocked() {
 	close(l.changed)
 	l.changed = make(chan struct{})
 }
 
-// describe is nil for what is not loaded into Docker.
+// describe returns the load state of a followed name, or nil if loading is off for it.
 func (l *Loads) describe(key string, newest digest.Digest) *InDocker {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -250,8 +250,8 @@ func (l *Loads) describe(key string, newest digest.Digest) *InDocker {
 // engineProbeTimeout is how long a loader may take to say whether Docker answers.
 const engineProbeTimeout = 8 * time.Second
 
-// probeEngine has the loader find out now whether Docker answers, and which images it still has. It is nil if all is
-// well, or nothing is to be loaded.
+// probeEngine asks the loader whether Docker answers, and which images it still has. It returns nil if Docker answers
+// or nothing is to be loaded.
 func (l *Loads) probeEngine(ctx context.Context) *LoadProblem {
 	asked := time.Now()
 	ctx, cancel := context.WithTimeout(ctx, engineProbeTimeout)
@@ -276,7 +276,10 @@ func (l *Loads) probeEngine(ctx context.Context) *LoadProblem {
 		l.mu.Lock()
 	}
 	if l.waitingLoaders == 0 && l.job == nil && l.loaderSeen.Before(asked) {
-		return &LoadProblem{Why: "this node has no access to Docker, and its loader is not running", Fix: "sudo systemctl enable --now dockchain-load"}
+		return &LoadProblem{
+			Why: "this node has no access to Docker, and its loader is not running",
+			Fix: "sudo systemctl enable --now dockchain-load",
+		}
 	}
 	return l.problem
 }

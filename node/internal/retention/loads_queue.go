@@ -99,7 +99,10 @@ func (l *Loads) NextLoad(ctx context.Context, by Loader) (LoadJob, error) {
 }
 
 func (l *Loads) checkRegistry(by Loader) error {
-	p := &LoadProblem{Why: "this node has no registry from which Docker could pull", Fix: "dockchain run --registry 127.0.0.1:5000"}
+	p := &LoadProblem{
+		Why: "this node has no registry from which Docker could pull",
+		Fix: "dockchain run --registry 127.0.0.1:5000",
+	}
 	if by.Registry != "" {
 		p = &LoadProblem{
 			Why: fmt.Sprintf("the loader pulls from %.100s, which is not this node's registry", by.Registry),
@@ -143,7 +146,7 @@ func (l *Loads) nextJob(ctx context.Context, by Loader) (job LoadJob, waits bool
 	return l.startJob("", LoadJob{}), waits
 }
 
-// due lists what may be loaded now, the one first that has waited longest.
+// due returns the names that may be loaded now, longest waiting first.
 func (l *Loads) due() (keys []string, waits bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -157,7 +160,8 @@ func (l *Loads) due() (keys []string, waits bool) {
 			}
 		}
 	}
-	if l.job != nil || l.problem != nil && time.Since(l.lastProbe) < engineRetryInterval || l.deps.Clients.HasActiveClients() {
+	if l.job != nil || l.problem != nil && time.Since(l.lastProbe) < engineRetryInterval ||
+		l.deps.Clients.HasActiveClients() {
 		return nil, waits || l.job != nil
 	}
 	slices.SortStableFunc(keys, func(a, b string) int { return l.records[a].At.Compare(l.records[b].At) })
@@ -234,7 +238,7 @@ func (l *Loads) abandonJob() {
 	}
 }
 
-// ReportLoad hears how far a job is. It fails with ErrNotFound if nobody wants the job any more.
+// ReportLoad records the progress or result of a job. It returns ErrNotFound if the job was canceled.
 func (l *Loads) ReportLoad(_ context.Context, r LoadReport) error {
 	if !slices.Contains([]string{LoadUnpacking, LoadDone, LoadNoRoom, LoadFailed, LoadNoEngine}, r.State) {
 		return fmt.Errorf("%w: a load has no state %.40q", errdefs.ErrBadRequest, r.State)
@@ -260,14 +264,20 @@ func (l *Loads) ReportLoad(_ context.Context, r LoadReport) error {
 		l.scheduleRetry(job, why)
 	case LoadNoRoom:
 		why = "Docker's disk needs " + units.Bytes(r.Missing) + " more"
-		l.recordFailure(job.key, loadFailure{Digest: digest.Digest(job.Digest), State: LoadNoRoom, Reason: why, Missing: r.Missing, Backoff: minLoadBackoff})
+		l.recordFailure(job.key, loadFailure{
+			Digest:  digest.Digest(job.Digest),
+			State:   LoadNoRoom,
+			Reason:  why,
+			Missing: r.Missing,
+			Backoff: minLoadBackoff,
+		})
 	default:
 		return l.recordLoaded(job, r)
 	}
 	return nil
 }
 
-// scheduleRetry has a load start again, each time after a longer pause. The caller holds mu.
+// scheduleRetry records a failed load and doubles its backoff. The caller holds mu.
 func (l *Loads) scheduleRetry(job *runningJob, why string) {
 	s := loadFailure{Digest: digest.Digest(job.Digest), State: LoadFailed, Reason: why, Backoff: minLoadBackoff}
 	if last := l.records[job.key].Failure; last.Digest == s.Digest && last.State == LoadFailed {
@@ -311,12 +321,15 @@ func (l *Loads) recordLoaded(job *runningJob, r LoadReport) error {
 	}
 	isNew := func(old Loaded) bool { return old.ID == r.Image }
 	rec := loadRecord{
-		Loaded: Loaded{job.Name, r.Image}, Digest: digest.Digest(cmp.Or(r.Digest, job.Digest)), At: l.deps.Clock.Now().UTC(),
-		Ours: !r.Had || slices.ContainsFunc(ours, isNew),
+		Loaded: Loaded{job.Name, r.Image},
+		Digest: digest.Digest(cmp.Or(r.Digest, job.Digest)),
+		At:     l.deps.Clock.Now().UTC(),
+		Ours:   !r.Had || slices.ContainsFunc(ours, isNew),
 	}
 	ours = slices.DeleteFunc(ours, func(old Loaded) bool { return isNew(old) || slices.Contains(r.Gone, old) })
 	rec.Replaced = ours[max(0, len(ours)-maxReplaced):]
-	l.log.Info("a followed image was loaded into Docker", "name", job.Name, "digest", rec.Digest, "elapsed", time.Since(job.assigned))
+	l.log.Info("a followed image was loaded into Docker",
+		"name", job.Name, "digest", rec.Digest, "elapsed", time.Since(job.assigned))
 	l.records[job.key] = rec // it is not loaded again even if the disk is full
 	return l.put(job.key, rec)
 }

@@ -75,7 +75,7 @@ func TestLoadSchedule(t *testing.T) {
 		"pin repeated": {func(n *testNode, _ *fakeImage) { n.followAndLoad("alice/app") }, 0},
 		"client pulls": {busy, never},
 		"rejected":     {untrusted, never},
-		"unpinned":     {func(n *testNode, _ *fakeImage) { n.check(n.pinner.Unpin(n.t.Context(), "alice/app")) }, never},
+		"unpinned":     {unfollowed, never},
 	} {
 		runNode(t, name, StorageConfig{}, func(t *testing.T, n *testNode) {
 			n.release("alice/app:1")

@@ -279,6 +279,8 @@ func unwitnessed(_ *testNode, img *fakeImage) { img.rejection = rejectedBy(ledge
 func busy(n *testNode, _ *fakeImage)          { n.busy.Store(true) }
 func paused(n *testNode, _ *fakeImage)        { n.paused.Store(true) }
 
+func unfollowed(n *testNode, _ *fakeImage) { n.check(n.pinner.Unpin(n.t.Context(), "alice/app")) }
+
 func rejectedBy(rule string) error {
 	return &errdefs.RejectedError{Verdict: ledger.Verdict{Reasons: []ledger.Reason{{Rule: rule}}}}
 }

@@ -85,7 +85,7 @@ type peerScorer interface {
 	Penalize(peer.ID, reputation.Event)
 }
 
-// Pinner keeps what is pinned.
+// Pinner pins images, follows repositories and tags, counts the holders of images and keeps replicas for peers.
 type Pinner struct {
 	deps     PinnerDeps
 	log      *slog.Logger
@@ -98,7 +98,7 @@ func NewPinner(deps PinnerDeps, log *slog.Logger) (*Pinner, error) {
 	return pn, pn.loadReplicas()
 }
 
-// Run holds what others ask for, and follows tags of other registries, until ctx ends.
+// Run accepts replica requests and polls followed tags of other registries until ctx is done.
 func (pn *Pinner) Run(ctx context.Context) {
 	var wg sync.WaitGroup
 	wg.Go(func() { pn.acceptReplicas(ctx) })

@@ -67,7 +67,7 @@ func (pn *Pinner) parseFollow(name string) (key string, err error) {
 	return key, nil
 }
 
-// followName is what this user would call it.
+// followName returns the display name for the key of a follow.
 func followName(catalog releaseCatalog, key string) string {
 	if isThirdPartyKey(key) {
 		return key
@@ -96,7 +96,8 @@ func (pn *Pinner) pinFollowed(ctx context.Context, req PinRequest, report func(t
 	pin := pn.pinFollowedRepo
 	if host, _, _ := strings.Cut(key, "/"); isThirdPartyKey(key) {
 		if req.Load && strings.Contains(host, ":") {
-			return Pin{}, fmt.Errorf("%w: Docker cannot pull this image through a node, because its registry has a port in its name; follow it without loading it", errdefs.ErrBadRequest)
+			return Pin{}, fmt.Errorf("%w: Docker cannot pull this image through a node, "+
+				"because its registry has a port in its name; follow it without loading it", errdefs.ErrBadRequest)
 		}
 		pin = pn.pinFollowedTag
 	}
@@ -118,8 +119,10 @@ func (pn *Pinner) pinFollowed(ctx context.Context, req PinRequest, report func(t
 	return p, nil
 }
 
-// pinFollowedRepo is for an author's repository. The record is empty while that has no release to pin.
-func (pn *Pinner) pinFollowedRepo(ctx context.Context, key string, req PinRequest, report func(transfers.Progress)) (pinRecord, error) {
+// pinFollowedRepo follows an author's repository. It returns a zero record if there is no release to pin.
+func (pn *Pinner) pinFollowedRepo(
+	ctx context.Context, key string, req PinRequest, report func(transfers.Progress),
+) (pinRecord, error) {
 	author, _, _ := strings.Cut(key, "/")
 	if _, err := pn.deps.Ledger.Head(ledger.AuthorID(author)); errors.Is(err, ledger.ErrUnknownAuthor) {
 		pn.deps.Syncer.FetchLog(ctx, ledger.AuthorID(author))
@@ -148,8 +151,7 @@ func (pn *Pinner) pinFollowedRepo(ctx context.Context, key string, req PinReques
 	return rec, err
 }
 
-// checkReleased refuses a name under which its author never released anything: it is
-// mistyped more often than it is early.
+// checkReleased rejects a name that has no release, because that is more often a typo than an early follow.
 func (pn *Pinner) checkReleased(ctx context.Context, key, typed string) error {
 	author, rest, _ := strings.Cut(key, "/")
 	repo, tag, tagged := strings.Cut(rest, ":")
@@ -200,7 +202,7 @@ func (pn *Pinner) follow(key string, wanted platforms) error {
 
 var errNotFollowed = fmt.Errorf("%w: it is not followed", errdefs.ErrNotFound)
 
-// updateFollow changes what is still followed.
+// updateFollow applies change to a follow and saves it. It returns errNotFollowed if there is none.
 func (pn *Pinner) updateFollow(key string, change func(*followRecord)) error {
 	p := &pn.deps.PinState.Pins
 	p.mu.Lock()
@@ -232,7 +234,11 @@ func (pn *Pinner) unfollow(key string) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	err := kv.MakeRoom(pn.deps.Records, func(tx kv.Txn) error {
-		return errors.Join(tx.Delete(followStoreKey(key)), tx.Delete(loadKey+key), platforms(nil).write(tx, followStoreKey(key)))
+		return errors.Join(
+			tx.Delete(followStoreKey(key)),
+			tx.Delete(loadKey+key),
+			platforms(nil).write(tx, followStoreKey(key)),
+		)
 	})
 	if err != nil {
 		return fmt.Errorf("removing a followed repository: %w", errdefs.SpaceError(err))
@@ -241,8 +247,7 @@ func (pn *Pinner) unfollow(key string) error {
 	return nil
 }
 
-// newestRelease is the release of a repository, or of one tag of it, that its author made
-// last and did not take back. A signature that came later is no newer image.
+// newestRelease returns the latest unrevoked release of a followed repository or tag. Signatures do not count.
 func newestRelease(ctx context.Context, catalog releaseCatalog, key string) (index.Record, error) {
 	author, rest, _ := strings.Cut(key, "/")
 	repo, tag, tagged := strings.Cut(rest, ":")
@@ -255,9 +260,11 @@ func newestRelease(ctx context.Context, catalog releaseCatalog, key string) (ind
 	return r, err
 }
 
-// pinNewest pins the newest release of what is followed, and then takes the pin of
-// the one before back. A release that the user removed comes back only if he asked just now.
-func (pn *Pinner) pinNewest(ctx context.Context, key string, req PinRequest, asked bool, report func(transfers.Progress)) (rec pinRecord, err error) {
+// pinNewest moves the pin of a followed name to its newest release. A release that the user removed is fetched again
+// only if asked is true.
+func (pn *Pinner) pinNewest(
+	ctx context.Context, key string, req PinRequest, asked bool, report func(transfers.Progress),
+) (rec pinRecord, err error) {
 	defer func() {
 		p := &pn.deps.PinState.Pins
 		p.mu.Lock()
@@ -288,7 +295,8 @@ func (pn *Pinner) pinNewest(ctx context.Context, key string, req PinRequest, ask
 	defer release()
 	target := pinRecord{Infohash: r.Infohash, Author: r.Author, Name: r.Repo + ":" + r.Tag, Size: r.Size}.target()
 	for _, platform := range f.platforms.each() {
-		rec, err = pn.findPin(ctx, PinRequest{Target: target, NoFetch: req.NoFetch, Timeout: req.Timeout, Platform: platform}, report)
+		byLink := PinRequest{Target: target, NoFetch: req.NoFetch, Timeout: req.Timeout, Platform: platform}
+		rec, err = pn.findPin(ctx, byLink, report)
 		if err != nil {
 			return rec, err
 		}
@@ -297,7 +305,7 @@ func (pn *Pinner) pinNewest(ctx context.Context, key string, req PinRequest, ask
 	return pn.movePin(key, rec)
 }
 
-// movePin pins a new image of what is followed, and then takes the pin of the one before back.
+// movePin pins rec for a followed name, and then unpins the previous image.
 func (pn *Pinner) movePin(key string, rec pinRecord) (pinRecord, error) {
 	rec.Follows = key
 	rec, err := pn.putPin(rec)
@@ -319,8 +327,8 @@ func (pn *Pinner) movePin(key string, rec pinRecord) (pinRecord, error) {
 	return rec, err
 }
 
-// dropFollowPins takes back the pins that something followed has, but for one. An image that is the newest under another
-// followed name too stays pinned for that.
+// dropFollowPins removes the pins of a followed name, except that of but. An image that is also the newest of another
+// followed name stays pinned for that name.
 func (pn *Pinner) dropFollowPins(key string, but digest.Digest) error {
 	follows := pn.deps.PinState.Pins.allFollowed()
 	for _, old := range pn.deps.PinState.Pins.List() {
@@ -345,7 +353,7 @@ func (pn *Pinner) dropFollowPins(key string, but digest.Digest) error {
 	return nil
 }
 
-// OnEntries has what is followed looked at when its author released something.
+// OnEntries schedules a sync if entries include a release of a followed name.
 func (pn *Pinner) OnEntries(entries []*ledger.Entry) {
 	p := &pn.deps.PinState.Pins
 	p.mu.Lock()
@@ -364,7 +372,7 @@ func (pn *Pinner) OnEntries(entries []*ledger.Entry) {
 	}
 }
 
-// SyncFollowed brings the newest releases of what is followed.
+// SyncFollowed fetches and pins the newest releases of followed repositories.
 func (pn *Pinner) SyncFollowed(ctx context.Context) {
 	for key := range pn.deps.PinState.Pins.allFollowed() {
 		if isThirdPartyKey(key) {

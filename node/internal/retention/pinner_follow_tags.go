@@ -30,7 +30,7 @@ func isThirdPartyKey(key string) bool {
 	return upstream.IsHost(host)
 }
 
-// followStoreKey is the key of its record.
+// followStoreKey returns the database key of a follow.
 func followStoreKey(key string) string {
 	if isThirdPartyKey(key) {
 		return followTagKey + key
@@ -38,7 +38,7 @@ func followStoreKey(key string) string {
 	return followKey + key
 }
 
-// parseFollowedTag gives the one key of a tag, however it was written.
+// parseFollowedTag returns the canonical form of a tag of another registry.
 func parseFollowedTag(name string) (key string, err error) {
 	ref, err := upstream.ParseRef(name)
 	if err != nil {
@@ -50,8 +50,10 @@ func parseFollowedTag(name string) (key string, err error) {
 	return ref.Repository() + ":" + cmp.Or(ref.Tag, image.DefaultTag), nil
 }
 
-// pinFollowedTag begins to follow a tag, and pins what it is now. A tag that nobody has ever seen is refused.
-func (pn *Pinner) pinFollowedTag(ctx context.Context, key string, req PinRequest, report func(transfers.Progress)) (pinRecord, error) {
+// pinFollowedTag follows a tag and pins its current image. It fails if the tag has never been resolved.
+func (pn *Pinner) pinFollowedTag(
+	ctx context.Context, key string, req PinRequest, report func(transfers.Progress),
+) (pinRecord, error) {
 	ref, err := upstream.ParseRef(key)
 	if err != nil {
 		return pinRecord{}, err
@@ -91,8 +93,11 @@ func (pn *Pinner) pinFollowedTag(ctx context.Context, key string, req PinRequest
 	return rec, pn.recordCheck(key, now.Checked, nil)
 }
 
-// fetchTag brings some platforms of what a tag is, from neighbours first.
-func (pn *Pinner) fetchTag(ctx context.Context, ref upstream.Ref, root image.Descriptor, wanted platforms, noFetch bool, report func(transfers.Progress)) (pinRecord, error) {
+// fetchTag downloads the wanted platforms of root, from neighbours first.
+func (pn *Pinner) fetchTag(
+	ctx context.Context, ref upstream.Ref, root image.Descriptor, wanted platforms, noFetch bool,
+	report func(transfers.Progress),
+) (pinRecord, error) {
 	rec := pinRecord{Digest: root.Digest, Name: ref.String(), Added: pn.deps.Clock.Now().UTC().Truncate(time.Second)}
 	if image.IsIndex(root.MediaType) {
 		rec.platforms = wanted
@@ -113,7 +118,7 @@ func (pn *Pinner) fetchTag(ctx context.Context, ref upstream.Ref, root image.Des
 	return rec, nil
 }
 
-// measure tells the size of what is pinned of an image that nobody released, and whether all of that is here.
+// measure returns the size of the pinned platforms of an unreleased image, and whether all their blobs are stored.
 func (pn *Pinner) measure(ctx context.Context, rec pinRecord) (size int64, whole bool) {
 	whole = true
 	seen := map[digest.Digest]bool{}
@@ -158,7 +163,7 @@ func manifestFor(ctx context.Context, seeder blobReader, root digest.Digest, pla
 	return m.Digest, err
 }
 
-// pollTags asks for followed tags when it is time, until ctx ends.
+// pollTags checks followed tags as they become due, until ctx is done.
 func (pn *Pinner) pollTags(ctx context.Context) {
 	every := pn.deps.PinState.Cfg.FollowEvery
 	for retry.Sleep(ctx, min(every/4, time.Second)) {
@@ -180,7 +185,7 @@ func (pn *Pinner) pollTags(ctx context.Context) {
 	}
 }
 
-// tagsDue lists the followed tags that are to be asked for now.
+// tagsDue returns the followed tags that are due for a check.
 func (p *pinList) tagsDue(now time.Time, every time.Duration) (keys []string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -198,7 +203,7 @@ func hasElapsed(began time.Time, pause time.Duration, now time.Time) bool {
 	return since >= pause || since < -time.Minute
 }
 
-// checkTag pins what a tag is now, and tells when the registry said that.
+// checkTag pins the current image of a tag, and returns the time of the registry's answer.
 func (pn *Pinner) checkTag(ctx context.Context, key string) (checked time.Time, err error) {
 	ref, err := upstream.ParseRef(key)
 	if err != nil {

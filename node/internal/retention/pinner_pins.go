@@ -90,7 +90,8 @@ func (pn *Pinner) Pin(ctx context.Context, req PinRequest, report func(transfers
 		return pn.pinFollowed(ctx, req, report)
 	}
 	if req.Load {
-		return Pin{}, fmt.Errorf("%w: only followed images are loaded; to load an image once, fetch it", errdefs.ErrBadRequest)
+		return Pin{}, fmt.Errorf("%w: only followed images are loaded; to load an image once, fetch it",
+			errdefs.ErrBadRequest)
 	}
 	release := pn.deps.Blobs.Lease() // so that it does not go between its coming and its pin
 	defer release()
@@ -105,7 +106,7 @@ func (pn *Pinner) Pin(ctx context.Context, req PinRequest, report func(transfers
 	return pn.describePin(rec), nil
 }
 
-// findPin finds what is to be pinned, and brings it.
+// findPin resolves req to a pin record, and fetches the image if needed.
 func (pn *Pinner) findPin(ctx context.Context, req PinRequest, report func(transfers.Progress)) (pinRecord, error) {
 	rec := pinRecord{Added: pn.deps.Clock.Now().UTC().Truncate(time.Second)}
 	wanted, err := parsePlatforms(req.Platform)
@@ -134,7 +135,9 @@ func (pn *Pinner) findPin(ctx context.Context, req PinRequest, report func(trans
 }
 
 // pinFetched fetches what is to be pinned.
-func (pn *Pinner) pinFetched(ctx context.Context, rec pinRecord, req PinRequest, report func(transfers.Progress)) (pinRecord, error) {
+func (pn *Pinner) pinFetched(
+	ctx context.Context, rec pinRecord, req PinRequest, report func(transfers.Progress),
+) (pinRecord, error) {
 	fetch := images.FetchRequest{Target: req.Target, Timeout: req.Timeout, Platform: req.Platform}
 	got, err := pn.deps.Pulls.Fetch(ctx, fetch, pull.Options{SkipRules: pull.StoreOnly, Progress: report})
 	if err != nil {
@@ -167,7 +170,8 @@ func (pn *Pinner) pinLocal(ctx context.Context, rec pinRecord, t authorlog.Targe
 		}
 		pn.deps.Seeder.UseLocal(ih)
 		if hold, ok := pn.deps.Inventory.Get(ih); ok && pn.hasPlatforms(ctx, ih, rec.platforms) {
-			rec.Digest, rec.Infohash, rec.Author, rec.Name, rec.Size = r.Digest, r.Infohash, r.Author, r.Repo+":"+r.Tag, hold.Map.Size
+			rec.Digest, rec.Infohash, rec.Author = r.Digest, r.Infohash, r.Author
+			rec.Name, rec.Size = r.Repo+":"+r.Tag, hold.Map.Size
 			return rec, nil
 		}
 	}
@@ -176,7 +180,9 @@ func (pn *Pinner) pinLocal(ctx context.Context, rec pinRecord, t authorlog.Targe
 
 // pinDigest pins what is here under a digest: an image that is held, one that was
 // pushed or pulled from another registry, or else one that somebody released.
-func (pn *Pinner) pinDigest(ctx context.Context, rec pinRecord, d digest.Digest, req PinRequest, report func(transfers.Progress)) (pinRecord, error) {
+func (pn *Pinner) pinDigest(
+	ctx context.Context, rec pinRecord, d digest.Digest, req PinRequest, report func(transfers.Progress),
+) (pinRecord, error) {
 	places, err := pn.deps.Store.ReleasesOfDigest(d)
 	if err != nil {
 		return rec, err
@@ -187,7 +193,8 @@ func (pn *Pinner) pinDigest(ctx context.Context, rec pinRecord, d digest.Digest,
 			return rec, err
 		}
 		target := pinRecord{Infohash: r.Infohash, Author: r.Author, Name: r.Repo + ":" + r.Tag, Size: r.Size}.target()
-		if got, err := pn.findPin(ctx, PinRequest{Target: target, NoFetch: req.NoFetch, Timeout: req.Timeout, Platform: req.Platform}, report); err == nil {
+		byLink := PinRequest{Target: target, NoFetch: req.NoFetch, Timeout: req.Timeout, Platform: req.Platform}
+		if got, err := pn.findPin(ctx, byLink, report); err == nil {
 			return got, nil
 		}
 	}
@@ -244,7 +251,7 @@ func (pn *Pinner) pinUpstream(ctx context.Context, rec pinRecord, req PinRequest
 	return rec, pn.measurePin(&rec)
 }
 
-// measurePin finds out how large an image is.
+// measurePin adds the sizes of the image's blobs to rec.Size.
 func (pn *Pinner) measurePin(rec *pinRecord) error {
 	return pn.WalkBlobs(rec.Digest, func(_ digest.Digest, size int64) { rec.Size += size })
 }
@@ -264,8 +271,7 @@ func (pn *Pinner) isUpstreamRoot(d digest.Digest) bool {
 	return found && err == nil
 }
 
-// Unpin takes a pin back, or stops following. The image stays until its room is
-// needed.
+// Unpin removes a pin or a follow. The image stays until it is evicted.
 func (pn *Pinner) Unpin(_ context.Context, target string) error {
 	match, err := pn.pinMatcher(target)
 	if err != nil {
@@ -295,7 +301,7 @@ func (pn *Pinner) Unpin(_ context.Context, target string) error {
 	return nil
 }
 
-// pinMatcher tells the pins that a person means: by digest, link or name.
+// pinMatcher returns a function that matches pins by digest, link or name.
 func (pn *Pinner) pinMatcher(target string) (func(pinRecord) bool, error) {
 	if d, ok := image.MeantDigest(target); ok {
 		return func(p pinRecord) bool { return p.Digest == d }, nil
@@ -309,7 +315,8 @@ func (pn *Pinner) pinMatcher(target string) (func(pinRecord) bool, error) {
 		last, ok := pn.deps.Puller.CachedTag(ref)
 		shared, _, _ := pn.deps.Shares.ParseUpstreamRef(target) // it parses
 		return func(p pinRecord) bool {
-			return ok && p.Digest == last.Root.Digest || p.Digest == ref.Digest || p.Author == "" && p.Name == shared.String()
+			return ok && p.Digest == last.Root.Digest || p.Digest == ref.Digest ||
+				p.Author == "" && p.Name == shared.String()
 		}, nil
 	}
 	t, err := pn.deps.Catalog.ParseTarget(target)
@@ -323,7 +330,8 @@ func (pn *Pinner) pinMatcher(target string) (func(pinRecord) bool, error) {
 		if t.Ref.Digest != "" && t.Ref.Digest != p.Digest {
 			return false
 		}
-		return p.Author == t.Author && (p.Name == t.Ref.Repo+":"+t.Ref.Tag || t.Ref.Tag == "" && strings.HasPrefix(p.Name, t.Ref.Repo+":"))
+		return p.Author == t.Author &&
+			(p.Name == t.Ref.Repo+":"+t.Ref.Tag || t.Ref.Tag == "" && strings.HasPrefix(p.Name, t.Ref.Repo+":"))
 	}, nil
 }
 
@@ -338,7 +346,12 @@ func (pn *Pinner) Pins(ctx context.Context) (Pins, error) {
 			inDocker[f.Digest] = d
 		}
 		all.Follows = append(all.Follows, Followed{
-			Name: followName(pn.deps.Catalog, key), Added: f.Added, Digest: f.Digest.String(), Error: cmp.Or(f.failed, f.Failed), Checked: f.Checked, Docker: d,
+			Name:    followName(pn.deps.Catalog, key),
+			Added:   f.Added,
+			Digest:  f.Digest.String(),
+			Error:   cmp.Or(f.failed, f.Failed),
+			Checked: f.Checked,
+			Docker:  d,
 		})
 	}
 	for _, rec := range pn.deps.PinState.Pins.List() {
@@ -350,7 +363,13 @@ func (pn *Pinner) Pins(ctx context.Context) (Pins, error) {
 }
 
 func (pn *Pinner) describePin(rec pinRecord) Pin {
-	p := Pin{Digest: rec.Digest.String(), Infohash: rec.Infohash, Size: rec.Size, Added: rec.Added, Platforms: rec.platforms.String()}
+	p := Pin{
+		Digest:    rec.Digest.String(),
+		Infohash:  rec.Infohash,
+		Size:      rec.Size,
+		Added:     rec.Added,
+		Platforms: rec.platforms.String(),
+	}
 	if rec.Follows != "" {
 		p.Follows = followName(pn.deps.Catalog, rec.Follows)
 	}

@@ -19,17 +19,15 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// A node that lends room fetches images that others ask to be kept, because too few
-// hold them, and gives them up like any that it fetched. It lends a fixed number of
-// bytes and takes one such image at a time: whoever asks for nonsense, signed by
-// nobody in particular, gets no more than that.
+// A node that lends space (--lend) keeps replicas of under-replicated images at its peers' request, and evicts them
+// like other fetched images. The space is fixed and one replica downloads at a time, which bounds abuse.
 
 const (
 	// replicaRequestInterval is how soon the same peer may ask for another image.
 	replicaRequestInterval = 5 * time.Second
 	// replicaIdleTimeout is how long an image that was asked for may make no progress.
 	replicaIdleTimeout = time.Minute
-	// maxReplicaRequesters bounds the peers remembered that asked.
+	// maxReplicaRequesters bounds the number of peers whose last request time is remembered.
 	maxReplicaRequesters = 1024
 )
 
@@ -42,7 +40,7 @@ type replicaState struct {
 	ctx         context.Context // of Run; nil: not running
 }
 
-// loadReplicas reads back what is kept for others.
+// loadReplicas reads the saved replicas.
 func (pn *Pinner) loadReplicas() error {
 	l := &pn.replicas
 	l.sizes, l.lastRequest = map[metainfo.Infohash]int64{}, cache.New[peer.ID, time.Time](maxReplicaRequesters)
@@ -67,7 +65,7 @@ func (pn *Pinner) IsReplica(ih metainfo.Infohash) bool {
 	return ok
 }
 
-// ReplicaBytes is what the images kept for others take.
+// ReplicaBytes returns the total size of the replicas.
 func (pn *Pinner) ReplicaBytes() (n int64) {
 	l := &pn.replicas
 	l.mu.Lock()
@@ -90,12 +88,13 @@ func (pn *Pinner) ForgetReplica(ih metainfo.Infohash) {
 	l.mu.Lock()
 	delete(l.sizes, ih)
 	l.mu.Unlock()
-	if err := kv.MakeRoom(pn.deps.Records, func(tx kv.Txn) error { return tx.Delete(replicaKey + ih.String()) }); err != nil {
+	err := kv.MakeRoom(pn.deps.Records, func(tx kv.Txn) error { return tx.Delete(replicaKey + ih.String()) })
+	if err != nil {
 		pn.log.Warn("cannot save that an image is no longer kept for others", "infohash", ih, "err", err)
 	}
 }
 
-// HandleKeep takes on an image that a peer asks to be kept.
+// HandleKeep handles a peer's request to keep a replica. The download continues in the background.
 func (pn *Pinner) HandleKeep(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
 	var q keepRequest
 	if err := peers.DecodeStrict(req, &q); err != nil {
@@ -136,8 +135,8 @@ func (pn *Pinner) HandleKeep(ctx context.Context, from peer.ID, req []byte) ([]b
 	return peers.Encode(keepResponse{New: true}), nil
 }
 
-// acquireReplicaSlot reports whether a peer may ask now, and takes the one place there is. What is
-// done for the peer ends with ctx.
+// acquireReplicaSlot checks the peer's score and request rate, and takes the only download slot. Work for the peer
+// must use ctx, and call done when it ends.
 func (pn *Pinner) acquireReplicaSlot(from peer.ID) (ctx context.Context, done func(), err error) {
 	l := &pn.replicas
 	now := time.Now()
@@ -161,7 +160,7 @@ func (pn *Pinner) acquireReplicaSlot(from peer.ID) (ctx context.Context, done fu
 	}, nil
 }
 
-// resolveReplica finds the release, and whether there is room for it.
+// resolveReplica finds the release and checks that it fits into the lent space.
 func (pn *Pinner) resolveReplica(ctx context.Context, t authorlog.Target) (*images.Candidate, error) {
 	ctx, cancel := context.WithTimeout(ctx, peers.QueryTimeout/2)
 	defer cancel()
@@ -172,8 +171,7 @@ func (pn *Pinner) resolveReplica(ctx context.Context, t authorlog.Target) (*imag
 	return c, err
 }
 
-// fetchReplica fetches an image for others. It is noted before, so that what a crash leaves
-// counts as lent.
+// fetchReplica downloads a replica. The record is saved first, so that whatever a crash leaves counts as lent.
 func (pn *Pinner) fetchReplica(ctx context.Context, ih metainfo.Infohash, t authorlog.Target, size int64) error {
 	l := &pn.replicas
 	if err := pn.deps.Records.Update(func(tx kv.Txn) error {
@@ -192,7 +190,7 @@ func (pn *Pinner) fetchReplica(ctx context.Context, ih metainfo.Infohash, t auth
 	return err
 }
 
-// acceptReplicas lets peers ask until ctx ends, and waits for what is under way.
+// acceptReplicas allows replica requests until ctx is done, and then waits for the running download.
 func (pn *Pinner) acceptReplicas(ctx context.Context) {
 	l := &pn.replicas
 	l.mu.Lock()

@@ -26,8 +26,7 @@ const (
 	maxCounted = 32
 	// countTimeout bounds the count of one image.
 	countTimeout = 15 * time.Second
-	// scarceSpeedup is how much more often than others images are looked after that
-	// have too few holders.
+	// scarceSpeedup is how many times more often under-replicated images are checked.
 	scarceSpeedup = 5
 )
 
@@ -63,9 +62,8 @@ func (pn *Pinner) isUnderReplicated(rec pinRecord) bool {
 	return known && holders < pn.deps.PinState.Cfg.KeepSeeders
 }
 
-// CountHolders asks whom the DHT names as holders of an image, and those connected,
-// whether they have it. Who answers has it as far as it says so: a liar can make an
-// image seem to be held by one more.
+// CountHolders asks connected peers and the DHT's providers whether they have an image, and caches the count. Answers
+// are not verified, so each lying peer can raise the count by one.
 func (pn *Pinner) CountHolders(ctx context.Context, ih metainfo.Infohash, root digest.Digest) holderCount {
 	ctx, cancel := context.WithTimeout(ctx, countTimeout)
 	defer cancel()
@@ -82,7 +80,8 @@ func (pn *Pinner) CountHolders(ctx context.Context, ih metainfo.Infohash, root d
 		wg.Go(func() {
 			slots <- struct{}{}
 			defer func() { <-slots }()
-			if _, err := pn.deps.Net.Request(ctx, p, peers.OpLayer, peers.Encode(mirror.LayerRequest{Digest: root})); err == nil {
+			req := peers.Encode(mirror.LayerRequest{Digest: root})
+			if _, err := pn.deps.Net.Request(ctx, p, peers.OpLayer, req); err == nil {
 				mu.Lock()
 				found = append(found, p)
 				mu.Unlock()
@@ -111,13 +110,12 @@ func (pn *Pinner) CountHolders(ctx context.Context, ih metainfo.Infohash, root d
 	return n
 }
 
-// holderOrderKey orders those who hold an image, in another way for each image, and in the
-// same way for all of them.
+// holderOrderKey orders the holders of an image. All holders compute the same order, which differs between images.
 func holderOrderKey(ih metainfo.Infohash, p peer.ID) [sha256.Size]byte {
 	return sha256.Sum256([]byte(ih.String() + "/" + string(p)))
 }
 
-// MaintainPin looks after one image, and reports whether it has to be soon again.
+// MaintainPin repairs and replicates a pinned image, and reports whether it needs another check soon.
 func (pn *Pinner) MaintainPin(ctx context.Context, rec pinRecord, tries map[metainfo.Infohash]int) (soon bool) {
 	ih, err := metainfo.ParseInfohash(rec.Infohash)
 	if err != nil || !pn.deps.PinState.IsPinned(rec.Digest) {
@@ -169,8 +167,7 @@ func (pn *Pinner) fetchMissing(ctx context.Context, ih metainfo.Infohash, rec pi
 	return nil
 }
 
-// requestReplicas asks connected nodes, the best first, to hold an image too, until so many
-// said that they will.
+// requestReplicas asks connected peers, best reputation first, to keep an image until need of them agree.
 func (pn *Pinner) requestReplicas(ctx context.Context, ih metainfo.Infohash, rec pinRecord, need int) {
 	req := peers.Encode(keepRequest{Infohash: ih.String(), Author: string(rec.Author)})
 	for _, s := range pn.deps.Reputation.Rank(reputation.Peer, peers.PeerStrings(pn.deps.Net.Connected())) {

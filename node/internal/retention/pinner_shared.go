@@ -12,8 +12,8 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// normalizeName writes what somebody typed for an image as names are written: postgres:17 is
-// docker.io/library/postgres:17 where people share that.
+// normalizeName returns the canonical form of a typed name. For example, postgres:17 becomes
+// docker.io/library/postgres:17 if anyone shares that.
 func (pn *Pinner) normalizeName(target string) string {
 	name := pn.deps.Catalog.Normalize(target)
 	if !pn.deps.Puller.IsThirdParty(name) {
@@ -24,8 +24,7 @@ func (pn *Pinner) normalizeName(target string) string {
 	return name
 }
 
-// sharedAs reads a name as that of an image of another registry which people share; none do, where
-// there are no sharers.
+// sharedAs parses name as an image of another registry and returns its sharers, if any.
 func (pn *Pinner) sharedAs(name string) (ref upstream.Ref, sharers []authorlog.Sharer) {
 	ref, ok, err := pn.deps.Shares.ParseUpstreamRef(name)
 	if err != nil || !ok {
@@ -38,9 +37,11 @@ func (pn *Pinner) sharedAs(name string) (ref upstream.Ref, sharers []authorlog.S
 	return ref, sharers
 }
 
-// pinThirdParty pins an image of another registry: as people share it where that is the same, or the
-// registry does not tell what it is.
-func (pn *Pinner) pinThirdParty(ctx context.Context, rec pinRecord, req PinRequest, report func(transfers.Progress)) (pinRecord, error) {
+// pinThirdParty pins an image of another registry. It uses the shared copy if that is the same image, or if the
+// registry does not resolve the name.
+func (pn *Pinner) pinThirdParty(
+	ctx context.Context, rec pinRecord, req PinRequest, report func(transfers.Progress),
+) (pinRecord, error) {
 	got, err := pn.pinUpstream(ctx, rec, req)
 	if err == nil {
 		ref, sharers := pn.sharedAs(req.Target)
@@ -58,9 +59,10 @@ func (pn *Pinner) pinThirdParty(ctx context.Context, rec pinRecord, req PinReque
 	return got, err
 }
 
-// pinShared pins an image of another registry as people share it: what is here or else, unless
-// only that is wanted, what a fetch by its name brings.
-func (pn *Pinner) pinShared(ctx context.Context, rec pinRecord, req PinRequest, report func(transfers.Progress)) (_ pinRecord, ok bool, err error) {
+// pinShared pins the shared copy of an image of another registry, and fetches it unless req.NoFetch is set.
+func (pn *Pinner) pinShared(
+	ctx context.Context, rec pinRecord, req PinRequest, report func(transfers.Progress),
+) (_ pinRecord, ok bool, err error) {
 	ref, sharers := pn.sharedAs(req.Target)
 	if len(sharers) == 0 {
 		return rec, false, nil
@@ -72,9 +74,11 @@ func (pn *Pinner) pinShared(ctx context.Context, rec pinRecord, req PinRequest, 
 	return rec, true, err
 }
 
-// findLocalShared finds what is here of an image that people share. Whom this user trusts comes first,
-// and is heard alone. It is none where they say different things.
-func (pn *Pinner) findLocalShared(rec pinRecord, ref upstream.Ref, sharers []authorlog.Sharer) (here pinRecord, ok bool) {
+// findLocalShared finds the local copy of a shared image. If any sharers are trusted, only they count. It finds
+// nothing if the sharers disagree.
+func (pn *Pinner) findLocalShared(
+	rec pinRecord, ref upstream.Ref, sharers []authorlog.Sharer,
+) (here pinRecord, ok bool) {
 	var root digest.Digest
 	for _, s := range sharers {
 		if s.Trusted != sharers[0].Trusted {

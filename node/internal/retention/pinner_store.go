@@ -20,7 +20,7 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// pinRecord is what is kept of a pin.
+// pinRecord is the database record of a pin.
 type pinRecord struct {
 	Digest   digest.Digest   `json:"digest"`
 	Infohash string          `json:"infohash,omitempty"`
@@ -43,7 +43,7 @@ func decodePin(b []byte) (p pinRecord, err error) {
 	return p, errors.Join(err, image.CheckDigest(p.Digest))
 }
 
-// target is what a pin is fetched by.
+// target returns the magnet link of the pinned image, or "" if it has none.
 func (p pinRecord) target() string {
 	ih, err := metainfo.ParseInfohash(p.Infohash)
 	if err != nil {
@@ -56,7 +56,7 @@ func (p pinRecord) target() string {
 	return m.String()
 }
 
-// pinList are those in force, as records of the bucket store.Storage.
+// pinList is the in-memory copy of the saved pins and follows.
 type pinList struct {
 	fetchLocks transfers.KeyedMutex // by what is followed, while its newest release is fetched
 
@@ -66,7 +66,7 @@ type pinList struct {
 	Changed chan struct{}           // somebody should look after them
 }
 
-// List is all that is pinned.
+// List returns all pins, oldest first.
 func (p *pinList) List() []pinRecord {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -147,7 +147,7 @@ func OpenPinState(cfg StorageConfig, records kv.Bucket) (*PinState, error) {
 	return state, nil
 }
 
-// putPin keeps a pin, together with what was pinned of the image before.
+// putPin merges rec with any earlier pin of the same image and saves it.
 func (pn *Pinner) putPin(rec pinRecord) (pinRecord, error) {
 	p := &pn.deps.PinState.Pins
 	p.mu.Lock()

@@ -54,7 +54,6 @@ func (n *testNode) pins() Pins {
 func TestFollowRepository(t *testing.T) {
 	t.Parallel()
 	unavailable := func(n *testNode, _ *fakeImage) { n.fetcher.err = errdefs.ErrOffline }
-	unfollowed := func(n *testNode, _ *fakeImage) { n.check(n.pinner.Unpin(n.t.Context(), "alice/app")) }
 	pinFirst := func(n *testNode, _ *fakeImage) { n.pin(PinRequest{Target: "alice/app:1", NoFetch: true}) }
 	signature := "alice/app:sha256-" + strings.Repeat("a", 64) + ".sig"
 	for name, tt := range map[string]struct {

@@ -20,7 +20,8 @@ type platforms []string
 // are apart from these, which earlier releases read strictly: there all of the image is kept.
 const platformsKey = "platforms/"
 
-var errOnlyAuthors = fmt.Errorf("%w: only an author's image can be pinned for one platform; for an image in another registry, the node keeps the platforms that were pulled", errdefs.ErrBadRequest)
+var errOnlyAuthors = fmt.Errorf("%w: only an author's image can be pinned for one platform; "+
+	"for an image in another registry, the node keeps the platforms that were pulled", errdefs.ErrBadRequest)
 
 // parsePlatforms reads what somebody typed; nothing is all of them.
 func parsePlatforms(typedIn string) (platforms, error) {

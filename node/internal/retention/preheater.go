@@ -18,10 +18,10 @@ import (
 )
 
 const (
-	// maxParallelPreheats is how many images come at a time, and maxPreheats bounds those that wait too.
+	// maxParallelPreheats bounds the running fetches. maxPreheats also counts the queued ones.
 	maxParallelPreheats = 3
 	maxPreheats         = 256
-	// preheatIdleTimeout is how long a fetch goes on for somebody who does not ask after it any more.
+	// preheatIdleTimeout is how long a fetch continues after its requester stops polling.
 	preheatIdleTimeout = time.Minute
 )
 
@@ -41,7 +41,7 @@ type site interface {
 	QueryMember(ctx context.Context, p peer.ID, op string, req []byte) ([]byte, error)
 }
 
-// Preheater has members of the site fetch images before anybody pulls them, and this node for them.
+// Preheater asks the members of a site to fetch images before a rollout, and serves their requests to do so.
 type Preheater struct {
 	deps  PreheaterDeps
 	log   *slog.Logger
@@ -52,7 +52,7 @@ type Preheater struct {
 	waiters map[string]*preheatWaiter // by what was asked
 }
 
-// NewPreheater fetches nothing yet.
+// NewPreheater returns an idle Preheater. Call [Preheater.Stop] to end its fetches.
 func NewPreheater(deps PreheaterDeps, log *slog.Logger) *Preheater {
 	return &Preheater{
 		deps:    deps,
@@ -63,10 +63,10 @@ func NewPreheater(deps PreheaterDeps, log *slog.Logger) *Preheater {
 	}
 }
 
-// Stop ends what is fetched for members. They ask for it anew.
+// Stop cancels all fetches. Members that still poll start them again after a restart.
 func (h *Preheater) Stop() { h.tasks.StopAll() }
 
-// preheatTask is an image that comes for members, once however many ask.
+// preheatTask is the fetch of one image, shared by all its requesters.
 type preheatTask struct {
 	began time.Time
 
@@ -79,14 +79,14 @@ type preheatTask struct {
 	took    time.Duration
 }
 
-// preheatWaiter is one as one command asked for it.
+// preheatWaiter is one command's interest in a task.
 type preheatWaiter struct {
 	task  *transfers.Task[*preheatTask]
 	leave func()
 	idle  *time.Timer
 }
 
-// HandlePreheat fetches an image for a member of the site, and tells how far it is.
+// HandlePreheat starts or polls a fetch for a member of the site.
 func (h *Preheater) HandlePreheat(_ context.Context, from peer.ID, req []byte) ([]byte, error) {
 	q, err := decodePreheatQuery(req)
 	if err != nil {
@@ -96,12 +96,16 @@ func (h *Preheater) HandlePreheat(_ context.Context, from peer.ID, req []byte) (
 		return nil, errdefs.ErrNotFound
 	}
 	if !h.deps.Site.AcceptsPreheats() {
-		return peers.Encode(preheatResponse{State: Failed, Code: "refused", Why: "it fetches nothing for others (--accept-preheat=false)"}), nil
+		return peers.Encode(preheatResponse{
+			State: Failed,
+			Code:  "refused",
+			Why:   "it fetches nothing for others (--accept-preheat=false)",
+		}), nil
 	}
 	return peers.Encode(h.startOrPoll(from.String(), q)), nil
 }
 
-// startOrPoll begins to fetch what somebody asks for the first time, and tells how far it is.
+// startOrPoll returns the progress of the fetch for q. The first call starts it.
 func (h *Preheater) startOrPoll(by string, q preheatQuery) preheatResponse {
 	what := q.Image + " " + q.Platform
 	if q.Load {
@@ -138,7 +142,7 @@ func (h *Preheater) startOrPoll(by string, q preheatQuery) preheatResponse {
 	return a.task.Value.response(a.task)
 }
 
-// removeWaiter ends that somebody asks. The caller holds mu.
+// removeWaiter detaches a waiter from its task. The caller holds mu.
 func (h *Preheater) removeWaiter(key string, a *preheatWaiter) {
 	if h.waiters[key] == a {
 		a.idle.Stop()
@@ -202,5 +206,11 @@ func (pt *preheatTask) response(t *transfers.Task[*preheatTask]) preheatResponse
 	case t.Err != nil:
 		return failedPreheat(t.Err)
 	}
-	return preheatResponse{State: Done, Done: pt.result.Size, Total: pt.result.Size, Digest: pt.result.Digest, Took: pt.took.Seconds()}
+	return preheatResponse{
+		State:  Done,
+		Done:   pt.result.Size,
+		Total:  pt.result.Size,
+		Digest: pt.result.Digest,
+		Took:   pt.took.Seconds(),
+	}
 }

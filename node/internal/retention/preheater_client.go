@@ -58,7 +58,9 @@ type Preheated struct {
 }
 
 // Preheat returns when each member has the images, or cannot get them.
-func (h *Preheater) Preheat(ctx context.Context, req PreheatRequest, report func(transfers.Progress)) ([]Preheated, error) {
+func (h *Preheater) Preheat(
+	ctx context.Context, req PreheatRequest, report func(transfers.Progress),
+) ([]Preheated, error) {
 	if len(req.Images) == 0 || len(req.Images) > maxPreheated {
 		return nil, fmt.Errorf("%w: name 1 to %d images", errdefs.ErrBadRequest, maxPreheated)
 	}
@@ -96,7 +98,8 @@ func (h *Preheater) Preheat(ctx context.Context, req PreheatRequest, report func
 			if len(req.Images) > 1 {
 				item += " " + p.Image
 			}
-			h.preheatMember(ctx, p, preheatQuery{ID: id, Image: p.Image, Platform: req.Platform, Load: req.Load}, func(a preheatResponse) {
+			q := preheatQuery{ID: id, Image: p.Image, Platform: req.Platform, Load: req.Load}
+			h.preheatMember(ctx, p, q, func(a preheatResponse) {
 				report(transfers.Progress{Step: "fetch", Item: item, Done: a.Done, Total: a.Total})
 			})
 		})
@@ -112,12 +115,16 @@ func chooseMembers(all []mirror.MemberStatus, names []string) (chosen []mirror.M
 	}
 	for _, name := range names {
 		name = typed.Word(name)
-		found := slices.DeleteFunc(slices.Clone(all), func(m mirror.MemberStatus) bool { return !strings.EqualFold(m.Name, name) && m.Peer != name })
+		found := slices.DeleteFunc(slices.Clone(all), func(m mirror.MemberStatus) bool {
+			return !strings.EqualFold(m.Name, name) && m.Peer != name
+		})
 		switch {
 		case len(found) == 0:
-			return nil, fmt.Errorf("%w: no member of the site is called %q; dockchain status --site lists them", errdefs.ErrBadRequest, name)
+			return nil, fmt.Errorf("%w: no member of the site is called %q; dockchain status --site lists them",
+				errdefs.ErrBadRequest, name)
 		case len(found) > 1:
-			return nil, fmt.Errorf("%w: %d members are called %q; use the peer ID of one, which dockchain status --site shows", errdefs.ErrBadRequest, len(found), name)
+			return nil, fmt.Errorf("%w: %d members are called %q; "+
+				"use the peer ID of one, which dockchain status --site shows", errdefs.ErrBadRequest, len(found), name)
 		case !slices.ContainsFunc(chosen, func(m mirror.MemberStatus) bool { return m.Peer == found[0].Peer }):
 			chosen = append(chosen, found[0])
 		}
@@ -125,7 +132,7 @@ func chooseMembers(all []mirror.MemberStatus, names []string) (chosen []mirror.M
 	return chosen, nil
 }
 
-// preheatMember has a member fetch an image, and asks after it until it has ended.
+// preheatMember asks a member to fetch an image, and polls until the fetch ends.
 func (h *Preheater) preheatMember(ctx context.Context, p *Preheated, q preheatQuery, report func(preheatResponse)) {
 	heard := time.Now()
 	for {

@@ -55,7 +55,8 @@ func decodePreheatResponse(b []byte) (a preheatResponse, err error) {
 	if err := json.Unmarshal(b, &a); err != nil {
 		return a, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
-	if !slices.Contains([]string{Waiting, Running, Done, Failed}, a.State) || a.Done < 0 || a.Total < 0 || !(a.Took >= 0) ||
+	if !slices.Contains([]string{Waiting, Running, Done, Failed}, a.State) || a.Done < 0 || a.Total < 0 ||
+		!(a.Took >= 0) ||
 		a.Digest != "" && image.CheckDigest(digest.Digest(a.Digest)) != nil {
 		return a, fmt.Errorf("%w: a member says what makes no sense", errdefs.ErrMalformed)
 	}

@@ -33,8 +33,8 @@ type Removed struct {
 	Notes  []string `json:"notes,omitempty"` // surprising consequences, in sentences
 }
 
-// Remove has an image go from this disk, and ends that it is given to others. Files that something
-// else needs stay. After a crash in the middle, the same request or a collection does the rest.
+// Remove deletes an image and stops seeding it. Files that are still in use stay. After a crash, the same request or a
+// collection finishes the work.
 func (gc *Collector) Remove(ctx context.Context, req RemoveRequest) (Removed, error) {
 	if req.Image == "" {
 		return Removed{}, fmt.Errorf("%w: no image is named", errdefs.ErrBadRequest)
@@ -64,14 +64,15 @@ func (gc *Collector) Remove(ctx context.Context, req RemoveRequest) (Removed, er
 	return out, errdefs.SpaceError(err)
 }
 
-// run does it. What is the user's goes first, so that nothing brings the image back meanwhile.
+// run performs the removal. Shares and pins go first, so that nothing fetches the image again meanwhile.
 func (r *removal) run(ctx context.Context) (out Removed, err error) {
 	before := r.gc.deps.Blobs.Cutoff(time.Now())
 	had, err := r.buildLiveSet(ctx)
 	if err != nil {
 		return out, err
 	}
-	for _, step := range []func(context.Context) error{r.unshare, r.recordRemoved, r.unpin, r.stopSeeding, r.unpin, r.untag} {
+	steps := []func(context.Context) error{r.unshare, r.recordRemoved, r.unpin, r.stopSeeding, r.unpin, r.untag}
+	for _, step := range steps {
 		if err := step(ctx); err != nil {
 			return out, err
 		}
@@ -82,8 +83,10 @@ func (r *removal) run(ctx context.Context) (out Removed, err error) {
 	}
 	out = r.describe(has)
 	isMounted := func(d digest.Digest) bool { return slices.Contains(has.mounted, d) }
-	if slices.ContainsFunc(had.images, func(u *storedImage) bool { return u.root == r.digest && slices.ContainsFunc(u.files, isMounted) }) {
-		out.Notes = append(out.Notes, "Its layers stay, because images of podman use them. They are collected after podman rmi.")
+	hasMounts := func(u *storedImage) bool { return u.root == r.digest && slices.ContainsFunc(u.files, isMounted) }
+	if slices.ContainsFunc(had.images, hasMounts) {
+		out.Notes = append(out.Notes,
+			"Its layers stay, because images of podman use them. They are collected after podman rmi.")
 	}
 	freed, later, err := r.free(before, had.needed(), has.needed())
 	if out.Freed = freed; later > 0 {
@@ -92,7 +95,7 @@ func (r *removal) run(ctx context.Context) (out Removed, err error) {
 	return out, err
 }
 
-// buildLiveSet is what is needed now.
+// buildLiveSet marks the files in use, without changing anything.
 func (r *removal) buildLiveSet(ctx context.Context) (*liveSet, error) {
 	s := newLiveSet()
 	s.brief = true
@@ -108,7 +111,7 @@ func (r *removal) unshare(ctx context.Context) error {
 	return nil
 }
 
-// recordRemoved comes before unpin: what follows a repository, and misses its pin, must find the reason.
+// recordRemoved saves the tombstones. It runs before unpin, so that a follow that misses its pin finds them.
 func (r *removal) recordRemoved(context.Context) error {
 	for _, rec := range r.removed {
 		if err := r.gc.deps.Seeder.MarkRemoved(rec.Infohash); err != nil {
@@ -118,7 +121,7 @@ func (r *removal) recordRemoved(context.Context) error {
 	return nil
 }
 
-// unpin is done twice: a followed repository may just be pinning it.
+// unpin removes the image's pins. It runs twice, because a follow may be pinning the image concurrently.
 func (r *removal) unpin(context.Context) error {
 	r.findPins()
 	for _, root := range r.pinned {
@@ -129,7 +132,7 @@ func (r *removal) unpin(context.Context) error {
 	return nil
 }
 
-// stopSeeding ends that the image is held and given.
+// stopSeeding unregisters the image and deletes its records.
 func (r *removal) stopSeeding(ctx context.Context) error {
 	for _, rec := range r.removed {
 		ih, err := metainfo.ParseInfohash(rec.Infohash)
@@ -151,8 +154,8 @@ func (r *removal) stopSeeding(ctx context.Context) error {
 	return r.gc.deps.Seeder.RemoveNames(r.seederNames...)
 }
 
-// untag forgets tags of other registries, so that the next pull asks these, and the images that have
-// no other there.
+// untag deletes the selected tags of other registries, so that the next pull resolves them again. It also deletes the
+// records of images that have no other tag.
 func (r *removal) untag(context.Context) error {
 	if len(r.pulled) == 0 {
 		return nil
@@ -176,8 +179,7 @@ func (r *removal) untag(context.Context) error {
 	return nil
 }
 
-// free removes the files that were needed before and are not any more. What somebody relies on since
-// then goes later.
+// free deletes the files that are in had but not in has. Those used since before are left for a later collection.
 func (r *removal) free(before time.Time, had, has map[digest.Digest]bool) (freed, later int64, err error) {
 	err = r.gc.deps.Blobs.Collect(before, false, func(d digest.Digest) bool {
 		if !had[d] || has[d] {
@@ -193,7 +195,7 @@ func (r *removal) free(before time.Time, had, has map[digest.Digest]bool) (freed
 	return freed, later, errors.Join(err, r.gc.pruneTorrents(has, time.Now()))
 }
 
-// describe tells what went, and what did not.
+// describe reports what was removed and what stays.
 func (r *removal) describe(has *liveSet) Removed {
 	out := Removed{Ref: r.names[0], Digest: r.digest.String(), Left: r.otherNames}
 	if slices.Contains(r.names, r.name) {
@@ -201,15 +203,18 @@ func (r *removal) describe(has *liveSet) Removed {
 	}
 	out.Names = slices.DeleteFunc(compacted(r.names), func(name string) bool { return name == out.Ref })
 	if has.registry[r.digest] && len(r.otherNames) == 0 {
-		out.Notes = append(out.Notes, "Its files stay, because it was also pushed to the local registry. dockchain repo rm REPOSITORY removes that.")
+		out.Notes = append(out.Notes,
+			"Its files stay, because it was also pushed to the local registry. "+
+				"dockchain repo rm REPOSITORY removes that.")
 	}
 	for _, name := range compacted(r.followed) {
-		out.Notes = append(out.Notes, "You follow "+name+", so the node fetches its next release. To stop that: dockchain unpin "+name)
+		out.Notes = append(out.Notes,
+			"You follow "+name+", so the node fetches its next release. To stop that: dockchain unpin "+name)
 	}
 	return out
 }
 
-// namesOf are the names of an image that is held, as images has them.
+// namesOf returns the names under which a seeded image is listed.
 func (gc *Collector) namesOf(ctx context.Context, rec store.Held) (names []string) {
 	for _, rel := range gc.releasesOf(ctx, rec.Infohash) {
 		names = append(names, gc.deps.Catalog.RefOf(rel.Author, rel.Repo, rel.Tag))

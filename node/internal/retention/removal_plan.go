@@ -13,7 +13,7 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// removal is an image that goes, or loses a name, and what it is to the user.
+// removal is the plan to remove an image or one of its names.
 type removal struct {
 	gc *Collector
 	selection
@@ -50,7 +50,7 @@ func (gc *Collector) newRemoval(ctx context.Context, c selection) (*removal, err
 	return r, nil
 }
 
-// inspect finds out whether an image that is held goes, and what of it is the user's.
+// inspect decides whether a seeded image is removed, and notes whether the user published or shares it.
 func (r *removal) inspect(ctx context.Context, rec store.Held) error {
 	noted, err := r.gc.deps.Seeder.NamesOf(rec.Infohash)
 	if err != nil {
@@ -62,10 +62,13 @@ func (r *removal) inspect(ctx context.Context, rec store.Held) error {
 	}
 	if r.matches != nil {
 		if others := slices.DeleteFunc(slices.Clone(noted), r.matches); len(others) > 0 {
-			return r.dropName(slices.DeleteFunc(noted, func(name string) bool { return !r.matches(name) }), others, shared)
+			matching := slices.DeleteFunc(noted, func(name string) bool { return !r.matches(name) })
+			return r.dropName(matching, others, shared)
 		}
 	}
-	r.removed, r.seederNames, r.shared = append(r.removed, rec), append(r.seederNames, noted...), append(r.shared, shared...)
+	r.removed = append(r.removed, rec)
+	r.seederNames = append(r.seederNames, noted...)
+	r.shared = append(r.shared, shared...)
 	r.names = append(r.names, r.gc.namesOf(ctx, rec)...)
 	for _, rel := range r.gc.releasesOf(ctx, rec.Infohash) {
 		if rel.Author == r.gc.deps.Me && rel.Revoked == "" {
@@ -75,8 +78,7 @@ func (r *removal) inspect(ctx context.Context, rec store.Held) error {
 	return nil
 }
 
-// dropName has an image that is held lose the name that was given, and keep others. One that it has in
-// the logs alone is not to lose.
+// dropName plans to remove one name of an image that keeps others. A name that exists only in logs cannot be removed.
 func (r *removal) dropName(noted, others, shared []string) error {
 	for _, name := range others {
 		r.otherNames = append(r.otherNames, r.gc.displayName(name))
@@ -93,7 +95,7 @@ func (r *removal) dropName(noted, others, shared []string) error {
 	return nil
 }
 
-// displayName writes a name that images.Seeder remembers as this user would.
+// displayName replaces the author id in a recorded name by the user's name for that author.
 func (gc *Collector) displayName(noted string) string {
 	first, rest, _ := strings.Cut(noted, "/")
 	if author, err := ledger.ParseAuthorID(first); err == nil {
@@ -103,7 +105,7 @@ func (gc *Collector) displayName(noted string) string {
 	return noted
 }
 
-// findOtherNames finds the names that the image has here besides, in other registries and by other people.
+// findOtherNames finds the image's remaining names, in other registries and by other authors.
 func (r *removal) findOtherNames(ctx context.Context) error {
 	all, err := r.gc.pulledImages()
 	if err != nil {
@@ -128,7 +130,9 @@ func (r *removal) findOtherNames(ctx context.Context) error {
 		}
 	}
 	held, err := r.gc.filterLocal(func(rec store.Held) bool {
-		return rec.Root.Digest == r.digest && !slices.ContainsFunc(r.local, func(h store.Held) bool { return h.Infohash == rec.Infohash })
+		return rec.Root.Digest == r.digest && !slices.ContainsFunc(r.local, func(h store.Held) bool {
+			return h.Infohash == rec.Infohash
+		})
 	})
 	for _, rec := range held {
 		r.otherNames = append(r.otherNames, r.gc.namesOf(ctx, rec)...)
@@ -137,7 +141,7 @@ func (r *removal) findOtherNames(ctx context.Context) error {
 	return err
 }
 
-// removedRoots are the images that are here no more afterwards, whatever they were called.
+// removedRoots returns the images that will be gone under all their names.
 func (r *removal) removedRoots() (roots []digest.Digest) {
 	if len(r.otherNames) > 0 {
 		return nil
@@ -153,12 +157,13 @@ func (r *removal) removedRoots() (roots []digest.Digest) {
 	return roots
 }
 
-// findPins finds the pins that would bring it again.
+// findPins finds the pins that would fetch the image again.
 func (r *removal) findPins() {
 	going := r.removedRoots()
 	r.pinned = nil
 	for _, rec := range r.gc.deps.PinState.Pins.List() {
-		if !slices.Contains(going, rec.Digest) && !slices.ContainsFunc(r.removed, func(h store.Held) bool { return h.Infohash == rec.Infohash }) {
+		sameTorrent := func(h store.Held) bool { return h.Infohash == rec.Infohash }
+		if !slices.Contains(going, rec.Digest) && !slices.ContainsFunc(r.removed, sameTorrent) {
 			continue
 		}
 		r.pinned = append(r.pinned, rec.Digest)
@@ -168,7 +173,7 @@ func (r *removal) findPins() {
 	}
 }
 
-// keepReason says why the user may want to keep it, as the end of a sentence; "" if nothing speaks for it.
+// keepReason returns why the removal needs confirmation, as the end of a sentence, or "" if it does not.
 func (r *removal) keepReason() string {
 	var parts []string
 	if len(r.published) > 0 {

@@ -64,8 +64,8 @@ func (p pulledImage) withAllTags() pulledImage {
 	return p
 }
 
-// selectImage finds the image on this disk that somebody means. One platform of an index that was pulled
-// does not go by itself, although clients ask for it by its digest: the index would lack it.
+// selectImage finds the local image that text names. It never selects one platform of a pulled index, although clients
+// request those by digest, because the index would be left incomplete.
 func (gc *Collector) selectImage(ctx context.Context, text string) (selection, error) {
 	c, err := gc.find(ctx, text)
 	if err != nil || len(c.pulled) == 0 {
@@ -73,7 +73,8 @@ func (gc *Collector) selectImage(ctx context.Context, text string) (selection, e
 	}
 	all, err := gc.pulledImages()
 	for _, p := range all {
-		if err == nil && !slices.ContainsFunc(c.pulled, func(q pulledImage) bool { return q.name == p.name && q.root == p.root }) {
+		same := func(q pulledImage) bool { return q.name == p.name && q.root == p.root }
+		if err == nil && !slices.ContainsFunc(c.pulled, same) {
 			var parts []pulledImage
 			parts, err = gc.childManifests(p, c.pulled)
 			c.pulled = slices.DeleteFunc(c.pulled, func(q pulledImage) bool {
@@ -84,7 +85,7 @@ func (gc *Collector) selectImage(ctx context.Context, text string) (selection, e
 	return c, err
 }
 
-// childManifests are those images without a tag that belong to another one of their repository.
+// childManifests returns the untagged images among all that are part of whole, in the same repository.
 func (gc *Collector) childManifests(whole pulledImage, all []pulledImage) (parts []pulledImage, err error) {
 	below := map[digest.Digest]bool{}
 	for _, p := range all {
@@ -92,7 +93,8 @@ func (gc *Collector) childManifests(whole pulledImage, all []pulledImage) (parts
 			continue
 		}
 		if len(below) == 0 {
-			if err := gc.deps.Pinner.WalkBlobs(whole.root, func(d digest.Digest, _ int64) { below[d] = true }); err != nil {
+			mark := func(d digest.Digest, _ int64) { below[d] = true }
+			if err := gc.deps.Pinner.WalkBlobs(whole.root, mark); err != nil {
 				return nil, err
 			}
 		}
@@ -139,7 +141,7 @@ func (gc *Collector) find(ctx context.Context, text string) (c selection, err er
 	return c, err
 }
 
-// byDigest finds the one image whose digest begins so, under all of its names.
+// byDigest selects the one image whose digest has the given prefix, under all its names.
 func (gc *Collector) byDigest(begins string) (c selection, err error) {
 	is := func(d digest.Digest) bool { return strings.HasPrefix(d.String(), begins) }
 	if c.local, err = gc.filterLocal(func(rec store.Held) bool { return is(rec.Root.Digest) }); err != nil {
@@ -159,7 +161,8 @@ func (gc *Collector) byDigest(begins string) (c selection, err error) {
 		}
 	}
 	if len(roots) > 1 {
-		return c, fmt.Errorf("%w: several images have digests that begin with %s; add more digits", errdefs.ErrBadRequest, begins)
+		return c, fmt.Errorf("%w: several images have digests that begin with %s; add more digits",
+			errdefs.ErrBadRequest, begins)
 	}
 	return c, nil
 }
@@ -172,7 +175,7 @@ func (gc *Collector) filterLocal(is func(store.Held) bool) ([]store.Held, error)
 	return slices.DeleteFunc(all, func(rec store.Held) bool { return !is(rec) }), err
 }
 
-// pulledImages are all of other registries, with no tag chosen.
+// pulledImages returns all images of other registries, with no tag selected.
 func (gc *Collector) pulledImages() (all []pulledImage, err error) {
 	err = gc.deps.Upstream.View(func(tx kv.Txn) error {
 		for key, b := range tx.Each(mirror.ImageKey, "") {
@@ -252,8 +255,8 @@ func (gc *Collector) localByName(name string) ([]store.Held, error) {
 	return gc.filterLocal(func(rec store.Held) bool { return rec.Infohash == infohash })
 }
 
-// byRelease finds the image that the user has by a name; where that is not known, the one that has it
-// now, or else the newest here that had it.
+// byRelease returns the image recorded under a name. It falls back to the name's current release, and then to the
+// newest local image that once had the name.
 func (gc *Collector) byRelease(ctx context.Context, t authorlog.Target) ([]store.Held, error) {
 	if t.Ref.Digest == "" {
 		if mine, err := gc.localByName(authorlog.RepoName(t) + ":" + t.Ref.Tag); err != nil || len(mine) > 0 {
@@ -286,7 +289,7 @@ func newest(all []store.Held) []store.Held {
 	return []store.Held{slices.MaxFunc(all, func(a, b store.Held) int { return a.Added.Compare(b.Added) })}
 }
 
-// releasesOf are all of an image that read.
+// releasesOf returns the readable releases of an image.
 func (gc *Collector) releasesOf(ctx context.Context, infohash string) (all []index.Record) {
 	places, err := gc.deps.Store.ReleasesOf(infohash)
 	if err != nil {
@@ -300,7 +303,7 @@ func (gc *Collector) releasesOf(ctx context.Context, infohash string) (all []ind
 	return all
 }
 
-// notFoundError tells why there is nothing to remove.
+// notFoundError explains why there is nothing to remove.
 func (gc *Collector) notFoundError(ctx context.Context, text string) error {
 	if key, err := gc.deps.Fetches.keyOf(text); err == nil && gc.deps.Fetches.hasPending(key) {
 		return fmt.Errorf("%w: it is being fetched", errdefs.ErrInUse)

@@ -7,16 +7,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/images"
 )
 
-// What was used when, beyond what is held: the bucket store.Storage has
-//
-//	used/sha256:…       -> TIME: when an image was used last, by its root
-//	pin/sha256:…        -> pinRecord
-//	follow/bafk…/app    -> followRecord
-//	followtag/HOST/…    -> followRecord of a tag in another registry
-//	load/KEY            -> loadRecord: what is followed gets into Docker
-//	platforms/KEY       -> for which platforms a pin or what is followed counts, if not for all
-//	lent/2f72…          -> TIME: since when an image is kept for others
-//	proposed/sha256:…   -> proposedRelease
+// Key prefixes in the bucket store.Storage. The package comment lists them all.
 const (
 	pinKey     = images.PinKey
 	followKey  = "follow/"

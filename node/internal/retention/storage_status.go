@@ -60,7 +60,7 @@ type diskState struct {
 
 	mu              sync.Mutex
 	lastRun         time.Time // of a run
-	reclaimFailedAt time.Time // when room was wanted that could not be made
+	reclaimFailedAt time.Time // when reclaim last freed too little
 
 	reclaimFailedBytes int64 // bytes that were wanted then
 	listed             inventoryCache
@@ -70,7 +70,7 @@ type diskState struct {
 
 func newDiskState() *diskState { return &diskState{collecting: make(chan struct{}, 1)} }
 
-// lock waits until nobody else collects or removes anything, and keeps others from it until done.
+// lock waits for the exclusive right to collect or remove. Calling done releases it.
 func (st *diskState) lock(ctx context.Context) (done func(), err error) {
 	select {
 	case st.collecting <- struct{}{}:
@@ -89,8 +89,18 @@ func (gc *Collector) StorageStatus(ctx context.Context) (*StorageStatus, error) 
 	}
 	st := gc.disk
 	s := &StorageStatus{
-		Used: u.Used(), Quota: u.Quota, Free: u.Free, KeepFree: u.KeepFree, Seeders: gc.deps.PinState.Cfg.KeepSeeders, Pins: pins.Pins, Pinned: len(pins.Pins),
-		Lent: gc.deps.Pinner.ReplicaBytes(), Runs: st.runs.Load(), Collected: st.collected.Load(), Evicted: st.evicted.Load(), Refused: st.refused.Load(),
+		Used:      u.Used(),
+		Quota:     u.Quota,
+		Free:      u.Free,
+		KeepFree:  u.KeepFree,
+		Seeders:   gc.deps.PinState.Cfg.KeepSeeders,
+		Pins:      pins.Pins,
+		Pinned:    len(pins.Pins),
+		Lent:      gc.deps.Pinner.ReplicaBytes(),
+		Runs:      st.runs.Load(),
+		Collected: st.collected.Load(),
+		Evicted:   st.evicted.Load(),
+		Refused:   st.refused.Load(),
 	}
 	s.Spare.Images, s.Spare.Bytes = gc.deps.Donor.Usage()
 	s.Spare.Size = gc.deps.PinState.Cfg.ShareRoom

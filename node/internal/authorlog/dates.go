@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/mod/sumdb/tlog"
 
+	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/dated"
 	"github.com/dockchains/dockchain/node/internal/clock"
@@ -21,7 +22,7 @@ import (
 )
 
 const (
-	// maxDatedLogs bounds the logs whose stamps are remembered; beyond it all are forgotten.
+	// maxDatedLogs bounds the number of logs whose timestamps are cached.
 	maxDatedLogs = 1000
 	// Of the stamps that cover an entry, the first few of each authority are checked, for some authorities.
 	maxStampsPerAuthority, maxAuthorities = 2, 8
@@ -53,8 +54,8 @@ type Dates struct {
 	log  *slog.Logger
 	cfg  DatesConfig
 
-	mu   sync.Mutex
-	logs map[ledger.AuthorID]*logStamps
+	mu   sync.Mutex // held while adding to logs
+	logs *cache.LRU[ledger.AuthorID, *logStamps]
 }
 
 // logStamps are those in one log, as far as its head.
@@ -79,7 +80,7 @@ type stamp struct {
 
 // NewDates returns a Dates. It reads the timestamps of a log when they are first needed.
 func NewDates(cfg DatesConfig, deps DatesDeps, log *slog.Logger) *Dates {
-	return &Dates{cfg: cfg, deps: deps, log: log}
+	return &Dates{cfg: cfg, deps: deps, log: log, logs: cache.New[ledger.AuthorID, *logStamps](maxDatedLogs)}
 }
 
 // Checker checks stamps as the user wants it.
@@ -90,33 +91,29 @@ func (d *Dates) Checker() DateTrust {
 	return DateTrust{}
 }
 
-// onEntries hears of entries once the store has noted them.
+// onEntries marks the cached timestamps of a log as stale when a new one has been stored.
 func (d *Dates) onEntries(entries []*ledger.Entry) {
 	for _, e := range entries {
 		if a, ok := e.Statement.(*ledger.Attest); ok && a.PredicateType == dated.Predicate {
-			d.mu.Lock()
-			if s := d.logs[e.Author]; s != nil {
+			if s, ok := d.logs.Peek(e.Author); ok {
 				s.isStale.Store(true)
 			}
-			d.mu.Unlock()
 		}
 	}
 }
 
-// withStamps reads what is new in a log, and holds its stamps for do.
+// withStamps brings the timestamps of an author's log up to date, and calls do with them locked.
 func (d *Dates) withStamps(author ledger.AuthorID, do func(*logStamps)) {
 	head, err := d.deps.Ledger.Head(author)
 	if err != nil {
 		return
 	}
 	d.mu.Lock()
-	if d.logs == nil || len(d.logs) >= maxDatedLogs && d.logs[author] == nil {
-		d.logs = map[ledger.AuthorID]*logStamps{}
+	s, ok := d.logs.Get(author)
+	if !ok {
+		s = &logStamps{}
+		d.logs.Set(author, s)
 	}
-	if d.logs[author] == nil {
-		d.logs[author] = &logStamps{}
-	}
-	s := d.logs[author]
 	d.mu.Unlock()
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -10,6 +10,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
+	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/quota"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
@@ -33,12 +34,12 @@ type QuotaState struct {
 	*quota.Quota
 	inventory *quota.Stock
 	evicted   atomic.Uint64 // logs
+	refused   *cache.LRU[ledger.AuthorID, refusedLog]
 
 	mu      sync.Mutex
 	vouches map[ledger.AuthorID]map[ledger.AuthorID]time.Time // for whom, by which author, until when
 	awaited map[ledger.AuthorID]int                           // who somebody here waits for
-	refused map[ledger.AuthorID]refusedLog
-	dirty   map[ledger.AuthorID]bool // logs whose usage is not stored yet
+	dirty   map[ledger.AuthorID]bool                          // logs whose usage is not stored yet
 }
 
 func newQuotaState(cfg quota.Config) (*QuotaState, error) {
@@ -50,7 +51,7 @@ func newQuotaState(cfg quota.Config) (*QuotaState, error) {
 		Quota: q, inventory: quota.NewStock(cfg),
 		vouches: map[ledger.AuthorID]map[ledger.AuthorID]time.Time{},
 		awaited: map[ledger.AuthorID]int{},
-		refused: map[ledger.AuthorID]refusedLog{},
+		refused: cache.New[ledger.AuthorID, refusedLog](maxRefused),
 		dirty:   map[ledger.AuthorID]bool{},
 	}, nil
 }

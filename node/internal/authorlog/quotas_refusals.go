@@ -9,8 +9,7 @@ import (
 )
 
 const (
-	// maxRefused bounds the refused logs that are remembered; one more takes the
-	// place of any other.
+	// maxRefused bounds the number of cached refusals. After a miss, the quota is checked again.
 	maxRefused = 16_384
 	// refusalTTL is how long a log is not asked for again whose limit does not
 	// pass by itself.
@@ -34,43 +33,29 @@ func (l *QuotaState) RecordRefusal(author ledger.AuthorID, err error) {
 	if over.Wait > 0 {
 		wait = min(over.Wait, refusalTTL)
 	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if _, known := l.refused[author]; !known && len(l.refused) >= maxRefused {
-		for other := range l.refused {
-			delete(l.refused, other)
-			break
-		}
-	}
-	l.refused[author] = refusedLog{over.Decision, time.Now().Add(wait)}
+	l.refused.Set(author, refusedLog{over.Decision, time.Now().Add(wait)})
 }
 
 // ClearRefusal forgets that a log was refused: what that rested on has changed.
 func (l *QuotaState) ClearRefusal(author ledger.AuthorID) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	delete(l.refused, author)
+	l.refused.Delete(author)
 }
 
 // CachedRefusal refuses a log for the reason of the last time, until it may be
 // asked for again.
 func (l *QuotaState) CachedRefusal(author ledger.AuthorID) error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if r, ok := l.refused[author]; ok && time.Now().Before(r.until) {
+	if r, ok := l.refused.Get(author); ok && time.Now().Before(r.until) {
 		return &OverQuotaError{Decision: r.decision, Again: true}
 	}
 	return nil
 }
 
-// Rejection says which limit keeps an author's log out, or nil.
+// RefusalReason returns the quota error that keeps an author's log out, or nil.
 func (q *Quotas) RefusalReason(author ledger.AuthorID) error {
 	if author == "" {
 		return nil
 	}
-	q.State.mu.Lock()
-	defer q.State.mu.Unlock()
-	if r, ok := q.State.refused[author]; ok {
+	if r, ok := q.State.refused.Peek(author); ok {
 		return &OverQuotaError{Decision: r.decision}
 	}
 	return nil

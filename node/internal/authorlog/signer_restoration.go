@@ -10,6 +10,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/witness"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
@@ -51,7 +52,8 @@ type Restoration struct {
 // Run asks until enough have answered, or ctx ends, so that the next word need not wait.
 func (r *Restoration) Run(ctx context.Context) {
 	x := r.signer
-	for pause := restoreMinBackoff; x.deps.Me.Restored.Unsure() && ctx.Err() == nil; pause = min(2*pause, restoreMaxBackoff) {
+	backoff := retry.Backoff{Min: restoreMinBackoff, Max: restoreMaxBackoff}
+	for pause := backoff.Min; x.deps.Me.Restored.Unsure() && ctx.Err() == nil; pause = backoff.Next(pause) {
 		met := len(x.deps.Net.Connected())
 		x.AppendMu.Lock()
 		err := x.ensureLogComplete(ctx)

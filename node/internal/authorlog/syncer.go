@@ -6,6 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/identity"
 	"github.com/dockchains/dockchain/node/internal/peers"
@@ -38,16 +39,18 @@ type Syncer struct {
 	compares  *fairQueue   // all logs of a peer
 	delayed   atomic.Int64 // catch-ups that wait to be tried again
 	compared  comparedHeads
-	refreshes refreshCache
+	refreshes *cache.LRU[ledger.AuthorID, refreshState]
 }
 
 // NewSyncer has nothing to catch up with yet.
 func NewSyncer(deps SyncerDeps, log *slog.Logger) *Syncer {
 	return &Syncer{
-		deps:     deps,
-		log:      log,
-		catchUps: newFairQueue(catchUpsPerPeer, catchUpWorkers/2, maxSources),
-		compares: newFairQueue(comparesPerPeer, 1, maxSources),
+		deps:      deps,
+		log:       log,
+		catchUps:  newFairQueue(catchUpsPerPeer, catchUpWorkers/2, maxSources),
+		compares:  newFairQueue(comparesPerPeer, 1, maxSources),
+		compared:  newComparedHeads(),
+		refreshes: cache.New[ledger.AuthorID, refreshState](maxRefreshStates),
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
@@ -24,17 +25,17 @@ const (
 	catchUpsPerPeer = 256
 	comparesPerPeer = 2
 	maxSources      = 256
-	// maxCatchUpTries bounds how often a log is asked for that is known to be
-	// longer than it is here, firstRetryDelay the pause after the first time; each
-	// one after is twice as long.
+	// maxCatchUpTries bounds the requests for a log that is known to be longer than the local copy.
 	maxCatchUpTries = 8
-	firstRetryDelay = 50 * time.Millisecond
 	// compareInterval is how often the logs of some peer are compared with ours:
 	// gossip is a hint, and now and then one is missed.
 	compareInterval = time.Minute
 	// recompareDelay is when a new peer takes part in gossip, at the latest.
 	recompareDelay = 3 * time.Second
 )
+
+// catchUpBackoff spaces the attempts to catch up with one log.
+var catchUpBackoff = retry.Backoff{Min: 50 * time.Millisecond, Max: 5 * time.Second}
 
 // syncJob is a log, or with no author the list of all logs, to be had from a
 // peer.
@@ -125,7 +126,7 @@ func (syncer *Syncer) localSize(ctx context.Context, author ledger.AuthorID) uin
 func (syncer *Syncer) resumeLater(author ledger.AuthorID, from peer.ID) bool {
 	st, err := syncer.deps.Ledger.Staged(author)
 	if err == nil {
-		syncer.enqueueAfter(syncJob{author: author, from: from, size: st.Size + 1}, firstRetryDelay)
+		syncer.enqueueAfter(syncJob{author: author, from: from, size: st.Size + 1}, catchUpBackoff.Min)
 	}
 	return err == nil
 }
@@ -159,7 +160,7 @@ func (syncer *Syncer) retryLater(c syncJob) {
 			return
 		}
 	}
-	pause := firstRetryDelay << c.tries
+	pause := catchUpBackoff.Delay(c.tries)
 	if c.tries++; c.tries == maxCatchUpTries {
 		return
 	}

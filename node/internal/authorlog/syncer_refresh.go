@@ -10,6 +10,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
@@ -34,31 +35,11 @@ const (
 	maxRefreshStates = 4096
 )
 
-// refreshCache is when authors' nodes were asked for their logs.
-type refreshCache struct {
-	mu      sync.Mutex
-	authors map[ledger.AuthorID]refreshState
-}
-
+// refreshState records the last attempt to get a log from its author's nodes.
 type refreshState struct {
 	at            time.Time // when the last asking began
 	authorNodes   []peer.ID // the author's nodes that answered
 	unreachableAt time.Time // when none did
-}
-
-func (f *refreshCache) get(author ledger.AuthorID) refreshState {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	return f.authors[author]
-}
-
-func (f *refreshCache) set(author ledger.AuthorID, a refreshState) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if f.authors == nil || len(f.authors) >= maxRefreshStates {
-		f.authors = map[ledger.AuthorID]refreshState{}
-	}
-	f.authors[author] = a
 }
 
 // Refresh brings a log that is here up to what its author says now, as far as that can
@@ -72,7 +53,8 @@ func (syncer *Syncer) Refresh(ctx context.Context, author ledger.AuthorID) (whol
 	if err != nil || author == syncer.deps.Me.ID || syncer.deps.Net == nil {
 		return err == nil, err
 	}
-	was, now := syncer.refreshes.get(author), time.Now()
+	was, _ := syncer.refreshes.Get(author)
+	now := time.Now()
 	if now.Sub(was.at) >= refreshTTL {
 		r := refresh{syncer: syncer, author: author, size: head.Size}
 		got := r.run(ctx, was)
@@ -83,7 +65,7 @@ func (syncer *Syncer) Refresh(ctx context.Context, author ledger.AuthorID) (whol
 			return false, err
 		}
 		got.at = now
-		syncer.refreshes.set(author, got)
+		syncer.refreshes.Set(author, got)
 	}
 	_, err = syncer.deps.Ledger.Staged(author)
 	if errors.Is(err, ledger.ErrNotFound) {
@@ -227,7 +209,7 @@ func (syncer *Syncer) Watch(ctx context.Context, author ledger.AuthorID, grown f
 	} else if _, err := syncer.Refresh(ctx, author); err != nil {
 		syncer.log.Debug("what an author says by now is not known", "author", author, "err", err)
 	}
-	for size := uint64(0); ctx.Err() == nil; peers.Sleep(ctx, peers.LookupInterval) {
+	for size := uint64(0); ctx.Err() == nil; retry.Sleep(ctx, peers.LookupInterval) {
 		if head, err := syncer.deps.Ledger.Head(author); err == nil && head.Size != size {
 			size = head.Size
 			grown()

@@ -45,7 +45,7 @@ type Witnesses struct {
 	log            *slog.Logger
 	Set            *WitnessSet
 	Own            OwnLog
-	recentSearches recentSearches
+	recentSearches *recentSearches
 	connected      connectedWitnesses // for the journal
 }
 
@@ -63,7 +63,7 @@ func NewWitnesses(deps WitnessesDeps, log *slog.Logger) (*Witnesses, error) {
 			return nil, err
 		}
 	}
-	return &Witnesses{deps: deps, log: log, Set: set}, nil
+	return &Witnesses{deps: deps, log: log, Set: set, recentSearches: newRecentSearches()}, nil
 }
 
 // Run has this author's log cosigned, until ctx ends.

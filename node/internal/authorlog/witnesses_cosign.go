@@ -3,12 +3,12 @@ package authorlog
 import (
 	"context"
 	"errors"
-	"math/rand/v2"
 	"slices"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/note"
 	"github.com/dockchains/dockchain/ledger/witness"
@@ -62,14 +62,10 @@ func (witnesses *Witnesses) cosignLoop(ctx context.Context) {
 	}
 }
 
-// cosignBackoff is how long to wait after so many rounds that were in vain. It differs
-// from node to node, for a witness that was away has many who wait for it.
+// cosignBackoff returns the delay after the given number of failed rounds. It has jitter, because many nodes wait for
+// a witness that was unreachable.
 func cosignBackoff(tries int) time.Duration {
-	d := cosignMaxBackoff
-	if tries < 16 {
-		d = min(d, cosignMinBackoff<<tries)
-	}
-	return d - d/8 + rand.N(d/4)
+	return retry.Jitter(retry.Backoff{Min: cosignMinBackoff, Max: cosignMaxBackoff}.Delay(tries), 7.0/8, 9.0/8)
 }
 
 // OnConnect has a witness asked that was away, as soon as it is here.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
+	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/note"
 	"github.com/dockchains/dockchain/ledger/witness"
@@ -156,25 +157,26 @@ func (witnesses *Witnesses) queryHead(ctx context.Context, author ledger.AuthorI
 	return nil
 }
 
-// recentSearches remembers of which logs cosignatures were sought a moment ago.
+// recentSearches limits how often a log's cosignatures are searched for.
 type recentSearches struct {
 	transfers.KeyedMutex
 
 	mu   sync.Mutex
-	last map[ledger.AuthorID]time.Time
+	last *cache.LRU[ledger.AuthorID, time.Time]
 }
 
-// begin reports whether to seek now, and remembers it.
+func newRecentSearches() *recentSearches {
+	return &recentSearches{last: cache.New[ledger.AuthorID, time.Time](maxRecentSearches)}
+}
+
+// begin reports whether a search may start now, and if so records it.
 func (s *recentSearches) begin(author ledger.AuthorID) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := time.Now()
-	if at, ok := s.last[author]; ok && now.Sub(at) < cosignSearchCooldown {
+	if at, ok := s.last.Peek(author); ok && now.Sub(at) < cosignSearchCooldown {
 		return false
 	}
-	if s.last == nil || len(s.last) >= maxRecentSearches {
-		s.last = map[ledger.AuthorID]time.Time{}
-	}
-	s.last[author] = now
+	s.last.Set(author, now)
 	return true
 }

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/internal/retry"
 )
 
 const (
@@ -40,7 +40,7 @@ func (n *Names) Run(ctx context.Context) {
 	if err := n.reloadAll(ctx); err != nil {
 		n.log.Warn("cannot read the names that authors claim", "err", err)
 	}
-	for peers.Sleep(ctx, n.cfg.Pause) {
+	for retry.Sleep(ctx, n.cfg.Pause) {
 		if text := n.nextDue(); text != "" {
 			n.check(ctx, text)
 		}

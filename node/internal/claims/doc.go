@@ -18,6 +18,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/clock"
@@ -91,7 +92,7 @@ type Names struct {
 	trustVersion int             // counts the changes of whom the user knows
 	next         time.Time       // no check is due before
 	cooldown     map[string]time.Time
-	negative     map[string]time.Time // hosts that pulls need not ask again before
+	negative     *cache.LRU[string, time.Time] // when a pull may query each host again
 	results      map[string]uint64
 }
 
@@ -111,7 +112,7 @@ func Open(cfg Config, s Environment, deps Deps, log *slog.Logger) (*Names, error
 		names:      map[string]*nameState{},
 		dirty:      map[string]bool{},
 		cooldown:   map[string]time.Time{},
-		negative:   map[string]time.Time{},
+		negative:   cache.New[string, time.Time](maxNegativeEntries),
 		results:    map[string]uint64{},
 	}
 	if err := n.load(); err != nil {

@@ -156,10 +156,8 @@ func (n *Names) isKnownRegistry(domain string) (is bool) {
 
 // allowLookup reports whether a pull may cause a question about a name, and notes that it does.
 func (n *Names) allowLookup(text string) bool {
-	n.mu.Lock()
-	wait := n.negative[text].Sub(n.deps.Clock.Now())
-	n.mu.Unlock()
-	if wait > 0 && wait <= registryTTL {
+	until, _ := n.negative.Get(text)
+	if wait := until.Sub(n.deps.Clock.Now()); wait > 0 && wait <= registryTTL {
 		return false
 	}
 	n.suppressLookups(text, negativeTTL)
@@ -167,12 +165,7 @@ func (n *Names) allowLookup(text string) bool {
 }
 
 func (n *Names) suppressLookups(text string, d time.Duration) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if len(n.negative) >= maxNegativeEntries {
-		clear(n.negative)
-	}
-	n.negative[text] = n.deps.Clock.Now().Add(d)
+	n.negative.Set(text, n.deps.Clock.Now().Add(d))
 }
 
 // CheckSoon has the claims of an author checked next, unless they count.

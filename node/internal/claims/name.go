@@ -8,6 +8,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/nameproof"
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
@@ -116,7 +117,7 @@ func (n *nameState) schedule(now time.Time, isOwn bool) {
 		if isOwn {
 			spread = time.Minute
 		}
-		pause = min(spread<<min(n.Failures-1, 20), pause)
+		pause = retry.Backoff{Min: spread, Max: pause}.Delay(n.Failures - 1)
 	}
 	if n.due = n.Checked.Add(pause); n.due.Before(now) || n.Checked.After(now) {
 		n.due = now

@@ -17,6 +17,8 @@ import (
 
 	"golang.org/x/crypto/acme"
 	"golang.org/x/crypto/acme/autocert"
+
+	"github.com/dockchains/dockchain/internal/retry"
 )
 
 // certSource has that of the door.
@@ -87,10 +89,8 @@ func (a *acmeCerts) run(ctx context.Context) {
 		if err == nil {
 			pause = time.Duration(1<<63 - 1) // the manager renews it
 		}
-		select {
-		case <-ctx.Done():
+		if !retry.Sleep(ctx, pause) {
 			return
-		case <-time.After(pause):
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/journal"
@@ -129,13 +130,13 @@ func (copier *Copier) sendLoop(ctx context.Context, j *journal.Journal, t *targe
 		}
 		copier.recordResult(t, err)
 		if err != nil {
-			peers.Sleep(ctx, min(minBackoff<<min(t.failures, 16), maxBackoff))
+			retry.Sleep(ctx, retry.Backoff{Min: minBackoff, Max: maxBackoff}.Delay(t.failures))
 			continue
 		}
 		select {
 		case <-ctx.Done():
 		case <-grown:
-			peers.Sleep(ctx, batchDelay)
+			retry.Sleep(ctx, batchDelay)
 		case <-time.After(heartbeatInterval):
 		}
 	}

@@ -25,8 +25,9 @@ import (
 	"net/url"
 	"slices"
 	"strings"
-	"sync"
 	"time"
+
+	"github.com/dockchains/dockchain/internal/cache"
 )
 
 // ErrDenied says that a registry asks for what is not there, or may not be told.
@@ -82,13 +83,13 @@ type Config struct {
 	Now func() time.Time
 }
 
-// Authorizer are what places want to be shown. They are safe for concurrent use.
+// An Authorizer answers the authentication challenges of a registry and caches the tokens.
+// It is safe for concurrent use.
 type Authorizer struct {
 	cfg Config
 
-	mu      sync.Mutex
-	tokens  map[tokenKey]token
-	refused map[loginKey]refusal
+	tokens  *cache.LRU[tokenKey, token]
+	refused *cache.LRU[loginKey, refusal]
 }
 
 // loginKey is a secret at a place whose token server did not take it.
@@ -106,12 +107,16 @@ type refusal struct {
 // it: who shows a wrong one often is locked out.
 const refusalTTL = 10 * time.Minute
 
-// New makes Keys that know nothing yet.
+// New returns an Authorizer with no cached tokens.
 func New(cfg Config) *Authorizer {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
-	return &Authorizer{cfg: cfg, tokens: map[tokenKey]token{}, refused: map[loginKey]refusal{}}
+	return &Authorizer{
+		cfg:     cfg,
+		tokens:  cache.New[tokenKey, token](maxTokens),
+		refused: cache.New[loginKey, refusal](maxTokens),
+	}
 }
 
 // origin is where an answer comes from.
@@ -224,7 +229,7 @@ func (k *Authorizer) logIn(req *http.Request, u tokenKey, shown token, offered [
 		if next.StatusCode != http.StatusUnauthorized && next.StatusCode != http.StatusForbidden {
 			discard(res)
 			t.challenges, t.logins = offered, logins
-			k.cacheToken(u, t)
+			k.tokens.Set(u, t)
 			return next, nil
 		}
 		if len(tried) == 2 {
@@ -256,9 +261,7 @@ func withAuthorization(req *http.Request, header string) *http.Request {
 }
 
 func (k *Authorizer) cachedToken(u tokenKey) token {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	if t, ok := k.tokens[u]; ok && k.cfg.Now().Before(t.expires) {
+	if t, ok := k.tokens.Get(u); ok && k.cfg.Now().Before(t.expires) {
 		return t
 	}
 	return token{}
@@ -266,15 +269,6 @@ func (k *Authorizer) cachedToken(u tokenKey) token {
 
 // maxTokens bounds what is remembered.
 const maxTokens = 1000
-
-func (k *Authorizer) cacheToken(u tokenKey, t token) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	if len(k.tokens) >= maxTokens {
-		clear(k.tokens)
-	}
-	k.tokens[u] = t
-}
 
 // isPrimary tells whether a place is the registry that is asked first.
 func (k *Authorizer) isPrimary(p origin) bool {
@@ -320,24 +314,16 @@ func (s Secret) basic() string {
 	return "Basic " + base64.StdEncoding.EncodeToString([]byte(s.User+":"+s.Password))
 }
 
-// authorizeUnlessRefused is answer for a secret that was not refused a moment ago.
+// authorizeUnlessRefused is like authorize, but fails at once if the secret was refused within refusalTTL.
 func (k *Authorizer) authorizeUnlessRefused(req *http.Request, u tokenKey, offered []challenge, secret Secret, send Send) (token, error) {
 	l := loginKey{u.origin, secret}
-	k.mu.Lock()
-	before := k.refused[l]
-	k.mu.Unlock()
-	if k.cfg.Now().Before(before.until) {
+	if before, ok := k.refused.Get(l); ok && k.cfg.Now().Before(before.until) {
 		return token{}, before.err
 	}
 	t, err := k.authorize(req, u, offered, secret, send)
 	var te *TokenError
 	if errors.As(err, &te) && te.Response.StatusCode == http.StatusUnauthorized && secret.isSet() {
-		k.mu.Lock()
-		defer k.mu.Unlock()
-		if len(k.refused) >= maxTokens {
-			clear(k.refused)
-		}
-		k.refused[l] = refusal{err, k.cfg.Now().Add(refusalTTL)}
+		k.refused.Set(l, refusal{err, k.cfg.Now().Add(refusalTTL)})
 	}
 	return t, err
 }

@@ -268,7 +268,7 @@ func TestTokenServerRefuses(t *testing.T) {
 			"https://auth.example":     func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(code) },
 		})
 		k := New(Config{})
-		k.cacheToken(tokenKey{origin{"https", "registry.example"}, "repository:org/app:pull"}, token{header: "Bearer old", expires: time.Now().Add(time.Hour)})
+		k.tokens.Set(tokenKey{origin{"https", "registry.example"}, "repository:org/app:pull"}, token{header: "Bearer old", expires: time.Now().Add(time.Hour)})
 		_, err := w.do(t, k, "https://registry.example/")
 		var te *TokenError
 		if !errors.As(err, &te) || te.Response.StatusCode != code {

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/dockchains/dockchain/internal/cache"
 )
 
 // helperTimeout is how long a credential helper may take: some ask a cloud.
@@ -23,7 +25,7 @@ type Reader struct {
 	run func(name, server string) (Secret, error) // nil: runHelper
 
 	mu          sync.Mutex
-	slowResults map[[2]string]cachedSecret // by helper and server
+	slowResults *cache.LRU[[2]string, cachedSecret] // by helper and server
 }
 
 type cachedSecret struct {
@@ -37,8 +39,11 @@ type cachedSecret struct {
 func (r *Reader) queryHelper(name, server string) (Secret, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if r.slowResults == nil {
+		r.slowResults = cache.New[[2]string, cachedSecret](maxTokens)
+	}
 	key, begin := [2]string{name, server}, time.Now()
-	if a, ok := r.slowResults[key]; ok && begin.Before(a.until) {
+	if a, ok := r.slowResults.Get(key); ok && begin.Before(a.until) {
 		return a.secret, a.err
 	}
 	run := r.run
@@ -47,10 +52,7 @@ func (r *Reader) queryHelper(name, server string) (Secret, error) {
 	}
 	s, err := run(name, server)
 	if took := time.Since(begin); took >= time.Second {
-		if r.slowResults == nil || len(r.slowResults) >= maxTokens {
-			r.slowResults = map[[2]string]cachedSecret{}
-		}
-		r.slowResults[key] = cachedSecret{s, err, time.Now().Add(30 * took)}
+		r.slowResults.Set(key, cachedSecret{s, err, time.Now().Add(30 * took)})
 	}
 	return s, err
 }

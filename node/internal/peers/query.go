@@ -8,6 +8,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 
+	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/reputation"
 )
 
@@ -76,10 +77,7 @@ func (ps *Peers) EachPeer(ctx context.Context, key []byte, f func(peer.ID), enou
 		for info := range ps.deps.Net.FindProviders(ctx, key, MaxProviders) {
 			ask(info.ID)
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(LookupInterval):
-		}
+		retry.Sleep(ctx, LookupInterval)
 		if enough != nil && asking.Load() == 0 && enough() {
 			return
 		}

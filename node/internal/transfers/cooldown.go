@@ -3,30 +3,31 @@ package transfers
 import (
 	"sync"
 	"time"
+
+	"github.com/dockchains/dockchain/internal/cache"
 )
 
-// maxCooldowns bounds the subjects remembered.
+// maxCooldowns bounds the number of keys in a Cooldown.
 const maxCooldowns = 256
 
-// Cooldown are those who did not answer of late, and are left alone for a while.
+// A Cooldown tracks hosts or peers that failed recently and should be avoided for a while.
+// The zero value is ready to use.
 type Cooldown struct {
-	mu    sync.Mutex
-	until map[string]time.Time
+	once  sync.Once
+	until *cache.LRU[string, time.Time]
 }
 
-// Active reports whether somebody is left alone now.
-func (q *Cooldown) Active(who string, now time.Time) bool {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	return now.Before(q.until[who])
+func (c *Cooldown) init() { c.until = cache.New[string, time.Time](maxCooldowns) }
+
+// Active reports whether key is in its cooldown at the given time.
+func (c *Cooldown) Active(key string, now time.Time) bool {
+	c.once.Do(c.init)
+	until, _ := c.until.Peek(key)
+	return now.Before(until)
 }
 
-// Set leaves somebody alone until a time; with a zero one no more.
-func (q *Cooldown) Set(who string, until time.Time) {
-	q.mu.Lock()
-	defer q.mu.Unlock()
-	if q.until == nil || len(q.until) >= maxCooldowns {
-		q.until = map[string]time.Time{}
-	}
-	q.until[who] = until
+// Set puts key in a cooldown until the given time. The zero time ends the cooldown.
+func (c *Cooldown) Set(key string, until time.Time) {
+	c.once.Do(c.init)
+	c.until.Set(key, until)
 }

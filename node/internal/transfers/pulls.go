@@ -11,6 +11,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
@@ -88,14 +89,21 @@ type PullList struct {
 	list         []*TrackedPull
 	nextID       uint64
 	dirty        map[uint64]bool
-	unattributed map[string]unattributedBytes // by repository
-	tagLookups   []tagLookup                  // the newest last
+	unattributed *cache.LRU[string, unattributedBytes] // by repository
+	tagLookups   []tagLookup                           // the newest last
 	savings      *Savings
 	outcomes     PullOutcomes
 }
 
 func newPullList(now func() time.Time, book *Savings) *PullList {
-	return &PullList{now: now, savings: book, nextID: 1, outcomes: newPullOutcomes(), dirty: map[uint64]bool{}, unattributed: map[string]unattributedBytes{}}
+	return &PullList{
+		now:          now,
+		savings:      book,
+		nextID:       1,
+		outcomes:     newPullOutcomes(),
+		dirty:        map[uint64]bool{},
+		unattributed: cache.New[string, unattributedBytes](MaxPulls),
+	}
 }
 
 // Begin notes that a client asks for an image, or for a document inside the one that it is pulling.
@@ -144,11 +152,11 @@ func (p *PullList) add(req PullRequest, repo string, now time.Time) *TrackedPull
 	o := &TrackedPull{repo: repo, last: now, PullRecord: PullRecord{
 		ID: p.nextID, Started: now, Name: truncate(req.Target, 600), Client: truncate(req.Client, 200), State: PullRunning,
 	}, machine: clientOf(req.Client, req.From).machine, remoteAddr: req.From}
-	if e := p.unattributed[repo]; now.Sub(e.at) <= samePullWindow {
+	if e, _ := p.unattributed.Peek(repo); now.Sub(e.at) <= samePullWindow {
 		o.addBytes(e.Sources)
 		p.savings.AddReceived(RegistryOf(repo), dayOf(now), e.fromNodes())
 	}
-	delete(p.unattributed, repo)
+	p.unattributed.Delete(repo)
 	p.nextID++
 	p.list = append(p.list, o)
 	p.trim(now)

@@ -112,14 +112,11 @@ func (p *PullList) AddDocumentBytes(repo string, s Sources) {
 	p.savings.AddReceived(RegistryOf(repo), dayOf(now), Sources{Upstream: s.Upstream})
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if len(p.unattributed) >= MaxPulls {
-		clear(p.unattributed)
-	}
-	e := p.unattributed[repo]
+	e, _ := p.unattributed.Peek(repo)
 	if now.Sub(e.at) > samePullWindow {
 		e = unattributedBytes{}
 	}
-	p.unattributed[repo] = unattributedBytes{now, e.plus(s)}
+	p.unattributed.Set(repo, unattributedBytes{now, e.plus(s)})
 }
 
 func (p *PullList) isActive(o *TrackedPull, now time.Time) bool {

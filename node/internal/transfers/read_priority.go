@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/internal/retry"
 )
 
 // readGracePeriod is how long a fetch stands back after a container's read was served: the next one usually follows.
@@ -71,10 +73,7 @@ func (r *ReadPriority) Acquire(ctx context.Context, d digest.Digest, meanwhile f
 	t := &fetchSlot{d, end}
 	for ctx.Err() == nil && !r.tryAcquire(t) {
 		meanwhile()
-		select {
-		case <-ctx.Done():
-		case <-time.After(readGracePeriod / 5):
-		}
+		retry.Sleep(ctx, readGracePeriod/5)
 	}
 	return ctx, func() {
 		end(nil)

@@ -19,16 +19,6 @@ const (
 	AnnounceWait = 10 * time.Second
 )
 
-// Sleep waits, and reports whether ctx is still good.
-func Sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
-	}
-}
-
 // What proves a fault is gossiped on a topic of its own as it is kept, in one of
 // two encodings that no bytes have in common: evidence.Proof, or ledger.Proved
 // for a wrong state. Who missed it asks, whenever logs are compared, for the

@@ -16,14 +16,14 @@ import (
 
 const aRepo = "quay.io/org/app"
 
-// clock is a time that only the test moves.
-type clock struct{ time.Time }
+// fakeClock is a time that only the test moves.
+type fakeClock struct{ time.Time }
 
-func (c *clock) now() time.Time         { return c.Time }
-func (c *clock) passes(d time.Duration) { c.Time = c.Add(d) }
+func (c *fakeClock) now() time.Time         { return c.Time }
+func (c *fakeClock) passes(d time.Duration) { c.Time = c.Add(d) }
 
-func newList() (*clock, *PullList) {
-	c := &clock{time.Date(2026, 12, 20, 12, 0, 0, 0, time.UTC)}
+func newList() (*fakeClock, *PullList) {
+	c := &fakeClock{time.Date(2026, 12, 20, 12, 0, 0, 0, time.UTC)}
 	return c, newPullList(c.now, NewSavings(&kv.Mem{}, c.now, slog.New(slog.DiscardHandler)))
 }
 

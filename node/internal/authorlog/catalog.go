@@ -26,6 +26,8 @@ type CatalogDeps struct {
 	Clock     clock.Source
 	Validator *Validator
 	Dates     *Dates
+	// Claims is nil if claimed names are not used.
+	Claims Claims
 	// Members is nil in an open network.
 	Members MemberList
 	// IsRegistry reports whether a host or host:port names this node's registry. It may be nil.
@@ -44,7 +46,6 @@ type Catalog struct {
 	reindexLock     transfers.KeyedMutex // one change of what stands of a log at a time
 	subscribers     []func([]*ledger.Entry) error
 	lateSubscribers atomic.Pointer[[]func([]*ledger.Entry)]
-	claims          atomic.Pointer[Claims]
 	pass            indexPass
 	audience        logAudience
 }

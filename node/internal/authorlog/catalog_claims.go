@@ -37,15 +37,12 @@ type Claims interface {
 	OnTrustChanged()
 }
 
-// SetClaims has names count from now on.
-func (c *Catalog) SetClaims(claims Claims) { c.claims.Store(&claims) }
-
-// Claims are those in use.
+// Claims returns the resolver of claimed names. It is never nil.
 func (c *Catalog) Claims() Claims {
-	if claims := c.claims.Load(); claims != nil {
-		return *claims
+	if c.deps.Claims == nil {
+		return noClaims{}
 	}
-	return noClaims{}
+	return c.deps.Claims
 }
 
 type noClaims struct{}

@@ -74,16 +74,21 @@ type Voucher struct {
 	Until   time.Time `json:"until"`
 }
 
-// EntryAt reads an entry, and why it counts for nothing, if it does.
+// EntryAt calls [ReadEntry] with the catalog's ledger.
 func (c *Catalog) EntryAt(at store.EntryAt) (e *ledger.Entry, why string, err error) {
-	leaves, err := c.deps.Ledger.Leaves(at.Author, at.Index, at.Index+1)
+	return ReadEntry(c.deps.Ledger, at)
+}
+
+// ReadEntry returns the entry at a position in l. If the entry is void, why is the reason.
+func ReadEntry(l *ledger.Ledger, at store.EntryAt) (e *ledger.Entry, why string, err error) {
+	leaves, err := l.Leaves(at.Author, at.Index, at.Index+1)
 	if err != nil {
 		return nil, "", err
 	}
 	if e, err = ledger.DecodeEntry(at.Author, at.Index, leaves[0]); err != nil {
 		return nil, "", err
 	}
-	why, err = c.deps.Ledger.Stands(e)
+	why, err = l.Stands(e)
 	return e, why, err
 }
 

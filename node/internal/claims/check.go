@@ -27,60 +27,60 @@ const (
 
 // Results counts the checks since the start: "named" (the host names an author who claims it), "changed" (another one
 // than before), "nobody" and "away".
-func (n *Names) Results() map[string]uint64 {
-	n.mu.Lock()
-	defer n.mu.Unlock()
+func (r *Resolver) Results() map[string]uint64 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	all := map[string]uint64{resultNamed: 0, resultNobody: 0, resultChanged: 0, resultUnreachable: 0}
-	maps.Copy(all, n.results)
+	maps.Copy(all, r.results)
 	return all
 }
 
 // Run checks the names that are due, until ctx ends.
-func (n *Names) Run(ctx context.Context) {
-	if err := n.reloadAll(ctx); err != nil {
-		n.log.Warn("cannot read the names that authors claim", "err", err)
+func (r *Resolver) Run(ctx context.Context) {
+	if err := r.reloadAll(ctx); err != nil {
+		r.log.Warn("cannot read the names that authors claim", "err", err)
 	}
-	for retry.Sleep(ctx, n.cfg.Pause) {
-		if text := n.nextDue(); text != "" {
-			n.check(ctx, text)
+	for retry.Sleep(ctx, r.cfg.Pause) {
+		if text := r.nextDue(); text != "" {
+			r.check(ctx, text)
 		}
-		n.save()
+		r.save()
 	}
 }
 
 // updateNextDue has the next look at all names come in time for one. The caller holds mu.
-func (n *Names) updateNextDue(name *nameState) {
-	if name.due.Before(n.next) {
-		n.next = name.due
+func (r *Resolver) updateNextDue(name *nameState) {
+	if name.due.Before(r.next) {
+		r.next = name.due
 	}
 }
 
 // nextDue finds the name to check now, or "": first those that matter to the user, then the one that has waited longest.
-func (n *Names) nextDue() string {
-	if !n.cfg.Check {
+func (r *Resolver) nextDue() string {
+	if !r.cfg.Check {
 		return ""
 	}
-	known := n.known()
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	now := n.deps.Clock.Now()
-	if wait := n.next.Sub(now); wait > 0 && wait <= firstCheckWindow { // else the clock was set back
+	known := r.known()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	now := r.deps.Clock.Now()
+	if wait := r.next.Sub(now); wait > 0 && wait <= firstCheckWindow { // else the clock was set back
 		return ""
 	}
-	n.prune()
-	maps.DeleteFunc(n.cooldown, func(_ string, since time.Time) bool { return now.Sub(since).Abs() >= siteCooldown })
-	n.next = now.Add(firstCheckWindow)
+	r.prune()
+	maps.DeleteFunc(r.cooldown, func(_ string, since time.Time) bool { return now.Sub(since).Abs() >= siteCooldown })
+	r.next = now.Add(firstCheckWindow)
 	var first *nameState
 	matters := func(name *nameState) bool { return name.Used || known.claimed[name.text] }
-	for _, name := range n.names {
+	for _, name := range r.names {
 		if len(name.claimants) == 0 {
 			continue
 		}
 		if name.due.Sub(now) > recheckInterval+firstCheckWindow {
 			name.schedule(now, false)
 		}
-		n.updateNextDue(name)
-		if _, rests := n.cooldown[baseDomain(name.text)]; name.due.After(now) || rests && !matters(name) {
+		r.updateNextDue(name)
+		if _, rests := r.cooldown[baseDomain(name.text)]; name.due.After(now) || rests && !matters(name) {
 			continue
 		}
 		if first == nil || matters(name) && !matters(first) || matters(name) == matters(first) && name.due.Before(first.due) {
@@ -100,34 +100,34 @@ func baseDomain(name string) string {
 }
 
 // check asks the host of a name, unless somebody has just done so.
-func (n *Names) check(ctx context.Context, text string) {
-	unlock, err := n.checkLocks.Lock(ctx, text)
+func (r *Resolver) check(ctx context.Context, text string) {
+	unlock, err := r.checkLocks.Lock(ctx, text)
 	if err != nil {
 		return
 	}
 	defer unlock()
-	n.mu.Lock()
-	was := n.names[text]
-	isFresh := was != nil && n.deps.Clock.Now().Sub(was.Checked).Abs() < resultTTL && was.due.After(n.deps.Clock.Now())
-	n.mu.Unlock()
+	r.mu.Lock()
+	was := r.names[text]
+	isFresh := was != nil && r.deps.Clock.Now().Sub(was.Checked).Abs() < resultTTL && was.due.After(r.deps.Clock.Now())
+	r.mu.Unlock()
 	if isFresh {
 		return
 	}
-	a := n.hosts.query(ctx, text)
+	a := r.hosts.query(ctx, text)
 	if ctx.Err() != nil {
 		return
 	}
-	defer n.save()
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	name, now := n.getOrAdd(text), n.deps.Clock.Now().UTC()
+	defer r.save()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	name, now := r.getOrAdd(text), r.deps.Clock.Now().UTC()
 	before := name.HostAuthor
-	if name.applyResult(a, now); name.HostAuthor == n.deps.Me.ID && name.isConfirmed() {
+	if name.applyResult(a, now); name.HostAuthor == r.deps.Me.ID && name.isConfirmed() {
 		name.Owner = name.HostAuthor // the user has taken it over
 	}
-	name.schedule(now, name.claimants[n.deps.Me.ID])
-	n.updateNextDue(name)
-	n.dirty[nameKey+text], n.knownCache = true, nil
+	name.schedule(now, name.claimants[r.deps.Me.ID])
+	r.updateNextDue(name)
+	r.dirty[nameKey+text], r.knownCache = true, nil
 	result := resultNobody
 	switch {
 	case a.unreachable:
@@ -137,11 +137,12 @@ func (n *Names) check(ctx context.Context, text string) {
 	case name.isConfirmed():
 		result = resultNamed
 	}
-	if n.results[result]++; result != resultNamed {
-		n.cooldown[baseDomain(text)] = now
+	if r.results[result]++; result != resultNamed {
+		r.cooldown[baseDomain(text)] = now
 	}
 	if result == resultChanged && name.HostAuthor != before && name.Used {
-		n.log.Warn("a name has changed hands; dockchain doctor shows more", "name", text, "author", name.HostAuthor, "before", name.Owner)
+		r.log.Warn("a name has changed hands; dockchain doctor shows more",
+			"name", text, "author", name.HostAuthor, "before", name.Owner)
 	}
-	n.log.Debug("name checked", "name", text, "result", result, "problem", a.problem)
+	r.log.Debug("name checked", "name", text, "result", result, "problem", a.problem)
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/authorlog/authorlogtest"
 	"github.com/dockchains/dockchain/node/internal/clock"
 	"github.com/dockchains/dockchain/node/internal/nodetest"
-	"github.com/dockchains/dockchain/node/internal/trustpolicy"
+	"github.com/dockchains/dockchain/node/people"
 	"github.com/dockchains/dockchain/testnet/netns"
 )
 
@@ -23,10 +23,12 @@ const file = "/.well-known/dockchain"
 
 // world is an offline node with a clock of its own, and all hosts.
 type world struct {
-	*Names
-	t   *testing.T
-	web *netns.Web
-	now time.Time
+	*Resolver
+	stores *nodetest.Stores
+	logs   *authorlogtest.Logs
+	t      *testing.T
+	web    *netns.Web
+	now    time.Time
 }
 
 func newWorld(t *testing.T) *world {
@@ -41,28 +43,28 @@ func newWorld(t *testing.T) *world {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = w.web.Close() })
-	now := clock.Source{Time: func() time.Time { return w.now }}
-	logs := authorlogtest.Open(t, nodetest.OpenStores(t), authorlogtest.Config{Clock: now})
-	approver := trustpolicy.NewApprover("", trustpolicy.ApproverDeps{Me: logs.Me, Catalog: logs.Catalog}, nodetest.DiscardLogger)
-	w.open(Deps{
-		Me:       logs.Me,
-		Store:    logs.Store,
-		Ledger:   logs.Ledger,
-		Clock:    now,
-		Catalog:  logs.Catalog,
-		Syncer:   logs.Syncer,
-		Signer:   logs.Signer,
-		Approver: approver,
-	})
+	w.stores = nodetest.OpenStores(t)
+	w.open()
 	return w
 }
 
-func (w *world) open(deps Deps) {
+// open starts or restarts the services on the world's stores.
+func (w *world) open() {
 	w.t.Helper()
+	now := clock.Source{Time: func() time.Time { return w.now }}
+	cfg := Config{Check: true, Roots: w.web.Roots(), Dial: w.web.Dial}
 	var err error
-	if w.Names, err = Open(Config{Check: true, Roots: w.web.Roots(), Dial: w.web.Dial}, Environment{IsRegistry: func(string) bool { return false }}, deps, nodetest.DiscardLogger); err != nil {
+	w.Resolver, err = OpenResolver(cfg, Environment{IsRegistry: func(string) bool { return false }}, ResolverDeps{
+		Me:     w.stores.Me,
+		Store:  w.stores.Store,
+		Ledger: w.stores.Ledger,
+		Clock:  now,
+		People: func() *people.Trust { return &people.Trust{} },
+	}, nodetest.DiscardLogger)
+	if err != nil {
 		w.t.Fatal(err)
 	}
+	w.logs = authorlogtest.Open(w.t, w.stores, authorlogtest.Config{Clock: now, Claims: w.Resolver})
 }
 
 // claims has the log of an author arrive, after more claims; "-" before a name ends one.
@@ -80,7 +82,7 @@ func (w *world) claims(a *nodetest.Author, names ...string) {
 	}
 	nodetest.ImportLog(w.t, w.deps.Ledger, a)
 	head, _ := a.Ledger.Head(a.ID)
-	if _, err := w.deps.Catalog.IndexLog(w.t.Context(), a.ID, 0, head.Size); err != nil {
+	if _, err := w.logs.Catalog.IndexLog(w.t.Context(), a.ID, 0, head.Size); err != nil {
 		w.t.Fatal(err)
 	}
 }
@@ -116,7 +118,7 @@ func TestWhenNamesAreChecked(t *testing.T) {
 	checks("at once", 0)
 	w.passes(time.Hour, 5*time.Second)
 	checks("after an hour", 1)
-	w.open(w.deps)
+	w.open()
 	w.passes(6*day, time.Minute)
 	checks("after a restart and six days", 1)
 	w.passes(day+time.Minute, time.Minute)
@@ -155,7 +157,7 @@ func TestLastClaimsCount(t *testing.T) {
 func TestClaimsThatCameUnheard(t *testing.T) {
 	w, alice := newWorld(t), nodetest.NewAuthor(t)
 	w.claims(alice, "alice.example")
-	if w.open(w.deps); len(w.claimsOf(alice.ID)) > 0 {
+	if w.open(); len(w.claimsOf(alice.ID)) > 0 {
 		t.Fatal("the claim was saved")
 	}
 	if err := w.reloadAll(t.Context()); err != nil || len(w.claimsOf(alice.ID)) != 1 {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/nameproof"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/store"
 )
@@ -19,8 +20,8 @@ type claim struct {
 	Entry uint64 `json:"entry"`
 }
 
-// OnEntries implements logs.Claims. A log that was frozen or recovered is indexed again from its beginning.
-func (n *Names) OnEntries(entries []*ledger.Entry) {
+// OnEntries implements [authorlog.Claims]. A log that was frozen or recovered is indexed again from its beginning.
+func (r *Resolver) OnEntries(entries []*ledger.Entry) {
 	changed := map[ledger.AuthorID]bool{}
 	for _, e := range entries {
 		switch s := e.Statement.(type) {
@@ -30,13 +31,13 @@ func (n *Names) OnEntries(entries []*ledger.Entry) {
 			}
 		case *ledger.Release:
 		default:
-			if len(n.claimsOf(e.Author)) > 0 || e.Index > 0 && isRecovery(s) {
+			if len(r.claimsOf(e.Author)) > 0 || e.Index > 0 && isRecovery(s) {
 				changed[e.Author] = true
 			}
 		}
 	}
 	for author := range changed {
-		n.reload(author)
+		r.reload(author)
 	}
 }
 
@@ -49,47 +50,47 @@ func isRecovery(s ledger.Statement) bool {
 	return false
 }
 
-// OnLogRemoved implements logs.Claims.
-func (n *Names) OnLogRemoved(author ledger.AuthorID) { n.reload(author) }
+// OnLogRemoved implements [authorlog.Claims].
+func (r *Resolver) OnLogRemoved(author ledger.AuthorID) { r.reload(author) }
 
-func (n *Names) claimsOf(author ledger.AuthorID) []claim {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return n.claims[author]
+func (r *Resolver) claimsOf(author ledger.AuthorID) []claim {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.claims[author]
 }
 
 // reload takes an author's claims from the log.
-func (n *Names) reload(author ledger.AuthorID) {
-	n.readMu.Lock()
-	defer n.readMu.Unlock()
-	all, err := n.read(author)
+func (r *Resolver) reload(author ledger.AuthorID) {
+	r.readMu.Lock()
+	defer r.readMu.Unlock()
+	all, err := r.read(author)
 	if err != nil && !errdefs.IsNotFound(err) {
-		n.log.Warn("cannot read the names that an author claims", "author", author, "err", err)
+		r.log.Warn("cannot read the names that an author claims", "author", author, "err", err)
 		return
 	}
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if !slices.Equal(all, n.claims[author]) {
-		n.replace(author, all)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if !slices.Equal(all, r.claims[author]) {
+		r.replace(author, all)
 	}
 }
 
-func (n *Names) read(author ledger.AuthorID) (all []claim, err error) {
+func (r *Resolver) read(author ledger.AuthorID) (all []claim, err error) {
 	var places []store.EntryAt
-	if err := n.deps.Store.EachAbout(string(author.Inception()), author, func(at store.EntryAt) bool {
+	if err := r.deps.Store.EachAbout(string(author.Inception()), author, func(at store.EntryAt) bool {
 		places = append(places, at)
 		return true
 	}); err != nil || len(places) == 0 {
 		return nil, err
 	}
-	stands, err := n.deps.Ledger.StandingSize(author)
+	stands, err := r.deps.Ledger.StandingSize(author)
 	if err != nil {
 		return nil, err
 	}
 	places = slices.DeleteFunc(places, func(at store.EntryAt) bool { return at.Index >= stands })
 	seen := map[string]bool{}
 	for _, at := range slices.Backward(places[max(0, len(places)-maxRead):]) {
-		e, void, err := n.deps.Catalog.EntryAt(at)
+		e, void, err := authorlog.ReadEntry(r.deps.Ledger, at)
 		if err != nil {
 			return nil, err
 		}
@@ -113,59 +114,59 @@ func (n *Names) read(author ledger.AuthorID) (all []claim, err error) {
 }
 
 // replace makes these the claims of an author. The caller holds mu.
-func (n *Names) replace(author ledger.AuthorID, all []claim) {
-	now, before := n.deps.Clock.Now(), n.claims[author]
+func (r *Resolver) replace(author ledger.AuthorID, all []claim) {
+	now, before := r.deps.Clock.Now(), r.claims[author]
 	for _, c := range before {
-		delete(n.names[c.Name].claimants, author)
+		delete(r.names[c.Name].claimants, author)
 	}
 	for _, c := range all {
-		name := n.getOrAdd(c.Name)
+		name := r.getOrAdd(c.Name)
 		was := name.record
 		if name.addClaimant(author, now); name.record != was {
-			n.dirty[nameKey+c.Name] = true
+			r.dirty[nameKey+c.Name] = true
 		}
 		if isNew := !slices.Contains(before, c); isNew && (name.HostAuthor != author || name.due.IsZero()) {
 			name.scheduleSoon(now)
 		}
-		n.updateNextDue(name)
+		r.updateNextDue(name)
 	}
-	if n.claims[author] = all; len(all) == 0 {
-		delete(n.claims, author)
+	if r.claims[author] = all; len(all) == 0 {
+		delete(r.claims, author)
 	}
-	n.dirty[claimsKey+string(author)], n.knownCache = true, nil
+	r.dirty[claimsKey+string(author)], r.knownCache = true, nil
 }
 
 // getOrAdd finds a name, or adds it. The caller holds mu.
-func (n *Names) getOrAdd(text string) *nameState {
-	if n.names[text] == nil {
-		n.names[text] = &nameState{text: text, claimants: map[ledger.AuthorID]bool{}}
+func (r *Resolver) getOrAdd(text string) *nameState {
+	if r.names[text] == nil {
+		r.names[text] = &nameState{text: text, claimants: map[ledger.AuthorID]bool{}}
 	}
-	return n.names[text]
+	return r.names[text]
 }
 
 // reloadAll reads the claims in all logs: some may have come before a crash, or while an older program ran.
-func (n *Names) reloadAll(ctx context.Context) error {
+func (r *Resolver) reloadAll(ctx context.Context) error {
 	unseen := map[ledger.AuthorID]bool{}
-	n.mu.Lock()
-	for author := range n.claims {
+	r.mu.Lock()
+	for author := range r.claims {
 		unseen[author] = true
 	}
-	n.mu.Unlock()
+	r.mu.Unlock()
 	for after := ledger.AuthorID(""); ctx.Err() == nil; {
-		heads, err := n.deps.Ledger.Heads(after, 256)
+		heads, err := r.deps.Ledger.Heads(after, 256)
 		if err != nil {
 			return err
 		}
 		if len(heads) == 0 {
 			for author := range unseen {
-				n.reload(author)
+				r.reload(author)
 			}
 			break
 		}
 		for _, h := range heads {
 			after = h.Author
 			delete(unseen, after)
-			n.reload(after)
+			r.reload(after)
 		}
 	}
 	return nil

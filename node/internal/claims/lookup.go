@@ -27,24 +27,25 @@ var errDisabled = fmt.Errorf("%w: this node does not check names; start it with 
 // Lookup asks the host of a name now, and finds the author who claims it too. If the name has changed hands, the error
 // says so, and comes with the new owner.
 func (n *Names) Lookup(ctx context.Context, text string) (ledger.AuthorID, error) {
+	r := n.deps.Resolver
 	text, err := nameproof.Parse(text)
 	if err != nil {
 		return "", fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
-	if !n.cfg.Check {
-		if author, _ := n.resolve(text); author != "" {
+	if !r.cfg.Check {
+		if author, _ := r.resolve(text); author != "" {
 			return author, nil
 		}
 		return "", errDisabled
 	}
-	n.check(ctx, text)
-	if name := n.snapshot(text); name.HostAuthor != "" && !name.isConfirmed() {
+	r.check(ctx, text)
+	if name := r.snapshot(text); name.HostAuthor != "" && !name.isConfirmed() {
 		n.syncLog(ctx, name.HostAuthor)
 	}
 	if ctx.Err() != nil {
 		return "", context.Cause(ctx)
 	}
-	switch name := n.snapshot(text); {
+	switch name := r.snapshot(text); {
 	case name.ownerChanged() && name.isConfirmed():
 		return name.HostAuthor, name.checkOwner("", n.deps.Clock.SafeNow())
 	case name.isValid(n.deps.Clock.SafeNow()):
@@ -55,10 +56,10 @@ func (n *Names) Lookup(ctx context.Context, text string) (ledger.AuthorID, error
 }
 
 // snapshot is a name as it is now, with none of its claimants but the one whom its host names.
-func (n *Names) snapshot(text string) nameState {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	is := n.names[text]
+func (r *Resolver) snapshot(text string) nameState {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	is := r.names[text]
 	if is == nil {
 		return nameState{text: text}
 	}
@@ -83,10 +84,10 @@ func (n *Names) syncLog(ctx context.Context, author ledger.AuthorID) {
 // names nobody so far, the domain is asked at once: before use if somebody claims it, else after use has failed.
 func (n *Names) WithDomainLookup(ctx context.Context, target string, use func() error) error {
 	domain, _, several := strings.Cut(n.deps.Catalog.Normalize(target), "/")
-	if !n.cfg.Check || !several || !strings.Contains(domain, ".") {
+	if !n.deps.Resolver.cfg.Check || !several || !strings.Contains(domain, ".") {
 		return use()
 	}
-	author, claimed := n.resolve(domain)
+	author, claimed := n.deps.Resolver.resolve(domain)
 	if author != "" {
 		return use()
 	}
@@ -116,21 +117,22 @@ func isNoRegistry(err error) bool {
 // lookupUnlessRegistry asks a domain whom it names, and gives the error of Ask. Those who pull at the same time share one
 // answer.
 func (n *Names) lookupUnlessRegistry(ctx context.Context, domain string) (asked bool, _ error) {
-	if _, err := n.deps.Store.Alias(domain); err == nil || !nameproof.IsCanonical(domain) || n.isKnownRegistry(domain) {
+	r := n.deps.Resolver
+	if _, err := n.deps.Store.Alias(domain); err == nil || !nameproof.IsCanonical(domain) || r.isKnownRegistry(domain) {
 		return false, nil
 	}
-	unlock, err := n.checkLocks.Lock(ctx, "for "+domain)
+	unlock, err := r.checkLocks.Lock(ctx, "for "+domain)
 	if err != nil {
 		return false, nil
 	}
 	defer unlock()
-	if !n.allowLookup(domain) {
-		name := n.snapshot(domain)
+	if !r.allowLookup(domain) {
+		name := r.snapshot(domain)
 		return n.deps.Clock.Now().Sub(name.Checked).Abs() < negativeTTL+requestTimeout, name.checkOwner("", n.deps.Clock.SafeNow())
 	}
-	if has, err := n.hosts.hasRegistry(ctx, domain, ""); has || err != nil {
+	if has, err := r.hosts.hasRegistry(ctx, domain, ""); has || err != nil {
 		if has {
-			n.suppressLookups(domain, registryTTL)
+			r.suppressLookups(domain, registryTTL)
 		}
 		return false, nil
 	}
@@ -139,12 +141,12 @@ func (n *Names) lookupUnlessRegistry(ctx context.Context, domain string) (asked 
 }
 
 // isKnownRegistry needs no question: the settings say so, or images were pulled from there.
-func (n *Names) isKnownRegistry(domain string) (is bool) {
-	name := n.snapshot(domain)
-	if name.Registry || n.isRegistry(domain) {
+func (r *Resolver) isKnownRegistry(domain string) (is bool) {
+	name := r.snapshot(domain)
+	if name.Registry || r.isRegistry(domain) {
 		return true
 	}
-	_ = n.deps.Store.Upstream().View(func(tx kv.Txn) error { // else the host is asked
+	_ = r.deps.Store.Upstream().View(func(tx kv.Txn) error { // else the host is asked
 		for range kv.Keys(tx, mirror.ImageKey+domain+"/", "") {
 			is = true
 			break
@@ -155,27 +157,27 @@ func (n *Names) isKnownRegistry(domain string) (is bool) {
 }
 
 // allowLookup reports whether a pull may cause a question about a name, and notes that it does.
-func (n *Names) allowLookup(text string) bool {
-	until, _ := n.negative.Get(text)
-	if wait := until.Sub(n.deps.Clock.Now()); wait > 0 && wait <= registryTTL {
+func (r *Resolver) allowLookup(text string) bool {
+	until, _ := r.negative.Get(text)
+	if wait := until.Sub(r.deps.Clock.Now()); wait > 0 && wait <= registryTTL {
 		return false
 	}
-	n.suppressLookups(text, negativeTTL)
+	r.suppressLookups(text, negativeTTL)
 	return true
 }
 
-func (n *Names) suppressLookups(text string, d time.Duration) {
-	n.negative.Set(text, n.deps.Clock.Now().Add(d))
+func (r *Resolver) suppressLookups(text string, d time.Duration) {
+	r.negative.Set(text, r.deps.Clock.Now().Add(d))
 }
 
 // CheckSoon has the claims of an author checked next, unless they count.
-func (n *Names) CheckSoon(author ledger.AuthorID) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	for _, c := range n.claims[author] {
-		if name := n.names[c.Name]; name.Checked.IsZero() {
-			name.due = n.deps.Clock.Now()
-			n.updateNextDue(name)
+func (r *Resolver) CheckSoon(author ledger.AuthorID) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, c := range r.claims[author] {
+		if name := r.names[c.Name]; name.Checked.IsZero() {
+			name.due = r.deps.Clock.Now()
+			r.updateNextDue(name)
 		}
 	}
 }

@@ -40,33 +40,43 @@ type Claimed struct {
 }
 
 // Claims lists the names that this node's author claims.
-func (n *Names) Claims(context.Context) ([]OwnClaim, error) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
+func (n *Names) Claims(context.Context) ([]OwnClaim, error) { return n.deps.Resolver.ownClaims(), nil }
+
+func (r *Resolver) ownClaims() []OwnClaim {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	all := []OwnClaim{}
-	for _, c := range n.claims[n.deps.Me.ID] {
-		name := n.names[c.Name]
-		own := OwnClaim{Name: c.Name, Kind: nameproof.KindOf(c.Name), Entry: c.Entry, Proof: nameproof.Location(c.Name), Checked: name.Checked, Problem: name.Problem, Registry: name.Registry}
-		if own.Holds = name.checkOwner(n.deps.Me.ID, n.deps.Clock.SafeNow()) == nil; !own.Holds {
-			own.Problem = name.invalidReason(n.deps.Me.ID)
+	for _, c := range r.claims[r.deps.Me.ID] {
+		name := r.names[c.Name]
+		own := OwnClaim{
+			Name:     c.Name,
+			Kind:     nameproof.KindOf(c.Name),
+			Entry:    c.Entry,
+			Proof:    nameproof.Location(c.Name),
+			Checked:  name.Checked,
+			Problem:  name.Problem,
+			Registry: name.Registry,
 		}
-		if !own.Holds && !n.cfg.Check {
+		if own.Holds = name.checkOwner(r.deps.Me.ID, r.deps.Clock.SafeNow()) == nil; !own.Holds {
+			own.Problem = name.invalidReason(r.deps.Me.ID)
+		}
+		if !own.Holds && !r.cfg.Check {
 			own.Problem = "this node does not check names; start it with --check-names"
 		}
 		all = append(all, own)
 	}
-	return all, nil
+	return all
 }
 
 // Claim signs a claim, unless the log has it, and asks its host.
 func (n *Names) Claim(ctx context.Context, req ClaimRequest) (Claimed, error) {
 	text, said, err := n.sign(ctx, req, false)
-	out := Claimed{Appended: said, Unchecked: !n.cfg.Check}
+	out := Claimed{Appended: said, Unchecked: !n.deps.Resolver.cfg.Check}
 	if err != nil || said.Proposal != "" {
 		return out, err
 	}
-	if n.cfg.Check {
-		n.check(ctx, text)
+	if n.deps.Resolver.cfg.Check {
+		n.deps.Resolver.check(ctx, text)
 	}
 	all, err := n.Claims(ctx)
 	if i := slices.IndexFunc(all, func(c OwnClaim) bool { return c.Name == text }); i >= 0 {
@@ -89,10 +99,10 @@ func (n *Names) sign(ctx context.Context, req ClaimRequest, end bool) (text stri
 	if err != nil {
 		return "", authorlog.Appended{}, authorlog.WrapBadEntry(err)
 	}
-	defer n.save()
+	defer n.deps.Resolver.save()
 	said, err := n.deps.Signer.AppendStatement(ctx, st, req.Way, func() (uint64, bool, error) {
-		n.reload(n.deps.Me.ID)
-		all := n.claimsOf(n.deps.Me.ID)
+		n.deps.Resolver.reload(n.deps.Me.ID)
+		all := n.deps.Resolver.claimsOf(n.deps.Me.ID)
 		switch i := slices.IndexFunc(all, func(c claim) bool { return c.Name == text }); {
 		case i >= 0:
 			return all[i].Entry, !end, nil

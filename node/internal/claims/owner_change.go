@@ -28,17 +28,17 @@ type ChangedName struct {
 
 // Changed lists the names that have changed hands, first those that matter to the user. Anybody can sell a domain to
 // themselves, so the others are not listed for long.
-func (n *Names) Changed() (all []ChangedName) {
-	known := n.known()
-	n.mu.Lock()
-	defer n.mu.Unlock()
+func (r *Resolver) Changed() (all []ChangedName) {
+	known := r.known()
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	rank := map[string]int{}
-	for _, name := range n.names {
+	for _, name := range r.names {
 		if !name.ownerChanged() || name.Declined == name.HostAuthor {
 			continue
 		}
 		if !name.Used && !known.authors[name.Owner] {
-			if rank[name.text] = 1; n.deps.Clock.SafeNow().Sub(name.Since) > ownerChangeTTL {
+			if rank[name.text] = 1; r.deps.Clock.SafeNow().Sub(name.Since) > ownerChangeTTL {
 				continue
 			}
 		}
@@ -51,14 +51,14 @@ func (n *Names) Changed() (all []ChangedName) {
 }
 
 // HasNoRegistry reports whether a domain is known to have no registry, which an alias of that name would hide.
-func (n *Names) HasNoRegistry(domain string) bool {
-	name := n.snapshot(domain)
+func (r *Resolver) HasNoRegistry(domain string) bool {
+	name := r.snapshot(domain)
 	return name.namesImages()
 }
 
 // SetOwner notes whom the user wants a name to mean: its present owner, or another one.
-func (n *Names) SetOwner(text string, author ledger.AuthorID) {
-	n.update(text, func(name *nameState) {
+func (r *Resolver) SetOwner(text string, author ledger.AuthorID) {
+	r.update(text, func(name *nameState) {
 		if name.HostAuthor == author && name.isConfirmed() {
 			name.Owner = author
 		} else {
@@ -68,9 +68,9 @@ func (n *Names) SetOwner(text string, author ledger.AuthorID) {
 }
 
 // Forget drops whom a name has meant, if it no longer counts, and reports whether there was such a name.
-func (n *Names) Forget(text string) (was bool) {
-	n.update(text, func(name *nameState) {
-		if was = name.Owner != "" && !name.isValid(n.deps.Clock.SafeNow()); was {
+func (r *Resolver) Forget(text string) (was bool) {
+	r.update(text, func(name *nameState) {
+		if was = name.Owner != "" && !name.isValid(r.deps.Clock.SafeNow()); was {
 			name.Owner, name.Used, name.Declined = "", false, ""
 			name.assignOwner()
 		}
@@ -78,16 +78,16 @@ func (n *Names) Forget(text string) (was bool) {
 	return was
 }
 
-func (n *Names) update(text string, f func(*nameState)) {
+func (r *Resolver) update(text string, f func(*nameState)) {
 	text, err := nameproof.Parse(text)
 	if err != nil {
 		return
 	}
-	defer n.save()
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if name := n.names[text]; name != nil {
+	defer r.save()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if name := r.names[text]; name != nil {
 		f(name)
-		n.dirty[nameKey+text], n.knownCache = true, nil
+		r.dirty[nameKey+text], r.knownCache = true, nil
 	}
 }

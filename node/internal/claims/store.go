@@ -21,13 +21,13 @@ const (
 )
 
 // load leaves out records that do not parse: logs and hosts have it all.
-func (n *Names) load() error {
-	now := n.deps.Clock.Now()
-	err := n.deps.Store.Storage().View(func(tx kv.Txn) error {
+func (r *Resolver) load() error {
+	now := r.deps.Clock.Now()
+	err := r.deps.Store.Storage().View(func(tx kv.Txn) error {
 		for text, b := range tx.Each(nameKey, "") {
-			var r record
-			if json.Unmarshal(b, &r) == nil {
-				n.getOrAdd(text).record = r
+			var rec record
+			if json.Unmarshal(b, &rec) == nil {
+				r.getOrAdd(text).record = rec
 			}
 		}
 		for author, b := range tx.Each(claimsKey, "") {
@@ -35,9 +35,9 @@ func (n *Names) load() error {
 			if json.Unmarshal(b, &all) != nil {
 				continue
 			}
-			n.claims[ledger.AuthorID(author)] = all
+			r.claims[ledger.AuthorID(author)] = all
 			for _, c := range all {
-				n.getOrAdd(c.Name).addClaimant(ledger.AuthorID(author), now)
+				r.getOrAdd(c.Name).addClaimant(ledger.AuthorID(author), now)
 			}
 		}
 		return tx.Err()
@@ -45,25 +45,25 @@ func (n *Names) load() error {
 	if err != nil {
 		return fmt.Errorf("reading the names that authors claim: %w", err)
 	}
-	for _, name := range n.names {
-		name.schedule(now, name.claimants[n.deps.Me.ID])
+	for _, name := range r.names {
+		name.schedule(now, name.claimants[r.deps.Me.ID])
 	}
 	return nil
 }
 
 // save writes the records that have changed. What fails is tried again the next time.
-func (n *Names) save() {
-	n.saveMu.Lock()
-	defer n.saveMu.Unlock()
-	n.mu.Lock()
-	values := make(map[string][]byte, len(n.dirty))
-	for key := range n.dirty {
-		values[key] = n.valueOf(key)
+func (r *Resolver) save() {
+	r.saveMu.Lock()
+	defer r.saveMu.Unlock()
+	r.mu.Lock()
+	values := make(map[string][]byte, len(r.dirty))
+	for key := range r.dirty {
+		values[key] = r.valueOf(key)
 	}
-	clear(n.dirty)
-	n.mu.Unlock()
+	clear(r.dirty)
+	r.mu.Unlock()
 	for keys := range slices.Chunk(slices.Collect(maps.Keys(values)), saveBatchSize) {
-		err := n.deps.Store.Storage().Update(func(tx kv.Txn) (err error) {
+		err := r.deps.Store.Storage().Update(func(tx kv.Txn) (err error) {
 			for _, key := range keys {
 				if err = tx.Delete(key); err == nil && values[key] != nil {
 					err = tx.Set(key, values[key])
@@ -75,39 +75,39 @@ func (n *Names) save() {
 			return nil
 		})
 		if err != nil {
-			n.log.Debug("names are not saved", "err", err)
-			n.mu.Lock()
+			r.log.Debug("names are not saved", "err", err)
+			r.mu.Lock()
 			for _, key := range keys {
-				n.dirty[key] = true
+				r.dirty[key] = true
 			}
-			n.mu.Unlock()
+			r.mu.Unlock()
 		}
 	}
 }
 
 // valueOf is nil for a record that is gone. The caller holds mu.
-func (n *Names) valueOf(key string) []byte {
+func (r *Resolver) valueOf(key string) []byte {
 	if author, ok := strings.CutPrefix(key, claimsKey); ok {
-		if all := n.claims[ledger.AuthorID(author)]; all != nil {
+		if all := r.claims[ledger.AuthorID(author)]; all != nil {
 			return peers.Encode(all)
 		}
-	} else if name := n.names[strings.TrimPrefix(key, nameKey)]; name != nil {
+	} else if name := r.names[strings.TrimPrefix(key, nameKey)]; name != nil {
 		return peers.Encode(name.record)
 	}
 	return nil
 }
 
 // prune forgets names that nobody claims, and that nobody would miss. The caller holds mu.
-func (n *Names) prune() {
-	now := n.deps.Clock.SafeNow()
-	for text, name := range n.names {
+func (r *Resolver) prune() {
+	now := r.deps.Clock.SafeNow()
+	for text, name := range r.names {
 		keep := day // the claim may be on its way
 		if name.Owner != "" {
 			keep = unusedNameTTL
 		}
 		if len(name.claimants) == 0 && !name.Used && now.Sub(name.Checked) > keep {
-			delete(n.names, text)
-			n.dirty[nameKey+text] = true
+			delete(r.names, text)
+			r.dirty[nameKey+text] = true
 		}
 	}
 }

@@ -186,7 +186,7 @@ func (s *Services) buildMirror(cfg Config, deps Deps) (err error) {
 
 // buildTrustPolicy builds the service that applies the user's rules.
 func (s *Services) buildTrustPolicy(cfg Config, deps Deps) error {
-	s.Approver = trustpolicy.NewApprover(cfg.TrustFile, trustpolicy.ApproverDeps{
+	s.Approver = trustpolicy.NewApprover(s.PolicyFile, trustpolicy.ApproverDeps{
 		Me:           deps.Me,
 		Store:        deps.Store,
 		Blobs:        deps.Blobs,
@@ -200,7 +200,6 @@ func (s *Services) buildTrustPolicy(cfg Config, deps Deps) error {
 		ThirdParty:   s.Grants,
 		Signatures:   s.SignatureFinder,
 		IsThirdParty: s.Puller.IsThirdParty,
-		IsRegistry:   deps.IsRegistry,
 	}, s.Log)
 	return nil
 }

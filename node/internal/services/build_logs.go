@@ -48,6 +48,10 @@ func (s *Services) buildCatalog(cfg Config, deps Deps) (err error) {
 		Clock:     deps.Clock,
 		Validator: s.Validator,
 	}, s.Log)
+	var claims authorlog.Claims
+	if s.NameResolver != nil {
+		claims = s.NameResolver
+	}
 	s.Catalog, err = authorlog.NewCatalog(authorlog.CatalogDeps{
 		Me:         deps.Me,
 		Store:      deps.Store,
@@ -57,6 +61,7 @@ func (s *Services) buildCatalog(cfg Config, deps Deps) (err error) {
 		Clock:      deps.Clock,
 		Validator:  s.Validator,
 		Dates:      s.Dates,
+		Claims:     claims,
 		Members:    memberList,
 		IsRegistry: deps.IsRegistry,
 	}, s.Log)

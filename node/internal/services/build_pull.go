@@ -1,30 +1,6 @@
 package services
 
-import (
-	"log/slog"
-
-	"github.com/dockchains/dockchain/node/internal/claims"
-	"github.com/dockchains/dockchain/node/internal/pull"
-)
-
-// buildClaims builds the service that checks claimed names. It is an optional feature, but pulls depend on it.
-func (s *Services) buildClaims(f *Features, deps Deps, log *slog.Logger) (err error) {
-	if f == nil {
-		return nil
-	}
-	s.Names, err = claims.Open(f.Claims, f.ClaimsEnv, claims.Deps{
-		Me:       deps.Me,
-		Store:    deps.Store,
-		Ledger:   deps.Ledger,
-		Clock:    deps.Clock,
-		Net:      deps.Net,
-		Catalog:  s.Catalog,
-		Syncer:   s.Syncer,
-		Signer:   s.Signer,
-		Approver: s.Approver,
-	}, log)
-	return err
-}
+import "github.com/dockchains/dockchain/node/internal/pull"
 
 // buildPulls builds the entry for every pull and fetch.
 func (s *Services) buildPulls(Config, Deps) error {

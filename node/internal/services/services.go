@@ -39,6 +39,9 @@ type Services struct {
 	Peers     *peers.Peers
 	Transfers *transfers.Transfers
 
+	PolicyFile   *trustpolicy.PolicyFile
+	NameResolver *claims.Resolver // nil without Config.Features
+
 	Validator  *authorlog.Validator
 	Dates      *authorlog.Dates
 	Catalog    *authorlog.Catalog
@@ -100,6 +103,8 @@ func New(ctx context.Context, cfg Config, deps Deps, log *slog.Logger) (*Service
 	s := &Services{Config: cfg, Deps: deps, Log: log.With("component", "exchange")}
 	for _, build := range []func(Config, Deps) error{
 		s.buildTransport,
+		s.buildPolicyFile,
+		func(cfg Config, deps Deps) error { return s.buildNameResolver(cfg.Features, deps, log) },
 		s.buildCatalog,
 		s.buildReplication,
 		s.buildImages,
@@ -135,8 +140,8 @@ func (s *Services) Close() (err error) {
 	if s.Guests != nil {
 		err = s.Guests.Close()
 	}
-	if s.Names != nil {
-		err = errors.Join(err, s.Names.Close())
+	if s.NameResolver != nil {
+		err = errors.Join(err, s.NameResolver.Close())
 	}
 	return err
 }

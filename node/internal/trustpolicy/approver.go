@@ -56,15 +56,13 @@ type ApproverDeps struct {
 	Signatures Signatures
 	// IsThirdParty reports whether a name belongs to another registry.
 	IsThirdParty func(name string) bool
-	// IsRegistry reports whether a host or host:port names this node's registry. It may be nil.
-	IsRegistry func(host string) bool
 }
 
 // An Approver decides whether the user's rules allow an image. Without a policy file it allows every image.
 type Approver struct {
 	deps      ApproverDeps
 	log       *slog.Logger
-	file      *policyFile
+	file      *PolicyFile
 	decisions decisionCache
 	syncs     *logSyncs
 	// forged caches invalid signatures. Anyone can write thousands, so each is verified only once.
@@ -75,11 +73,12 @@ type Approver struct {
 	approved *cache.LRU[repoBlob, policyState]
 }
 
-// NewApprover returns an Approver for the policy file at path, which is "" if there is none.
-// [Approver.PolicyError] reports a file that cannot be read.
-func NewApprover(path string, deps ApproverDeps, log *slog.Logger) *Approver {
-	x := &Approver{
+// NewApprover returns an Approver that applies the rules in file. An invalid file is not an error here; see
+// [Approver.PolicyError].
+func NewApprover(file *PolicyFile, deps ApproverDeps, log *slog.Logger) *Approver {
+	return &Approver{
 		deps:      deps,
+		file:      file,
 		log:       log,
 		decisions: decisionCache{entries: cache.New[string, cachedDecision](maxDecisions)},
 		syncs:     newLogSyncs(),
@@ -87,8 +86,6 @@ func NewApprover(path string, deps ApproverDeps, log *slog.Logger) *Approver {
 		parents:   parentIndexes{byManifest: cache.New[digest.Digest, []digest.Digest](maxIndexedManifests)},
 		approved:  cache.New[repoBlob, policyState](maxApprovedBlobs),
 	}
-	x.file = &policyFile{path: path, log: log, normalize: x.normalizePolicy}
-	return x
 }
 
 // PolicyError is why the file of people and rules cannot be used, or nil. Nothing that a rule

@@ -21,7 +21,9 @@ type world struct {
 func newWorld(t testing.TB) world {
 	t.Helper()
 	l := authorlogtest.Open(t, nodetest.OpenStores(t), authorlogtest.Config{IsRegistry: isLocalRegistry})
-	return world{NewApprover(filepath.Join(t.TempDir(), "trust.toml"), ApproverDeps{
+	path := filepath.Join(t.TempDir(), "trust.toml")
+	file := NewPolicyFile(path, PolicyFileDeps{Store: l.Store}, nodetest.DiscardLogger)
+	return world{NewApprover(file, ApproverDeps{
 		Me:      l.Me,
 		Store:   l.Store,
 		Blobs:   l.Blobs,

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/people"
@@ -181,7 +180,7 @@ func (ap *Approver) UnrequireAs(_ context.Context, images, role string) (TrustSt
 // portablePattern writes what a rule is for as it means the same on other machines: without this
 // node's own address, and with the id of an author whom only this node calls so.
 func (ap *Approver) portablePattern(images string) (string, error) {
-	images = ap.withoutHost(images)
+	images = ap.file.withoutHost(images)
 	first, rest, more := strings.Cut(images, "/")
 	trust, _, err := ap.file.read()
 	if trust == nil {
@@ -195,53 +194,6 @@ func (ap *Approver) portablePattern(images string) (string, error) {
 		return images, nil
 	}
 	return string(id) + "/" + rest, err
-}
-
-// withoutHost takes this node's own registry off what a rule is for. What is left may be "*", all
-// that this node gives.
-func (ap *Approver) withoutHost(images string) string {
-	images = image.Meant(images)
-	first, rest, more := strings.Cut(images, "/")
-	switch {
-	case ap.deps.IsRegistry == nil || !more || !ap.deps.IsRegistry(first):
-		return images
-	case rest == "":
-		return "*"
-	}
-	return ap.withoutHost(rest)
-}
-
-// normalizePolicy reads a file as it is meant at this node, or refuses it.
-func (ap *Approver) normalizePolicy(t *people.Trust) (*people.Trust, error) {
-	if err := ap.checkNames(t); err != nil {
-		return nil, err
-	}
-	if !slices.ContainsFunc(t.Rules, func(r people.Rule) bool { return ap.withoutHost(r.Images) != r.Images }) {
-		return t, nil
-	}
-	return t.Change(func(t *people.Trust) error {
-		for i := range t.Rules {
-			t.Rules[i].Images = ap.withoutHost(t.Rules[i].Images)
-		}
-		return nil
-	})
-}
-
-// checkNames refuses a file in which a name means another author than dockchain alias says.
-func (ap *Approver) checkNames(t *people.Trust) error {
-	for _, p := range t.People {
-		id, err := ap.deps.Store.Alias(p.Name)
-		if errors.Is(err, store.ErrNotFound) {
-			continue
-		}
-		if err != nil {
-			return err
-		}
-		if all := p.Authors(); len(all) > 0 && !slices.Contains(all, id) {
-			return fmt.Errorf("%w: %s is %s in the file, but %s in dockchain alias; to remove that name, run dockchain alias rm %s", errdefs.ErrAliasTaken, p.Name, all[0], id, p.Name)
-		}
-	}
-	return nil
 }
 
 // CheckAlias refuses a name for an author that is somebody else's whom the user trusts.

@@ -7,21 +7,32 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/dockchains/dockchain/internal/durable"
+	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/people"
+	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/typed"
 )
 
-// policyFile is trust.toml as it was read last. People edit it by hand, or copy another one over
-// it, so it is looked at whenever it is asked.
-type policyFile struct {
-	path      string
-	log       *slog.Logger
-	normalize func(*people.Trust) (*people.Trust, error) // reads it as it is meant at this node
+// PolicyFileDeps are the dependencies of [PolicyFile].
+type PolicyFileDeps struct {
+	Store *store.Store
+	// IsRegistry reports whether a host or host:port names this node's registry. It may be nil.
+	IsRegistry func(host string) bool
+}
+
+// A PolicyFile holds the last valid contents of trust.toml. Users edit or replace the file by hand, so every read
+// checks whether it has changed.
+type PolicyFile struct {
+	path string
+	deps PolicyFileDeps
+	log  *slog.Logger
 
 	mu      sync.Mutex
 	stamp   fileStamp
@@ -29,6 +40,19 @@ type policyFile struct {
 	text    []byte
 	loadErr error // why what is there now is not what counts
 	version int
+}
+
+// NewPolicyFile returns the policy stored at path, which it reads on first use. An empty path means an empty policy.
+func NewPolicyFile(path string, deps PolicyFileDeps, log *slog.Logger) *PolicyFile {
+	return &PolicyFile{path: path, deps: deps, log: log}
+}
+
+// People returns the trusted people and the rules. The result is empty if the file has never been valid.
+func (f *PolicyFile) People() *people.Trust {
+	if trust, _, _ := f.read(); trust != nil {
+		return trust
+	}
+	return &people.Trust{}
 }
 
 // fileStamp tells whether a file is another one than before.
@@ -40,7 +64,7 @@ type fileStamp struct {
 
 // read gives what counts now, and how often that changed; err is why the file as it is now
 // does not count. Without a file nobody is trusted and nothing asked.
-func (f *policyFile) read() (t *people.Trust, changes int, err error) {
+func (f *PolicyFile) read() (t *people.Trust, changes int, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.reloadIfChanged()
@@ -48,7 +72,7 @@ func (f *policyFile) read() (t *people.Trust, changes int, err error) {
 }
 
 // reloadIfChanged reads the file if it changed. The caller holds mu.
-func (f *policyFile) reloadIfChanged() {
+func (f *PolicyFile) reloadIfChanged() {
 	now := fileStamp{}
 	if f.path != "" {
 		info, err := os.Stat(f.path)
@@ -80,7 +104,7 @@ func (f *policyFile) reloadIfChanged() {
 }
 
 // reportError tells once what is wrong.
-func (f *policyFile) reportError(err error) {
+func (f *PolicyFile) reportError(err error) {
 	if f.loadErr == nil || f.loadErr.Error() != err.Error() {
 		f.log.Error("cannot use the file of people and rules; the last good version applies", "path", f.path, "err", err)
 	}
@@ -103,7 +127,7 @@ func readFile(path string) (*people.Trust, []byte, error) {
 
 // update writes another file, if the change can be. What a person wrote into it besides
 // stays.
-func (f *policyFile) update(change func(*people.Trust) error) (*people.Trust, error) {
+func (f *PolicyFile) update(change func(*people.Trust) error) (*people.Trust, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.reloadIfChanged()
@@ -140,4 +164,53 @@ func replaceFile(path string, text []byte) error {
 		path = real
 	}
 	return durable.Write(path, text, 0o644)
+}
+
+// withoutHost removes this node's registry host from a rule's image pattern. The result may be "*", which matches
+// everything that the node serves.
+func (f *PolicyFile) withoutHost(images string) string {
+	images = image.Meant(images)
+	first, rest, more := strings.Cut(images, "/")
+	switch {
+	case f.deps.IsRegistry == nil || !more || !f.deps.IsRegistry(first):
+		return images
+	case rest == "":
+		return "*"
+	}
+	return f.withoutHost(rest)
+}
+
+// normalize checks the names in t and returns it with this node's registry host removed from its rules.
+func (f *PolicyFile) normalize(t *people.Trust) (*people.Trust, error) {
+	if err := f.checkNames(t); err != nil {
+		return nil, err
+	}
+	if !slices.ContainsFunc(t.Rules, func(r people.Rule) bool { return f.withoutHost(r.Images) != r.Images }) {
+		return t, nil
+	}
+	return t.Change(func(t *people.Trust) error {
+		for i := range t.Rules {
+			t.Rules[i].Images = f.withoutHost(t.Rules[i].Images)
+		}
+		return nil
+	})
+}
+
+// checkNames returns an error if a person in t has the same name as an alias for a different author.
+func (f *PolicyFile) checkNames(t *people.Trust) error {
+	for _, p := range t.People {
+		id, err := f.deps.Store.Alias(p.Name)
+		if errors.Is(err, store.ErrNotFound) {
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		if all := p.Authors(); len(all) > 0 && !slices.Contains(all, id) {
+			return fmt.Errorf("%w: %s is %s in the file, but %s in dockchain alias; "+
+				"to remove that name, run dockchain alias rm %s",
+				errdefs.ErrAliasTaken, p.Name, all[0], id, p.Name)
+		}
+	}
+	return nil
 }

@@ -12,7 +12,7 @@ import (
 func TestOwnRegistryInRules(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.deps.IsRegistry = func(host string) bool { return host == "localhost:5000" }
+	w.file.deps.IsRegistry = func(host string) bool { return host == "localhost:5000" }
 	alice := nodetest.NewAuthor(t)
 	file := "# mine\n[[person]]\nname = 'alice'\nkeys = ['" + string(alice.ID) + "']\n\n" +
 		"[[rule]]\nimages = 'localhost:5000/" + string(alice.ID) + "/*'\nsignatures = 1\n\n[[rule]]\nimages = 'localhost:5000/quay.io/org/*'\nsignatures = 1\n"

@@ -21,6 +21,7 @@ type Config struct {
 	Clock      clock.Source
 	Net        peers.Network
 	Witness    *witness.Witness
+	Claims     authorlog.Claims
 	IsRegistry func(host string) bool
 }
 
@@ -76,6 +77,7 @@ func Open(t testing.TB, stores *nodetest.Stores, cfg Config) *Logs {
 		Validator: s.Validator,
 	}, log)
 	s.Catalog, err = authorlog.NewCatalog(authorlog.CatalogDeps{
+		Claims:     cfg.Claims,
 		IsRegistry: cfg.IsRegistry,
 		Me:         s.Me,
 		Store:      s.Store,

@@ -1,0 +1,114 @@
+package claims
+
+import (
+	"context"
+	"crypto/x509"
+	"log/slog"
+	"net"
+	"sync"
+	"time"
+
+	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/clock"
+	"github.com/dockchains/dockchain/node/internal/identity"
+	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/people"
+	"github.com/dockchains/dockchain/node/store"
+)
+
+const (
+	day = 24 * time.Hour
+	// firstCheckWindow is how soon a new claim is checked, and recheckInterval how often one that holds.
+	firstCheckWindow, recheckInterval = time.Hour, 7 * day
+	// confirmationTTL is how long a name counts after its host last said so.
+	confirmationTTL = 30 * day
+)
+
+// Config says whether and how hosts are asked.
+type Config struct {
+	// Check has hosts asked. Default false.
+	Check bool
+	// CheckIfPublic has them asked in the public network, without Check. DefaultConfig sets it.
+	CheckIfPublic bool
+	// Pause is the least time between two checks that nobody waits for. Default 5 s.
+	Pause time.Duration
+	// Roots are the authorities of hosts. Default: the system's.
+	Roots *x509.CertPool
+	// Dial connects to hosts. Default: to public addresses, and with LocalLinks to private ones.
+	Dial func(ctx context.Context, network, address string) (net.Conn, error)
+}
+
+// Environment holds the node's settings that affect how hosts are contacted.
+type Environment struct {
+	LocalLinks bool
+	UserAgent  string
+	// IsRegistry reports whether a host is a registry by the node's settings.
+	IsRegistry func(host string) bool
+}
+
+// ResolverDeps are the dependencies of [Resolver].
+type ResolverDeps struct {
+	Me     *identity.Author
+	Store  *store.Store
+	Ledger *ledger.Ledger
+	Clock  clock.Source
+	// People returns the people whom the user trusts now. It never returns nil.
+	People func() *people.Trust
+}
+
+// A Resolver maps claimed names to authors. It reads the claims from the stored logs and checks them with their
+// hosts. It implements authorlog.Claims.
+type Resolver struct {
+	deps       ResolverDeps
+	cfg        Config
+	isRegistry func(host string) bool
+	log        *slog.Logger
+	hosts      *hostClient
+
+	readMu     sync.Mutex           // one log at a time, so that the newest reading stays
+	saveMu     sync.Mutex           // likewise for the records
+	checkLocks transfers.KeyedMutex // one check of a name at a time
+
+	mu           sync.Mutex
+	claims       map[ledger.AuthorID][]claim // the oldest first
+	names        map[string]*nameState
+	dirty        map[string]bool // keys of records
+	knownCache   *knownNames     // nil: it has to be found out again
+	trustVersion int             // counts the changes of whom the user knows
+	next         time.Time       // no check is due before
+	cooldown     map[string]time.Time
+	negative     *cache.LRU[string, time.Time] // when a pull may query each host again
+	results      map[string]uint64
+}
+
+// OpenResolver returns a Resolver with the records saved in deps.Store.
+func OpenResolver(cfg Config, env Environment, deps ResolverDeps, log *slog.Logger) (*Resolver, error) {
+	if cfg.Pause <= 0 {
+		cfg.Pause = 5 * time.Second
+	}
+	cfg.Check = cfg.Check || cfg.CheckIfPublic && deps.Ledger.Network() == "public"
+	r := &Resolver{
+		deps:       deps,
+		cfg:        cfg,
+		isRegistry: env.IsRegistry,
+		log:        log.With("component", "claims"),
+		hosts:      newHostClient(cfg, env),
+		claims:     map[ledger.AuthorID][]claim{},
+		names:      map[string]*nameState{},
+		dirty:      map[string]bool{},
+		cooldown:   map[string]time.Time{},
+		negative:   cache.New[string, time.Time](maxNegativeEntries),
+		results:    map[string]uint64{},
+	}
+	if err := r.load(); err != nil {
+		return nil, err
+	}
+	return r, nil
+}
+
+// Close saves what has changed.
+func (r *Resolver) Close() error {
+	r.save()
+	return r.hosts.registries.Close()
+}

@@ -1,0 +1,51 @@
+package services
+
+import (
+	"log/slog"
+
+	"github.com/dockchains/dockchain/node/internal/claims"
+	"github.com/dockchains/dockchain/node/internal/trustpolicy"
+)
+
+// buildPolicyFile builds the reader of trust.toml, which has the user's names for people as well as the rules.
+func (s *Services) buildPolicyFile(cfg Config, deps Deps) error {
+	s.PolicyFile = trustpolicy.NewPolicyFile(cfg.TrustFile, trustpolicy.PolicyFileDeps{
+		Store:      deps.Store,
+		IsRegistry: deps.IsRegistry,
+	}, s.Log)
+	return nil
+}
+
+// buildNameResolver builds the resolver of claimed names. It is an optional feature, but the catalog depends on it.
+func (s *Services) buildNameResolver(f *Features, deps Deps, log *slog.Logger) (err error) {
+	if f == nil {
+		return nil
+	}
+	s.NameResolver, err = claims.OpenResolver(f.Claims, f.ClaimsEnv, claims.ResolverDeps{
+		Me:     deps.Me,
+		Store:  deps.Store,
+		Ledger: deps.Ledger,
+		Clock:  deps.Clock,
+		People: s.PolicyFile.People,
+	}, log)
+	return err
+}
+
+// buildClaims builds the service that claims and looks up names. It is an optional feature, but pulls depend on it.
+func (s *Services) buildClaims(f *Features, deps Deps, log *slog.Logger) error {
+	if f == nil {
+		return nil
+	}
+	s.Names = claims.New(claims.Deps{
+		Me:       deps.Me,
+		Store:    deps.Store,
+		Ledger:   deps.Ledger,
+		Clock:    deps.Clock,
+		Net:      deps.Net,
+		Resolver: s.NameResolver,
+		Catalog:  s.Catalog,
+		Syncer:   s.Syncer,
+		Signer:   s.Signer,
+	}, log)
+	return nil
+}

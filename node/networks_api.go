@@ -50,7 +50,7 @@ func NetworksIn(home string) ([]api.Network, error) {
 func (n *Node) networkStatus() api.Network {
 	s := api.Network{Name: n.cfg.Network, State: members.StateOpen}
 	if n.members != nil {
-		s = n.services.Members().Network()
+		s = n.services.Members.Network()
 	}
 	s.Network, s.First, s.Location = n.cfg.Network, n.primary == nil, n.cfg.Home
 	if n.host != nil {
@@ -97,7 +97,7 @@ func (all networksAPI) Members(_ context.Context, network string) ([]api.Network
 	if err != nil {
 		return nil, err
 	}
-	return n.services.Members().Members(), nil
+	return n.services.Members.Members(), nil
 }
 
 // Invite implements api.Networks.
@@ -106,7 +106,7 @@ func (all networksAPI) Invite(ctx context.Context, network string, req api.Invit
 	if err != nil {
 		return api.Invited{}, err
 	}
-	return n.services.Members().Invite(ctx, req)
+	return n.services.Members.Invite(ctx, req)
 }
 
 // RemoveMember implements api.Networks.
@@ -117,7 +117,7 @@ func (all networksAPI) RemoveMember(
 	if err != nil {
 		return api.Said{}, err
 	}
-	return n.services.Members().Remove(ctx, req)
+	return n.services.Members.Remove(ctx, req)
 }
 
 // AddNetwork implements api.Networks.
@@ -233,7 +233,7 @@ func initPrivateDir(ctx context.Context, cfg Config, log *slog.Logger) (_ api.Ne
 		return api.Network{}, err
 	}
 	defer func() { err = errors.Join(err, n.Close()) }()
-	err = n.services.Members().EnsureFounder(ctx)
+	err = n.services.Members.EnsureFounder(ctx)
 	return n.networkStatus(), err
 }
 

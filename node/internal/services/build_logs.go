@@ -162,21 +162,22 @@ func (s *Services) buildReplication(cfg Config, deps Deps) (err error) {
 		Catalog: s.Catalog,
 		Syncer:  s.Syncer,
 	}, s.Log)
-	if deps.Members != nil {
-		deps.Members.Subscribe(s.Syncer.OnMembersChanged)
-	}
 	return nil
 }
 
-// Members returns the service that manages the network, which must be private.
-func (s *Services) Members() *members.Service {
-	deps := s.Deps
-	return members.NewService(deps.Members, members.ServiceDeps{
+// buildMembers builds the service that manages a private network, if this is one.
+func (s *Services) buildMembers(_ Config, deps Deps) error {
+	if deps.Members == nil {
+		return nil
+	}
+	deps.Members.Subscribe(s.Syncer.OnMembersChanged)
+	s.Members = members.NewService(deps.Members, members.ServiceDeps{
 		Host:      deps.MemberHost,
 		Signer:    s.Signer,
 		NameOf:    s.Catalog.NameOf,
 		Addresses: deps.InviteAddresses,
 	})
+	return nil
 }
 
 // membership returns the signer's membership check, or nil in an open network.

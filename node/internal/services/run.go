@@ -50,8 +50,8 @@ func (s *Services) loops() []func(context.Context) {
 		s.Site.Run, s.Puller.Run, s.Sharer.Run,
 		s.Fetches.Run, s.Pinner.Run, s.Donor.Run,
 	)
-	if s.Deps.Members != nil {
-		loops = append(loops, s.Members().Run)
+	if s.Members != nil {
+		loops = append(loops, s.Members.Run)
 	}
 	if s.Config.Features != nil {
 		loops = append(loops, s.Stamper.Run, s.Sealer.Run, s.Talk.Run, s.Names.Run, s.Starter.Run, s.News.Run)

@@ -16,6 +16,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/journalcopies"
 	"github.com/dockchains/dockchain/node/internal/lazypull"
+	"github.com/dockchains/dockchain/node/internal/members"
 	"github.com/dockchains/dockchain/node/internal/mirror"
 	"github.com/dockchains/dockchain/node/internal/news"
 	"github.com/dockchains/dockchain/node/internal/peers"
@@ -52,6 +53,7 @@ type Services struct {
 	Syncer     *authorlog.Syncer
 	Witnesses  *authorlog.Witnesses
 	Signer     *authorlog.Signer
+	Members    *members.Service // nil in an open network
 
 	Seeder         *images.Seeder
 	Updater        *images.Updater
@@ -107,6 +109,7 @@ func New(ctx context.Context, cfg Config, deps Deps, log *slog.Logger) (*Service
 		func(cfg Config, deps Deps) error { return s.buildNameResolver(cfg.Features, deps, log) },
 		s.buildCatalog,
 		s.buildReplication,
+		s.buildMembers,
 		s.buildImages,
 		s.buildMirror,
 		s.buildTrustPolicy,

@@ -15,12 +15,16 @@ import (
 // trusted are functions that look like decoders and take nothing apart
 // themselves: what they hand on to is fuzzed.
 var trusted = map[string]string{
-	"cmd/dockchain.readProof":          "reads a file",
-	"index.DecodeValue":                "gives it back as it is",
-	"node/exchange.Readme":             "finds the release of a name",
-	"node/internal/talk.answerPrivate": "hands on to decodeDelivery",
-	"node/registry.answerJSON":         "writes an answer",
-	"p2p/swarm.ParseMagnet":            "hands on to metainfo",
+	"cmd/release.parseChoices":             "compares a developer's flag with a fixed list",
+	"node/exchange.Judge":                  "forwards to ValidateGossip",
+	"node/exchange.JudgeEvidence":          "forwards to ValidateEvidence",
+	"node/internal/members.readNewerEntry": "hands on to ledger.DecodeProved",
+	"node/internal/views.parseQuery":       "hands on to index and metainfo",
+	"node/internal/views.Readme":           "finds the release of a name",
+	"cmd/dockchain.readProof":              "reads a file",
+	"index.DecodeValue":                    "gives it back as it is",
+	"node/exchange.Readme":                 "finds the release of a name",
+	"p2p/swarm.ParseMagnet":                "hands on to metainfo",
 }
 
 // TestEveryDecoderIsFuzzed wants every function that takes bytes, text or a
@@ -130,6 +134,9 @@ func (s *source) add(pkg string, test bool, file *ast.File) {
 // decoding is how the names of decoders begin.
 var decoding = []string{"parse", "decode", "unmarshal", "scan", "read", "judge", "answer"}
 
+// handling is how the names of functions begin that receive the bytes of a peer's message.
+var handling = []string{"handle", "validate"}
+
 // isDecoder goes by the name and by what comes in.
 func (f *function) isDecoder() bool {
 	if f.test || f.pkg == "testnet" || strings.HasPrefix(f.pkg, "testnet/") || strings.HasSuffix(f.pkg, "test") ||
@@ -139,6 +146,12 @@ func (f *function) isDecoder() bool {
 	name := strings.ToLower(f.name)
 	if slices.Contains([]string{"read", "readat", "readfrom"}, name) {
 		return false // passes bytes on
+	}
+	if slices.ContainsFunc(handling, func(verb string) bool { return strings.HasPrefix(name, verb) }) {
+		return slices.ContainsFunc(f.decl.Type.Params.List, func(p *ast.Field) bool {
+			_, isSlice := p.Type.(*ast.ArrayType)
+			return isSlice && isInput(p.Type)
+		})
 	}
 	named := slices.ContainsFunc(decoding, func(verb string) bool { return strings.HasPrefix(name, verb) })
 	return named && slices.ContainsFunc(f.decl.Type.Params.List, func(p *ast.Field) bool { return isInput(p.Type) && !namesFile(p) })

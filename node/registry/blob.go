@@ -38,7 +38,7 @@ func (r *Registry) getBlob(x *requestState) (err error) {
 	}
 	x.trackRead(size)
 	x.w.clearDeadlines()
-	who := readerKeyOf(x.req.RemoteAddr, d)
+	who := newReaderKey(x.req.RemoteAddr, d)
 	if _, whole := c.(*os.File); !whole && !isSizeProbe(x.req, c) {
 		if err := r.rangeReaders.begin(client, who, c, rangeStart(x.req.Header.Get("Range"), size), r.Now(), patience); err != nil {
 			return err

@@ -101,7 +101,7 @@ const (
 	maxReaders     = 4096
 )
 
-func readerKeyOf(remote string, d digest.Digest) readerKey {
+func newReaderKey(remote string, d digest.Digest) readerKey {
 	host, _, err := net.SplitHostPort(remote)
 	if err != nil {
 		host = remote

@@ -1,4 +1,4 @@
-package exchange_test
+package node_test
 
 import (
 	"testing"

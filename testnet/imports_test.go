@@ -43,12 +43,11 @@ func TestImportRules(t *testing.T) {
 
 const module = "github.com/dockchains/dockchain"
 
-// tenants are modules of others that live in one room each, with the packages
-// of theirs that may travel.
-var tenants = []struct {
-	prefix  string
-	rooms   []string
-	travels []string
+// confined lists the heavy dependencies, the packages that may use each, and its packages that anyone may import.
+var confined = []struct {
+	prefix string
+	users  []string
+	exempt []string
 }{
 	{"github.com/libp2p/", []string{"p2p"}, []string{
 		"github.com/libp2p/go-libp2p/core/peer", "github.com/libp2p/go-libp2p/core/crypto",
@@ -83,9 +82,9 @@ type pkg struct {
 func (p pkg) check() []string {
 	name := strings.TrimPrefix(p.ImportPath, module+"/")
 	if strings.HasPrefix(name, "warm") || name == "p2p/swarm/utp" {
-		return nil // not a room
+		return nil // not part of the program
 	}
-	r, ok := roomOf(name)
+	r, ok := ruleFor(name)
 	if !ok {
 		return []string{name + " has no row in the table of import rules"}
 	}
@@ -103,17 +102,17 @@ func (p pkg) check() []string {
 	return broken
 }
 
-// roomOf finds the row with the longest name that the package is in.
-func roomOf(name string) (room, bool) {
-	var best room
-	for _, r := range rooms {
+// ruleFor finds the row with the longest name that the package is in.
+func ruleFor(name string) (rule, bool) {
+	var best rule
+	for _, r := range rules {
 		if within(name, r.name) && len(r.name) > len(best.name) {
 			best = r
 		}
 	}
 	// A package below "node" or "testnet" needs a row of its own.
 	if (best.name == "node" || best.name == "testnet" || best.name == "p2p") && name != best.name {
-		return room{}, false
+		return rule{}, false
 	}
 	return best, best.name != ""
 }
@@ -121,31 +120,31 @@ func roomOf(name string) (room, bool) {
 func within(name, parent string) bool { return name == parent || strings.HasPrefix(name, parent+"/") }
 
 // forbids says why an import is forbidden, or nothing.
-func (r room) forbids(name, imp string, test bool) string {
+func (r rule) forbids(name, imp string, test bool) string {
 	if ours, ok := strings.CutPrefix(imp, module+"/"); ok {
 		return r.forbidsOurs(name, ours, test)
 	}
-	for _, tenant := range tenants {
-		if !strings.HasPrefix(imp, tenant.prefix) || slices.Contains(tenant.travels, imp) {
+	for _, dep := range confined {
+		if !strings.HasPrefix(imp, dep.prefix) || slices.Contains(dep.exempt, imp) {
 			continue
 		}
-		if slices.ContainsFunc(tenant.rooms, func(home string) bool { return within(r.name, home) }) {
+		if slices.ContainsFunc(dep.users, func(home string) bool { return within(r.name, home) }) {
 			continue
 		}
 		if test && slices.ContainsFunc(oracles, func(o string) bool { return strings.HasPrefix(imp, o) }) {
 			continue
 		}
-		return fmt.Sprintf("%s imports %s, which lives in %s", name, imp, strings.Join(tenant.rooms, ", "))
+		return fmt.Sprintf("%s imports %s, which lives in %s", name, imp, strings.Join(dep.users, ", "))
 	}
 	return ""
 }
 
-func (r room) forbidsOurs(name, ours string, test bool) string {
-	to, ok := roomOf(ours)
+func (r rule) forbidsOurs(name, ours string, test bool) string {
+	to, ok := ruleFor(ours)
 	switch {
 	case !ok:
 		return fmt.Sprintf("%s imports %s, which has no row in the table of import rules", name, ours)
-	case to.name == r.name, slices.Contains(r.may, to.name), within(to.name, "internal"): // tools for all
+	case to.name == r.name, slices.Contains(r.allowed(), to.name), within(to.name, "internal"): // tools for all
 		return ""
 	case test && to.layer <= r.layer && to.layer < 4:
 		return "" // a test may build what its package only has an interface to
@@ -162,31 +161,31 @@ func TestImportRulesAreEnforced(t *testing.T) {
 		from, imp string
 		test, ok  bool
 	}{
-		"standard library":               {"ledger", "crypto/ed25519", false, true},
-		"inside a room":                  {"ledger/keys", module + "/ledger", false, true},
-		"a row of the table":             {"index", module + "/ledger", false, true},
-		"upwards":                        {"ledger", module + "/index", false, false},
-		"beside, in layer 0":             {"node/image", module + "/node/blobs", false, false},
-		"beside, in layer 4":             {"node/api", module + "/node/engine", false, false},
-		"a value type may travel":        {"node/exchange", "github.com/libp2p/go-libp2p/core/peer", false, true},
-		"libp2p outside p2p":             {"node/exchange", "github.com/libp2p/go-libp2p/core/host", false, false},
-		"libp2p in p2p":                  {"p2p", "github.com/libp2p/go-libp2p", false, true},
-		"exchange does not know p2p":     {"node/exchange", module + "/p2p", false, false},
-		"anacrolix outside the swarm":    {"p2p", "github.com/anacrolix/torrent", false, false},
-		"anacrolix in the swarm":         {"p2p/swarm", "github.com/anacrolix/torrent", false, true},
-		"Badger outside the store":       {"ledger", "github.com/dgraph-io/badger/v4", false, false},
-		"the Docker client elsewhere":    {"node/transport", "github.com/moby/moby/client", false, false},
-		"cobra below cmd":                {"node", "github.com/spf13/cobra", false, false},
-		"progress bars below cmd":        {"node/api", "github.com/vbauerster/mpb/v8", false, false},
-		"bleve outside the index":        {"node/store", "github.com/blevesearch/bleve/v2", false, false},
-		"a room without a row":           {"node/util", "fmt", false, false},
-		"importing a room without a row": {"node", module + "/node/util", false, false},
-		"cmd reaches past node":          {"cmd/dockchain", module + "/ledger", false, false},
-		"an oracle in a test":            {"ledger", "github.com/transparency-dev/merkle", true, true},
-		"bare peers in a test":           {"testnet", "github.com/libp2p/go-libp2p", true, true},
-		"bare peers in the harness":      {"testnet/harness", "github.com/libp2p/go-libp2p", false, false},
-		"Badger in a test":               {"ledger", "github.com/dgraph-io/badger/v4", true, false},
-		"upwards in a test":              {"ledger", module + "/node", true, false},
+		"standard library":                  {"ledger", "crypto/ed25519", false, true},
+		"inside a package":                  {"ledger/keys", module + "/ledger", false, true},
+		"a row of the table":                {"index", module + "/ledger", false, true},
+		"upwards":                           {"ledger", module + "/index", false, false},
+		"beside, in layer 0":                {"node/image", module + "/node/blobs", false, false},
+		"beside, in layer 4":                {"node/api", module + "/node/engine", false, false},
+		"a value type may travel":           {"node/exchange", "github.com/libp2p/go-libp2p/core/peer", false, true},
+		"libp2p outside p2p":                {"node/exchange", "github.com/libp2p/go-libp2p/core/host", false, false},
+		"libp2p in p2p":                     {"p2p", "github.com/libp2p/go-libp2p", false, true},
+		"exchange does not know p2p":        {"node/exchange", module + "/p2p", false, false},
+		"anacrolix outside the swarm":       {"p2p", "github.com/anacrolix/torrent", false, false},
+		"anacrolix in the swarm":            {"p2p/swarm", "github.com/anacrolix/torrent", false, true},
+		"Badger outside the store":          {"ledger", "github.com/dgraph-io/badger/v4", false, false},
+		"the Docker client elsewhere":       {"node/transport", "github.com/moby/moby/client", false, false},
+		"cobra below cmd":                   {"node", "github.com/spf13/cobra", false, false},
+		"progress bars below cmd":           {"node/api", "github.com/vbauerster/mpb/v8", false, false},
+		"bleve outside the index":           {"node/store", "github.com/blevesearch/bleve/v2", false, false},
+		"a package without a row":           {"node/util", "fmt", false, false},
+		"importing a package without a row": {"node", module + "/node/util", false, false},
+		"cmd reaches past node":             {"cmd/dockchain", module + "/ledger", false, false},
+		"an oracle in a test":               {"ledger", "github.com/transparency-dev/merkle", true, true},
+		"bare peers in a test":              {"testnet", "github.com/libp2p/go-libp2p", true, true},
+		"bare peers in the harness":         {"testnet/harness", "github.com/libp2p/go-libp2p", false, false},
+		"Badger in a test":                  {"ledger", "github.com/dgraph-io/badger/v4", true, false},
+		"upwards in a test":                 {"ledger", module + "/node", true, false},
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -34,26 +35,41 @@ func TestMap(t *testing.T) {
 	t.Errorf("the map of packages in %s is old; make it anew: go test ./testnet -run '^TestMap$' -update", page)
 }
 
-// packageMap is the table for people.
+// packageMap returns the groups as Markdown.
 func packageMap() string {
 	var b strings.Builder
-	b.WriteString("| layer | package | does |\n|---|---|---|\n")
-	for _, r := range rooms {
-		fmt.Fprintf(&b, "| %d | `%s` | %s |\n", r.layer, r.name, r.does)
+	for _, g := range groups {
+		fmt.Fprintf(&b, "### %s\n\n| package | layer | purpose |\n|---|---|---|\n", g.title)
+		for _, r := range g.rules {
+			fmt.Fprintf(&b, "| `%s` | %d | %s |\n", r.name, r.layer, r.does)
+		}
+		b.WriteString("\n")
 	}
 	return b.String()
 }
 
-// TestNothingImportsUpward wants the table to name only rows that stand above.
+// TestNothingImportsUpward checks that the rules allow neither an import from a higher layer nor a cycle.
 func TestNothingImportsUpward(t *testing.T) {
 	t.Parallel()
-	above := map[string]bool{}
-	for _, r := range rooms {
-		for _, name := range r.may {
-			if !above[name] {
-				t.Errorf("%s may import %s, which does not stand above it", r.name, name)
+	done := map[string]bool{}
+	var visit func(r rule, path []string)
+	visit = func(r rule, path []string) {
+		if slices.Contains(path, r.name) {
+			t.Fatalf("the rules allow a cycle: %v", append(path, r.name))
+		}
+		for _, name := range r.allowed() {
+			switch to, _ := ruleFor(name); {
+			case to.name != name:
+				t.Errorf("%s may import %s, which has no row", r.name, name)
+			case to.layer > r.layer:
+				t.Errorf("%s may import %s, which is in a higher layer", r.name, name)
+			case !done[name]:
+				visit(to, append(path, r.name))
 			}
 		}
-		above[r.name] = true
+		done[r.name] = true
+	}
+	for _, r := range rules {
+		visit(r, nil)
 	}
 }

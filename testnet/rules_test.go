@@ -1,147 +1,239 @@
 package main_test
 
-import "slices"
+import "strings"
 
-// room is a row of the table: a package with all below it, what it does, and what of
-// ours it may import besides what is inside itself: rows above it, and no others.
-type room struct {
+// A rule describes a package and those below it, and limits their imports.
+type rule struct {
 	name  string
 	layer int
 	does  string
-	may   []string
+	// imports lists the rows that the package may import, besides those below internal/. A tilde stands for
+	// node/internal/.
+	imports string
 }
 
-// stores are the rows below node/exchange that its rooms may know.
-var stores = []string{
-	"ledger", "reputation", "reputation/runs", "index", "node/image", "node/blobs", "node/store", "node/kv",
-	"node/upstream", // its references and what registries can answer
-	"node/people",   // whom this user trusts
-	"p2p/swarm/metainfo", "typed", "internal/units",
+func (r rule) allowed() []string {
+	return strings.Fields(strings.ReplaceAll(r.imports, "~", "node/internal/"))
 }
 
-// on is what a room of the exchange may import: stores, and rooms below it.
-func on(below ...string) []string {
-	may := slices.Clone(stores)
-	for _, name := range below {
-		may = append(may, "node/internal/"+name)
+// base is what every service may import.
+const base = `
+	index ledger node/blobs node/image node/kv node/people node/store node/upstream p2p/swarm/metainfo
+	reputation reputation/runs typed ~clock ~errdefs ~identity ~peers ~transfers `
+
+// rules are the rows of all groups.
+var rules = func() (all []rule) {
+	for _, g := range groups {
+		all = append(all, g.rules...)
 	}
-	return may
-}
+	return all
+}()
 
-// andSwarm adds the swarm, for those who hand it work or hear of it.
-func andSwarm(may []string) []string { return append(may, "p2p/swarm") }
-
-// doors adds the rooms of the exchange, whose narrow interfaces and documents the doors use.
-func doors(may ...string) []string {
-	for _, name := range []string{"views", "domains", "errdefs", "peers", "transfers", "authorlog", "images", "mirror", "trustpolicy", "retention", "lazypull", "news", "claims", "members", "guests", "imagediff", "timestamps", "sealing", "talk", "journalcopies"} {
-		may = append(may, "node/internal/"+name)
-	}
-	return may
-}
-
-// rooms is the table of the design, from which the map in docs/design.md is made. Change
-// it when the house is better for it, in the same commit.
-var rooms = []room{
-	{"internal/diskspace", 0, "the size and free space of a file system", nil},
-	{"internal/testenv", 0, "the environment of tests; below it throw-away Debian machines with two generations of clients", []string{"internal/diskspace"}},
-	{"ledger", 0, "entries, logs, checkpoints, proofs, the rules of the verdict; below it C2SP notes, witnesses, policies and tiles, fork proofs, dates, sparse Merkle map, set reconciliation, limits and proof of work", []string{"internal/testenv"}},
-	{"internal/lazyregexp", 0, "regular expressions, compiled at their first use", nil},
-	{"internal/statusline", 0, "puts the reason for refusing a HEAD request into the status line", nil},
-	{"internal/tomlfile", 0, "forgiving parser for TOML files that people edit, with line numbers of the keys", nil},
-	{"internal/durable", 0, "replaces whole files so that they survive a power cut", nil},
-	{"internal/passphrase", 0, "normalizes passphrases and other secrets, however they were typed or saved", nil},
-	{"internal/units", 0, "writes sizes and times for people", nil},
-	{"internal/gzipat", 0, "reads what a gzip file unpacks to from any place on", nil},
-	{"internal/layerindex", 0, "lists the files in a layer's tar, and writes an EROFS image of that list", nil},
-	{"typed", 0, "forgiving parsers for what people type and save: words, sizes, times, addresses, text files", nil},
-	{"internal/nameproof", 0, "the names that authors can claim, and the files and images that prove them", []string{"ledger", "typed"}},
-	{"reputation", 0, "turns observations of peers into scores; pure, clock injected", []string{"internal/units"}},
-	{"reputation/runs", 0, "how images ran: events, kinds of ends, standing; pure", nil},
-	{"p2p/lan", 0, "which addresses are on the local network", nil},
-	{"p2p/mdns", 0, "multicast DNS that follows the network interfaces", []string{"p2p/lan"}},
-	{"p2p", 0, "libp2p host, DHT, gossip, direct protocol; moves opaque bytes", []string{"p2p/lan", "p2p/mdns"}},
-	{"p2p/reach", 0, "which addresses links and redirects may lead to; pure", nil},
-	{"p2p/lanes", 0, "hashes several messages at once; pure", nil},
-	{"p2p/swarm/metainfo", 0, "info dicts, infohashes, magnet links, .torrent files; pure", []string{"p2p/lanes"}},
-	{"p2p/press", 0, "decides whether compressing pays, and how much of it at once", nil},
-	{"p2p/swarm", 0, "BitTorrent behind a few functions", []string{"p2p/lan", "p2p/lanes", "p2p/press", "p2p/reach", "p2p/swarm/metainfo"}},
-	{"node/image", 0, "references, manifests, file lists of torrents; no I/O", []string{"typed"}},
-	{"node/markdown", 0, "parses Markdown by strangers into trees for the page, without HTML; pure", nil},
-	{"node/blobs", 0, "content files: stage, verify, sync, rename; quota, garbage collection", nil},
-	{"node/chunks", 0, "cuts layers into chunks that survive small changes, and finds them in old layers; pure", nil},
-	{"node/kv", 0, "the part of the database that other packages see", nil},
-	{"node/internal/login", 0, "answers login requests of registries: passwords and tokens by host", []string{"typed"}},
-	{"node/internal/fsdiff", 0, "compares what two lists of layers unpack to; pure", nil},
-	{"node/internal/clock", 0, "how reliable the clock is, so that nothing is deleted because it jumped", []string{"node/kv"}},
-	{"index", 1, "catalogue and full-text search; can be rebuilt", []string{"ledger", "typed"}},
-	{"node/bandwidth", 1, "the limits that apply now: configuration, schedule, the user's changes", []string{"node/kv", "p2p/swarm", "typed"}}, // its limits and classes
-	{"node/upstream", 1, "requests manifests and blobs from other registries, in ranges", []string{"node/image", "node/internal/login", "p2p/reach", "typed"}},
-	{"node/transport", 1, "imports and exports images: layouts, archives, registries", []string{"node/image", "node/internal/login", "node/upstream", "typed"}},
-	{"node/people", 1, "`trust.toml`: people, their keys, and rules for signatures", []string{"ledger", "node/image", "node/upstream", "typed"}},
-	{"node/gpg", 1, "signs with the user's own GnuPG, in the user's terminal", []string{"ledger", "typed"}},
-	{"node/lent", 2, "files that a command opens and passes to the node over its unix socket", []string{"node/transport"}},
-	{"node/store", 2, "the Badger database; each owner has a key prefix and a file", []string{"ledger", "index", "reputation", "node/kv"}},
-	{"node/backup", 2, "writes data directories to encrypted files, and restores them", []string{"node/blobs", "node/store", "node/kv"}},
-
-	{"node/journal", 3, "the journal of containers and images, which witnesses cosign", []string{"ledger", "reputation/runs", "node/kv", "typed"}},
-	{"node/internal/domains", 3, "what all rooms use: stores, network, clock", on()},
-	{"node/internal/errdefs", 3, "the errors that people can meet, with codes and hints", append(on(), "node/bandwidth", "node/transport")},
-	{"node/internal/peers", 3, "requests to other nodes: wire format, effects on their reputation", andSwarm(on("domains", "errdefs"))},
-	{"node/internal/transfers", 3, "transfers that several clients wait for; lists of fetches and pulls, and the bytes that registries did not have to send", andSwarm(on("domains", "errdefs"))},
-	{"node/internal/sealed", 3, "formats of sealed documents and journals: age files, trustees' parts, disclosures", []string{"ledger"}},
-	{"node/internal/authorlog", 3, "logs of all authors: verdict, names, quotas, gossip, forks, witnesses, and signing for this node's author", append(on("domains", "errdefs", "peers", "transfers"), "internal/nameproof", "node/internal/sealed")},
-	{"node/internal/images", 3, "images on this node: publish, fetch, seed, load, and the documents attached to them", append(andSwarm(on("domains", "errdefs", "peers", "transfers", "authorlog")), "node/chunks", "p2p/press", "internal/layerindex", "internal/gzipat", "internal/durable")},
-	{"node/internal/mirror", 3, "images of other registries: tags, neighbours, sites, signatures, sharing", andSwarm(on("domains", "errdefs", "peers", "transfers", "authorlog", "images"))},
-	{"node/internal/trustpolicy", 3, "whether the user's rules allow an image; the standing of images", on("domains", "errdefs", "peers", "transfers", "authorlog", "images", "mirror")},
-	{"node/internal/retention", 3, "what stays on the disk: pins, garbage collection, background fetches, space lent to others; which followed images Docker gets", on("domains", "errdefs", "peers", "transfers", "authorlog", "images", "mirror", "trustpolicy")},
-	{"node/internal/lazypull", 3, "lets podman run an image before its layers are here: which layers are mounted, and the pieces that containers wait for", append(on("domains", "errdefs", "peers", "transfers", "authorlog", "images", "mirror", "trustpolicy"), "p2p/swarm", "internal/gzipat", "internal/layerindex")},
-	{"node/internal/news", 3, "news of the images on this machine: revoked, frozen, newer, moved", append(on("domains", "errdefs", "peers", "transfers", "authorlog", "images", "mirror", "trustpolicy", "retention"), "node/journal")},
-	{"node/internal/claims", 3, "checks the domains and accounts that authors claim, and remembers whom they name", append(on("domains", "errdefs", "peers", "transfers", "authorlog", "mirror", "trustpolicy"), "internal/nameproof", "p2p/reach")},
-	{"node/internal/members", 3, "private networks: invitations, the list of members, and whose connections and logs are taken", append(on("domains", "errdefs", "peers", "transfers", "authorlog"), "p2p")},
-	{"node/internal/attachments", 3, "small documents that logs name by digest, on the disk and between nodes", append(on("errdefs", "peers"), "internal/durable")},
-	{"node/internal/talk", 3, "questions and answers about repositories: who sees which, and private texts", on("domains", "errdefs", "peers", "authorlog", "attachments")},
-	{"node/internal/views", 3, "answers that concern several rooms: searches, status, repositories, statistics, events", on("domains", "errdefs", "peers", "transfers", "authorlog", "images", "mirror", "trustpolicy", "retention", "news", "claims", "members", "talk")},
-	{"node/internal/guests", 3, "the door for people without a node: a registry that can only be read, pages, limits, its certificate", append(on("domains", "errdefs", "peers", "transfers", "authorlog", "images", "mirror", "trustpolicy", "views"), "node/markdown", "internal/nameproof")},
-	{"node/internal/imagediff", 3, "compares images, finds their sources, and writes the scripts that build them again", append(on("domains", "errdefs", "peers", "transfers", "authorlog", "images", "mirror", "trustpolicy", "fsdiff"), "node/transport")},
-	{"node/internal/timestamps", 3, "has timestamp authorities and Bitcoin date this node's log and journal", append(on("domains", "authorlog", "views"), "node/journal")},
-	{"node/internal/sealing", 3, "seals, opens and discloses documents and the days of journals", append(on("domains", "errdefs", "peers", "authorlog", "attachments", "sealed"), "node/journal", "internal/durable")},
-	{"node/internal/nodetest", 3, "stores and authors for the tests of these rooms", on("domains")},
-	{"node/internal/authorlog/authorlogtest", 3, "the logs of an offline node, for tests of other packages", on("domains", "peers", "transfers", "authorlog", "nodetest")},
-	{"node/internal/journalcopies", 3, "copies of this machine's journal on other nodes, and of theirs here", append(on("domains", "errdefs", "peers", "authorlog", "sealing"), "node/journal")},
-	{"node/exchange", 3, "opens these rooms; has the names that released programs use, and gets no new ones", andSwarm(append(on(
-		"domains", "errdefs", "peers", "transfers", "authorlog", "images", "mirror", "trustpolicy", "retention", "views", "journalcopies",
-	), "node/journal", "node/chunks"))},
-
-	{"node/registry", 4, "OCI `/v2`: pushes, pulls, pushed repositories", doors("node/image", "node/blobs", "node/kv", "node/upstream", "p2p/press", "typed")},
-	{"node/api", 4, "JSON `/api/v1`: handlers, guards, Go client", doors("node/journal", "node/bandwidth", "node/people", "node/markdown", "ledger", "reputation/runs", "node/image", "p2p/swarm/metainfo", "typed")},
-	{"node/web", 4, "the page: three files that use only `/api/v1`", nil},
-	{"node/engine", 4, "the Docker Engine, and below it the watcher of its events", doors("node/image", "node/transport", "reputation/runs")},
-	{"node/archive", 4, "signed archives of images: save and sign, check and load", []string{"ledger", "node/people", "node/image", "node/transport", "node/engine", "node/gpg", "typed"}},
-	{"node/notify", 4, "registry notifications in and out, statistics", doors("node/kv", "typed")},
-	{"internal/loader", 5, "has Docker pull the images that a node follows; can run apart from the node", []string{"node/api", "node/engine", "internal/diskspace"}},
-	{"internal/mounts", 5, "the service that mounts layers for podman, as root: FUSE, loop devices, EROFS", []string{"node/api", "p2p/swarm/metainfo", "internal/layerindex", "internal/durable"}},
-	{"node", 5, "Config, New, Run, Close: wiring only", doors(
-		"ledger", "reputation", "p2p", "p2p/swarm", "index", "node/image", "node/blobs", "node/kv", "node/internal/clock", "node/transport", "node/lent", "node/store",
-		"node/exchange", "node/journal", "node/registry", "node/api", "node/web", "node/engine", "node/notify", "node/upstream", "node/bandwidth", "node/backup", "typed", "p2p/reach", "internal/loader", "internal/nameproof",
-	)},
-	// quickstart runs the image that it loaded; a source is split as the node splits it.
-	{"cmd/dockchain", 6, "the command; all but `run` are clients of the API", []string{"node", "node/api", "node/archive", "node/backup", "node/engine", "node/gpg", "node/lent", "node/transport", "node/people", "node/upstream", "typed", "internal/loader", "internal/mounts", "internal/diskspace", "internal/nameproof"}},
-	{"cmd/release", 6, "release files: programs, packages, checksums", nil},
-	// The harness plays every part, the hostile ones too.
-	{"testnet/harness", 6, "real nodes for tests, and hostile ones", []string{
-		"node", "node/api", "node/exchange", "node/image", "ledger", "p2p", "p2p/swarm",
+// groups is the map of the code, from which the tables in docs/design.md are generated.
+var groups = []struct {
+	title string
+	rules []rule
+}{
+	{"Programs and wiring", []rule{
+		{"cmd/dockchain", 6, "the command; all but `run` are clients of the API", `
+			node node/api node/archive node/backup node/engine node/gpg node/lent node/people node/transport
+			node/upstream typed`},
+		{"node", 5, "Config, New, Run, Close: wiring only", `
+			index ledger node/api node/backup node/bandwidth node/blobs node/engine node/exchange node/journal
+			node/notify node/registry node/store node/upstream node/web p2p p2p/swarm p2p/swarm/metainfo
+			reputation typed ~authorkeys ~authorlog ~claims ~clock ~datadir ~errdefs ~guests ~identity ~imageio
+			~images ~journalcopies ~lazypull ~leakcheck ~linkhints ~listeners ~members ~metrics ~mirror ~news
+			~peers ~retention ~sealing ~services ~talk ~timestamps ~transfers ~trustpolicy ~views`},
+		{"node/internal/services", 3, "builds all services from the bottom up, and runs their goroutines", base + `
+			node/chunks node/journal ~authorlog ~claims ~guests ~imagediff ~images ~journalcopies ~lazypull
+			~members ~mirror ~news ~pull ~retention ~sealing ~talk ~timestamps ~trustpolicy ~views`},
+		{"node/exchange", 3, "the released Go API; forwards to the services, and gets no new features", base + `
+			node/journal p2p/swarm ~authorlog ~images ~journalcopies ~mirror ~pull ~retention ~services
+			~trustpolicy ~views`},
+		{"internal/loader", 5, "has Docker pull the images that a node follows; can run apart from the node", `
+			node/api node/engine`},
+		{"internal/mounts", 5, "the service that mounts layers for podman, as root: FUSE, loop devices, EROFS", `
+			node/api p2p/swarm/metainfo`},
+		{"cmd/release", 6, "release files: programs, packages, checksums", ""},
+		{"cmd/release/image", 6, "writes the container image", ""},
 	}},
-	{"testnet/netns", 6, "small internets with NAT, DNS and web servers, in network namespaces", nil},
-	{"testnet/browser", 6, "the page in a real browser, against real nodes", []string{"reputation/runs", "node", "node/api", "node/exchange", "node/image", "testnet/harness", "testnet/netns"}},
-	// The bench measures parts of the ledger and of the swarm by themselves.
-	{"testnet/bench", 6, "measurements, next to the fastest comparable programs", []string{
-		"node", "node/api", "node/exchange", "node/store", "node/kv", "node/journal", "node/engine", "ledger", "reputation", "reputation/runs",
-		"p2p", "p2p/swarm", "testnet/harness", "testnet/netns",
+	{"Serving clients", []rule{
+		{"node/registry", 4, "OCI `/v2`: pushes, pulls, pushed repositories", `
+			node/blobs node/image node/kv node/upstream p2p/press ~authorlog ~errdefs ~images ~mirror ~pull
+			~retention ~transfers ~views`},
+		{"node/api", 4, "JSON `/api/v1`: handlers, guards, Go client", `
+			ledger node/bandwidth node/image node/journal node/markdown node/people p2p/swarm/metainfo
+			reputation/runs typed ~authorlog ~claims ~errdefs ~identity ~imagediff ~images ~journalcopies
+			~lazypull ~members ~mirror ~news ~peers ~retention ~sealing ~talk ~transfers ~trustpolicy ~views`},
+		{"node/web", 4, "the page: three files that use only `/api/v1`", ""},
+		{"node/internal/views", 3, "queries that combine several services: search, status, statistics", base + `
+			node/journal ~authorlog ~claims ~images ~journalcopies ~members ~mirror ~news ~retention ~talk
+			~trustpolicy`},
+		{"node/internal/guests", 3, "a read-only registry and pages for people without a node", base + `
+			node/markdown ~authorlog ~images ~mirror ~views`},
+		{"node/internal/listeners", 5, "sockets, and which remote clients they serve", `
+			node/api node/upstream p2p p2p/reach typed ~errdefs`},
+		{"node/internal/metrics", 5, "the Prometheus metrics, as tables", `
+			ledger node/bandwidth node/engine node/journal node/notify node/upstream p2p p2p/swarm ~authorlog
+			~lazypull ~mirror ~news ~retention ~timestamps ~transfers ~views`},
+		{"node/internal/errdefs", 3, "the errors that people can meet, with codes and hints", `
+			index ledger node/bandwidth node/blobs node/image node/people node/store node/transport node/upstream
+			p2p/swarm/metainfo typed`},
+		{"node/markdown", 0, "parses Markdown by strangers into trees for the page, without HTML; pure", ""},
 	}},
-	{"testnet/herdsim", 6, "simulates the swarm's rules with thousands of nodes", []string{"p2p/swarm"}},
-	{"cmd/release/image", 6, "writes the container image", nil},
-	{"testnet/released", 6, "names, output and data of earlier releases", nil},
-	{"testnet/internal", 6, "images, stand-in registries, clients and assertions that scenarios share", []string{"ledger", "p2p/swarm", "node", "node/api", "node/exchange", "testnet/harness", "testnet/netns"}},
-	{"testnet/e2e", 6, "scenarios that need root, other programs or much time", nil},
-	{"testnet", 6, "scenarios, and the rules for this table", []string{"reputation/runs", "node", "node/api", "node/exchange", "testnet/harness", "testnet/netns"}},
+	{"Getting images", []rule{
+		{"node/internal/pull", 3, "the entry for every pull and fetch: name, blocks, rules, source", base + `
+			~authorlog ~images ~mirror`},
+		{"node/internal/images", 3, "images on this node: publish, fetch, seed, load, and the documents attached to them", base + `
+			node/chunks p2p/press p2p/swarm ~authorlog ~docfetch`},
+		{"node/internal/mirror", 3, "the pull-through cache for other registries: tags, neighbours, sites, signatures, sharing", base + `
+			p2p/swarm ~authorlog ~docfetch ~images`},
+		{"node/internal/lazypull", 3, "early starts: which layers are mounted, and the pieces that containers wait for", base + `
+			~authorlog ~images ~pull`},
+		{"node/internal/transfers", 3, "downloads that clients share; the lists of fetches and pulls; saved traffic", `
+			node/blobs node/image node/kv node/store node/upstream p2p/swarm ~clock ~errdefs`},
+		{"node/internal/docfetch", 3, "requests a small document from its holders, and verifies its digest", `
+			reputation ~errdefs`},
+		{"node/upstream", 1, "requests manifests and blobs from other registries, in ranges", `
+			node/image p2p/reach typed ~login`},
+		{"node/internal/login", 0, "answers login requests of registries: passwords and tokens by host", `
+			typed`},
+		{"node/chunks", 0, "cuts layers into chunks that survive small changes, and finds them in old layers; pure", ""},
+		{"internal/layerindex", 0, "lists the files in a layer's tar, and writes an EROFS image of that list", ""},
+	}},
+	{"Importing, exporting and comparing images", []rule{
+		{"node/image", 0, "references, manifests, file lists of torrents; no I/O", `
+			typed`},
+		{"node/transport", 1, "imports and exports images: layouts, archives, registries", `
+			node/image node/upstream ~login`},
+		{"node/engine", 4, "the Docker Engine, and below it the watcher of its events", `
+			node/image node/transport reputation/runs`},
+		{"node/archive", 4, "signed archives of images: save and sign, check and load", `
+			ledger node/engine node/gpg node/people node/transport`},
+		{"node/lent", 2, "files that a command opens and passes to the node over its unix socket", `
+			node/transport`},
+		{"node/internal/imageio", 5, "connects the services to layouts, archives, registries and the Docker Engine", `
+			node/api node/blobs node/engine node/image node/lent node/transport node/upstream ~authorlog ~errdefs
+			~images ~trustpolicy`},
+		{"node/internal/imagediff", 3, "compares images, finds their sources, and writes the scripts that build them again", base + `
+			node/transport ~authorlog ~fsdiff ~images ~mirror ~pull ~trustpolicy`},
+		{"node/internal/fsdiff", 0, "compares what two lists of layers unpack to; pure", ""},
+	}},
+	{"Authors and their logs", []rule{
+		{"ledger", 0, "Merkle logs, checkpoints, proofs and the verdict; below it witnesses, tiles, timestamps, quotas", ""},
+		{"node/internal/authorlog", 3, "logs of all authors: verdict, names, quotas, gossip, forks, witnesses, and signing for this node's author", base + `
+			~sealed`},
+		{"index", 1, "catalogue and full-text search; can be rebuilt", `
+			ledger typed`},
+		{"node/internal/identity", 3, "this node's author, and other nodes that run with its keys", `
+			ledger`},
+		{"node/internal/authorkeys", 4, "the author's key files, also for several key holders", `
+			ledger node/journal typed ~authorlog ~identity`},
+		{"node/internal/claims", 3, "checks the domains and accounts that authors claim, and remembers whom they name", base + `
+			p2p/reach ~authorlog ~mirror`},
+		{"internal/nameproof", 0, "the names that authors can claim, and the files and images that prove them", `
+			ledger typed`},
+		{"node/internal/timestamps", 3, "gets this node's log and journal timestamped by authorities and Bitcoin", base + `
+			node/journal ~authorlog ~views`},
+		{"node/internal/talk", 3, "questions and answers about repositories: who sees which, and private texts", base + `
+			~attachments ~authorlog`},
+		{"node/internal/sealing", 3, "seals, opens and discloses documents and the days of journals", base + `
+			node/journal ~attachments ~authorlog ~sealed`},
+		{"node/internal/sealed", 3, "formats of sealed documents and journals: age files, trustees' parts, disclosures", `
+			ledger`},
+		{"node/internal/attachments", 3, "stores and serves small documents that log entries name by digest", `
+			reputation ~docfetch ~errdefs ~peers`},
+	}},
+	{"Trust and privacy", []rule{
+		{"node/internal/trustpolicy", 3, "whether the user's rules allow an image; the standing of images", base + `
+			~authorlog ~images ~mirror ~pull`},
+		{"node/people", 1, "`trust.toml`: people, their keys, and rules for signatures", `
+			ledger node/image node/upstream typed`},
+		{"node/gpg", 1, "signs with the user's own GnuPG, in the user's terminal", `
+			ledger typed`},
+		{"reputation/runs", 0, "how images ran: events, kinds of ends, standing; pure", ""},
+		{"node/internal/members", 3, "private networks: invitations, the member list, admission of peers and logs", base + `
+			p2p ~authorlog`},
+		{"node/internal/leakcheck", 4, "keeps layers of private networks from being published", `
+			node/blobs node/upstream ~errdefs ~members ~retention`},
+	}},
+	{"Network", []rule{
+		{"p2p", 0, "libp2p host, DHT, gossip, direct protocol; moves opaque bytes", `
+			p2p/lan p2p/mdns`},
+		{"p2p/swarm", 0, "BitTorrent behind a few functions", `
+			p2p/lan p2p/lanes p2p/press p2p/reach p2p/swarm/metainfo`},
+		{"p2p/swarm/metainfo", 0, "info dicts, infohashes, magnet links, .torrent files; pure", `
+			p2p/lanes`},
+		{"node/internal/peers", 3, "requests to other nodes: wire format, effects on their reputation", `
+			ledger node/image p2p/swarm p2p/swarm/metainfo reputation ~clock ~errdefs`},
+		{"reputation", 0, "turns observations of peers into scores; pure, clock injected", ""},
+		{"node/bandwidth", 1, "the limits that apply now: configuration, schedule, the user's changes", `
+			node/kv p2p/swarm typed`},
+		{"node/internal/linkhints", 4, "the node's addresses for magnet links", ""},
+		{"p2p/lan", 0, "which addresses are on the local network", ""},
+		{"p2p/mdns", 0, "multicast DNS that follows the network interfaces", `
+			p2p/lan`},
+		{"p2p/reach", 0, "which addresses links and redirects may lead to; pure", ""},
+		{"p2p/lanes", 0, "multi-buffer SHA-256", ""},
+		{"p2p/press", 0, "adaptive compression", ""},
+	}},
+	{"Storage", []rule{
+		{"node/internal/retention", 3, "pins, garbage collection, background fetches, donated space, loading into Docker", base + `
+			~authorlog ~images ~mirror ~pull ~trustpolicy`},
+		{"node/blobs", 0, "content files: stage, verify, sync, rename; quota, garbage collection", ""},
+		{"node/store", 2, "the Badger database; each owner has a key prefix and a file", `
+			ledger node/kv reputation`},
+		{"node/kv", 0, "the part of the database that other packages see", ""},
+		{"node/backup", 2, "writes data directories to encrypted files, and restores them", `
+			node/blobs node/store`},
+		{"node/internal/datadir", 4, "creates and restores data directories", `
+			node/backup ~authorkeys`},
+	}},
+	{"Events", []rule{
+		{"node/journal", 3, "the journal of containers and images, which witnesses cosign", `
+			ledger node/kv reputation/runs typed ~webhook`},
+		{"node/internal/journalcopies", 3, "copies of this machine's journal on other nodes, and of theirs here", base + `
+			node/journal ~authorlog ~sealing`},
+		{"node/internal/news", 3, "news of the images on this machine: revoked, frozen, newer, moved", base + `
+			node/journal ~authorlog ~images`},
+		{"node/notify", 4, "registry notifications in and out, statistics", `
+			node/kv ~errdefs ~views ~webhook`},
+		{"node/internal/webhook", 0, "the HTTP client that posts events to endpoints", ""},
+	}},
+	{"Small libraries", []rule{
+		{"typed", 0, "forgiving parsers for what people type and save: words, sizes, times, addresses, text files", ""},
+		{"node/internal/clock", 0, "the time and its possible skew, so that a jump expires nothing", `
+			node/kv`},
+		{"internal/cache", 0, "a bounded LRU cache", ""},
+		{"internal/retry", 0, "exponential backoff, and a sleep that a context can cancel", ""},
+		{"internal/durable", 0, "replaces whole files so that they survive a power cut", ""},
+		{"internal/diskspace", 0, "the size and free space of a file system", ""},
+		{"internal/units", 0, "formats sizes and durations", ""},
+		{"internal/lazyregexp", 0, "regular expressions, compiled at their first use", ""},
+		{"internal/gzipat", 0, "random access to the contents of a gzip file", ""},
+		{"internal/passphrase", 0, "normalizes passphrases and other secrets, however they were typed or saved", ""},
+		{"internal/statusline", 0, "puts the reason for refusing a HEAD request into the status line", ""},
+		{"internal/tomlfile", 0, "forgiving parser for TOML files that people edit, with line numbers of the keys", ""},
+	}},
+	{"Tests and benchmarks", []rule{
+		{"testnet", 6, "scenarios, and the import rules", `
+			node node/exchange testnet/harness`},
+		{"testnet/e2e", 6, "scenarios that need root, other programs or much time", ""},
+		{"testnet/browser", 6, "the page in a real browser, against real nodes", ""},
+		{"testnet/released", 6, "names, output and data of earlier releases", ""},
+		{"testnet/bench", 6, "measurements, next to the fastest comparable programs", `
+			ledger node node/api node/engine node/exchange node/journal node/kv node/store p2p p2p/swarm
+			reputation reputation/runs testnet/harness testnet/netns`},
+		{"testnet/herdsim", 6, "simulates the swarm's rules with thousands of nodes", `
+			p2p/swarm`},
+		{"testnet/harness", 6, "real nodes for tests, and hostile ones", `
+			ledger node node/api node/exchange node/image p2p p2p/swarm`},
+		{"testnet/netns", 6, "small internets with NAT, DNS and web servers, in network namespaces", ""},
+		{"testnet/internal", 6, "images, stand-in registries, clients and assertions that scenarios share", `
+			ledger node node/api node/exchange p2p/swarm testnet/harness testnet/netns`},
+		{"internal/testenv", 0, "the environment of tests; below it throw-away Debian machines with two generations of clients", ""},
+		{"node/internal/nodetest", 3, "real stores and authors for unit tests", base},
+		{"node/internal/authorlog/authorlogtest", 3, "the logs of an offline node, for tests of other packages", `
+			ledger ~authorlog ~clock ~nodetest ~peers ~transfers`},
+	}},
 }

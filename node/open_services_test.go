@@ -22,7 +22,7 @@ func TestServicesGetAllDependencies(t *testing.T) {
 		}
 		checked++
 		for dep, v := range v.FieldByName("deps").Fields() {
-			if v.IsZero() && dep.Name != "Members" { // the network is open
+			if v.IsZero() && dep.Name != "Members" && dep.Name != "Membership" { // the network is open
 				t.Errorf("%s has no %s", service.Name, dep.Name)
 			}
 		}

@@ -1,4 +1,4 @@
-// Package kv is what the rooms that keep records of their own know of the
+// Package kv is what the services that keep records of their own know of the
 // database: an ordered map of their own, with transactions.
 //
 //	err := bucket.Update(func(tx kv.Txn) error {

@@ -1,5 +1,4 @@
-// Package nodetest is for tests of the rooms: stores to stand on, and authors with
-// something to send.
+// Package nodetest provides stores and authors with signed logs, for the unit tests of services.
 package nodetest
 
 import (

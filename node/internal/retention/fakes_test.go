@@ -143,7 +143,10 @@ func (c fakeCatalog) ParseTarget(s string) (t authorlog.Target, err error) {
 }
 
 func (c fakeCatalog) LocalRecords(_ context.Context, t authorlog.Target) ([]index.Record, error) {
-	return []index.Record{c.n.find(t.Text).Record}, nil
+	if img := c.n.find(t.Text); img.Digest != "" {
+		return []index.Record{img.Record}, nil
+	}
+	return nil, nil
 }
 
 func (c fakeCatalog) RecordAt(_ context.Context, at store.ReleaseAt) (index.Record, error) {
@@ -216,6 +219,14 @@ func (fakeSeeder) LastAccess(_ digest.Digest, otherwise time.Time) time.Time { r
 
 func (fakeSeeder) LinkTo(ih metainfo.Infohash, _ ledger.AuthorID, _ string, _ int64) metainfo.Magnet {
 	return metainfo.Magnet{Infohash: ih}
+}
+
+func (fakeSeeder) HasPlatform(context.Context, metainfo.Infohash, string) bool  { return true }
+func (fakeSeeder) IsSubsetIntact(context.Context, metainfo.Infohash) bool       { return true }
+func (fakeSeeder) OwnRelease(context.Context, metainfo.Infohash) *ledger.Proved { return nil }
+
+func (s fakeSeeder) IsIntact(_ context.Context, ih metainfo.Infohash, _ *images.LocalImage) bool {
+	return s.n.hasLayer(s.n.find(ih.String()))
 }
 
 func (s fakeSeeder) ReadBlob(d digest.Digest, _ int64) ([]byte, error) {

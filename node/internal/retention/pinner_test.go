@@ -123,6 +123,7 @@ func TestFollowTag(t *testing.T) {
 // storage.md, "Copies on other nodes": a node keeps images for its peers within --lend.
 func TestLend(t *testing.T) {
 	t.Parallel()
+	large := func(_ *testNode, img *fakeImage) { img.Size *= 2 }
 	for name, tt := range map[string]struct {
 		lend     int64
 		from     peer.ID
@@ -132,6 +133,7 @@ func TestLend(t *testing.T) {
 	}{
 		"off":                 {0, "0", time.Minute, plain, nil},
 		"up to the limit":     {2 * imageSize, "0", time.Minute, plain, []int{0, 1}},
+		"too large":           {imageSize * 3 / 2, "0", time.Minute, large, []int{1}},
 		"too frequent":        {9 * imageSize, "0", 3 * time.Second, plain, []int{0, 2}},
 		"bad reputation":      {9 * imageSize, "penalized", time.Minute, plain, nil},
 		"removed by the user": {9 * imageSize, "0", time.Minute, removed, []int{1, 2}},

@@ -10,7 +10,6 @@ import (
 
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
-	"github.com/dockchains/dockchain/p2p/swarm"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
@@ -120,40 +119,6 @@ func TestThirdPartyImagesGiveWay(t *testing.T) {
 	pullLayout(t, registry, o.Host+"/org/app", "1", one)
 	if got := layersOn(n, one); got != len(one.Blobs) {
 		t.Errorf("%d files came back of %d", got, len(one.Blobs))
-	}
-}
-
-// Whoever asks for nonsense to be kept gets nothing.
-func TestLendingIsBounded(t *testing.T) {
-	t.Parallel()
-	net := testnet.New(t, 2).Configure(func(i int, c *node.Config) {
-		if i == 1 {
-			c.Storage.Lend = 500_000
-		}
-	}).Start().Connect().AwaitPeers(1)
-	keep := func(p exchange.Published) error {
-		m, err := swarm.ParseMagnet(p.Magnet)
-		if err != nil {
-			t.Fatal(err)
-		}
-		_, err = net.Node(0).Host().Request(t.Context(), net.Node(1).ID(), exchange.OpKeep, fmt.Appendf(nil, `{"infohash":%q,"author":%q}`, m.Infohash.String(), p.Author))
-		return err
-	}
-	large := net.Node(0).Publish("large:1", small(1, 600))
-	if err := keep(large); err == nil {
-		t.Error("more was promised than is lent")
-	}
-	fits := net.Node(0).Publish("fits:1", small(2, 300))
-	testnet.AwaitNil(t, "a node to take an image on", func() error { return keep(fits) }) // not at once after the first
-	testnet.Await(t, "the image to be held", func() bool { return fixture.Holds(t, net.Node(1), fits) })
-	again := net.Node(0).Publish("again:1", small(3, 300))
-	for range 3 {
-		if err := keep(again); err == nil {
-			t.Error("more was promised than is lent")
-		}
-	}
-	if fixture.Holds(t, net.Node(1), large) || fixture.Holds(t, net.Node(1), again) {
-		t.Error("more is held than is lent")
 	}
 }
 

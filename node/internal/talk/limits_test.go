@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// docs/talk.md, "For authors": the inbox takes 100 private texts of strangers, and those of trusted people beyond that.
+// docs/talk.md, "For authors": the inbox takes 100 private texts of strangers, and more from trusted people.
 // One writer can fill only 20 places. A refused text waits on its writer's node until there is space.
 func TestPrivateLimit(t *testing.T) {
 	t.Parallel()

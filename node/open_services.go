@@ -32,10 +32,13 @@ func (n *Node) openServices() error {
 		return err
 	}
 	n.ledger.Require(cfg.WitnessRule)
-	if n.services, err = services.New(context.Background(), cfg, n.servicesDeps(), n.log); err != nil {
+	if n.services, err = services.New(cfg, n.servicesDeps(), n.log); err != nil {
 		return err
 	}
 	n.onClose(n.services.Close)
+	if err := n.services.Restore(context.Background()); err != nil {
+		return err
+	}
 	n.exchange = exchange.Wrap(n.services.Handle())
 	if !n.online {
 		return nil

@@ -76,9 +76,8 @@ type Config struct {
 	// ChunkLists is a directory for what is remembered of layers, so that updates cost what
 	// changed; it may be lost. "": nothing is.
 	ChunkLists string
-	// Join opens the network, whose host, swarm and witness ask the exchange from then
-	// on: what they need to answer is open by now. Nil: Net, Swarm, Paused and Witness
-	// are those given above.
+	// Join opens the network, whose host, swarm and witness may call x from then on. If it is nil, the fields Net,
+	// Swarm, Paused and Witness are used. Call Rooms and JournalCopier only after New has returned.
 	Join func(x *Exchange) (Outside, error)
 	// Now is the clock. Default time.Now.
 	Now func() time.Time

@@ -14,39 +14,43 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/exchange/internal/compat"
 	"github.com/dockchains/dockchain/node/internal/services"
+	"github.com/dockchains/dockchain/node/internal/trustpolicy"
 )
 
 // Exchange forwards to the services of one node. It is safe for concurrent use.
 type Exchange struct {
 	Config
 	current atomic.Pointer[services.Services]
+	runs    trustpolicy.Journal // from CountRuns
 }
 
 // New opens the services without a node. It loads the list of local images, and updates the index from the ledger.
 func New(ctx context.Context, cfg Config, log *slog.Logger) (*Exchange, error) {
 	x := &Exchange{Config: cfg}
-	if err := x.build(ctx, Outside{}, log); err != nil {
+	if err := x.build(Outside{}, log); err != nil {
 		return nil, err
 	}
-	if x.Join == nil {
-		return x, nil
+	if x.Join != nil {
+		// Join may use x, but services get their network at construction. So they are built again with its result.
+		out, err := x.Join(x)
+		if err != nil {
+			return nil, err
+		}
+		x.Net, x.Swarm, x.Paused, x.Witness = out.Net, out.Swarm, out.Paused, out.Witness
+		if err := x.build(out, log); err != nil {
+			return nil, err
+		}
 	}
-	// Join may use x, but services get their network at construction. So they are built again with its result.
-	out, err := x.Join(x)
-	if err != nil {
-		return nil, err
-	}
-	x.Net, x.Swarm, x.Paused, x.Witness = out.Net, out.Swarm, out.Paused, out.Witness
-	if err := x.build(ctx, out, log); err != nil {
+	if err := x.services().Restore(ctx); err != nil {
 		return nil, err
 	}
 	return x, nil
 }
 
-func (x *Exchange) build(ctx context.Context, out Outside, log *slog.Logger) error {
+func (x *Exchange) build(out Outside, log *slog.Logger) error {
 	cfg, deps := x.split()
-	deps.Copies, deps.SiteNetwork = out.Copies, out.Around
-	s, err := services.New(ctx, cfg, deps, log)
+	deps.Copies, deps.SiteNetwork, deps.Runs = out.Copies, out.Around, x.runs
+	s, err := services.New(cfg, deps, log)
 	if err == nil {
 		x.current.Store(s)
 	}

@@ -46,7 +46,10 @@ func (x *Exchange) Standings(ctx context.Context, author string) (Standings, err
 }
 
 // CountRuns adds the container runs in j to the standing of images. Call it before Run.
-func (x *Exchange) CountRuns(j trustpolicy.Journal) { x.services().Rater.SetJournal(j) }
+func (x *Exchange) CountRuns(j trustpolicy.Journal) {
+	x.runs = j
+	x.services().Rater.SetJournal(j)
+}
 
 // LoadedAs returns the manifest digest of an image that this node loaded into Docker, or "" if it is not known.
 func (x *Exchange) LoadedAs(name, config string) string {

@@ -31,8 +31,9 @@ func (s *Services) subscribe() {
 	)
 }
 
-// restore rebuilds the state that is derived from the ledger.
-func (s *Services) restore(ctx context.Context) error {
+// Restore rebuilds the state that is derived from the ledger. It may seed images, so the callbacks of the swarm must
+// already reach s.
+func (s *Services) Restore(ctx context.Context) error {
 	if err := s.Syncer.LoadVouches(ctx, ""); err != nil {
 		return err
 	}
@@ -59,7 +60,7 @@ func (s *Services) restore(ctx context.Context) error {
 	return nil
 }
 
-// catchUpIndex indexes the entries that restore left for later.
+// catchUpIndex indexes the entries that Restore left for later.
 func (s *Services) catchUpIndex(ctx context.Context) {
 	lag := s.Catalog.Lag()
 	if lag.Total == 0 {

@@ -5,7 +5,6 @@
 package services
 
 import (
-	"context"
 	"errors"
 	"log/slog"
 
@@ -100,8 +99,9 @@ type Services struct {
 	Guests   *guests.Server // also nil if guests are off
 }
 
-// New constructs the services and restores their state. It starts no goroutines.
-func New(ctx context.Context, cfg Config, deps Deps, log *slog.Logger) (*Services, error) {
+// New constructs the services. It starts no goroutines, and the network does not call them yet. Call
+// [Services.Restore] next.
+func New(cfg Config, deps Deps, log *slog.Logger) (*Services, error) {
 	s := &Services{Config: cfg, Deps: deps, Log: log.With("component", "exchange")}
 	for _, build := range []func(Config, Deps) error{
 		s.buildTransport,
@@ -124,9 +124,6 @@ func New(ctx context.Context, cfg Config, deps Deps, log *slog.Logger) (*Service
 		}
 	}
 	s.subscribe()
-	if err := s.restore(ctx); err != nil {
-		return nil, errors.Join(err, s.Close())
-	}
 	if cfg.Features == nil {
 		return s, nil
 	}

@@ -59,8 +59,8 @@ var tabled = []struct{ function, command string }{
 	{"trustView", "trust"},
 	{"witnessView", "witness show"},
 	{"createdView", "author create"},
-	{"forPerson", "show me/five:1"},
-	{"withDates", ""}, {"inboxView", ""}, {"addressesView", ""}, {"backupView", ""}, {"checkedView", ""}, {"imagesView", ""}, {"membersView", ""}, {"preheatedView", ""}, {"restoredView", ""}, {"runClaims", ""}, {"severalFit", ""}, {"setupView", ""}, {"signaturesView", ""}, {"signedView", ""},
+	{"withTTYSummary", "show me/five:1"},
+	{"withDates", ""}, {"inboxView", ""}, {"addressesView", ""}, {"backupView", ""}, {"checkedView", ""}, {"imagesView", ""}, {"membersView", ""}, {"preheatedView", ""}, {"restoredView", ""}, {"runClaims", ""}, {"reportAmbiguous", ""}, {"setupView", ""}, {"signaturesView", ""}, {"signedView", ""},
 }
 
 // Every function that fills a table is on the list.

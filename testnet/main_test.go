@@ -3,7 +3,11 @@ package main_test
 import (
 	"testing"
 
+	"github.com/dockchains/dockchain/internal/testenv"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
-func TestMain(m *testing.M) { fixture.Main(m, 12) }
+func TestMain(m *testing.M) {
+	testenv.HideDocker()
+	fixture.Main(m, 12)
+}

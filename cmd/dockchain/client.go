@@ -70,7 +70,7 @@ var errMountNotWritable = errors.New("the mounted folder belongs to another user
 // data it goes on.
 func (g *global) rejectForeignDataDir() error {
 	db := filepath.Join(g.home, "db")
-	if _, err := os.Stat(db); os.Geteuid() != 0 || node.InContainer() || err == nil && !belongsToAnother(db) {
+	if _, err := os.Stat(db); os.Geteuid() != 0 || inContainer() || err == nil && !belongsToAnother(db) {
 		return nil
 	}
 	dir := g.home
@@ -92,7 +92,7 @@ func (g *global) wrapOwnerError(err error) error {
 	if path := doctor.NotYours(g.home); err != nil && path != "" {
 		return fmt.Errorf("%s: %w", path, errDataDirOwner)
 	}
-	if errors.Is(err, fs.ErrPermission) && node.InContainer() {
+	if errors.Is(err, fs.ErrPermission) && inContainer() {
 		return causeError{err, errMountNotWritable}
 	}
 	return err

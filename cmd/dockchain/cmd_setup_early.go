@@ -15,7 +15,6 @@ import (
 
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
 	"github.com/dockchains/dockchain/internal/mounts"
-	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -63,7 +62,7 @@ func setupEarly(ctx context.Context, g *global, o *setupOptions, notes []string)
 
 // detectEarlySupport finds out whether this machine can do it, and how.
 func detectEarlySupport(ctx context.Context, g *global, o *setupOptions) (e setup.Early, err error) {
-	if o.Root == "/" && node.InContainer() {
+	if o.Root == "/" && inContainer() {
 		return e, fmt.Errorf("%w: this is a container, whose mounts podman on the machine does not see", mounts.ErrCannot)
 	}
 	if err := mounts.Check(); err != nil && !(o.print && os.Geteuid() != 0) {

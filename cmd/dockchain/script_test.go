@@ -32,6 +32,7 @@ import (
 func TestMain(m *testing.M) {
 	scryptWorkFactor = 10 // backups that nobody keeps need not take a second to open
 	systemRoot = "/nonexistent"
+	inContainer = func() bool { return false }
 	testenv.Parallel(6)
 	testenv.TempInMemory()
 	testscript.Main(withoutDocker{m}, map[string]func(){
@@ -46,9 +47,7 @@ func TestMain(m *testing.M) {
 type withoutDocker struct{ m *testing.M }
 
 func (w withoutDocker) Run() int {
-	if err := os.Setenv("DOCKER_HOST", "unix:///nonexistent/docker.sock"); err != nil {
-		panic(err)
-	}
+	testenv.HideDocker()
 	return w.m.Run()
 }
 

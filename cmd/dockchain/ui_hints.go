@@ -18,10 +18,10 @@ import (
 
 // hint is the next step after an error, "" where there is none to tell.
 func hint(err error) string {
-	if errors.Is(err, node.ErrExposed) && node.InContainer() {
+	if errors.Is(err, node.ErrExposed) && inContainer() {
 		return "if its port is published only on this machine, as by docker run -p 127.0.0.1:5000:5000, add --only-this-machine; for other machines, create a certificate and a file of users (htpasswd -Bc users NAME)"
 	}
-	if errors.Is(err, api.ErrNoEngine) && node.InContainer() {
+	if errors.Is(err, api.ErrNoEngine) && inContainer() {
 		return "a container cannot reach Docker: on the host, push an image to this node with docker push localhost:5000/me/NAME:TAG, then dockchain publish me/NAME:TAG; to load one, use docker pull"
 	}
 	if errors.Is(err, node.ErrExposed) {
@@ -164,3 +164,6 @@ func hints() []errorHint {
 		{syscall.EADDRINUSE, "dockchain doctor shows which program uses the port, and the flag for another one; a second node gets free ports with --registry 127.0.0.1:0 --api 127.0.0.1:0 --bittorrent 127.0.0.1:0 --peer /ip4/0.0.0.0/tcp/0"},
 	}
 }
+
+// inContainer reports whether the program runs in a container. Only tests change it.
+var inContainer = node.InContainer

@@ -13,7 +13,7 @@ import (
 func TestNoEngine(t *testing.T) {
 	for name, host := range map[string]string{
 		"no socket":    "unix://" + filepath.Join(t.TempDir(), "docker.sock"),
-		"no such form": "carrier-pigeon://coop",
+		"no such form": "carrier-pigeon://127.0.0.1:1",
 	} {
 		t.Setenv("DOCKER_HOST", host)
 		if _, err := Open(t.Context()); !errors.Is(err, ErrNoEngine) {

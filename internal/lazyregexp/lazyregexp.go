@@ -2,9 +2,9 @@
 // program has dozens, and most commands need none of them: compiled at the start of every
 // command, they took more time than the command itself.
 //
-//	var tagGrammar = grammar.Lazy(`^[a-zA-Z0-9_][a-zA-Z0-9._-]{0,127}$`)
+//	var tagRegexp = lazyregexp.New(`^[a-zA-Z0-9_][a-zA-Z0-9._-]{0,127}$`)
 //
-//	if !tagGrammar().MatchString(tag) {
+//	if !tagRegexp().MatchString(tag) {
 package lazyregexp
 
 import (

@@ -39,10 +39,10 @@
 //	meta                   numbers over all of these
 //	id/HASH                N of an event that was seen; HASH is of its id, or where it has none of all of it
 //	idq/N                  when, in Unix seconds, a space, and HASH: what to forget first
-//	repo/REPO              answers.RepositoryStats
-//	day/REPO 2026-11-20    answers.StatsDay
-//	tag/REPO TAG           answers.StatsTag
-//	actor/REPO NAME        answers.StatsActor
+//	repo/REPO              views.RepositoryStats
+//	day/REPO 2026-11-20    views.StatsDay
+//	tag/REPO TAG           views.StatsTag
+//	actor/REPO NAME        views.StatsActor
 //	star/REPO USER         nothing: the star
 //	win/REPO CLIENT        the last requests of a client (pull_window.go)
 //	winq/TIME REPO CLIENT  nothing: which window to forget first, within an hour

@@ -20,7 +20,7 @@ import (
 // Referrers are the roads of what refers to images: signatures, SBOMs, attestations.
 type Referrers interface {
 	// Referrers lists those of a name that were not pushed here, or gives
-	// problem.ErrNotFound where nobody can tell.
+	// errdefs.ErrNotFound where nobody can tell.
 	Referrers(ctx context.Context, req mirror.ReferrersRequest) ([]image.Descriptor, error)
 	// PublishReferrers releases those that were pushed to a repository of this node's
 	// author, if their subject is released.

@@ -29,7 +29,7 @@ func (r *Registry) Repos(ctx context.Context) ([]views.Repository, error) {
 	return all, err
 }
 
-// Repo describes one with its tags, or gives problem.ErrNotFound.
+// Repo describes one with its tags, or gives errdefs.ErrNotFound.
 func (r *Registry) Repo(_ context.Context, name string) (repo views.Repository, err error) {
 	parsed, err := r.localName(name)
 	if err != nil {

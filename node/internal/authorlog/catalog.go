@@ -34,7 +34,7 @@ type CatalogDeps struct {
 	IsRegistry func(host string) bool
 }
 
-// Catalog is what this node knows of all authors' releases.
+// Catalog resolves names to releases, keeps the search index up to date, and notifies subscribers of new log entries.
 type Catalog struct {
 	deps CatalogDeps
 	// Shares are the images of other registries that somebody shares.
@@ -50,8 +50,7 @@ type Catalog struct {
 	audience        logAudience
 }
 
-// NewCatalog reads whom this node's user gave a name. The entries that the index lacks are
-// for Compare and CatchUp.
+// NewCatalog returns a Catalog with the user's aliases loaded. Call ComputeLag and CatchUp to index missing entries.
 func NewCatalog(deps CatalogDeps, log *slog.Logger) (*Catalog, error) {
 	x := &Catalog{
 		deps:     deps,

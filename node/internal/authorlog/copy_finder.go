@@ -39,7 +39,7 @@ type CopyFinderDeps struct {
 	Copies identity.Copies // nil offline
 }
 
-// CopyFinder finds them. It is a identity.Copies.
+// CopyFinder detects other nodes that run with this node's keys. It implements identity.Copies.
 type CopyFinder struct {
 	deps       CopyFinderDeps
 	log        *slog.Logger
@@ -56,7 +56,7 @@ type copyCredential struct {
 	signs  bool
 }
 
-// NewCopyFinder looks for nobody yet.
+// NewCopyFinder returns a CopyFinder.
 func NewCopyFinder(deps CopyFinderDeps, log *slog.Logger) *CopyFinder {
 	return &CopyFinder{
 		deps: deps,

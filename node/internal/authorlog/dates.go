@@ -47,8 +47,8 @@ type DatesDeps struct {
 	Validator *Validator
 }
 
-// Dates finds out before which time entries were said: by the stamps in their logs, and by witnesses. A stamp that is wrong
-// or missing is no date, and never an error.
+// Dates determines the time before which an entry existed, from the timestamps in its log and from witnesses. An
+// invalid or missing timestamp yields no date, and is never an error.
 type Dates struct {
 	deps DatesDeps
 	log  *slog.Logger

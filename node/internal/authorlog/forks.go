@@ -29,14 +29,14 @@ type ForksDeps struct {
 	Quotas     *Quotas
 }
 
-// Forks judges evidence.
+// Forks verifies and spreads proofs that a log has two histories, and freezes such logs.
 type Forks struct {
 	deps     ForksDeps
 	log      *slog.Logger
 	suspects chan suspect // records of the DHT that contradict something
 }
 
-// NewForks makes a room for evidence.
+// NewForks returns a Forks.
 func NewForks(deps ForksDeps, log *slog.Logger) *Forks {
 	return &Forks{deps: deps, log: log, suspects: make(chan suspect, maxSuspects)}
 }

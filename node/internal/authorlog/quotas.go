@@ -23,7 +23,7 @@ type QuotasDeps struct {
 	Catalog   *Catalog
 }
 
-// Quotas decides how much of others is taken in.
+// Quotas limits how much peers and other authors may store on this node.
 type Quotas struct {
 	deps    QuotasDeps
 	log     *slog.Logger
@@ -31,7 +31,7 @@ type Quotas struct {
 	LogLock transfers.KeyedMutex // one catch-up of an author at a time
 }
 
-// NewQuotas checks the limits.
+// NewQuotas returns a Quotas, or an error if cfg is invalid.
 func NewQuotas(cfg quota.Config, deps QuotasDeps, log *slog.Logger) (*Quotas, error) {
 	b, err := newQuotaState(cfg)
 	if err != nil {

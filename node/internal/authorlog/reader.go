@@ -18,13 +18,13 @@ type ReaderDeps struct {
 	Quotas  *Quotas
 }
 
-// Reader reads what the ledger has.
+// Reader serves the stored logs and their proofs to the API and to peers.
 type Reader struct {
 	deps ReaderDeps
 	log  *slog.Logger
 }
 
-// NewReader needs nothing but what it reads.
+// NewReader returns a Reader.
 func NewReader(deps ReaderDeps, log *slog.Logger) *Reader {
 	return &Reader{deps: deps, log: log}
 }

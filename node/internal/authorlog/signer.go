@@ -36,7 +36,7 @@ type SignerDeps struct {
 	Membership func(context.Context) (ledger.Statement, error)
 }
 
-// Signer signs for "me".
+// Signer appends entries to this node's own log, and manages the author's keys.
 type Signer struct {
 	deps        SignerDeps
 	Restoration *Restoration
@@ -47,8 +47,8 @@ type Signer struct {
 	quickChecks quickChecks
 }
 
-// NewSigner has the ledger ask, before it appends to this author's log, whether that is
-// whole.
+// NewSigner returns a Signer. From now on, the ledger checks that the local copy of the author's log is complete
+// before it appends to it.
 func NewSigner(deps SignerDeps, log *slog.Logger) *Signer {
 	x := &Signer{deps: deps, log: log}
 	x.Restoration = &Restoration{signer: x, copies: deps.CopyFinder, holders: map[peer.ID]bool{}, witnesses: map[string]bool{}}

@@ -31,7 +31,7 @@ type SyncerDeps struct {
 	CopyFinder *CopyFinder
 }
 
-// Syncer brings logs here.
+// Syncer replicates other authors' logs, by gossip and by comparing logs with peers.
 type Syncer struct {
 	deps      SyncerDeps
 	log       *slog.Logger
@@ -42,7 +42,7 @@ type Syncer struct {
 	refreshes *cache.LRU[ledger.AuthorID, refreshState]
 }
 
-// NewSyncer has nothing to catch up with yet.
+// NewSyncer returns a Syncer with empty queues.
 func NewSyncer(deps SyncerDeps, log *slog.Logger) *Syncer {
 	return &Syncer{
 		deps:      deps,

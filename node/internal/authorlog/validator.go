@@ -18,7 +18,7 @@ type ValidatorDeps struct {
 	Clock  clock.Source
 }
 
-// Validator gives the verdict.
+// Validator decides whether a release is valid and not blocked, and caches its verdicts.
 type Validator struct {
 	deps ValidatorDeps
 	log  *slog.Logger

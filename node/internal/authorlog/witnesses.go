@@ -39,7 +39,7 @@ type WitnessesDeps struct {
 	Syncer     *Syncer
 }
 
-// Witnesses asks those of the policy.
+// Witnesses requests cosignatures from the witnesses in the policy, and serves peers' requests to cosign.
 type Witnesses struct {
 	deps           WitnessesDeps
 	log            *slog.Logger

@@ -56,7 +56,7 @@ type Server struct {
 	requests [600]atomic.Int64 // by status
 }
 
-// New opens the door. A port that is taken is no error: Run tries again, and Status says so.
+// New returns a listening Server. A port that is in use is not an error: Run retries, and Status reports it.
 func New(cfg Config, around Environment, deps Deps, log *slog.Logger) (*Server, error) {
 	s, err := cfg.parse()
 	if err != nil {

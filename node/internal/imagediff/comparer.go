@@ -47,7 +47,7 @@ type Comparer struct {
 	slots chan struct{} // each comparison may need a gigabyte
 }
 
-// New makes one.
+// New returns a Comparer.
 func New(deps Deps) *Comparer { return &Comparer{deps, make(chan struct{}, 2)} }
 
 // openImage is an image whose files can be read. Those of releases and registries are fetched when they are.

@@ -69,7 +69,7 @@ type Deps struct {
 	Syncer  *authorlog.Syncer
 }
 
-// Copier brings the journal of this machine to others, and takes in theirs.
+// Copier replicates this machine's journal to other nodes, and stores copies of theirs.
 type Copier struct {
 	deps Deps
 	cfg  Config
@@ -95,7 +95,7 @@ type Config struct {
 	Seals  bool
 }
 
-// New copies nothing yet.
+// New returns a Copier, and lets the nodes in cfg.To read this node's log.
 func New(cfg Config, deps Deps, log *slog.Logger) *Copier {
 	for _, text := range cfg.To {
 		if t, err := parseTarget(text); err == nil { // else Bring says so

@@ -13,10 +13,10 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// Images of other registries have no release, and so no verdict that could obey a block. Their doors ask here.
+// Images of other registries have no release, and so no verdict that includes blocks. They are checked here.
 
-// BlockOf finds the block that keeps a file from being given under a name, HOST/REPO, or nil. A part of a blocked
-// image is given if another image of that name has it too.
+// BlockOf returns the block that forbids serving blob d as name (HOST/REPO), or nil. A blob of a blocked image is
+// still served if another image of that name contains it.
 func (g *Grants) BlockOf(name string, d digest.Digest) *authorlog.Block {
 	blocks := g.deps.Blocks
 	if b := cmp.Or(blocks.OfUpstream(name), blocks.Of(d.String())); b != nil {
@@ -28,7 +28,7 @@ func (g *Grants) BlockOf(name string, d digest.Digest) *authorlog.Block {
 	return nil
 }
 
-// isInUnblockedImage reports whether an image of a name has a file, and is not blocked.
+// isInUnblockedImage reports whether an unblocked image that was pulled as name contains d.
 func (g *Grants) isInUnblockedImage(name string, d digest.Digest, depth int) bool {
 	around := g.IndexesWith(name, d)
 	for _, m := range g.ManifestsWith(name, d) {
@@ -43,7 +43,7 @@ func (g *Grants) isInUnblockedImage(name string, d digest.Digest, depth int) boo
 	})
 }
 
-// isOnlyInBlocked reports whether only blocked images have a file. Neighbours ask without a name.
+// isOnlyInBlocked reports whether only blocked images contain d. Neighbours request blobs without a name.
 func (g *Grants) isOnlyInBlocked(d digest.Digest) bool {
 	if g.deps.Blocks.OfBlob(d) == nil || g.deps.Seeder.MayServeBlob(context.Background(), d) {
 		return false
@@ -67,7 +67,7 @@ func (g *Grants) isOnlyInBlocked(d digest.Digest) bool {
 	return true
 }
 
-// checkBlocked is the refusal of what BlockOf finds, or nil.
+// checkBlocked returns an error if BlockOf finds a block.
 func (g *Grants) checkBlocked(name string, d digest.Digest) error {
 	if b := g.BlockOf(name, d); b != nil {
 		return b.Refusal(name)

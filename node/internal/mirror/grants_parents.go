@@ -8,8 +8,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// IndexesWith are the indexes that were pulled by a name, HOST/REPO, and have a manifest in
-// them.
+// IndexesWith returns the indexes that were pulled as name (HOST/REPO) and list manifest d.
 func (g *Grants) IndexesWith(name string, d digest.Digest) (all []digest.Digest) {
 	for _, root := range g.pulledWith(name, func(doc *image.Document) bool { return containsDigest(doc.Manifests, d) }) {
 		all = append(all, root.Digest)
@@ -17,8 +16,7 @@ func (g *Grants) IndexesWith(name string, d digest.Digest) (all []digest.Digest)
 	return all
 }
 
-// ManifestsWith are the manifests that were pulled by a name, HOST/REPO, and have a config
-// or layer.
+// ManifestsWith returns the manifests that were pulled as name (HOST/REPO) and have d as their config or a layer.
 func (g *Grants) ManifestsWith(name string, d digest.Digest) []image.Descriptor {
 	return g.pulledWith(name, func(doc *image.Document) bool {
 		return doc.Config != nil && doc.Config.Digest == d || containsDigest(doc.Layers, d)
@@ -29,8 +27,7 @@ func containsDigest(all []image.Descriptor, d digest.Digest) bool {
 	return slices.ContainsFunc(all, func(one image.Descriptor) bool { return one.Digest == d })
 }
 
-// pulledWith are the images that were pulled by a name, and of whose documents something
-// holds.
+// pulledWith returns the images that were pulled as name and whose root document satisfies holds.
 func (g *Grants) pulledWith(name string, holds func(*image.Document) bool) (all []image.Descriptor) {
 	for _, root := range g.imagesOf(name) {
 		if !hasBlob(g.deps.Blobs, root) {

@@ -32,7 +32,7 @@ type referrersLister interface {
 // Referrers lists what refers to a digest under a name, beside what was pushed here. An
 // author's are in the release that publish made of them (package images), which is
 // verified and fetched as any other; those of another registry it tells itself. Where
-// nobody can tell it is problem.ErrNotFound, on which clients look for tags; an author
+// nobody can tell it is errdefs.ErrNotFound, on which clients look for tags; an author
 // whose log is here, and has no such release, has none.
 func (p *Puller) Referrers(ctx context.Context, req ReferrersRequest) ([]image.Descriptor, error) {
 	if p.IsThirdParty(req.Name) {

@@ -18,7 +18,7 @@ type Deps struct {
 	Net        Network // nil offline
 }
 
-// Peers asks the other nodes of the network.
+// Peers sends requests to other nodes, and records their behaviour in the reputation book.
 type Peers struct {
 	deps     Deps
 	log      *slog.Logger
@@ -26,7 +26,7 @@ type Peers struct {
 	baseline clockBaseline
 }
 
-// New begins to watch the clock, which is compared with those of peers.
+// New returns a Peers. It records the current time as the baseline for comparing clocks.
 func New(deps Deps, log *slog.Logger) *Peers {
 	return &Peers{
 		deps:     deps,

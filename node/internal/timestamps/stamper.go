@@ -118,7 +118,7 @@ type Deps struct {
 	Signer    *authorlog.Signer
 }
 
-// Stamper asks for dates.
+// Stamper requests timestamps for this node's log and journal.
 type Stamper struct {
 	deps   Deps
 	cfg    Config
@@ -133,7 +133,7 @@ type Stamper struct {
 // Result is how a request to a service ended: dated, pending or failed.
 type Result struct{ Service, Result string }
 
-// New has the logs heed the user's roots and headers. It asks nobody before Run.
+// New returns a Stamper. It sends no request before Run.
 func New(cfg Config, deps Deps, log *slog.Logger) *Stamper {
 	d := &Stamper{
 		deps:    deps,

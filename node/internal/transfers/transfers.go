@@ -17,7 +17,7 @@ type Deps struct {
 	Clock clock.Source
 }
 
-// Transfers are those under way.
+// Transfers tracks the downloads in flight, their priorities, and the history of pulls.
 type Transfers struct {
 	deps         Deps
 	log          *slog.Logger
@@ -31,7 +31,7 @@ type Transfers struct {
 	Savings      *Savings
 }
 
-// New reads back the list of pulls.
+// New returns a Transfers with the saved list of pulls.
 func New(cfg PullConfig, deps Deps, log *slog.Logger) (*Transfers, error) {
 	book := NewSavings(deps.Store.Upstream(), deps.Clock.Now, log)
 	book.safeNow = deps.Clock.SafeNow

@@ -236,11 +236,6 @@ func TestSiteLab(t *testing.T) {
 	defer cancel()
 	small := []int64{2 << 20, 1 << 20, 5000}
 
-	t.Run("all at once", func(t *testing.T) {
-		i := l.image(small...)
-		l.pullAll(ctx, l.desks, i)
-		l.gave(t, i, 2)
-	})
 	t.Run("one after the other", func(t *testing.T) {
 		i := l.image(small...)
 		for n, d := range l.desks[:4] {
@@ -261,6 +256,13 @@ func TestSiteLab(t *testing.T) {
 		l.await(l.desks[1])
 		l.pullAll(ctx, l.desks[2:5], i)
 		l.gave(t, i, 1.1)
+	})
+	// The rest can overload a small machine. Nodes then skip slow neighbours for 30 seconds, which the cases above
+	// do not tolerate.
+	t.Run("all at once", func(t *testing.T) {
+		i := l.image(small...)
+		l.pullAll(ctx, l.desks, i)
+		l.gave(t, i, 2)
 	})
 	t.Run("the one who brings it is stopped", func(t *testing.T) {
 		l.upset(ctx, t, l.image(3<<20), func(d *siteDesk) { d.Pause() })

@@ -70,7 +70,8 @@ func runDoctor(ctx context.Context, g *global, o *runOptions, samples int) error
 	p := &doctor.Patient{
 		Home: g.home, Policy: c.Policy, ConfigErr: g.configErr, Samples: samples, Room: doctor.Room, Now: time.Now, OpenEngine: openEngine,
 		Clients: g.clients(), Installed: doctor.Installed, StartsEarly: pathExists(setup.UnitOf(systemRoot)),
-		Listeners: map[string]string{"registry": c.Registry, "mirror": c.Mirror, "api": c.API, "bittorrent": c.BitTorrent, "peer": peerPort(c.Peer)},
+		InContainer: inContainer,
+		Listeners:   map[string]string{"registry": c.Registry, "mirror": c.Mirror, "api": c.API, "bittorrent": c.BitTorrent, "peer": peerPort(c.Peer)},
 	}
 	if !g.configSet {
 		p.ConfigSkipped = g.configSkipped

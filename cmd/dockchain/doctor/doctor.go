@@ -92,6 +92,8 @@ type Patient struct {
 	LookUp func(ctx context.Context, host string) ([]string, error)
 	// Now is the clock.
 	Now func() time.Time
+	// InContainer reports whether the program runs in a container. Nil means node.InContainer.
+	InContainer func() bool
 }
 
 // Examine runs every check.

@@ -95,7 +95,8 @@ func well(t *testing.T) (*Patient, *fakeNode) {
 		policy: api.PolicyStatus{Witnesses: []api.PolicyWitness{{Name: "alice", Answer: api.AnswerCosigned}}},
 	}
 	return &Patient{
-		Home: home, Node: n, Running: true, Samples: 100, Now: time.Now, Listeners: map[string]string{"registry": "127.0.0.1:0"},
+		InContainer: func() bool { return false },
+		Home:        home, Node: n, Running: true, Samples: 100, Now: time.Now, Listeners: map[string]string{"registry": "127.0.0.1:0"},
 		Room: func(string) (uint64, uint64, error) { return 100 << 30, 1 << 20, nil },
 		OpenEngine: func(context.Context) (Engine, error) {
 			return fakeEngine{version: "20.10.24", mirrors: []string{"http://localhost:5005/"}}, nil

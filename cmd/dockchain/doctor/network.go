@@ -208,7 +208,7 @@ func checkDocker(ctx context.Context, p *Patient) []Line {
 	switch {
 	case errors.Is(err, fs.ErrPermission), err != nil && strings.Contains(err.Error(), "permission denied"):
 		return warn("docker", "no permission to use the Docker Engine", err.Error(), "sudo usermod -aG docker $USER, and log in again")
-	case err != nil && inContainer():
+	case err != nil && p.inContainer():
 		return ok("docker", "cannot be reached from this container; docker push and docker pull on the host use the node's registry")
 	case err != nil:
 		return warn("docker", "no Docker Engine answers", err.Error(), "sudo systemctl start docker; or set DOCKER_HOST")
@@ -280,5 +280,9 @@ func registryName(ctx context.Context, p *Patient) string {
 	return addr
 }
 
-// inContainer reports whether the program runs in a container. Only tests change it.
-var inContainer = node.InContainer
+func (p *Patient) inContainer() bool {
+	if p.InContainer == nil {
+		return node.InContainer()
+	}
+	return p.InContainer()
+}

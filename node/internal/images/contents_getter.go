@@ -9,13 +9,18 @@ import (
 
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/docfetch"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 	"github.com/dockchains/dockchain/reputation"
 )
 
-// documentPeerTimeout is how long one holder may take: others have the documents too.
-const documentPeerTimeout = 1500 * time.Millisecond
+// Both timeouts grow by the time that the document takes at minDocumentRate.
+const (
+	documentTimeout     = 5 * time.Second         // for one document, from any holder
+	documentPeerTimeout = 1500 * time.Millisecond // for one holder: others have the document too
+	minDocumentRate     = 256 << 10               // bytes a second
+)
 
 // A documentGetter reads the documents of one image from disk or from peers. It keeps fetched documents in memory
 // only.
@@ -53,18 +58,22 @@ func (d *documentGetter) get(ctx context.Context, want image.Descriptor) ([]byte
 	return b, nil
 }
 
-// request asks the image's holders for a document until ctx is done, starting with the previous sender.
+// request asks the image's holders for a document, starting with the previous sender.
 func (d *documentGetter) request(ctx context.Context, want image.Descriptor) ([]byte, error) {
 	if d.net == nil {
 		return nil, fmt.Errorf("reading %s: %w", want.Digest, image.ErrNotFound)
 	}
+	transfer := time.Duration(want.Size) * time.Second / minDocumentRate
+	ctx, cancel := context.WithTimeoutCause(ctx, documentTimeout+transfer,
+		fmt.Errorf("%w: nobody sent the description of the image", errdefs.ErrTimeout))
+	defer cancel()
 	fetcher := docfetch.New(d.net, d.peers)
 	req := docfetch.Request{
 		Op:      peers.OpBlob,
 		Body:    peers.Encode(peers.BlobRequest{Digest: want.Digest}),
 		Digest:  want.Digest,
 		Size:    &want.Size,
-		Timeout: documentPeerTimeout,
+		Timeout: documentPeerTimeout + transfer,
 		Penalty: reputation.BrokenPromise,
 	}
 	if d.lastPeer != "" {

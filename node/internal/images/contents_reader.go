@@ -25,8 +25,6 @@ const (
 	// MaxContentsBytes bounds the documents of an image that are fetched to describe it: a manifest and a
 	// config of the size that each may have.
 	MaxContentsBytes = 2 * image.MaxManifest
-	// contentsTimeout is how long that may take.
-	contentsTimeout = 5 * time.Second
 	// discoverTimeout is how long an image is looked for that this node has not heard of.
 	discoverTimeout = 10 * time.Second
 )
@@ -91,8 +89,6 @@ func (r *ContentsReader) Read(ctx context.Context, req ContentsRequest) (Content
 	if err != nil {
 		return Contents{}, err
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, contentsTimeout, fmt.Errorf("%w: nobody sent the description of the image", errdefs.ErrTimeout))
-	defer cancel()
 	docs := &documentGetter{
 		seeder: r.deps.Seeder, peers: r.deps.Peers, net: r.deps.Net,
 		ih: ih, budget: MaxContentsBytes,

@@ -56,6 +56,9 @@ var errorMappings = []struct {
 }{
 	{errdefs.ErrSealed, http.StatusForbidden, "DENIED"},
 	{errdefs.ErrRejected, http.StatusForbidden, "DENIED"},
+	{errdefs.ErrChangedHands, http.StatusForbidden, "DENIED"},
+	{errdefs.ErrUnproven, http.StatusForbidden, "DENIED"},
+	{errdefs.ErrNotMember, http.StatusForbidden, "DENIED"},
 	{blobs.ErrNoUpload, http.StatusNotFound, "BLOB_UPLOAD_UNKNOWN"},
 	{blobs.ErrUploadBusy, http.StatusConflict, "BLOB_UPLOAD_INVALID"},
 	{blobs.ErrTooManyUploads, http.StatusTooManyRequests, "TOOMANYREQUESTS"},
@@ -81,6 +84,7 @@ var errorMappings = []struct {
 	{errdefs.ErrUpstream, http.StatusBadGateway, "UNKNOWN"},
 	{errdefs.ErrTimeout, http.StatusNotFound, "MANIFEST_UNKNOWN"},
 	{errdefs.ErrNoAlias, http.StatusNotFound, "NAME_UNKNOWN"},
+	{errdefs.ErrNoNetwork, http.StatusNotFound, "NAME_UNKNOWN"},
 	{errdefs.ErrBadRequest, http.StatusBadRequest, "NAME_INVALID"},
 }
 
@@ -93,10 +97,16 @@ func toRegistryError(err error) *Error {
 	}
 	for _, m := range errorMappings {
 		if errors.Is(err, m.err) {
-			return &Error{Status: m.status, Code: m.code, Message: err.Error(), verdict: m.err == errdefs.ErrRejected}
+			return &Error{Status: m.status, Code: m.code, Message: err.Error(), verdict: isVerdict(m.err)}
 		}
 	}
 	return nil
+}
+
+// isVerdict reports whether sentinel is a refusal that a mirror's client must see, and not as a reason to ask the
+// upstream registry.
+func isVerdict(sentinel error) bool {
+	return sentinel == errdefs.ErrRejected || sentinel == errdefs.ErrChangedHands || sentinel == errdefs.ErrUnproven
 }
 
 // writeError answers with an error. A client that went away is none of ours.

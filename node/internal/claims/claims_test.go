@@ -210,24 +210,35 @@ func TestWhatHostsAnswer(t *testing.T) {
 	w.web.Put("endless.example", id+strings.Repeat("\n", 1<<20))
 	w.web.Commit("alice/alice", "dockchain", id)
 	w.web.Commit("acme/.github", "dockchain", id)
+	for _, account := range []string{"same", "moved", "garbled", "flaky"} {
+		w.web.Commit(account+"/"+account, "dockchain", id)
+	}
+	w.web.Commit("same/.github", "dockchain", id)
+	w.web.Commit("moved/.github", "dockchain", string(w.deps.Me.ID))
+	w.web.Commit("garbled/.github", "dockchain", "hello")
+	w.web.Handle("raw.githubusercontent.com/flaky/.github/HEAD/dockchain", answers(http.StatusBadGateway))
 	w.web.Handle("ghcr.io", answers(http.StatusForbidden))
 	for name, want := range map[string]struct {
 		words string
 		away  bool
 	}{
-		"missing.example":   {"https://missing.example/.well-known/dockchain answers 404 Not Found; put the file there", false},
-		"page.example":      {"answers 200 OK, but it is a web page", false},
-		"pages.example":     {".nojekyll", false},
-		"down.example":      {"answers 502", true},
-		"expired.example":   {"its certificate has expired", true},
-		"elsewhere.example": {"answers 302 Found, and leads to another host", false},
-		"clear.example":     {"answers 302", false},
-		"circle.example":    {"answers 302", false},
-		"endless.example":   {"longer than 16 KiB", false},
-		"github.com/nobody": {"https://raw.githubusercontent.com/nobody/nobody/HEAD/dockchain answers 404", false},
-		"ghcr.io/alice":     {"ghcr.io/alice/dockchain:author is private or does not exist (denied); new packages are private", false},
-		"quay.io/alice":     {"quay.io/alice/dockchain:author does not exist (404)", false},
-		"moved.example":     {}, "github.com/alice": {}, "github.com/acme": {},
+		"missing.example":    {"https://missing.example/.well-known/dockchain answers 404 Not Found; put the file there", false},
+		"page.example":       {"answers 200 OK, but it is a web page", false},
+		"pages.example":      {".nojekyll", false},
+		"down.example":       {"answers 502", true},
+		"expired.example":    {"its certificate has expired", true},
+		"elsewhere.example":  {"answers 302 Found, and leads to another host", false},
+		"clear.example":      {"answers 302", false},
+		"circle.example":     {"answers 302", false},
+		"endless.example":    {"longer than 16 KiB", false},
+		"github.com/nobody":  {"https://raw.githubusercontent.com/nobody/nobody/HEAD/dockchain answers 404", false},
+		"ghcr.io/alice":      {"ghcr.io/alice/dockchain:author is private or does not exist (denied); new packages are private", false},
+		"quay.io/alice":      {"quay.io/alice/dockchain:author does not exist (404)", false},
+		"github.com/moved":   {"name different authors", false},
+		"github.com/garbled": {"not a whole author id", false},
+		"github.com/flaky":   {"answers 502", true},
+		"github.com/same":    {},
+		"moved.example":      {}, "github.com/alice": {}, "github.com/acme": {},
 	} {
 		a := w.hosts.query(t.Context(), name)
 		if !strings.Contains(a.problem, want.words) || a.unreachable != want.away || (a.author == alice.ID) != (want.words == "") {

@@ -74,19 +74,29 @@ func (h *hostClient) queryFile(ctx context.Context, address string, missing func
 	return a, true
 }
 
-func (h *hostClient) queryGitHub(ctx context.Context, name string) (first checkResult) {
-	for i, address := range nameproof.FileURLs(name) {
-		a, found := h.queryFile(ctx, address, func(webResponse) string {
-			return "commit the line to " + nameproof.Location(name) + ", and wait five minutes"
-		})
-		if found {
-			return a
-		}
-		if i == 0 {
-			first = a
-		}
+// queryGitHub reads the proof in both repositories of an account, and accepts neither if they differ. GitHub keeps
+// serving a moved repository at its old address, so one of them may belong to a former holder of the name.
+func (h *hostClient) queryGitHub(ctx context.Context, name string) checkResult {
+	hint := func(webResponse) string {
+		return "commit the line to " + nameproof.Location(name) + ", and wait five minutes"
 	}
-	return first
+	urls := nameproof.FileURLs(name)
+	user, hasUser := h.queryFile(ctx, urls[0], hint)
+	if user.unreachable {
+		return user
+	}
+	org, hasOrg := h.queryFile(ctx, urls[1], hint)
+	switch {
+	case !hasOrg:
+		return user
+	case !hasUser, org.author == "":
+		return org
+	case user.author != "" && user.author != org.author:
+		return checkResult{problem: fmt.Sprintf(
+			"%s and %s name different authors; create both repositories, which ends GitHub's redirect to a former "+
+				"holder of the name, and commit the same line to each", urls[0], urls[1])}
+	}
+	return user
 }
 
 // queryDomain also finds out whether the domain has a registry, but only if its file names somebody. So those who

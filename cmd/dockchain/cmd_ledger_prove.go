@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 
@@ -42,7 +43,10 @@ and the bytes of the entry, which are in the extra data:
   sed -n 's/^extra //p' debian.tlog-proof | base64 -d | jq -cj .entry
 
 --format sigstore prints a bundle for sigstore's tools on one line for each key that signed. They
-need that key, which dockchain author show --pem prints.`,
+need that key, which dockchain author show --pem prints.
+
+--format tsr and --format ots write the timestamp that dates the release, as a binary file for
+openssl ts or for OpenTimestamps. The command that checks it goes to stderr.`,
 		Example: `  dockchain ledger prove alice/debian:12 > debian.proof
   dockchain ledger prove alice/debian:12 --signatures > debian.proof
   dockchain ledger prove me/app:1.0 --attach
@@ -59,10 +63,17 @@ need that key, which dockchain author show --pem prints.`,
 			if o.attach {
 				return runLedgerAttach(cmd.Context(), g, args[0])
 			}
+			if format, ok := stampFormats[o.format]; ok {
+				if f, ok := cmd.OutOrStdout().(*os.File); ok && isTerminal(f) && g.ui.isTable() {
+					err := fmt.Errorf("a stamp cannot be shown on a terminal: add > FILE.%s", o.format)
+					return &usageError{err: err, command: cmd.CommandPath()}
+				}
+				return runLedgerExportStamp(cmd.Context(), g, args[0], format)
+			}
 			return runLedgerProve(cmd.Context(), g, args[0], o)
 		},
 	}
-	cmd.Flags().StringVar(&o.format, "format", "dockchain", "`format`: dockchain, or tlog or sigstore for other tools")
+	cmd.Flags().StringVar(&o.format, "format", "dockchain", "`format`: dockchain, or tlog, sigstore, tsr or ots for other tools")
 	cmd.Flags().BoolVar(&o.signatures, "signatures", false, "also prove who signed the image")
 	cmd.Flags().BoolVar(&o.attach, "attach", false, "attach the proof to the image in this node's registry, and print where")
 	return cmd
@@ -70,10 +81,10 @@ need that key, which dockchain author show --pem prints.`,
 
 func (o proveOptions) check(cmd *cobra.Command) error {
 	switch {
-	case !slices.Contains([]string{"dockchain", "tlog", "sigstore"}, o.format):
-		return fmt.Errorf("--format %s: use dockchain, tlog or sigstore", o.format)
-	case o.format == "tlog" && (o.signatures || o.attach):
-		return errors.New("--format tlog proves only the release and cannot include signatures")
+	case !slices.Contains([]string{"dockchain", "tlog", "sigstore", "tsr", "ots"}, o.format):
+		return fmt.Errorf("--format %s: use dockchain, tlog, sigstore, tsr or ots", o.format)
+	case o.format != "dockchain" && o.format != "sigstore" && (o.signatures || o.attach):
+		return fmt.Errorf("--format %s proves only the release and cannot include signatures", o.format)
 	case o.attach && cmd.Flags().Changed("format"):
 		return errors.New("--attach has its own format: leave out --format")
 	}

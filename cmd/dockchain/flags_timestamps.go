@@ -23,7 +23,7 @@ func addDateFlags(cmd *cobra.Command, c *node.DatesConfig) {
 
 // addDateTrustFlags adds those that say whose dates count.
 func addDateTrustFlags(cmd *cobra.Command, roots, headers *string) {
-	cmd.Flags().StringVar(roots, "timestamp-ca", "", "`file`: roots of timestamp authorities beside Mozilla's, PEM")
+	cmd.Flags().StringVar(roots, "timestamp-ca", "", "`file`: additional roots of timestamp authorities, PEM")
 	cmd.Flags().StringVar(headers, "bitcoin-headers", "", "`file`: headers of Bitcoin's blocks, 80 bytes each; only these blocks then give dates")
 }
 

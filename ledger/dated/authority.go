@@ -9,31 +9,17 @@ import (
 	"math/big"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 	"unicode"
 
 	"github.com/digitorus/pkcs7"
 	"github.com/digitorus/timestamp"
-	"golang.org/x/crypto/cryptobyte"
-	"golang.org/x/crypto/cryptobyte/asn1"
-	"golang.org/x/crypto/x509roots/fallback/bundle"
 )
 
-// Authorities checks tokens of RFC 3161, against Mozilla's roots and some more.
+// Authorities verifies RFC 3161 tokens against the built-in roots and Roots.
 type Authorities struct {
-	Roots *x509.CertPool // nil: no more
+	Roots *x509.CertPool // additional roots; may be nil
 }
-
-var mozillaRoots = sync.OnceValue(func() *x509.CertPool {
-	pool := x509.NewCertPool()
-	for root := range bundle.Roots() {
-		if c, err := x509.ParseCertificate(root.Certificate); err == nil {
-			pool.AddCertWithConstraint(c, root.Constraint)
-		}
-	}
-	return pool
-})
 
 // Request asks an authority about the text of a checkpoint. It has nothing but its hash and a random number.
 func Request(text string) ([]byte, error) {
@@ -56,7 +42,7 @@ func (a Authorities) Stamp(response []byte, text string) (_ Stamp, err error) {
 	if err != nil {
 		return Stamp{}, err
 	}
-	s := Stamp{Kind: Authority, Token: withoutCertificates(t.RawToken)}
+	s := Stamp{Kind: Authority, Token: withCertificates(t.RawToken, nil)}
 	for _, c := range chain[:max(len(chain)-1, 1)] {
 		s.Certificates = append(s.Certificates, c.Raw)
 	}
@@ -64,34 +50,6 @@ func (a Authorities) Stamp(response []byte, text string) (_ Stamp, err error) {
 		return Stamp{}, notDated("the token has more than %d bytes", MaxStamp)
 	}
 	return s, nil
-}
-
-// withoutCertificates leaves them out of a token, where they are not signed (RFC 5652, 5.1). A token that is not in DER
-// stays as it is.
-func withoutCertificates(token []byte) []byte {
-	first := asn1.Tag(0).ContextSpecific().Constructed()
-	in := cryptobyte.String(token)
-	var info, kind, content, signed, part cryptobyte.String
-	if !in.ReadASN1(&info, asn1.SEQUENCE) || !info.ReadASN1Element(&kind, asn1.OBJECT_IDENTIFIER) || !info.ReadASN1(&content, first) || !content.ReadASN1(&signed, asn1.SEQUENCE) {
-		return token
-	}
-	var kept []byte
-	for tag := first; !signed.Empty(); {
-		if !signed.ReadAnyASN1Element(&part, &tag) {
-			return token
-		}
-		if tag != first {
-			kept = append(kept, part...)
-		}
-	}
-	var b cryptobyte.Builder
-	b.AddASN1(asn1.SEQUENCE, func(b *cryptobyte.Builder) {
-		b.AddBytes(kind)
-		b.AddASN1(first, func(b *cryptobyte.Builder) {
-			b.AddASN1(asn1.SEQUENCE, func(b *cryptobyte.Builder) { b.AddBytes(kept) })
-		})
-	})
-	return b.BytesOrPanic()
 }
 
 // Check implements Checker.
@@ -144,10 +102,12 @@ func (a Authorities) verify(s Stamp, text string) (*timestamp.Timestamp, []*x509
 	}
 	var chains [][]*x509.Certificate
 	if a.Roots != nil {
-		chains, _ = signer.Verify(how) // else Mozilla's may know it
+		chains, _ = signer.Verify(how) // on failure, try the built-in roots
 	}
 	if len(chains) == 0 {
-		how.Roots = mozillaRoots()
+		if how.Roots, err = builtinRoots(); err != nil {
+			return nil, nil, notDated("%v", err)
+		}
 		if chains, err = signer.Verify(how); err != nil {
 			return nil, nil, notDated("%s is no authority that this machine trusts for that time; --timestamp-ca FILE adds its root", nameOf(signer))
 		}

@@ -31,6 +31,9 @@ type Calendar struct {
 }
 
 func operation(op byte, value []byte) []byte {
+	if len(value) == 0 {
+		return nil // the format allows no empty operand
+	}
 	return slices.Concat([]byte{op}, binary.AppendUvarint(nil, uint64(len(value))), value)
 }
 

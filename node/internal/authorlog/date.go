@@ -84,7 +84,7 @@ func earliestOfEach(all []Date) []Date {
 	})
 }
 
-// DateTrust says whose dates count. Its zero value has Mozilla's roots and Bitcoin's work.
+// DateTrust says whose dates count. Its zero value has the built-in roots and Bitcoin's work.
 type DateTrust = dated.Trust
 
 // OpenDateTrust adds a file of roots in PEM, and one of Bitcoin's headers, 80 bytes each. Either may be "".

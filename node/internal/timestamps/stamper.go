@@ -39,7 +39,7 @@ const Bitcoin = "bitcoin"
 type Config struct {
 	// Services are URLs of timestamp authorities (RFC 3161), or "bitcoin". Default: nobody is asked.
 	Services []string
-	// Roots is a PEM file with the roots of authorities, beside Mozilla's.
+	// Roots is a PEM file with the roots of authorities, in addition to the built-in ones.
 	Roots string
 	// Calendars are URLs of OpenTimestamps calendars. Default: four public ones.
 	Calendars []string

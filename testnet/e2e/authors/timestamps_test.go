@@ -122,6 +122,10 @@ func TestDatesOfAnAuthority(t *testing.T) {
 	bob.types("dockchain ledger prove "+p.Author+"/app:2.19 > proof && dockchain ledger prove "+image+" -o json > proof.json && dockchain ledger prove "+image+" --format tlog > tlog", 0)
 	bob.types("dockchain ledger prove "+image+" | tail -1 > earlier", 0)
 	bob.Stop()
+	// The second stamp shares its certificates with the first, and the export must still have them.
+	bob.types("cp "+l.Root()+" ROOTS && dockchain ledger prove "+p.Author+"/app:2.19 --format tsr 2>&1 > FILE | "+
+		"grep -o 'openssl ts .*' | sh", 0, "Verification: OK")
+	bob.types("dockchain ledger prove "+image+" --format ots", 1, "has no stamp from Bitcoin")
 	for _, file := range []string{"proof", "proof.json", "- < proof"} {
 		bob.types("dockchain ledger verify --timestamp-ca "+l.Root()+" "+file, 0, "UTC, as Clocks signed the proof holds")
 	}

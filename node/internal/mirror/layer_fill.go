@@ -318,7 +318,7 @@ func (l *layerDownload) open(ctx context.Context, gap swarm.Extent, inOrder, who
 		from = 0
 	}
 	queued := func() func() { return l.load.StartPhase(transfers.PhaseQueue) }
-	body, err = l.puller.deps.Upstream.Blob(upstream.WithQueue(ctx, queued), l.ref, l.desc.Digest, from, gap.To)
+	body, err = l.puller.requestBlob(upstream.WithQueue(ctx, queued), l.ref, l.desc.Digest, from, gap.To)
 	return body, "", from, err
 }
 

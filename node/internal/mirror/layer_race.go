@@ -45,7 +45,7 @@ func (l *layerDownload) race(ctx context.Context, f *os.File, gap swarm.Extent, 
 	ctx, cancel := context.WithTimeout(ctx, min(within, l.puller.deps.Transfers.PullConfig.Patience/4))
 	defer cancel()
 	n := int64(0)
-	body, err := l.puller.deps.Upstream.Blob(ctx, l.ref, l.desc.Digest, gap.From, gap.To)
+	body, err := l.puller.requestBlob(ctx, l.ref, l.desc.Digest, gap.From, gap.To)
 	if err == nil {
 		n, _ = l.copyRange(f, body, rangeCopy{gap: gap, from: gap.From, tee: also, onProgress: stall.Progressed}) // what is wrong shows in n
 		_ = body.Close()                                                                                          // it was only read

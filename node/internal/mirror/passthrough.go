@@ -155,7 +155,7 @@ func (u *passthroughReader) readOnce(b []byte) (int, error) {
 	if u.body == nil {
 		list := u.puller.deps.Transfers.PullList
 		queued := func() func() { return list.StartPhase(u.pull, transfers.PhaseQueue) }
-		body, err := u.puller.deps.Upstream.Blob(upstream.WithQueue(u.ctx, queued), u.ref, u.desc.Digest, u.off, u.desc.Size)
+		body, err := u.puller.requestBlob(upstream.WithQueue(u.ctx, queued), u.ref, u.desc.Digest, u.off, u.desc.Size)
 		if err != nil {
 			return 0, err
 		}

@@ -20,7 +20,8 @@ import (
 // members, with the manifest. They then give it what the manifest names, as far as they have it from
 // the same registry themselves.
 //
-// While the registry cannot be asked, a permit serves that is not older than [Config.LoginValid].
+// While the registry cannot be asked, a permit serves that is not older than [Config.LoginValid],
+// unless a refusal has withdrawn it.
 // Permits stand in the bucket store.Upstream:
 //
 //	permit/HOST/REPO@sha256:…   -> when the registry gave this document to this node's login
@@ -62,7 +63,7 @@ func (p *Puller) loginVisibility(ref upstream.Ref) *Visibility {
 		if to := o.wait(ctx, soon); to == AudiencePublic || to == AudienceIntranet {
 			return true
 		}
-		return p.presentPermit(ctx, ref, q, members) || o.MayQuery()
+		return p.presentPermit(ctx, ref, q, members) || o.MayQuery() && !p.isWithdrawn(ref, q.blob.Digest)
 	}
 	return o
 }
@@ -81,6 +82,9 @@ func (p *Puller) presentPermit(ctx context.Context, ref upstream.Ref, q blobAcce
 	got, err := p.permitFor(ctx, ref, q)
 	if err == nil && !q.upstreamDown {
 		err = p.checkLayerAccess(ctx, ref, q.blob, got)
+	}
+	if err == nil && p.isWithdrawn(ref, q.blob.Digest) {
+		err = errNoPermit
 	}
 	if err != nil {
 		p.log.Debug("no permit for an image behind a login", "ref", ref, "digest", q.blob.Digest, "err", err)
@@ -179,12 +183,12 @@ func (p *Puller) checkDocumentAccess(ctx context.Context, ref upstream.Ref) erro
 // checkLayerAccess finds out whether a registry gives a layer too, for each permit once.
 func (p *Puller) checkLayerAccess(ctx context.Context, ref upstream.Ref, blob image.Descriptor, a permit) error {
 	key := ref.Name() + "@" + a.root.String() + " " + blob.Digest.String() + " " + a.at.String()
-	if _, known := p.probedLayers.Get(key); known || blob.Size == 0 {
+	if _, known := p.probedLayers.Get(key); known && !p.isWithdrawn(ref, blob.Digest) || blob.Size == 0 {
 		return nil
 	}
 	asking, cancel := context.WithTimeout(ctx, byteProbeTimeout)
 	defer cancel()
-	body, err := p.deps.Upstream.Blob(asking, ref, blob.Digest, 0, 1)
+	body, err := p.requestBlob(asking, ref, blob.Digest, 0, 1)
 	if isRefusal(err) {
 		return err
 	}

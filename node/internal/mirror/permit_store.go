@@ -35,6 +35,9 @@ func decodePermit(b []byte) (time.Time, error) { return time.Parse(time.RFC3339N
 
 // setPermit writes down that a registry gave a document.
 func setPermit(tx kv.Txn, ref upstream.Ref, a permit) error {
+	if err := tx.Delete(refusalPrefix(ref) + allManifests); err != nil {
+		return err
+	}
 	return tx.Set(permitPrefix(ref)+a.root.String(), []byte(a.at.UTC().Format(time.RFC3339Nano)))
 }
 
@@ -63,10 +66,10 @@ func (p *Puller) savePermit(ref upstream.Ref, a permit) error {
 
 // revokePermit forgets a permit that a registry took back, or with "" all of a repository.
 func (p *Puller) revokePermit(ref upstream.Ref, root digest.Digest) error {
-	return p.deps.Store.Upstream().Update(func(tx kv.Txn) error { return dropPermits(tx, ref, root) })
+	return p.deps.Store.Upstream().Update(func(tx kv.Txn) error { return dropPermits(tx, ref, root, p.deps.Clock.Now()) })
 }
 
-func dropPermits(tx kv.Txn, ref upstream.Ref, root digest.Digest) error {
+func dropPermits(tx kv.Txn, ref upstream.Ref, root digest.Digest, now time.Time) error {
 	prefix := permitPrefix(ref)
 	if root != "" {
 		return tx.Delete(prefix + root.String())
@@ -76,13 +79,13 @@ func dropPermits(tx kv.Txn, ref upstream.Ref, root digest.Digest) error {
 			return err
 		}
 	}
-	return tx.Err()
+	return errors.Join(tx.Err(), setRefusal(tx, ref, allManifests, now))
 }
 
 // prunePermits forgets those that count no more.
 func (p *Puller) prunePermits() {
 	err := p.deps.Store.Upstream().Update(func(tx kv.Txn) error {
-		var gone []string
+		gone := p.expiredRefusals(tx)
 		for key, b := range tx.Each(permitKey, "") {
 			if at, err := decodePermit(b); err != nil || p.deps.Clock.Now().Sub(at).Abs() > p.deps.Site.cfg.LoginValid {
 				gone = append(gone, permitKey+key)

@@ -146,7 +146,7 @@ func (p *Puller) probeLayer(ctx context.Context, name string, l image.Descriptor
 	if !away {
 		var body io.ReadCloser
 		next := p.resumeOffset(l)
-		if body, err = p.deps.Upstream.Blob(ctx, ref, l.Digest, next, next+1); err == nil {
+		if body, err = p.requestBlob(ctx, ref, l.Digest, next, next+1); err == nil {
 			return body.Close()
 		}
 	}

@@ -85,10 +85,10 @@ func (ts *Tags) recordRefusal(ref upstream.Ref, isGone bool) error {
 	last, known := ts.Cached(ref)
 	return ts.deps.Records.Update(func(tx kv.Txn) error {
 		if !isGone {
-			return dropPermits(tx, ref, "")
+			return dropPermits(tx, ref, "", ts.deps.Clock.Now())
 		}
 		if known {
-			if err := dropPermits(tx, ref, last.Root.Digest); err != nil {
+			if err := dropPermits(tx, ref, last.Root.Digest, ts.deps.Clock.Now()); err != nil {
 				return err
 			}
 		}

@@ -1,0 +1,109 @@
+package mirror
+
+import (
+	"context"
+	"errors"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/kv"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// A refusal overrides permits. Deleting them is not enough: the next request for the manifest would earn a new one,
+// and members remember those that they were shown. The bucket store.Upstream has the time of each refusal:
+//
+//	refused/HOST/REPO@sha256:…    withdraws the images with this blob, until the registry gives it
+//	refused/HOST/REPO@blobs       withdraws the repository, until the registry gives any blob
+//	refused/HOST/REPO@manifests   withdraws the repository, until the registry gives any manifest
+const (
+	refusalKey   = "refused/"
+	allBlobs     = "blobs"
+	allManifests = "manifests"
+)
+
+func refusalPrefix(ref upstream.Ref) string { return refusalKey + ref.Repository() + "@" }
+
+func setRefusal(tx kv.Txn, ref upstream.Ref, what string, at time.Time) error {
+	return tx.Set(refusalPrefix(ref)+what, []byte(at.UTC().Format(time.RFC3339Nano)))
+}
+
+// requestBlob requests a range of a blob from its registry, and records whether this node's login may have it.
+func (p *Puller) requestBlob(
+	ctx context.Context, ref upstream.Ref, d digest.Digest, from, to int64,
+) (io.ReadCloser, error) {
+	body, err := p.deps.Upstream.Blob(ctx, ref, d, from, to)
+	if p.needsLogin(ref) {
+		if err := p.recordBlobAccess(ref, d, err); err != nil {
+			p.log.Warn("cannot save what a registry said to your login", "ref", ref, "err", err)
+		}
+	}
+	return body, err
+}
+
+// recordBlobAccess saves a registry's refusal of a blob, or lifts it if answer is nil.
+func (p *Puller) recordBlobAccess(ref upstream.Ref, d digest.Digest, answer error) error {
+	records, now := p.deps.Store.Upstream(), p.deps.Clock.Now()
+	switch {
+	case errors.Is(answer, upstream.ErrDenied):
+		return records.Update(func(tx kv.Txn) error {
+			return errors.Join(setRefusal(tx, ref, d.String(), now), setRefusal(tx, ref, allBlobs, now))
+		})
+	case errors.Is(answer, upstream.ErrNotFound):
+		return records.Update(func(tx kv.Txn) error { return setRefusal(tx, ref, d.String(), now) })
+	case answer == nil && p.isWithdrawn(ref, d):
+		return records.Update(func(tx kv.Txn) error {
+			return errors.Join(tx.Delete(refusalPrefix(ref)+d.String()), tx.Delete(refusalPrefix(ref)+allBlobs))
+		})
+	}
+	return nil
+}
+
+// isWithdrawn reports whether a refusal covers blob d. If the records cannot be read, it assumes so.
+func (p *Puller) isWithdrawn(ref upstream.Ref, d digest.Digest) bool {
+	var refused []string
+	err := p.deps.Store.Upstream().View(func(tx kv.Txn) error {
+		refused = slices.Collect(kv.Keys(tx, refusalPrefix(ref), ""))
+		return tx.Err()
+	})
+	if err != nil || len(refused) == 0 {
+		return err != nil
+	}
+	images := p.deps.Grants.ManifestsWith(ref.Name(), d)
+	for _, what := range refused {
+		if what == allBlobs || what == allManifests || what == d.String() {
+			return true
+		}
+		if len(images) == 0 {
+			continue
+		}
+		withdrawn := p.deps.Grants.ManifestsWith(ref.Name(), digest.Digest(what))
+		images = slices.DeleteFunc(images, func(m image.Descriptor) bool { return containsDigest(withdrawn, m.Digest) })
+		if len(images) == 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// expiredRefusals returns the keys of old refusals whose repositories have no permit left to override.
+func (p *Puller) expiredRefusals(tx kv.Txn) (keys []string) {
+	permitted := map[string]bool{}
+	for key := range kv.Keys(tx, permitKey, "") {
+		repo, _, _ := strings.Cut(key, "@")
+		permitted[repo] = true
+	}
+	ttl := max(p.deps.Site.cfg.LoginValid, peerPermitTTL)
+	for key, b := range tx.Each(refusalKey, "") {
+		repo, _, _ := strings.Cut(key, "@")
+		if at, err := decodePermit(b); !permitted[repo] && (err != nil || p.deps.Clock.Now().Sub(at) > ttl) {
+			keys = append(keys, refusalKey+key)
+		}
+	}
+	return keys
+}

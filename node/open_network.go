@@ -80,6 +80,7 @@ func (n *Node) openSwarm() error {
 		ConnsPerTorrent: n.cfg.Budget.ConnectionsPerTorrent,
 		RequestMemory:   n.cfg.Budget.RequestMemory,
 		Resolve:         n.resolveTorrent,
+		Requested:       n.onTorrentRequested,
 		Observe:         n.observeSwarm,
 		Beside:          n.routeSideStream,
 		Card:            n.peerRecord,
@@ -100,6 +101,8 @@ func (n *Node) openSwarm() error {
 func (n *Node) resolveTorrent(ih metainfo.Infohash) (info []byte, files []metainfo.Source, ok bool) {
 	return n.services.Seeder.ResolveTorrent(ih)
 }
+
+func (n *Node) onTorrentRequested(ih metainfo.Infohash) { n.services.Seeder.OnTorrentRequested(ih) }
 
 func (n *Node) observeSwarm(from string, e swarm.Event) { n.services.Peers.ObserveSwarm(from, e) }
 

@@ -46,7 +46,7 @@ var groups = []struct {
 			~peers ~retention ~sealing ~services ~talk ~timestamps ~transfers ~trustpolicy ~views`},
 		{"node/internal/services", 3, "builds all services from the bottom up, and runs their goroutines", base + `
 			node/chunks node/journal ~authorlog ~claims ~guests ~imagediff ~images ~journalcopies ~lazypull
-			~members ~mirror ~news ~pull ~retention ~sealing ~talk ~timestamps ~trustpolicy ~views`},
+			~members ~mirror ~news ~pull ~retention ~scrub ~sealing ~talk ~timestamps ~trustpolicy ~views`},
 		{"node/exchange", 3, "the released Go API; forwards to the services, and gets no new features", base + `
 			node/journal p2p/swarm ~authorlog ~images ~journalcopies ~mirror ~pull ~retention ~services
 			~trustpolicy ~views`},
@@ -180,6 +180,8 @@ var groups = []struct {
 	{"Storage", []rule{
 		{"node/internal/retention", 3, "pins, garbage collection, background fetches, donated space, loading into Docker", base + `
 			~authorlog ~images ~mirror ~pull ~trustpolicy`},
+		{"node/internal/scrub", 3, "finds damaged blobs in the background, and has them downloaded again", `
+			node/blobs node/kv`},
 		{"node/blobs", 0, "content files: stage, verify, sync, rename; quota, garbage collection", ""},
 		{"node/store", 2, "the Badger database; each owner has a key prefix and a file", `
 			ledger node/kv reputation`},

@@ -193,10 +193,13 @@ func (a *archiveWriter) writeHeader(name string, size int64) error {
 	return a.tar.WriteHeader(&tar.Header{Name: name, Mode: 0o600, Size: size, ModTime: a.About.Made})
 }
 
-// addBlob adds a file of an image, unless it was collected meanwhile.
+// addBlob adds a file of an image, unless it was collected meanwhile or is damaged.
 func (a *archiveWriter) addBlob(d digest.Digest, size int64) error {
 	if err := a.ctx.Err(); err != nil {
 		return err
+	}
+	if errors.Is(a.Blobs.Check(a.ctx, d), blobs.ErrDigestMismatch) {
+		return nil // it would make the whole backup fail to restore
 	}
 	f, err := a.Blobs.Open(d)
 	if errors.Is(err, blobs.ErrNotFound) {

@@ -26,7 +26,7 @@ func (s *Store) Partial(d digest.Digest) string {
 // shorter than size bytes, [ErrSizeMismatch], it stays to be completed. The
 // caller must have stopped writing to it. A size of -1 is unknown.
 func (s *Store) Adopt(ctx context.Context, d digest.Digest, size int64) error {
-	return s.adopt(d, size, func(path string) (digest.Digest, error) {
+	return s.adopt(ctx, d, size, func(path string) (digest.Digest, error) {
 		f, err := os.Open(path)
 		if err != nil {
 			return "", err
@@ -39,14 +39,16 @@ func (s *Store) Adopt(ctx context.Context, d digest.Digest, size int64) error {
 // AdoptHashed is [Store.Adopt] for a caller that has hashed every byte of the
 // file while it wrote it, with the result got.
 func (s *Store) AdoptHashed(d digest.Digest, size int64, got digest.Digest) error {
-	return s.adopt(d, size, func(string) (digest.Digest, error) { return got, nil })
+	return s.adopt(context.Background(), d, size, func(string) (digest.Digest, error) { return got, nil })
 }
 
-func (s *Store) adopt(d digest.Digest, size int64, sum func(path string) (digest.Digest, error)) error {
+func (s *Store) adopt(
+	ctx context.Context, d digest.Digest, size int64, sum func(path string) (digest.Digest, error),
+) error {
 	if err := checkDigest(d); err != nil {
 		return err
 	}
-	if s.hasComplete(d, size) {
+	if s.hasComplete(d, size) && s.Check(ctx, d) == nil {
 		return errors.Join(s.discard(s.Partial(d)), s.syncName(d))
 	}
 	err := s.adoptFile(s.Partial(d), d, size, sum)
@@ -86,6 +88,7 @@ func (s *Store) adoptFile(path string, d digest.Digest, size int64, sum func(pat
 	if err := s.commitFile(path, d); err != nil {
 		return err
 	}
+	s.cacheStored(d)
 	if err := s.files.SyncDir(s.fetchDir()); err != nil {
 		return fmt.Errorf("syncing directory: %w", noSpace(err))
 	}

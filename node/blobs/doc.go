@@ -16,6 +16,9 @@
 // torn write and keeps if it is a download. Once a call has returned without
 // an error, the blob also survives a loss of power.
 //
+// Reads are not hashed. [Store.Check] finds later damage and sets the file aside, and a
+// [Monitor] decides when to call it. Storing a blob again replaces a damaged file.
+//
 // What nobody needs goes by [Store.Collect]; who needs what is for its caller to say,
 // and who relies on what right now is known here ([Store.Use], [Store.Lease]). The
 // bytes of all files are bounded by [Limits].

@@ -19,12 +19,12 @@ const blobMode = 0o400
 // Put stores what r yields as the blob d, if that is what it is: otherwise
 // [ErrDigestMismatch], or [ErrSizeMismatch] without reading past size bytes.
 // A size of -1 is unknown; then the caller bounds r. When the blob is there
-// already, nothing is read.
+// already and intact, nothing is read from r.
 func (s *Store) Put(ctx context.Context, d digest.Digest, size int64, r io.Reader) error {
 	if err := checkDigest(d); err != nil {
 		return err
 	}
-	if s.hasComplete(d, size) {
+	if s.hasIntact(ctx, d, size) {
 		return s.syncName(d)
 	}
 	if size >= 0 && size < math.MaxInt64 {
@@ -59,7 +59,10 @@ func (s *Store) Ingest(ctx context.Context, alg digest.Algorithm, r io.Reader) (
 	if err := checkAlgorithm(alg); err != nil {
 		return "", 0, err
 	}
-	d, n, err := s.stage(ctx, alg, r, func(digest.Digest, int64) error { return nil })
+	d, n, err := s.stage(ctx, alg, r, func(d digest.Digest, _ int64) error {
+		_ = s.CheckCached(ctx, d, nil) // so that the Monitor learns of a damaged file that this one replaces
+		return nil
+	})
 	if err != nil {
 		return "", 0, fmt.Errorf("storing blob: %w", err)
 	}
@@ -84,6 +87,7 @@ func (s *Store) stage(ctx context.Context, alg digest.Algorithm, r io.Reader, ch
 		return "", 0, errors.Join(err, s.discard(f.Name()))
 	}
 	s.hashes.Stored(d, h)
+	s.cacheStored(d)
 	return d, n, nil
 }
 

@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/internal/cache"
 )
 
 var algorithms = []digest.Algorithm{digest.SHA256, digest.SHA512}
@@ -17,6 +19,9 @@ var algorithms = []digest.Algorithm{digest.SHA256, digest.SHA512}
 // Store is a directory of blobs. Its methods are safe for concurrent use.
 type Store struct {
 	onAdded func(d digest.Digest, size int64) // may be nil
+
+	monitor  Monitor
+	verified *cache.LRU[digest.Digest, verification]
 
 	dir    string
 	files  fileSystem
@@ -36,7 +41,13 @@ func open(dir string, fsys fileSystem) (*Store, error) {
 	if err != nil {
 		return nil, fmt.Errorf("opening blobs: %w", err)
 	}
-	s := &Store{dir: dir, files: fsys, hashes: digestsOnly{}}
+	s := &Store{
+		dir:      dir,
+		files:    fsys,
+		hashes:   digestsOnly{},
+		monitor:  noMonitor{},
+		verified: cache.New[digest.Digest, verification](maxVerified),
+	}
 	for _, sub := range []string{"", "blobs", "blobs/sha256", "blobs/sha512", "staging", "staging/put", "staging/fetch", "staging/upload"} {
 		path := filepath.Join(dir, filepath.FromSlash(sub))
 		if err := makeDir(fsys, filepath.Dir(path), path); err != nil {

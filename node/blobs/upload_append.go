@@ -156,7 +156,7 @@ func (u *Uploads) commit(ctx context.Context, up *upload, d digest.Digest, size 
 	if err := compare(got, d); err != nil {
 		return errors.Join(err, u.drop(up))
 	}
-	if u.store.hasComplete(d, size) {
+	if u.store.hasIntact(ctx, d, size) {
 		return errors.Join(u.drop(up), u.store.syncName(d))
 	}
 	// A crash before the rename leaves the upload, after it a whole blob.
@@ -167,6 +167,7 @@ func (u *Uploads) commit(ctx context.Context, up *upload, d digest.Digest, size 
 		return err
 	}
 	u.unregister(up)
+	u.store.cacheStored(d)
 	if up.sum != nil && up.alg == d.Algorithm() {
 		u.store.hashes.Stored(d, up.sum)
 	}

@@ -48,6 +48,9 @@ func (r *Registry) getBlob(x *requestState) (err error) {
 	h.Set("Content-Type", "application/octet-stream")
 	h.Set("Vary", "Accept-Encoding")
 	setDigest(h, d)
+	if _, stored := c.(*os.File); stored && x.client.Reads {
+		defer r.Blobs.Sending(d, x.client.Machine())()
+	}
 	if err := r.sendBlob(x, c, size, patience); err != nil {
 		r.rangeReaders.recordAbort(who, r.Now())
 		if x.req.Context().Err() == nil {
@@ -111,6 +114,12 @@ func (r *Registry) countServed(x *requestState, here bool) {
 	}
 }
 
+// isDamaged checks a blob before a client is told that it need not push it.
+func (r *Registry) isDamaged(x *requestState, d digest.Digest) bool {
+	x.w.clearDeadlines()
+	return errors.Is(r.Blobs.CheckCached(x.req.Context(), d, nil), blobs.ErrDigestMismatch)
+}
+
 // findBlob opens what is linked to the repository, and where that is not all there
 // is, what lies beyond.
 func (r *Registry) findBlob(x *requestState, d digest.Digest) (io.ReadSeeker, func() error, error) {
@@ -124,6 +133,9 @@ func (r *Registry) findBlob(x *requestState, d digest.Digest) (io.ReadSeeker, fu
 			if err := r.refuseBlocked(repo, d); err != nil {
 				return nil, nil, err
 			}
+		}
+		if x.req.Method == http.MethodHead && (ok || repo.owner == ownMine) && r.isDamaged(x, d) {
+			return nil, nil, noBlob(d.String())
 		}
 		if ok {
 			if _, err := r.Blobs.Use(d); err != nil { // so that who found it finds it when its manifest comes

@@ -69,6 +69,9 @@ func (r *Registry) mount(x *requestState, text, from string) (bool, error) {
 		}
 		return false, err
 	}
+	if r.isDamaged(x, d) {
+		return false, nil
+	}
 	source, size, err := r.repositories.mount(x.repo.name, from, d)
 	if source == "" || err != nil {
 		return false, err

@@ -19,6 +19,8 @@ type Config struct {
 	// dict and the files it is made of, all of them whole and verified. Nil:
 	// only what Seed was told is served.
 	Resolve func(ih Infohash) (info []byte, files []Source, ok bool)
+	// Requested is called before a torrent is served to a new peer. It must not block, and may be nil.
+	Requested func(ih Infohash)
 	// Card is what others must know of a peer of ours to dial it, for nodes that share
 	// a torrent introduce their visitors to one another; nil: no more than its id.
 	Card func(peer string) []byte

@@ -303,6 +303,9 @@ func checkSeed(info []byte, files []Source) (*metainfo.Layout, error) {
 // load makes sure that a torrent is loaded and stays so for a while. False:
 // nobody here has it.
 func (s *Swarm) load(ih Infohash) bool {
+	if s.cfg.Requested != nil {
+		s.cfg.Requested(ih)
+	}
 	if s.touch(ih) {
 		return true
 	}

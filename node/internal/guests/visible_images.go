@@ -112,7 +112,10 @@ func matchesAllWords(words []string, name, about string) bool {
 }
 
 // Open implements Images.
-func (s *VisibleImages) Open(d digest.Digest) (*os.File, error) { return s.deps.Blobs.Open(d) }
+func (s *VisibleImages) Open(d digest.Digest) (*os.File, error) {
+	s.deps.Blobs.CheckLater(d)
+	return s.deps.Blobs.Open(d)
+}
 
 // maxSigners bounds those on a page.
 const maxSigners = 20

@@ -90,6 +90,7 @@ func (c *Comparer) open(ctx context.Context, target string, insecure bool, repor
 }
 
 func (c *Comparer) openLocalBlob(_ context.Context, d digest.Digest) (io.ReadCloser, error) {
+	c.deps.Blobs.CheckLater(d)
 	return c.deps.Blobs.Open(d)
 }
 

@@ -100,9 +100,9 @@ func (f *Fetcher) FetchTarget(ctx context.Context, t authorlog.Target, req Fetch
 	handed, begun, err := got.export.Commit()
 	if !begun {
 		handed, err = f.deliver(ctx, req, c, RootOf(got.local.Map), f.deps.Blobs, report)
-		if err = errdefs.DamageError(err); errors.Is(err, errdefs.ErrDamaged) {
-			MarkSuspect(f.deps.Seeder, got.local.Map.Blobs...)
-		}
+	}
+	if err = errdefs.DamageError(err); errors.Is(err, errdefs.ErrDamaged) {
+		MarkSuspect(f.deps.Seeder, got.local.Map.Blobs...)
 	}
 	res.Loaded, res.Exported = handed.Loaded, handed.Exported
 	res.Seconds = time.Since(start).Seconds()
@@ -128,6 +128,11 @@ func (f *Fetcher) ensureContent(ctx context.Context, t authorlog.Target, c *Cand
 		return nil, err
 	}
 	defer f.deps.Blobs.Lease()() // what comes or is found here stays until it is held
+	if held, ok := f.deps.Seeder.Inventory.Get(ih); ok && WantsLocalCheck(ctx) {
+		if f.deps.Seeder.checkLocal(ctx, held.Map.Blobs, report) && held.Subset == nil {
+			f.deps.Seeder.IsIntact(ctx, ih, held) // drops it, also if nothing can be downloaded now
+		}
+	}
 	if held, ok := UseIntact(ctx, f.deps.Seeder, ih); ok && held.Map.Image.Digest == c.Release.Image.Digest {
 		return &fetchResult{local: held, infohash: ih, fromDisk: held.Map.Size}, nil
 	}
@@ -201,6 +206,9 @@ func (f *Fetcher) downloadContent(ctx context.Context, dl *download, c *Candidat
 		}
 	}
 	want := picked.filter(m)
+	if WantsLocalCheck(ctx) {
+		f.deps.Seeder.checkLocal(ctx, want.Blobs, report)
+	}
 	unreserve, err := f.deps.Blobs.Reserve(ctx, WantsOf(want))
 	if err != nil {
 		return nil, err
@@ -257,6 +265,9 @@ func (f *Fetcher) verifyContent(ctx context.Context, c *Candidate, m image.Torre
 		return nil, fmt.Errorf("verifying the content: %w", err)
 	}
 	if !bytes.Equal(d.MapBytes, m.Encode()) {
+		if f.deps.Seeder.checkLocal(ctx, m.Blobs, report) {
+			return nil, errdefs.ErrDamaged // this disk is at fault, not the author
+		}
 		return nil, f.rejectContent(ctx, c, d.Infohash.String(), errors.New("its bytes do not match the torrents of the release"))
 	}
 	if err := f.deps.Seeder.RecordTorrent(d); err != nil {

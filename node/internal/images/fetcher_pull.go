@@ -68,7 +68,7 @@ func (f *Fetcher) pullLatest(
 
 // pullCurrent pulls the release that a name has now. Its layers come when the client asks for them.
 func (f *Fetcher) pullCurrent(ctx context.Context, req transfers.PullRequest, t authorlog.Target, o *transfers.TrackedPull) (image.Descriptor, error) {
-	if d, ok := f.localDocument(ctx, t); ok {
+	if d, ok := f.localDocument(ctx, t); ok && f.canDeliver(t) {
 		if err := req.Approve(ctx, d); err != nil {
 			return image.Descriptor{}, err
 		}

@@ -19,6 +19,7 @@ func (s *Seeder) OpenBlob(d digest.Digest) (*os.File, error) {
 	if !s.MayServeBlob(context.Background(), d) {
 		return nil, fmt.Errorf("%w: %s", errdefs.ErrNotFound, d)
 	}
+	s.deps.Blobs.CheckLater(d)
 	f, err := s.deps.Blobs.Open(d)
 	if errdefs.IsNotFound(err) {
 		return nil, fmt.Errorf("%w: %s", errdefs.ErrNotFound, d)

@@ -3,8 +3,6 @@ package images
 import (
 	"context"
 	"errors"
-	"io/fs"
-	"os"
 	"slices"
 	"sync"
 
@@ -30,6 +28,7 @@ func MarkSuspect(x *Seeder, all ...image.TorrentBlob) {
 	x.suspects.mu.Lock()
 	defer x.suspects.mu.Unlock()
 	for _, b := range all {
+		x.deps.Blobs.CheckLater(b.Digest)
 		if !slices.Contains(x.suspects.all, b.Digest) {
 			x.suspects.all = append(x.suspects.all, b.Digest)
 		}
@@ -85,29 +84,11 @@ func (s *Seeder) IsIntact(ctx context.Context, ih metainfo.Infohash, hold *Local
 // verifySuspects hashes those of some blobs that may be damaged.
 func (s *Seeder) verifySuspects(ctx context.Context, all []image.TorrentBlob) {
 	for _, d := range s.suspects.among(all) {
-		err := s.deps.Blobs.Verify(ctx, d)
-		if errors.Is(err, blobs.ErrDigestMismatch) {
-			err = demoteToPartial(s, d)
-		}
-		switch {
-		case err == nil, errors.Is(err, blobs.ErrNotFound):
+		switch err := s.deps.Blobs.Check(ctx, d); {
+		case err == nil, errors.Is(err, blobs.ErrNotFound), errors.Is(err, blobs.ErrDigestMismatch):
 			s.suspects.remove(d)
 		default:
-			s.log.Warn("cannot remove a blob that may be damaged", "digest", d, "err", err)
+			s.log.Warn("cannot check a blob", "digest", d, "err", err)
 		}
 	}
-}
-
-// demoteToPartial makes a partial download of a damaged blob: what is right of it does not come again.
-func demoteToPartial(x *Seeder, d digest.Digest) error {
-	x.log.Warn("a damaged blob was set aside and will be fetched again", "digest", d)
-	part := x.deps.Blobs.Partial(d)
-	err := os.Link(x.deps.Blobs.Path(d), part)
-	if err == nil {
-		err = os.Chmod(part, 0o600)
-	}
-	if err != nil && !errors.Is(err, fs.ErrExist) {
-		x.log.Debug("all of it is fetched again", "digest", d, "err", err)
-	}
-	return x.deps.Blobs.Delete(d)
 }

@@ -32,6 +32,7 @@ func (s *Seeder) ReadBlob(d digest.Digest, limit int64) ([]byte, error) {
 		return nil, fmt.Errorf("blob %s is larger than %d bytes", d, limit)
 	}
 	if got := d.Algorithm().FromBytes(b); got != d {
+		_ = s.deps.Blobs.Check(context.Background(), d) // sets it aside
 		return nil, fmt.Errorf("blob %s is damaged on disk: its bytes are %s", d, got)
 	}
 	return b, nil

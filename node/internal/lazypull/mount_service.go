@@ -124,6 +124,7 @@ func (s *Starter) MountSource(ctx context.Context, id string) (src MountSource, 
 	}
 	src.File, src.Partial = s.deps.Blobs.Path(l.digest()), s.deps.Blobs.Partial(l.digest())
 	if l.Whole {
+		s.deps.Blobs.CheckLater(l.digest())
 		found, err := s.server.metadataOf(ctx, l.digest())
 		src.Index = found.index
 		return src, err

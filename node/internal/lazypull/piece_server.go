@@ -119,6 +119,7 @@ func (ss *serverStream) reply(q request) ([]byte, error) {
 			return nil, referral{other}
 		}
 	}
+	s.deps.Blobs.CheckLater(q.digest)
 	switch isGzip := s.deps.Indexer.IsGzip(q.digest); {
 	case q.kind == opIndex:
 		found, err := s.server.metadataOf(s.ctx, q.digest)

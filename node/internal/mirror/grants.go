@@ -97,6 +97,9 @@ func (g *Grants) walk(m map[digest.Digest]image.Descriptor, d image.Descriptor, 
 		return nil
 	}
 	b, err := g.deps.Seeder.ReadBlob(d.Digest, image.MaxManifest)
+	if err != nil && !hasBlob(g.deps.Blobs, d) {
+		return nil // it was damaged, and is downloaded again when it is opened
+	}
 	if err != nil {
 		return err
 	}

@@ -79,6 +79,9 @@ func (p *Puller) pullByDigest(ctx context.Context, ref upstream.Ref) (transfers.
 		var b []byte
 		if c.Size() <= image.MaxManifest {
 			b, err = io.ReadAll(c)
+			if err == nil && ref.Digest.Algorithm().FromBytes(b) != ref.Digest {
+				err = errdefs.ErrDamaged // storing it again replaces the file
+			}
 		}
 		if err == nil {
 			doc, perr := image.Parse("", b)

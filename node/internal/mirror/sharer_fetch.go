@@ -237,6 +237,11 @@ func (s *Sharer) FetchUpstream(
 	if why != nil {
 		got.Verdict.Reasons = append(got.Verdict.Reasons, *why)
 	}
+	if images.WantsLocalCheck(ctx) {
+		if err := s.checkLocal(ctx, img); err != nil {
+			return got, err
+		}
+	}
 	for _, blob := range img.Blobs {
 		if s.deps.Puller.HasBlob(blob.Descriptor) {
 			got.BytesFromDisk += blob.Size
@@ -251,5 +256,20 @@ func (s *Sharer) FetchUpstream(
 	share := &ledger.Share{Registry: ref.Host, Release: ledger.Release{Repo: ref.Repo, Tag: ref.Tag}}
 	handed, err := images.ExportLocal(ctx, s.deps.Fetcher, req, images.NamedImage{Release: &share.Release, Share: share, ByName: true}, img.Root, report)
 	got.Loaded, got.Exported, got.Seconds = handed.Loaded, handed.Exported, time.Since(start).Seconds()
+	if err = errdefs.DamageError(err); errors.Is(err, errdefs.ErrDamaged) {
+		for _, blob := range img.Blobs {
+			_ = s.deps.Blobs.Check(ctx, blob.Digest) // so that the next attempt downloads it
+		}
+	}
 	return got, err
+}
+
+// checkLocal sets the damaged blobs of an image aside.
+func (s *Sharer) checkLocal(ctx context.Context, img *image.Image) error {
+	for _, blob := range img.Blobs {
+		if err := s.deps.Blobs.CheckCached(ctx, blob.Digest, nil); err != nil && s.deps.Puller.HasBlob(blob.Descriptor) {
+			return err
+		}
+	}
+	return nil
 }

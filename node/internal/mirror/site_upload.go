@@ -78,6 +78,9 @@ func (s *Site) serveBlob(ctx context.Context, to peer.ID, c net.Conn, q download
 	}
 	defer leave()
 	s.recordServed(q.Digest)
+	if src.want == nil {
+		defer s.deps.Blobs.CheckLater(q.Digest)
+	}
 	off := q.From
 	for told := false; ; told = true {
 		here, err := src.await(ctx, off)

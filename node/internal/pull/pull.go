@@ -91,6 +91,9 @@ func (s *Service) fetch(ctx context.Context, req images.FetchRequest, opts Optio
 		if err := s.deps.Releases.CheckDestination(ctx, req); err != nil {
 			return images.Fetched{}, err
 		}
+		if !req.Load && req.Export == "" { // these hash what they copy
+			ctx = images.WithLocalCheck(ctx)
+		}
 	}
 	check := s.rules(opts).CheckRelease(req.Target)
 	shared, ok, err := s.deps.Shares.Lookup(req.Target)

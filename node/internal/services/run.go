@@ -48,7 +48,7 @@ func (s *Services) loops() []func(context.Context) {
 		s.Syncer.Run, s.Forks.Run, s.Witnesses.Run, s.CopyFinder.Run, s.Signer.Restoration.Run,
 		s.Seeder.Run, s.Updater.Run,
 		s.Site.Run, s.Puller.Run, s.Sharer.Run,
-		s.Fetches.Run, s.Pinner.Run, s.Donor.Run,
+		s.Fetches.Run, s.Pinner.Run, s.Donor.Run, s.Scrubber.Run,
 	)
 	if s.Members != nil {
 		loops = append(loops, s.Members.Run)

@@ -21,6 +21,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/peers"
 	"github.com/dockchains/dockchain/node/internal/pull"
 	"github.com/dockchains/dockchain/node/internal/retention"
+	"github.com/dockchains/dockchain/node/internal/scrub"
 	"github.com/dockchains/dockchain/node/internal/sealing"
 	"github.com/dockchains/dockchain/node/internal/talk"
 	"github.com/dockchains/dockchain/node/internal/timestamps"
@@ -82,6 +83,7 @@ type Services struct {
 	Donor     *retention.Donor
 	Collector *retention.Collector
 	Preheater *retention.Preheater
+	Scrubber  *scrub.Scrubber
 
 	Images       views.Images
 	StatusReader *views.StatusReader
@@ -117,6 +119,7 @@ func New(cfg Config, deps Deps, log *slog.Logger) (*Services, error) {
 		s.buildPulls,
 		s.buildVerification,
 		s.buildRetention,
+		s.buildScrubber,
 		s.buildViews,
 	} {
 		if err := build(cfg, deps); err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"time"
 
 	"github.com/opencontainers/go-digest"
 )
@@ -36,6 +37,9 @@ func WithClient(ctx context.Context, agent, from string) (context.Context, *Clie
 	return context.WithValue(ctx, clientKey{}, c), c
 }
 
+// Machine returns the client's address without the port.
+func (c *Client) Machine() string { return c.id.machine }
+
 // Finish tells whether the client got all that it asked for, or else why not, unless it left.
 func (c *Client) Finish(whole bool, err error) {
 	if c.onFinish != nil {
@@ -56,8 +60,10 @@ func (p *PullList) BeginRead(ctx context.Context, repo string, d digest.Digest) 
 		return p.latest(repo)
 	}
 	if c.Reads && c.onFinish == nil && !o.restored {
-		p.Update(o, func(o *TrackedPull) { o.beginRead() })
-		c.onFinish = func(whole bool, err error) { p.Update(o, func(o *TrackedPull) { o.endRead(d, whole, err) }) }
+		p.Update(o, func(o *TrackedPull) { o.beginRead(d) })
+		c.onFinish = func(whole bool, err error) {
+			p.Update(o, func(o *TrackedPull) { o.endRead(d, whole, err, p.now()) })
+		}
 	}
 	return o
 }
@@ -103,23 +109,32 @@ func (o *TrackedPull) belongsTo(who clientID) bool {
 
 // clientProgress is how far the client of a pull is.
 type clientProgress struct {
-	tracked    bool                   // it reads over the registry, which tells whether it got all
-	requests   int                    // requests
-	incomplete map[digest.Digest]bool // what it has only a part of
+	tracked    bool                        // it reads over the registry, which tells whether it got all
+	requests   int                         // requests
+	incomplete map[digest.Digest]bool      // what it has only a part of
+	readEnds   map[digest.Digest]time.Time // when it last read each blob; zero while it reads
 }
 
-func (o *TrackedPull) beginRead() {
+func (o *TrackedPull) beginRead(d digest.Digest) {
+	if o.progress.readEnds == nil {
+		o.progress.readEnds = map[digest.Digest]time.Time{}
+	}
+	o.progress.readEnds[d] = time.Time{}
 	o.progress.tracked, o.wantsContent = true, true
 	o.progress.requests++
 }
 
-func (o *TrackedPull) endRead(d digest.Digest, whole bool, err error) {
+func (o *TrackedPull) endRead(d digest.Digest, whole bool, err error, now time.Time) {
 	if err != nil && !errors.Is(err, context.Canceled) {
 		o.hasError = true
 		o.AddReason(err.Error())
 	}
 	r := &o.progress
 	r.requests--
+	r.readEnds[d] = now
+	if err != nil {
+		delete(r.readEnds, d)
+	}
 	if whole {
 		delete(r.incomplete, d)
 		return

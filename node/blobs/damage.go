@@ -1,0 +1,180 @@
+package blobs
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"math"
+	"os"
+	"syscall"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+)
+
+const (
+	// verifiedTTL is how long [Store.CheckCached] relies on an earlier result.
+	verifiedTTL = time.Hour
+	// minCachedSize is the size below which hashing is too cheap to cache its result.
+	minCachedSize = 1 << 20
+	maxVerified   = 4096
+)
+
+// A Monitor schedules checks of blobs and repairs damaged ones. Its methods must not wait for either.
+type Monitor interface {
+	// Sending receives the calls of [Store.Sending].
+	Sending(d digest.Digest, client string) (done func())
+	// CheckLater receives the calls of [Store.CheckLater].
+	CheckLater(d digest.Digest)
+	// Damaged is called after a blob was set aside.
+	Damaged(d digest.Digest)
+}
+
+type noMonitor struct{}
+
+func (noMonitor) Sending(digest.Digest, string) func() { return func() {} }
+func (noMonitor) CheckLater(digest.Digest)             {}
+func (noMonitor) Damaged(digest.Digest)                {}
+
+// SetMonitor sets the store's Monitor. Call it before the store is used concurrently.
+func (s *Store) SetMonitor(m Monitor) { s.monitor = m }
+
+// Sending tells the Monitor that a registry client receives a blob unhashed, until done is called.
+func (s *Store) Sending(d digest.Digest, client string) (done func()) {
+	s.verified.Delete(d)
+	return s.monitor.Sending(d, client)
+}
+
+// CheckLater asks the Monitor to check a blob in the background. It is cheap enough to call for every unhashed read.
+func (s *Store) CheckLater(d digest.Digest) {
+	s.verified.Delete(d)
+	s.monitor.CheckLater(d)
+}
+
+// Check hashes a blob. If it has other content, or the disk cannot read it, Check sets it aside and returns
+// [ErrDigestMismatch]. The blob is then missing, and its file is a partial download whose good pieces can be reused.
+func (s *Store) Check(ctx context.Context, d digest.Digest) error {
+	return s.CheckPaced(ctx, d, nil)
+}
+
+// CheckCached is [Store.CheckPaced], but accepts a large blob that was hashed in the last hour and has been neither
+// modified nor served since.
+func (s *Store) CheckCached(ctx context.Context, d digest.Digest, pace func(n int)) error {
+	if v, ok := s.verified.Get(d); ok && time.Since(v.at) < verifiedTTL {
+		if ctime, ok := changeTime(s.Path(d)); ok && ctime.Equal(v.ctime) {
+			return nil
+		}
+	}
+	return s.CheckPaced(ctx, d, pace)
+}
+
+// CheckPaced is [Store.Check] that calls pace after each read of n bytes. pace may sleep, or be nil.
+func (s *Store) CheckPaced(ctx context.Context, d digest.Digest, pace func(n int)) error {
+	f, err := s.Open(d)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	ctime, _ := changeTime(f.Name())
+	size, err := verifyContent(ctx, d, pacedReader{f, pace})
+	if err == nil {
+		s.cacheVerified(d, size, ctime)
+	}
+	if !errors.Is(err, ErrDigestMismatch) {
+		return err
+	}
+	s.verified.Delete(d)
+	moved, moveErr := s.setAside(d, f)
+	if moveErr != nil {
+		return fmt.Errorf("%w; setting it aside: %w", err, moveErr)
+	}
+	if moved {
+		s.monitor.Damaged(d)
+	}
+	return err
+}
+
+// verifyContent compares r with d, and returns its size. A repeated I/O error is a bad sector, and so a mismatch.
+func verifyContent(ctx context.Context, d digest.Digest, r io.ReaderAt) (int64, error) {
+	for retried := false; ; retried = true {
+		got, size, err := hash(ctx, d.Algorithm(), io.NewSectionReader(r, 0, math.MaxInt64))
+		switch {
+		case err == nil:
+			return size, compare(got, d)
+		case !errors.Is(err, syscall.EIO):
+			return 0, fmt.Errorf("verifying blob %s: %w", d, err)
+		case retried:
+			return 0, fmt.Errorf("%w: %s: %w", ErrDigestMismatch, d, err)
+		}
+	}
+}
+
+// setAside turns the damaged file of d into a partial download, unless it was replaced or removed meanwhile. Nothing
+// is synced: after a power cut the damage is found again.
+func (s *Store) setAside(d digest.Digest, damaged *os.File) (moved bool, err error) {
+	info, err := damaged.Stat()
+	if err != nil {
+		return false, err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if current, err := os.Stat(s.Path(d)); errors.Is(err, fs.ErrNotExist) || err == nil && !os.SameFile(info, current) {
+		return false, nil
+	}
+	if exists(s.Partial(d)) || damaged.Chmod(0o600) != nil {
+		return true, s.moveOut(d) // a download is under way, or none could write to this file
+	}
+	if err := s.withAccounting(d, func() error { return s.files.Rename(s.Path(d), s.Partial(d)) }); err != nil {
+		return false, err
+	}
+	if s.reserved[d] == nil {
+		s.left[d] = onDisk(info)
+	}
+	now := time.Now()
+	_ = os.Chtimes(s.Partial(d), now, now) // else it is only collected sooner
+	return true, nil
+}
+
+// hasIntact reports whether a blob is stored with the right size and content, for a caller who brings its bytes. It
+// deletes a damaged file to make room for them.
+func (s *Store) hasIntact(ctx context.Context, d digest.Digest, size int64) bool {
+	have, err := s.Use(d)
+	if err == nil {
+		err = s.Check(ctx, d)
+	}
+	if errors.Is(err, ErrDigestMismatch) {
+		_ = s.DropPartial(d) // else it is collected later
+	}
+	return err == nil && (size < 0 || size == have)
+}
+
+// A verification records that a file matched its digest.
+type verification struct{ at, ctime time.Time }
+
+func (s *Store) cacheVerified(d digest.Digest, size int64, ctime time.Time) {
+	if size >= minCachedSize {
+		s.verified.Set(d, verification{at: time.Now(), ctime: ctime})
+	}
+}
+
+// cacheStored records that a blob was hashed on its way into the store.
+func (s *Store) cacheStored(d digest.Digest) {
+	size, _ := sizeOf(s.Path(d))
+	ctime, _ := changeTime(s.Path(d))
+	s.cacheVerified(d, size, ctime)
+}
+
+type pacedReader struct {
+	r    io.ReaderAt
+	pace func(n int)
+}
+
+func (p pacedReader) ReadAt(b []byte, off int64) (int, error) {
+	n, err := p.r.ReadAt(b, off)
+	if p.pace != nil {
+		p.pace(n)
+	}
+	return n, err
+}

@@ -1,0 +1,92 @@
+package scrub
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/node/kv"
+)
+
+const (
+	passInterval = 7 * 24 * time.Hour
+	// startDelay keeps the disk free while the machine starts.
+	startDelay = time.Minute
+	// pollInterval is how often the wall clock is read. Timers stop while a laptop sleeps.
+	pollInterval = time.Hour
+	// saveInterval bounds the work that a crash loses.
+	saveInterval = 5 * time.Minute
+
+	progressKey = "scrub"
+)
+
+// progress is the saved state of the passes over all blobs.
+type progress struct {
+	Finished time.Time     `json:"finished,omitzero"` // the end of the last pass, unless one is under way
+	After    digest.Digest `json:"after,omitempty"`   // the last blob that the current pass has checked
+}
+
+func (s *Scrubber) runPasses(ctx context.Context) {
+	p := s.loadProgress()
+	for wait := startDelay; retry.Sleep(ctx, wait); wait = pollInterval {
+		if time.Since(p.Finished).Abs() >= passInterval {
+			p = s.pass(ctx, p.After)
+			s.saveProgress(p)
+		}
+	}
+}
+
+// pass checks all blobs whose digests sort after the given one, and returns how far it came.
+func (s *Scrubber) pass(ctx context.Context, after digest.Digest) progress {
+	pace, saved := newPacer(ctx, always), time.Now()
+	err := s.deps.Blobs.Walk(func(d digest.Digest, _ int64) error {
+		if d <= after {
+			return nil
+		}
+		s.check(ctx, d, pace)
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		after = d
+		if time.Since(saved) >= saveInterval {
+			s.saveProgress(progress{After: after})
+			saved = time.Now()
+		}
+		return nil
+	})
+	if err == nil {
+		return progress{Finished: time.Now().UTC()}
+	}
+	if ctx.Err() == nil {
+		s.log.Warn("cannot list the blobs to check", "err", err)
+	}
+	return progress{After: after}
+}
+
+func (s *Scrubber) loadProgress() (p progress) {
+	err := s.deps.Records.View(func(tx kv.Txn) error {
+		b, err := tx.Get(progressKey)
+		if err != nil {
+			return err
+		}
+		return json.Unmarshal(b, &p)
+	})
+	if err != nil && !errors.Is(err, kv.ErrNotFound) {
+		s.log.Warn("cannot read the progress of the scrub", "err", err)
+	}
+	return p
+}
+
+func (s *Scrubber) saveProgress(p progress) {
+	b, err := json.Marshal(p)
+	if err == nil {
+		err = s.deps.Records.Update(func(tx kv.Txn) error { return tx.Set(progressKey, b) })
+	}
+	if err != nil {
+		s.log.Warn("cannot save the progress of the scrub", "err", err)
+	}
+}

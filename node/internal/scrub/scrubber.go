@@ -1,0 +1,182 @@
+// Package scrub finds blobs that were damaged on the disk, and has them downloaded again.
+//
+// Blobs are served with sendfile, unhashed, and no protocol lets the receiver report a wrong digest. So the node
+// hashes them in the background, and no request waits for that:
+//
+//   - A blob that the same client requests again is checked at once, because the request may be a retry. This check
+//     runs at full speed while no client is pulling.
+//   - Any other blob that was served is checked slowly, and less often each time that it is intact.
+//   - All blobs are checked slowly once a week.
+package scrub
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"sync"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/internal/retry"
+	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/kv"
+)
+
+const (
+	// maxTracked bounds each queue and table. The weekly pass covers the blobs that do not fit.
+	maxTracked = 4096
+	// servedDelay lets a short transfer end before its blob is checked.
+	servedDelay = time.Second
+	// repairDelay lets the request that found the damage repair it.
+	repairDelay = 2 * time.Second
+	// recheckRate, in bytes a second, limits the average hashing of one blob that is requested all the time.
+	recheckRate = 32 << 20
+	// maxDoublings bounds the backoff between the checks of a served blob.
+	maxDoublings = 10
+)
+
+// A Repair downloads a blob again.
+type Repair func(context.Context) error
+
+// Deps are the dependencies of [Scrubber].
+type Deps struct {
+	Blobs   *blobs.Store
+	Records kv.Bucket
+	// Withdraw stops offering a blob that was set aside, and returns how to get it again.
+	Withdraw func(digest.Digest) Repair
+	// FailPulls marks the pulls that received a blob since the given time as failed.
+	FailPulls func(d digest.Digest, since time.Time)
+}
+
+// A Scrubber is the [blobs.Monitor] of a node.
+type Scrubber struct {
+	deps Deps
+	log  *slog.Logger
+
+	retried, served *queue
+	repairs         chan pendingRepair
+	clients         activity
+	requests        *cache.LRU[request, struct{}]
+	firstSent       *cache.LRU[digest.Digest, time.Time] // since the blob was last found intact
+}
+
+type request struct {
+	blob   digest.Digest
+	client string
+}
+
+type pendingRepair struct {
+	blob digest.Digest
+	due  time.Time
+	run  Repair
+}
+
+// New returns a Scrubber. Pass it to [blobs.Store.SetMonitor].
+func New(deps Deps, log *slog.Logger) *Scrubber {
+	return &Scrubber{
+		deps:      deps,
+		log:       log.With("component", "scrub"),
+		retried:   newQueue(0, 0),
+		served:    newQueue(servedDelay, maxDoublings),
+		repairs:   make(chan pendingRepair, maxTracked),
+		requests:  cache.New[request, struct{}](maxTracked),
+		firstSent: cache.New[digest.Digest, time.Time](maxTracked),
+	}
+}
+
+// Run checks and repairs blobs until ctx ends.
+func (s *Scrubber) Run(ctx context.Context) {
+	var wg sync.WaitGroup
+	wg.Go(func() { s.checkQueued(ctx, s.retried, newPacer(ctx, s.clients.isBusy)) })
+	wg.Go(func() { s.checkQueued(ctx, s.served, newPacer(ctx, always)) })
+	wg.Go(func() { s.runPasses(ctx) })
+	wg.Go(func() { s.runRepairs(ctx) })
+	wg.Wait()
+}
+
+// Sending schedules a check of a blob that a client receives, and slows all checks until done is called.
+func (s *Scrubber) Sending(d digest.Digest, client string) (done func()) {
+	done = s.clients.begin()
+	if _, ok := s.firstSent.Get(d); !ok {
+		s.firstSent.Set(d, time.Now())
+	}
+	if _, again := s.requests.Get(request{d, client}); again {
+		s.served.remove(d)
+		s.retried.add(d)
+	} else {
+		s.requests.Set(request{d, client}, struct{}{})
+		s.served.add(d)
+	}
+	return done
+}
+
+// CheckLater schedules a slow check of a blob.
+func (s *Scrubber) CheckLater(d digest.Digest) { s.served.add(d) }
+
+// Damaged withdraws a blob that was set aside, and schedules its repair.
+func (s *Scrubber) Damaged(d digest.Digest) {
+	s.log.Warn("a damaged blob was set aside and will be fetched again", "digest", d)
+	if since, ok := s.firstSent.Get(d); ok {
+		s.firstSent.Delete(d)
+		s.deps.FailPulls(d, since)
+	}
+	repair := pendingRepair{blob: d, due: time.Now().Add(repairDelay), run: s.deps.Withdraw(d)}
+	select {
+	case s.repairs <- repair:
+	default: // the next pull downloads it
+	}
+}
+
+func (s *Scrubber) checkQueued(ctx context.Context, q *queue, pace func(int)) {
+	for {
+		d, ok := q.next(ctx)
+		if !ok {
+			return
+		}
+		if size, err := s.deps.Blobs.Stat(d); err == nil && s.check(ctx, d, pace) {
+			q.backOff(d, time.Second+time.Duration(size/recheckRate)*time.Second)
+		}
+	}
+}
+
+// check hashes a blob, and reports whether it is still stored.
+func (s *Scrubber) check(ctx context.Context, d digest.Digest, pace func(int)) bool {
+	err := s.deps.Blobs.CheckPaced(ctx, d, pace)
+	if err == nil {
+		s.firstSent.Delete(d)
+		return true
+	}
+	if _, err := s.deps.Blobs.Stat(d); errors.Is(err, blobs.ErrNotFound) {
+		return false
+	}
+	if ctx.Err() == nil {
+		s.log.Warn("cannot check a blob", "digest", d, "err", err)
+	}
+	return true
+}
+
+func (s *Scrubber) runRepairs(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case r := <-s.repairs:
+			if retry.Sleep(ctx, time.Until(r.due)) {
+				s.repair(ctx, r)
+			}
+		}
+	}
+}
+
+func (s *Scrubber) repair(ctx context.Context, r pendingRepair) {
+	err := r.run(ctx)
+	if _, missing := s.deps.Blobs.Stat(r.blob); missing == nil {
+		s.log.Info("a damaged blob was replaced", "digest", r.blob)
+	} else if ctx.Err() == nil {
+		s.log.Warn("cannot replace a damaged blob: pull, push or publish its image again",
+			"digest", r.blob, "err", cmp.Or(err, missing))
+	}
+}

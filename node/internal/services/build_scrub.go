@@ -1,0 +1,27 @@
+package services
+
+import (
+	"context"
+	"errors"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/internal/scrub"
+)
+
+// buildScrubber builds the service that finds damaged blobs, and connects it to both sources of images.
+func (s *Services) buildScrubber(_ Config, deps Deps) error {
+	s.Scrubber = scrub.New(scrub.Deps{
+		Blobs:     deps.Blobs,
+		Records:   deps.Store.Storage(),
+		FailPulls: s.Transfers.PullList.FailDamaged,
+		Withdraw: func(d digest.Digest) scrub.Repair {
+			incomplete := s.Seeder.WithdrawBlob(d)
+			return func(ctx context.Context) error {
+				return errors.Join(s.Puller.Refetch(ctx, d), s.Fetcher.Refetch(ctx, incomplete))
+			}
+		},
+	}, s.Log)
+	deps.Blobs.SetMonitor(s.Scrubber)
+	return nil
+}

@@ -112,6 +112,9 @@ func runRotate(ctx context.Context, g *global) error {
 		v.lines = append(v.lines, backupReminder)
 		return v
 	}, func(ctx context.Context, c *api.Client) (api.AuthorStatus, error) {
+		if err := g.confirmAudience(ctx, c, api.Way{}); err != nil {
+			return api.AuthorStatus{}, err
+		}
 		s, err := c.Status(ctx)
 		if err != nil {
 			return api.AuthorStatus{}, err
@@ -152,6 +155,9 @@ remain valid, and this node keeps sharing them.`,
 				return &usageError{err: errors.New("this cannot be undone: confirm with --yes"), command: cmd.CommandPath()}
 			}
 			return runAuthor(cmd.Context(), g, "closing the log", func(ctx context.Context, c *api.Client) (api.AuthorStatus, error) {
+				if err := g.confirmAudience(ctx, c, api.Way{}); err != nil {
+					return api.AuthorStatus{}, err
+				}
 				return c.RetireAuthor(ctx)
 			})
 		},

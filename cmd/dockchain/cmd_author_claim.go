@@ -78,6 +78,11 @@ func runClaim(ctx context.Context, g *global, o claimOptions, name string) error
 			return said, withListHint("dockchain author claim", err)
 		})
 	}
+	if !o.print {
+		if err := g.withData(ctx, func(c *api.Client) error { return g.confirmAudience(ctx, c, req.Way) }); err != nil {
+			return err
+		}
+	}
 	if nameproof.KindOf(name) == nameproof.Namespace {
 		if err := proveNamespace(ctx, g, o, name); err != nil || o.print {
 			return err

@@ -127,6 +127,11 @@ func runAuthorCreate(ctx context.Context, g *global, network string, work workOp
 		if err != nil {
 			return fmt.Errorf("showing the author: %w", err)
 		}
+		if !created.Existed {
+			if _, err := g.announceAudience(ctx, c); err != nil {
+				return err
+			}
+		}
 		created.Work = a.Work
 		created.Author, created.Network, created.Home = s.Author, s.Network, s.Home
 		return g.ui.print(createdView(created))

@@ -27,6 +27,9 @@ func (p proposeFlag) mode() api.Way { return api.Way{Propose: p.file != ""} }
 // appendOrPropose says something in the log of the node's author, or proposes it.
 func (g *global) appendOrPropose(ctx context.Context, p proposeFlag, what string, do func(context.Context, *api.Client) (api.Said, error)) error {
 	return g.withData(ctx, func(c *api.Client) error {
+		if err := g.confirmAudience(ctx, c, p.mode()); err != nil {
+			return err
+		}
 		res, err := do(ctx, c)
 		if err != nil {
 			return fmt.Errorf("%s: %w", what, err)
@@ -186,11 +189,17 @@ func runLedgerAppend(ctx context.Context, g *global, name string) error {
 		if err != nil {
 			return err
 		}
-		return g.withData(ctx, func(*api.Client) error { // which begins the log
+		return g.withData(ctx, func(c *api.Client) error { // which begins the log
+			if _, err := g.announceAudience(ctx, c); err != nil {
+				return err
+			}
 			return g.ui.print(statementView(api.Said{Type: "inception", What: "made " + string(id), Author: string(id)}))
 		})
 	}
 	return g.withData(ctx, func(c *api.Client) error {
+		if err := g.confirmAudience(ctx, c, api.Way{}); err != nil {
+			return err
+		}
 		res, err := c.AppendProposal(ctx, proposal)
 		if err != nil {
 			return err

@@ -60,6 +60,9 @@ the log is frozen or you add --void-from.`,
 
 func runAuthorRecover(ctx context.Context, g *global, req api.RecoverRequest) error {
 	return g.withData(ctx, func(c *api.Client) error {
+		if err := g.confirmAudience(ctx, c, api.Way{}); err != nil {
+			return err
+		}
 		res, err := c.RecoverKeys(ctx, req)
 		if err != nil {
 			return fmt.Errorf("recovering keys: %w", err)

@@ -13,7 +13,7 @@ import (
 )
 
 type journalShareOptions struct {
-	dryRun, end, yes bool
+	dryRun, end bool
 }
 
 func newJournalShareCommand(g *global) *cobra.Command {
@@ -42,7 +42,7 @@ published entries remain.`,
 	f := cmd.Flags()
 	f.BoolVar(&o.dryRun, "dry-run", false, "only print what would become public")
 	f.BoolVar(&o.end, "end", false, "stop publishing")
-	f.BoolVar(&o.yes, "yes", false, "skip the question")
+	f.Bool("yes", false, "skip the question")
 	cmd.MarkFlagsMutuallyExclusive("dry-run", "end", "yes")
 	return cmd
 }
@@ -56,13 +56,8 @@ func runJournalShare(ctx context.Context, g *global, o journalShareOptions) erro
 		switch {
 		case o.dryRun:
 			return g.ui.print(reportsView(r))
-		case !o.end && !o.yes && !r.On:
-			who := "Everybody"
-			if s, err := c.Status(ctx); err == nil && s.Private != nil {
-				who = audience(s)
-			}
-			printReportsNotice(g.ui, r, who)
-			if err := confirmShare("Publish this?", "dockchain journal share"); err != nil {
+		case !o.end:
+			if err := confirmReports(ctx, g, c, r); err != nil {
 				return err
 			}
 		}
@@ -76,6 +71,20 @@ func runJournalShare(ctx context.Context, g *global, o journalShareOptions) erro
 		g.ui.note("the next report is due on %s", r.Next.Format(time.DateOnly))
 		return g.ui.print(reportsView(r))
 	})
+}
+
+// confirmReports names the audience of the reports, and asks before they are turned on.
+func confirmReports(ctx context.Context, g *global, c *api.Client, r api.Reports) error {
+	a, err := g.announceAudience(ctx, c)
+	if err != nil || g.yes || r.On {
+		return err
+	}
+	who := "Everybody"
+	if a.private {
+		who = a.subject()
+	}
+	printReportsNotice(g.ui, r, who)
+	return confirmShare("Publish this?", "dockchain journal share")
 }
 
 // printReportsNotice says before it begins what becomes public.

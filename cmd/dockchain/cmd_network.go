@@ -26,7 +26,7 @@ connected to this one.
 
 Put a network's name before an image's name, as in docker pull localhost:5000/acme/bob/app:1.0 or
 dockchain fetch acme/bob/app:1.0. Commands without an image take --network acme. Without either,
-they are about the node's first network.`,
+they use the network of the setting default_network, or else the node's first network.`,
 		Example: `  dockchain network create acme
   dockchain network invite bob
   dockchain network join
@@ -104,14 +104,6 @@ func memberCells(u *ui, m api.NetworkMember) []string {
 		seen = u.age(m.Seen) + " ago"
 	}
 	return []string{name, may, until, strconv.Itoa(m.Online), seen}
-}
-
-// audience says who sees what is signed in a network.
-func audience(s api.Status) string {
-	if s.Private != nil {
-		return "All members of " + s.Private.Name
-	}
-	return fmt.Sprintf("Everybody in the network %q", s.Network)
 }
 
 // accessText says who is in a network other than the public one.

@@ -55,10 +55,13 @@ should begin at a node that is always on, name that with --at.`,
 
 func runInvite(ctx context.Context, g *global, o inviteOptions) error {
 	return g.withData(ctx, func(c *api.Client) error {
-		network, err := g.foundedNetwork(ctx, c)
+		err := g.chooseFoundedNetwork(ctx, c)
+		if err == nil {
+			_, err = g.announceAudience(ctx, c)
+		}
 		var res api.Invited
 		if err == nil {
-			res, err = c.Invite(ctx, network, o.req)
+			res, err = c.Invite(ctx, g.network, o.req)
 		}
 		if err != nil {
 			return fmt.Errorf("inviting %s: %w", o.req.Name, err)
@@ -80,6 +83,12 @@ func runInvite(ctx context.Context, g *global, o inviteOptions) error {
 	})
 }
 
+// chooseFoundedNetwork makes foundedNetwork the network of the command.
+func (g *global) chooseFoundedNetwork(ctx context.Context, c *api.Client) (err error) {
+	g.network, err = g.foundedNetwork(ctx, c)
+	return err
+}
+
 // foundedNetwork is the network that invite and rm are about: the one that was named, or the only one that fits.
 func (g *global) foundedNetwork(ctx context.Context, c *api.Client) (string, error) {
 	if g.network != "" {
@@ -96,6 +105,9 @@ func (g *global) foundedNetwork(ctx context.Context, c *api.Client) (string, err
 	var names []string
 	for _, n := range all {
 		names = append(names, n.Name)
+	}
+	if name := g.defaultNetwork(); slices.Contains(names, name) {
+		return name, nil
 	}
 	switch len(names) {
 	case 0:
@@ -120,15 +132,15 @@ images that they have already fetched.`,
 		Example: `  dockchain network rm bob`,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			err := g.withData(cmd.Context(), func(c *api.Client) error { return g.chooseFoundedNetwork(cmd.Context(), c) })
+			if err != nil {
+				return fmt.Errorf("removing %s: %w", args[0], err)
+			}
 			var isAlone bool
-			err := g.appendOrPropose(cmd.Context(), p, "removing "+args[0], func(ctx context.Context, c *api.Client) (api.Said, error) {
-				network, err := g.foundedNetwork(ctx, c)
-				if err != nil {
-					return api.Said{}, err
-				}
-				s, err := c.In(network).Status(ctx)
+			err = g.appendOrPropose(cmd.Context(), p, "removing "+args[0], func(ctx context.Context, c *api.Client) (api.Said, error) {
+				s, err := c.Status(ctx)
 				isAlone = err == nil && s.Peers == 0
-				return c.RemoveMember(ctx, network, api.RemoveMemberRequest{Name: args[0], Way: p.mode()})
+				return c.RemoveMember(ctx, g.network, api.RemoveMemberRequest{Name: args[0], Way: p.mode()})
 			})
 			if err != nil || p.file != "" {
 				return err

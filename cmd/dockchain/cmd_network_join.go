@@ -45,6 +45,7 @@ one, with an author and a port for peers of its own.`,
 				return err
 			}
 			g.ui.note("Without this node's keys nobody can be invited or removed. To back them up: %s", g.commandLine("backup --network "+n.Name+" FILE"))
+			g.noteDefaultNetwork(cmd.Context(), n)
 			g.printRunHint(n)
 			g.ui.note("To let somebody in: %s", g.commandLine("network invite NAME"))
 			return nil
@@ -93,14 +94,14 @@ one. A new invitation to a network that the node is in replaces the earlier one.
 			if err != nil {
 				return fmt.Errorf("joining a network: %w", err)
 			}
-			return g.printJoined(n)
+			return g.printJoined(cmd.Context(), n)
 		},
 	}
 	cmd.Flags().StringVar(&as, "as", "", "`name`: the network's name on this machine, if its own is taken")
 	return cmd
 }
 
-func (g *global) printJoined(n api.Joined) error {
+func (g *global) printJoined(ctx context.Context, n api.Joined) error {
 	if err := g.ui.print(view{value: n, names: []string{n.Name}, lines: []string{"joined " + n.Name + " as " + n.Member}}); err != nil {
 		return err
 	}
@@ -109,6 +110,7 @@ func (g *global) printJoined(n api.Joined) error {
 	} else if len(n.Listens) > 0 && n.State != "member" {
 		g.ui.note("%s", doctor.Membership(n.Network))
 	}
+	g.noteDefaultNetwork(ctx, n)
 	g.printRunHint(n)
 	g.ui.note("To see its images: %s", g.commandLine("search --network "+n.Name))
 	return nil

@@ -22,7 +22,6 @@ type publishOptions struct {
 	platform    string
 	insecure    bool
 	readme      string
-	yes         bool
 	fromPrivate bool
 	proposeFlag
 }
@@ -48,9 +47,11 @@ SOURCE is one of
 If a file or directory has several images, NAME chooses one, as REPO:TAG; @0 is the first. The
 command reads files with your permissions, not the node's.
 
-On the public network, everybody can see what you publish, for good. Before your first publish,
-the command asks on a terminal and prints a notice elsewhere. --yes skips the question. With
---as NETWORK/me/NAME:TAG, only the members of that private network can see it.`,
+On the public network, everybody can see what you publish, for good. With --as NETWORK/me/NAME:TAG,
+--network NETWORK or the setting default_network, only the members of that private network can.
+
+The command names its audience on standard error. On a terminal it asks before your first public
+release, and before every one if the node has a private network. --yes skips the question.`,
 		Example: `  dockchain publish debian:12 --as me/debian:12
   dockchain publish me/app:1.0
   dockchain publish oci:./layout --as me/tools/app:1.0 --title "My app" --label team=blue
@@ -75,7 +76,6 @@ func (o *publishOptions) addFlags(cmd *cobra.Command) {
 	f.StringArrayVar(&o.labels, "label", nil, "`key=value`: label, for search; repeatable")
 	f.StringVar(&o.platform, "platform", "", "`os/arch[/variant]`: the only platform to publish")
 	f.StringVar(&o.readme, "readme", "", "`file`: README of the image in Markdown, up to 64 KiB; - for standard input")
-	f.BoolVar(&o.yes, "yes", false, "skip the question before the first publish")
 	f.BoolVar(&o.fromPrivate, "from-private", false, "publish although a layer is known only from a private network")
 	f.BoolVar(&o.insecure, "insecure", false, "allow plain HTTP and unverified TLS for a docker:// source")
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 
 	"github.com/dockchains/dockchain/internal/units"
@@ -12,51 +11,65 @@ import (
 	"github.com/dockchains/dockchain/node/engine"
 )
 
-const publicNetwork = "public"
-
-// warnPublic says before the first release of a data directory who will see it.
-func (g *global) warnPublic(ctx context.Context, c *api.Client, name string) (told bool, err error) {
-	if first, err := isFirstPublicRelease(ctx, c); err != nil || !first {
-		return false, err
-	}
+// warnPublic explains what the first public release of a data directory means.
+func (g *global) warnPublic(a audience, name string) {
 	g.ui.note("%s becomes public: everybody can see this name, your author id and everything in the image.", strings.TrimPrefix(name, "me/"))
 	g.ui.note("You cannot undo this: your log keeps every entry, and dockchain revoke only warns others.")
-	g.ui.note("To share with a few people only, found a private network: dockchain network create NAME")
-	return true, nil
-}
-
-// isFirstPublicRelease tells whether the next release is the first one, and for everybody to see.
-func isFirstPublicRelease(ctx context.Context, c *api.Client) (bool, error) {
-	if released, err := hasLogEntry(ctx, c, func(e api.LogEntry) bool { return e.Type == "release" }); released || err != nil {
-		return false, err
+	if len(a.alternatives) == 0 {
+		g.ui.note("To share with a few people only, found a private network: dockchain network create NAME")
 	}
-	s, err := c.Status(ctx)
-	return err == nil && s.Network == publicNetwork, err
 }
 
-// confirmPublish has whoever sits at a terminal agree before the first time, and tells others.
+// isFirstPublicRelease reports whether the next release is the author's first, and in the public network.
+func isFirstPublicRelease(ctx context.Context, c *api.Client, a audience) (bool, error) {
+	if a.private || a.network != publicNetwork {
+		return false, nil
+	}
+	released, err := hasLogEntry(ctx, c, func(e api.LogEntry) bool { return e.Type == "release" })
+	return !released && err == nil, err
+}
+
+// confirmPublish names the audience of a release. On a terminal it asks before the first public
+// release, and before every one if the node has a private network.
 func (o *publishOptions) confirmPublish(ctx context.Context, g *global, c *api.Client, name, source string) error {
-	if !isTerminal(os.Stdin) || !isTerminal(os.Stdout) {
-		_, err := g.warnPublic(ctx, c, name)
-		return err
-	}
-	first, err := isFirstPublicRelease(ctx, c)
-	if err != nil || !first || o.yes {
-		return err
-	}
-	tty, err := os.OpenFile("/dev/tty", os.O_RDWR, 0)
+	a, err := g.announceAudience(ctx, c)
 	if err != nil {
-		return fmt.Errorf("asking you whether to publish: %w", err)
+		return err
 	}
-	defer tty.Close()
+	first, err := isFirstPublicRelease(ctx, c, a)
+	if err != nil {
+		return err
+	}
+	if first && !isInteractive() {
+		g.warnPublic(a, name)
+	}
+	if ask := first && isInteractive() && !g.yes || g.shouldAsk(a, o.mode()); !ask {
+		return nil
+	}
 	what := strings.TrimPrefix(name, "me/")
 	if size := estimateSize(ctx, c, source); size > 0 {
 		what += ", " + units.Bytes(size) + ","
 	}
-	if !promptYesNo(tty, sanitize(what)+" becomes public under your name, for good. Publish?") {
-		return errNotPublished
+	return a.ask(sanitize(what)+" becomes public under your name, for good. Publish?", errNotPublished)
+}
+
+// confirmPublishOnPush names the audience of a repository's future pushes, which cannot ask by themselves.
+func (g *global) confirmPublishOnPush(ctx context.Context, c *api.Client, name string) error {
+	a, err := g.announceAudience(ctx, c)
+	if err != nil {
+		return err
 	}
-	return nil
+	first, err := isFirstPublicRelease(ctx, c, a)
+	if err != nil {
+		return err
+	}
+	if first && strings.HasPrefix(name, "me/") {
+		g.warnPublic(a, name)
+	}
+	if !g.shouldAsk(a, api.Way{}) {
+		return nil
+	}
+	return a.ask("Every push to "+sanitize(name)+" becomes public, for good. Continue?", errNotPublished)
 }
 
 // estimateSize is that of an image before it is read, 0 where that takes more than a question.

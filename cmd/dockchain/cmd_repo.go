@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -108,8 +107,8 @@ func runRepoShow(ctx context.Context, g *global, name string) error {
 
 func runRepoSet(ctx context.Context, g *global, name string, set api.RepositorySettings) error {
 	return g.withData(ctx, func(c *api.Client) error {
-		if set.PublishOnPush != nil && *set.PublishOnPush && strings.HasPrefix(name, "me/") {
-			if _, err := g.warnPublic(ctx, c, name); err != nil {
+		if set.PublishOnPush != nil && *set.PublishOnPush {
+			if err := g.confirmPublishOnPush(ctx, c, name); err != nil {
 				return fmt.Errorf("changing %s: %w", name, err)
 			}
 		}

@@ -69,6 +69,9 @@ Your only key cannot be revoked; replace it with dockchain author rotate or reco
 func runRevoke(ctx context.Context, g *global, p proposeFlag, req api.RevokeRequest) error {
 	req.Way = p.mode()
 	return g.withData(ctx, func(c *api.Client) error {
+		if err := g.confirmAudience(ctx, c, req.Way); err != nil {
+			return err
+		}
 		res, err := c.Revoke(ctx, req)
 		if err != nil {
 			return fmt.Errorf("revoking %s: %w", shorten(req.Target+req.Key, 80), err)

@@ -20,6 +20,7 @@ type global struct {
 	home    string
 	config  string
 	network string // that the command is about; "": the node's first
+	yes     bool   // --yes was given
 	homeErr error  // why home is not known
 	homeSet bool   // by --home or DOCKCHAIN_HOME
 	// service is the node of a package. Where useService is set it is the one to ask, home
@@ -61,7 +62,11 @@ them from anyone who has them. Every image is verified before it is accepted.`,
 			if err := g.prepare(cmd); err != nil {
 				return err
 			}
-			return g.chooseNetwork(cmd, args)
+			if err := g.chooseNetwork(cmd, args); err != nil {
+				return err
+			}
+			g.applyDefaultNetwork(cmd, args)
+			return nil
 		},
 	}
 	root.SetVersionTemplate("dockchain {{.Version}}\n")
@@ -70,7 +75,7 @@ them from anyone who has them. Every image is verified before it is accepted.`,
 	installHelp(root)
 	g.addFlags(root.PersistentFlags())
 	// run and author create have a flag of that name with another meaning, which hides this one.
-	root.PersistentFlags().StringVar(&g.network, "network", "", "`name`: one of the node's networks (default: its first)")
+	root.PersistentFlags().StringVar(&g.network, "network", "", "`name`: one of the node's networks (default: the setting default_network, else its first)")
 	_ = root.RegisterFlagCompletionFunc("output", cobra.FixedCompletions(formats(), cobra.ShellCompDirectiveNoFileComp))
 	_ = root.RegisterFlagCompletionFunc("color", cobra.FixedCompletions(colourModes(), cobra.ShellCompDirectiveNoFileComp))
 	_ = root.MarkPersistentFlagDirname("home")
@@ -86,6 +91,7 @@ them from anyone who has them. Every image is verified before it is accepted.`,
 			c.ValidArgsFunction = cobra.NoFileCompletions
 		}
 	}
+	addYesFlags(root)
 	g.acceptShortNames(root)
 	configureHelpCommand(root)
 	normalizeFlags(root)
@@ -117,6 +123,7 @@ func (g *global) prepare(cmd *cobra.Command) error {
 		return fmt.Errorf("--color %s: use auto, always or never", g.ui.colour)
 	}
 	g.started = true
+	g.yes, _ = cmd.Flags().GetBool("yes") // false for commands without the flag
 	g.ui.spinnerForCommand(cmd)
 	named := g.home != ""
 	g.homeSet = named

@@ -154,6 +154,9 @@ func runDisclose(ctx context.Context, g *global, c *api.Client, o discloseOption
 	if err != nil {
 		return err
 	}
+	if _, err := g.announceAudience(ctx, c); err != nil {
+		return err
+	}
 	what := fmt.Sprintf("entry %d of %s", req.Entry, req.Author)
 	if !res.Since.IsZero() {
 		what = fmt.Sprintf("the journal of %s from %s to %s", req.Author, formatTimestamp(res.Since), formatTimestamp(res.Until))
@@ -163,6 +166,7 @@ func runDisclose(ctx context.Context, g *global, c *api.Client, o discloseOption
 	} else {
 		g.ui.note("From now on, %s can read %s, for good.", recipientsText(res.To), what)
 	}
+	g.ui.note("The audience sees that you disclosed it, and to whom.")
 	if !o.yes {
 		if err := confirm("Disclose it?", "nothing was disclosed", "dockchain disclose"); err != nil {
 			return err

@@ -46,8 +46,9 @@ addresses. It records what a tag pointed to. It does not vouch for the image. Im
 password cannot be shared. Check that the image's licences allow you to distribute it. Nothing
 else that you pull becomes public.
 
-The command asks before the first share, and each time for a registry in a private network. --yes
-skips the questions. If only some images were shared, the exit code is 3.`,
+The command asks before the first share, and each time for a registry in a private network. If the
+node also has a private network, it asks on a terminal before every public share. --yes skips the
+questions. If only some images were shared, the exit code is 3.`,
 		Example: `  dockchain share postgres:17
   dockchain share docker.io/library/redis:7 quay.io/prometheus/prometheus:v3.0.0 --follow --yes
   dockchain share debian:12 --platform linux/arm64
@@ -140,19 +141,23 @@ func runShare(ctx context.Context, g *global, o shareOptions, names []string) er
 
 // confirm tells before the first time what others will see, and has the user agree.
 func (o *shareOptions) confirm(ctx context.Context, g *global, c *api.Client, names []string) error {
-	if o.yes {
-		return nil
+	a, err := g.announceAudience(ctx, c)
+	if err != nil || o.yes {
+		return err
 	}
 	before, err := hasLogEntry(ctx, c, func(e api.LogEntry) bool { return e.Type == "attest" && strings.HasPrefix(e.About, "shares ") })
 	inner := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !upstream.HasInnerName(name) })
-	if before && len(inner) == 0 || err != nil {
+	if err != nil {
 		return err
+	}
+	if before && len(inner) == 0 {
+		return g.askAudience(a, o.mode())
 	}
 	s, err := c.Status(ctx)
 	if err != nil {
 		return err
 	}
-	g.ui.note("%s will see:", audience(s))
+	g.ui.note("%s will see:", a.subject())
 	g.ui.note("  %s, and which image it is today", strings.Join(names, ", "))
 	g.ui.note("  your author id, %s", s.Author)
 	g.ui.note("  the addresses of this node, as long as you share")

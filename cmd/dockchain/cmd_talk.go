@@ -57,7 +57,7 @@ else's text too, she answers it by its own id. Times are those that writers clai
 	f.StringVar(&o.say.Mute, "mute", "", "`author`: delete this person's texts here, and fetch no more")
 	f.StringVar(&o.say.Unmute, "unmute", "", "`author`: show this person's texts again")
 	f.BoolVarP(&o.follow, "follow", "f", false, "keep printing questions and answers for you as they come")
-	f.BoolVar(&o.yes, "yes", false, "skip the question before your first text")
+	f.BoolVar(&o.yes, "yes", false, "do not ask before this becomes public")
 	cmd.MarkFlagsMutuallyExclusive("private", "take-back", "close", "hide", "elsewhere", "off", "on", "mute", "unmute", "follow")
 	return cmd
 }
@@ -99,10 +99,8 @@ func runTalk(cmd *cobra.Command, g *global, o talkOptions, args []string) (err e
 		if text == "" && o.say == (api.SayRequest{}) && o.reply == (api.ReplyRequest{}) && !o.takeBack {
 			return showTalk(ctx, g, c, name, isRepo)
 		}
-		if text != "" && !o.say.Private && !o.yes {
-			if err := confirmFirstPost(ctx, g, c); err != nil {
-				return err
-			}
+		if err := o.confirm(ctx, g, c, name, text); err != nil {
+			return err
 		}
 		var done api.TalkDone
 		o.say.Repo, o.say.Text, o.say.Way, o.reply.Text, o.reply.Way = name, text, o.mode(), text, o.mode()
@@ -132,16 +130,33 @@ func readTextArg(cmd *cobra.Command, arg string) (string, error) {
 	return api.TidyTalk(string(b))
 }
 
-func confirmFirstPost(ctx context.Context, g *global, c *api.Client) error {
-	inbox, err := c.Threads(ctx, api.TalkRequest{})
-	if err != nil || inbox.HasSpoken {
+// confirm names the audience of what the command is about to write, and asks if needed.
+func (o talkOptions) confirm(ctx context.Context, g *global, c *api.Client, name, text string) error {
+	if o.say.Mute+o.say.Unmute != "" {
+		return nil // stays on this node
+	}
+	if o.say.Private {
+		g.ui.note("Audience: only the author of %s.", name)
+		return nil
+	}
+	if !strings.ContainsAny(name, "/:") {
+		list, err := c.Threads(ctx, api.TalkRequest{Thread: name})
+		if err == nil && len(list.Threads) == 1 && list.Threads[0].Private {
+			return nil // private threads are in no log
+		}
+	}
+	a, err := g.announceAudience(ctx, c)
+	if err != nil || o.yes {
 		return err
 	}
-	s, err := c.Status(ctx)
+	inbox, err := c.Threads(ctx, api.TalkRequest{})
 	if err != nil {
 		return err
 	}
-	g.ui.note("%s can read your text once it is answered, and your author id stands beside it.", audience(s))
+	if text == "" || inbox.HasSpoken {
+		return g.askAudience(a, o.mode())
+	}
+	g.ui.note("%s can read your text once it is answered, and your author id stands beside it.", a.subject())
 	g.ui.note("You can take it back, but copies may remain.")
 	return confirm("Send it?", "nothing was sent", "dockchain talk")
 }

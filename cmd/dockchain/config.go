@@ -92,6 +92,8 @@ type fileConfig struct {
 	ClassLimit    []string `toml:"class_limit"`
 	LANLimited    *bool    `toml:"lan_limited"`
 
+	DefaultNetwork string `toml:"default_network"` // the default of the global flag --network
+
 	quotaConfig
 	guestsConfig
 	datesConfig

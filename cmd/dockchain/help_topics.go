@@ -169,6 +169,9 @@ The data directory is the one that --home or $DOCKCHAIN_HOME names, else
 $XDG_DATA_HOME/dockchain, where $XDG_DATA_HOME defaults to ~/.local/share. If none is named and
 that does not exist, commands use the service of the package, if there is one.
 
+On a node with several networks, default_network = "NAME" or $DOCKCHAIN_DEFAULT_NETWORK chooses the
+one that commands such as publish and search use without --network.
+
 Lists in the environment are separated by commas. DOCKER_HOST names the Docker Engine, as it
 does for docker.
 

@@ -61,6 +61,7 @@ func (r *Registry) putManifest(x *requestState) error {
 	}
 	if queued {
 		r.wake()
+		r.setAudienceWarning(x.w)
 	}
 	r.observePush(x, p)
 	r.writePushResponse(x, ref, p)

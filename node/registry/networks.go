@@ -34,6 +34,16 @@ func (r *Registry) setPrivateHeader(w http.ResponseWriter) {
 	}
 }
 
+// setAudienceWarning tells a client who will see a push that is published. The OCI distribution
+// specification asks clients to show such warnings.
+func (r *Registry) setAudienceWarning(w http.ResponseWriter) {
+	audience := "everybody"
+	if r.Prefix != "" {
+		audience = "all members of the private network " + r.Prefix
+	}
+	w.Header().Add("Warning", fmt.Sprintf("299 - %q", "this push will be published to "+audience))
+}
+
 // withoutPrefix is a name without that of this registry's network.
 func (r *Registry) withoutPrefix(name string) string {
 	if network, rest, ok := strings.Cut(name, "/"); ok && network == r.Prefix && network != "" {

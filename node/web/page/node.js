@@ -98,4 +98,6 @@ export function registry() {
 export const pull = (ref, tool = localStorage.getItem("tool") ?? "docker") => registry() ? tool + " pull " + (tool === "podman" ? "--tls-verify=false " : "") + registry() + "/" + full(ref) : "dockchain fetch " + full(ref) + " --load";
 const full = ref => (status?.private ? status.private.name + "/" : "") + ref;
 // inThis makes a command one of the network that the page shows.
-export const inThis = text => command(network ? text + " --network " + network : text);
+export const inThis = text => command(network || status?.further_networks ? `${text} --network ${status.private?.name ?? status.network}` : text);
+// audience is who can read what is signed in that network, as the start of a sentence.
+export const audience = () => status.private ? "All members of " + status.private.name : "Everybody";

@@ -1,0 +1,75 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/typed"
+)
+
+// defaultNetwork returns the setting default_network, or "" if it is not set. It has no flag of its
+// own, because --network overrides it.
+func (g *global) defaultNetwork() string {
+	name, _ := g.env("DOCKCHAIN_DEFAULT_NETWORK")
+	return strings.ToLower(typed.Word(cmp.Or(name, g.file.DefaultNetwork)))
+}
+
+// applyDefaultNetwork chooses the default network, unless --network or an argument has chosen one.
+// If the node is not in that network, the command fails: it must not fall back to a public one.
+func (g *global) applyDefaultNetwork(cmd *cobra.Command, args []string) {
+	_, command, _ := strings.Cut(cmd.CommandPath(), " ")
+	if g.network != "" || !usesDefaultNetwork(command) || slices.ContainsFunc(args, isOpenLink) {
+		return
+	}
+	if g.network = g.defaultNetwork(); g.network == "" || command != "trust require" {
+		return
+	}
+	if all := g.networks(cmd.Context()); len(all) > 0 && all[0].Name != g.network {
+		g.ui.note("This rule applies in %s, your default network. For pulls whose names do not start with %[1]s/, "+
+			"add --network %s.", g.network, all[0].Name)
+	}
+}
+
+// usesDefaultNetwork reports whether default_network applies to a command, such as "author show".
+// It does not to those that manage the whole node, or a service that only the first network has.
+func usesDefaultNetwork(command string) bool {
+	group, _, _ := strings.Cut(command, " ")
+	return command != "author create" && !slices.Contains([]string{
+		"run", "stop", "quickstart", "web", "setup", "doctor", "backup", "restore", "network", "limits", "gc",
+		"block", "unblock", "pulls", "journal", "top", "events", "witness", "loader", "mounts",
+	}, group)
+}
+
+// isOpenLink reports whether arg is a magnet link of an open network. Private links name their network.
+func isOpenLink(arg string) bool {
+	return strings.HasPrefix(strings.ToLower(arg), "magnet:") && api.NetworkOfLink(arg) == ""
+}
+
+// noteDefaultNetwork tells a user who has just added a network what still goes to another one.
+func (g *global) noteDefaultNetwork(ctx context.Context, added api.Joined) {
+	first, err := newAudience(g.networks(ctx), "")
+	if err != nil || added.First || added.Existed {
+		return
+	}
+	if current := cmp.Or(g.defaultNetwork(), first.network); current != added.Name {
+		g.ui.note("Commands such as publish still use the network %s. For %s, add --network %[2]s, "+
+			"or set default_network = %[2]q in the configuration file.", current, added.Name)
+	}
+	err = g.withData(ctx, func(c *api.Client) error {
+		repos, err := c.In("").Repos(ctx)
+		for _, r := range repos {
+			if r.PublishOnPush {
+				g.ui.note("Pushes to %s are still published to %s.", r.Name, first)
+			}
+		}
+		return err
+	})
+	if err != nil {
+		g.ui.note("Cannot check which repositories publish on push: %v", err)
+	}
+}

@@ -26,7 +26,7 @@
 //	invitation        in a private network: its secret and this member's key, mode 0600
 //	called, left      that network's name on this machine, and whether this node has left it
 //	networks/NAME/    the data directory of a further network, with its port for peers
-//	networks/NAME.layers  the layers that were seen there
+//	networks/NAME.layers  the layers that were seen in a private network, also in the first
 //	.restoring/       a backup that is being restored: nothing here is in use yet
 package node
 
@@ -156,6 +156,7 @@ func open(cfg Config, log *slog.Logger, online bool, primary *Node) (_ *Node, er
 		n.openNetwork,
 		n.openServices,
 		n.openRegistry,
+		n.syncBlocks,
 		n.openSecondaries,
 		n.openHandlers,
 	} {

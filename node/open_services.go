@@ -95,6 +95,7 @@ func (n *Node) servicesDeps() services.Deps {
 		Importers:       imageio.Importers(n.blobs, n.upstream),
 		Exporters:       imageio.Exporters(),
 		Engine:          imageio.Engine{},
+		EngineNames:     imageio.Engine{}.Names,
 		ImageReader:     imageio.NewReader(n.blobs, n.upstream),
 		Pushed:          pushed,
 		LocalRegistry:   pushed,

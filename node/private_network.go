@@ -2,7 +2,6 @@ package node
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -11,13 +10,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/opencontainers/go-digest"
-
 	"github.com/dockchains/dockchain/internal/durable"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/datadir"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
-	"github.com/dockchains/dockchain/node/internal/leakcheck"
 	"github.com/dockchains/dockchain/node/internal/members"
 	"github.com/dockchains/dockchain/p2p"
 )
@@ -193,25 +189,4 @@ func (n *Node) prefix() string {
 		return ""
 	}
 	return n.private.localName
-}
-
-// trackLayers makes a secondary private network list its layers for the primary's leak check.
-func (n *Node) trackLayers() error {
-	if n.private == nil || !isSecondary(n.cfg.Home) {
-		return nil
-	}
-	return leakcheck.Track(n.cfg.Home, n.blobs, n.log)
-}
-
-// checkPrivateLayers runs the leak check if this network is open.
-func (n *Node) checkPrivateLayers(ctx context.Context, root digest.Digest) error {
-	if n.private != nil {
-		return nil
-	}
-	return leakcheck.Checker{
-		Dir:        filepath.Join(n.cfg.Home, secondaryDir),
-		Blobs:      n.blobs,
-		EachImage:  n.eachImage,
-		Registries: n.upstream,
-	}.Check(ctx, root)
 }

@@ -42,7 +42,7 @@ var groups = []struct {
 			index ledger node/api node/backup node/bandwidth node/blobs node/engine node/exchange node/journal
 			node/notify node/registry node/store node/upstream node/web p2p p2p/swarm p2p/swarm/metainfo
 			reputation typed ~authorkeys ~authorlog ~claims ~clock ~datadir ~errdefs ~guests ~identity ~imageio
-			~images ~journalcopies ~lazypull ~leakcheck ~linkhints ~listeners ~members ~metrics ~mirror ~news
+			~images ~journalcopies ~lazypull ~leakcheck ~linkhints ~listeners ~members ~metrics ~mirror ~multinet ~news
 			~peers ~retention ~sealing ~services ~talk ~timestamps ~transfers ~trustpolicy ~views`},
 		{"node/internal/services", 3, "builds all services from the bottom up, and runs their goroutines", base + `
 			node/chunks node/journal ~authorlog ~claims ~guests ~imagediff ~images ~journalcopies ~lazypull
@@ -64,7 +64,8 @@ var groups = []struct {
 		{"node/api", 4, "JSON `/api/v1`: handlers, guards, Go client", `
 			ledger node/bandwidth node/image node/journal node/markdown node/people p2p/swarm/metainfo
 			reputation/runs typed ~authorlog ~claims ~errdefs ~identity ~imagediff ~images ~journalcopies
-			~lazypull ~members ~mirror ~news ~peers ~retention ~sealing ~talk ~transfers ~trustpolicy ~views`},
+			~lazypull ~members ~mirror ~multinet ~news ~peers ~retention ~sealing ~talk ~transfers ~trustpolicy
+			~views`},
 		{"node/web", 4, "the page: three files that use only `/api/v1`", ""},
 		{"node/internal/views", 3, "queries that combine several services: search, status, statistics", base + `
 			node/journal ~authorlog ~claims ~images ~journalcopies ~members ~mirror ~news ~retention ~talk
@@ -154,6 +155,9 @@ var groups = []struct {
 		{"reputation/runs", 0, "how images ran: events, kinds of ends, standing; pure", ""},
 		{"node/internal/members", 3, "private networks: invitations, the member list, admission of peers and logs", base + `
 			p2p ~authorlog`},
+		{"node/internal/multinet", 3, "finds the network of a digest or an id, and applies blocks to all networks", `
+			ledger node/blobs node/image node/store p2p/swarm/metainfo typed ~authorlog ~errdefs ~retention ~talk
+			~trustpolicy`},
 		{"node/internal/leakcheck", 4, "keeps layers of private networks from being published", `
 			node/blobs node/upstream ~errdefs ~members ~retention`},
 	}},

@@ -20,7 +20,7 @@ to nobody, stops announcing them, and does not fetch them again. Layers that oth
 stay available for these. Without an argument, the command lists all blocks.
 
 A name with a tag means the image that has the tag now, under all of its names. A name without a
-tag means the whole repository.
+tag means the whole repository. A block applies to all networks of the node.
 
 Whoever asks for the image can read the reason. Other nodes are not told: to warn everybody about
 a release of yours, use dockchain revoke. A block frees no disk space; dockchain rm does.`,

@@ -22,7 +22,7 @@ type publishOptions struct {
 	platform    string
 	insecure    bool
 	readme      string
-	fromPrivate bool
+	fromPrivate fromPrivateFlag
 	proposeFlag
 }
 
@@ -76,7 +76,7 @@ func (o *publishOptions) addFlags(cmd *cobra.Command) {
 	f.StringArrayVar(&o.labels, "label", nil, "`key=value`: label, for search; repeatable")
 	f.StringVar(&o.platform, "platform", "", "`os/arch[/variant]`: the only platform to publish")
 	f.StringVar(&o.readme, "readme", "", "`file`: README of the image in Markdown, up to 64 KiB; - for standard input")
-	f.BoolVar(&o.fromPrivate, "from-private", false, "publish although a layer is known only from a private network")
+	o.fromPrivate.addTo(f)
 	f.BoolVar(&o.insecure, "insecure", false, "allow plain HTTP and unverified TLS for a docker:// source")
 }
 
@@ -153,7 +153,8 @@ func publishedTTYLines(p api.Published) []ttyLine {
 
 func (o *publishOptions) request(source string) (api.PublishRequest, error) {
 	req := api.PublishRequest{
-		As: o.as, Title: o.title, Description: o.description, Platform: o.platform, Insecure: o.insecure, FromPrivate: o.fromPrivate, Way: o.mode(),
+		As: o.as, Title: o.title, Description: o.description, Platform: o.platform, Insecure: o.insecure,
+		FromPrivate: o.fromPrivate.all, PrivateLayers: o.fromPrivate.String(), Way: o.mode(),
 	}
 	for _, l := range o.labels {
 		key, value, ok := typed.Pair(l)

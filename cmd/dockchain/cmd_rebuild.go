@@ -82,6 +82,14 @@ func (g *global) compareRebuilt(ctx context.Context, req *api.EndorseRequest, re
 		if err != nil {
 			return err
 		}
+		if d.SameStored {
+			return &nameError{
+				fmt.Errorf("%w: %s is the image itself, not a rebuild; nothing was signed",
+					api.ErrBadRequest, shorten(rebuilt, 200)),
+				"build it with the script from dockchain rebuild; " +
+					"if your build is identical, name the builder's output, as oci:DIR or oci-archive:FILE",
+			}
+		}
 		for _, line := range diffView(d, maxListedFiles).lines {
 			g.ui.note("%s", line)
 		}

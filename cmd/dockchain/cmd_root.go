@@ -65,6 +65,9 @@ them from anyone who has them. Every image is verified before it is accepted.`,
 			if err := g.chooseNetwork(cmd, args); err != nil {
 				return err
 			}
+			if err := g.lookUpNetwork(cmd, args); err != nil {
+				return err
+			}
 			g.applyDefaultNetwork(cmd, args)
 			return nil
 		},

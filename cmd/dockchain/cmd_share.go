@@ -23,7 +23,7 @@ type shareOptions struct {
 	platform     string
 	allPlatforms bool
 	yes          bool
-	fromPrivate  bool
+	fromPrivate  fromPrivateFlag
 	proposeFlag
 }
 
@@ -65,7 +65,7 @@ questions. If only some images were shared, the exit code is 3.`,
 	f.StringVar(&o.platform, "platform", "", "`os/arch[/variant]`: platform to share (default: that of the node's machine)")
 	f.BoolVar(&o.allPlatforms, "all-platforms", false, "share all platforms of the image")
 	f.BoolVar(&o.yes, "yes", false, "skip the questions")
-	f.BoolVar(&o.fromPrivate, "from-private", false, "share although a layer is known only from a private network")
+	o.fromPrivate.addTo(f)
 	o.addFlag(cmd)
 	addLayersFlag(cmd, g)
 	cmd.MarkFlagsMutuallyExclusive("platform", "all-platforms")
@@ -112,6 +112,9 @@ func runUnshare(ctx context.Context, g *global, c *api.Client, names []string) e
 }
 
 func runShare(ctx context.Context, g *global, o shareOptions, names []string) error {
+	if err := o.fromPrivate.checkArgs(names); err != nil {
+		return &usageError{err: err, command: "dockchain share"}
+	}
 	if o.file != "" && len(names) > 1 {
 		return &usageError{err: errors.New("--propose needs a single name, because each proposal is a file of its own"), command: "dockchain share"}
 	}
@@ -122,7 +125,10 @@ func runShare(ctx context.Context, g *global, o shareOptions, names []string) er
 		shared := []api.SharedImage{}
 		err := g.forEach(names, "sharing", func(name string) error {
 			show, stop := g.ui.progress()
-			s, err := c.Share(ctx, api.ShareRequest{Name: name, Follow: o.follow, Platform: o.platform, AllPlatforms: o.allPlatforms, FromPrivate: o.fromPrivate, Way: o.mode()}, show)
+			s, err := c.Share(ctx, api.ShareRequest{
+				Name: name, Follow: o.follow, Platform: o.platform, AllPlatforms: o.allPlatforms,
+				FromPrivate: o.fromPrivate.all, PrivateLayers: o.fromPrivate.String(), Way: o.mode(),
+			}, show)
 			stop()
 			if s.Proposal != "" {
 				return g.saveProposal(o.proposeFlag, api.Said{Type: "attest", What: s.Name + " is " + s.Digest, Entry: s.Entry, Proposal: s.Proposal})

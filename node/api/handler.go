@@ -39,6 +39,7 @@ type Options struct {
 	Log        *slog.Logger // nil: silent
 
 	Networks Networks // nil: /api/v1/networks is not found
+	Locator  Locator  // nil: /api/v1/networks/locate is not found, and statements stay in this network
 	// Further finds the API of the network that a request names; nil and no error: it is this one.
 	Further func(network string) (http.Handler, error)
 
@@ -102,7 +103,7 @@ type server struct {
 }
 
 func (s *server) routes() http.Handler {
-	return s.routeToNetwork(s.recoverPanics(liftReadDeadline(s.router())))
+	return s.routeStatements(s.routeToNetwork(s.recoverPanics(liftReadDeadline(s.router()))))
 }
 
 // router has all routes, each told of by Routes.
@@ -171,6 +172,7 @@ func (s *server) router() *router {
 	s.talkRoutes(mux)
 	s.compareRoutes(mux)
 	s.networksRoutes(mux)
+	s.locateRoutes(mux)
 	s.limitsRoutes(mux)
 	s.backupsRoutes(mux)
 	s.stopRoutes(mux)

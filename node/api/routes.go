@@ -87,7 +87,14 @@ func Routes() []RouteGroup {
 			{Pattern: "DELETE /api/v1/shares", Does: "Stops sharing it. What was signed stays in the log.", Query: "name=HOST/REPO:TAG"},
 		}},
 		{"Networks", []Route{
-			{Pattern: "GET /api/v1/networks", Does: "Lists the node's networks, the first one first. All other routes are about the first one, unless the header `Dockchain-Network` names another.", Answer: networksResponse{}},
+			{Pattern: "GET /api/v1/networks", Does: "Lists the node's networks, the first one first. All other routes are about the first one, unless the header `Dockchain-Network` names another. Without it, a statement about a digest or an author's id goes to the network that has it. Blocks apply to all networks.", Answer: networksResponse{}},
+			{
+				Pattern: "GET /api/v1/networks/locate",
+				Does: "Finds the network of a digest, a link or an id. " +
+					"The purpose is `read`, `sign`, `revoke`, `remove` or `talk`.",
+				Query:  "target=TARGET purpose=PURPOSE default=NETWORK",
+				Answer: Location{},
+			},
 			{Pattern: "POST /api/v1/networks", Does: "Joins a private network by an invitation, or founds one.", Body: NetworkRequest{}, Answer: Joined{}},
 			{Pattern: "DELETE /api/v1/networks/{name}", Does: "Leaves a private network.", Query: "remove=true (its images too) force=true (although this node founded it)", Answer: Left{}},
 			{Pattern: "GET /api/v1/networks/{name}/members", Does: "Lists all who were invited.", Answer: networkMembersResponse{}},

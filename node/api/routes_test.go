@@ -35,6 +35,7 @@ func TestRoutesAreTold(t *testing.T) {
 		Talk:       &Client{},
 		Blocks:     &Client{},
 		Sealer:     &Client{},
+		Locator:    &Client{},
 		Networks:   &Client{},
 		Shelf:      &Client{}, Trust: &Client{}, Statistics: &Client{}, Savings: &Client{}, Readmes: &Client{}, Fetches: &Client{}, Shares: &Client{}, News: &Client{}, Top: &Client{}, Stock: &Client{}, Remover: &Client{}, FullNames: &Client{}, Backups: noBackups{}, Stop: func() {}, Metrics: found, Events: found, Witness: found, Logs: ledger.NewMem(), WebSeed: oneFile{}, Looker: noLooker{}, Page: &Page{Files: found},
 	}}

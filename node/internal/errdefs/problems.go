@@ -79,7 +79,7 @@ func Problems() []Problem {
 		{ErrNoNetwork, "no_network", http.StatusNotFound, 10, "dockchain network lists this node's networks; dockchain network join adds one"},
 		{ErrNetworkTaken, "network_taken", http.StatusConflict, 4, "choose another name; dockchain network join takes one with --as NAME"},
 		{ErrBadInvitation, "bad_invitation", http.StatusBadRequest, 2, "give the whole line that dockchain network invite printed"},
-		{ErrFromPrivate, "from_private", http.StatusForbidden, 4, "publish it to that network with --as NETWORK/me/NAME:TAG; if it is meant for everybody, add --from-private"},
+		{ErrFromPrivate, "from_private", http.StatusForbidden, 4, "publish it to that network with --as NETWORK/me/NAME:TAG; or name the layers that may leave it: --from-private=DIGEST,DIGEST"},
 		{ErrUnproven, "unproven", http.StatusNotFound, 10, "use the author's id, which dockchain search -o json shows; if the name meant somebody here before, dockchain alias rm NAME forgets that"},
 		{ErrAliasTaken, "alias_taken", http.StatusConflict, 4, "choose another name for the author, or force this one with dockchain alias add --force"},
 		{bandwidth.ErrBadLimit, "bad_limit", http.StatusBadRequest, 2, "a rate is in bytes per second, such as 500kB, 5MB or 1MiB, or 0 for no limit; dockchain limits --help lists the classes of peers"},

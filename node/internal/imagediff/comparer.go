@@ -39,6 +39,8 @@ type Deps struct {
 	Puller    *mirror.Puller
 	Approver  *trustpolicy.Approver
 	Pulls     *pull.Service
+	// EngineNames returns all names of an image in the Docker Engine. It may be nil.
+	EngineNames func(ctx context.Context, ref string) ([]string, error)
 }
 
 // Comparer compares images.
@@ -55,6 +57,7 @@ type openImage struct {
 	root    image.Descriptor
 	open    func(context.Context, digest.Digest) (io.ReadCloser, error)
 	name    string        // AUTHOR-ID/REPO or HOST/REPO; "": it is a file's, or Docker's
+	source  string        // what it was imported from; "": the node serves it
 	release *index.Record // nil: it is none that the logs here have
 }
 
@@ -96,7 +99,7 @@ func (c *Comparer) openLocalBlob(_ context.Context, d digest.Digest) (io.ReadClo
 
 func (c *Comparer) openImported(ctx context.Context, source string, insecure bool, report func(transfers.Progress)) (openImage, error) {
 	root, err := c.deps.Publisher.Import(ctx, source, insecure, report)
-	return openImage{root: root, open: c.openLocalBlob}, errdefs.SpaceError(err)
+	return openImage{root: root, open: c.openLocalBlob, source: source}, errdefs.SpaceError(err)
 }
 
 func (c *Comparer) openUpstream(ctx context.Context, name string) (openImage, error) {

@@ -45,6 +45,9 @@ type Diff struct {
 	Platforms []PlatformDiff `json:"platforms"`
 	OnlyFrom  []string       `json:"only_from,omitempty"` // platforms of the first image that were not compared
 	OnlyTo    []string       `json:"only_to,omitempty"`   // those of the second
+	// SameStored means that the second image, or a platform of it, is the first under another name, and so no
+	// rebuild. Only a thorough comparison checks this.
+	SameStored bool `json:"same_stored,omitempty"`
 }
 
 // FileDiff is a file that differs.
@@ -88,6 +91,9 @@ func (c *Comparer) Diff(ctx context.Context, req DiffRequest, report func(transf
 		}
 		b := chosen[1][i]
 		p, err := c.diffPlatform(ctx, sides, [2]platform{a, b}, req, report)
+		if err == nil && req.Thorough && !out.SameStored {
+			out.SameStored, err = c.isSameStored(ctx, sides, [2]platform{a, b})
+		}
 		if _, isKnown := errdefs.Lookup(err); errors.Is(err, fsdiff.ErrLayer) && !isKnown {
 			err = fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 		}

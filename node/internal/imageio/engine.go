@@ -66,6 +66,17 @@ func (Engine) LoadAs(ctx context.Context, root image.Descriptor, src images.Sour
 	return id, err
 }
 
+// Names returns the tags of an image, and the repositories that it was pulled from as REPO@DIGEST.
+func (Engine) Names(ctx context.Context, ref string) ([]string, error) {
+	e, err := OpenEngine(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer e.Close()
+	img, err := e.Image(ctx, ref)
+	return append(img.Names, img.Origins...), err
+}
+
 // OpenEngine connects to the Docker Engine that the API client lends, or else to the one that the docker command
 // would use.
 func OpenEngine(ctx context.Context) (e *engine.Engine, err error) {

@@ -1,7 +1,6 @@
 package images
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -53,7 +52,10 @@ func (p *Publisher) Publish(ctx context.Context, req PublishRequest, report func
 	if err := image.CheckLayers(ctx, root, p.deps.Seeder.ReadDocument); err != nil {
 		return Published{}, err
 	}
-	if err := cmp.Or(p.checkNotBlocked(ref.Repo, root.Digest), p.deps.Seeder.CheckLeak(ctx, root.Digest, req.FromPrivate)); err != nil {
+	if err := p.checkNotBlocked(ref.Repo, root.Digest); err != nil {
+		return Published{}, err
+	}
+	if err := p.deps.Seeder.CheckLeak(ctx, root.Digest, req.FromPrivate, req.PrivateLayers); err != nil {
 		return Published{}, err
 	}
 	toUpdate, stop := p.startCostEstimate(ctx, ref, img)

@@ -29,8 +29,10 @@ type PublishRequest struct {
 	Readme string `json:"readme,omitempty"`
 	// Insecure allows plain HTTP and unverified TLS for a docker:// source.
 	Insecure bool `json:"insecure,omitempty"`
-	// FromPrivate publishes to an open network although a layer is known only from a private one.
+	// FromPrivate publishes all layers, also those known only from another, private network.
 	FromPrivate bool `json:"from_private,omitempty"`
+	// PrivateLayers allows only these such layers: their digests, separated by commas.
+	PrivateLayers string `json:"private_layers,omitempty"`
 	// Pushed is the repository to which a "blobs:" source was pushed, "me/NAME", if it is not the one
 	// in As. Whatever refers to the image there is published too.
 	Pushed string `json:"pushed,omitempty"`

@@ -39,7 +39,7 @@ type SeederDeps struct {
 	Validator *authorlog.Validator
 	Catalog   *authorlog.Catalog
 	// LeakCheck refuses an image with a layer from a private network. It may be nil.
-	LeakCheck func(ctx context.Context, root digest.Digest) error
+	LeakCheck func(ctx context.Context, root digest.Digest, allowed string) error
 }
 
 // A Seeder tracks the locally stored images, announces them and serves them to peers.
@@ -105,10 +105,10 @@ func (s *Seeder) Run(ctx context.Context) {
 	wg.Wait()
 }
 
-// CheckLeak asks LeakCheck, unless the user said that the image may leave.
-func (s *Seeder) CheckLeak(ctx context.Context, root digest.Digest, mayLeave bool) error {
-	if mayLeave || s.deps.LeakCheck == nil {
+// CheckLeak asks LeakCheck, unless the user allowed all layers to leave. Named layers narrow allowAll.
+func (s *Seeder) CheckLeak(ctx context.Context, root digest.Digest, allowAll bool, layers string) error {
+	if allowAll && layers == "" || s.deps.LeakCheck == nil {
 		return nil
 	}
-	return s.deps.LeakCheck(ctx, root)
+	return s.deps.LeakCheck(ctx, root, layers)
 }

@@ -3,7 +3,6 @@ package leakcheck
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -13,7 +12,6 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/blobs"
-	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/members"
 	"github.com/dockchains/dockchain/node/internal/retention"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -26,65 +24,106 @@ type Registries interface {
 	IsOpen(context.Context, upstream.Ref) (bool, error)
 }
 
-// A Checker checks images before they are published in an open network.
+// An ImageWalker calls a function for each of some images.
+type ImageWalker func(context.Context, func(retention.ImageHere)) error
+
+// A Network is one of the node's networks.
+type Network struct {
+	Name       string // as given to [Track]; "" if it is open
+	Private    bool
+	Blobs      *blobs.Store
+	EachImage  ImageWalker // releases, and images of other registries
+	EachPushed ImageWalker
+}
+
+// A Checker checks images before they are published or shared in a network.
 type Checker struct {
-	// Dir contains the data directories of the secondary networks.
+	// Dir contains the layer lists of all private networks, also of those that the node has left.
 	Dir string
-	// Blobs is the blob store of the open network.
-	Blobs *blobs.Store
-	// EachImage calls a function for each local image of the open network.
-	EachImage  func(context.Context, func(retention.ImageHere)) error
+	// Target is the network that would get the image, and Others are the rest.
+	Target     Network
+	Others     []Network
 	Registries Registries
 }
 
-// Check returns [errdefs.ErrFromPrivate] if the image has a layer known only from a private network.
-func (c Checker) Check(ctx context.Context, root digest.Digest) error {
-	entries, err := os.ReadDir(c.Dir)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
+// A leak is a layer that would leave private networks.
+type leak struct {
+	members.Layer
+	number   int // its position in the image, from 1
+	networks []string
+}
+
+// Check returns [errdefs.ErrFromPrivate] if the image has layers known only from other private networks. The error
+// names each one. allowed lists the layers that may leave, separated by commas.
+func (c Checker) Check(ctx context.Context, root digest.Digest, allowed string) error {
+	leaks, err := c.privateLayers(root)
 	if err != nil {
 		return err
 	}
-	layers := members.LayersOf(root, c.Blobs.Path)
-	var public map[digest.Digest]bool
+	if leaks, err = withoutAllowed(leaks, allowed); len(leaks) == 0 {
+		return err
+	}
+	available, err := c.availableLayers(ctx)
+	if err != nil {
+		return err
+	}
+	leaks = slices.DeleteFunc(leaks, func(l leak) bool { return available[l.Digest] || available[l.DiffID] })
+	if len(leaks) == 0 {
+		return nil
+	}
+	return c.refusal(ctx, leaks)
+}
+
+// privateLayers returns the layers of an image that other private networks have listed.
+func (c Checker) privateLayers(root digest.Digest) (leaks []leak, _ error) {
+	entries, err := os.ReadDir(c.Dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	for i, l := range members.LayersOf(root, c.Target.Blobs.Path) {
+		leaks = append(leaks, leak{Layer: l, number: i + 1})
+	}
 	for _, e := range entries {
 		network, ok := strings.CutSuffix(e.Name(), layersSuffix)
-		if !ok {
+		if !ok || network == c.Target.Name {
 			continue
 		}
 		file, err := members.OpenLayerFile(filepath.Join(c.Dir, e.Name()))
 		if err != nil {
-			return err
+			return nil, err
 		}
-		if public == nil && slices.ContainsFunc(layers, file.Has) {
-			if public, err = c.publicLayers(ctx); err != nil {
-				return err
-			}
-		}
-		for i, l := range layers {
-			if file.Has(l) && !public[l.Digest] && !public[l.DiffID] {
-				return fmt.Errorf("%w: layer %d, %s, is known here only from %s",
-					errdefs.ErrFromPrivate, i+1, l.Digest, network)
+		for i, l := range leaks {
+			if file.Has(l.Layer) {
+				leaks[i].networks = append(l.networks, network)
 			}
 		}
 	}
-	return nil
+	return slices.DeleteFunc(leaks, func(l leak) bool { return len(l.networks) == 0 }), nil
 }
 
-// publicLayers returns the digests and diff IDs of the layers of local releases and of public registry images.
-func (c Checker) publicLayers(ctx context.Context) (map[digest.Digest]bool, error) {
-	public := map[digest.Digest]bool{}
-	err := c.EachImage(ctx, func(img retention.ImageHere) {
-		ref, err := upstream.ParseRef(img.Ref)
-		if img.Magnet == "" && (err != nil || !c.isPublicImage(ctx, ref, img.Digest)) {
-			return
+// availableLayers returns the digests and diff IDs of the layers that the target's audience can get already: from
+// releases in that network or an open one, or from public registries.
+func (c Checker) availableLayers(ctx context.Context) (map[digest.Digest]bool, error) {
+	available := map[digest.Digest]bool{}
+	open := slices.DeleteFunc(slices.Clone(c.Others), func(n Network) bool { return n.Private })
+	for _, n := range append(open, c.Target) {
+		err := n.EachImage(ctx, func(img retention.ImageHere) {
+			ref, err := upstream.ParseRef(img.Ref)
+			if img.Magnet == "" && (err != nil || !c.isPublicImage(ctx, ref, img.Digest)) {
+				return
+			}
+			for _, l := range members.LayersOf(digest.Digest(img.Digest), n.Blobs.Path) {
+				available[l.Digest], available[l.DiffID] = true, true
+			}
+		})
+		if err != nil {
+			return nil, err
 		}
-		for _, l := range members.LayersOf(digest.Digest(img.Digest), c.Blobs.Path) {
-			public[l.Digest], public[l.DiffID] = true, true
-		}
-	})
-	return public, err
+	}
+	return available, nil
 }
 
 // isPublicImage reports whether anyone on the internet can pull the image.

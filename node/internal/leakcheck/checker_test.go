@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -52,7 +51,7 @@ func TestCheck(t *testing.T) {
 	t.Parallel()
 	dir, private := t.TempDir(), openBlobs(t)
 	putManifest(t, private, "old")
-	if err := Track(filepath.Join(dir, "acme"), private, slog.New(slog.DiscardHandler)); err != nil {
+	if err := Track(dir, "acme", private, slog.New(slog.DiscardHandler)); err != nil {
 		t.Fatal(err)
 	}
 	putManifest(t, private, "new")
@@ -78,9 +77,9 @@ func TestCheck(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			c := Checker{Dir: dir, Blobs: openBlobs(t), Registries: tt.registries}
-			root := putManifest(t, c.Blobs, tt.layer)
-			c.EachImage = func(_ context.Context, f func(retention.ImageHere)) error {
+			c := Checker{Dir: dir, Target: Network{Blobs: openBlobs(t)}, Registries: tt.registries}
+			root := putManifest(t, c.Target.Blobs, tt.layer)
+			c.Target.EachImage = func(_ context.Context, f func(retention.ImageHere)) error {
 				if tt.alsoIn != nil {
 					img := *tt.alsoIn
 					img.Digest = root.String()
@@ -88,7 +87,7 @@ func TestCheck(t *testing.T) {
 				}
 				return nil
 			}
-			if err := c.Check(t.Context(), root); !errors.Is(err, tt.want) {
+			if err := c.Check(t.Context(), root, ""); !errors.Is(err, tt.want) {
 				t.Errorf("got %v, want %v", err, tt.want)
 			}
 		})

@@ -1,4 +1,3 @@
-// Package leakcheck keeps the layers of private networks from being published in an open one. Each private network
-// lists its layers in a file next to its data directory ([Track]), and the open network compares new releases with
-// those lists ([Checker]).
+// Package leakcheck keeps the layers of a private network from being published in any other network. Each private
+// network lists its layers in a file ([Track]), and the others compare new releases with those lists ([Checker]).
 package leakcheck

@@ -2,6 +2,7 @@ package leakcheck
 
 import (
 	"log/slog"
+	"os"
 	"path/filepath"
 
 	"github.com/opencontainers/go-digest"
@@ -10,12 +11,15 @@ import (
 	"github.com/dockchains/dockchain/node/internal/members"
 )
 
-// layersSuffix turns the path of a secondary network's data directory into that of its members.LayerFile.
+// layersSuffix turns the name of a network into that of its members.LayerFile.
 const layersSuffix = ".layers"
 
-// Track lists the current and future layers of store, which belongs to the private network in home.
-func Track(home string, store *blobs.Store, log *slog.Logger) error {
-	file, err := members.OpenLayerFile(filepath.Clean(home) + layersSuffix)
+// Track lists the current and future layers of a private network's store, in a file in dir.
+func Track(dir, network string, store *blobs.Store, log *slog.Logger) error {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	file, err := members.OpenLayerFile(filepath.Join(dir, network+layersSuffix))
 	if err != nil {
 		return err
 	}

@@ -25,8 +25,10 @@ type ShareRequest struct {
 	// Platform is the only platform to share, os/arch[/variant]. "": that of the node's machine.
 	Platform     string `json:"platform,omitempty"`
 	AllPlatforms bool   `json:"all_platforms,omitempty"` // shares all platforms
-	// FromPrivate shares in an open network although a layer is known only from a private one.
+	// FromPrivate shares all layers, also those known only from another, private network.
 	FromPrivate bool `json:"from_private,omitempty"`
+	// PrivateLayers allows only these such layers: their digests, separated by commas.
+	PrivateLayers string `json:"private_layers,omitempty"`
 	authorlog.Way
 }
 
@@ -102,8 +104,10 @@ func (s *Sharer) share(ctx context.Context, ref upstream.Ref, req ShareRequest, 
 	}
 	u, ok := s.deps.Upstream.(visibilityUpstream)
 	isWorldwide := ok && !u.IsInner(ctx, ref) // so its layers are known from there
-	if err := s.deps.Seeder.CheckLeak(ctx, t.img.Root.Digest, req.FromPrivate || isWorldwide); err != nil {
-		return Shared{}, err
+	if !isWorldwide {
+		if err := s.deps.Seeder.CheckLeak(ctx, t.img.Root.Digest, req.FromPrivate, req.PrivateLayers); err != nil {
+			return Shared{}, err
+		}
 	}
 	return s.publish(ctx, b, t, req)
 }

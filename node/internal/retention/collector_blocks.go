@@ -32,13 +32,8 @@ type BlockRequest struct {
 	Reason string `json:"reason"` // one line of at most 500 characters, which guests can read
 }
 
-// Blocks returns all blocks, newest first.
-func (gc *Collector) Blocks(context.Context) (all []authorlog.Block, _ error) {
-	for _, r := range gc.deps.Blocks.All() {
-		all = append(all, r.Block)
-	}
-	return all, nil
-}
+// BlockRecords returns all blocks, newest first.
+func (gc *Collector) BlockRecords() []authorlog.BlockRecord { return gc.deps.Blocks.All() }
 
 // Block stops the node from serving and fetching the target. When it returns, the swarm has dropped it too.
 func (gc *Collector) Block(ctx context.Context, req BlockRequest) (authorlog.Block, error) {
@@ -54,12 +49,33 @@ func (gc *Collector) Block(ctx context.Context, req BlockRequest) (authorlog.Blo
 		return authorlog.Block{}, err
 	}
 	r.Reason, r.Since = reason, gc.deps.Clock.Now().UTC()
+	if err := gc.saveBlock(ctx, r); err != nil {
+		return authorlog.Block{}, err
+	}
+	return r.Block, nil
+}
+
+// AdoptBlock applies a block that was made in another network to the files that this one has.
+func (gc *Collector) AdoptBlock(ctx context.Context, r authorlog.BlockRecord) (err error) {
+	r.Parts = nil
+	if root, ok := image.MeantDigest(r.ID); ok {
+		r.Parts, err = gc.filesOf(root)
+	} else if r.Kind == authorlog.BlockedRepository {
+		r.Parts, err = gc.filesOfRepository(r.ID)
+	}
+	if err != nil {
+		return err
+	}
+	return gc.saveBlock(ctx, r)
+}
+
+func (gc *Collector) saveBlock(ctx context.Context, r authorlog.BlockRecord) error {
 	if err := gc.deps.Blocks.Put(r); err != nil {
-		return authorlog.Block{}, fmt.Errorf("saving the block: %w", err)
+		return fmt.Errorf("saving the block: %w", err)
 	}
 	gc.deps.Seeder.WithdrawBlocked(context.WithoutCancel(ctx))
 	gc.log.Info("blocked", "kind", r.Kind, "id", r.ID)
-	return r.Block, nil
+	return nil
 }
 
 // Unblock removes the block that is listed as target, or else the one that Block would create for target.
@@ -133,18 +149,23 @@ func (gc *Collector) resolveThirdPartyBlock(text string) (r authorlog.BlockRecor
 		return r, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
 	r.Block = authorlog.Block{Kind: authorlog.BlockedRepository, ID: ref.Repository(), Name: ref.Repository()}
+	r.Parts, err = gc.filesOfRepository(r.ID)
+	return r, err
+}
+
+// filesOfRepository returns the files of the images that were pulled from HOST/REPO.
+func (gc *Collector) filesOfRepository(repo string) ([]digest.Digest, error) {
 	all, err := gc.pulledImages()
 	if err != nil {
-		return r, err
+		return nil, err
 	}
 	var roots []digest.Digest
 	for _, p := range all {
-		if of, err := upstream.ParseRef(p.name); err == nil && of.Repository() == r.ID {
+		if of, err := upstream.ParseRef(p.name); err == nil && of.Repository() == repo {
 			roots = append(roots, p.root)
 		}
 	}
-	r.Parts, err = gc.filesOf(roots...)
-	return r, err
+	return gc.filesOf(roots...)
 }
 
 func (gc *Collector) resolveImageBlock(ctx context.Context, text string) (r authorlog.BlockRecord, err error) {

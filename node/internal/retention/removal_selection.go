@@ -105,6 +105,12 @@ func (gc *Collector) childManifests(whole pulledImage, all []pulledImage) (parts
 	return parts, nil
 }
 
+// HasImage reports whether a name, digest or link means an image on this disk.
+func (gc *Collector) HasImage(ctx context.Context, text string) (bool, error) {
+	c, err := gc.find(ctx, text)
+	return !c.isEmpty(), err
+}
+
 func (gc *Collector) find(ctx context.Context, text string) (c selection, err error) {
 	if begins, ok := image.BareDigest(text); ok {
 		return gc.byDigest(begins)

@@ -33,16 +33,17 @@ func (s *Services) buildImageFeatures(f *Features, deps Deps, log *slog.Logger) 
 		return err
 	}
 	s.Comparer = imagediff.New(imagediff.Deps{
-		Blobs:     deps.Blobs,
-		Ledger:    deps.Ledger,
-		Net:       deps.Net,
-		Catalog:   s.Catalog,
-		Seeder:    s.Seeder,
-		Publisher: s.Publisher,
-		Grants:    s.Grants,
-		Puller:    s.Puller,
-		Approver:  s.Approver,
-		Pulls:     s.Pulls,
+		EngineNames: deps.EngineNames,
+		Blobs:       deps.Blobs,
+		Ledger:      deps.Ledger,
+		Net:         deps.Net,
+		Catalog:     s.Catalog,
+		Seeder:      s.Seeder,
+		Publisher:   s.Publisher,
+		Grants:      s.Grants,
+		Puller:      s.Puller,
+		Approver:    s.Approver,
+		Pulls:       s.Pulls,
 	})
 	s.News, err = news.New(f.News, f.NewsSources, news.Deps{
 		Me:           deps.Me.ID,

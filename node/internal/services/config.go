@@ -87,7 +87,9 @@ type Deps struct {
 	// IsRegistry reports whether a host or host:port names this node's registry.
 	IsRegistry func(host string) bool
 	// LeakCheck refuses to publish an image with a layer from a private network.
-	LeakCheck func(ctx context.Context, root digest.Digest) error
+	LeakCheck func(ctx context.Context, root digest.Digest, allowed string) error
+	// EngineNames returns all names of an image in the Docker Engine.
+	EngineNames func(ctx context.Context, ref string) ([]string, error)
 	// LocalStatus describes this node to the other members of its site.
 	LocalStatus func(context.Context) mirror.MemberStatus
 }

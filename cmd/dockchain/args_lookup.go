@@ -1,0 +1,104 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dockchains/dockchain/node/api"
+)
+
+// idArgs are the arguments of a command that may be digests or ids.
+type idArgs struct {
+	values  []string // part of the command's arguments, so that a lookup can replace them
+	purpose api.Purpose
+	// areImages is set for a list of images. A name among them stays in the default network.
+	areImages bool
+}
+
+func idArgsOf(cmd *cobra.Command, args []string) idArgs {
+	first, rest := args[:min(1, len(args))], args[min(1, len(args)):]
+	flag := func(name string) string { return cmd.Flags().Lookup(name).Value.String() }
+	switch _, command, _ := strings.Cut(cmd.CommandPath(), " "); command {
+	case "endorse", "attest", "vouch", "judgement":
+		return idArgs{values: first, purpose: api.ToSign}
+	case "transfer":
+		return idArgs{values: []string{flag("to")}, purpose: api.ToSign}
+	case "revoke":
+		return idArgs{values: first, purpose: api.ToRevoke}
+	case "talk":
+		return idArgs{values: append([]string{flag("mute"), flag("unmute")}, first...), purpose: api.ToTalk}
+	case "rm", "unpin":
+		return idArgs{values: args, purpose: api.ToRemove, areImages: true}
+	case "pin", "preheat", "diff", "fetches stop":
+		return idArgs{values: args, areImages: true}
+	case "show", "verify", "fetch", "save", "rebuild", "standing", "accept", "open", "disclose", "author show",
+		"ledger log", "ledger show", "ledger export", "ledger prove":
+		return idArgs{values: first}
+	case "alias add", "trust add":
+		return idArgs{values: rest}
+	case "search":
+		return idArgs{values: []string{flag("author")}}
+	}
+	return idArgs{}
+}
+
+// lookUpNetwork chooses the network that a command's digests and ids belong to, unless the user has named one.
+func (g *global) lookUpNetwork(cmd *cobra.Command, args []string) error {
+	ctx, ids := cmd.Context(), idArgsOf(cmd, args)
+	if g.network != "" || cmp.Or(ids.values...) == "" {
+		return nil
+	}
+	networks := g.networks(ctx)
+	if len(networks) < 2 {
+		return nil
+	}
+	fallback := cmp.Or(g.defaultNetwork(), networks[0].Name)
+	var err error
+	_ = g.withData(ctx, func(c *api.Client) error { // the command itself reports a node that cannot be asked
+		g.network, err = g.locateAll(ctx, c, ids, fallback)
+		return nil
+	})
+	if g.network != "" && g.network != fallback {
+		g.ui.note("Found in the network %s.", g.network)
+	}
+	return err
+}
+
+// locateAll returns the one network of all ids, or "" if none decides it.
+func (g *global) locateAll(ctx context.Context, c api.Locator, ids idArgs, fallback string) (chosen string, _ error) {
+	for i, id := range ids.values {
+		loc, err := c.Locate(ctx, api.LocateRequest{Target: id, Purpose: ids.purpose, Default: fallback})
+		if errors.Is(err, api.ErrBadRequest) && strings.Contains(err.Error(), "no such route") {
+			g.ui.note("The running node is too old to look in all its networks. Restart it, or add --network.")
+			return "", nil
+		}
+		if err != nil {
+			return "", err
+		}
+		if loc.Network == "" && ids.areImages && isNameInNetwork(id) {
+			loc.Network = fallback
+		}
+		if loc.Network != "" && chosen != "" && loc.Network != chosen {
+			return "", fmt.Errorf("%w: one command works in one network, not in both %s and %s",
+				api.ErrBadRequest, chosen, loc.Network)
+		}
+		chosen, ids.values[i] = cmp.Or(chosen, loc.Network), loc.Target
+		if ids.purpose != "" {
+			for _, other := range loc.Also {
+				g.ui.note("The image is in %s too. To do the same there, add --network %[1]s.", other)
+			}
+		}
+	}
+	return chosen, nil
+}
+
+// isNameInNetwork reports whether the meaning of an image's name depends on the network.
+func isNameInNetwork(name string) bool {
+	return isInEngine(name) && !strings.HasPrefix(name, "docker-daemon:") && !isOpenLink(name) &&
+		!strings.HasPrefix(name, ".") && !strings.HasPrefix(name, "/")
+}

@@ -1,0 +1,54 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"github.com/dockchains/dockchain/typed"
+)
+
+// fromPrivateFlag is --from-private[=LAYER,...], which overrides the leak check.
+type fromPrivateFlag struct {
+	all    bool
+	layers []string
+}
+
+func (v *fromPrivateFlag) addTo(f *pflag.FlagSet) {
+	const usage = "let layers leave a private network: those in --from-private=DIGEST,DIGEST, or else all"
+	f.VarPF(v, "from-private", "", usage).NoOptDefVal = "true"
+}
+
+// Type makes the help show the flag without a value.
+func (*fromPrivateFlag) Type() string { return "bool" }
+
+// asMeant keeps normalizeFlags from reading the value as a boolean.
+func (*fromPrivateFlag) asMeant() {}
+
+func (v *fromPrivateFlag) String() string { return strings.Join(v.layers, ",") }
+
+func (v *fromPrivateFlag) Set(s string) error {
+	layers := typed.List(s)
+	if len(layers) == 0 {
+		return errors.New("name a layer by its digest")
+	}
+	if all, err := typed.Bool(s); err == nil {
+		v.all = all
+	} else {
+		v.layers = append(v.layers, layers...)
+	}
+	return nil
+}
+
+// checkArgs refuses --from-private DIGEST with a space, which would allow all layers.
+func (v *fromPrivateFlag) checkArgs(args []string) error {
+	for _, arg := range args {
+		isHex := len(arg) >= 12 && strings.Trim(arg, "0123456789abcdef,") == ""
+		if v.all && (isHex || strings.HasPrefix(arg, "sha256:")) {
+			return fmt.Errorf("write --from-private=%s, without a space", arg)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,121 @@
+package api
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"io"
+	"net/http"
+	"net/url"
+
+	"github.com/dockchains/dockchain/node/internal/multinet"
+)
+
+// The lookup of digests and ids in all networks of a node.
+type (
+	LocateRequest = multinet.LocateRequest
+	Location      = multinet.Location
+	Purpose       = multinet.Purpose
+)
+
+// The purposes of a [LocateRequest].
+const (
+	ToRead   = multinet.ToRead
+	ToSign   = multinet.ToSign
+	ToRevoke = multinet.ToRevoke
+	ToRemove = multinet.ToRemove
+	ToTalk   = multinet.ToTalk
+)
+
+// A Locator finds the network that a digest or an id belongs to. A [Client] is one.
+type Locator interface {
+	Locate(context.Context, LocateRequest) (Location, error)
+}
+
+func (s *server) locateRoutes(mux *router) {
+	if s.Locator == nil {
+		return
+	}
+	mux.HandleFunc("GET /api/v1/networks/locate", func(w http.ResponseWriter, r *http.Request) {
+		q := r.URL.Query()
+		req := LocateRequest{Target: q.Get("target"), Purpose: Purpose(q.Get("purpose")), Default: q.Get("default")}
+		respond(w, r, func(ctx context.Context) (Location, error) { return s.Locator.Locate(ctx, req) })
+	})
+}
+
+// routeStatements sends a statement to the network of its subject, unless the request names a network.
+func (s *server) routeStatements(next http.Handler) http.Handler {
+	if s.Locator == nil {
+		return next
+	}
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		routed, err := s.withSubjectNetwork(r)
+		if err != nil {
+			writeError(w, err)
+			return
+		}
+		next.ServeHTTP(w, routed)
+	})
+}
+
+func (s *server) withSubjectNetwork(r *http.Request) (*http.Request, error) {
+	body, subject, purpose := statementBody(r.URL.Path)
+	if body == nil || r.Method != http.MethodPost || r.Header.Get(NetworkHeader) != "" {
+		return r, nil
+	}
+	if err := readJSON(r, body); err != nil {
+		return nil, err
+	}
+	loc, err := s.Locator.Locate(r.Context(), LocateRequest{Target: *subject, Purpose: purpose})
+	if err != nil {
+		return nil, err
+	}
+	*subject = loc.Target
+	var buf bytes.Buffer
+	enc := json.NewEncoder(&buf)
+	enc.SetEscapeHTML(false) // predicates are signed as they are
+	if err := enc.Encode(body); err != nil {
+		return nil, err
+	}
+	r = r.Clone(r.Context())
+	r.Header.Set(NetworkHeader, loc.Network)
+	r.Body, r.ContentLength = io.NopCloser(&buf), int64(buf.Len())
+	return r, nil
+}
+
+// statementBody returns an empty body for a route that signs a statement, and its field for the statement's subject.
+// For other routes, body is nil.
+func statementBody(path string) (body any, subject *string, _ Purpose) {
+	switch path {
+	case "/api/v1/endorse":
+		req := new(EndorseRequest)
+		return req, &req.Target, ToSign
+	case "/api/v1/attest":
+		req := new(AttestRequest)
+		return req, &req.Target, ToSign
+	case "/api/v1/seal":
+		req := new(SealRequest)
+		return req, &req.Target, ToSign
+	case "/api/v1/revoke":
+		req := new(RevokeRequest)
+		return req, &req.Target, ToRevoke
+	case "/api/v1/vouch":
+		req := new(VouchRequest)
+		return req, &req.Author, ToSign
+	case "/api/v1/judgement":
+		req := new(JudgementRequest)
+		return req, &req.Author, ToSign
+	case "/api/v1/transfer":
+		req := new(TransferRequest)
+		return req, &req.To, ToSign
+	}
+	return nil, nil, ""
+}
+
+// Locate finds the network that a digest or an id belongs to.
+func (c *Client) Locate(ctx context.Context, req LocateRequest) (Location, error) {
+	q := url.Values{"target": {req.Target}, "purpose": {string(req.Purpose)}, "default": {req.Default}}
+	var res Location
+	err := c.call(ctx, http.MethodGet, "networks/locate?"+q.Encode(), nil, &res)
+	return res, err
+}

@@ -1,0 +1,61 @@
+package imagediff
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/dockchains/dockchain/node/internal/images"
+	"github.com/dockchains/dockchain/node/internal/trustpolicy"
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// isSameStored reports whether the second of two platforms is the first one under another name, and so no rebuild.
+// Equal digests do not decide that: a reproducible build has them too. It depends on where the second one is from.
+func (c *Comparer) isSameStored(ctx context.Context, sides [2]openImage, pair [2]platform) (bool, error) {
+	if same, err := haveSameID(ctx, sides, pair); !same {
+		return false, err
+	}
+	source := sides[1].source
+	transport, name, _ := strings.Cut(source, ":")
+	switch {
+	case source == "":
+		return true, nil
+	case !trustpolicy.IsSource(source):
+		name = source
+	case transport != images.EngineTransport:
+		return transport == "blobs" || transport == "docker", nil // the others are files
+	}
+	if c.deps.EngineNames == nil {
+		return false, nil
+	}
+	names, err := c.deps.EngineNames(ctx, name)
+	return slices.ContainsFunc(names, func(name string) bool { return c.isNameOf(ctx, name, sides[0]) }), err
+}
+
+// haveSameID reports whether two platforms have one config, as they do after Docker has packed the layers again.
+func haveSameID(ctx context.Context, sides [2]openImage, pair [2]platform) (bool, error) {
+	if pair[0].manifest.Digest == pair[1].manifest.Digest {
+		return true, nil
+	}
+	a, err := sides[0].document(ctx, pair[0].manifest)
+	if err != nil {
+		return false, err
+	}
+	b, err := sides[1].document(ctx, pair[1].manifest)
+	return err == nil && a.Config != nil && b.Config != nil && a.Config.Digest == b.Config.Digest, err
+}
+
+// isNameOf reports whether a name in Docker shows that img was pulled or loaded there.
+func (c *Comparer) isNameOf(ctx context.Context, name string, img openImage) bool {
+	if t, err := c.deps.Catalog.MovedTarget(name); err == nil {
+		found, ok := c.findLocal(ctx, t)
+		return ok && (found.name == img.name || found.release.Digest == img.root.Digest)
+	}
+	name = c.deps.Catalog.Normalize(name)
+	if host, _, ok := strings.Cut(name, "/"); !ok || !upstream.IsHost(host) {
+		name = "docker.io/" + name
+	}
+	ref, err := upstream.ParseRef(name)
+	return err == nil && ref.Name() == img.name
+}

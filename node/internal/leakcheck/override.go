@@ -1,0 +1,36 @@
+package leakcheck
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/members"
+)
+
+// minDigits is the length of the shortest digest that names a layer, as Docker prints it.
+const minDigits = 12
+
+// withoutAllowed removes the leaks that the user allowed: digests or diff IDs of layers, separated by commas.
+// A name that matches no leak allows nothing, so one list can serve several images.
+func withoutAllowed(leaks []leak, allowed string) ([]leak, error) {
+	if allowed == "" {
+		return leaks, nil
+	}
+	for name := range strings.SplitSeq(strings.ToLower(allowed), ",") {
+		if name = strings.TrimSpace(name); !strings.Contains(name, ":") {
+			name = "sha256:" + name
+		}
+		if _, hex, _ := strings.Cut(name, ":"); len(hex) < minDigits || strings.Trim(hex, "0123456789abcdef") != "" {
+			return nil, fmt.Errorf("%w: %.200q: name each layer by its digest, or by at least %d digits of it",
+				errdefs.ErrBadRequest, allowed, minDigits)
+		}
+		leaks = slices.DeleteFunc(leaks, func(l leak) bool { return hasPrefix(l.Layer, name) })
+	}
+	return leaks, nil
+}
+
+func hasPrefix(l members.Layer, prefix string) bool {
+	return strings.HasPrefix(l.Digest.String(), prefix) || strings.HasPrefix(l.DiffID.String(), prefix)
+}

@@ -1,0 +1,133 @@
+package multinet
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/retention"
+)
+
+// A BlockList keeps the same blocks in all networks. Each network stores its own copy, so a block is in every backup
+// and outlives the network in which it was made. A copy is named by its id: the name may be private, and whoever is
+// refused reads it.
+//
+// The caller serializes all calls, also with [SyncBlocks].
+type BlockList struct {
+	Networks []Network
+	// Current is the network in which names are resolved.
+	Current Network
+}
+
+// Blocks returns all blocks, newest first. Those made in another private network are named NETWORK/NAME.
+func (l BlockList) Blocks() (all []authorlog.Block) {
+	names := map[string]string{}
+	for _, n := range l.Networks {
+		if n.Err != nil || !n.Private {
+			continue
+		}
+		for _, r := range n.Blocks.BlockRecords() {
+			if r.Name != r.ID {
+				names[r.ID] = n.Name + "/" + r.Name
+			}
+		}
+	}
+	for _, r := range l.Current.Blocks.BlockRecords() {
+		if name, ok := names[r.ID]; ok && r.Name == r.ID {
+			r.Name = name
+		}
+		all = append(all, r.Block)
+	}
+	return all
+}
+
+// Block blocks a target in all networks. If that fails in some, it holds in the others, and the error names them.
+func (l BlockList) Block(ctx context.Context, req retention.BlockRequest) (authorlog.Block, error) {
+	loc, err := Locate(ctx, l.Networks, LocateRequest{Target: req.Target, Default: l.Current.Name})
+	if err != nil {
+		return authorlog.Block{}, err
+	}
+	origin := l.Current
+	if i := slices.IndexFunc(l.Networks, func(n Network) bool { return n.Name == loc.Network }); i >= 0 {
+		origin = l.Networks[i]
+	}
+	b, err := origin.Blocks.Block(ctx, req)
+	if err != nil {
+		return b, err
+	}
+	record := recordsByID(origin.Blocks)[b.ID]
+	return b, l.inOthers(origin, func(s BlockStore) error {
+		record.Name = record.ID
+		if old, ok := recordsByID(s)[b.ID]; ok {
+			record.Name = old.Name
+		}
+		return s.AdoptBlock(ctx, record)
+	})
+}
+
+// Unblock ends a block in all networks.
+func (l BlockList) Unblock(ctx context.Context, target string) (authorlog.Block, error) {
+	listed := l.Blocks()
+	if i := slices.IndexFunc(listed, func(b authorlog.Block) bool { return b.Name == target }); i >= 0 {
+		target = listed[i].ID
+	}
+	b, err := l.Current.Blocks.Unblock(ctx, target)
+	if err != nil {
+		return b, err
+	}
+	return b, l.inOthers(l.Current, func(s BlockStore) (err error) {
+		if _, ok := recordsByID(s)[b.ID]; ok {
+			_, err = s.Unblock(ctx, b.ID)
+		}
+		return err
+	})
+}
+
+// inOthers repeats a change that was made in origin.
+func (l BlockList) inOthers(origin Network, change func(BlockStore) error) error {
+	var errs []error
+	for _, n := range l.Networks {
+		err := n.Err
+		if err == nil && n.Name != origin.Name {
+			err = change(n.Blocks)
+		}
+		if err != nil {
+			errs = append(errs, fmt.Errorf("done in the network %s, but not in %s: %w", origin.Name, n.Name, err))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// SyncBlocks gives each store the blocks that only others have. Call it before a network starts to serve: it may be
+// new or restored, or a crash may have interrupted a change. An interrupted Unblock is undone.
+func SyncBlocks(ctx context.Context, stores []BlockStore) error {
+	union := map[string]authorlog.BlockRecord{}
+	for _, s := range stores {
+		for _, r := range s.BlockRecords() {
+			r.Name = r.ID
+			union[r.ID] = r
+		}
+	}
+	for _, s := range stores {
+		own := recordsByID(s)
+		for id, r := range union {
+			if _, ok := own[id]; ok {
+				continue
+			}
+			if err := s.AdoptBlock(ctx, r); err != nil {
+				return fmt.Errorf("copying the block of %s: %w", id, err)
+			}
+		}
+	}
+	return nil
+}
+
+func recordsByID(s BlockStore) map[string]authorlog.BlockRecord {
+	records := map[string]authorlog.BlockRecord{}
+	for _, r := range s.BlockRecords() {
+		records[r.ID] = r
+	}
+	return records
+}

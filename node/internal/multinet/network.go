@@ -1,0 +1,47 @@
+package multinet
+
+import (
+	"context"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/internal/retention"
+)
+
+// A Network is one of a node's networks. In a list, the node's first network comes first.
+type Network struct {
+	Name    string
+	Private bool
+	// Err is why the network cannot be opened. If it is set, Index and Blocks are nil.
+	Err    error
+	Index  Index
+	Blocks BlockStore
+}
+
+// An Index reports what one network knows. [LocalIndex] implements it.
+type Index interface {
+	// Image looks up a digest, its beginning, or a magnet link.
+	Image(ctx context.Context, id string) (Presence, error)
+	// HasAuthor looks up a full or short author id.
+	HasAuthor(ctx context.Context, id string) (bool, error)
+	HasThread(ctx context.Context, id string) (bool, error)
+	// Unreleased returns the digest of an image that was pushed under name and not released, or "".
+	Unreleased(ctx context.Context, name string) (digest.Digest, error)
+}
+
+// Presence is what a network knows about an image.
+type Presence struct {
+	Stored   bool // its manifest is on the disk
+	Listed   bool // dockchain images lists it
+	Released bool // a log releases or shares it
+	Signed   bool // this node's author has released, shared, endorsed or attested it
+}
+
+// A BlockStore has the blocks of one network. [retention.Collector] implements it.
+type BlockStore interface {
+	Block(context.Context, retention.BlockRequest) (authorlog.Block, error)
+	Unblock(ctx context.Context, target string) (authorlog.Block, error)
+	BlockRecords() []authorlog.BlockRecord
+	AdoptBlock(context.Context, authorlog.BlockRecord) error
+}

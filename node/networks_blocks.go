@@ -1,0 +1,47 @@
+package node
+
+import (
+	"context"
+
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/internal/multinet"
+)
+
+// syncBlocks exchanges blocks between a secondary network that is being opened and those that are open.
+func (n *Node) syncBlocks() error {
+	if n.primary == nil {
+		return nil
+	}
+	stores := []multinet.BlockStore{n.services.Collector}
+	for _, other := range n.primary.secondaries.opened() {
+		stores = append(stores, other.services.Collector)
+	}
+	return multinet.SyncBlocks(context.Background(), stores)
+}
+
+// blocksAPI implements [api.Blocks] for all networks. Names are those of node's network.
+type blocksAPI struct{ node *Node }
+
+func (b blocksAPI) Blocks(context.Context) ([]api.Block, error) {
+	return withBlockList(b.node, func(l multinet.BlockList) ([]api.Block, error) { return l.Blocks(), nil })
+}
+
+func (b blocksAPI) Block(ctx context.Context, req api.BlockRequest) (api.Block, error) {
+	return withBlockList(b.node, func(l multinet.BlockList) (api.Block, error) { return l.Block(ctx, req) })
+}
+
+func (b blocksAPI) Unblock(ctx context.Context, target string) (api.Block, error) {
+	return withBlockList(b.node, func(l multinet.BlockList) (api.Block, error) { return l.Unblock(ctx, target) })
+}
+
+// withBlockList calls do while no network is added or left, so that none misses a change.
+func withBlockList[T any](n *Node, do func(multinet.BlockList) (T, error)) (none T, _ error) {
+	f := n.first().secondaries
+	f.changeMu.Lock()
+	defer f.changeMu.Unlock()
+	networks, err := f.networks(f.nodeLocked)
+	if err != nil {
+		return none, err
+	}
+	return do(multinet.BlockList{Networks: networks, Current: n.asNetwork()})
+}

@@ -1,0 +1,70 @@
+package node
+
+import (
+	"context"
+	"path/filepath"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/leakcheck"
+)
+
+// layerList returns the directory with the layer lists of all networks, and the name of this network's list.
+func (n *Node) layerList() (dir, name string) {
+	if isSecondary(n.cfg.Home) {
+		return filepath.Split(filepath.Clean(n.cfg.Home))
+	}
+	return filepath.Join(n.cfg.Home, secondaryDir), n.prefix()
+}
+
+// trackLayers makes a private network list its layers, for the leak checks of the others.
+func (n *Node) trackLayers() error {
+	if n.private == nil {
+		return nil
+	}
+	dir, name := n.layerList()
+	return leakcheck.Track(dir, name, n.blobs, n.log)
+}
+
+// checkPrivateLayers runs the leak check for an image that is about to be given to this network.
+func (n *Node) checkPrivateLayers(ctx context.Context, root digest.Digest, allowed string) error {
+	dir, _ := n.layerList()
+	c := leakcheck.Checker{Dir: dir, Target: n.leakcheckNetwork(), Registries: n.upstream}
+	for _, other := range n.first().secondaries.opened() {
+		if other != n {
+			c.Others = append(c.Others, other.leakcheckNetwork())
+		}
+	}
+	return c.Check(ctx, root, allowed)
+}
+
+func (n *Node) leakcheckNetwork() leakcheck.Network {
+	_, name := n.layerList()
+	return leakcheck.Network{
+		Name:       name,
+		Private:    n.private != nil,
+		Blobs:      n.blobs,
+		EachImage:  n.eachImage,
+		EachPushed: n.eachPushed,
+	}
+}
+
+// eachPushed calls do with the name and digest of each tag that was pushed to this network's registry.
+func (n *Node) eachPushed(ctx context.Context, do func(api.ImageHere)) error {
+	repos, err := n.registry.Repos(ctx)
+	if err != nil {
+		return err
+	}
+	for _, r := range repos {
+		repo, err := n.registry.Repo(ctx, r.Name)
+		if err != nil && !errdefs.IsNoRelease(err) {
+			return err
+		}
+		for _, t := range repo.Tags {
+			do(api.ImageHere{Ref: r.Name + ":" + t.Tag, Digest: t.Digest})
+		}
+	}
+	return nil
+}

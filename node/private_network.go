@@ -149,11 +149,12 @@ func (n *Node) openMembers() (err error) {
 		}
 	}
 	cfg := members.ListConfig{
-		Invitation: p.Invitation,
-		Me:         n.me.ID,
-		LocalName:  p.localName,
-		Left:       p.left,
-		Online:     n.online,
+		Invitation:     p.Invitation,
+		InvitationFile: filepath.Join(n.cfg.Home, invitationFile),
+		Me:             n.me.ID,
+		LocalName:      p.localName,
+		Left:           p.left,
+		Online:         n.online,
 	}
 	deps := members.ListDeps{Store: n.store.Storage(), Subjects: n.store, Ledger: n.ledger, Now: n.safeNow}
 	if n.members, err = members.OpenList(cfg, deps, n.log); err != nil {

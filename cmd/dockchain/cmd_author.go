@@ -72,14 +72,13 @@ func newAuthorRotateCommand(g *global) *cobra.Command {
 	var s multisigFlags
 	cmd := &cobra.Command{
 		Use:   "rotate",
-		Short: "Replace your signing key with the next one",
-		Long: `Replace your signing key with the next key, and commit to a new next key. The old signing key is
-overwritten. Its signatures remain valid. If this is interrupted, the same command or the next
-start of the node continues.
+		Short: "Replace your keys with new ones",
+		Long: `Replace your signing key and your next key with new ones, which no backup, copy or lost machine
+has. If you founded the private network, your member key is replaced too. Earlier signatures
+remain valid. If this is interrupted, either all keys have changed or none.
 
-If another node signs with a copy of your keys, run this on the node that should continue. The
-keys then change twice, to a key that no copy has, and the other node can no longer sign. Never do
-this on both nodes: neither change would count, and the log would be frozen for good.
+If another node signs with a copy of your keys, run this on the node that should continue. Never
+do this on both nodes: neither change would count, and the log would be frozen for good.
 
 With --key-of and --threshold, several people share the author from then on. The new keys are your
 next key and theirs, and they sign the proposal.`,
@@ -99,6 +98,7 @@ next key and theirs, and they sign the proposal.`,
 
 func runRotate(ctx context.Context, g *global) error {
 	var copies []api.Copy
+	var advice []string
 	return runAuthorAs(ctx, g, "changing keys", func(a api.AuthorStatus) view {
 		v := authorView(a)
 		for _, c := range copies {
@@ -109,7 +109,7 @@ func runRotate(ctx context.Context, g *global) error {
 				v.lines = append(v.lines, newPeerIDHint)
 			}
 		}
-		v.lines = append(v.lines, backupReminder)
+		v.lines = append(v.lines, advice...)
 		return v
 	}, func(ctx context.Context, c *api.Client) (api.AuthorStatus, error) {
 		if err := g.confirmAudience(ctx, c, api.Way{}); err != nil {
@@ -119,7 +119,7 @@ func runRotate(ctx context.Context, g *global) error {
 		if err != nil {
 			return api.AuthorStatus{}, err
 		}
-		copies = s.Copies
+		copies, advice = s.Copies, g.keyChangeAdvice(ctx, c)
 		return c.RotateKeys(ctx)
 	})
 }
@@ -137,7 +137,11 @@ func (g *global) proposeKeys(ctx context.Context, s multisigFlags, voidFrom uint
 		return err
 	}
 	return g.appendOrPropose(ctx, s.proposeFlag, "changing keys", func(ctx context.Context, c *api.Client) (api.Said, error) {
-		return c.ProposeKeys(ctx, api.KeyChange{Threshold: s.threshold, Holders: holders, VoidFrom: voidFrom})
+		said, err := c.ProposeKeys(ctx, api.KeyChange{Threshold: s.threshold, Holders: holders, VoidFrom: voidFrom})
+		if err != nil {
+			return said, err
+		}
+		return said, g.noteProposalLimits(ctx, c, voidFrom)
 	})
 }
 

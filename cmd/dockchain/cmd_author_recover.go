@@ -4,6 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -12,6 +16,7 @@ import (
 
 func newAuthorRecoverCommand(g *global) *cobra.Command {
 	var voidFrom uint64
+	var signAgain string
 	var req api.RecoverRequest
 	var s multisigFlags
 	cmd := &cobra.Command{
@@ -21,6 +26,10 @@ func newAuthorRecoverCommand(g *global) *cobra.Command {
 on. Use this if somebody stole signing.key. dockchain ledger log me lists the entries. Entries
 before the last change of keys cannot be revoked.
 
+Protective entries among them are signed again in the same step: revocations, removals of members,
+closed threads, and ended vouches and names. A thief may have signed some, so on a terminal the
+command asks about each. Elsewhere it signs them all, unless you choose with --sign-again.
+
 If two histories of a log were signed, the log is frozen after the last entry that both share.
 recover unfreezes it on every node: the history that next.key signs counts, and the other is void.
 Without --void-from, your own entries after the shared ones are also revoked, because nobody can
@@ -29,10 +38,9 @@ are yours, name the first one to revoke, or the number of entries to revoke none
 
 Replace the keys in one place only. Two changes cancel each other, and the log is frozen for good.
 
-Use --alone if another node runs with a copy of this data directory and cannot be stopped. The
-keys change twice, to a key that no copy has, and only this node signs from then on. Restart it
-afterwards: it gets a new peer id, by which others tell the two apart. Nothing is revoked, unless
-the log is frozen or you add --void-from.`,
+Use --alone if another node runs with a copy of this data directory and cannot be stopped. Restart
+this node afterwards: it gets a new peer id, by which others tell the two apart. Nothing is
+revoked, unless the log is frozen or you add --void-from.`,
 		Example: `  dockchain author recover --void-from 12
   dockchain author recover
   dockchain author recover --without-missing
@@ -43,25 +51,60 @@ the log is frozen or you add --void-from.`,
 				if err == nil && voidFrom == 0 {
 					err = &usageError{err: errors.New("--void-from ENTRY is missing: the first entry to take back"), command: cmd.CommandPath()}
 				}
+				if err == nil && signAgain != "" {
+					err = &usageError{err: errors.New("a proposal cannot --sign-again"), command: cmd.CommandPath()}
+				}
 				return g.proposeKeys(cmd.Context(), s, voidFrom, err)
 			}
 			if cmd.Flags().Changed("void-from") {
 				req.VoidFrom = &voidFrom
 			}
-			return runAuthorRecover(cmd.Context(), g, req)
+			var err error
+			if req.SignAgain, err = selectedEntries(signAgain); err != nil {
+				return &usageError{err: err, command: cmd.CommandPath()}
+			}
+			ask := signAgain == "" && !g.yes && isTerminal(os.Stdin)
+			return runAuthorRecover(cmd.Context(), g, req, ask)
 		},
 	}
 	s.addFlags(cmd)
 	cmd.Flags().Uint64Var(&voidFrom, "void-from", 0, "the first `entry` to take back")
 	cmd.Flags().BoolVar(&req.WithoutMissing, "without-missing", false, "continue without entries that others have seen and nobody returns")
-	cmd.Flags().BoolVar(&req.Alone, "alone", false, "keep every copy of this data directory from signing")
+	cmd.Flags().BoolVar(&req.Alone, "alone", false, "leave a running copy of this data directory behind")
+	cmd.Flags().StringVar(&signAgain, "sign-again", "",
+		"protective `entries` to sign again: all, none, or numbers such as 4,7 (default: ask, or all)")
 	return cmd
 }
 
-func runAuthorRecover(ctx context.Context, g *global, req api.RecoverRequest) error {
+// selectedEntries returns the indexes in the value of --sign-again, or nil for all.
+func selectedEntries(value string) (*[]uint64, error) {
+	indexes := []uint64{}
+	switch value {
+	case "", "all":
+		return nil, nil
+	case "none":
+		return &indexes, nil
+	}
+	for word := range strings.SplitSeq(value, ",") {
+		index, err := strconv.ParseUint(strings.TrimSpace(word), 10, 64)
+		if err != nil {
+			return nil, fmt.Errorf("--sign-again %q: use all, none, or numbers such as 4,7", value)
+		}
+		indexes = append(indexes, index)
+	}
+	return &indexes, nil
+}
+
+func runAuthorRecover(ctx context.Context, g *global, req api.RecoverRequest, ask bool) error {
 	return g.withData(ctx, func(c *api.Client) error {
 		if err := g.confirmAudience(ctx, c, api.Way{}); err != nil {
 			return err
+		}
+		if ask {
+			var err error
+			if req.SignAgain, err = askSignAgain(ctx, c, req); err != nil {
+				return fmt.Errorf("recovering keys: %w", err)
+			}
 		}
 		res, err := c.RecoverKeys(ctx, req)
 		if err != nil {
@@ -71,7 +114,7 @@ func runAuthorRecover(ctx context.Context, g *global, req api.RecoverRequest) er
 		if req.Alone {
 			v.lines = append(v.lines, "copies of this data directory can no longer sign; restart the node: it then gets a peer id of its own")
 		}
-		v.lines = append(v.lines, backupReminder)
+		v.lines = append(v.lines, g.keyChangeAdvice(ctx, c)...)
 		return g.ui.print(v)
 	})
 }
@@ -79,11 +122,22 @@ func runAuthorRecover(ctx context.Context, g *global, req api.RecoverRequest) er
 func recoveredView(r api.Recovered) view {
 	v := authorView(r.AuthorStatus)
 	v.value = r
-	for _, e := range r.Dropped {
+	dropped := slices.DeleteFunc(slices.Clone(r.Dropped), func(e api.LogEntry) bool {
+		isSame := func(p api.LogEntry) bool { return p.Index == e.Index }
+		return slices.Contains(r.SignedAgain, e.Index) || slices.ContainsFunc(r.Protective, isSame)
+	})
+	for _, e := range dropped {
 		v.lines = append(v.lines, fmt.Sprintf("taken back: entry %d, %s", e.Index, e.About))
 	}
-	if len(r.Dropped) > 0 {
+	if len(dropped) > 0 {
 		v.lines = append(v.lines, "publish these again if you want to keep them")
+	}
+	for _, e := range r.Protective {
+		outcome := "no longer in force: "
+		if slices.Contains(r.SignedAgain, e.Index) {
+			outcome = "signed again: "
+		}
+		v.lines = append(v.lines, outcome+protectiveText(e))
 	}
 	return v
 }

@@ -74,8 +74,7 @@ func (x *Exchange) ProposeKeys(ctx context.Context, req KeyChange) (Said, error)
 	return x.services().Signer.ProposeKeys(ctx, req)
 }
 
-// RecoverKeys makes the next key the one that signs, as RotateKeys does, and
-// takes entries back.
+// RecoverKeys replaces the keys as RotateKeys does, voids entries, and signs the protective ones again.
 func (x *Exchange) RecoverKeys(ctx context.Context, req RecoverRequest) (Recovered, error) {
 	return x.services().Signer.RecoverKeys(ctx, req)
 }
@@ -96,8 +95,7 @@ func (x *Exchange) Revoke(ctx context.Context, req RevokeRequest) (Revoked, erro
 	return x.services().Signer.Revoke(ctx, req)
 }
 
-// RotateKeys makes the next key the one that signs, and commits to a new next
-// one.
+// RotateKeys replaces the keys with ones that no copy of the data directory has.
 func (x *Exchange) RotateKeys(ctx context.Context) (AuthorStatus, error) {
 	return x.services().Signer.RotateKeys(ctx)
 }

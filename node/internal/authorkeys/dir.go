@@ -16,17 +16,19 @@ import (
 
 // The files in a Dir. All have mode 0600.
 const (
-	signingKeyFile  = "signing.key"
-	nextKeyFile     = "next.key"
-	upcomingKeyFile = "upcoming.key"
-	readerKeyFile   = "reader.key"
-	authorIDFile    = "id"
-	restartedFile   = "again" // the log was lost with the database, and restarted
-	sharedFile      = "given" // others have the log, even if it is still empty
-	workFile        = "work"  // bits and nonce: the proof of work in the inception
+	signingKeyFile       = "signing.key"
+	nextKeyFile          = "next.key"
+	upcomingKeyFile      = "upcoming.key"
+	stagedSigningKeyFile = "staged-signing.key"
+	stagedNextKeyFile    = "staged-next.key"
+	readerKeyFile        = "reader.key"
+	authorIDFile         = "id"
+	restartedFile        = "again" // the log was lost with the database, and restarted
+	sharedFile           = "given" // others have the log, even if it is still empty
+	workFile             = "work"  // bits and nonce: the proof of work in the inception
 )
 
-// A Dir is the directory that holds an author's keys. It implements [identity.AuthorFiles].
+// A Dir is the directory that holds an author's keys. It implements [identity.AuthorFiles] and [identity.KeyStager].
 type Dir struct{ dir string }
 
 // In returns the Dir of the data directory home. It need not exist yet.

@@ -40,7 +40,8 @@ func (k Keyring) Local() (ledger.Key, error) {
 	if err != nil {
 		return ledger.Key{}, err
 	}
-	for _, name := range []string{signingKeyFile, nextKeyFile} { // during a rotation, the next key already signs
+	// During a rotation, the new key signs before its file is renamed.
+	for _, name := range []string{stagedSigningKeyFile, signingKeyFile, nextKeyFile} {
 		if key, found, err := loadKey(k.files.path(name)); err != nil {
 			return ledger.Key{}, err
 		} else if found && keys.Has(key.Public()) {

@@ -1,6 +1,7 @@
 package authorkeys
 
 import (
+	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -22,9 +23,21 @@ func (d Dir) Next() (ledger.Key, error) {
 // Upcoming returns the successor of the next key, creating it if necessary.
 func (d Dir) Upcoming() (ledger.Key, error) { return LoadOrCreateKey(d.path(upcomingKeyFile)) }
 
+// Stage implements identity.KeyStager. It never reuses the keys of a failed attempt, which a backup may have.
+func (d Dir) Stage() (signing, next ledger.Key, err error) {
+	if signing, err = createKey(d.path(stagedSigningKeyFile)); err != nil {
+		return signing, next, err
+	}
+	next, err = createKey(d.path(stagedNextKeyFile))
+	return signing, next, err
+}
+
 // Settle renames the key files to match keys, and returns the signing key. A missing or unknown signing key is not
 // an error: fetching needs none, and the next key can replace it.
 func (d Dir) Settle(keys ledger.KeyState) (ledger.Key, error) {
+	if err := d.installStaged(keys); err != nil {
+		return ledger.Key{}, err
+	}
 	signing, _, err := loadKey(d.path(signingKeyFile))
 	if err != nil {
 		return signing, err
@@ -47,6 +60,26 @@ func (d Dir) Settle(keys ledger.KeyState) (ledger.Key, error) {
 		err = d.rename(upcomingKeyFile, nextKeyFile)
 	}
 	return signing, err
+}
+
+// installStaged renames the staged keys that keys names.
+func (d Dir) installStaged(keys ledger.KeyState) error {
+	signing, found, err := loadKey(d.path(stagedSigningKeyFile))
+	if found && keys.Has(signing.Public()) {
+		err = d.rename(stagedSigningKeyFile, signingKeyFile)
+	}
+	if err != nil {
+		return err
+	}
+	next, found, err := loadKey(d.path(stagedNextKeyFile))
+	if !found || !slices.Contains(keys.Next, next.Public().Fingerprint()) {
+		return err
+	}
+	// An abandoned proposal leaves a key that earlier copies have, and that the next proposal would use.
+	if err := os.Remove(d.path(upcomingKeyFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return d.rename(stagedNextKeyFile, nextKeyFile)
 }
 
 func (d Dir) rename(from, to string) error {

@@ -34,6 +34,7 @@ type SignerDeps struct {
 	// Membership returns the statement to sign before any other, if there is one, or an error if the other members
 	// would reject this author's log. It is nil in an open network.
 	Membership func(context.Context) (ledger.Statement, error)
+	FounderKey FounderKey // nil in an open network
 }
 
 // Signer appends entries to this node's own log, and manages the author's keys.

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"time"
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
@@ -16,9 +18,12 @@ type RecoverRequest struct {
 	VoidFrom *uint64 `json:"void_from,omitempty"`
 	// WithoutMissing gives up entries of the log that others have seen, but that nobody provides.
 	WithoutMissing bool `json:"without_missing,omitempty"`
-	// Alone lets only this node continue, and no copy of its data directory. The keys change twice, to
-	// one that no copy has.
+	// Alone also gives this node a new peer id, which no copy of its data directory has.
 	Alone bool `json:"alone,omitempty"`
+	// SignAgain lists the protective entries to sign again. Nil: all of them.
+	SignAgain *[]uint64 `json:"sign_again,omitempty"`
+	// DryRun only lists the entries, and leaves the keys as they are.
+	DryRun bool `json:"dry_run,omitempty"`
 }
 
 // Recovered shows who signs for the author now, and what was revoked.
@@ -26,38 +31,103 @@ type Recovered struct {
 	AuthorStatus
 	VoidFrom uint64     `json:"void_from"`
 	Dropped  []LogEntry `json:"dropped"` // entries that no longer count, the first 1,000 of them
+	// Protective are the voided entries that took something away, such as revocations and removals of members.
+	Protective []LogEntry `json:"protective,omitempty"`
+	// SignedAgain are the indexes of the voided entries that the new key has signed again.
+	SignedAgain []uint64 `json:"signed_again,omitempty"`
 }
 
 // maxDropped bounds the list in Recovered.
 const maxDropped = 1000
 
-// RecoverKeys makes the next key the one that signs, as RotateKeys does, and
-// takes entries back. The log goes on here and everywhere else, also where it is
-// frozen: the key that the author had committed to decides which history stands.
+// RecoverKeys replaces the keys as RotateKeys does, voids entries, and signs the protective ones again in the same
+// commit. It also thaws a frozen log: the key that the author had committed to decides which history counts.
 func (signer *Signer) RecoverKeys(ctx context.Context, req RecoverRequest) (Recovered, error) {
-	ctx = context.WithValue(ctx, ignoreCopyKey{}, true) // who recovers decides which one goes on
 	if req.WithoutMissing {
 		ctx = context.WithValue(ctx, ignoreMissingKey{}, true)
 	}
-	out := Recovered{Dropped: []LogEntry{}}
-	var err error
-	out.AuthorStatus, err = signer.changeKeys(ctx, true, func(next ledger.Key, to ledger.KeySet) (*ledger.Proved, error) {
-		var err error
-		if out.VoidFrom, err = signer.voidFrom(req); err != nil {
-			return nil, err
-		}
-		if out.Dropped, err = signer.entriesFrom(ctx, out.VoidFrom); err != nil {
-			return nil, err
-		}
-		return signer.deps.Ledger.Recover(ctx, signer.deps.Me.ID, []ledger.Key{next}, to, out.VoidFrom)
-	})
-	if err == nil && req.Alone {
-		out.AuthorStatus, err = rotate(ctx, signer)
+	if req.DryRun {
+		return signer.previewRecovery(ctx, req)
 	}
+	var out Recovered
+	status, err := signer.rekey(ctx, func() (plan rekeyPlan, err error) {
+		out, plan, err = signer.planRecovery(ctx, req)
+		return plan, err
+	})
 	if err != nil {
 		return Recovered{}, err
 	}
+	out.AuthorStatus = status
 	return out, nil
+}
+
+func (signer *Signer) previewRecovery(ctx context.Context, req RecoverRequest) (Recovered, error) {
+	signer.AppendMu.Lock()
+	err := signer.ensureLogComplete(context.WithValue(ctx, ignoreCopyKey{}, true))
+	signer.AppendMu.Unlock()
+	if err != nil {
+		return Recovered{}, err
+	}
+	out, _, err := signer.planRecovery(ctx, req)
+	if err != nil {
+		return Recovered{}, err
+	}
+	out.AuthorStatus, err = signer.Author(ctx, SelfAuthor)
+	return out, err
+}
+
+// planRecovery finds the entries that req voids, and the statements to sign again.
+func (signer *Signer) planRecovery(ctx context.Context, req RecoverRequest) (Recovered, rekeyPlan, error) {
+	from, err := signer.voidFrom(req)
+	if err != nil {
+		return Recovered{}, rekeyPlan{}, err
+	}
+	out, plan := Recovered{VoidFrom: from, Dropped: []LogEntry{}}, rekeyPlan{voidFrom: &from}
+	granted := map[grant]time.Time{}
+	err = signer.deps.Ledger.EntriesOf(ctx, signer.deps.Me.ID, 0, func(e *ledger.Entry) error {
+		if e.Index < from {
+			return signer.recordGrant(granted, e)
+		}
+		entry, err := EntryOf(e)
+		if err != nil {
+			return err
+		}
+		if entry.Statement = nil; len(out.Dropped) < maxDropped {
+			out.Dropped = append(out.Dropped, entry)
+		}
+		again := signer.deps.FounderKey != nil && signer.deps.FounderKey.RemovesFounderKey(e) // never optional
+		if !again && isProtective(e, granted) {
+			out.Protective = append(out.Protective, entry)
+			again = req.SignAgain == nil || slices.Contains(*req.SignAgain, e.Index)
+		}
+		if again {
+			out.SignedAgain, plan.signAgain = append(out.SignedAgain, e.Index), append(plan.signAgain, e.Statement)
+		}
+		return nil
+	})
+	if err != nil || req.SignAgain == nil {
+		return out, plan, err
+	}
+	for _, index := range *req.SignAgain {
+		if !slices.Contains(out.SignedAgain, index) {
+			return out, plan, fmt.Errorf("%w: entry %d is not among the protective entries from %d on",
+				errdefs.ErrBadRequest, index, from)
+		}
+	}
+	return out, plan, nil
+}
+
+// recordGrant adds e to granted, if it is a grant that counts.
+func (signer *Signer) recordGrant(granted map[grant]time.Time, e *ledger.Entry) error {
+	g, until, ok := grantIn(e.Statement)
+	if !ok {
+		return nil
+	}
+	why, err := signer.deps.Ledger.Stands(e)
+	if err == nil && why == "" {
+		granted[g] = until
+	}
+	return err
 }
 
 // voidFrom is the first entry to take back.
@@ -78,19 +148,4 @@ func (signer *Signer) voidFrom(req RecoverRequest) (uint64, error) {
 		return head.Size, nil
 	}
 	return 0, fmt.Errorf("%w: the log is not frozen, so name the first entry to revoke", errdefs.ErrBadRequest)
-}
-
-// entriesFrom lists the entries of this author's log from an index on.
-func (signer *Signer) entriesFrom(ctx context.Context, from uint64) ([]LogEntry, error) {
-	dropped := []LogEntry{}
-	err := signer.deps.Ledger.EntriesOf(ctx, signer.deps.Me.ID, from, func(e *ledger.Entry) error {
-		if len(dropped) == maxDropped {
-			return nil
-		}
-		entry, err := EntryOf(e)
-		entry.Statement = nil
-		dropped = append(dropped, entry)
-		return err
-	})
-	return dropped, err
 }

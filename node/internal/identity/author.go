@@ -29,3 +29,9 @@ type AuthorFiles interface {
 	// gives the one that signs.
 	Settle(ledger.KeyState) (ledger.Key, error)
 }
+
+// A KeyStager is an AuthorFiles that can replace both keys at once.
+type KeyStager interface {
+	// Stage saves two new keys, in place of any that were staged before. Settle installs them once the log names them.
+	Stage() (signing, next ledger.Key, err error)
+}

@@ -128,7 +128,7 @@ func (s *Service) Remove(ctx context.Context, req RemoveRequest) (appended autho
 	switch {
 	case len(all) == 0:
 		return appended, fmt.Errorf("%w: %s has no member %s", errdefs.ErrNoMember, s.list.cfg.LocalName, name)
-	case all[0] == snap.members[0]:
+	case snap.isFounder(all[0]):
 		return appended, fmt.Errorf("%w: %s founded %s and cannot be removed",
 			errdefs.ErrBadRequest, name, s.list.cfg.LocalName)
 	case req.Propose: // a proposal is one entry: the newest key goes first

@@ -25,11 +25,12 @@ import (
 
 // ListConfig identifies a private network and this node's place in it.
 type ListConfig struct {
-	Invitation Invitation
-	Me         ledger.AuthorID // this node's author
-	LocalName  string          // the network's name on this machine
-	Left       bool            // this node has left the network, and keeps its images
-	Online     bool            // logs can arrive from peers, so lookups may wait for them
+	Invitation     Invitation
+	InvitationFile string          // where Invitation is saved
+	Me             ledger.AuthorID // this node's author
+	LocalName      string          // the network's name on this machine
+	Left           bool            // this node has left the network, and keeps its images
+	Online         bool            // logs can arrive from peers, so lookups may wait for them
 }
 
 // ListDeps are the stores that a [List] uses.
@@ -134,8 +135,11 @@ func (l *List) reload() (changed bool, err error) {
 	if err != nil {
 		return false, err
 	}
+	if err := l.adoptStagedKey(now); err != nil {
+		l.log.Error("cannot switch to the new member key", "err", err) // removals must apply all the same
+	}
 	var shown []byte
-	if own := now.member(i.publicKey()); own != nil {
+	if own := now.member(l.Invitation().publicKey()); own != nil {
 		p, err := l.deps.Ledger.Prove(context.Background(), i.Founder, own.entry)
 		if err != nil {
 			return false, err

@@ -1,6 +1,7 @@
 package members
 
 import (
+	"bytes"
 	"context"
 	"crypto/ed25519"
 	"errors"
@@ -50,7 +51,7 @@ func (l *List) Admit(key ed25519.PublicKey, proof []byte) error {
 // been voided.
 func (l *List) readNewerEntry(proof []byte, snap *snapshot) (ledger.Member, bool) {
 	p, err := ledger.DecodeProved(proof)
-	if err != nil || p.Author() != l.Invitation().Founder || p.Index < snap.size {
+	if err != nil || p.Author() != l.Invitation().Founder || !l.isNewer(p, snap) {
 		return ledger.Member{}, false
 	}
 	e, err := l.deps.Ledger.Check(p)
@@ -58,6 +59,25 @@ func (l *List) readNewerEntry(proof []byte, snap *snapshot) (ledger.Member, bool
 		return ledger.Member{}, false
 	}
 	return ledger.MemberIn(e)
+}
+
+// isNewer reports whether p continues the founder's log. It must have every known key event, or it may come from a
+// lost machine. After a further key event its index does not matter: the log here may be a thief's, and longer.
+func (l *List) isNewer(p *ledger.Proved, snap *snapshot) bool {
+	if snap.size == 0 {
+		return true
+	}
+	known, err := l.deps.Ledger.KeyChanges(p.Author())
+	if err != nil || len(p.KeyEvents) < known {
+		return false
+	}
+	for _, event := range p.KeyEvents[:known] {
+		leaves, err := l.deps.Ledger.Leaves(p.Author(), event.Index, event.Index+1)
+		if err != nil || len(leaves) != 1 || !bytes.Equal(leaves[0], event.Entry) {
+			return false
+		}
+	}
+	return p.Index >= snap.size || len(p.KeyEvents) > known && p.Index > p.KeyEvents[len(p.KeyEvents)-1].Index
 }
 
 // checkActive returns an error if a member was removed or has expired.

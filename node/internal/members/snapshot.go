@@ -69,11 +69,11 @@ func readSnapshot(index subjectIndex, l *ledger.Ledger, founder ledger.AuthorID)
 			since[keyID(m.Key)] = append(since[keyID(m.Key)], author{e.Author, m.Since.Unix()})
 		}
 	}
-	for i, m := range out.members {
+	for _, m := range out.members {
 		m.authors = slices.SortedFunc(slices.Values(since[keyID(m.Key)]), func(a, b author) int {
 			return cmp.Or(cmp.Compare(a.since, b.since), cmp.Compare(a.id, b.id))
 		})
-		if i == 0 {
+		if out.isFounder(m) {
 			m.authors = slices.Insert(m.authors, 0, author{id: founder})
 		}
 	}
@@ -175,7 +175,7 @@ func (s *snapshot) equal(other *snapshot) bool {
 
 func (s *snapshot) permissionOf(who *member) string {
 	switch {
-	case who == s.members[0]:
+	case s.isFounder(who):
 		return "invite"
 	case who.ReadOnly:
 		return "read"

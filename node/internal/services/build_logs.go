@@ -153,6 +153,7 @@ func (s *Services) buildReplication(cfg Config, deps Deps) (err error) {
 		Syncer:     s.Syncer,
 		Witnesses:  s.Witnesses,
 		Membership: membership(deps),
+		FounderKey: founderKey(deps),
 	}, s.Log)
 	s.Copier = journalcopies.New(cfg.JournalCopies, journalcopies.Deps{
 		Me:      deps.Me,
@@ -178,6 +179,14 @@ func (s *Services) buildMembers(_ Config, deps Deps) error {
 		Addresses: deps.InviteAddresses,
 	})
 	return nil
+}
+
+// founderKey returns the member list, or nil in an open network.
+func founderKey(deps Deps) authorlog.FounderKey {
+	if deps.Members == nil {
+		return nil
+	}
+	return deps.Members
 }
 
 // membership returns the signer's membership check, or nil in an open network.

@@ -1,0 +1,96 @@
+package main
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/typed"
+)
+
+// askSignAgain asks which of the protective entries that req voids are the user's own. It returns nil, which means
+// all, if there are none to ask about.
+func askSignAgain(ctx context.Context, c *api.Client, req api.RecoverRequest) (*[]uint64, error) {
+	req.DryRun = true
+	preview, err := c.RecoverKeys(ctx, req)
+	if err != nil || len(preview.Protective) == 0 {
+		return nil, err
+	}
+	tty, err := os.OpenFile("/dev/tty", os.O_RDWR, 0)
+	if err != nil {
+		return nil, fmt.Errorf("cannot ask you, so choose with --sign-again: %w", err)
+	}
+	defer tty.Close()
+	defer context.AfterFunc(ctx, func() { _ = tty.Close() })() // Ctrl-C ends the read
+	chosen, err := promptSignAgain(tty, tty, preview.Protective)
+	return &chosen, err
+}
+
+// promptSignAgain asks about each entry, and returns the indexes of those to sign again.
+func promptSignAgain(in io.Reader, out io.Writer, entries []api.LogEntry) ([]uint64, error) {
+	fmt.Fprintln(out, "These protective entries become void. Sign yours again, but not a thief's.")
+	for _, e := range entries {
+		fmt.Fprintln(out, "  "+sanitize(protectiveText(e)))
+	}
+	chosen := []uint64{}
+	for answers := bufio.NewScanner(in); len(entries) > 0; {
+		fmt.Fprintf(out, "Sign entry %d again? [Y/n] ", entries[0].Index)
+		if !answers.Scan() {
+			return nil, errors.New("no answer, so nothing was changed")
+		}
+		switch strings.ToLower(typed.Word(answers.Text())) {
+		case "", "y", "yes":
+			chosen, entries = append(chosen, entries[0].Index), entries[1:]
+		case "n", "no":
+			entries = entries[1:]
+		}
+	}
+	return chosen, nil
+}
+
+func protectiveText(e api.LogEntry) string {
+	if e.Type == "revoke" {
+		return fmt.Sprintf("entry %d, revokes %s", e.Index, e.About)
+	}
+	return fmt.Sprintf("entry %d, %s", e.Index, e.About)
+}
+
+// keyChangeAdvice returns the lines that end the output of a change of keys: what earlier copies of the data
+// directory can still do, and how to stop that.
+func (g *global) keyChangeAdvice(ctx context.Context, c *api.Client) []string {
+	networks, _ := c.Networks(ctx) // nodes of early releases lack the route, and have one open network
+	var lines []string
+	for _, n := range networks {
+		switch isChanged := n.Name == g.network || g.network == "" && n.First; {
+		case !isChanged:
+			lines = append(lines, "your author in "+n.Name+" has its own keys; to change them: "+
+				g.commandLine("author rotate --network "+n.Name))
+		case n.May == "invite":
+			lines = append(lines, "your member key is new too: members of "+n.Name+
+				" refuse earlier copies as soon as they hear of it")
+		case n.Private:
+			lines = append(lines, "your invitation to "+n.Name+
+				" is the same: if a lost machine has it, ask the founder to remove you and invite you again")
+		}
+	}
+	return append(lines, backupReminder)
+}
+
+// noteProposalLimits says what a proposed change of keys leaves undone, because a proposal is a single entry.
+func (g *global) noteProposalLimits(ctx context.Context, c *api.Client, voidFrom uint64) error {
+	g.ui.note("Earlier copies of this data directory have the key that takes over. " +
+		"If one is lost, rotate once more. A proposal does not replace a member key.")
+	if voidFrom == 0 {
+		return nil
+	}
+	preview, err := c.RecoverKeys(ctx, api.RecoverRequest{VoidFrom: &voidFrom, DryRun: true})
+	for _, e := range preview.Protective {
+		g.ui.note("This voids %s. If that entry is yours, propose it again afterwards.", sanitize(protectiveText(e)))
+	}
+	return err
+}

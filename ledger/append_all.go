@@ -1,0 +1,78 @@
+package ledger
+
+import (
+	"context"
+	"fmt"
+)
+
+// A Draft is a statement with the keys that are to sign it.
+type Draft struct {
+	Statement Statement
+	Keys      []Key
+}
+
+// AppendAll is like [Ledger.Append], but adds several entries under one checkpoint: all of them, or none. A frozen
+// log takes them if the first is a key event.
+func (l *Ledger) AppendAll(ctx context.Context, author AuthorID, drafts []Draft) ([]*Proved, error) {
+	if len(drafts) == 0 {
+		return nil, nil
+	}
+	jobs := make([]*appendJob, len(drafts))
+	for i, d := range drafts {
+		if err := d.Statement.Check(); err != nil {
+			return nil, fmt.Errorf("appending %s: %w", d.Statement.Type(), err)
+		}
+		jobs[i] = &appendJob{statement: d.Statement, keys: d.Keys}
+	}
+	err := l.withGuard(ctx, author, func(s *logState) error {
+		return l.appendAtomically(context.WithoutCancel(ctx), s, jobs)
+	})
+	if err != nil {
+		return nil, fmt.Errorf("appending %s: %w", drafts[0].Statement.Type(), err)
+	}
+	proved := make([]*Proved, len(jobs))
+	for i, j := range jobs {
+		proved[i] = j.proved
+	}
+	return proved, nil
+}
+
+// withGuard is withLock for appends, which Guard may forbid.
+func (l *Ledger) withGuard(ctx context.Context, author AuthorID, fn func(*logState) error) error {
+	if g := l.guard.Load(); g != nil && g.author == author {
+		if err := g.check(ctx); err != nil {
+			return err
+		}
+	}
+	return l.withLock(ctx, author, fn)
+}
+
+// appendAtomically commits jobs unless one of them fails. The caller holds the log's lock.
+func (l *Ledger) appendAtomically(ctx context.Context, s *logState, jobs []*appendJob) (err error) {
+	if s.head.Size == 0 {
+		return fmt.Errorf("%w: %s", ErrUnknownAuthor, s.author)
+	}
+	base := s
+	if s.frozen {
+		if _, thaws := jobs[0].statement.(keyEvent); s.final || !thaws {
+			return ErrFrozen
+		}
+		if base, err = l.stateAt(s, s.head.Size); err != nil {
+			return err
+		}
+	}
+	b := &batch{first: s.frontier.clone(), frontier: s.frontier.clone(), authorState: base.authorState.branch()}
+	signed, err := l.sign(base, b, jobs)
+	if err != nil {
+		return err
+	}
+	for _, j := range jobs {
+		if j.err != nil {
+			return j.err
+		}
+	}
+	if s.frozen {
+		return l.rewrite(ctx, s, s.head.Size, b, signed)
+	}
+	return l.commit(ctx, s, b, signed)
+}

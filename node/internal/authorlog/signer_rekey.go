@@ -1,0 +1,204 @@
+package authorlog
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/identity"
+)
+
+// maxAtomicEntries limits the entries in one commit, so that it fits a database transaction.
+const maxAtomicEntries = 1000
+
+// A FounderKey is the member key with which the founder of a private network connects.
+type FounderKey interface {
+	// StageFounderKey saves a new key, and returns the statements that list it and remove the earlier ones.
+	StageFounderKey() ([]ledger.Statement, error)
+	// RemovesFounderKey reports whether e is such a removal.
+	RemovesFounderKey(e *ledger.Entry) bool
+}
+
+// A rekeyPlan says what a change of keys adds to the log, besides the new keys.
+type rekeyPlan struct {
+	voidFrom  *uint64 // nil in a plain rotation
+	signAgain []ledger.Statement
+}
+
+// RotateKeys replaces the author's keys, and a founder's member key, with keys that no copy of the data directory has.
+func (signer *Signer) RotateKeys(ctx context.Context) (AuthorStatus, error) {
+	signer.deps.CopyFinder.SeekCopies(ctx) // one may have changed the keys already
+	return signer.rekey(ctx, func() (rekeyPlan, error) { return rekeyPlan{}, nil })
+}
+
+// RetireAuthor ends this author's log, for good.
+func (signer *Signer) RetireAuthor(ctx context.Context) (AuthorStatus, error) {
+	return signer.changeKeys(ctx, func(next ledger.Key) ([]ledger.Draft, error) {
+		last := ledger.KeySet{Keys: []ledger.PublicKey{next.Public()}, Threshold: 1}
+		return signedBy(next, &ledger.Retire{KeySet: last}), nil
+	})
+}
+
+// rekey changes the keys twice. Only the next key can sign the first change, and every copy of the data directory has
+// that key. It calls makePlan once the log is complete, with AppendMu held.
+func (signer *Signer) rekey(ctx context.Context, makePlan func() (rekeyPlan, error)) (AuthorStatus, error) {
+	ctx = context.WithValue(ctx, ignoreCopyKey{}, true) // the copy that changes the keys continues
+	stager, ok := signer.deps.Me.Files.(identity.KeyStager)
+	if !ok {
+		return signer.rekeyInSteps(ctx, makePlan)
+	}
+	return signer.changeKeys(ctx, func(next ledger.Key) ([]ledger.Draft, error) {
+		plan, err := makePlan()
+		if err != nil {
+			return nil, err
+		}
+		signing, successor, err := stager.Stage()
+		if err != nil {
+			return nil, fmt.Errorf("creating new keys: %w", err)
+		}
+		var founder []ledger.Statement
+		if signer.deps.FounderKey != nil {
+			if founder, err = signer.deps.FounderKey.StageFounderKey(); err != nil {
+				return nil, fmt.Errorf("creating a new member key: %w", err)
+			}
+		}
+		return slices.Concat(
+			signedBy(next, plan.keyEvent(singleKey(next, signing))),
+			signedBy(signing, &ledger.Rotate{KeySet: singleKey(signing, successor)}),
+			signedBy(signing, founder...), // first, because the first member that is not void is the founder
+			signedBy(signing, plan.signAgain...),
+		), nil
+	})
+}
+
+// rekeyInSteps is rekey with two commits, for programs whose own AuthorFiles can save only one new key at a time.
+func (signer *Signer) rekeyInSteps(ctx context.Context, makePlan func() (rekeyPlan, error)) (AuthorStatus, error) {
+	step := func(next ledger.Key, plan rekeyPlan) ([]ledger.Draft, error) {
+		upcoming, err := signer.deps.Me.Files.Upcoming()
+		if err != nil {
+			return nil, fmt.Errorf("creating the key after the next: %w", err)
+		}
+		return signedBy(next, slices.Insert(plan.signAgain, 0, plan.keyEvent(singleKey(next, upcoming)))...), nil
+	}
+	_, err := signer.changeKeys(ctx, func(next ledger.Key) ([]ledger.Draft, error) {
+		plan, err := makePlan()
+		if err != nil {
+			return nil, err
+		}
+		return step(next, plan)
+	})
+	if err != nil {
+		return AuthorStatus{}, err
+	}
+	return signer.changeKeys(ctx, func(next ledger.Key) ([]ledger.Draft, error) { return step(next, rekeyPlan{}) })
+}
+
+func (p rekeyPlan) keyEvent(to ledger.KeySet) ledger.Statement {
+	if p.voidFrom == nil {
+		return &ledger.Rotate{KeySet: to}
+	}
+	return &ledger.Recover{KeySet: to, VoidFrom: *p.voidFrom}
+}
+
+func singleKey(signing, next ledger.Key) ledger.KeySet {
+	return ledger.KeySet{
+		Keys:          []ledger.PublicKey{signing.Public()},
+		Threshold:     1,
+		Next:          []string{next.Public().Fingerprint()},
+		NextThreshold: 1,
+	}
+}
+
+func signedBy(key ledger.Key, statements ...ledger.Statement) []ledger.Draft {
+	drafts := make([]ledger.Draft, len(statements))
+	for i, st := range statements {
+		drafts[i] = ledger.Draft{Statement: st, Keys: []ledger.Key{key}}
+	}
+	return drafts
+}
+
+// A keyChangeFunc returns the entries of a change of keys. The first is a key event that next signs, and the key of
+// the last becomes the signing key.
+type keyChangeFunc func(next ledger.Key) ([]ledger.Draft, error)
+
+// changeKeys appends and announces a change of keys. After a crash, the next start makes the key files match the log.
+func (signer *Signer) changeKeys(ctx context.Context, change keyChangeFunc) (AuthorStatus, error) {
+	event, err := signer.commitKeyChange(ctx, change)
+	if event != nil {
+		signer.Gossip(ctx, event)
+	}
+	if err != nil {
+		return AuthorStatus{}, errdefs.SpaceError(WrapBadEntry(err))
+	}
+	return signer.Author(ctx, SelfAuthor)
+}
+
+// commitKeyChange returns the first key event once it is in the log, even with an error.
+func (signer *Signer) commitKeyChange(ctx context.Context, change keyChangeFunc) (*ledger.Proved, error) {
+	signer.AppendMu.Lock()
+	defer signer.AppendMu.Unlock()
+	next, err := signer.nextKey(ctx)
+	if err != nil {
+		return nil, err
+	}
+	drafts, err := change(next)
+	if err != nil {
+		return nil, err
+	}
+	me := signer.deps.Me
+	wasFrozen := signer.deps.Validator.IsFrozen(me.ID)
+	proved, err := signer.deps.Ledger.AppendAll(ctx, me.ID, drafts[:min(len(drafts), maxAtomicEntries)])
+	if err != nil {
+		return nil, err
+	}
+
+	ctx = context.WithoutCancel(ctx)
+	signer.SetKey(drafts[len(drafts)-1].Keys[0])
+	errs := []error{me.Restored.Settle(), signer.settleKeyFiles()} // the log is complete, or the rest was given up
+	signer.UpdateIdentity()
+	for rest := range slices.Chunk(drafts[len(proved):], maxAtomicEntries) {
+		more, err := signer.deps.Ledger.AppendAll(ctx, me.ID, rest)
+		proved, errs = append(proved, more...), append(errs, err)
+	}
+	if wasFrozen {
+		err = signer.deps.Catalog.Reindex(ctx, me.ID)
+	} else {
+		_, err = signer.deps.Catalog.IndexLog(ctx, me.ID, proved[0].Index, proved[len(proved)-1].Index+1)
+	}
+	return proved[0], errors.Join(append(errs, err)...)
+}
+
+// nextKey returns the next key, if this node may change the keys with it alone. The caller holds AppendMu.
+func (signer *Signer) nextKey(ctx context.Context) (ledger.Key, error) {
+	if err := signer.EnsureReady(ctx); err != nil {
+		return ledger.Key{}, err
+	}
+	switch retired, err := signer.isRetired(signer.deps.Me.ID); {
+	case err != nil:
+		return ledger.Key{}, err
+	case retired:
+		return ledger.Key{}, ledger.ErrRetired
+	}
+	if err := signer.CheckSingleKey(true); err != nil {
+		return ledger.Key{}, err
+	}
+	if err := signer.settleKeyFiles(); err != nil { // or staging could overwrite keys that the log names
+		return ledger.Key{}, err
+	}
+	next, err := signer.deps.Me.Files.Next()
+	if err != nil {
+		return ledger.Key{}, fmt.Errorf("reading the next key: %w", err)
+	}
+	return next, nil
+}
+
+func (signer *Signer) settleKeyFiles() error {
+	keys, err := signer.deps.Ledger.Keys(signer.deps.Me.ID)
+	if err == nil {
+		_, err = signer.deps.Me.Files.Settle(keys)
+	}
+	return err
+}

@@ -39,7 +39,7 @@ type nameKind int
 
 const (
 	plainName   nameKind = iota // not at all
-	shortAuthor                 // an author by a short id
+	shortAuthor                 // an author by a short id, alone or as part of a name
 	shortImage                  // an image by the short id of its author
 	bareImage                   // also without its author
 	bareFetched                 // and the command fetches it, so that a stranger's is asked about
@@ -55,7 +55,14 @@ func nameArgs() map[string][]nameKind {
 		"endorse": {shortImage}, "attest": {shortImage}, "revoke": {shortImage}, "accept": {shortImage},
 		"ledger prove": {bareImage}, "ledger log": {shortAuthor}, "ledger show": {shortAuthor, plainName}, "ledger export": {shortAuthor, plainName},
 		"witness check": {shortEither}, "author show": {shortAuthor}, "standing": {shortAuthor}, "vouch": {shortAuthor}, "judgement": {shortAuthor},
-		"alias add": {plainName, shortAuthor}, "search": {plainName}, "transfer": {plainName},
+		"alias add": {plainName, shortAuthor}, "search": {shortAuthor}, "transfer": {shortAuthor},
+		"trust add": {plainName, shortAuthor}, "trust rm": {plainName, shortAuthor},
+		"trust require": {plainName, shortAuthor}, "trust unrequire": {shortAuthor},
+		"block": {shortAuthor}, "unblock": {shortAuthor}, "diff": {shortAuthor}, "rebuild": {shortAuthor},
+		"save": {shortAuthor, plainName}, "talk": {shortAuthor, plainName}, "open": {shortAuthor, plainName},
+		"disclose": {shortAuthor, plainName}, "ledger verify": {plainName, shortAuthor}, "top": {shortAuthor},
+		"stats": {shortAuthor}, "stats star": {shortAuthor}, "stats unstar": {shortAuthor}, "repo show": {shortAuthor},
+		"news": {plainName}, "journal": {plainName}, "journal prove": {plainName},
 	}
 }
 
@@ -69,24 +76,14 @@ func (g *global) acceptShortNames(root *cobra.Command) {
 		run := cmd.RunE
 		cmd.RunE = func(cmd *cobra.Command, args []string) error {
 			for i := range args {
-				full, err := g.expandNameLocally(cmd.Context(), kinds[min(i, len(kinds)-1)], args[i])
+				full, err := g.expandArg(cmd.Context(), kinds[min(i, len(kinds)-1)], args[i])
 				if err != nil {
 					return err
 				}
 				args[i] = full
 			}
-			for _, name := range []string{"author", "to"} {
-				f := cmd.Flags().Lookup(name)
-				if f == nil || !f.Changed {
-					continue
-				}
-				full, err := g.expandNameLocally(cmd.Context(), shortAuthor, f.Value.String())
-				if err != nil {
-					return fmt.Errorf("--%s: %w", name, err)
-				}
-				if err := f.Value.Set(full); err != nil {
-					return err
-				}
+			if err := g.expandFlags(cmd); err != nil {
+				return err
 			}
 			return run(cmd, args)
 		}

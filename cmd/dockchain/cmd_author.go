@@ -206,6 +206,9 @@ func authorView(a api.AuthorStatus) view {
 	if a.Vouches > 0 {
 		add("vouches", plural(a.Vouches, "trusted author"))
 	}
+	if a.QuotaWarning != "" {
+		add("warning", a.QuotaWarning)
+	}
 	if a.Room > 0 {
 		add("room here", fmt.Sprintf("%s of %s used", units.Bytes(a.Used), units.Bytes(a.Room)))
 	} else {

@@ -122,9 +122,9 @@ func runFetch(ctx context.Context, g *global, o fetchOptions, target string) err
 
 // fetchedTTYLines tells a person who signed it, and what it is called where that was not typed.
 func fetchedTTYLines(f api.Fetched, target string) []ttyLine {
-	signed, _ := signedBy(signerKind(f.Ref, f.Author), signerName(f.Ref))
+	signed, _ := signersText(signerKind(f.Ref, f.Author), signerName(f.Ref), f.SignedBy)
 	if f.SharedBy != "" {
-		signed = "signed by nobody, shared by " + shortIDs(f.SharedBy)
+		signed += ", shared by " + shortIDs(f.SharedBy)
 	}
 	lines := []ttyLine{{toneOK, "accepted", "  " + signed}}
 	switch {

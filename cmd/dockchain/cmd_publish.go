@@ -120,6 +120,9 @@ func runPublish(ctx context.Context, g *global, o publishOptions, stdin io.Reade
 		if g.network != "" && api.NetworkOfLink(res.Magnet) != "" {
 			res.Ref = g.network + "/" + res.Ref
 		}
+		if res.QuotaWarning != "" {
+			g.ui.note("%s", res.QuotaWarning)
+		}
 		v := publishedView(res)
 		v.tty = publishedTTYLines(res)
 		return g.ui.print(v)

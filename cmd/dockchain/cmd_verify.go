@@ -95,6 +95,11 @@ func runVerify(ctx context.Context, g *global, o verifyOptions, target string) e
 		if err := g.ui.print(verifiedView(g.ui, res)); err != nil {
 			return err
 		}
+		if g.ui.isTable() && !g.ui.isTTY() { // scripts rely on the lines of stdout
+			for _, line := range copyCheckedLines(res) {
+				g.ui.note("%s", line)
+			}
+		}
 		if !res.Verdict.Accepted {
 			return &nameError{&api.RejectedError{Ref: res.Ref, Verdict: res.Verdict}, "do not use this image"}
 		}
@@ -150,10 +155,28 @@ func verifiedView(u *ui, v api.Verified) view {
 	}
 	lines = append(lines, opinionLines(v.Opinions)...)
 	lines = append(lines, sharedLines(u, v.Shared)...)
+	if u.isTTY() {
+		lines = append(lines, copyCheckedLines(v)...)
+	}
 	if v.Verdict.Accepted && !v.Local {
 		lines = append(lines, "this node has not downloaded all of the image: only the release was checked")
 	}
 	return view{value: v, names: []string{v.Ref}, lines: append(lines, foreignLines(v.Foreign)...), shortIDs: true}
+}
+
+// copyCheckedLines say whose bytes were hashed: the node and Docker may have different images under one name.
+func copyCheckedLines(v api.Verified) []string {
+	switch {
+	case v.Copy == "node":
+		return []string{"checked the copy on this node; for Docker's, verify docker-daemon:NAME"}
+	case v.Copy == "docker":
+		return []string{"checked the copy in Docker"}
+	case v.Copy != "":
+		return []string{"checked the copy at " + v.Copy}
+	case v.Shared != nil && !v.Local:
+		return []string{"checked no copy, only the signatures on the digest that people share"}
+	}
+	return nil
 }
 
 // untrustedAuthorLines tell of a release that it is what its author released, and that this is all: it

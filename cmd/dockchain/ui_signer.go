@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/dockchains/dockchain/node/api"
@@ -49,13 +50,35 @@ func signedBy(signer, name string) (string, tone) {
 	return "signed by nobody", toneWarn
 }
 
-// signedOrSharedBy is signedBy for a release, or for an image of another registry, which people share.
+// signersText names the trusted people who signed an image, and its publisher if that is somebody else.
+func signersText(publisher, name string, trusted []string) (string, tone) {
+	if len(trusted) == 0 {
+		return signedBy(publisher, name)
+	}
+	names := slices.Clone(trusted)
+	if names[0] == signerMe {
+		names[0] = "you"
+	}
+	text := "signed by " + joinWithAnd(names)
+	if trusted[len(trusted)-1] != signerMe {
+		text += ", whom you trust"
+	}
+	switch {
+	case publisher == signerUnknown:
+		text += ", published by a stranger"
+	case publisher == signerNamed && !slices.Contains(trusted, name):
+		text += ", published by " + name
+	}
+	return text, tonePlain
+}
+
+// signedOrSharedBy is signersText for a release, or for an image of another registry, which people share.
 func signedOrSharedBy(f api.Found) (string, tone) {
 	signer, name := f.Signer, f.SignerName
 	if signer == "" { // the running node is an older one
 		signer, name = signerKind(f.Ref, f.Author), signerName(f.Ref)
 	}
-	text, t := signedBy(signer, name)
+	text, t := signersText(signer, name, f.SignedBy)
 	if f.Shared != nil {
 		text += ", shared by " + sharersText(f.Shared)
 	}
@@ -79,6 +102,11 @@ func sharersText(s *api.Shared) string {
 	case others > 1:
 		names = append(names, fmt.Sprintf("%d others", others))
 	}
+	return joinWithAnd(names)
+}
+
+// joinWithAnd lists one or more names: "ann, bob and cyd".
+func joinWithAnd(names []string) string {
 	last := len(names) - 1
 	if last == 0 {
 		return names[0]

@@ -19,6 +19,11 @@ func TestSignedFor(t *testing.T) {
 		{api.Found{Ref: "me/app:1", Author: "bafk"}, "signed by you", tonePlain},
 		{api.Found{Ref: "dalia/app:1", Author: "bafk"}, "signed by dalia", tonePlain},
 		{api.Found{Ref: "bafk/app:1", Author: "bafk"}, "signed by a stranger", toneWarn},
+		{api.Found{Shared: shared(1).Shared, SignedBy: []string{"me"}}, "signed by you, shared by 1 person", tonePlain},
+		{
+			api.Found{Ref: "bafk/app:1", Author: "bafk", SignedBy: []string{"ann", "bob"}},
+			"signed by ann and bob, whom you trust, published by a stranger", tonePlain,
+		},
 		{shared(2), "signed by nobody, shared by 2 people", toneWarn},
 		{shared(1, "me"), "signed by nobody, shared by you", toneWarn},
 		{shared(2, "bob"), "signed by nobody, shared by bob and 1 other", toneWarn},

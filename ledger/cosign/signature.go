@@ -58,6 +58,12 @@ func (s Signature) Check(k *Key, repository string, d digest.Digest) error {
 	return s.names(repository, d)
 }
 
+// CheckDigest is Check for an image in any repository, as cosign verify does it.
+func (s Signature) CheckDigest(k *Key, d digest.Digest) error {
+	repository, _ := s.subject(d) // Check reports errors
+	return s.Check(k, repository, d)
+}
+
 // Names reports whether a signature can be for an image: one that is not need not be kept.
 func (s Signature) Names(d digest.Digest) bool {
 	if s.Form == Bare {

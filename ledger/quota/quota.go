@@ -20,6 +20,7 @@ type Author struct {
 	Vouches  int  // distinct trusted authors whose vouches for it are in force
 	Held     Room // what is stored of it here; zero: its log is new here
 	Exempt   bool // this node's own, or followed by choice: no limits
+	InUse    bool // this node uses its images, and must hear of revocations: its room is [Config.Max]
 }
 
 // Rule is the limit that decided. Its values are fit for labels of metrics.
@@ -196,14 +197,19 @@ func (q *Quota) Keep(a Author, cost Cost) Decision {
 }
 
 // Allowance is the room of an author.
-func (q *Quota) Allowance(a Author) Room { return q.cfg.allowance(a.WorkBits, a.Vouches) }
+func (q *Quota) Allowance(a Author) Room {
+	if a.InUse {
+		return q.cfg.Max
+	}
+	return q.cfg.allowance(a.WorkBits, a.Vouches)
+}
 
 func (q *Quota) checkAllowance(a Author, cost Cost) Decision {
-	if a.WorkBits < q.cfg.work() && a.Vouches < 1 {
+	if a.WorkBits < q.cfg.work() && a.Vouches < 1 && !a.InUse {
 		return Decision{Rule: TooLittleWork, Reason: fmt.Sprintf(
 			"this author did %d bits of work, but needs %d, because nobody you trust vouches for it", a.WorkBits, q.cfg.work())}
 	}
-	may := q.cfg.allowance(a.WorkBits, a.Vouches)
+	may := q.Allowance(a)
 	for _, r := range []struct {
 		rule              Rule
 		held, more, allow int64

@@ -3,6 +3,8 @@ package exchange
 import (
 	"context"
 
+	"github.com/opencontainers/go-digest"
+
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/pull"
@@ -57,9 +59,13 @@ func (x *Exchange) StopFetch(ctx context.Context, which string) error {
 // whoever shares it.
 func (x *Exchange) Fetch(ctx context.Context, req FetchRequest, report func(Progress)) (Fetched, error) {
 	s := x.services()
-	return s.Pulls.Fetch(ctx, req, pull.Options{
+	got, err := s.Pulls.Fetch(ctx, req, pull.Options{
 		Interactive: true,
 		Progress:    report,
 		OnFetched:   s.Donor.Forget, // the user wants the image, so it is no longer a donation
 	})
+	if err == nil {
+		got.SignedBy = s.Approver.SignedBy(ctx, got.Ref, digest.Digest(got.Digest))
+	}
+	return got, err
 }

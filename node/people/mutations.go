@@ -67,6 +67,9 @@ func (t *Trust) Remove(name string, ids ...string) error {
 func (k Key) matchesID(id string) bool {
 	id = strings.ReplaceAll(id, " ", "")
 	_, bare, _ := strings.Cut(k.ID(), ":")
+	if begins, cut := strings.CutSuffix(id, "…"); cut { // as a narrow table shows it
+		return len(begins) >= len("openpgp:")+8 && strings.HasPrefix(k.ID(), begins)
+	}
 	short := strings.TrimPrefix(strings.ToUpper(id), "0X")
 	return strings.EqualFold(id, k.ID()) || bare != "" && strings.EqualFold(id, bare) || k.OpenPGP != nil && len(short) >= 8 && strings.HasSuffix(bare, short)
 }
@@ -81,14 +84,8 @@ func (t *Trust) Require(r Rule, now time.Time) (err error) {
 	if r.As, err = normalizeRole(r.As); err != nil {
 		return err
 	}
-	can := 0
-	for _, p := range t.PeopleOf(r) {
-		if p.State(now) == nil {
-			can++
-		}
-	}
-	if r.Signatures < 0 || can < r.Signatures {
-		return fmt.Errorf("%w: %d signatures are required for %s, but only %d of its people have keys that count now", ErrUnfulfillable, r.Signatures, r.Images, can)
+	if err := t.CheckRule(r, now); err != nil {
+		return err
 	}
 	if i := slices.IndexFunc(t.Rules, func(old Rule) bool { return old.pattern == r.pattern && old.As == r.As }); i >= 0 {
 		t.Rules[i] = r

@@ -94,6 +94,8 @@ func (a Answer) Text() string {
 	var good, others []string
 	for _, s := range a.Signers {
 		switch {
+		case s.Word == Good && s.Name == "me":
+			good = append(good, "you")
 		case s.Word == Good && s.Why != "" && a.Got == 1:
 			good = append(good, s.Name+", "+s.Why)
 		case s.Word == Good && s.Why != "":

@@ -75,6 +75,9 @@ func authorLine(p *Patient, a api.AuthorStatus) []Line {
 		return fail("author", KeysReplaced, "the keys were changed on another machine, which has a copy of this data directory", ReplacedFix+"; "+newAuthorFix)
 	case !a.CanSign:
 		return warn("author", "the keys here are not enough to sign for your author", fmt.Sprintf("%d of %d keys must sign together", a.Threshold, len(a.Keys)), "dockchain author sign --help")
+	case a.QuotaWarning != "":
+		return warn("author", "the log of your author is getting too long", a.QuotaWarning,
+			"ask your users to run dockchain alias add, or move to a new author: dockchain transfer --help")
 	}
 	return ok("author", fmt.Sprintf("%s, %s", a.Author, formatEntryCount(a.Size)))
 }

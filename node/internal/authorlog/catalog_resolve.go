@@ -166,6 +166,8 @@ type Found struct {
 	// Signer is "me", "trusted" (a person you trust), "named" (you only gave the author a name) or
 	// "stranger"; left out for images of other registries.
 	Signer string `json:"signer,omitempty"`
+	// SignedBy are the people you trust whose signatures on it count, as in verify; "me" is you.
+	SignedBy []string `json:"signed_by,omitempty"`
 	// SignerName is your name for the signer, if there is one.
 	SignerName  string            `json:"signer_name,omitempty"`
 	Title       string            `json:"title,omitempty"`

@@ -29,6 +29,7 @@ type Quotas struct {
 	log     *slog.Logger
 	State   *QuotaState
 	LogLock transfers.KeyedMutex // one catch-up of an author at a time
+	own     ownUsage
 }
 
 // NewQuotas returns a Quotas, or an error if cfg is invalid.

@@ -34,24 +34,32 @@ func (q *Quotas) measure(ctx context.Context, author ledger.AuthorID, size uint6
 	if known && l.Entries == int64(size) {
 		return l, nil
 	}
+	if err := q.countEntries(ctx, author, &l, size); err != nil {
+		return l, err
+	}
+	q.State.inventory.Set(string(author), l)
+	q.State.markDirty(author)
+	return l, nil
+}
+
+// countEntries adds to l the entries of author's log that it lacks, up to size.
+func (q *Quotas) countEntries(ctx context.Context, author ledger.AuthorID, l *quota.Log, size uint64) error {
 	for l.Entries < int64(size) {
 		leaves, err := q.deps.Ledger.Range(ctx, author, uint64(l.Entries), size, 1<<20)
 		if err != nil {
-			return l, err
+			return err
 		}
 		if l.Entries == 0 {
 			e, err := ledger.DecodeEntry(author, 0, leaves[0])
 			if err != nil {
-				return l, err
+				return err
 			}
 			l.WorkBits = e.Inception.Work.Bits
 		}
 		l.Entries += int64(len(leaves))
 		l.Bytes += int64(SizeOf(leaves))
 	}
-	q.State.inventory.Set(string(author), l)
-	q.State.markDirty(author)
-	return l, nil
+	return nil
 }
 
 // SizeOf counts the bytes of entries.
@@ -111,14 +119,26 @@ func (q *Quotas) OnStored(entries []*ledger.Entry) error {
 			return err
 		}
 		q.State.ClearRefusal(last)
+		q.deps.Validator.pruneRejectedHead(last)
 	}
 	return nil
 }
 
 // Touch notes that somebody here asked for an author's log, or fetched an image.
 func (q *Quotas) Touch(author ledger.AuthorID, fetched bool) {
+	wasInUse := q.isInUse(author)
 	q.State.inventory.Use(string(author), fetched)
 	q.State.markDirty(author)
+	if !wasInUse && q.isInUse(author) { // its quota has grown, which a crash must not undo
+		q.State.ClearRefusal(author)
+		q.FlushUsage()
+	}
+}
+
+// isInUse reports whether this node has fetched an image of author.
+func (q *Quotas) isInUse(author ledger.AuthorID) bool {
+	l, _ := q.State.inventory.Get(string(author))
+	return l.Fetched
 }
 
 // FlushUsage writes down what changed since the last time.
@@ -194,6 +214,7 @@ func (q *Quotas) evict(ctx context.Context, author ledger.AuthorID) error {
 	q.deps.Catalog.Heads.Remove(author)
 	q.deps.Catalog.Claims().OnLogRemoved(author)
 	q.State.inventory.Remove(string(author))
+	q.deps.Validator.pruneRejectedHead(author)
 	q.State.evicted.Add(1)
 	q.log.Debug("log given up for want of room", "author", author)
 	return nil

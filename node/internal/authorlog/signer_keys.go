@@ -35,6 +35,9 @@ type AuthorStatus struct {
 	Thaws         bool     `json:"thaws,omitempty"` // dockchain author recover can unfreeze it
 	CanSign       bool     `json:"can_sign"`        // the key is on this node
 
+	// QuotaWarning says that your own log is close to the quota that other nodes give it.
+	QuotaWarning string `json:"quota_warning,omitempty"`
+
 	RevokedKeys []RevokedKey `json:"revoked_keys,omitempty"`
 	Vouchers    []Voucher    `json:"vouchers,omitempty"`    // authors who vouch for this one
 	VouchesFor  []Voucher    `json:"vouches_for,omitempty"` // authors for whom this one vouches
@@ -170,12 +173,14 @@ func (signer *Signer) describeQuota(ctx context.Context, author ledger.AuthorID,
 		return err
 	}
 	if !trusted {
-		s.Room = signer.deps.Quotas.State.Allowance(quota.Author{WorkBits: s.Work, Vouches: s.Vouches}).Bytes
+		a := quota.Author{WorkBits: s.Work, Vouches: s.Vouches, InUse: signer.deps.Quotas.isInUse(author)}
+		s.Room = signer.deps.Quotas.State.Allowance(a).Bytes
 	}
 	if author != signer.deps.Me.ID {
 		held, err := signer.deps.Quotas.UsageOf(ctx, author)
 		s.Used = held.Bytes
 		return err
 	}
+	s.QuotaWarning = signer.QuotaWarning(ctx)
 	return nil
 }

@@ -45,7 +45,8 @@ func (syncer *Syncer) RemoveAlias(_ context.Context, name string) error {
 
 // retryRefused asks the peers for a log that a limit kept out and may not any more.
 func (syncer *Syncer) retryRefused(author ledger.AuthorID) {
-	if syncer.deps.Quotas.RefusalReason(author) == nil {
+	gap, _ := syncer.deps.Validator.rejected.gap(author) // the verdict reports errors
+	if gap == nil && syncer.deps.Quotas.RefusalReason(author) == nil {
 		return
 	}
 	syncer.deps.Quotas.State.ClearRefusal(author)
@@ -53,7 +54,11 @@ func (syncer *Syncer) retryRefused(author ledger.AuthorID) {
 		return
 	}
 	if peers := syncer.deps.Net.Connected(); len(peers) > 0 {
-		syncer.enqueue(syncJob{author: author, from: peers[rand.IntN(len(peers))], size: 1})
+		job := syncJob{author: author, from: peers[rand.IntN(len(peers))], size: 1}
+		if gap != nil {
+			job.size = gap.Want
+		}
+		syncer.enqueue(job)
 	}
 }
 

@@ -36,6 +36,7 @@ func (syncer *Syncer) ValidateGossip(ctx context.Context, from peer.ID, data []b
 	case errors.As(err, &behind):
 		if err := syncer.deps.Quotas.ChargeAuthor(ctx, p); err != nil {
 			syncer.log.Debug("entry refused", "author", behind.Author, "err", err)
+			syncer.onOverQuota(from, p, behind, err)
 			return Ignore
 		}
 		return Accept
@@ -48,6 +49,21 @@ func (syncer *Syncer) ValidateGossip(ctx context.Context, from peer.ID, data []b
 		syncer.log.Debug("entry refused", "peer", from, "err", err)
 		syncer.deps.Peers.Penalize(from, reputation.BadSignature)
 		return Reject
+	}
+}
+
+// onOverQuota handles a valid entry that its author's quota keeps out of gossip. It may be a revocation.
+func (syncer *Syncer) onOverQuota(from peer.ID, p *ledger.Proved, behind *ledger.Behind, err error) {
+	var over *OverQuotaError
+	if behind.Have == 0 || !errors.As(err, &over) {
+		return
+	}
+	switch isRate := over.Wait > 0; {
+	case isRate && syncer.deps.Quotas.isInUse(behind.Author): // rates do not limit what this node asks for
+		syncer.enqueue(syncJob{author: behind.Author, from: from, size: behind.Want})
+	case isRate && syncer.deps.Validator.HasRejectedHead(behind.Author): // a flood must not cost a write per entry
+	default:
+		syncer.deps.Validator.recordRejectedHead(p)
 	}
 }
 

@@ -27,12 +27,16 @@ type Validator struct {
 	Rule     policy.Rule
 	Verdicts *VerdictCache
 	Blocks   *Blocks // nil: there are none
+	rejected *rejectedHeads
 }
 
 // NewValidator returns a Validator with the blocks saved in deps.Store.
 func NewValidator(rule policy.Rule, deps ValidatorDeps, log *slog.Logger) (_ *Validator, err error) {
 	v := &Validator{deps: deps, log: log, Rule: rule, Verdicts: NewVerdictCache()}
 	if v.Blocks, err = openBlocks(deps.Store.Storage(), v.Invalidate); err != nil {
+		return nil, err
+	}
+	if v.rejected, err = openRejectedHeads(deps.Store.Storage(), deps.Ledger); err != nil {
 		return nil, err
 	}
 	return v, nil

@@ -25,7 +25,16 @@ func (j *Validator) Verdict(ctx context.Context, c ledger.Claim) ledger.Verdict 
 	if c.Proved != nil {
 		c.Cosigned = j.cosigned(c.Proved.Author())
 	}
-	return j.Blocks.addToVerdict(j.deps.Ledger.Verdict(ctx, c), c)
+	return j.Blocks.addToVerdict(j.ledgerVerdict(ctx, c), c)
+}
+
+// ledgerVerdict returns the ledger's verdict, corrected for the entries that a quota kept from it.
+func (j *Validator) ledgerVerdict(ctx context.Context, c ledger.Claim) ledger.Verdict {
+	v := j.deps.Ledger.Verdict(ctx, c)
+	if c.Proved == nil {
+		return v
+	}
+	return j.rejected.addToVerdict(v, c.Proved.Author())
 }
 
 // LacksWitnesses tells that a verdict would be another one with more witnesses.

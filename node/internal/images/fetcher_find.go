@@ -55,6 +55,9 @@ const lookupTimeout = 10 * time.Second
 // ends; a name that the whole log of its author does not have is not.
 func (f *Fetcher) Find(ctx context.Context, t authorlog.Target) (*Candidate, error) {
 	c, refused, err := f.findLocal(ctx, t)
+	if refused != nil && f.completeLog(ctx, t) {
+		c, refused, err = f.findLocal(ctx, t)
+	}
 	if c != nil || err != nil {
 		return c, err
 	}
@@ -311,7 +314,9 @@ func (f *Fetcher) evaluateRemote(ctx context.Context, t authorlog.Target, proved
 	_, err := f.deps.Forks.Check(ctx, proved)
 	var behind *ledger.Behind
 	if errors.As(err, &behind) {
-		defer f.deps.Quotas.State.MarkAwaited(behind.Author)()
+		if t.AcceptsAuthor(behind.Author) { // a peer must not raise the quota of any author it likes
+			defer f.deps.Quotas.State.MarkAwaited(behind.Author)()
+		}
 		if err := f.deps.Syncer.CatchUp(ctx, ledger.AuthorIDOf(proved.Inception), from); err != nil {
 			f.log.Debug("release without its log", "peer", from, "err", err)
 		}

@@ -78,6 +78,8 @@ type Fetched struct {
 	// Platform is the requested platform, also if it was requested by the digest of its manifest.
 	Platform string  `json:"platform,omitempty"`
 	Seconds  float64 `json:"seconds"`
+	// SignedBy are the people you trust whose signatures on it count, as in verify; "me" is you.
+	SignedBy []string `json:"signed_by,omitempty"`
 	// SharedBy is the author whose statement led to an image of another registry.
 	SharedBy string           `json:"shared_by,omitempty"`
 	Sources  map[string]int64 `json:"sources,omitempty"` // bytes from each peer, by peer id or host:port

@@ -21,6 +21,22 @@ func (f *Fetcher) isFinal(t authorlog.Target, refused *errdefs.RejectedError) bo
 	return refused != nil && f.deps.Validator.IsFinal(t.Author, refused.Verdict)
 }
 
+// completeLog asks for the rest of a log that has a release of t and that a quota cut short. The node is about to use
+// the author's image, so a larger quota applies. It reports whether there was such a log.
+func (f *Fetcher) completeLog(ctx context.Context, t authorlog.Target) bool {
+	releases, _ := f.localReleases(ctx, t) // findLocal reports errors
+	for _, p := range releases {
+		if author := p.Author(); f.deps.Validator.HasRejectedHead(author) {
+			f.deps.Quotas.Touch(author, true)
+			if _, err := f.deps.Syncer.Refresh(ctx, author); err != nil {
+				f.log.Debug("log not refreshed", "author", author, "err", err)
+			}
+			return true
+		}
+	}
+	return false
+}
+
 // findRenewed gives the release of a target that its author made after one that was
 // taken back, or says why that one is refused.
 func (f *Fetcher) findRenewed(ctx context.Context, t authorlog.Target, refused *errdefs.RejectedError) (*Candidate, error) {

@@ -95,6 +95,7 @@ func (p *Publisher) Publish(ctx context.Context, req PublishRequest, report func
 		Beside: Beside{Foreign: len(img.Foreign), Referrers: said.referrers},
 		Update: Update{ToUpdate: toUpdate()},
 		Entry:  said.proved.Index, Existed: said.existed, Readme: said.readme,
+		QuotaWarning: p.deps.Signer.QuotaWarning(ctx),
 	}, nil
 }
 

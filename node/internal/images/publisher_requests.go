@@ -57,6 +57,8 @@ type Published struct {
 	Readme  *authorlog.AttestedContent `json:"readme,omitempty"`  // the README that was signed with it
 	// Proposal is a proposal for others to sign. The image is announced once it is in the log.
 	Proposal string `json:"proposal,omitempty"`
+	// QuotaWarning says that your log is close to the quota that other nodes give it.
+	QuotaWarning string `json:"quota_warning,omitempty"`
 	// Guests says how people without a node get it, if the node has a door for them.
 	Guests *ForGuests `json:"guests,omitempty"`
 }

@@ -61,6 +61,17 @@ func (s *SignatureFinder) CosignSignatures(ctx context.Context, repository strin
 	return found.all(), fmt.Errorf("asking who signed %s: %w", ref, err)
 }
 
+// CachedSignatures returns the signatures that the registry had when it was last asked.
+func (s *SignatureFinder) CachedSignatures(
+	_ context.Context, repository string, d digest.Digest,
+) ([]cosign.Signature, error) {
+	ref, err := upstream.ParseRef(repository + "@" + d.String())
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+	}
+	return s.loadRecord(ref).all(), nil
+}
+
 // searchSignatures asks the registry, once for all who want to know, and gives what was found
 // when it falls silent.
 func (s *SignatureFinder) searchSignatures(ctx context.Context, ref upstream.Ref, last signatureRecord) (signatureRecord, error) {

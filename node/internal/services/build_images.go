@@ -200,6 +200,11 @@ func (s *Services) buildTrustPolicy(cfg Config, deps Deps) error {
 		ThirdParty:   s.Grants,
 		Signatures:   s.SignatureFinder,
 		IsThirdParty: s.Puller.IsThirdParty,
+		ReleasedSignatures: mirror.NewReleasedSignatures(mirror.ReleasedSignaturesDeps{
+			Catalog: s.Catalog,
+			Blobs:   s.Seeder,
+			Fetcher: s.Fetcher,
+		}),
 	}, s.Log)
 	return nil
 }

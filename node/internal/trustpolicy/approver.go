@@ -33,11 +33,13 @@ type ThirdPartyImages interface {
 	ManifestsWith(name string, d digest.Digest) []image.Descriptor
 }
 
-// Signatures finds out who signed images of other registries.
+// Signatures finds cosign's signatures.
 type Signatures interface {
-	// CosignSignatures are those that the registry has of an image. An error says that
+	// CosignSignatures are those that a repository has of an image. An error says that
 	// it cannot be found out.
 	CosignSignatures(ctx context.Context, name string, d digest.Digest) ([]cosign.Signature, error)
+	// CachedSignatures returns those that are known without the network.
+	CachedSignatures(ctx context.Context, name string, d digest.Digest) ([]cosign.Signature, error)
 }
 
 // ApproverDeps are the dependencies of [Approver].
@@ -53,7 +55,9 @@ type ApproverDeps struct {
 	Syncer     *authorlog.Syncer
 	Seeder     *images.Seeder
 	ThirdParty ThirdPartyImages
-	Signatures Signatures
+	Signatures Signatures // of other registries' images
+	// ReleasedSignatures finds those of authors' images.
+	ReleasedSignatures Signatures
 	// IsThirdParty reports whether a name belongs to another registry.
 	IsThirdParty func(name string) bool
 }

@@ -83,7 +83,9 @@ func (ap *Approver) fetchSignatures(ctx context.Context, trust *people.Trust, r 
 	var wg sync.WaitGroup
 	var fromRegistry []people.Said
 	var why error
-	wg.Go(func() { fromRegistry, why = ap.cosignSignatures(ctx, trust, r, u) })
+	wg.Go(func() {
+		fromRegistry, why = ap.cosignSignatures(ctx, trust.PeopleOf(r), u, Signatures.CosignSignatures)
+	})
 	unread := ap.syncLogs(ctx, trust.PeopleOf(r))
 	ap.checkNamespace(ctx, trust.PeopleOf(r), u)
 	wg.Wait()
@@ -98,7 +100,11 @@ func (ap *Approver) fetchSignatures(ctx context.Context, trust *people.Trust, r 
 		}
 	}
 	if why != nil {
-		a.Unsure = fmt.Sprintf("cannot read the signatures in its registry: %v", why)
+		where := "in its registry"
+		if u.Outside == "" {
+			where = "published with it"
+		}
+		a.Unsure = fmt.Sprintf("cannot read the signatures %s: %v", where, why)
 	}
 	return a
 }

@@ -106,10 +106,7 @@ func (ap *Approver) Evaluate(ctx context.Context, u Use) (reason ledger.Reason, 
 
 // reasonWithoutRule tells who signed an image of which no rule asks anything.
 func (ap *Approver) reasonWithoutRule(ctx context.Context, trust *people.Trust, u Use) (reason ledger.Reason, ok bool) {
-	if len(trust.People) == 0 {
-		return reason, false
-	}
-	a := trust.Answer(people.Rule{}, ap.localSignatures(ctx, trust, people.Rule{}, u), ap.deps.Clock.Now())
+	a := ap.knownSigners(ctx, trust, u)
 	return ledger.Reason{Rule: RuleTrusted, OK: true, Text: a.Text()}, a.Got > 0
 }
 

@@ -14,9 +14,22 @@ import (
 // repository: AUTHOR/REPO, or HOST/REPO in another registry. It is one image by all digests,
 // and who signed it by one of them, signed it. ok is false where there is nothing to say.
 func (ap *Approver) CheckLocal(ctx context.Context, name string, digests []digest.Digest) (reason ledger.Reason, ok bool, err error) {
+	u, ok, err := ap.localUse(ctx, name, digests)
+	if err != nil || !ok {
+		return reason, false, err
+	}
+	reason, ok = ap.Evaluate(ctx, u)
+	if ctx.Err() != nil {
+		return reason, false, context.Cause(ctx)
+	}
+	return reason, ok, nil
+}
+
+// localUse describes the image with the given name and digests. ok is false for the user's own images.
+func (ap *Approver) localUse(ctx context.Context, name string, digests []digest.Digest) (u Use, ok bool, err error) {
 	u, own, err := ap.repositories(name)
 	if err != nil || own || len(digests) == 0 {
-		return reason, false, err
+		return u, false, err
 	}
 	u.Digest, u.Inside = digests[0], slices.Clone(digests[1:])
 	for _, d := range digests {
@@ -27,13 +40,9 @@ func (ap *Approver) CheckLocal(ctx context.Context, name string, digests []diges
 		}
 	}
 	if err := ap.resolvePublisher(ctx, &u); err != nil {
-		return reason, false, err
+		return u, false, err
 	}
-	reason, ok = ap.Evaluate(ctx, u)
-	if ctx.Err() != nil {
-		return reason, false, context.Cause(ctx)
-	}
-	return reason, ok, nil
+	return u, true, nil
 }
 
 // Trusts tells whether an author is somebody whom this node's user trusts, or the user.

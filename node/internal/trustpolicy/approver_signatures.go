@@ -2,13 +2,11 @@ package trustpolicy
 
 import (
 	"context"
-	"errors"
 	"slices"
 
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/ledger/cosign"
 	"github.com/dockchains/dockchain/ledger/openpgp"
 	"github.com/dockchains/dockchain/node/people"
 	"github.com/dockchains/dockchain/node/store"
@@ -46,7 +44,7 @@ func (ap *Approver) signaturesBy(p people.Person, k people.Key, u Use) (all []pe
 		return []people.Said{{Key: k.ID()}}
 	}
 	if k.Cosign != nil {
-		return nil // these are at registries
+		return nil // see cosignSignatures
 	}
 	logs := []ledger.AuthorID{k.Author}
 	if k.OpenPGP != nil {
@@ -162,36 +160,6 @@ func (ap *Approver) verifyOpenPGP(k people.Key, signed ledger.ImageSignature, at
 		return &people.Fault{Word: f.Word, Why: f.Why}, false
 	}
 	return nil, outlived
-}
-
-// cosignSignatures are the signatures of cosign that the registry of an image has. An error says
-// that they could not be read.
-func (ap *Approver) cosignSignatures(ctx context.Context, trust *people.Trust, r people.Rule, u Use) (all []people.Said, err error) {
-	var keys []people.Key
-	for _, p := range trust.PeopleOf(r) {
-		keys = append(keys, p.Keys...)
-	}
-	keys = slices.DeleteFunc(keys, func(k people.Key) bool { return k.Cosign == nil })
-	if u.Outside == "" || len(keys) == 0 {
-		return nil, nil
-	}
-	for _, d := range u.digests() {
-		found, cerr := ap.deps.Signatures.CosignSignatures(ctx, u.Repositories[0], d)
-		if cerr != nil {
-			err = cerr // there may be others than those that were found
-		}
-		for _, s := range found {
-			for _, k := range keys {
-				switch cerr := s.Check(k.Cosign, u.Repositories[0], d); {
-				case cerr == nil:
-					all = append(all, people.Said{Key: k.ID()})
-				case !errors.Is(cerr, cosign.ErrNotByKey):
-					all = append(all, people.Said{Key: k.ID(), Fault: &people.Fault{Word: openpgp.Unfit, Why: cerr.Error()}})
-				}
-			}
-		}
-	}
-	return all, err
 }
 
 // forgery is an entry with an OpenPGP signature that a key did not make.

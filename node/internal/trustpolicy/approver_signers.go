@@ -1,8 +1,14 @@
 package trustpolicy
 
 import (
+	"context"
+	"slices"
+
+	"github.com/opencontainers/go-digest"
+
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
+	"github.com/dockchains/dockchain/node/people"
 )
 
 // SignerOf tells what an author is to this node's user, and what she calls them, as [authorlog.Found] has it.
@@ -25,4 +31,41 @@ func (ap *Approver) SignerOf(author ledger.AuthorID) (signer, name string) {
 // TrustedSigners are this node's own author and those of the people whom its user trusts.
 func (ap *Approver) TrustedSigners() []ledger.AuthorID {
 	return append([]ledger.AuthorID{ap.deps.Me.ID}, ap.People().Authors()...)
+}
+
+// SignedBy returns the trusted people whose signatures on image d count under the name ref; "me" is the user. Every
+// view that names signers asks here. It never waits for the network.
+func (ap *Approver) SignedBy(ctx context.Context, ref string, d digest.Digest) (names []string) {
+	trust := ap.People()
+	if len(trust.People) == 0 && !ap.deps.IsThirdParty(ref) {
+		return nil
+	}
+	u, ok, err := ap.localUse(ctx, ref, []digest.Digest{d})
+	if err != nil {
+		ap.log.Debug("cannot tell who signed an image", "ref", ref, "err", err)
+	}
+	if !ok {
+		return nil
+	}
+	a := ap.knownSigners(ctx, trust, u)
+	for _, s := range a.Signers[:a.Got] {
+		names = append(names, s.Name)
+	}
+	return names
+}
+
+// knownSigners counts the signatures on an image that this node has, whatever the rules require.
+func (ap *Approver) knownSigners(ctx context.Context, trust *people.Trust, u Use) people.Answer {
+	said, _ := ap.cosignSignatures(ctx, trust.People, u, Signatures.CachedSignatures) // the others are not known
+	said = append(said, ap.localSignatures(ctx, trust, people.Rule{}, u)...)
+	a := trust.Answer(people.Rule{}, said, ap.deps.Clock.Now())
+	if _, _, listed := trust.Owner(string(ap.deps.Me.ID)); listed || u.Outside == "" {
+		return a
+	}
+	own := ap.signaturesBy(people.Person{}, people.Key{Author: ap.deps.Me.ID}, u)
+	if slices.ContainsFunc(own, func(s people.Said) bool { return s.Fault == nil }) {
+		a.Signers = slices.Insert(a.Signers, 0, people.Signer{Name: authorlog.SelfAuthor, Word: people.Good})
+		a.Got++
+	}
+	return a
 }

@@ -65,6 +65,11 @@ func (ap *Approver) Trusted(context.Context) (TrustStatus, error) {
 	if err != nil {
 		s.Problem = err.Error()
 	}
+	for _, r := range trust.Rules { // keys expire, and people edit the file
+		if err := trust.CheckRule(r, ap.deps.Clock.Now()); err != nil {
+			s.Notes = append(s.Notes, err.Error())
+		}
+	}
 	return s, nil
 }
 
@@ -141,7 +146,19 @@ func (ap *Approver) updatePolicy(change func(*people.Trust) error) (TrustStatus,
 
 // Distrust forgets a person, or some keys of hers, by their ids.
 func (ap *Approver) Distrust(_ context.Context, name string, keys ...string) (TrustStatus, error) {
-	return ap.updatePolicy(func(t *people.Trust) error { return t.Remove(strings.ToLower(typed.Word(name)), keys...) })
+	now := ap.deps.Clock.Now()
+	return ap.updatePolicy(func(t *people.Trust) error {
+		viable := slices.DeleteFunc(slices.Clone(t.Rules), func(r people.Rule) bool { return t.CheckRule(r, now) != nil })
+		if err := t.Remove(strings.ToLower(typed.Word(name)), keys...); err != nil {
+			return err
+		}
+		for _, r := range viable {
+			if err := t.CheckRule(r, now); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
 }
 
 // Require has images need signatures from now on.

@@ -3,6 +3,7 @@ package trustpolicy
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -155,8 +156,41 @@ func (rt *Rater) authorsLike(short string) (ids []ledger.AuthorID, err error) {
 			break
 		}
 	}
+	listed, err := rt.listedAuthors()
+	if err != nil {
+		return nil, err
+	}
+	for _, id := range listed {
+		if strings.HasPrefix(string(id), begins) && strings.HasSuffix(string(id), ends) && !slices.Contains(ids, id) {
+			ids = append(ids, id)
+		}
+	}
 	if len(ids) == 0 && marked {
 		return nil, fmt.Errorf("%w: this node knows no author with an id like %s", errdefs.ErrNoAlias, short)
 	}
 	return ids[:min(len(ids), maxFullNames)], nil
+}
+
+// listedAuthors returns the authors in the user's people, rules, aliases and blocks. Commands print their ids even if
+// their logs are not stored.
+func (rt *Rater) listedAuthors() ([]ledger.AuthorID, error) {
+	trust := rt.deps.People()
+	ids := trust.Authors()
+	add := func(name string) {
+		first, _, _ := strings.Cut(name, "/")
+		if id, err := ledger.ParseAuthorID(first); err == nil {
+			ids = append(ids, id)
+		}
+	}
+	for _, r := range trust.Rules {
+		add(r.Images)
+	}
+	for _, b := range rt.deps.Validator.Blocks.All() {
+		add(b.ID)
+	}
+	aliases, err := rt.deps.Store.Aliases()
+	for _, a := range aliases {
+		ids = append(ids, a.Author)
+	}
+	return ids, err
 }

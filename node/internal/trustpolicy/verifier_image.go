@@ -34,6 +34,9 @@ func (vf *Verifier) VerifyImage(ctx context.Context, req VerifyRequest, report f
 	if !req.Quick && ctx.Err() == nil {
 		v, err = vf.withNamespace(ctx, req.Target, img, v, err)
 	}
+	if img != nil && err == nil {
+		v.Copy = img.copyName(req.Target)
+	}
 	if v.Author != "" || ctx.Err() != nil || IsSource(req.Target) {
 		return v, err
 	}
@@ -42,6 +45,19 @@ func (vf *Verifier) VerifyImage(ctx context.Context, req VerifyRequest, report f
 		same = vf.equivalentDigests(ctx, *img)
 	}
 	return vf.withSharers(ctx, req.Target, same, v, err)
+}
+
+// copyName returns the [Verified.Copy] of an image that was read from source.
+func (img Image) copyName(source string) string {
+	switch {
+	case img.ID != "":
+		return copyDocker
+	case strings.HasPrefix(source, "blobs:"):
+		return copyNode
+	case IsSource(source):
+		return source
+	}
+	return ""
 }
 
 // verify also gives the image, if one was read.

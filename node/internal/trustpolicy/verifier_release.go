@@ -24,6 +24,9 @@ type Verified struct {
 	Names  []authorlog.Name `json:"names,omitempty"` // the domains and accounts that name the author
 	Magnet string           `json:"magnet,omitempty"`
 	Local  bool             `json:"local"` // the bytes are on this node, and were hashed again
+	// Copy says whose bytes were checked: "node", "docker", or the file or registry that the request named. It is
+	// left out if only signatures were checked.
+	Copy string `json:"copy,omitempty"`
 	// Foreign is the number of layers that no node has, because their maker allows nobody else to
 	// distribute them. They are not checked. 0 if the image is not on this node.
 	Foreign int              `json:"foreign,omitempty"`
@@ -34,6 +37,12 @@ type Verified struct {
 	Shared *authorlog.Shared `json:"shared,omitempty"`
 	authorlog.Opinions
 }
+
+// Values of [Verified.Copy].
+const (
+	copyNode   = "node"
+	copyDocker = "docker"
+)
 
 // VerifyRelease asks for the verdict on a release that this node knows. Where its
 // content is here, every byte is hashed again, unless it is to be quick. A verdict
@@ -78,6 +87,7 @@ func (vf *Verifier) verifyRecord(ctx context.Context, t authorlog.Target, rec in
 	if hold, ok := vf.deps.Seeder.Inventory.Get(ih); ok && quick {
 		claim.Content = &ledger.Content{Digest: hold.Map.Image.Digest, Infohash: ih.String()}
 	} else if ok {
+		v.Copy = copyNode
 		claim.Content = vf.hashContent(ctx, hold, rec.Digest, report)
 		if ctx.Err() != nil {
 			return v, context.Cause(ctx)

@@ -82,10 +82,10 @@ func (x Images) Search(ctx context.Context, req authorlog.SearchRequest) ([]auth
 	for _, h := range hits {
 		var f authorlog.Found
 		if h.Author != "" {
-			f = x.releaseResult(h.Record)
+			f = x.releaseResult(ctx, h.Record)
 			f.Unwitnessed, err = x.deps.Validator.UnwitnessedReason(h.Record.Author, h.Record.Index)
 		} else if k := shared[h.Ref()]; k != nil && k.HasPlatform(q.Platform) {
-			f = x.sharedResult(h.Ref(), k)
+			f = x.sharedResult(ctx, h.Ref(), k)
 		} else {
 			total-- // it was taken back meanwhile, or is for other machines
 			continue
@@ -122,13 +122,14 @@ func parseQuery(text string) (index.Query, error) {
 }
 
 // releaseResult writes a record of the catalogue as this user sees it.
-func (x Images) releaseResult(r index.Record) authorlog.Found {
+func (x Images) releaseResult(ctx context.Context, r index.Record) authorlog.Found {
 	f := authorlog.Found{
 		Ref: x.deps.Catalog.RefOf(r.Author, r.Repo, r.Tag), Digest: r.Digest.String(), Author: string(r.Author),
 		Title: r.Title, Description: r.Description, Labels: r.Labels, Platforms: r.Platforms,
 		Size: r.Size, Created: r.Created, Names: x.deps.Catalog.Claims().NamesOf(r.Author),
 	}
 	f.Signer, f.SignerName = x.deps.Approver.SignerOf(r.Author)
+	f.SignedBy = x.deps.Approver.SignedBy(ctx, r.Ref(), r.Digest)
 	if ih, err := metainfo.ParseInfohash(r.Infohash); err == nil {
 		x.deps.Seeder.FillLocalStatus(ih, &f)
 		f.Magnet = x.deps.Seeder.LinkTo(ih, r.Author, r.Repo+":"+r.Tag, r.Size).String()

@@ -43,7 +43,7 @@ func (x Images) Show(ctx context.Context, text string) (authorlog.Shown, error) 
 		return authorlog.Shown{}, err
 	}
 	x.deps.Seeder.FindHolders(ctx, ih)
-	s := authorlog.Shown{Found: x.releaseResult(rec), MediaType: rec.MediaType, Entry: rec.Index, Revoked: rec.Revoked, Moved: moved, Holders: x.deps.Seeder.HoldersOf(ih, maxShown)}
+	s := authorlog.Shown{Found: x.releaseResult(ctx, rec), MediaType: rec.MediaType, Entry: rec.Index, Revoked: rec.Revoked, Moved: moved, Holders: x.deps.Seeder.HoldersOf(ih, maxShown)}
 	head, err := x.deps.Ledger.Head(rec.Author)
 	if err != nil {
 		return authorlog.Shown{}, err
@@ -93,12 +93,13 @@ func (x Images) Release(ctx context.Context, text string) (rec index.Record, mov
 }
 
 // sharedResult writes an image of another registry as this user sees it.
-func (x Images) sharedResult(name string, k *authorlog.KnownImage) authorlog.Found {
+func (x Images) sharedResult(ctx context.Context, name string, k *authorlog.KnownImage) authorlog.Found {
 	f := authorlog.Found{Ref: name, Title: k.Title, Description: k.Description, Created: k.Since, Shared: k.View(name, x.deps.Seeder.LinkTo)}
 	if len(k.Said) == 0 {
 		return f
 	}
 	f.Digest, f.Magnet, f.Size, f.Platforms = f.Shared.Digests[0].Digest, f.Shared.Digests[0].Magnet, k.Said[0].Size, k.Said[0].Platforms
+	f.SignedBy = x.deps.Approver.SignedBy(ctx, name, k.Said[0].Digest)
 	if ih, err := metainfo.ParseInfohash(k.Said[0].Infohash); err == nil {
 		x.deps.Seeder.FillLocalStatus(ih, &f)
 	}
@@ -107,7 +108,7 @@ func (x Images) sharedResult(name string, k *authorlog.KnownImage) authorlog.Fou
 
 // showShared describes an image of another registry whole.
 func (x Images) showShared(ctx context.Context, name string, k *authorlog.KnownImage) (s authorlog.Shown, err error) {
-	s.Found = x.sharedResult(name, k)
+	s.Found = x.sharedResult(ctx, name, k)
 	if len(k.Said) == 0 {
 		return s, nil
 	}

@@ -11,6 +11,12 @@ export function sharers({people, trusted = []}) {
 // signer gives the colour, the mark, the words of a list, and the sentence of a page.
 export function signer(image) {
   const name = image.signer_name, friends = [...new Set((image.endorsements ?? []).map(e => e.person).filter(Boolean))];
+  if (image.signed_by?.length) {
+    const all = image.signed_by.map(p => p === "me" ? "you" : p), last = all.pop(), publisher = {named: name, stranger: "a stranger"}[image.signer];
+    const by = (all.length ? all.join(", ") + " and " : "") + last + (last === "you" ? "" : ", whom you trust");
+    const more = image.shared ? ", shared by " + sharers(image.shared) : publisher && !image.signed_by.includes(publisher) ? ", published by " + publisher : "";
+    return ["yes", "✓", "signed by " + by, `Signed by ${by}${more}.`, more];
+  }
   if (image.shared) return ["mind", "?", "signed by nobody", `Signed by nobody, shared by ${sharers(image.shared)}.`, ", shared by " + sharers(image.shared)];
   const vouch = friends.length ? ` ${friends.join(", ")}, whom you trust, ${friends.length > 1 ? "vouch" : "vouches"} for it.` : "";
   return {

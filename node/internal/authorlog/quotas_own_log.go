@@ -1,0 +1,66 @@
+package authorlog
+
+import (
+	"context"
+	"fmt"
+	"sync"
+
+	"github.com/dockchains/dockchain/internal/units"
+	"github.com/dockchains/dockchain/ledger/quota"
+)
+
+// warnRatio is the part of a quota at which an author is warned.
+const warnRatio = 0.8
+
+// ownUsage is the measured part of this node's own log. It is not in the inventory, whose logs may be evicted.
+type ownUsage struct {
+	mu  sync.Mutex
+	log quota.Log
+}
+
+// QuotaWarning returns a warning if this node's log is close to the quota that other nodes give it, or "".
+func (signer *Signer) QuotaWarning(ctx context.Context) string {
+	if signer.deps.Catalog.IsPrivate() {
+		return "" // members have no quotas
+	}
+	own, err := signer.deps.Quotas.measureOwn(ctx)
+	if err != nil {
+		signer.log.Debug("cannot measure the own log", "err", err)
+		return ""
+	}
+	// Other nodes' settings are unknown. Most have the defaults, and those of one team have this node's.
+	if text := quotaWarning(own, quota.Config{}.WithDefaults()); text != "" {
+		return text
+	}
+	return quotaWarning(own, signer.deps.Quotas.State.Config())
+}
+
+func (q *Quotas) measureOwn(ctx context.Context) (quota.Log, error) {
+	q.own.mu.Lock()
+	defer q.own.mu.Unlock()
+	head, err := q.deps.Ledger.Head(q.deps.Me.ID)
+	if err != nil {
+		return quota.Log{}, err
+	}
+	if q.own.log.Entries > int64(head.Size) { // a recovery replaced the log
+		q.own.log = quota.Log{}
+	}
+	err = q.countEntries(ctx, q.deps.Me.ID, &q.own.log, head.Size)
+	return q.own.log, err
+}
+
+func quotaWarning(l quota.Log, cfg quota.Config) string {
+	isNear := func(r quota.Room) bool {
+		return r != quota.Room{} &&
+			(float64(l.Entries) >= warnRatio*float64(r.Entries) || float64(l.Bytes) >= warnRatio*float64(r.Bytes))
+	}
+	room, effect := cfg.Allowance(l.WorkBits, 0), "only nodes that use your images or know you follow it"
+	if isNear(cfg.Max) {
+		room, effect = cfg.Max, "only nodes with an alias for you accept your images"
+	}
+	if !isNear(room) {
+		return ""
+	}
+	return fmt.Sprintf("your log has %d entries (%s), and its quota at other nodes is %d entries or %s; beyond that, %s",
+		l.Entries, units.Bytes(l.Bytes), room.Entries, units.Bytes(room.Bytes), effect)
+}

@@ -1,0 +1,162 @@
+package authorlog
+
+import (
+	"errors"
+	"fmt"
+	"sync"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/kv"
+)
+
+// rejectedHeadKey + author -> the encoded ledger.Proved of a head that a quota rejected.
+const rejectedHeadKey = "rejected-head/"
+
+// rejectedHeads remembers the stored logs that a quota keeps incomplete. Their missing entries may be revocations.
+//
+// It keeps the signed head and not only its size, so a head signed with a stolen key stops counting once the author
+// has replaced that key.
+type rejectedHeads struct {
+	bucket kv.Bucket
+	ledger *ledger.Ledger
+
+	writeMu sync.Mutex // serializes changes; readers do not wait for the disk
+	// unsaved has a key for each author with a rejected head. The value is the encoded head if the bucket refused
+	// it, and a nil []byte otherwise.
+	unsaved sync.Map
+}
+
+func openRejectedHeads(bucket kv.Bucket, l *ledger.Ledger) (*rejectedHeads, error) {
+	r := &rejectedHeads{bucket: bucket, ledger: l}
+	err := bucket.View(func(tx kv.Txn) error {
+		for author := range tx.Each(rejectedHeadKey, "") {
+			r.unsaved.Store(ledger.AuthorID(author), []byte(nil))
+		}
+		return tx.Err()
+	})
+	if err != nil {
+		return nil, fmt.Errorf("reading the heads that quotas rejected: %w", err)
+	}
+	return r, nil
+}
+
+// gapTo verifies head, and returns how far the stored log is behind it. It returns nil if head is invalid or brings
+// nothing new, or if the log is not stored at all.
+func (r *rejectedHeads) gapTo(head *ledger.Proved) *ledger.Behind {
+	var gap *ledger.Behind
+	if _, err := r.ledger.Check(head); errors.As(err, &gap) && gap.Have > 0 {
+		return gap
+	}
+	return nil
+}
+
+// gap returns how far author's log is behind its rejected head, or nil.
+func (r *rejectedHeads) gap(author ledger.AuthorID) (*ledger.Behind, error) {
+	value, ok := r.unsaved.Load(author)
+	if !ok {
+		return nil, nil
+	}
+	data, _ := value.([]byte)
+	if data == nil {
+		err := r.bucket.View(func(tx kv.Txn) (err error) {
+			data, err = tx.Get(rejectedHeadKey + string(author))
+			return err
+		})
+		if errors.Is(err, kv.ErrNotFound) { // just pruned
+			return nil, nil
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	head, err := ledger.DecodeProved(data)
+	if err != nil {
+		return nil, err
+	}
+	return r.gapTo(head), nil
+}
+
+// add records head if it is valid and the newest so far. It reports whether the log counted as complete until now.
+// After an error, the head still counts until the node stops.
+func (r *rejectedHeads) add(head *ledger.Proved) (first bool, err error) {
+	r.writeMu.Lock()
+	defer r.writeMu.Unlock()
+	gap := r.gapTo(head)
+	if gap == nil {
+		return false, nil
+	}
+	old, _ := r.gap(gap.Author) // an unreadable record is replaced
+	if old != nil && old.Want >= gap.Want {
+		return false, nil
+	}
+	data := head.Encode()
+	err = r.bucket.Update(func(tx kv.Txn) error { return tx.Set(rejectedHeadKey+string(gap.Author), data) })
+	if err == nil {
+		data = nil
+	}
+	r.unsaved.Store(gap.Author, data)
+	return old == nil, err
+}
+
+// prune forgets author's rejected head if the log is no longer behind it, and reports whether it did.
+func (r *rejectedHeads) prune(author ledger.AuthorID) (bool, error) {
+	if _, ok := r.unsaved.Load(author); !ok {
+		return false, nil
+	}
+	r.writeMu.Lock()
+	defer r.writeMu.Unlock()
+	if gap, _ := r.gap(author); gap != nil { // an unreadable record is dropped, now that the log has changed
+		return false, nil
+	}
+	r.unsaved.Delete(author)
+	return true, r.bucket.Update(func(tx kv.Txn) error { return tx.Delete(rejectedHeadKey + string(author)) })
+}
+
+// addToVerdict fails the rule "unrevoked" if author's log is incomplete.
+func (r *rejectedHeads) addToVerdict(v ledger.Verdict, author ledger.AuthorID) ledger.Verdict {
+	var text string
+	switch gap, err := r.gap(author); {
+	case err != nil:
+		text = fmt.Sprintf("Cannot tell whether it was revoked: %v.", err)
+	case gap != nil:
+		text = fmt.Sprintf("Cannot tell whether it was revoked: the author's log is over quota, and this node has "+
+			"only %d of its %d entries. A fetch reads it up to --limit-max-room; dockchain alias add lifts all limits.",
+			gap.Have, gap.Want)
+	default:
+		return v
+	}
+	for i, reason := range v.Reasons {
+		if reason.Rule == ledger.RuleUnrevoked && reason.OK {
+			v.Accepted, v.Reasons[i] = false, ledger.Reason{Rule: reason.Rule, Text: text}
+		}
+	}
+	return v
+}
+
+// HasRejectedHead reports whether a quota has kept out entries of author's log that are still missing.
+func (j *Validator) HasRejectedHead(author ledger.AuthorID) bool {
+	gap, err := j.rejected.gap(author)
+	return gap != nil || err != nil
+}
+
+// recordRejectedHead makes verdicts refuse an author's releases until the log reaches head.
+func (j *Validator) recordRejectedHead(head *ledger.Proved) {
+	first, err := j.rejected.add(head)
+	if err != nil {
+		j.log.Warn("cannot save a head that a quota rejected", "author", head.Author(), "err", err)
+	}
+	if first {
+		j.InvalidateAuthor(head.Author())
+	}
+}
+
+// pruneRejectedHead is called after author's log grew or was removed.
+func (j *Validator) pruneRejectedHead(author ledger.AuthorID) {
+	pruned, err := j.rejected.prune(author)
+	if err != nil {
+		j.log.Warn("cannot delete a head that a quota rejected", "author", author, "err", err)
+	}
+	if pruned {
+		j.InvalidateAuthor(author)
+	}
+}

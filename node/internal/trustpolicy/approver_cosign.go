@@ -1,0 +1,65 @@
+package trustpolicy
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/ledger/cosign"
+	"github.com/dockchains/dockchain/ledger/openpgp"
+	"github.com/dockchains/dockchain/node/people"
+)
+
+// A signatureLookup is a method of [Signatures].
+type signatureLookup func(Signatures, context.Context, string, digest.Digest) ([]cosign.Signature, error)
+
+// cosignSignatures returns the cosign signatures of signers on an image. An error means that there may be more.
+func (ap *Approver) cosignSignatures(
+	ctx context.Context, signers []people.Person, u Use, lookup signatureLookup,
+) (all []people.Said, err error) {
+	var keys []people.Key
+	for _, p := range signers {
+		keys = append(keys, p.Keys...)
+	}
+	keys = slices.DeleteFunc(keys, func(k people.Key) bool { return k.Cosign == nil })
+	if len(keys) == 0 {
+		return nil, nil
+	}
+	source := ap.deps.ReleasedSignatures
+	if u.Outside != "" {
+		source = ap.deps.Signatures
+	}
+	for _, repository := range u.Repositories {
+		for _, d := range u.digests() {
+			found, lookupErr := lookup(source, ctx, repository, d)
+			if lookupErr != nil {
+				err = lookupErr
+			}
+			for _, s := range found {
+				all = append(all, checkCosign(s, keys, u, d)...)
+			}
+		}
+	}
+	return all, err
+}
+
+// checkCosign returns what s says about image d, for each of the keys that made it.
+func checkCosign(s cosign.Signature, keys []people.Key, u Use, d digest.Digest) (all []people.Said) {
+	for _, k := range keys {
+		var err error
+		if u.Outside != "" {
+			err = s.Check(k.Cosign, u.Repositories[0], d)
+		} else { // an author's repository has another address on every node
+			err = s.CheckDigest(k.Cosign, d)
+		}
+		switch {
+		case err == nil:
+			all = append(all, people.Said{Key: k.ID()})
+		case !errors.Is(err, cosign.ErrNotByKey):
+			all = append(all, people.Said{Key: k.ID(), Fault: &people.Fault{Word: openpgp.Unfit, Why: err.Error()}})
+		}
+	}
+	return all
+}

@@ -22,6 +22,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/pull"
 	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/internal/trustpolicy"
+	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/transport"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -39,8 +40,9 @@ type Deps struct {
 	Puller    *mirror.Puller
 	Approver  *trustpolicy.Approver
 	Pulls     *pull.Service
-	// EngineNames returns all names of an image in the Docker Engine. It may be nil.
-	EngineNames func(ctx context.Context, ref string) ([]string, error)
+	Storage   kv.Bucket // has the records of images loaded into Docker
+	// EngineNames returns the id and all names of an image in the Docker Engine. It may be nil.
+	EngineNames func(ctx context.Context, ref string) (id string, names []string, err error)
 }
 
 // Comparer compares images.

@@ -29,8 +29,14 @@ func (c *Comparer) isSameStored(ctx context.Context, sides [2]openImage, pair [2
 	if c.deps.EngineNames == nil {
 		return false, nil
 	}
-	names, err := c.deps.EngineNames(ctx, name)
-	return slices.ContainsFunc(names, func(name string) bool { return c.isNameOf(ctx, name, sides[0]) }), err
+	id, names, err := c.deps.EngineNames(ctx, name)
+	if err != nil {
+		return false, err
+	}
+	if slices.ContainsFunc(names, func(name string) bool { return c.isNameOf(ctx, name, sides[0]) }) {
+		return true, nil
+	}
+	return images.WasLoaded(c.deps.Storage, id)
 }
 
 // haveSameID reports whether two platforms have one config, as they do after Docker has packed the layers again.
@@ -46,7 +52,7 @@ func haveSameID(ctx context.Context, sides [2]openImage, pair [2]platform) (bool
 	return err == nil && a.Config != nil && b.Config != nil && a.Config.Digest == b.Config.Digest, err
 }
 
-// isNameOf reports whether a name in Docker shows that img was pulled or loaded there.
+// isNameOf reports whether a name in Docker shows that img was pulled there.
 func (c *Comparer) isNameOf(ctx context.Context, name string, img openImage) bool {
 	if t, err := c.deps.Catalog.MovedTarget(name); err == nil {
 		found, ok := c.findLocal(ctx, t)

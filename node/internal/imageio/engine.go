@@ -66,15 +66,15 @@ func (Engine) LoadAs(ctx context.Context, root image.Descriptor, src images.Sour
 	return id, err
 }
 
-// Names returns the tags of an image, and the repositories that it was pulled from as REPO@DIGEST.
-func (Engine) Names(ctx context.Context, ref string) ([]string, error) {
+// Names returns an image's id, its tags, and the repositories that it was pulled from as REPO@DIGEST.
+func (Engine) Names(ctx context.Context, ref string) (id string, names []string, err error) {
 	e, err := OpenEngine(ctx)
 	if err != nil {
-		return nil, err
+		return "", nil, err
 	}
 	defer e.Close()
 	img, err := e.Image(ctx, ref)
-	return append(img.Names, img.Origins...), err
+	return img.ID.String(), append(img.Names, img.Origins...), err
 }
 
 // OpenEngine connects to the Docker Engine that the API client lends, or else to the one that the docker command

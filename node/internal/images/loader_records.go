@@ -53,3 +53,14 @@ func LoadedManifest(records kv.Bucket, releases *index.Index, name, config strin
 	}
 	return string(r.Digest)
 }
+
+// WasLoaded reports whether this node loaded the image with an id into the Docker Engine, whatever it is called now.
+func WasLoaded(records kv.Bucket, id string) (loaded bool, _ error) {
+	err := records.View(func(tx kv.Txn) error {
+		for _, record := range tx.Each(loadedKey, "") {
+			loaded = loaded || strings.HasPrefix(string(record), id+" ")
+		}
+		return tx.Err()
+	})
+	return loaded, err
+}

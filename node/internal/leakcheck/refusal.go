@@ -16,18 +16,18 @@ import (
 // maxImageNames bounds the images that a refusal lists for a layer. A base layer may be in thousands.
 const maxImageNames = 10
 
-// refusal returns the error for some leaks, with a line for each.
+// refusal returns the error for some leaks, which names each with its images.
 func (c Checker) refusal(ctx context.Context, leaks []leak) error {
 	images, err := c.privateImages(ctx)
 	if err != nil {
 		return err
 	}
-	var lines strings.Builder
+	var layers []string
 	for _, l := range leaks {
-		fmt.Fprintf(&lines, "\n  layer %d, %s, is known here only from %s (%s)", l.number, l.Digest,
-			strings.Join(l.networks, " and "), describeImages(slices.Concat(images[l.Digest], images[l.DiffID])))
+		layers = append(layers, fmt.Sprintf("layer %d, %s, is known here only from %s (%s)", l.number, l.Digest,
+			strings.Join(l.networks, " and "), describeImages(slices.Concat(images[l.Digest], images[l.DiffID]))))
 	}
-	return fmt.Errorf("%w:%s", errdefs.ErrFromPrivate, &lines)
+	return fmt.Errorf("%w: %s", errdefs.ErrFromPrivate, strings.Join(layers, "; "))
 }
 
 // privateImages maps the digests and diff IDs of layers to the images that have them in other private networks.

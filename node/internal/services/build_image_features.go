@@ -33,6 +33,7 @@ func (s *Services) buildImageFeatures(f *Features, deps Deps, log *slog.Logger) 
 		return err
 	}
 	s.Comparer = imagediff.New(imagediff.Deps{
+		Storage:     deps.Store.Storage(),
 		EngineNames: deps.EngineNames,
 		Blobs:       deps.Blobs,
 		Ledger:      deps.Ledger,

@@ -88,8 +88,8 @@ type Deps struct {
 	IsRegistry func(host string) bool
 	// LeakCheck refuses to publish an image with a layer from a private network.
 	LeakCheck func(ctx context.Context, root digest.Digest, allowed string) error
-	// EngineNames returns all names of an image in the Docker Engine.
-	EngineNames func(ctx context.Context, ref string) ([]string, error)
+	// EngineNames returns the id and all names of an image in the Docker Engine.
+	EngineNames func(ctx context.Context, ref string) (id string, names []string, err error)
 	// LocalStatus describes this node to the other members of its site.
 	LocalStatus func(context.Context) mirror.MemberStatus
 }

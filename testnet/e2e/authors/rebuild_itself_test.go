@@ -28,7 +28,7 @@ func TestDockersCopyIsNoRebuild(t *testing.T) {
 		bob.AwaitSearch(name, p.Digest)
 		image := "alice/" + name + ":1"
 		bob.types(get+image, 0)
-		bob.types("docker tag $(docker images --format '{{.Repository}}:{{.Tag}}' | grep "+image+") mine:1", 0)
+		bob.types("docker tag $(docker images --format '{{.Repository}}:{{.Tag}}' | grep "+name+") mine:1", 0)
 		bob.types("dockchain endorse "+image+" --rebuilt docker-daemon:mine:1", 2, "is the image itself")
 		bob.types("dockchain endorse "+image+" --rebuilt mine:1", 2, "is the image itself")
 	}

@@ -82,14 +82,6 @@ func (g *global) compareRebuilt(ctx context.Context, req *api.EndorseRequest, re
 		if err != nil {
 			return err
 		}
-		if d.SameStored {
-			return &nameError{
-				fmt.Errorf("%w: %s is the image itself, not a rebuild; nothing was signed",
-					api.ErrBadRequest, shorten(rebuilt, 200)),
-				"build it with the script from dockchain rebuild; " +
-					"if your build is identical, name the builder's output, as oci:DIR or oci-archive:FILE",
-			}
-		}
 		for _, line := range diffView(d, maxListedFiles).lines {
 			g.ui.note("%s", line)
 		}
@@ -98,6 +90,13 @@ func (g *global) compareRebuilt(ctx context.Context, req *api.EndorseRequest, re
 			return fmt.Errorf("%w, so nothing was signed", errDifferent)
 		case len(d.OnlyFrom) > 0:
 			return fmt.Errorf("%w: a signature counts for all platforms, and %s was not rebuilt; nothing was signed", errDifferent, strings.Join(d.OnlyFrom, ", "))
+		case d.SameStored:
+			return &nameError{
+				fmt.Errorf("%w: %s is the image itself, not a rebuild; nothing was signed",
+					api.ErrBadRequest, shorten(rebuilt, 200)),
+				"build it with the script from dockchain rebuild; " +
+					"if your build is identical, name the builder's output, as oci:DIR or oci-archive:FILE",
+			}
 		}
 		req.Role, req.Digest, req.Comment = rebuiltRole, d.From, strings.TrimSuffix(d.Answer+"; "+req.Comment, "; ")
 		return nil

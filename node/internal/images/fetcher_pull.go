@@ -105,6 +105,7 @@ func (f *Fetcher) pullCurrent(ctx context.Context, req transfers.PullRequest, t 
 	}
 	s.recordRequest(asked) // the name as the client knows it, where the repository moved
 	s.addPull(o)
+	f.deps.Quotas.Touch(c.Author, true) // a client that has the layers runs the image without any download
 	return c.root(), nil
 }
 

@@ -138,7 +138,7 @@ func flagLocation(name string) (table, key string, ok bool) {
 	if name == "news" {
 		return "news", "from", true
 	}
-	return "", name, topLevelFlags()[name]
+	return "", name, topLevelFlags()[name] || name == "default_network"
 }
 
 // Every start of the program asks these for each flag.

@@ -43,7 +43,7 @@ func runChild(job string) error {
 		return storeForever(parts[3])
 	}
 	fault, _ := failAt(n, parts[2] == "true", errors.New("killed"))
-	s := &Store{dir: parts[3], files: &faulty{fault: fault, kill: true}, hashes: digestsOnly{}}
+	s := storeAt(parts[3], &faulty{fault: fault, kill: true})
 	for _, op := range operations {
 		if op.name == parts[0] {
 			return op.run(context.Background(), s, faultData())

@@ -157,7 +157,7 @@ func TestFaults(t *testing.T) {
 							t.Fatal(err)
 						}
 						fault, ops := failAt(n, apply, fail)
-						s := &Store{dir: dir, files: &faulty{fault: fault}, hashes: digestsOnly{}}
+						s := storeAt(dir, &faulty{fault: fault})
 						err := op.run(t.Context(), s, data)
 						if len(*ops) <= n {
 							if err != nil {

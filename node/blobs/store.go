@@ -36,18 +36,23 @@ func Open(dir string) (*Store, error) {
 	return open(dir, osFileSystem{})
 }
 
-func open(dir string, fsys fileSystem) (*Store, error) {
-	dir, err := filepath.Abs(dir)
-	if err != nil {
-		return nil, fmt.Errorf("opening blobs: %w", err)
-	}
-	s := &Store{
+// storeAt returns a Store without touching the disk.
+func storeAt(dir string, fsys fileSystem) *Store {
+	return &Store{
 		dir:      dir,
 		files:    fsys,
 		hashes:   digestsOnly{},
 		monitor:  noMonitor{},
 		verified: cache.New[digest.Digest, verification](maxVerified),
 	}
+}
+
+func open(dir string, fsys fileSystem) (*Store, error) {
+	dir, err := filepath.Abs(dir)
+	if err != nil {
+		return nil, fmt.Errorf("opening blobs: %w", err)
+	}
+	s := storeAt(dir, fsys)
 	for _, sub := range []string{"", "blobs", "blobs/sha256", "blobs/sha512", "staging", "staging/put", "staging/fetch", "staging/upload"} {
 		path := filepath.Join(dir, filepath.FromSlash(sub))
 		if err := makeDir(fsys, filepath.Dir(path), path); err != nil {

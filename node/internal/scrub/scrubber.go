@@ -78,7 +78,7 @@ type pendingRepair struct {
 func New(deps Deps, log *slog.Logger) *Scrubber {
 	return &Scrubber{
 		deps:      deps,
-		log:       log.With("component", "scrub"),
+		log:       log,
 		retried:   newQueue(0, 0),
 		served:    newQueue(servedDelay, maxDoublings),
 		repairs:   make(chan pendingRepair, maxTracked),

@@ -16,6 +16,7 @@ func (s *Services) buildScrubber(_ Config, deps Deps) error {
 		Records:   deps.Store.Storage(),
 		FailPulls: s.Transfers.PullList.FailDamaged,
 		Withdraw: func(d digest.Digest) scrub.Repair {
+			s.Transfers.PartialBlobs.ForgetComplete(d)
 			incomplete := s.Seeder.WithdrawBlob(d)
 			return func(ctx context.Context) error {
 				return errors.Join(s.Puller.Refetch(ctx, d), s.Fetcher.Refetch(ctx, incomplete))

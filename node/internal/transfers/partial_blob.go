@@ -68,6 +68,18 @@ func (bs *PartialBlobs) Release(b *PartialBlob) {
 	}
 }
 
+// ForgetComplete detaches a finished download from its digest, because the blob has left the store. Otherwise a
+// reader that is still open would make the next download look complete.
+func (bs *PartialBlobs) ForgetComplete(d digest.Digest) {
+	bs.mu.Lock()
+	defer bs.mu.Unlock()
+	if b := bs.live[d]; b != nil {
+		if readable, _, _ := b.State(); readable == b.size {
+			delete(bs.live, d)
+		}
+	}
+}
+
 // State is how much may be read, at which turn, and what tells of a change.
 func (b *PartialBlob) State() (shown int64, turn int, changed <-chan struct{}) {
 	b.mu.Lock()

@@ -17,14 +17,11 @@ func TestMeFollowsKeyRotation(t *testing.T) {
 	defer n.Close()
 	x := n.Exchange()
 	for i := range 2 {
-		next, err := x.Me.Files.Next()
+		status, err := x.RotateKeys(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := x.RotateKeys(t.Context()); err != nil {
-			t.Fatal(err)
-		}
-		if got, want := x.Me.Key.Public().Fingerprint(), next.Public().Fingerprint(); got != want {
+		if got, want := x.Me.Key.Public().Fingerprint(), status.Keys[0]; got != want {
 			t.Errorf("after rotation %d, Me.Key is %s, want %s", i+1, got, want)
 		}
 	}

@@ -168,7 +168,7 @@ func TestCopiesAtOnce(t *testing.T) {
 		if errors.Is(err, exchange.ErrReplaced) {
 			return nil
 		}
-		return err // between the two changes of keys, it lacks the next one
+		return err
 	})
 	a.Stop() // as `dockchain author recover --alone` says
 	if err := os.Remove(filepath.Join(a.Home(), "peer.key")); err != nil {
@@ -181,7 +181,7 @@ func TestCopiesAtOnce(t *testing.T) {
 }
 
 // Copies that signed where nobody could tell them have a frozen log. The machine that is to
-// go on thaws it, and the other one follows.
+// go on thaws it, and the other one can no longer sign.
 func TestCopiesThatForked(t *testing.T) {
 	t.Parallel()
 	hub, a, b, author := copied(t, 980)
@@ -208,11 +208,9 @@ func TestCopiesThatForked(t *testing.T) {
 	if err := publishing(t, b, "after", 984); err != nil {
 		t.Error(err)
 	}
-	fixture.AwaitSameLog(t, author, 5, hub, b)
+	fixture.AwaitSameLog(t, author, 6, hub, b)
 	b.Stop()
 	join(hub, a.Start())
-	if err := publishing(t, a, "later", 985); err != nil {
-		t.Error(err)
-	}
+	awaitRefused(t, a, 985, exchange.ErrReplaced)
 	fixture.AwaitSameLog(t, author, 6, hub, a)
 }

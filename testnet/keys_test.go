@@ -43,8 +43,8 @@ func TestKeysChangeWhilePublishing(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if want.Size != 8 || want.Author != before.Author { // inception, 4 releases, 3 rotations
-		t.Errorf("%d entries of %s, want 8 of %s", want.Size, want.Author, before.Author)
+	if want.Size != 11 || want.Author != before.Author { // inception, 4 releases, 3 rotations of 2 entries
+		t.Errorf("%d entries of %s, want 11 of %s", want.Size, want.Author, before.Author)
 	}
 	for _, nd := range net.Nodes() {
 		testnet.AwaitNil(t, nd.String()+" to have the log", func() error {

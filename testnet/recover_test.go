@@ -88,10 +88,10 @@ func TestThreatStolenSigningKey(t *testing.T) {
 	if got.VoidFrom != 2 || len(got.Dropped) != 1 || got.Dropped[0].Index != 2 || !got.CanSign {
 		t.Errorf("recovered %+v", got)
 	}
-	fixture.AwaitSameLog(t, first.Author, 4, net.Nodes()...)
+	fixture.AwaitSameLog(t, first.Author, 5, net.Nodes()...)
 	again := owner.PublishLayout("app:2", fixture.TinyImage(931).Lay(t))
 	third := owner.Publish("app:3", fixture.TinyImage(932))
-	fixture.AwaitSameLog(t, first.Author, 6, net.Nodes()...)
+	fixture.AwaitSameLog(t, first.Author, 7, net.Nodes()...)
 	for _, n := range net.Nodes() {
 		n.AwaitSearch("app", again.Digest)
 		n.AwaitSearch("app", third.Digest)
@@ -112,12 +112,12 @@ func TestThreatStolenSigningKey(t *testing.T) {
 	thief.Serve(teller)
 	teller.Connect(net.Node(1)).Gossip(worst.Encode())
 	newcomer := net.Add(net.Node(1), net.Node(3))
-	fixture.AwaitSameLog(t, first.Author, 6, net.Nodes()...)
+	fixture.AwaitSameLog(t, first.Author, 7, net.Nodes()...)
 	newcomer.Fetch(first.Author + "/app:3")
 	owner.Restart().Connect(net.Node(1))
 	owner.AwaitPeers(1)
 	owner.Publish("app:4", fixture.TinyImage(933))
-	fixture.AwaitSameLog(t, first.Author, 7, owner, net.Node(1), newcomer)
+	fixture.AwaitSameLog(t, first.Author, 8, owner, net.Node(1), newcomer)
 	if owner.Finds("app", digestOf(t, stolen)) {
 		t.Error("after a restart, the owner finds what the thief released")
 	}

@@ -30,7 +30,7 @@ func TestThreatRestoreFromBackupFork(t *testing.T) {
 	}
 	author.AwaitPeers(2)
 	author.Publish("app:2", fixture.TinyImage(901))
-	if _, err := author.Exchange().RotateKeys(t.Context()); err != nil {
+	if _, err := author.Exchange().Revoke(t.Context(), exchange.RevokeRequest{Target: "me/app:2"}); err != nil {
 		t.Fatal(err)
 	}
 	author.Publish("app:3", fixture.TinyImage(902))
@@ -145,12 +145,12 @@ func TestRestoredBackupGoesOnWithoutMissing(t *testing.T) {
 		}
 		return err
 	})
-	if got := author.Publish("app:3", fixture.TinyImage(932)); got.Entry != 3 {
-		t.Errorf("signed as entry %d, want 3", got.Entry)
+	if got := author.Publish("app:3", fixture.TinyImage(932)); got.Entry != 4 {
+		t.Errorf("signed as entry %d, want 4", got.Entry)
 	}
 	net.Heal(witness, author)
-	fixture.AwaitSameLog(t, id, 4, net.Nodes()...)
-	awaitCosigned(t, author, ledger.AuthorID(id), fixture.ReadPolicy(t, policy), 4)
+	fixture.AwaitSameLog(t, id, 5, net.Nodes()...)
+	awaitCosigned(t, author, ledger.AuthorID(id), fixture.ReadPolicy(t, policy), 5)
 }
 
 // An author who wants a quorum does not sign while no witness answers.

@@ -12,7 +12,11 @@ func TestBadDays(t *testing.T) {
 	t.Parallel()
 	const scripts = "testdata/script/"
 	var tried []string
-	for line := range strings.Lines(readPage(t, scripts+"baddays.txtar") + readPage(t, scripts+"backups.txtar")) {
+	var text string
+	for _, name := range []string{"baddays", "backups", "lostmachine"} {
+		text += readPage(t, scripts+name+".txtar")
+	}
+	for line := range strings.Lines(text) {
 		if _, rest, ok := strings.Cut(line, "dockchain --home "); ok {
 			_, command, _ := strings.Cut(rest, " ")
 			tried = append(tried, shapeOf(command))

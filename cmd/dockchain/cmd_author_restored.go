@@ -9,7 +9,7 @@ import (
 )
 
 // backupReminder is said after a change of keys.
-const backupReminder = "make a new backup: older ones can no longer change the keys"
+const backupReminder = "make a new backup: older ones can no longer change the keys, or sign"
 
 // runNobodyElse has restored data sign without asking others.
 func runNobodyElse(ctx context.Context, g *global) error {

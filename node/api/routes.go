@@ -175,7 +175,7 @@ func Routes() []RouteGroup {
 			{Pattern: "GET /api/v1/author/claims", Does: "Lists the names that the node's author claims.", Answer: claimsResponse{}},
 			{Pattern: "POST /api/v1/author/claims", Does: "Claims a name, unless the log says so already, and asks its host.", Body: ClaimRequest{}, Answer: Claimed{}},
 			{Pattern: "DELETE /api/v1/author/claims/{name...}", Does: "Gives a name up.", Query: "propose=true", Answer: Said{}},
-			{Pattern: "POST /api/v1/author/rotate", Does: "Rotates the key of the node's author: the next key signs from now on.", Body: emptyRequest{}, Answer: AuthorStatus{}},
+			{Pattern: "POST /api/v1/author/rotate", Does: "Replaces the keys of the node's author with new ones.", Body: emptyRequest{}, Answer: AuthorStatus{}},
 			{Pattern: "POST /api/v1/author/recover", Does: "Replaces the keys after a theft or a fork, and revokes entries.", Body: RecoverRequest{}, Answer: Recovered{}},
 			{Pattern: "POST /api/v1/author/restored", Does: "Lets restored data sign without asking other nodes, because nobody else has its log.", Body: emptyRequest{}, Answer: AuthorStatus{}},
 			{Pattern: "POST /api/v1/author/retire", Does: "Ends the log of the node's author permanently.", Body: emptyRequest{}, Answer: AuthorStatus{}},

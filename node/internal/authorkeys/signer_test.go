@@ -1,4 +1,4 @@
-package authorlog_test
+package authorkeys_test
 
 import (
 	"slices"

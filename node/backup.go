@@ -17,6 +17,9 @@ func (n *Node) Backup(ctx context.Context, w io.Writer, images bool) error {
 	if err := n.shareLog(ctx); err != nil {
 		return fmt.Errorf("giving others the author's log: %w", err)
 	}
+	if err := n.services.Talk.Prune(); err != nil {
+		n.log.Warn("the backup may contain texts that were taken back", "err", err)
+	}
 	_, off := os.Stat(datadir.MainlineFile(n.cfg.Home))
 	return backup.Write(ctx, w, backup.Source{
 		About: backup.About{

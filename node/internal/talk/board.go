@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/opencontainers/go-digest"
+
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/store"
 )
@@ -36,6 +38,8 @@ type message struct {
 	rank int
 	// published says that everybody sees it.
 	published bool
+	// takenBack are the texts that the entry takes back, if it is the user's own.
+	takenBack []digest.Digest
 }
 
 type thread struct {
@@ -140,7 +144,9 @@ func (t *Talk) messagesBy(b *board, author ledger.AuthorID) ([]*message, error) 
 		}
 		if a, ok := e.Statement.(*ledger.Attest); ok {
 			if said, ok := ledger.TalkIn(a); ok && said.Repo == b.repo && (why == "" || said.Act == ledger.TalkTakeBack) {
-				all = append(all, &message{Talk: said, at: at, id: idOf(ledger.TalkPlace(author, at.Index))})
+				x := &message{Talk: said, at: at, id: idOf(ledger.TalkPlace(author, at.Index))}
+				x.takenBack = t.ownTextsTakenBack(x)
+				all = append(all, x)
 			}
 		}
 	}

@@ -110,7 +110,13 @@ func (t *Talk) prune() ([]boardView, error) {
 			err = errors.Join(err, t.public.Remove(d))
 		}
 	}
-	return all, err
+	return all, errors.Join(err, t.deleteTakenBack())
+}
+
+// Prune deletes the texts that were taken back or are no longer shown, without waiting for Run.
+func (t *Talk) Prune() error {
+	_, err := t.prune()
+	return err
 }
 
 func (t *Talk) missing(all []boardView) []*message {

@@ -2,11 +2,13 @@ package p2p
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/libp2p/go-libp2p/core/sec"
 
 	"github.com/dockchains/dockchain/internal/retry"
 )
@@ -95,6 +97,9 @@ func (h *Host) dialCandidates(ctx context.Context, history map[peer.ID]*backoff)
 				way = ByBootstrap
 			}
 			err := h.connectBy(dialCtx, info, way)
+			if other, ok := errors.AsType[sec.ErrPeerIDMismatch](err); ok {
+				h.dialSuccessor(dialCtx, peer.AddrInfo{ID: other.Actual, Addrs: info.Addrs}, way)
+			}
 			mu.Lock()
 			defer mu.Unlock()
 			if err == nil {
@@ -113,6 +118,17 @@ func (h *Host) dialCandidates(ctx context.Context, history map[peer.ID]*backoff)
 		}
 	}
 	return wait
+}
+
+// dialSuccessor connects to the node that answered at another peer's address, if the network is private. A restored
+// node has a new peer id, while invitations name the old one. The handshake checks its membership as usual.
+func (h *Host) dialSuccessor(ctx context.Context, info peer.AddrInfo, way Way) {
+	if h.cfg.Members == nil || info.ID == h.ID() {
+		return
+	}
+	if err := h.connectBy(ctx, info, way); err != nil {
+		h.log.Debug("successor of a bootstrap peer not reached", "peer", info.ID, "err", err)
+	}
 }
 
 // candidates lists the unconnected peers of the bootstrap list and of earlier

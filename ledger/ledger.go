@@ -27,7 +27,8 @@ type Ledger struct {
 	items          int                    // in the idle ones
 	sweepScheduled bool                   // sweep is going to be called
 
-	guard atomic.Pointer[signGuard]
+	guard     atomic.Pointer[signGuard]
+	withdrawn atomic.Pointer[func(*Entry) string] // nil in an open network
 }
 
 // signGuard is asked before an author signs here.

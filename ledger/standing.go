@@ -34,7 +34,7 @@ func (l *Ledger) standing(e *Entry) (Standing, error) {
 	}
 	value, err := l.store.State(e.Author, itemKeys)
 	if errors.Is(err, ErrNotFound) {
-		return Standing{}, nil
+		return Standing{Revoked: l.withdrawnReason(e)}, nil
 	}
 	if err != nil {
 		return Standing{}, err
@@ -81,6 +81,9 @@ func (l *Ledger) revokedReason(e *Entry, keys keyLog) (string, error) {
 	}
 	if keys.isVoid(e.Index) {
 		return reasonVoid, nil
+	}
+	if why := l.withdrawnReason(e); why != "" {
+		return why, nil
 	}
 	r := e.Release
 	for _, c := range []struct {

@@ -48,7 +48,7 @@ func (l *Ledger) tags(author AuthorID, repo, after string, limit int) ([]Tag, er
 	tags := make([]Tag, len(items))
 	for i, it := range items {
 		tags[i].Name = it.Key
-		if len(revoked) == 0 {
+		if len(revoked) == 0 && l.withdrawn.Load() == nil {
 			continue // as of most authors
 		}
 		if tags[i].Revoked, err = l.isTagRevoked(author, it.Value); err != nil {

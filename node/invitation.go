@@ -11,10 +11,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/internal/datadir"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/internal/members"
+	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/typed"
 )
 
@@ -137,4 +139,19 @@ func (n *Node) joinInvited(ctx context.Context, text string) error {
 	}
 	_, err = all.AddNetwork(ctx, api.NetworkRequest{Invitation: text})
 	return err
+}
+
+// InvitedBy returns the names with a valid invitation, if author founded the private network of the data directory
+// home. No node may be using home.
+func InvitedBy(home, author string, log *slog.Logger) (_ []string, err error) {
+	p, err := readPrivate(home)
+	if err != nil || p == nil || string(p.Founder) != author {
+		return nil, err
+	}
+	db, err := store.Open(Config{Home: home}.dbDir(), log)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, db.Close()) }()
+	return members.InvitedNames(db, ledger.New(db.Ledgers(), p.Network), p.Founder, time.Now())
 }

@@ -109,6 +109,15 @@ func (all networksAPI) Invite(ctx context.Context, network string, req api.Invit
 	return n.services.Members.Invite(ctx, req)
 }
 
+// MissingImages implements api.MemberImages.
+func (all networksAPI) MissingImages(ctx context.Context, network, member string) ([]api.MissingImage, error) {
+	n, err := all.private(network)
+	if err != nil {
+		return nil, err
+	}
+	return n.services.Members.MissingImages(ctx, member)
+}
+
 // RemoveMember implements api.Networks.
 func (all networksAPI) RemoveMember(
 	ctx context.Context, network string, req api.RemoveMemberRequest,

@@ -160,6 +160,7 @@ func (n *Node) openMembers() (err error) {
 	if n.members, err = members.OpenList(cfg, deps, n.log); err != nil {
 		return fmt.Errorf("reading the list of members: %w", err)
 	}
+	n.ledger.ApplyWithdrawals(n.members.WithdrawnReason)
 	return nil
 }
 

@@ -29,7 +29,8 @@ that member. It is printed only once, and works on any number of machines.
 
 All members know the newcomer's images as NAME/REPO:TAG. With --read-only, the member can fetch and
 give, but not publish; use that for CI runners and clusters. With --expires, the membership ends by
-itself; invite the same name again to go on.
+itself; invite the same name again to go on. The name of a removed member who released images
+is not given to a publisher again, so that the names of these images keep their meaning.
 
 The invitation has up to three addresses of this node. If others reach it by another address, or
 should begin at a node that is always on, name that with --at.`,
@@ -76,6 +77,10 @@ func runInvite(ctx context.Context, g *global, o inviteOptions) error {
 			return err
 		}
 		g.ui.note("Send this line to %s as you would send a password. It is not shown again. To use it: dockchain network join", res.Name)
+		if res.NameKeptBy != "" {
+			g.ui.note("%s/REPO:TAG still means the images of the machine that has the name now. "+
+				"Another machine publishes as %[1]s- and the end of its author's id.", res.Name)
+		}
 		if res.Addresses == 0 {
 			g.ui.note("It has no address, because this node has not run yet. So it works only on the local network, or with --bootstrap.")
 		}
@@ -116,42 +121,4 @@ func (g *global) foundedNetwork(ctx context.Context, c *api.Client) (string, err
 		return names[0], nil
 	}
 	return "", &usageError{err: fmt.Errorf("this node is in %s; choose one with --network NAME", strings.Join(names, " and ")), command: "dockchain network"}
-}
-
-func newNetworkRemoveCommand(g *global) *cobra.Command {
-	var p proposeFlag
-	cmd := &cobra.Command{
-		Use:     "rm NAME",
-		Aliases: []string{"remove"},
-		Short:   "Remove a member from a network that you founded",
-		Long: `Remove a member. Every node that hears of it cuts that member's connections, and refuses new ones.
-Nobody else has to change anything.
-
-The images that the member released stay, but nodes accept no new ones. The member keeps the
-images that they have already fetched.`,
-		Example: `  dockchain network rm bob`,
-		Args:    cobra.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			err := g.withData(cmd.Context(), func(c *api.Client) error { return g.chooseFoundedNetwork(cmd.Context(), c) })
-			if err != nil {
-				return fmt.Errorf("removing %s: %w", args[0], err)
-			}
-			var isAlone bool
-			err = g.appendOrPropose(cmd.Context(), p, "removing "+args[0], func(ctx context.Context, c *api.Client) (api.Said, error) {
-				s, err := c.Status(ctx)
-				isAlone = err == nil && s.Peers == 0
-				return c.RemoveMember(ctx, g.network, api.RemoveMemberRequest{Name: args[0], Way: p.mode()})
-			})
-			if err != nil || p.file != "" {
-				return err
-			}
-			g.ui.note("%s keeps what they have fetched. The images that they released stay.", args[0])
-			if isAlone {
-				g.ui.note("No member is connected to this node. The others learn of the removal when it runs and meets one of them.")
-			}
-			return nil
-		},
-	}
-	p.addFlag(cmd)
-	return cmd
 }

@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -90,7 +91,27 @@ func runRestore(cmd *cobra.Command, g *global, o *restoreOptions, file string) e
 	if r.Settings, err = g.installConfig(); err != nil {
 		return fmt.Errorf("the data is restored, but its configuration file is still in %s: %w", g.home, err)
 	}
-	return g.ui.print(restoredView(g.ui, r))
+	if err := g.ui.print(restoredView(g.ui, r)); err != nil {
+		return err
+	}
+	noteInvitations(g.ui, r)
+	return nil
+}
+
+// noteInvitations tells a founder which invitations depend on the address of the restored node.
+func noteInvitations(u *ui, r restoreResult) {
+	names, err := node.InvitedBy(r.Home, r.Author, slog.New(slog.DiscardHandler))
+	if err != nil {
+		u.note("Cannot list your invitations: %v", err)
+	}
+	if len(names) == 0 {
+		return
+	}
+	u.note("These invitations still work if a member runs at an address and port that they name: %s. "+
+		"Otherwise add --bootstrap HOST:PORT on new machines, or issue them again.", strings.Join(names, ", "))
+	if !r.Asks {
+		u.note("Invitations and removals made after the backup are not in it.")
+	}
 }
 
 func restoreBackup(ctx context.Context, from io.Reader, passphrase, home string, nobodyElse bool) (backup.Summary, error) {

@@ -21,7 +21,10 @@ endorsements and statements about an image. To revoke what a key signed, use doc
 
 A revoked tag is valid again with its next release. A revoked digest is revoked for good, under
 all names. Every node that learns of it rejects the image from then on. Existing copies are not
-deleted.`,
+deleted.
+
+The founder of a private network can also revoke a release of a removed or expired member, as
+NAME/REPO:TAG or NAME/REPO@DIGEST. Then --last-valid is an entry of that member's log.`,
 		Example: `  dockchain revoke me/app:1.0 --reason broken
   dockchain revoke sha256:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855
   dockchain revoke me/app:nightly --last-valid 12`,

@@ -40,6 +40,8 @@ type Options struct {
 
 	Networks Networks // nil: /api/v1/networks is not found
 	Locator  Locator  // nil: /api/v1/networks/locate is not found, and statements stay in this network
+	// MemberImages may be nil: then its route is not found.
+	MemberImages MemberImages
 	// Further finds the API of the network that a request names; nil and no error: it is this one.
 	Further func(network string) (http.Handler, error)
 
@@ -173,6 +175,7 @@ func (s *server) router() *router {
 	s.compareRoutes(mux)
 	s.networksRoutes(mux)
 	s.locateRoutes(mux)
+	s.memberImagesRoutes(mux)
 	s.limitsRoutes(mux)
 	s.backupsRoutes(mux)
 	s.stopRoutes(mux)

@@ -99,6 +99,11 @@ func Routes() []RouteGroup {
 			{Pattern: "DELETE /api/v1/networks/{name}", Does: "Leaves a private network.", Query: "remove=true (its images too) force=true (although this node founded it)", Answer: Left{}},
 			{Pattern: "GET /api/v1/networks/{name}/members", Does: "Lists all who were invited.", Answer: networkMembersResponse{}},
 			{Pattern: "POST /api/v1/networks/{name}/members", Does: "Invites somebody. Only the founder's node can.", Body: InviteRequest{}, Answer: Invited{}},
+			{
+				Pattern: missingImagesRoute,
+				Does:    "Lists a member's images that the founder's node lacks. Pin them before you remove the member.",
+				Answer:  missingImagesResponse{},
+			},
 			{Pattern: "DELETE /api/v1/networks/{name}/members/{member}", Does: "Removes a member. Only the founder's node can.", Query: "propose=true", Answer: Said{}},
 		}},
 		{"Questions and answers", []Route{

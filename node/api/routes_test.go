@@ -26,18 +26,19 @@ func TestRoutesAreTold(t *testing.T) {
 	}
 	found := http.NotFoundHandler()
 	s := &server{backend: &fake{}, codes: newPageCodes(), Options: Options{
-		Journal:    &Client{},
-		Loads:      &Client{},
-		Mounts:     &Client{},
-		Judgements: &Client{},
-		Claims:     &Client{},
-		Comparer:   &Client{},
-		Talk:       &Client{},
-		Blocks:     &Client{},
-		Sealer:     &Client{},
-		Locator:    &Client{},
-		Networks:   &Client{},
-		Shelf:      &Client{}, Trust: &Client{}, Statistics: &Client{}, Savings: &Client{}, Readmes: &Client{}, Fetches: &Client{}, Shares: &Client{}, News: &Client{}, Top: &Client{}, Stock: &Client{}, Remover: &Client{}, FullNames: &Client{}, Backups: noBackups{}, Stop: func() {}, Metrics: found, Events: found, Witness: found, Logs: ledger.NewMem(), WebSeed: oneFile{}, Looker: noLooker{}, Page: &Page{Files: found},
+		Journal:      &Client{},
+		Loads:        &Client{},
+		Mounts:       &Client{},
+		Judgements:   &Client{},
+		Claims:       &Client{},
+		Comparer:     &Client{},
+		Talk:         &Client{},
+		Blocks:       &Client{},
+		Sealer:       &Client{},
+		MemberImages: &Client{},
+		Locator:      &Client{},
+		Networks:     &Client{},
+		Shelf:        &Client{}, Trust: &Client{}, Statistics: &Client{}, Savings: &Client{}, Readmes: &Client{}, Fetches: &Client{}, Shares: &Client{}, News: &Client{}, Top: &Client{}, Stock: &Client{}, Remover: &Client{}, FullNames: &Client{}, Backups: noBackups{}, Stop: func() {}, Metrics: found, Events: found, Witness: found, Logs: ledger.NewMem(), WebSeed: oneFile{}, Looker: noLooker{}, Page: &Page{Files: found},
 	}}
 	for _, p := range s.router().patterns {
 		if p == "/api/" { // what is no route

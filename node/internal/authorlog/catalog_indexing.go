@@ -51,6 +51,9 @@ func (c *Catalog) apply(entries []*ledger.Entry) error {
 	}
 	c.Claims().OnEntries(entries)
 	c.Members().OnEntries(entries)
+	if err := c.applyWithdrawals(entries); err != nil {
+		return err
+	}
 	if err := c.deps.Index.Apply(c.deps.Ledger, entries...); err != nil {
 		return err
 	}

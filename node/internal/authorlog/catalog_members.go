@@ -9,6 +9,7 @@ import (
 
 // MemberList says whose logs belong to a private network, and what their authors are called.
 type MemberList interface {
+	Withdrawals
 	// CheckAppend is nil if an author's log may grow by leaves, which begin at an index. They are not verified yet.
 	CheckAppend(author ledger.AuthorID, from uint64, leaves [][]byte) error
 	// AuthorOf finds the author who has a name, or "".
@@ -40,6 +41,9 @@ func (openMembership) CheckAppend(ledger.AuthorID, uint64, [][]byte) error { ret
 func (openMembership) AuthorOf(string) ledger.AuthorID                     { return "" }
 func (openMembership) Names() map[ledger.AuthorID]string                   { return nil }
 func (openMembership) IsMember(ledger.AuthorID) bool                       { return false }
+func (openMembership) MayWithdraw(ledger.AuthorID) bool                    { return false }
+func (openMembership) FindWithdrawal(ledger.Withdrawal) (uint64, bool)     { return 0, false }
+func (openMembership) AffectedAuthors([]*ledger.Entry) []ledger.AuthorID   { return nil }
 func (openMembership) Prefix() string                                      { return "" }
 func (openMembership) OnEntries([]*ledger.Entry)                           {}
 
@@ -85,7 +89,11 @@ func (signer *Signer) signMembership(ctx context.Context) error {
 }
 
 func describeMemberAttest(a *ledger.Attest) string {
-	m, ok := ledger.MemberIn(&ledger.Entry{Author: ledger.AuthorID(a.Name), Statement: a})
+	e := &ledger.Entry{Author: ledger.AuthorID(a.Name), Statement: a}
+	if w, ok := ledger.WithdrawalIn(e); ok {
+		return "withdraws " + w.String() + " of " + string(w.Author)
+	}
+	m, ok := ledger.MemberIn(e)
 	switch {
 	case !ok:
 		return "belongs to a member of the network"

@@ -39,6 +39,9 @@ func isProtective(e *ledger.Entry, granted map[grant]time.Time) bool {
 		if m, ok := ledger.MemberIn(e); ok {
 			return m.Removed
 		}
+		if _, ok := ledger.WithdrawalIn(e); ok {
+			return true
+		}
 		if t, ok := ledger.TalkIn(s); ok {
 			acts := []string{ledger.TalkTakeBack, ledger.TalkClose, ledger.TalkHide, ledger.TalkOff}
 			return slices.Contains(acts, t.Act)

@@ -38,8 +38,25 @@ type Revoked struct {
 }
 
 // Revoke takes back a tag, whose later releases count again, or for good a digest,
-// also one that was endorsed or attested, or what a key signed.
+// also one that was endorsed or attested, or what a key signed. The founder of a private network
+// can also name a release of a former member.
 func (signer *Signer) Revoke(ctx context.Context, req RevokeRequest) (Revoked, error) {
+	w, err := signer.withdrawalFor(ctx, req)
+	if err != nil {
+		return Revoked{}, err
+	}
+	if w == nil {
+		return signer.revokeOwn(ctx, req)
+	}
+	res, err := signer.withdraw(ctx, *w, req.Way)
+	if _, attested := (imageFinder{Signer: signer}).attestedDigest(req.Target); attested && err == nil && !req.Propose {
+		req.LastValid = 0 // it is an entry of the other log
+		_, err = signer.revokeOwn(ctx, req)
+	}
+	return res, err
+}
+
+func (signer *Signer) revokeOwn(ctx context.Context, req RevokeRequest) (Revoked, error) {
 	st, err := signer.revocation(req)
 	if err != nil {
 		return Revoked{}, err

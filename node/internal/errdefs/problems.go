@@ -75,7 +75,7 @@ func Problems() []Problem {
 		{ErrNoReaderKey, "no_reader_key", http.StatusConflict, 4, "see dockchain author reader-key --help"},
 		{ErrNotFounder, "not_founder", http.StatusForbidden, 4, "ask the founder; dockchain network shows who that is"},
 		{ErrNoMember, "no_member", http.StatusNotFound, 10, "dockchain network lists the members"},
-		{ErrMemberExists, "member_exists", http.StatusConflict, 4, "choose another name, or end the earlier invitation first with dockchain network rm NAME"},
+		{ErrMemberExists, "member_exists", http.StatusConflict, 4, "choose another name; dockchain network rm NAME frees only a name that has no releases"},
 		{ErrNoNetwork, "no_network", http.StatusNotFound, 10, "dockchain network lists this node's networks; dockchain network join adds one"},
 		{ErrNetworkTaken, "network_taken", http.StatusConflict, 4, "choose another name; dockchain network join takes one with --as NAME"},
 		{ErrBadInvitation, "bad_invitation", http.StatusBadRequest, 2, "give the whole line that dockchain network invite printed"},

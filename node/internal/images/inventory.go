@@ -336,7 +336,7 @@ func (s *Seeder) RestoreOwnReleases(ctx context.Context) error {
 // RestoreOwn holds an image that this author released or shares, unless it is held, not here
 // whole, or was removed.
 func RestoreOwn(ctx context.Context, x *Seeder, r *ledger.Release) {
-	if x.Inventory.has(r.Infohash) || x.IsRemoved(r.Infohash) {
+	if x.Inventory.HasComplete(r.Infohash) || x.IsRemoved(r.Infohash) {
 		return
 	}
 	rec := store.Held{

@@ -176,7 +176,7 @@ func (s *Seeder) announceLoop(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case hold := <-s.AnnounceQueue:
-			if ih, err := metainfo.ParseInfohash(hold.Record.Infohash); err == nil && s.Inventory.has(hold.Record.Infohash) { // else it was removed at once
+			if ih, err := metainfo.ParseInfohash(hold.Record.Infohash); err == nil && s.Inventory.HasComplete(hold.Record.Infohash) { // else it was removed at once
 				s.provide(ctx, ih, hold.Map)
 			}
 		}

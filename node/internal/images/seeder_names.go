@@ -87,7 +87,7 @@ func (s *Seeder) RemoveNames(names ...string) error {
 
 // PruneNames forgets the names of images that are not here.
 func (s *Seeder) PruneNames() error {
-	names, err := s.names(func(infohash string) bool { return !s.Inventory.has(infohash) })
+	names, err := s.names(func(infohash string) bool { return !s.Inventory.HasComplete(infohash) })
 	if err != nil {
 		return err
 	}

@@ -37,7 +37,7 @@ func (s *Seeder) OnEntries(entries []*ledger.Entry) {
 		}
 		switch e.Statement.(type) {
 		case *ledger.Attest, *ledger.Endorse, *ledger.Vouch, *ledger.Release:
-			if released == nil || !s.Inventory.has(released.Infohash) {
+			if released == nil || !s.Inventory.HasComplete(released.Infohash) {
 				continue
 			}
 		}
@@ -46,7 +46,8 @@ func (s *Seeder) OnEntries(entries []*ledger.Entry) {
 	}
 }
 
-func (h *Inventory) has(infohash string) bool {
+// HasComplete reports whether all platforms of an image are here.
+func (h *Inventory) HasComplete(infohash string) bool {
 	ih, err := metainfo.ParseInfohash(infohash)
 	if err != nil {
 		return false

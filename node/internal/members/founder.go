@@ -32,6 +32,8 @@ type Invited struct {
 	// Invitation is the line for the newcomer. It is a secret, and the node does not keep it.
 	Invitation string `json:"invitation"`
 	Addresses  int    `json:"addresses"` // how many the invitation has
+	// NameKeptBy is the id of the author who keeps the name, if this invitation extends an earlier one.
+	NameKeptBy string `json:"name_kept_by,omitempty"`
 }
 
 // RemoveRequest asks to put a member out.
@@ -94,12 +96,16 @@ func (s *Service) Invite(ctx context.Context, req InviteRequest) (Invited, error
 		if has := s.list.snapshot.Load().current(i.Member); has != nil && has.Until.IsZero() {
 			return fmt.Errorf("%w: %s is a member of %s already", errdefs.ErrMemberExists, i.Member, i.Network)
 		}
-		return nil
+		return s.list.checkKeepsNames(invited)
 	})
 	if err != nil {
 		return Invited{}, err
 	}
-	return Invited{Appended: appended, Name: i.Member, Invitation: i.Encode(), Addresses: len(i.At)}, nil
+	out := Invited{Appended: appended, Name: i.Member, Invitation: i.Encode(), Addresses: len(i.At)}
+	if !req.ReadOnly {
+		out.NameKeptBy = string(s.list.snapshot.Load().keeperOf(i.Member))
+	}
+	return out, nil
 }
 
 func (s *Service) addressesFor(asked []string) ([]string, error) {
@@ -123,15 +129,12 @@ func (s *Service) Remove(ctx context.Context, req RemoveRequest) (appended autho
 	if err := s.checkMayEdit(); err != nil {
 		return appended, err
 	}
-	name, snap := NormalizeName(req.Name), s.list.snapshot.Load()
-	all := slices.DeleteFunc(slices.Clone(snap.members), func(m *member) bool { return m.Name != name || m.Removed })
-	switch {
-	case len(all) == 0:
-		return appended, fmt.Errorf("%w: %s has no member %s", errdefs.ErrNoMember, s.list.cfg.LocalName, name)
-	case snap.isFounder(all[0]):
-		return appended, fmt.Errorf("%w: %s founded %s and cannot be removed",
-			errdefs.ErrBadRequest, name, s.list.cfg.LocalName)
-	case req.Propose: // a proposal is one entry: the newest key goes first
+	name := NormalizeName(req.Name)
+	all, err := s.removableKeys(name)
+	if err != nil {
+		return appended, err
+	}
+	if req.Propose { // a proposal is one entry: the newest key goes first
 		all = all[len(all)-1:]
 	}
 	for _, who := range all {
@@ -146,4 +149,17 @@ func (s *Service) Remove(ctx context.Context, req RemoveRequest) (appended autho
 		}
 	}
 	return appended, nil
+}
+
+// removableKeys returns the keys that a removal of name would end, at least one.
+func (s *Service) removableKeys(name string) ([]*member, error) {
+	snap, network := s.list.snapshot.Load(), s.list.cfg.LocalName
+	all := slices.DeleteFunc(slices.Clone(snap.members), func(m *member) bool { return m.Name != name || m.Removed })
+	switch {
+	case len(all) == 0:
+		return nil, fmt.Errorf("%w: %s has no member %s", errdefs.ErrNoMember, network, name)
+	case snap.isFounder(all[0]):
+		return nil, fmt.Errorf("%w: %s founded %s and cannot be removed", errdefs.ErrBadRequest, name, network)
+	}
+	return all, nil
 }

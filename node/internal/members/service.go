@@ -36,6 +36,8 @@ type ServiceDeps struct {
 	NameOf func(ledger.AuthorID) string
 	// Addresses returns this node's addresses, which an invitation names by default.
 	Addresses func() []string
+	// HasImage reports whether all of an image is on this node.
+	HasImage func(infohash string) bool
 }
 
 // A Service invites and removes the members of a private network, and reports their status.

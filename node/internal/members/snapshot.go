@@ -19,6 +19,8 @@ type member struct {
 	ledger.Member        // as it was invited; Removed and Logs are of its removal
 	entry         uint64 // of the invitation, in the founder's log
 	authors       []author
+	// joined is the entry of the first invitation that this one extends, or else equals entry.
+	joined uint64
 }
 
 type author struct {
@@ -34,11 +36,17 @@ type snapshot struct {
 	names   map[ledger.AuthorID]string
 	authors map[string]ledger.AuthorID
 	size    uint64 // of the founder's log
+	// withdrawals has the valid withdrawals. Authors who have only void ones are present, with none.
+	withdrawals map[ledger.AuthorID][]withdrawal
 }
 
 // readSnapshot builds a snapshot from all stored entries about members.
 func readSnapshot(index subjectIndex, l *ledger.Ledger, founder ledger.AuthorID) (*snapshot, error) {
-	out := &snapshot{byKey: map[keyID]*member{}, keysOf: map[ledger.AuthorID][]keyID{}}
+	out := &snapshot{
+		byKey:       map[keyID]*member{},
+		keysOf:      map[ledger.AuthorID][]keyID{},
+		withdrawals: map[ledger.AuthorID][]withdrawal{},
+	}
 	if head, err := l.Head(founder); err == nil {
 		out.size = head.Size
 	}
@@ -61,6 +69,10 @@ func readSnapshot(index subjectIndex, l *ledger.Ledger, founder ledger.AuthorID)
 		}
 		if m, ok := ledger.MemberIn(e); ok && e.Author == founder {
 			if err := out.add(l, e, m); err != nil {
+				return nil, err
+			}
+		} else if w, ok := ledger.WithdrawalIn(e); ok && e.Author == founder {
+			if err := out.addWithdrawal(l, e, w); err != nil {
 				return nil, err
 			}
 		} else if m, ok := ledger.MembershipIn(e); ok && m.Founder == founder && e.Author != founder &&
@@ -112,7 +124,11 @@ func (s *snapshot) add(led *ledger.Ledger, e *ledger.Entry, m ledger.Member) err
 	known := s.byKey[keyID(m.Key)]
 	switch {
 	case known == nil:
-		s.byKey[keyID(m.Key)] = &member{Member: m, entry: e.Index}
+		joined := e.Index
+		if extended := s.current(m.Name); extended != nil {
+			joined = extended.joined
+		}
+		s.byKey[keyID(m.Key)] = &member{Member: m, entry: e.Index, joined: joined}
 		s.members = append(s.members, s.byKey[keyID(m.Key)])
 	case m.Removed && !known.Removed:
 		known.Removed, known.Logs = true, m.Logs
@@ -125,9 +141,11 @@ const suffixSize = 8
 
 // assignNames gives each name to the earliest author of the newest member who has that name and an author. An author
 // that belongs to several members is shown under the newest one's name, but all their names resolve to it.
+// An invitation that extends another does not make a newer member, so it never moves a name.
 func (s *snapshot) assignNames() {
 	s.names, s.authors = map[ledger.AuthorID]string{}, map[string]ledger.AuthorID{}
-	for _, m := range slices.Backward(s.members) {
+	newestFirst := func(a, b *member) int { return cmp.Compare(b.joined, a.joined) }
+	for _, m := range slices.SortedStableFunc(slices.Values(s.members), newestFirst) {
 		for _, a := range m.authors {
 			if _, counts := m.Logs[a.id]; m.ReadOnly || m.Removed && !counts {
 				continue

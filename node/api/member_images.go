@@ -1,0 +1,45 @@
+package api
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/dockchains/dockchain/node/internal/members"
+)
+
+// MissingImage is a member's valid release that is not completely on this node.
+type MissingImage = members.MissingImage
+
+// MemberImages finds the images that may be lost with a member. A [Client] is one.
+type MemberImages interface {
+	MissingImages(ctx context.Context, network, member string) ([]MissingImage, error)
+}
+
+type missingImagesResponse struct {
+	Images []MissingImage `json:"images"`
+}
+
+const missingImagesRoute = "GET /api/v1/networks/{name}/members/{member}/missing"
+
+func (s *server) memberImagesRoutes(mux *router) {
+	if s.MemberImages == nil {
+		return
+	}
+	mux.HandleFunc(missingImagesRoute, func(w http.ResponseWriter, r *http.Request) {
+		respond(w, r, func(ctx context.Context) (missingImagesResponse, error) {
+			all, err := s.MemberImages.MissingImages(ctx, r.PathValue("name"), r.PathValue("member"))
+			return missingImagesResponse{orEmpty(all)}, err
+		})
+	})
+}
+
+// MissingImages lists a member's valid releases that are not completely on the founder's node.
+func (c *Client) MissingImages(ctx context.Context, network, member string) ([]MissingImage, error) {
+	path, err := namePath(member)
+	if err != nil {
+		return nil, err
+	}
+	var res missingImagesResponse
+	err = c.callNetwork(ctx, http.MethodGet, network, "/members/"+path+"/missing", nil, &res)
+	return res.Images, err
+}

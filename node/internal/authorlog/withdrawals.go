@@ -1,0 +1,118 @@
+package authorlog
+
+import (
+	"context"
+	"fmt"
+	"math"
+
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/internal/errdefs"
+)
+
+// Withdrawals tracks the releases of former members that the founder of a private network revoked.
+type Withdrawals interface {
+	// MayWithdraw reports whether this node's author is the founder, and author can no longer publish.
+	MayWithdraw(author ledger.AuthorID) bool
+	// FindWithdrawal returns the founder's entry that equals w, apart from its reason.
+	FindWithdrawal(w ledger.Withdrawal) (entry uint64, ok bool)
+	// AffectedAuthors returns the authors whose releases entries may withdraw or reinstate. The founder is never one.
+	AffectedAuthors(entries []*ledger.Entry) []ledger.AuthorID
+}
+
+// withdrawalFor returns the withdrawal that req asks for, or nil if it names no release of a former member.
+func (signer *Signer) withdrawalFor(ctx context.Context, req RevokeRequest) (*ledger.Withdrawal, error) {
+	catalog := signer.deps.Catalog
+	if req.Key != "" || !catalog.IsPrivate() {
+		return nil, nil
+	}
+	w := &ledger.Withdrawal{Reason: req.Reason, LastValid: req.LastValid}
+	if d, ok := image.MeantDigest(req.Target); ok {
+		w.Digest = d
+		return signer.withdrawalByDigest(ctx, w)
+	}
+	t, err := catalog.ParseTarget(req.Target)
+	if err != nil || t.Magnet != nil || !catalog.Members().MayWithdraw(t.Author) {
+		return nil, nil //nolint:nilerr // revokeOwn accepts more names, and reports the others
+	}
+	if w.Author, w.Digest = t.Author, t.Ref.Digest; w.Digest == "" {
+		w.Repo, w.Tag = t.Ref.Repo, t.Ref.Tag
+	}
+	return w, nil
+}
+
+// withdrawalByDigest completes w with the former member who released its digest. It returns nil if there is none, or
+// if this author signed anything about the digest: then a bare digest means those statements.
+func (signer *Signer) withdrawalByDigest(ctx context.Context, w *ledger.Withdrawal) (*ledger.Withdrawal, error) {
+	if _, err := signer.lastReleased(ctx, &ledger.Revoke{Digest: w.Digest}); !errdefs.IsNotFound(err) {
+		return nil, err
+	}
+	releases, err := signer.deps.Store.ReleasesOfDigest(w.Digest)
+	if err != nil {
+		return nil, err
+	}
+	for _, at := range releases {
+		if signer.deps.Catalog.Members().MayWithdraw(at.Author) {
+			w.Author = at.Author
+		}
+	}
+	if w.Author == "" {
+		return nil, nil
+	}
+	for _, at := range releases {
+		if at.Author != w.Author {
+			return nil, fmt.Errorf("%w: several authors released it; use NAME/REPO@DIGEST", errdefs.ErrBadRequest)
+		}
+	}
+	return w, nil
+}
+
+// withdraw signs w for the matching releases that this node knows.
+func (signer *Signer) withdraw(ctx context.Context, w ledger.Withdrawal, way Way) (Revoked, error) {
+	unbounded := w
+	unbounded.Through = math.MaxUint64
+	err := signer.deps.Ledger.EntriesOf(ctx, w.Author, 0, func(e *ledger.Entry) error {
+		if unbounded.Covers(e) {
+			w.Through = e.Index
+		}
+		return nil
+	})
+	if err != nil {
+		return Revoked{}, err
+	}
+	if w.Through == 0 {
+		name := signer.deps.Catalog.NameOf(w.Author)
+		return Revoked{}, fmt.Errorf("%w: %s has no release of %s to revoke", errdefs.ErrNotFound, name, w)
+	}
+	st, err := w.Attest(signer.deps.Me.ID)
+	if err != nil {
+		return Revoked{}, WrapBadEntry(err)
+	}
+	said, err := signer.AppendStatement(ctx, st, way, func() (uint64, bool, error) {
+		entry, ok := signer.deps.Catalog.Members().FindWithdrawal(w)
+		return entry, ok, nil
+	})
+	return Revoked{
+		What:     w.String(),
+		Author:   said.Author,
+		Entry:    said.Entry,
+		Existed:  said.Existed,
+		Proposal: said.Proposal,
+	}, err
+}
+
+// applyWithdrawals replays the logs whose releases entries withdraw or reinstate, which updates search, seeding and
+// news. It runs before entries are indexed, so that it runs again after a crash.
+func (c *Catalog) applyWithdrawals(entries []*ledger.Entry) error {
+	for _, author := range c.Members().AffectedAuthors(entries) {
+		c.deps.Validator.InvalidateAuthor(author)
+		size, err := c.deps.Ledger.StandingSize(author)
+		if err == nil {
+			_, err = c.IndexLog(context.Background(), author, 0, size)
+		}
+		if err != nil && !errdefs.IsNotFound(err) {
+			return fmt.Errorf("applying withdrawals to the releases of %s: %w", author, err)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,57 @@
+package members
+
+import (
+	"context"
+	"slices"
+
+	"github.com/dockchains/dockchain/ledger"
+)
+
+// MissingImage is a member's valid release that is not completely on this node.
+type MissingImage struct {
+	Ref    string `json:"ref"` // NAME/REPO:TAG, or NAME/REPO@DIGEST if the tag has moved on
+	Digest string `json:"digest"`
+	Size   int64  `json:"size"`
+}
+
+// MissingImages returns the images that may be lost when the named member is removed, each author's newest first.
+// Only the founder can ask.
+func (s *Service) MissingImages(ctx context.Context, name string) ([]MissingImage, error) {
+	if err := s.checkMayEdit(); err != nil {
+		return nil, err
+	}
+	keys, err := s.removableKeys(NormalizeName(name))
+	if err != nil {
+		return nil, err
+	}
+	var missing []MissingImage
+	seen := map[string]bool{}
+	add := func(e *ledger.Entry) error {
+		r := e.Release
+		if r == nil || s.deps.HasImage(r.Infohash) {
+			return nil
+		}
+		standing, err := s.list.deps.Ledger.Standing(e)
+		if err != nil || standing.Revoked != "" {
+			return err
+		}
+		version := ":" + r.Tag
+		if standing.Latest != e.Index {
+			version = "@" + r.Image.Digest.String()
+		}
+		if ref := s.deps.NameOf(e.Author) + "/" + r.Repo + version; !seen[ref] {
+			seen[ref] = true
+			missing = append(missing, MissingImage{Ref: ref, Digest: r.Image.Digest.String(), Size: r.Size})
+		}
+		return nil
+	}
+	for _, m := range keys {
+		for _, a := range m.authors {
+			if err := s.list.deps.Ledger.EntriesOf(ctx, a.id, 0, add); err != nil {
+				return nil, err
+			}
+		}
+	}
+	slices.Reverse(missing)
+	return missing, nil
+}

@@ -1,0 +1,92 @@
+package members
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/dockchains/dockchain/ledger"
+)
+
+type withdrawal struct {
+	ledger.Withdrawal
+	entry uint64 // in the founder's log
+}
+
+// addWithdrawal applies an entry of the founder. Like a removal, it stays in force while the log is only frozen.
+func (s *snapshot) addWithdrawal(l *ledger.Ledger, e *ledger.Entry, w ledger.Withdrawal) error {
+	why, err := l.Stands(e)
+	if err != nil {
+		return err
+	}
+	valid := s.withdrawals[w.Author]
+	if _, err := l.Fault(e.Author); why == "" || err == nil {
+		valid = append(valid, withdrawal{w, e.Index})
+	}
+	s.withdrawals[w.Author] = valid
+	return nil
+}
+
+// WithdrawnReason returns why the founder withdrew a release, as the end of a sentence, or "".
+func (l *List) WithdrawnReason(release *ledger.Entry) string {
+	for _, w := range l.snapshot.Load().withdrawals[release.Author] {
+		if !w.Covers(release) {
+			continue
+		}
+		why := fmt.Sprintf("the network's founder withdrew it in entry %d", w.entry)
+		if w.Reason != "" {
+			why += fmt.Sprintf(", saying %q", w.Reason)
+		}
+		return why
+	}
+	return ""
+}
+
+// FindWithdrawal implements authorlog.Withdrawals.
+func (l *List) FindWithdrawal(w ledger.Withdrawal) (entry uint64, ok bool) {
+	for _, old := range l.snapshot.Load().withdrawals[w.Author] {
+		if w.Reason = old.Reason; w == old.Withdrawal {
+			return old.entry, true
+		}
+	}
+	return 0, false
+}
+
+// MayWithdraw implements authorlog.Withdrawals.
+func (l *List) MayWithdraw(author ledger.AuthorID) bool {
+	snap := l.snapshot.Load()
+	publishes := func(key keyID) bool {
+		m := snap.byKey[key]
+		return m != nil && !m.ReadOnly && l.stateOf(m) == StateMember
+	}
+	keys := snap.keysOf[author]
+	return l.cfg.Me == l.Invitation().Founder && len(keys) > 0 && !slices.ContainsFunc(keys, publishes)
+}
+
+// AffectedAuthors implements authorlog.Withdrawals.
+func (l *List) AffectedAuthors(entries []*ledger.Entry) []ledger.AuthorID {
+	founder := l.Invitation().Founder
+	var authors []ledger.AuthorID
+	for _, e := range entries {
+		if e.Author != founder {
+			continue
+		}
+		if mayVoidWithdrawals(e.Statement) {
+			return slices.Sorted(maps.Keys(l.snapshot.Load().withdrawals))
+		}
+		if w, ok := ledger.WithdrawalIn(e); ok && !slices.Contains(authors, w.Author) {
+			authors = append(authors, w.Author)
+		}
+	}
+	return authors
+}
+
+func mayVoidWithdrawals(st ledger.Statement) bool {
+	switch s := st.(type) {
+	case *ledger.Recover:
+		return true
+	case *ledger.Revoke:
+		return s.Key != "" || s.Digest == ledger.MembersSubject
+	}
+	return false
+}

@@ -27,8 +27,9 @@ type imageDownload struct {
 	report func(transfers.Progress)
 }
 
-// read is the image.Getter.
+// read is the image.Getter. It downloads a damaged document again.
 func (b *imageDownload) read(ctx context.Context, d image.Descriptor) ([]byte, error) {
+	_ = b.sharer.deps.Blobs.Check(ctx, d.Digest) // the caller verifies the result
 	c, err := b.sharer.deps.Puller.OpenUpstream(ctx, b.ref.Name(), d.Digest)
 	if err != nil {
 		return nil, err

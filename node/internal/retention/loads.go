@@ -23,7 +23,7 @@ import (
 const loadKey = "load/"
 
 const (
-	// minLoadInterval is the least time between two loads of one image.
+	// minLoadInterval is the least time between two loads of one image, unless the loaded release was revoked.
 	minLoadInterval = 15 * time.Minute
 	// A load that failed starts again after minLoadBackoff, and then after twice as long each time.
 	minLoadBackoff, maxLoadBackoff = time.Minute, time.Hour
@@ -79,6 +79,7 @@ type loadRecord struct {
 	Failure  loadFailure   `json:"setback,omitzero"`
 
 	removed bool // from Docker, as the loader saw last
+	revoked bool // the loaded release, as of the last markRevoked
 }
 
 // loadFailure is why a release was not loaded.
@@ -108,7 +109,7 @@ func (r loadRecord) nextAttempt(newest digest.Digest, now time.Time) time.Time {
 	began, pause := r.At, minLoadInterval
 	if r.Failure.Digest == newest {
 		began, pause = r.Failure.At, r.Failure.Backoff
-	} else if r.Forced {
+	} else if r.Forced || r.revoked {
 		return time.Time{}
 	}
 	if hasElapsed(began, pause, now) {

@@ -131,6 +131,7 @@ func (l *Loads) addWaiter() (done func()) {
 func (l *Loads) nextJob(ctx context.Context, by Loader) (job LoadJob, waits bool) {
 	l.dispatchMu.Lock()
 	defer l.dispatchMu.Unlock()
+	l.markRevoked(ctx)
 	due, waits := l.due()
 	for _, key := range due {
 		job, err := l.prepare(ctx, by, key)
@@ -160,9 +161,13 @@ func (l *Loads) due() (keys []string, waits bool) {
 			}
 		}
 	}
-	if l.job != nil || l.problem != nil && time.Since(l.lastProbe) < engineRetryInterval ||
-		l.deps.Clients.HasActiveClients() {
+	if l.job != nil || l.problem != nil && time.Since(l.lastProbe) < engineRetryInterval {
 		return nil, waits || l.job != nil
+	}
+	// The replacement for a revoked image waits neither for clients nor for other loads.
+	isRevoked := func(key string) bool { return l.records[key].revoked }
+	if slices.ContainsFunc(keys, isRevoked) || l.deps.Clients.HasActiveClients() {
+		keys = slices.DeleteFunc(keys, func(key string) bool { return !isRevoked(key) })
 	}
 	slices.SortStableFunc(keys, func(a, b string) int { return l.records[a].At.Compare(l.records[b].At) })
 	return keys, waits

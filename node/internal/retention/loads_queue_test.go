@@ -64,18 +64,23 @@ func TestLoadRetries(t *testing.T) {
 
 // "An image is loaded at most once in 15 minutes; releases in between are skipped", unless the pin is repeated.
 // No load starts while a client pulls, while the user's rules reject the release, or after unpin.
+// The fix for a revoked release waits only for the rules.
 func TestLoadSchedule(t *testing.T) {
 	t.Parallel()
 	const never = time.Hour
+	fix := func(n *testNode, _ *fakeImage) { n.find("alice/app:1").Revoked = "entry 4 revokes app:1" }
 	for name, tt := range map[string]struct {
 		is   condition
 		wait time.Duration
 	}{
-		"update":       {plain, 15 * time.Minute},
-		"pin repeated": {func(n *testNode, _ *fakeImage) { n.followAndLoad("alice/app") }, 0},
-		"client pulls": {busy, never},
-		"rejected":     {untrusted, never},
-		"unpinned":     {unfollowed, never},
+		"update":        {plain, 15 * time.Minute},
+		"pin repeated":  {func(n *testNode, _ *fakeImage) { n.followAndLoad("alice/app") }, 0},
+		"fix":           {fix, 0},
+		"fix, busy":     {func(n *testNode, img *fakeImage) { fix(n, img); busy(n, img) }, 0},
+		"fix, rejected": {func(n *testNode, img *fakeImage) { fix(n, img); untrusted(n, img) }, never},
+		"client pulls":  {busy, never},
+		"rejected":      {untrusted, never},
+		"unpinned":      {unfollowed, never},
 	} {
 		runNode(t, name, StorageConfig{}, func(t *testing.T, n *testNode) {
 			n.release("alice/app:1")

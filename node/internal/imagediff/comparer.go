@@ -122,6 +122,9 @@ func (c *Comparer) openRelease(ctx context.Context, t authorlog.Target) (openIma
 	}
 	got, err := c.peek(ctx, t.Text)
 	if err != nil {
+		if img, ok := c.findLocal(ctx, t); ok && img.release.Revoked != "" {
+			return c.openRevoked(img, err)
+		}
 		return openImage{}, err
 	}
 	if t.Magnet == nil {

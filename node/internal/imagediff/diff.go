@@ -84,6 +84,7 @@ func (c *Comparer) Diff(ctx context.Context, req DiffRequest, report func(transf
 		}
 	}
 	out := Diff{From: sides[0].root.Digest.String(), To: sides[1].root.Digest.String(), OnlyFrom: namesOf(all[0]), OnlyTo: namesOf(all[1])}
+	var skipped error
 	for _, a := range chosen[0] {
 		i := slices.IndexFunc(chosen[1], func(b platform) bool { return a.name == b.name || len(chosen[0])+len(chosen[1]) == 2 })
 		if i < 0 {
@@ -94,6 +95,10 @@ func (c *Comparer) Diff(ctx context.Context, req DiffRequest, report func(transf
 		if err == nil && req.Thorough && !out.SameStored {
 			out.SameStored, err = c.isSameStored(ctx, sides, [2]platform{a, b})
 		}
+		if errors.Is(err, errNotStored) {
+			skipped = err // the result lists the platform as not compared
+			continue
+		}
 		if _, isKnown := errdefs.Lookup(err); errors.Is(err, fsdiff.ErrLayer) && !isKnown {
 			err = fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 		}
@@ -103,6 +108,9 @@ func (c *Comparer) Diff(ctx context.Context, req DiffRequest, report func(transf
 		out.Platforms, out.Answer = append(out.Platforms, p), worse(out.Answer, p.Answer)
 		out.OnlyFrom = slices.DeleteFunc(out.OnlyFrom, func(name string) bool { return name == a.name })
 		out.OnlyTo = slices.DeleteFunc(out.OnlyTo, func(name string) bool { return name == b.name })
+	}
+	if len(out.Platforms) == 0 && skipped != nil {
+		return Diff{}, skipped
 	}
 	if len(out.Platforms) == 0 {
 		return Diff{}, fmt.Errorf("%w: the images have no platform in common: %s, and %s", errdefs.ErrNotFound, strings.Join(out.OnlyFrom, ", "), strings.Join(out.OnlyTo, ", "))

@@ -35,8 +35,13 @@ groups:
         annotations:
           summary: "{{ $labels.registry }} allows {{ $labels.instance }} only {{ $value }} more pulls. Log in with docker login."
       - alert: DockchainDiskFull
-        expr: dockchain_storage_free_bytes < dockchain_storage_keep_free_bytes
+        expr: dockchain_storage_full == 1 or dockchain_storage_free_bytes < dockchain_storage_keep_free_bytes
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: The disk of {{ $labels.instance }} is full, so the node keeps no new images. See dockchain doctor.
+          summary: The disk or storage quota of {{ $labels.instance }} is used up, so it refuses images. See dockchain status.
+      - alert: DockchainRevokedImageRuns
+        expr: dockchain_revoked_running > 0
+        labels: {severity: critical}
+        annotations:
+          summary: A container on {{ $labels.instance }} runs an image that its author revoked. See dockchain doctor.

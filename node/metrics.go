@@ -11,7 +11,8 @@ func (n *Node) metrics() http.Handler {
 	src := metrics.Sources{
 		Now:           n.cfg.Now,
 		Status:        n.services.StatusReader.Status,
-		News:          n.services.News.Counts,
+		News:          n.newsCounts,
+		StorageFull:   n.isStorageFull,
 		Mounts:        n.services.Starter.Mounts,
 		Storage:       n.services.Collector.StorageStats,
 		Limits:        n.services.Quotas.Limits,

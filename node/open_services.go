@@ -154,9 +154,14 @@ func (n *Node) newsSources() news.Sources {
 	if err != nil {
 		n.log.Debug("this machine has no name", "err", err)
 	}
+	watching, prefix := n, ""
+	if n.primary != nil { // only the first network watches Docker
+		watching, prefix = n.primary, n.prefix()
+	}
 	return news.Sources{
-		Containers: n.tally.Running,
-		Grown:      n.journal.Grown,
+		Prefix:     prefix,
+		Containers: watching.tally.Running,
+		Grown:      watching.journal.Grown,
 		Docker:     (&dockerImages{find: n.cfg.FindDocker}).list,
 		Sending: forward.Config{
 			Source:  ledger.Origin(n.cfg.Network, n.me.ID),

@@ -22,7 +22,7 @@ func (b backend) Status(ctx context.Context) (views.Status, error) {
 	s.Timestamps, s.MissingKeys = b.node.services.Stamper.Status(), b.node.services.Sealer.Problems()
 	s.RateLimits = b.node.rateLimits()
 	if err == nil {
-		s.News, err = b.node.services.News.Counts(ctx)
+		s.News, err = b.node.newsCounts(ctx)
 	}
 	if err == nil {
 		s.Talk, err = b.node.services.Talk.Unread()

@@ -27,9 +27,20 @@ func (t topImages) Top(_ context.Context, req api.TopRequest) (api.TopImages, er
 
 // openTally opens the per-image statistics of the journal.
 func (n *Node) openTally() {
-	manifestOf := func(name, config string) string {
-		return images.LoadedManifest(n.store.Storage(), n.index, name, config)
-	}
 	file := filepath.Join(n.cfg.Home, "tally")
-	n.tally = tally.OpenKnown(n.journal, file, manifestOf, n.safeNow, n.log.With("component", "journal"))
+	n.tally = tally.OpenKnown(n.journal, file, n.loadedManifest, n.safeNow, n.log.With("component", "journal"))
+}
+
+// loadedManifest returns the digest of the image that any network loaded into Docker with this name and config, or "".
+func (n *Node) loadedManifest(name, config string) string {
+	networks := []*Node{n}
+	if n.secondaries != nil { // they open after the tally
+		networks = n.secondaries.opened()
+	}
+	for _, network := range networks {
+		if root := images.LoadedManifest(network.store.Storage(), network.index, name, config); root != "" {
+			return root
+		}
+	}
+	return ""
 }

@@ -27,6 +27,7 @@ frozen, newer versions, and tags that are another image now. Each line ends with
 
 This is about images that run here (if the node was started with --watch-docker), are in the local
 Docker, are pinned, or were fetched or pulled in the last 30 days. --mute leaves a repository out.
+While a revoked image runs, dockchain doctor fails even if its repository is muted.
 
 With --follow the command prints news as it comes, until you press Ctrl-C. The node can also send it to
 a chat, a phone or a mail gateway: see dockchain help notifications.`,
@@ -145,8 +146,15 @@ func newsStatusLine(c *api.NewsCounts) string {
 	if c == nil {
 		return ""
 	}
-	if n := c.Running[api.NewsRevoked]; n > 0 {
-		return plural(n, "image") + " that you run " + map[bool]string{true: "was", false: "were"}[n == 1] + " revoked: dockchain news"
+	if n := max(c.Running[api.NewsRevoked], len(c.RevokedRunning)); n > 0 {
+		verb, command := "were", "news"
+		if n == 1 {
+			verb = "was"
+		}
+		if n > c.Running[api.NewsRevoked] { // the news does not list them all
+			command = "doctor"
+		}
+		return plural(n, "image") + " that you run " + verb + " revoked: dockchain " + command
 	}
 	var parts []string
 	for _, k := range []struct{ kind, text string }{{api.NewsRevoked, "revoked"}, {api.NewsFrozen, "by frozen authors"}, {api.NewsNewer, "with a newer version"}, {api.NewsMoved, "rebuilt"}} {

@@ -144,6 +144,7 @@ func (s *Store) withReclaim(ctx context.Context, try func() error) error {
 		err = try()
 	}
 	if errors.As(err, &full) {
+		s.recordRefusal(full.shortfall)
 		return full.err
 	}
 	return err

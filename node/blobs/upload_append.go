@@ -113,7 +113,10 @@ func (u *Uploads) write(up *upload, f file, b []byte) error {
 	}
 	u.account(up, int64(n), int64(len(b)))
 	up.lastWrite.Store(u.limits.Now().UnixNano())
-	return noSpace(err)
+	if err = noSpace(err); errors.Is(err, ErrNoSpace) {
+		u.store.recordRefusal(minFreeBytes) // the size of the rest is unknown
+	}
+	return err
 }
 
 // account settles what was taken for a piece: as much as was written, or nothing if

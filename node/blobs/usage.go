@@ -33,6 +33,7 @@ type usage struct {
 	reserved     map[digest.Digest]*reservation
 	limits       Limits
 	reclaim      MakeRoom
+	refused      refusal
 	uploads      *Uploads
 }
 

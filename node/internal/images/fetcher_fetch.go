@@ -93,6 +93,9 @@ func (f *Fetcher) FetchTarget(ctx context.Context, t authorlog.Target, req Fetch
 	f.deps.Quotas.Touch(c.Author, true)
 	if !req.Behind {
 		f.deps.Seeder.RecordName(c.NamedImage)
+		if c.Release.Tag != "" {
+			f.deps.Transfers.PullList.RecordFetch(c.recordKey(), c.Release.Image.Digest, c.Release.Infohash)
+		}
 	}
 	if res.Foreign, err = f.deps.Seeder.CountForeignLayers(ctx, got.local.Map); err != nil {
 		return res, err

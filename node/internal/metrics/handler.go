@@ -47,6 +47,7 @@ type Sources struct {
 	News          func(context.Context) (*news.Counts, error)
 	Mounts        func(context.Context) (lazypull.MountsStatus, error)
 	Storage       func() retention.StorageFigures
+	StorageFull   func() bool
 	Limits        func() authorlog.LimitStatus
 	Quota         func() quota.Stats
 	NameChecks    func() map[string]uint64 // by result
@@ -90,6 +91,7 @@ func NewHandler(version string, src Sources) http.Handler {
 		newsTable(src.News),
 		mountsTable(src.Mounts),
 		storageTable(src.Storage),
+		storageFullTable(src.StorageFull),
 		limitsTable(src.Limits),
 		quotaTable(src.Quota),
 		nameChecksTable(src.NameChecks),

@@ -138,14 +138,16 @@ func TestNilSourceIsOmitted(t *testing.T) {
 	}
 }
 
-func TestFailingStatusIsReadOnceAndReportsZeros(t *testing.T) {
+func TestFailingStatusIsReadOnceAndOmitted(t *testing.T) {
 	t.Parallel()
 	src, reads := fakeSources(), 0
 	src.Status = func(context.Context) (views.Status, error) {
 		reads++
 		return views.Status{Images: 5}, errors.New("disk failed")
 	}
-	checkScrape(t, src, http.StatusOK, "dockchain_images 0\n")
+	if status, body := scrape(src); status != http.StatusOK || strings.Contains(body, "dockchain_images ") {
+		t.Errorf("got status %d, want 200 and no count of images:\n%s", status, body)
+	}
 	if reads != 1 {
 		t.Errorf("one scrape read the status %d times", reads)
 	}
@@ -156,6 +158,9 @@ func TestNews(t *testing.T) {
 	src, kind := fakeSources(), news.Kinds()[0]
 	src.News = func(context.Context) (*news.Counts, error) { return &news.Counts{Kinds: map[string]int{kind: 3}}, nil }
 	checkScrape(t, src, http.StatusOK, `dockchain_news_open{kind="`+kind+"\"} 3\n")
+	muted := &news.Counts{RevokedRunning: make([]news.Item, 2)}
+	src.News = func(context.Context) (*news.Counts, error) { return muted, nil }
+	checkScrape(t, src, http.StatusOK, `dockchain_news_open{kind="revoked"} 2`, "dockchain_revoked_running 2")
 	src.News = func(context.Context) (*news.Counts, error) { return nil, errors.New("disk failed") }
 	checkScrape(t, src, http.StatusInternalServerError, "disk failed")
 }

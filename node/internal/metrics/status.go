@@ -19,16 +19,10 @@ func buildTable(version string) prometheus.Collector {
 	)
 }
 
-// statusTable reports zeros while status fails.
+// statusTable omits its metrics while status fails. Zeros would be wrong, and a failed scrape would end all alerts.
 func statusTable(status func(context.Context) (views.Status, error)) prometheus.Collector {
-	read := func() views.Status {
-		s, err := status(context.Background())
-		if err != nil {
-			return views.Status{}
-		}
-		return s
-	}
-	return newTable(read,
+	read := func() (views.Status, error) { return status(context.Background()) }
+	return newOptionalTable(read,
 		gauge("images", "Images held and seeded.",
 			func(s views.Status) float64 { return float64(s.Images) }),
 		gauge("blob_bytes", "Bytes in the blob store.",
@@ -44,19 +38,25 @@ func statusTable(status func(context.Context) (views.Status, error)) prometheus.
 
 // newsTable reports every kind of news, even if its count is zero. An error from counts fails the scrape.
 func newsTable(counts func(context.Context) (*news.Counts, error)) prometheus.Collector {
-	read := func() (map[string]int, error) {
+	read := func() (news.Counts, error) {
 		c, err := counts(context.Background())
 		if err != nil || c == nil {
-			return nil, err
+			return news.Counts{}, err
 		}
-		return c.Kinds, nil
+		return *c, nil
 	}
 	return newFallibleTable(read,
-		gaugeVec("news_open", "News of the images on this machine that nobody has read yet.",
-			labels{"kind"}, func(unread map[string]int, emit emitFunc) {
+		gaugeVec("news_open", "Unread news of the images on this machine. A revoked image counts as long as it runs.",
+			labels{"kind"}, func(c news.Counts, emit emitFunc) {
 				for _, kind := range news.Kinds() {
-					emit(float64(unread[kind]), kind)
+					open := c.Kinds[kind]
+					if kind == news.Revoked {
+						open += max(0, len(c.RevokedRunning)-c.Running[kind])
+					}
+					emit(float64(open), kind)
 				}
 			}),
+		gauge("revoked_running", "Revoked images that containers on this machine run. Needs --watch-docker.",
+			func(c news.Counts) float64 { return float64(len(c.RevokedRunning)) }),
 	)
 }

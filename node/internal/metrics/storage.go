@@ -34,3 +34,9 @@ func storageTable(read func() retention.StorageFigures) prometheus.Collector {
 			func(s retention.StorageFigures) float64 { return float64(s.Refused) }),
 	)
 }
+
+func storageFullTable(read func() bool) prometheus.Collector {
+	return newTable(read,
+		gauge("storage_full", "1 while the node refuses images because its disk or a storage quota is used up.", oneIf),
+	)
+}

@@ -4,8 +4,9 @@ import "github.com/prometheus/client_golang/prometheus"
 
 // A table is a prometheus.Collector that reads one snapshot of type S per scrape, and derives all its metrics from it.
 type table[S any] struct {
-	read    func() (S, error)
-	metrics []metric[S]
+	read     func() (S, error)
+	metrics  []metric[S]
+	optional bool // an error from read omits the metrics
 }
 
 // newTable returns a collector of metrics whose snapshots come from read. If read is nil, it collects nothing.
@@ -21,6 +22,11 @@ func newFallibleTable[S any](read func() (S, error), metrics ...metric[S]) prome
 	return table[S]{read: read, metrics: metrics}
 }
 
+// newOptionalTable is like newTable, but collects nothing while read fails.
+func newOptionalTable[S any](read func() (S, error), metrics ...metric[S]) prometheus.Collector {
+	return table[S]{read: read, metrics: metrics, optional: true}
+}
+
 // Describe implements prometheus.Collector.
 func (t table[S]) Describe(out chan<- *prometheus.Desc) {
 	for _, m := range t.metrics {
@@ -34,6 +40,9 @@ func (t table[S]) Collect(out chan<- prometheus.Metric) {
 		return
 	}
 	snapshot, err := t.read()
+	if err != nil && t.optional {
+		return
+	}
 	for _, m := range t.metrics {
 		if err != nil {
 			out <- prometheus.NewInvalidMetric(m.desc, err)

@@ -25,10 +25,10 @@ func (n *News) authorItem(ctx context.Context, repo images.Repo, list []*localIm
 			return nil, err
 		}
 		switch {
+		case s.revokedReason != "" && (s.current == nil || len(h.containers) > 0):
+			revoked = append(revoked, s)
 		case s.current != nil:
 			retagged = append(retagged, s)
-		case s.revokedReason != "":
-			revoked = append(revoked, s)
 		}
 	}
 	tags, err := n.tagsOf(ctx, repo)
@@ -36,7 +36,7 @@ func (n *News) authorItem(ctx context.Context, repo images.Repo, list []*localIm
 		return nil, err
 	}
 	if len(revoked) > 0 {
-		i := n.revokedItem(repo, revoked, newest(revoked[0].image.tag, tags))
+		i := n.revokedItem(repo, revoked, revoked[0].replacement(tags))
 		isNewer := func(h *localImage) bool { return i.Newer == n.refOf(repo, h.tag) }
 		if len(i.RunsAs) == 0 && n.hasImage(revoked[0].image) && slices.ContainsFunc(list, isNewer) {
 			i.Command = "dockchain rm " + i.Ref // the newer one is here, and nobody runs this one
@@ -64,6 +64,15 @@ type imageStatus struct {
 	current       *index.Record // what its tag is now, where that is another image that stands
 }
 
+// replacement returns the tag to use instead of a revoked image: its own if that was released again, or else the
+// newest version in tags. It is empty if there is neither.
+func (s imageStatus) replacement(tags []string) string {
+	if s.current != nil {
+		return s.image.tag
+	}
+	return newest(s.image.tag, tags)
+}
+
 func (n *News) statusOf(ctx context.Context, repo images.Repo, h *localImage) (s imageStatus, err error) {
 	s.image = h
 	rec, err := n.deps.Catalog.Resolve(ctx, repo.Author, repo.Name, h.tag)
@@ -84,27 +93,35 @@ func (n *News) statusOf(ctx context.Context, repo images.Repo, h *localImage) (s
 	return s, err
 }
 
-// revokedReason returns why the author revoked an image in repo, or "" if any release of it there is still valid.
-func (n *News) revokedReason(ctx context.Context, repo images.Repo, h *localImage) (why string, err error) {
+// revokedReason returns why the author revoked an image in repo, or "" if a release of it is still valid. If it was
+// ever released under its tag, releases under other tags do not count.
+func (n *News) revokedReason(ctx context.Context, repo images.Repo, h *localImage) (string, error) {
+	var releases, tagged []index.Record
 	for _, root := range h.roots {
-		places, err := n.deps.Releases.ReleasesOfDigest(root)
+		places, err := n.deps.Releases.ReleasesOfDigestBy(root, repo.Author)
 		if err != nil {
 			return "", err
 		}
 		for _, at := range places {
-			if at.Author != repo.Author {
-				continue
-			}
 			rec, err := n.deps.Catalog.RecordAt(ctx, at)
-			if err != nil || rec.Repo == repo.Name && rec.Revoked == "" {
+			if err != nil {
 				return "", err
 			}
-			if rec.Repo == repo.Name {
-				why = rec.Revoked
+			if rec.Repo != repo.Name {
+				continue
+			}
+			if releases = append(releases, rec); rec.Tag == h.tag {
+				tagged = append(tagged, rec)
 			}
 		}
 	}
-	return why, nil
+	if len(tagged) > 0 {
+		releases = tagged
+	}
+	if len(releases) == 0 || slices.ContainsFunc(releases, func(r index.Record) bool { return r.Revoked == "" }) {
+		return "", nil
+	}
+	return releases[0].Revoked, nil
 }
 
 // tagsOf returns the tags of repo that are not revoked.

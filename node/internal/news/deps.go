@@ -44,8 +44,12 @@ type Deps struct {
 	Standing func(author ledger.AuthorID, repo string) (image, all *runs.Standing)
 	// Fetched returns the infohashes of local images by name, AUTHOR-ID/REPO:TAG.
 	Fetched func() (map[string]string, error)
-	// Pulls returns the pulls from this node's registry, newest first.
-	Pulls func(context.Context, transfers.PullsRequest) ([]transfers.PullRecord, error)
+	// Recent returns the images that were pulled or fetched within transfers.RecentTTL.
+	Recent func() []transfers.RecentImage
+	// IsRemoved reports whether the user removed the image with this infohash.
+	IsRemoved func(infohash string) bool
+	// Aliases returns the names that the user gave to an author.
+	Aliases func(ledger.AuthorID) ([]string, error)
 	// Pins returns the pinned images.
 	Pins func() []Pin
 	// IsRegistry reports whether a host or host:port names this node's registry. It may be nil.
@@ -87,14 +91,13 @@ type catalog interface {
 // A namer parses and formats the user's names for authors and images.
 type namer interface {
 	ParseTarget(string) (authorlog.Target, error)
-	Normalize(string) string
 	NameOf(ledger.AuthorID) string
-	RefOf(author ledger.AuthorID, repo, tag string) string
 }
 
 // A releaseFinder locates the log entries that release an image.
 type releaseFinder interface {
 	ReleasesOf(infohash string) ([]store.ReleaseAt, error)
+	ReleasesOfDigestBy(digest.Digest, ledger.AuthorID) ([]store.ReleaseAt, error)
 	ReleasesOfDigest(digest.Digest) ([]store.ReleaseAt, error)
 }
 

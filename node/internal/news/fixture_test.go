@@ -47,7 +47,10 @@ type fixture struct {
 	stored     fakeInventory
 	fetched    map[string]string
 	pins       []Pin
-	pulls      []transfers.PullRecord
+	recent     []transfers.RecentImage
+	removed    bool
+	aliases    []string
+	prefix     string
 	docker     []DockerImage
 	containers []tally.Container
 	frozen     string
@@ -73,6 +76,7 @@ func (f *fixture) start() {
 	n, err := New(f.cfg, Sources{
 		Containers: func() []tally.Container { return f.containers },
 		Docker:     func(context.Context) ([]DockerImage, error) { return f.docker, nil },
+		Prefix:     f.prefix,
 		Sending:    forward.Config{Log: log},
 	}, Deps{
 		Me:           "me",
@@ -91,9 +95,9 @@ func (f *fixture) start() {
 		Standing:     func(ledger.AuthorID, string) (_, _ *runs.Standing) { return nil, nil },
 		Fetched:      func() (map[string]string, error) { return f.fetched, nil },
 		Pins:         func() []Pin { return f.pins },
-		Pulls: func(context.Context, transfers.PullsRequest) ([]transfers.PullRecord, error) {
-			return f.pulls, nil
-		},
+		Recent:       func() []transfers.RecentImage { return f.recent },
+		IsRemoved:    func(string) bool { return f.removed },
+		Aliases:      func(ledger.AuthorID) ([]string, error) { return f.aliases, nil },
 	}, log)
 	f.must(err)
 	for _, e := range n.endpoints {
@@ -156,9 +160,11 @@ func (f *fixture) fetch(r index.Record) {
 }
 
 func (f *fixture) pull(r index.Record) {
-	f.pulls = append(f.pulls, transfers.PullRecord{
-		Name: fullName(r), Digest: r.Digest.String(), State: transfers.PullDone, Started: time.Now(),
-	})
+	f.recent = append(f.recent, transfers.RecentImage{Name: fullName(r), Digest: r.Digest})
+}
+
+func (f *fixture) fetchAndEvict(r index.Record) {
+	f.recent = append(f.recent, transfers.RecentImage{Name: fullName(r), Digest: r.Digest, Infohash: "evicted"})
 }
 
 func (f *fixture) load(r index.Record) {
@@ -247,6 +253,11 @@ func (l *fakeLog) ReleasesOfDigest(d digest.Digest) (found []store.ReleaseAt, _ 
 	return found, nil
 }
 
+func (l *fakeLog) ReleasesOfDigestBy(d digest.Digest, author ledger.AuthorID) ([]store.ReleaseAt, error) {
+	all, err := l.ReleasesOfDigest(d)
+	return slices.DeleteFunc(all, func(at store.ReleaseAt) bool { return at.Author != author }), err
+}
+
 func (l *fakeLog) ReleasesOf(string) ([]store.ReleaseAt, error) { return nil, nil }
 func (l *fakeLog) Trusts(ledger.AuthorID) (bool, error)         { return false, nil }
 func (l *fakeLog) Subscribe(notify func([]*ledger.Entry))       { l.notify = notify }
@@ -254,7 +265,6 @@ func (l *fakeLog) Subscribe(notify func([]*ledger.Entry))       { l.notify = not
 // fakeNames knows only the author alice. All other names belong to Docker Hub.
 type fakeNames struct{}
 
-func (fakeNames) Normalize(name string) string               { return name }
 func (fakeNames) NameOf(author ledger.AuthorID) string       { return string(author) }
 func (fakeNames) Of(string) ([]authorlog.Sharer, int, error) { return nil, 0, nil }
 

@@ -1,6 +1,7 @@
 package news
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"slices"
@@ -12,12 +13,10 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/transfers"
+	"github.com/dockchains/dockchain/node/journal/tally"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
-
-// recentUseTTL is how long somebody has an image that was only fetched or pulled.
-const recentUseTTL = 30 * 24 * time.Hour
 
 // localImage is an image that somebody has here.
 type localImage struct {
@@ -52,33 +51,43 @@ type inventoryBuilder struct {
 	inventory inventory
 	named     map[string]string // infohashes by the names that the user has for them: AUTHOR-ID/REPO:TAG
 	since     time.Time
+	prefix    string // see Sources.Prefix
+}
+
+func (n *News) newInventoryBuilder() (*inventoryBuilder, error) {
+	named, err := n.deps.Fetched()
+	if err != nil {
+		return nil, err
+	}
+	return &inventoryBuilder{
+		deps:      &n.deps,
+		log:       n.log,
+		inventory: inventory{},
+		named:     named,
+		since:     n.deps.Clock.Now().Add(-transfers.RecentTTL),
+		prefix:    n.sources.Prefix,
+	}, nil
 }
 
 // buildInventory returns the images that the news covers.
 func (n *News) buildInventory(ctx context.Context) (inventory, error) {
-	since := n.deps.Clock.Now().Add(-recentUseTTL)
-	b := inventoryBuilder{deps: &n.deps, log: n.log, inventory: inventory{}, since: since}
-	var err error
-	if b.named, err = n.deps.Fetched(); err != nil {
+	b, err := n.newInventoryBuilder()
+	if err != nil {
 		return nil, err
 	}
 	b.addFetched()
 	b.addPinned(ctx)
-	if err := b.addPulled(ctx); err != nil {
-		return nil, err
-	}
+	b.addRecent(ctx)
 	b.addDocker(ctx, n.docker.images(ctx))
-	if n.sources.Containers != nil {
-		for _, c := range n.sources.Containers() {
-			name := c.Name
-			if name == "" {
-				name = c.ID[:min(len(c.ID), 12)]
-			}
-			runs := []string{sanitizeLine(name)}
-			b.addImage(ctx, c.Image, runs, false, digest.Digest(c.Digest), digest.Digest(c.Config))
-		}
+	for _, c := range n.containers() {
+		b.addContainer(ctx, c, false)
 	}
 	return b.inventory, ctx.Err()
+}
+
+func (b *inventoryBuilder) addContainer(ctx context.Context, c tally.Container, isUpstream bool) {
+	name := sanitizeLine(cmp.Or(c.Name, c.ID[:min(len(c.ID), 12)]))
+	b.addImage(ctx, c.Image, []string{name}, isUpstream, digest.Digest(c.Digest), digest.Digest(c.Config))
 }
 
 // addFetched adds recently fetched images under the names by which they were requested.
@@ -128,21 +137,31 @@ func (b *inventoryBuilder) addPinned(ctx context.Context) {
 	}
 }
 
-// addPulled adds the images that registry clients pulled recently.
-func (b *inventoryBuilder) addPulled(ctx context.Context) error {
-	list, err := b.deps.Pulls(ctx, transfers.PullsRequest{Limit: transfers.MaxPulls})
-	if err != nil {
-		return err
-	}
-	known := map[string]bool{} // by name: the newest pull comes first, and took the place of those before
-	for _, p := range list {
-		delivered := p.State == transfers.PullDone && p.Client != transfers.SelfClient && p.Digest != ""
-		if delivered && p.Started.After(b.since) && !known[p.Name] {
-			known[p.Name] = true
-			b.addImage(ctx, p.Name, nil, true, digest.Digest(p.Digest))
+// addRecent adds the images that were pulled or fetched recently, even if the node has evicted them. It omits a
+// fetched image that the user removed or replaced. A pulled one stays, because its client still has it.
+func (b *inventoryBuilder) addRecent(ctx context.Context) {
+	for _, img := range b.deps.Recent() {
+		if img.Infohash == "" {
+			b.addImage(ctx, img.Name, nil, true, img.Digest)
+			continue
+		}
+		repo, tag, ok := splitName(img.Name)
+		if ok && repo.Author != b.deps.Me && !b.isDiscarded(img) {
+			b.inventory.add(repo, localImage{tag: tag, roots: b.rootsOf(repo, img.Infohash, img.Digest)})
 		}
 	}
-	return nil
+}
+
+// isDiscarded reports whether the user removed a fetched image or its name, or gave the name to another image.
+func (b *inventoryBuilder) isDiscarded(img transfers.RecentImage) bool {
+	infohash, named := b.named[img.Name]
+	if named && infohash != img.Infohash {
+		return true
+	}
+	if !named && len(b.deps.Inventory.WithBlob(img.Digest)) > 0 {
+		return true
+	}
+	return b.deps.IsRemoved(img.Infohash)
 }
 
 // addDocker adds the images of the local Docker.
@@ -178,13 +197,21 @@ func (b *inventoryBuilder) addImage(
 		return
 	}
 	t, err := b.deps.Names.ParseTarget(name)
-	if err == nil && t.Magnet == nil && (len(digests) == 0 || b.isOwnRegistry(name)) {
+	if err == nil && t.Magnet == nil && b.isInNetwork(name) && (len(digests) == 0 || b.isOwnRegistry(name)) {
 		b.inventory.add(images.Repo{Author: t.Author, Name: t.Ref.Repo}, localImage{tag: t.Ref.Tag, containers: runs})
 		return
 	}
 	if isUpstream && len(digests) > 0 {
 		b.inventory.add(there, localImage{tag: ref.Tag, roots: digests, containers: runs})
 	}
+}
+
+// isInNetwork reports whether a client's name for an image can mean one of this network.
+func (b *inventoryBuilder) isInNetwork(name string) bool {
+	if b.isOwnRegistry(name) {
+		_, name, _ = strings.Cut(name, "/")
+	}
+	return b.prefix == "" || strings.HasPrefix(name, b.prefix+"/")
 }
 
 // isOwnRegistry reports whether a name begins with this node's registry.

@@ -6,6 +6,8 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/internal/authorlog"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/store"
 )
@@ -17,14 +19,20 @@ func (b *inventoryBuilder) findRelease(
 ) (images.Repo, localImage, bool) {
 	var best index.Record
 	rank := 0
+	target, err := b.deps.Names.ParseTarget(name)
+	if err != nil {
+		target = authorlog.Target{Text: name}
+	}
 	for _, d := range digests {
-		for _, at := range b.releasesOf(d) {
+		for _, at := range b.releasesOf(d, target.Author) {
 			rec, err := b.deps.Catalog.RecordAt(ctx, at)
 			if err != nil {
 				b.log.Debug("a release is not read", "author", at.Author, "entry", at.Index, "err", err)
 				continue
 			}
-			if r := b.rank(rec, name, isUpstream); r > rank {
+			r := b.rank(rec, target, isUpstream)
+			stillValid := rec.Author == best.Author && rec.Repo == best.Repo && rec.Revoked == "" && best.Revoked != ""
+			if r > rank || r == rank && stillValid {
 				best, rank = rec, r
 			}
 		}
@@ -33,19 +41,24 @@ func (b *inventoryBuilder) findRelease(
 	return repo, localImage{tag: best.Tag, roots: []digest.Digest{best.Digest}}, rank > 0
 }
 
-// rank returns how likely it is that the user means rec by name. Zero rules rec out.
-func (b *inventoryBuilder) rank(rec index.Record, name string, isUpstream bool) int {
-	ref := rec.Repo + ":" + rec.Tag
+// rank returns how likely it is that the user means rec by t. Zero rules rec out.
+func (b *inventoryBuilder) rank(rec index.Record, t authorlog.Target, isUpstream bool) int {
+	name, ref := t.Text, rec.Repo+":"+rec.Tag
+	sameRepo := t.Author == rec.Author && t.Ref.Repo == rec.Repo
 	trusted, err := b.deps.Catalog.Trusts(rec.Author)
 	trusted = trusted && err == nil
 	switch {
-	case name != "" && b.deps.Names.Normalize(name) == b.deps.Names.RefOf(rec.Author, rec.Repo, rec.Tag):
+	case sameRepo && t.Ref.Tag == rec.Tag:
+		return 8
+	case sameRepo:
+		return 7
+	case name == ref && (trusted || b.wasLoaded(rec, name)): // as fetch --load calls it
 		return 6
-	case trusted && name == ref: // as fetch --load calls it
-		return 5
 	case b.named[string(rec.Author)+"/"+ref] == rec.Infohash && rec.Infohash != "":
-		return 4
+		return 5
 	case trusted:
+		return 4
+	case b.named[string(rec.Author)+"/"+ref] != "" || b.wasLoaded(rec, name) || b.hasAlias(rec.Author):
 		return 3
 	case isUpstream:
 		return 0
@@ -55,8 +68,25 @@ func (b *inventoryBuilder) rank(rec index.Record, name string, isUpstream bool) 
 	return 1
 }
 
-// releasesOf returns the releases of the image whose index, manifest or blob has digest d.
-func (b *inventoryBuilder) releasesOf(d digest.Digest) []store.ReleaseAt {
+// wasLoaded reports whether this node loaded an image of rec's repository into Docker under name.
+func (b *inventoryBuilder) wasLoaded(rec index.Record, name string) bool {
+	repo, _, ok := images.Loaded(b.deps.Store, name)
+	return ok && repo == images.Repo{Author: rec.Author, Name: rec.Repo}
+}
+
+func (b *inventoryBuilder) hasAlias(author ledger.AuthorID) bool {
+	names, err := b.deps.Aliases(author)
+	return err == nil && len(names) > 0
+}
+
+// releasesOf returns the releases of the image whose index, manifest or blob has digest d. If author released it, it
+// returns only those releases, so that strangers cannot crowd them out.
+func (b *inventoryBuilder) releasesOf(d digest.Digest, author ledger.AuthorID) []store.ReleaseAt {
+	if author != "" {
+		if places, err := b.deps.Releases.ReleasesOfDigestBy(d, author); err == nil && len(places) > 0 {
+			return places[:min(len(places), maxReleases)]
+		}
+	}
 	places, err := b.deps.Releases.ReleasesOfDigest(d)
 	if err == nil && len(places) == 0 {
 		for _, ih := range b.deps.Inventory.WithBlob(d) {

@@ -59,7 +59,7 @@ type Counts struct {
 	// Kinds counts by kind what was not read yet, and Running what of it is about images that run here.
 	Kinds   map[string]int `json:"kinds"`
 	Running map[string]int `json:"running,omitempty"`
-	// RevokedRunning are revoked images that run here, whether or not somebody read it.
+	// RevokedRunning are revoked images that run here, even if their news is read, muted or turned off.
 	RevokedRunning []Item `json:"revoked_running,omitempty"`
 }
 

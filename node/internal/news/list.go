@@ -59,8 +59,8 @@ func (n *News) items() []Item {
 	return slices.Clone(n.current)
 }
 
-// Counts are of what was found last; nil where there is nothing. It looks itself only where no node runs,
-// so that nobody waits.
+// Counts returns the counts of the last scan and the revoked images that run, or nil if there are none. Only offline
+// does it wait for a scan.
 func (n *News) Counts(ctx context.Context) (*Counts, error) {
 	n.mu.Lock()
 	looked := n.current != nil
@@ -70,10 +70,16 @@ func (n *News) Counts(ctx context.Context) (*Counts, error) {
 			return nil, err
 		}
 	}
-	c := Counts{Kinds: map[string]int{}, Running: map[string]int{}}
+	alarms, err := n.RevokedRunning(ctx)
+	if err != nil {
+		return nil, err
+	}
+	c := Counts{Kinds: map[string]int{}, Running: map[string]int{}, RevokedRunning: alarms}
 	for _, i := range n.items() {
-		if i.Kind == Revoked && len(i.RunsAs) > 0 && len(c.RevokedRunning) < maxContainers {
-			c.RevokedRunning = append(c.RevokedRunning, i)
+		for at := range alarms {
+			if a := &alarms[at]; a.subject == i.subject && i.Kind == Revoked {
+				a.ID, a.Since, a.Read = i.ID, i.Since, i.Read
+			}
 		}
 		if i.Read {
 			continue

@@ -54,6 +54,8 @@ type Sources struct {
 	Grown func() <-chan struct{}
 	// Docker lists the images in the local Docker. It is nil if there is no Docker.
 	Docker func(context.Context) ([]DockerImage, error)
+	// Prefix is the name of a secondary network, which clients put before its repositories. It is empty in the first.
+	Prefix string
 	// Sending identifies this node to endpoints. Its Endpoints are those of Config.
 	Sending forward.Config
 }
@@ -67,6 +69,7 @@ type News struct {
 	log     *slog.Logger
 
 	docker    dockerCache
+	alarms    alarmCache
 	watched   *watchList
 	state     stateStore
 	tags      *tagCache
@@ -119,6 +122,13 @@ func New(cfg Config, src Sources, deps Deps, log *slog.Logger) (*News, error) {
 		return n, nil // offline commands send nothing to endpoints
 	}
 	return n, n.openEndpoints()
+}
+
+func (n *News) containers() []tally.Container {
+	if n.sources.Containers == nil {
+		return nil
+	}
+	return n.sources.Containers()
 }
 
 func (n *News) isOff() bool { return n.cfg.From == FromNone }

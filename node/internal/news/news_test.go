@@ -25,7 +25,9 @@ func TestKinds(t *testing.T) {
 		{"newer versions", "app:1.2 app:1.1", []string{"newer: alice/app:1.2: you run 1.0"}},
 		{"rebuilt", "app:1.0", []string{"moved: alice/app:1.0: its tag is another image"}},
 		{"rebuilt and newer", "app:1.0 app:1.1", []string{"newer: alice/app:1.1"}},
-		{"revoked and rebuilt", "-app:1.0 app:1.0", []string{`newer: alice/app:1.0: yours was revoked ("CVE-1")`}},
+		{"revoked and rebuilt", "-app:1.0 app:1.0", []string{
+			`revoked: alice/app:1.0: "CVE-1"; runs here as web (dockchain fetch alice/app:1.0 --load)`,
+		}},
 		{"revoked", "-app:1.0", []string{`revoked: alice/app:1.0: "CVE-1"; runs here as web (dockchain search app)`}},
 		{"revoked and newer", "-app:1.0 app:1.2", []string{
 			`revoked: alice/app:1.0: "CVE-1"; runs here as web (dockchain fetch alice/app:1.2 --load)`,
@@ -81,8 +83,9 @@ func TestCoveredImages(t *testing.T) {
 		{"pinned", (*fixture).pin, 365 * day, 1},
 		{"fetched recently", (*fixture).fetch, 30*day - time.Second, 1},
 		{"fetched long ago", (*fixture).fetch, 30 * day, 0},
-		{"pulled recently", (*fixture).pull, 30*day - time.Second, 1},
-		{"pulled long ago", (*fixture).pull, 30 * day, 0},
+		{"pulled", (*fixture).pull, 0, 1},
+		{"fetched and evicted", (*fixture).fetchAndEvict, 0, 1},
+		{"fetched and removed", func(f *fixture, r index.Record) { f.fetchAndEvict(r); f.removed = true }, 0, 0},
 	} {
 		runCase(t, tt.name, func(t *testing.T, f *fixture) {
 			tt.use(f, f.alice.release("app:1"))

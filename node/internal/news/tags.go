@@ -11,6 +11,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/kv"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -19,6 +20,8 @@ import (
 const (
 	// maxDailyQueries is how many tags a registry is asked for in a day.
 	maxDailyQueries = 100
+	// maxCachedTags bounds the remembered answers. Members of the site can ask for any tag.
+	maxCachedTags = 10_000
 	// queryTimeout is how long a registry may take.
 	queryTimeout = 20 * time.Second
 )
@@ -26,7 +29,7 @@ const (
 // tagCache are what other registries say that tags are.
 type tagCache struct {
 	mu      sync.Mutex
-	results map[string]tagResult // by HOST/REPO:TAG
+	results *cache.LRU[string, tagResult] // by HOST/REPO:TAG
 	budget  queryBudget
 	queryMu sync.Mutex // question at a time
 }
@@ -45,7 +48,7 @@ type queryBudget struct {
 }
 
 func newTagCache(n *News) *tagCache {
-	t := &tagCache{results: map[string]tagResult{}}
+	t := &tagCache{results: cache.New[string, tagResult](maxCachedTags)}
 	err := n.state.bucket.View(func(tx kv.Txn) error {
 		b, err := tx.Get(budgetKey)
 		if err == nil {
@@ -90,10 +93,7 @@ func (n *News) saveBudget(next time.Time) {
 
 // cachedTag is what a registry said last of a tag; ok is false where that is not known.
 func (n *News) cachedTag(name string) (a tagResult, ok bool) {
-	n.tags.mu.Lock()
-	defer n.tags.mu.Unlock()
-	a, ok = n.tags.results[name]
-	return a, ok
+	return n.tags.results.Get(name)
 }
 
 // recordTag notes what a registry says. Where it says nothing, what it said before stands.
@@ -101,9 +101,10 @@ func (n *News) recordTag(name string, d digest.Digest) {
 	n.tags.mu.Lock()
 	defer n.tags.mu.Unlock()
 	if d == "" {
-		d = n.tags.results[name].digest
+		last, _ := n.tags.results.Peek(name)
+		d = last.digest
 	}
-	n.tags.results[name] = tagResult{d, n.deps.Clock.Now()}
+	n.tags.results.Set(name, tagResult{d, n.deps.Clock.Now()})
 }
 
 // movedItem tells of a repository in another registry that the tag of an image is another one now.

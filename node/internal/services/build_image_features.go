@@ -64,7 +64,9 @@ func (s *Services) buildImageFeatures(f *Features, deps Deps, log *slog.Logger) 
 		FrozenReason: s.Reader.FrozenReason,
 		Standing:     s.Rater.Of,
 		Fetched:      s.Seeder.AllNames,
-		Pulls:        s.Transfers.Pulls,
+		Recent:       s.Transfers.PullList.Recent,
+		IsRemoved:    s.Seeder.IsRemoved,
+		Aliases:      deps.Store.NamesOf,
 		Pins:         s.newsPins,
 		IsRegistry:   deps.IsRegistry,
 	}, log)

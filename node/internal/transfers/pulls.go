@@ -92,6 +92,7 @@ type PullList struct {
 	unattributed *cache.LRU[string, unattributedBytes] // by repository
 	tagLookups   []tagLookup                           // the newest last
 	savings      *Savings
+	recent       *recentImages
 	outcomes     PullOutcomes
 }
 
@@ -99,6 +100,7 @@ func newPullList(now func() time.Time, book *Savings) *PullList {
 	return &PullList{
 		now:          now,
 		savings:      book,
+		recent:       newRecentImages(),
 		nextID:       1,
 		outcomes:     newPullOutcomes(),
 		dirty:        map[uint64]bool{},

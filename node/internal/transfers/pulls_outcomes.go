@@ -66,5 +66,10 @@ func (p *PullList) trim(now time.Time) {
 		return
 	}
 	p.countEnded(now)
+	for _, o := range p.list[:len(p.list)-MaxPulls] {
+		if img, ok := o.image(); ok {
+			p.recent.add(img)
+		}
+	}
 	p.list = slices.Delete(p.list, 0, len(p.list)-MaxPulls)
 }

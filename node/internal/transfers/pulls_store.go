@@ -24,6 +24,9 @@ const (
 // it.
 func (t *Transfers) loadPulls() error {
 	p := t.PullList
+	if err := p.recent.load(t.deps.Store.Upstream()); err != nil {
+		return err
+	}
 	return t.deps.Store.Upstream().View(func(tx kv.Txn) error {
 		for _, b := range tx.Each(pullKey, "") {
 			r, err := DecodePull(b)
@@ -79,6 +82,7 @@ func (t *Transfers) flushLoop(ctx context.Context) {
 			t.FlushPulls()
 		case <-sums.C:
 			t.flushSavings()
+			t.PullList.recent.expire(t.deps.Clock.SafeNow())
 		}
 	}
 }
@@ -108,6 +112,10 @@ func (t *Transfers) FlushPulls() {
 		}
 	}
 	p.mu.Unlock()
+	// Pulls that left the list are saved as recent images before their records are deleted.
+	if err := p.recent.flush(t.deps.Store.Upstream()); err != nil {
+		t.log.Debug("cannot save the recent images yet", "err", err)
+	}
 	if len(changed) == 0 {
 		return
 	}

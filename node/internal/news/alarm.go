@@ -1,0 +1,98 @@
+package news
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/dockchains/dockchain/node/upstream"
+)
+
+// alarmCache holds the last result of [News.RevokedRunning], for a time proportional to its cost.
+type alarmCache struct {
+	mu      sync.Mutex
+	items   []Item
+	expires time.Time
+}
+
+// RevokedRunning returns an item for each revoked image that a container runs. It does not use the scan for news, so
+// it also reports images whose news is muted, read, turned off, or replaced by that of a frozen log.
+func (n *News) RevokedRunning(ctx context.Context) ([]Item, error) {
+	c := &n.alarms
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	began := time.Now()
+	if began.Before(c.expires) {
+		return slices.Clone(c.items), nil
+	}
+	items, err := n.findRevokedRunning(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("looking for containers of revoked images: %w", err)
+	}
+	now := n.deps.Clock.Now().UTC()
+	for at := range items {
+		i := &items[at]
+		i.complete(record{DedupKey: Revoked + " " + i.dedupKey, Since: now}, now)
+		if old := slices.IndexFunc(c.items, func(old Item) bool { return old.ID == i.ID }); old >= 0 {
+			i.Since = c.items[old].Since
+		}
+	}
+	c.items, c.expires = items, time.Now().Add(cacheTTLFactor*time.Since(began))
+	return slices.Clone(items), nil
+}
+
+func (n *News) findRevokedRunning(ctx context.Context) (items []Item, _ error) {
+	running, err := n.runningInventory(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for repo, list := range running {
+		if upstream.IsHost(string(repo.Author)) {
+			continue
+		}
+		for _, h := range list {
+			s, err := n.statusOf(ctx, repo, h)
+			if err != nil {
+				return nil, err
+			}
+			if s.revokedReason == "" {
+				continue
+			}
+			tags, err := n.tagsOf(ctx, repo)
+			if err != nil {
+				return nil, err
+			}
+			items = append(items, *n.revokedItem(repo, []imageStatus{s}, s.replacement(tags)))
+		}
+	}
+	slices.SortStableFunc(items, urgentFirst)
+	return items, nil
+}
+
+// runningInventory returns the images that containers run.
+func (n *News) runningInventory(ctx context.Context) (inventory, error) {
+	containers := n.containers()
+	if len(containers) == 0 {
+		return nil, nil
+	}
+	b, err := n.newInventoryBuilder()
+	if err != nil {
+		return nil, err
+	}
+	for _, c := range containers {
+		b.addContainer(ctx, c, c.Digest != "") // an image with a manifest digest may come from a registry
+	}
+	return b.inventory, ctx.Err()
+}
+
+// InNetwork returns an item of a secondary network with the names and the command that work outside that network.
+func InNetwork(i Item, network string) Item {
+	i.Ref = network + "/" + i.Ref
+	if i.Newer != "" {
+		i.Newer = network + "/" + i.Newer
+	}
+	i.Command += " --network " + network
+	return i
+}

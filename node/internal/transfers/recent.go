@@ -1,0 +1,157 @@
+package transfers
+
+import (
+	"encoding/json"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/kv"
+)
+
+const (
+	// RecentTTL is how long the node remembers that an image was pulled or fetched.
+	RecentTTL = 30 * 24 * time.Hour
+	// maxRecent bounds the remembered names. Beyond it, the oldest tenth is dropped.
+	maxRecent = 100_000
+	// recentKey + pull/NAME or fetch/NAME -> RecentImage, in the bucket store.Upstream.
+	recentKey = "recent/"
+)
+
+// A RecentImage is the image that a name meant when it was last pulled or fetched.
+type RecentImage struct {
+	// Name is what the client asked for. For a fetch, it is AUTHOR-ID/REPO:TAG or HOST/REPO:TAG.
+	Name     string        `json:"name"`
+	Digest   digest.Digest `json:"digest"`
+	Infohash string        `json:"infohash,omitempty"` // set only for a fetch
+	At       time.Time     `json:"at"`
+}
+
+func (img RecentImage) key() string {
+	if img.Infohash != "" {
+		return "fetch/" + img.Name
+	}
+	return "pull/" + img.Name
+}
+
+// recentImages remembers fetches, and pulls that no longer fit into the list of pulls.
+type recentImages struct {
+	mu    sync.Mutex
+	byKey map[string]RecentImage
+	dirty map[string]bool // keys to save, or to delete if byKey lacks them
+}
+
+func newRecentImages() *recentImages {
+	return &recentImages{byKey: map[string]RecentImage{}, dirty: map[string]bool{}}
+}
+
+func (r *recentImages) add(img RecentImage) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if key := img.key(); !img.At.Before(r.byKey[key].At) {
+		r.byKey[key], r.dirty[key] = img, true
+	}
+	if len(r.byKey) <= maxRecent {
+		return
+	}
+	all := slices.SortedFunc(maps.Values(r.byKey), func(a, b RecentImage) int { return a.At.Compare(b.At) })
+	for _, old := range all[:maxRecent/10] {
+		delete(r.byKey, old.key())
+		r.dirty[old.key()] = true
+	}
+}
+
+// expire drops the images that are older than RecentTTL.
+func (r *recentImages) expire(now time.Time) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for key, img := range r.byKey {
+		if now.Sub(img.At) >= RecentTTL {
+			delete(r.byKey, key)
+			r.dirty[key] = true
+		}
+	}
+}
+
+func (r *recentImages) snapshot() map[string]RecentImage {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return maps.Clone(r.byKey)
+}
+
+// load reads the saved images. The next flush deletes damaged records.
+func (r *recentImages) load(bucket kv.Bucket) error {
+	return bucket.View(func(tx kv.Txn) error {
+		for key, b := range tx.Each(recentKey, "") {
+			var img RecentImage
+			if json.Unmarshal(b, &img) != nil || img.key() != key {
+				r.dirty[key] = true
+				continue
+			}
+			r.byKey[key] = img
+		}
+		return tx.Err()
+	})
+}
+
+// flush saves the changes. After an error, the next call tries again.
+func (r *recentImages) flush(bucket kv.Bucket) error {
+	r.mu.Lock()
+	dirty := r.dirty
+	r.dirty = map[string]bool{}
+	r.mu.Unlock()
+	for keys := range slices.Chunk(slices.Collect(maps.Keys(dirty)), 500) { // a transaction holds about 2 MB
+		if err := bucket.Update(func(tx kv.Txn) error { return r.write(tx, keys) }); err != nil {
+			r.mu.Lock()
+			maps.Copy(r.dirty, dirty)
+			r.mu.Unlock()
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *recentImages) write(tx kv.Txn, keys []string) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	var errs []error
+	for _, key := range keys {
+		if img, ok := r.byKey[key]; ok {
+			b, err := json.Marshal(img)
+			errs = append(errs, err, tx.Set(recentKey+key, b))
+		} else {
+			errs = append(errs, tx.Delete(recentKey+key))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// image returns the image of a pull, and whether a client got it or is still getting it.
+func (o *TrackedPull) image() (RecentImage, bool) {
+	img := RecentImage{Name: o.Name, Digest: digest.Digest(o.Digest), At: o.Started}
+	return img, o.State != PullFailed && o.Client != SelfClient && o.Digest != ""
+}
+
+// RecordFetch adds a fetched image to the result of [PullList.Recent].
+func (p *PullList) RecordFetch(name string, d digest.Digest, infohash string) {
+	p.recent.add(RecentImage{Name: name, Digest: d, Infohash: infohash, At: p.now().UTC()})
+}
+
+// Recent returns the last pull and the last fetch of each name within RecentTTL, in no particular order.
+func (p *PullList) Recent() []RecentImage {
+	p.mu.Lock()
+	all := p.recent.snapshot()
+	for _, o := range p.list {
+		if img, ok := o.image(); ok && o.State == PullDone && !img.At.Before(all[img.key()].At) {
+			all[img.key()] = img
+		}
+	}
+	p.mu.Unlock()
+	now := p.now()
+	maps.DeleteFunc(all, func(_ string, img RecentImage) bool { return now.Sub(img.At) >= RecentTTL })
+	return slices.Collect(maps.Values(all))
+}

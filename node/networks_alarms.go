@@ -1,0 +1,37 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/dockchains/dockchain/node/internal/news"
+)
+
+// newsCounts returns the counts of this network's news. The first network adds the revoked images that run from all
+// others, because doctor and Prometheus ask only it.
+func (n *Node) newsCounts(ctx context.Context) (*news.Counts, error) {
+	counts, err := n.services.News.Counts(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, other := range n.secondaries.opened()[1:] {
+		items, err := other.services.News.RevokedRunning(ctx)
+		if err != nil {
+			return nil, fmt.Errorf("checking the network %s: %w", other.prefix(), err)
+		}
+		for _, item := range items {
+			if counts == nil {
+				counts = &news.Counts{Kinds: map[string]int{}}
+			}
+			counts.RevokedRunning = append(counts.RevokedRunning, news.InNetwork(item, other.prefix()))
+		}
+	}
+	return counts, nil
+}
+
+// isStorageFull reports whether any network refuses images for lack of space.
+func (n *Node) isStorageFull() bool {
+	isFull := func(network *Node) bool { return network.blobs.IsFull() }
+	return slices.ContainsFunc(n.secondaries.opened(), isFull) || n.disk.Fault(n.cfg.Home) != ""
+}

@@ -2,6 +2,7 @@ package mirror
 
 import (
 	"log/slog"
+	"slices"
 	"sync"
 
 	"github.com/opencontainers/go-digest"
@@ -31,8 +32,14 @@ type Grants struct {
 	log  *slog.Logger
 
 	mu    sync.Mutex
-	names map[string]map[digest.Digest]image.Descriptor
+	names map[string]map[digest.Digest]grant
 	size  int
+}
+
+// A grant is a blob that may be read under a name.
+type grant struct {
+	desc   image.Descriptor
+	direct bool // it was pulled, or a document that was pulled lists it
 }
 
 // NewGrants returns a Grants. It loads the images of a name when they are first needed.
@@ -43,7 +50,14 @@ func (g *Grants) Granted(name string, d digest.Digest) (image.Descriptor, bool) 
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	want, ok := g.forName(name)[d]
-	return want, ok
+	return want.desc, ok
+}
+
+// isDirect reports whether d was pulled as name, or is listed in a document that was.
+func (g *Grants) isDirect(name string, d digest.Digest) bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.forName(name)[d].direct
 }
 
 // maxGrants bounds the blobs remembered; beyond it all are forgotten, and read from
@@ -70,13 +84,13 @@ func (g *Grants) add(name string, root image.Descriptor) error {
 }
 
 // forName gives the grants of a name. The caller holds mu.
-func (g *Grants) forName(name string) map[digest.Digest]image.Descriptor {
+func (g *Grants) forName(name string) map[digest.Digest]grant {
 	if g.names == nil || g.size > maxGrants {
-		g.names, g.size = map[string]map[digest.Digest]image.Descriptor{}, 0
+		g.names, g.size = map[string]map[digest.Digest]grant{}, 0
 	}
 	m, known := g.names[name]
 	if !known {
-		m = map[digest.Digest]image.Descriptor{}
+		m = map[digest.Digest]grant{}
 		g.names[name] = m
 		for _, root := range g.imagesOf(name) {
 			if err := g.walk(m, root, 0); err != nil {
@@ -88,11 +102,11 @@ func (g *Grants) forName(name string) map[digest.Digest]image.Descriptor {
 }
 
 // walk adds what a document lists, and what the documents here below it do.
-func (g *Grants) walk(m map[digest.Digest]image.Descriptor, d image.Descriptor, depth int) error {
+func (g *Grants) walk(m map[digest.Digest]grant, d image.Descriptor, depth int) error {
 	if _, known := m[d.Digest]; !known {
 		g.size++
 	}
-	m[d.Digest] = d
+	m[d.Digest] = grant{desc: d, direct: depth <= 1 || m[d.Digest].direct}
 	if !image.IsManifest(d.MediaType) && !image.IsIndex(d.MediaType) || depth > image.MaxDepth || !hasBlob(g.deps.Blobs, d) {
 		return nil
 	}
@@ -139,18 +153,23 @@ func (g *Grants) recordImage(name string, root image.Descriptor) error {
 	})
 }
 
-// imagesOf are the images that were pulled under a name.
+// imagesOf returns the images that were pulled under a name, newest first.
 func (g *Grants) imagesOf(name string) (roots []image.Descriptor) {
+	var records []TagRecord
 	err := g.deps.Store.Upstream().View(func(tx kv.Txn) error {
 		for _, b := range tx.Each(ImageKey+name+"@", "") {
 			if a, err := DecodeTagRecord(b); err == nil {
-				roots = append(roots, a.Root)
+				records = append(records, a)
 			}
 		}
 		return tx.Err()
 	})
 	if err != nil {
 		g.log.Warn("cannot save the images of a registry", "err", err)
+	}
+	slices.SortStableFunc(records, func(a, b TagRecord) int { return b.Checked.Compare(a.Checked) })
+	for _, r := range records {
+		roots = append(roots, r.Root)
 	}
 	return roots
 }

@@ -18,9 +18,11 @@ func (g *Grants) IndexesWith(name string, d digest.Digest) (all []digest.Digest)
 
 // ManifestsWith returns the manifests that were pulled as name (HOST/REPO) and have d as their config or a layer.
 func (g *Grants) ManifestsWith(name string, d digest.Digest) []image.Descriptor {
-	return g.pulledWith(name, func(doc *image.Document) bool {
-		return doc.Config != nil && doc.Config.Digest == d || containsDigest(doc.Layers, d)
-	})
+	return g.pulledWith(name, func(doc *image.Document) bool { return containsBlob(doc, d) })
+}
+
+func containsBlob(doc *image.Document, d digest.Digest) bool {
+	return doc.Config != nil && doc.Config.Digest == d || containsDigest(doc.Layers, d)
 }
 
 func containsDigest(all []image.Descriptor, d digest.Digest) bool {
@@ -30,16 +32,22 @@ func containsDigest(all []image.Descriptor, d digest.Digest) bool {
 // pulledWith returns the images that were pulled as name and whose root document satisfies holds.
 func (g *Grants) pulledWith(name string, holds func(*image.Document) bool) (all []image.Descriptor) {
 	for _, root := range g.imagesOf(name) {
-		if !hasBlob(g.deps.Blobs, root) {
-			continue
-		}
-		b, err := g.deps.Seeder.ReadBlob(root.Digest, image.MaxManifest)
-		if err != nil {
-			continue
-		}
-		if doc, err := image.Parse(root.MediaType, b); err == nil && holds(doc) {
+		if doc, ok := g.storedDocument(root); ok && holds(doc) {
 			all = append(all, root)
 		}
 	}
 	return all
+}
+
+// storedDocument returns a manifest or an index, if it is stored and valid.
+func (g *Grants) storedDocument(d image.Descriptor) (*image.Document, bool) {
+	if !hasBlob(g.deps.Blobs, d) {
+		return nil, false
+	}
+	b, err := g.deps.Seeder.ReadBlob(d.Digest, image.MaxManifest)
+	if err != nil {
+		return nil, false
+	}
+	doc, err := image.Parse(d.MediaType, b)
+	return doc, err == nil
 }

@@ -43,6 +43,13 @@ func (p *Puller) AdmitGuest(ctx context.Context, name, reference string) (contex
 		}
 	}
 	open, err := u.IsOpen(ctx, ref)
+	if !isTag && errors.Is(err, upstream.ErrNotFound) { // it may be a layer of a manifest that the client skipped
+		isPublic := func(index digest.Digest) bool { return p.wasImagePublic(ref.Name(), index) }
+		if manifest, ok := p.discoverBlob(ctx, ref.Name(), d, isPublic); ok {
+			ref.Digest = manifest
+			open, err = u.IsOpen(ctx, ref)
+		}
+	}
 	switch {
 	case open && err == nil:
 		return ctx, nil

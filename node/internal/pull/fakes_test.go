@@ -170,6 +170,8 @@ func (s *fakeSources) OpenReleased(
 	return nil, s.deliver("release", repo, nil)
 }
 
+func (s *fakeSources) DiscoverBlob(context.Context, string, digest.Digest) {}
+
 func (s *fakeSources) OpenUpstream(_ context.Context, name string, _ digest.Digest) (transfers.Content, error) {
 	return nil, s.deliver("registry", name, nil)
 }

@@ -59,10 +59,14 @@ func (s *Service) Open(ctx context.Context, blob Blob, opts Options) (transfers.
 	if err := image.CheckDigest(blob.Digest); err != nil {
 		return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
+	thirdParty := s.deps.Mirror.IsThirdParty(blob.Name)
+	if thirdParty {
+		s.deps.Mirror.DiscoverBlob(ctx, blob.Name, blob.Digest) // the rules need the blob's manifest
+	}
 	if err := s.rules(opts).CheckOpen(ctx, blob.Name, blob.Digest); err != nil {
 		return nil, err
 	}
-	if s.deps.Mirror.IsThirdParty(blob.Name) {
+	if thirdParty {
 		return s.deps.Mirror.OpenUpstream(ctx, blob.Name, blob.Digest)
 	}
 	repo, err := s.repository(blob)

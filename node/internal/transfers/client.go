@@ -56,6 +56,9 @@ func (p *PullList) BeginRead(ctx context.Context, repo string, d digest.Digest) 
 		return p.latest(repo)
 	}
 	o := p.findActive(c.id, repo, d)
+	if o == nil && c.Reads {
+		o = p.beginFromLookup(c.id, repo, d)
+	}
 	if o == nil {
 		return p.latest(repo)
 	}

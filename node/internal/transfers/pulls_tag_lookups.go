@@ -1,6 +1,7 @@
 package transfers
 
 import (
+	"slices"
 	"time"
 
 	"github.com/opencontainers/go-digest"
@@ -15,15 +16,12 @@ type tagLookup struct {
 	at     time.Time
 	client clientID
 	repo   string
-	name   string // with the tag
+	name   string // with the tag or digest
 	digest digest.Digest
 }
 
-// RecordTagLookup notes what a client was told of a tag.
+// RecordTagLookup notes what a client was told of a tag, or that it checked a digest.
 func (p *PullList) RecordTagLookup(req PullRequest, repo string, got digest.Digest) {
-	if targetDigest(req.Target) != "" {
-		return
-	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.tagLookups = append(p.tagLookups, tagLookup{p.now(), clientOf(req.Client, req.From), repo, req.Target, got})
@@ -34,9 +32,32 @@ func (p *PullList) RecordTagLookup(req PullRequest, repo string, got digest.Dige
 func (p *PullList) lookedUpTag(who clientID, repo, target string, now time.Time) string {
 	d := targetDigest(target)
 	for i := len(p.tagLookups) - 1; i >= 0 && d != ""; i-- {
-		if l := p.tagLookups[i]; l.digest == d && l.client == who && l.repo == repo && now.Sub(l.at) <= samePullWindow {
+		if l := p.tagLookups[i]; l.digest == d && targetDigest(l.name) == "" && l.matches(who, repo, now) {
 			return l.name
 		}
 	}
 	return target
+}
+
+func (l tagLookup) matches(who clientID, repo string, now time.Time) bool {
+	return l.client == who && l.repo == repo && now.Sub(l.at) <= samePullWindow
+}
+
+// beginFromLookup lists the pull of a client that already has an image's manifests, and so reads blob d right after
+// its lookup. It returns nil if there was no such lookup.
+func (p *PullList) beginFromLookup(who clientID, repo string, d digest.Digest) *TrackedPull {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if o := p.pickByBlob(p.clientPulls(who, repo), d); o != nil {
+		return o // begun by a concurrent read
+	}
+	now := p.now().UTC()
+	for _, l := range slices.Backward(p.tagLookups) {
+		if l.matches(who, repo, now) && (p.imageHasBlob == nil || p.imageHasBlob(l.digest, d)) {
+			o := p.add(PullRequest{Target: l.name, Client: who.agent, From: who.machine}, repo, now)
+			o.Digest = l.digest.String()
+			return o
+		}
+	}
+	return nil
 }

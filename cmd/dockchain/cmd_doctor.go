@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -37,7 +38,7 @@ func newDoctorCommand(g *global) *cobra.Command {
 		Short: "Diagnose problems and suggest fixes",
 		Long: `Diagnose problems of the node and its surroundings: configuration, data, disk, records, image
 files, keys, your author's log, witnesses, ports, registry, peers, clock, Docker, and clients that
-were configured to use a node. Nothing is changed.
+use a node or bypass your trust rules. Nothing is changed.
 
 Each line says ok, warn or fail. The lines below it explain the cause and suggest a fix. If a
 check fails, the exit code is 1. Without a running node, the command opens the data itself.`,
@@ -84,6 +85,7 @@ func runDoctor(ctx context.Context, g *global, o *runOptions, samples int) error
 		if c != nil {
 			p.Node = c
 		}
+		p.Bypasses = g.bypasses(ctx, c)
 		lines = doctor.Examine(ctx, p)
 		return nil
 	}
@@ -103,26 +105,21 @@ func (g *global) clients() []doctor.Client {
 	var all []doctor.Client
 	for _, o := range g.setupEnvironment().Both(setup.Options{Root: systemRoot}) {
 		for _, s := range setup.Stands(o) {
-			command := "dockchain setup " + s.Client
-			if !s.User {
-				command = "sudo " + command
-			}
-			c := doctor.Client{Name: s.Client, Node: s.Node, Undo: command + " --undo"}
-			if !s.Strict && s.Client != "buildkit" && (s.Client != "docker" || len(s.Hosts) > 0) {
-				c.Only = command + " --strict"
-				if s.Plain {
-					c.Only += " --node " + s.Node
-				} else if !setup.IsLocal(s.Node) { // else the node tells its address
-					c.Only += " --registry " + s.Node
-				}
-				if len(s.Hosts) > 0 && !slices.Equal(s.Hosts, setup.DefaultHosts()) {
-					c.Only += " --host " + strings.Join(s.Hosts, " --host ")
-				}
-			}
-			all = append(all, c)
+			all = append(all, doctor.Client{Name: s.Client, Node: s.Node, Undo: s.Command() + " --undo"})
 		}
 	}
 	return all
+}
+
+// bypasses returns the clients on this machine that can get images which the node refuses. c may be nil.
+func (g *global) bypasses(ctx context.Context, c *api.Client) []setup.Bypass {
+	o := setup.Options{Root: systemRoot, Look: exec.LookPath}
+	if c != nil {
+		if s, err := c.Status(ctx); err == nil {
+			o.Registry = s.Addresses.Registry
+		}
+	}
+	return g.setupEnvironment().Bypasses(o)
 }
 
 // peerPort is HOST:PORT of the first of the addresses for nodes that is one of TCP, or "".

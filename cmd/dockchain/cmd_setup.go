@@ -59,7 +59,8 @@ If you have rules for images (dockchain trust), a client can still get images fr
 that the node rejects. With --strict it asks only the node, and gets nothing while the node is
 down. This applies to all registries for containerd and docker, and to those named with --host for
 podman. Docker needs the containerd image store for that. With the classic store, docker pull
-localhost:5000/docker.io/library/debian follows your rules.
+localhost:5000/docker.io/library/debian follows your rules. Pushes of containerd and docker need a
+running node too, which redirects them to the registry.
 
 With --watch the command keeps running, and containerd asks the node only while it answers. On its
 own, containerd skips a node that is down, but waits for one that hangs. At the end the hosts.toml

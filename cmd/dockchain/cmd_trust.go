@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dockchains/dockchain/cmd/dockchain/doctor"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/people"
 	"github.com/dockchains/dockchain/typed"
@@ -159,7 +160,10 @@ and 0 requires no signatures. debian means docker.io/library/debian, and alice/*
 author. The publisher of an image counts as one who signed it.
 
 With --as, only signatures with that role count, and none of the publisher. Such a rule holds
-beside those without a role, or with another one.`,
+beside those without a role, or with another one.
+
+Rules bind only clients that have no other source than the node (dockchain setup --strict). The
+command names the installed clients that have one.`,
 		Example: `  dockchain trust require 2 'quay.io/org/*' --of alice,bob,carol
   dockchain trust require 1 debian
   dockchain trust require 2 'alice/*' --of bob,carol,dave --as rebuilt
@@ -175,7 +179,13 @@ beside those without a role, or with another one.`,
 				r.Of = append(r.Of, typed.List(strings.ToLower(names))...)
 			}
 			return runTrust(cmd.Context(), g, "requiring signatures for "+shorten(args[1], 80), func(c *api.Client, ctx context.Context) (api.TrustStatus, error) {
-				return c.Require(ctx, r)
+				s, err := c.Require(ctx, r)
+				if err == nil && n > 0 && slices.ContainsFunc(s.Rules, doctor.CanBypass) {
+					for _, b := range g.bypasses(ctx, c) {
+						g.ui.note("your rules do not bind %s: %s. Fix: %s", b.Client, b.Cause, b.Fix)
+					}
+				}
+				return s, err
 			})
 		},
 	}

@@ -29,6 +29,7 @@
 //	GET PATCH PUT DELETE /v2/<name>/blobs/uploads/<id>
 //	GET                 /v2/<name>/tags/list                ?n= &last=
 //	GET                 /v2/<name>/referrers/<digest>       ?artifactType=
+//	all but GET         /_push/<path>                       307 to another registry; see package pushredirect
 //
 // /v2/ answers at once. Every answer about content has Docker-Content-Digest. A
 // verdict against an image is 403 DENIED with its reasons.

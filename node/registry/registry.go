@@ -214,5 +214,5 @@ func (r *Registry) Mirror(host string) http.Handler { return r.handler(host) }
 func (r *Registry) handler(host string) http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("/v2/", func(w http.ResponseWriter, req *http.Request) { r.serve(w, req, host) })
-	return mux
+	return r.withPushRedirects(mux, r.requests)
 }

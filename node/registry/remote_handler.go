@@ -29,7 +29,8 @@ type remoteHandler struct {
 // Served serves /v2/ to clients that log in nowhere, on other machines: they read what authors published and
 // what guests admits of other registries. What was only pushed here, they do not see. host is as for Mirror.
 func (r *Registry) Served(host string, guests Guests) http.Handler {
-	return &remoteHandler{r, host, guests, make(chan struct{}, r.Requests)}
+	requests := make(chan struct{}, r.Requests)
+	return r.withPushRedirects(&remoteHandler{r, host, guests, requests}, requests)
 }
 
 // ServeHTTP implements http.Handler.

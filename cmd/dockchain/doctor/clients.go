@@ -15,7 +15,7 @@ import (
 // pulls tries it first, and of those that take from a registry what the node refuses.
 func checkClients(ctx context.Context, p *Patient) []Line {
 	var lines []Line
-	rule := describeRule(ctx, p, func(host string) bool { return strings.ContainsAny(host, ".:") || host == "localhost" })
+	rule := describeRule(ctx, p, isRegistry)
 	for _, c := range p.Clients {
 		if sameLocalAddress(c.Node, p.Listeners["mirror"]) {
 			continue // the Docker Engine was asked
@@ -37,7 +37,7 @@ func checkClients(ctx context.Context, p *Patient) []Line {
 		}
 		lines = append(lines, ok("setup", c.Name+" asks the node at "+c.Node)...)
 	}
-	return lines
+	return append(lines, bypassLines(p.Bypasses, rule != "")...)
 }
 
 // describeNonNode tells what answers where a client asks for a node; "" if that is one. Nodes of earlier
@@ -71,10 +71,7 @@ func describeRule(ctx context.Context, p *Patient, registry func(host string) bo
 	if err != nil {
 		return ""
 	}
-	i := slices.IndexFunc(s.Rules, func(r api.TrustRule) bool {
-		host, _, _ := strings.Cut(r.Images, "/")
-		return r.Signatures > 0 && (host == "*" || registry(host))
-	})
+	i := slices.IndexFunc(s.Rules, func(r api.TrustRule) bool { return restrictsRegistry(r, registry) })
 	if i < 0 {
 		return ""
 	}

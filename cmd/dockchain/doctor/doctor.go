@@ -8,6 +8,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/dockchains/dockchain/cmd/dockchain/setup"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -49,7 +50,7 @@ type Client struct {
 	Name string
 	Node string // host:port
 	Undo string // the command that makes it stop
-	// Only is the command that makes it ask nobody else; "": it does not.
+	// Only is the command that makes it ask nobody else; "": it does not, or Patient.Bypasses says so.
 	Only string
 }
 
@@ -86,6 +87,8 @@ type Patient struct {
 	StartsEarly bool
 	// Clients are programs that were set up to ask a node first.
 	Clients []Client
+	// Bypasses are the clients that can get images which the node refuses.
+	Bypasses []setup.Bypass
 	// Room tells the bytes and files that still fit on the disk of a directory.
 	Room func(dir string) (bytes, files uint64, err error)
 	// LookUp finds the addresses of a host. Default: that of the system.

@@ -131,7 +131,7 @@ func TestDockerStrict(t *testing.T) {
 	o.Hosts = append(o.Hosts, "registry.lan")
 	apply(t, "docker", o)
 	for name, push := range map[string]string{
-		"_default": "", "quay.io": "https://quay.io", "docker.io": "https://registry-1.docker.io", "registry.lan": "http://registry.lan",
+		"_default": "", "quay.io": "https://b.corp", "docker.io": "https://registry-1.docker.io", "registry.lan": "https://registry.lan",
 		"localhost:5000": "http://127.0.0.1:5000", "127.0.0.1:5000": "http://127.0.0.1:5000",
 	} {
 		doc, err := parseTOML([]byte(read(t, filepath.Join(root, "etc/docker/certs.d", name, hostsTOML))))
@@ -141,11 +141,14 @@ func TestDockerStrict(t *testing.T) {
 		pushes := ""
 		for url, settings := range doc["host"].(map[string]any) {
 			can := stringList(lookup(settings, "capabilities"))
-			if slices.Contains(can, "pull") && url != "http://127.0.0.1:5000" {
+			if !strings.HasPrefix(url, "http://127.0.0.1:5000") {
 				t.Errorf("%s: %s gives images too", name, url)
 			}
 			if slices.Contains(can, "push") {
 				pushes = url
+			}
+			if registry, ok := lookup(settings, "header", "dockchain-push").(string); ok {
+				pushes = registry
 			}
 		}
 		if pushes != push {

@@ -14,6 +14,8 @@ type Standing struct {
 	Plain  bool   // it speaks plain HTTP though it is on another machine
 	User   bool   // it is in a user's own files
 	Strict bool   // it asks nobody else
+	// Leak says why a setup with --strict does not hold. Strict is then false.
+	Leak string
 	// Hosts are the registries that podman asks the node for, and Docker where it has mirrors
 	// for others than docker.io.
 	Hosts []string
@@ -52,7 +54,12 @@ func Stands(o Options) []Standing {
 			}
 			s.Plain = s.Node != "" && !IsLocal(s.Node) && (bytes.Contains(text, []byte("http://"+s.Node)) || client == "podman" && bytes.Contains(text, []byte("insecure = true")))
 		}
-		if s.Strict = s.Strict && old.refusesOthers(); s.Node != "" {
+		if s.Strict {
+			if err := old.checkStrict(s.Node); err != nil {
+				s.Strict, s.Leak = false, err.Error()
+			}
+		}
+		if s.Node != "" {
 			all = append(all, s)
 		}
 	}

@@ -4,9 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"io/fs"
-	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -77,22 +74,21 @@ func (p *Plan) override(path, lines string, sound func([]byte) error, old record
 
 // planStrict makes the node all that a containerd pulls from: by _default, which counts for
 // the registries without a folder in the first place where it looks, and in each folder
-// that is there. Pushes go where they went.
+// that is there. The node redirects pushes.
 func (d hostDirs) planStrict(p *Plan, o Options, old record) error {
-	names := append([]string{defaultHostDir, localName(o.Registry), o.Registry}, o.Hosts...)
-	entries, err := os.ReadDir(d.read[0])
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return wrapPermission(err)
+	names, err := subdirectories(d.read[0])
+	if err != nil {
+		return err
 	}
-	for _, e := range entries {
-		if info, err := os.Stat(filepath.Join(d.read[0], e.Name())); err == nil && info.IsDir() {
-			names = append(names, e.Name())
-		}
+	names = slices.Concat(names, []string{defaultHostDir, localName(o.Registry), o.Registry}, o.Hosts)
+	p.note("pulls and pushes now need a running node, which redirects pushes to their registries")
+	if o.Plain {
+		p.note("pushed manifests, and for some registries layers, first go to %s without encryption", o.Registry)
 	}
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
 		dir := filepath.Join(d.read[0], name)
-		lines, err := d.strictHostsFile(dir, name, o, old)
+		lines, err := d.strictHostsFile(p, dir, name, o, old)
 		if err != nil {
 			return err
 		}
@@ -112,48 +108,42 @@ var hostPortDirRegexp = lazyregexp.New(`^(.+)_([0-9]+)_$`)
 
 // strictHostsFile is what a hosts.toml says that has no other source. containerd 1.6 passes over
 // one with a server and no host, and asks the registry; so the node is both.
-func (d hostDirs) strictHostsFile(dir, name string, o Options, old record) (string, error) {
-	text, err := old.original(filepath.Join(dir, hostsTOML))
-	if err != nil {
-		return "", err
-	}
-	doc, err := parseTOML(text)
-	if err != nil {
-		return "", fmt.Errorf("%s: %w", dir, err)
-	}
-	if len(text) == 0 && exists(dir) {
-		if doc, err = certificates(dir); err != nil {
+func (d hostDirs) strictHostsFile(p *Plan, dir, name string, o Options, old record) (string, error) {
+	config := hostsConfig{topLevel: map[string]any{}}
+	if exists(dir) {
+		var err error
+		if config, err = loadHostsConfig(dir, true, old); err != nil {
 			return "", err
 		}
 	}
 	host := hostPortDirRegexp().ReplaceAllString(name, "$1:$2")
-	if d.inherited != nil && doc["host"] == nil {
+	isDocker := d.inherited != nil
+	if isDocker && len(config.hosts) == 0 {
 		for key, value := range d.inherited(host).topLevel {
-			if doc[key] == nil {
-				doc[key] = value
+			if config.topLevel[key] == nil {
+				config.topLevel[key] = value
 			}
 		}
 	}
-	node, capabilities := o.url(o.Registry), `["pull", "resolve"]`
-	registry, _ := doc["server"].(string)
-	switch {
-	case host == localName(o.Registry), host == o.Registry:
-		registry, capabilities = "", `["pull", "resolve", "push"]`
-	case registry != "", host == defaultHostDir:
-	case host == "docker.io":
-		registry = "https://registry-1.docker.io"
-	default:
-		registry = urlOf(host)
+	node := hostEntry{url: o.url(o.Registry)}
+	if i := slices.IndexFunc(config.hosts, func(e hostEntry) bool { return e.url == node.url }); i >= 0 {
+		node = config.hosts[i] // for its certificate
 	}
-	own, _ := lookup(doc, "host", node).(map[string]any) // as its certificate
-	own = withValue(own, "yes", "header", strictHeader)
-	delete(own, "capabilities")
-	lines := fmt.Sprintf("server = %q\ncapabilities = %s\n%s\n[host.%[1]q]\n  capabilities = %[2]s\n%[4]s", node, capabilities, formatSettings(own, dir, dir, ""), formatSettings(own, dir, dir, "  "))
-	if registry != "" && registry != node {
-		maps.DeleteFunc(doc, func(key string, _ any) bool { return key == "host" || key == "server" || key == "capabilities" })
-		lines += fmt.Sprintf("\n[host.%q]\n  capabilities = [\"push\"]\n%s", registry, formatSettings(doc, dir, dir, "  "))
+	node.settings = withValue(node.settings, "yes", "header", strictHeader)
+	node.settings["capabilities"] = []any{"pull", "resolve"}
+	strict := hostsConfig{topLevel: node.settings, hosts: []hostEntry{node}}
+	if host == localName(o.Registry) || host == o.Registry {
+		node.settings["capabilities"] = []any{"pull", "resolve", "push"}
+	} else if registry := config.pushHost(host, node.url); registry.url != "" {
+		push, err := registry.redirectedVia(node, isDocker)
+		if err != nil {
+			return "", fmt.Errorf("%s: %w", dir, err)
+		}
+		p.notePushLimits(registry, node.url)
+		strict.hosts = append(strict.hosts, push)
 	}
-	return lines, nil
+	above, below := strict.lines(dir, dir, nil)
+	return fmt.Sprintf("server = %q\n%s%s", node.url, above, below), nil
 }
 
 // planStrict makes the node all that the containerd of k3s or rke2 asks. They tell it to ask

@@ -111,7 +111,7 @@ func TestStrictLeavesNoFolder(t *testing.T) {
 		}
 	}
 	lan, _ := parseTOML([]byte(read(t, filepath.Join(certs, "registry.lan/hosts.toml"))))
-	if ca := stringList(lookup(lan, "host", "https://registry.lan", "ca")); len(ca) != 1 || ca[0] != "ca.crt" {
+	if ca := stringList(lookup(lan, "host", "http://127.0.0.1:5000/_push/v2", "ca")); len(ca) != 1 || ca[0] != "ca.crt" {
 		t.Errorf("pushes go by %v", lan)
 	}
 }

@@ -1,0 +1,37 @@
+package doctor
+
+import (
+	"strings"
+
+	"github.com/dockchains/dockchain/cmd/dockchain/setup"
+	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/people"
+)
+
+// CanBypass reports whether a client can avoid rule r by asking a registry. Only nodes have authors' images.
+func CanBypass(r api.TrustRule) bool { return restrictsRegistry(r, isRegistry) }
+
+func restrictsRegistry(r api.TrustRule, matches func(host string) bool) bool {
+	name, err := people.Names{}.Repository(r.Images) // debian is docker.io/library/debian
+	if err != nil {
+		name = r.Images // a pattern
+	}
+	host, _, _ := strings.Cut(name, "/")
+	return r.Signatures > 0 && (host == "*" || matches(host))
+}
+
+func isRegistry(host string) bool { return strings.ContainsAny(host, ".:") || host == "localhost" }
+
+// bypassLines warns of strict setups that do not hold and, if there are rules, of all clients that they do not bind.
+func bypassLines(bypasses []setup.Bypass, hasRules bool) []Line {
+	var lines []Line
+	for _, b := range bypasses {
+		switch {
+		case b.Broken:
+			lines = append(lines, warn("setup", b.Client+" can bypass the node despite --strict", b.Cause, b.Fix)...)
+		case hasRules:
+			lines = append(lines, warn("setup", "your trust rules do not bind "+b.Client, b.Cause, b.Fix)...)
+		}
+	}
+	return lines
+}

@@ -1,0 +1,138 @@
+package setup
+
+import (
+	"errors"
+	"net"
+	"slices"
+	"strings"
+)
+
+// A Bypass is a client that can get images which the node refuses.
+type Bypass struct {
+	Client string
+	Cause  string
+	Fix    string // a command, or what to do if there is none
+	// Broken reports whether the client was set up with --strict, so that its user relies on it.
+	Broken bool
+}
+
+// clientPrograms are the programs that read each client's configuration.
+var clientPrograms = map[string][]string{
+	"docker":     {"docker", "dockerd"},
+	"containerd": {"containerd", "nerdctl", "k3s", "rke2", "k0s", "microk8s"},
+	"podman":     {"podman", "skopeo", "buildah", "crio"},
+	"buildkit":   {"buildkitd"},
+}
+
+// Bypasses returns the installed or configured clients that have other sources than the node at o.Registry, which is
+// empty if the address is unknown.
+func (s Surroundings) Bypasses(o Options) []Bypass {
+	var setups []Standing
+	for _, place := range s.Both(o) {
+		setups = append(setups, Stands(place)...)
+	}
+	var all []Bypass
+	for _, client := range Clients() {
+		own := slices.DeleteFunc(slices.Clone(setups), func(st Standing) bool { return st.Client != client })
+		if len(own) > 0 || isInstalled(client, o) {
+			all = append(all, s.bypassesOf(client, own, o)...)
+		}
+	}
+	return all
+}
+
+func (s Surroundings) bypassesOf(client string, setups []Standing, o Options) []Bypass {
+	byName := "name the node in every image, as in localhost:5000/docker.io/library/debian"
+	if IsLocal(o.Registry) {
+		byName = strings.Replace(byName, "localhost:5000", localName(o.Registry), 1)
+	}
+	o, err := s.Choose(client, o)
+	unset := Standing{Client: client, User: o.User != nil}
+	switch {
+	case errors.Is(err, ErrElsewhere):
+		return []Bypass{{Client: client, Cause: ErrElsewhere.Error(), Fix: "dockchain setup docker says where"}}
+	case client == "buildkit":
+		return []Bypass{{Client: client, Cause: "it always falls back to the registry", Fix: byName}}
+	case client == "docker" && hasClassicStore(o):
+		return []Bypass{{
+			Client: client,
+			Cause:  "with its classic image store, it always falls back to the registry",
+			Fix:    "switch to the containerd image store, then run " + unset.strictCommand() + "; or " + byName,
+			Broken: slices.ContainsFunc(setups, func(st Standing) bool { return st.Strict && st.User == unset.User }),
+		}}
+	}
+	var all []Bypass
+	configured := false
+	for _, st := range setups {
+		// Rootless podman reads the machine's files too.
+		configured = configured || st.User == unset.User || client == "podman" && !st.User
+		b := Bypass{Client: client}
+		switch {
+		case st.Leak != "":
+			b.Cause, b.Broken = st.Leak, true
+		case st.usesOtherNode(o.Registry):
+			b.Cause = "it uses another node, at " + st.Node
+			st.Node, st.Plain = "", false
+		case !st.Strict:
+			b.Cause = "it falls back to the registry when the node refuses an image"
+		default:
+			continue
+		}
+		b.Fix = st.strictCommand()
+		all = append(all, b)
+	}
+	if !configured {
+		all = append(all, Bypass{Client: client, Cause: "it is not set up to use the node", Fix: unset.strictCommand()})
+	}
+	return all
+}
+
+func isInstalled(client string, o Options) bool {
+	return slices.ContainsFunc(clientPrograms[client], func(program string) bool {
+		if o.Look != nil {
+			if _, err := o.Look(program); err == nil {
+				return true
+			}
+		}
+		return anyExists(o.Root, "usr/bin/"+program, "usr/sbin/"+program, "usr/local/bin/"+program)
+	})
+}
+
+// hasClassicStore reports whether Docker ignores hosts.toml.
+func hasClassicStore(o Options) bool {
+	o.Strict = true
+	return errors.Is(planDocker(&Plan{}, o, record{}), ErrNotHeld)
+}
+
+// usesOtherNode reports whether the client certainly asks another node than the one that listens on registry.
+func (s Standing) usesOtherNode(registry string) bool {
+	host, port, _ := net.SplitHostPort(s.Node)
+	if s.Plain && !s.User && net.ParseIP(host) != nil { // rootless clients have their own address for this machine
+		return !isLocalHost(host)
+	}
+	return IsLocal(s.Node) && IsLocal(registry) && !strings.HasSuffix(registry, ":"+port)
+}
+
+// Command returns the setup command for the client's files, without flags.
+func (s Standing) Command() string {
+	if s.User {
+		return "dockchain setup " + s.Client
+	}
+	return "sudo dockchain setup " + s.Client
+}
+
+// strictCommand returns the command that repeats the setup with --strict.
+func (s Standing) strictCommand() string {
+	command := s.Command() + " --strict"
+	if s.Plain {
+		command += " --node " + s.Node
+	} else if s.Node != "" && !IsLocal(s.Node) { // a local node reports its address
+		command += " --registry " + s.Node
+	}
+	// The other clients keep the registries that have a folder.
+	hosts, defaults := slices.Sorted(slices.Values(s.Hosts)), slices.Sorted(slices.Values(DefaultHosts()))
+	if s.Client == "podman" && len(hosts) > 0 && !slices.Equal(hosts, defaults) {
+		command += " --host " + strings.Join(hosts, " --host ")
+	}
+	return command
+}

@@ -1,0 +1,42 @@
+// Package pushredirect defines how a client whose only host is the node pushes to other registries.
+//
+// containerd downloads blobs from every host in hosts.toml, whatever its capabilities. A registry that is listed for
+// pushes would thus supply the images that the node refuses. So the push host is the node too:
+//
+//	[host."http://127.0.0.1:5000/_push/v2"]
+//	  capabilities = ["push"]
+//	  header = {dockchain-push = "https://quay.io"}
+//	  override_path = true
+//
+// The node refuses GET there, and answers everything else with a redirect. The client follows it with its own
+// login and certificates.
+//
+// The registry is in a header because upload locations may be relative. containerd resolves those against the node's
+// address, which drops the path, and keeps the headers (core/remotes/docker/pusher.go).
+package pushredirect
+
+import (
+	"fmt"
+	"net/url"
+	"strings"
+)
+
+const (
+	// Header holds the registry's scheme and host.
+	Header = "dockchain-push"
+	// Prefix precedes the registry's path. It keeps a node that does not know Header from storing the push.
+	Prefix = "/_push"
+)
+
+// Location returns the URL to which a request with the given value of [Header] is redirected.
+func Location(registry string, request *url.URL) (*url.URL, error) {
+	to, err := url.Parse(registry)
+	if err != nil || to.Host == "" || registry != "http://"+to.Host && registry != "https://"+to.Host {
+		return nil, fmt.Errorf("the header %s must be https://HOST or http://HOST", Header)
+	}
+	to.Path, to.RawPath = strings.TrimPrefix(request.Path, Prefix), strings.TrimPrefix(request.RawPath, Prefix)
+	query := request.Query()
+	query.Del("ns") // meant for mirrors
+	to.RawQuery = query.Encode()
+	return to, nil
+}

@@ -218,6 +218,7 @@ var groups = []struct {
 		{"internal/lazyregexp", 0, "regular expressions, compiled at their first use", ""},
 		{"internal/gzipat", 0, "random access to the contents of a gzip file", ""},
 		{"internal/passphrase", 0, "normalizes passphrases and other secrets, however they were typed or saved", ""},
+		{"internal/pushredirect", 0, "how the node redirects the pushes of clients that have no other host", ""},
 		{"internal/statusline", 0, "puts the reason for refusing a HEAD request into the status line", ""},
 		{"internal/tomlfile", 0, "forgiving parser for TOML files that people edit, with line numbers of the keys", ""},
 	}},

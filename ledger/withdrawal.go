@@ -14,6 +14,9 @@ import (
 //	{"author":"AUTHOR-ID","digest":"sha256:…","through":7}
 const WithdrawalPredicate = "https://github.com/dockchains/dockchain/withdrawal/v1"
 
+// ReasonWithdrawn begins the reason why a withdrawn release is not valid.
+const ReasonWithdrawn = "the network's founder withdrew it"
+
 // A Withdrawal revokes another author's releases of a tag or a digest, as a [Revoke] in that author's log would.
 type Withdrawal struct {
 	Author    AuthorID      `json:"author"`

@@ -33,7 +33,7 @@ func (l *List) WithdrawnReason(release *ledger.Entry) string {
 		if !w.Covers(release) {
 			continue
 		}
-		why := fmt.Sprintf("the network's founder withdrew it in entry %d", w.entry)
+		why := fmt.Sprintf("%s in entry %d", ledger.ReasonWithdrawn, w.entry)
 		if w.Reason != "" {
 			why += fmt.Sprintf(", saying %q", w.Reason)
 		}

@@ -161,6 +161,8 @@ func (n *News) revokedItem(repo images.Repo, revoked []imageStatus, newer string
 	why, others := "its author revoked it", ""
 	if i.Reason != "" {
 		why = strconv.Quote(i.Reason)
+	} else if strings.HasPrefix(first.revokedReason, ledger.ReasonWithdrawn) {
+		why = ledger.ReasonWithdrawn
 	}
 	switch len(revoked) {
 	case 1:

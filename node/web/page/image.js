@@ -55,7 +55,8 @@ function later(known, meanwhile, how, without) {
 function verdictOf(verdict, image) {
   const known = verdict.accepted || verdict.unknown, [kind, sign, , sentence] = known ? signer(image) : ["no", "✗"], failed = verdict.reasons.filter(r => !r.ok);
   const line = r => make("li", {class: r.ok ? null : "no"}, theirs("span", r.text)), rest = make("ul", {class: "reasons", hidden: true}, [...verdict.unknown ? [] : failed.length && !known ? [] : failed, ...verdict.reasons.filter(r => r.ok)].map(line));
-  const reason = /saying "(.*)"$/s.exec(image.revoked)?.[1].replace(/\\(["\\])/g, "$1"), why = image.revoked ? ["its author revoked it", reason ? [", saying “", make("bdi", {}, reason), "”."] : "."] : [failed.length > 1 ? `it failed ${failed.length} checks.` : "it failed a check."];
+  const revoked = /^the network.s founder withdrew it/.exec(image.revoked)?.[0] ?? "its author revoked it";
+  const reason = /saying "(.*)"$/s.exec(image.revoked)?.[1].replace(/\\(["\\])/g, "$1"), why = image.revoked ? [revoked, reason ? [", saying “", make("bdi", {}, reason), "”."] : "."] : [failed.length > 1 ? `it failed ${failed.length} checks.` : "it failed a check."];
   const every = !verdict.unknown && make("button", {type: "button", class: "plain", "aria-expanded": "false", click: e => {
     rest.hidden = !rest.hidden;
     e.target.setAttribute("aria-expanded", String(!rest.hidden));

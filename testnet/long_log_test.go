@@ -12,7 +12,7 @@ import (
 )
 
 // A node either reads a revocation at the end of a long log, or says that it cannot.
-func TestRevocationBeyondQuota(t *testing.T) {
+func TestThreatRevocationBeyondQuota(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 4).Configure(func(i int, cfg *node.Config) {
 		cfg.Quota.Base = quota.Room{Entries: 3, Bytes: 1 << 20}

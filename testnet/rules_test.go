@@ -36,7 +36,7 @@ var groups = []struct {
 }{
 	{"Programs and wiring", []rule{
 		{"cmd/dockchain", 6, "the command; all but `run` are clients of the API", `
-			ledger node node/api node/archive node/backup node/engine node/gpg node/lent node/people
+			node node/api node/archive node/backup node/engine node/gpg node/lent node/people
 			node/transport node/upstream typed`},
 		{"node", 5, "Config, New, Run, Close: wiring only", `
 			index ledger node/api node/backup node/bandwidth node/blobs node/engine node/exchange node/journal

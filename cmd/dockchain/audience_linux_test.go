@@ -8,7 +8,7 @@ import (
 
 // On a node with a private network, every command asks before it writes to the public log.
 // The node listens on loopback, and looks for nobody.
-func TestPublicWritesAsk(t *testing.T) {
+func TestThreatAccidentalPublish(t *testing.T) {
 	t.Parallel()
 	s := newSeat(t, publicNetwork, "DOCKCHAIN_CHECK_NAMES=false")
 	s.serve(t)

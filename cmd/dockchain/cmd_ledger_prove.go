@@ -63,12 +63,12 @@ openssl ts or for OpenTimestamps. The command that checks it goes to stderr.`,
 			if o.attach {
 				return runLedgerAttach(cmd.Context(), g, args[0])
 			}
-			if format, ok := stampFormats[o.format]; ok {
+			if stampVerifiers[o.format] != "" {
 				if f, ok := cmd.OutOrStdout().(*os.File); ok && isTerminal(f) && g.ui.isTable() {
 					err := fmt.Errorf("a stamp cannot be shown on a terminal: add > FILE.%s", o.format)
 					return &usageError{err: err, command: cmd.CommandPath()}
 				}
-				return runLedgerExportStamp(cmd.Context(), g, args[0], format)
+				return runLedgerExportStamp(cmd.Context(), g, args[0], o.format)
 			}
 			return runLedgerProve(cmd.Context(), g, args[0], o)
 		},

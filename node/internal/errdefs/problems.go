@@ -28,7 +28,7 @@ type Problem struct {
 func Problems() []Problem {
 	return []Problem{
 		{ErrRejected, "rejected", http.StatusUnprocessableEntity, 12, "do not use this image; dockchain verify TARGET lists the reasons"},
-		{ledger.ErrRevoked, "revoked", http.StatusGone, 1, "do not use it: its author revoked it; dockchain ledger log AUTHOR shows when"},
+		{ledger.ErrRevoked, "revoked", http.StatusGone, 1, "do not use it: its author revoked it, or the network's founder withdrew it; dockchain ledger log AUTHOR shows when"},
 		{ledger.ErrRetired, "retired", http.StatusConflict, 1, "this author has ended its log; to start a new author, use another directory with --home DIR"},
 		{ErrOwnFrozen, "own_log_frozen", http.StatusConflict, 1, "run dockchain author recover on the one machine that should continue; this unfreezes the log everywhere. Do not run it on a second machine"},
 		{ledger.ErrFrozen, "frozen", http.StatusConflict, 1, "do not trust anything new by this author; dockchain ledger log AUTHOR shows the evidence"},

@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 )
 
-func TestInviteKeepsNames(t *testing.T) {
+func TestThreatLeaversNameReused(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name               string

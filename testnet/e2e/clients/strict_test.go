@@ -167,7 +167,7 @@ func (g *guarded) docker() taker {
 
 // What the rules refuse does not arrive, whatever it is asked for by, though its registry
 // would give it to anybody.
-func TestNoWayAround(t *testing.T) {
+func TestThreatClientBypassesNode(t *testing.T) {
 	t.Parallel()
 	if !fixture.EnterSandbox(t) {
 		return

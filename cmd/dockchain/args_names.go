@@ -13,20 +13,19 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// People type names as they see or remember them: with the id that search cut short, or without
-// an author. Commands put the full name in their place before they do anything else, so that
-// the short one gets into no request, file or log.
+// Users type names as they see or remember them: with an author id abbreviated the way search prints it, or without an
+// author. Commands expand such names first, so that no request, file or log contains a short name.
 
 var (
-	// errAmbiguousName: others may have made an id or a name that looks like the one that is meant.
+	// errAmbiguousName means that a short name has several matches. Some may be deliberate lookalikes.
 	errAmbiguousName = errors.New("is ambiguous")
-	// errUnknownAuthor: nobody is there to say whether the only image of a name is the one that is meant.
+	// errUnknownAuthor means that a name's only match is by an unknown author, and there is no terminal to confirm on.
 	errUnknownAuthor = errors.New("someone you do not know")
-	// errFetchDeclined: somebody was there, and said no.
+	// errFetchDeclined means that the user declined to fetch an unknown author's image.
 	errFetchDeclined = errors.New("nothing was fetched")
 )
 
-// nameError is one of these, with what to type instead.
+// nameError is an error with its own hint, usually what to type instead.
 type nameError struct {
 	error
 	hint string
@@ -34,21 +33,21 @@ type nameError struct {
 
 func (e *nameError) Unwrap() error { return e.error }
 
-// nameKind tells how an argument of a command may be cut short.
+// nameKind describes the abbreviations that a command argument accepts.
 type nameKind int
 
 const (
-	plainName   nameKind = iota // not at all
-	shortAuthor                 // an author by a short id, alone or as part of a name
-	shortImage                  // an image by the short id of its author
-	bareImage                   // also without its author
-	bareFetched                 // and the command fetches it, so that a stranger's is asked about
-	shortEither                 // an image as bareImage, with a tag, or an author by a short id
+	plainName   nameKind = iota // no abbreviations
+	shortAuthor                 // a short author id, alone or as part of a name
+	shortImage                  // an image name with a short author id
+	bareImage                   // like shortImage, but the author may be omitted
+	bareFetched                 // like bareImage, but fetching from an unknown author needs confirmation
+	shortEither                 // a bareImage with a tag, or a short author id
 )
 
-// nameArgs are the arguments of commands that are names, by position; the last holds for all
-// after it. Where a bare name has another meaning it keeps that: verify has Docker's images,
-// endorse and attest have those of Docker Hub. fetch reads its own, with the node that it needs.
+// nameArgs maps commands to the kinds of their positional arguments. The last kind applies to all remaining arguments.
+// A name without an author is not expanded where it already has a meaning: a Docker image for verify, a Docker Hub
+// image for endorse and attest. fetch expands its argument itself, once it has a node.
 func nameArgs() map[string][]nameKind {
 	return map[string][]nameKind{
 		"show": {bareImage}, "rm": {bareImage}, "verify": {shortImage}, "pin": {bareFetched}, "preheat": {bareFetched}, "unpin": {bareImage}, "fetches stop": {bareImage},
@@ -66,7 +65,7 @@ func nameArgs() map[string][]nameKind {
 	}
 }
 
-// acceptShortNames has these commands take them, also for flags that name an author.
+// acceptShortNames wraps the commands in nameArgs so that they expand short names in arguments and flags.
 func (g *global) acceptShortNames(root *cobra.Command) {
 	for path, kinds := range nameArgs() {
 		cmd, _, err := root.Find(strings.Fields(path))
@@ -90,8 +89,8 @@ func (g *global) acceptShortNames(root *cobra.Command) {
 	}
 }
 
-// expandNameLocally gives the full name for what was typed, by the running node or the data directory.
-// Where neither can be asked, the command says so better.
+// expandNameLocally expands a short name using the running node or the data directory. If neither is available, it
+// returns name unchanged and leaves reporting the problem to the command.
 func (g *global) expandNameLocally(ctx context.Context, kind nameKind, name string) (full string, err error) {
 	full = name
 	if !kind.mayBeShort(name) {
@@ -104,7 +103,7 @@ func (g *global) expandNameLocally(ctx context.Context, kind nameKind, name stri
 	return full, err
 }
 
-// mayBeShort tells without a node whether a name may be a short one.
+// mayBeShort reports, from syntax alone, whether name could be an abbreviation of this kind.
 func (kind nameKind) mayBeShort(name string) bool {
 	author, _, several := strings.Cut(typed.Word(name), "/")
 	_, _, _, short := typed.ShortID(author)
@@ -119,13 +118,14 @@ func (kind nameKind) mayBeShort(name string) bool {
 	return short && several || !several && kind != shortImage && isBare(name)
 }
 
-// isBare tells an image's name without an author from a link, a file and what publish takes.
+// isBare reports whether name is a plain image name, rather than a magnet link, a .torrent file or a source with a
+// transport prefix such as oci:.
 func isBare(name string) bool {
 	name = strings.ToLower(typed.Word(name))
 	return isInEngine(name) && !strings.HasPrefix(name, "docker-daemon:") && !strings.HasPrefix(name, "magnet:") && !strings.HasSuffix(name, ".torrent")
 }
 
-// expandName gives the full name for a short one, and any other as it is.
+// expandName returns the full form of a short name. Other names are returned unchanged.
 func (g *global) expandName(ctx context.Context, c *api.Client, kind nameKind, name string) (string, error) {
 	if !kind.mayBeShort(name) {
 		return name, nil
@@ -138,12 +138,12 @@ func (g *global) expandName(ctx context.Context, c *api.Client, kind nameKind, n
 		found, err = c.FullImages(ctx, name, kind == bareFetched)
 	}
 	switch {
-	case errors.Is(err, api.ErrBadRequest): // an older node, which takes full names alone
+	case errors.Is(err, api.ErrBadRequest): // an older node, which only accepts full names
 		return name, nil
 	case err != nil:
 		return "", err
 	case len(found) == 0 && kind == bareFetched && !strings.ContainsAny(name, "/:@"):
-		return name + ":latest", nil // Docker Hub's, as for docker pull
+		return name + ":latest", nil // a Docker Hub image, as with docker pull
 	case len(found) == 0:
 		return name, nil
 	case len(found) > 1:
@@ -155,7 +155,7 @@ func (g *global) expandName(ctx context.Context, c *api.Client, kind nameKind, n
 	return found[0].Name, nil
 }
 
-// reportAmbiguous lists what a name may mean, beside the error.
+// reportAmbiguous prints the matches for name on stderr, and returns an error that wraps errAmbiguousName.
 func (g *global) reportAmbiguous(name string, found []api.FullName) error {
 	v := view{header: []string{"NAME", "STANDING"}}
 	for _, f := range found {
@@ -167,7 +167,8 @@ func (g *global) reportAmbiguous(name string, found []api.FullName) error {
 	return &nameError{fmt.Errorf("%s %w: it matches %d names", name, errAmbiguousName, len(found)), "type the full name of the one you mean, as listed above"}
 }
 
-// confirmUnknownAuthor asks whether an image is meant that somebody unknown released under a name.
+// confirmUnknownAuthor asks the user whether to fetch f, the only match for name, from an unknown author. It returns
+// an error unless the user agrees.
 func (g *global) confirmUnknownAuthor(name string, f api.FullName) error {
 	if !isInteractive() {
 		return &nameError{
@@ -186,7 +187,7 @@ func (g *global) confirmUnknownAuthor(name string, f api.FullName) error {
 	return nil
 }
 
-// abbreviateID writes an author id without its middle, as people can type it.
+// abbreviateID replaces the middle of an author id with an ellipsis. Commands accept the result as input.
 func abbreviateID(id string) string {
 	if len(id) < 20 {
 		return id

@@ -9,18 +9,17 @@ import (
 	"github.com/dockchains/dockchain/node/transport"
 )
 
-// pathTransports are the kinds of source and target that name a file or a
-// directory.
+// pathTransports returns the transport prefixes that are followed by a file or directory path.
 func pathTransports() []string { return []string{"oci", "docker-archive", "oci-archive"} }
 
-// stdinPath is the path that - stands for, and stdoutPath in what is written.
+// The paths that "-" stands for as a source and as a destination.
 const (
 	stdinPath  = "/dev/stdin"
 	stdoutPath = "/dev/stdout"
 )
 
-// splitPath takes "oci:DIR[:REF]" apart, and a path that stands alone; ok is
-// false for what names no path.
+// splitPath splits a source such as "oci:DIR[:REF]", or a bare path, into transport, path and reference. ok is false
+// if source does not name a file or directory.
 func splitPath(source string) (kind, path, ref string, ok bool) {
 	source = strings.TrimSpace(source)
 	if source == "-" {
@@ -31,7 +30,7 @@ func splitPath(source string) (kind, path, ref string, ok bool) {
 			continue
 		}
 		rest := strings.TrimSpace(source[len(t)+1:])
-		if after, found := strings.CutPrefix(rest, "//"); found { // as in docker://HOST
+		if after, found := strings.CutPrefix(rest, "//"); found { // tolerate oci://DIR, by analogy with docker://HOST
 			if path, ref := transport.SplitPath(after); pathExists(path) || !pathExists("/"+path) {
 				return t, path, ref, true
 			}
@@ -42,8 +41,8 @@ func splitPath(source string) (kind, path, ref string, ok bool) {
 	return detectBarePath(source)
 }
 
-// detectBarePath knows a layout or an archive without its kind before it. A name that
-// could as well be of a Docker image must be one on the disk.
+// detectBarePath recognizes an OCI layout or an archive given without a transport prefix. A source that could also be
+// a Docker image name counts only if it has an archive extension or is a layout on disk.
 func detectBarePath(source string) (kind, path, ref string, ok bool) {
 	if strings.HasPrefix(source, "me/") {
 		return "", "", "", false
@@ -60,7 +59,8 @@ func detectBarePath(source string) (kind, path, ref string, ok bool) {
 	return "oci", path, ref, plain
 }
 
-// withFileHint tells of a file whose name was taken for that of an image, which is none or cannot be had.
+// withFileHint returns a "did you mean the file" suffix for an error message if source was treated as an image name
+// but a file of that name exists. Otherwise it returns "".
 func withFileHint(source string) string {
 	if _, _, _, isPath := splitPath(source); isPath || !pathExists(source) {
 		return ""
@@ -73,7 +73,7 @@ func pathExists(path string) bool {
 	return err == nil
 }
 
-// expandTilde reads the ~ that a shell leaves alone after a colon.
+// expandTilde expands a leading ~/, which shells do not do after a colon, as in oci:~/dir.
 func expandTilde(path string) string {
 	if rest, ok := strings.CutPrefix(path, "~/"); ok {
 		if home, err := os.UserHomeDir(); err == nil {
@@ -83,7 +83,7 @@ func expandTilde(path string) string {
 	return path
 }
 
-// withoutExtension takes off what says how an image was packed.
+// withoutExtension strips all archive and compression extensions from path.
 func withoutExtension(path string) string {
 	for {
 		ext := filepath.Ext(path)
@@ -96,7 +96,8 @@ func withoutExtension(path string) string {
 	}
 }
 
-// absoluteSource makes a path absolute, because it is told to the node, which runs elsewhere.
+// absoluteSource makes the path in source absolute, because the node has a different working directory. Image names
+// are only normalized.
 func absoluteSource(source string) (string, error) {
 	kind, path, ref, ok := splitPath(source)
 	if !ok {
@@ -118,7 +119,7 @@ func absoluteSource(source string) (string, error) {
 	return kind + ":" + path + ref, nil
 }
 
-// checkStream refuses to wait for an archive that somebody would have to type.
+// checkStream returns a usage error if source is stdin and stdin is a terminal.
 func checkStream(source string) error {
 	_, path, _, ok := splitPath(source)
 	if ok && (path == "-" || path == stdinPath) && isTerminal(os.Stdin) {
@@ -127,7 +128,8 @@ func checkStream(source string) error {
 	return nil
 }
 
-// normalizeImageName reads the name of an image as it is copied out of a browser.
+// normalizeImageName cleans up an image name copied from a browser: it trims trailing slashes, and rejects http(s)://
+// with a suggestion.
 func normalizeImageName(source string) (string, error) {
 	source = strings.TrimRight(source, "/")
 	for _, scheme := range []string{"https://", "http://"} {
@@ -138,19 +140,19 @@ func normalizeImageName(source string) (string, error) {
 	return source, nil
 }
 
-// refFromSource derives the reference to publish as from a source: the registry's
-// host and library/ go, a file gives its base name. "" where nothing fits.
+// refFromSource derives the default me/REPO:TAG to publish source as. It drops the registry host and library/, and
+// uses the base name of a file. It returns "" if no name can be derived.
 func refFromSource(source string) string {
 	source = strings.TrimSpace(source)
 	kind, path, ref, isPath := splitPath(source)
-	if strings.HasPrefix(ref, "@") || strings.HasPrefix(ref, "sha256:") { // a place or a digest is no name
+	if strings.HasPrefix(ref, "@") || strings.HasPrefix(ref, "sha256:") { // an index or digest, not a name
 		ref = ""
 	}
 	switch {
 	case isPath && (strings.ContainsAny(ref, "/:") || kind == "docker-archive" && ref != ""):
 		source = ref
 	case isPath && isStream(path):
-		return "" // it has a number at most
+		return "" // /dev/fd/N yields no useful name
 	case isPath:
 		return ownRef(withoutExtension(filepath.Base(path)), ref)
 	case strings.HasPrefix(source, "blobs:"):
@@ -169,7 +171,7 @@ func refFromSource(source string) string {
 	return ownRef(repo, tag)
 }
 
-// ownRef writes me/repo:tag with a repo that the grammar takes.
+// ownRef returns me/repo:tag, with repo sanitized into a valid repository name, or "" if nothing is left of repo.
 func ownRef(repo, tag string) string {
 	var parts []string
 	for _, part := range strings.Split(strings.ToLower(repo), "/") {

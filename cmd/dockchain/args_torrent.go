@@ -12,7 +12,7 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// readTorrents puts magnet links in place of the files among targets that hold one.
+// readTorrents replaces each .torrent file or magnet link file in targets with its magnet link.
 func readTorrents(targets []string) (err error) {
 	for i := range targets {
 		if targets[i], err = resolveTarget(targets[i]); err != nil {
@@ -22,15 +22,15 @@ func readTorrents(targets []string) (err error) {
 	return nil
 }
 
-// resolveTarget is what names an image for the node. A .torrent file is read here, on this
-// machine, and becomes the magnet link that says the same.
+// resolveTarget converts a command argument into a target for the node. A .torrent file or a file containing a magnet
+// link is read locally and replaced by the magnet link.
 func resolveTarget(arg string) (string, error) {
 	if !strings.EqualFold(filepath.Ext(arg), ".torrent") {
 		return readLinkFile(arg), nil
 	}
 	b, err := loadFile(nil, arg, api.MaxTorrentFile)
 	if errors.Is(err, fs.ErrNotExist) && strings.Count(arg, "/") == 1 && arg[0] != '.' && arg[0] != '/' {
-		return arg, nil // a repository may be called so
+		return arg, nil // a repository name may end in .torrent
 	}
 	if err != nil {
 		return "", err
@@ -42,8 +42,8 @@ func resolveTarget(arg string) (string, error) {
 	return link, nil
 }
 
-// readLinkFile is the magnet link that a file holds, alone or as the shortcut of a desktop, or
-// the name itself where it is of no such file.
+// readLinkFile returns the magnet link in the named file, which may be plain text or a desktop shortcut. If name is
+// not such a file, it returns name.
 func readLinkFile(name string) string {
 	if info, err := os.Stat(name); err != nil || !info.Mode().IsRegular() || info.Size() > maxLinkFile {
 		return name

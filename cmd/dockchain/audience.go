@@ -18,9 +18,9 @@ const publicNetwork = "public"
 // errAudienceDeclined means that the user chose not to write to an open network.
 var errAudienceDeclined = errors.New("nothing was signed")
 
-// audience is who can read what a command signs or offers.
+// audience describes who can read the log entries and images that a command publishes.
 type audience struct {
-	network string // its name on this node
+	network string // the network's local name
 	private bool
 	// alternatives are the node's private networks, if network is an open one.
 	alternatives []string
@@ -93,7 +93,7 @@ func (g *global) confirmAudience(ctx context.Context, c *api.Client, way api.Way
 	return g.askAudience(a, way)
 }
 
-// askAudience has the user agree to the audience, if shouldAsk says so.
+// askAudience asks the user to confirm the audience if shouldAsk reports true.
 func (g *global) askAudience(a audience, way api.Way) error {
 	if !g.shouldAsk(a, way) {
 		return nil

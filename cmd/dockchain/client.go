@@ -18,7 +18,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// socket is where commands reach the node.
+// socket returns the path of the node's API socket.
 func (g *global) socket() string {
 	if g.useService {
 		return g.service.socket
@@ -26,7 +26,7 @@ func (g *global) socket() string {
 	return node.SocketPath(g.home)
 }
 
-// withNode calls do with the running node.
+// withNode calls do with a client of the running node.
 func (g *global) withNode(ctx context.Context, do func(*api.Client) error) error {
 	if g.homeErr != nil {
 		return g.homeErr
@@ -43,7 +43,7 @@ func (g *global) withNode(ctx context.Context, do func(*api.Client) error) error
 		}
 		return err
 	}
-	if g.network != "" { // a node of an earlier release would take the command for its only network
+	if g.network != "" { // an older node would ignore the choice and use its only network
 		if _, err := c.Networks(ctx); err != nil {
 			return fmt.Errorf("%w: the running node is too old to know --network; restart it: %w", api.ErrNoNetwork, err)
 		}
@@ -51,23 +51,22 @@ func (g *global) withNode(ctx context.Context, do func(*api.Client) error) error
 	return do(c.In(g.network))
 }
 
-// errRootNode: with sudo the question went to the node of root, where people mean their own.
+// errRootNode means that a command run with sudo looked for root's node. The user probably meant their own.
 var errRootNode = errors.New("root's node is not running")
 
-// errForeignDataDir: root is about to write where the node of somebody else does.
+// errForeignDataDir means that root was about to write to another user's data directory.
 var errForeignDataDir = errors.New("the data belongs to another user")
 
-// errDataDirOwner: root had the data, mostly by sudo dockchain run, and its user cannot open it any more.
+// errDataDirOwner means that files in the user's data directory belong to another user, usually after sudo dockchain
+// run.
 var errDataDirOwner = fmt.Errorf("you cannot open it: %w", fs.ErrPermission)
 
-// errMountNotWritable: a folder of the machine is the data directory of a container, whose user may not
-// write there.
+// errMountNotWritable means that the container's user cannot write to the host directory mounted as data directory.
 var errMountNotWritable = errors.New("the mounted folder belongs to another user")
 
-// rejectForeignDataDir ends what root is about to do with the data of somebody else, or in the home
-// directory that sudo -E, or sudo on a Mac, leaves named: that user's node could not read what
-// root writes. In a container volumes belong to anybody, and where a node of root's began the
-// data it goes on.
+// rejectForeignDataDir returns an error if root is about to write to another user's data directory or home directory
+// (sudo -E and macOS sudo preserve $HOME). That user's node could not read root's files. The check is skipped in
+// containers, where volumes have arbitrary owners, and if root already owns the database.
 func (g *global) rejectForeignDataDir() error {
 	db := filepath.Join(g.home, "db")
 	if _, err := os.Stat(db); os.Geteuid() != 0 || inContainer() || err == nil && !belongsToAnother(db) {
@@ -86,8 +85,8 @@ func (g *global) rejectForeignDataDir() error {
 	return nil
 }
 
-// wrapOwnerError says why the data could not be opened, where that is it: what the database says
-// then is long, and tells no way out.
+// wrapOwnerError replaces an error from opening the data directory with a clearer one if file ownership is the cause.
+// The database's own message is long and suggests no fix.
 func (g *global) wrapOwnerError(err error) error {
 	if path := doctor.NotYours(g.home); err != nil && path != "" {
 		return fmt.Errorf("%s: %w", path, errDataDirOwner)
@@ -98,18 +97,18 @@ func (g *global) wrapOwnerError(err error) error {
 	return err
 }
 
-// lockTimeout is how long a command waits for another one that has the data
-// directory open, or for a node that has it and does not answer yet.
+// lockTimeout is how long a command waits for the data directory lock, which another command or a starting node may
+// hold.
 const lockTimeout = 5 * time.Second
 
-// withData calls do with the running node, or where none runs with the data
-// directory opened for as long as do takes: no listeners, no network.
+// withData calls do with a client of the running node. If no node is running, it opens the data directory offline (no
+// listeners, no network) for the duration of the call.
 func (g *global) withData(ctx context.Context, do func(*api.Client) error) error {
 	return g.withDataOf(ctx, "", 0, do)
 }
 
-// withDataOf is withData of a network that is yet to be chosen, if there is no
-// data so far, and of an author who is yet to do so many bits of work.
+// withDataOf is like withData, but sets the network and the author's proof-of-work bits in case the data directory is
+// not initialized yet.
 func (g *global) withDataOf(ctx context.Context, network string, work int, do func(*api.Client) error) error {
 	for deadline := time.Now().Add(lockTimeout); ; {
 		err := g.withNode(ctx, do)
@@ -117,7 +116,7 @@ func (g *global) withDataOf(ctx context.Context, network string, work int, do fu
 			return err
 		}
 		if _, statErr := os.Stat(g.home); errors.Is(statErr, fs.ErrNotExist) {
-			return err // nothing was ever here; a question must not make it
+			return err // a query must not create the data directory
 		}
 		if g.useService && belongsToAnother(g.home) {
 			return err
@@ -132,8 +131,8 @@ func (g *global) withDataOf(ctx context.Context, network string, work int, do fu
 	}
 }
 
-// newNode makes a node as soon as no command has the data directory open. It waits
-// for no other node, which would keep it.
+// newNode creates a node, waiting up to lockTimeout for other commands to release the data directory. It fails at once
+// if a running node holds the lock.
 func (g *global) newNode(ctx context.Context, cfg node.Config, log *slog.Logger) (*node.Node, error) {
 	ctx, cancel := context.WithTimeout(ctx, lockTimeout)
 	defer cancel()
@@ -155,11 +154,11 @@ func (g *global) offline(network string, work int, do func(*api.Client) error) e
 	return g.offlineWith(slog.New(slog.DiscardHandler), "", network, work, do)
 }
 
-// offlineWith is offline with a log, and another policy of witnesses than that of
-// environment and file.
+// offlineWith opens the data directory without networking and calls do with an in-process client. A non-empty policy
+// overrides the configured witness policy.
 func (g *global) offlineWith(log *slog.Logger, policy, network string, work int, do func(*api.Client) error) (err error) {
 	if os.Geteuid() == 0 && belongsToAnother(g.home) {
-		return fmt.Errorf("opening %s: %w", g.home, errForeignDataDir) // its node could not read what root writes
+		return fmt.Errorf("opening %s: %w", g.home, errForeignDataDir) // the owner could not read root's files
 	}
 	o := &runOptions{node: node.DefaultConfig()}
 	settings := &cobra.Command{}

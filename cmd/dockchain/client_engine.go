@@ -10,10 +10,9 @@ import (
 	"github.com/dockchains/dockchain/node/engine"
 )
 
-// withEngine calls do with a client that lends the node the Docker Engine that the docker
-// command would use here, if one is needed: the node may run as somebody else, with another
-// DOCKER_HOST, or in a container. Where nobody chose an Engine and none is at its usual
-// place, the node looks for one itself.
+// withEngine calls do with a client that, if needed is true, proxies the node's Docker connections to the Engine that
+// the docker CLI would use. The node may run as another user, with another DOCKER_HOST, or in a container. If no
+// Engine is configured and the default one is unreachable, the node looks for one itself.
 func withEngine(ctx context.Context, c *api.Client, needed bool, do func(*api.Client) error) error {
 	if !needed {
 		return do(c)
@@ -43,14 +42,14 @@ func withEngine(ctx context.Context, c *api.Client, needed bool, do func(*api.Cl
 	return failed
 }
 
-// noEngineError is why the Engine that was chosen here does not answer.
+// noEngineError wraps a failure to connect to the user's Docker Engine. It matches api.ErrNoEngine.
 type noEngineError struct{ error }
 
 func (e noEngineError) Is(target error) bool {
 	return target == api.ErrNoEngine || target == api.ErrEngineDenied && errors.Is(e.error, engine.ErrNotAllowed)
 }
 
-// isInEngine tells whether a source is an image of the Docker Engine.
+// isInEngine reports whether source refers to an image in the Docker Engine, judging by its transport prefix.
 func isInEngine(source string) bool {
 	kind, _, ok := strings.Cut(source, ":")
 	if !ok {

@@ -7,9 +7,8 @@ import (
 	"github.com/dockchains/dockchain/node/lent"
 )
 
-// withFiles calls do with a client that lends the node the file or directory that a source or
-// target names, if it names one: the node may run as somebody else, who sees no home
-// directories, or in a container.
+// withFiles calls do with a client that gives the node access to the file or directory in named, if any. The node may
+// be unable to open the path itself, because it runs as another user or in a container.
 func withFiles(ctx context.Context, c *api.Client, named string, write bool, do func(*api.Client) error) error {
 	_, path, name, ok := splitPath(named)
 	if !ok {
@@ -27,7 +26,7 @@ func withLocation(ctx context.Context, c *api.Client, place lent.Place, do func(
 	return do(lending)
 }
 
-// isStream tells whether a path is that of a pipe that this command was started with.
+// isStream reports whether path refers to an inherited file descriptor, such as "-", /dev/stdin or /dev/fd/N.
 func isStream(path string) bool {
 	_, ok := lent.IsStream(path)
 	return ok || path == "-"

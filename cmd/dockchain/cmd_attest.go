@@ -16,11 +16,10 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// maxPredicateFile bounds a predicate that travels in an entry; the ledger counts
-// exactly.
+// maxPredicateFile is a rough size limit, in bytes, for a predicate embedded in a log entry. The ledger enforces the
+// exact limit.
 const maxPredicateFile = 64 << 10
 
-// errPredicateTooLarge is a predicate that does not fit into an entry.
 var errPredicateTooLarge = errors.New("the predicate is too large for a log entry")
 
 type attestOptions struct {
@@ -77,7 +76,7 @@ func runAttest(cmd *cobra.Command, g *global, o attestOptions, target string) er
 		return &usageError{err: errors.New("--predicate FILE is missing: the statement to attach"), command: cmd.CommandPath()}
 	}
 	f := cmd.Flags()
-	isSealed := f.Changed("for") || f.Changed("trustees") || f.Changed("need") // never public because a variable was empty
+	isSealed := f.Changed("for") || f.Changed("trustees") || f.Changed("need") // an empty value must not mean public
 	if isSealed && strings.Trim(strings.Join(slices.Concat(o.readers, o.trustees.Trustees), ""), " ") == "" {
 		return &usageError{err: errors.New("name readers with --for, or trustees with --trustees; --for me seals it for you alone"), command: cmd.CommandPath()}
 	}
@@ -93,7 +92,7 @@ func runAttest(cmd *cobra.Command, g *global, o attestOptions, target string) er
 	})
 }
 
-// notJSONError is a bad request, and what helps is what helps with a file that is no text.
+// notJSONError reports a predicate that is not valid JSON. It also matches typed.ErrNotText, to get that error's hint.
 type notJSONError struct{}
 
 func (notJSONError) Error() string   { return api.ErrBadRequest.Error() + ": it is not valid JSON" }
@@ -112,7 +111,7 @@ func (o attestOptions) request(stdin io.Reader, target string) (api.AttestReques
 		req.Content = &api.AttestedContent{MediaType: o.mediaType, Digest: digester.Digest().String(), Size: size}
 		return req, err
 	}
-	b, err := io.ReadAll(io.LimitReader(in, 4*maxPredicateFile+1)) // white space goes
+	b, err := io.ReadAll(io.LimitReader(in, 4*maxPredicateFile+1)) // allow for whitespace, which is stripped later
 	if err != nil {
 		return req, err
 	}

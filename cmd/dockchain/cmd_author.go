@@ -124,7 +124,7 @@ func runRotate(ctx context.Context, g *global) error {
 	})
 }
 
-// newPeerIDHint is said where a copy with this node's peer id is left behind.
+// newPeerIDHint is printed after a key rotation if a cloned node is still using this node's peer id.
 const newPeerIDHint = "restart this node: it then gets a peer id of its own"
 
 // proposeKeys proposes a change of keys for others to sign.

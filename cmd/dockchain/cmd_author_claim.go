@@ -13,7 +13,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// claimPollInterval is how often the command has the host asked while it waits.
+// claimPollInterval is how often "author claim" rechecks the proof of a name while waiting for it.
 const claimPollInterval = 3 * time.Second
 
 type claimOptions struct {
@@ -126,7 +126,8 @@ func requestClaim(ctx context.Context, g *global, req api.ClaimRequest) (res api
 	return res, err
 }
 
-// recheckClaim does not bring back a claim that was ended meanwhile.
+// recheckClaim checks a claim's proof again. It uses proposal mode to avoid renewing a claim that was ended in the
+// meantime.
 func recheckClaim(ctx context.Context, g *global, req api.ClaimRequest) (api.Claimed, error) {
 	req.Propose = true
 	res, err := requestClaim(ctx, g, req)
@@ -171,7 +172,8 @@ func runClaims(ctx context.Context, g *global) error {
 	})
 }
 
-// nameLines list the names of an author. They say no more than is known: a name makes nobody trustworthy.
+// nameLines returns one output line per verified name of an author. The wording is neutral, because owning a name does
+// not make an author trustworthy.
 func nameLines(names []api.Name) (lines []string) {
 	for _, n := range names {
 		line := fmt.Sprintf("%s names this author (checked %s)", n.Name, n.Checked.UTC().Format(time.DateOnly))
@@ -183,7 +185,7 @@ func nameLines(names []api.Name) (lines []string) {
 	return lines
 }
 
-// lookalikeWarnings warns of names that look like those of people whom the user knows.
+// lookalikeWarnings returns a warning for the first name that resembles the name of someone the user knows, or "".
 func lookalikeWarnings(names []api.Name) string {
 	for _, n := range names {
 		if n.LooksLike != "" {

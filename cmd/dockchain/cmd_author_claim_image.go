@@ -17,8 +17,8 @@ import (
 	"github.com/dockchains/dockchain/node/transport"
 )
 
-// proveNamespace pushes the image that names the user's author, or prints it. The command does that, and not the
-// node: the login is the user's.
+// proveNamespace pushes the proof image, which contains the user's author id, to a registry namespace, or writes it to
+// stdout with --print. The CLI pushes, not the node, because the registry login is the user's.
 func proveNamespace(ctx context.Context, g *global, o claimOptions, namespace string) error {
 	var img nameproof.Image
 	if err := g.withData(ctx, func(c *api.Client) error {

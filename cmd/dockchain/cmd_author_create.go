@@ -14,16 +14,16 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// createdAuthor is what dockchain author create gives.
+// createdAuthor is the JSON output of "author create".
 type createdAuthor struct {
 	Author  string `json:"author"`
 	Network string `json:"network"`
 	Home    string `json:"home"`
-	Work    int    `json:"work"`              // bits
-	Existed bool   `json:"existed,omitempty"` // nothing was made
+	Work    int    `json:"work"`              // proof of work, in bits
+	Existed bool   `json:"existed,omitempty"` // the author already existed
 }
 
-// workOptions say how much work goes into a new author.
+// workOptions are the flags that set the proof of work for a new author.
 type workOptions struct {
 	bits  int
 	quota string
@@ -34,10 +34,10 @@ func (o *workOptions) addFlags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&o.quota, "quota", "", "`bytes`: log size that other nodes should accept, such as 64MB; more takes more work")
 }
 
-// errQuotaUnreachable is a quota that no work gives.
+// errQuotaUnreachable means that --quota exceeds what any proof of work can earn.
 var errQuotaUnreachable = errors.New("no amount of work gives that much room")
 
-// workBits are those asked for; 0: the default.
+// workBits returns the proof-of-work bits requested with --work or --quota, or 0 for the default.
 func (o *workOptions) workBits() (int, error) {
 	if o.quota == "" {
 		return o.bits, nil
@@ -138,7 +138,7 @@ func runAuthorCreate(ctx context.Context, g *global, network string, work workOp
 	})
 }
 
-// proposeAuthor proposes an author for whom several people speak.
+// proposeAuthor writes a proposal to create a multi-signature author.
 func (g *global) proposeAuthor(ctx context.Context, s multisigFlags, network string, work workOptions, err error) error {
 	if err := errors.Join(err, g.useUserHome()); err != nil {
 		return err

@@ -13,8 +13,8 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// askSignAgain asks which of the protective entries that req voids are the user's own. It returns nil, which means
-// all, if there are none to ask about.
+// askSignAgain asks the user which of the protective entries (such as revocations) voided by req to sign again. If
+// there are none, it returns nil, which means all.
 func askSignAgain(ctx context.Context, c *api.Client, req api.RecoverRequest) (*[]uint64, error) {
 	req.DryRun = true
 	preview, err := c.RecoverKeys(ctx, req)

@@ -11,11 +11,11 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// pemView is the keys that speak for an author as cosign and openssl read them.
+// pemView shows an author's public keys in PEM, for cosign and openssl.
 func pemView(a api.AuthorStatus) view {
 	v := view{value: a, names: []string{a.Author}}
 	for _, verifier := range a.VerifierKeys {
-		if text, err := vkeyToPEM(verifier); err == nil { // a key of another kind has none of this
+		if text, err := vkeyToPEM(verifier); err == nil { // skip keys that are not Ed25519
 			v.lines = append(v.lines, strings.Split(strings.TrimSpace(text), "\n")...)
 		}
 	}
@@ -29,7 +29,7 @@ func vkeyToPEM(verifier string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	const ed25519Key = 0x01 // before an Ed25519 key
+	const ed25519Key = 0x01 // vkey algorithm byte
 	if len(b) != 1+ed25519.PublicKeySize || b[0] != ed25519Key {
 		return "", errors.New("it is not an Ed25519 key")
 	}

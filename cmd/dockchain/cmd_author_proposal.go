@@ -14,7 +14,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// proposeFlag is the flag of commands whose entry several people sign.
+// proposeFlag is the --propose flag, which writes a log entry to a file for several people to sign.
 type proposeFlag struct{ file string }
 
 func (p *proposeFlag) addFlag(cmd *cobra.Command) {
@@ -24,7 +24,8 @@ func (p *proposeFlag) addFlag(cmd *cobra.Command) {
 
 func (p proposeFlag) mode() api.Way { return api.Way{Propose: p.file != ""} }
 
-// appendOrPropose says something in the log of the node's author, or proposes it.
+// appendOrPropose confirms the audience and calls do to create a log entry. It prints the appended entry, or saves the
+// proposal if --propose is set. what prefixes errors.
 func (g *global) appendOrPropose(ctx context.Context, p proposeFlag, what string, do func(context.Context, *api.Client) (api.Said, error)) error {
 	return g.withData(ctx, func(c *api.Client) error {
 		if err := g.confirmAudience(ctx, c, p.mode()); err != nil {
@@ -41,7 +42,7 @@ func (g *global) appendOrPropose(ctx context.Context, p proposeFlag, what string
 	})
 }
 
-// write puts a proposal into its file, which must be a new one.
+// write saves the proposal to the --propose file, which must not exist yet.
 func (p proposeFlag) write(s api.Said) error {
 	f, err := os.OpenFile(p.file, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if err == nil {
@@ -54,7 +55,7 @@ func (p proposeFlag) write(s api.Said) error {
 	return nil
 }
 
-// saveProposal writes a proposal, and tells what to do with it.
+// saveProposal writes the proposal file and prints how to get it signed.
 func (g *global) saveProposal(p proposeFlag, s api.Said) error {
 	if err := p.write(s); err != nil {
 		return err
@@ -140,7 +141,7 @@ func signedView(s node.SignedProposal) view {
 	return v
 }
 
-// nextSignature says what a proposal still lacks.
+// nextSignature returns a message describing the next step for a proposal, such as the missing signatures.
 func nextSignature(s node.SignedProposal) string {
 	lacks := s.Must - len(s.Confirmed)
 	switch {
@@ -189,7 +190,7 @@ func runLedgerAppend(ctx context.Context, g *global, name string) error {
 		if err != nil {
 			return err
 		}
-		return g.withData(ctx, func(c *api.Client) error { // which begins the log
+		return g.withData(ctx, func(c *api.Client) error { // opening the data creates the log
 			if _, err := g.announceAudience(ctx, c); err != nil {
 				return err
 			}
@@ -208,7 +209,7 @@ func runLedgerAppend(ctx context.Context, g *global, name string) error {
 	})
 }
 
-// multisigFlags are the flags of commands that name the other holders of keys.
+// multisigFlags are the flags that configure a multi-signature author: the other key holders and the threshold.
 type multisigFlags struct {
 	threshold int
 	pubs      []string
@@ -221,7 +222,7 @@ func (s *multisigFlags) addFlags(cmd *cobra.Command) {
 	s.addFlag(cmd)
 }
 
-// enabled tells whether several people are meant to sign.
+// enabled reports whether any multi-signature flag is set. It returns a usage error if the flags are inconsistent.
 func (s *multisigFlags) enabled(cmd *cobra.Command) (bool, error) {
 	asked := s.file != "" || len(s.pubs) > 0 || s.threshold != 1
 	if asked && s.file == "" {

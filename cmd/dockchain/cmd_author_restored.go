@@ -8,10 +8,11 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// backupReminder is said after a change of keys.
+// backupReminder is printed after a key change.
 const backupReminder = "make a new backup: older ones can no longer change the keys, or sign"
 
-// runNobodyElse has restored data sign without asking others.
+// runNobodyElse lets a node restored from a backup sign again, without waiting for peers to confirm that its log is up
+// to date.
 func runNobodyElse(ctx context.Context, g *global) error {
 	return runAuthorAs(ctx, g, "continuing without other copies of your log", func(a api.AuthorStatus) view {
 		v := authorView(a)

@@ -18,7 +18,7 @@ import (
 	"github.com/dockchains/dockchain/node/backup"
 )
 
-// errExists: a file that nobody said may be replaced.
+// errExists means that the output file exists and --force was not given.
 var errExists = errors.New("the file already exists")
 
 type backupOptions struct {
@@ -96,7 +96,7 @@ func runBackup(cmd *cobra.Command, g *global, o *backupOptions, file string) err
 
 // warnSecondaryNetworks names the networks that a backup lacks.
 func (g *global) warnSecondaryNetworks(ctx context.Context, c *api.Client) {
-	all, _ := c.Networks(ctx) // an older node has none
+	all, _ := c.Networks(ctx) // older nodes lack the route, and have only one network
 	for _, n := range all {
 		if !n.First && g.network == "" {
 			g.ui.note("The network %s is not in this backup. To back it up: %s", n.Name, g.commandLine("backup --network "+n.Name+" FILE"))
@@ -104,10 +104,11 @@ func (g *global) warnSecondaryNetworks(ctx context.Context, c *api.Client) {
 	}
 }
 
-// scryptWorkFactor is that of each guess at the passphrase of a backup. Only tests have less.
+// scryptWorkFactor is the scrypt cost for backup passphrases. Only tests lower it.
 var scryptWorkFactor = backup.Work
 
-// encryptBackup writes what the node gives, so that only the passphrase opens it.
+// encryptBackup streams the node's backup archive to w, encrypted with passphrase. size is the number of bytes
+// written.
 func encryptBackup(ctx context.Context, c *api.Client, w io.Writer, passphrase string, images bool) (s backup.Summary, size int64, err error) {
 	archive, err := c.Backup(ctx, images)
 	if err != nil {
@@ -136,7 +137,8 @@ func (c *countingWriter) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// checkWritable wants a place where a file can be made, before anything is asked or read.
+// checkWritable returns an error if file is a directory, has no parent directory, or exists and force is false. It
+// lets a command fail before prompting or doing any work.
 func checkWritable(file string, force bool) error {
 	info, err := os.Stat(file)
 	switch {
@@ -153,8 +155,7 @@ func checkWritable(file string, force bool) error {
 	return nil
 }
 
-// writeAtomic has a file appear under its name when all of it is on the disk, for this user
-// alone.
+// writeAtomic creates file with mode 0600 by writing and syncing a temporary file and renaming it.
 func writeAtomic(file string, force bool, write func(io.Writer) error) error {
 	f, err := os.CreateTemp(filepath.Dir(file), "."+filepath.Base(file)+"-*") // mode 0600
 	if err != nil {
@@ -162,7 +163,7 @@ func writeAtomic(file string, force bool, write func(io.Writer) error) error {
 	}
 	err = write(f)
 	if err = errors.Join(err, f.Sync(), f.Close()); err == nil {
-		err = checkWritable(file, force) // somebody may have made it meanwhile
+		err = checkWritable(file, force) // the file may have been created in the meantime
 	}
 	if err == nil {
 		err = os.Rename(f.Name(), file)
@@ -173,10 +174,10 @@ func writeAtomic(file string, force bool, write func(io.Writer) error) error {
 	return durable.SyncDir(filepath.Dir(file))
 }
 
-// backupResult is what -o json prints.
+// backupResult is the JSON output of the backup command.
 type backupResult struct {
 	File string `json:"file"`
-	Size int64  `json:"size"` // of the file
+	Size int64  `json:"size"` // file size in bytes
 	backup.Summary
 }
 

@@ -14,13 +14,13 @@ import (
 	"github.com/dockchains/dockchain/node/lent"
 )
 
-// Answers of diff that are an exit code too.
+// Results of the diff command that map to nonzero exit codes.
 var (
 	errDifferent = errors.New("the images differ")
 	errOnlyLogs  = errors.New("only logs and caches differ")
 )
 
-// maxListedFiles are those that diff shows without --all.
+// maxListedFiles is the number of differing files that diff lists without --all.
 const maxListedFiles = 20
 
 func newDiffCommand(g *global) *cobra.Command {
@@ -79,12 +79,13 @@ func (g *global) diff(ctx context.Context, c *api.Client, req api.DiffRequest) (
 	return d, err
 }
 
-// withImages writes the names of some images as the node needs them, and lends it their files and the Docker Engine.
+// withImages normalizes the image names in targets in place, and calls do with a client that gives the node access to
+// the local files and Docker Engine they refer to.
 func withImages(ctx context.Context, c *api.Client, targets []*string, do func(*api.Client) error) error {
 	var places lent.Places
 	inEngine := false
 	for _, target := range targets {
-		if _, err := c.Show(ctx, *target); err == nil { // a release, whatever lies here
+		if _, err := c.Show(ctx, *target); err == nil { // a release takes precedence over a local file
 			continue
 		}
 		source, err := pushedSource(ctx, c, *target)

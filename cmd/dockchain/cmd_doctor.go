@@ -24,10 +24,10 @@ import (
 	"github.com/dockchains/dockchain/node/engine"
 )
 
-// allowBadConfig marks a command that runs though the configuration cannot be used.
+// allowBadConfig is the annotation for commands that run even if the configuration is invalid.
 const allowBadConfig = "tolerant"
 
-// errChecksFailed: a check failed.
+// errChecksFailed means that at least one doctor check failed.
 var errChecksFailed = errors.New("problems found")
 
 func newDoctorCommand(g *global) *cobra.Command {
@@ -100,7 +100,7 @@ func runDoctor(ctx context.Context, g *global, o *runOptions, samples int) error
 	return errors.Join(err, doctorError(lines))
 }
 
-// clients are the programs that dockchain setup made ask a node.
+// clients returns the container runtimes that "dockchain setup" has configured to use a node.
 func (g *global) clients() []doctor.Client {
 	var all []doctor.Client
 	for _, o := range g.setupEnvironment().Both(setup.Options{Root: systemRoot}) {
@@ -122,7 +122,7 @@ func (g *global) bypasses(ctx context.Context, c *api.Client) []setup.Bypass {
 	return g.setupEnvironment().Bypasses(o)
 }
 
-// peerPort is HOST:PORT of the first of the addresses for nodes that is one of TCP, or "".
+// peerPort returns HOST:PORT of the first TCP multiaddr in listen, or "".
 func peerPort(listen []string) string {
 	for _, a := range listen {
 		if part := strings.Split(a, "/"); len(part) == 5 && part[3] == "tcp" { // /ip4/0.0.0.0/tcp/4747
@@ -132,7 +132,7 @@ func peerPort(listen []string) string {
 	return ""
 }
 
-// withDoctorNode calls examine with the running node, with its data, or with neither.
+// withDoctorNode calls examine with a client of the running node, else of the offline data directory, else with nil.
 func withDoctorNode(ctx context.Context, g *global, p *doctor.Patient, examine func(*api.Client) error) error {
 	err := g.withNode(ctx, func(c *api.Client) error {
 		p.Running = true
@@ -199,7 +199,7 @@ func doctorView(u *ui, lines []doctor.Line) view {
 	return v
 }
 
-// warningCollector keeps what is warned of.
+// warningCollector is a slog.Handler that collects the messages of the first 16 warnings and errors.
 type warningCollector struct {
 	mu       sync.Mutex
 	warnings []string

@@ -11,7 +11,7 @@ import (
 
 type endorseOptions struct {
 	req                  api.EndorseRequest
-	key, text, signature string // of OpenPGP
+	key, text, signature string // --openpgp, --openpgp-text and --openpgp-signature
 	rebuilt              string
 	proposeFlag
 }

@@ -7,11 +7,12 @@ import (
 	"github.com/dockchains/dockchain/internal/lazyregexp"
 )
 
-// complaintRegexp is a comment as people write it about what disappointed them. It is only for a question.
+// complaintRegexp matches endorsement comments that sound like complaints. A match only triggers a warning and a
+// confirmation prompt.
 var complaintRegexp = lazyregexp.New(`(?i)\b(doe?s ?n[o'’]?t|don['’]t|not (start|work|run|safe|trust)\w*|can ?no?['’]?t|won['’]t|broken|crash\w*|fail(s|ed|ing)?|bug(s|gy)?|malware|virus|vulnerab\w+|insecure|unsafe|useless|terrible)\b`)
 
-// confirmEndorsement asks whoever endorses an image with a comment that reads like a complaint: the signature
-// vouches for the image whatever the comment says. Scripts are told, and go on.
+// confirmEndorsement asks for confirmation if comment sounds like a complaint, because an endorsement vouches for the
+// image whatever its comment says. Without a terminal it only warns.
 func (g *global) confirmEndorsement(comment string) error {
 	if !complaintRegexp().MatchString(comment) {
 		return nil

@@ -17,14 +17,14 @@ import (
 	"github.com/dockchains/dockchain/node/people"
 )
 
-// errNotCounted is an OpenPGP signature that would be in the log for nothing.
+// errNotCounted rejects an OpenPGP signature that verifiers would ignore, before it is logged.
 var errNotCounted = errors.New("this signature would not count")
 
 // maxSignatureFile bounds a file of OpenPGP signatures in bytes.
 const maxSignatureFile = 1 << 20
 
-// runEndorseOpenPGP asks the node what there is to sign, and then leaves the node alone until
-// that is done: people look for their smartcards.
+// runEndorseOpenPGP endorses an image with an OpenPGP signature. It gets the text to sign from the node, and releases
+// the node while gpg signs, because the user may take a while to find a smartcard.
 func runEndorseOpenPGP(cmd *cobra.Command, g *global, o endorseOptions) error {
 	ctx := cmd.Context()
 	var asked api.Said
@@ -36,7 +36,7 @@ func runEndorseOpenPGP(cmd *cobra.Command, g *global, o endorseOptions) error {
 			return err
 		}
 		if file, err := c.TrustText(ctx); err == nil {
-			trust, _ = people.Read(file) // nil: nobody is known by a key
+			trust, _ = people.Read(file) // nil on error, so all signers are unknown
 		}
 		return nil
 	})
@@ -68,7 +68,7 @@ func runEndorseOpenPGP(cmd *cobra.Command, g *global, o endorseOptions) error {
 	return nil
 }
 
-// signatures has gpg sign, or reads what it signed elsewhere.
+// signatures reads the --openpgp-signature file if one is given, and otherwise runs gpg to sign asked.Text.
 func (o endorseOptions) signatures(ctx context.Context, stdin io.Reader, g *global, asked api.Said) ([]*gpg.Signed, error) {
 	if o.signature != "" {
 		file, err := loadFile(stdin, expandTilde(o.signature), maxSignatureFile)
@@ -82,8 +82,8 @@ func (o endorseOptions) signatures(ctx context.Context, stdin io.Reader, g *glob
 	return []*gpg.Signed{s}, err
 }
 
-// writeText writes what is to be signed elsewhere: as it is, for one more line break would
-// make it another text.
+// writeText writes the --openpgp-text file for signing on another machine. It adds no newline, which would invalidate
+// the signature.
 func (g *global) writeText(o endorseOptions, asked api.Said) error {
 	f, err := os.OpenFile(o.text, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if err == nil {

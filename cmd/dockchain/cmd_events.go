@@ -50,7 +50,7 @@ func newStoredEventsCommand(g *global, kind, short string) *cobra.Command {
 	return cmd
 }
 
-// listStoredEvents asks for pages until there are as many as are wanted; a limit of 0 is all.
+// listStoredEvents pages through the stored events of a kind and returns up to limit of them, or all if limit is 0.
 func listStoredEvents(ctx context.Context, c *api.Client, kind string, limit int) ([]api.KeptEvent, error) {
 	list := []api.KeptEvent{}
 	req := api.KeptEventsRequest{Kind: kind}

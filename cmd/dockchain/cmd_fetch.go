@@ -97,7 +97,7 @@ func runFetch(ctx context.Context, g *global, o fetchOptions, target string) err
 		return err
 	}
 	if _, path, _, ok := splitPath(req.Export); ok && path == stdoutPath {
-		g.ui.out = g.ui.err // the image is all that goes there
+		g.ui.out = g.ui.err // reserve stdout for the image
 	}
 	return g.withNodeOrTemp(ctx, func(c *api.Client, own bool) error {
 		if target, err = g.expandName(ctx, c, bareFetched, target); err != nil {
@@ -120,7 +120,8 @@ func runFetch(ctx context.Context, g *global, o fetchOptions, target string) err
 	})
 }
 
-// fetchedTTYLines tells a person who signed it, and what it is called where that was not typed.
+// fetchedTTYLines returns the terminal summary of a fetch: who signed the image, and its resulting name or path if
+// that differs from target.
 func fetchedTTYLines(f api.Fetched, target string) []ttyLine {
 	signed, _ := signersText(signerKind(f.Ref, f.Author), signerName(f.Ref), f.SignedBy)
 	if f.SharedBy != "" {
@@ -185,7 +186,7 @@ func (o *fetchOptions) request(target string) (api.FetchRequest, error) {
 	return req, nil
 }
 
-// wireSizeText tells in how many bytes the content came, where that is less by a tenth or more.
+// wireSizeText returns " (N on the wire)" if the transfer was at least 10% smaller than the content, and "" otherwise.
 func wireSizeText(f api.Fetched) string {
 	if f.BytesOnWire == 0 || f.BytesOnWire > f.BytesFromPeers-f.BytesFromPeers/10 {
 		return ""

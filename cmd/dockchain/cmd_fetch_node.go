@@ -16,9 +16,9 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// withNodeOrTemp calls do with the running node. Where none runs and a person sits at the
-// terminal, this process is one for as long as do takes, and own is true. Scripts are told
-// that none runs, and so is whoever has the service of a package, which is stopped.
+// withNodeOrTemp calls do with a client of the running node. If no node is running and the session is interactive, it
+// starts a temporary in-process node and passes own=true. Scripts, and users whose system service is stopped, get the
+// "not running" error instead.
 func (g *global) withNodeOrTemp(ctx context.Context, do func(c *api.Client, own bool) error) error {
 	asked := false
 	err := g.withNode(ctx, func(c *api.Client) error {
@@ -32,24 +32,24 @@ func (g *global) withNodeOrTemp(ctx context.Context, do func(c *api.Client, own 
 	return g.withTempNode(ctx, func(c *api.Client) error { return do(c, true) })
 }
 
-// lacksNode tells whether there is no node that the user could mean, rather than one that was
-// stopped or is another user's.
+// lacksNode reports whether err means that there is no node at all, as opposed to a stopped service or a node that
+// belongs to another user.
 func (g *global) lacksNode(err error) bool {
 	return errors.Is(err, api.ErrNotRunning) && !errors.Is(err, errRootNode) && !errors.Is(err, errUserNodeStopped) &&
 		(g.homeSet || !g.service.installed())
 }
 
-// isInteractive tells whether a person can be asked, and reads what is printed.
+// isInteractive reports whether stdin and stdout are both terminals.
 func isInteractive() bool { return isTerminal(os.Stdin) && isTerminal(os.Stdout) }
 
-// withTempNode calls do with a node of this process, which runs until do returns: it has the settings
-// of dockchain run, and serves nobody but this command and its peers.
+// withTempNode runs an in-process node until do returns. The node uses the settings of "dockchain run", but serves
+// only this command and peers.
 func (g *global) withTempNode(ctx context.Context, do func(*api.Client) error) (err error) {
 	n, err := g.nodeForFetch(ctx)
 	if err != nil {
 		return fmt.Errorf("starting a node: %w", g.wrapOwnerError(err))
 	}
-	life, end := context.WithCancel(context.WithoutCancel(ctx)) // an interrupted fetch ends before its node
+	life, end := context.WithCancel(context.WithoutCancel(ctx)) // the node must outlive an interrupted fetch
 	answering, failed := context.WithCancelCause(ctx)
 	defer failed(nil)
 	ended := make(chan error, 1)
@@ -84,7 +84,7 @@ func (g *global) nodeForFetch(ctx context.Context) (*node.Node, error) {
 	cfg.Registry, cfg.Mirror, cfg.API, cfg.Events, cfg.GroupSocket, cfg.WatchDocker = "", "", "", "", "", false
 	log := slog.New(slog.NewTextHandler(g.ui.err, &slog.HandlerOptions{Level: slog.LevelError}))
 	n, err := g.newNode(ctx, cfg, log)
-	if errors.Is(err, syscall.EADDRINUSE) { // by the node of somebody else; nobody needs to know this one's ports
+	if errors.Is(err, syscall.EADDRINUSE) { // another node has the ports; a temporary node can use any
 		n, err = g.newNode(ctx, withFreePorts(cfg), log)
 	}
 	return n, err

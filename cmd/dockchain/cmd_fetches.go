@@ -51,7 +51,7 @@ arrived are kept for a while, so a later fetch can use them.`,
 	return cmd
 }
 
-// detachFetch has the node fetch an image by itself.
+// detachFetch starts a background fetch on the node and returns without waiting for it.
 func (o *fetchOptions) detachFetch(ctx context.Context, g *global, target string) error {
 	if o.load || o.loadAs != "" || o.export != "" || o.platform != "" {
 		return &usageError{err: fmt.Errorf("--detach only downloads the image and cannot be combined with --load, --load-as, --export or --platform; run dockchain fetch again with them when the image is here"), command: "dockchain fetch"}
@@ -62,7 +62,7 @@ func (o *fetchOptions) detachFetch(ctx context.Context, g *global, target string
 			return err
 		}
 		r, err := c.AskFetch(ctx, api.FetchAsked{Target: full})
-		if err == nil && r.State == api.FetchFailed { // said here, it need not stand on the list
+		if err == nil && r.State == api.FetchFailed { // report the failure now and drop it from the list
 			err = c.StopFetch(ctx, r.ID)
 			if err == nil {
 				err = &api.Error{Code: r.Code, Message: r.Why, Verdict: r.Verdict}

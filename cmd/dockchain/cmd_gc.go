@@ -114,5 +114,5 @@ func collectedView(u *ui, c api.Collected) view {
 	return v
 }
 
-// evictionText is what happened to images for which there was no room.
+// evictionText returns the phrase that gc prints after the number of evicted images.
 func evictionText(u *ui) string { return u.reword("removed to make room", "gave way") }

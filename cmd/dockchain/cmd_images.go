@@ -52,7 +52,7 @@ only, a column names these.`,
 	return cmd
 }
 
-// allImages gets every page.
+// allImages returns all local images of a kind, following pagination.
 func allImages(ctx context.Context, c *api.Client, kind string) (api.ImagesHere, error) {
 	const page = 1000
 	all, err := c.Images(ctx, api.ImagesRequest{Kind: kind, Limit: page})
@@ -60,7 +60,7 @@ func allImages(ctx context.Context, c *api.Client, kind string) (api.ImagesHere,
 		var more api.ImagesHere
 		more, err = c.Images(ctx, api.ImagesRequest{Kind: kind, Limit: page, Offset: len(all.Images)})
 		if len(more.Images) == 0 {
-			break // some went meanwhile
+			break // images were removed between pages
 		}
 		all.Images = append(all.Images, more.Images...)
 	}
@@ -111,7 +111,7 @@ func localImagesView(u *ui, here api.ImagesHere, quiet bool) view {
 	return v
 }
 
-// localPlatforms says for which platforms an image is here.
+// localPlatforms returns the PLATFORMS cell of an image: "all", or the platforms that are stored locally.
 func localPlatforms(i api.ImageHere) string {
 	if !i.Partial {
 		return "all"

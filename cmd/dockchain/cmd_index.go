@@ -29,7 +29,7 @@ func newIndexRebuildCommand(g *global) *cobra.Command {
 	}
 }
 
-// reindexResult is the answer of index rebuild.
+// reindexResult is the JSON output of "index rebuild".
 type reindexResult struct {
 	Entries int `json:"entries"`
 }

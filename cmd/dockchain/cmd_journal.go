@@ -13,7 +13,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// errNoJournal: the node keeps none, for an author like its own.
+// errNoJournal means that the node cannot keep a journal with its kind of author.
 var errNoJournal = errors.New("this node has no journal")
 
 type journalOptions struct {
@@ -97,8 +97,8 @@ func runJournal(ctx context.Context, g *global, o journalOptions) error {
 	})
 }
 
-// tailJournal asks for pages, the last one first, until there are as many entries as are
-// wanted. next is the number after all that there were.
+// tailJournal returns the last number entries that match req, paging backwards. next is the entry number from which to
+// continue following.
 func tailJournal(ctx context.Context, c *api.Client, req api.JournalRequest, number int) (list []api.JournalEntry, next uint64, err error) {
 	for first := true; len(list) < number; first = false {
 		req.Limit = min(number-len(list), 1000)
@@ -121,10 +121,10 @@ func tailJournal(ctx context.Context, c *api.Client, req api.JournalRequest, num
 	return list, next, nil
 }
 
-// longPollTimeout is how long one request waits for something to happen.
+// longPollTimeout is how long one long-poll request waits for new entries.
 const longPollTimeout = 20 * time.Second
 
-// printMore prints a part of a list that goes on: its header stands above the first one.
+// printMore prints one batch of a streamed list. Only the first batch has a header.
 func (u *ui) printMore(v view, first bool) error {
 	if v.emptyHint = ""; !first {
 		if v.noHeader = true; !u.isTTY() {
@@ -166,7 +166,7 @@ func journalView(u *ui, list []api.JournalEntry) view {
 	return v
 }
 
-// entryDetails is what else an entry says.
+// entryDetails returns the MORE cell of a journal entry: exit code, health and other details.
 func entryDetails(e api.JournalEntry) string {
 	var more []string
 	add := func(text string, there bool) {

@@ -8,10 +8,10 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// maxAllJournals bounds the entries that are read of several hosts together.
+// maxAllJournals is the maximum number of entries that "journal --all" requests, across all hosts.
 const maxAllJournals = 1000
 
-// runAllJournals prints the last entries of all hosts whose journals are here.
+// runAllJournals prints the latest entries of this host's journal and of the journals replicated to this node.
 func runAllJournals(ctx context.Context, g *global, o journalOptions, req api.JournalRequest) error {
 	if o.number > maxAllJournals {
 		return &usageError{err: fmt.Errorf("--all shows at most %d entries", maxAllJournals), command: "dockchain journal"}
@@ -30,7 +30,8 @@ func runAllJournals(ctx context.Context, g *global, o journalOptions, req api.Jo
 	})
 }
 
-// followAllJournals prints what comes, too. What is copied comes later than what happens here.
+// followAllJournals prints the latest entries of all journals, and then new entries as they arrive. Entries from other
+// hosts arrive later than local ones.
 func followAllJournals(ctx context.Context, g *global, c *api.Client, req api.JournalRequest) error {
 	for header := true; ; header = false {
 		var page api.HostEntries
@@ -49,14 +50,14 @@ func followAllJournals(ctx context.Context, g *global, c *api.Client, req api.Jo
 	}
 }
 
-// noteSealed counts the entries that cannot be shown.
+// noteSealed prints on stderr how many encrypted entries of each host could not be shown, and why.
 func noteSealed(u *ui, page api.HostEntries) {
 	for _, s := range page.Sealed {
 		u.note("not shown: %s of %s, from %s to %s: %s", formatEntryCount(s.Entries), s.Host, formatTimestamp(s.Since), formatTimestamp(s.Until), oneLine(s.Why))
 	}
 }
 
-// allJournalsView is that of one journal, with a column for the host.
+// allJournalsView is journalView with an additional HOST column.
 func allJournalsView(u *ui, list []api.HostEntry) view {
 	entries := make([]api.JournalEntry, len(list))
 	for i, e := range list {
@@ -74,7 +75,8 @@ func allJournalsView(u *ui, list []api.HostEntry) view {
 	return v
 }
 
-// addJournalCopies tells who keeps a copy of this machine's journal, and of whom one is kept here.
+// addJournalCopies adds status rows for the peers that replicate this node's journal, and for the journals that this
+// node replicates.
 func addJournalCopies(add func(name, value string), u *ui, s api.Status) {
 	for _, t := range s.JournalCopiedTo {
 		text := shorten(t.Peer, 60) + upToDateText(u)

@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// followJournal prints what comes until it is interrupted, also after the node was started again.
+// followJournal prints the last number entries, and then new entries until ctx ends. It survives node restarts.
 func followJournal(ctx context.Context, g *global, c *api.Client, req api.JournalRequest, number int) error {
 	list, next, err := tailJournal(ctx, c, req, number)
 	if err != nil {
@@ -36,11 +36,12 @@ func followJournal(ctx context.Context, g *global, c *api.Client, req api.Journa
 
 const (
 	reconnectInterval = 500 * time.Millisecond
-	// shutdownTimeout is how long a node may go on answering that gave up a question because it ends.
+	// shutdownPolls is the number of reconnectIntervals for which a node that is shutting down may still respond after
+	// it aborted a request.
 	shutdownTimeout = 4
 )
 
-// retryAfterRestart asks a node once more that was restarted meanwhile.
+// retryAfterRestart calls ask. If ask fails because the node is restarting, it waits for the node and retries.
 func (g *global) retryAfterRestart(ctx context.Context, c *api.Client, ask func() error) error {
 	for unnoticed := false; ; {
 		err := ask()
@@ -59,7 +60,8 @@ func (g *global) retryAfterRestart(ctx context.Context, c *api.Client, ask func(
 				break
 			}
 			if gone == nil && n == shutdownTimeout {
-				// It seems to have been there all the time. But a restart can fit between two looks.
+				// The node never appeared to be down, but a restart can fit between two polls. Retry once after an
+				// EOF.
 				if unnoticed || !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {
 					return err
 				}

@@ -28,7 +28,8 @@ func runProveRange(ctx context.Context, g *global, host string, o journalOptions
 	})
 }
 
-// runCheckRange needs no node, except for the keys of sealed days.
+// runCheckRange verifies the proof of a range of journal entries in b, and prints the entries. It needs a node only
+// for the keys of encrypted days.
 func runCheckRange(ctx context.Context, g *global, b []byte) error {
 	all, err := api.CheckStretch(b, nil)
 	if err != nil {
@@ -58,7 +59,8 @@ func runCheckRange(ctx context.Context, g *global, b []byte) error {
 	return g.ui.print(v)
 }
 
-// rangeKeys are those that this user has of the sealed days in a proof. why is about the others.
+// rangeKeys returns the user's decryption keys for the encrypted days in a proof. why explains why any remaining
+// entries cannot be read.
 func rangeKeys(ctx context.Context, g *global, all []api.ProvedStretch) (keys api.JournalKeys, why string) {
 	req := api.OpenRequest{Author: string(all[0].Author)}
 	for _, p := range all {

@@ -87,7 +87,7 @@ func confirmReports(ctx context.Context, g *global, c *api.Client, r api.Reports
 	return confirmShare("Publish this?", "dockchain journal share")
 }
 
-// printReportsNotice says before it begins what becomes public.
+// printReportsNotice warns the user what "journal share" will publish, and to whom.
 func printReportsNotice(u *ui, r api.Reports, who string) {
 	if len(r.Reports) == 0 {
 		u.note("Every four weeks, %s will see which images you ran. You cannot undo this.", strings.ToLower(who))
@@ -101,7 +101,7 @@ func printReportsNotice(u *ui, r api.Reports, who string) {
 	u.note("Every four weeks, the images of that time follow. To see all details: dockchain journal share --dry-run")
 }
 
-// reportsView shows all that becomes public.
+// reportsView lists the usage reports that "journal share" publishes.
 func reportsView(r api.Reports) view {
 	v := view{value: r, header: []string{"IMAGE", "DIGEST", "RELEASE", "FOUR WEEKS FROM", "DAYS", "BAD"}, emptyHint: "nothing to publish: in the last full four weeks, you ran no image that somebody else released or shares in this network"}
 	for _, one := range r.Reports {

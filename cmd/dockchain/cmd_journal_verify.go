@@ -14,7 +14,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// What is wrong with a journal.
+// Errors returned by "journal verify".
 var (
 	errChangedJournal     = errors.New("the journal was changed")
 	errUnwitnessedJournal = errors.New("no witness has cosigned the journal, so anyone with root access here could have rewritten it")
@@ -73,20 +73,21 @@ func runJournalVerify(ctx context.Context, g *global) error {
 	})
 }
 
-// lostJournalTTL is how long a journal that disappeared is an error, though another one has begun.
+// lostJournalTTL is how long "journal verify" keeps failing for a missing journal after a new journal has replaced it.
 const lostJournalTTL = 7 * 24 * time.Hour
 
 func missingJournal(number, cosigned uint64) string {
 	return fmt.Sprintf("journal %d, of which witnesses had cosigned %s, is missing here", number, formatEntryCount(cosigned))
 }
 
-// recentlyLost reports whether a journal disappeared lately. Witnesses know when it was there, whatever
-// is written here.
+// recentlyLost reports whether a journal disappeared within lostJournalTTL. It also considers when witnesses last saw
+// the journal, because local records could be forged.
 func recentlyLost(l api.JournalLost, now time.Time) bool {
 	return l.Noticed.IsZero() || now.Sub(l.Noticed) < lostJournalTTL || now.Sub(l.Last) < lostJournalTTL
 }
 
-// journalCheckError is nil where witnesses saw what is here.
+// journalCheckError returns an error if c shows that the journal was tampered with, or that it has neither
+// cosignatures nor timestamps.
 func journalCheckError(c api.JournalCheck, now time.Time) error {
 	var wrong []string
 	if b := c.Before; b != nil && !b.Restored && now.Sub(b.Time) < lostJournalTTL {
@@ -119,7 +120,7 @@ func journalCheckError(c api.JournalCheck, now time.Time) error {
 	return nil
 }
 
-// witnessStateText is what a witness says, in words.
+// witnessStateText describes how a witness's view compares with the local journal. here is the local entry count.
 func witnessStateText(w api.JournalSeen, here uint64) string {
 	switch w.State {
 	case api.JournalSame:

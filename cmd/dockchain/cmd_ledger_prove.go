@@ -13,7 +13,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// proveOptions say what a proof is to have.
+// proveOptions are the flags of "ledger prove".
 type proveOptions struct {
 	format             string
 	signatures, attach bool

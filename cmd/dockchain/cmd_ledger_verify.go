@@ -18,11 +18,11 @@ import (
 	"github.com/dockchains/dockchain/node/people"
 )
 
-// errBadProof is a proof that proves nothing.
+// errBadProof means that a proof failed verification.
 var errBadProof = errors.New("the proof does not hold")
 
 type verifyProofOptions struct {
-	roots, headers string // whose dates count
+	roots, headers string // files with trusted timestamp CAs and Bitcoin headers
 	trust, policy  string
 	stdin          io.Reader
 }
@@ -65,8 +65,8 @@ The people and rules in trust.toml of the data directory decide whose signatures
 	return cmd
 }
 
-// loadPolicies reads by what proofs are judged. policyNamed tells that the policy was given with
-// the command, and must be there.
+// loadPolicies loads the trust rules, timestamp roots and witness policy for verifying proofs. An unreadable witness
+// policy is an error only if policyNamed is true, that is, if it was given as a flag.
 func (o verifyProofOptions) loadPolicies(ctx context.Context, g *global, policyNamed bool) (by api.Checking, err error) {
 	by.Now = time.Now()
 	by.Dates = &api.DateTrust{}
@@ -100,7 +100,7 @@ func (o verifyProofOptions) loadPolicies(ctx context.Context, g *global, policyN
 	}
 	by.Policy, err = loadPolicy(o.stdin, o.policy)
 	if err != nil && !policyNamed {
-		by.Policy, err = "", nil // the node's, and only there to name witnesses
+		by.Policy, err = "", nil // the node's policy is optional: it only supplies witness names
 	}
 	return by, err
 }
@@ -133,7 +133,7 @@ func checkProof(proof []byte, by api.Checking) (api.CheckedSignatures, error) {
 	return res, err
 }
 
-// printProof shows what a proof proves, and gives the refusal of the user's rules.
+// printProof prints a verified proof. It returns an error if the user's trust rules reject the image.
 func (g *global) printProof(res api.CheckedSignatures) error {
 	v := signaturesView(res)
 	if res.Kind != api.ProofSignatures {
@@ -152,12 +152,12 @@ func (g *global) printProof(res api.CheckedSignatures) error {
 	return err
 }
 
-// readProof reads no more of a file than a proof may have.
+// readProof reads a proof file, stopping just past the maximum proof size.
 func readProof(stdin io.Reader, name string) ([]byte, error) {
 	return loadFile(stdin, name, api.MaxSignaturesFile)
 }
 
-// loadFile gives all bytes of a file, or one more than max.
+// loadFile reads up to max+1 bytes of a file, so that the caller can detect oversized input. "-" means stdin.
 func loadFile(stdin io.Reader, name string, max int64) ([]byte, error) {
 	in, err := openFile(stdin, name)
 	if err != nil {
@@ -214,7 +214,7 @@ func signaturesView(c api.CheckedSignatures) view {
 	return v
 }
 
-// isImage tells a layout or an archive from a proof.
+// isImage reports whether name is an OCI layout or an image archive, rather than a proof file.
 func isImage(name string) bool {
 	for _, kind := range pathTransports() {
 		if len(name) > len(kind) && name[len(kind)] == ':' && strings.EqualFold(name[:len(kind)], kind) {
@@ -234,7 +234,7 @@ func isImage(name string) bool {
 		return err == nil
 	}
 	head := make([]byte, 512)
-	n, _ := io.ReadFull(f, head) // what is shorter is none
+	n, _ := io.ReadFull(f, head) // a short read is handled below
 	head = head[:n]
 	for _, begin := range []string{"\x1f\x8b", "\x28\xb5\x2f\xfd", "\xfd7zXZ", "BZh"} {
 		if bytes.HasPrefix(head, []byte(begin)) {

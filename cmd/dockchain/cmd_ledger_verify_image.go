@@ -10,13 +10,13 @@ import (
 	"github.com/dockchains/dockchain/node/transport"
 )
 
-// errImageMismatch is an image that is not the one which a proof is about.
+// errImageMismatch means that an image does not match the digest in its proof.
 var errImageMismatch = errors.New("this is not the image that was signed")
 
-// errNoAttachedProof is an image without a proof beside it.
+// errNoAttachedProof means that a layout or archive contains no proof for its image.
 var errNoAttachedProof = errors.New("there is no proof with this image")
 
-// checkProvedImage wants an image in a layout or archive to be the one with a digest, whole.
+// checkProvedImage verifies that the image in the layout or archive source is complete and has the digest want.
 func checkProvedImage(ctx context.Context, source, want string) error {
 	scratch, err := transport.NewScratch()
 	if err != nil {
@@ -27,8 +27,8 @@ func checkProvedImage(ctx context.Context, source, want string) error {
 	return sameImage(ctx, scratch, path, ref, want)
 }
 
-// sameImage reads the image by its digest. Where only one platform of it is there, that is
-// taken for it.
+// sameImage verifies that the image ref in the layout or archive at path has the digest want. A single platform of a
+// multi-platform image counts as a match.
 func sameImage(ctx context.Context, scratch *transport.Scratch, path, ref, want string) error {
 	read := func(ref string) (string, error) {
 		d, err := transport.ReadArchive(ctx, path, ref, scratch, nil)
@@ -51,8 +51,8 @@ func sameImage(ctx context.Context, scratch *transport.Scratch, path, ref, want 
 	return fmt.Errorf("%w: the image is %s, but the proof is about %s", errImageMismatch, named, want)
 }
 
-// verifyAttached checks the proofs that are beside an image in a layout or archive, and takes
-// the first that the user's rules let pass.
+// verifyAttached verifies the proofs attached to an image in a layout or archive, and prints the first one that
+// satisfies the user's trust rules.
 func verifyAttached(ctx context.Context, g *global, by api.Checking, source string) error {
 	scratch, err := transport.NewScratch()
 	if err != nil {
@@ -86,7 +86,8 @@ func verifyAttached(ctx context.Context, g *global, by api.Checking, source stri
 	return g.printProof(found)
 }
 
-// classifyImageError tells what was changed in an image from what is none, or only a part of one.
+// classifyImageError wraps err in errImageMismatch if it indicates altered content. Errors for missing, unreadable or
+// incomplete images are returned unchanged.
 func classifyImageError(ctx context.Context, err error) error {
 	if err == nil || ctx.Err() != nil {
 		return err

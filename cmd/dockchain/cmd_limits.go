@@ -81,7 +81,7 @@ func (o *limitsOptions) addFlags(cmd *cobra.Command) {
 	f.BoolVar(&o.reset, "reset", false, "return to the configured limits")
 }
 
-// pauseFlag is a flag that may have a time.
+// pauseFlag is the value of --pause, which takes an optional duration.
 type pauseFlag struct {
 	set      bool
 	duration time.Duration
@@ -102,7 +102,7 @@ func (v *pauseFlag) Set(s string) error {
 	return nil
 }
 
-// consumeDuration takes the time that stands after --pause with a space between, as an argument.
+// consumeDuration supports "--pause 30m" without an equals sign, by parsing the positional arguments as the duration.
 func (v *pauseFlag) consumeDuration(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 || !v.set || v.duration != 0 {
 		return cobra.NoArgs(cmd, args)
@@ -113,7 +113,7 @@ func (v *pauseFlag) consumeDuration(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// request is what the flags ask for; false: nothing.
+// request builds the API request from the flags. asked is false if they change nothing.
 func (o limitsOptions) request() (r api.LimitsRequest, asked bool, err error) {
 	r = api.LimitsRequest{Pause: o.pause.set, For: o.pause.duration, Resume: o.resume, Reset: o.reset}
 	if r.Change, err = parseRateChange(o.upload, o.download, o.classes); err != nil {
@@ -181,7 +181,7 @@ func limitsView(u *ui, s api.LimitsStatus) view {
 	return v
 }
 
-// stateLines tell of pause, schedule and changes.
+// stateLines describes any active pause, schedule and manual override of the limits.
 func stateLines(u *ui, s api.LimitsStatus) (out []string) {
 	if s.Paused {
 		line := "paused by " + map[string]string{"schedule": "the schedule", "command": "dockchain limits --pause"}[s.PausedBy]
@@ -208,7 +208,7 @@ func stateLines(u *ui, s api.LimitsStatus) (out []string) {
 
 func formatTime(t time.Time) string { return t.Format("2006-01-02 15:04 MST") }
 
-// trafficRow is a line of the table.
+// trafficRow returns the table row with the limits and traffic of one peer class.
 func trafficRow(c api.LimitsClass) []string {
 	limit := func(n int64) string {
 		if n == 0 {

@@ -20,7 +20,7 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// Why an archive is refused where the list of who signed it does not tell.
+// Causes of a failed load, each with its own hint.
 var (
 	errUnsigned         = errors.New("it has no signature")
 	errUntrustedSigners = errors.New("nobody you trust has signed it")
@@ -137,7 +137,7 @@ func runLoad(ctx context.Context, g *global, l archive.Loading, name string) (er
 	return nil
 }
 
-// wrapNoFile tells a file that this command did not find from one that the node did not.
+// wrapNoFile marks a file-not-found error as coming from the CLI rather than the node, so that it gets the right hint.
 func wrapNoFile(err error) error {
 	if errors.Is(err, fs.ErrNotExist) {
 		return causeError{err, errNoFile}
@@ -145,8 +145,8 @@ func wrapNoFile(err error) error {
 	return err
 }
 
-// loadTrust is whom the user trusts: by the file in the data directory or, where that is not for
-// this user to read, by the node.
+// loadTrust reads trust.toml from the data directory. If the file is unreadable or invalid, it gets the rules from the
+// running node.
 func (g *global) loadTrust(ctx context.Context) (*people.Trust, error) {
 	if g.homeErr != nil {
 		return nil, g.homeErr
@@ -161,10 +161,10 @@ func (g *global) loadTrust(ctx context.Context) (*people.Trust, error) {
 			return t, nil
 		}
 	}
-	// A node that runs has the last good one.
+	// A running node has the last valid version of the file.
 	asked := g.withNode(ctx, func(c *api.Client) (err error) { text, err = c.TrustText(ctx); return err })
 	if errors.Is(asked, errNotInGroup) {
-		return &people.Trust{}, nil // the rules of those who use the service are not this user's
+		return &people.Trust{}, nil // the service's rules do not apply to users outside its group
 	}
 	if asked != nil && g.useService {
 		return nil, asked
@@ -175,7 +175,7 @@ func (g *global) loadTrust(ctx context.Context) (*people.Trust, error) {
 	return people.Read(text)
 }
 
-// causeError is an error with a reason that has a next step of its own.
+// causeError attaches a sentinel to an error without changing its message. The sentinel selects the hint.
 type causeError struct {
 	error
 	cause error

@@ -55,7 +55,7 @@ func writeManual(c *cobra.Command, dir string) (n int, err error) {
 	return n, nil
 }
 
-// manChildren are the commands and topics below c that people are told of.
+// manChildren returns the visible subcommands and help topics of c.
 func manChildren(c *cobra.Command) (subs []*cobra.Command) {
 	for _, sub := range c.Commands() {
 		if sub.IsAvailableCommand() || sub.IsAdditionalHelpTopicCommand() && !sub.Hidden && sub.Name() != "help" && sub.Name() != allTopic {
@@ -75,8 +75,7 @@ func manSection(c *cobra.Command) string {
 
 func manName(c *cobra.Command) string { return strings.ReplaceAll(c.CommandPath(), " ", "-") }
 
-// manPage tells of c what its help tells, as man(7) has it. It bears no date, so that a
-// program always writes the same.
+// manPage renders the help of c in man(7) format. The page has no date, so that the output is reproducible.
 func manPage(c *cobra.Command) string {
 	var b strings.Builder
 	heading := func(title string) { fmt.Fprintf(&b, ".SH %s\n", escapeRoff(strings.ToUpper(title))) }
@@ -123,7 +122,7 @@ func manPage(c *cobra.Command) string {
 	return b.String()
 }
 
-// manSeeAlso names the pages beside that of c: the one above and those below.
+// manSeeAlso returns the SEE ALSO entries for c: its parent and its children.
 func manSeeAlso(c *cobra.Command) (names []string) {
 	if c.HasParent() {
 		names = append(names, manName(c.Parent())+"(1)")
@@ -134,11 +133,11 @@ func manSeeAlso(c *cobra.Command) (names []string) {
 	return names
 }
 
-// roffVerbatim keeps the lines of text.
+// roffVerbatim returns text as a roff no-fill block, which preserves line breaks.
 func roffVerbatim(text string) string { return ".nf\n" + escapeRoff(text) + "\n.fi\n" }
 
-// escapeRoff writes text so that nothing in it is an instruction to man: a backslash anywhere,
-// a dot or a quote that begins a line.
+// escapeRoff escapes the characters that roff interprets: backslashes, hyphens, and a dot or quote at the start of a
+// line.
 func escapeRoff(text string) string {
 	text = strings.NewReplacer(`\`, `\e`, "-", `\-`).Replace(text)
 	lines := strings.Split(text, "\n")

@@ -40,7 +40,7 @@ they use the network of the setting default_network, or else the node's first ne
 	return cmd
 }
 
-// listedNetwork is what -o json prints.
+// listedNetwork is one network, with its members, in the JSON output of the network command.
 type listedNetwork struct {
 	api.Network
 	List []api.NetworkMember `json:"list,omitempty"`
@@ -106,7 +106,7 @@ func memberCells(u *ui, m api.NetworkMember) []string {
 	return []string{name, may, until, strconv.Itoa(m.Online), seen}
 }
 
-// accessText says who is in a network other than the public one.
+// accessText describes who can join the node's network. It returns "" for the public network.
 func accessText(s api.Status) string {
 	switch {
 	case s.Private != nil:
@@ -117,7 +117,7 @@ func accessText(s api.Status) string {
 	return ""
 }
 
-// warnOpenNetwork says so where the node's first network only looks private.
+// warnOpenNetwork warns if the node's first network has a custom name but is not private.
 func (g *global) warnOpenNetwork() {
 	if all, _ := node.NetworksIn(g.home); len(all) > 0 && !all[0].Private && all[0].Name != publicNetwork {
 		g.ui.note("The network %s is open: anybody who knows its name can join.", all[0].Name)

@@ -88,13 +88,14 @@ func runInvite(ctx context.Context, g *global, o inviteOptions) error {
 	})
 }
 
-// chooseFoundedNetwork makes foundedNetwork the network of the command.
+// chooseFoundedNetwork sets g.network to the result of foundedNetwork.
 func (g *global) chooseFoundedNetwork(ctx context.Context, c *api.Client) (err error) {
 	g.network, err = g.foundedNetwork(ctx, c)
 	return err
 }
 
-// foundedNetwork is the network that invite and rm are about: the one that was named, or the only one that fits.
+// foundedNetwork returns the network that "network invite" and "network rm" act on: the one given with --network, else
+// the default or only private network. Networks founded by this node are preferred.
 func (g *global) foundedNetwork(ctx context.Context, c *api.Client) (string, error) {
 	if g.network != "" {
 		return g.network, nil

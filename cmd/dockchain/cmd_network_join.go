@@ -55,7 +55,7 @@ one, with an author and a port for peers of its own.`,
 	return cmd
 }
 
-// loginName is "" where the user's name cannot be that of a member.
+// loginName derives a member name from the user's login name. It returns "" if the login name is unsuitable.
 func loginName(network string) string {
 	u, err := user.Current()
 	if err != nil {
@@ -122,10 +122,11 @@ func (g *global) printRunHint(n api.Joined) {
 	}
 }
 
-// errSecretInArgs: an invitation stands on the command line.
+// errSecretInArgs means that an invitation was passed as a command-line argument.
 var errSecretInArgs = errors.New("an invitation is a secret, and other users of this machine can see arguments; give it in a file, a pipe or DOCKCHAIN_INVITATION")
 
-// rejectSecretInArgs looks at a command line before anything else can repeat it in a message.
+// rejectSecretInArgs returns an error if args contain an invitation. It runs before parsing, so that no error message
+// can echo the secret.
 func rejectSecretInArgs(args []string) error {
 	for _, arg := range args {
 		if strings.Contains(strings.ToLower(arg), "dockchain:") && strings.Contains(arg, "?member=") {
@@ -135,7 +136,7 @@ func rejectSecretInArgs(args []string) error {
 	return nil
 }
 
-// maxInvitationText leaves room for a mail in UTF-16.
+// maxInvitationText limits the input that is searched for an invitation, in bytes. A whole email in UTF-16 fits.
 const maxInvitationText = 128 << 10
 
 func (g *global) readInvitation(stdin io.Reader, args []string) (string, error) {
@@ -155,7 +156,8 @@ func (g *global) readInvitation(stdin io.Reader, args []string) (string, error) 
 	return node.InvitationText(b)
 }
 
-// promptInvitation reads without echo, until a line has the invitation's end or is empty.
+// promptInvitation reads an invitation from the terminal without echo. It stops after the line with the invitation's
+// checksum, or at an empty line.
 func promptInvitation(tty *os.File, prompt io.Writer) (_ string, err error) {
 	fmt.Fprint(prompt, "Paste the invitation, which is not shown, and press Enter: ")
 	defer fmt.Fprintln(prompt)
@@ -180,7 +182,7 @@ func promptInvitation(tty *os.File, prompt io.Writer) (_ string, err error) {
 	return node.InvitationText(text)
 }
 
-// addNetwork asks the node, or makes a data directory where there is none.
+// addNetwork creates or joins a private network. If there is no data directory yet, it creates one for that network.
 func (g *global) addNetwork(ctx context.Context, req api.NetworkRequest) (n api.Joined, err error) {
 	if g.homeErr == nil && !g.useService && node.IsNew(g.home) {
 		if err := g.rejectForeignDataDir(); err != nil {

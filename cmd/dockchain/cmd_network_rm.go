@@ -18,7 +18,7 @@ const memberFetchTimeout = 15 * time.Second
 type networkRemoveOptions struct {
 	name  string
 	fetch bool
-	ask   bool // whether to fetch
+	ask   bool // prompt whether to fetch the member's images
 	proposeFlag
 }
 

@@ -79,7 +79,7 @@ func runNews(ctx context.Context, g *global, o newsOptions) error {
 	})
 }
 
-// muteNews changes what is left out.
+// muteNews applies the --mute and --unmute flags.
 func (g *global) muteNews(ctx context.Context, c *api.Client, o newsOptions) error {
 	if err := g.forEach(o.mute, "muting", func(name string) error { return c.MuteNews(ctx, name, true) }); err != nil {
 		return err
@@ -87,7 +87,7 @@ func (g *global) muteNews(ctx context.Context, c *api.Client, o newsOptions) err
 	return g.forEach(o.unmute, "unmuting", func(name string) error { return c.MuteNews(ctx, name, false) })
 }
 
-// followNews prints what there is and what comes, until it is interrupted, also after the node was started again.
+// followNews prints the current news, and then new items until ctx ends. It survives node restarts.
 func followNews(ctx context.Context, g *global, c *api.Client, req api.NewsRequest) error {
 	for first := true; ; first = false {
 		var list api.NewsList
@@ -106,7 +106,7 @@ func followNews(ctx context.Context, g *global, c *api.Client, req api.NewsReque
 	}
 }
 
-// newsView leaves out what was read.
+// newsView lists the unread news items.
 func newsView(list api.NewsList) view {
 	list.News = slices.DeleteFunc(list.News, func(i api.NewsItem) bool { return i.Read })
 	v := view{value: list, list: anyList(list.News), emptyHint: "no news of the images that you have"}
@@ -122,7 +122,7 @@ func newsView(list api.NewsList) view {
 		if i.Kind == api.NewsRevoked || i.Kind == api.NewsFrozen {
 			t = toneError
 		}
-		v.tty = append(v.tty, ttyLine{t, kind, "  " + shortIDs(ref) + "  " + i.Text}) // the command below it can be copied
+		v.tty = append(v.tty, ttyLine{t, kind, "  " + shortIDs(ref) + "  " + i.Text}) // the command gets its own line, for copying
 		if i.Command != "" {
 			v.tty = append(v.tty, ttyLine{tonePlain, "", "  " + i.Command})
 		}
@@ -141,7 +141,7 @@ func newsView(list api.NewsList) view {
 	return v
 }
 
-// newsStatusLine is a line about it; "" where there is nothing.
+// newsStatusLine summarizes the news counts for the status command, or returns "" if there is no news.
 func newsStatusLine(c *api.NewsCounts) string {
 	if c == nil {
 		return ""
@@ -151,7 +151,7 @@ func newsStatusLine(c *api.NewsCounts) string {
 		if n == 1 {
 			verb = "was"
 		}
-		if n > c.Running[api.NewsRevoked] { // the news does not list them all
+		if n > c.Running[api.NewsRevoked] { // only doctor lists all of them
 			command = "doctor"
 		}
 		return plural(n, "image") + " that you run " + verb + " revoked: dockchain " + command
@@ -174,7 +174,7 @@ type newsConfig struct {
 	Endpoints []journalEndpointConfig `toml:"endpoints"`
 }
 
-// settings are those with a flag.
+// settings returns the keys of [news] that also have a command-line flag.
 func (c newsConfig) settings() []setting {
 	s := setting{key: "news"}
 	if c.From != nil {
@@ -183,7 +183,7 @@ func (c newsConfig) settings() []setting {
 	return []setting{s}
 }
 
-// newsEndpointsHelp is the part of dockchain help notifications about them.
+// newsEndpointsHelp returns the section of "dockchain help notifications" about [[news.endpoints]].
 func newsEndpointsHelp() string {
 	return `News of your images (dockchain news) can be sent, too, each item once. [[news.endpoints]] takes the keys
 of [[journal.endpoints]], and one more format, text: a plain line for each item, for ntfy, a chat or a

@@ -45,7 +45,7 @@ func runPeers(ctx context.Context, g *global, o peersOptions) error {
 	return g.withNode(ctx, func(c *api.Client) error {
 		if o.connect != "" {
 			if err := c.Connect(ctx, o.connect); err != nil {
-				return err // it names the address
+				return err // err already includes the address
 			}
 		}
 		peers, err := c.Peers(ctx)

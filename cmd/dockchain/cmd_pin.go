@@ -123,7 +123,8 @@ func runPin(ctx context.Context, g *global, o pinOptions, targets []string) erro
 	})
 }
 
-// notLoadedError is the error of a pin whose image cannot get into Docker yet.
+// notLoadedError returns an error with exit code 3 saying why a pinned image cannot be loaded into Docker yet, or nil
+// if p is nil.
 func notLoadedError(p *api.LoadProblem) error {
 	if p == nil {
 		return nil

@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// pinsView has the column DOCKER only if some of the pins are loaded.
+// pinsView returns a table of pins. It has a DOCKER column only if some pin uses --load.
 func pinsView(pins []api.Pin, now time.Time) view {
 	v := view{value: pins, list: anyList(pins), shortIDs: true, header: []string{"IMAGE", "SIZE", "HERE", "HOLDERS", "DIGEST", "WHY"}}
 	v.emptyHint = "no pinned images; to keep an image: dockchain pin AUTHOR/REPO:TAG; to keep the newest release: dockchain pin --follow AUTHOR/REPO"
@@ -78,7 +78,7 @@ func dockerStateText(d *api.InDocker, now time.Time) string {
 	return d.State
 }
 
-// clockTime is the time of day of something near, and else its day.
+// clockTime formats t as a time of day if it is within 20 hours of now, and as a date otherwise.
 func clockTime(t, now time.Time) string {
 	if t = t.In(now.Location()); t.Sub(now).Abs() < 20*time.Hour {
 		return t.Format("15:04")

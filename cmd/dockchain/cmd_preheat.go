@@ -61,7 +61,7 @@ func runPreheat(ctx context.Context, g *global, req api.PreheatRequest) error {
 	})
 }
 
-// preheatError tells how many members lack an image.
+// preheatError returns an error if any member failed to fetch an image. It wraps errPartial if only some failed.
 func preheatError(all []api.Preheated) error {
 	failed := 0
 	for _, p := range all {

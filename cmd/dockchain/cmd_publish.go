@@ -100,7 +100,7 @@ func runPublish(ctx context.Context, g *global, o publishOptions, stdin io.Reade
 			return fmt.Errorf("publishing %s: %w", source, err)
 		}
 		if pushed, _, _ := strings.Cut(source, ":"); strings.HasPrefix(source, "me/") && strings.HasPrefix(req.Source, "blobs:") {
-			req.Pushed = pushed // with its signatures, whatever it is published as
+			req.Pushed = pushed // include the signatures pushed to that repository
 		}
 		if err = o.confirmPublish(ctx, g, c, req.As, req.Source); err != nil {
 			return fmt.Errorf("publishing %s: %w", source, err)
@@ -129,7 +129,7 @@ func runPublish(ctx context.Context, g *global, o publishOptions, stdin io.Reade
 	})
 }
 
-// sourceWaitMessage says what goes on before the first byte of a source comes.
+// sourceWaitMessage returns the status text to show while waiting for the first byte of source.
 func sourceWaitMessage(source string) string {
 	if isInEngine(source) {
 		return "Docker is exporting " + strings.TrimPrefix(source, "docker-daemon:")
@@ -137,13 +137,13 @@ func sourceWaitMessage(source string) string {
 	return "reading " + shortItem(source)
 }
 
-// publishedTTYLines tells a person that it is done, and how others get it.
+// publishedTTYLines returns the terminal summary of a release, including the command that others use to fetch it.
 func publishedTTYLines(p api.Published) []ttyLine {
 	done := "published"
 	if p.Existed {
 		done = "already published"
 	}
-	link, _, _ := strings.Cut(p.Magnet, "&") // what follows only helps to find it sooner
+	link, _, _ := strings.Cut(p.Magnet, "&") // the other parameters only speed up discovery
 	if network := api.NetworkOfLink(p.Magnet); network != "" {
 		link, done = link+"&x.net="+network, done+" for all members of "+network
 	}
@@ -184,8 +184,8 @@ func (o *publishOptions) request(source string) (api.PublishRequest, error) {
 	return req, err
 }
 
-// pushedSource finds a name under me/ among what was pushed to the node's
-// registry. Any other source, and what was not pushed, stays as it is.
+// pushedSource resolves me/REPO[:TAG] to "blobs:DIGEST" if that tag was pushed to the node's registry. Any other
+// source is returned unchanged.
 func pushedSource(ctx context.Context, c *api.Client, source string) (string, error) {
 	if !strings.HasPrefix(source, "me/") {
 		return source, nil

@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/node/engine"
 )
 
-// warnPublic explains what the first public release of a data directory means.
+// warnPublic warns that publishing name is public and permanent. It is shown before the first public release.
 func (g *global) warnPublic(a audience, name string) {
 	g.ui.note("%s becomes public: everybody can see this name, your author id and everything in the image.", strings.TrimPrefix(name, "me/"))
 	g.ui.note("You cannot undo this: your log keeps every entry, and dockchain revoke only warns others.")
@@ -53,7 +53,8 @@ func (o *publishOptions) confirmPublish(ctx context.Context, g *global, c *api.C
 	return a.ask(sanitize(what)+" becomes public under your name, for good. Publish?", errNotPublished)
 }
 
-// confirmPublishOnPush names the audience of a repository's future pushes, which cannot ask by themselves.
+// confirmPublishOnPush prints, and if needed confirms, the audience when --publish-on-push is enabled, because later
+// pushes cannot prompt.
 func (g *global) confirmPublishOnPush(ctx context.Context, c *api.Client, name string) error {
 	a, err := g.announceAudience(ctx, c)
 	if err != nil {
@@ -72,7 +73,8 @@ func (g *global) confirmPublishOnPush(ctx context.Context, c *api.Client, name s
 	return a.ask("Every push to "+sanitize(name)+" becomes public, for good. Continue?", errNotPublished)
 }
 
-// estimateSize is that of an image before it is read, 0 where that takes more than a question.
+// estimateSize returns the size in bytes of an image on the node or in Docker. It returns 0 if the size cannot be
+// looked up cheaply.
 func estimateSize(ctx context.Context, c *api.Client, source string) int64 {
 	if digest, ok := strings.CutPrefix(source, "blobs:"); ok {
 		shown, err := c.Show(ctx, digest)
@@ -98,11 +100,11 @@ func estimateSize(ctx context.Context, c *api.Client, source string) int64 {
 
 var errNotPublished = errors.New("nothing was published")
 
-// hasLogEntry looks for an entry in the log of the node's author.
+// hasLogEntry reports whether any entry in the log of the node's author satisfies the predicate.
 func hasLogEntry(ctx context.Context, c *api.Client, is func(api.LogEntry) bool) (bool, error) {
 	for from := uint64(0); ; {
 		log, err := c.Log(ctx, api.LogRequest{Author: "me", From: &from, Limit: 100})
-		if errors.Is(err, api.ErrNotFound) { // several people have yet to begin it
+		if errors.Is(err, api.ErrNotFound) { // a multi-signature author may have no log yet
 			return false, nil
 		}
 		if err != nil {

@@ -66,7 +66,7 @@ func runPulls(ctx context.Context, g *global, o pullsOptions) error {
 	})
 }
 
-// runSitePulls lists what went through all members of the site.
+// runSitePulls lists the recent pulls of all nodes in the site.
 func runSitePulls(ctx context.Context, g *global, c *api.Client, number int) error {
 	list, silent, err := c.SitePulls(ctx, api.PullsRequest{Limit: number})
 	if err != nil {
@@ -108,7 +108,7 @@ func followPulls(ctx context.Context, g *global, c *api.Client) error {
 				ended = append(ended, r)
 			}
 		}
-		for len(list) > 0 && told[list[0].ID] { // what goes before is told
+		for len(list) > 0 && told[list[0].ID] { // advance the cursor past printed pulls
 			after = list[0].ID
 			delete(told, after)
 			list = list[1:]
@@ -126,7 +126,7 @@ func followPulls(ctx context.Context, g *global, c *api.Client) error {
 	}
 }
 
-// lastByteTime is when the last one of a pull came.
+// lastByteTime returns the time when the pull transferred its last byte.
 func lastByteTime(r api.PullRecord) time.Time {
 	return r.Started.Add(time.Duration(r.Seconds * float64(time.Second)))
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/dockchains/dockchain/node/engine"
 )
 
-// quickstartTimeout bounds the whole story; a step that hangs must end it.
+// quickstartTimeout limits the whole demo, so that a hanging step cannot block it forever.
 const quickstartTimeout = 5 * time.Minute
 
 type quickstartOptions struct{ keep bool }
@@ -42,16 +42,16 @@ Everything is removed afterwards.`,
 	return cmd
 }
 
-// quickstartResult is what quickstart proved.
+// quickstartResult is the JSON output of the quickstart command.
 type quickstartResult struct {
 	Magnet         string             `json:"magnet"`
 	Digest         string             `json:"digest"`
 	Author         string             `json:"author"`
 	Verdict        api.Verdict        `json:"verdict"`
 	BytesFromPeers int64              `json:"bytes_from_peers"`
-	Seconds        map[string]float64 `json:"seconds"` // by step
+	Seconds        map[string]float64 `json:"seconds"` // duration of each step
 	DockerRan      bool               `json:"docker_ran"`
-	Homes          []string           `json:"homes,omitempty"` // with --keep
+	Homes          []string           `json:"homes,omitempty"` // data directories; only with --keep
 }
 
 func runQuickstart(ctx context.Context, g *global, o quickstartOptions) (err error) {
@@ -94,7 +94,7 @@ func (r quickstartResult) view() view {
 	return view{value: r, names: []string{r.Magnet}, lines: []string{r.Magnet}}
 }
 
-// quickstart is the story under way.
+// quickstart holds the state of a running quickstart demo.
 type quickstart struct {
 	ui      *ui
 	base    string
@@ -106,8 +106,8 @@ type quickstart struct {
 	res     quickstartResult
 }
 
-// quickstartStep is one chapter: its name in the result's seconds, what is told before,
-// and what is done, which tells how it went.
+// quickstartStep is one step of the demo. name is its key in quickstartResult.Seconds, before is printed first, and do
+// returns the text to print afterwards.
 type quickstartStep struct {
 	name, before string
 	do           func(context.Context) (after string, err error)
@@ -277,7 +277,7 @@ func (q *quickstart) docker(ctx context.Context) (after string, err error) {
 	return "the container printed: " + strings.TrimSpace(out), nil
 }
 
-// bareLink leaves of a magnet link what names the image, and no address.
+// bareLink strips everything but the infohash from a magnet link, including peer addresses.
 func bareLink(magnet string) string {
 	link, _, _ := strings.Cut(magnet, "&")
 	return link

@@ -25,10 +25,9 @@ const quickstartTag = "quickstart"
 // any.
 const libraryDir = "/lib/dockchain"
 
-// buildLayout writes an OCI image layout with one image: the program at
-// /dockchain, FROM scratch. A program that was linked with C (go run does so
-// where it finds a C compiler) brings its loader and libraries in a layer of
-// their own. The result tells what was built.
+// buildLayout writes an OCI layout with one FROM scratch image that has program at /dockchain, and returns a
+// description of it. A dynamically linked program (as go run builds when it finds a C compiler) gets an extra layer
+// with its loader and libraries.
 func buildLayout(ctx context.Context, dir, program, version string) (told string, err error) {
 	if err := os.MkdirAll(filepath.Join(dir, "blobs", "sha256"), 0o700); err != nil {
 		return "", err
@@ -64,7 +63,7 @@ type layoutBuilder struct {
 	history []ocispec.History
 }
 
-// addLayer packs files, by their path in the image, into a gzip-compressed tar.
+// addLayer adds a gzip-compressed layer. files maps paths in the image to paths on the host.
 func (b *layoutBuilder) addLayer(ctx context.Context, files map[string]string, comment string) (err error) {
 	f, err := os.CreateTemp(b.dir, "layer-*")
 	if err != nil {
@@ -120,7 +119,7 @@ func addFile(t *tar.Writer, name, path string) error {
 	if err != nil {
 		return err
 	}
-	// No times and owners: the same program gives the same image.
+	// Omit timestamps and owners, so that the image is reproducible.
 	if err := t.WriteHeader(&tar.Header{Typeflag: tar.TypeReg, Name: name, Mode: 0o755, Size: info.Size()}); err != nil {
 		return err
 	}
@@ -128,7 +127,7 @@ func addFile(t *tar.Writer, name, path string) error {
 	return err
 }
 
-// finish writes config, manifest, index and the layout's mark.
+// finish writes the image config, the manifest, index.json and the oci-layout file.
 func (b *layoutBuilder) finish(env []string, version string) error {
 	config, err := b.addJSON(ocispec.MediaTypeImageConfig, ocispec.Image{
 		Platform: ocispec.Platform{Architecture: runtime.GOARCH, OS: runtime.GOOS},
@@ -177,7 +176,7 @@ func writeFileJSON(path string, v any) error {
 	return os.WriteFile(path, raw, 0o600)
 }
 
-// layoutRoot reads which image a layout has.
+// layoutRoot returns the digest of the only image in the OCI layout at dir.
 func layoutRoot(dir string) (digest.Digest, error) {
 	raw, err := os.ReadFile(filepath.Join(dir, ocispec.ImageIndexFile))
 	if err != nil {

@@ -12,9 +12,8 @@ import (
 	"strings"
 )
 
-// sharedLibraries tells what a program needs beside itself to run on Linux: the
-// loader that its PT_INTERP names and, by name, the libraries of DT_NEEDED and
-// what those need. A static program, and one that is no ELF file, needs nothing.
+// sharedLibraries returns the dynamic loader (PT_INTERP) of program, and the paths of its transitive DT_NEEDED
+// libraries by name. Both are empty for static and non-ELF programs.
 func sharedLibraries(program string) (loader string, libraries map[string]string, err error) {
 	if ok, err := isELF(program); !ok || err != nil {
 		return "", nil, err
@@ -31,7 +30,7 @@ func sharedLibraries(program string) (loader string, libraries map[string]string
 	if err := s.addNeeded(f); err != nil {
 		return "", nil, err
 	}
-	delete(s.found, filepath.Base(loader)) // libc names the loader as a library of its own
+	delete(s.found, filepath.Base(loader)) // libc lists the loader as a dependency
 	return loader, s.found, nil
 }
 
@@ -44,7 +43,7 @@ func isELF(path string) (bool, error) {
 	magic := make([]byte, len(elf.ELFMAG))
 	switch _, err := io.ReadFull(f, magic); {
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
-		return false, nil // shorter than the mark
+		return false, nil // shorter than the ELF magic
 	case err != nil:
 		return false, err
 	}
@@ -62,11 +61,11 @@ func interpreter(f *elf.File) (string, error) {
 	return "", nil
 }
 
-// libraryDirs is where the loader would look, as far as can be told without it.
+// libraryDirs approximates the dynamic loader's library search path for f.
 func libraryDirs(f *elf.File, loaderDir string) []string {
 	var dirs []string
 	for _, tag := range []elf.DynTag{elf.DT_RPATH, elf.DT_RUNPATH} {
-		paths, _ := f.DynString(tag) // none is no error worth telling
+		paths, _ := f.DynString(tag) // these tags are optional
 		for _, p := range paths {
 			dirs = append(dirs, filepath.SplitList(p)...)
 		}
@@ -103,7 +102,7 @@ func (s *librarySearch) addNeeded(f *elf.File) error {
 	return nil
 }
 
-// add finds a library made for the same machine, and what that needs.
+// add finds the named library for the program's architecture, and records it and its dependencies.
 func (s *librarySearch) add(name string) error {
 	for _, dir := range s.dirs {
 		path := filepath.Join(dir, name)

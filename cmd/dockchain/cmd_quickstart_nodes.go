@@ -29,8 +29,8 @@ type localNode struct {
 	ended     chan error
 }
 
-// start adds a node that joins by the given addresses, and waits until it
-// answers. A node outlives ctx: stop ends it.
+// start starts another node with the given bootstrap addresses, and waits until its API responds. The node outlives
+// ctx and runs until stop is called.
 func (l *localNodes) start(ctx context.Context, base, network string, bootstrap ...string) (*localNode, error) {
 	home := filepath.Join(base, fmt.Sprintf("node%d", len(*l)+1))
 	logFile, err := os.Create(home + ".log")
@@ -62,7 +62,7 @@ func (l *localNodes) start(ctx context.Context, base, network string, bootstrap 
 	return local, nil
 }
 
-// awaitPeers waits until so many peers are connected.
+// awaitPeers waits until at least want peers are connected.
 func (n *localNode) awaitPeers(ctx context.Context, want int) error {
 	return poll(ctx, func() (bool, error) {
 		s, err := n.client.Status(ctx)
@@ -70,7 +70,7 @@ func (n *localNode) awaitPeers(ctx context.Context, want int) error {
 	})
 }
 
-// stop ends all nodes, the last first.
+// stop shuts down all nodes in reverse order.
 func (l *localNodes) stop() error {
 	var errs []error
 	for i := len(*l) - 1; i >= 0; i-- {
@@ -94,7 +94,7 @@ func (l *localNodes) homes() []string {
 	return homes
 }
 
-// poll asks until it is so, an error comes or ctx ends.
+// poll evaluates a condition every 50 ms until it is true, it returns an error, or ctx ends.
 func poll(ctx context.Context, so func() (bool, error)) error {
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()

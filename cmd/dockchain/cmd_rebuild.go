@@ -60,10 +60,11 @@ func runRebuild(ctx context.Context, g *global, req api.RebuildRequest) error {
 	})
 }
 
-// rebuiltRole is that of somebody who built an image again, and got the same.
+// rebuiltRole is the endorsement role of someone who reproduced an image from source.
 const rebuiltRole = "rebuilt"
 
-// compareRebuilt makes a request the endorsement of a rebuild, if the image is the same as another in all its platforms.
+// compareRebuilt diffs the image to be endorsed against the user's rebuild. If all platforms match, it sets the role,
+// digest and comment of req. Otherwise it returns an error.
 func (g *global) compareRebuilt(ctx context.Context, req *api.EndorseRequest, rebuilt string) error {
 	if req.Role != "" && req.Role != rebuiltRole {
 		return &usageError{err: errors.New("--rebuilt signs with the role rebuilt; leave out --as"), command: "dockchain endorse"}

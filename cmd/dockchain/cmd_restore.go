@@ -69,7 +69,7 @@ func runRestore(cmd *cobra.Command, g *global, o *restoreOptions, file string) e
 		defer f.Close()
 		from = f
 	}
-	if all, _ := node.NetworksIn(g.home); g.network != "" && !node.IsNew(g.home) && len(all) > 0 && all[0].Name != g.network { // beside the first network
+	if all, _ := node.NetworksIn(g.home); g.network != "" && !node.IsNew(g.home) && len(all) > 0 && all[0].Name != g.network { // restore a secondary network
 		if !api.IsMemberName(g.network) {
 			return &usageError{err: fmt.Errorf("--network %s: no private network has such a name", g.network), command: cmd.CommandPath()}
 		}
@@ -98,7 +98,8 @@ func runRestore(cmd *cobra.Command, g *global, o *restoreOptions, file string) e
 	return nil
 }
 
-// noteInvitations tells a founder which invitations depend on the address of the restored node.
+// noteInvitations lists the invitations that a restored founder has issued, since they may contain the node's old
+// address.
 func noteInvitations(u *ui, r restoreResult) {
 	names, err := node.InvitedBy(r.Home, r.Author, slog.New(slog.DiscardHandler))
 	if err != nil {
@@ -122,9 +123,9 @@ func restoreBackup(ctx context.Context, from io.Reader, passphrase, home string,
 	return node.Restore(ctx, archive, home, nobodyElse, slog.New(slog.DiscardHandler))
 }
 
-// installConfig moves the configuration file of the backup to where this user's commands
-// look for one, if there is none. Of a data directory that is not the usual one, as that of
-// a service, nobody knows where that is. It gives the path where the file is.
+// installConfig moves the restored config.toml to the user's default configuration path, unless a file exists there.
+// For a non-default data directory, such as a service's, the right path is unknown and the file stays. It returns the
+// file's final path, or "" if the backup had none.
 func (g *global) installConfig() (string, error) {
 	from := filepath.Join(g.home, "config.toml")
 	b, err := os.ReadFile(from)
@@ -159,11 +160,11 @@ func (g *global) installConfig() (string, error) {
 	return to, os.Remove(from)
 }
 
-// restoreResult is what -o json prints.
+// restoreResult is the JSON output of the restore command.
 type restoreResult struct {
 	Home     string `json:"home"`
-	Settings string `json:"settings,omitempty"` // where the configuration file is
-	Asks     bool   `json:"asks"`               // others, before it signs
+	Settings string `json:"settings,omitempty"` // path of the configuration file
+	Asks     bool   `json:"asks"`               // the node checks its log with peers before signing
 	backup.Summary
 }
 

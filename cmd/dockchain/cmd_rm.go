@@ -74,7 +74,8 @@ func runRemove(ctx context.Context, g *global, yes bool, targets []string) error
 	})
 }
 
-// explainNotRemoved tells of an image that was pushed to the local registry alone where that is.
+// explainNotRemoved adds a hint to an error from rm. If target exists only in the local registry, it points to "repo
+// rm".
 func explainNotRemoved(ctx context.Context, c *api.Client, target string, err error) error {
 	if !errors.Is(err, api.ErrNotFound) {
 		return withListHint("dockchain images", err)
@@ -91,7 +92,8 @@ func explainNotRemoved(ctx context.Context, c *api.Client, target string, err er
 
 var errRemoveDeclined = errors.New("it was not removed")
 
-// confirmRemove has whoever sits at a terminal agree to what the node would not do without being asked.
+// confirmRemove prompts before removing a published, shared or pinned image. asks is the node's api.ErrKept error,
+// which is returned if there is no terminal.
 func (g *global) confirmRemove(target string, asks error) error {
 	if !isTerminal(os.Stdin) || !isTerminal(os.Stdout) {
 		return asks
@@ -125,17 +127,17 @@ func removedView(all []api.RemovedImage) view {
 	return v
 }
 
-// completionTimeout bounds how long a shell waits for names.
+// completionTimeout limits how long shell completion waits for the node.
 const completionTimeout = time.Second
 
-// completeImages gives a shell the names of the images on this disk, if a node runs.
+// completeImages completes the names of local images for the shell. It needs a running node.
 func (g *global) completeImages(cmd *cobra.Command, args []string, begun string) (names []string, _ cobra.ShellCompDirective) {
 	ctx, cancel := context.WithTimeout(cmd.Context(), completionTimeout)
 	defer cancel()
 	if err := g.prepare(cmd); err != nil {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
-	_ = g.withNode(ctx, func(c *api.Client) error { // without one there is nothing to offer
+	_ = g.withNode(ctx, func(c *api.Client) error { // no node, no completions
 		here, err := allImages(ctx, c, "")
 		for _, i := range here.Images {
 			if strings.HasPrefix(i.Ref, begun) {

@@ -11,35 +11,33 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// global is what all commands share: the flags of every command, the
-// environment and the one who prints.
+// global is the state that all commands share: global flags, environment and output.
 type global struct {
 	args    []string // the command line
 	ui      *ui
 	env     func(string) (string, bool)
 	home    string
 	config  string
-	network string // that the command is about; "": the node's first
+	network string // network to act on; "" means the node's first
 	yes     bool   // --yes was given
-	homeErr error  // why home is not known
-	homeSet bool   // by --home or DOCKCHAIN_HOME
-	// service is the node of a package. Where useService is set it is the one to ask, home
-	// is its data directory, and own would be that of the user.
+	homeErr error  // set if the data directory cannot be determined
+	homeSet bool   // home was set explicitly
+	// service is the system service installed by the OS package. If useService is set, commands talk to the service,
+	// home is the service's data directory, and own holds the user's.
 	service    systemService
 	useService bool
 	own        struct {
 		home string
 		err  error
 	}
-	// configErr is what is wrong with the configuration, for a command that is
-	// tolerant.
+	// configErr is the configuration error, kept for commands annotated with allowBadConfig.
 	configErr error
 	// configSkipped is why the default configuration file could not be read, or nil.
 	configSkipped error
-	// configSet tells that --config was given.
+	// configSet is true if --config was given.
 	configSet bool
-	file      fileConfig // as far as it is no flag
-	started   bool       // the command line parsed; errors from here on are not usage
+	file      fileConfig // the parsed configuration file, for settings without a flag
+	started   bool       // parsing succeeded; later errors are not usage errors
 }
 
 func newRootCommand(g *global) *cobra.Command {
@@ -90,7 +88,7 @@ them from anyone who has them. Every image is verified before it is accepted.`,
 		newWebCommand(g), newTopCommand(g), newJournalCommand(g), newShareCommand(g), newUnshareCommand(g), newPinCommand(g), newUnpinCommand(g), newLoaderCommand(g), newMountsCommand(g), newGCCommand(g), newLoadCommand(g), newSaveCommand(g), newBackupCommand(g), newRestoreCommand(g),
 	)
 	for _, c := range root.Commands() {
-		if c.Name() != "publish" && c.Name() != "attest" && c.Name() != "load" && c.Name() != "save" && c.Name() != "man" && c.Name() != "backup" && c.Name() != "restore" && c.ValidArgs == nil && c.ValidArgsFunction == nil { // whose argument may be a path
+		if c.Name() != "publish" && c.Name() != "attest" && c.Name() != "load" && c.Name() != "save" && c.Name() != "man" && c.Name() != "backup" && c.Name() != "restore" && c.ValidArgs == nil && c.ValidArgsFunction == nil {
 			c.ValidArgsFunction = cobra.NoFileCompletions
 		}
 	}
@@ -102,7 +100,7 @@ them from anyone who has them. Every image is verified before it is accepted.`,
 	return root
 }
 
-// addFlags adds those that each command has.
+// addFlags registers the global flags.
 func (g *global) addFlags(f *pflag.FlagSet) {
 	f.StringVar(&g.home, "home", "", "`directory`: the node's data (default ~/.local/share/dockchain)")
 	f.StringVar(&g.config, "config", "", "`file`: configuration (default ~/.config/dockchain/config.toml)")
@@ -139,12 +137,12 @@ func (g *global) prepare(cmd *cobra.Command) error {
 	if !named {
 		g.chooseNode()
 	}
-	return nil // version and help need no home
+	return nil // homeErr is deferred: version and help need no data directory
 }
 
-// dataHome is the data directory where nothing names one.
+// dataHome returns the default data directory.
 func (g *global) dataHome() (string, error) {
-	if dir, _ := g.env("XDG_DATA_HOME"); filepath.IsAbs(dir) { // relative ones are to be ignored, says the XDG page
+	if dir, _ := g.env("XDG_DATA_HOME"); filepath.IsAbs(dir) { // the XDG spec says to ignore relative paths
 		return filepath.Join(dir, "dockchain"), nil
 	}
 	home, ok := g.env("HOME")
@@ -157,7 +155,7 @@ func (g *global) dataHome() (string, error) {
 	return filepath.Join(home, ".local", "share", "dockchain"), nil
 }
 
-// newGroupCommand is a command that only holds others.
+// newGroupCommand makes cmd the parent of children. Run by itself, it prints its help.
 func newGroupCommand(cmd *cobra.Command, children ...*cobra.Command) *cobra.Command {
 	cmd.Args = cobra.NoArgs
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
@@ -165,7 +163,8 @@ func newGroupCommand(cmd *cobra.Command, children ...*cobra.Command) *cobra.Comm
 	return cmd
 }
 
-// forEach does the same with all, and tells whether it was done with some.
+// forEach calls do for every item and joins the errors, prefixed with doing. The result wraps errPartial if only some
+// items failed.
 func (g *global) forEach(all []string, doing string, do func(string) error) error {
 	var errs []error
 	for _, one := range all {

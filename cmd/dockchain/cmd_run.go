@@ -161,7 +161,8 @@ func (o *runOptions) addFlags(cmd *cobra.Command) {
 	bindAllSettings(f)
 }
 
-// mainlineValue is --mainline-dht: as long as it is not set, the data directory decides.
+// mainlineValue is the pflag.Value of --mainline-dht. If the flag is unset, the default recorded in the data directory
+// applies.
 type mainlineValue struct{ c *node.Config }
 
 func (v mainlineValue) Set(s string) (err error) {
@@ -173,7 +174,7 @@ func (v mainlineValue) Set(s string) (err error) {
 func (v mainlineValue) String() string { return "false" }
 func (v mainlineValue) Type() string   { return "bool" }
 
-// findPeersValue is --find-peers: as long as it is not set, private networks go without.
+// findPeersValue is the pflag.Value of --find-peers. If the flag is unset, DHT discovery is off in private networks.
 type findPeersValue struct{ c *node.Config }
 
 func (v findPeersValue) Set(s string) (err error) {
@@ -185,7 +186,8 @@ func (v findPeersValue) Set(s string) (err error) {
 func (v findPeersValue) String() string { return "false" }
 func (v findPeersValue) Type() string   { return "bool" }
 
-// checkNamesValue is --check-names: as long as it is not set, the network decides.
+// checkNamesValue is the pflag.Value of --check-names. If the flag is unset, names are checked only in the public
+// network.
 type checkNamesValue struct{ c *node.NamesConfig }
 
 func (v checkNamesValue) Set(s string) (err error) {
@@ -197,8 +199,8 @@ func (v checkNamesValue) Set(s string) (err error) {
 func (v checkNamesValue) String() string { return "false" }
 func (v checkNamesValue) Type() string   { return "bool" }
 
-// addWitnessFlags adds the flags that commands without a node heed too, as the
-// environment and the file set them.
+// addWitnessFlags registers the witness, news and name-check flags. Offline commands also read these settings, from
+// the environment and the configuration file.
 func (o *runOptions) addWitnessFlags(cmd *cobra.Command) {
 	f, c := cmd.Flags(), &o.node
 	f.StringVar(&c.News.From, "news", c.News.From, "`all|local|off`: news of your images from everywhere, without asking other registries, or none")
@@ -219,7 +221,7 @@ func runRun(ctx context.Context, g *global, o *runOptions) error {
 		return err
 	}
 	if g.useService && g.service.running(ctx) {
-		return errServiceRunning // before anything is made that would hide it
+		return errServiceRunning // a new user data directory would shadow the service
 	}
 	if err := o.configure(g); err != nil {
 		return permanentError{err}
@@ -245,12 +247,12 @@ func runRun(ctx context.Context, g *global, o *runOptions) error {
 	context.AfterFunc(ctx, func() { g.sdNotify("STOPPING=1") })
 	err = serveAndNotify(ctx, g, n, o.readyFile, ready)
 	if ctx.Err() != nil && errors.Is(err, context.Canceled) {
-		err = nil // being told to stop is how a node ends
+		err = nil // cancellation is a normal shutdown
 	}
 	return errors.Join(err, n.Close(), removeReadyFile(o.readyFile))
 }
 
-// configure adds what is no flag, and says what is wrong with all of it.
+// configure completes the node's configuration with the settings that have no flag, and validates it.
 func (o *runOptions) configure(g *global) error {
 	if err := g.useUserHome(); err != nil {
 		return err
@@ -279,12 +281,13 @@ func (o *runOptions) configure(g *global) error {
 	return nil
 }
 
-// serveAndNotify runs a node, and tells its addresses once it answers.
+// serveAndNotify runs n. Once the API responds, it reports readiness through readyFile, the ready pipe, systemd and
+// stdout.
 func serveAndNotify(told context.Context, g *global, n *node.Node, readyFile string, ready *os.File) error {
 	running, ended := context.WithCancel(told)
 	tasks, ctx := errgroup.WithContext(running)
 	tasks.Go(func() error {
-		defer ended() // also when somebody stops it before it is ready
+		defer ended() // also unblocks the readiness wait below
 		return n.Run(ctx)
 	})
 	tasks.Go(func() error {
@@ -319,7 +322,7 @@ func waitForSocket(ctx context.Context, socket string) error {
 	}
 }
 
-// newLogger writes the log where everything goes that is no data.
+// newLogger returns a logger that writes to w in the format "text" or "json".
 func newLogger(w io.Writer, format string, level slog.Leveler) (*slog.Logger, error) {
 	o := &slog.HandlerOptions{Level: level}
 	switch format {
@@ -331,8 +334,7 @@ func newLogger(w io.Writer, format string, level slog.Leveler) (*slog.Logger, er
 	return nil, &usageError{err: fmt.Errorf("--log-format %s: use text or json", format), command: "dockchain run"}
 }
 
-// writeReadyFile puts the whole file there at once: who waits for it never
-// reads half.
+// writeReadyFile writes the addresses to path as JSON. The write is atomic, so a poller never sees a partial file.
 func writeReadyFile(path string, a api.Addresses) (err error) {
 	if path == "" {
 		return nil
@@ -355,8 +357,7 @@ func writeReadyFile(path string, a api.Addresses) (err error) {
 	return nil
 }
 
-// removeReadyFile takes away what an earlier node told, and this one once it
-// has ended.
+// removeReadyFile deletes the ready file, if any. It is called before startup, for stale files, and after shutdown.
 func removeReadyFile(path string) error {
 	if path == "" {
 		return nil

@@ -18,19 +18,19 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// dockchain run --detach is for those without the package, whose service systemd runs. It starts
-// dockchain run as a process of its own, which writes its log to node.log in the data
-// directory and its addresses to a pipe, once it serves. Its end closes the pipe too.
+// "dockchain run --detach" is for users without the packaged systemd service. It starts "dockchain run" as a child
+// process, which logs to node.log in the data directory and writes its addresses to a pipe when it is ready. If the
+// child exits first, the parent reads EOF.
 
-// readyPipeEnv is the variable by which the process knows that it is one, and readyFD the number
-// of that pipe in it: the first after standard error.
+// readyPipeEnv is the environment variable that marks the detached child. readyFD is the child's descriptor for the
+// ready pipe, the first after stderr.
 const (
 	readyPipeEnv = "DOCKCHAIN_READY_PIPE"
 	readyFD      = 3
 )
 
-// runDetached starts the node in the background, and returns when it serves. One that runs
-// already is what was asked for.
+// runDetached starts the node in the background and returns when it is ready. A node that is already running counts as
+// success.
 func runDetached(ctx context.Context, g *global, o *runOptions) error {
 	if g.useService && g.service.running(ctx) {
 		return errServiceRunning
@@ -42,7 +42,7 @@ func runDetached(ctx context.Context, g *global, o *runOptions) error {
 	if !runs {
 		var err error
 		if addresses, err = startDetached(ctx, g); err != nil {
-			if addresses, runs = g.runningAddresses(ctx); !runs { // another command may have been quicker
+			if addresses, runs = g.runningAddresses(ctx); !runs { // another command may have started it first
 				return err
 			}
 		}
@@ -70,7 +70,7 @@ func (g *global) runningAddresses(ctx context.Context) (a api.Addresses, runs bo
 	return a, err == nil
 }
 
-// stopCommand is what stops the node of this data directory.
+// stopCommand returns the command line that stops this data directory's node.
 func (g *global) stopCommand() string {
 	if !g.homeSet {
 		return "dockchain stop"
@@ -78,7 +78,7 @@ func (g *global) stopCommand() string {
 	return "dockchain stop --home " + g.home
 }
 
-// startDetached starts the process, and waits for its addresses or its end.
+// startDetached starts the background node, and waits until it reports its addresses or exits.
 func startDetached(ctx context.Context, g *global) (a api.Addresses, err error) {
 	_, missing := os.Stat(g.home)
 	if err := os.MkdirAll(g.home, 0o700); err != nil {
@@ -98,7 +98,7 @@ func startDetached(ctx context.Context, g *global) (a api.Addresses, err error) 
 		return a, fmt.Errorf("starting the node: %w", err)
 	}
 	defer ready.Close()
-	defer context.AfterFunc(ctx, func() { _ = child.Process.Signal(syscall.SIGTERM) })() // it is in no terminal's group
+	defer context.AfterFunc(ctx, func() { _ = child.Process.Signal(syscall.SIGTERM) })() // the child does not receive Ctrl-C
 	told, err := io.ReadAll(ready)
 	if err == nil && len(told) > 0 {
 		return a, json.Unmarshal(told, &a)
@@ -108,7 +108,7 @@ func startDetached(ctx context.Context, g *global) (a api.Addresses, err error) 
 		return a, ctx.Err()
 	}
 	why := exitErrorFromLog(log, before, errors.Join(err, ended))
-	if errors.Is(missing, fs.ErrNotExist) { // only the log is there, or the database too, which stays
+	if errors.Is(missing, fs.ErrNotExist) { // remove a new directory that holds only the log
 		if entries, err := os.ReadDir(g.home); err == nil && len(entries) == 1 {
 			_ = os.RemoveAll(g.home)
 		}
@@ -116,8 +116,8 @@ func startDetached(ctx context.Context, g *global) (a api.Addresses, err error) 
 	return a, why
 }
 
-// startProcess runs this command line again without --detach, with nothing open but the log and
-// the pipe: who waits for the end of a pipe or a lock does not wait for the node.
+// startProcess re-executes the current command line without --detach. The child inherits only the log and the ready
+// pipe, so that it does not hold the caller's pipes or locks open.
 func (g *global) startProcess(log *os.File) (ready *os.File, child *exec.Cmd, err error) {
 	program, err := os.Executable()
 	if err != nil {
@@ -143,7 +143,7 @@ func (g *global) startProcess(log *os.File) (ready *os.File, child *exec.Cmd, er
 	return ready, child, nil
 }
 
-// nodeExitError is what a node said, such as why it did not start, with its hint and exit code.
+// nodeExitError is an error reported by the node, such as a startup failure, with its hint and exit code.
 type nodeExitError struct {
 	message, hint string
 	code          int
@@ -151,7 +151,8 @@ type nodeExitError struct {
 
 func (e *nodeExitError) Error() string { return e.message }
 
-// exitErrorFromLog reads it out of the log, from where the process began.
+// exitErrorFromLog builds a nodeExitError from the message and hint that the failed child wrote to log after offset
+// from.
 func exitErrorFromLog(log *os.File, from int64, cause error) error {
 	e := &nodeExitError{message: "the node did not start: " + fmt.Sprint(cause), hint: "see its log: " + log.Name(), code: 1}
 	var exit *exec.ExitError
@@ -177,13 +178,13 @@ func exitErrorFromLog(log *os.File, from int64, cause error) error {
 
 func logPath(home string) string { return filepath.Join(home, "node.log") }
 
-// initDetached has a process that startProcess started write its log to the file that it has as
-// its standard error, and gives the pipe. Any other has none.
+// initDetached sets up log rotation in a child started by startProcess, and returns its ready pipe. In any other
+// process it returns nil.
 func (g *global) initDetached() (*os.File, error) {
 	if os.Getenv(readyPipeEnv) != strconv.Itoa(readyFD) {
 		return nil, nil
 	}
-	if err := os.Unsetenv(readyPipeEnv); err != nil { // what the node starts is no node
+	if err := os.Unsetenv(readyPipeEnv); err != nil { // subprocesses must not inherit it
 		return nil, err
 	}
 	syscall.CloseOnExec(readyFD)
@@ -195,7 +196,7 @@ func (g *global) initDetached() (*os.File, error) {
 	return os.NewFile(readyFD, "ready pipe"), nil
 }
 
-// notifyReady writes the addresses to who started the process, and lets go of the pipe.
+// notifyReady sends the addresses to the parent process and closes pipe. It does nothing if pipe is nil.
 func notifyReady(pipe *os.File, a api.Addresses) error {
 	if pipe == nil {
 		return nil

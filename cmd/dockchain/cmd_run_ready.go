@@ -8,10 +8,10 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// firstPeerTimeout is how long a node that serves waits for its first peer before it says how many it has.
+// firstPeerTimeout is how long the "ready" message waits for a first peer before printing the peer count.
 const firstPeerTimeout = 2 * time.Second
 
-// readyView says that a node serves: at a terminal in a few lines, elsewhere by its addresses.
+// readyView returns the startup output: a short summary on a terminal, and the listen addresses otherwise.
 func (g *global) readyView(ctx context.Context, a api.Addresses) view {
 	v := addressesView(a)
 	if g.ui.isTTY() {
@@ -20,8 +20,7 @@ func (g *global) readyView(ctx context.Context, a api.Addresses) view {
 	return v
 }
 
-// readyTTYLines tells a person that the node serves, and what to do next. dockchain status --all has
-// the addresses.
+// readyTTYLines returns the "ready" line and suggested next commands. It leaves most addresses to "status --all".
 func (g *global) readyTTYLines(ctx context.Context, a api.Addresses) []ttyLine {
 	text := " · " + peersAtStart(ctx, a.Socket)
 	if a.Registry != "" {
@@ -34,7 +33,7 @@ func (g *global) readyTTYLines(ctx context.Context, a api.Addresses) []ttyLine {
 	}
 }
 
-// printWebHint tells a person last what most people do next.
+// printWebHint suggests "dockchain web", on a terminal only.
 func (g *global) printWebHint() error {
 	if !g.ui.isTTY() {
 		return nil
@@ -57,7 +56,7 @@ func peersAtStart(ctx context.Context, socket string) string {
 	}
 }
 
-// commandLine is a command line that asks the node of this command.
+// commandLine returns "dockchain COMMAND" for use in a hint, with --home if needed to reach the same node.
 func (g *global) commandLine(command string) string {
 	if named, _ := g.env("DOCKCHAIN_HOME"); g.homeSet && named == "" {
 		return "dockchain --home " + g.home + " " + command

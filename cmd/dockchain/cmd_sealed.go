@@ -194,7 +194,7 @@ func recipientsText(names []string) string {
 	return strings.Join(names, ", ")
 }
 
-// sealedLines say what everybody can know of a sealed document.
+// sealedLines formats the public metadata of an encrypted attestation: its author, readers, trustees and disclosures.
 func sealedLines(by string, entry uint64, s *api.Sealed) []string {
 	line := fmt.Sprintf("  a sealed document  by %s, entry %d, since %s", by, entry, s.Since.UTC().Format("2006-01-02"))
 	if len(s.For) > 0 {

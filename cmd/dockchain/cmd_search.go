@@ -77,8 +77,8 @@ func runSearch(ctx context.Context, g *global, o searchOptions, words []string) 
 	})
 }
 
-// noResultsHint says of a search without answers how much there is to be searched, who could
-// tell of more, and what is called alike.
+// noResultsHint explains an empty search result. It prints the number of known images, similar names, and how to find
+// more peers.
 func noResultsHint(ctx context.Context, g *global, c *api.Client, req api.SearchRequest, total int) error {
 	if total > 0 {
 		g.ui.note("%s found, but --offset %d skips all of them", countPhrase(total, "image"), req.Offset)
@@ -110,7 +110,8 @@ func noResultsHint(ctx context.Context, g *global, c *api.Client, req api.Search
 	return nil
 }
 
-// wordPrefixes are those of words that may have been mistyped further on.
+// wordPrefixes returns the first half of each query word longer than three letters, to find matches despite a typo
+// near the end.
 func wordPrefixes(query string) []string {
 	var out []string
 	for _, word := range strings.Fields(query) {
@@ -121,7 +122,7 @@ func wordPrefixes(query string) []string {
 	return out
 }
 
-// countPhrase counts things of which something is said.
+// countPhrase returns a count with its noun and verb, such as "1 image is" or "2 images are".
 func countPhrase(n int, one string) string {
 	if n == 1 {
 		return plural(n, one) + " is"
@@ -151,7 +152,7 @@ func searchView(u *ui, found []api.Found) view {
 			text = "[" + plural(f.Talk, "thread") + "] " + text
 		}
 		age := u.age(f.Created)
-		if f.Shared != nil { // strangers choose no word of it
+		if f.Shared != nil { // never show text chosen by untrusted sharers
 			text, age = f.Shared.Summary(u.now()), u.ageInDays(f.Created)
 		}
 		v.rows = append(v.rows, []string{
@@ -168,7 +169,7 @@ func searchView(u *ui, found []api.Found) view {
 	return v
 }
 
-// searchTTYLines tells a person of each image its name, and below it who signed it.
+// searchTTYLines formats search results for a terminal: each image's name, with its signers and details below.
 func searchTTYLines(u *ui, found []api.Found) []ttyLine {
 	lines, width := []ttyLine{}, tableWidth(u.out)
 	for _, f := range found {
@@ -177,7 +178,7 @@ func searchTTYLines(u *ui, found []api.Found) []ttyLine {
 		rest := searchResultDetails(f)
 		by = truncateWidth("  "+sanitize(by), width-displayWidth(rest))
 		text := cmp.Or(oneLine(f.Description), oneLine(f.Title))
-		if f.Shared != nil { // strangers choose no word of it
+		if f.Shared != nil { // never show text chosen by untrusted sharers
 			text = ""
 		}
 		if room := width - displayWidth(by+rest) - columnGap; text != "" && room >= minLastColumnWidth {
@@ -191,7 +192,7 @@ func searchTTYLines(u *ui, found []api.Found) []ttyLine {
 	return lines
 }
 
-// searchResultDetails are size and place of an image, and what speaks for or against it.
+// searchResultDetails formats a result's size, local availability, witnesses, thread count and standing.
 func searchResultDetails(f api.Found) string {
 	text := "  " + units.Bytes(f.Size)
 	switch {
@@ -212,7 +213,7 @@ func searchResultDetails(f api.Found) string {
 	return sanitize(text)
 }
 
-// ageInDays is for what has a day and no hour.
+// ageInDays formats the age of a date-only timestamp as "today" or "N days".
 func (u *ui) ageInDays(t time.Time) string {
 	if t.IsZero() {
 		return "-"

@@ -20,7 +20,7 @@ import (
 type setupOptions struct {
 	setup.Options
 	print, undo, watch, early bool
-	remote                    string // the node is on another machine
+	remote                    string // --node: address of a node on another machine
 }
 
 func newSetupCommand(g *global) *cobra.Command {
@@ -115,7 +115,7 @@ it says so. Copies of the original files are kept below /etc/dockchain/setup or
 	return cmd
 }
 
-// watchSetup changes what is set up as the node comes and goes.
+// watchSetup implements --watch: it adds and removes the node as containerd's mirror as the node goes up and down.
 func watchSetup(ctx context.Context, g *global, client string, o *setupOptions) error {
 	if client != "containerd" || o.print || o.undo {
 		return &usageError{err: errors.New("--watch is for containerd, without --print and --undo"), command: "dockchain setup"}
@@ -159,7 +159,7 @@ func runSetup(ctx context.Context, g *global, client string, o *setupOptions, no
 	if len(early) > 0 && errors.Is(err, setup.ErrNothing) {
 		return g.ui.print(setupView(setup.Plan{Client: client, Files: early, Next: "nothing: podman downloads images before it starts them"}, o.print))
 	}
-	if o.undo && errors.Is(err, setup.ErrNothing) { // as is wanted: whoever repeats it has no error
+	if o.undo && errors.Is(err, setup.ErrNothing) { // --undo is idempotent
 		p = setup.Plan{Client: client, Files: []setup.File{}, Next: "nothing to undo: " + client + " was not set up here"}
 		return g.ui.print(view{value: p, list: []any{}, lines: []string{p.Next}})
 	}
@@ -186,7 +186,7 @@ func planSetup(s setup.Surroundings, client string, o *setupOptions) (p setup.Pl
 		}
 		return setup.For(client, chosen)
 	}
-	// What docker uses may have changed since.
+	// Try both the system and the rootless location: the user may have switched since setup.
 	for _, place := range s.Both(o.Options) {
 		if p, err = setup.UndoAt(client, place); !errors.Is(err, setup.ErrNothing) {
 			break
@@ -195,7 +195,8 @@ func planSetup(s setup.Surroundings, client string, o *setupOptions) (p setup.Pl
 	return p, err
 }
 
-// setupEnvironment reads what tells whose configuration a client has.
+// setupEnvironment collects the user id, directories and Docker endpoint that determine which configuration files a
+// client reads.
 func (g *global) setupEnvironment() setup.Surroundings {
 	get := func(name string) string {
 		value, _ := g.env(name)
@@ -208,7 +209,7 @@ func (g *global) setupEnvironment() setup.Surroundings {
 	}
 	place, err := engine.Find()
 	if err != nil {
-		return s // docker itself tells what is wrong with its context
+		return s // leave reporting a broken context to docker
 	}
 	socket, sudo := strings.TrimPrefix(place.Host, "unix://"), "/run/user/"+get("SUDO_UID")+"/docker.sock"
 	switch {
@@ -224,7 +225,7 @@ func (g *global) setupEnvironment() setup.Surroundings {
 	return s
 }
 
-// setupView tells the files, with what is in them where that is asked for.
+// setupView lists the files of a plan, including their contents if whole is true.
 func setupView(p setup.Plan, whole bool) view {
 	v := view{value: p, list: anyList(p.Files)}
 	for _, f := range p.Files {

@@ -18,8 +18,8 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// setupEarly has podman look where the node mounts layers, and installs the service that mounts them. podman is set up
-// to use the node at all, unless it is already.
+// setupEarly enables lazy pulls for podman: it adds the node's layer store to podman's configuration and installs the
+// mount service. It also configures the node as podman's mirror if that is not done yet.
 func setupEarly(ctx context.Context, g *global, o *setupOptions, notes []string) error {
 	e, err := detectEarlySupport(ctx, g, o)
 	if err != nil {
@@ -60,7 +60,7 @@ func setupEarly(ctx context.Context, g *global, o *setupOptions, notes []string)
 	return g.ui.print(setupView(p, false))
 }
 
-// detectEarlySupport finds out whether this machine can do it, and how.
+// detectEarlySupport checks that this machine supports lazy pulls, and returns the parameters for setting them up.
 func detectEarlySupport(ctx context.Context, g *global, o *setupOptions) (e setup.Early, err error) {
 	if o.Root == "/" && inContainer() {
 		return e, fmt.Errorf("%w: this is a container, whose mounts podman on the machine does not see", mounts.ErrCannot)
@@ -88,12 +88,12 @@ func detectEarlySupport(ctx context.Context, g *global, o *setupOptions) (e setu
 	return e, err
 }
 
-// podmanStorage asks podman how it keeps images; its files tell where it is not installed.
+// podmanStorage returns podman's storage settings from "podman info", falling back to its configuration files.
 func (o *setupOptions) podmanStorage(ctx context.Context) (setup.Storage, error) {
 	var info struct{ Store setup.Storage }
 	if o.Root == "/" && os.Geteuid() == 0 {
 		if out, err := exec.CommandContext(ctx, "podman", "info", "--format", "json").Output(); err == nil {
-			_ = json.Unmarshal(out, &info) // else its files tell
+			_ = json.Unmarshal(out, &info) // on error, fall back to the files
 		}
 	}
 	return setup.StorageOf(o.Root, info.Store)
@@ -110,7 +110,7 @@ func systemctl(ctx context.Context, commands ...string) error {
 	return nil
 }
 
-// undoEarly takes that setup back, unless podman still needs layers. It gives the files that it changed.
+// undoEarly reverts setupEarly and returns the changed files. It fails if podman still uses mounted layers.
 func undoEarly(ctx context.Context, o *setupOptions) ([]setup.File, error) {
 	p, err := setup.Undo(setup.EarlyClient, o.Root)
 	if errors.Is(err, setup.ErrNothing) || err == nil && o.print {
@@ -135,5 +135,5 @@ func undoEarly(ctx context.Context, o *setupOptions) ([]setup.File, error) {
 			return nil, err
 		}
 	}
-	return p.Files, mounts.Remove(dir, p.Apply) // podman does not run while it knows of a store that is gone
+	return p.Files, mounts.Remove(dir, p.Apply) // podman fails if a configured store is missing
 }

@@ -14,11 +14,11 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// nodeStatusTimeout bounds how long a node may take to tell its addresses.
+// nodeStatusTimeout limits the status request with which setup learns the node's addresses.
 const nodeStatusTimeout = 5 * time.Second
 
-// queryNode takes the addresses that nobody gave on the command line from the node that runs, and
-// tells what it could not learn.
+// queryNode fills in the registry and mirror addresses from the running node, unless they were given as flags. It
+// returns warnings for the user.
 func (o *setupOptions) queryNode(ctx context.Context, g *global, given func(flag string) bool) (notes []string) {
 	if given("registry") && given("mirror") {
 		return nil
@@ -48,8 +48,7 @@ func (o *setupOptions) queryNode(ctx context.Context, g *global, given func(flag
 	return notes
 }
 
-// statusForSetup asks the node that commands ask, and for sudo dockchain setup that of the user
-// who typed it.
+// statusForSetup returns the running node's status. Under sudo it falls back to the invoking user's node.
 func (g *global) statusForSetup(ctx context.Context) (s api.Status, ok bool) {
 	ask := func(c *api.Client) (err error) {
 		s, err = c.Status(ctx)
@@ -71,10 +70,10 @@ func (g *global) statusForSetup(ctx context.Context) (s api.Status, ok bool) {
 	return s, ask(c) == nil
 }
 
-// certAddress is a listener of this machine as its certificate names it, "" where it speaks
-// plain HTTP.
+// certAddress returns addr with its host replaced by the first DNS name in the listener's TLS certificate, or "" if
+// the listener does not use TLS.
 func certAddress(ctx context.Context, addr string) string {
-	d := tls.Dialer{Config: &tls.Config{InsecureSkipVerify: true}} // it is looked at, and told nothing
+	d := tls.Dialer{Config: &tls.Config{InsecureSkipVerify: true}} // only reads the certificate; sends no data
 	conn, err := d.DialContext(ctx, "tcp", addr)
 	if err != nil {
 		return ""
@@ -87,7 +86,7 @@ func certAddress(ctx context.Context, addr string) string {
 	return net.JoinHostPort(name, port)
 }
 
-// localDialAddress is how programs of this machine reach a listener: one on all addresses by loopback.
+// localDialAddress replaces a wildcard IP in a listen address with 127.0.0.1.
 func localDialAddress(addr string) string {
 	if a, err := netip.ParseAddrPort(addr); err == nil && a.Addr().IsUnspecified() {
 		return netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), a.Port()).String()

@@ -13,11 +13,11 @@ import (
 // remoteTimeout bounds how long a node on another machine may take to answer.
 const remoteTimeout = 10 * time.Second
 
-// errNoNode: nothing was written, so clients go on to the registries as before.
+// errNoNode means that the node given with --node is unusable, so no configuration was written.
 var errNoNode = errors.New("nothing was changed, because clients could not use the node")
 
-// useRemote takes the addresses of the node on another machine that --node names, and makes sure that it
-// serves this one. Other settings of the command line stay.
+// useRemote derives the registry and mirror addresses from --node, unless they were given as flags, and checks that
+// the remote node serves this machine.
 func (o *setupOptions) useRemote(ctx context.Context, client string, given func(flag string) bool) error {
 	host, port, err := parseRemoteAddress(o.remote)
 	if err != nil {
@@ -63,13 +63,13 @@ func parseRemoteAddress(text string) (host, port string, err error) {
 	return host, port, nil
 }
 
-// probeRemote tells why a listener is no node that this machine can pull through.
+// probeRemote returns an error unless addr is a dockchain registry that this machine may pull from over plain HTTP.
 func probeRemote(ctx context.Context, addr string) error {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+addr+"/v2/", http.NoBody)
 	if err != nil {
 		return err
 	}
-	direct := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}} // as clients ask a mirror: by no proxy
+	direct := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}} // no proxy, like clients of a mirror
 	res, err := direct.Do(req)
 	if err != nil {
 		return fmt.Errorf("%w; on its machine, run dockchain run --serve with the range of this one", err)

@@ -145,7 +145,8 @@ func runShare(ctx context.Context, g *global, o shareOptions, names []string) er
 	})
 }
 
-// confirm tells before the first time what others will see, and has the user agree.
+// confirm explains what sharing makes public and asks the user to agree. It does so before the first share, and for
+// every image from an internal registry.
 func (o *shareOptions) confirm(ctx context.Context, g *global, c *api.Client, names []string) error {
 	a, err := g.announceAudience(ctx, c)
 	if err != nil || o.yes {
@@ -175,12 +176,13 @@ func (o *shareOptions) confirm(ctx context.Context, g *global, c *api.Client, na
 	return confirmShare("Share it?", "dockchain share")
 }
 
-// confirmShare asks on the terminal; an error says that nobody agreed.
+// confirmShare prompts on the terminal, and returns a "nothing was shared" error unless the user agrees.
 func confirmShare(question, command string) error {
 	return confirm(question, "nothing was shared", command)
 }
 
-// confirm asks in the terminal. Without a yes, the error says that nothing was done.
+// confirm asks a yes/no question on the terminal. Unless the answer is yes, it returns an error whose text is the
+// nothing argument. Without a terminal, the error suggests --yes.
 func confirm(question, nothing, command string) error {
 	tty, err := os.OpenFile("/dev/tty", os.O_RDWR, 0)
 	if err != nil {

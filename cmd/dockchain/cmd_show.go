@@ -109,8 +109,7 @@ func shownView(u *ui, s api.Shown) view {
 	return v
 }
 
-// sharedLines tell who shares an image of another registry, and what each of them says that its
-// tag is, side by side.
+// sharedLines summarizes who shares an upstream image, and lists the digests that they report for its tag.
 func sharedLines(u *ui, s *api.Shared) []string {
 	if s == nil {
 		return nil

@@ -8,7 +8,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// withTTYSummary puts first who signed an image and whether it may be used, and last how to get it.
+// withTTYSummary adds a terminal header with the image's signers and verdict, and a footer with the pull command.
 func (v view) withTTYSummary(ctx context.Context, g *global, c *api.Client, s api.Shown, files bool) view {
 	by, t := signedOrSharedBy(s.Found)
 	v.ttyHeader = []ttyLine{{toneBold, shortIDs(s.Ref), ""}}
@@ -40,7 +40,8 @@ func (v view) withTTYSummary(ctx context.Context, g *global, c *api.Client, s ap
 	return v
 }
 
-// pullCommand gets an image through the node's registry, or without a node into Docker.
+// pullCommand returns the command to suggest for getting an image: docker pull if the node's registry is up, and
+// "dockchain fetch --load" otherwise.
 func (g *global) pullCommand(ctx context.Context, c *api.Client, s api.Shown) string {
 	status, err := c.Status(ctx)
 	if err != nil || status.Addresses.Registry == "" {
@@ -49,5 +50,5 @@ func (g *global) pullCommand(ctx context.Context, c *api.Client, s api.Shown) st
 	return "docker pull " + localName(status.Addresses.Registry) + "/" + s.Ref
 }
 
-// localName writes an address on this machine as people type it.
+// localName replaces 127.0.0.1 in address with localhost.
 func localName(address string) string { return strings.Replace(address, "127.0.0.1:", "localhost:", 1) }

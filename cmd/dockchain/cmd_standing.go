@@ -78,13 +78,13 @@ func authorStandingView(u *ui, s api.Standings, author string) view {
 	case len(s.Repositories) == 0:
 	case s.Author != nil:
 		v.lines = append(v.lines, "", "all together: "+s.Author.String())
-	default: // of another registry
+	default: // an upstream repository, which has no author
 		v.lines = append(append(v.lines, ""), standingLines(u, &s.Repositories[0].Standing, nil)...)
 	}
 	return v
 }
 
-// weightText is how much somebody counts, in percent of a voice.
+// weightText formats a person's weight as a percentage of one vote.
 func weightText(w float64) string {
 	if w > 0 && w < 0.01 {
 		return "under 1%"
@@ -92,7 +92,7 @@ func weightText(w float64) string {
 	return fmt.Sprintf("%.0f%%", 100*w)
 }
 
-// standingLines tell how an image stands, and each person's part in it.
+// standingLines formats an image's standing (reputation score) and each person's contribution to it.
 func standingLines(u *ui, s, author *api.Standing) []string {
 	if s == nil {
 		return nil
@@ -115,7 +115,7 @@ func peopleCountText(n int) string {
 	return fmt.Sprintf("%d people", n)
 }
 
-// contributionText is what one person says of an image.
+// contributionText formats one person's usage report and endorsement of an image.
 func contributionText(p api.RanSaid) string {
 	var parts []string
 	if days := p.Clean + p.Bad; days > 0 {

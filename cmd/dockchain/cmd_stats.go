@@ -96,7 +96,7 @@ func runStats(ctx context.Context, g *global, o statsOptions, args []string) err
 	})
 }
 
-// allStats asks for pages until there are as many as are wanted.
+// allStats pages through the repository statistics until it has o.req.Limit entries, or all if the limit is 0.
 func allStats(ctx context.Context, c *api.Client, o statsOptions) ([]api.RepositoryStats, error) {
 	list := []api.RepositoryStats{}
 	req := o.req

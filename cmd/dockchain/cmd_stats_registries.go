@@ -42,7 +42,7 @@ are kept for a year. With --site the figures are sums over all members of the no
 	return cmd
 }
 
-// maxDays is how many a node keeps.
+// maxDays is the number of days of pull statistics that a node retains.
 const maxDays = 366
 
 func runStatsRegistries(ctx context.Context, g *global, o registriesOptions) error {

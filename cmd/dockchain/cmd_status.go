@@ -72,7 +72,7 @@ func runStatus(ctx context.Context, g *global, o statusOptions) error {
 	})
 }
 
-// nextSteps are for who has just begun.
+// nextSteps returns hints for a node that is not running, has no peers, is still indexing, or knows no images.
 func nextSteps(u *ui, s api.Status) []string {
 	if s.Addresses.Socket == "" {
 		return []string{"no node is running; to start one: dockchain run"}
@@ -87,12 +87,12 @@ func nextSteps(u *ui, s api.Status) []string {
 	return out
 }
 
-// indexProgress is how far the index is.
+// indexProgress formats the indexing progress as a percentage.
 func indexProgress(s api.Status) string {
 	return fmt.Sprintf("%d %% of the ledger read", 100*s.Indexing.Done/s.Indexing.Total)
 }
 
-// noImagesHint tells how there come to be some.
+// noImagesHint is printed when the node knows no images.
 const noImagesHint = "this node knows no images yet; to publish one of yours: dockchain publish IMAGE --as me/NAME:TAG; to get one by its magnet link: dockchain fetch 'LINK'"
 
 func statusView(u *ui, s api.Status) view {
@@ -122,7 +122,7 @@ func statusView(u *ui, s api.Status) view {
 	add("mirror", s.Addresses.Mirror)
 	add("api", s.Addresses.API)
 	add("metrics", s.Addresses.Metrics)
-	if u.isTTY() { // to whom dockchain run does not tell them
+	if u.isTTY() { // on a terminal, "dockchain run" omits these addresses
 		add("socket", s.Addresses.Socket)
 		add("group socket", s.Addresses.GroupSocket)
 		add("events", s.Addresses.Events)
@@ -174,7 +174,7 @@ func statusView(u *ui, s api.Status) view {
 	return v
 }
 
-// siteSummary tells with whom the node shares what registries gave.
+// siteSummary returns the status text for the node's site: the nodes with which it shares upstream images.
 func siteSummary(s *api.SiteStatus) string {
 	switch {
 	case s == nil:
@@ -191,7 +191,8 @@ func siteSummary(s *api.SiteStatus) string {
 	return text
 }
 
-// addAuthorProblems tells what keeps the node's author from signing.
+// addAuthorProblems adds status rows for problems with signing: a pending restore, a frozen log, replaced keys or a
+// cloned node.
 func addAuthorProblems(add func(name, value string), s api.Status) {
 	if s.Restored != "" && !s.Replaced {
 		add("restored", "this node does not sign yet: "+s.Restored+"; "+doctor.RestoredFix)
@@ -220,7 +221,7 @@ func addAuthorProblems(add func(name, value string), s api.Status) {
 	}
 }
 
-// refusalsSummary counts what limits refused, by the name of the limit.
+// refusalsSummary formats the number of rejections per quota, and the number of logs dropped.
 func refusalsSummary(l *api.LimitStatus) string {
 	var out []string
 	for _, limit := range slices.Sorted(maps.Keys(l.Refused)) {

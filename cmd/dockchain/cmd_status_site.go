@@ -45,7 +45,7 @@ func membersView(u *ui, all []api.MemberStatus) view {
 	return v
 }
 
-// noteUnresponsive names the members that are missing in an answer about the site.
+// noteUnresponsive prints on stderr which site members did not respond to a site-wide query.
 func (u *ui) noteUnresponsive(silent []api.SiteMember) {
 	if len(silent) == 0 {
 		return
@@ -61,7 +61,7 @@ func (u *ui) noteUnresponsive(silent []api.SiteMember) {
 	u.note("%s did not answer, so their pulls are missing: %s", plural(len(silent), "member"), strings.Join(names, ", "))
 }
 
-// noteRateLimits tells how much registries still allow. Without an answer it tells nothing.
+// noteRateLimits prints the remaining pull quota of upstream registries on stderr. It ignores errors.
 func (u *ui) noteRateLimits(ctx context.Context, c *api.Client) {
 	s, err := c.Status(ctx)
 	if err != nil || !u.isTable() {
@@ -72,7 +72,7 @@ func (u *ui) noteRateLimits(ctx context.Context, c *api.Client) {
 	}
 }
 
-// rateLimitText tells what a registry still allows.
+// rateLimitText formats the remaining pull quota of an upstream registry.
 func rateLimitText(l api.RateLimit) string {
 	text := fmt.Sprintf("%s allows %d more of %s", l.Registry, l.Remaining, plural(l.Limit, "pull"))
 	if l.Window > 0 {

@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// statusSummaryView is the status in five lines for a person, and a line for each problem.
+// statusSummaryView returns the short status for terminals: five lines, plus one for each problem.
 func statusSummaryView(u *ui, s api.Status) view {
 	v := view{value: s, names: []string{s.Peer}}
 	add := func(name, value string) {
@@ -63,7 +63,7 @@ func statusSummaryView(u *ui, s api.Status) view {
 	return v
 }
 
-// diskSummary is what is used of the disk, and what is free.
+// diskSummary formats the used and free disk space, or the storage fault if there is one.
 func diskSummary(u *ui, s api.Status) string {
 	if s.Storage == nil {
 		return units.Bytes(s.Bytes) + " used"
@@ -78,7 +78,7 @@ func todaySummary(u *ui, t *api.PullFigures) string {
 	return fmt.Sprintf("%s, %d %s, %s saved", plural(int(t.Pulls), "pull"), t.Asked, u.reword("from registries", "asked of registries"), units.Bytes(t.Saved))
 }
 
-// addUnreachable tells of registries that do not answer.
+// addUnreachable adds a status row for each unreachable upstream registry.
 func addUnreachable(add func(name, value string), u *ui, s api.Status) {
 	for _, r := range s.RegistriesAway {
 		text := r.Host + " has not answered for " + u.age(r.Since)

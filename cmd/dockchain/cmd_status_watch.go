@@ -16,11 +16,10 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// watchInterval is how often --watch asks.
+// watchInterval is the refresh interval of "status --watch".
 const watchInterval = time.Second
 
-// watchStatus shows what the node does until ctx ends, which is how it is meant to
-// end.
+// watchStatus shows the node's live activity until ctx is canceled, which is not an error.
 func watchStatus(ctx context.Context, g *global, c *api.Client) error {
 	screen := newScreen(g.ui)
 	tick := time.NewTicker(watchInterval)
@@ -48,7 +47,7 @@ func watchStatus(ctx context.Context, g *global, c *api.Client) error {
 	}
 }
 
-// activityView is a moment of the node.
+// activityView shows a snapshot of the node's traffic, connections and transfers.
 func activityView(u *ui, a api.Activity) view {
 	v := limitsView(u, a.Limits)
 	v.value, v.list, v.names = a, []any{a}, nil
@@ -68,12 +67,11 @@ func activityView(u *ui, a api.Activity) view {
 	return v
 }
 
-// A screen shows views one after another: each in the place of the one before on a
-// terminal, below it elsewhere.
+// A screen shows a sequence of views. It redraws in place on a terminal, and appends otherwise.
 type screen struct {
 	u        *ui
-	terminal *cwriter.Writer // nil: none
-	shown    int             // lines of the view that is there
+	terminal *cwriter.Writer // nil if not redrawing in place
+	shown    int             // height of the previous frame, in lines
 }
 
 func newScreen(u *ui) *screen {
@@ -108,9 +106,8 @@ func (s *screen) show(v view) error {
 	return nil
 }
 
-// redrawFrame makes a text take the place of the lines that are there: it goes up to the
-// first one, cuts what does not fit on the terminal, and clears what is left. The
-// text has no control bytes, which writeTable sees to.
+// redrawFrame returns terminal output that overwrites the previous frame, which was before lines high, with text
+// cropped to the terminal size. It also returns the new frame's height. text must be free of control bytes.
 func redrawFrame(text string, width, height, before int) (frame string, lines int) {
 	all := strings.Split(strings.TrimRight(text, "\n"), "\n")
 	all = all[:min(len(all), max(height-1, 1))]

@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// errStopService: systemd runs the node of a package, and would be surprised.
+// errStopService means that the node is a systemd service, which must be stopped with systemctl.
 var errStopService = errors.New("this machine's node runs as the service dockchain")
 
 func newStopCommand(g *global) *cobra.Command {
@@ -26,10 +26,10 @@ runs, there is nothing to do, and the exit code is 0.`,
 	}
 }
 
-// stopResult is what it tells.
+// stopResult is the JSON output of the stop command.
 type stopResult struct {
 	Home    string `json:"home"`
-	Stopped bool   `json:"stopped"` // false: none ran
+	Stopped bool   `json:"stopped"` // false if no node was running
 }
 
 func runStop(ctx context.Context, g *global) error {

@@ -62,7 +62,7 @@ else's text too, she answers it by its own id. Times are those that writers clai
 	return cmd
 }
 
-// check wants the arguments that the flags need.
+// check returns an error if the positional arguments do not fit the flags.
 func (o talkOptions) check(args []string, isRepo bool) error {
 	ofThread, ofRepo := o.takeBack || o.reply.Close || o.reply.Hide, o.say.Off || o.say.On || o.say.Elsewhere != ""
 	switch {
@@ -133,7 +133,7 @@ func readTextArg(cmd *cobra.Command, arg string) (string, error) {
 // confirm names the audience of what the command is about to write, and asks if needed.
 func (o talkOptions) confirm(ctx context.Context, g *global, c *api.Client, name, text string) error {
 	if o.say.Mute+o.say.Unmute != "" {
-		return nil // stays on this node
+		return nil // muting is local
 	}
 	if o.say.Private {
 		g.ui.note("Audience: only the author of %s.", name)
@@ -175,7 +175,8 @@ func (g *global) printDone(p proposeFlag, done api.TalkDone, err error) error {
 	return g.ui.print(v)
 }
 
-// showTalk marks as read what it has printed whole.
+// showTalk prints the inbox if name is empty. Otherwise it prints the named thread, or a repository's threads, and
+// marks them as read.
 func showTalk(ctx context.Context, g *global, c *api.Client, name string, isRepo bool) error {
 	req := api.TalkRequest{Thread: name}
 	if isRepo {
@@ -197,7 +198,7 @@ func showTalk(ctx context.Context, g *global, c *api.Client, name string, isRepo
 	return err
 }
 
-// talkEvent is one text that has come.
+// talkEvent is one incoming message in the JSON output of "talk --follow".
 type talkEvent struct {
 	Thread  string `json:"thread"`
 	About   string `json:"about"`
@@ -205,7 +206,7 @@ type talkEvent struct {
 	api.TalkText
 }
 
-// followTalk prints the texts that are unread and those that come, each once. It marks none as read.
+// followTalk prints unread messages, and then new ones as they arrive, each once. It does not mark them as read.
 func followTalk(ctx context.Context, g *global, c *api.Client) error {
 	printed := map[string]bool{}
 	for req := (api.TalkRequest{Wait: longPollTimeout}); ; {

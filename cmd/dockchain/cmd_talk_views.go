@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// shortThreadIDLen is how many letters of a thread's id people see.
+// shortThreadIDLen is the number of characters of a thread id that are displayed.
 const shortThreadIDLen = 6
 
 const notArrivedText = "(no node that has this text could be reached yet)"
@@ -18,7 +18,7 @@ func hasUnread(th api.Thread) bool {
 	return slices.ContainsFunc(th.Texts, func(t api.TalkText) bool { return t.Unread })
 }
 
-// threadNotes say how it stands with a thread.
+// threadNotes returns a thread's status labels, such as "private" or "closed".
 func threadNotes(th api.Thread) (notes []string) {
 	for _, n := range []struct {
 		is   bool
@@ -67,7 +67,7 @@ func inboxView(u *ui, list api.Threads) view {
 	return v
 }
 
-// quoteLines put a bar before each line of a text, so that none can pass for a line of the command.
+// quoteLines formats a message with a header and "|" before each line, so that its text cannot spoof command output.
 func quoteLines(th api.Thread, t api.TalkText) []string {
 	head := "  " + t.Name
 	if t.ByAuthor {
@@ -110,7 +110,7 @@ func threadsView(list api.Threads, name string) view {
 	return v
 }
 
-// talkStatusLine is a line about what is unread; "" where there is nothing.
+// talkStatusLine summarizes unread messages for the status command, or returns "" if c is nil.
 func talkStatusLine(c *api.TalkCounts) string {
 	if c == nil {
 		return ""

@@ -77,7 +77,7 @@ func topView(top api.TopImages, req api.TopRequest) view {
 	return v
 }
 
-// runStatsLine tells how an image did on this machine.
+// runStatsLine summarizes on how many days an image ran on this machine, and how its containers exited.
 func runStatsLine(i api.RanImage) string {
 	line := "ran here on " + plural(i.Clean+i.Bad, "day")
 	if i.Bad > 0 {
@@ -89,10 +89,10 @@ func runStatsLine(i api.RanImage) string {
 	return line
 }
 
-// shortDigest is enough of one to find it by.
+// shortDigest truncates a digest to "sha256:" and 12 hex digits.
 func shortDigest(d string) string { return d[:min(len(d), len("sha256:")+12)] }
 
-// exitSummary tells how containers ended, the most frequent first.
+// exitSummary formats the counts of container exit reasons, most frequent first.
 func exitSummary[C ~string](ends map[C]int) string {
 	var out []string
 	for _, end := range slices.SortedFunc(maps.Keys(ends), func(a, b C) int { return cmp.Or(cmp.Compare(ends[b], ends[a]), cmp.Compare(a, b)) }) {

@@ -77,7 +77,7 @@ of their keys sign.`,
 	}
 }
 
-// keysFor gives the keys that an argument means, each as a text.
+// keysFor returns the keys for an argument of "trust add", in text form. arg is a key file, an author id or an alias.
 func (g *global) keysFor(cmd *cobra.Command, arg string) ([]string, error) {
 	if err := rejectKeyURI(arg); err != nil {
 		return nil, err
@@ -99,7 +99,8 @@ func (g *global) keysFor(cmd *cobra.Command, arg string) ([]string, error) {
 	return all, err
 }
 
-// rejectKeyURI refuses the address of a key, as cosign takes them, and says how it becomes a file.
+// rejectKeyURI returns an error if arg is a URL or a cosign key URI (KMS, PKCS#11). The error explains how to get a
+// key file instead.
 func rejectKeyURI(arg string) error {
 	scheme, _, is := strings.Cut(typed.Word(arg), "://")
 	switch {
@@ -111,7 +112,7 @@ func rejectKeyURI(arg string) error {
 	return fmt.Errorf("%w: it says where the key is; write it to a file with cosign public-key --key %s > cosign.pub, and name that file", people.ErrBadKey, shorten(arg, 80))
 }
 
-// maxKeyBatchBytes is how many bytes of keys one request has.
+// maxKeyBatchBytes is the size at which "trust add" splits keys into another API request.
 const maxKeyBatchBytes = api.MaxBody / 4
 
 func runTrustAdd(ctx context.Context, g *global, req api.TrustRequest) error {
@@ -212,7 +213,7 @@ func newTrustUnrequireCommand(g *global) *cobra.Command {
 	return cmd
 }
 
-// runTrust does something with the people and rules, and shows what there is then.
+// runTrust calls do, which reads or changes the trust settings, and prints the resulting people and rules.
 func runTrust(ctx context.Context, g *global, doing string, do func(*api.Client, context.Context) (api.TrustStatus, error)) error {
 	return g.withData(ctx, func(c *api.Client) error {
 		s, err := do(c, ctx)

@@ -80,7 +80,7 @@ func runVerify(ctx context.Context, g *global, o verifyOptions, target string) e
 	return g.withData(ctx, func(c *api.Client) error {
 		res, err := verifyTarget(ctx, g, c, o, target)
 		_, _, _, isPath := splitPath(target)
-		if !isPath && (errors.Is(err, api.ErrNotFound) || errors.Is(err, api.ErrNoEngine)) { // Docker's comes first
+		if !isPath && (errors.Is(err, api.ErrNotFound) || errors.Is(err, api.ErrNoEngine)) { // expand a short name only if Docker has no such image
 			full, ferr := g.expandName(ctx, c, bareImage, target)
 			if ferr != nil {
 				return ferr
@@ -107,11 +107,10 @@ func runVerify(ctx context.Context, g *global, o verifyOptions, target string) e
 	})
 }
 
-// verifyTarget asks for an image as it is meant: a release where one is known, and else as
-// publish reads it.
+// verifyTarget verifies target as a release if one has that name, and otherwise as any source that publish accepts.
 func verifyTarget(ctx context.Context, g *global, c *api.Client, o verifyOptions, target string) (res api.Verified, err error) {
 	if _, _, _, isPath := splitPath(target); isPath {
-		if _, err := c.Show(ctx, target); err != nil { // else it is a release, whatever lies here
+		if _, err := c.Show(ctx, target); err != nil { // a release takes precedence over a local file
 			if err := checkStream(target); err != nil {
 				return res, err
 			}
@@ -164,7 +163,8 @@ func verifiedView(u *ui, v api.Verified) view {
 	return view{value: v, names: []string{v.Ref}, lines: append(lines, foreignLines(v.Foreign)...), shortIDs: true}
 }
 
-// copyCheckedLines say whose bytes were hashed: the node and Docker may have different images under one name.
+// copyCheckedLines states which copy of the image was hashed, because the node and Docker may have different images
+// under one name.
 func copyCheckedLines(v api.Verified) []string {
 	switch {
 	case v.Copy == "node":
@@ -179,8 +179,8 @@ func copyCheckedLines(v api.Verified) []string {
 	return nil
 }
 
-// untrustedAuthorLines tell of a release that it is what its author released, and that this is all: it
-// is not the user's own, and no rule and nobody trusted speaks for it.
+// untrustedAuthorLines returns a warning for a release that is valid, but is not the user's own and is backed by no
+// trust rule or trusted person.
 func untrustedAuthorLines(u *ui, ref string, v api.Verdict) []string {
 	if !v.Accepted || strings.HasPrefix(ref, "me/") {
 		return nil
@@ -194,7 +194,7 @@ func untrustedAuthorLines(u *ui, ref string, v api.Verdict) []string {
 		"nobody whom you trust stands behind it, and anybody can give an image any name: dockchain trust add NAME AUTHOR says whom you trust")}
 }
 
-// foreignLines tells that an image is not whole on any node.
+// foreignLines returns a warning that an image has n non-distributable (foreign) layers, or nil if n is 0.
 func foreignLines(n int) []string {
 	if n == 0 {
 		return nil
@@ -202,19 +202,19 @@ func foreignLines(n int) []string {
 	return []string{"not whole: without " + plural(n, "layer") + " that only its maker may distribute; clients need the maker's server for it"}
 }
 
-// reasonsForTTY are those with the failed checks first.
+// reasonsForTTY is like reasonLines, but lists failed checks first.
 func reasonsForTTY(v api.Verdict) []string {
 	lines := reasonLines(v)
 	if !v.Accepted {
 		lines[0] = "refused:"
 	}
 	slices.SortStableFunc(lines[1:], func(a, b string) int {
-		return strings.Compare(a[:len("  FAIL")], b[:len("  FAIL")]) // capitals come first
+		return strings.Compare(a[:len("  FAIL")], b[:len("  FAIL")]) // "FAIL" sorts before "ok"
 	})
 	return lines
 }
 
-// reasonLines tells a verdict, a line for each reason.
+// reasonLines formats a verdict as a heading followed by one line per check.
 func reasonLines(v api.Verdict) []string {
 	verdict := "accepted"
 	if !v.Accepted {

@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// errBadImages: Docker has images that are not to be used.
+// errBadImages means that "verify --all" found refused or altered images in Docker.
 var errBadImages = errors.New("some images should not be used")
 
 func runVerifyAll(ctx context.Context, g *global) error {
@@ -31,7 +31,8 @@ func runVerifyAll(ctx context.Context, g *global) error {
 	})
 }
 
-// verifyAllError is the error that the images make together.
+// verifyAllError summarizes "verify --all": errBadImages if any image is altered or refused, errPartial if some were
+// unreadable, and nil otherwise.
 func verifyAllError(all api.CheckedAll) error {
 	count := map[string]int{}
 	for _, img := range all.Images {

@@ -28,11 +28,10 @@ func versionView() view {
 	return view{value: v, names: []string{v.Version}, lines: []string{"dockchain " + v.Version + " " + v.Go + " " + v.Platform}}
 }
 
-// stamped is the version of a program that cmd/release built: the linker sets it.
+// stamped is the release version. cmd/release sets it with the linker's -X flag.
 var stamped string
 
-// version is that of the release; where go install or go build made the program, what
-// these wrote into it: a release, a pseudo-version of the commit, or "devel" for neither.
+// version returns the stamped release version, else the module version from the build info, else "devel".
 func version() string {
 	if stamped != "" {
 		return stamped

@@ -62,11 +62,11 @@ func runWeb(ctx context.Context, g *global, printed bool) error {
 	})
 }
 
-// errNotOpened: the link was not used while it was good.
+// errNotOpened means that the sign-in link expired before a browser used it.
 var errNotOpened = errors.New("it did not load the page")
 
-// openPage has a browser open the link. Other users see the arguments of commands, so the
-// link goes through a file that only this user reads, for as long as it takes.
+// openPage opens the sign-in link in a browser and waits until it is used. Other users can see process arguments, so
+// the link is passed in a private temporary file.
 func openPage(ctx context.Context, c *api.Client, browser []string, link api.PageLink) error {
 	file, err := writeRedirect(link.URL)
 	if err != nil {
@@ -80,7 +80,7 @@ func openPage(ctx context.Context, c *api.Client, browser []string, link api.Pag
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	go func() {
-		if err := cmd.Wait(); err != nil { // one that ends well may have asked another process
+		if err := cmd.Wait(); err != nil { // exit 0 may mean a hand-off to a running browser
 			cancel(fmt.Errorf("%s: %w", browser[0], err))
 		}
 	}()
@@ -94,8 +94,8 @@ func openPage(ctx context.Context, c *api.Client, browser []string, link api.Pag
 	return err
 }
 
-// writeRedirect writes a file that leads to an address. It is in the home directory, for
-// browsers that are packed as snaps and flatpaks read neither /tmp nor hidden directories.
+// writeRedirect writes a temporary HTML file that redirects to url, and returns its path. It prefers the home
+// directory, because snap and flatpak browsers cannot read /tmp or hidden directories.
 func writeRedirect(url string) (_ string, err error) {
 	dir, err := os.UserHomeDir()
 	if err != nil {
@@ -115,8 +115,8 @@ func writeRedirect(url string) (_ string, err error) {
 	return filepath.Abs(f.Name())
 }
 
-// browserCommand is the command that opens a file in this user's browser, nil where there is
-// none: over ssh, in a container, and for root, as whom browsers refuse to run.
+// browserCommand returns the command that opens a file in the user's browser. It returns nil without a display (ssh,
+// containers) and for root, since browsers refuse to run as root.
 func browserCommand() []string {
 	if words := strings.Fields(os.Getenv("BROWSER")); len(words) > 0 {
 		return words

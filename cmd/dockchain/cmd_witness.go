@@ -56,7 +56,7 @@ func addCosignedFlags(cmd *cobra.Command, req *api.CosignedRequest) {
 	cmd.Flags().IntVar(&req.Limit, "limit", 100, "`logs`: most logs to list, up to 1000")
 }
 
-// withWitness asks the node what it is as a witness.
+// withWitness gets the node's witness status and passes it to show.
 func withWitness(ctx context.Context, g *global, command string, req api.CosignedRequest, show func(api.WitnessStatus) error) error {
 	if req.Limit < 1 {
 		return &usageError{err: fmt.Errorf("--limit %d: must be 1 or more", req.Limit), command: command}
@@ -88,7 +88,7 @@ func witnessView(s api.WitnessStatus) view {
 	return v
 }
 
-// policyLines are the lines of a policy, which may name anything.
+// policyLines splits a witness policy into indented lines for display, collapsing whitespace in each.
 func policyLines(policy string) []string {
 	var lines []string
 	for l := range strings.Lines(policy) {

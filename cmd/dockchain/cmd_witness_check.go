@@ -12,7 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// errNoQuorum is a log that not enough witnesses have seen, or not lately.
+// errNoQuorum means that a log lacks enough recent witness cosignatures.
 var errNoQuorum = errors.New("too few witnesses have seen this recently")
 
 func newWitnessCheckCommand(g *global) *cobra.Command {

@@ -37,7 +37,7 @@ counts but cannot be asked. NAME matters only within one policy.`,
 	return cmd
 }
 
-// witnessKey is what others need of this node as a witness.
+// witnessKey is the output of "witness key": the data that others need to add this node to their witness policy.
 type witnessKey struct {
 	Name    string `json:"name"`
 	Key     string `json:"key"`

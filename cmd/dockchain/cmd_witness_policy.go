@@ -45,7 +45,7 @@ the reason; it may not have heard of your log yet. If some did not cosign, the e
 	return cmd
 }
 
-// maxPolicySize bounds a policy in bytes: it goes to the node in one request.
+// maxPolicySize is the maximum size of a witness policy in bytes. A policy must fit into one API request.
 const maxPolicySize = 512 << 10
 
 func loadPolicy(stdin io.Reader, name string) (string, error) {

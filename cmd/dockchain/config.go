@@ -19,8 +19,8 @@ import (
 // maxConfigSize bounds the configuration file, in bytes.
 const maxConfigSize = 1 << 20
 
-// fileConfig is the configuration file. Each key is the flag of the same name
-// with _ for -, and DOCKCHAIN_ with its capitals is the environment's:
+// fileConfig is the configuration file. A key such as mainline_dht corresponds to the flag --mainline-dht and the
+// environment variable DOCKCHAIN_MAINLINE_DHT:
 //
 //	home = "/srv/dockchain"
 //	registry = "127.0.0.1:5000"
@@ -106,11 +106,11 @@ type fileConfig struct {
 	Upstream      upstreamConfig      `toml:"upstream"`
 
 	lines tomlfile.Lines
-	path  string   // of the file; empty: there is none
-	notes []string // of what was read in another way than it is written
+	path  string   // path of the file; empty if there is none
+	notes []string // messages about values that were converted to another type
 }
 
-// setting is one key with its value in the file; nil means not set there.
+// setting is a configuration key with its values from the file. values is nil if the file does not set the key.
 type setting struct {
 	key    string
 	values []string
@@ -211,7 +211,7 @@ func (s setting) envVar() string { return "DOCKCHAIN_" + strings.ToUpper(s.key) 
 // whichever command runs.
 func (g *global) resolveSettings(cmd *cobra.Command) error {
 	g.configSet = g.configSet || cmd.Flags().Changed("config")
-	// The environment is heeded beside a file that cannot be used, for doctor.
+	// Apply the environment even if the file is invalid, because doctor keeps running.
 	file, fileErr := g.readConfig(g.configSet)
 	g.file = file
 	for _, s := range file.settings() {

@@ -17,16 +17,16 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// configDecoder gives each key of a configuration file the name and the kind of value that the
-// program knows, where what is there can be meant in one way.
+// configDecoder decodes the configuration file leniently. It normalizes key spellings, and converts values to the
+// expected type where that is unambiguous.
 type configDecoder struct {
 	lines tomlfile.Lines
-	root  map[string]any // what it gives
+	root  map[string]any // the normalized document
 	errs  []error
-	notes []string // what was read in another way than it is written
+	notes []string // messages about converted values
 }
 
-// decodeConfig reads the text of a configuration file. All that is wrong is told at once.
+// decodeConfig parses the text of a configuration file. It reports all invalid keys and values together.
 func decodeConfig(text string) (c fileConfig, err error) {
 	given, lines, err := tomlfile.Read(text)
 	if err != nil {
@@ -49,14 +49,14 @@ func (f *configDecoder) errorf(path, format string, args ...any) {
 	f.errs = append(f.errs, fmt.Errorf("%s%s", f.lines.Prefix(path), fmt.Sprintf(format, args...)))
 }
 
-// decodeTable fills out with what a table has for the fields of a struct.
+// decodeTable normalizes the TOML table in according to the fields of struct type t, and stores the result in out.
 func (f *configDecoder) decodeTable(path string, in map[string]any, t reflect.Type, out map[string]any) {
 	fields := tomlFields(t)
 	for _, given := range slices.Sorted(maps.Keys(in)) {
 		at, key, to := tomlfile.JoinKey(path, given), normalizeKey(given), out
 		field, known := fields[key]
 		if table, flag, ok := flagLocation(key); !known && ok {
-			// The key of a flag means the same below any heading.
+			// A key that corresponds to a flag is accepted in any table. Move it to where it belongs.
 			if key, to = flag, f.root; table != "" {
 				if to, _ = f.root[table].(map[string]any); to == nil {
 					to = map[string]any{}
@@ -73,7 +73,7 @@ func (f *configDecoder) decodeTable(path string, in map[string]any, t reflect.Ty
 			continue
 		}
 		if to[key] == nil && field.Kind() == reflect.Struct && field != reflect.TypeFor[fileDuration]() {
-			to[key] = map[string]any{} // keys below it may belong there by another name
+			to[key] = map[string]any{} // create it now: nested keys may be moved into it
 		}
 		v, err := f.decodeValue(at, in[given], field, to[key])
 		if err != nil {
@@ -92,7 +92,7 @@ func (f *configDecoder) decodeTable(path string, in map[string]any, t reflect.Ty
 	}
 }
 
-// sameKind tells whether a value was taken as the file has it: a list, a text, a number.
+// sameKind reports whether a and b are the same kind of TOML value, such as string, number or list.
 func sameKind(a, b any) bool {
 	kind := func(v any) string {
 		switch reflect.ValueOf(v).Kind() {
@@ -106,7 +106,7 @@ func sameKind(a, b any) bool {
 	return kind(a) == kind(b)
 }
 
-// formatTOML is a value as a configuration file has it.
+// formatTOML formats v as a TOML value.
 func formatTOML(v any) string {
 	b, err := toml.Marshal(map[string]any{"v": v})
 	if err != nil {
@@ -123,14 +123,15 @@ func cmpOr(a, b string) string {
 	return b
 }
 
-// normalizeKey is a key as the file has it, also where it is written as the flag is, or as the
-// variable.
+// normalizeKey converts a key spelled as a flag (--log-level) or a variable (DOCKCHAIN_LOG_LEVEL) to its canonical
+// form (log_level).
 func normalizeKey(key string) string {
 	key = strings.ReplaceAll(strings.ToLower(typed.Word(key)), "-", "_")
 	return strings.TrimPrefix(strings.TrimLeft(key, "_"), "dockchain_")
 }
 
-// flagLocation is where the file has a setting that is a flag, by the name of the flag.
+// flagLocation returns the table and key under which the configuration file stores a flag's setting. name is the flag
+// name with underscores.
 func flagLocation(name string) (table, key string, ok bool) {
 	if storageFlags()[name] {
 		return "storage", storageKey(name), true
@@ -141,13 +142,13 @@ func flagLocation(name string) (table, key string, ok bool) {
 	return "", name, topLevelFlags()[name] || name == "default_network"
 }
 
-// Every start of the program asks these for each flag.
+// The sets of keys that have a flag. They are cached because startup consults them for every flag.
 var (
 	topLevelFlags = sync.OnceValue(func() map[string]bool { return settingKeys(fileConfig{}.settings()) })
 	storageFlags  = sync.OnceValue(func() map[string]bool { return settingKeys(storageConfig{}.settings()) })
 )
 
-// tomlFields are the types of a struct's fields by their keys.
+// tomlFields maps the TOML keys of struct type t, including embedded structs, to their field types.
 func tomlFields(t reflect.Type) map[string]reflect.Type {
 	fields := map[string]reflect.Type{}
 	for f := range t.Fields() {
@@ -160,7 +161,8 @@ func tomlFields(t reflect.Type) map[string]reflect.Type {
 	return fields
 }
 
-// decodeValue is one as its field wants it; had is what the field has of another place already.
+// decodeValue converts v to the form that a field of type t expects. For tables, had holds keys that were already
+// decoded, and is extended.
 func (f *configDecoder) decodeValue(path string, v any, t reflect.Type, had any) (any, error) {
 	if t.Kind() == reflect.Pointer {
 		t = t.Elem()
@@ -177,7 +179,7 @@ func (f *configDecoder) decodeValue(path string, v any, t reflect.Type, had any)
 		return text, nil
 	case t.Kind() == reflect.Struct:
 		in, ok := v.(map[string]any)
-		if text, is := v.(string); is && t == reflect.TypeFor[newsConfig]() { // as the flag has it
+		if text, is := v.(string); is && t == reflect.TypeFor[newsConfig]() { // accept news = "off", like the flag
 			in, ok = map[string]any{"from": text}, true
 		}
 		if !ok {
@@ -207,7 +209,7 @@ func (f *configDecoder) decodeValue(path string, v any, t reflect.Type, had any)
 	return tomlfile.Text(v)
 }
 
-// decodeTableArray are those of [[path]]; one alone may stand below [path].
+// decodeTableArray decodes the array of tables [[path]]. It also accepts a single [path] table.
 func (f *configDecoder) decodeTableArray(path string, v any, t reflect.Type) (any, error) {
 	list, ok := v.([]any)
 	if !ok {
@@ -224,7 +226,8 @@ func (f *configDecoder) decodeTableArray(path string, v any, t reflect.Type) (an
 	return out, nil
 }
 
-// coerceMap is a table whose keys are free: hosts, or headers.
+// coerceMap decodes a table with arbitrary keys, such as hosts or headers. Its values become strings, or string lists
+// if lists is true.
 func coerceMap(path string, v any, lists bool) (any, error) {
 	in, ok := v.(map[string]any)
 	if !ok {
@@ -245,7 +248,8 @@ func coerceMap(path string, v any, lists bool) (any, error) {
 	return out, nil
 }
 
-// coerceStrings is a list, of which one may stand alone; split: with commas between several.
+// coerceStrings converts a list or a single value to a string slice. If split is true, a single value is split at
+// commas.
 func coerceStrings(v any, split bool) ([]string, error) {
 	list, ok := v.([]any)
 	if !ok {
@@ -281,8 +285,8 @@ func coerceInt(v any) (any, error) {
 	return n, nil
 }
 
-// nearestKey is the known key that is most like one that is not known, of the same table or
-// of those that are flags.
+// nearestKey suggests the valid key most similar to an unknown one, among the table's fields and the keys that have
+// flags.
 func nearestKey(key, path string, fields map[string]reflect.Type) string {
 	known := slices.Sorted(maps.Keys(fields))
 	best, least := "", 1<<30

@@ -50,7 +50,8 @@ func isOpenLink(arg string) bool {
 	return strings.HasPrefix(strings.ToLower(arg), "magnet:") && api.NetworkOfLink(arg) == ""
 }
 
-// noteDefaultNetwork tells a user who has just added a network what still goes to another one.
+// noteDefaultNetwork warns, after a network is added, that commands and publish-on-push repositories still use another
+// network.
 func (g *global) noteDefaultNetwork(ctx context.Context, added api.Joined) {
 	first, err := newAudience(g.networks(ctx), "")
 	if err != nil || added.First || added.Existed {

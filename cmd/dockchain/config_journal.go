@@ -30,7 +30,7 @@ type journalEndpointConfig struct {
 	Disabled  bool                `toml:"disabled" value:"false" about:"send nothing; it keeps its place"`
 }
 
-// endpoints reads the files that the table names.
+// endpoints converts the configured endpoints for the node, reading their token and CA files.
 func (c journalConfig) endpoints() ([]node.JournalEndpoint, error) {
 	var out []node.JournalEndpoint
 	var errs []error
@@ -53,7 +53,7 @@ func (c journalConfig) endpoints() ([]node.JournalEndpoint, error) {
 	return out, errors.Join(errs...)
 }
 
-// journalEndpointsHelp is the part of dockchain help notifications about them.
+// journalEndpointsHelp returns the section of "dockchain help notifications" about [[journal.endpoints]].
 func journalEndpointsHelp() string {
 	return `What happens on this machine (dockchain run --watch-docker) can be told, too, as it is written
 into the journal: as CloudEvents, or as logs of OpenTelemetry, signed with the key of this node's
@@ -63,7 +63,7 @@ author (RFC 9421). An endpoint that is away gets everything later, and nothing i
 `
 }
 
-// addJournalEndpoints tells who of them has all of the journal, and who has not.
+// addJournalEndpoints adds a status row for each journal endpoint, with its delivery lag and last error.
 func addJournalEndpoints(add func(name, value string), u *ui, s api.Status) {
 	for _, e := range s.JournalEndpoints {
 		text := e.Name + upToDateText(u)
@@ -83,5 +83,5 @@ func addJournalEndpoints(add func(name, value string), u *ui, s api.Status) {
 	}
 }
 
-// upToDateText is said of whoever misses nothing of the journal.
+// upToDateText returns the status suffix for an endpoint or peer that has received the whole journal.
 func upToDateText(u *ui) string { return u.reword(" is up to date", " has all") }

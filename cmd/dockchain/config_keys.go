@@ -13,21 +13,20 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// flagKey is a setting that is a flag of dockchain run, or of all commands, and a key
-// of the configuration file.
+// flagKey is a setting that is available both as a flag (global or of "dockchain run") and as a configuration key.
 type flagKey struct {
 	setting
 	pflag *pflag.Flag
-	table string // of the file, "" for none
+	table string // TOML table; "" for the top level
 }
 
-// flagKeyGroup is those below one heading.
+// flagKeyGroup is the list of settings under one help heading.
 type flagKeyGroup struct {
 	title string
 	keys  []flagKey
 }
 
-// flagKeys are all of them, as the help of dockchain run groups them.
+// flagKeys returns all settings that have a flag, grouped as in "dockchain run --help".
 func flagKeys() (groups []flagKeyGroup) {
 	root := newRunFlagSet()
 	for _, h := range append(runHeadings(), newHeading("Every command", "home output")) {
@@ -35,7 +34,7 @@ func flagKeys() (groups []flagKeyGroup) {
 		for _, name := range h.names {
 			key := strings.ReplaceAll(name, "-", "_")
 			if !topLevelFlags()[key] {
-				continue // a flag alone
+				continue // the flag has no configuration key
 			}
 			k := flagKey{setting: setting{key: key}, pflag: root.Lookup(name)}
 			k.table, _, _ = flagLocation(key)
@@ -54,7 +53,7 @@ func settingKeys(settings []setting) map[string]bool {
 	return keys
 }
 
-// newRunFlagSet are the flags of dockchain run, the global ones too.
+// newRunFlagSet returns the flags of "dockchain run", including the global flags.
 func newRunFlagSet() *pflag.FlagSet {
 	cmd := &cobra.Command{}
 	(&runOptions{node: node.DefaultConfig()}).addFlags(cmd)
@@ -62,7 +61,7 @@ func newRunFlagSet() *pflag.FlagSet {
 	return cmd.Flags()
 }
 
-// configKey is how the file spells the key: "registry", or "[storage] quota".
+// configKey returns the key as shown in documentation, such as "registry" or "[storage] quota".
 func (k flagKey) configKey() string {
 	if k.table != "" {
 		_, key, _ := flagLocation(k.key)
@@ -71,7 +70,7 @@ func (k flagKey) configKey() string {
 	return k.key
 }
 
-// valueSyntax is how the file spells the value.
+// valueSyntax returns a TOML placeholder for the setting's value, such as true|false or ["URL"].
 func (k flagKey) valueSyntax() string {
 	value, _ := pflag.UnquoteUsage(k.pflag)
 	_, list := k.pflag.Value.(interface{ Replace([]string) error })
@@ -86,17 +85,17 @@ func (k flagKey) valueSyntax() string {
 	return `"` + value + `"`
 }
 
-// fileKey is a key that only the configuration file has. The tags of its field tell of
-// it: value is the default, example a value where there is none, about the meaning.
+// fileKey documents a configuration key that has no flag. It is built from the field's struct tags: value (the
+// default), example (if there is no default) and about (the description).
 type fileKey struct {
 	name        string
 	kind        string // "text", "number", "time", "true or false", "list", "table"
 	value       string // the default in TOML, "" where there is none
-	example     string // in TOML, "" where value shows how it looks
+	example     string // in TOML; "" if the default serves as the example
 	description string
 }
 
-// fileKeys are those of a table, which is a struct. Tables below it are left out.
+// fileKeys returns the documented keys of the struct table. It skips nested arrays of tables.
 func fileKeys(table any) (keys []fileKey) {
 	for f := range reflect.TypeOf(table).Fields() {
 		if f.Type.Kind() == reflect.Slice && f.Type.Elem().Kind() == reflect.Struct {
@@ -132,7 +131,7 @@ func quoteValue(s string) string {
 	return `"` + s + `"`
 }
 
-// sampleValue is a value that the key may have.
+// sampleValue returns the key's example, or else its default.
 func (k fileKey) sampleValue() string {
 	if k.example != "" {
 		return k.example
@@ -154,7 +153,7 @@ func configTableHelp(header string, table any) string {
 	return b.String()
 }
 
-// fileDuration is a time as "1m30s". A number without a unit is none.
+// fileDuration is a duration in the configuration file, such as "1m30s". The unit is required.
 type fileDuration struct{ time.Duration }
 
 // UnmarshalText implements encoding.TextUnmarshaler.

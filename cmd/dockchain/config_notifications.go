@@ -46,7 +46,7 @@ type endpointsConfig struct {
 	} `toml:"ignore" example:"{ actions = [\"pull\"] }" about:"events not to tell, by actions and media_types"`
 }
 
-// config reads the files that the table names.
+// config converts the table to a node.NotifyConfig, reading the endpoints' token and CA files.
 func (c notificationsConfig) config() (node.NotifyConfig, error) {
 	out := node.NotifyConfig{
 		IDs: c.IDs, IDAge: c.IDAge.Duration, Repositories: c.Repositories, Days: c.Days, Tags: c.Tags, Actors: c.Actors,

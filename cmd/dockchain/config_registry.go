@@ -9,8 +9,7 @@ import (
 	"github.com/dockchains/dockchain/node"
 )
 
-// registryConfig is the table [door] of the configuration file: what clients of the
-// registry may take.
+// registryConfig is the table [door] of the configuration file: resource limits for clients of the local registry.
 type registryConfig struct {
 	Uploads       int          `toml:"uploads" value:"1024" about:"pushed blobs under way at once"`
 	UploadBytes   int64        `toml:"upload_bytes" value:"274877906944" about:"bytes of all of them together"`
@@ -22,7 +21,7 @@ type registryConfig struct {
 	Patience      fileDuration `toml:"patience" value:"30s" about:"longest time without progress before a pull gives up"`
 }
 
-// upstreamConfig is the table [upstream]: how third-party registries are asked.
+// upstreamConfig is the table [upstream] of the configuration file: settings for pulling from upstream registries.
 type upstreamConfig struct {
 	Insecure       []string          `toml:"insecure" value:"[]" about:"without TLS or a valid certificate, as \"hub.example:5000\"; loopback too"`
 	Instead        map[string]string `toml:"instead" value:"{}" about:"your mirrors of registries, as { \"docker.io\" = \"hub.example/proxy\" }"`
@@ -36,7 +35,7 @@ type upstreamConfig struct {
 	SwarmPatience  fileDuration      `toml:"swarm_patience" value:"5s" about:"time that peers may bring nothing, before the registry is asked too"`
 }
 
-// applyRegistry sets what the tables say; what they leave out keeps its default.
+// applyRegistry copies the [door] and [upstream] settings into n. Omitted keys keep their defaults.
 func (c fileConfig) applyRegistry(n *node.Config) error {
 	d, u := c.Door, c.Upstream
 	var errs []error

@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// fromPrivateFlag is --from-private[=LAYER,...], which overrides the leak check.
+// fromPrivateFlag is --from-private[=LAYER,...], which allows publishing layers that came from a private network.
 type fromPrivateFlag struct {
 	all    bool
 	layers []string
@@ -24,7 +24,7 @@ func (v *fromPrivateFlag) addTo(f *pflag.FlagSet) {
 // Type makes the help show the flag without a value.
 func (*fromPrivateFlag) Type() string { return "bool" }
 
-// asMeant keeps normalizeFlags from reading the value as a boolean.
+// selfNormalizing keeps normalizeFlags from parsing the value as a boolean.
 func (*fromPrivateFlag) asMeant() {}
 
 func (v *fromPrivateFlag) String() string { return strings.Join(v.layers, ",") }

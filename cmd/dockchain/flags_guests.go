@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// addGuestFlags adds the flags of run for people without a node.
+// addGuestFlags registers the --guests flags, which configure a public registry for people without a node.
 func addGuestFlags(cmd *cobra.Command, c *node.GuestsConfig) {
 	f := cmd.Flags()
 	f.StringVar(&c.Name, "guests", "", "`host`: name at which everybody can pull your releases and see their pages, such as images.example.org")
@@ -27,7 +27,7 @@ func addGuestFlags(cmd *cobra.Command, c *node.GuestsConfig) {
 	f.StringVar(&c.Key, "guests-key", "", "`file`: key of that certificate, PEM")
 }
 
-// limitOrOff is a flag with a size, or -1 for no limit.
+// limitOrOff is a size flag. It stores -1, meaning no limit, for "off" or 0.
 type limitOrOff struct{ n *int64 }
 
 func (limitOrOff) Type() string   { return "size" }
@@ -40,7 +40,7 @@ func (v limitOrOff) Set(s string) (err error) {
 	return err
 }
 
-// countOrOff is the same for a number.
+// countOrOff is a count flag. It stores -1, meaning no limit, for "off" or 0.
 type countOrOff struct{ n *int }
 
 func (countOrOff) Type() string   { return "number" }
@@ -53,7 +53,7 @@ func (v countOrOff) Set(s string) error {
 	return err
 }
 
-// addGuests adds the lines of status about them.
+// addGuests adds the status rows for the guest registry, if it is enabled.
 func addGuests(add func(name, value string), s api.Status) {
 	if s.Guests == nil {
 		return
@@ -64,7 +64,7 @@ func addGuests(add func(name, value string), s api.Status) {
 	}
 }
 
-// guestLines are those of publish.
+// guestLines returns the line of publish output that shows how guests can pull the image.
 func guestLines(g *api.ForGuests) []string {
 	if g == nil {
 		return nil
@@ -76,7 +76,7 @@ func guestLines(g *api.ForGuests) []string {
 	return []string{fmt.Sprintf("for %s: docker pull %s    %s", who, g.Image, g.Page)}
 }
 
-// guestsConfig has the keys of these flags in the configuration file.
+// guestsConfig holds the configuration keys for the --guests flags.
 type guestsConfig struct {
 	Guests         *string  `toml:"guests"`
 	GuestsShow     []string `toml:"guests_show"`

@@ -14,7 +14,8 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// chooseNetwork finds the network that a command's images are named in, and takes its name off the arguments.
+// chooseNetwork sets g.network from a NETWORK/ prefix or a private magnet link in the image arguments, and strips the
+// prefix.
 func (g *global) chooseNetwork(cmd *cobra.Command, args []string) error {
 	g.network = strings.ToLower(g.network)
 	names := imageNames(cmd, args)
@@ -40,19 +41,19 @@ func (g *global) chooseNetwork(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// imageNames are the arguments that may name images of the node.
+// imageNames returns pointers to the arguments of cmd that may be image names with a network prefix.
 func imageNames(cmd *cobra.Command, args []string) (names []*string) {
 	path := strings.Fields(cmd.CommandPath())
 	if len(path) < 2 || slices.Contains([]string{"backup", "restore", "load", "man", "network", "run", "setup", "help", "__complete"}, path[1]) {
 		return nil
 	}
-	if path[1] == "publish" { // its source is Docker's, unless it was pushed here
+	if path[1] == "publish" { // the source is a Docker image unless it is NETWORK/me/…
 		_, rest, _ := strings.Cut(args[0], "/")
 		if strings.HasPrefix(rest, "me/") && !strings.Contains(args[0][:len(args[0])-len(rest)], ":") {
 			names = append(names, &args[0])
 		}
 		as := cmd.Flags().Lookup("as").Value.String()
-		return append(names, &as) // the node takes the name off by itself
+		return append(names, &as) // a copy: the node strips the prefix of --as itself
 	}
 	for i := range args {
 		names = append(names, &args[i])
@@ -60,7 +61,7 @@ func imageNames(cmd *cobra.Command, args []string) (names []*string) {
 	return names
 }
 
-// inNetwork reports whether a name or a link says that it is of a network.
+// inNetwork reports whether an image name or magnet link explicitly refers to network n.
 func inNetwork(n api.Network, name string) bool {
 	if network := api.NetworkOfLink(name); network != "" {
 		return network == n.Network
@@ -72,7 +73,7 @@ func inNetwork(n api.Network, name string) bool {
 	return several && first == n.Name
 }
 
-// networks are those of the node. If this user cannot read its data directory, the node is asked.
+// networks returns the node's networks from the data directory, or from the running node if this user cannot read it.
 func (g *global) networks(ctx context.Context) []api.Network {
 	if g.homeErr != nil {
 		return nil
@@ -81,7 +82,7 @@ func (g *global) networks(ctx context.Context) []api.Network {
 	if errors.Is(err, fs.ErrPermission) {
 		c := api.NewSocketClient(g.socket())
 		defer c.Close()
-		all, _ = c.Networks(ctx) // the command itself says what is wrong with the node
+		all, _ = c.Networks(ctx) // the command reports node errors later
 	}
 	return all
 }

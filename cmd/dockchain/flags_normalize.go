@@ -13,14 +13,13 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// What is typed for a flag is read as it is meant, wherever it comes from: the command line,
-// the environment or the configuration file. How it is read says the flag's type, or the
-// word for its value in the help text.
+// Flag values are parsed leniently and normalized, whether they come from the command line, the environment or the
+// configuration file. The flag's type, or the `placeholder` in its usage text, selects the normalizer.
 
-// normalizer gives what was typed as the flag wants it: one value, or several of a list.
+// A normalizer converts user input to a flag's canonical value, or to several values for a list flag.
 type normalizer func(typed string) ([]string, error)
 
-// normalizeFlags does that for the flags of a command and of all below it.
+// normalizeFlags wraps the flags of cmd and its subcommands so that their input is normalized.
 func normalizeFlags(cmd *cobra.Command) {
 	for _, flags := range []*pflag.FlagSet{cmd.PersistentFlags(), cmd.Flags()} {
 		flags.VisitAll(func(f *pflag.Flag) {
@@ -33,7 +32,7 @@ func normalizeFlags(cmd *cobra.Command) {
 				return
 			}
 			f.Value = &normalizedValue{Value: f.Value, normalize: read}
-			if f.DefValue == "0s" { // pflag knows it for none by its own type alone
+			if f.DefValue == "0s" { // pflag recognizes "0s" as zero only for its own duration type
 				f.DefValue = "0"
 			}
 		})
@@ -43,7 +42,7 @@ func normalizeFlags(cmd *cobra.Command) {
 	}
 }
 
-// normalizerFor is nil for a flag that reads by itself, and for texts and paths.
+// normalizerFor returns the normalizer for f, or nil for free text, paths and flags with their own parser.
 func normalizerFor(f *pflag.Flag) normalizer {
 	switch f.Value.Type() {
 	case "bool":
@@ -55,7 +54,7 @@ func normalizerFor(f *pflag.Flag) normalizer {
 		plain := f.Value
 		return singleValue(func(s string) (string, error) {
 			d, err := typed.Duration(s)
-			if err != nil && plain.Set(typed.Word(s)) == nil { // off
+			if err != nil && plain.Set(typed.Word(s)) == nil { // a keyword such as "off"
 				return typed.Word(s), nil
 			}
 			return d.String(), err
@@ -106,7 +105,7 @@ const dhtPort = "6881"
 
 func normalizeWord(s string) (string, error) { return typed.Word(s), nil }
 
-// normalizeChoice is one of a few words of ours.
+// normalizeChoice lower-cases the value of an enumerated flag and maps synonyms, such as "warning" to "warn".
 func normalizeChoice(s string) (string, error) {
 	switch s = strings.ToLower(typed.Word(s)); s {
 	case "warning":
@@ -124,7 +123,7 @@ func singleValue(read func(string) (string, error)) normalizer {
 	}
 }
 
-// commaSeparated reads a list in one value: A,B.
+// commaSeparated returns a normalizer that splits a list such as "A,B" and applies read to each element.
 func commaSeparated(split func(string) []string, read normalizer) normalizer {
 	return func(s string) (all []string, err error) {
 		for _, s := range split(s) {
@@ -142,7 +141,7 @@ func eachValue(read func(string) (string, error)) normalizer {
 	return commaSeparated(typed.List, singleValue(read))
 }
 
-// normalizedValue is a flag with one value.
+// normalizedValue wraps a single-valued flag and normalizes its input.
 type normalizedValue struct {
 	pflag.Value
 	normalize normalizer
@@ -182,7 +181,7 @@ func (v *normalizedList) Set(s string) error {
 	return err
 }
 
-// Replace sets those of the environment or the configuration file.
+// Replace normalizes list and makes it the flag's value. It is used for the environment and the configuration file.
 func (v *normalizedList) Replace(list []string) error {
 	var all []string
 	for _, s := range list {
@@ -195,7 +194,7 @@ func (v *normalizedList) Replace(list []string) error {
 	return v.listValue.Replace(all)
 }
 
-// flagError names the flag alone where the error tells what was typed.
+// flagError shortens pflag's invalid-value error to "--name: cause" if the cause already quotes the input.
 func flagError(_ *cobra.Command, err error) error {
 	var bad *pflag.InvalidValueError
 	if errors.As(err, &bad) && errors.Is(err, typed.ErrBadWord) {
@@ -204,7 +203,8 @@ func flagError(_ *cobra.Command, err error) error {
 	return err
 }
 
-// explainFlagLookalike adds to the error of a command line what on it reads like a flag and is none.
+// explainFlagLookalike adds an explanation to err for two common mistakes: a typographic dash instead of --, and
+// "--flag false" instead of --flag=false.
 func explainFlagLookalike(cmd *cobra.Command, args []string, err error) error {
 	for i, arg := range args {
 		name := strings.TrimLeft(arg, "–—−-")

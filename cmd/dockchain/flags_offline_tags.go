@@ -7,8 +7,8 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// offlineTags is a flag that tells whether trusted people say what tags are, where their registry
-// cannot.
+// offlineTags is the value of --offline-tags. If true, tags of an unreachable registry may be resolved from statements
+// by trusted people.
 type offlineTags bool
 
 func (v *offlineTags) Type() string { return "string" }

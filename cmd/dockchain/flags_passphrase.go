@@ -16,22 +16,23 @@ import (
 )
 
 var (
-	// errNoPassphrase: none is given, and there is nobody to ask.
+	// errNoPassphrase means that no passphrase was supplied and there is no terminal to prompt on.
 	errNoPassphrase = errors.New("a passphrase is needed")
-	// errWeakPassphrase: all that keeps others from the keys can be guessed.
+	// errWeakPassphrase rejects a backup passphrase that is short enough to guess.
 	errWeakPassphrase = errors.New("the passphrase is too short: use at least 8 characters, because it is all that protects your keys")
 )
 
 const passphraseEnv = "DOCKCHAIN_PASSPHRASE"
 
-// passphraseSource is where the passphrase of a backup comes from.
+// passphraseSource reads a backup passphrase from --passphrase-file, the environment or the terminal.
 type passphraseSource struct{ file string }
 
 func (p *passphraseSource) addFlags(f *pflag.FlagSet) {
 	f.StringVar(&p.file, "passphrase-file", "", "`file`: passphrase, on one line")
 }
 
-// readNew gives one to seal with: what is typed is asked for twice.
+// readNew returns the passphrase for a new backup. It prompts twice if none is configured, and enforces the minimum
+// length.
 func (p *passphraseSource) readNew(ctx context.Context, g *global) (string, error) {
 	text, err := p.readConfigured(g)
 	if err == nil && text == "" {
@@ -45,7 +46,7 @@ func (p *passphraseSource) readNew(ctx context.Context, g *global) (string, erro
 	return text, err
 }
 
-// readExisting gives the one that a file was sealed with.
+// readExisting returns the passphrase of an existing backup, prompting if none is configured.
 func (p *passphraseSource) readExisting(ctx context.Context, g *global) (string, error) {
 	text, err := p.readConfigured(g)
 	if err == nil && text == "" {
@@ -54,7 +55,7 @@ func (p *passphraseSource) readExisting(ctx context.Context, g *global) (string,
 	return text, err
 }
 
-// readConfigured is empty where nobody gave one.
+// readConfigured returns the passphrase from --passphrase-file or the environment, or "" if neither is set.
 func (p *passphraseSource) readConfigured(g *global) (string, error) {
 	if p.file == "" {
 		text, _ := g.env(passphraseEnv)
@@ -89,8 +90,8 @@ func promptPasswordTwice(ctx context.Context) (string, error) {
 	return text, err
 }
 
-// promptPassword reads a line from the terminal without showing it, also where standard input is a
-// file. An interrupt leaves the terminal as it was.
+// promptPassword reads a line from /dev/tty without echo, even if stdin is redirected. It restores the terminal if ctx
+// is canceled.
 func promptPassword(ctx context.Context, question string) (string, error) {
 	tty, err := os.OpenFile("/dev/tty", os.O_RDWR, 0)
 	if err != nil {

@@ -9,9 +9,8 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// expandPaths reads the paths among a command's flags as they are meant, wherever they come
-// from: shells put the home directory in place of ~ only at the beginning of a word, so not
-// in --home=~/x, in DOCKCHAIN_HOME="~/x" or in the configuration file.
+// expandPaths applies expandPath to the command's file and directory flags. Shells expand ~ only at the start of a
+// word, so not in --home=~/x, DOCKCHAIN_HOME="~/x" or the configuration file.
 func (g *global) expandPaths(cmd *cobra.Command) error {
 	var err error
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
@@ -25,8 +24,7 @@ func (g *global) expandPaths(cmd *cobra.Command) error {
 	return err
 }
 
-// expandPath is a path without spaces around it, and with the home directory for ~. What is
-// there under the very name that was typed is meant literally.
+// expandPath trims spaces from a path and expands a leading ~, unless a file with the literal name exists.
 func (g *global) expandPath(typed string) string {
 	if _, err := os.Lstat(typed); err == nil {
 		return typed

@@ -14,7 +14,7 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// quotaFlag are those of run that limit what others may bring here.
+// quotaFlag describes one --limit-* flag, which limits the log data that the node accepts from others.
 type quotaFlag struct {
 	flag  string
 	value pflag.Value
@@ -49,8 +49,7 @@ func addQuotaFlags(cmd *cobra.Command, q *node.Quota) {
 	}
 }
 
-// quotaConfig are the limits in the configuration file: numbers, or what their
-// flags take.
+// quotaConfig holds the limit_* configuration keys. Each value is a number, or a string in the flag's syntax.
 type quotaConfig struct {
 	PeerEntries   any `toml:"limit_peer_entries"`
 	PeerBytes     any `toml:"limit_peer_bytes"`
@@ -98,7 +97,7 @@ func (c quotaConfig) settings() []setting {
 
 var errBadLimit = errors.New("not a limit")
 
-// formatSize writes a number as typed.Size reads it.
+// formatSize formats n with the largest binary unit that divides it exactly. typed.Size parses the result.
 func formatSize(n int64) string {
 	for i, unit := range []string{"TiB", "GiB", "MiB", "KiB"} {
 		if size := int64(1) << (10 * (4 - i)); n >= size && n%size == 0 {
@@ -108,7 +107,7 @@ func formatSize(n int64) string {
 	return strconv.FormatInt(n, 10)
 }
 
-// splitPair takes a value with one colon apart.
+// splitPair splits s at the first colon. form describes the expected syntax for the error message.
 func splitPair(s, form string) (first, second string, err error) {
 	first, second, ok := strings.Cut(typed.Word(s), ":")
 	if !ok {
@@ -117,7 +116,7 @@ func splitPair(s, form string) (first, second string, err error) {
 	return first, second, nil
 }
 
-// rateValue is a flag as 2:1000, so many a second and so many at once.
+// rateValue is a RATE:BURST flag such as 2:1000, with the rate per second.
 type rateValue struct{ *node.QuotaRate }
 
 func (v rateValue) Type() string { return "rate" }
@@ -153,7 +152,7 @@ func (v rateValue) Set(s string) error {
 	return nil
 }
 
-// quotaValue is a flag as 2000:4MiB.
+// quotaValue is a COUNT:BYTES flag such as 2000:4MiB.
 type quotaValue struct{ count, bytes *int64 }
 
 func (v quotaValue) Type() string { return "room" }
@@ -185,7 +184,7 @@ func (v quotaValue) Set(s string) error {
 	return nil
 }
 
-// countValue is a flag with a number that has no 0.
+// countValue is an integer flag that accepts positive values and -1.
 type countValue int
 
 func (v *countValue) Type() string   { return "number" }
@@ -200,13 +199,13 @@ func (v *countValue) Set(s string) error {
 	return nil
 }
 
-// durationValue is a flag as 720h.
+// durationValue is a flag for a positive duration, such as 720h.
 type durationValue time.Duration
 
 func (v *durationValue) Type() string { return "duration" }
 func (v *durationValue) String() string {
 	if *v == 0 {
-		return "" // the help text says what that means
+		return "" // the usage text states the default
 	}
 	return strings.TrimSuffix(time.Duration(*v).String(), "0m0s")
 }
@@ -223,7 +222,8 @@ func (v *durationValue) Set(s string) error {
 	return nil
 }
 
-// durationOrNever is a time, or with 0 none at all, which the configuration has below 0: there, 0 is the default.
+// durationOrNever is a duration flag for which 0 means never. It stores that as -1, because 0 in node.Config selects
+// the default.
 type durationOrNever time.Duration
 
 func (v *durationOrNever) Type() string { return "duration" }

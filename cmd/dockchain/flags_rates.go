@@ -22,7 +22,7 @@ func addRateFlags(cmd *cobra.Command, c *node.Config) {
 	f.BoolVar(&l.LimitLAN, "lan-limited", false, "apply --upload-limit and --download-limit on the local network")
 }
 
-// byteRate is a flag with bytes a second, as 5MB or 1.5MiB.
+// byteRate is a flag in bytes per second, such as 5MB or 1.5MiB.
 type byteRate struct{ n *int64 }
 
 func (v *byteRate) Type() string { return "rate" }
@@ -39,7 +39,7 @@ func (v *byteRate) Set(s string) (err error) {
 	return err
 }
 
-// formatRate writes a rate as typed.Rate reads it.
+// formatRate formats bytes per second in a form that typed.Rate parses.
 func formatRate(n int64) string {
 	for i, unit := range []string{"GB", "MB", "kB"} {
 		if size := []int64{1e9, 1e6, 1e3}[i]; n >= size && n%size == 0 {
@@ -69,11 +69,11 @@ func parseClassRate(s string) (class string, r node.Rates, err error) {
 
 func classNames() []string { return append(node.ClassNames(), node.GuestClass) }
 
-// classRates is a flag that sets the rates of classes, one at a time.
+// classRates is a repeatable CLASS=UP[:DOWN] flag that sets the bandwidth limits of peer classes.
 type classRates struct {
-	limits    *node.Limits          // of run
-	guests    *int64                // of run
-	overrides map[string]node.Rates // of limits
+	limits    *node.Limits          // destination for "dockchain run"
+	guests    *int64                // destination of the guest rate for "dockchain run"
+	overrides map[string]node.Rates // destination if limits is nil
 }
 
 func (v *classRates) Type() string   { return "class" }
@@ -99,7 +99,7 @@ func (v *classRates) Set(s string) error {
 	return nil
 }
 
-// Replace sets those of the environment or the configuration file.
+// Replace calls Set for each element. It is used for the environment and the configuration file.
 func (v *classRates) Replace(list []string) error {
 	for _, s := range list {
 		if err := v.Set(strings.TrimSpace(s)); err != nil {
@@ -130,7 +130,7 @@ type windowConfig struct {
 	Pause    bool     `toml:"pause" value:"false" about:"true stops all traffic with peers"`
 }
 
-// apply sets what the table says; what it leaves out keeps its default.
+// apply copies the [limits] settings into n. Omitted keys keep their defaults.
 func (c limitsConfig) apply(n *node.Config) error {
 	var errs []error
 	n.LoopbackLAN = c.LoopbackLAN
@@ -161,7 +161,7 @@ func (c windowConfig) window() (node.BandwidthWindow, error) {
 	return w, err
 }
 
-// parseRateChange reads the rates that are given; empty ones stay as they are.
+// parseRateChange parses rates into a LimitsChange. An empty string leaves that limit unchanged.
 func parseRateChange(upload, download string, classes []string) (c api.LimitsChange, err error) {
 	for _, given := range []struct {
 		text string

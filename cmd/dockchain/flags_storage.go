@@ -14,8 +14,7 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// storageConfig is the table [storage] of the configuration file: what is kept on
-// the disk. Sizes are numbers, or texts as "10GB".
+// storageConfig is the table [storage] of the configuration file. Sizes are numbers, or strings such as "10GB".
 type storageConfig struct {
 	Quota        any     `toml:"quota"`
 	KeepFree     any     `toml:"keep_free"`
@@ -32,8 +31,7 @@ type storageConfig struct {
 	ShareRoom    any     `toml:"share_room"`
 }
 
-// settings are those with a flag, which is called otherwise where the table's name
-// says what it is about.
+// settings returns the [storage] keys under the names of their flags. Only quota differs: its flag is --storage-quota.
 func (c storageConfig) settings() []setting {
 	text := func(v any) []string {
 		switch v := v.(type) {
@@ -74,7 +72,7 @@ func (c storageConfig) settings() []setting {
 	}
 }
 
-// storageKey is the name of a setting in the table.
+// storageKey converts a setting's name to its key in the [storage] table.
 func storageKey(key string) string {
 	if key == "storage_quota" {
 		return "quota"
@@ -97,7 +95,7 @@ func addStorageFlags(cmd *cobra.Command, s *node.Storage) {
 	f.Var((*byteCount)(&s.ShareRoom), "share-room", "`size`: disk space for copies of rare shared images, such as 50GB (default none)")
 }
 
-// byteCount is a flag as 10GB.
+// byteCount is a size flag, such as 10GB.
 type byteCount int64
 
 func (v *byteCount) Type() string { return "size" }
@@ -118,7 +116,7 @@ func (v *byteCount) Set(s string) error {
 	return nil
 }
 
-// spaceLimit is a byteCount of which 0 is no limit.
+// spaceLimit is a size flag for which 0 or "off" means no limit.
 type spaceLimit int64
 
 func (v *spaceLimit) Type() string   { return "size" }
@@ -132,7 +130,7 @@ func (v *spaceLimit) Set(s string) error {
 	return err
 }
 
-// keepFree is a byteCount of which 0 is none.
+// keepFree is the value of --keep-free. It stores 0 as -1 (no reserve), because 0 in node.Storage selects the default.
 type keepFree int64
 
 func (v *keepFree) Type() string { return "size" }
@@ -154,7 +152,7 @@ func (v *keepFree) Set(s string) error {
 	return nil
 }
 
-// durationOrOff is a flag as 1h, or off.
+// durationOrOff is a duration flag that also accepts "off", stored as -1.
 type durationOrOff time.Duration
 
 func (v *durationOrOff) Type() string { return "duration" }
@@ -178,7 +176,7 @@ func (v *durationOrOff) Set(s string) error {
 	return (*durationValue)(v).Set(s)
 }
 
-// addStorage tells of the disk in the status.
+// addStorage adds the status rows for disk usage, garbage collection and pins.
 func addStorage(add func(name, value string), u *ui, s *api.StorageStatus) {
 	if s == nil {
 		return
@@ -215,7 +213,7 @@ func addStorage(add func(name, value string), u *ui, s *api.StorageStatus) {
 	}
 }
 
-// diskUsageText is what images use of the disk, and what is free there.
+// diskUsageText formats the disk usage of images, the quota and the free space.
 func diskUsageText(u *ui, s *api.StorageStatus) string {
 	used := units.Bytes(s.Used)
 	if s.Quota > 0 {

@@ -9,8 +9,8 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// parseTime reads a time as people and docker logs write it: a date with or without a time of day, that
-// time alone, "today" and "yesterday", seconds since 1970, or how long ago it was. Empty is no time.
+// parseTime parses a --since or --until value: a date with an optional time, a time of day, "today", "yesterday", Unix
+// seconds, or an age such as 24h. An empty string yields the zero time.
 func parseTime(text string, now time.Time) (time.Time, error) {
 	text = typed.Word(text)
 	if text == "" {
@@ -34,8 +34,8 @@ func parseTime(text string, now time.Time) (time.Time, error) {
 	return now.Add(-ago), nil
 }
 
-// parseUnixTime reads Unix time in seconds, with a fraction or not, as date +%s prints it. A number with
-// fewer digits is not meant so.
+// parseUnixTime parses Unix seconds, as printed by date +%s, with an optional fraction. It requires 9 or 10 digits, so
+// that other numbers are not mistaken for times.
 func parseUnixTime(text string) (time.Time, bool) {
 	whole, fraction, _ := strings.Cut(strings.TrimPrefix(text, "@"), ".")
 	seconds, err := strconv.ParseInt(whole, 10, 64)
@@ -46,7 +46,8 @@ func parseUnixTime(text string) (time.Time, bool) {
 	return time.Unix(seconds, nanos), true
 }
 
-// parseRelativeDay reads "today", "yesterday 14:00" and "14:00". A time of day alone is the last one.
+// parseRelativeDay parses forms such as "today", "yesterday 14:00" and "14:00". A bare time of day means its most
+// recent occurrence.
 func parseRelativeDay(text string, now time.Time) (time.Time, bool) {
 	if text == "now" {
 		return now, true

@@ -12,7 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// addDateFlags adds the flags of run that have the log and the journal dated.
+// addDateFlags registers the flags that configure timestamping of the log and the journal.
 func addDateFlags(cmd *cobra.Command, c *node.DatesConfig) {
 	f := cmd.Flags()
 	f.StringArrayVar(&c.Services, "timestamp", nil, "`service`: URL of a timestamp authority, or bitcoin; it proves that your entries were made not later than some time; repeatable")
@@ -21,13 +21,13 @@ func addDateFlags(cmd *cobra.Command, c *node.DatesConfig) {
 	addDateTrustFlags(cmd, &c.Roots, &c.Headers)
 }
 
-// addDateTrustFlags adds those that say whose dates count.
+// addDateTrustFlags registers the flags that select the trusted timestamp CAs and Bitcoin block headers.
 func addDateTrustFlags(cmd *cobra.Command, roots, headers *string) {
 	cmd.Flags().StringVar(roots, "timestamp-ca", "", "`file`: additional roots of timestamp authorities, PEM")
 	cmd.Flags().StringVar(headers, "bitcoin-headers", "", "`file`: headers of Bitcoin's blocks, 80 bytes each; only these blocks then give dates")
 }
 
-// datesConfig has the keys of these flags in the configuration file.
+// datesConfig holds the configuration keys for the timestamping flags.
 type datesConfig struct {
 	Timestamp       []string `toml:"timestamp"`
 	TimestampCA     *string  `toml:"timestamp_ca"`
@@ -43,7 +43,7 @@ func (c datesConfig) settings(text func(*string) []string) []setting {
 	}
 }
 
-// addTimestamps adds the lines of status: for all services, or for those that need attention.
+// addTimestamps adds a status row for each failing timestamp service, or for every service if all is true.
 func addTimestamps(add func(name, value string), s api.Status, now time.Time, all bool) {
 	for _, service := range s.Timestamps {
 		if text, isBad := doctor.OfTimestamps(service, now); isBad || all {
@@ -52,7 +52,7 @@ func addTimestamps(add func(name, value string), s api.Status, now time.Time, al
 	}
 }
 
-// withDates adds the column BEFORE to the table of a log, if it would say something.
+// withDates adds a BEFORE column with timestamps to a log table, if any entry has one or is waiting for one.
 func withDates(v view, entries []api.LogEntry) view {
 	if !slices.ContainsFunc(entries, func(e api.LogEntry) bool { return e.Dated != nil || e.DatePending }) {
 		return v
@@ -77,7 +77,7 @@ func dateLines(dates []api.Date, wrong []string) (lines []string) {
 	return append(lines, wrong...)
 }
 
-// maxShownRanges are the last ones of a journal that a table has.
+// maxShownRanges is how many of the most recent timestamped entry ranges "journal verify" prints.
 const maxShownRanges = 10
 
 func journalDateLines(d *api.JournalDates) (lines []string) {

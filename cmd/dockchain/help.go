@@ -10,8 +10,7 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// heading is one of the headings that a long list in a help text has, with the names
-// below it in their order.
+// heading is a titled, ordered group of command or flag names in a help text.
 type heading struct {
 	title string
 	names []string
@@ -56,19 +55,19 @@ func runHeadings() []heading {
 	}
 }
 
-// helpRow is a line of a list: a name, and what it means.
+// helpRow is a command or flag name with its description.
 type helpRow struct{ name, text string }
 
-// helpSection is one with its title, "" where it goes on without one.
+// helpSection is a titled list of commands or flags in a help text.
 type helpSection struct {
 	title string
 	rows  []helpRow
 }
 
-// commonCommands are those that people need first, in the order of a first day.
+// commonCommands are the commands in the short help, in the order in which a new user needs them.
 const commonCommands = "run web publish search fetch images verify status trust share rm doctor quickstart"
 
-// installHelp has all commands print their help as it is written here, as wide as the terminal.
+// installHelp replaces cobra's help and usage output with versions that wrap to the terminal width.
 func installHelp(root *cobra.Command) {
 	root.SetHelpFunc(func(c *cobra.Command, _ []string) {
 		_, _ = io.WriteString(c.OutOrStdout(), helpText(c, textWidth(c.OutOrStdout())))
@@ -95,7 +94,7 @@ func helpText(c *cobra.Command, width int) string {
 	return text
 }
 
-// shortHelp is for who has just begun: a dozen commands, and where the others are.
+// shortHelp returns the output of dockchain without arguments: the common commands, and how to get full help.
 func shortHelp(root *cobra.Command, width int) string {
 	l := helpSection{title: "Start here"}
 	for _, name := range strings.Fields(commonCommands) {
@@ -110,7 +109,7 @@ func shortHelp(root *cobra.Command, width int) string {
 	return b.String()
 }
 
-// usageText is what follows the description of each command.
+// usageText returns the help after a command's description: synopsis, examples, subcommands and flags.
 func usageText(c *cobra.Command, width int) string {
 	var b strings.Builder
 	b.WriteString("Usage:\n")
@@ -134,10 +133,10 @@ func usageText(c *cobra.Command, width int) string {
 	return b.String()
 }
 
-// synopsis is how a command is called.
+// synopsis returns the usage lines of c.
 func synopsis(c *cobra.Command) (lines []string) {
 	holds := c.HasAvailableSubCommands()
-	if !holds || c.Use != c.Name() { // else it does nothing by itself
+	if !holds || c.Use != c.Name() { // skip for commands that only group others
 		lines = append(lines, c.UseLine())
 	}
 	if holds {
@@ -146,7 +145,7 @@ func synopsis(c *cobra.Command) (lines []string) {
 	return lines
 }
 
-// commandSections are the commands below c.
+// commandSections returns the help sections that list the subcommands of c.
 func commandSections(c *cobra.Command) []helpSection {
 	rows := map[string]helpRow{}
 	var names []string
@@ -162,7 +161,7 @@ func commandSections(c *cobra.Command) []helpSection {
 	return groupRows(commandHeadings(), "Others", names, rows)
 }
 
-// flagSections are the flags of c alone.
+// flagSections returns the help sections that list the flags of c, without the global flags.
 func flagSections(c *cobra.Command) []helpSection {
 	rows := map[string]helpRow{}
 	var names []string
@@ -178,7 +177,7 @@ func flagSections(c *cobra.Command) []helpSection {
 	return groupRows(nil, "Flags", names, rows)
 }
 
-// globalFlags are those that each command has.
+// globalFlags returns the help section that lists the flags common to all commands.
 func globalFlags(c *cobra.Command) helpSection {
 	l := helpSection{title: "Global flags"}
 	c.Root().PersistentFlags().VisitAll(func(f *pflag.Flag) { l.rows = append(l.rows, flagRow(f)) })
@@ -199,7 +198,7 @@ func topicSection(c *cobra.Command) helpSection {
 	return l
 }
 
-// groupRows puts rows below their headings, and what has none at the end.
+// groupRows sorts rows into one section per heading. Remaining rows go into a final section titled rest.
 func groupRows(headings []heading, rest string, names []string, rows map[string]helpRow) (out []helpSection) {
 	for _, h := range headings {
 		l := helpSection{title: h.title}
@@ -221,8 +220,8 @@ func groupRows(headings []heading, rest string, names []string, rows map[string]
 	return out
 }
 
-// flagRow tells of a flag: "--tracker URL" and what it does. Where its usage begins with
-// the name of the value, as "`URL`: a tracker", that is not said twice.
+// flagRow returns the help row of a flag, such as "--tracker URL" and its description. A leading "`URL`: " in the
+// usage text is dropped from the description.
 func flagRow(f *pflag.Flag) helpRow {
 	value, text := pflag.UnquoteUsage(f)
 	text = strings.TrimPrefix(text, value+": ")
@@ -239,13 +238,13 @@ func flagRow(f *pflag.Flag) helpRow {
 	return helpRow{name, text}
 }
 
-// flagDefault is the default of a flag, "" where that is nothing.
+// flagDefault formats the default of f for help, or returns "" for a zero value.
 func flagDefault(f *pflag.Flag) string {
 	switch f.DefValue {
 	case "false", "0", "0s", "[]":
 		return ""
 	}
-	if _, ok := f.Value.(pflag.SliceValue); ok { // [a,b]
+	if _, ok := f.Value.(pflag.SliceValue); ok { // pflag formats lists as [a,b]
 		return strings.ReplaceAll(strings.Trim(f.DefValue, "[]"), ",", ", ")
 	}
 	if strings.HasSuffix(f.DefValue, "m0s") {
@@ -254,8 +253,7 @@ func flagDefault(f *pflag.Flag) string {
 	return f.DefValue
 }
 
-// writeSections writes lists whose texts begin in one column. A name that is too long for it has
-// a line of its own.
+// writeSections writes help sections with all descriptions aligned in one column. An overlong name gets its own line.
 func writeSections(b *strings.Builder, lists []helpSection, width int) {
 	column := 0
 	for _, l := range lists {
@@ -274,7 +272,8 @@ func writeSections(b *strings.Builder, lists []helpSection, width int) {
 	}
 }
 
-// indent leaves room for short names where a flag of the list has one.
+// indent returns the indentation of r. Flags without a shorthand are indented further if others in the section have
+// one.
 func (l helpSection) indent(r helpRow) string {
 	short := func(r helpRow) bool { return strings.HasPrefix(r.name, "-") && !strings.HasPrefix(r.name, "--") }
 	if slices.ContainsFunc(l.rows, short) && !short(r) {

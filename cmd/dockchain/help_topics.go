@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// allTopic is the help of dockchain itself, whole.
+// allTopic is the name of the help topic that lists every command.
 const allTopic = "all"
 
 func newAllTopic() *cobra.Command {

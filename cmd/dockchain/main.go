@@ -1,12 +1,11 @@
 // Command dockchain is a peer-to-peer store for container images.
 //
-// dockchain run is a node; the other commands ask it over its unix socket.
-// Data goes to stdout and everything else to stderr; an error is one line,
-// "dockchain: …", and where there is a next step a second, "dockchain: hint: …".
-// The exit codes are those of exitCode, told by dockchain help exit-codes.
+// "dockchain run" runs a node; the other commands talk to it over its unix socket. Data goes to stdout and everything
+// else to stderr. An error is one line, "dockchain: …", optionally followed by "dockchain: hint: …". "dockchain help
+// exit-codes" lists the exit codes.
 package main
 
-// The pages of docs/ that tell of commands, configuration and API are written by a test.
+// TestPages generates the command, configuration and API references in docs/.
 //go:generate go test -run ^TestPages$ . -update
 
 import (
@@ -30,7 +29,7 @@ func main() {
 	os.Exit(execute(ctx, os.Args[1:], newUI(os.Stdout, os.Stderr), os.LookupEnv))
 }
 
-// execute runs one command line and gives its exit code.
+// execute runs one command line and returns its exit code.
 func execute(ctx context.Context, args []string, ui *ui, env func(string) (string, bool)) int {
 	if err := rejectSecretInArgs(args); err != nil {
 		ui.fail(err)
@@ -44,7 +43,7 @@ func execute(ctx context.Context, args []string, ui *ui, env func(string) (strin
 	if err == nil {
 		return 0
 	}
-	if !g.started { // cobra did not like the line
+	if !g.started { // the command line did not parse
 		cmd = unknownCommandParent(cmd, err)
 		err = &usageError{err: explainFlagLookalike(cmd, args, unexpectedArgError(cmd, err)), command: cmd.CommandPath()}
 	}
@@ -64,13 +63,13 @@ func execute(ctx context.Context, args []string, ui *ui, env func(string) (strin
 	return exitCode(err)
 }
 
-// Errors of the commands themselves.
+// Errors that any command may return.
 var (
 	errInterrupted = errors.New("interrupted")
 	errPartial     = errors.New("not everything succeeded")
 )
 
-// usageError is a command line that does not say what to do.
+// usageError reports an invalid command line. It maps to exit code 2.
 type usageError struct {
 	err     error
 	command string // "dockchain publish", for the hint
@@ -79,7 +78,7 @@ type usageError struct {
 func (e *usageError) Error() string { return e.err.Error() }
 func (e *usageError) Unwrap() error { return e.err }
 
-// exitCode is the one place that knows exit codes.
+// exitCode maps an error to the process exit code.
 func exitCode(err error) int {
 	var usage *usageError
 	is := func(target error) bool { return errors.Is(err, target) }

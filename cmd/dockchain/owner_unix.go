@@ -7,7 +7,7 @@ import (
 	"syscall"
 )
 
-// belongsToAnother tells whether a directory is there and another user's.
+// belongsToAnother reports whether dir exists and is owned by another user.
 func belongsToAnother(dir string) bool {
 	info, err := os.Stat(dir)
 	if err != nil {

@@ -6,11 +6,11 @@ import (
 	"syscall"
 )
 
-// newSessionAttr has a process outlive the terminal that it is started from.
+// newSessionAttr returns attributes that start a process in a new session, so that it outlives the terminal.
 func newSessionAttr() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setsid: true} }
 
-// closeOnExecInherited keeps what this process was given beside its standard streams from those that it
-// starts: the lock of a script, or a pipe that somebody reads to its end.
+// closeOnExecInherited marks all descriptors above stderr close-on-exec, so that child processes do not hold the
+// caller's locks or pipes open.
 func closeOnExecInherited() {
 	files, err := os.ReadDir("/dev/fd")
 	if err != nil {

@@ -15,13 +15,13 @@ import (
 const maxReadmeSize = 64 << 10
 
 var (
-	// errReadmeTooLarge is a README that no image can have.
+	// errReadmeTooLarge means that a README exceeds maxReadmeSize.
 	errReadmeTooLarge = fmt.Errorf("the README is too large: the limit is %d bytes", maxReadmeSize)
 	errReadmeEmpty    = &usageError{err: errors.New("the README is empty"), command: "dockchain publish"}
 )
 
-// readReadme reads a Markdown document as people save it. Spaces at the ends of its lines say
-// something, and stay.
+// readReadme reads the --readme file and converts it to UTF-8. It keeps trailing spaces, which are significant in
+// Markdown.
 func readReadme(stdin io.Reader, name, source string) (string, error) {
 	if name == "" {
 		return "", nil
@@ -45,7 +45,7 @@ func readDocument(stdin io.Reader, name string) (string, error) {
 		return "", err
 	}
 	defer in.Close()
-	const most = 2*maxReadmeSize + 2 // in UTF-16, with a mark
+	const most = 2*maxReadmeSize + 2 // allow for UTF-16 with a byte order mark
 	b, err := io.ReadAll(io.LimitReader(in, most+1))
 	if err != nil {
 		return "", err

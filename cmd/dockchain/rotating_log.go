@@ -7,17 +7,15 @@ import (
 	"sync"
 )
 
-// maxLogSize is how large the log of a node in the background gets, in bytes. Beside it there is
-// one of the same size with what came before.
+// maxLogSize is the size in bytes at which a detached node's log is rotated. One previous log is kept.
 const maxLogSize = 10 << 20
 
-// rotatingLog writes to a file that this process has as its standard error. The file
-// cannot be replaced, so its content is copied to the old file, and then it is emptied. A crash report of
-// the Go runtime is written there, too.
+// rotatingLog is a size-limited writer for the log file that is the process's stderr, and so also receives Go crash
+// reports. That file cannot be swapped, so rotation copies and truncates it.
 type rotatingLog struct {
 	mu   sync.Mutex
-	file *os.File // opened to append, and to read
-	old  string   // the file for what came before
+	file *os.File // open for appending and reading
+	old  string   // path of the rotated copy
 	max  int64
 	size int64
 }
@@ -37,14 +35,14 @@ func (l *rotatingLog) Write(b []byte) (int, error) {
 		if err := l.rotate(); err != nil {
 			fmt.Fprintf(l.file, "cannot start a new log file: %v\n", err)
 		}
-		l.size = 0 // where that failed, it is tried again as much later
+		l.size = 0 // after a failure, retry in another max bytes
 	}
 	n, err := l.file.Write(b)
 	l.size += int64(n)
 	return n, err
 }
 
-// rotate copies the log, and empties it. A crash in between leaves it twice.
+// rotate copies the log to l.old and truncates it. A crash in between duplicates lines but loses none.
 func (l *rotatingLog) rotate() error {
 	old, err := os.OpenFile(l.old, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
 	if err != nil {

@@ -12,12 +12,12 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// systemService is where the node of a package runs, as another user and for a group: see
-// dockchain.service in cmd/release/files. Commands ask it where their user has no data of
-// their own. The zero value is none.
+// systemService holds the paths of the packaged systemd service (cmd/release/files/dockchain.service), which runs a
+// node as its own user for members of a group. Commands use it if the user has no data directory. The zero value means
+// no service.
 type systemService struct {
 	socket, home, config string
-	unit                 string // the file that is there while the package is installed
+	unit                 string // unit file; exists while the package is installed
 }
 
 // systemRoot is where commands look for the packaged service and doctor looks for the configuration of container
@@ -35,17 +35,17 @@ func packagedService() systemService {
 }
 
 var (
-	// errNotInGroup: the service is there, and this user may not ask it.
+	// errNotInGroup means that the user has no permission to use the service's socket.
 	errNotInGroup = errors.New("not permitted: only members of the group dockchain may use this machine's node")
-	// errServiceStopped: the service is installed, and does not run.
+	// errServiceStopped means that the service is installed but not running.
 	errServiceStopped = errors.New("the service dockchain is not running")
-	// errServiceRunning: a second node beside the service's is none that somebody wants by accident.
+	// errServiceRunning prevents accidentally starting a second node next to the service.
 	errServiceRunning = errors.New("a node already runs on this machine, as the service dockchain")
-	// errUserNodeStopped: this user has data of his own, and the service's node is another.
+	// errUserNodeStopped means that the user has a data directory whose node is stopped, while the service is running.
 	errUserNodeStopped = errors.New("your own node is not running, but the service dockchain is")
 )
 
-// running tells whether the service's node answers, or would answer others.
+// running reports whether the service responds on its socket. A permission error counts as running.
 func (s systemService) running(ctx context.Context) bool {
 	if s.socket == "" {
 		return false
@@ -56,7 +56,7 @@ func (s systemService) running(ctx context.Context) bool {
 	return err == nil || errors.Is(err, fs.ErrPermission)
 }
 
-// installed tells whether there is such a service, running or not.
+// installed reports whether the service's socket or unit file exists.
 func (s systemService) installed() bool {
 	for _, path := range []string{s.socket, s.unit} {
 		if _, err := os.Lstat(path); path != "" && (err == nil || errors.Is(err, fs.ErrPermission)) {
@@ -66,8 +66,7 @@ func (s systemService) installed() bool {
 	return false
 }
 
-// chooseNode has commands ask the service where nobody named a data directory, and the
-// user's own does not exist.
+// chooseNode switches to the system service if it is installed and the user's default data directory does not exist.
 func (g *global) chooseNode() {
 	g.own.home, g.own.err = g.home, g.homeErr
 	if g.homeErr == nil {
@@ -80,7 +79,8 @@ func (g *global) chooseNode() {
 	}
 }
 
-// useUserHome is for commands that make data: it is the user's own.
+// useUserHome switches from the system service back to the user's own data directory. Commands that create a data
+// directory call it.
 func (g *global) useUserHome() error {
 	if g.useService {
 		g.useService, g.home, g.homeErr = false, g.own.home, g.own.err
@@ -88,7 +88,7 @@ func (g *global) useUserHome() error {
 	return g.homeErr
 }
 
-// serviceError says why the service does not answer, in its own words.
+// serviceError translates a failure to connect to the service into errNotInGroup or errServiceStopped.
 func serviceError(err error) error {
 	switch {
 	case errors.Is(err, fs.ErrPermission):
@@ -99,14 +99,14 @@ func serviceError(err error) error {
 	return err
 }
 
-// noteService says that it is the service's node that answered.
+// noteService prints a note if the command used the system service's node.
 func (g *global) noteService() {
 	if g.useService {
 		g.ui.note("this is the node of the service dockchain; to use another one, choose its data directory with --home")
 	}
 }
 
-// readServiceConfig has a command see the settings of the service, where that is asked.
+// readServiceConfig loads the service's configuration file if the command uses the service and --config was not given.
 func (g *global) readServiceConfig(cmd *cobra.Command) {
 	if !g.useService || g.configSet {
 		return
@@ -114,5 +114,5 @@ func (g *global) readServiceConfig(cmd *cobra.Command) {
 	home := g.home
 	g.config, g.configSet = g.service.config, true
 	g.configErr = g.resolveSettings(cmd)
-	g.home = home // the service is told it by a flag
+	g.home = home // the service's --home flag overrides the file
 }

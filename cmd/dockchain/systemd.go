@@ -11,24 +11,24 @@ import (
 	"github.com/dockchains/dockchain/node/people"
 )
 
-// notifySocketEnv is the variable by which systemd names the socket where a service of
-// Type=notify says that it runs: sd_notify(3).
+// notifySocketEnv is the variable in which systemd passes the readiness socket to Type=notify services. See
+// sd_notify(3).
 const notifySocketEnv = "NOTIFY_SOCKET"
 
-// isService tells whether systemd waits to be told.
+// isService reports whether the process runs as a systemd Type=notify service.
 func (g *global) isService() bool {
 	path, _ := g.env(notifySocketEnv)
 	return path != ""
 }
 
-// sdNotify tells a state, as "READY=1", where somebody waits for it. A node runs on
-// where nobody takes it: the variable may be left over from another service.
+// sdNotify sends a state such as "READY=1" to systemd, if NOTIFY_SOCKET is set. A failure is only a warning, because
+// the variable may be inherited from another service.
 func (g *global) sdNotify(state string) {
 	if !g.isService() {
 		return
 	}
 	path, _ := g.env(notifySocketEnv)
-	conn, err := net.Dial("unixgram", path) // a name that begins with @ is an abstract one
+	conn, err := net.Dial("unixgram", path) // a leading @ selects an abstract socket
 	if err == nil {
 		_, err = conn.Write([]byte(state))
 		err = errors.Join(err, conn.Close())
@@ -42,13 +42,13 @@ func (g *global) sdNotify(state string) {
 // of sysexits.h. The unit names it in RestartPreventExitStatus.
 const exitPermanent = 78
 
-// permanentError is why a node did not start, and would not the next time.
+// permanentError marks a startup error that a restart would not fix.
 type permanentError struct{ error }
 
 func (e permanentError) Unwrap() error { return e.error }
 
-// isPermanent tells errors that somebody has to mend from those that pass, as a port in use
-// or a full disk.
+// isPermanent reports whether a startup error needs an operator, unlike transient errors such as a busy port or a full
+// disk.
 func isPermanent(err error) bool {
 	return slices.ContainsFunc([]error{
 		node.ErrNewerData, node.ErrOtherNetwork, node.ErrExposed, api.ErrBadCertificate, api.ErrBadUsers, api.ErrBadPolicy, api.ErrSiteSecret,

@@ -20,7 +20,7 @@ import (
 // Formats of -o.
 const (
 	formatTable = "table"
-	formatWide  = "wide" // the whole table, also at a terminal
+	formatWide  = "wide" // all columns, even on a terminal
 	formatJSON  = "json"
 	formatJSONL = "jsonl"
 	formatName  = "name"
@@ -30,19 +30,19 @@ func formats() []string {
 	return []string{formatTable, formatWide, formatJSON, formatJSONL, formatName}
 }
 
-// ui alone prints: data on out, everything else on err.
+// ui handles all command output: data goes to out, and everything else to err.
 type ui struct {
 	out, err io.Writer
 	format   string
-	colour   string // of --color
-	terminal bool   // err is one
-	layers   bool   // of --layers
-	forceTTY bool   // out is one, whatever it seems to be
+	colour   string // value of --color
+	terminal bool   // err is a terminal
+	layers   bool   // value of --layers
+	forceTTY bool   // treat out as a terminal
 	now      func() time.Time
 
-	progressDelay time.Duration // before a terminal shows progress
+	progressDelay time.Duration // delay before progress bars appear
 	spinnerMu     sync.Mutex
-	spinner       *spinner // guarded by resting; nil: nothing shows that a command goes on
+	spinner       *spinner // guarded by spinnerMu; nil if none is running
 }
 
 func newUI(out, err io.Writer) *ui {
@@ -54,26 +54,26 @@ func newUI(out, err io.Writer) *ui {
 	return u
 }
 
-// view is an answer in every format that it can be asked for in.
+// view is a command's result, prepared for every output format.
 type view struct {
-	value     any      // of json; also of jsonl where list is nil
-	list      []any    // of jsonl, a line each
-	names     []string // of name, a line each
-	header    []string // of table
+	value     any      // for -o json, and for -o jsonl if list is nil
+	list      []any    // for -o jsonl, one per line
+	names     []string // for -o name, one per line
+	header    []string // column titles of the table
 	noHeader  bool     // the header was printed with earlier rows
 	rows      [][]string
-	lines     []string  // of table, after the rows; as they are, without alignment
-	text      string    // of table, in its place: a document with its own lines and tabs
-	emptyHint string    // beside a table without rows: why that is so, and what would change it
-	tty       []ttyLine // at a terminal, in the place of the table
-	ttyHeader []ttyLine // at a terminal, before everything else: the result
-	ttyFooter []ttyLine // at a terminal, after it: the next step
-	shortIDs  bool      // rows and lines without a header have short ids at a terminal too
-	noWrap    bool      // its lines are there to be copied, and not broken at a terminal
+	lines     []string  // printed after the rows, unaligned
+	text      string    // a document printed instead of a table, keeping newlines and tabs
+	emptyHint string    // printed on stderr if there are no rows
+	tty       []ttyLine // replaces the table on a terminal
+	ttyHeader []ttyLine // summary printed first on a terminal
+	ttyFooter []ttyLine // next step printed last on a terminal
+	shortIDs  bool      // abbreviate ids on a terminal even without a header
+	noWrap    bool      // do not wrap lines, because users copy them
 }
 
-// print writes an answer. What peers chose is made harmless here, in all
-// formats.
+// print writes v to stdout in the selected format. It escapes control characters in every format, because text may
+// come from peers.
 func (u *ui) print(v view) error {
 	u.stopSpinner()
 	var b bytes.Buffer
@@ -116,8 +116,8 @@ func writeJSON(b *bytes.Buffer, v any, indent string) error {
 	if err := e.Encode(v); err != nil {
 		return fmt.Errorf("encoding the answer: %w", err)
 	}
-	// Unprintable runes can only be inside strings, where an escape means the
-	// same. The encoder leaves some alone that move a terminal's cursor.
+	// The encoder passes through some runes that move a terminal's cursor. Escaping them is safe, because they can
+	// only occur inside strings.
 	for _, r := range raw.String() {
 		switch {
 		case r == '\n' || r == ' ' || unicode.IsPrint(r):
@@ -137,7 +137,7 @@ func surrogates(r rune) (hi, lo rune) {
 	return 0xd800 + r>>10, 0xdc00 + r&0x3ff
 }
 
-// writeTable writes what people read: at a terminal with colours, and as wide as that is.
+// writeTable renders v as human-readable text. On a terminal, the text is coloured and fitted to the width.
 func (u *ui) writeTable(b *bytes.Buffer, v view) {
 	if u.isTTY() && v.tty != nil {
 		b.WriteString(u.writeTTYLines(v.tty))
@@ -173,7 +173,7 @@ func writeTable(b *bytes.Buffer, v view) {
 	for _, row := range v.rows {
 		writeRow(row)
 	}
-	_ = w.Flush() // into memory
+	_ = w.Flush() // writes to a buffer cannot fail
 	for _, l := range v.lines {
 		fmt.Fprintln(b, sanitize(l))
 	}
@@ -188,15 +188,15 @@ func writeTable(b *bytes.Buffer, v view) {
 	}
 }
 
-// isTable tells whether answers are text, and no data for programs.
+// isTable reports whether the output format is human-readable: table or wide.
 func (u *ui) isTable() bool { return u.format == formatTable || u.format == formatWide }
 
-// note tells something that is no data.
+// note prints an informational message on stderr.
 func (u *ui) note(format string, args ...any) {
 	u.printMarked("", tonePlain, fmt.Sprintf(format, args...))
 }
 
-// printMarked writes a line that begins with a mark in a tone. A terminal gets it in lines that fit.
+// printMarked prints mark in the colour t, followed by text, on stderr. It wraps long lines on a terminal.
 func (u *ui) printMarked(mark string, t tone, text string) {
 	u.stopSpinner()
 	text = sanitize(mark + text)
@@ -210,7 +210,7 @@ func (u *ui) printMarked(mark string, t tone, text string) {
 	fmt.Fprintln(u.err, text)
 }
 
-// fail tells an error in one line, and the next step in another.
+// fail prints err as one line on stderr, followed by its hint if it has one.
 func (u *ui) fail(err error) {
 	u.printMarked("dockchain:", toneError, " "+oneLine(strings.ReplaceAll(strings.TrimSpace(err.Error()), "\n", "; ")))
 	if h := hint(err); h != "" {
@@ -218,8 +218,7 @@ func (u *ui) fail(err error) {
 	}
 }
 
-// oneLine makes one line of a text; joined errors and long descriptions have
-// several.
+// oneLine collapses all whitespace in s, including newlines, into single spaces.
 func oneLine(s string) string { return strings.Join(strings.Fields(s), " ") }
 
 // sanitize escapes what could move the cursor, recolour or reverse the text of a
@@ -249,7 +248,7 @@ func plural(n int, one string) string {
 	return strconv.Itoa(n) + " " + one + "s"
 }
 
-// shorten keeps a column narrow.
+// shorten truncates s to max runes, ending it with an ellipsis.
 func shorten(s string, max int) string {
 	if utf8.RuneCountInString(s) <= max {
 		return s
@@ -257,7 +256,8 @@ func shorten(s string, max int) string {
 	return string([]rune(s)[:max-1]) + "…"
 }
 
-// truncateForPipe keeps a column narrow in pipes, as released. A terminal's table cuts where it has to.
+// truncateForPipe shortens s in piped output, for compatibility with released versions. On a terminal it returns s,
+// and the table truncates as needed.
 func (u *ui) truncateForPipe(s string, max int) string {
 	if u.isTTY() {
 		return s
@@ -265,7 +265,7 @@ func (u *ui) truncateForPipe(s string, max int) string {
 	return shorten(s, max)
 }
 
-// age is how long ago, roughly. Scripts get the words of released versions.
+// age formats the approximate time since t. Piped output keeps the wording of released versions.
 func (u *ui) age(t time.Time) string {
 	if t.IsZero() {
 		return "-"

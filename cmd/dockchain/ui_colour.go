@@ -7,15 +7,15 @@ import (
 	"strings"
 )
 
-// tone is what a colour says.
+// tone is a semantic text colour.
 type tone int
 
 const (
 	tonePlain tone = iota
 	toneOK
-	toneWarn // here: it is for the reader to judge
+	toneWarn // needs the user's attention
 	toneError
-	toneBold // a name
+	toneBold // for names
 )
 
 // Values of --color.
@@ -27,8 +27,8 @@ const (
 
 func colourModes() []string { return []string{colourAuto, colourAlways, colourNever} }
 
-// useColour tells whether what goes to w has colours. NO_COLOR is as https://no-color.org has it: any
-// value but the empty one turns them off, and a flag is stronger.
+// useColour reports whether output to w is coloured. Any non-empty NO_COLOR disables colour (https://no-color.org),
+// unless --color overrides it.
 func (u *ui) useColour(w io.Writer) bool {
 	switch u.colour {
 	case colourAlways:
@@ -48,7 +48,7 @@ func colourize(t tone, s string) string {
 	return "\x1b[" + code + "m" + s + "\x1b[0m"
 }
 
-// toneOf is that of the words which say how something stands at the beginning of a line.
+// toneOf returns the colour of a status word such as "ok" or "fail", and tonePlain for other words.
 func toneOf(word string) tone {
 	for t, words := range map[tone][]string{
 		toneOK:    {"ok", "accepted", "accepted:", "trusted", "good", "done"},
@@ -62,7 +62,7 @@ func toneOf(word string) tone {
 	return tonePlain
 }
 
-// colourizeStates colours the first word of each line that says how something stands.
+// colourizeStates colours the first word of each line if it is a status word.
 func colourizeStates(text string) string {
 	var b strings.Builder
 	for line := range strings.Lines(text) {

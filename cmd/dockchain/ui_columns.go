@@ -6,7 +6,7 @@ import (
 	"golang.org/x/text/width"
 )
 
-// displayWidth counts those that a terminal needs for a text without control characters.
+// displayWidth returns the number of terminal columns that s occupies. s must not contain control characters.
 func displayWidth(s string) int {
 	n := 0
 	for _, r := range s {
@@ -19,7 +19,7 @@ func runeWidth(r rune) int {
 	switch {
 	case r < 0x300:
 		return 1
-	case unicode.In(r, unicode.Mn, unicode.Me): // they stand on the character before
+	case unicode.In(r, unicode.Mn, unicode.Me): // combining marks
 		return 0
 	}
 	if kind := width.LookupRune(r).Kind(); kind == width.EastAsianWide || kind == width.EastAsianFullwidth {
@@ -28,7 +28,7 @@ func runeWidth(r rune) int {
 	return 1
 }
 
-// truncateWidth shortens a text to so many columns.
+// truncateWidth truncates s with an ellipsis to fit the given number of terminal columns.
 func truncateWidth(s string, most int) string {
 	if displayWidth(s) <= most {
 		return s

@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// transferLines tell how a name came to its author.
+// transferLines formats the transfers of a repository between authors, one per line.
 func transferLines(moves []api.Move) []string {
 	var lines []string
 	for _, m := range moves {
@@ -24,7 +24,7 @@ func transferLines(moves []api.Move) []string {
 	return lines
 }
 
-// opinionLines tell what others say of an image.
+// opinionLines formats an image's timestamp, endorsements and attestations.
 func opinionLines(o api.Opinions) []string {
 	var lines []string
 	if o.Dated != nil {
@@ -60,7 +60,7 @@ func opinionLines(o api.Opinions) []string {
 	return lines
 }
 
-// knownCountText tells how many of them this user knows, and how.
+// knownCountText returns a suffix with the number of endorsers that the user trusts, or else has aliases for.
 func knownCountText(all []api.Endorsement) string {
 	trusted, named := 0, 0
 	for _, e := range all {
@@ -77,7 +77,7 @@ func knownCountText(all []api.Endorsement) string {
 	return fmt.Sprintf(", %d of whom you named", named)
 }
 
-// endorserName names who stands by an image.
+// endorserName returns the display name of an endorsement's signer.
 func endorserName(e api.Endorsement) string {
 	switch {
 	case e.Person != "" && e.Key != "":
@@ -94,7 +94,7 @@ func voucherText(v api.Voucher) string {
 	return fmt.Sprintf("%s  until %s", v.Name, v.Until.UTC().Format(time.DateOnly))
 }
 
-// statementView is the answer to whatever is said in a log.
+// statementView returns the output of a command that appended a log entry.
 func statementView(s api.Said) view {
 	line := fmt.Sprintf("signed entry %d, %s: %s", s.Entry, s.Type, oneLine(s.What))
 	if s.Existed {

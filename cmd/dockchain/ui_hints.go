@@ -16,7 +16,7 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// hint is the next step after an error, "" where there is none to tell.
+// hint returns the suggested next step for err, or "" if there is none.
 func hint(err error) string {
 	if errors.Is(err, node.ErrExposed) && inContainer() {
 		return "if its port is published only on this machine, as by docker run -p 127.0.0.1:5000:5000, add --only-this-machine; for other machines, create a certificate and a file of users (htpasswd -Bc users NAME)"
@@ -66,7 +66,8 @@ func hint(err error) string {
 	return text
 }
 
-// notListedError is that something is not on a list of this node's own.
+// notListedError is a not-found error for a local item, such as a pin or alias. Its hint names the command that lists
+// these items.
 type notListedError struct {
 	error
 	list string // the command that shows the list
@@ -74,7 +75,7 @@ type notListedError struct {
 
 func (e *notListedError) Unwrap() error { return e.error }
 
-// withListHint names the list that what was not found would be on.
+// withListHint adds a hint to run the command list if err is a not-found error.
 func withListHint(list string, err error) error {
 	if errors.Is(err, api.ErrNotFound) || errors.Is(err, api.ErrNoAlias) {
 		return &notListedError{err, list}
@@ -87,8 +88,8 @@ type errorHint struct {
 	text string
 }
 
-// hints are those after errors of this program; what a node answers has its own. They are
-// in the order of asking, the particular before the general.
+// hints returns the hints for the CLI's own errors; api.Advice covers errors from the node. The first match wins, so
+// specific errors come before general ones.
 func hints() []errorHint {
 	return []errorHint{
 		{errNotInGroup, "add yourself to it with sudo usermod -aG dockchain $USER, and log in again; or start a node of your own with dockchain run"},

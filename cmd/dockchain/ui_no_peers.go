@@ -11,8 +11,8 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// noPeersHint tells a user whose node runs without peers that it does, since when it looks for
-// some, and how to meet others. Nothing, where there are peers or no node runs.
+// noPeersHint returns messages saying that the node has no peers, and how to connect to some. It returns nil if the
+// node has peers or is not running.
 func noPeersHint(u *ui, s api.Status) []string {
 	if s.Addresses.Socket == "" || s.Peers > 0 {
 		return nil
@@ -30,7 +30,7 @@ func noPeersHint(u *ui, s api.Status) []string {
 	}
 }
 
-// noteNoPeers tells a person the same after a list.
+// noteNoPeers prints noPeersHint on stderr, if the output format is a table.
 func (g *global) noteNoPeers(ctx context.Context, c *api.Client) error {
 	if !g.ui.isTable() {
 		return nil
@@ -45,9 +45,10 @@ func (g *global) noteNoPeers(ctx context.Context, c *api.Client) error {
 	return nil
 }
 
-// warnNoPeers says before a fetch by name, which waits for peers, that there are none.
+// warnNoPeers prints noPeersHint before a fetch by name that would wait for peers. It reports whether it printed
+// anything.
 func (g *global) warnNoPeers(ctx context.Context, c *api.Client, target string) (told bool) {
-	if strings.HasPrefix(strings.ToLower(target), "magnet:") { // it names some
+	if strings.HasPrefix(strings.ToLower(target), "magnet:") { // a magnet link can carry peer addresses
 		return false
 	}
 	if shown, err := c.Show(ctx, target); err == nil && shown.Local || err != nil && !errors.Is(err, api.ErrNotFound) {
@@ -64,10 +65,10 @@ func (g *global) warnNoPeers(ctx context.Context, c *api.Client, target string) 
 	return true
 }
 
-// isOwnName tells of a name that nobody else can know more of.
+// isOwnName reports whether target is the user's own image (me/…), which peers cannot help to find.
 func isOwnName(target string) bool { return strings.HasPrefix(strings.ToLower(target), "me/") }
 
-// noPeersError is that something was not found by a node without peers.
+// noPeersError is a not-found error with its own hint, usually that the node has no peers.
 type noPeersError struct {
 	error
 	hint string
@@ -75,7 +76,7 @@ type noPeersError struct {
 
 func (e *noPeersError) Unwrap() error { return e.error }
 
-// wrapNoPeers says of what was not found that there was nobody to ask.
+// wrapNoPeers adds noPeersHint to a not-found or timeout error if the node has no peers.
 func (g *global) wrapNoPeers(ctx context.Context, c *api.Client, target string, err error) error {
 	if !errors.Is(err, api.ErrNotFound) && !errors.Is(err, api.ErrTimeout) || isOwnName(target) {
 		return err

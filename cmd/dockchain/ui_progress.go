@@ -18,8 +18,8 @@ import (
 // the output is for a program. Call the returned stop before you print anything else.
 func (u *ui) progress() (show func(api.Progress), stop func()) { return u.progressWithWait(nil) }
 
-// progressWithWait does so for a transfer that begins with a step without a known size. On a terminal,
-// first describes that step; with nil, the name of the step is shown.
+// progressWithWait is like progress, but on a terminal shows the message first until there are bytes to count. If
+// first is nil, it shows the step's name.
 func (u *ui) progressWithWait(first waitMessage) (show func(api.Progress), stop func()) {
 	u.stopSpinner()
 	switch {
@@ -38,10 +38,10 @@ func (u *ui) progressWithWait(first waitMessage) (show func(api.Progress), stop 
 	return p.show, func() {}
 }
 
-// maxBars is where finished bars begin to leave the screen.
+// maxBars is the number of progress bars at which finished bars are removed from the screen.
 const maxBars = 16
 
-// progressBars shows a bar for an image, or for each item (a layer, as a rule).
+// progressBars shows terminal progress: one bar for the whole image, or one per layer with --layers.
 type progressBars struct {
 	container *mpb.Progress
 	first     waitMessage
@@ -50,7 +50,7 @@ type progressBars struct {
 
 	mu      sync.Mutex
 	bars    map[string]*progressBar // guarded by mu
-	waitBar *mpb.Bar                // guarded by mu; the line of what cannot be counted, nil: there is none
+	waitBar *mpb.Bar                // guarded by mu; spinner for a step of unknown size, or nil
 }
 
 type progressBar struct {
@@ -59,7 +59,7 @@ type progressBar struct {
 	last api.Progress // guarded by mu
 }
 
-// newProgressBars draws nothing before a time, so that what is done at once leaves the screen alone.
+// newProgressBars returns bars that start drawing only after the given delay, so that fast operations print nothing.
 func newProgressBars(w io.Writer, after time.Duration) *progressBars {
 	options := []mpb.ContainerOption{mpb.WithOutput(w), mpb.WithRefreshRate(120 * time.Millisecond), mpb.WithAutoRefresh()}
 	if after > 0 {
@@ -124,7 +124,7 @@ func (b *progressBars) add(p api.Progress) *progressBar {
 			return f(it.last)
 		}, decor.WCSyncSpaceR)
 	}
-	it.Bar = b.container.AddBar(0, // only a bar made without a total can get others later
+	it.Bar = b.container.AddBar(0, // mpb allows SetTotal only on bars created with total 0
 		mpb.BarWidth(20), mpb.BarRemoveOnComplete(),
 		mpb.PrependDecorators(read(func(p api.Progress) string { return sanitize(p.Step + " " + shortItem(p.Item)) })),
 		mpb.AppendDecorators(read(progressAmount), read(progressRate), read(progressSources)),
@@ -132,8 +132,8 @@ func (b *progressBars) add(p api.Progress) *progressBar {
 	return it
 }
 
-// finished tells whether all of it was done. The bar itself would tell by what its last
-// drawing may still write to.
+// finished reports whether the item is complete. It avoids querying the mpb.Bar, which would race with the bar's last
+// render.
 func (it *progressBar) finished() bool {
 	it.mu.Lock()
 	defer it.mu.Unlock()
@@ -146,15 +146,15 @@ func (b *progressBars) stop() {
 	b.hideWait()
 	for _, it := range b.bars {
 		if !it.finished() {
-			it.Abort(true) // what comes after it says how it went
+			it.Abort(true) // the command's output reports the outcome
 		}
 	}
 	b.mu.Unlock()
 	b.container.Wait()
 }
 
-// plainProgress tells a line for each step, and then one per 10 % or 5 s of it. What
-// there is to do grows as items appear.
+// plainProgress prints progress for non-terminals: a line when a step starts, and then one every 10% or 5 s. A step's
+// total grows as items appear.
 type plainProgress struct {
 	w   io.Writer
 	now func() time.Time
@@ -197,7 +197,7 @@ func (s *stepTotal) add(next api.Progress) {
 	s.total += next.Total - before.Total
 }
 
-// sum is the step as a whole; rate and peers are those of all its items.
+// sum returns the combined progress of all items of the step.
 func (s *stepTotal) sum(step string) api.Progress {
 	sum := api.Progress{Step: step, Done: s.done, Total: s.total}
 	for _, it := range s.items {
@@ -246,7 +246,7 @@ func progressSources(p api.Progress) string {
 	return plural(p.Peers, "peer")
 }
 
-// shortItem keeps enough of a digest to tell it from others.
+// shortItem abbreviates a digest to 12 hex digits, and any other name to 40 characters.
 func shortItem(item string) string {
 	if alg, hex, ok := strings.Cut(item, ":"); ok && len(hex) >= 64 && !strings.ContainsAny(hex, "/:") {
 		return alg + ":" + hex[:12]

@@ -15,24 +15,24 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// addLayersFlag is for commands that show how a transfer goes.
+// addLayersFlag registers --layers, which shows one progress bar per layer.
 func addLayersFlag(cmd *cobra.Command, g *global) {
 	cmd.Flags().BoolVar(&g.ui.layers, "layers", false, "show the progress of each layer")
 }
 
-// imageBar is one line for all layers of an image.
+// imageBar is a single progress bar that sums all layers of an image.
 type imageBar struct {
 	now func() time.Time
 
 	mu         sync.Mutex
-	line       *mpb.Bar              // guarded by mu; nil: it is not on the screen
+	line       *mpb.Bar              // guarded by mu; nil while hidden
 	steps      map[string]*stepTotal // guarded by mu
-	last       api.Progress          // guarded by mu; the step under way, as a whole
-	started    time.Time             // guarded by mu; when that step did
-	startBytes int64                 // guarded by mu; bytes that were done then
+	last       api.Progress          // guarded by mu; total progress of the current step
+	started    time.Time             // guarded by mu; start of the current step
+	startBytes int64                 // guarded by mu; bytes already done at that time
 }
 
-// showImage adds what is told of a layer to the line.
+// showImage adds a layer's progress to the combined image bar.
 func (b *progressBars) showImage(p api.Progress) {
 	b.mu.Lock()
 	b.hideWait()
@@ -56,7 +56,7 @@ func (b *progressBars) showImage(p api.Progress) {
 	}
 }
 
-// hideIfDone takes the line off the screen, unless some of the step is still to be done.
+// hideIfDone removes the bar if the step is complete or always is true. It reports whether the bar is now hidden.
 func (i *imageBar) hideIfDone(always bool) bool {
 	i.mu.Lock()
 	defer i.mu.Unlock()
@@ -71,7 +71,7 @@ func (i *imageBar) fill(w io.Writer, s decor.Statistics) error {
 	i.mu.Lock()
 	p, pace := i.last, i.last.Rate
 	if passed := i.now().Sub(i.started); passed >= 2*time.Second {
-		pace = float64(p.Done-i.startBytes) / passed.Seconds() // what is left would jump with the rate
+		pace = float64(p.Done-i.startBytes) / passed.Seconds() // the average gives a steadier ETA
 	}
 	i.mu.Unlock()
 	if p.Rate < 1 {
@@ -86,8 +86,8 @@ const (
 	minBarWidth = 6
 )
 
-// progressLine is step, bar, bytes, rate, time left and peers, as far as there is room: first the
-// step goes, and then the last of the others.
+// progressLine formats step, bar, bytes, rate, time left and peers. To fit width, it drops the step first, and then
+// fields from the right.
 func progressLine(p api.Progress, pace float64, width int) string {
 	label := p.Step + " "
 	parts := []string{fmt.Sprintf("%13s", formatDoneOfTotal(p))}
@@ -128,7 +128,7 @@ func renderBar(p api.Progress, width int) string {
 	return "[" + bar + strings.Repeat("-", inside-done) + "]"
 }
 
-// formatDoneOfTotal is "116 of 277 MB".
+// formatDoneOfTotal formats progress like "116 of 277 MB".
 func formatDoneOfTotal(p api.Progress) string {
 	done, total := units.Bytes(p.Done), units.Bytes(p.Total)
 	switch number, unit, _ := strings.Cut(done, " "); {
@@ -140,7 +140,7 @@ func formatDoneOfTotal(p api.Progress) string {
 	return done + " of " + total
 }
 
-// timeLeft is that at so many bytes a second.
+// timeLeft formats the estimated remaining time at pace bytes per second, or returns "".
 func timeLeft(p api.Progress, pace float64) string {
 	if pace < 1 || p.Done >= p.Total {
 		return ""

@@ -12,10 +12,10 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// waitMessage says what goes on that cannot be counted, and has done so for a while.
+// A waitMessage returns the status text for a step without measurable progress, given the elapsed time.
 type waitMessage func(since time.Duration) string
 
-// stepWaitMessage says it of a step without bytes.
+// stepWaitMessage describes a step that has no byte count, such as "verifying NAME".
 func stepWaitMessage(p api.Progress) string {
 	doing := map[string]string{
 		"find": "looking for", "import": "reading", "hash": "hashing", "verify": "verifying", "announce": "announcing",
@@ -30,7 +30,7 @@ func stepWaitMessage(p api.Progress) string {
 	return doing
 }
 
-// elapsedMessage says a text, and for how long already.
+// elapsedMessage returns a waitMessage that shows text and, after the first second, the elapsed time.
 func elapsedMessage(text string) waitMessage {
 	return func(since time.Duration) string {
 		if since < time.Second {
@@ -40,7 +40,7 @@ func elapsedMessage(text string) waitMessage {
 	}
 }
 
-// showWait shows a line for that in the place of the one before.
+// showWait shows a spinner with the message w, replacing any previous one.
 func (b *progressBars) showWait(w waitMessage) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -53,7 +53,7 @@ func (b *progressBars) showWait(w waitMessage) {
 	b.waitBar = b.container.New(0, mpb.SpinnerStyle().PositionLeft(), mpb.BarWidth(2), mpb.AppendDecorators(line))
 }
 
-// hideWait takes the line away as soon as there is something to count.
+// hideWait removes the spinner line, if any. The caller must hold b.mu.
 func (b *progressBars) hideWait() {
 	if b.waitBar != nil {
 		b.waitBar.Abort(true)
@@ -61,8 +61,8 @@ func (b *progressBars) hideWait() {
 	}
 }
 
-// peerSearchMessage says of a fetch whom the node asks, and for how long it will. The returned stop ends the
-// questions that this takes.
+// peerSearchMessage returns a waitMessage for a fetch that shows the peer count and the time until timeout. It polls
+// the node's status until stop is called.
 func peerSearchMessage(ctx context.Context, c *api.Client, target string, timeout time.Duration) (w waitMessage, stop func()) {
 	ctx, stop = context.WithCancel(ctx)
 	var peers atomic.Int64

@@ -8,7 +8,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// Kinds of signers, as this user knows them. Images of other registries have none.
+// The user's relationship to the author of a release. Upstream images have no author, and so no kind.
 const (
 	signerMe      = "me"
 	signerTrusted = "trusted"
@@ -16,8 +16,7 @@ const (
 	signerUnknown = "stranger"
 )
 
-// signerKind tells of which kind the author of a release is. Its name has the alias where the author
-// has one, and else the author's id.
+// signerKind classifies a release's author by the first component of ref, which is "me", an alias, or the author id.
 func signerKind(ref, author string) string {
 	switch name := signerName(ref); {
 	case author == "":
@@ -35,7 +34,7 @@ func signerName(ref string) string {
 	return name
 }
 
-// signedBy says who signed an image, by the name that the user gave them.
+// signedBy returns the "signed by …" text and its colour for a signer kind. name is the user's name for the signer.
 func signedBy(signer, name string) (string, tone) {
 	switch signer {
 	case signerMe:
@@ -72,10 +71,10 @@ func signersText(publisher, name string, trusted []string) (string, tone) {
 	return text, tonePlain
 }
 
-// signedOrSharedBy is signersText for a release, or for an image of another registry, which people share.
+// signedOrSharedBy returns signersText for f, followed by "shared by …" for an upstream image.
 func signedOrSharedBy(f api.Found) (string, tone) {
 	signer, name := f.Signer, f.SignerName
-	if signer == "" { // the running node is an older one
+	if signer == "" { // older nodes do not set Signer
 		signer, name = signerKind(f.Ref, f.Author), signerName(f.Ref)
 	}
 	text, t := signersText(signer, name, f.SignedBy)
@@ -85,7 +84,7 @@ func signedOrSharedBy(f api.Found) (string, tone) {
 	return text, t
 }
 
-// sharersText names up to two of those whom the user trusts, and counts the others.
+// sharersText lists who shares an image: up to two trusted people by name, and a count of the rest.
 func sharersText(s *api.Shared) string {
 	names := make([]string, 0, 3)
 	for _, name := range s.Trusted[:min(len(s.Trusted), 2)] {
@@ -114,7 +113,7 @@ func joinWithAnd(names []string) string {
 	return strings.Join(names[:last], ", ") + " and " + names[last]
 }
 
-// shareWarnings are what people should know before they get an image that others share.
+// shareWarnings returns warnings about a shared upstream image with a lookalike name or conflicting digests, or "".
 func shareWarnings(s *api.Shared) string {
 	var out []string
 	if s != nil && s.LooksLike != nil {

@@ -11,21 +11,21 @@ import (
 	"github.com/dockchains/dockchain/internal/units"
 )
 
-// spinnerDelay is how long a command may be silent at a terminal.
+// spinnerDelay is how long a command runs before a spinner or progress bar appears.
 const spinnerDelay = 700 * time.Millisecond
 
-// spinner shows at a terminal that a command goes on which has nothing to say yet.
+// spinner is a terminal status line for a command that has not printed anything yet.
 type spinner struct {
 	end  chan struct{}
 	done sync.WaitGroup
 }
 
-// spinnerCommands are commands that only ask something and print the answer. Others have progress of their
-// own, ask questions at the terminal, or go on until they are interrupted.
+// spinnerCommands are the commands that get a default spinner, because they only make a request and print the result.
+// The others show their own progress, prompt the user, or run until interrupted.
 const spinnerCommands = "accept alias attest author doctor events gc images ledger limits peers repo revoke search show standing stats" +
 	" status top transfer trust unpin unshare vouch witness"
 
-// spinnerForCommand has commands that only ask something say so when that takes long.
+// spinnerForCommand starts the default spinner if cmd belongs to one of the spinnerCommands.
 func (u *ui) spinnerForCommand(cmd *cobra.Command) {
 	for cmd.HasParent() && cmd.Parent().HasParent() {
 		cmd = cmd.Parent()
@@ -37,8 +37,7 @@ func (u *ui) spinnerForCommand(cmd *cobra.Command) {
 	}
 }
 
-// startSpinner shows a text, and for how long already, until something else is printed. Nothing is
-// shown of what takes but a moment.
+// startSpinner shows text and the elapsed time on a terminal, from spinnerDelay until the next output.
 func (u *ui) startSpinner(text string) {
 	u.stopSpinner()
 	if !u.terminal || u.format == formatJSON || u.format == formatJSONL {
@@ -66,7 +65,7 @@ func (u *ui) startSpinner(text string) {
 	})
 }
 
-// stopSpinner takes that off the screen.
+// stopSpinner stops the spinner, if any, and erases its line.
 func (u *ui) stopSpinner() {
 	u.spinnerMu.Lock()
 	defer u.spinnerMu.Unlock()
@@ -77,7 +76,7 @@ func (u *ui) stopSpinner() {
 	}
 }
 
-// logWriter is where a command writes its log, which must not stand behind that line.
+// logWriter writes log output to stderr, erasing the spinner line first.
 type logWriter struct{ u *ui }
 
 func (l logWriter) Write(p []byte) (int, error) {
@@ -85,5 +84,5 @@ func (l logWriter) Write(p []byte) (int, error) {
 	return l.u.err.Write(p)
 }
 
-// formatElapsed is a time as one counts along, in whole seconds.
+// formatElapsed formats d truncated to whole seconds.
 func formatElapsed(d time.Duration) string { return units.Duration(d.Truncate(time.Second)) }

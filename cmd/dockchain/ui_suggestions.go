@@ -12,8 +12,7 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// commandSynonyms are the words that docker, git and package managers have for what a command of
-// dockchain does.
+// commandSynonyms maps command names from docker, git and package managers to the equivalent dockchain command.
 func commandSynonyms() map[string]string {
 	words := map[string]string{}
 	for command, others := range map[string]string{
@@ -37,7 +36,8 @@ func commandSynonyms() map[string]string {
 	return words
 }
 
-// suggestUsage says of a command line that did not parse what it may have been meant to be.
+// suggestUsage returns a suggestion for a command line that did not parse: a similar command or flag, or the usage
+// line. It may return "".
 func suggestUsage(cmd *cobra.Command, err error) string {
 	var name string
 	if _, failed := fmt.Sscanf(err.Error(), "unknown command %q", &name); failed == nil {
@@ -46,10 +46,10 @@ func suggestUsage(cmd *cobra.Command, err error) string {
 				return "here it is called: " + c.UseLine()
 			}
 		}
-		if (name == "ls" || name == "list") && cmd.HasParent() && cmd.Runnable() { // it lists by itself
+		if (name == "ls" || name == "list") && cmd.HasParent() && cmd.Runnable() { // the parent command prints the list
 			return "here it is called: " + cmd.CommandPath()
 		}
-		cmd.SuggestionsMinimumDistance = min(2, len(name)/3) // of two letters each word is two away
+		cmd.SuggestionsMinimumDistance = min(2, len(name)/3) // a distance of 2 would match any two-letter word
 		if near := cmd.SuggestionsFor(name); len(near) > 0 {
 			return "did you mean " + cmd.CommandPath() + " " + strings.Join(near, ", ") + "?"
 		}
@@ -64,7 +64,7 @@ func suggestUsage(cmd *cobra.Command, err error) string {
 	return ""
 }
 
-// suggestFlag asks whether a flag was meant that is spelled nearly like one that does not exist.
+// suggestFlag returns "did you mean --FLAG?" for the flag closest to the unknown name, or "".
 func suggestFlag(cmd *cobra.Command, name string) string {
 	near, least := "", min(2, len(name)/2)+1
 	for _, flags := range []*pflag.FlagSet{cmd.Flags(), cmd.InheritedFlags()} {
@@ -80,7 +80,7 @@ func suggestFlag(cmd *cobra.Command, name string) string {
 	return "did you mean --" + near + "?"
 }
 
-// configureHelpCommand has help refuse what is no command, and begin with the dozen that people need first.
+// configureHelpCommand makes "dockchain help" reject unknown commands, and print the short help if it has no argument.
 func configureHelpCommand(root *cobra.Command) {
 	root.InitDefaultHelpCmd()
 	for _, help := range root.Commands() {
@@ -108,7 +108,8 @@ func configureHelpCommand(root *cobra.Command) {
 	}
 }
 
-// unknownCommandParent is the command that has none of the name that the error tells: cmd, but for help.
+// unknownCommandParent returns the parent named in an "unknown command" error. It differs from cmd only for errors
+// from the help command.
 func unknownCommandParent(cmd *cobra.Command, err error) *cobra.Command {
 	var name, path string
 	if _, failed := fmt.Sscanf(err.Error(), "unknown command %q for %q", &name, &path); failed != nil {
@@ -120,8 +121,8 @@ func unknownCommandParent(cmd *cobra.Command, err error) *cobra.Command {
 	return cmd
 }
 
-// unexpectedArgError is the error of a command that takes no argument and got one. To cobra that is an
-// unknown command, and to those who know docker an image that the node shall run.
+// unexpectedArgError rewords cobra's "unknown command" error for a command that takes no arguments. "dockchain run
+// IMAGE", a habit from docker, gets its own message.
 func unexpectedArgError(cmd *cobra.Command, err error) error {
 	var name string
 	if _, failed := fmt.Sscanf(err.Error(), "unknown command %q", &name); failed != nil || cmd.HasSubCommands() {
@@ -138,10 +139,10 @@ type argCountError struct{ want, got string }
 
 func (e *argCountError) Error() string { return "want " + e.want + ", got " + e.got }
 
-// argCountRegexp is how cobra counts them: "accepts at most 1 arg(s), received 2".
+// argCountRegexp matches cobra's argument count errors, such as "accepts at most 1 arg(s), received 2".
 var argCountRegexp = lazyregexp.New(`^(?:accepts|requires) (.*\d) arg\(s\), (?:only )?received (\d+)$`)
 
-// rewordArgCount says in words what cobra says of the number of arguments.
+// rewordArgCount converts cobra's argument count error into an argCountError. Other errors are returned unchanged.
 func rewordArgCount(err error) error {
 	m := argCountRegexp().FindStringSubmatch(err.Error())
 	if m == nil {

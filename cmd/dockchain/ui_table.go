@@ -9,15 +9,16 @@ import (
 	"github.com/dockchains/dockchain/internal/units"
 )
 
-// A table at a terminal fits its width: columns leave while it is too wide, the least important
-// first, and then the last one is cut. Pipes, files and -o wide get all of it.
+// Tables are fitted to the terminal width by dropping columns, least important first, and then truncating the last
+// column. Pipes, files and -o wide get the full table.
 
-// nameColumns are those of columns with names. The first of them in a table stays and is never cut.
+// nameColumns returns the titles of columns that identify a row. A table's first such column is never dropped or
+// truncated.
 func nameColumns() []string {
 	return []string{"IMAGE", "NAME", "REPOSITORY", "REGISTRY", "PEER", "PEERS", "WHO", "AUTHOR", "WITNESS", "TAG"}
 }
 
-// columnDropOrder are the titles of all other columns, in the order in which they leave.
+// columnDropOrder returns column titles in the order in which they are dropped from a table that is too wide.
 func columnDropOrder() []string {
 	return []string{
 		"DIGEST", "ID", "VERSION", "CLIENT", "AGENT", "ORIGIN", "ACTORS", "CONNECTIONS", "NEIGHBOURS", "PLATFORMS", "STARTED", "ENTRY", "ENDPOINT",
@@ -30,19 +31,19 @@ func columnDropOrder() []string {
 }
 
 const (
-	columnGap          = 2  // columns of the terminal between those of a table
-	minLastColumnWidth = 16 // to which the last column of a table may be cut
+	columnGap          = 2  // spaces between table columns
+	minLastColumnWidth = 16 // narrowest width of a truncated last column
 )
 
-// table is one for a terminal.
+// table lays out rows to fit the terminal width.
 type table struct {
 	width      int
 	titles     []string
 	rows       [][]string
 	noHeader   bool // without titles
-	name       int  // the column with names, -1: none
+	name       int  // index of the name column, or -1
 	widths     []int
-	alignRight []bool // columns of figures
+	alignRight []bool // true for numeric columns
 }
 
 func (u *ui) newTable(v view, width int) *table {
@@ -60,7 +61,7 @@ func (u *ui) newTable(v view, width int) *table {
 	return t
 }
 
-// numericRegexp is a number, a size, a rate or a time that something took.
+// numericRegexp matches a number, size, rate, duration or percentage.
 var numericRegexp = regexp.MustCompile(`^-?[\d.,]+( ([kMGTPE]?B(/s)?|µs|ms|s|min|h|days))?$|^[\d.]+%$`)
 
 func (t *table) measure() {
@@ -81,8 +82,8 @@ func (t *table) measure() {
 	}
 }
 
-// fit lets columns leave, and cuts the last one. A name that is longer than half the terminal has a
-// line of its own, so that the others keep their columns.
+// fit drops columns and truncates the last one until the table fits. A name wider than half the terminal gets its own
+// line, to leave space for the other columns.
 func (t *table) fit() {
 	if t.minWidth(true) <= t.width {
 		t.truncateLast()
@@ -101,7 +102,8 @@ func (t *table) fit() {
 	t.truncateLast()
 }
 
-// minWidth is how wide the table is with its last column cut. whole: only where no word is lost by that.
+// minWidth returns the table's width with the last column truncated as far as allowed, or untruncated if whole is
+// true.
 func (t *table) minWidth(whole bool) int {
 	sum := columnGap * (len(t.widths) - 1)
 	for i, w := range t.widths {
@@ -137,7 +139,7 @@ func (t *table) truncateLast() {
 	}
 }
 
-// render writes the table, with names and states in colour if it is to be painted.
+// render returns the table as text. If painted is true, names and states are coloured.
 func (t *table) render(painted bool) string {
 	var b strings.Builder
 	if !t.noHeader {
@@ -158,7 +160,7 @@ func (t *table) render(painted bool) string {
 	return b.String()
 }
 
-// line writes a row. If a cell is wider than its column, the next one stands below it.
+// line writes one row. If a cell overflows its column, the row continues on the next line.
 func (t *table) line(b *strings.Builder, cells []string, toneOf func(int, string) tone) {
 	at, start := 0, 0
 	for i, cell := range cells {
@@ -177,7 +179,7 @@ func (t *table) line(b *strings.Builder, cells []string, toneOf func(int, string
 			b.WriteByte('\n')
 			at = 0
 		}
-		if wide > t.width { // several names, between which there is room for a new line
+		if wide > t.width { // wrap a list of names at spaces
 			parts := wrap(cell, t.width)
 			cell, wide = strings.Join(parts, "\n"), displayWidth(parts[len(parts)-1])
 		}
@@ -197,7 +199,8 @@ var (
 	timestampRegexp    = regexp.MustCompile(`\b\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)`)
 )
 
-// abbreviate writes ids, digests, links, times and sizes of a table for people. Names stay whole.
+// abbreviate shortens the ids, digests, magnet links, times and sizes in a cell for terminal display. Names are not
+// shortened.
 func (u *ui) abbreviate(cell string) string {
 	if day, err := time.Parse(time.DateOnly, cell); err == nil {
 		return units.Day(day, u.now())
@@ -209,7 +212,7 @@ func (u *ui) abbreviate(cell string) string {
 		}
 		return units.Ago(t, u.now())
 	})
-	cell = zeroTenthsRegexp.ReplaceAllString(unspacedUnitRegexp.ReplaceAllString(cell, "$1$2 $3$4"), "$1 $2") // as nodes write them
+	cell = zeroTenthsRegexp.ReplaceAllString(unspacedUnitRegexp.ReplaceAllString(cell, "$1$2 $3$4"), "$1 $2") // reformat units in text from the node
 	return linkRegexp.ReplaceAllString(briefDigest(shortIDs(cell)), "$1")
 }
 
@@ -219,7 +222,7 @@ func shortIDs(text string) string {
 	return peerIDRegexp.ReplaceAllStringFunc(text, abbreviateID)
 }
 
-// briefDigest keeps as much as tells images apart.
+// briefDigest truncates every SHA-256 digest in text to 12 hex digits.
 func briefDigest(text string) string {
 	return digestRegexp.ReplaceAllStringFunc(text, func(d string) string { return d[:len("sha256:")+12] })
 }

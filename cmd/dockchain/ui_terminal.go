@@ -9,15 +9,15 @@ import (
 
 // Widths of text, in columns.
 const (
-	minWidth     = 60  // below that nothing more is broken
-	defaultWidth = 80  // where there is no terminal
+	minWidth     = 60  // text is never wrapped narrower than this
+	defaultWidth = 80  // used if the output is not a terminal
 	helpWidth    = 100 // longer lines are hard to read, however wide the terminal
 )
 
-// isTerminal asks for one that bars can be drawn on: some have no size.
+// isTerminal reports whether f is a terminal with a known size, which progress bars need.
 func isTerminal(f *os.File) bool { return terminalWidth(f) > 0 }
 
-// terminalWidth is that of a terminal, and 0 of everything else.
+// terminalWidth returns the width of w in columns, or 0 if w is not a terminal.
 func terminalWidth(w io.Writer) int {
 	f, ok := w.(*os.File)
 	if !ok || f == nil || !cwriter.IsTerminal(int(f.Fd())) {
@@ -30,7 +30,7 @@ func terminalWidth(w io.Writer) int {
 	return width
 }
 
-// tableWidth is that of a table for w.
+// tableWidth returns the number of columns available for a table written to w.
 func tableWidth(w io.Writer) int {
 	width := terminalWidth(w)
 	if width == 0 {
@@ -39,7 +39,7 @@ func tableWidth(w io.Writer) int {
 	return max(width, minWidth)
 }
 
-// textWidth is where lines of a text for w end.
+// textWidth returns the column at which to wrap prose written to w.
 func textWidth(w io.Writer) int {
 	width := terminalWidth(w)
 	if width == 0 {

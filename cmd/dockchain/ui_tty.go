@@ -9,19 +9,19 @@ import (
 	"github.com/dockchains/dockchain/internal/units"
 )
 
-// ttyLine is a line for somebody who sits at a terminal, in the place of the lines that scripts read.
+// ttyLine is a line of terminal-only output, with a coloured prefix.
 type ttyLine struct {
 	tone  tone
-	first string // in that tone
+	first string // the prefix, coloured with tone
 	rest  string
 }
 
-// isTTY tells whether answers are read by a person: scripts read what goes to a pipe or a file.
+// isTTY reports whether output is in table format and goes to a terminal, rather than to a script.
 func (u *ui) isTTY() bool {
 	return u.format == formatTable && (u.forceTTY || terminalWidth(u.out) > 0)
 }
 
-// reword gives a sentence in plain words to a person, and as it was released to scripts.
+// reword returns words on a terminal, and otherwise released, the older wording that scripts may depend on.
 func (u *ui) reword(words, released string) string {
 	if u.isTTY() {
 		return words
@@ -29,10 +29,10 @@ func (u *ui) reword(words, released string) string {
 	return released
 }
 
-// writeTTYLines writes those lines. They are not broken, for some are commands to copy.
+// writeTTYLines renders lines without wrapping, because some are commands to copy.
 func (u *ui) writeTTYLines(lines []ttyLine) string { return u.writeTTYWrapped(lines, math.MaxInt) }
 
-// writeTTYWrapped breaks the lines that are wider.
+// writeTTYWrapped renders lines, wrapped at width columns.
 func (u *ui) writeTTYWrapped(lines []ttyLine, width int) string {
 	var b strings.Builder
 	for _, l := range lines {
@@ -46,7 +46,7 @@ func (u *ui) writeTTYWrapped(lines []ttyLine, width int) string {
 	return b.String()
 }
 
-// writeFitted writes a view for a terminal of that width: its table, facts, and the lines after them.
+// writeFitted renders the rows and trailing lines of v to fit width, in colour if paints is true.
 func (u *ui) writeFitted(v view, width int, paints bool) string {
 	var out strings.Builder
 	if len(v.rows) > 0 && v.header != nil {
@@ -76,12 +76,12 @@ func (u *ui) writeFitted(v view, width int, paints bool) string {
 	return out.String() + text
 }
 
-// writeKeyValues writes rows without a header. The last cell of each goes on below itself where it is too wide.
+// writeKeyValues renders rows without a header as aligned lines. A long last cell wraps with a hanging indent.
 func (u *ui) writeKeyValues(v view, width int) (lines []string) {
 	widths := map[int]int{}
 	for _, row := range v.rows {
 		for i, cell := range row[:len(row)-1] {
-			widths[i] = max(widths[i], min(displayWidth(sanitize(cell)), width/3)) // a longer one moves what follows
+			widths[i] = max(widths[i], min(displayWidth(sanitize(cell)), width/3)) // a wider cell pushes the rest of its row right
 		}
 	}
 	for _, row := range v.rows {
@@ -114,7 +114,7 @@ func (u *ui) writeKeyValues(v view, width int) (lines []string) {
 	return lines
 }
 
-// columnsRegexp is the beginning of a line that has several columns.
+// columnsRegexp matches a line's indentation and up to three leading columns, each followed by two or more spaces.
 var columnsRegexp = regexp.MustCompile(`^ *(?:\S+ {2,}){0,3}`)
 
 // fitLine breaks a long line, and indents the rest to its last column.
@@ -134,7 +134,7 @@ func fitLine(line string, width int) []string {
 	return out
 }
 
-// ago is how long ago something was.
+// ago formats t relative to now, or returns "-" for the zero time.
 func (u *ui) ago(t time.Time) string {
 	if t.IsZero() {
 		return "-"

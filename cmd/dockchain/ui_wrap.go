@@ -2,12 +2,12 @@ package main
 
 import "strings"
 
-// wrap breaks a text into lines of at most width columns, where its words let it.
+// wrap breaks text at spaces into lines of at most width columns. Longer words are not split.
 func wrap(text string, width int) (lines []string) {
 	return wrapWords(strings.Fields(text), width, "")
 }
 
-// wrapWords ends each line but the last with end, for which it leaves room.
+// wrapWords joins words into lines of at most width columns, including the suffix end on every line but the last.
 func wrapWords(words []string, width int, end string) (lines []string) {
 	line := ""
 	for i, word := range words {
@@ -28,13 +28,13 @@ func wrapWords(words []string, width int, end string) (lines []string) {
 	return append(lines, line)
 }
 
-// hangingIndent is a name with its meaning beside it, of which more lines may follow.
+// hangingIndent is a name and its description, which wraps in a column to the right of the name.
 type hangingIndent struct {
 	name, text string
-	column     int // where the meaning begins
+	column     int // column at which text starts
 }
 
-// lines puts a name that is too long for its column on a line of its own.
+// lines renders h wrapped to width. A name that is too long for its column gets its own line.
 func (h hangingIndent) lines(width int) (out []string) {
 	column := min(h.column, width*2/5)
 	name := h.name
@@ -60,9 +60,8 @@ func (h hangingIndent) lines(width int) (out []string) {
 	return out
 }
 
-// reflow fits a text of the help to a width. Its paragraphs begin in the first column; what is
-// indented is a line of its own; and what has two spaces after its beginning is a name with a
-// meaning, whose column is kept.
+// reflow rewraps help text to width. Unindented lines form paragraphs, and indented lines are wrapped individually. A
+// line with two inner spaces is a name and description, and keeps its alignment.
 func reflow(text string, width int) string {
 	var out, prose []string
 	var row *hangingIndent
@@ -103,7 +102,7 @@ func reflow(text string, width int) string {
 	return strings.TrimRight(strings.Join(out, "\n"), "\n")
 }
 
-// wrapIndented breaks a line with more room at the beginning of those that follow it.
+// wrapIndented indents text and wraps it to width. Continuation lines get two more spaces.
 func wrapIndented(text string, indent, width int) (out []string) {
 	if indent+displayWidth(text) <= width {
 		return []string{strings.Repeat(" ", indent) + text}
@@ -114,7 +113,7 @@ func wrapIndented(text string, indent, width int) (out []string) {
 	return out
 }
 
-// reflowCommands fits command lines to a width, so that a shell still takes them.
+// reflowCommands wraps example command lines to width, using backslash continuations so that they stay valid shell.
 func reflowCommands(text string, width int) string {
 	var out []string
 	text = strings.ReplaceAll(text, "\\\n", " ")
@@ -126,7 +125,7 @@ func reflowCommands(text string, width int) string {
 	return strings.Join(out, "\n")
 }
 
-// shellFields are the words of a command line, with their quotes.
+// shellFields splits a command line at unquoted spaces, keeping the quotes.
 func shellFields(line string) (words []string) {
 	var quote rune
 	word := ""

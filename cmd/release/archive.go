@@ -12,12 +12,12 @@ import (
 	"time"
 )
 
-// writeArchive writes a .tar.gz with one folder, which is named like the file: the program,
-// its papers, and what root, the folder of the sources, has for readers.
+// writeArchive writes a .tar.gz with one top-level directory, named after file. It contains the binary, man pages and
+// completions, and the LICENSE and README.md from root.
 func writeArchive(file, root, program string, papers []docFile, at time.Time) error {
 	folder := strings.TrimSuffix(filepath.Base(file), ".tar.gz") + "/"
 	return create(file, func(w io.Writer) error {
-		compressed, err := gzip.NewWriterLevel(w, gzip.BestCompression) // its header has neither name nor time
+		compressed, err := gzip.NewWriterLevel(w, gzip.BestCompression) // no name or time in the header: reproducible
 		if err != nil {
 			return err
 		}
@@ -78,7 +78,7 @@ func writeSums(dir string, files []string) error {
 	})
 }
 
-// create writes a file; one that is not whole does not stay.
+// create creates file and fills it by calling write. It removes the file on error.
 func create(file string, write func(io.Writer) error) error {
 	f, err := os.Create(file)
 	if err != nil {

@@ -15,13 +15,13 @@ import (
 	"golang.org/x/mod/semver"
 )
 
-// platform is what a program is built for, in the words of Go.
+// platform is a GOOS/GOARCH build target.
 type platform struct{ os, arch string }
 
-// platforms have programs to download.
+// platforms are the targets for which binaries are released.
 var platforms = []platform{{"linux", "amd64"}, {"linux", "arm64"}, {"linux", "arm"}, {"darwin", "amd64"}, {"darwin", "arm64"}}
 
-// name is what the names of files call the architecture.
+// name returns the architecture as spelled in release file names.
 func (p platform) name() string {
 	if p.arch == "arm" {
 		return "armv7"
@@ -29,18 +29,19 @@ func (p platform) name() string {
 	return p.arch
 }
 
-// environ has the platform, and nothing of the user's settings that would change a program.
+// environ returns the environment for building for p. It overrides user settings that would change the binary.
 func (p platform) environ() []string {
 	return append(os.Environ(), "GOOS="+p.os, "GOARCH="+p.arch, "GOARM=7", "GOAMD64=v1", "GOARM64=v8.0", "CGO_ENABLED=0", "GOFLAGS=", "GOEXPERIMENT=")
 }
 
-// release is what all files have in common.
+// release holds the version and timestamp shared by all artifacts.
 type release struct {
 	version string    // v1.2.3
-	time    time.Time // that of every file in them
+	time    time.Time // modification time of all packed files
 }
 
-// fillDefaults finds out what was not said.
+// fillDefaults sets the time from SOURCE_DATE_EPOCH or the last commit, and derives the version from git if it is
+// empty.
 func (r *release) fillDefaults(ctx context.Context) error {
 	if r.version != "" && (!semver.IsValid(r.version) || semver.Canonical(r.version) != strings.TrimSuffix(r.version, semver.Build(r.version))) {
 		return fmt.Errorf("-version %s: want one such as v1.2.3", r.version)
@@ -89,7 +90,7 @@ func git(ctx context.Context, args ...string) (string, error) {
 	return strings.TrimSpace(out), err
 }
 
-// output runs cmd, and has in the error what the program said.
+// output runs cmd and returns its stdout. The error includes stderr.
 func output(cmd *exec.Cmd) (string, error) {
 	var said strings.Builder
 	cmd.Stderr = &said
@@ -100,7 +101,7 @@ func output(cmd *exec.Cmd) (string, error) {
 	return string(out), nil
 }
 
-// build makes a static program, once in each folder of work.
+// build compiles a static binary for p below work, unless it already exists, and returns its path.
 func (r release) build(ctx context.Context, p platform, work string) (string, error) {
 	file := filepath.Join(work, p.os+"-"+p.arch, "dockchain")
 	if _, err := os.Stat(file); err == nil {

@@ -8,19 +8,19 @@ import (
 	"slices"
 )
 
-// docFile is a file beside the program: its place below an archive's folder, and its content.
+// docFile is a man page or completion script. name is its path within the archive's top-level directory.
 type docFile struct {
 	name    string
 	content []byte
 }
 
-// completions are the files in which shells look for what dockchain can be told.
+// completions lists the completion script to generate for each shell.
 var completions = []struct{ shell, name string }{
 	{"bash", "completions/dockchain.bash"}, {"zsh", "completions/_dockchain"}, {"fish", "completions/dockchain.fish"},
 }
 
-// writeDocFiles has program write its manual pages and completion into dir, and gives them
-// in the order of their names.
+// writeDocFiles runs program to generate the completion scripts and man pages, using dir as scratch space. It returns
+// them in a fixed order.
 func writeDocFiles(ctx context.Context, program, dir string) ([]docFile, error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return nil, err

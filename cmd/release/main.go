@@ -1,8 +1,7 @@
-// Command release makes what people download: programs for each platform in archives,
-// packages for Debian and Fedora and their kin, and SHA256SUMS. The same sources and the
-// same Go give the same bytes, wherever and whenever that is done.
+// Command release builds the release artifacts: an archive for each platform, .deb and .rpm packages, and SHA256SUMS.
+// The output is reproducible for the same sources and Go version.
 //
-//	go run ./cmd/release                      # all of it, into dist/
+//	go run ./cmd/release                      # everything, into dist/
 //	go run ./cmd/release -only deb -arch arm64 -out /tmp/packages
 package main
 
@@ -28,12 +27,12 @@ func main() {
 	}
 }
 
-// options is what is to be made.
+// options select the artifacts to build.
 type options struct {
-	out     string   // folder for the result
+	out     string   // output directory
 	kinds   []string // tar, deb, rpm
 	arches  []string // amd64, arm64, arm
-	program string   // "" builds them
+	program string   // prebuilt binary; "" builds from source
 	release
 }
 
@@ -72,7 +71,7 @@ func run(ctx context.Context, args []string) error {
 	return o.make(ctx)
 }
 
-// parseChoices reads a list of words out of those there are.
+// parseChoices splits a comma-separated flag value, and checks that each word is in all.
 func parseChoices(flag, list string, all ...string) ([]string, error) {
 	words := strings.Split(list, ",")
 	for _, word := range words {
@@ -83,7 +82,7 @@ func parseChoices(flag, list string, all ...string) ([]string, error) {
 	return words, nil
 }
 
-// make makes it, and says on standard output which files there are.
+// make builds the selected artifacts and prints their paths on stdout.
 func (o options) make(ctx context.Context) error {
 	work, err := os.MkdirTemp("", "dockchain-release-")
 	if err != nil {
@@ -100,7 +99,7 @@ func (o options) make(ctx context.Context) error {
 	papers, err := writeDocFiles(ctx, own, filepath.Join(work, "papers"))
 	if err != nil && o.program == "" {
 		return err
-	} else if err != nil { // an old one
+	} else if err != nil { // an old prebuilt binary may lack these commands
 		fmt.Fprintf(os.Stderr, "release: leaving out manual pages and completion: %v\n", err)
 	}
 	root, err := sourceRoot()
@@ -140,10 +139,10 @@ func (o options) make(ctx context.Context) error {
 	return writeSums(o.out, made)
 }
 
-// platforms are those that were ordered.
+// platforms returns the build targets that the options select.
 func (o options) platforms() (all []platform) {
 	for _, p := range platforms {
-		archived := o.program == "" && slices.Contains(o.kinds, "tar") // packages are for Linux alone
+		archived := o.program == "" && slices.Contains(o.kinds, "tar") // other systems get only archives
 		if slices.Contains(o.arches, p.arch) && (p.os == "linux" || archived) {
 			all = append(all, p)
 		}
@@ -151,7 +150,8 @@ func (o options) platforms() (all []platform) {
 	return all
 }
 
-// hostProgram is one that runs here, to write manual pages and completion.
+// hostProgram returns the path of a dockchain binary that runs on this machine, for generating man pages and
+// completions.
 func (o options) hostProgram(ctx context.Context, work string) (string, error) {
 	own := platform{runtime.GOOS, runtime.GOARCH}
 	if o.program != "" && o.arches[0] == own.arch {

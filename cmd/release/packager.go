@@ -18,8 +18,7 @@ func sourceRoot() (string, error) {
 	return strings.TrimSpace(dir), err
 }
 
-// buildPackager builds nfpm in the version that its module names, where the build cache
-// does not have it.
+// buildPackager returns the path of the nfpm version pinned in cmd/release/nfpm, building it if it is not cached.
 func buildPackager(ctx context.Context, root string) (string, error) {
 	fmt.Fprintln(os.Stderr, "building nfpm, which makes the packages: the first time this takes minutes")
 	cmd := exec.CommandContext(ctx, "go", "tool", "-n", "nfpm")
@@ -29,7 +28,7 @@ func buildPackager(ctx context.Context, root string) (string, error) {
 	return strings.TrimSpace(file), err
 }
 
-// completionDirs are the folders below /usr/share in which shells look for completion.
+// completionDirs maps each package format's completion scripts to their paths below /usr/share.
 var completionDirs = map[string]map[string]string{
 	"deb": {
 		"completions/dockchain.bash": "bash-completion/completions/dockchain",
@@ -45,12 +44,12 @@ var completionDirs = map[string]map[string]string{
 
 // packager makes .deb and .rpm.
 type packager struct {
-	nfpm string // the program
+	nfpm string // path of the nfpm binary
 	root string // the folder of this module
 	release
 }
 
-// pack makes a package, whose kind is the end of its name.
+// pack builds a .deb or .rpm package, depending on the extension of file.
 func (k packager) pack(ctx context.Context, file, program string, papers []docFile, p platform) error {
 	kind := strings.TrimPrefix(filepath.Ext(file), ".")
 	share, err := os.MkdirTemp("", "dockchain-share-")
@@ -80,8 +79,8 @@ func (k packager) pack(ctx context.Context, file, program string, papers []docFi
 	return err
 }
 
-// stageDocFiles puts papers where they will lie below /usr/share, manual pages compressed, as
-// distributions want them. Modes and times do not depend on this machine.
+// stageDocFiles lays out completions and gzipped man pages in share as they will be installed below /usr/share. It
+// uses fixed modes and times for reproducibility.
 func stageDocFiles(share string, papers []docFile, homes map[string]string, at time.Time) error {
 	for _, p := range papers {
 		name, content := homes[p.name], p.content

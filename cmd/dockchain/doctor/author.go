@@ -12,28 +12,29 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// What to do about the two things that a copied data directory leads to. dockchain status
-// says them too.
+// Suggested fixes for problems caused by a cloned data directory: a frozen log (ThawFix), and two nodes signing with
+// the same keys (CopyFix). "dockchain status" prints them too.
 const (
 	ThawFix = "run dockchain author recover on the one machine that should continue; others with these keys need nothing, they follow by themselves"
 	CopyFix = "run dockchain author rotate on the machine that should continue, and the other can no longer sign; or stop the other one. To publish from two machines, give each its own data directory: dockchain author key --help"
 )
 
-// What to do where one of them was restored from a backup.
+// Suggested fixes after a restore from backup: for the restored node (RestoredFix), and for the original node if it is
+// still running (BackupFix).
 const (
 	RestoredFix = "leave the node running: it asks others by itself (dockchain peers shows them); if nobody else has your log, use dockchain restore --nobody-else"
 	BackupFix   = "if it should replace this node, stop this one; if not, run dockchain author rotate here, and it can never sign"
 )
 
-// ReplacedFix is for the copy that is not to go on.
+// ReplacedFix is the suggested fix for a node whose keys were rotated by a clone on another machine.
 const ReplacedFix = "publish there; if this machine should replace it, stop both nodes and copy the author/ directory from there"
 
-// KeysReplaced is what that copy hears.
+// KeysReplaced is the problem text for a node whose keys were rotated on another machine.
 const KeysReplaced = "the keys here can no longer sign for your author"
 
 const newAuthorFix = "to start with a new author, choose another directory with --home DIR"
 
-// checkAuthor looks at the log of this node's author, and at who else signs in it.
+// checkAuthor checks that this node can sign its author's log, and that no other node uses the same keys.
 func checkAuthor(ctx context.Context, p *Patient) []Line {
 	if p.Node == nil {
 		return nil
@@ -44,10 +45,10 @@ func checkAuthor(ctx context.Context, p *Patient) []Line {
 	}
 	s, err := p.Node.Status(ctx)
 	if err != nil {
-		return authorLine(p, a) // checkStore says what is wrong
+		return authorLine(p, a) // checkStore reports the error
 	}
 	if slices.ContainsFunc(s.Copies, func(c api.Copy) bool { return c.Decided }) {
-		return copyLines(s.Copies) // a frozen log is not to be thawed twice
+		return copyLines(s.Copies) // a clone already changed the keys; do not suggest a second recovery
 	}
 	if s.Restored != "" && a.Frozen == "" && !s.Replaced {
 		return append(warn("author", "restored from a backup, and does not sign yet", s.Restored, RestoredFix), copyLines(s.Copies)...)
@@ -89,7 +90,7 @@ func formatEntryCount(n uint64) string {
 	return fmt.Sprintf("%d entries", n)
 }
 
-// copyLines tell of other nodes that run with this node's keys.
+// copyLines reports other nodes that run with a copy of this node's keys.
 func copyLines(copies []api.Copy) []Line {
 	var lines []Line
 	for _, c := range copies {

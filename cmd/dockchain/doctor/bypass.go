@@ -8,13 +8,14 @@ import (
 	"github.com/dockchains/dockchain/node/people"
 )
 
-// CanBypass reports whether a client can avoid rule r by asking a registry. Only nodes have authors' images.
+// CanBypass reports whether a client could evade rule r by pulling directly from an upstream registry. Rules for
+// authors' images cannot be evaded, because only nodes serve those.
 func CanBypass(r api.TrustRule) bool { return restrictsRegistry(r, isRegistry) }
 
 func restrictsRegistry(r api.TrustRule, matches func(host string) bool) bool {
 	name, err := people.Names{}.Repository(r.Images) // debian is docker.io/library/debian
 	if err != nil {
-		name = r.Images // a pattern
+		name = r.Images // a wildcard pattern
 	}
 	host, _, _ := strings.Cut(name, "/")
 	return r.Signatures > 0 && (host == "*" || matches(host))
@@ -22,7 +23,8 @@ func restrictsRegistry(r api.TrustRule, matches func(host string) bool) bool {
 
 func isRegistry(host string) bool { return strings.ContainsAny(host, ".:") || host == "localhost" }
 
-// bypassLines warns of strict setups that do not hold and, if there are rules, of all clients that they do not bind.
+// bypassLines warns about ineffective --strict setups and, if there are trust rules, about every client that can
+// bypass them.
 func bypassLines(bypasses []setup.Bypass, hasRules bool) []Line {
 	var lines []Line
 	for _, b := range bypasses {

@@ -11,14 +11,14 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// checkClients tells of programs that ask a node which does not answer, for each of their
-// pulls tries it first, and of those that take from a registry what the node refuses.
+// checkClients warns about container runtimes whose configured node is down, since every pull tries it first, and
+// about runtimes that can bypass the trust rules.
 func checkClients(ctx context.Context, p *Patient) []Line {
 	var lines []Line
 	rule := describeRule(ctx, p, isRegistry)
 	for _, c := range p.Clients {
 		if sameLocalAddress(c.Node, p.Listeners["mirror"]) {
-			continue // the Docker Engine was asked
+			continue // covered by checkMirror
 		}
 		d := net.Dialer{Timeout: probeTimeout}
 		conn, err := d.DialContext(ctx, "tcp", c.Node)
@@ -40,8 +40,8 @@ func checkClients(ctx context.Context, p *Patient) []Line {
 	return append(lines, bypassLines(p.Bypasses, rule != "")...)
 }
 
-// describeNonNode tells what answers where a client asks for a node; "" if that is one. Nodes of earlier
-// releases do not say so: this one knows its own address.
+// describeNonNode describes the program listening on addr, or returns "" if it is a dockchain node. Older nodes do not
+// identify themselves, so the running node's own addresses are accepted without a probe.
 func describeNonNode(ctx context.Context, p *Patient, addr string) string {
 	if p.Running {
 		if s, err := p.Node.Status(ctx); err == nil && (sameLocalAddress(addr, s.Addresses.Registry) || sameLocalAddress(addr, s.Addresses.Mirror)) {
@@ -58,8 +58,8 @@ func describeNonNode(ctx context.Context, p *Patient, addr string) string {
 	return strings.TrimSpace("GET /v2/ returns " + res.Status + " from " + cmp.Or(res.Header.Get("Server"), "an unknown program"))
 }
 
-// describeRule is one of the user's rules that may refuse an image of a registry, in words; "" if
-// there is none. Authors' images are at no registry, so nobody gets them there.
+// describeRule describes the first trust rule that restricts images from a host matched by registry, or returns "". It
+// ignores rules for authors' images, which no upstream registry serves.
 func describeRule(ctx context.Context, p *Patient, registry func(host string) bool) string {
 	node, ok := p.Node.(interface {
 		Trusted(context.Context) (api.TrustStatus, error)

@@ -21,17 +21,17 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// What there should be room for.
+// Free-space thresholds for checkDisk.
 const (
 	lowDiskBytes = 1 << 30
 	minDiskBytes = 64 << 20
 	minInodes    = 1000
 )
 
-// ReadOnlyFix is for data on a file system that can only be read.
+// ReadOnlyFix is the suggested fix for a data directory on a read-only file system.
 const ReadOnlyFix = "check with sudo dmesg whether the disk has errors: if so, save its data first; if not, use sudo mount -o remount,rw. In a container, put the data on a volume"
 
-// checkData looks at the data directory itself.
+// checkData checks that the data directory exists and is writable.
 func checkData(_ context.Context, p *Patient) []Line {
 	info, err := os.Stat(p.Home)
 	switch {
@@ -44,7 +44,7 @@ func checkData(_ context.Context, p *Patient) []Line {
 	case !info.IsDir():
 		return fail("data", "the data directory is not a directory", p.Home+" is a file", "dockchain run --home DIR")
 	case errors.Is(p.OpenErr, node.ErrNewerData):
-		return nil // checkStore says it, and nothing is written there
+		return nil // reported by checkStore; do not write to newer data
 	case errors.Is(p.OpenErr, syscall.EROFS):
 		return readOnly(p.OpenErr)
 	}
@@ -61,7 +61,7 @@ func checkData(_ context.Context, p *Patient) []Line {
 	return ok("data", p.Home+" is writable")
 }
 
-// notWritableLines says why no file can be made in the data directory.
+// notWritableLines diagnoses err, a failure to create a file in the data directory.
 func notWritableLines(home string, err error) []Line {
 	const what = "cannot write to the data directory"
 	switch {
@@ -103,28 +103,28 @@ func checkDisk(_ context.Context, p *Patient) []Line {
 	return ok("disk", fmt.Sprintf("%d GB are free", bytes>>30))
 }
 
-// checkStore tells whether the records can be opened.
+// checkStore checks that the database can be opened and read.
 func checkStore(ctx context.Context, p *Patient) []Line {
 	switch {
 	case errors.Is(p.OpenErr, node.ErrLocked):
 		return fail("store", "another process uses the data directory, but does not answer", p.OpenErr.Error(), "end that process, and start the node again: dockchain run")
 	case errors.Is(p.OpenErr, api.ErrBadPolicy):
-		return nil // checkWitnesses says it
+		return nil // reported by checkWitnesses
 	case errors.Is(p.OpenErr, syscall.EROFS), errors.Is(p.OpenErr, syscall.ENOSPC):
-		return nil // checkData and checkDisk say it, and nothing is wrong with the records
+		return nil // reported by checkData or checkDisk; the database is fine
 	case errors.Is(p.OpenErr, node.ErrNewerData):
 		return fail("store", "a newer version of dockchain wrote this data; the data is fine", p.OpenErr.Error(),
 			"run the newer program, or restore an older copy of "+p.Home+"; nothing was changed")
 	case p.OpenErr != nil && NotYours(p.Home) != "":
 		if _, err := os.Stat(p.Home); err != nil {
-			return nil // checkData says it
+			return nil // reported by checkData
 		}
 		return ownershipLine("store", NotYours(p.Home))
 	case p.OpenErr != nil:
 		return fail("store", "cannot open the database", p.OpenErr.Error(),
 			"restore a backup of "+p.Home+"; if your keys never changed, author/ is enough: the node gets the rest of your log from others before it signs. Without a backup, "+newAuthorFix)
 	case p.Node == nil:
-		return nil // there is none yet
+		return nil // no database yet
 	}
 	if len(p.Notes) > 0 {
 		return warn("store", "the database had errors that were repaired", strings.Join(p.Notes, "; "), "dockchain index rebuild")
@@ -136,8 +136,7 @@ func checkStore(ctx context.Context, p *Patient) []Line {
 	return ok("store", plural(int(s.Entries), "one record of ", "%d records of ")+plural(s.Authors, "one author, ", "%d authors, ")+plural(s.Releases, "one image", "%d images")+" in the catalogue")
 }
 
-// checkBlobs hashes some of the content, the smaller files rather: those are the
-// documents that everything hangs on.
+// checkBlobs verifies the digests of a random sample of p.Samples blobs.
 func checkBlobs(ctx context.Context, p *Patient) []Line {
 	if p.Closed {
 		return nil
@@ -146,7 +145,7 @@ func checkBlobs(ctx context.Context, p *Patient) []Line {
 	for _, algorithm := range []string{"sha256", "sha512"} {
 		entries, err := os.ReadDir(filepath.Join(p.Home, "blobs", algorithm))
 		if _, closed := os.Stat(p.Home); closed != nil {
-			return nil // checkData says it
+			return nil // reported by checkData
 		}
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fail("blobs", "cannot list the files of images", err.Error(), "chmod -R u+rX "+filepath.Join(p.Home, "blobs"))
@@ -166,7 +165,7 @@ func checkBlobs(ctx context.Context, p *Patient) []Line {
 		if ctx.Err() != nil {
 			break
 		}
-		if err != nil && !errors.Is(err, fs.ErrNotExist) { // it may have been forgotten meanwhile
+		if err != nil && !errors.Is(err, fs.ErrNotExist) { // the blob may have just been garbage-collected
 			lines = append(lines, fail("blobs", "a file of an image is damaged", err.Error(), fmt.Sprintf("rm -f %s; dockchain fetch its image again", path))...)
 		}
 	}
@@ -195,7 +194,7 @@ func verifyBlob(ctx context.Context, path string) error {
 	return nil
 }
 
-// contextReader ends with its context.
+// contextReader is a reader that fails once its context is done.
 type contextReader struct {
 	ctx context.Context
 	io.Reader
@@ -208,7 +207,7 @@ func (r contextReader) Read(p []byte) (int, error) {
 	return r.Reader.Read(p)
 }
 
-// checkKeys wants what must stay secret to be readable by its owner alone.
+// checkKeys checks that private keys and the API token are accessible only to their owner.
 func checkKeys(_ context.Context, p *Patient) []Line {
 	if p.Node == nil || p.Closed {
 		return nil
@@ -239,7 +238,7 @@ func checkKeys(_ context.Context, p *Patient) []Line {
 	return ok("keys", "only you can read them; keep a copy of "+filepath.Join(p.Home, "author")+" elsewhere: without it, nobody can sign for your author")
 }
 
-// checkWitnesses wants the policy to parse and its witnesses to answer.
+// checkWitnesses checks that the witness policy parses and that its witnesses cosign.
 func checkWitnesses(ctx context.Context, p *Patient) []Line {
 	if errors.Is(p.OpenErr, api.ErrBadPolicy) {
 		return fail("witnesses", "the witness policy has a syntax error", p.OpenErr.Error(), "dockchain witness policy "+p.Policy)
@@ -271,7 +270,7 @@ func checkWitnesses(ctx context.Context, p *Patient) []Line {
 	return ok("witnesses", fmt.Sprintf("%d in the policy", len(s.Witnesses)))
 }
 
-// clockSkewWarn is what a clock may be off; clockSkewFail is more than anybody takes.
+// Clock skew above which checkClock warns, and above which it fails because other nodes do not tolerate it.
 const (
 	clockSkewWarn = 30 * time.Second
 	clockSkewFail = 10 * time.Minute
@@ -279,15 +278,15 @@ const (
 
 const setClockFix = "timedatectl set-ntp true"
 
-// checkClock compares the clock with the files written so far, with itself and with
-// peers.
+// checkClock checks the system clock against database file times and peers' clocks, and for jumps since the node
+// started.
 func checkClock(ctx context.Context, p *Patient) []Line {
 	var c api.ClockStatus
 	var err error
 	if p.Node != nil && p.Running {
 		c, err = p.Node.Clock(ctx)
 	}
-	// Where peers say that the clock is right, it was ahead when that file was written.
+	// If peers confirm the current time, a file dated in the future only means that the clock used to be ahead.
 	isRight := c.Peers > 0 && seconds(c.Ahead).Abs() <= clockSkewWarn && c.Now.Sub(p.Now()).Abs() <= clockSkewWarn
 	if path, when := newestFile(p.Home); when.Sub(p.Now()) > clockSkewWarn && !isRight {
 		return fail("clock", "the clock was set back", fmt.Sprintf("%s was written at %s, which is in the future", path, when.Format(time.RFC3339)), setClockFix)
@@ -313,7 +312,7 @@ func checkClock(ctx context.Context, p *Patient) []Line {
 	return ok("clock", fmt.Sprintf("within %v of ", max(ahead.Abs().Round(time.Second), time.Second))+plural(c.Peers, "one peer", "%d peers"))
 }
 
-// plural says one thing of one, and another of none or several.
+// plural returns one if n is 1, and otherwise the format string several applied to n.
 func plural(n int, one, several string) string {
 	if n == 1 {
 		return one
@@ -322,11 +321,11 @@ func plural(n int, one, several string) string {
 }
 
 func seconds(s float64) time.Duration {
-	const most = 1e9 // some thirty years: it is wrong enough
+	const most = 1e9 // clamp to about 30 years to avoid overflow
 	return time.Duration(min(max(s, -most), most) * float64(time.Second))
 }
 
-// newestFile is the file of the records that was written last.
+// newestFile returns the most recently modified database file and its modification time.
 func newestFile(home string) (path string, when time.Time) {
 	paths, err := filepath.Glob(filepath.Join(home, "db", "records", "*"))
 	if err != nil {

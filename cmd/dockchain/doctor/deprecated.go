@@ -1,7 +1,7 @@
 package doctor
 
-// Texts of released versions keep their words, for programs that compare with them. The doctor
-// itself says BackupFix, CopyFix, ReadOnlyFix, KeysReplaced, ReplacedFix, RestoredFix and ThawFix.
+// Former wordings of BackupFix, CopyFix, ReadOnlyFix, KeysReplaced, ReplacedFix, RestoredFix and ThawFix. They are no
+// longer printed, and are kept unchanged for programs that compare against them.
 const (
 	BackupMend   = "if it is to take this node's place, stop this one; if not: dockchain author rotate, here, and it never will"
 	CopyMend     = "on the one that is to go on: dockchain author rotate, and the other signs nothing any more; or stop the other one; two machines that publish need a data directory each: dockchain author key --help"

@@ -13,8 +13,8 @@ import (
 	"github.com/dockchains/dockchain/node/engine"
 )
 
-// decompressorTip is how Docker can unpack faster; "" if it cannot, or already does. Docker runs unpigz for each layer
-// if it finds one, and igzip can take that place.
+// decompressorTip suggests installing igzip as unpigz, which Docker uses to decompress layers if it finds it. It
+// returns "" if unpigz is already installed or the tip does not apply to this machine.
 func decompressorTip(ctx context.Context, p *Patient, e Engine) string {
 	asked, ok := e.(interface {
 		Machine(context.Context) (engine.Machine, error)
@@ -29,8 +29,8 @@ func decompressorTip(ctx context.Context, p *Patient, e Engine) string {
 	return "to unpack images about a fifth faster: sudo apt install isal && sudo ln -s /usr/bin/igzip /usr/local/bin/unpigz"
 }
 
-// hasIsalPackage reports whether apt has the package isal on a machine, with its fast code. Docker from snap calls its
-// system Ubuntu Core, and sees no programs of the machine.
+// hasIsalPackage reports whether apt offers an optimized isal package (igzip) on m. Docker from snap, which reports
+// "Ubuntu Core", is excluded because it cannot see host programs.
 func hasIsalPackage(m engine.Machine) bool {
 	major, _, _ := strings.Cut(m.Release, ".")
 	release, err := strconv.Atoi(major)
@@ -38,14 +38,14 @@ func hasIsalPackage(m engine.Machine) bool {
 	case m.Arch != "x86_64" && m.Arch != "aarch64":
 		return false
 	case strings.HasPrefix(m.System, "Debian"):
-		return m.Release == "" || err == nil && release >= 11 // testing has no number
+		return m.Release == "" || err == nil && release >= 11 // Debian testing has no version number
 	case strings.HasPrefix(m.System, "Ubuntu") && !strings.HasPrefix(m.System, "Ubuntu Core"):
 		return err == nil && release >= 22
 	}
 	return false
 }
 
-// Installed reports whether a service such as Docker finds a program.
+// Installed reports whether program is in $PATH or in the standard directories that system services search.
 func Installed(program string) bool {
 	_, err := exec.LookPath(program)
 	return err == nil || slices.ContainsFunc([]string{"/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"}, func(dir string) bool {
@@ -54,7 +54,7 @@ func Installed(program string) bool {
 	})
 }
 
-// checkLoads warns of followed images that do not get into Docker.
+// checkLoads warns about images pinned with --follow --load that could not be loaded into Docker.
 func checkLoads(ctx context.Context, p *Patient) (lines []Line) {
 	node, is := p.Node.(interface {
 		Pins(context.Context) (api.Pins, error)
@@ -64,7 +64,7 @@ func checkLoads(ctx context.Context, p *Patient) (lines []Line) {
 	}
 	all, err := node.Pins(ctx)
 	if err != nil || !slices.ContainsFunc(all.Follows, func(f api.Followed) bool { return f.Docker != nil }) {
-		return nil // another line says why the node does not answer
+		return nil // node errors are reported by another check
 	}
 	if all.Loader != nil {
 		return warn("load", "followed images cannot be loaded into Docker", all.Loader.Why, all.Loader.Fix)

@@ -1,6 +1,5 @@
-// Package doctor looks for what is wrong with a node and its surroundings: each
-// line says what is the matter, why, and the command that mends it. It changes
-// nothing.
+// Package doctor diagnoses problems with a node and its environment. Each result states the problem, its cause and a
+// suggested fix. The checks change nothing.
 package doctor
 
 import (
@@ -12,24 +11,24 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// States of a line.
+// Values of Line.State.
 const (
 	OK   = "ok"
-	Warn = "warn" // works, and not as well as it could
+	Warn = "warn" // works, but could be better
 	Fail = "fail"
 )
 
-// Line is what one check found.
+// Line is one result of a check.
 type Line struct {
 	Check string `json:"check"`
 	State string `json:"state"`
 	Text  string `json:"text"`
 	Cause string `json:"cause,omitempty"`
-	Mend  string `json:"mend,omitempty"` // a command, or what to do
-	Tip   string `json:"tip,omitempty"`  // how something that is well could be better
+	Mend  string `json:"mend,omitempty"` // suggested fix: a command or instructions
+	Tip   string `json:"tip,omitempty"`  // optional improvement for a passing check
 }
 
-// Node is what is asked of a node that runs, or of its data opened without one.
+// Node is the API that the checks query. It is backed by a running node or by the data directory opened offline.
 type Node interface {
 	Status(context.Context) (api.Status, error)
 	Author(ctx context.Context, name string) (api.AuthorStatus, error)
@@ -38,60 +37,61 @@ type Node interface {
 	ExplainPolicy(context.Context, api.PolicyRequest) (api.PolicyStatus, error)
 }
 
-// Engine is the Docker Engine.
+// Engine is the part of the Docker Engine client that the checks use.
 type Engine interface {
 	Version(context.Context) (string, error)
 	Mirrors(context.Context) ([]string, error)
 	Close() error
 }
 
-// Client is a program that was set up to ask a node first.
+// Client is a container runtime that is configured to use a node as its mirror.
 type Client struct {
 	Name string
 	Node string // host:port
-	Undo string // the command that makes it stop
-	// Only is the command that makes it ask nobody else; "": it does not, or Patient.Bypasses says so.
+	Undo string // command that reverts the setup
+	// Only is the command that makes the node the client's only image source. It is empty if that is already so, or if
+	// Patient.Bypasses covers the client.
 	Only string
 }
 
-// Patient is what is looked at.
+// Patient describes the node and the environment that Examine checks.
 type Patient struct {
 	Home string // the data directory
-	// Closed tells that its files are not for this user to read, as those of a service.
+	// Closed is true if this user cannot read the data directory, as with the system service.
 	Closed bool
 	// Start is the command that starts the node. Default dockchain run.
 	Start string
-	// Listeners are the addresses that the node is told to listen on, by name.
+	// Listeners are the node's configured listen addresses, by flag name.
 	Listeners map[string]string
-	// Policy is the file of the policy of witnesses; empty: none.
+	// Policy is the path of the witness policy, or empty if there is none.
 	Policy string
-	// ConfigErr is what is wrong with configuration file and environment.
+	// ConfigErr is the error from reading the configuration file and environment variables, if any.
 	ConfigErr error
 	// ConfigSkipped is why the default configuration file could not be read, or nil.
 	ConfigSkipped error
 
-	// Node is nil where the data cannot be opened, with OpenErr, or is not there.
+	// Node is nil if the data directory does not exist, or cannot be opened (see OpenErr).
 	Node    Node
 	Running bool
 	OpenErr error
-	// Notes are what was logged while the data was opened.
+	// Notes are the warnings logged while opening the data directory.
 	Notes []string
 
 	// Samples is how many blobs are hashed.
 	Samples int
 	// OpenEngine opens the Docker Engine.
 	OpenEngine func(context.Context) (Engine, error)
-	// Installed reports whether this machine has a program. Nil: it is not known.
+	// Installed reports whether a program is installed on this machine. It may be nil.
 	Installed func(program string) bool
-	// StartsEarly says that podman was set up to start images early.
+	// StartsEarly is true if podman is set up for lazy pulls ("dockchain setup podman --early").
 	StartsEarly bool
-	// Clients are programs that were set up to ask a node first.
+	// Clients are the container runtimes that are configured to use a node as their mirror.
 	Clients []Client
 	// Bypasses are the clients that can get images which the node refuses.
 	Bypasses []setup.Bypass
-	// Room tells the bytes and files that still fit on the disk of a directory.
+	// Room returns the free bytes and inodes of the file system that contains dir.
 	Room func(dir string) (bytes, files uint64, err error)
-	// LookUp finds the addresses of a host. Default: that of the system.
+	// LookUp resolves a host name. Nil means the system resolver.
 	LookUp func(ctx context.Context, host string) ([]string, error)
 	// Now is the clock.
 	Now func() time.Time

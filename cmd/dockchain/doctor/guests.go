@@ -13,10 +13,10 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// renewBefore is when a certificate should have been renewed.
+// renewBefore is the remaining certificate lifetime below which checkGuests warns.
 const renewBefore = 7 * 24 * time.Hour
 
-// checkGuests looks at the door for people without a node: its listener, its name, and its certificate.
+// checkGuests checks the listener, DNS name and certificate of the public guest registry (--guests).
 func checkGuests(ctx context.Context, p *Patient) (lines []Line) {
 	if p.Node == nil {
 		return nil
@@ -39,7 +39,7 @@ func checkGuests(ctx context.Context, p *Patient) (lines []Line) {
 	}
 }
 
-// checkGuestName compares where the name leads with the addresses at which others see this node.
+// checkGuestName checks that the guest registry's host name resolves to one of the node's public addresses.
 func checkGuestName(ctx context.Context, p *Patient, s api.Status) []Line {
 	host, _, _ := strings.Cut(s.Guests.Name, ":")
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
@@ -72,7 +72,7 @@ func checkGuestName(ctx context.Context, p *Patient, s api.Status) []Line {
 	return warn("guests", host+" does not lead to this node", leads+", but others see this node at "+strings.Join(own, ", "), "correct its DNS record")
 }
 
-// GuestsToday says what they have had.
+// GuestsToday summarizes today's pulls and traffic on the guest registry.
 func GuestsToday(g *api.GuestsStatus) string {
 	pulls, had := "pulls", units.Bytes(g.Bytes)
 	if g.Pulls == 1 {

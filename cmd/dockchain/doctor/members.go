@@ -7,10 +7,10 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// expiryWarning is how early the end of a membership is a warning.
+// expiryWarning is how long before a network membership expires the doctor starts to warn.
 const expiryWarning = 7 * 24 * time.Hour
 
-// Membership says how a node stands in a private network.
+// Membership describes the node's membership status in the private network n.
 func Membership(n api.Network) string {
 	switch n.State {
 	case "member":

@@ -7,7 +7,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// checkMounts looks at the service that mounts layers for podman, where that is set up or has mounted some.
+// checkMounts checks the service that mounts layers for podman's lazy pulls, if it is set up or has mounts.
 func checkMounts(ctx context.Context, p *Patient) (lines []Line) {
 	node, is := p.Node.(interface {
 		Mounts(context.Context) (api.MountsStatus, error)
@@ -17,7 +17,7 @@ func checkMounts(ctx context.Context, p *Patient) (lines []Line) {
 	}
 	all, err := node.Mounts(ctx)
 	if err != nil || !p.StartsEarly && !all.Service && len(all.Layers) == 0 {
-		return nil // another line says why the node does not answer
+		return nil // node errors are reported by another check
 	}
 	told, coming := map[string]bool{}, 0
 	for _, l := range all.Layers {

@@ -8,7 +8,8 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// checkNames looks at the names that the user claims, and at those of others that have changed hands.
+// checkNames checks the domains and accounts that the user claims, and reports other authors' names whose owner
+// changed.
 func checkNames(ctx context.Context, p *Patient) (lines []Line) {
 	node, is := p.Node.(interface {
 		Claims(context.Context) ([]api.OwnClaim, error)
@@ -16,7 +17,7 @@ func checkNames(ctx context.Context, p *Patient) (lines []Line) {
 	if !is {
 		return nil
 	}
-	own, _ := node.Claims(ctx) // another line says why the node does not answer
+	own, _ := node.Claims(ctx) // node errors are reported by another check
 	var hold []string
 	for _, c := range own {
 		switch {
@@ -38,7 +39,7 @@ func checkNames(ctx context.Context, p *Patient) (lines []Line) {
 	return lines
 }
 
-// HandsChanged says what became of a name.
+// HandsChanged describes a domain or account name that now belongs to a different author.
 func HandsChanged(c api.ChangedName) string {
 	if c.Kept {
 		return c.Name + " now names another author; here it still means the earlier one"
@@ -46,7 +47,7 @@ func HandsChanged(c api.ChangedName) string {
 	return c.Name + " now names another author, so it means nobody"
 }
 
-// HandsFix is how the user decides about it.
+// HandsFix returns the commands with which the user accepts or rejects the new owner of a name.
 func HandsFix(c api.ChangedName) string {
 	if strings.Contains(c.Name, "/") {
 		return "to accept the new owner: dockchain alias rm " + c.Name

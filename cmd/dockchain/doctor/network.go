@@ -18,10 +18,10 @@ import (
 	"github.com/dockchains/dockchain/node"
 )
 
-// probeTimeout bounds each question to something on this machine.
+// probeTimeout limits each request to a local service.
 const probeTimeout = 5 * time.Second
 
-// checkPorts tells what is in the way of a node that does not run.
+// checkPorts checks that the node's listen addresses can be bound. It is skipped while the node is running.
 func checkPorts(_ context.Context, p *Patient) []Line {
 	if p.Running {
 		return nil
@@ -55,10 +55,10 @@ func checkPorts(_ context.Context, p *Patient) []Line {
 	return ok("ports", "the node's ports are free")
 }
 
-// checkRegistry asks the registry of a running node what docker asks first.
+// checkRegistry checks that the node is running and that its registry responds to GET /v2/.
 func checkRegistry(ctx context.Context, p *Patient) []Line {
 	if errors.Is(p.OpenErr, node.ErrNewerData) {
-		return nil // none of this version can
+		return nil // this version cannot run on newer data; checkStore reports that
 	}
 	if !p.Running {
 		return warn("node", "no node is running", "nothing answers on "+p.Home+"/api.sock", p.startHint())
@@ -73,8 +73,7 @@ func checkRegistry(ctx context.Context, p *Patient) []Line {
 	return probeRegistry(ctx, s.Addresses.Registry)
 }
 
-// dialAddress is where to ask for what listens on all addresses: these are no name of a host, and
-// the node answers only to its own.
+// dialAddress replaces a wildcard IP in addr with 127.0.0.1, because the node rejects a wildcard as the Host header.
 func dialAddress(addr string) string {
 	if a, err := netip.ParseAddrPort(addr); err == nil && a.Addr().IsUnspecified() {
 		return netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), a.Port()).String()
@@ -82,11 +81,11 @@ func dialAddress(addr string) string {
 	return addr
 }
 
-// ping asks what docker asks first, over TLS where plain HTTP is refused. The answer has no body.
+// ping sends GET /v2/ to addr, and retries with TLS if plain HTTP is refused. The response body is already closed.
 func ping(ctx context.Context, addr string) (res *http.Response, err error) {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	// Whether this is a registry is asked, and no secret is told it.
+	// Skipping certificate verification is safe: the probe sends no credentials.
 	c := &http.Client{
 		Transport:     &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
@@ -100,14 +99,14 @@ func ping(ctx context.Context, addr string) (res *http.Response, err error) {
 			continue
 		}
 		_ = res.Body.Close()
-		if res.StatusCode != http.StatusBadRequest { // of plain HTTP on a port with TLS
+		if res.StatusCode != http.StatusBadRequest { // 400 means plain HTTP on a TLS port
 			break
 		}
 	}
 	return res, err
 }
 
-// isNode tells whether it was a node that answered a ping.
+// isNode reports whether a ping response came from a dockchain node.
 func isNode(res *http.Response) bool {
 	return res.Header.Get("Server") == "dockchain" || strings.Contains(res.Header.Get("WWW-Authenticate"), `realm="dockchain"`)
 }
@@ -125,14 +124,14 @@ func probeRegistry(ctx context.Context, addr string) []Line {
 	return ok("registry", "answers on "+addr)
 }
 
-// checkPeers tells whether others are reached, and reach this node.
+// checkPeers checks that the node has peers and accepts inbound connections.
 func checkPeers(ctx context.Context, p *Patient) []Line {
 	if !p.Running {
 		return nil
 	}
 	s, err := p.Node.Status(ctx)
 	if err != nil {
-		return nil // checkRegistry said it
+		return nil // reported by checkRegistry
 	}
 	peers, err := p.Node.Peers(ctx)
 	if err != nil {
@@ -167,7 +166,7 @@ func checkPeers(ctx context.Context, p *Patient) []Line {
 		"open TCP and UDP port 4747 and TCP port 4748 in the firewall")...)
 }
 
-// Way says in words by which way a node came into the network, as api.Status.Joined has it.
+// Way returns a readable label for api.Status.Joined, the discovery method through which the node joined the network.
 func Way(joined string) string {
 	if words, known := discoveryLabels[joined]; known {
 		return words
@@ -181,8 +180,7 @@ var discoveryLabels = map[string]string{
 	"called": "another node, which connected to it",
 }
 
-// publicAddrs are the multiaddrs that the whole world can reach, if nothing is in
-// between.
+// publicAddrs returns the multiaddrs that have a DNS name or a publicly routable IP address.
 func publicAddrs(addrs []string) []string {
 	var out []string
 	for _, a := range addrs {
@@ -200,7 +198,7 @@ func publicAddrs(addrs []string) []string {
 	return out
 }
 
-// checkDocker tells whether docker can be used, and whether it asks the node.
+// checkDocker checks that the Docker Engine is reachable, is recent enough, and uses the node as a mirror.
 func checkDocker(ctx context.Context, p *Patient) []Line {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
@@ -257,7 +255,8 @@ func checkMirror(ctx context.Context, p *Patient, e Engine) []Line {
 	return nil
 }
 
-// sameLocalAddress compares addresses of this machine by their ports.
+// sameLocalAddress reports whether two host:port addresses are equal, treating localhost, loopback and wildcard hosts
+// as the same.
 func sameLocalAddress(a, b string) bool {
 	hostA, portA, errA := net.SplitHostPort(a)
 	hostB, portB, errB := net.SplitHostPort(b)
@@ -268,7 +267,7 @@ func sameLocalAddress(a, b string) bool {
 	return errA == nil && errB == nil && portA == portB && (hostA == hostB || local(hostA) && local(hostB))
 }
 
-// registryName is how docker names the node's registry.
+// registryName returns the host:port of the node's registry as used in image names, preferring localhost.
 func registryName(ctx context.Context, p *Patient) string {
 	addr := p.Listeners["registry"]
 	if s, err := p.Node.Status(ctx); err == nil && s.Addresses.Registry != "" {

@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 )
 
-// NotYours is what of a data directory this user may not use, "" where that is nothing: the
-// folder on the way there that is closed, or all of it where a node of root's left files in it.
-// Images are passed over, for there may be many.
+// NotYours returns the path that keeps this user from using the data directory home, or "". That is an inaccessible
+// parent directory, or home itself if it contains unwritable files, such as root's. Blobs are not checked, because
+// there may be many.
 func NotYours(home string) (path string) {
 	for dir := home; ; dir = filepath.Dir(dir) {
 		_, err := os.Stat(dir)
@@ -40,7 +40,7 @@ func NotYours(home string) (path string) {
 	return path
 }
 
-// ownershipLine is the line about it: mostly sudo dockchain run was there before.
+// ownershipLine reports that path belongs to another user, which usually results from "sudo dockchain run".
 func ownershipLine(check, path string) []Line {
 	return fail(check, "you cannot read some of the data", path+" belongs to another user, for example after sudo dockchain run",
 		"if it was yours: sudo chown -R $(id -u) "+path+", and do not use sudo from then on")

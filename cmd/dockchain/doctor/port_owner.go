@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// portOwner names the process that listens on an address, as far as /proc tells.
+// portOwner describes the process that listens on addr, using /proc.
 func portOwner(addr string) string {
 	_, text, err := net.SplitHostPort(addr)
 	if err != nil {
@@ -35,7 +35,7 @@ func portOwner(addr string) string {
 			continue
 		}
 		pid := strings.Split(link, "/")[2]
-		name, _ := os.ReadFile(filepath.Join("/proc", pid, "comm")) // it may have ended
+		name, _ := os.ReadFile(filepath.Join("/proc", pid, "comm")) // the process may have exited
 		return fmt.Sprintf("%s (process %s)", strings.TrimSpace(string(name)), pid)
 	}
 	return "a program of another user"

@@ -8,17 +8,17 @@ import (
 	"github.com/dockchains/dockchain/internal/units"
 )
 
-// lowRateLimit is the part of its pulls below which a registry's limit is soon used up.
+// lowRateLimit is the remaining fraction of an upstream registry's pull quota at which checkRateLimits warns.
 const lowRateLimit = 0.2
 
-// checkRateLimits warns before a registry refuses pulls.
+// checkRateLimits warns when an upstream registry's pull quota is nearly used up.
 func checkRateLimits(ctx context.Context, p *Patient) (lines []Line) {
 	if !p.Running {
 		return nil
 	}
 	s, err := p.Node.Status(ctx)
 	if err != nil {
-		return nil // checkRegistry said it
+		return nil // reported by checkRegistry
 	}
 	for _, l := range s.RateLimits {
 		left := fmt.Sprintf("%s allows %d more of %d pulls", l.Registry, l.Remaining, l.Limit)

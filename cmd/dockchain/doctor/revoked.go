@@ -6,15 +6,15 @@ import (
 	"strings"
 )
 
-// checkRevoked warns of images that are here and that their authors take back, mostly for a reason of
-// security. One that runs is a fault.
+// checkRevoked warns about local images that their authors have revoked, usually for security reasons. It fails if
+// such an image is running.
 func checkRevoked(ctx context.Context, p *Patient) []Line {
 	if p.Node == nil {
-		return nil // which another line tells
+		return nil // reported by another check
 	}
 	s, err := p.Node.Status(ctx)
 	if err != nil {
-		return nil // likewise
+		return nil // reported by another check
 	}
 	var lines []Line
 	running := map[string]bool{}

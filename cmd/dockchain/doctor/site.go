@@ -6,17 +6,17 @@ import (
 	"time"
 )
 
-// discoveryGrace is how long members may take to find each other.
+// discoveryGrace is how long checkSite lets site members discover each other before it warns.
 const discoveryGrace = 2 * time.Minute
 
-// checkSite tells whether the members of the node's site know one another.
+// checkSite checks that the node has found other members of its site, and that they use the same secret.
 func checkSite(ctx context.Context, p *Patient) []Line {
 	if !p.Running {
 		return nil
 	}
 	s, err := p.Node.Status(ctx)
 	if err != nil || s.Site == nil || s.Site.Name == "" {
-		return nil // checkRegistry said it, or there is no site
+		return nil // no site, or an error that checkRegistry reports
 	}
 	const same = "use the same --site-secret file on all of them, and restart them"
 	switch {
@@ -26,7 +26,7 @@ func checkSite(ctx context.Context, p *Patient) []Line {
 		return warn("site", "no other node has the secret of "+s.Site.Name, "no other member was found, or its secret differs",
 			same+"; if they do not find each other, use dockchain run --bootstrap HOST:PORT")
 	case s.Site.Members == 0:
-		return nil // they may be on their way
+		return nil // discovery may still be in progress
 	}
 	return ok("site", plural(s.Site.Members, "one other node has", "%d other nodes have")+" the secret of "+s.Site.Name)
 }

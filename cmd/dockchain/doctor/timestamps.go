@@ -9,12 +9,12 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// checkDates looks at the services that date the log and the journal.
+// checkDates checks the services that timestamp the log and the journal.
 func checkDates(ctx context.Context, p *Patient) (lines []Line) {
 	if p.Node == nil {
 		return nil
 	}
-	s, _ := p.Node.Status(ctx) // another line says why the node does not answer
+	s, _ := p.Node.Status(ctx) // node errors are reported by another check
 	for _, service := range s.Timestamps {
 		if text, isBad := OfTimestamps(service, p.Now()); isBad {
 			lines = append(lines, warn("dates", service.Service+" gives no dates", text, "correct its address, or name another service with --timestamp")...)
@@ -25,7 +25,8 @@ func checkDates(ctx context.Context, p *Patient) (lines []Line) {
 	return lines
 }
 
-// OfTimestamps says how a service does, and reports whether somebody has to see to it.
+// OfTimestamps describes the status of a timestamp service. isBad is true if the service is misconfigured or has been
+// failing for a day.
 func OfTimestamps(s api.TimestampService, now time.Time) (text string, isBad bool) {
 	switch {
 	case s.Problem != "" && s.FailingSince.IsZero():

@@ -13,9 +13,8 @@ import (
 	"github.com/dockchains/dockchain/internal/durable"
 )
 
-// Apply does what is planned, or nothing: the clients' own programs look at the files
-// first, where they are on this machine, and what was written before an error is taken
-// back.
+// Apply writes all of the plan's files or none. It first validates them with the client's own program, if installed,
+// and rolls back after a write error.
 func (p Plan) Apply() error {
 	if err := p.apply(); err != nil {
 		return fmt.Errorf("changing the configuration of %s: %w", p.Client, wrapPermission(err))
@@ -43,7 +42,7 @@ func (p Plan) apply() error {
 	}
 	switch {
 	case len(r.Files) > 0:
-		// An empty folder of a registry would hide _default.
+		// An empty per-registry directory would shadow _default.
 		return errors.Join(r.save(p.Files), removeEmpty(r.Made))
 	case old.dir != "":
 		return old.remove()
@@ -51,7 +50,7 @@ func (p Plan) apply() error {
 	return nil
 }
 
-// record is that of the plan alone.
+// record returns the undo record for the files that this plan changes.
 func (p Plan) record() record {
 	r := record{Version: recordVersion, Made: slices.Clone(p.old.Made), dir: p.dir}
 	for _, f := range p.Files {
@@ -65,7 +64,7 @@ func (p Plan) record() record {
 	return r
 }
 
-// rollback undoes the first changes of a plan that did not come to its end.
+// rollback restores the files already written, and the previous undo record, after a failed apply.
 func (p Plan) rollback(files []File, r, old record) error {
 	for _, f := range slices.Backward(files) {
 		f.Action, f.after = Change, f.current
@@ -96,8 +95,8 @@ func (f File) write() error {
 	return nil
 }
 
-// writeAtomic puts a whole file there at once. A link stays a link, and the file has the
-// mode and owner of another one, which is mostly itself as it was.
+// writeAtomic atomically replaces the file at path, or its target if it is a symlink. Mode and owner are copied from
+// the file named by like, usually path itself.
 func writeAtomic(path string, content []byte, like string) (err error) {
 	path = resolveSymlink(path)
 	f, err := os.CreateTemp(filepath.Dir(path), ".dockchain-*")
@@ -119,7 +118,7 @@ func writeAtomic(path string, content []byte, like string) (err error) {
 	return durable.SyncDir(filepath.Dir(path))
 }
 
-// resolveSymlink is where a link leads, though nothing may be there yet.
+// resolveSymlink follows up to 8 symlinks from path. The target need not exist.
 func resolveSymlink(path string) string {
 	for range 8 {
 		to, err := os.Readlink(path)

@@ -10,13 +10,14 @@ import (
 	"strings"
 )
 
-// ErrBuildersAskOthers: a builder goes on to the registry when the node refuses an image, and no
-// setting of it ends that. Nothing was changed.
+// ErrBuildersAskOthers is returned for --strict with BuildKit, whose fallback to the upstream registry cannot be
+// disabled. Nothing was changed.
 var ErrBuildersAskOthers = errors.New("BuildKit always falls back to the registry itself, so it cannot be set up with --strict")
 
 const buildkitFile = "buildkitd.toml"
 
-// buildkitPath is what buildkitd reads, and docker buildx create --buildkitd-config can.
+// buildkitPath returns the path of buildkitd.toml, which can also be passed to "docker buildx create
+// --buildkitd-config".
 func buildkitPath(o Options) string {
 	if o.User != nil {
 		return filepath.Join(o.User.Config, "buildkit", buildkitFile)
@@ -24,7 +25,7 @@ func buildkitPath(o Options) string {
 	return filepath.Join(o.Root, "etc", "buildkit", buildkitFile)
 }
 
-// planBuildkit has builders ask the node first: they heed neither daemon.json nor hosts.toml.
+// planBuildkit adds the node as a mirror in buildkitd.toml. BuildKit ignores daemon.json and hosts.toml.
 func planBuildkit(p *Plan, o Options, old record) error {
 	if o.Strict {
 		return ErrBuildersAskOthers
@@ -37,7 +38,7 @@ func planBuildkit(p *Plan, o Options, old record) error {
 	return p.edit(path, buildkitEditor{node: o.Registry, plainHTTP: strings.HasPrefix(o.url(o.Registry), "http://"), hosts: o.Hosts}, old)
 }
 
-// buildkitEditor is buildkitd.toml with the node before the other mirrors of some registries.
+// buildkitEditor edits buildkitd.toml to make the node the first mirror of each registry in hosts.
 type buildkitEditor struct {
 	node      string
 	plainHTTP bool
@@ -70,7 +71,8 @@ func (buildkitEditor) remove(text, before []byte) ([]byte, error) {
 	return tomlBlock{}.remove(text, before)
 }
 
-// setTOMLValue gives a setting of a TOML text a value, in a block of ours. The line that had another is set aside.
+// setTOMLValue sets the key at path in a TOML text, inside a marked dockchain block. An existing assignment is
+// commented out.
 func setTOMLValue(text []byte, value any, path ...string) ([]byte, error) {
 	doc, err := parseTOML(text)
 	if err != nil {

@@ -64,7 +64,7 @@ func (s Surroundings) bypassesOf(client string, setups []Standing, o Options) []
 	var all []Bypass
 	configured := false
 	for _, st := range setups {
-		// Rootless podman reads the machine's files too.
+		// Rootless podman also reads the system-wide files.
 		configured = configured || st.User == unset.User || client == "podman" && !st.User
 		b := Bypass{Client: client}
 		switch {
@@ -129,7 +129,7 @@ func (s Standing) strictCommand() string {
 	} else if s.Node != "" && !IsLocal(s.Node) { // a local node reports its address
 		command += " --registry " + s.Node
 	}
-	// The other clients keep the registries that have a folder.
+	// Only podman needs --host: the other clients keep every registry that already has a directory.
 	hosts, defaults := slices.Sorted(slices.Values(s.Hosts)), slices.Sorted(slices.Values(DefaultHosts()))
 	if s.Client == "podman" && len(hosts) > 0 && !slices.Equal(hosts, defaults) {
 		command += " --host " + strings.Join(hosts, " --host ")

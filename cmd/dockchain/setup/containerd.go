@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// planContainerd writes a hosts.toml for each registry: containerd asks the node
-// first and tells it by ?ns= whom it means.
+// planContainerd plans a hosts.toml for each registry. containerd then tries the node first, naming the upstream
+// registry in the ?ns= parameter.
 func planContainerd(p *Plan, o Options, old record) error {
 	if o.User != nil {
 		p.Next = "nothing: nerdctl reads hosts.toml at each pull"
@@ -34,7 +34,7 @@ func planContainerd(p *Plan, o Options, old record) error {
 	return d.migrate(p, underRoot(o.Root, certs.before), old)
 }
 
-// underRoot are paths of a file system that begins elsewhere.
+// underRoot returns paths with root prepended to each.
 func underRoot(root string, paths []string) []string {
 	all := make([]string, len(paths))
 	for i, path := range paths {
@@ -43,7 +43,7 @@ func underRoot(root string, paths []string) []string {
 	return all
 }
 
-// localName is what people write for a listener of this machine.
+// localName rewrites 127.0.0.1:PORT as localhost:PORT.
 func localName(addr string) string {
 	if port, ok := strings.CutPrefix(addr, "127.0.0.1:"); ok {
 		return "localhost:" + port

@@ -14,8 +14,8 @@ const (
 	dockerCerts  = "/etc/docker/certs.d"
 )
 
-// criPlugin is the plugin that pulls images for Kubernetes, by the version of the file:
-// 1 and 2 are of containerd 1.x and understood by 2.x, 3 and 4 are of 2.x.
+// criPlugin returns the name of the CRI image plugin for a config.toml version. Versions 1 and 2 belong to containerd
+// 1.x, and 2.x accepts them too. Versions 3 and 4 need 2.x.
 func criPlugin(version int64) string {
 	switch {
 	case version < 2:
@@ -26,15 +26,14 @@ func criPlugin(version int64) string {
 	return "io.containerd.cri.v1.images"
 }
 
-// criConfig is containerd's configuration as far as the CRI plugin looks for hosts.toml
-// by it: config.toml and what it imports, in the order in which containerd reads them.
+// criConfig holds the files that determine where containerd's CRI plugin looks for hosts.toml: config.toml and its
+// imports, in load order.
 //
-// containerd 1.x takes the plugin's section from the last file that has one, and nothing
-// of the others; 2.x merges them, setting by setting; 1.6 misses imports with a * that are
-// relative. What all files with a section say holds for each.
+// containerd 1.x takes the plugin's whole section from the last file that has one, 2.x merges sections key by key, and
+// 1.6 ignores relative imports with a *. A setting made in every file that has the section works with all of them.
 type criConfig struct {
 	files []criFile
-	// merges tells that it is containerd 2.x for sure.
+	// merges is true if containerd is known to be 2.x, which merges sections across files.
 	merges bool
 }
 
@@ -50,7 +49,7 @@ func (f criFile) registry(path ...string) any {
 	return lookup(f.doc, append(f.table(), path...)...)
 }
 
-// openCRI follows the imports of config.toml. It has no files where there is none.
+// openCRI loads the config.toml at main and its transitive imports. The result is empty if main does not exist.
 func openCRI(main, root string, old record) (criConfig, error) {
 	var c criConfig
 	for pending := []string{main}; len(pending) > 0; pending = pending[1:] {
@@ -112,7 +111,7 @@ func resolveImport(name, by, root string) ([]string, error) {
 	return files, nil
 }
 
-// disabled tells that the plugin is turned off.
+// disabled reports whether the CRI plugin is listed in disabled_plugins.
 func (c criConfig) disabled() bool {
 	for _, f := range c.files {
 		for _, p := range stringList(f.doc["disabled_plugins"]) {
@@ -124,7 +123,7 @@ func (c criConfig) disabled() bool {
 	return false
 }
 
-// configPath is the last that any file says.
+// configPath returns config_path from the last file that sets it, or "".
 func (c criConfig) configPath() string {
 	for _, f := range slices.Backward(c.files) {
 		if dirs, _ := f.registry(configPathKey).(string); dirs != "" {
@@ -134,8 +133,8 @@ func (c criConfig) configPath() string {
 	return ""
 }
 
-// conflictingSetting names a setting that containerd does not take beside a config_path: 1.x does not
-// load the plugin with it, and 2.x passes over some.
+// conflictingSetting returns a setting that is incompatible with config_path, and its file. With both set, containerd
+// 1.x fails to load the plugin, and 2.x ignores some settings.
 func (c criConfig) conflictingSetting() (path, setting string) {
 	for _, f := range c.files {
 		if len(keysOf(f.registry("mirrors"))) > 0 {
@@ -150,8 +149,8 @@ func (c criConfig) conflictingSetting() (path, setting string) {
 	return "", ""
 }
 
-// filesMissingPath are the files that want the setting. What main says holds for imports that have
-// no section of the plugin.
+// filesMissingPath returns the files to which config_path must be added. Imports without a CRI section inherit it from
+// the main file.
 func (c criConfig) filesMissingPath() []criFile {
 	if c.merges && c.configPath() != "" {
 		return nil
@@ -165,12 +164,11 @@ func (c criConfig) filesMissingPath() []criFile {
 	return all
 }
 
-// criCerts are folders for hosts.toml: those that the CRI plugin reads, and those that it read
-// before the change.
+// criCerts lists hosts.toml directories: read are those that the CRI plugin uses after the change, and before are
+// those that the change drops.
 type criCerts struct{ read, before []string }
 
-// planCRI makes the CRI plugin look for hosts.toml, and gives the folders where it does.
-// Kubernetes pulls by that plugin.
+// planCRI makes the CRI plugin, which Kubernetes pulls with, read hosts.toml files. It returns their directories.
 func planCRI(p *Plan, o Options, old record) (criCerts, error) {
 	main := filepath.Join(o.Root, "etc", "containerd", "config.toml")
 	flags, err := started.Containerd(o.Root, readConfig)
@@ -227,7 +225,7 @@ func planCRIIn(main string, p *Plan, o Options, old record) (criCerts, error) {
 	return certs, nil
 }
 
-// filesWithMultipleDirs are the files that name several folders.
+// filesWithMultipleDirs returns the files whose config_path lists more than one directory.
 func (c criConfig) filesWithMultipleDirs() []criFile {
 	return slices.DeleteFunc(slices.Clone(c.files), func(f criFile) bool {
 		dirs, _ := f.registry(configPathKey).(string)

@@ -10,11 +10,10 @@ import (
 	"github.com/dockchains/dockchain/internal/lazyregexp"
 )
 
-// configPathEditor is containerd's config_path as a kind of change: the table where it
-// belongs, and the folders that it shall name.
+// configPathEditor sets containerd's config_path to value in the given TOML table.
 //
-// The setting gets a block of its own where it fits, with the line before it set aside.
-// Inside a line of others the end of that line says what was done to it.
+// Where possible it adds a marked block and comments out the old line. If the key shares a line with other settings,
+// it edits the line in place and records the edit in a trailing comment.
 type configPathEditor struct {
 	table []string
 	value string
@@ -25,8 +24,7 @@ const (
 	markerReplaced = ` # dockchain setup: was `
 	markerWasEmpty = markerReplaced + `""`
 	markerAdded    = " # dockchain setup: added "
-	// configHeader is what config.toml begins with where there was none: containerd of
-	// all versions takes it.
+	// configHeader is the first line of a newly created config.toml. All containerd versions accept it.
 	configHeader = "version = 2\n"
 )
 
@@ -40,7 +38,7 @@ func (c configPathEditor) add(text []byte) ([]byte, error) {
 		return nil, err
 	}
 	text = bytes.TrimPrefix(text, byteOrderMark)
-	if len(doc) == 0 { // comments at most
+	if len(doc) == 0 { // empty, or only comments
 		if len(text) > 0 && text[len(text)-1] != '\n' {
 			text = append(slices.Clone(text), '\n')
 		}
@@ -59,7 +57,7 @@ func (c configPathEditor) add(text []byte) ([]byte, error) {
 	return after, nil
 }
 
-// insert writes the setting where the file has its table.
+// insert returns the text with config_path set, whether its table is a [heading], an inline table or dotted keys.
 func (c configPathEditor) insert(o tomlOutline) []byte {
 	if v, ok := o.valueOf(append(slices.Clone(c.table), configPathKey)); ok {
 		from := o.lineStart(v.keys[0].from)
@@ -94,13 +92,14 @@ func (c configPathEditor) insert(o tomlOutline) []byte {
 	return insertBlock(o.text, len(o.text), formatHeading(c.table)+c.line()+"\n")
 }
 
-// replaceInLine replaces a part of a line, and says so at its end.
+// replaceInLine returns the text with span s replaced, and remark appended to that line.
 func (o tomlOutline) replaceInLine(s span, with, remark string) []byte {
 	end := len(bytes.TrimRight(o.text[:o.lineEnd(s.to)], "\r\n"))
 	return slices.Concat(o.text[:s.from], []byte(with), o.text[s.to:end], []byte(remark), o.text[end:])
 }
 
-// replacedRegexp finds the setting in a line that had another one, and that one.
+// replacedRegexp matches a line whose config_path was replaced in place. Group 2 is the current value and group 4 the
+// original.
 var replacedRegexp = lazyregexp.New(`^(.*config_path["']?\s*=\s*)("[^"]*"|'[^']*')(.*)` + markerReplaced + `("[^"]*"|'[^']*')$`)
 
 func (c configPathEditor) remove(text, before []byte) ([]byte, error) {
@@ -131,8 +130,7 @@ func (c configPathEditor) remove(text, before []byte) ([]byte, error) {
 	return withoutVersion(strings.Join(lines, ""), before), nil
 }
 
-// withoutVersion takes our first line out of a file that said nothing and says nothing
-// else now.
+// withoutVersion removes configHeader from text if the file originally had no settings and has gained no others.
 func withoutVersion(text string, before []byte) []byte {
 	was, err := parseTOML(before)
 	is, err2 := parseTOML([]byte(text))
@@ -142,8 +140,8 @@ func withoutVersion(text string, before []byte) []byte {
 	return []byte(strings.Replace(text, configHeader, "", 1))
 }
 
-// removeUnmarked takes the setting out of a file that was written anew by a program that keeps
-// no comments, as nvidia-ctk does.
+// removeUnmarked reverts config_path in a file that lost its marker comments because a tool such as nvidia-ctk rewrote
+// it.
 func (c configPathEditor) removeUnmarked(text, before []byte) []byte {
 	o, err := parseOutline(text)
 	if err != nil {
@@ -166,15 +164,15 @@ func (c configPathEditor) removeUnmarked(text, before []byte) []byte {
 	return slices.Concat(text[:ours.from], was, text[ours.to:])
 }
 
-// sameSettings tells whether a text says nothing that the other one does not. Lines that
-// somebody wrote below a heading of ours would go to another table with it.
+// sameSettings reports whether every setting in left is also in text. That fails if the user added keys under a
+// heading that setup wrote, since removing the heading moves them to another table.
 func sameSettings(left, text []byte) bool {
 	is, err := parseTOML(left)
 	was, err2 := parseTOML(text)
 	return err2 != nil || err == nil && isSubset(is, was)
 }
 
-// withoutLine takes our comments and a setting out, and leaves the heading.
+// withoutLine removes dockchain's block markers and the line setting from text, but keeps the table heading.
 func withoutLine(text []byte, setting string) []byte {
 	lines := slices.DeleteFunc(splitLines(text), func(l string) bool {
 		l = strings.TrimSpace(l)
@@ -191,7 +189,7 @@ func cutLast(s, sep string) (before, after string, ok bool) {
 	return s[:i], s[i+len(sep):], true
 }
 
-// withValue is a document with a value more. Nothing of the one before is changed.
+// withValue returns a copy of doc with value set at path. It does not modify doc.
 func withValue(doc map[string]any, value any, path ...string) map[string]any {
 	out := make(map[string]any, len(doc)+1)
 	for k, v := range doc {

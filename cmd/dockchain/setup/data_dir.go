@@ -7,16 +7,16 @@ import (
 	"syscall"
 )
 
-// ErrOthersData: a folder has files, and belongs to somebody else. Nothing was changed.
+// ErrOthersData means that a directory is not empty and belongs to another user. Nothing was changed.
 var ErrOthersData = errors.New("it belongs to another user")
 
-// DataDirectory makes a directory for a user alone. One that is there and empty is given to
-// the user: it may be left from a crash before that, or made by whoever starts containers.
+// DataDirectory creates dir with mode 0700, owned by the uid user. An existing empty directory is taken over: a crash
+// or the container runtime may have left it.
 func DataDirectory(dir string, user int) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return wrapPermission(err)
 	}
-	// Without looking into it, which root may not do without capabilities.
+	// Check the owner before opening dir, which root cannot do without capabilities.
 	if info, err := os.Stat(dir); err != nil || ownerOf(info) == user {
 		return err
 	}

@@ -6,17 +6,16 @@ import (
 	"strings"
 )
 
-// distribution is a Kubernetes that brings a containerd of its own, which reads nothing
-// of /etc/containerd.
+// distribution is a Kubernetes distribution with a bundled containerd that ignores /etc/containerd.
 type distribution struct {
 	name string
-	// markerDirs are folders of which there is one where it is installed.
+	// markerDirs detect the distribution: it is installed if any of them exists.
 	markerDirs []string
-	// file is its registries.yaml, or certs its folder for hosts.toml.
+	// Either file, the path of registries.yaml, or certs, the hosts.toml directory, is set.
 	file, certs string
-	// findCertsDir finds that folder where it is not always the same.
+	// findCertsDir, if set, locates a hosts.toml directory that varies between installations.
 	findCertsDir func(p *Plan, o Options, old record) (string, error)
-	templates    string // where somebody may have put a config.toml.tmpl
+	templates    string // directory that may hold a custom config.toml.tmpl
 	nextStep     string
 }
 
@@ -27,8 +26,7 @@ var distributions = []distribution{
 	{name: "k0s", markerDirs: []string{"etc/k0s", "var/lib/k0s"}, certs: k0sCerts, findCertsDir: k0sCertsDir, nextStep: "k0s reads hosts.toml at each pull"},
 }
 
-// planDistributions writes where the containerds of Kubernetes distributions read, and
-// tells whether there is one.
+// planDistributions plans the changes for all installed Kubernetes distributions, and reports whether it found any.
 func planDistributions(p *Plan, o Options, old record) (bool, error) {
 	var then []string
 	found := false
@@ -73,8 +71,8 @@ func planDistributions(p *Plan, o Options, old record) (bool, error) {
 	return found, nil
 }
 
-// hostsDir is the folder for hosts.toml. That of k3s and rke2 is written anew at each of
-// their starts, with what is in registries.yaml, so it is for somebody who watches it.
+// hostsDir returns the hosts.toml directory to edit, or "". k3s and rke2 regenerate theirs from registries.yaml on
+// every start, so it is edited only with --watch.
 func (d distribution) hostsDir(p *Plan, o Options, old record) (string, error) {
 	if d.findCertsDir != nil {
 		return d.findCertsDir(p, o, old)
@@ -90,7 +88,7 @@ func (d distribution) hostsDir(p *Plan, o Options, old record) (string, error) {
 	return c.configPath(), err
 }
 
-// hasContainerd tells whether there is one beside those of distributions.
+// hasContainerd reports whether a standalone containerd is installed under root.
 func hasContainerd(root string) bool {
 	return anyExists(root, "etc/containerd/config.toml", "usr/bin/containerd", "usr/local/bin/containerd")
 }

@@ -13,15 +13,15 @@ import (
 	"github.com/dockchains/dockchain/cmd/dockchain/setup/started"
 )
 
-// planDocker has Docker ask the node: for all registries where it keeps images in
-// containerd's store, else for docker.io's names alone, by the mirror listener in daemon.json.
+// planDocker makes Docker pull through the node. With the containerd image store this works for all registries. The
+// classic store supports only a docker.io mirror, set in daemon.json.
 func planDocker(p *Plan, o Options, old record) error {
 	all, err := findDockerds(o)
 	if err != nil {
 		return err
 	}
 	var says *engineInfo
-	if o.Look != nil && o.engine != "" && len(all) == 1 { // else it is not known whose word it is
+	if o.Look != nil && o.engine != "" && len(all) == 1 { // with several daemons, it is unclear which one would respond
 		says = queryEngine(o.engine)
 	}
 	version := programVersion(o, "dockerd")
@@ -43,7 +43,7 @@ func planDocker(p *Plan, o Options, old record) error {
 		next := d.nextStep
 		if !reads {
 			err = d.planMirror(p, o, old)
-		} else if err = d.planHosts(p, o, old); !old.has(d.daemon) { // else the mirror is taken out there
+		} else if err = d.planHosts(p, o, old); !old.has(d.daemon) { // otherwise daemon.json loses its mirror and needs a reload
 			next = nextHosts
 		}
 		if err != nil {
@@ -55,8 +55,8 @@ func planDocker(p *Plan, o Options, old record) error {
 	return nil
 }
 
-// planMirror writes the mirror listener into daemon.json. localhost needs no
-// insecure-registries.
+// planMirror adds the node's docker.io mirror to daemon.json. A mirror on localhost needs no insecure-registries
+// entry.
 func (d dockerd) planMirror(p *Plan, o Options, old record) error {
 	if o.Strict {
 		return ErrNotHeld
@@ -70,12 +70,12 @@ func (d dockerd) planMirror(p *Plan, o Options, old record) error {
 	return p.editDaemon(d.daemon, mirrorsEditor{urls: []string{o.url(o.Mirror)}}, d.flags, old)
 }
 
-// hasDocker tells whether there is one beside the snap.
+// hasDocker reports whether a non-snap Docker is installed under root.
 func hasDocker(root string) bool {
 	return anyExists(root, "etc/docker/daemon.json", "usr/bin/dockerd", "usr/sbin/dockerd")
 }
 
-// editDaemon changes a daemon.json, unless dockerd would not start with it.
+// editDaemon plans a change of daemon.json. It fails if the result would conflict with dockerd's flags.
 func (p *Plan) editDaemon(path string, m mirrorsEditor, all started.Flags, old record) error {
 	for _, f := range all {
 		if f.Sets(mirrorsKey) && strings.TrimSuffix(f.Value, "/") == m.urls[0] {
@@ -89,7 +89,8 @@ func (p *Plan) editDaemon(path string, m mirrorsEditor, all started.Flags, old r
 	return checkFlags(all, path, p.Files[len(p.Files)-1].after, m.urls[0])
 }
 
-// checkFlags refuses a daemon.json with a setting that is a flag too.
+// checkFlags returns an error if daemon.json sets an option that dockerd also gets as a flag, which prevents it from
+// starting.
 func checkFlags(all started.Flags, path string, text []byte, url string) error {
 	settings := map[string]json.RawMessage{}
 	if err := json.Unmarshal(bytes.TrimPrefix(text, byteOrderMark), &settings); err != nil {
@@ -109,8 +110,8 @@ func checkFlags(all started.Flags, path string, text []byte, url string) error {
 	return nil
 }
 
-// mirrorsEditor is daemon.json with a URL first in registry-mirrors. Of several, which a
-// record can have, the first is written and all are taken out.
+// mirrorsEditor edits registry-mirrors in daemon.json. add prepends urls[0]. remove deletes all urls, since an undo
+// record may list several.
 type mirrorsEditor struct{ urls []string }
 
 const mirrorsKey = "registry-mirrors"
@@ -119,7 +120,7 @@ func (m mirrorsEditor) added() []string { return m.urls }
 
 var byteOrderMark = []byte("\ufeff")
 
-// checkUTF8 refuses what Windows saves as Unicode.
+// checkUTF8 rejects UTF-16 text, which Windows editors save as "Unicode".
 func checkUTF8(text []byte) error {
 	if bytes.HasPrefix(text, []byte{0xff, 0xfe}) || bytes.HasPrefix(text, []byte{0xfe, 0xff}) {
 		return fmt.Errorf("%w: it is in UTF-16: save it as UTF-8", ErrUnreadable)
@@ -127,7 +128,7 @@ func checkUTF8(text []byte) error {
 	return nil
 }
 
-// explainJSONError tells why a text is no JSON object in more than the letter that the parser met.
+// explainJSONError turns a JSON parse error into ErrUnreadable with a line number, and points out comments and UTF-16.
 func explainJSONError(text []byte, err error) error {
 	if err := checkUTF8(text); err != nil {
 		return err
@@ -144,7 +145,7 @@ func explainJSONError(text []byte, err error) error {
 	return fmt.Errorf("%w: line %d: %w", ErrUnreadable, line, err)
 }
 
-// editObject changes the JSON object of a text, whose byte-order mark stays.
+// editObject applies change to the JSON object in text, preserving a byte order mark.
 func editObject(text []byte, change func(text []byte, o jsonContainer) ([]byte, error)) ([]byte, error) {
 	body, marked := bytes.CutPrefix(text, byteOrderMark)
 	o, err := scanObject(body)
@@ -183,7 +184,7 @@ func (m mirrorsEditor) remove(text, before []byte) ([]byte, error) {
 			continue
 		}
 		left, err := editObject(text, func(text []byte, o jsonContainer) ([]byte, error) { return removeMirror(text, before, o, url) })
-		if errors.Is(err, ErrUnreadable) { // somebody broke it since, who shall not be left with the mirror too
+		if errors.Is(err, ErrUnreadable) { // the JSON has since become invalid; remove the mirror anyway
 			q := regexp.QuoteMeta(fmt.Sprintf("%q", url))
 			left = regexp.MustCompile(q+`\s*,\s*|(,\s*)?`+q).ReplaceAll(text, nil)
 		} else if err != nil {

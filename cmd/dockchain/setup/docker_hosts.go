@@ -12,19 +12,20 @@ import (
 	"github.com/dockchains/dockchain/cmd/dockchain/setup/started"
 )
 
-// dockerd is one installation of Docker, with the places where it reads.
+// dockerd describes one Docker installation and its configuration paths.
 type dockerd struct {
-	root     string // where its file system begins
-	daemon   string // daemon.json
-	certs    string // HOST/hosts.toml, and certificates
-	data     string // images, unless a setting says otherwise
-	nextStep string // what makes it heed daemon.json
+	root     string // file system root
+	daemon   string // path of daemon.json
+	certs    string // directory with HOST/hosts.toml and certificates
+	data     string // default data root
+	nextStep string // command that reloads daemon.json
 	flags    started.Flags
 
 	settings dockerSettings
 }
 
-// dockerSettings are those of daemon.json and the flags that decide how registries are asked.
+// dockerSettings are the dockerd options, from daemon.json and flags, that affect registry access and the choice of
+// image store.
 type dockerSettings struct {
 	Mirrors  []string        `json:"registry-mirrors"`
 	Insecure []string        `json:"insecure-registries"`
@@ -34,8 +35,8 @@ type dockerSettings struct {
 	Remap    string          `json:"userns-remap"`
 }
 
-// readSettings reads them, without what an earlier setup wrote. A text that cannot be read has
-// none: whoever changes it tells why.
+// readSettings fills d.settings from daemon.json and the flags, ignoring changes by an earlier setup. Invalid JSON
+// counts as empty here; editing the file reports the error.
 func (d *dockerd) readSettings(old record) error {
 	text, err := old.original(d.daemon)
 	if err != nil {
@@ -60,10 +61,10 @@ func (d *dockerd) readSettings(old record) error {
 	return nil
 }
 
-// planHosts has a Docker with containerd's image store ask the node for all registries, under
-// their own names. It reads hosts.toml as containerd does (moby, daemon/hosts.go), but passes
-// over registry-mirrors and insecure-registries for a registry whose file names a mirror. So
-// what these say for it goes into that file.
+// planHosts plans hosts.toml files for Docker with the containerd image store, so that pulls from all registries go
+// through the node under their usual names. Docker reads these files as containerd does (moby, daemon/hosts.go), but
+// ignores registry-mirrors and insecure-registries once a file names a mirror. Those settings are therefore copied
+// into the file.
 func (d dockerd) planHosts(p *Plan, o Options, old record) error {
 	dirs := hostDirs{read: []string{d.certs}, inherited: d.settings.withoutMirrors(o.url(o.Registry), o.url(o.Mirror)).hostsConfigFor}
 	if o.Strict {
@@ -78,13 +79,13 @@ func (d dockerd) planHosts(p *Plan, o Options, old record) error {
 	return nil
 }
 
-// withoutMirrors leaves out mirrors that are the node itself.
+// withoutMirrors returns s without the given mirror URLs, which are the node's own.
 func (s dockerSettings) withoutMirrors(urls ...string) dockerSettings {
 	s.Mirrors = slices.DeleteFunc(slices.Clone(s.Mirrors), func(m string) bool { return slices.Contains(urls, strings.TrimSuffix(m, "/")) })
 	return s
 }
 
-// hostsConfigFor is what the settings say for a registry, in the words of hosts.toml.
+// hostsConfigFor translates the daemon settings for host into their hosts.toml equivalent.
 func (s dockerSettings) hostsConfigFor(host string) hostsConfig {
 	var h hostsConfig
 	if s.isInsecure(host) { // TLS with any certificate, and then plain HTTP
@@ -104,7 +105,7 @@ func (s dockerSettings) hostsConfigFor(host string) hostsConfig {
 	return h
 }
 
-// isInsecure tells whether a host is among insecure-registries, by its name or its network.
+// isInsecure reports whether host matches insecure-registries, by name or by CIDR range.
 func (s dockerSettings) isInsecure(host string) bool {
 	name, _, err := net.SplitHostPort(host)
 	if err != nil {
@@ -118,7 +119,7 @@ func (s dockerSettings) isInsecure(host string) bool {
 	})
 }
 
-// findDockerds are the installations whose files are to be written.
+// findDockerds returns the Docker installations to configure: rootless, or else snap and system-wide.
 func findDockerds(o Options) ([]dockerd, error) {
 	if o.User != nil {
 		flags, err := started.RootlessDockerd(filepath.Join(o.User.Config, "systemd", "user"), readConfig)

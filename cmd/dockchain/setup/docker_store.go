@@ -15,17 +15,17 @@ import (
 	"github.com/dockchains/dockchain/internal/lazyregexp"
 )
 
-// engineInfo is what a Docker Engine tells of itself (GET /info).
+// engineInfo is the relevant part of the Docker Engine's GET /info response.
 type engineInfo struct {
 	ServerVersion string
 	DriverStatus  [][2]string
 }
 
-// engineTimeout bounds the question to the Engine.
+// engineTimeout limits the request in queryEngine.
 const engineTimeout = 5 * time.Second
 
-// queryEngine asks the Engine at an address as DOCKER_HOST has it. Nil: it does not answer, or
-// not without a certificate.
+// queryEngine gets /info from the Docker Engine at address, which has DOCKER_HOST syntax. It returns nil if the Engine
+// is unreachable or requires TLS.
 func queryEngine(address string) *engineInfo {
 	network, at, ok := strings.Cut(address, "://")
 	if !ok || network != "unix" && network != "tcp" {
@@ -55,12 +55,13 @@ func queryEngine(address string) *engineInfo {
 	return says
 }
 
-// readsHosts tells whether it has containerd's image store, and so reads hosts.toml.
+// readsHosts reports whether the Engine uses the containerd image store, and therefore reads hosts.toml.
 func (e *engineInfo) readsHosts() bool {
 	return slices.Contains(e.DriverStatus, [2]string{"driver-type", "io.containerd.snapshotter.v1"})
 }
 
-// versionAtLeast compares a version of Docker, as in "29.5.2-rc.1"; one that is not known is older.
+// versionAtLeast reports whether a version such as "29.5.2-rc.1" is at least major.minor. It is false for an unknown
+// version.
 func versionAtLeast(version string, major, minor int) bool {
 	var a, b int
 	if n, _ := fmt.Sscanf(version, "%d.%d", &a, &b); n < 2 {
@@ -69,11 +70,12 @@ func versionAtLeast(version string, major, minor int) bool {
 	return a > major || a == major && b >= minor
 }
 
-// graphDrivers are those of Docker's classic store. Images in vfs do not keep Docker from changing to another store.
+// graphDrivers are the storage drivers of Docker's classic image store. Existing images keep Docker on that store,
+// except with vfs.
 var graphDrivers = []string{"overlay2", "fuse-overlayfs", "btrfs", "zfs", "overlay", "aufs", "devicemapper", "vfs"}
 
-// willReadHosts is what a Docker that does not answer decides when it starts, by its settings
-// and by what it has on the disk (moby, daemon/image_store_choice.go).
+// willReadHosts predicts whether a stopped Docker will start with the containerd image store, and so read hosts.toml.
+// It follows moby's daemon/image_store_choice.go.
 func (d dockerd) willReadHosts(version string) bool {
 	if chosen, ok := d.settings.Features["containerd-snapshotter"]; ok {
 		return chosen
@@ -91,7 +93,7 @@ func (d dockerd) willReadHosts(version string) bool {
 		(versionAtLeast(version, 29, 0) || exists(data, "rootfs", "overlayfs"))
 }
 
-// programVersion is that of a program of this machine, "" where there is none to ask.
+// programVersion returns the version from "program --version", or "" if the program cannot be run.
 func programVersion(o Options, program string) string {
 	if o.Look == nil || o.Root != "/" {
 		return ""

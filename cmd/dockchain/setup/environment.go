@@ -12,28 +12,28 @@ import (
 	"strings"
 )
 
-// ErrElsewhere tells that the files that count are not here: docker talks to another
-// machine, or to one inside this one. Nothing was changed.
+// ErrElsewhere means that the Docker Engine is not configured by local files, for example because it is remote or in a
+// VM. Nothing was changed.
 var ErrElsewhere = errors.New("this Docker Engine is configured elsewhere")
 
-// User is somebody whose programs run without root and read files of their own.
+// User holds the directories of a user whose rootless clients read per-user configuration.
 type User struct {
 	Home   string // $HOME
 	Config string // $XDG_CONFIG_HOME, or ~/.config
 }
 
-// Surroundings are what decides whose configuration a client reads.
+// Surroundings is the environment that determines whether a client reads system-wide or per-user configuration.
 type Surroundings struct {
 	User
 	UID int
 	// Runtime is $XDG_RUNTIME_DIR.
 	Runtime string
-	// Docker is the address of the Engine that the docker command uses, where somebody
-	// chose one, and DockerSays who did: "DOCKER_HOST", "docker context build".
+	// Docker is the address of the Engine that the docker CLI uses, if known. DockerSays names the source of that
+	// address, such as "DOCKER_HOST" or "docker context build".
 	Docker, DockerSays string
 }
 
-// Choose completes the options with the user, where the client runs without root.
+// Choose returns o with User set if the client runs rootless.
 func (s Surroundings) Choose(client string, o Options) (Options, error) {
 	own, err := s.runsAsUser(client, o.Root)
 	if err != nil {
@@ -48,7 +48,7 @@ func (s Surroundings) Choose(client string, o Options) (Options, error) {
 	return o, nil
 }
 
-// Both are the places where an earlier setup may have been: the user's, and root's.
+// Both returns per-user and system-wide variants of o, for finding an earlier setup. The current user's comes first.
 func (s Surroundings) Both(o Options) []Options {
 	all := []Options{o, o}
 	all[0].User = s.underRoot(o.Root)
@@ -58,7 +58,7 @@ func (s Surroundings) Both(o Options) []Options {
 	return all
 }
 
-// underRoot is the user in a file system that begins elsewhere.
+// underRoot returns the user with both directories placed under root.
 func (s Surroundings) underRoot(root string) *User {
 	u := s.User
 	for _, dir := range []*string{&u.Home, &u.Config} {
@@ -84,7 +84,8 @@ func exists(path ...string) bool {
 	return err == nil
 }
 
-// rootless tells whether an Engine is the user's own. It refuses those of others.
+// rootless reports whether the Engine at host is this user's rootless Docker. It returns ErrElsewhere for an Engine
+// that is remote, in a VM, or another user's.
 func (s Surroundings) rootless(host, from, root string) (bool, error) {
 	u, err := url.Parse(host)
 	if host == "" || err != nil || from == "" && root != "/" {
@@ -102,11 +103,11 @@ func (s Surroundings) rootless(host, from, root string) (bool, error) {
 	return false, fmt.Errorf("%w: %s names %s: run dockchain setup docker on that machine, or here with DOCKER_HOST=unix:///var/run/docker.sock for the Engine of this one", ErrElsewhere, from, host)
 }
 
-// desktop is a program whose Engine is in a virtual machine of its own.
+// desktop describes a product, such as Docker Desktop, that runs the Engine in a virtual machine.
 type desktop struct {
-	socketPattern string // of the path of its socket
+	socketPattern string // substring of its socket path
 	program       string
-	// settings is where its registry-mirrors are, and machine how it knows the machine around it.
+	// settings describes where to set registry-mirrors. machine is the host's DNS name inside the VM.
 	settings, machine string
 }
 
@@ -125,7 +126,7 @@ func (d desktop) instructions() string {
 }
 
 func (s Surroundings) ownSocket(path, from, root string) (bool, error) {
-	// Where nobody chose an Engine, its usual socket is a link to that of such a program.
+	// The default socket may be a symlink to a desktop product's socket.
 	target, err := filepath.EvalSymlinks(path)
 	if err != nil {
 		target = path
@@ -155,7 +156,7 @@ func (s Surroundings) ownSocket(path, from, root string) (bool, error) {
 	return true, nil
 }
 
-// isLocalHost tells whether a name is one of this machine.
+// isLocalHost reports whether host is a name or IP address of this machine.
 func isLocalHost(host string) bool {
 	if name, err := os.Hostname(); host == "" || host == "localhost" || err == nil && host == name {
 		return true

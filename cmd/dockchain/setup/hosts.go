@@ -16,23 +16,22 @@ import (
 
 const hostsTOML = "hosts.toml"
 
-// hostDirs are the folders where a containerd looks for HOST/hosts.toml, and for
-// certificates beside it. The first folder that has HOST or _default counts, and
-// nothing of the others: what held there for a host goes into its new hosts.toml.
+// hostDirs are the directories that containerd searches for HOST/hosts.toml and certificates. It uses only the first
+// HOST or _default subdirectory that it finds, so a new hosts.toml must repeat the settings that it shadows.
 type hostDirs struct {
-	read  []string // by containerd, in this order
-	extra []string // by others that read ours too: nerdctl takes Docker's certificates
-	// skipDefault passes over _default: the node's own images are nowhere else.
+	read  []string // searched by containerd, in this order
+	extra []string // also searched by other clients: nerdctl uses Docker's certificates
+	// skipDefault ignores _default. It is set for the node's own address, whose images no other mirror has.
 	skipDefault bool
-	// inherited is what other files say for a registry whose hosts.toml names no mirrors, and would
-	// not count beside ours. Nil: there are none.
+	// inherited, if set, returns the daemon.json settings for host. They stop applying once its hosts.toml names a
+	// mirror, so they must be copied there.
 	inherited func(host string) hostsConfig
 }
 
-// hostsConfig is what holds for a registry, in the words of hosts.toml.
+// hostsConfig is the parsed content of one registry's hosts.toml.
 type hostsConfig struct {
-	topLevel map[string]any // all hosts
-	hosts    []hostEntry    // in the order in which they are asked
+	topLevel map[string]any // settings outside the [host] tables
+	hosts    []hostEntry    // in the order in which they are tried
 }
 
 type hostEntry struct {
@@ -72,11 +71,11 @@ func (d hostDirs) edit(p *Plan, host, url string, old record) error {
 	return p.edit(path, hostsFile(url, above, below), old)
 }
 
-// editAll puts the node before its own name, and before the registries that were asked for.
+// editAll plans a hosts.toml for the node's own address and for each registry in o.Hosts.
 func (d hostDirs) editAll(p *Plan, o Options, old record) error {
 	switch {
 	case o.watch == nodeDown:
-		return nil // what an earlier plan wrote is taken out
+		return nil // planning nothing reverts the earlier edits
 	case o.Strict:
 		return d.planStrict(p, o, old)
 	}
@@ -93,10 +92,10 @@ func (d hostDirs) editAll(p *Plan, o Options, old record) error {
 	return nil
 }
 
-// defaultHostDir is the folder for the registries that have none.
+// defaultHostDir is containerd's fallback directory for registries without their own.
 const defaultHostDir = "_default"
 
-// find gives the folder that counts for a host, "" if there is none.
+// find returns the directory that containerd would use for host without dockchain's setup, or "".
 func (d hostDirs) find(host string, old record) (string, error) {
 	var names []string
 	if i := strings.LastIndex(host, ":"); i > 0 {
@@ -120,8 +119,7 @@ func (d hostDirs) find(host string, old record) (string, error) {
 	return "", nil
 }
 
-// onlyOurs tells whether a folder was made for files of ours and has no others, by this setup
-// or by that of another client.
+// onlyOurs reports whether dir contains only files created by "dockchain setup", for any client.
 func (r record) onlyOurs(dir string) (bool, error) {
 	entries, err := os.ReadDir(dir)
 	if err == nil && len(entries) == 1 && entries[0].Name() == hostsTOML {
@@ -140,9 +138,8 @@ func (r record) onlyOurs(dir string) (bool, error) {
 	}), nil
 }
 
-// configIn is what a folder says, for a hosts.toml in another one or beside its
-// certificates: what stands above all hosts, and the hosts. said are the settings that
-// the new file has already. There may be no folder.
+// configIn renders the settings of the directory from, which may be "", for a new hosts.toml in dir. above holds the
+// top-level keys and below the [host] tables. Settings already in said are omitted.
 func (d hostDirs) configIn(from, dir, host string, said map[string]any, old record) (above, below string, err error) {
 	h, err := loadHostsConfig(from, from != dir, old)
 	if err != nil {
@@ -161,8 +158,8 @@ func (d hostDirs) configIn(from, dir, host string, said map[string]any, old reco
 	return above, below, nil
 }
 
-// loadHostsConfig reads a folder: its hosts.toml where that counts, without lines of ours, else its
-// certificates.
+// loadHostsConfig reads the registry settings in dir. If file is true, it uses hosts.toml without dockchain's lines.
+// If that yields nothing, it uses the certificate files.
 func loadHostsConfig(dir string, file bool, old record) (hostsConfig, error) {
 	if dir == "" {
 		return hostsConfig{topLevel: map[string]any{}}, nil
@@ -174,7 +171,7 @@ func loadHostsConfig(dir string, file bool, old record) (hostsConfig, error) {
 		if text, err = old.original(path); err != nil {
 			return hostsConfig{}, err
 		}
-		if text, err = (tomlBlock{}).remove(text, nil); err != nil { // of another client's setup
+		if text, err = (tomlBlock{}).remove(text, nil); err != nil { // written by another client's setup
 			return hostsConfig{}, fmt.Errorf("%s: %w", path, err)
 		}
 	}
@@ -210,7 +207,8 @@ func hostsInOrder(o tomlOutline, hosts map[string]any) []string {
 	return names
 }
 
-// migrate has the registries of folders that are not read any more be asked as before.
+// migrate copies registry settings from the directories in before, which containerd will no longer read, to the first
+// directory in d.read.
 func (d hostDirs) migrate(p *Plan, before []string, old record) error {
 	for _, root := range before {
 		entries, err := os.ReadDir(root)
@@ -228,7 +226,7 @@ func (d hostDirs) migrate(p *Plan, before []string, old record) error {
 			if err != nil {
 				return err
 			}
-			if len(h.hosts) == 0 && len(h.topLevel) > 0 && e.Name() != defaultHostDir { // containerd passes over a file without hosts
+			if len(h.hosts) == 0 && len(h.topLevel) > 0 && e.Name() != defaultHostDir { // containerd ignores a file without hosts
 				h.hosts = []hostEntry{{urlOf(hostPortDirRegexp().ReplaceAllString(e.Name(), "$1:$2")), h.topLevel}}
 			}
 			if above, below := h.lines(from, dir, nil); above+below != "" {
@@ -241,7 +239,8 @@ func (d hostDirs) migrate(p *Plan, before []string, old record) error {
 	return nil
 }
 
-// lines are for a hosts.toml in another folder, but for what that says already.
+// lines renders h, which was read in from, for a hosts.toml in dir. above holds the top-level keys and below the
+// [host] tables. Settings already in said are omitted.
 func (h hostsConfig) lines(from, dir string, said map[string]any) (above, below string) {
 	for _, x := range h.hosts {
 		if lookup(said, "host", x.url) == nil {
@@ -253,8 +252,8 @@ func (h hostsConfig) lines(from, dir string, said map[string]any) (above, below 
 	return formatSettings(more, from, dir, ""), below
 }
 
-// certificates are the files that containerd takes where there is no hosts.toml, as
-// hosts.toml names them.
+// certificates returns the "ca" and "client" settings for the certificate files in dir, which containerd uses
+// implicitly only if there is no hosts.toml.
 func certificates(dir string) (map[string]any, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -269,7 +268,7 @@ func certificates(dir string) (map[string]any, error) {
 		case strings.HasSuffix(name, ".cert"):
 			key := strings.TrimSuffix(name, ".cert") + ".key"
 			if _, err := os.Stat(filepath.Join(dir, key)); err != nil {
-				key = name // it has both
+				key = name // the .cert file contains the key too
 			}
 			client = append(client, []any{name, key})
 		}
@@ -284,7 +283,8 @@ func certificates(dir string) (map[string]any, error) {
 	return doc, nil
 }
 
-// formatSettings writes settings, with the files that they name as seen from another folder.
+// formatSettings renders settings as TOML lines. It rewrites relative certificate paths for a move between the
+// directories from and to.
 func formatSettings(settings map[string]any, from, to, indent string) string {
 	var out strings.Builder
 	for _, key := range slices.Sorted(maps.Keys(settings)) {
@@ -319,7 +319,8 @@ func rebasePaths(value any, from, to string) any {
 	return value
 }
 
-// hostsFile has the node before the hosts of others, which are asked in this order.
+// hostsFile returns an editor that inserts url as the first [host] of a hosts.toml, between the text above and below.
+// containerd tries hosts in file order.
 func hostsFile(url, above, below string) tomlBlock {
 	said := func(doc map[string]any) bool { return lookup(doc, "host", url) != nil }
 	return tomlBlock{

@@ -10,15 +10,15 @@ import (
 	"strings"
 )
 
-// jsonContainer is where the parts of a JSON object or array stand in a text.
+// jsonContainer holds the byte offsets of a JSON object or array and of its elements.
 type jsonContainer struct {
-	open, close int // of its brackets
+	open, close int // offsets of the brackets
 	elements    []jsonElement
 }
 
 type jsonElement struct {
 	span
-	key   string // of a member
+	key   string // set for object members
 	value span
 }
 
@@ -41,7 +41,7 @@ func (l jsonContainer) index(text []byte, url string) int {
 	})
 }
 
-// insertFirst puts a part before the others, laid out as the first of them is.
+// insertFirst returns text with p inserted as the container's first element, copying the existing indentation.
 func (l jsonContainer) insertFirst(text []byte, p string) []byte {
 	space, comma := "", ""
 	switch {
@@ -55,7 +55,7 @@ func (l jsonContainer) insertFirst(text []byte, p string) []byte {
 	return slices.Concat(text[:l.open+1], []byte(space+p+comma), text[l.open+1:])
 }
 
-// remove takes out one part, with the comma that it needed.
+// remove returns text without element i and its separating comma.
 func (l jsonContainer) remove(text []byte, i int) []byte {
 	from, to := l.open+1, l.elements[i].to
 	switch {
@@ -63,7 +63,7 @@ func (l jsonContainer) remove(text []byte, i int) []byte {
 		from = l.elements[i-1].to
 	case len(l.elements) > 1:
 		if to += bytes.IndexByte(text[to:], ',') + 1; l.elements[i].from == l.open+1 && text[to] == ' ' {
-			to++ // what insertFirst put after the comma
+			to++ // the space that insertFirst added
 		}
 	}
 	return slices.Concat(text[:from], text[to:])
@@ -89,7 +89,7 @@ func scanObject(text []byte) (jsonContainer, error) {
 	return l, nil
 }
 
-// scanArray finds the elements of an array of texts.
+// scanArray locates the elements of the JSON string array at the given span of text.
 func scanArray(text []byte, at span) (jsonContainer, error) {
 	l, err := scanElements(json.NewDecoder(bytes.NewReader(text[at.from:at.to])), text[at.from:at.to], '[')
 	if err != nil {

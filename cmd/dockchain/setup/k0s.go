@@ -10,20 +10,20 @@ const (
 	k0sConfig = "etc/k0s/containerd.toml"
 	k0sFolder = "etc/k0s/containerd.d"
 	k0sCerts  = "etc/k0s/containerd.d/certs.d"
-	// k0sManagedMarker is in the containerd.toml that k0s writes itself, at each start.
+	// k0sManagedMarker identifies a containerd.toml that k0s regenerates on every start.
 	k0sManagedMarker = "# k0s_managed=true"
 )
 
-// k0sCertsDir gives the folder where the containerd of k0s looks for hosts.toml. k0s takes the
-// files in containerd.d into its configuration, and has containerd start again when one
-// changes. They must have its version: else it does not find the plugin's section in them.
+// k0sCertsDir returns the hosts.toml directory of k0s's containerd, and plans a drop-in to configure one if needed.
+// k0s merges the files in containerd.d and restarts containerd when they change. A drop-in must use the main file's
+// version, or k0s does not find its CRI section.
 func k0sCertsDir(p *Plan, o Options, old record) (string, error) {
 	main := filepath.Join(o.Root, k0sConfig)
 	text, err := readConfig(main)
 	if err != nil {
 		return "", err
 	}
-	if text != nil && !bytes.Contains(text, []byte(k0sManagedMarker)) { // it is the user's, and alone counts
+	if text != nil && !bytes.Contains(text, []byte(k0sManagedMarker)) { // user-managed, so drop-ins are ignored
 		certs, err := planCRIIn(main, p, o, old)
 		if err != nil {
 			return "", err
@@ -47,7 +47,7 @@ func k0sCertsDir(p *Plan, o Options, old record) (string, error) {
 	return k0sCerts, p.edit(ours, tomlBlock{lines: lines}, old)
 }
 
-// k0sConfiguredDir is the folder that a file of others names already.
+// k0sConfiguredDir returns the config_path set by a k0s drop-in other than ours, or "".
 func k0sConfiguredDir(ours string, o Options, old record) (string, error) {
 	files, err := filepath.Glob(filepath.Join(o.Root, k0sFolder, "*.toml"))
 	if err != nil {

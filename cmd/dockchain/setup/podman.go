@@ -9,8 +9,8 @@ import (
 
 const podmanFile = "50-dockchain.conf"
 
-// podmanDirs are the folders of the files that count. Podman 6 reads those of a user where
-// XDG_CONFIG_HOME says, and earlier ones in ~/.config whatever that says.
+// podmanDirs returns the podman configuration directories to write to. A user may have two: Podman 6 honours
+// XDG_CONFIG_HOME, while earlier versions always read ~/.config.
 func podmanDirs(o Options) []string {
 	if o.User == nil {
 		return []string{filepath.Join(o.Root, "etc", "containers")}
@@ -19,13 +19,12 @@ func podmanDirs(o Options) []string {
 	return slices.Compact(dirs)
 }
 
-// systemDirs are those for all users, the first first.
+// systemDirs returns podman's system-wide configuration directories, highest precedence first.
 func systemDirs(o Options) []string {
 	return []string{filepath.Join(o.Root, "etc", "containers"), filepath.Join(o.Root, "usr", "share", "containers")}
 }
 
-// planPodman writes a file of its own for podman, skopeo and buildah, which read
-// all of registries.conf.d.
+// planPodman plans a registries.conf.d drop-in that makes the node a mirror for podman, skopeo and buildah.
 func planPodman(p *Plan, o Options, old record) error {
 	p.Next = nextSteps["podman"]
 	taken := map[string]registryEntry{}
@@ -47,7 +46,7 @@ func planPodman(p *Plan, o Options, old record) error {
 			p.note("%s has settings for %s, which were not changed: to pull through the node, use %s/%s/…", by.file, h, local, h)
 			continue
 		}
-		if strings.Contains(h, ":") { // no colon may be in the path of a reference
+		if strings.Contains(h, ":") { // a repository path cannot contain a colon
 			p.note("podman has no mirrors for %s, which has a port in its name", h)
 			continue
 		}
@@ -56,7 +55,7 @@ func planPodman(p *Plan, o Options, old record) error {
 	return p.editDropIns(lines.String(), o, old)
 }
 
-// editDropIns writes the same into registries.conf.d wherever that is.
+// editDropIns plans a drop-in with lines in the registries.conf.d of each of the podmanDirs.
 func (p *Plan) editDropIns(lines string, o Options, old record) error {
 	for _, dir := range podmanDirs(o) {
 		if err := p.edit(filepath.Join(dir, "registries.conf.d", podmanFile), tomlBlock{lines: lines}, old); err != nil {
@@ -66,7 +65,7 @@ func (p *Plan) editDropIns(lines string, o Options, old record) error {
 	return nil
 }
 
-// insecureIf says that the node speaks plain HTTP, where it does.
+// insecureIf returns the line "insecure = true" if the node uses plain HTTP, and "" otherwise.
 func insecureIf(o Options) string {
 	if o.Plain || IsLocal(o.Registry) {
 		return "insecure = true\n"
@@ -74,13 +73,13 @@ func insecureIf(o Options) string {
 	return ""
 }
 
-// registryEntry is what a file of others says of a registry.
+// registryEntry holds a registry's existing settings from a registries.conf file that dockchain did not write.
 type registryEntry struct {
 	file              string
 	blocked, insecure bool
 }
 
-// findRegistryEntry tells which file speaks of a registry, by its name or as *.DOMAIN.
+// findRegistryEntry returns the entry that matches host, exactly or as *.DOMAIN.
 func findRegistryEntry(taken map[string]registryEntry, host string) (registryEntry, bool) {
 	for name, domain := host, host; ; name = "*." + domain {
 		if by, ok := taken[name]; ok {
@@ -94,18 +93,18 @@ func findRegistryEntry(taken map[string]registryEntry, host string) (registryEnt
 	}
 }
 
-// collectRegistries adds which files speak of which registries: a second table for one would
-// take the place of the first.
+// collectRegistries adds the registries that already have podman settings to taken. A second [[registry]] table for
+// one of them would replace those settings.
 func collectRegistries(o Options, taken map[string]registryEntry) error {
 	var files []string
-	for _, dir := range podmanDirs(o) { // of the main files the first counts
+	for _, dir := range podmanDirs(o) { // podman reads only the first registries.conf that exists
 		dirs := slices.Compact(append([]string{dir}, systemDirs(o)...))
 		if i := slices.IndexFunc(dirs, func(dir string) bool { return exists(dir, "registries.conf") }); i >= 0 {
 			files = append(files, filepath.Join(dirs[i], "registries.conf"))
 		}
 	}
 	for _, dir := range slices.Concat(podmanDirs(o), systemDirs(o)) {
-		// Podman 6 has folders for root alone and for others, and in these for one of them.
+		// Podman 6 also has drop-in directories for root, for all rootless users, and per uid.
 		for _, pattern := range []string{"registries.conf.d/*.conf", "registries.root*.conf.d/*.conf", "registries.rootless.conf.d/*/*.conf"} {
 			more, err := filepath.Glob(filepath.Join(dir, pattern))
 			if err != nil {
@@ -134,7 +133,7 @@ func collectRegistries(o Options, taken map[string]registryEntry) error {
 				}
 			}
 		}
-		for _, list := range []string{"insecure", "block"} { // as files of version 1 have them
+		for _, list := range []string{"insecure", "block"} { // version 1 format
 			for _, h := range stringList(lookup(doc, "registries", list, "registries")) {
 				taken[h] = registryEntry{f, list == "block", list == "insecure"}
 			}

@@ -12,30 +12,31 @@ import (
 	"strings"
 )
 
-// The setup by which podman starts images early has a record of its own, so that it comes and goes apart from the mirrors.
+// The lazy-pull setup for podman has its own undo record, so that it is independent of the mirror setup.
 const (
-	// EarlyClient names it for Undo.
+	// EarlyClient is the client name to pass to Undo to revert the lazy-pull setup.
 	EarlyClient = "podman-early"
-	// MountsUnit is the service that it installs.
+	// MountsUnit is the systemd unit that mounts layers for lazy pulls.
 	MountsUnit = "dockchain-mounts.service"
 	// DefaultGraphRoot is where podman has its images, unless storage.conf says otherwise.
 	DefaultGraphRoot = "/var/lib/containers/storage"
 )
 
-// ErrOtherDriver: podman keeps images in a way that cannot use mounted layers. Nothing was changed.
+// ErrOtherDriver means that podman's storage driver cannot use mounted layers. Nothing was changed.
 var ErrOtherDriver = errors.New("podman must use the storage driver overlay to start images early")
 
-// Early says how podman finds the layers that a node mounts.
+// Early holds the parameters for setting up lazy pulls, in which podman starts containers from layers that the node
+// mounts.
 type Early struct {
-	Root  string // as in Options
+	Root  string // file system root, as in Options
 	Store string // the additional image store
-	// Command runs the service that mounts them; podman's graphroot is added to it.
+	// Command is the command line of the mount service. ForEarly appends --graphroot.
 	Command []string
-	// Storage is what podman says of itself. Where a field is empty, its files decide, or its defaults.
+	// Storage is the result of "podman info". Empty fields fall back to storage.conf, then to podman's defaults.
 	Storage Storage
 }
 
-// Storage is how podman keeps images.
+// Storage holds podman's storage settings, as reported by "podman info".
 type Storage struct {
 	Driver    string `json:"graphDriverName"`
 	GraphRoot string `json:"graphRoot"`
@@ -44,10 +45,10 @@ type Storage struct {
 
 func storageConf(root string) string { return filepath.Join(root, "etc", "containers", "storage.conf") }
 
-// UnitOf is the file of the service.
+// UnitOf returns the path of the MountsUnit unit file under root.
 func UnitOf(root string) string { return filepath.Join(root, "etc", "systemd", "system", MountsUnit) }
 
-// loadStorageConf is the storage.conf that counts; nil: there is none.
+// loadStorageConf returns the content of the effective system-wide storage.conf, or nil if there is none.
 func loadStorageConf(root string) (text []byte, err error) {
 	for _, dir := range systemDirs(Options{Root: root}) {
 		if text, err = readConfig(filepath.Join(dir, "storage.conf")); text != nil || err != nil {
@@ -57,7 +58,7 @@ func loadStorageConf(root string) (text []byte, err error) {
 	return text, err
 }
 
-// StorageOf completes what podman says with what its files do.
+// StorageOf fills the empty fields of said from storage.conf, or else with podman's defaults.
 func StorageOf(root string, said Storage) (Storage, error) {
 	text, err := loadStorageConf(root)
 	if err != nil {
@@ -73,7 +74,7 @@ func StorageOf(root string, said Storage) (Storage, error) {
 	}, nil
 }
 
-// ForEarly plans the store in storage.conf, and the unit of the service.
+// ForEarly plans the lazy-pull setup: the mount service's unit file, and an additional image store in storage.conf.
 func ForEarly(e Early) (Plan, error) {
 	o := Options{Root: e.Root}
 	p, old, err := newPlan(EarlyClient, &o)
@@ -104,8 +105,8 @@ func ForEarly(e Early) (Plan, error) {
 	return p, nil
 }
 
-// unitEditor is the file of the service that runs a command. Its mounts are for all to see, so it has no setting that gives
-// it a mount namespace of its own.
+// unitEditor writes the systemd unit that runs the given command line. The service's mounts must be visible to podman,
+// so the unit avoids options that create a mount namespace.
 type unitEditor []string
 
 func (u unitEditor) add(text []byte) ([]byte, error) {
@@ -143,10 +144,10 @@ func (unitEditor) remove(text, before []byte) ([]byte, error) {
 	return tomlBlock{}.remove(text, before)
 }
 
-// storageEditor is a storage.conf that has one more additional image store.
+// storageEditor adds an entry to additionalimagestores in storage.conf.
 type storageEditor struct {
 	Early
-	defaults []byte // the distribution's file, which one in /etc replaces as a whole
+	defaults []byte // storage.conf from /usr/share, which a file in /etc replaces entirely
 }
 
 var storesKey = []string{"storage", "options", "additionalimagestores"}
@@ -189,7 +190,7 @@ func storesLine(all []string) string {
 	return "additionalimagestores = [" + strings.Join(quoted, ", ") + "]\n"
 }
 
-// replaceValue sets the lines of a key aside, and puts a line of ours before them.
+// replaceValue comments out the assignment old, and inserts line before it in a marked block.
 func replaceValue(o tomlOutline, old tomlEntry, line string) []byte {
 	from := o.lineStart(old.keys[0].from)
 	to := o.lineEnd(from)
@@ -203,7 +204,8 @@ func replaceValue(o tomlOutline, old tomlEntry, line string) []byte {
 	return append(out, o.text[to:]...)
 }
 
-// newFile is the file for a machine that has none in /etc. podman refuses one that does not say where its images are.
+// newFile returns a complete storage.conf for a machine that has none in /etc. podman rejects a file without storage
+// paths.
 func (s storageEditor) newFile() ([]byte, error) {
 	text := s.defaults
 	if text == nil {

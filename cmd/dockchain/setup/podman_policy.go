@@ -8,16 +8,16 @@ import (
 	"strings"
 )
 
-// policyEditor is the policy.json of podman, skopeo and buildah, in which nothing may come from a
-// registry but what is asked through the node:
+// policyEditor edits the policy.json of podman, skopeo and buildah to reject all registries except those pulled
+// through the node:
 //
 //	"transports": {"docker": {"": [{"type": "reject"}], "quay.io": [{"type": "insecureAcceptAnything"}]}}
 //
-// What was asked of the images of these registries before is asked further on.
+// The allowed registries keep their previous signature requirements.
 type policyEditor struct {
-	mirrored []string // registries and repositories that lead to the node
-	bypassed []string // those that do not, inside of them
-	// system is the policy that counts where there is none yet.
+	mirrored []string // scopes that are pulled through the node
+	bypassed []string // scopes within mirrored that would bypass the node
+	// system is the system-wide policy, used as the starting point for a new file.
 	system []byte
 }
 
@@ -28,9 +28,10 @@ const (
 	transport         = "docker"
 )
 
-// scopes are those of the docker transport, with what holds for others.
+// scopes parses a policy.json. It returns the docker transport's requirements by scope, and the default requirements
+// for all other scopes.
 func (policyEditor) scopes(text []byte) (scopes map[string]json.RawMessage, others json.RawMessage, err error) {
-	// Maps, for podman tells upper case from lower.
+	// Decode into maps, not structs, because podman matches keys case-sensitively.
 	var doc map[string]json.RawMessage
 	if err := json.Unmarshal(bytes.TrimPrefix(text, byteOrderMark), &doc); err != nil {
 		return nil, nil, explainJSONError(text, err)
@@ -97,7 +98,7 @@ func (p policyEditor) add(text []byte) ([]byte, error) {
 	return text, nil
 }
 
-// isMirrored tells whether all that a scope means comes from the node.
+// isMirrored reports whether scope lies within a mirrored scope and outside all bypassed ones.
 func (p policyEditor) isMirrored(scope string) bool {
 	below := func(of string) bool { return scope == of || strings.HasPrefix(scope, of+"/") }
 	return slices.ContainsFunc(p.mirrored, below) && !slices.ContainsFunc(p.bypassed, below)
@@ -108,7 +109,7 @@ func isReject(requirements json.RawMessage) bool {
 	return json.Unmarshal(requirements, &all) == nil && slices.ContainsFunc(all, func(r struct{ Type string }) bool { return r.Type == "reject" })
 }
 
-// insertNested puts a member into an object inside of others, which are made where they are not.
+// insertNested inserts member into the nested JSON object at path, creating missing objects.
 func insertNested(text []byte, member string, path ...string) ([]byte, error) {
 	return editObject(text, func(text []byte, o jsonContainer) ([]byte, error) {
 		if len(path) == 0 {
@@ -128,7 +129,7 @@ func insertNested(text []byte, member string, path ...string) ([]byte, error) {
 
 func (p policyEditor) added() []string { return slices.Concat([]string{""}, p.mirrored, p.bypassed) }
 
-// remove takes out the scopes that add wrote, and what is empty then and was not there.
+// remove deletes the scopes that add inserted, and any objects that become empty.
 func (p policyEditor) remove(text, before []byte) ([]byte, error) {
 	old, _, err := p.scopes(orEmpty(before))
 	if err != nil {
@@ -144,8 +145,8 @@ func orEmpty(text []byte) []byte {
 	return text
 }
 
-// removeNested takes members out of an object inside of others, and the objects that have none
-// then.
+// removeNested deletes members, except those that keep selects, from the nested JSON object at path. Objects that
+// become empty are deleted too.
 func removeNested(text []byte, members []string, keep func(string) bool, path ...string) ([]byte, error) {
 	return editObject(text, func(text []byte, o jsonContainer) ([]byte, error) {
 		if len(path) == 0 {

@@ -10,13 +10,12 @@ import (
 
 const policyFile = "policy.json"
 
-// planStrict has podman, skopeo and buildah get the images of the registries that are asked
-// for from the node alone, by registries.conf, and refuse those of all others, by
-// policy.json: a rewrite for any registry there is not.
+// planStrictPodman makes the node the only source for podman, skopeo and buildah. registries.conf rewrites o.Hosts to
+// the node. It has no catch-all rewrite, so policy.json rejects all other registries.
 //
-// A registry is not given the setting that lets the node speak plain HTTP, for that would
-// hold for pushes, which go to the registry itself. So the node is its own mirror, and asked
-// over TLS after that, which it does not speak: podman tells what both said.
+// The rewritten registry is not marked insecure, because that would also apply to pushes, which go directly upstream.
+// Instead the node is also listed as an insecure mirror. If the mirror fails, podman tries the node with TLS, which
+// fails too, and reports both errors.
 func (p *Plan) planStrictPodman(taken map[string]registryEntry, o Options, old record) error {
 	local, insecure := localName(o.Registry), insecureIf(o)
 	pol := policyEditor{mirrored: []string{local}}
@@ -69,8 +68,7 @@ func (p *Plan) planStrictPodman(taken map[string]registryEntry, o Options, old r
 	return nil
 }
 
-// systemPolicy is what counts for whoever has no policy.json: the first that there is, of which
-// Podman 6 knows one that distributions ship.
+// systemPolicy returns the system-wide policy.json from /etc or else /usr/share (used by Podman 6), or nil.
 func systemPolicy(o Options) ([]byte, error) {
 	for _, dir := range systemDirs(o) {
 		if text, err := readConfig(filepath.Join(dir, policyFile)); text != nil || err != nil {
@@ -80,8 +78,8 @@ func systemPolicy(o Options) ([]byte, error) {
 	return nil, nil
 }
 
-// beforeOurs tells whether a file is read before the one that is written, whose settings for
-// the same registry then count. Podman 6 sorts the files of all folders by their names.
+// beforeOurs reports whether podman reads s.file before dockchain's drop-in, which then overrides it. Podman 6 sorts
+// the drop-ins of all directories by name.
 func (s registryEntry) beforeOurs() bool {
 	return filepath.Base(s.file) == "registries.conf" || filepath.Base(s.file) < podmanFile
 }

@@ -15,15 +15,14 @@ import (
 	"syscall"
 )
 
-// errReadOnly is what the system says of a file system that nobody may write to.
+// errReadOnly is the error for writing to a read-only file system.
 var errReadOnly = syscall.EROFS
 
-// record is what a setup did: DIR/record.json, with the files as they were before
-// beside it (0-daemon.json).
+// record is the undo record of a setup. It is stored as dir/record.json, next to backup copies of the original files.
 type record struct {
 	Version int            `json:"version"`
 	Files   []recordedFile `json:"files"`
-	// Made are the directories that were not there, outermost first.
+	// Made lists the directories that the setup created, outermost first.
 	Made []string `json:"made,omitempty"`
 
 	dir string
@@ -31,11 +30,11 @@ type record struct {
 
 type recordedFile struct {
 	Path string `json:"path"`
-	// Before is the file in DIR with what it was like; empty: it did not exist.
+	// Before is the name of the backup copy in the record's directory, or empty if the file did not exist.
 	Before string `json:"before,omitempty"`
 	// After is the SHA-256 of what was written.
 	After string `json:"after"`
-	// Added is what cut needs to know of what add was told.
+	// Added lists the values that the editor inserted, such as mirror URLs, so that undo can remove them.
 	Added []string `json:"added,omitempty"`
 }
 
@@ -84,8 +83,8 @@ func decodeRecord(b []byte, root string) (record, error) {
 	return r, nil
 }
 
-// absolutePath is a path of a record. Earlier releases wrote those below a relative root as
-// they were given; all of theirs are in the root's etc.
+// absolutePath makes a path from an undo record absolute, or returns "". Earlier releases stored relative paths if
+// --root was relative; all of those are below the root's etc.
 func absolutePath(path, root string) string {
 	if filepath.IsAbs(path) {
 		return filepath.Clean(path)
@@ -96,8 +95,8 @@ func absolutePath(path, root string) string {
 	return ""
 }
 
-// editorFor is how a file of a record is undone. Records of earlier releases have
-// "config_path" where the folder stands now, or nothing.
+// editorFor returns the editor that can revert a recorded file. In records of earlier releases, Added is empty or
+// "config_path" instead of the directory.
 func editorFor(w recordedFile) editor {
 	switch {
 	case filepath.Base(w.Path) == policyFile:
@@ -123,7 +122,7 @@ func (r record) find(path string) (recordedFile, bool) {
 
 func (r record) has(path string) bool { _, ok := r.find(path); return ok }
 
-// original is a file that is there now, without what was written into it.
+// original returns the current content of path with the recorded changes reverted.
 func (r record) original(path string) ([]byte, error) {
 	current, err := readConfig(path)
 	if err != nil {
@@ -136,8 +135,8 @@ func (r record) original(path string) ([]byte, error) {
 	return text, nil
 }
 
-// reverted is a text without what was written into it: as it was, if nobody has changed
-// it since.
+// reverted returns current without the recorded changes. If the file is unmodified since the setup, that is the backup
+// copy.
 func (r record) reverted(path string, current []byte) ([]byte, error) {
 	w, ok := r.find(path)
 	if !ok || current == nil {
@@ -163,7 +162,7 @@ func (r record) reverted(path string, current []byte) ([]byte, error) {
 	return left, nil
 }
 
-// isEmpty tells whether nothing is said.
+// isEmpty reports whether a configuration file has no settings: only whitespace, "{}" or "mirrors:".
 func isEmpty(b []byte) bool {
 	b = bytes.Join(bytes.Fields(b), nil)
 	return len(b) == 0 || string(b) == "{}" || string(b) == onlyMirrors
@@ -174,8 +173,8 @@ func hash(b []byte) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// addOriginal keeps what a file is like without us. A copy is named by its content, so
-// that an older record's stays what it is.
+// addOriginal adds f to the record. The backup copy's name includes a content hash, so that it never overwrites a
+// different copy from an older record.
 func (r *record) addOriginal(f File) {
 	w := recordedFile{Path: f.Path, After: hash(f.after)}
 	if f.before != nil {
@@ -188,8 +187,8 @@ func (r *record) addOriginal(f File) {
 	r.addMissingDirs(filepath.Dir(f.Path))
 }
 
-// save writes the copies, then the record. A copy is for the same eyes as the file:
-// there can be passwords in it.
+// save writes the backup copies and then record.json. Each copy gets the original's mode and owner, because it may
+// contain passwords.
 func (r record) save(files []File) error {
 	if err := os.MkdirAll(r.dir, 0o755); err != nil {
 		return err
@@ -209,8 +208,8 @@ func (r record) save(files []File) error {
 	return writeAtomic(path, append(b, '\n'), path)
 }
 
-// merge is a record that undoes another one too: it is on the disk while files
-// are changed.
+// merge returns a record that can undo both r and old. It is kept on disk while files are being changed, in case of a
+// crash.
 func (r record) merge(old record) record {
 	r.Files = slices.Clone(r.Files)
 	for _, w := range old.Files {
@@ -228,7 +227,7 @@ func (r record) merge(old record) record {
 	return r
 }
 
-// addMissingDirs notes the directories of a path that are not there.
+// addMissingDirs adds dir and its ancestors to r.Made if they do not exist yet.
 func (r *record) addMissingDirs(dir string) {
 	var absent []string
 	for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
@@ -243,8 +242,7 @@ func (r *record) addMissingDirs(dir string) {
 	r.Made = append(r.Made, absent...)
 }
 
-// remove removes the record, the copies, and the directories that were made, as
-// far as nobody else uses them.
+// remove deletes the record, its backup copies, and the created directories that are now empty.
 func (r record) remove() error {
 	entries, err := os.ReadDir(r.dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

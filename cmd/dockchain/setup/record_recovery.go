@@ -5,8 +5,8 @@ import (
 	"path/filepath"
 )
 
-// recoverRecord is a record made from what is in the files, for a setup whose own is gone: the
-// comments around our lines, and in daemon.json the address of the mirror.
+// recoverRecord reconstructs a lost undo record by searching the client's files for dockchain's marker comments, and
+// daemon.json for the mirror URL.
 func recoverRecord(client, dir string, o Options) (record, error) {
 	r := record{dir: dir}
 	for _, name := range candidateGlobs(client, o) {

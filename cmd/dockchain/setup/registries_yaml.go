@@ -12,19 +12,19 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// registriesYAML is the file by which k3s and rke2 write their containerd's hosts.toml
-// at each start, with the node first for some registries:
+// registriesYAML edits the registries.yaml from which k3s and rke2 generate hosts.toml on every start. It makes the
+// node the first endpoint of each registry in hosts:
 //
 //	mirrors:
 //	  "quay.io":
 //	    endpoint:
 //	      - "http://127.0.0.1:5000"
 //
-// The registry itself is asked after its mirrors.
+// containerd tries the upstream registry after the mirrors.
 type registriesYAML struct {
 	url   string
 	hosts []string
-	// skipped gets the registries whose settings do not let the node in.
+	// skipped collects the registries whose existing settings prevent adding the node.
 	skipped *[]string
 }
 
@@ -56,7 +56,7 @@ func (r registriesYAML) add(text []byte) ([]byte, error) {
 			*r.skipped = append(*r.skipped, h)
 		case ok:
 			want = withValue(want, endpoints(r.url, m), "mirrors", h, "endpoint")
-		default: // what "*" says holds for registries without an entry alone
+		default: // a new entry shadows "*", so copy its endpoints
 			want = withValue(want, endpoints(r.url, all), "mirrors", h, "endpoint")
 			fmt.Fprintf(&entries, "%s%q:\n%[1]s  endpoint:\n", y.indent, h)
 			for _, e := range endpoints(r.url, all) {
@@ -90,11 +90,11 @@ func (registriesYAML) remove(text, before []byte) ([]byte, error) {
 	return tomlBlock{}.remove(text, before)
 }
 
-// onlyMirrors says nothing by itself.
+// onlyMirrors is a registries.yaml with only an empty mirrors key. It counts as an empty file.
 const onlyMirrors = "mirrors:"
 
 func decodeYAML(text []byte, into any) error {
-	if err := checkUTF8(text); err != nil { // YAML may be, and is not changed as such
+	if err := checkUTF8(text); err != nil { // YAML allows UTF-16, but the editor does not support it
 		return err
 	}
 	if err := yaml.NewDecoder(bytes.NewReader(text)).Decode(into); err != nil && !errors.Is(err, io.EOF) {
@@ -103,7 +103,7 @@ func decodeYAML(text []byte, into any) error {
 	return nil
 }
 
-// yamlLineBreaks are what ends a line for YAML, and so for the numbers of its lines.
+// yamlLineBreaks are the line terminators that the YAML parser counts in its line numbers.
 var yamlLineBreaks = []string{"\r\n", "\n", "\r", "\u0085", "\u2028", "\u2029"}
 
 func splitYAMLLines(text []byte) []string {
@@ -128,15 +128,15 @@ func splitYAMLLines(text []byte) []string {
 type yamlPatch struct {
 	text []byte
 	url  string
-	// at is the line before which a registry goes into mirrors, and open tells that it
-	// can. head must stand above it, and stays when others have written below it since.
+	// at is the line before which new mirrors entries are inserted, and open is false if the layout does not allow
+	// that. head is the "mirrors:" line, if it must be added. Undo keeps it if others have added entries below it.
 	at           int
 	head, indent string
 	open         bool
 	lines        map[int]string
 }
 
-// mirrors finds the mapping, or where it goes.
+// mirrors returns the value of the top-level mirrors key, or nil, and sets the insertion point for new entries.
 func (y *yamlPatch) mirrors(root *yaml.Node) *yaml.Node {
 	y.at, y.head, y.indent, y.open = len(splitYAMLLines(y.text))+1, onlyMirrors+"\n", "  ", true
 	if len(root.Content) == 0 {
@@ -170,8 +170,8 @@ func entryOf(mapping *yaml.Node, name string) (key, value *yaml.Node) {
 	return nil, nil
 }
 
-// prependEndpoint puts the node before the other endpoints of a registry, where they are a list
-// with a line for each.
+// prependEndpoint makes the node the first endpoint of host. It returns false unless the endpoints are a block-style
+// list.
 func (y *yamlPatch) prependEndpoint(mirrors *yaml.Node, host string) bool {
 	_, entry := entryOf(mirrors, host)
 	_, list := entryOf(entry, "endpoint")
@@ -194,7 +194,7 @@ func (y *yamlPatch) insert(line int, text string) {
 	y.lines[line] += text
 }
 
-// newLine is what a text needs at its end before another line.
+// newLine returns "\n" if offset at is not at the start of a line, and "" otherwise.
 func (y *yamlPatch) newLine(at int) string {
 	if at == 0 || y.text[at-1] == '\n' {
 		return ""

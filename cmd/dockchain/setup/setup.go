@@ -1,31 +1,28 @@
-// Package setup writes a node into the configuration of the programs that pull
-// images, and takes it out again.
+// Package setup configures container runtimes to pull through a node, and undoes that configuration.
 //
-//	docker      /etc/docker/certs.d/HOST/hosts.toml              a [host] of its own, with containerd's image store
-//	            /etc/docker/daemon.json                          "registry-mirrors", with the classic one
-//	containerd  /etc/containerd/certs.d/HOST/hosts.toml          a [host] of its own
-//	            /etc/containerd/config.toml                      config_path, where the CRI plugin has none
-//	k3s, rke2   /etc/rancher/k3s/registries.yaml                 an endpoint of its own
-//	k0s         /etc/k0s/containerd.d/50-dockchain.toml          config_path
+//	docker      /etc/docker/certs.d/HOST/hosts.toml                  a [host] table (containerd image store)
+//	            /etc/docker/daemon.json                              "registry-mirrors" (classic image store)
+//	containerd  /etc/containerd/certs.d/HOST/hosts.toml              a [host] table
+//	            /etc/containerd/config.toml                          config_path, if the CRI plugin has none
+//	k3s, rke2   /etc/rancher/k3s/registries.yaml                     a mirror endpoint
+//	k0s         /etc/k0s/containerd.d/50-dockchain.toml              config_path
 //	podman      /etc/containers/registries.conf.d/50-dockchain.conf  also for skopeo and buildah
-//	buildkit    /etc/buildkit/buildkitd.toml                     "mirrors" of each registry
+//	buildkit    /etc/buildkit/buildkitd.toml                         "mirrors" of each registry
 //
-// Clients that run without root have files of their own in ~/.config (User).
+// Rootless clients use files in ~/.config instead (see [User]).
 //
-// What other people wrote in these files stays as it is, byte for byte: JSON is
-// changed inside its text, TOML and YAML get a block between two comments,
+// Existing content is preserved byte for byte. JSON is edited in place, and TOML and YAML get a block between two
+// marker comments:
 //
 //	# dockchain setup: begin
 //	# dockchain setup: end
 //
-// and a file that does not parse, or would say something else afterwards, is not
-// touched. Neither is any if the client would not start again: its flags and other
-// settings are compared with the change, and its own program reads the result first.
+// A file is left untouched if it does not parse, or if the edit would change its other settings. Nothing is written if
+// the client would fail to restart: the change is checked against the client's flags and settings, and validated with
+// the client's own program.
 //
-// Beside that a record is kept below /etc/dockchain/setup/CLIENT: what the files were
-// like before, and which directories had to be made. It is on the disk before the first
-// file changes, and each file appears in one step, so a crash at any point leaves
-// something that Undo takes back.
+// An undo record in /etc/dockchain/setup/CLIENT holds the original files and the list of created directories. It is
+// saved before the first change, and files are replaced atomically, so [Undo] works after a crash at any point.
 package setup
 
 import (
@@ -41,49 +38,46 @@ import (
 	"strings"
 )
 
-// Errors that a person can meet.
+// Errors that are reported to the user.
 var (
-	// ErrUnreadable: a file that is there does not parse, or says things that
-	// the change would contradict. Nothing was changed.
+	// ErrUnreadable means that an existing file does not parse, or has settings that conflict with the change. Nothing
+	// was changed.
 	ErrUnreadable = errors.New("the file was not changed")
-	// ErrWouldFail: the client would not start again with the change, or does not
-	// as it is. Nothing was changed.
+	// ErrWouldFail means that the client would fail to restart, because of the change or of its current configuration.
+	// Nothing was changed.
 	ErrWouldFail = errors.New("nothing was changed, because the client would not start again")
-	// ErrNotAllowed: the files belong to somebody else, as root.
+	// ErrNotAllowed means that the user may not access the client's files, usually because root owns them.
 	ErrNotAllowed = errors.New("no permission to change the client's configuration")
-	// ErrNothing: Undo finds no record of a setup.
+	// ErrNothing means that Undo found no setup to revert.
 	ErrNothing = errors.New("nothing was set up here")
-	// ErrBadAddress: an address or host that does not name a registry.
+	// ErrBadAddress means that a registry address or host name is invalid.
 	ErrBadAddress = errors.New("not the address of a registry")
 )
 
 // maxFileSize bounds a configuration file, in bytes.
 const maxFileSize = 1 << 20
 
-// Options say what to write.
+// Options configure the setup of a client.
 type Options struct {
-	// Root is where the file system of the client begins. Default "/".
+	// Root is the root of the client's file system. The default is "/".
 	Root string
-	// Registry and Mirror are the host:port of the node's listeners: the mirror's
-	// is the one whose names are all docker.io's.
+	// Registry and Mirror are the host:port addresses of the node's registry and of its docker.io mirror.
 	Registry, Mirror string
-	// Plain says that the node speaks plain HTTP though it is on another machine, as it does to those that
-	// it serves.
+	// Plain is true if the node is on another machine but uses plain HTTP, as with "dockchain run --serve".
 	Plain bool
-	// Hosts are the registries that shall be asked through the node first.
+	// Hosts are the upstream registries to pull through the node.
 	Hosts []string
-	// Strict makes the node the only source of images: what it refuses, the client does
-	// not get from the registry. Docker cannot be told so.
+	// Strict makes the node the only image source, so that the client cannot get refused images from upstream.
+	// BuildKit and Docker's classic image store do not support it.
 	Strict bool
-	// User is whose own files are written; nil: those of the machine.
+	// User selects a user's rootless configuration. Nil selects the system-wide files.
 	User *User
-	// Look finds a program by its name. With it, Apply has dockerd and containerd
-	// read what they would get, before anything is written, and Docker is asked how it
-	// keeps images.
+	// Look finds a program, like exec.LookPath. If it is set, Apply validates changes with dockerd and containerd, and
+	// planning queries Docker for its image store.
 	Look func(name string) (string, error)
 
 	watch  watchState
-	engine string // the address of Docker's Engine; "": not known
+	engine string // address of the Docker Engine; "" if unknown
 }
 
 // DefaultHosts are the registries that are commonly pulled from.
@@ -91,25 +85,25 @@ func DefaultHosts() []string {
 	return []string{"docker.io", "quay.io", "ghcr.io", "registry.k8s.io", "gcr.io", "public.ecr.aws", "mcr.microsoft.com"}
 }
 
-// Clients are the names that For knows.
+// Clients returns the client names that For accepts.
 func Clients() []string { return []string{"docker", "containerd", "podman", "buildkit"} }
 
-// Plan is what is to be done to the files of one client.
+// Plan lists the file changes that set up one client, or undo its setup.
 type Plan struct {
 	Client   string   `json:"client"`
 	Files    []File   `json:"files"`
-	Notes    []string `json:"notes,omitempty"` // what is not done, and what else is needed
-	Next     string   `json:"next"`            // what makes the client heed it
-	dir      string   // of the record
-	old      record   // of the setup before
+	Notes    []string `json:"notes,omitempty"` // caveats and manual steps
+	Next     string   `json:"next"`            // how to make the client reload its configuration
+	dir      string   // directory of the undo record
+	old      record   // record of the previous setup
 	lookPath func(string) (string, error)
 }
 
-// What happens to a file.
+// Values of File.Action.
 const (
 	Create = "create"
 	Change = "change"
-	Keep   = "keep" // it says so already
+	Keep   = "keep" // already up to date
 	Remove = "remove"
 )
 
@@ -117,24 +111,23 @@ const (
 type File struct {
 	Path    string `json:"path"`
 	Action  string `json:"action"`
-	Content string `json:"content"` // as it will be; empty if removed
+	Content string `json:"content"` // new content; empty if removed
 
 	editor  editor
-	current []byte // nil: there is none
-	before  []byte // without us; nil: there is none
-	after   []byte // nil: there shall be none
+	current []byte // content on disk; nil if the file is missing
+	before  []byte // content without dockchain's edits; nil for no file
+	after   []byte // content to write; nil for no file
 }
 
-// editor knows how one sort of file is changed.
+// An editor adds the node to one kind of configuration file, and removes it again.
 type editor interface {
-	// add gives the text with the node in it; text is nil where there is no file.
+	// add returns text with the node added. text is nil if the file does not exist.
 	add(text []byte) ([]byte, error)
-	// remove gives the text without what add put there. before is what it was like
-	// when add did.
+	// remove returns text without the changes made by add. before is the text that add was given.
 	remove(text, before []byte) ([]byte, error)
 }
 
-// For plans the set-up of a client, with what an earlier one wrote taken out.
+// For plans the setup of a client. The plan replaces the changes of any earlier setup.
 func For(client string, o Options) (Plan, error) {
 	for _, addr := range []string{o.Registry, o.Mirror} {
 		if err := checkAddress(addr); err != nil {
@@ -177,7 +170,8 @@ func For(client string, o Options) (Plan, error) {
 	return p, nil
 }
 
-// newPlan is an empty plan, and the record of an earlier setup.
+// newPlan returns an empty plan and the undo record of the previous setup. The error is fs.ErrNotExist if there is no
+// record.
 func newPlan(client string, o *Options) (Plan, record, error) {
 	if o.Root == "" {
 		o.Root = "/"
@@ -211,7 +205,7 @@ func (p *Plan) edit(path string, k editor, old record) error {
 	return nil
 }
 
-// note adds what is to be known, once.
+// note adds a message to p.Notes, unless it is already there.
 func (p *Plan) note(format string, args ...any) {
 	if n := fmt.Sprintf(format, args...); !slices.Contains(p.Notes, n) {
 		p.Notes = append(p.Notes, n)
@@ -235,8 +229,7 @@ func (p *Plan) add(f File) {
 	p.Files = append(p.Files, f)
 }
 
-// revertStale takes out what an earlier setup wrote into files that this one does
-// not write.
+// revertStale plans to revert the files that an earlier setup changed and this plan does not touch.
 func (p *Plan) revertStale(old record) error {
 	for _, w := range old.Files {
 		if slices.ContainsFunc(p.Files, func(f File) bool { return f.Path == w.Path }) {
@@ -263,10 +256,10 @@ func (p *Plan) revert(w recordedFile, old record) error {
 	return nil
 }
 
-// Undo plans to take out what was written below a root, and nothing else.
+// Undo returns a plan that reverts a client's system-wide setup under root, and preserves all other edits.
 func Undo(client, root string) (Plan, error) { return UndoAt(client, Options{Root: root}) }
 
-// UndoAt is Undo with the user and the programs of the options.
+// UndoAt is like Undo, but takes Options, so that it can also revert a per-user setup.
 func UndoAt(client string, o Options) (Plan, error) {
 	p, old, err := newPlan(client, &o)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -284,7 +277,7 @@ func UndoAt(client string, o Options) (Plan, error) {
 	return p, nil
 }
 
-// nextSteps is what makes a client read its configuration.
+// nextSteps holds, for each client, the instructions for reloading its configuration.
 var nextSteps = map[string]string{
 	"docker":     "systemctl reload docker (or send SIGHUP to dockerd)",
 	"containerd": "hosts.toml is read at each pull; where config.toml changed: systemctl restart containerd",
@@ -298,7 +291,7 @@ const (
 	nextHosts    = "nothing: Docker reads hosts.toml at each pull"
 )
 
-// nextStepAfterUndo is what makes a client forget the node, by the files that had it.
+// nextStepAfterUndo returns the reload instructions for the files that an undo plan changes.
 func nextStepAfterUndo(p Plan, o Options) string {
 	var all []string
 	for _, f := range p.Files {
@@ -327,7 +320,7 @@ func nextStepAfterUndo(p Plan, o Options) string {
 	return strings.Join(all, "; ")
 }
 
-// readConfig reads a configuration file; nil is one that is not there.
+// readConfig reads a configuration file. It returns nil and no error if the file does not exist.
 func readConfig(path string) ([]byte, error) {
 	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -365,7 +358,7 @@ func checkAddress(addr string) error {
 	return checkHost(addr)
 }
 
-// checkHost lets nothing into a path or a file that is not the name of a host.
+// checkHost rejects anything but a valid host[:port], because h is inserted into paths and configuration files.
 func checkHost(h string) error {
 	if h == "" || len(h) > 253 || h[0] == '.' || h[0] == '-' {
 		return fmt.Errorf("%w: %q", ErrBadAddress, h)
@@ -380,7 +373,7 @@ func checkHost(h string) error {
 	return nil
 }
 
-// urlOf is how a listener is asked: in the clear on this machine alone.
+// urlOf returns an http URL for a loopback address, and an https URL otherwise.
 func urlOf(addr string) string {
 	if IsLocal(addr) {
 		return "http://" + addr
@@ -388,9 +381,9 @@ func urlOf(addr string) string {
 	return "https://" + addr
 }
 
-// url is how a client asks a listener of the node.
+// url returns the URL at which the client reaches the node's listener addr.
 func (o Options) url(addr string) string {
-	if o.Plain || o.User != nil && strings.HasPrefix(addr, "10.0.2.2:") { // this machine, as RootlessKit's network has it
+	if o.Plain || o.User != nil && strings.HasPrefix(addr, "10.0.2.2:") { // the host's address inside RootlessKit
 		return "http://" + addr
 	}
 	return urlOf(addr)
@@ -400,7 +393,7 @@ func hostOf(url string) string {
 	return strings.TrimPrefix(strings.TrimPrefix(url, "http://"), "https://")
 }
 
-// IsLocal tells whether an address is of this machine's loopback.
+// IsLocal reports whether the host of a host:port address is localhost or a loopback IP.
 func IsLocal(addr string) bool {
 	host, _, err := net.SplitHostPort(addr)
 	ip := net.ParseIP(host)

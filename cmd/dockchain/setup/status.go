@@ -7,24 +7,24 @@ import (
 	"github.com/dockchains/dockchain/internal/lazyregexp"
 )
 
-// Standing is a setup that holds.
+// Standing describes a client setup that is currently in effect.
 type Standing struct {
 	Client string
 	Node   string // host:port that the client asks first
-	Plain  bool   // it speaks plain HTTP though it is on another machine
-	User   bool   // it is in a user's own files
-	Strict bool   // it asks nobody else
-	// Leak says why a setup with --strict does not hold. Strict is then false.
+	Plain  bool   // the node is remote but uses plain HTTP
+	User   bool   // per-user rather than system-wide
+	Strict bool   // the node is the client's only source
+	// Leak explains how a --strict setup can be bypassed. If it is set, Strict is false.
 	Leak string
-	// Hosts are the registries that podman asks the node for, and Docker where it has mirrors
-	// for others than docker.io.
+	// Hosts are the registries pulled through the node. It is set only for podman, and for Docker with the containerd
+	// image store.
 	Hosts []string
 }
 
-// nodeAddressRegexp finds the node in what was written.
+// nodeAddressRegexp extracts the node's host:port from a marked dockchain block.
 var nodeAddressRegexp = lazyregexp.New(`# dockchain setup: begin\n(?s:.*?)"(?:https?://)?([^"/\s]+:[0-9]+)`)
 
-// Stands lists the set-ups that records tell of, with the options' root and user.
+// Stands returns the setups in effect for o.Root and o.User, according to their undo records.
 func Stands(o Options) []Standing {
 	var all []Standing
 	for _, client := range Clients() {
@@ -85,8 +85,8 @@ func mirroredRegistries(text []byte) (hosts []string) {
 	return hosts
 }
 
-// refusesOthers tells whether policy.json, where one was written, still keeps podman from
-// registries that are not asked through the node.
+// refusesOthers reports whether the recorded policy.json still rejects registries by default. It is true if the setup
+// wrote no policy.json.
 func (r record) refusesOthers() bool {
 	for _, w := range r.Files {
 		if filepath.Base(w.Path) != policyFile {

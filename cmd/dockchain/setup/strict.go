@@ -11,21 +11,21 @@ import (
 	"github.com/dockchains/dockchain/internal/lazyregexp"
 )
 
-// ErrNotHeld: the client goes on to a registry when the node refuses an image, and no
-// setting of it ends that. Nothing was changed.
+// ErrNotHeld is returned for --strict with Docker's classic image store, whose fallback to the upstream registry
+// cannot be disabled. Nothing was changed.
 var ErrNotHeld = errors.New("docker would get images that the node refuses from docker.io; only with the containerd image store can this be prevented")
 
 const (
-	// strictMarker is the first of the lines by which the node is all that a client asks.
+	// strictMarker is the first line of a block written with --strict.
 	strictMarker = "# --strict: nothing but the node is asked\n"
-	// override begins the lines of others that do not count meanwhile.
+	// disabledPrefix comments out the user's own lines until the setup is undone.
 	disabledPrefix = "# dockchain setup: aside: "
 )
 
-// overrideEditor is a file that says lines of ours alone. What it said stays in it, as comments.
+// overrideEditor replaces all settings of a file with lines. The original content is kept, commented out.
 type overrideEditor struct {
 	lines string
-	// validate tells what is wrong with a text.
+	// validate returns an error if text has invalid syntax.
 	validate func(text []byte) error
 }
 
@@ -45,7 +45,7 @@ func (overrideEditor) remove(text, before []byte) ([]byte, error) {
 	return tomlBlock{}.remove(text, before)
 }
 
-// uncommentDisabled is a text in which what was set aside counts again.
+// uncommentDisabled restores the lines that were commented out with disabledPrefix.
 func uncommentDisabled(text []byte) []byte {
 	lines := splitLines(text)
 	for i, l := range lines {
@@ -61,7 +61,7 @@ func validateTOML(text []byte) error {
 
 func validateYAML(text []byte) error { return decodeYAML(text, &map[string]any{}) }
 
-// override plans a file that says nothing but some lines.
+// override plans to replace all settings in path with lines, commenting out the existing content.
 func (p *Plan) override(path, lines string, sound func([]byte) error, old record) error {
 	if err := p.edit(path, overrideEditor{lines, sound}, old); err != nil {
 		return err
@@ -72,9 +72,8 @@ func (p *Plan) override(path, lines string, sound func([]byte) error, old record
 	return nil
 }
 
-// planStrict makes the node all that a containerd pulls from: by _default, which counts for
-// the registries without a folder in the first place where it looks, and in each folder
-// that is there. The node redirects pushes.
+// planStrict makes the node containerd's only source. In the first search directory, it overrides hosts.toml for every
+// existing registry, and in _default for all others. The node redirects pushes upstream.
 func (d hostDirs) planStrict(p *Plan, o Options, old record) error {
 	names, err := subdirectories(d.read[0])
 	if err != nil {
@@ -99,15 +98,15 @@ func (d hostDirs) planStrict(p *Plan, o Options, old record) error {
 	return nil
 }
 
-// strictHeader tells the node that the client asks nobody else, and so wants to know what is
-// wrong instead of being sent on.
+// strictHeader is a request header that marks a client without a fallback registry. The node then reports the real
+// error instead of making the client try the next host.
 const strictHeader = "dockchain-only"
 
-// hostPortDirRegexp is a folder for HOST:PORT, as HOST_PORT_.
+// hostPortDirRegexp matches HOST_PORT_, containerd's directory name for HOST:PORT.
 var hostPortDirRegexp = lazyregexp.New(`^(.+)_([0-9]+)_$`)
 
-// strictHostsFile is what a hosts.toml says that has no other source. containerd 1.6 passes over
-// one with a server and no host, and asks the registry; so the node is both.
+// strictHostsFile returns a hosts.toml with the node as the only source. The node is both server and host, because
+// containerd 1.6 ignores a file without hosts and goes upstream.
 func (d hostDirs) strictHostsFile(p *Plan, dir, name string, o Options, old record) (string, error) {
 	config := hostsConfig{topLevel: map[string]any{}}
 	if exists(dir) {
@@ -127,7 +126,7 @@ func (d hostDirs) strictHostsFile(p *Plan, dir, name string, o Options, old reco
 	}
 	node := hostEntry{url: o.url(o.Registry)}
 	if i := slices.IndexFunc(config.hosts, func(e hostEntry) bool { return e.url == node.url }); i >= 0 {
-		node = config.hosts[i] // for its certificate
+		node = config.hosts[i] // keep its TLS settings
 	}
 	node.settings = withValue(node.settings, "yes", "header", strictHeader)
 	node.settings["capabilities"] = []any{"pull", "resolve"}
@@ -146,8 +145,8 @@ func (d hostDirs) strictHostsFile(p *Plan, dir, name string, o Options, old reco
 	return fmt.Sprintf("server = %q\n%s%s", node.url, above, below), nil
 }
 
-// planStrict makes the node all that the containerd of k3s or rke2 asks. They tell it to ask
-// the registry too, unless a setting says otherwise.
+// planStrict makes the node the only source for k3s or rke2, and disables their default fallback to the upstream
+// registry.
 func (d distribution) planStrict(p *Plan, o Options, old record) error {
 	lines := fmt.Sprintf("mirrors:\n  \"*\":\n    endpoint:\n      - %q\n", o.url(o.Registry))
 	if err := p.override(filepath.Join(o.Root, d.file), lines, validateYAML, old); err != nil {

@@ -40,7 +40,7 @@ func (r record) checkStrict(node string) error {
 func checkOnlyHost(path, node string) error {
 	text, err := readConfig(path)
 	if errors.Is(err, fs.ErrPermission) {
-		return nil // folders with keys are often root's alone
+		return nil // directories with keys are often readable only by root
 	}
 	if err != nil {
 		return err

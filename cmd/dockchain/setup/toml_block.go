@@ -12,21 +12,21 @@ import (
 	"github.com/pelletier/go-toml/v2"
 )
 
-// The comments around what was written into a TOML file.
+// Marker comments around the lines that setup adds to a file.
 const (
 	blockBegin = "# dockchain setup: begin"
 	blockEnd   = "# dockchain setup: end"
 )
 
-// tomlBlock is a TOML file with some lines of ours.
+// tomlBlock is an editor that inserts a marked block of lines into a TOML file.
 type tomlBlock struct {
-	// lines are what the file shall say.
+	// lines is the TOML text to insert.
 	lines string
-	// skip tells that the file says it already, or why it must not.
+	// skip, if set, reports whether the document needs no change. An error aborts the edit.
 	skip func(doc map[string]any) (bool, error)
-	// satisfied is what the file must say in the end.
+	// satisfied, if set, reports whether the edited document has the intended settings.
 	satisfied func(doc map[string]any) bool
-	// position is where the block goes in a file that is there: by default the end.
+	// position, if set, returns the byte offset for the block. The default is the end of the file.
 	position func(o tomlOutline) int
 }
 
@@ -40,7 +40,7 @@ func (b tomlBlock) add(text []byte) ([]byte, error) {
 			return text, err
 		}
 	}
-	text = bytes.TrimPrefix(text, byteOrderMark) // containerd 2.x passes over a file with one
+	text = bytes.TrimPrefix(text, byteOrderMark) // containerd 2.x ignores files with a BOM
 	at := len(text)
 	if b.position != nil {
 		o, err := parseOutline(text)
@@ -55,7 +55,7 @@ func (b tomlBlock) add(text []byte) ([]byte, error) {
 
 func wrapInMarkers(lines string) string { return blockBegin + "\n" + lines + blockEnd + "\n" }
 
-// insertBlock puts lines of ours where a line begins.
+// insertBlock inserts lines between marker comments at offset at, starting a new line if needed.
 func insertBlock(text []byte, at int, lines string) []byte {
 	if at > 0 && text[at-1] != '\n' {
 		lines = "\n" + wrapInMarkers(lines)
@@ -65,7 +65,7 @@ func insertBlock(text []byte, at int, lines string) []byte {
 	return slices.Concat(text[:at], []byte(lines), text[at:])
 }
 
-// checkAdditive makes sure that a text says what it said, and what is wanted.
+// checkAdditive verifies that after keeps every setting of before, and has the intended new settings.
 func (b tomlBlock) checkAdditive(before map[string]any, after []byte) error {
 	doc, err := parseTOML(after)
 	if err != nil {
@@ -77,7 +77,8 @@ func (b tomlBlock) checkAdditive(before map[string]any, after []byte) error {
 	return nil
 }
 
-// isSubset tells whether all that a says is said by b.
+// isSubset reports whether the decoded TOML value b contains everything in a. A list in a must be a prefix of its
+// counterpart.
 func isSubset(a, b any) bool {
 	if a, ok := a.(map[string]any); ok {
 		b, ok := b.(map[string]any)
@@ -104,7 +105,7 @@ func (b tomlBlock) remove(text, before []byte) ([]byte, error) {
 	begin, end := slices.Index(trimmed, blockBegin), slices.Index(trimmed, blockEnd)
 	switch {
 	case begin < 0 && end < 0:
-		return uncommentDisabled(text), nil // all are out, or somebody took them out by hand
+		return uncommentDisabled(text), nil // no blocks are left
 	case begin < 0, end < begin:
 		return nil, fmt.Errorf("%w: one of the lines %q and %q is missing", ErrUnreadable, blockBegin, blockEnd)
 	}
@@ -135,7 +136,7 @@ func parseTOML(text []byte) (map[string]any, error) {
 	return doc, nil
 }
 
-// lookup finds a table or value inside a document; nil is none.
+// lookup returns the value at path in a decoded TOML document, or nil.
 func lookup(doc any, path ...string) any {
 	for _, key := range path {
 		m, ok := doc.(map[string]any)
@@ -147,7 +148,7 @@ func lookup(doc any, path ...string) any {
 	return doc
 }
 
-// stringList are the texts in a list of a document.
+// stringList returns the string elements of a decoded TOML list.
 func stringList(v any) []string {
 	list, _ := v.([]any)
 	var out []string

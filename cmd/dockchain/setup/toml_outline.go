@@ -7,24 +7,24 @@ import (
 	"github.com/pelletier/go-toml/v2/unstable"
 )
 
-// tomlOutline tells where the parts of a TOML text stand, so that a change touches no
-// other byte.
+// tomlOutline holds the byte offsets of the headings and values in a TOML text, so that edits can preserve all other
+// bytes.
 type tomlOutline struct {
 	text     []byte
 	headings []tomlEntry
-	values   []tomlEntry // those inside inline tables after the table itself
+	values   []tomlEntry // members of an inline table follow the table
 }
 
 // tomlEntry is a heading, or a key with its value.
 type tomlEntry struct {
 	path []string // from the root of the document
-	keys []span   // of path, the last len(keys) elements as they are written here
+	keys []span   // positions of the last len(keys) elements of path
 	tomlValue
 }
 
 type tomlValue struct {
 	span
-	inline bool // {
+	inline bool // the value is an inline table
 	empty  bool // {}, "" or ''
 }
 
@@ -71,18 +71,18 @@ func (o *tomlOutline) addValue(table []string, n *unstable.Node) {
 	}
 }
 
-// heading finds [PATH].
+// heading returns the table heading [path].
 func (o tomlOutline) heading(path []string) (tomlEntry, bool) {
 	return findEntry(o.headings, func(p tomlEntry) bool { return slices.Equal(p.path, path) })
 }
 
-// valueOf finds PATH = ….
+// valueOf returns the key/value entry at path.
 func (o tomlOutline) valueOf(path []string) (tomlEntry, bool) {
 	return findEntry(o.values, func(p tomlEntry) bool { return slices.Equal(p.path, path) })
 }
 
-// dotted finds a value whose dotted key makes the table PATH, as a.b = 1 makes a; and
-// what of that key names the table.
+// dotted returns an entry whose dotted key implicitly defines the table path, as a.b = 1 defines a. The span is the
+// part of the key that names the table.
 func (o tomlOutline) dotted(path []string) (tomlEntry, span, bool) {
 	for _, p := range o.values {
 		above := len(p.path) - len(p.keys)

@@ -13,19 +13,19 @@ import (
 	"context"
 )
 
-// validateTimeout bounds how long a client's program may look at a file.
+// validateTimeout limits each run of dockerd or containerd to validate a file.
 const validateTimeout = 20 * time.Second
 
-// validator is a client's own program that reads a configuration file without acting by it.
+// validator is a client command that checks a configuration file without applying it.
 type validator struct {
 	program      string
 	args         []string // before the path of the file
 	trailingArgs []string
-	// requiredHelp is what the program's help must name, for it would start otherwise.
+	// requiredHelp must appear in the program's --help. A version without that option might start the daemon instead.
 	requiredHelp string
 }
 
-// validatorFor is the program that reads a file, by the kind of change.
+// validatorFor returns the validator for f, based on its editor. It returns false if there is none.
 func validatorFor(f File) (validator, bool) {
 	switch f.editor.(type) {
 	case mirrorsEditor:
@@ -36,8 +36,8 @@ func validatorFor(f File) (validator, bool) {
 	return validator{}, false
 }
 
-// validate has a client's program read a file as it will be. Its no counts if it says yes
-// to the file as it is: else it is not the program that reads it.
+// validate checks the new content of f with the client's own program. A rejection is ignored if the program also
+// rejects the current content, since it is then not the binary that uses the file.
 func (p Plan) validate(f File) error {
 	c, ok := validatorFor(f)
 	if !ok || p.lookPath == nil || f.Action != Create && f.Action != Change {
@@ -57,8 +57,8 @@ func (p Plan) validate(f File) error {
 	return fmt.Errorf("%s: %w: %w", f.Path, ErrWouldFail, no)
 }
 
-// validate gives what a program says against a text, which it gets in the folder where the
-// text will be: imports are named from there.
+// validate runs program on a temporary copy of text, and returns its complaint. The copy is placed next to path, so
+// that relative imports resolve.
 func (c validator) validate(program, path string, text []byte) (err error) {
 	dir := filepath.Dir(path)
 	if _, err := os.Stat(dir); err != nil {
@@ -66,7 +66,7 @@ func (c validator) validate(program, path string, text []byte) (err error) {
 	}
 	f, err := os.CreateTemp(dir, ".dockchain-*")
 	if err != nil {
-		return nil // the change itself will tell why
+		return nil // the real write will report the error
 	}
 	defer func() { err = errors.Join(err, os.Remove(f.Name())) }()
 	if _, err := f.Write(text); err != nil {

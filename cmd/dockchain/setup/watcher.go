@@ -17,39 +17,37 @@ import (
 	"github.com/dockchains/dockchain/internal/retry"
 )
 
-// watchState is whether somebody stays to change what is written, and what the node does.
+// watchState indicates whether a Watcher is making the plan, and if so whether the node is up.
 type watchState int
 
 const (
 	notWatched watchState = iota
 	nodeUp
-	nodeDown // no hosts.toml leads to it; the rest stays, for it counts after a restart alone
+	nodeDown // hosts.toml entries are removed; settings that need a restart stay
 )
 
-// Watcher has containerd ask a node only while that answers. containerd does without a
-// mirror that is down, but waits for one that hangs: for 30 seconds at each request, before
-// 1.7 for ever.
+// Watcher keeps the node configured as containerd's mirror only while the node responds. containerd skips a mirror
+// that is down, but waits for one that hangs: 30 seconds per request, or forever before version 1.7.
 //
-// A Watcher that was killed leaves hosts.toml as it is; the next one takes them over.
+// If a Watcher is killed, the next one adopts its hosts.toml files.
 type Watcher struct {
 	Options
 	Log *slog.Logger
 
-	// Every is the pause between two questions to the node.
+	// Every is the interval between health probes.
 	Every time.Duration
-	// Patience is how long an answer may take until the node counts as away: on a busy
-	// machine some take seconds. Prompt is how long it may take before it counts as back.
+	// Patience is the probe timeout while the node is up; a busy machine may need seconds. Prompt is the probe timeout
+	// while the node is down.
 	Patience, Prompt time.Duration
 
-	reported map[string]bool // notes
+	reported map[string]bool // plan notes that were already logged
 }
 
-// resyncInterval is how often a Watcher looks whether others changed what it wrote, as k3s does
-// when it starts.
+// resyncInterval is how often a Watcher reapplies its changes, in case they were overwritten, as by k3s on startup.
 const resyncInterval = 15 * time.Second
 
-// Run keeps hosts.toml until the context ends, and takes them out then. With Strict they
-// stay all the time, and afterwards.
+// Run keeps the hosts.toml files in sync with the node's health until ctx ends, and then reverts them. With Strict,
+// they are never reverted.
 func (w *Watcher) Run(ctx context.Context) error {
 	w.reported = map[string]bool{}
 	is, looked, able := notWatched, time.Time{}, false
@@ -66,7 +64,7 @@ func (w *Watcher) Run(ctx context.Context) error {
 			err := w.reconcile(now)
 			switch {
 			case err != nil && !able:
-				return err // somebody has to do something first
+				return err // setup has never succeeded, so it needs an operator
 			case err != nil:
 				w.Log.Error("containerd's configuration cannot be changed", "err", err)
 				pause = resyncInterval
@@ -87,7 +85,7 @@ func (w *Watcher) Run(ctx context.Context) error {
 	return w.reconcile(nodeDown)
 }
 
-// probe tells why the node gives no answer.
+// probe sends GET /v2/ to the node, and returns an error unless it responds properly in time.
 func (w *Watcher) probe(ctx context.Context, is watchState) error {
 	patience := w.Patience
 	if is == nodeDown {
@@ -110,14 +108,14 @@ func (w *Watcher) probe(ctx context.Context, is watchState) error {
 	return nil
 }
 
-// probeClient connects anew each time, as containerd does. Nothing is told to the node and nothing
-// taken from it, so its certificate does not matter: containerd may know one that we do not.
+// probeClient opens a new connection for each probe, as containerd does. It skips certificate verification: no data is
+// exchanged, and containerd may trust a CA that is unknown here.
 var probeClient = &http.Client{
 	Transport:     &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}},
 	CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 }
 
-// reconcile brings the files in line with what the node does.
+// reconcile updates containerd's configuration for the given node state.
 func (w *Watcher) reconcile(is watchState) error {
 	o := w.Options
 	o.watch = is
@@ -142,8 +140,8 @@ func (w *Watcher) reconcile(is watchState) error {
 	return p.Apply()
 }
 
-// withLeftovers adds the hosts.toml that have lines of ours and are in no record: somebody
-// was killed before, or had a record elsewhere.
+// withLeftovers returns r plus any unrecorded hosts.toml files with dockchain's markers. These are left by a Watcher
+// that was killed or kept its record elsewhere.
 func (r record) withLeftovers(client, dir string, o Options) (record, error) {
 	all, err := recoverRecord(client, dir, o)
 	if err != nil {
@@ -163,8 +161,8 @@ func (r record) withLeftovers(client, dir string, o Options) (record, error) {
 	return r, nil
 }
 
-// editCRI is edit for a file that containerd reads when it starts. Who watches the node may
-// have no right to change it, as in a container.
+// editCRI is like edit, for a file that containerd reads only at startup. If a Watcher cannot write the file, as in a
+// container, editCRI adds a note instead.
 func (p *Plan) editCRI(path string, k configPathEditor, o Options, old record) error {
 	if err := p.edit(path, k, old); err != nil || o.watch == notWatched || p.Files[len(p.Files)-1].Action == Keep {
 		return err

@@ -7,9 +7,8 @@ import (
 	"golang.org/x/crypto/x509roots/fallback/bundle"
 )
 
-// certificates are those of Mozilla's trust store, as the Go project keeps them in a module,
-// which go.mod pins. Some authorities are trusted there for what they signed until a certain
-// day; a PEM file cannot say so, and has them whole, as those of Linux distributions do.
+// certificates returns Mozilla's root certificates as PEM, from the Go module pinned in go.mod. PEM cannot express
+// distrust-after dates, so such roots are fully trusted, as in Linux distributions.
 func certificates() ([]byte, error) {
 	var out bytes.Buffer
 	for root := range bundle.Roots() {

@@ -1,14 +1,12 @@
-// Command image writes the project's container image as an OCI image layout, for linux on
-// amd64, arm64 and arm:
+// Command image writes the project's container image as an OCI image layout, for Linux on amd64, arm64 and arm:
 //
 //	go run ./cmd/release/image -out image
 //	tar -C image -c . | docker load
 //	dockchain publish oci:image --as me/dockchain:VERSION
 //
-// An image has two layers: the certificates of public authorities with the empty folders
-// /data and /tmp, which stays the same from version to version, and the program. There is
-// no shell and no package of anybody else, and the program runs with nobody's rights.
+// The image has two layers. The first holds the CA certificates and empty /data and /tmp directories, and does not
+// change between versions. The second holds the binary, which runs as the user nobody. There is no shell and no other
+// package.
 //
-// The same programs give the same bytes, wherever and whenever the image is written. Its
-// date is SOURCE_DATE_EPOCH, else that of the commit.
+// The image is reproducible for the same binaries. Its creation time is SOURCE_DATE_EPOCH, or else the commit time.
 package main

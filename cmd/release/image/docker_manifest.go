@@ -9,15 +9,15 @@ import (
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 )
 
-// loadedImageName is what the image is called by docker load, and in cluster.yaml. Docker asks no
-// registry of others for such a name.
+// loadedImageName is the image's name after docker load, and in cluster.yaml. The localhost prefix keeps Docker from
+// pulling it from a third-party registry.
 const loadedImageName = "localhost/dockchain:latest"
 
-// nameAnnotation names an image of a layout to Engines that keep theirs in containerd.
+// nameAnnotation is the annotation from which Docker's containerd image store takes a loaded image's name.
 const nameAnnotation = "io.containerd.image.name"
 
-// writeDockerManifest writes the manifest.json of docker save, so that docker load takes a tar of
-// the layout, too. It has one image: that for this machine, else the first.
+// writeDockerManifest adds a docker-save manifest.json, so that docker load accepts a tar of the layout. It lists one
+// image: that of the host architecture, or else images[first].
 func writeDockerManifest(dir string, images map[string]v1.Image, first string) error {
 	img, ok := images[runtime.GOARCH]
 	if !ok {

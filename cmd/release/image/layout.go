@@ -22,12 +22,12 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 )
 
-// nobodyUID owns /data and runs the program: the user 65534 of all Linux systems.
+// nobodyUID is the uid of the Linux user nobody, who owns /data and runs the binary.
 const nobodyUID = 65534
 
-// release is what an image is made of.
+// release holds the inputs for building the image.
 type release struct {
-	version  string // empty: that of the first program
+	version  string // if empty, read from the first binary
 	created  time.Time
 	programs []program
 }
@@ -37,7 +37,7 @@ type program struct {
 	file     string
 }
 
-// write makes the layout, with one index of all platforms in it, and gives its digest.
+// write writes an OCI layout with one multi-platform index to dir, and returns the index's digest.
 func (r release) write(dir string) (digest v1.Hash, err error) {
 	if r.version == "" {
 		if info, err := buildinfo.ReadFile(r.programs[0].file); err == nil && info.Main.Version != "(devel)" {
@@ -95,7 +95,7 @@ func makeReadable(dir string) error {
 	})
 }
 
-// clearLayout removes the image of an earlier layout, and nothing from a directory that is none.
+// clearLayout removes the blobs and index of an existing OCI layout. It fails if dir is neither empty nor a layout.
 func clearLayout(dir string) error {
 	entries, err := os.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && len(entries) == 0 {
@@ -153,30 +153,29 @@ func (r release) config() v1.Config {
 		User:       fmt.Sprintf("%d:%d", nobodyUID, nobodyUID),
 		Entrypoint: []string{"/dockchain"},
 		Cmd:        []string{"run"},
-		// Commands of docker exec find the program by its name, the data, and logins of
-		// other registries in /data/.docker.
+		// Let docker exec find the binary, the data directory, and the registry credentials in /data/.docker.
 		Env:        []string{"PATH=/", "HOME=/data", "DOCKCHAIN_HOME=/data"},
 		WorkingDir: "/data",
 		Volumes:    map[string]struct{}{"/data": {}},
-		// Of other nodes only: what docker run -P publishes is open to all the world.
+		// Expose only the peer port, because docker run -P publishes exposed ports on all interfaces.
 		ExposedPorts: map[string]struct{}{"4747/tcp": {}, "4747/udp": {}},
 		Labels:       r.labels(),
-		// Whether the node answers. OCI has no such field: Docker reads it, others pass over it.
+		// Healthcheck is a Docker extension to the OCI config; other runtimes ignore it.
 		Healthcheck: &v1.HealthConfig{
 			Test: []string{"CMD", "/dockchain", "peers", "-o", "name"}, Interval: 30 * time.Second, Timeout: 10 * time.Second, Retries: 3,
 		},
 	}
 }
 
-// baseLayer is what the program needs around it. Nothing in it is from this version, so that
-// an update brings the program alone.
+// baseLayer returns the layer with the CA certificates, /data and /tmp. It is version-independent, so that an update
+// only downloads the binary.
 func baseLayer() (v1.Layer, error) {
 	roots, err := certificates()
 	if err != nil {
 		return nil, err
 	}
 	return buildLayer(
-		entry{name: "data/", mode: 0o700, owner: nobodyUID}, // a new volume is like it
+		entry{name: "data/", mode: 0o700, owner: nobodyUID}, // new volumes inherit this mode and owner
 		entry{name: "etc/", mode: 0o755},
 		entry{name: "etc/ssl/", mode: 0o755},
 		entry{name: "etc/ssl/certs/", mode: 0o755},
@@ -193,7 +192,7 @@ type entry struct {
 	content []byte
 }
 
-// buildLayer makes a layer, whose files are all of 1970.
+// buildLayer returns a layer containing entries, all dated at the Unix epoch for reproducibility.
 func buildLayer(entries ...entry) (v1.Layer, error) {
 	var packed bytes.Buffer
 	w := tar.NewWriter(&packed)

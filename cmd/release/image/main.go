@@ -24,7 +24,7 @@ func main() {
 	}
 }
 
-// platforms are those that the image is for.
+// platforms are the targets for which the image is built.
 var platforms = []v1.Platform{
 	{OS: "linux", Architecture: "amd64"},
 	{OS: "linux", Architecture: "arm64"},
@@ -47,7 +47,7 @@ func run(ctx context.Context, args []string) error {
 		given[platform] = file
 		return nil
 	})
-	_ = flags.Parse(args) // ends the program itself
+	_ = flags.Parse(args) // exits on error
 	if flags.NArg() > 0 {
 		return fmt.Errorf("%q is not a flag; -help lists them", flags.Arg(0))
 	}
@@ -66,7 +66,7 @@ func run(ctx context.Context, args []string) error {
 		}
 	}
 	release := release{version: *version, created: made}
-	for _, p := range platforms { // in this order, whatever that of the flags
+	for _, p := range platforms { // a fixed order, independent of the flags
 		if file := given[platformName(p)]; file != "" {
 			release.programs = append(release.programs, program{p, file})
 		}
@@ -98,7 +98,7 @@ func platformNames() string {
 	return strings.Join(names, ", ")
 }
 
-// build makes the programs of all platforms, static and without names for debuggers.
+// build compiles static, stripped binaries into dir, and returns their paths by platform.
 func build(ctx context.Context, dir string) (map[string]string, error) {
 	built := map[string]string{}
 	for i, p := range platforms {
@@ -115,8 +115,8 @@ func build(ctx context.Context, dir string) (map[string]string, error) {
 	return built, nil
 }
 
-// sourceDate is when the image was made, as https://reproducible-builds.org/specs/source-date-epoch
-// has it, else when its commit was.
+// sourceDate returns the image's creation time: SOURCE_DATE_EPOCH
+// (https://reproducible-builds.org/specs/source-date-epoch), or else the commit time.
 func sourceDate(ctx context.Context) (time.Time, error) {
 	seconds, from := os.Getenv("SOURCE_DATE_EPOCH"), "SOURCE_DATE_EPOCH"
 	if seconds == "" {

@@ -1,9 +1,9 @@
-// Command relay stands in for dockchain in the scripts of its tests. The program needs 50 ms to start and the
-// scripts call it a thousand times, so relay has one process for each script run their commands one after the other,
-// with its own folder, environment and standard files.
+// Command relay replaces dockchain in testscript tests to save startup time: dockchain takes 50 ms to start, and the
+// scripts call it a thousand times. relay forwards its arguments, working directory, environment and standard streams
+// to one server process per script, which runs the commands in turn.
 //
-// The program itself runs for a command that goes on until it is stopped, and for one that the script calls through
-// another program, which may have changed the user, the terminal or the mounts.
+// relay executes the real binary instead for long-running commands, and when it is called through another program,
+// which may have changed the user, the terminal or the mounts.
 package main
 
 import (
@@ -30,8 +30,8 @@ func isLongRunning(word string) bool {
 	return slices.Contains([]string{"run", "quickstart", "web", "--follow", "--watch"}, word)
 }
 
-// relay sends the number of arguments, the folder, the arguments and the environment, with zeros between them. The
-// answer is one byte, the exit code.
+// relay runs a command through the server at socket. It sends the argument count, working directory, arguments and
+// environment, separated by NUL bytes. The response is one byte, the exit code.
 func relay(args []string, socket string) (code int, err error) {
 	if os.Getenv("RELAY_PARENT") != strconv.Itoa(os.Getppid()) || slices.ContainsFunc(args, isLongRunning) {
 		self, err := os.Executable()

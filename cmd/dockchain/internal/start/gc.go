@@ -1,11 +1,9 @@
-// Package start puts off the first garbage collection until the heap has 16 MB. By default it
-// comes at 4 MB, which the packages of the program need to initialise: each command collected
-// twice, and ended.
+// Package start delays the first garbage collection until the heap reaches 16 MB. Package initialization alone reaches
+// the default of 4 MB, so every short command would otherwise collect twice.
 //
-// It is an init because that is the only place before those of other packages. Go initialises
-// packages in the order of their paths as soon as their imports are, so this one imports as
-// little as it can. The collection after the first is at the usual size again. $GOGC goes
-// before all this.
+// The setting must precede other packages' init functions. Go initializes packages in import path order once their
+// imports are ready, so this package imports as little as possible. The default is restored after the first
+// collection. $GOGC takes precedence.
 package start
 
 import (
@@ -19,6 +17,6 @@ func init() {
 		return
 	}
 	usual := debug.SetGCPercent(400)
-	// Nothing refers to it, so that the first collection finds it.
+	// The object is unreachable, so its finalizer runs after the first collection.
 	runtime.SetFinalizer(&struct{ _ *int }{}, func(any) { debug.SetGCPercent(usual) })
 }

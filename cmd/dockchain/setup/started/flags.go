@@ -1,6 +1,5 @@
-// Package started finds the flags that dockerd and containerd are started with, without
-// asking them: in the units of systemd, in the files of settings that distributions have,
-// and in the process that runs.
+// Package started discovers the command-line flags of dockerd and containerd without contacting them. It reads systemd
+// units, distribution files such as /etc/default/docker, and /proc.
 package started
 
 import (
@@ -15,20 +14,20 @@ type Flag struct {
 	Name  string // without dashes, in its long form
 	Value string
 	From  string // the file or process that has it
-	// Sure is one that the program gets; others are in files that may or may not be read.
+	// Sure is true if the daemon definitely gets the flag, and false if it comes from a file that may be unused.
 	Sure bool
 }
 
-// Flags are those of one program, from several places.
+// Flags are one daemon's flags, collected from all sources.
 type Flags []Flag
 
-// Load reads a file; nil is one that is not there.
+// Load reads a file. It returns nil and no error if the file does not exist.
 type Load func(path string) ([]byte, error)
 
-// longNames are of the flags that have a letter.
+// longNames maps single-letter flags to their long names.
 var longNames = map[string]string{"H": "host", "D": "debug", "l": "log-level", "s": "storage-driver", "p": "pidfile", "b": "bridge", "G": "group", "c": "config"}
 
-// Sets tells whether a key of daemon.json is the same setting.
+// Sets reports whether f sets the same option as the given daemon.json key.
 func (f Flag) Sets(key string) bool {
 	switch f.Name {
 	case key, strings.TrimSuffix(key, "s"):
@@ -37,7 +36,7 @@ func (f Flag) Sets(key string) bool {
 	return strings.HasSuffix(f.Name, "y") && strings.TrimSuffix(f.Name, "y")+"ies" == key
 }
 
-// Find gives a flag that the program gets for sure.
+// Find returns the first flag with the given name and Sure set.
 func (all Flags) Find(name string) (Flag, bool) {
 	for _, f := range all {
 		if f.Name == name && f.Sure {
@@ -47,7 +46,7 @@ func (all Flags) Find(name string) (Flag, bool) {
 	return Flag{}, false
 }
 
-// parseFlags reads a command line; what is no flag and no value of one is passed over.
+// parseFlags extracts the flags and their values from a command line, skipping other words.
 func parseFlags(words []string, from string, sure bool) Flags {
 	var all Flags
 	for i, w := range words {
@@ -70,8 +69,8 @@ func parseFlags(words []string, from string, sure bool) Flags {
 	return all
 }
 
-// Dockerd finds what dockerd is started with: by systemd, by the files of settings
-// that distributions have for it, and now.
+// Dockerd returns dockerd's flags from its systemd unit, from files such as /etc/default/docker, and from the running
+// process.
 func Dockerd(root string, load Load) (Flags, error) {
 	all, units, err := unitFlags(root, dockerUnit, load, unitDirs...)
 	if err != nil {
@@ -90,7 +89,7 @@ func Dockerd(root string, load Load) (Flags, error) {
 	return append(all, runningFlags(root)...), nil
 }
 
-// runningFlags are those of a dockerd that runs on this system, not in a container.
+// runningFlags returns the flags of running dockerd processes, except those in containers or from snap.
 func runningFlags(root string) Flags {
 	var all Flags
 	dirs, _ := filepath.Glob(filepath.Join(root, "proc", "[0-9]*"))
@@ -111,7 +110,7 @@ func runningFlags(root string) Flags {
 
 type assignment struct{ name, text string }
 
-// parseAssignments are the NAME=VALUE lines of a file for the shell or systemd.
+// parseAssignments returns the NAME=VALUE lines of a shell or systemd environment file.
 func parseAssignments(text []byte) []assignment {
 	var out []assignment
 	for line := range strings.Lines(strings.ReplaceAll(string(text), "\\\n", " ")) {
@@ -125,7 +124,7 @@ func parseAssignments(text []byte) []assignment {
 	return out
 }
 
-// shellWords splits a text at its spaces, but for those in quotes.
+// shellWords splits text at unquoted whitespace and removes the quotes.
 func shellWords(text string) []string {
 	var words []string
 	var word strings.Builder

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// unitDirs are where systemd looks, the first first.
+// unitDirs is systemd's unit search path, highest precedence first.
 var unitDirs = []string{"etc/systemd/system", "run/systemd/system", "usr/local/lib/systemd/system", "usr/lib/systemd/system", "lib/systemd/system"}
 
 const dockerUnit = "docker.service"
@@ -35,10 +35,11 @@ func unitFiles(root, name string, dirs ...string) []string {
 	return files
 }
 
-// unitFlags are those that systemd gives to a program. found tells that it does start it.
+// unitFlags returns the flags in a systemd unit's ExecStart, with variables expanded. found is true if the unit has an
+// ExecStart.
 func unitFlags(root, unit string, load Load, dirs ...string) (all Flags, found bool, err error) {
 	env := map[string]string{}
-	var start []assignment // name is the file
+	var start []assignment // ExecStart lines; name holds the file's path
 	for _, path := range unitFiles(root, unit, dirs...) {
 		text, err := load(path)
 		if err != nil {
@@ -84,14 +85,14 @@ func unitSettings(text []byte) []assignment {
 	return out
 }
 
-// RootlessDockerd finds the flags in the units of a user's systemd, whose folder is given.
+// RootlessDockerd returns dockerd's flags from the systemd user units in dir.
 func RootlessDockerd(dir string, load Load) (Flags, error) {
 	all, _, err := unitFlags(dir, dockerUnit, load, ".")
 	return all, err
 }
 
-// Containerd finds the flags of containerd in the units of systemd: one that runs may be
-// another program's own.
+// Containerd returns containerd's flags from its systemd unit. It ignores running processes, which may be another
+// program's bundled containerd.
 func Containerd(root string, load Load) (Flags, error) {
 	all, _, err := unitFlags(root, "containerd.service", load, unitDirs...)
 	return all, err

@@ -1,10 +1,9 @@
-// Command testnet is a playground: a network of nodes on loopback, in one
-// process, with throwaway data.
+// Command testnet runs a throwaway network of nodes on loopback, in one process, for experiments.
 //
 //	go run ./testnet -nodes 10
 //
-// It prints where each node is and how to talk to it, publishes a sample image
-// on the first one, and ends, removing everything, on Ctrl-C.
+// It publishes a sample image on the first node, and prints each node's addresses and some example commands. Ctrl-C
+// stops it and removes all data.
 package main
 
 import (
@@ -32,7 +31,7 @@ func main() {
 	os.Exit(start(ctx, os.Args[1:], os.Stdout, os.Stderr))
 }
 
-// start runs the playground until ctx ends, and gives the exit code.
+// start runs the playground until ctx is done, and returns the exit code.
 func start(ctx context.Context, args []string, out, errOut io.Writer) int {
 	flags := flag.NewFlagSet("testnet", flag.ContinueOnError)
 	flags.SetOutput(errOut)
@@ -71,7 +70,7 @@ func runPlayground(ctx context.Context, count int, out io.Writer, log *slog.Logg
 		<-ctx.Done()
 		fmt.Fprintln(out, "\nending; nothing is kept")
 	} else {
-		g.Go(func() error { return err }) // ends the others
+		g.Go(func() error { return err }) // stops the running nodes
 	}
 	err = g.Wait()
 	for _, n := range nodes {
@@ -80,7 +79,7 @@ func runPlayground(ctx context.Context, count int, out io.Writer, log *slog.Logg
 	return err
 }
 
-// startNodes starts the nodes, each joined to the four before it.
+// startNodes starts count nodes and connects each to the previous four.
 func startNodes(ctx context.Context, g *errgroup.Group, dir string, count int, log *slog.Logger) (nodes []*node.Node, err error) {
 	for i := range count {
 		n, err := node.New(node.Loopback(filepath.Join(dir, fmt.Sprint(i))), log.With("node", i))
@@ -98,7 +97,7 @@ func startNodes(ctx context.Context, g *errgroup.Group, dir string, count int, l
 	return nodes, nil
 }
 
-// publishSample publishes a sample and tells how to play.
+// publishSample publishes a sample image on the first node, and prints the nodes' addresses and example commands.
 func publishSample(ctx context.Context, out io.Writer, dir string, nodes []*node.Node) error {
 	sample, err := testnet.Image{
 		Seed: 1, Layers: []int64{8 << 20, 1 << 20, 30 << 10},

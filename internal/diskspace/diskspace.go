@@ -1,8 +1,8 @@
-// Package diskspace tells how much room a file system has.
+// Package diskspace reports the size and free space of a file system.
 package diskspace
 
-// Space is that of one file system.
+// Space describes the capacity of a file system.
 type Space struct {
 	Free, Size uint64 // bytes; Free is what ordinary users can still write
-	Files      uint64 // how many more fit
+	Files      uint64 // free inodes
 }

@@ -4,5 +4,5 @@ package diskspace
 
 import "errors"
 
-// Of cannot tell on this system.
+// Of returns errors.ErrUnsupported on this platform.
 func Of(string) (Space, error) { return Space{}, errors.ErrUnsupported }

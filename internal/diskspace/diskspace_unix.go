@@ -7,7 +7,7 @@ import (
 	"syscall"
 )
 
-// Of is the space of the file system that has a directory.
+// Of returns the size and free space of the file system that contains dir.
 func Of(dir string) (Space, error) {
 	var s syscall.Statfs_t
 	if err := syscall.Statfs(dir, &s); err != nil {

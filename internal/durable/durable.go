@@ -1,5 +1,5 @@
-// Package durable replaces files. After a power cut the old content is there or the new one, whole;
-// once Write has returned, it is the new one.
+// Package durable replaces files atomically. After a power failure a file has either its complete old content or its
+// complete new content. Once Write has returned, the new content is on disk.
 package durable
 
 import (
@@ -11,7 +11,7 @@ import (
 	"syscall"
 )
 
-// Write puts a file there, or replaces it.
+// Write atomically creates or replaces the file at path, and syncs it to disk.
 func Write(path string, content []byte, mode fs.FileMode) error {
 	return WriteFunc(path, mode, func(w io.Writer) error {
 		_, err := w.Write(content)
@@ -19,7 +19,7 @@ func Write(path string, content []byte, mode fs.FileMode) error {
 	})
 }
 
-// WriteFunc is Write for content that is made meanwhile. If write fails, nothing changes.
+// WriteFunc is like Write, but calls write to stream the content. If write fails, the file is unchanged.
 func WriteFunc(path string, mode fs.FileMode, write func(io.Writer) error) error {
 	out, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*.part")
 	if err != nil {
@@ -35,8 +35,8 @@ func WriteFunc(path string, mode fs.FileMode, write func(io.Writer) error) error
 	return SyncDir(filepath.Dir(path))
 }
 
-// Sync has the content of a file survive a power cut, as far as its file system can: some that lead
-// to other machines or programs cannot, and say so.
+// Sync flushes f to disk. It ignores errors from file systems that do not support fsync, such as some network and FUSE
+// file systems.
 func Sync(f *os.File) error {
 	err := f.Sync()
 	if errors.Is(err, syscall.EINVAL) || errors.Is(err, errors.ErrUnsupported) {
@@ -45,8 +45,8 @@ func Sync(f *os.File) error {
 	return err
 }
 
-// SyncDir has the names in a directory survive a power cut, which the sync of a file does not. A
-// directory may take files of those who may not read it, and is left alone then.
+// SyncDir flushes the entries of a directory to disk, which syncing a file does not do. It skips a directory that the
+// user cannot read, since such a directory may still be writable.
 func SyncDir(path string) error {
 	dir, err := os.Open(path)
 	if errors.Is(err, fs.ErrPermission) {

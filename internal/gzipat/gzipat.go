@@ -1,5 +1,6 @@
-// Package gzipat reads what a gzip file unpacks to from any place on. [Scan] unpacks it once, and notes the places where
-// unpacking can resume: the ends of deflate's blocks, each with the 32 KiB before it (RFC 1951, RFC 1952).
+// Package gzipat provides random access to the uncompressed content of a gzip file. [Scan] decompresses the file once
+// and records checkpoints where decompression can resume: deflate block boundaries, each with the preceding 32 KiB
+// window (RFC 1951, RFC 1952).
 package gzipat
 
 import (
@@ -14,44 +15,46 @@ import (
 	"github.com/klauspost/compress/gzip"
 )
 
-// checkpointSpacing is the least distance of two places, in unpacked bytes.
+// checkpointSpacing is the minimum distance between checkpoints, in uncompressed bytes.
 const checkpointSpacing = 4 << 20
 
-// ErrUnsupported says that a file is no gzip file, a damaged one, or several in a row.
+// ErrUnsupported means that a file is not gzip, is corrupt, or has several concatenated gzip streams.
 var ErrUnsupported = errors.New("not one gzip stream")
 
-// Checkpoint is where unpacking can resume.
+// Checkpoint is a position where decompression can resume.
 type Checkpoint struct {
-	Out    int64 `json:"out"` // in the unpacked bytes
-	In     int64 `json:"in"`  // in the file
-	Bit    uint8 `json:"bit"` // of the byte there
+	Out    int64 `json:"out"` // offset in the uncompressed data
+	In     int64 `json:"in"`  // offset in the gzip file
+	Bit    uint8 `json:"bit"` // bit offset within the byte at In
 	Window int64 `json:"window"`
-	Length int   `json:"length"` // of the bytes before, which begin at Window of the windows
+	Length int   `json:"length"` // size of the deflate window, which is at offset Window in Reader.Windows
 }
 
-// IsGzip reports whether a file begins as gzip files do.
+// IsGzip reports whether f starts with the gzip magic number.
 func IsGzip(f io.ReaderAt) bool {
 	var head [3]byte
 	_, err := f.ReadAt(head[:], 0)
 	return err == nil && head == [3]byte{0x1f, 0x8b, 8}
 }
 
-// Scan unpacks a file of size bytes into out, and writes the windows of its places. It does not compare checksums.
+// Scan decompresses the size bytes of f into out and returns checkpoints. It writes the deflate window of each
+// checkpoint to windows. It does not verify checksums.
 func Scan(f io.ReaderAt, size int64, out, windows io.Writer) (places []Checkpoint, err error) {
 	at := io.NewSectionReader(f, 0, size)
 	r := bufio.NewReaderSize(at, 64<<10)
-	if _, err := gzip.NewReader(r); err != nil { // it reads the header, and no more
+	if _, err := gzip.NewReader(r); err != nil { // consumes only the header
 		return nil, fmt.Errorf("%w: %w", ErrUnsupported, err)
 	}
 	consumed := func() int64 {
-		read, _ := at.Seek(0, io.SeekCurrent) // it never fails
+		read, _ := at.Seek(0, io.SeekCurrent) // cannot fail
 		return read - int64(r.Buffered())
 	}
 	begin, end, drift := consumed(), int64(-1), int64(0)
 	places = []Checkpoint{{In: begin}}
 	var kept error
 	z := flate.NewReaderOpts(r, flate.WithEobCallback(func(c flate.InflateCheckpoint) {
-		// At a stored block the library counts bytes twice that it had read ahead. At its end it is ahead by none.
+		// At a stored block, the flate package counts its read-ahead bytes twice. It has no read-ahead at the end of
+		// that block, so the error can be measured there.
 		begun := int64(min(c.BitOffset, 1))
 		drift = max(drift, begin+c.CompressedOffset+begun-consumed())
 		switch last, in := places[len(places)-1], begin+c.CompressedOffset-drift; {
@@ -70,13 +73,14 @@ func Scan(f io.ReaderAt, size int64, out, windows io.Writer) (places []Checkpoin
 	return places, errors.Join(err, kept)
 }
 
-// Reader reads the unpacked bytes. It goes on from its last read where that is quicker. One goroutine uses it.
+// Reader reads the uncompressed content of a gzip file at any offset. It continues from the previous read if that is
+// faster than resuming at a checkpoint. It is not safe for concurrent use.
 type Reader struct {
 	File, Windows io.ReaderAt
 	Checkpoints   []Checkpoint
 
 	z   io.Reader
-	out int64 // where z is
+	out int64 // uncompressed offset of z
 }
 
 // ReadAt implements io.ReaderAt.

@@ -14,7 +14,7 @@ import (
 	"github.com/erofs/go-erofs"
 )
 
-// WriteEROFS writes the file system into an empty file.
+// WriteEROFS writes the tree's metadata as an EROFS image to out, which must be empty.
 func (t *Tree) WriteEROFS(out *os.File) error {
 	w := erofs.Create(out)
 	err := w.CopyFrom(treeFS{t}, erofs.MetadataOnly())
@@ -26,7 +26,7 @@ func (t *Tree) WriteEROFS(out *os.File) error {
 		info, err = out.Stat()
 	}
 	if err == nil {
-		const page = 4096 // a loop device leaves out a part of one at the end
+		const page = 4096 // a loop device drops a partial last page
 		err = out.Truncate((info.Size() + page - 1) / page * page)
 	}
 	if err != nil {
@@ -35,7 +35,7 @@ func (t *Tree) WriteEROFS(out *os.File) error {
 	return nil
 }
 
-// treeFS is a tree as the library reads it: an fs.FS whose files say where their bytes are.
+// treeFS adapts a Tree to the erofs package. It is an fs.FS whose files report their offsets in the tar.
 type treeFS struct{ *Tree }
 
 func (treeFS) BlockSize() uint32      { return blockSize }
@@ -93,13 +93,13 @@ func (f *file) DataRange() []erofs.DataRange {
 func (f *file) Sys() any {
 	return &erofs.Stat{
 		Mode: f.Mode(), UID: uint32(f.uid), GID: uint32(f.gid), Mtime: f.seconds, MtimeNs: uint32(f.nanoseconds), Xattrs: f.attributes(),
-		Rdev: uint32(f.minor&0xff | f.major<<8 | f.minor&^0xff<<12), // as Linux packs it into 32 bits
+		Rdev: uint32(f.minor&0xff | f.major<<8 | f.minor&^0xff<<12), // Linux's 32-bit device number encoding
 	}
 }
 
-// attributes are the extended ones, in the form in which the library writes them right. It knows the names of ACLs only
-// with a dot at their end. And it puts the place of a file's bytes right after them, where the kernel looks at the next
-// multiple of 8: an attribute without a name, which the kernel does not show, fills the gap.
+// attributes returns the extended attributes of f, with workarounds for two bugs in the erofs package. It recognizes
+// ACL names only with a trailing dot. It also writes a file's data location directly after the attributes, while the
+// kernel expects 8-byte alignment, so a nameless attribute, which the kernel hides, serves as padding.
 func (f *file) attributes() map[string]string {
 	if len(f.xattrs) == 0 && !f.opaque {
 		return nil

@@ -1,17 +1,17 @@
-// Package layerindex lists the files of a layer's tar with the places of their bytes, and makes a file system of
-// that list. With it, a layer can be mounted before its bytes are here.
+// Package layerindex indexes the files in a layer's tar archive by offset, and builds a file system image from the
+// index. This lets a layer be mounted before its content has been downloaded.
 //
-// An index is a function of the tar. Numbers are varints, and a text is its length and its bytes:
+// The same tar always yields the same index. Numbers are varints, and strings are prefixed with their length:
 //
 //	"dcix" 0x01 SIZE-OF-THE-TAR
 //	TYPE NAME LINK MODE UID GID SECONDS NANOSECONDS MAJOR MINOR SIZE OFFSET COUNT (KEY VALUE)…
 //	…
 //
-// There is one such entry for each header, in the order of the tar. TYPE is tar's type flag, OFFSET is where the
-// bytes of a regular file begin, and the keys and values are its extended attributes.
+// There is one entry for each tar header, in order. TYPE is the tar type flag, OFFSET is where the content of a
+// regular file starts, and the keys and values are its extended attributes.
 //
-// The file system is an EROFS image (https://erofs.docs.kernel.org) without data: its files point into the tar, which
-// the kernel reads as a second device. It is a lower layer for overlayfs, with whiteouts as that wants them.
+// The file system is a metadata-only EROFS image (https://erofs.docs.kernel.org). Its files point into the tar, which
+// the kernel reads as a second device. It serves as a lower layer for overlayfs, and uses overlayfs whiteouts.
 package layerindex
 
 import (
@@ -30,10 +30,11 @@ import (
 
 const magic = "dcix\x01"
 
-// MaxSize bounds an index, in bytes.
+// MaxSize is the maximum size of an index, in bytes.
 const MaxSize = 64 << 20
 
-// ErrUnmountable says that a tar cannot be mounted as it is, or that an index is wrong. Such a layer has to be unpacked.
+// ErrUnmountable means that a tar cannot be mounted directly, or that its index is invalid. Such a layer must be
+// extracted instead.
 var ErrUnmountable = errors.New("the layer cannot be mounted")
 
 // entry is one header of a tar.
@@ -51,17 +52,17 @@ func (e *entry) numbers() []*uint64 {
 	return []*uint64{&e.mode, &e.uid, &e.gid, &e.seconds, &e.nanoseconds, &e.major, &e.minor, &e.size, &e.offset}
 }
 
-// Build reads the headers of a tar, and none of its files. [Parse] accepts what it gives.
+// Build returns the index of the tar archive f, reading only its headers. The result is valid input for [Parse].
 func Build(ctx context.Context, f io.ReaderAt, size int64) ([]byte, error) {
 	at := io.NewSectionReader(f, 0, size)
-	entries, err := readHeaders(ctx, at, func() int64 { n, _ := at.Seek(0, io.SeekCurrent); return n }) // it never fails
+	entries, err := readHeaders(ctx, at, func() int64 { n, _ := at.Seek(0, io.SeekCurrent); return n }) // cannot fail
 	if err != nil {
 		return nil, err
 	}
 	return finish(entries, size)
 }
 
-// BuildFrom is [Build] for a tar that can only be read from its beginning to its end.
+// BuildFrom is like [Build], but reads the tar sequentially and also returns its size.
 func BuildFrom(ctx context.Context, r io.Reader) (index []byte, size int64, err error) {
 	counted := &io.LimitedReader{R: r, N: math.MaxInt64}
 	offset := func() int64 { return math.MaxInt64 - counted.N }
@@ -75,7 +76,8 @@ func BuildFrom(ctx context.Context, r io.Reader) (index []byte, size int64, err 
 	return index, offset(), err
 }
 
-// readHeaders reads headers. The reader of tars never reads ahead, so offset tells where the bytes of a file begin.
+// readHeaders returns the encoded index entries of a tar stream. The function offset must return the stream's
+// position, which is where a file's content starts because tar.Reader never reads ahead.
 func readHeaders(ctx context.Context, from io.Reader, offset func() int64) (entries []byte, err error) {
 	for r := tar.NewReader(from); len(entries) <= MaxSize; {
 		h, err := r.Next()
@@ -138,7 +140,8 @@ func appendString(b []byte, s string) []byte {
 	return append(binary.AppendUvarint(b, uint64(len(s))), s...)
 }
 
-// Parse checks an index against the size of its tar, within bounded memory. Errors are [ErrUnmountable].
+// Parse decodes and validates the index of a tar of the given size, using bounded memory. Its errors wrap
+// [ErrUnmountable].
 func Parse(index []byte, size int64) (*Tree, error) {
 	rest, ok := bytes.CutPrefix(index, []byte(magic))
 	r := &decoder{rest: rest}
@@ -158,7 +161,7 @@ func Parse(index []byte, size int64) (*Tree, error) {
 	return t, nil
 }
 
-// decoder takes an index apart. After the first thing that is wrong, it gives zeros.
+// decoder reads the fields of an index. After the first error it sets failed and returns zero values.
 type decoder struct {
 	rest   []byte
 	failed bool

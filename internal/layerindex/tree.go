@@ -9,48 +9,49 @@ import (
 )
 
 const (
-	// blockSize is the block size of the file system, and that of tar.
+	// blockSize is the block size of both the EROFS image and the tar format.
 	blockSize = 512
-	// maxTarSize is where a device with such blocks ends.
+	// maxTarSize is the largest size that 32-bit block numbers can address.
 	maxTarSize = 1<<32*blockSize - blockSize
 	// maxFiles bounds the files and directories of a layer, and maxTotalPathBytes the bytes of all their paths.
 	maxFiles          = 500_000
 	maxTotalPathBytes = 64 << 20
-	// maxPath and maxName are Linux's bounds.
+	// maxPath and maxName are Linux's length limits for a path and a file name.
 	maxPath, maxName = 4095, 255
-	// A file has at most maxXattrCount extended attributes, whose values have maxXattrs bytes together. All files
-	// have maxAllXattrs attributes, and MaxSize bytes of them.
+	// Limits on extended attributes. One file may have maxXattrCount of them, with maxXattrs bytes of values in total.
+	// A whole layer may have maxAllXattrs, with MaxSize bytes in total.
 	maxXattrCount, maxXattrs, maxAllXattrs = 64, 32 << 10, 500_000
 )
 
-// The names by which a layer deletes what lower layers have (OCI image specification, layer.md).
+// Whiteout file names, with which a layer deletes files of lower layers (OCI image specification, layer.md).
 const (
 	whiteout = ".wh."
 	opaque   = whiteout + whiteout + ".opq"
 )
 
-// Tree is the files of a layer, as they are after its tar was unpacked.
+// Tree is the directory tree that extracting a layer's tar would produce.
 type Tree struct {
 	root *file
 	size int64 // of the tar
 
-	files, paths, xattrs, xattrBytes int // so far
+	files, paths, xattrs, xattrBytes int // running totals, for the limits
 }
 
 type file struct {
 	*entry
 	base     string
 	children map[string]*file // of a directory
-	opaque   bool             // a directory that hides the lower ones of its name
+	opaque   bool             // a directory that hides its counterparts in lower layers
 	deleted  bool             // a whiteout
 }
 
-// implicitDir is the header of a directory that has none.
+// implicitDir stands in for the header of a parent directory that has no tar entry.
 var implicitDir = &entry{kind: tar.TypeDir, mode: 0o755}
 
 func newTree(size int64) *Tree { return &Tree{root: &file{entry: implicitDir, base: "."}, size: size} }
 
-// add does what unpacking an entry would. It refuses what a mount could show in another way than that.
+// add applies e to the tree as extraction would. It rejects entries for which a mount could differ from the extracted
+// layer.
 func (t *Tree) add(e *entry) error {
 	name := path.Clean("/" + e.name)
 	if strings.ContainsRune(name+e.link, 0) {
@@ -97,7 +98,8 @@ func (t *Tree) add(e *entry) error {
 	return t.put(dir, f, len(name))
 }
 
-// check refuses an entry that the file system cannot have, and drops the attributes that unpacking drops.
+// check rejects an entry that the EROFS image cannot represent, and removes the extended attributes that extraction
+// would drop.
 func (t *Tree) check(e *entry) error {
 	switch e.kind {
 	case tar.TypeReg:
@@ -116,7 +118,7 @@ func (t *Tree) check(e *entry) error {
 		return errors.New("is of an unknown type")
 	}
 	for key, value := range e.xattrs {
-		if strings.HasPrefix(key, "trusted.") { // overlayfs would obey them
+		if strings.HasPrefix(key, "trusted.") { // overlayfs interprets these
 			return errors.New("has an attribute that only root may set")
 		}
 		t.xattrs, t.xattrBytes = t.xattrs+1, t.xattrBytes+len(key)+len(value)
@@ -146,7 +148,7 @@ func (t *Tree) put(dir, f *file, pathLength int) error {
 	return nil
 }
 
-// mkdirAll finds a directory by its clean path, and makes what is missing of it.
+// mkdirAll returns the directory with the given clean path, creating it and its parents if needed.
 func (t *Tree) mkdirAll(name string) (*file, error) {
 	dir, length := t.root, 0
 	for base := range strings.FieldsFuncSeq(name, isSlash) {
@@ -167,7 +169,7 @@ func (t *Tree) mkdirAll(name string) (*file, error) {
 
 func isSlash(r rune) bool { return r == '/' }
 
-// find follows no links; nil: there is no such file.
+// find returns the file at the path name, or nil if there is none. It does not follow symbolic links.
 func (t *Tree) find(name string) *file {
 	f := t.root
 	for base := range strings.FieldsFuncSeq(path.Clean("/"+name), isSlash) {

@@ -1,6 +1,5 @@
-// Package lazyregexp has regular expressions that are compiled when they are first needed. The
-// program has dozens, and most commands need none of them: compiled at the start of every
-// command, they took more time than the command itself.
+// Package lazyregexp compiles regular expressions on first use. The program has dozens, and most commands need none.
+// Compiling them all at startup would take longer than many commands do.
 //
 //	var tagRegexp = lazyregexp.New(`^[a-zA-Z0-9_][a-zA-Z0-9._-]{0,127}$`)
 //
@@ -12,8 +11,8 @@ import (
 	"sync"
 )
 
-// New returns a function that compiles expr at its first call, and panics if it does not
-// parse. A test compiles every expression that is written in a call of Lazy.
+// New returns a function that compiles expr on its first call, and panics if expr is invalid. A test compiles every
+// expression that the source passes to New.
 func New(expr string) func() *regexp.Regexp {
 	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(expr) })
 }

@@ -18,10 +18,10 @@ import (
 	"github.com/dockchains/dockchain/node/engine"
 )
 
-// connectTimeout is how long Docker may take to answer at all.
+// connectTimeout limits how long to wait for the Docker Engine's first response.
 const connectTimeout = 5 * time.Second
 
-// docker is the Engine, for the time of one job.
+// docker is a connection to the Docker Engine that lasts for one job.
 type docker struct {
 	*engine.Engine
 	machine  engine.Machine
@@ -29,7 +29,8 @@ type docker struct {
 	log      *slog.Logger
 }
 
-// runJob does a job. It calls begins before anything that takes long.
+// runJob has Docker pull the job's image, if any, and checks which earlier images it still has. It calls begins just
+// before the pull.
 func runJob(ctx context.Context, cfg Config, job api.LoadJob, begins func(), log *slog.Logger) api.LoadReport {
 	if job.Name != "" && !inRegistry(cfg.Registry, job.Name) {
 		log.Warn("the node asks for an image that is not in its registry", "name", job.Name)
@@ -55,7 +56,7 @@ func runJob(ctx context.Context, cfg Config, job api.LoadJob, begins func(), log
 	return report
 }
 
-// inRegistry reports whether Docker takes a name for one in a registry.
+// inRegistry reports whether Docker would resolve the image name to the given registry.
 func inRegistry(registry, name string) bool {
 	named, err := reference.ParseNormalizedNamed(name)
 	return err == nil && reference.Domain(named) == registry && strings.HasPrefix(name, registry+"/")
@@ -75,7 +76,7 @@ func openDocker(ctx context.Context, cfg Config, log *slog.Logger) (*docker, err
 		return nil, err
 	}
 	machine, err := e.Machine(ctx)
-	if err == nil && !machine.Here && !strings.HasPrefix(place.Host, "unix://") { // by a socket, it may be a container's host
+	if err == nil && !machine.Here && !strings.HasPrefix(place.Host, "unix://") { // a Unix socket may lead to this container's host
 		err = fmt.Errorf("%w: %s", errRemoteEngine, place)
 	}
 	if err != nil {
@@ -94,7 +95,7 @@ func fixFor(err error) string {
 	return "sudo systemctl start docker"
 }
 
-// load pulls an image if there is room for it, and then removes those that it replaces.
+// load pulls the job's image if Docker has enough disk space, and then removes the images that it replaces.
 func (d *docker) load(ctx context.Context, job api.LoadJob) (api.LoadReport, error) {
 	had, err := d.IDs(ctx)
 	if err != nil {
@@ -117,7 +118,7 @@ func (d *docker) load(ctx context.Context, job api.LoadJob) (api.LoadReport, err
 	report := api.LoadReport{State: api.LoadDone, Image: img.ID.String(), Had: slices.Contains(had, img.ID)}
 	for _, origin := range img.Origins {
 		if repo, pulled, _ := strings.Cut(origin, "@"); strings.HasPrefix(job.Name, repo+":") && report.Digest != job.Digest {
-			report.Digest = pulled // another one than the job's if the tag moved meanwhile
+			report.Digest = pulled // differs from job.Digest if the tag has moved
 		}
 	}
 	for _, old := range job.Remove {
@@ -128,8 +129,8 @@ func (d *docker) load(ctx context.Context, job api.LoadJob) (api.LoadReport, err
 	return report, nil
 }
 
-// spaceShortfall is how many bytes Docker's disk lacks for the layers that none of its images has. Docker keeps what it
-// pulled until that is unpacked.
+// spaceShortfall returns how many more bytes of free disk space Docker needs for the layers that it does not have yet.
+// Both sizes of a layer count, because Docker keeps the download until it is extracted.
 func (d *docker) spaceShortfall(ctx context.Context, layers []api.LoadLayer, images []digest.Digest) int64 {
 	if !d.machine.Here {
 		return 0
@@ -149,7 +150,7 @@ func (d *docker) spaceShortfall(ctx context.Context, layers []api.LoadLayer, ima
 	for all := layers; len(images) > 0 && lacking() > 0; images = images[1:] {
 		img, err := d.Image(ctx, images[0].String())
 		if err != nil {
-			continue // it was removed meanwhile
+			continue // the image was removed concurrently
 		}
 		has, common := img.Layers(), 0
 		for common < min(len(has), len(all)) && has[common].String() == all[common].DiffID {
@@ -165,8 +166,8 @@ func (d *docker) lacksImage(ctx context.Context, name string) bool {
 	return err == nil && !has
 }
 
-// remove removes an old release without force, and reports whether it is gone. It stays if a container uses it, or
-// if it has any name but the one that it was loaded by.
+// remove removes an old image from Docker without force, and reports whether it is gone. The image stays if a
+// container uses it, or if it has a name other than the one it was loaded under.
 func (d *docker) remove(ctx context.Context, old api.Loaded) bool {
 	if digest.Digest(old.ID).Validate() != nil || !inRegistry(d.registry, old.Name) {
 		return false

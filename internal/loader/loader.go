@@ -1,7 +1,7 @@
-// Package loader has Docker pull the images that a node follows, from that node's own registry.
+// Package loader makes Docker pull the images that a node follows from that node's registry.
 //
-// Access to Docker equals root. So the loader can run apart from the node, and then does not trust it: it pulls
-// and removes only names under the one registry that it was started with.
+// Access to Docker is equivalent to root access, so the loader can run as a separate process that does not trust the
+// node. It only pulls and removes images named after the registry that it was started with.
 //
 //	POST /api/v1/loads/next    {"registry":"localhost:5000"} → {"id":"GQ2…","name":"localhost:5000/alice/app:1.0",…}
 //	POST /api/v1/loads/report  {"id":"GQ2…","state":"unpacking"}, every few seconds, and at the end "loaded"
@@ -20,19 +20,19 @@ import (
 	"github.com/dockchains/dockchain/node/engine"
 )
 
-// retryInterval is how soon a node that did not answer is asked again.
+// retryInterval is the delay after a failed request to the node.
 const retryInterval = time.Second
 
-// Config says where a loader works.
+// Config configures [Run].
 type Config struct {
-	// Registry is the host:port that the names of all its images begin with, as [RegistryName] gives it.
+	// Registry is the host:port that all loaded image names must start with, as returned by [RegistryName].
 	Registry string
-	// Find finds the Engine, before each job.
+	// Find locates the Docker Engine. It is called before each job.
 	Find func() (engine.Place, error)
 }
 
-// RegistryName is the name under which Docker on this machine reaches a registry that listens on an address. hosts
-// are the registry's other names.
+// RegistryName returns the host:port at which the local Docker Engine reaches a registry that listens on the given
+// address. The registry's configured host names are in hosts.
 func RegistryName(listens string, hosts []string) string {
 	host, port, err := net.SplitHostPort(listens)
 	if err != nil {
@@ -48,7 +48,7 @@ func RegistryName(listens string, hosts []string) string {
 	return net.JoinHostPort(host, port)
 }
 
-// Run does the node's jobs, one at a time, until ctx ends.
+// Run polls the node for load jobs and runs them one at a time, until ctx is done.
 func Run(ctx context.Context, node api.Loads, cfg Config, log *slog.Logger) {
 	lastErr := ""
 	for ctx.Err() == nil {
@@ -68,7 +68,7 @@ func Run(ctx context.Context, node api.Loads, cfg Config, log *slog.Logger) {
 	}
 }
 
-// runAndReport does a job and reports it. It stops if the node no longer wants it.
+// runAndReport runs a job and reports its progress and result to the node. It stops if the node has cancelled the job.
 func runAndReport(ctx context.Context, node api.Loads, cfg Config, job api.LoadJob, log *slog.Logger) error {
 	working, stop := context.WithCancel(ctx)
 	defer stop()
@@ -79,7 +79,7 @@ func runAndReport(ctx context.Context, node api.Loads, cfg Config, job api.LoadJ
 		select {
 		case report := <-ended:
 			if working.Err() != nil {
-				return nil // it stays in the node's queue
+				return nil // an unfinished job stays in the node's queue
 			}
 			report.ID = job.ID
 			return node.ReportLoad(ctx, report)

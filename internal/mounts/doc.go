@@ -1,16 +1,17 @@
-// Package mounts is the service that mounts layers for podman: it runs as root, without a network, and follows the plan
-// of a node (package node/internal/lazypull).
+// Package mounts implements the service that mounts lazily pulled layers for podman. It runs as root without network
+// access, and mounts the layers that a node lists in its plan (package node/internal/lazypull).
 //
-// A layer is an EROFS image of its index, which this package writes itself, with the layer's tar as a second device.
-// Until the tar is whole, that device is a loop device over a FUSE file. Each piece is read from the node's download
-// and verified here, and the node is asked only for those that are missing. So whatever is here can be read while the
-// node is away. Then LOOP_CHANGE_FD puts the plain file under the device, and nothing of ours is in the way.
+// Each layer is an EROFS image, generated here from the layer's index, with the layer's tar as a second device. While
+// the tar is downloading, that device is a loop device backed by a FUSE file. The service reads each piece from the
+// node's partial download and verifies it, and asks the node only for missing pieces. Downloaded data thus stays
+// readable while the node is down. Once the tar is complete, LOOP_CHANGE_FD switches the device to the regular file,
+// and reads bypass the service.
 //
-//	DIR/state.json   the layers, so that they are mounted after a restart without the node
-//	DIR/layers/ID.*  the EROFS image of each, and its info dict until it is whole
-//	DIR/store/       an additional image store of podman's: layers.json, and overlay/ID/diff, the mounts
+//	DIR/state.json   the layers, so that they can be mounted after a restart without the node
+//	DIR/layers/ID.*  each layer's EROFS image, and its torrent info dict until the download is complete
+//	DIR/store/       an additional image store for podman: layers.json, and the mounts at overlay/ID/diff
 //
-// A layer stays for as long as an image or a container of podman's needs it.
+// A layer stays mounted for as long as a podman image or container needs it.
 package mounts
 
 import (
@@ -22,35 +23,36 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// DefaultDir is where the service of dockchain setup podman --early has its files.
+// DefaultDir is the state directory of the service that "dockchain setup podman --early" installs.
 const DefaultDir = "/var/lib/dockchain-mounts"
 
-// ErrCannot says that this machine cannot mount layers.
+// ErrCannot means that this machine cannot mount layers.
 var ErrCannot = errors.New("this machine cannot start images early")
 
-// ErrInUse says that podman still needs mounted layers.
+// ErrInUse means that podman still needs mounted layers.
 var ErrInUse = errors.New("podman still uses layers that the node mounted")
 
-// Config says where the service works.
+// Config configures the mount service.
 type Config struct {
-	Dir    string // its own directory
+	Dir    string // the service's state directory
 	Podman string // podman's graphroot
-	// Socket is the node's. Only files of its owner are mounted: the node cannot have root read others for it.
+	// Socket is the path of the node's API socket. Only files that belong to the socket's owner are mounted, so the
+	// node cannot use this root service to read other users' files.
 	Socket string
-	// Grace is how long a layer stays after a pull while nothing of podman's uses it. Default a minute.
+	// Grace is how long a layer that podman does not use stays mounted after a pull. The default is one minute.
 	Grace time.Duration
-	// ReadTimeout is how long a read waits for a node that does not answer. Default a minute.
+	// ReadTimeout is how long a read waits for an unresponsive node. The default is one minute.
 	ReadTimeout time.Duration
-	// Ready is called when the layers from before are mounted; it may be nil.
+	// Ready, if not nil, is called once the layers of the previous run are mounted again.
 	Ready func()
 }
 
-// Node is what the service asks of a node.
+// Node is the part of the node's API that the mount service uses.
 type Node interface {
 	SyncMounts(context.Context, api.MountsReport) (api.MountsPlan, error)
 	MountSource(ctx context.Context, id string) (api.MountSource, error)
 	ReadPiece(context.Context, api.PieceRequest) error
 }
 
-// StoreDir is the directory that podman's additionalimagestores names.
+// StoreDir returns the directory to list in podman's additionalimagestores, given the service's state directory.
 func StoreDir(dir string) string { return filepath.Join(dir, "store") }

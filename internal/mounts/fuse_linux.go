@@ -16,7 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// tarFile is the one file of a FUSE mount.
+// tarFile is the only file in a layer's FUSE mount. It serves the layer's tar.
 type tarFile struct {
 	fs.Inode
 	pieces *pieceReader
@@ -27,7 +27,8 @@ func (f *tarFile) Getattr(_ context.Context, _ fs.FileHandle, out *fuse.AttrOut)
 	return 0
 }
 
-// Open asks for no flush: a server that ends with its own file open would wait for its own answer for ever.
+// Open disables FUSE flush requests. Otherwise a server that exits with its own file open would deadlock waiting for
+// its own reply.
 func (f *tarFile) Open(context.Context, uint32) (fs.FileHandle, uint32, syscall.Errno) {
 	return nil, fuse.FOPEN_NOFLUSH, 0
 }
@@ -40,11 +41,11 @@ func (f *tarFile) Read(_ context.Context, _ fs.FileHandle, into []byte, off int6
 	return fuse.ReadResultData(into[:n]), 0
 }
 
-// withFUSE calls use with a descriptor of a file that has the pieces of a layer. The file has no name, and is served for
-// as long as a loop device has it.
+// withFUSE calls use with the descriptor of a FUSE file that reads from p. The mount is detached at once, and is
+// served for as long as a loop device holds the file open.
 func withFUSE(dir string, p *pieceReader, use func(file int) error) error {
 	at := filepath.Join(dir, "fuse")
-	_ = unix.Unmount(at, unix.MNT_DETACH) // of a service that was killed in here
+	_ = unix.Unmount(at, unix.MNT_DETACH) // left over if the service was killed in this function
 	if err := os.MkdirAll(at, 0o700); err != nil {
 		return err
 	}
@@ -59,7 +60,7 @@ func withFUSE(dir string, p *pieceReader, use func(file int) error) error {
 	if err != nil {
 		return fmt.Errorf("mounting FUSE: %w", err)
 	}
-	file, err := unix.Open(filepath.Join(at, "tar"), unix.O_RDONLY|unix.O_CLOEXEC, 0) // os.Open would poll it
+	file, err := unix.Open(filepath.Join(at, "tar"), unix.O_RDONLY|unix.O_CLOEXEC, 0) // os.Open would add it to the poller
 	if err := errors.Join(err, unix.Unmount(at, unix.MNT_DETACH)); err != nil {
 		return fmt.Errorf("opening the FUSE file: %w", err)
 	}

@@ -18,12 +18,13 @@ import (
 
 const (
 	loopMajor    = 7
-	loopChangeFD = 0x4C06 // of linux/loop.h
+	loopChangeFD = 0x4C06 // LOOP_CHANGE_FD in linux/loop.h
 )
 
 func loopPath(n int) string { return "/dev/loop" + strconv.Itoa(n) }
 
-// newLoop makes a device of a file, which goes by itself when it is neither open nor mounted.
+// newLoop attaches file to a free read-only loop device, and returns the device and its number. The kernel detaches
+// the device once it is neither open nor mounted.
 func newLoop(file int, direct bool) (device *os.File, n int, err error) {
 	control, err := os.OpenFile("/dev/loop-control", os.O_RDWR, 0)
 	if err != nil {
@@ -31,15 +32,15 @@ func newLoop(file int, direct bool) (device *os.File, n int, err error) {
 	}
 	defer control.Close()
 	cfg := unix.LoopConfig{Fd: uint32(file), Size: 512}
-	if cfg.Info.Flags = unix.LO_FLAGS_READ_ONLY | unix.LO_FLAGS_AUTOCLEAR; direct { // else its bytes are cached twice
+	if cfg.Info.Flags = unix.LO_FLAGS_READ_ONLY | unix.LO_FLAGS_AUTOCLEAR; direct { // avoids double caching
 		cfg.Info.Flags |= unix.LO_FLAGS_DIRECT_IO
 	}
-	for range 100 { // another program may take a free one first
+	for range 100 { // another process may claim the free device first
 		if n, err = unix.IoctlRetInt(int(control.Fd()), unix.LOOP_CTL_GET_FREE); err != nil {
 			break
 		}
 		if device, err = os.Open(loopPath(n)); errors.Is(err, fs.ErrNotExist) {
-			_ = unix.Mknod(loopPath(n), unix.S_IFBLK|0o600, int(unix.Mkdev(loopMajor, uint32(n)))) // udev may be quicker
+			_ = unix.Mknod(loopPath(n), unix.S_IFBLK|0o600, int(unix.Mkdev(loopMajor, uint32(n)))) // may race with udev
 			device, err = os.Open(loopPath(n))
 		}
 		if err != nil {
@@ -55,7 +56,8 @@ func newLoop(file int, direct bool) (device *os.File, n int, err error) {
 	return nil, 0, fmt.Errorf("making a loop device: %w", err)
 }
 
-// changeLoop puts another file of the same size under a device, also while containers read it.
+// changeLoop replaces the backing file of loop device n with a file of the same size. Containers may keep reading
+// meanwhile.
 func changeLoop(n, file int) error {
 	device, err := os.Open(loopPath(n))
 	if err != nil {
@@ -68,8 +70,8 @@ func changeLoop(n, file int) error {
 	return nil
 }
 
-// mountEROFS mounts an image whose files lie in a tar, and tells the number of the tar's device. overlayfs decides
-// for containers whether devices and set-user-ID count.
+// mountEROFS mounts an EROFS image whose file data is in tar, and returns the number of the tar's loop device. The
+// nodev and nosuid flags do not affect containers, which see the flags of their overlayfs mount.
 func mountEROFS(image string, tar int, at string) (loop int, err error) {
 	f, err := os.Open(image)
 	if err != nil {
@@ -97,7 +99,7 @@ func isMounted(at string) bool {
 	return unix.Statfs(at, &s) == nil && uint32(s.Type) == unix.EROFS_SUPER_MAGIC_V1
 }
 
-// unmount takes a layer away. Containers that run on it keep it until they end.
+// unmount lazily unmounts a layer, if it is mounted. Running containers keep access to it until they exit.
 func unmount(at string) error {
 	if !isMounted(at) {
 		return nil
@@ -110,7 +112,7 @@ func writeEROFS(path string, index []byte, size int64) error {
 	if err != nil {
 		return err
 	}
-	_ = os.Remove(path) // a device may still read an earlier one
+	_ = os.Remove(path) // a loop device may still be reading the old file
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return err
@@ -118,7 +120,8 @@ func writeEROFS(path string, index []byte, size int64) error {
 	return errors.Join(tree.WriteEROFS(f), f.Sync(), f.Close())
 }
 
-// Check says what this machine lacks for mounting layers. It tries a tiny one, as versions of kernels say little.
+// Check returns an error if this machine cannot mount layers. It mounts a tiny test layer, because the kernel version
+// does not tell which features are available.
 func Check() error {
 	if os.Geteuid() != 0 {
 		return fmt.Errorf("%w: it needs root, and podman without root cannot use the mounts", ErrCannot)
@@ -128,7 +131,7 @@ func Check() error {
 		if err != nil {
 			return fmt.Errorf("%w: it has no %s: %w", ErrCannot, lacks, err)
 		}
-		_ = f.Close() // it was only opened
+		_ = f.Close() // nothing was written
 	}
 	if err := tryMount(); err != nil {
 		return fmt.Errorf("%w: it needs EROFS with blocks of 512 bytes, as in Linux 6.4 and later: %w", ErrCannot, err)
@@ -144,7 +147,7 @@ func tryMount() error {
 	defer os.RemoveAll(dir)
 	var b bytes.Buffer
 	w := tar.NewWriter(&b)
-	_ = w.WriteHeader(&tar.Header{Name: "file", Size: 2, Mode: 0o644}) // into memory
+	_ = w.WriteHeader(&tar.Header{Name: "file", Size: 2, Mode: 0o644}) // writing to a buffer cannot fail
 	_, _ = w.Write([]byte("ok"))
 	_ = w.Close()
 	index, err := layerindex.Build(context.Background(), bytes.NewReader(b.Bytes()), int64(b.Len()))

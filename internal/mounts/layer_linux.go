@@ -14,13 +14,13 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// sourceTimeout is how long the node may take to give the index of a layer.
+// sourceTimeout limits a request to the node for a layer's index.
 const sourceTimeout = 30 * time.Second
 
 func imagePath(dir, id string) string { return filepath.Join(dir, "layers", id+".erofs") }
 func infoPath(dir, id string) string  { return filepath.Join(dir, "layers", id+".info") }
 
-// update makes one layer what the plan says.
+// update mounts, remounts or unmounts l so that it matches m, its entry in the node's plan.
 func (s *service) update(ctx context.Context, l *layer, m api.Mount) error {
 	isNew, isOther := m.Offered != l.Offered, m.Index != l.Index || m.Size != l.Size
 	if isNew {
@@ -47,7 +47,7 @@ func (s *service) update(ctx context.Context, l *layer, m api.Mount) error {
 	return s.mount(l)
 }
 
-// prepare writes the files that a layer is mounted from.
+// prepare fetches the index of l from the node, and writes the EROFS image and torrent info needed to mount it.
 func (s *service) prepare(ctx context.Context, l *layer) error {
 	ctx, cancel := context.WithTimeout(ctx, sourceTimeout)
 	defer cancel()
@@ -69,8 +69,8 @@ func (s *service) prepare(ctx context.Context, l *layer) error {
 	return durable.Write(infoPath(s.Dir, l.ID), src.Info, 0o600)
 }
 
-// mount mounts a layer from its plain file or from FUSE. If it is mounted, by this service or an earlier one, the file
-// is put under the device that containers are reading.
+// mount mounts l, backed by its regular file if it is complete and by FUSE otherwise. If l is already mounted,
+// possibly by an earlier run, mount swaps the backing file of the existing loop device.
 func (s *service) mount(l *layer) error {
 	at := mountPoint(s.Dir, l.ID)
 	if l.Broken != "" {
@@ -95,7 +95,7 @@ func (s *service) mount(l *layer) error {
 		l.mounted = err == nil
 		return err
 	}
-	if l.mounted && !s.hasDevice(l) { // the service was killed before it had saved the number
+	if l.mounted && !s.hasDevice(l) { // the service was killed before it saved l.Loop
 		if err := unmount(at); err != nil {
 			return err
 		}
@@ -107,14 +107,15 @@ func (s *service) mount(l *layer) error {
 	return s.useFUSE(l, use)
 }
 
-// hasDevice reports whether the saved device is that of a mounted layer's tar.
+// hasDevice reports whether the saved loop device number of l is still valid, judging by the device's size and the
+// boot ID.
 func (s *service) hasDevice(l *layer) bool {
 	b, err := os.ReadFile(fmt.Sprintf("/sys/block/loop%d/size", l.Loop))
 	return err == nil && string(b) == fmt.Sprintln(l.Size/512) && l.Boot == bootID()
 }
 
 func bootID() string {
-	b, _ := os.ReadFile("/proc/sys/kernel/random/boot_id") // without it, the size has to do
+	b, _ := os.ReadFile("/proc/sys/kernel/random/boot_id") // on error, hasDevice relies on the size alone
 	return string(b)
 }
 
@@ -135,7 +136,7 @@ func (s *service) usePlain(l *layer, use func(file int) error) error {
 	}
 	s.ensureTarSplit(l, tarSplitTimeout)
 	l.Plain, l.pieces, l.Boot = true, nil, bootID()
-	_ = os.Remove(infoPath(s.Dir, l.ID)) // a layer that came whole has none
+	_ = os.Remove(infoPath(s.Dir, l.ID)) // absent if the layer was complete from the start
 	return nil
 }
 
@@ -155,7 +156,7 @@ func (s *service) useFUSE(l *layer, use func(file int) error) error {
 	return nil
 }
 
-// withdraw unmounts a layer. Unless it was whole, containers that still have it get errors from now on.
+// withdraw unmounts l. If the layer was incomplete, containers that still use it get read errors from now on.
 func (s *service) withdraw(l *layer) {
 	if l.cancelTarSplit != nil {
 		l.cancelTarSplit()

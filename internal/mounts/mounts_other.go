@@ -8,17 +8,17 @@ import (
 	"log/slog"
 )
 
-// Check says that only Linux can mount layers.
+// Check returns [ErrCannot], because only Linux can mount layers.
 func Check() error { return fmt.Errorf("%w: it does not run Linux", ErrCannot) }
 
-// Run fails as Check does.
+// Run returns [ErrCannot] on this platform.
 func Run(context.Context, Node, Config, *slog.Logger) error { return Check() }
 
-// CheckUnused finds nothing in use.
+// CheckUnused returns nil, because no layers are mounted on this platform.
 func CheckUnused(_, _ string) error { return nil }
 
-// Remove has nothing to remove.
+// Remove only calls first, because no layers are mounted on this platform.
 func Remove(_ string, first func() error) error { return first() }
 
-// MakeStore fails as Check does.
+// MakeStore returns [ErrCannot] on this platform.
 func MakeStore(string) error { return Check() }

@@ -19,23 +19,23 @@ import (
 )
 
 const (
-	// maxCacheBytes bounds the verified pieces that stay in memory: a piece is read in many parts.
+	// maxCacheBytes limits the in-memory cache of verified pieces. The kernel reads each piece in many small requests.
 	maxCacheBytes = 48 << 20
-	// shortReadTimeout is how long reads wait for a node after one has waited in vain, until it answers again.
+	// shortReadTimeout replaces the read timeout after a read has timed out, until the node responds again.
 	shortReadTimeout = 2 * time.Second
-	// maxFirstReads bounds the pieces that are remembered for the node.
+	// maxFirstReads limits how many first accesses to pieces are queued for the next report to the node.
 	maxFirstReads = 4096
 )
 
-// readState is what all layers have in common that FUSE serves.
+// readState is the state shared by all layers that are served through FUSE.
 type readState struct {
 	ctx         context.Context
 	node        Node
 	timeout     time.Duration
-	unreachable atomic.Bool // a read has waited for the node in vain
+	unreachable atomic.Bool // a read has timed out waiting for the node
 
 	mu         sync.Mutex
-	cached     []cachedPiece // the newest last
+	cached     []cachedPiece // oldest first
 	firstReads []api.PieceRequest
 }
 
@@ -45,8 +45,8 @@ type cachedPiece struct {
 	data  []byte
 }
 
-// pieceReader gives the bytes of a layer that is not whole. Nothing is given that was not verified in memory first, so
-// it does not matter who else writes into the node's download.
+// pieceReader reads a layer that is still downloading. It verifies each piece in memory before returning any of it, so
+// other writers to the node's partial file cannot inject data.
 type pieceReader struct {
 	*readState
 	layer     layer // a copy
@@ -67,7 +67,7 @@ func (r *readState) newReader(l *layer, info []byte) (*pieceReader, error) {
 	return &pieceReader{readState: r, layer: *l, layout: layout, touched: make([]atomic.Bool, layout.NumPieces())}, nil
 }
 
-// readAt asks for all pieces of a read at once.
+// readAt reads the layer's tar at off, fetching all pieces that the range covers concurrently.
 func (p *pieceReader) readAt(into []byte, off int64) (int, error) {
 	into = into[:max(0, min(int64(len(into)), p.layout.Size-off))]
 	var g errgroup.Group
@@ -119,9 +119,10 @@ func (p *pieceReader) get(piece int) ([]byte, error) {
 	}
 }
 
-// request waits until the node has a piece. It is nil also where the node does not answer: it may be starting.
+// request asks the node to download a piece and waits for it. An unreachable node is not an error, because it may be
+// restarting and the caller retries.
 func (p *pieceReader) request(piece int) error {
-	ctx, cancel := context.WithTimeout(p.ctx, 2*p.timeout) // it waits as long for its peers, unless it hangs
+	ctx, cancel := context.WithTimeout(p.ctx, 2*p.timeout) // leaves time for the node's own timeout on peers
 	defer cancel()
 	err := p.node.ReadPiece(ctx, api.PieceRequest{Digest: p.layer.Digest, Piece: piece})
 	if err == nil {
@@ -133,7 +134,7 @@ func (p *pieceReader) request(piece int) error {
 	return nil
 }
 
-// load reads a piece from the node's files; nil: it is missing there, or wrong.
+// load reads a piece from the node's files and verifies it. It returns nil if the piece is missing or corrupt.
 func (p *pieceReader) load(piece int) []byte {
 	off, n := p.layout.Extent(piece)
 	b := make([]byte, n)
@@ -175,14 +176,14 @@ func (p *pieceReader) cachePut(piece int, b []byte) {
 	}
 }
 
-// release frees the memory of a layer that is whole or gone.
+// release evicts this layer's pieces from the cache, once the layer is complete or unmounted.
 func (p *pieceReader) release() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.cached = slices.DeleteFunc(p.cached, func(k cachedPiece) bool { return k.owner == p })
 }
 
-// touch notes a piece for the node when it is read for the first time.
+// touch records the first read of a piece, for the next report to the node.
 func (p *pieceReader) touch(piece int) {
 	if p.touched[piece].Swap(true) {
 		return
@@ -194,7 +195,7 @@ func (p *pieceReader) touch(piece int) {
 	}
 }
 
-// drainFirstReads gives the pieces that were read for the first time since the last call.
+// drainFirstReads returns the pieces that were read for the first time since the previous call.
 func (r *readState) drainFirstReads() []api.PieceRequest {
 	r.mu.Lock()
 	defer r.mu.Unlock()

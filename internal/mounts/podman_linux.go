@@ -18,7 +18,7 @@ import (
 	"github.com/dockchains/dockchain/internal/durable"
 )
 
-// The files of an image store with the driver overlay, as containers/storage reads them.
+// Paths of metadata files in a containers/storage image store that uses the overlay driver.
 const (
 	layersFile = "overlay-layers/layers.json"
 	imagesFile = "overlay-images/images.json"
@@ -35,7 +35,8 @@ type podmanLayer struct {
 	Size             int64     `json:"diff-size"`
 }
 
-// MakeStore makes an empty store where there is none. podman makes no locks in one that it only reads.
+// MakeStore creates an empty podman image store below dir unless one exists. It includes the lock files, which podman
+// does not create in a read-only store.
 func MakeStore(dir string) error {
 	for name, content := range map[string]string{
 		layersFile: "[]", imagesFile: "[]", "overlay-layers/layers.lock": "", "overlay-images/images.lock": "", "storage.lock": "",
@@ -56,7 +57,8 @@ func MakeStore(dir string) error {
 func layerDir(dir, id string) string   { return filepath.Join(StoreDir(dir), "overlay", id) }
 func mountPoint(dir, id string) string { return filepath.Join(layerDir(dir, id), "diff") }
 
-// linkName is the short name of a layer in the options of a mount. It stays the same, as layers above it name it.
+// linkName returns the short name that stands for a layer in overlay mount options. It is deterministic, because
+// higher layers refer to it.
 func linkName(id string) string {
 	sum := sha256.Sum256([]byte(id))
 	return base32.StdEncoding.EncodeToString(sum[:])[:26]
@@ -66,7 +68,7 @@ func linkPath(dir, id string) string {
 	return filepath.Join(StoreDir(dir), "overlay", "l", linkName(id))
 }
 
-// makeLayerDir makes the place of a layer. below are the IDs of those under it, the nearest first.
+// makeLayerDir creates a layer's directory in the image store. The IDs of its lower layers are in below, parent first.
 func makeLayerDir(dir, id string, below []string) error {
 	if err := os.MkdirAll(mountPoint(dir, id), 0o755); err != nil {
 		return err
@@ -84,7 +86,8 @@ func makeLayerDir(dir, id string, below []string) error {
 	return os.WriteFile(filepath.Join(layerDir(dir, id), "lower"), []byte(strings.Join(lower, ":")), 0o644)
 }
 
-// writeLayersFile has podman find these layers, and no others. It reads the file again when that was replaced.
+// writeLayersFile replaces the store's layers.json, so that podman sees exactly the given layers. podman reloads the
+// file when it is replaced.
 func writeLayersFile(dir string, all []*layer) error {
 	list := make([]podmanLayer, len(all))
 	for i, l := range all {
@@ -97,11 +100,13 @@ func writeLayersFile(dir string, all []*layer) error {
 	if err := durable.Write(filepath.Join(StoreDir(dir), layersFile), b, 0o600); err != nil {
 		return err
 	}
-	// Newer versions, and CRI-O, read it again when the content of the lock has changed. They never write to it.
+	// Newer podman versions and CRI-O reload layers.json when the lock file's content changes. They never write to
+	// this lock file.
 	return os.WriteFile(filepath.Join(StoreDir(dir), "overlay-layers", "layers.lock"), []byte(rand.Text() + rand.Text() + rand.Text())[:64], 0o600)
 }
 
-// layerUsers finds what podman needs of other stores: for the ID of such a layer, the images or containers on top of it.
+// layerUsers returns the layers in additional stores that podman depends on, given its graphroot. It maps each layer
+// ID to the images and containers on top of that layer.
 func layerUsers(podman string) (map[string][]string, error) {
 	type entry struct {
 		ID, Parent, Layer string
@@ -140,7 +145,7 @@ func layerUsers(podman string) (map[string][]string, error) {
 	for _, o := range others {
 		use(o.Layer, append(o.Names, o.ID[:min(len(o.ID), 12)])[0])
 	}
-	for _, l := range layers { // of a pull or a build that has no image yet
+	for _, l := range layers { // an unfinished pull or build has layers but no image
 		if _, own := parents[l.Parent]; !own && l.Parent != "" && users[l.Parent] == nil {
 			use(l.ID, "a layer without an image")
 		}

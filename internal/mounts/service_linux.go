@@ -18,22 +18,23 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// pollInterval is how often the service looks whether it has something to report, and asks a node again that did not answer.
+// pollInterval is how often the service checks for changes to report, and retries an unresponsive node.
 const pollInterval = 500 * time.Millisecond
 
-// service is used by one goroutine; reads has its own locks.
+// service holds the state of the mount service. Only one goroutine uses it, except for the reads field, which has its
+// own locks.
 type service struct {
 	Config
 	log            *slog.Logger
 	reads          *readState
 	layers         map[string]*layer // by ID
-	released       map[string]uint64 // layers of the plan that are gone, with the offer that they had
-	version        uint64            // of the plan
-	lastUsageCheck time.Time         // at what podman uses
+	released       map[string]uint64 // pruned layers that are still in the plan: ID to Mount.Offered
+	version        uint64            // version of the last applied plan
+	lastUsageCheck time.Time         // when prune last checked which layers podman uses
 }
 
-// Run mounts the layers from before, and then follows the node's plan until ctx ends. The mounts stay after that,
-// but reads of a layer that is not whole fail until the next Run.
+// Run remounts the layers of the previous run, and then mounts what the node requests until ctx is done. The mounts
+// outlive Run, but reads of an incomplete layer fail until the next Run.
 func Run(ctx context.Context, node Node, cfg Config, log *slog.Logger) error {
 	cfg.Grace, cfg.ReadTimeout = cmp.Or(cfg.Grace, time.Minute), cmp.Or(cfg.ReadTimeout, time.Minute)
 	if err := MakeStore(cfg.Dir); err != nil {
@@ -75,7 +76,8 @@ func lock(dir string) (unlock func() error, err error) {
 	return f.Close, nil
 }
 
-// sync reports, and waits for a plan. It gives up for a new report as soon as there is something to say.
+// sync reports the state of the mounts to the node and long-polls for a new plan. It returns false if the request
+// fails, or as soon as there is something new to report.
 func (s *service) sync(ctx context.Context) (plan api.MountsPlan, ok bool) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -130,9 +132,9 @@ func (s *service) report() api.MountsReport {
 	return r
 }
 
-// ancestors are the layers under one, the nearest first; false: one of them is unknown.
+// ancestors returns the IDs of the layers below l, parent first. It returns false if one of them is unknown.
 func (s *service) ancestors(l *layer) (ids []string, ok bool) {
-	for id := l.Parent; id != ""; id = s.layers[id].Parent { // an ID is a hash of those below, so there is no circle
+	for id := l.Parent; id != ""; id = s.layers[id].Parent { // IDs hash their parents, so there are no cycles
 		if s.layers[id] == nil {
 			return ids, false
 		}
@@ -141,13 +143,13 @@ func (s *service) ancestors(l *layer) (ids []string, ok bool) {
 	return ids, true
 }
 
-// ancestorsMounted reports whether all layers under one are mounted.
+// ancestorsMounted reports whether all layers below l are mounted.
 func (s *service) ancestorsMounted(l *layer) bool {
 	ids, ok := s.ancestors(l)
 	return ok && !slices.ContainsFunc(ids, func(id string) bool { return !s.layers[id].mounted })
 }
 
-// sorted are all layers, each after those below it.
+// sorted returns all layers, with parents before their children.
 func (s *service) sorted() []*layer {
 	depth := map[string]int{}
 	for id, l := range s.layers {
@@ -159,7 +161,8 @@ func (s *service) sorted() []*layer {
 	})
 }
 
-// reconcile makes the mounts those of a plan. Layers that are not in it stay for as long as podman uses them.
+// reconcile updates the mounts to match the node's plan. Layers missing from the plan stay for as long as podman uses
+// them.
 func (s *service) reconcile(ctx context.Context, plan api.MountsPlan) {
 	if plan.Version == s.version {
 		return
@@ -183,7 +186,7 @@ func (s *service) reconcile(ctx context.Context, plan api.MountsPlan) {
 	s.publish()
 }
 
-// recordError keeps why a layer is not mounted, or does not read its plain file.
+// recordError stores the result of mounting l, and logs the error if it differs from the previous one.
 func (s *service) recordError(l *layer, err error) {
 	if err == nil {
 		l.failed = ""
@@ -193,7 +196,7 @@ func (s *service) recordError(l *layer, err error) {
 	}
 }
 
-// publish saves the layers, and then shows podman those that it can use.
+// publish saves the state of all layers, and then lists the usable ones in podman's layers.json.
 func (s *service) publish() {
 	all := s.sorted()
 	usable := slices.DeleteFunc(slices.Clone(all), func(l *layer) bool { return !l.mounted || !l.hiddenAt.IsZero() || !s.ancestorsMounted(l) })
@@ -202,8 +205,8 @@ func (s *service) publish() {
 	}
 }
 
-// prune removes the layers that nothing of podman's uses, and reports whether there were any. A layer is hidden first:
-// a pull may have found it just before.
+// prune removes the layers that podman does not use, and reports whether it removed any. A layer is first hidden from
+// podman for a while, because a pull may have just started to use it.
 func (s *service) prune() (removed bool) {
 	if len(s.layers) == 0 || time.Since(s.lastUsageCheck) < min(s.Grace/4, 5*time.Second) {
 		return false
@@ -236,7 +239,7 @@ func (s *service) prune() (removed bool) {
 	return removed
 }
 
-// CheckUnused is an [ErrInUse] if images or containers of podman's need layers that are mounted in a directory.
+// CheckUnused returns [ErrInUse] if podman images or containers need layers that are mounted in dir.
 func CheckUnused(dir, podman string) error {
 	layers, err := loadState(dir)
 	if err != nil {
@@ -253,10 +256,11 @@ func CheckUnused(dir, podman string) error {
 	return err
 }
 
-// Remove unmounts all layers in a directory, and removes it. If no service is running there, it calls first before that.
+// Remove calls first, unmounts all layers in dir and deletes dir. It fails without calling first if the service is
+// running there.
 func Remove(dir string, first func() error) error {
 	if _, err := os.Stat(filepath.Join(StoreDir(dir), layersFile)); err != nil {
-		return first() // it is not ours, or not there
+		return first() // dir is missing, or is not the service's directory
 	}
 	unlock, err := lock(dir)
 	if err != nil {

@@ -17,26 +17,27 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// layer is one that is mounted, or is to be.
+// layer is the state of a layer that is mounted or about to be. Its exported fields are saved in state.json.
 type layer struct {
 	api.Mount
 	File    string    `json:"file"`
 	Partial string    `json:"partial"`
-	Owner   uint32    `json:"owner"`          // of these files
-	Loop    int       `json:"loop,omitempty"` // the number of the device that has its tar, while it is mounted
-	Boot    string    `json:"boot,omitempty"` // in which that number counts
-	Plain   bool      `json:"plain"`          // that device reads File
+	Owner   uint32    `json:"owner"`          // uid that must own File and Partial
+	Loop    int       `json:"loop,omitempty"` // number of the tar's loop device, while mounted
+	Boot    string    `json:"boot,omitempty"` // boot ID for which Loop is valid
+	Plain   bool      `json:"plain"`          // the loop device reads File directly, not through FUSE
 	Created time.Time `json:"created"`
 
 	mounted        bool
-	failed         string       // why it is not
-	pieces         *pieceReader // nil unless FUSE serves it
-	cancelTarSplit func()       // ends the writing of its split; nil: that has not begun
-	lastUsed       time.Time    // when a pull relied on it last, or the service began
-	hiddenAt       time.Time    // since when podman cannot find it any more
+	failed         string       // error of the last attempt to mount
+	pieces         *pieceReader // nil unless the layer is served through FUSE
+	cancelTarSplit func()       // stops writing the tar-split file; nil if not started
+	lastUsed       time.Time    // when a pull last needed the layer, or the service started
+	hiddenAt       time.Time    // when prune hid the layer from podman
 }
 
-// checkMount makes sure that a layer's names can become paths, and that podman takes it for what it is.
+// checkMount verifies that the ID and digests of m are safe to use in paths, and that the ID is the one podman derives
+// from the parent and digest.
 func checkMount(m api.Mount) error {
 	d := digest.Digest(m.Digest)
 	if d.Validate() != nil || d.Algorithm() != digest.SHA256 || m.ID != api.LayerID(m.Parent, d) ||
@@ -87,7 +88,7 @@ func saveState(dir string, all []*layer) error {
 	return durable.Write(filepath.Join(dir, "state.json"), b, 0o600)
 }
 
-// open opens a file of the node's, and no other.
+// open opens path if it is a regular file that belongs to the node's user.
 func (l *layer) open(path string) (*os.File, error) {
 	f, err := os.OpenFile(path, os.O_RDONLY|unix.O_NOFOLLOW|unix.O_NONBLOCK, 0)
 	if err != nil {

@@ -15,16 +15,17 @@ import (
 	"github.com/dockchains/dockchain/internal/durable"
 )
 
-// tarSplitTimeout is how long a pull waits for the split of a layer that is here.
+// tarSplitTimeout is how long mounting a complete layer waits for its tar-split file to be written.
 const tarSplitTimeout = time.Second
 
-// tarSplitPath is the file by which podman puts the very same tar together again, for push and save: its headers, and a
-// checksum of each file. So it can be written only when the layer is whole.
+// tarSplitPath returns the path of a layer's tar-split file, from which podman reconstructs the exact tar for push and
+// save. It holds the tar headers and a checksum of each file, so it requires the complete layer.
 func tarSplitPath(dir, id string) string {
 	return filepath.Join(StoreDir(dir), "overlay-layers", id+".tar-split.gz")
 }
 
-// ensureTarSplit writes that file in the background, unless it is there, and waits so long for it.
+// ensureTarSplit starts writing the tar-split file of l in the background, unless it exists. It blocks until the file
+// is written or wait has passed.
 func (s *service) ensureTarSplit(l *layer, wait time.Duration) {
 	if _, err := os.Stat(tarSplitPath(s.Dir, l.ID)); err == nil || l.cancelTarSplit != nil {
 		return

@@ -9,13 +9,14 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// MaxFileSize bounds the file in bytes.
+// MaxFileSize is the maximum size of a proof file, in bytes.
 const MaxFileSize = 16 << 10
 
-// ErrWebPage is what servers answer that have one page for every address.
+// ErrWebPage means that the server returned HTML instead of the proof file, as servers with a catch-all page do.
 var ErrWebPage = errors.New("it is a web page, not the file; serve the file as it is, without a template")
 
-// ParseAuthor reads the file, as any editor saved it. Its errors quote nothing of it: strangers wrote it.
+// ParseAuthor returns the author id in a proof file, accepting the encodings of common editors. Its errors never quote
+// the file, which is untrusted.
 func ParseAuthor(file []byte) (author ledger.AuthorID, err error) {
 	if len(file) > MaxFileSize {
 		file, err = file[:MaxFileSize], fmt.Errorf("it is longer than %d KiB; it needs only one line, with the author id", MaxFileSize>>10)

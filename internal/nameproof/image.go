@@ -9,14 +9,15 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 )
 
-// Tag is that of the image which proves a namespace.
+// Tag is the tag of the image that proves ownership of a registry namespace.
 const Tag = "author"
 
-// Image proves a namespace. Its bytes are a format: no library writes them, since a newer one might write others.
+// Image is the image that proves ownership of a registry namespace. Its bytes must never change, so they are written
+// by hand rather than by a library whose output might vary between versions.
 type Image struct{ Manifest, Config, Layer []byte }
 
-// NewImage is the image that names an author, in its label "dockchain.author". Its layer is empty: some registries
-// refuse an image without one.
+// NewImage returns the proof image for author, who is named in the label "dockchain.author". It has one empty layer,
+// because some registries reject images without layers.
 func NewImage[ID ~string](author ID) Image {
 	tar := make([]byte, 1024)
 	layer := gzipStored(tar)
@@ -28,11 +29,11 @@ func NewImage[ID ~string](author ID) Image {
 	return Image{manifest, config, layer}
 }
 
-// Digest is that of its manifest.
+// Digest returns the digest of the image's manifest.
 func (i Image) Digest() digest.Digest { return digest.FromBytes(i.Manifest) }
 
-// gzipStored is a gzip file (RFC 1952) of one block that is not compressed. Clients copy such a layer as it is; a plain
-// tar they would compress, which changes the digest.
+// gzipStored wraps b in a gzip file (RFC 1952) with one uncompressed block. Clients copy a gzip layer unchanged,
+// whereas they would compress a plain tar and so change the digest.
 func gzipStored(b []byte) []byte {
 	out := []byte{0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff, 1}
 	out = binary.LittleEndian.AppendUint16(out, uint16(len(b)))

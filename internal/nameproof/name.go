@@ -1,11 +1,12 @@
-// Package nameproof knows the names that authors can claim, and what proves each where only its owner can write:
+// Package nameproof defines the names that authors can claim, and their proofs of ownership. Each proof is in a
+// location that only the name's owner can write to:
 //
 //	alice.example      the file https://alice.example/.well-known/dockchain
 //	github.com/alice   the file dockchain in the repository alice/alice, or alice/.github
 //	docker.io/alice    the image docker.io/alice/dockchain:author
 //
-// The file has one author id, and comments from # on. The image is a function of the author id, so that its digest
-// is enough. Package push below it brings the image to a registry.
+// The file holds one author id, and may have comments that start with #. The image is derived deterministically from
+// the author id, so checking its digest is enough. The subpackage push uploads the image to a registry.
 package nameproof
 
 import (
@@ -19,7 +20,7 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// ErrBadName is a name that nobody can claim.
+// ErrBadName means that a name is not of a form that can be claimed.
 var ErrBadName = errors.New("not a name that can be claimed")
 
 // Kinds of names.
@@ -34,7 +35,7 @@ const (
 	hub    = "docker.io"
 )
 
-// prefixAliases are other beginnings of names, as browsers and clients show them.
+// prefixAliases maps alternative name prefixes, as shown by browsers and clients, to their canonical form.
 var prefixAliases = [][2]string{
 	{"www.github.com/", gitHub + "/"}, {"github.com/orgs/", gitHub + "/"},
 	{"index.docker.io/", hub + "/"}, {"registry-1.docker.io/", hub + "/"},
@@ -42,7 +43,7 @@ var prefixAliases = [][2]string{
 	{"quay.io/organization/", "quay.io/"}, {"quay.io/user/", "quay.io/"},
 }
 
-// Parse writes a name as logs have it, however it was typed or pasted.
+// Parse validates a typed or pasted name and returns its canonical form, as stored in author logs.
 func Parse(text string) (string, error) {
 	bad := func(why any) (string, error) { return "", fmt.Errorf("%.200q is %w: %v", text, ErrBadName, why) }
 	name := strings.ToLower(typed.Word(text))
@@ -71,7 +72,8 @@ func Parse(text string) (string, error) {
 	return name, nil
 }
 
-// ASCII writes a domain in Punycode, in which no letter looks like another script's. Anything else stays as it is.
+// ASCII converts an internationalized domain to Punycode, which exposes look-alike letters. It returns any other input
+// unchanged.
 func ASCII(domain string) string {
 	if !strings.ContainsFunc(domain, func(r rune) bool { return r > 0x7f }) || len(domain) > 1000 {
 		return domain
@@ -82,13 +84,13 @@ func ASCII(domain string) string {
 	return domain
 }
 
-// IsCanonical reports whether a name is as Parse gives it.
+// IsCanonical reports whether name is already in the form that [Parse] returns.
 func IsCanonical(name string) bool {
 	again, err := Parse(name)
 	return err == nil && again == name
 }
 
-// KindOf is the kind of a name.
+// KindOf returns the kind of a canonical name: [Domain], [GitHub] or [Namespace].
 func KindOf(name string) string {
 	switch host, _, inside := strings.Cut(name, "/"); {
 	case !inside:
@@ -101,7 +103,7 @@ func KindOf(name string) string {
 
 const wellKnown = "/.well-known/dockchain"
 
-// FileURLs are the addresses at which the file of a name may be, in the order of asking. A namespace has none.
+// FileURLs returns the URLs to try, in order, for the proof file of name. It returns nil for a registry namespace.
 func FileURLs(name string) []string {
 	switch KindOf(name) {
 	case Domain:
@@ -114,7 +116,7 @@ func FileURLs(name string) []string {
 	return nil
 }
 
-// Location says where the owner of a name puts its proof.
+// Location describes for users where the owner of name must put the proof.
 func Location(name string) string {
 	switch KindOf(name) {
 	case Domain:

@@ -1,9 +1,8 @@
-// Package passphrase writes what people keep secret in one way, so that it is the same whether they
-// type it, keep it in a file or in a variable: the OpaqueString of RFC 8265, section 4.2, without
-// white space around it.
+// Package passphrase normalizes passphrases, so that they match whether they are typed, read from a file or taken from
+// an environment variable. It uses the OpaqueString form of RFC 8265, section 4.2, and trims surrounding white space.
 //
 //	"correct horse battery\n"  ->  "correct horse battery"
-//	"u\u0308ber"               ->  "über", in one character less
+//	"u\u0308ber"               ->  "über", with a precomposed ü
 package passphrase
 
 import (
@@ -14,7 +13,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// Normalize gives the one spelling.
+// Normalize returns the canonical form of the passphrase s.
 func Normalize(s string) string {
 	s = strings.Map(func(r rune) rune {
 		if unicode.Is(unicode.Zs, r) {
@@ -25,8 +24,8 @@ func Normalize(s string) string {
 	return strings.TrimSpace(norm.NFC.String(s))
 }
 
-// Variants are those that may have sealed something, the one of [Prepare] first: earlier
-// releases took the text as it came, from a variable with the end of its line.
+// Variants returns the forms of the passphrase s to try for decryption, starting with the result of [Normalize].
+// Earlier releases encrypted with the raw input, which could include a trailing newline.
 func Variants(s string) []string {
 	one := Normalize(s)
 	all := []string{one}

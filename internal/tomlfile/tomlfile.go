@@ -1,5 +1,5 @@
-// Package tomlfile reads TOML that people write by hand: values without quotes, or in those of
-// a word processor, are read as they are meant, and errors name the line.
+// Package tomlfile parses handwritten TOML leniently. It accepts strings without quotes or with typographic quotes,
+// and its errors include the line number.
 //
 //	upload_limit = “5MB”
 //	registry = 127.0.0.1:5000
@@ -16,7 +16,7 @@ import (
 	"github.com/dockchains/dockchain/internal/lazyregexp"
 )
 
-// Read gives what a file says, and the lines on which it says so.
+// Read parses TOML text, repairing its quotes if necessary. It returns the values and the line number of each key.
 func Read(text string) (map[string]any, Lines, error) {
 	var given map[string]any
 	err := toml.Unmarshal([]byte(text), &given)
@@ -40,7 +40,7 @@ var (
 	keyRegexp     = lazyregexp.New(`^(\s*["']?([\w.-]+)["']?\s*)[=:]\s*(.*?)\s*$`)
 )
 
-// Lines has the line of each key in a file, by its path: "storage.quota", "rule[0].images".
+// Lines maps the path of each key, such as "storage.quota" or "rule[0].images", to its line number.
 type Lines map[string]int
 
 func indexLines(text string) Lines {
@@ -65,8 +65,8 @@ func indexLines(text string) Lines {
 	return lines
 }
 
-// openQuoteAfter is the kind of quotes of a text of several lines that is still open after a line; open is
-// that before it, and "" none.
+// openQuoteAfter returns the delimiter of the multi-line string that is still open after line, or "" if there is none.
+// The argument open is the result for the previous line.
 func openQuoteAfter(open, line string) string {
 	for line != "" {
 		if open != "" {
@@ -91,7 +91,7 @@ func openQuoteAfter(open, line string) string {
 	return open
 }
 
-// JoinKey is the path of a key in a table; "" is the file itself.
+// JoinKey returns the dotted path of key in the table at path. An empty path is the top level.
 func JoinKey(path, key string) string {
 	if path == "" {
 		return key
@@ -99,7 +99,8 @@ func JoinKey(path, key string) string {
 	return path + "." + key
 }
 
-// Prefix is "line 7: ", of the key or else of the table that has it.
+// Prefix returns an error prefix such as "line 7: " for the key at path, or else for its enclosing table. It returns
+// "" if neither is found.
 func (l Lines) Prefix(path string) string {
 	for path != "" {
 		if n := l[path]; n > 0 {
@@ -110,9 +111,8 @@ func (l Lines) Prefix(path string) string {
 	return ""
 }
 
-// fixQuotes puts plain quotes around values that have none, or those of a word processor:
-// upload_limit = “5MB”, registry = 127.0.0.1:5000, home = C:\dockchain. It is for a text that
-// cannot be read otherwise.
+// fixQuotes puts ASCII quotes around values that have no quotes or typographic ones, as in upload_limit = “5MB”,
+// registry = 127.0.0.1:5000 or home = C:\dockchain. Use it only on text that failed to parse.
 func fixQuotes(text string) string {
 	lines := strings.Split(text, "\n")
 	long := ""
@@ -147,7 +147,7 @@ func isTOML(value string) bool {
 	return toml.Unmarshal([]byte("v = "+value), &v) == nil
 }
 
-// Text writes a value as people type it, also where it stands alone in a list.
+// Text formats a scalar TOML value as a user would type it. It also accepts a list with a single element.
 func Text(v any) (string, error) {
 	switch v := v.(type) {
 	case string:

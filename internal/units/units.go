@@ -1,10 +1,10 @@
-// Package units writes sizes and times for people, in the same way everywhere:
+// Package units formats sizes, durations and times for display:
 //
 //	16 MB   6.01 MB   999 B
 //	250 µs   27 ms   1.5 s   11 s   3 min   2 h   4 days
 //	just now   8 min ago   2 h ago   3 days ago   12 Nov 2026
 //
-// The node's page follows the same rules.
+// The node's web page follows the same rules.
 package units
 
 import (
@@ -15,7 +15,7 @@ import (
 
 const day = 24 * time.Hour
 
-// Bytes writes a size in decimal units, with up to three digits.
+// Bytes formats a size in decimal units, with up to three significant digits.
 func Bytes(n int64) string {
 	const units = "kMGTPE"
 	if n < 1000 {
@@ -35,7 +35,7 @@ func Bytes(n int64) string {
 	return decimal(f, decimals) + " " + units[unit:unit+1] + "B"
 }
 
-// decimal leaves out zeros at the end.
+// decimal formats f with at most the given number of decimals, omitting trailing zeros.
 func decimal(f float64, decimals int) string {
 	text := strconv.FormatFloat(f, 'f', decimals, 64)
 	if decimals > 0 {
@@ -44,8 +44,8 @@ func decimal(f float64, decimals int) string {
 	return text
 }
 
-// Duration writes how long something takes. It rounds below a minute, and counts whole units
-// from there on: hours up to two days, and then days. A negative time is 0 s.
+// Duration formats d in a single unit. It rounds below a minute and truncates above, using hours up to two days. A
+// negative duration is "0 s".
 func Duration(d time.Duration) string {
 	switch {
 	case d <= 0:
@@ -70,8 +70,8 @@ func count(d, unit time.Duration, name string) string {
 	return strconv.FormatInt(int64(d/unit), 10) + " " + name
 }
 
-// Ago writes how long ago something was, and its date after 30 days. A time in the future is that of
-// a wrong clock: "just now" up to a minute, and else its date. Dates are in the time zone of now.
+// Ago formats t relative to now, or as a date after 30 days. A future time, caused by clock skew, is "just now" within
+// a minute and a date beyond that. Dates use the time zone of now.
 func Ago(t, now time.Time) string {
 	switch d := now.Sub(t); {
 	case d < -time.Minute, d >= 30*day:
@@ -83,7 +83,7 @@ func Ago(t, now time.Time) string {
 	}
 }
 
-// Day is Ago for what has only a day, in UTC.
+// Day is like [Ago] for times that are only precise to the UTC day, and returns for example "yesterday".
 func Day(t, now time.Time) string {
 	t = t.UTC()
 	switch days := now.UTC().Truncate(day).Sub(t.Truncate(day)) / day; {

@@ -12,10 +12,10 @@ import (
 	"time"
 )
 
-// archiveSigners are those who signed the archive of the rows about loading.
+// archiveSigners names the people who sign the archive in the load benchmark.
 var archiveSigners = []string{"alice", "bob", "carol"}
 
-// archiveRows compare loading a signed archive with loading it by Docker alone.
+// archiveRows returns the benchmark rows that compare loading a signed archive with plain docker load.
 func archiveRows() []plannedRow {
 	return []plannedRow{{
 		name: "load/signed", what: "loading an archive of 1 GiB in ten layers with three signatures", unit: elapsed,
@@ -23,7 +23,7 @@ func archiveRows() []plannedRow {
 	}}
 }
 
-// archives loads one file by turns, and removes the image after each.
+// archives times dockchain load and docker load of the same archive alternately, removing the image after each run.
 func (r *rig) archives(ctx context.Context, s series) (err error) {
 	dir := filepath.Join(r.dir, "load")
 	if err := os.MkdirAll(filepath.Join(dir, "gpg"), 0o700); err != nil {
@@ -75,7 +75,7 @@ func (r *rig) archives(ctx context.Context, s series) (err error) {
 			if err := run(w.args[0], w.args[1:]...); err != nil {
 				return err
 			}
-			if took := time.Since(began); round > 0 { // the first warms up
+			if took := time.Since(began); round > 0 { // round 0 is a warm-up
 				s.add(w.series, float64(took.Microseconds())/1000)
 			}
 			if err := run("docker", "rmi", name); err != nil {

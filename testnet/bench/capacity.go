@@ -21,18 +21,19 @@ import (
 )
 
 const (
-	// siteNodes behind one address come to a node at once.
+	// siteNodes is the number of peers that connect to a node at once from one IP address.
 	siteNodes = 100
-	// siteStays is how long they wait whether it keeps them.
+	// siteStays is how long each peer waits before checking that it is still connected.
 	siteStays = 5 * time.Second
-	// ownedImages of one node are announced, each with keysOfImage: its own, and one for
-	// each larger layer.
+	// ownedImages is the number of images that one node announces in the DHT. Each has keysOfImage keys: one for the
+	// image and one for each large layer.
 	ownedImages, keysOfImage = 10_000, 5
-	// imagesAtOnce are looked for.
+	// imagesAtOnce is the number of concurrent DHT lookups.
 	imagesAtOnce = 16
 )
 
-// sizeRows are how much of a real network a node takes. The first needs root.
+// sizeRows returns the benchmark rows for how many peers and DHT announcements a node can handle. The first row needs
+// root.
 func sizeRows() []plannedRow {
 	return []plannedRow{
 		{name: "size/site", what: fmt.Sprintf("peers of one address that a node takes, of %d", siteNodes), unit: "peers", ours: "size/site", aim: &aim{least: true, bound: 40}},
@@ -65,7 +66,7 @@ func (r *rig) size(ctx context.Context, plan []plannedRow, s series) error {
 	return nil
 }
 
-// siteTaken is how many nodes behind one router a node in the open takes.
+// siteTaken returns how many peers behind one NAT router a publicly reachable node accepts.
 func (r *rig) siteTaken(ctx context.Context) (_ int64, err error) {
 	if err := netns.Supported(); err != nil {
 		return 0, fmt.Errorf("%w: choose rows with -run", err)
@@ -91,7 +92,8 @@ func (r *rig) siteTaken(ctx context.Context) (_ int64, err error) {
 	return r.countedBy(ctx, endpoint{exec: office.Within()}, "site", hub)
 }
 
-// countedBy has a process of this program meet a node, and gives what it counted.
+// countedBy runs a child process with the given role against the node to, and returns the count that the child
+// reports.
 func (r *rig) countedBy(ctx context.Context, at endpoint, role string, to *nodeProcess) (int64, error) {
 	dir, err := os.MkdirTemp(r.dir, role+"-")
 	if err != nil {
@@ -113,7 +115,7 @@ func (r *rig) countedBy(ctx context.Context, at endpoint, role string, to *nodeP
 	return strconv.ParseInt(string(b), 10, 64)
 }
 
-// startVisitor starts a host that keeps nothing for others, and connects it.
+// startVisitor starts a libp2p host in DHT client mode and connects it to the multiaddr to.
 func startVisitor(ctx context.Context, network, to string, listen ...string) (*p2p.Host, error) {
 	key, _, err := crypto.GenerateEd25519Key(rand.Reader)
 	if err != nil {
@@ -129,7 +131,7 @@ func startVisitor(ctx context.Context, network, to string, listen ...string) (*p
 	return h, h.Connect(ctx, to)
 }
 
-// runSite counts the visitors that a node takes and keeps, of those that come at once:
+// runSite connects many hosts to a node at once, and writes how many stay connected to the file result:
 //
 //	site NETWORK ADDRESS RESULT
 func runSite(network, to, result string) error {
@@ -141,7 +143,7 @@ func runSite(network, to, result string) error {
 		wg.Go(func() {
 			h, err := startVisitor(ctx, network, to)
 			if err != nil {
-				return // it was refused
+				return // the node refused the connection
 			}
 			time.Sleep(siteStays)
 			if len(h.Peers()) > 0 {
@@ -153,8 +155,8 @@ func runSite(network, to, result string) error {
 	return writeAtomic(result, strconv.AppendInt(nil, taken.Load(), 10))
 }
 
-// runImages announces the images of a node to another, and counts those whose holder a
-// third one finds there:
+// runImages announces many images to a node's DHT, looks them up from another host, and writes the number found to the
+// file result:
 //
 //	images NETWORK ADDRESS RESULT
 func runImages(network, to, result string) error {

@@ -32,8 +32,7 @@ text{font:14px system-ui,sans-serif;fill:#24292f}
 </style>
 `
 
-// drawChart draws the rates of the fetches, which is what a reader looks for
-// first; the table has the rest.
+// drawChart returns an SVG bar chart of the fetch throughput. All other results appear only in the table.
 func drawChart(rows []Row, m machine) []byte {
 	var body bytes.Buffer
 	y := 10
@@ -54,7 +53,8 @@ func drawChart(rows []Row, m machine) []byte {
 `, chartWidth, y+10, chartStyle, body.Bytes())
 }
 
-// fetchBars are ours and, one each, the peers' of the rows of one shape.
+// fetchBars returns one bar for dockchain and one for each baseline, from the fetch rows with the given number of
+// layers.
 func fetchBars(rows []Row, layers int) []bar {
 	var bars []bar
 	for _, r := range rows {

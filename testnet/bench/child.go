@@ -15,26 +15,25 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// childRole, as the first argument, makes this program one half of the plain
-// HTTP contender, the copying one, a client of another library, or a workload
-// of the ledger.
+// childRole is the first argument that makes this program run as a helper process of a benchmark. See runChild for the
+// roles.
 const childRole = "child"
 
 // parallelDownloads is how many layers dockerd downloads at once.
 const parallelDownloads = 3
 
-// runChild is
+// runChild runs this process as a benchmark helper. The roles and their arguments are:
 //
-//	serve ADDRFILE DIR          a file server until it is killed
-//	serve-at ADDRFILE DIR IP    the same on another address than loopback
-//	get SYNC URL DIR NAME...    downloads of URL and a name, each hashed and compared with its name
-//	copy FROM TO NAME...        the same from a directory, synced
+//	serve ADDRFILE DIR          serve files until killed
+//	serve-at ADDRFILE DIR IP    like serve, but on IP instead of loopback
+//	get SYNC URL DIR NAME...    download each URL+NAME and check that its SHA-256 is NAME
+//	copy FROM TO NAME...        like get, but from a directory, and with fsync
 //	anacrolix DIR TORRENT IP LIMIT STATE  see runStock
 //	swarm-seed, swarm-fetch     see runSwarmSeed and runSwarmFetch
 //	liars LIE COUNT DIR NETWORK BOOTSTRAP LAYER KEY STATE  see runLiars
 //	releases NETWORK DIR ENTRIES  see runReleases
 //	shares NETWORK DIR ENTRIES    see runShares
-//	load NAME FILE DIR ENTRIES  a workload of the ledger
+//	load NAME FILE DIR ENTRIES  run a ledger workload
 //	site, images                see runSite and runImages
 //	meeting IP                  see runDHT
 func runChild(role string, args []string) error {
@@ -97,7 +96,7 @@ func each(names []string, do func(string) error) error {
 	return g.Wait()
 }
 
-// serve tells its address in a file once it listens.
+// serve serves dir over HTTP on ip. Once it is listening, it writes its address to addrFile.
 func serve(addrFile, dir, ip string) error {
 	l, err := endpoint{ip: ip}.listen()
 	if err != nil {
@@ -110,8 +109,7 @@ func serve(addrFile, dir, ip string) error {
 	return s.Serve(l)
 }
 
-// writeVerified writes what r yields to a file while it hashes it; the last part of the
-// path is what the hash has to be.
+// writeVerified copies r to the file at path, and checks that the hex SHA-256 of the content equals the file's name.
 func writeVerified(path string, r io.Reader, sync bool) (err error) {
 	f, err := os.Create(path)
 	if err != nil {
@@ -141,5 +139,5 @@ func (w writers) Write(b []byte) (int, error) {
 	return w.f.Write(b)
 }
 
-// onlyReader hides that a reader could write by itself, past the buffer.
+// onlyReader hides a reader's WriteTo method, so that io.CopyBuffer uses the given buffer.
 type onlyReader struct{ io.Reader }

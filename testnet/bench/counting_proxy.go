@@ -7,8 +7,7 @@ import (
 	"sync/atomic"
 )
 
-// A countingProxy stands between two hosts and counts the bytes of their TCP
-// connections, in both directions.
+// A countingProxy is a TCP proxy that counts the bytes it forwards in both directions.
 type countingProxy struct {
 	listener net.Listener
 	target   string // host:port
@@ -17,7 +16,7 @@ type countingProxy struct {
 	bytes    atomic.Int64
 }
 
-// newCountingProxy listens for connections to a host on loopback.
+// newCountingProxy starts a proxy for the host at the loopback multiaddr addr.
 func newCountingProxy(addr string) (*countingProxy, error) {
 	port, err := tcpPort(addr)
 	if err != nil {
@@ -32,7 +31,7 @@ func newCountingProxy(addr string) (*countingProxy, error) {
 	return c, nil
 }
 
-// addr is the multiaddr of the host by way of the counter.
+// addr returns the multiaddr that reaches the target through the proxy.
 func (c *countingProxy) addr() string {
 	_, mine, _ := net.SplitHostPort(c.listener.Addr().String())
 	return strings.Replace(c.multi, "/tcp/"+c.port, "/tcp/"+mine, 1)
@@ -56,14 +55,14 @@ func (c *countingProxy) accept() {
 	}
 }
 
-// pass copies until one side ends, and then ends the other.
+// pass copies and counts data until either connection closes, and then closes both.
 func (c *countingProxy) pass(to, from net.Conn) {
 	_, _ = io.Copy(to, io.TeeReader(from, c))
 	_ = to.Close()
 	_ = from.Close()
 }
 
-// Write counts.
+// Write adds len(b) to the byte count.
 func (c *countingProxy) Write(b []byte) (int, error) {
 	c.bytes.Add(int64(len(b)))
 	return len(b), nil

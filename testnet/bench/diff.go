@@ -23,7 +23,7 @@ import (
 
 const manyFiles = 200_000
 
-// diffRows are of comparisons. The real files are those of Go's installation.
+// diffRows returns the benchmark rows for comparing images. The Go installation supplies realistic files.
 func diffRows() []plannedRow {
 	return []plannedRow{
 		{name: "diff/cpu", what: "diff of two whole trees, CPU", unit: seconds, digits: 2, ours: "diff/cpu/ours", who: "gzip -dc | sha256sum", peer: "diff/cpu/beside", aim: &aim{ratio: true, bound: 0.8}},
@@ -32,7 +32,8 @@ func diffRows() []plannedRow {
 	}
 }
 
-// packed is a layer in gzip. The second makes it another one with the same files.
+// packed returns a gzip layer with the files that write adds. The root directory's mtime is second, so different
+// values give different digests for the same files.
 func packed(second int64, write func(*tar.Writer) error) (testnet.Blob, error) {
 	var b bytes.Buffer
 	z, diffID := gzip.NewWriter(&b), digest.SHA256.Digester()

@@ -28,13 +28,13 @@ import (
 )
 
 const (
-	// bytesEach is the unit of what one thing of many takes.
+	// bytesEach is the unit of rows that report bytes per operation.
 	bytesEach = "bytes"
-	// countedPulls are those whose writes are measured.
+	// countedPulls is the number of pulls over which disk writes are measured.
 	countedPulls = 8000
 )
 
-// writtenRows are of what a node writes while it has nothing to keep.
+// writtenRows returns the benchmark rows for disk writes and database growth of a node that stores no new images.
 func writtenRows() []plannedRow {
 	return []plannedRow{
 		{
@@ -52,7 +52,7 @@ func writtenRows() []plannedRow {
 	}
 }
 
-// pullWrites measures what each registry writes for pulls.
+// pullWrites measures how many bytes dockchain and docker-registry write to disk per pull.
 func (r *rig) pullWrites(ctx context.Context, s series) error {
 	for round := range registryRounds {
 		order := []string{ours, debianRegistry}
@@ -113,7 +113,7 @@ func (r *rig) pullWritesOf(ctx context.Context, who string, s series) error {
 	return nil
 }
 
-// written is what a process has written to disks, in bytes, or made dirty there.
+// written returns how many bytes the process has written to disk, including dirty pages.
 func (p *process) written() (int64, error) {
 	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/io", p.cmd.Process.Pid))
 	if err != nil {
@@ -127,17 +127,17 @@ func (p *process) written() (int64, error) {
 	return 0, errors.New("the system does not tell what a process writes")
 }
 
-// A month: so many peers answer all day, and give pieces now and then.
+// Parameters of the simulated month, in which quietPeers peers stay connected and occasionally serve pieces.
 const (
 	quietDays  = 30
 	quietPeers = 20
-	// monthImages are held by a node of which monthUsed are pulled in each while.
+	// monthImages is the number of images on the simulated node. Of these, monthUsed are pulled in each save interval.
 	monthImages = 10_000
 	monthUsed   = 500
 )
 
-// month measures the database of a node after a month in which it saved what it always
-// saves, as often as it does: of one with nothing else in it, and of one with many images.
+// month measures the database size after a simulated month of periodic saves, for an empty node and for a node with
+// many images.
 func month(ctx context.Context, dir string) (series, error) {
 	_, quiet, err := monthOf(ctx, filepath.Join(dir, "quiet"), 0)
 	if err != nil {
@@ -185,7 +185,7 @@ func monthOf(ctx context.Context, dir string, images int) (before, after int64, 
 
 func monthImage(i int) digest.Digest { return digest.FromString(strconv.Itoa(i)) }
 
-// holdImages writes down so many images that this node released and has.
+// holdImages fills st with the records of n images that the node has published and stores.
 func holdImages(ctx context.Context, st *store.Store, n int) error {
 	if n == 0 {
 		return nil
@@ -219,7 +219,7 @@ func holdImages(ctx context.Context, st *store.Store, n int) error {
 	return g.Wait()
 }
 
-// simulateInterval saves what changed of peers and of logs.
+// simulateInterval performs one periodic save of peer addresses, reputation and log usage.
 func simulateInterval(st *store.Store, book *reputation.Book, now time.Time) error {
 	usage := map[ledger.AuthorID]store.Usage{}
 	var seen []store.Peer
@@ -235,7 +235,7 @@ func simulateInterval(st *store.Store, book *reputation.Book, now time.Time) err
 	return errors.Join(st.SavePeers(seen...), st.SaveReputation(book.Changed()), st.SaveUsage(usage))
 }
 
-// diskUsage is what the files of a directory take up on the disk, in bytes.
+// diskUsage returns the disk space allocated to dir and its contents, in bytes.
 func diskUsage(dir string) (size int64, err error) {
 	err = filepath.WalkDir(dir, func(_ string, f fs.DirEntry, err error) error {
 		if err != nil {

@@ -18,8 +18,7 @@ import (
 	"path/filepath"
 )
 
-// loadDockerImage makes an image of random files in the Docker Engine, one in a
-// layer.
+// loadDockerImage loads a generated image into the Docker Engine. Each layer has one file of random bytes.
 func loadDockerImage(ctx context.Context, name string, layers int, size int64) error {
 	cmd := exec.CommandContext(ctx, "docker", "load", "-q")
 	in, err := cmd.StdinPipe()
@@ -37,7 +36,7 @@ func loadDockerImage(ctx context.Context, name string, layers int, size int64) e
 	return nil
 }
 
-// saveDockerImage writes such an image to a file.
+// saveDockerImage writes an image with random layers to file, in the format of docker save.
 func saveDockerImage(file, name string, layers int, size int64) error {
 	f, err := os.Create(file)
 	if err != nil {
@@ -46,8 +45,8 @@ func saveDockerImage(file, name string, layers int, size int64) error {
 	return errors.Join(writeDockerImage(f, name, layers, size), f.Close())
 }
 
-// writeDockerImage writes an archive as docker save does. Each layer is made twice: for its
-// digest, and to be written.
+// writeDockerImage writes an image with random layers in the format of docker save. It generates each layer twice:
+// once to compute its digest and once to write it.
 func writeDockerImage(to io.Writer, name string, layers int, size int64) error {
 	seeds := make([][32]byte, layers)
 	var diffs, files []string
@@ -93,8 +92,8 @@ func writeTarFile(w *tar.Writer, name string, b []byte) error {
 	return err
 }
 
-// layerSize is how long a tar of one file is: its header, its blocks and two
-// empty ones.
+// layerSize returns the size of a tar that holds one file of the given size: a header, the data blocks and two empty
+// blocks.
 func layerSize(size int64) int64 { return 512 + (size+511)/512*512 + 1024 }
 
 func writeLayer(w io.Writer, i int, seed [32]byte, size int64) error {
@@ -108,7 +107,7 @@ func writeLayer(w io.Writer, i int, seed [32]byte, size int64) error {
 	return t.Close()
 }
 
-// pushLayout pushes an image of a layout, as tag 1, to a repository's base.
+// pushLayout pushes the OCI layout img with the tag "1" to the repository whose API URL is base.
 func pushLayout(ctx context.Context, img imageDir, base string) error {
 	index, err := os.ReadFile(filepath.Join(img.path, "index.json"))
 	if err != nil {
@@ -162,7 +161,7 @@ func pushBlob(ctx context.Context, path, digest, base string) error {
 	return err
 }
 
-// send wants 201 or 202.
+// send makes an HTTP request and returns an error unless the status is 201 or 202.
 func send(ctx context.Context, method, url, contentType string, body []byte) (*nethttp.Response, error) {
 	req, err := nethttp.NewRequestWithContext(ctx, method, url, bytes.NewReader(body))
 	if err != nil {

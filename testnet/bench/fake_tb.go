@@ -10,10 +10,9 @@ import (
 	"testing"
 )
 
-// A fakeTB stands in for a test, so that the network of the harness can be had
-// outside of one.
+// A fakeTB implements testing.TB, so that benchmarks can use the test harness outside go test.
 type fakeTB struct {
-	testing.TB // nil: what the harness does not call
+	testing.TB // nil; supplies the methods that the harness never calls
 
 	ctx context.Context
 
@@ -22,11 +21,11 @@ type fakeTB struct {
 	cleanups []func() // guarded by mu
 }
 
-// withFakeTB runs what may fail like a test, and what it wants cleaned up.
+// withFakeTB calls run with a fakeTB, runs the registered cleanups, and returns the reported failures.
 func withFakeTB(ctx context.Context, run func(testing.TB)) error {
 	t := &fakeTB{ctx: ctx}
 	ended := make(chan struct{})
-	go func() { // which Fatal ends
+	go func() { // Fatal exits this goroutine
 		defer close(ended)
 		defer t.clean()
 		run(t)
@@ -49,20 +48,20 @@ func (t *fakeTB) clean() {
 // Helper implements testing.TB, as do the methods below.
 func (t *fakeTB) Helper() {}
 
-// Name is of no test.
+// Name returns a fixed test name.
 func (t *fakeTB) Name() string { return "bench" }
 
-// Context ends with the bench.
+// Context returns the context of the benchmark run.
 func (t *fakeTB) Context() context.Context { return t.ctx }
 
-// Cleanup is called in the end, the last one first.
+// Cleanup registers f to run at the end, in last-in, first-out order.
 func (t *fakeTB) Cleanup(f func()) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.cleanups = append(t.cleanups, f)
 }
 
-// Failed tells whether there was an error.
+// Failed reports whether a failure has been recorded.
 func (t *fakeTB) Failed() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -75,22 +74,22 @@ func (t *fakeTB) fail(err error) {
 	t.failures = append(t.failures, err)
 }
 
-// Logf drops what is told: errors are what counts here.
+// Logf discards the message. Only failures are reported.
 func (t *fakeTB) Logf(string, ...any) {}
 
-// Error fails.
+// Error records a failure.
 func (t *fakeTB) Error(args ...any) { t.fail(errors.New(fmt.Sprint(args...))) }
 
-// Errorf fails.
+// Errorf records a formatted failure.
 func (t *fakeTB) Errorf(format string, args ...any) { t.fail(fmt.Errorf(format, args...)) }
 
-// Fatal fails and ends what runs.
+// Fatal records a failure and exits the calling goroutine.
 func (t *fakeTB) Fatal(args ...any) {
 	t.Error(args...)
 	runtime.Goexit()
 }
 
-// Fatalf fails and ends what runs.
+// Fatalf records a formatted failure and exits the calling goroutine.
 func (t *fakeTB) Fatalf(format string, args ...any) {
 	t.Errorf(format, args...)
 	runtime.Goexit()

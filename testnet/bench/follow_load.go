@@ -25,7 +25,7 @@ import (
 // followedImage is the unpacked size of an image that is loaded into Docker, in bytes.
 const followedImage = 500 * oneMB
 
-// followedRows are those of pin --follow --load.
+// followedRows returns the benchmark rows for "dockchain pin --follow --load".
 func followedRows() []plannedRow {
 	row := func(name, what, unit, who, peer string, most float64) plannedRow {
 		return plannedRow{name: "followed/" + name, what: what, unit: unit, ours: "followed/" + name, who: who, peer: "followed/" + peer, aim: &aim{ratio: true, bound: most}, digits: 2}
@@ -40,11 +40,11 @@ func followedRows() []plannedRow {
 // follower is a node with a Docker Engine of its own.
 type follower struct {
 	*nodeProcess
-	host string // of the Engine
-	name string // of the image, in Docker
+	host string // address of the Docker Engine
+	name string // name of the image in Docker
 }
 
-// followed has Docker pull an image by hand and has the node load it, in turns.
+// followed alternately measures a manual docker pull and the node's automatic loading of the same image.
 func (r *rig) followed(ctx context.Context, s series) error {
 	f := &follower{host: "unix://" + filepath.Join(r.dir, "docker.sock")}
 	machine, stop, err := f.startEngine(ctx, r.dir)
@@ -166,8 +166,8 @@ func (f *follower) docker(ctx context.Context, args ...string) error {
 	return nil
 }
 
-// machineCPU is the time that all processors have worked so far, in seconds: Docker unpacks in processes that
-// come and go.
+// machineCPU returns the total busy time of all CPUs, in seconds. Per-process times would miss the short-lived
+// processes in which Docker extracts layers.
 func machineCPU() (seconds float64, err error) {
 	b, err := os.ReadFile("/proc/stat")
 	fields := strings.Fields(string(b))
@@ -184,7 +184,8 @@ func machineCPU() (seconds float64, err error) {
 	return seconds, nil
 }
 
-// makeReleases writes two layouts of three gzip layers each. They differ in the last, a quarter of their bytes.
+// makeReleases writes two OCI layouts of three gzip layers each. Only the last layer, a quarter of the size, differs
+// between them.
 func makeReleases(in string, size int64) (dirs [2]string, err error) {
 	for release := range dirs {
 		d := imageDir{path: filepath.Join(in, fmt.Sprint("release-", release))}
@@ -215,7 +216,7 @@ func makeReleases(in string, size int64) (dirs [2]string, err error) {
 	return dirs, nil
 }
 
-// writeFiles writes a tar of files of 100 kB, which gzip makes about a third as long, as it does programs.
+// writeFiles writes a tar of 100 kB files that gzip compresses to about a third, like typical executables.
 func writeFiles(to io.Writer, seed byte, size int64) error {
 	random, w := rand.NewChaCha8([32]byte{seed}), tar.NewWriter(to)
 	file := make([]byte, 100_000)

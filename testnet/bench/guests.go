@@ -22,7 +22,8 @@ const (
 	guestName   = "images.example.org"
 )
 
-// guestRows are of the door for people without a node. Both sides speak plain HTTP, as behind a proxy.
+// guestRows returns the benchmark rows for the guest server, which serves users who run no node. Both it and the
+// baseline use plain HTTP, as they would behind a proxy.
 func guestRows() []plannedRow {
 	row := func(name, what, unit string, digits int, who string, bound float64) plannedRow {
 		return plannedRow{
@@ -39,7 +40,7 @@ func guestRows() []plannedRow {
 	}
 }
 
-// guest asks a door as its proxy does.
+// guest is an HTTP transport that sets the headers a reverse proxy would set for a client at address.
 type guest struct{ address string }
 
 func (g guest) RoundTrip(req *nethttp.Request) (*nethttp.Response, error) {
@@ -114,7 +115,7 @@ func (r *rig) guests(ctx context.Context, s series) error {
 }
 
 func timeServer(ctx context.Context, s series, of string, server *process, c *nethttp.Client, url string) error {
-	const times = 4 // the system counts CPU in hundredths
+	const times = 4 // CPU time has a resolution of only 10 ms
 	before, err := server.cpu()
 	began := time.Now()
 	for i := 0; i < times && err == nil; i++ {
@@ -129,7 +130,7 @@ func timeServer(ctx context.Context, s series, of string, server *process, c *ne
 	return err
 }
 
-// amongGuests does something while guests take a layer as fast as they can.
+// amongGuests calls do while busyGuests clients download url as fast as they can.
 func amongGuests(ctx context.Context, n *nodeProcess, url string, do func() error) error {
 	var wg sync.WaitGroup
 	defer wg.Wait()
@@ -138,7 +139,7 @@ func amongGuests(ctx context.Context, n *nodeProcess, url string, do func() erro
 	for i := range busyGuests {
 		wg.Go(func() {
 			for ctx.Err() == nil {
-				_ = getBy(ctx, guestNumber(i), url) // it is cut off in the end
+				_ = getBy(ctx, guestNumber(i), url) // fails when ctx is cancelled
 			}
 		})
 	}

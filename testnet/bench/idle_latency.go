@@ -14,11 +14,11 @@ import (
 const (
 	// idleDuration is how long a node is left alone before its memory is read.
 	idleDuration = 5 * time.Second
-	// idleNodes are measured.
+	// idleNodes is the number of idle nodes whose memory is measured.
 	idleNodes = 3
-	// firstPieceRuns are the fetches of each first-piece row.
+	// firstPieceRuns is the number of fetches for each time-to-first-piece row.
 	firstPieceRuns = 9
-	// smallImage is the size of what they fetch, in bytes.
+	// smallImage is the size in bytes of the image in the time-to-first-piece rows.
 	smallImage = 1 << 20
 )
 
@@ -45,8 +45,8 @@ func (r *rig) idle(ctx context.Context, s series) error {
 	return nil
 }
 
-// firstPieces measures how long a link takes to its first verified piece: on
-// nodes that know the peer from the link alone, and on one that is connected.
+// firstPieces measures the time from requesting a magnet link to the first verified piece, on nodes that know the
+// publisher only from the link and on a node that is already connected.
 func (r *rig) firstPieces(ctx context.Context, s series) error {
 	from, err := r.startNode(ctx, "publisher")
 	if err != nil {
@@ -96,7 +96,7 @@ func (r *rig) publishSmall(ctx context.Context, n *nodeProcess, i int) (string, 
 	return p.Magnet, nil
 }
 
-// firstPieceByLink starts a node that has met nobody.
+// firstPieceByLink measures the time to the first piece on a new node that has no peers.
 func (r *rig) firstPieceByLink(ctx context.Context, magnet string, i int, s series) error {
 	n, err := r.startNode(ctx, fmt.Sprintf("fetcher%d", i))
 	if err != nil {
@@ -112,8 +112,8 @@ func (r *rig) firstPieceByLink(ctx context.Context, magnet string, i int, s seri
 	return nil
 }
 
-// firstPiece gives the milliseconds from the request to the first report of
-// verified bytes of the layer, and to the end of the fetch.
+// firstPiece fetches magnet on n. It returns the milliseconds until the first verified layer bytes, and until the
+// fetch completes.
 func firstPiece(ctx context.Context, n *nodeProcess, magnet string) (first, whole float64, err error) {
 	start := time.Now()
 	since := func() float64 { return float64(time.Since(start).Microseconds()) / 1000 }

@@ -16,12 +16,12 @@ import (
 type imageDir struct {
 	path   string
 	layers []string // hex names of files in blobs/sha256
-	size   int64    // of the layers
+	size   int64    // total size of the layers
 }
 
 func (d imageDir) blobs() string { return filepath.Join(d.path, "blobs", "sha256") }
 
-// makeImage writes a layout of layers that no compression shortens.
+// makeImage writes an OCI layout whose layers are incompressible random bytes.
 func makeImage(path string, layers int, size int64) (imageDir, error) {
 	d := imageDir{path: path}
 	if err := os.MkdirAll(d.blobs(), 0o755); err != nil {
@@ -46,7 +46,7 @@ func makeImage(path string, layers int, size int64) (imageDir, error) {
 	return d, d.describe(ids, descriptors)
 }
 
-// describe writes all but the layers.
+// describe writes the layout's config, manifest and index, given the diff IDs and descriptors of its layers.
 func (d imageDir) describe(ids []string, layers []any) error {
 	config, err := d.addJSON("application/vnd.oci.image.config.v1+json", map[string]any{
 		"architecture": "amd64", "os": "linux", "config": map[string]any{},
@@ -100,7 +100,7 @@ func (d imageDir) addRandom(size int64) (name string, err error) {
 	})
 }
 
-// addLayer adds what write writes.
+// addLayer stores the output of write as a blob, and returns its hex digest.
 func (d imageDir) addLayer(write func(io.Writer) error) (name string, err error) {
 	f, err := os.CreateTemp(d.blobs(), "new-*")
 	if err != nil {

@@ -15,16 +15,16 @@ import (
 )
 
 const (
-	// dhtNodes are the nodes of BitTorrent's DHT in the lab, members those of the network that
-	// are there when a new node comes, and enough how many of them it is to find.
+	// dhtNodes is the size of the simulated mainline DHT. A new node joins a network that has members nodes, and must
+	// find enough of them.
 	dhtNodes = 12
 	members  = 6
 	enough   = 4
-	// noPeersDuration is how long it is counted what a node sends that finds nobody.
+	// noPeersDuration is how long to measure the traffic of a node that finds no peers.
 	noPeersDuration = 2 * time.Minute
 )
 
-// joinRows are of a machine that has just been installed. They need root.
+// joinRows returns the benchmark rows for how a newly installed node finds peers. They need root.
 func joinRows() []plannedRow {
 	return []plannedRow{
 		{
@@ -39,12 +39,12 @@ func joinRows() []plannedRow {
 	}
 }
 
-// A joinLab is an internet with a DHT and members that know each other by it alone.
+// A joinLab is a simulated internet whose nodes discover each other only through a mainline DHT.
 type joinLab struct {
 	r       *rig
 	lab     *netns.Lab
-	meeting *process // all nodes of the DHT
-	address string   // of one of them
+	meeting *process // runs all DHT nodes
+	address string   // bootstrap address of the DHT
 	members []*nodeProcess
 	come    int
 }
@@ -87,7 +87,7 @@ func (r *rig) joins(ctx context.Context, plan []plannedRow, s series) (err error
 	return nil
 }
 
-// startDHT starts the DHT.
+// startDHT starts the child process that simulates the mainline DHT.
 func (h *joinLab) startDHT(ctx context.Context) error {
 	place, err := h.lab.Public(netns.Link{})
 	if err != nil {
@@ -98,7 +98,7 @@ func (h *joinLab) startDHT(ctx context.Context) error {
 	return err
 }
 
-// runDHT is nodes of BitTorrent's DHT at an address, from port 6881 on, until it is killed.
+// runDHT runs mainline DHT nodes on ip, at ports from 6881 up, until the process is killed.
 func runDHT(ip string) error {
 	at := func(i int) string { return fmt.Sprintf("%s:%d", ip, 6881+i%dhtNodes) }
 	for i := range dhtNodes {
@@ -111,7 +111,7 @@ func runDHT(ip string) error {
 	select {}
 }
 
-// enter starts a node with the flags that nodes have by themselves, at a place of its own.
+// enter starts a node with default settings in a new network namespace with a public address.
 func (h *joinLab) enter(ctx context.Context, args ...string) (*nodeProcess, *netns.Place, error) {
 	place, err := h.lab.Public(netns.Link{})
 	if err != nil {
@@ -126,7 +126,8 @@ func (h *joinLab) enter(ctx context.Context, args ...string) (*nodeProcess, *net
 	return n, place, err
 }
 
-// newcomer measures one that knows nobody, and one that has a link.
+// newcomer measures how fast a new node finds peers, and how fast another gets its first piece from only a magnet
+// link.
 func (h *joinLab) newcomer(ctx context.Context, i int, s series) error {
 	began := time.Now()
 	n, _, err := h.enter(ctx)
@@ -156,7 +157,7 @@ func (h *joinLab) newcomer(ctx context.Context, i int, s series) error {
 	return nil
 }
 
-// alone counts what a node sends that looks for others, in a network of its own.
+// alone measures the outgoing traffic of a node that searches for peers in an otherwise empty network.
 func (h *joinLab) alone(ctx context.Context, s series) error {
 	n, place, err := h.enter(ctx)
 	if err != nil {

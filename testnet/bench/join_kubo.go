@@ -20,18 +20,18 @@ import (
 
 const kubo = "kubo"
 
-// A kuboNode is an IPFS daemon at a place of its own.
+// A kuboNode is an IPFS daemon in its own network namespace.
 type kuboNode struct {
 	*process
 	place  *netns.Place
 	binary string
 	home   string
 	client *nethttp.Client
-	addr   string // with its id
+	addr   string // multiaddr, including the peer id
 }
 
-// kubo measures the same with the node of IPFS, in a network that it has for itself: one address
-// is known, as its own are built in.
+// kubo repeats the join measurements with kubo, the IPFS daemon, in a separate IPFS network. Each daemon gets one
+// bootstrap address, standing in for kubo's built-in ones.
 func (h *joinLab) kubo(ctx context.Context, s series) error {
 	binary, err := h.r.build(ctx, kubo, "github.com/ipfs/kubo/cmd/ipfs", "ipfs")
 	if err != nil {
@@ -81,7 +81,7 @@ func (h *joinLab) kubo(ctx context.Context, s series) error {
 	return nil
 }
 
-// kuboLink has a daemon that knows nobody read a file from the first one.
+// kuboLink measures how long a new IPFS daemon takes to connect to the daemon from and read the first byte of a file.
 func (h *joinLab) kuboLink(ctx context.Context, from *kuboNode, start func(routing, join string) (*kuboNode, error), s series) error {
 	img, err := makeImage(filepath.Join(h.r.dir, "kubo-small"), oneLayer, smallImage)
 	if err != nil {
@@ -168,7 +168,7 @@ func (k *kuboNode) do(ctx context.Context, args ...string) (string, error) {
 	return string(out), err
 }
 
-// ask asks the daemon for what a command does.
+// ask calls the named command of the daemon's RPC API and returns the response body.
 func (k *kuboNode) ask(ctx context.Context, what string, args ...string) (io.ReadCloser, error) {
 	u := "http://127.0.0.1:5001/api/v0/" + what + "?" + url.Values{"arg": args}.Encode()
 	req, err := nethttp.NewRequestWithContext(ctx, nethttp.MethodPost, u, nil)

@@ -23,17 +23,18 @@ import (
 )
 
 const (
-	// journalBatch is how many events come together on a busy machine.
+	// journalBatch is the number of events in each append, as on a busy machine.
 	journalBatch    = 256
 	journalDuration = time.Second
-	// journalLast is how many entries of an image are asked for.
+	// journalLast is how many of an image's latest entries each query requests.
 	journalLast = 100
 	eventRate   = "events/s"
 	perEvent    = "µs/event"
 	eventSize   = "B/event"
 )
 
-// journalRows are those of what ran on a machine. The journal that is read has ten times -entries.
+// journalRows returns the benchmark rows for the journal of container events. Queries run on a journal of ten times
+// -entries events.
 func journalRows() []plannedRow {
 	row := func(name, what, unit, ours string, a *aim, digits int) plannedRow {
 		return plannedRow{name: "journal/" + name, what: what, unit: unit, ours: "ledger/" + ours, aim: a, digits: digits}
@@ -51,7 +52,7 @@ func journalRows() []plannedRow {
 	}
 }
 
-// sampleEvent is what a busy machine writes down, of one of so many images.
+// sampleEvent returns the nth synthetic container exit event, cycling through the given number of images.
 func sampleEvent(n, images int) runs.Event {
 	exit := n % 2
 	return runs.Event{
@@ -75,7 +76,7 @@ func openBenchJournal(dir string) (*journal.Journal, error) {
 	})
 }
 
-// keepJournal measures writing, and reading among ten times as many events as entries.
+// keepJournal measures journal appends, and queries on a journal with ten times entries events.
 func keepJournal(ctx context.Context, dir string, entries int) (s series, err error) {
 	s = series{}
 	for round := range appendRounds {
@@ -92,7 +93,7 @@ func keepJournal(ctx context.Context, dir string, entries int) (s series, err er
 	return s, countImages(ctx, filepath.Join(dir, "images"), entries, s)
 }
 
-// journalRate has the journal and a plain file take turns.
+// journalRate measures the append rate of the journal, and then of a plain JSON file as the baseline.
 func journalRate(ctx context.Context, dir string, s series) (err error) {
 	j, err := openBenchJournal(filepath.Join(dir, "journal"))
 	if err != nil {
@@ -142,7 +143,7 @@ func journalRate(ctx context.Context, dir string, s series) (err error) {
 	return err
 }
 
-// readJournal asks for the last events of images among many.
+// readJournal fills a large journal and measures queries for the latest events of one image.
 func readJournal(ctx context.Context, dir string, entries int, s series) (err error) {
 	j, err := openBenchJournal(dir)
 	if err != nil {
@@ -186,7 +187,7 @@ func bytesOf(dir string) (total int64, err error) {
 	return total, err
 }
 
-// countImages asks which images ended badly on the most days.
+// countImages measures the query behind "dockchain top", which ranks images by days with failures.
 func countImages(ctx context.Context, dir string, images int, s series) (err error) {
 	j, err := openBenchJournal(filepath.Join(dir, "journal"))
 	if err != nil {
@@ -220,7 +221,7 @@ func countImages(ctx context.Context, dir string, images int, s series) (err err
 	}
 }
 
-// lines are what an Engine says of containers that come and go.
+// lines returns a Docker event stream, one JSON object per line, of containers that are created, run and removed.
 func lines(events int) string {
 	var b strings.Builder
 	at := time.Now().UnixNano()

@@ -21,11 +21,10 @@ import (
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
-// burstEvents come from an Engine at once.
+// burstEvents is the number of events that the fake Docker Engine sends at once.
 const burstEvents = 20_000
 
-// burst has a journal listen to an Engine that says all at once, and counts the times of which the
-// journal knows nothing.
+// burst sends a flood of events from a fake Docker Engine to a watcher, and counts the resulting gaps in the journal.
 func burst(ctx context.Context, dir string, s series) (err error) {
 	j, err := openBenchJournal(dir)
 	if err != nil {
@@ -47,7 +46,7 @@ func burst(ctx context.Context, dir string, s series) (err error) {
 			<-r.Context().Done()
 		case "/containers/json":
 			_, _ = io.WriteString(w, "[]")
-		default: // it has been removed
+		default: // containers are gone before they can be inspected
 			nethttp.NotFound(w, r)
 		}
 	})}
@@ -71,7 +70,7 @@ func burst(ctx context.Context, dir string, s series) (err error) {
 }
 
 const (
-	// journalCosigned are the events that are waited for, one after the other.
+	// journalCosigned is the number of events whose cosigning latency is measured, one at a time.
 	journalCosigned = 100
 	journalPoll     = time.Millisecond
 )
@@ -122,7 +121,7 @@ func cosignJournal(ctx context.Context, dir string) (series, error) {
 					t.Fatalf("event %d is not cosigned after %s", n, time.Since(began))
 				}
 			}
-			if n > 0 { // by then they know this author
+			if n > 0 { // the first event introduces the author to the witnesses
 				took = append(took, milliseconds(time.Since(began)))
 			}
 		}

@@ -14,7 +14,7 @@ import (
 
 const dayOfEntries = 100_000
 
-// sealedRows are of a day of a journal, copied from one node to another.
+// sealedRows returns the benchmark rows for replicating one day of an encrypted journal to another node.
 func sealedRows() []plannedRow {
 	beside := func(name, what, unit string, digits int) plannedRow {
 		name = "sealed/" + name
@@ -62,10 +62,10 @@ func (r *rig) copyJournal(ctx context.Context, seals bool, s series) error {
 		return a + b
 	}
 	before := cpu()
-	if err := keeper.SetAlias(ctx, api.Alias{Name: "web", Author: author}); err != nil { // until now it has refused
+	if err := keeper.SetAlias(ctx, api.Alias{Name: "web", Author: author}); err != nil { // starts replication
 		return err
 	}
-	for size := int64(0); ctx.Err() == nil; time.Sleep(200 * time.Millisecond) { // seldom, since asking costs CPU too
+	for size := int64(0); ctx.Err() == nil; time.Sleep(200 * time.Millisecond) { // poll rarely: it costs CPU too
 		if status, err := keeper.Status(ctx); err != nil {
 			return err
 		} else if len(status.JournalCopies) > 0 && status.JournalCopies[0].Entries >= uint64(count) {
@@ -80,7 +80,7 @@ func (r *rig) copyJournal(ctx context.Context, seals bool, s series) error {
 	return context.Cause(ctx)
 }
 
-// startWithJournal starts a node on which so many things have happened.
+// startWithJournal starts a node whose journal already holds count events.
 func (r *rig) startWithJournal(ctx context.Context, count int, args []string) (host *nodeProcess, author string, err error) {
 	if host, err = r.startNode(ctx, "host"); err != nil {
 		return nil, "", err

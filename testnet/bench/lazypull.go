@@ -26,17 +26,19 @@ import (
 )
 
 const (
-	// An image for early starts is a Debian with Python, and one file of random bytes, which make these sizes.
+	// Sizes of the lazy-pull test images, which are Debian with Python, padded with one file of random bytes.
 	earlyImage, earlyLarge = 1600 * oneMB, 20_000 * oneMB
 	earlyRate              = 12.5 * oneMB
 	earlyNodes             = 8
-	// earlyProgram loads much of Python's library, and reads both ends of that file.
+	// earlyProgram is the container's workload. It imports much of Python's library and reads both ends of the padding
+	// file.
 	earlyProgram = `import asyncio, decimal, email.parser, http.server, json, sqlite3, ssl, unittest, xml.dom.minidom
 f = open("/random", "rb"); f.read(4096); f.seek(-4096, 2); f.read()
 print("ready", flush=True)`
 )
 
-// earlyRows are those of podman, which starts an image before it is here.
+// earlyRows returns the benchmark rows for lazy pulls, in which podman starts a container before its image is
+// downloaded.
 func earlyRows() []plannedRow {
 	row := func(name, what, ours, who, peer string, most float64) plannedRow {
 		r := plannedRow{name: "early/" + name, what: what, unit: seconds, ours: "early/" + ours, who: who, peer: "early/" + peer, digits: 1}
@@ -57,15 +59,15 @@ func earlyRows() []plannedRow {
 	}
 }
 
-// A lazyPullLab is a source behind a slow link, and machines with podman.
+// A lazyPullLab is a simulated network with a seeding node behind a slow link, and hosts that run podman.
 type lazyPullLab struct {
 	r      *rig
 	lab    *netns.Lab
-	place  *netns.Place // of the source
+	place  *netns.Place // network namespace of source
 	source *nodeProcess
 	author string
-	size   int64 // of the image
-	count  int   // of machines so far
+	size   int64 // size of the image
+	count  int   // number of hosts started
 }
 
 // A podmanHost is a machine with podman, a node, and perhaps the service that mounts layers.
@@ -103,7 +105,8 @@ func (r *rig) early(ctx context.Context, plan []plannedRow, s series) (err error
 	return l.with(ctx, earlyImage, plan, s, runs)
 }
 
-// with publishes an image, has a machine start it which then is its only source, and measures so often each.
+// with publishes an image of the given size and runs it on one host, which then becomes the only seeder. It then
+// repeats each named measurement as often as runs specifies.
 func (l *lazyPullLab) with(ctx context.Context, size int64, plan []plannedRow, s series, runs map[string]int) error {
 	if err := l.publish(ctx, l.r.scaled(size), runs["gzip"] > 0); err != nil {
 		return err
@@ -167,7 +170,7 @@ func (l *lazyPullLab) measure(ctx context.Context, name string, s series) error 
 	return err
 }
 
-// hosts are the new machines of one measurement.
+// hosts starts the new podman hosts for the named measurement.
 func (l *lazyPullLab) hosts(ctx context.Context, name string) (all []*podmanHost, err error) {
 	for len(all) == 0 || name == "eight" && len(all) < earlyNodes {
 		place := l.place
@@ -185,7 +188,7 @@ func (l *lazyPullLab) hosts(ctx context.Context, name string) (all []*podmanHost
 	return all, nil
 }
 
-// layEarly writes the image.
+// layEarly writes the OCI layout for the lazy-pull benchmarks, with gzip layers if packed is set.
 func (r *rig) layEarly(ctx context.Context, size int64, packed bool) (img imageDir, err error) {
 	img.path = filepath.Join(r.dir, "early")
 	tree, err := r.debianTree(ctx)
@@ -244,7 +247,8 @@ func (l *lazyPullLab) publish(ctx context.Context, size int64, packed bool) erro
 	return err
 }
 
-// host starts a machine that knows the source.
+// host starts a podman host whose node is connected to the seeder. If startsEarly is set, it also runs the mount
+// service.
 func (l *lazyPullLab) host(ctx context.Context, place *netns.Place, startsEarly bool) (h *podmanHost, err error) {
 	l.count++
 	h = &podmanHost{at: endpoint{place.WithinNet(), place.Addr.String()}}
@@ -276,7 +280,7 @@ func (h *podmanHost) podman(ctx context.Context, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// run returns with the container's first line.
+// run starts the container and returns once it has printed its first line.
 func (h *podmanHost) run(ctx context.Context) error {
 	cmd := h.podman(ctx, "run", "--quiet", "--network", "none", "--ulimit", "nofile=1024", "--ulimit", "nproc=1024", "--tls-verify=false",
 		h.addresses.Registry+"/alice/app:1", "/usr/bin/python3", "-c", earlyProgram)
@@ -290,7 +294,7 @@ func (h *podmanHost) run(ctx context.Context) error {
 	if strings.TrimSpace(line) != "ready" {
 		return errors.Join(err, cmd.Wait(), fmt.Errorf("the container says %q: %s", line, &said))
 	}
-	go func() { _ = cmd.Wait() }() // its line is what counts
+	go func() { _ = cmd.Wait() }() // the exit status does not matter
 	return nil
 }
 
@@ -307,7 +311,7 @@ func (h *podmanHost) awaitWhole(ctx context.Context) error {
 }
 
 func (h *podmanHost) remove() {
-	_ = h.podman(context.Background(), "rm", "--all", "--force", "--time", "0").Run() // what stays fails to be removed below
+	_ = h.podman(context.Background(), "rm", "--all", "--force", "--time", "0").Run() // leftovers cause an error below
 	if h.service != nil {
 		h.service.kill()
 	}

@@ -14,13 +14,13 @@ import (
 )
 
 const (
-	// appendRounds are the turns of each contender at appending.
+	// appendRounds is how many times each append benchmark runs.
 	appendRounds = 3
 	tessera      = "tessera"
 )
 
-// ledger measures what the planned rows need of the ledger. Every workload runs
-// in a process of its own, so that none finds the memory of another.
+// ledger runs the ledger workloads that the planned rows need. Each runs in its own process, so that memory
+// measurements are independent.
 func (r *rig) ledger(ctx context.Context, plan []plannedRow, s series) error {
 	if err := r.appends(ctx, plan, s); err != nil {
 		return err
@@ -36,7 +36,7 @@ func (r *rig) ledger(ctx context.Context, plan []plannedRow, s series) error {
 	return nil
 }
 
-// appends lets the contenders append by turns.
+// appends alternately runs the append benchmarks of the ledger and of Tessera.
 func (r *rig) appends(ctx context.Context, plan []plannedRow, s series) error {
 	var theirs string
 	if needs(plan, "ledger/"+tessera) {
@@ -64,7 +64,7 @@ func (r *rig) appends(ctx context.Context, plan []plannedRow, s series) error {
 	return nil
 }
 
-// workload runs one in a process of its own and adds its samples.
+// workload runs the named ledger workload in a child process and adds its samples to s.
 func (r *rig) workload(ctx context.Context, name string, s series) error {
 	dir, err := os.MkdirTemp(r.dir, name+"-")
 	if err != nil {
@@ -100,7 +100,7 @@ func (r *rig) workload(ctx context.Context, name string, s series) error {
 	return nil
 }
 
-// runLoad is the other side of workload: it leaves samples in a file.
+// runLoad runs the named ledger workload in this child process, and writes the samples as JSON to the file out.
 func runLoad(name, out, dir, entries string) error {
 	n, err := strconv.Atoi(entries)
 	if err != nil {
@@ -117,8 +117,8 @@ func runLoad(name, out, dir, entries string) error {
 	return os.WriteFile(out, b, 0o600)
 }
 
-// build builds a program of a module beside this one, whose dependencies are no concern of
-// dockchain's.
+// build compiles pkg of a nested Go module and returns the binary's path. Separate modules keep the baselines'
+// dependencies out of dockchain's go.mod.
 func (r *rig) build(ctx context.Context, module, pkg, name string) (string, error) {
 	list := exec.CommandContext(ctx, "go", "list", "-f", "{{.Dir}}", "github.com/dockchains/dockchain/testnet/bench")
 	dir, err := list.Output()
@@ -134,7 +134,7 @@ func (r *rig) build(ctx context.Context, module, pkg, name string) (string, erro
 	return binary, nil
 }
 
-// tessera appends leaves of the size of ours that nobody signs.
+// tessera measures Tessera's append rate, with unsigned leaves of the same size as ledger entries.
 func (r *rig) tessera(ctx context.Context, binary string, s series) error {
 	dir, err := os.MkdirTemp(r.dir, "tessera-")
 	if err != nil {

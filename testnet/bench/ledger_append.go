@@ -18,14 +18,14 @@ import (
 )
 
 const (
-	// appendWriters append at the same time, each one entry after the other.
+	// appendWriters is the number of goroutines that append concurrently, each one entry at a time.
 	appendWriters = 1024
-	// appendWarm passes before entries are counted, for appendDuration.
+	// appendWarm is the warm-up time, after which appends are counted for appendDuration.
 	appendWarm     = time.Second
 	appendDuration = 4 * time.Second
-	// benchNetwork is the one that logs made here belong to.
+	// benchNetwork is the network name of the logs that the benchmarks create.
 	benchNetwork = "public"
-	// maxConcurrency bounds the calls under way where logs are made.
+	// maxConcurrency limits the concurrent calls while test logs are created.
 	maxConcurrency = 256
 )
 
@@ -54,13 +54,13 @@ func appendTo(ctx context.Context, dir string, logs int) (_ series, err error) {
 	return series{"rate": {perSecond}}, err
 }
 
-// signer is an author with the key that speaks for it.
+// signer is an author id with its signing key.
 type signer struct {
 	id  ledger.AuthorID
 	key ledger.Key
 }
 
-// incept starts n logs.
+// incept creates the logs of n new authors in l.
 func incept(ctx context.Context, l *ledger.Ledger, n int) ([]signer, error) {
 	authors := make([]signer, n)
 	g, ctx := errgroup.WithContext(ctx)
@@ -77,8 +77,8 @@ func incept(ctx context.Context, l *ledger.Ledger, n int) ([]signer, error) {
 	return authors, g.Wait()
 }
 
-// throughput is how many calls of do return each second, made by so many
-// writers, each one call after the other. Each call gets another number.
+// throughput calls do in a loop from writers goroutines, and returns the calls per second after the warm-up. Each call
+// gets a distinct n.
 func throughput(ctx context.Context, writers int, warm, measured time.Duration, do func(ctx context.Context, n int64) error) (float64, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -108,7 +108,7 @@ func throughput(ctx context.Context, writers int, warm, measured time.Duration, 
 	return float64(n) / took.Seconds(), nil
 }
 
-// leafSize is the size of an entry as it is appended here.
+// leafSize returns the encoded size of an entry in the append benchmarks.
 func leafSize() (int, error) {
 	key := ledgertest.Key(1)
 	release := ledgertest.Release("app", "1.0", 1)

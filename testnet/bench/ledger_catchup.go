@@ -19,14 +19,12 @@ import (
 	"github.com/dockchains/dockchain/p2p"
 )
 
-// missingShare is the part of all entries that a node lacks, one in so many.
+// missingShare sets how far the node lags: it lacks one in every missingShare entries.
 const missingShare = 100
 
-// catchUp measures what goes over the wire, in both directions, until a node
-// that lacks 1 % of all entries has them, verified: the frames of
-// reconciliation and the ranges of logs, on real connections, against the bytes
-// of the entries. Once each of the logs concerned lacks its last entry, as after
-// a time away, and once each is lacking as a whole.
+// catchUp measures the traffic with which a node that lacks 1 % of all entries syncs and verifies them, relative to
+// the size of those entries. It counts reconciliation and log transfers in both directions, on real connections. In
+// one scenario many logs lack their last entry, as after downtime; in the other, entire logs are missing.
 func catchUp(ctx context.Context, dir string, entries int) (series, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
@@ -53,14 +51,13 @@ func catchUp(ctx context.Context, dir string, entries int) (series, error) {
 	return s, nil
 }
 
-// A laggingNode is a node that lacks entries of the first logs, with the peer that
-// has all.
+// A laggingNode simulates both a node that lacks entries of some logs and the up-to-date peer that it syncs from.
 type laggingNode struct {
-	ledger       *ledger.Ledger // only of the logs that lack something
+	ledger       *ledger.Ledger // holds only the incomplete logs
 	mine, theirs *reconcile.Index
 	chains       map[ledger.AuthorID]chain
-	missing      int // bytes
-	lacking      int // logs
+	missing      int // total size of the missing entries
+	lacking      int // number of incomplete logs
 }
 
 func newLaggingNode(ctx context.Context, chains []chain, lacking, have int) (*laggingNode, error) {
@@ -112,7 +109,7 @@ func headOf(author ledger.AuthorID, checkpoint []byte) (reconcile.Head, error) {
 	return reconcile.Head{Author: author, Size: c.Size, Root: c.Root}, err
 }
 
-// run connects the two and gives the bytes between them.
+// run syncs the lagging node from its peer and returns the number of bytes exchanged.
 func (c *laggingNode) run(ctx context.Context, dir string) (_ int64, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -159,7 +156,7 @@ func newHost(ctx context.Context, keyFile string) (*p2p.Host, error) {
 	return h, nil
 }
 
-// answerLog answers as package exchange does.
+// answerLog serves a request for log entries in the same way as package exchange.
 func (c *laggingNode) answerLog(_ context.Context, _ peer.ID, req []byte) ([]byte, error) {
 	q, err := reconcile.DecodePull(req)
 	if err != nil {
@@ -183,8 +180,7 @@ func (c *laggingNode) answerLog(_ context.Context, _ peer.ID, req []byte) ([]byt
 	return reconcile.EncodeParts(parts)
 }
 
-// catchUp asks as package exchange does, and gives the number of logs that
-// entries were added to.
+// catchUp syncs logs from a peer in the same way as package exchange, and returns the number of logs that it extended.
 func (c *laggingNode) catchUp(ctx context.Context, asker *p2p.Host, from peer.ID) (int, error) {
 	s := reconcile.New(c.mine)
 	caught := 0
@@ -208,7 +204,7 @@ func (c *laggingNode) catchUp(ctx context.Context, asker *p2p.Host, from peer.ID
 	return caught, nil
 }
 
-// pull takes as many logs as one answer has.
+// pull requests the missing entries of the logs in heads, and returns how many logs the single response covered.
 func (c *laggingNode) pull(ctx context.Context, asker *p2p.Host, from peer.ID, heads []reconcile.Head) (int, error) {
 	q := reconcile.Pull{MaxBytes: exchange.ManyParts}
 	for _, h := range heads {

@@ -24,11 +24,10 @@ const (
 	cosigners  = 5
 	quorum     = 3 // of the cosigners
 	cosignRuns = 3
-	cosignEach = 100 // appends in a run, one after the other
+	cosignEach = 100 // sequential appends in each run
 )
 
-// A cosigner is what makes a witness of a node: its store, the logs it knows,
-// and an address.
+// A cosigner is a minimal witness node: a store, a ledger and an HTTP server.
 type cosigner struct {
 	store  *store.Store
 	ledger *ledger.Ledger
@@ -73,9 +72,8 @@ func newCosigner(dir string, n int) (_ *cosigner, err error) {
 	return c, nil
 }
 
-// cosign measures the time from an append to the checkpoint over it with a
-// quorum of cosignatures. There are five nodes' stores in one process, which
-// meet over HTTP; the first is the author's, and cosigns like the others.
+// cosign measures the time from an append until its checkpoint has a quorum of cosignatures. Five witnesses run in one
+// process and communicate over HTTP. The first is also the author's node.
 func cosign(ctx context.Context, dir string) (_ series, err error) {
 	var nodes []*cosigner
 	defer func() {
@@ -119,7 +117,7 @@ func cosign(ctx context.Context, dir string) (_ series, err error) {
 	return s, nil
 }
 
-// introduce lets all other nodes have the first entry of a log of the first.
+// introduce copies the first entry of the author's log from nodes[0] to all other nodes.
 func introduce(ctx context.Context, author ledger.AuthorID, nodes []*cosigner) error {
 	leaves, err := nodes[0].ledger.Leaves(author, 0, 1)
 	if err != nil {

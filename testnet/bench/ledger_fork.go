@@ -12,16 +12,15 @@ import (
 
 const (
 	forkNodes  = 20
-	forkKnown  = 19 // of the nodes
+	forkKnown  = 19 // nodes that must detect the fork
 	forkRounds = 3
-	// forkPoll is how often the nodes are looked at.
+	// forkPoll is how often to check whether the nodes have detected the fork.
 	forkPoll = 5 * time.Millisecond
 )
 
-// forks measures the time from the moment that a peer with a second history of
-// a log begins to connect to one node of twenty, until nineteen of them have
-// frozen the log and keep the proof. The nodes are whole ones, each connected to
-// the four before it, in one process; they have the first history.
+// forks measures how fast evidence of a forked log spreads. The time runs from when a peer with a conflicting history
+// dials one of twenty nodes, until nineteen have frozen the log and stored the proof. The nodes are full nodes in one
+// process, each connected to the previous four, and start with the original history.
 func forks(ctx context.Context, dir string) (series, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
@@ -39,7 +38,7 @@ func forks(ctx context.Context, dir string) (series, error) {
 	return s, err
 }
 
-// fork lets a new author sign two histories.
+// fork has a new author sign two conflicting histories, and returns how long the network takes to detect the fork.
 func fork(t testing.TB, net *testnet.Net, repo string) time.Duration {
 	author := testnet.NewAuthor(t)
 	first, second := author.History(), author.History()

@@ -16,11 +16,11 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// manyLogs are in one process.
+// manyLogs is the number of logs in the memory benchmark.
 const manyLogs = 10_000
 
-// holdLogs measures the resident memory of a process that has started so many
-// logs on the store of a node, has appended to each, and indexes the heads.
+// holdLogs measures this process's resident memory after it has created manyLogs logs in a node's store, appended to
+// each and indexed their heads.
 func holdLogs(ctx context.Context, dir string) (_ series, err error) {
 	st, err := store.Open(dir, slog.New(slog.DiscardHandler))
 	if err != nil {
@@ -55,7 +55,7 @@ func holdLogs(ctx context.Context, dir string) (_ series, err error) {
 	if err != nil {
 		return nil, err
 	}
-	debug.FreeOSMemory() // as the runtime does by itself, but after minutes
+	debug.FreeOSMemory() // the runtime would take minutes to do this
 	rss, err := self.statusBytes("VmRSS")
 	if err != nil {
 		return nil, err

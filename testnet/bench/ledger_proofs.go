@@ -11,19 +11,19 @@ import (
 )
 
 const (
-	// proofRounds are the turns of proofs and of bare signatures.
+	// proofRounds is how many times proof checking and the bare Ed25519 baseline are each measured.
 	proofRounds = 5
-	// checksARound is how many signatures are verified in one turn, at least.
+	// checksARound is roughly how many signatures are verified in one round.
 	checksARound = 5000
-	// checksALog is how many signatures the log of one signer has in a proof: those of its
-	// first entry, of the one that signs the image, of the last, and of the checkpoint.
+	// checksALog is the number of signatures that each signer contributes to a proof: on the log's first entry, on the
+	// entry that signs the image, on the last entry and on the checkpoint.
 	checksALog = 4
 )
 
-// proofSigners are how many people signed the images of the rows.
+// proofSigners returns the numbers of signers for which proofs are benchmarked.
 func proofSigners() []int { return []int{3, 16} }
 
-// proofRows are those of proofs in a file.
+// proofRows returns the benchmark rows for verifying proof files.
 func proofRows() []plannedRow {
 	var rows []plannedRow
 	for _, n := range proofSigners() {
@@ -38,7 +38,7 @@ func proofRows() []plannedRow {
 	return rows
 }
 
-// proofs measures checking proofs of who signed an image, from the text to the answer.
+// proofs measures the CPU time to parse and verify a proof of an image's signatures.
 func proofs(ctx context.Context) (series, error) {
 	s := series{}
 	for _, n := range proofSigners() {
@@ -72,7 +72,8 @@ func proofs(ctx context.Context) (series, error) {
 	return s, nil
 }
 
-// proofBy proves that so many authors signed an image, each of whom said something since.
+// proofBy returns an encoded proof that n authors signed an image. Each author's log has one more entry after the
+// signature.
 func proofBy(ctx context.Context, n int) ([]byte, error) {
 	l := ledger.New(ledger.NewMem(), benchNetwork)
 	later := ledgertest.Release("own", "1.0", 0)

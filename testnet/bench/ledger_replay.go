@@ -16,22 +16,21 @@ import (
 )
 
 const (
-	// perAuthor is how many entries each log has, as a million of 100,000
-	// authors.
+	// perAuthor is the number of entries in each log, modelled on a million entries by 100,000 authors.
 	perAuthor = 10
-	// replayRounds are made of the same logs.
+	// replayRounds is how many times the same logs are replayed.
 	replayRounds = 3
 )
 
-// A chain is a log as it comes from a peer.
+// A chain is an author's log in the form in which a peer sends it.
 type chain struct {
 	author     ledger.AuthorID
 	leaves     [][]byte
-	checkpoint []byte // over all of them
-	shorter    []byte // over all but the last
+	checkpoint []byte // covers all leaves
+	shorter    []byte // checkpoint that covers all but the last leaf
 }
 
-// makeChains signs the logs of so many entries in all.
+// makeChains generates signed logs with the given total number of entries.
 func makeChains(ctx context.Context, entries int) ([]chain, error) {
 	chains := make([]chain, entries/perAuthor)
 	g, ctx := errgroup.WithContext(ctx)
@@ -73,9 +72,8 @@ func makeChain(ctx context.Context, l *ledger.Ledger, n uint64) (chain, error) {
 	return c, err
 }
 
-// replay measures reading logs from the first entry on, with everything that is
-// verified before it is kept, into memory. What counts is CPU time, user and
-// system, the collector's too: that does not depend on what else runs.
+// replay measures importing entire logs into an in-memory ledger, with full verification. It reports entries per
+// second of CPU time (user and system, including garbage collection), which is independent of other load.
 func replay(ctx context.Context, entries int) (series, error) {
 	chains, err := makeChains(ctx, entries)
 	if err != nil {
@@ -111,9 +109,8 @@ func replay(ctx context.Context, entries int) (series, error) {
 	return s, nil
 }
 
-// verifications is how many signatures crypto/ed25519 verifies in a second of CPU
-// time, of messages of the size of an entry: what this machine could do if nothing
-// else were to be done.
+// verifications returns how many entry-sized messages crypto/ed25519 verifies per second of CPU time. This is the
+// baseline for log verification on this machine.
 func verifications() (float64, error) {
 	const count, size = 5000, 600
 	public, private, err := ed25519.GenerateKey(nil)

@@ -8,7 +8,7 @@ const (
 	seconds   = "s"
 )
 
-// ledgerRows are those of the ledger.
+// ledgerRows returns the benchmark rows for the ledger.
 func ledgerRows() []plannedRow {
 	row := func(name, what, unit, ours string, a *aim) plannedRow {
 		return plannedRow{name: "ledger/" + name, what: what, unit: unit, ours: "ledger/" + ours, aim: a}

@@ -21,11 +21,10 @@ const (
 	loadJournalCosign = "journal-cosign"
 )
 
-// minEntries is how few entries the workloads that read logs make sense with.
+// minEntries is the smallest value of -entries for which the log workloads are meaningful.
 const minEntries = 1000
 
-// load runs one workload with its data in dir; entries scales those that read
-// logs.
+// load runs the named workload with its data in dir. The workloads that read logs use entries as their size.
 func load(ctx context.Context, name, dir string, entries int) (series, error) {
 	switch name {
 	case loadAppend1:

@@ -9,22 +9,22 @@ import (
 	"time"
 )
 
-// A machine is what a reader needs to know to repeat the figures.
+// A machine describes the hardware and settings of a benchmark run, so that readers can reproduce it.
 type machine struct {
 	Date    string `json:"date"`
 	CPU     string `json:"cpu"`
 	Cores   int    `json:"cores"`
 	Kernel  string `json:"kernel"`
 	Go      string `json:"go"`
-	Load    string `json:"load_before"` // 1, 5 and 15 minutes
+	Load    string `json:"load_before"` // load averages over 1, 5 and 15 minutes
 	Seconds int    `json:"seconds"`
 	Command string `json:"command"`
-	Entries int    `json:"entries"` // of the logs that the ledger's rows read
+	Entries int    `json:"entries"` // value of -entries
 
 	began time.Time
 }
 
-// describeMachine also says how the bench was called, but for the names of files.
+// describeMachine describes this machine and the benchmark's command line, omitting flags that name files.
 func describeMachine(o options) machine {
 	m := machine{
 		Date: time.Now().UTC().Format(time.DateOnly), CPU: cpuModel(), Cores: runtime.NumCPU(), Go: runtime.Version(),
@@ -43,7 +43,7 @@ func describeMachine(o options) machine {
 	return m
 }
 
-// noNice is what getpriority(2) itself gives for a nice value of 0.
+// noNice is what the raw getpriority system call returns for a nice value of 0.
 const noNice = 20
 
 func (m *machine) finish() { m.Seconds = int(time.Since(m.began).Seconds()) }

@@ -1,26 +1,22 @@
-// Command bench measures dockchain beside its peers, on one machine, in one run.
+// Command bench benchmarks dockchain against comparable tools, on one machine and in one run.
 //
 //	go run ./testnet/bench [-run REGEXP] [-o table|json] [-list] [-md FILE] [-svg FILE] [-entries N]
 //
-// Each row compares what two real node processes do with what others do with the
-// same bytes: aria2c to aria2c (with a tracker of the bench's own), a plain HTTP
-// download with sha256 in Go, or a copy with sha256. Contenders take turns round
-// by round, and a row holds the median of its rounds, because a shared machine
-// is faster in one minute than in the next. The bytes are random; all traffic is
-// on loopback; everything is kept in one temporary directory and removed.
+// Each row of the result compares two real node processes with a baseline that moves the same bytes: aria2c to aria2c
+// (with the benchmark's own tracker), a plain HTTP download with SHA-256 in Go, or a file copy with SHA-256.
+// Contenders alternate, and a row reports the median of its rounds, because the speed of a shared machine varies by
+// the minute. The data is random, all traffic stays on this machine, and all files are in one temporary directory,
+// which is removed.
 //
-// The ledger's rows come from workloads in processes of their own, at a tenth of
-// the scale that is aimed at unless -entries says otherwise, and from Tessera's
-// POSIX driver, which the program in the module beside this one runs.
+// The ledger workloads run in separate processes, at a tenth of the target scale unless -entries is set. Their
+// baseline is Tessera's POSIX driver, run by a program in a nested module.
 //
-// The rows roads/far-… need root: they build an internet of network namespaces,
-// with delay and loss. So do the rows site/…, which take six minutes in three rounds: twenty
-// nodes on one local network, started as people do, each with a client, oras, and Debian's
-// docker-registry outside, which counts what it gives. What each would ask it alone is measured
-// once, with a twentieth of the image.
+// The rows roads/far-… need root, because they simulate delay and loss with network namespaces. So do the rows site/…,
+// which take six minutes for three rounds. They start twenty nodes with default settings on one LAN, each with oras as
+// its client, and count what an external docker-registry serves. The registry's load without sharing is measured once,
+// with an image a twentieth of the size.
 //
-// A row that misses its aim is printed as such; the exit code is 0 all the same.
-// It is 1 when something could not be measured.
+// A row that misses its target is marked, but the exit code is still 0. The exit code is 1 if a measurement failed.
 package main
 
 import (

@@ -14,17 +14,16 @@ import (
 )
 
 const (
-	// manyTorrents are known to one node: manyImages of manyLayers layers each.
+	// The measured node stores manyImages images of manyLayers layers each, and so has manyTorrents torrents.
 	manyImages   = 200
 	manyLayers   = 100
 	manyTorrents = manyImages * manyLayers
 	// manyLayer is the size of each layer, in bytes.
 	manyLayer = 4 << 10
-	// activeLayers are torrents that somebody fetched a moment ago.
+	// activeLayers is the number of torrents that a peer fetches just before the measurement.
 	activeLayers    = 20
 	activeLayerSize = 256 << 10
-	// manyIdle is how long the node's CPU time is watched: from the end of a fetch,
-	// and then again.
+	// manyIdle is the length of each of the two consecutive CPU measurements that follow a fetch.
 	manyIdle = 20 * time.Second
 )
 
@@ -38,7 +37,7 @@ func manyRows() []plannedRow {
 	}
 }
 
-// many measures a node that knows many torrents and is asked for few.
+// many measures the restart time, memory and CPU of a node that has many torrents, few of which are active.
 func (r *rig) many(ctx context.Context, s series) error {
 	n, err := r.startNode(ctx, "many")
 	if err != nil {
@@ -73,7 +72,7 @@ func (r *rig) many(ctx context.Context, s series) error {
 	return nil
 }
 
-// manyIdle has some of the torrents fetched and looks at the node afterwards.
+// manyIdle has a new peer fetch magnet from n, and then measures the CPU and memory usage of n.
 func (r *rig) manyIdle(ctx context.Context, n *nodeProcess, magnet string, s series) error {
 	visitor, err := r.startNode(ctx, "visitor", "--bootstrap", n.addresses.Peer[0])
 	if err != nil {
@@ -121,12 +120,12 @@ func (r *rig) publishLayers(ctx context.Context, n *nodeProcess, as string, laye
 	return p.Magnet, nil
 }
 
-// stopNode ends a node and keeps its data for another one of the same name.
+// stopNode stops n but keeps its data directory, so that it can be restarted under the same name.
 func (r *rig) stopNode(n *nodeProcess) error {
 	_ = n.Close()
 	n.stop()
 	if err := os.Remove(filepath.Join(n.home, "ready.json")); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	return nil // it took it away itself
+	return nil // the node has already removed the file
 }

@@ -9,17 +9,16 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A memoryWarmer makes the start of each contender the same. The disk has finished
-// what the last one left to it, and the memory that the page cache will take is
-// free and really there: a virtual machine gives its free memory back to the
-// host after a while, in blocks of 2 MiB, and the first touch afterwards costs a
-// multiple of what is to be measured, and the more the longer a contender runs.
-// So a file is written, and freed again but for one page of each such block. (Memory
-// of a process that is freed likewise does not help: the kernel puts its pieces at
-// the end of its lists, and the file of a contender gets others.)
+// A memoryWarmer gives every benchmark run the same starting conditions: no pending disk writes, and free memory for
+// the page cache that is backed by the host.
+//
+// A virtual machine returns free memory to its host after a while, in blocks of 2 MiB. Touching that memory again
+// costs several times more than the work being measured, and penalizes long runs most. The warmer therefore writes a
+// file and then frees all but a few pages of each block. Freeing process memory in this way does not help: the kernel
+// puts those pages at the end of its free lists, so the page cache gets other pages.
 type memoryWarmer struct {
 	dir  string
-	size int64 // bytes, of one image and what else the two sides need
+	size int64 // bytes to warm: one image plus the working memory of both sides
 	kept *os.File
 }
 
@@ -28,12 +27,11 @@ const (
 	keepEvery = 1 << 20
 )
 
-// settle frees warm memory. It is called right before the clock starts.
+// settle flushes pending disk writes and warms the memory for one image. Call it just before starting a timer.
 func (w *memoryWarmer) settle() error { return w.settleFor(0) }
 
-// settleFor does it for a transfer that writes so many bytes, where that is more
-// than one image: if the memory were too little, a third of the CPU of eight nodes
-// would be the host's.
+// settleFor is like settle, but warms enough memory for a transfer that writes the given number of bytes. With too
+// little, the host's page faults would account for a third of the CPU time of eight nodes.
 func (w *memoryWarmer) settleFor(written int64) error {
 	syscall.Sync()
 	if err := w.end(); err != nil {
@@ -69,7 +67,7 @@ func quarterOfMemory() int64 {
 	return int64(si.Totalram) * int64(si.Unit) / 4
 }
 
-// end frees what is kept.
+// end deletes the warmer's file, releasing the pages that it still holds.
 func (w *memoryWarmer) end() error {
 	if w.kept == nil {
 		return nil

@@ -25,11 +25,11 @@ import (
 
 const (
 	namedAuthors = 10_000
-	// namePairs is how often two things are timed in turn.
+	// namePairs is how many pairs of samples inTurn takes.
 	namePairs = 301
 )
 
-// nameRows are of a node that knows authors by their domains.
+// nameRows returns the benchmark rows for the cost of authors' verified domain names.
 func nameRows() []plannedRow {
 	row := func(name, what, unit string, digits int, who string, bound float64) plannedRow {
 		return plannedRow{
@@ -44,7 +44,7 @@ func nameRows() []plannedRow {
 	}
 }
 
-// namedNode runs in this process, so that its clock can be set ahead.
+// namedNode is a node that runs in this process, so that the benchmark can advance its clock.
 type namedNode struct {
 	*api.Client
 	node  *node.Node
@@ -52,7 +52,8 @@ type namedNode struct {
 	stop  func() error
 }
 
-// startNamed starts a node with the logs of authors who have released an image each, and claim what domain gives.
+// startNamed starts an in-process node that has the logs of the given number of authors. Each has released one image
+// and, if domain is not nil, claims the name that domain returns.
 func (r *rig) startNamed(ctx context.Context, name string, web *netns.Web, authors int, domain func(k int, id ledger.AuthorID) string) (*namedNode, error) {
 	cfg, n := node.Loopback(filepath.Join(r.dir, name)), &namedNode{}
 	if err := os.Mkdir(cfg.Home, 0o700); err != nil {
@@ -92,7 +93,7 @@ func (n *namedNode) start(ctx context.Context, cfg node.Config) (err error) {
 	n.Client = api.NewLocalClient(n.node.Handler())
 	n.stop = sync.OnceValue(func() error {
 		cancel()
-		<-done // with the error of ctx
+		<-done // only reports the cancellation
 		return n.node.Close()
 	})
 	return nil
@@ -107,7 +108,7 @@ func until(ctx context.Context, so func() bool) error {
 	return nil
 }
 
-// inTurn times ours and what stands beside it, each first as often as the other.
+// inTurn repeatedly times the function ours and its baseline, alternating which of them runs first.
 func inTurn(s series, name string, ours, beside func() error) error {
 	for i := range 2 * namePairs {
 		of, do := "/ours", ours
@@ -184,7 +185,7 @@ func (r *rig) aimedAtHost(ctx context.Context, web *netns.Web, s series) error {
 		}
 		for range 60 {
 			n.ahead.Add(int64(time.Minute))
-			time.Sleep(20 * time.Millisecond) // in which the node may ask
+			time.Sleep(20 * time.Millisecond) // gives the node time to send a request
 		}
 		s.add("names/requests/"+of, float64(len(web.Asked(host))))
 		if err := n.stop(); err != nil {

@@ -22,13 +22,13 @@ import (
 )
 
 const (
-	// newsImages is how many of the releases are images that somebody has: one in so many.
+	// newsImages sets the share of releases that are pinned: one in every newsImages.
 	newsImages = 10
-	// statuses are asked of a node for one figure.
+	// statuses is the number of status requests for each sample.
 	statuses = 50
 )
 
-// newsRows are of a node that reports news of many images, beside the same without.
+// newsRows returns the benchmark rows that compare a node with and without news about its many pinned images.
 func newsRows() []plannedRow {
 	row := func(name, what, unit string, bound float64) plannedRow {
 		return plannedRow{
@@ -42,7 +42,7 @@ func newsRows() []plannedRow {
 	}
 }
 
-// news measures a node with and without, by turns.
+// news alternately measures a node with --news off and with --news local.
 func (r *rig) news(ctx context.Context, s series) (err error) {
 	const name = "news"
 	home := filepath.Join(r.dir, name)
@@ -53,7 +53,7 @@ func (r *rig) news(ctx context.Context, s series) (err error) {
 	if err := pinSome(filepath.Join(home, "data", "db")); err != nil {
 		return err
 	}
-	for round := range r.rounds + 1 { // the first also makes what every other start finds
+	for round := range r.rounds + 1 { // round 0 does one-time setup and is not recorded
 		for _, from := range []string{"off", "local"} {
 			status, entries, err := r.newsFrom(ctx, name, from)
 			if err != nil {
@@ -81,7 +81,7 @@ func (r *rig) newsFrom(ctx context.Context, name, from string) (status, entries 
 	if err != nil {
 		return 0, 0, n.failure(err)
 	}
-	for range statuses { // the fastest one was disturbed least
+	for range statuses { // keep the fastest, which had the least interference
 		began := time.Now()
 		if _, err := n.Status(ctx); err != nil {
 			return 0, 0, n.failure(err)
@@ -97,7 +97,7 @@ func (r *rig) newsFrom(ctx context.Context, name, from string) (status, entries 
 	return status, time.Since(began).Seconds(), r.stopNode(n)
 }
 
-// pinSome pins some of the releases that a database has.
+// pinSome pins one in every newsImages of the releases in the database at dir.
 func pinSome(dir string) (err error) {
 	st, err := store.Open(dir, slog.New(slog.DiscardHandler))
 	if err != nil {
@@ -123,8 +123,8 @@ func pinSome(dir string) (err error) {
 	}
 }
 
-// pin is a record of one, as the node writes it. Without an infohash, it is not sought: that would take more
-// than what is measured.
+// pin mirrors the node's database record of a pinned image. It omits the infohash, so that the node does not try to
+// download the image, which would dominate the measurement.
 type pin struct {
 	Digest digest.Digest   `json:"digest"`
 	Author ledger.AuthorID `json:"author"`

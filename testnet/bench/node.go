@@ -25,7 +25,7 @@ func (r *rig) startNode(ctx context.Context, name string, args ...string) (*node
 	return r.startNodeAt(ctx, loopback, name, args...)
 }
 
-// startNodeAt has other nodes reach it at a spot.
+// startNodeAt starts a node of the benchmark network that listens for peers at the given endpoint.
 func (r *rig) startNodeAt(ctx context.Context, at endpoint, name string, args ...string) (*nodeProcess, error) {
 	home := filepath.Join(r.dir, name)
 	if err := os.Mkdir(home, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
@@ -38,7 +38,7 @@ func (r *rig) startNodeAt(ctx context.Context, at endpoint, name string, args ..
 	return r.runNode(ctx, at, home, args...)
 }
 
-// runNode starts a node with no flags but these, and waits until it serves.
+// runNode starts a node with args, leaving all other settings at their defaults, and waits until it is ready.
 func (r *rig) runNode(ctx context.Context, at endpoint, home string, args ...string) (*nodeProcess, error) {
 	ready := filepath.Join(home, "ready.json")
 	if err := os.Remove(ready); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -68,7 +68,7 @@ func (r *rig) runNode(ctx context.Context, at endpoint, home string, args ...str
 	return n, nil
 }
 
-// nodeEnv keeps the user's own configuration out.
+// nodeEnv returns an environment that isolates a node from the user's own configuration.
 func (r *rig) nodeEnv(home string) []string {
 	env := []string{"HOME=" + home, "XDG_CONFIG_HOME=" + home, "XDG_DATA_HOME=" + home}
 	for _, v := range os.Environ() {
@@ -82,14 +82,14 @@ func (r *rig) nodeEnv(home string) []string {
 	return env
 }
 
-// kill ends the node at once, whatever it does, and takes its data away.
+// kill kills the node and deletes its data.
 func (n *nodeProcess) kill() {
 	_ = n.Close()
 	n.process.kill()
 	_ = os.RemoveAll(n.home)
 }
 
-// remove ends the node and takes its data away.
+// remove stops the node gracefully and deletes its data.
 func (n *nodeProcess) remove() {
 	_ = n.Close()
 	n.stop()

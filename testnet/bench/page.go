@@ -16,14 +16,14 @@ import (
 	"github.com/dockchains/dockchain/internal/retry"
 )
 
-// pageOpenDuration is how long the page is open each time that it is counted what that costs the node, and
-// openTimes how often: a node does other things now and then.
+// The CPU cost of an open web page is sampled openTimes times, for pageOpenDuration each, to filter out the node's
+// occasional background work.
 const (
 	pageOpenDuration = 5 * time.Second
 	openTimes        = 5
 )
 
-// pageRows are of the node's page in Chromium.
+// pageRows returns the benchmark rows for the node's web page in Chromium.
 func pageRows() []plannedRow {
 	return []plannedRow{
 		{name: "page/search", what: "page, from the last letter typed to the first result, among -entries releases that all fit", unit: elapsed, ours: "page/search", aim: &aim{bound: 300}},
@@ -86,8 +86,8 @@ func (r *rig) page(ctx context.Context, s series) (err error) {
 	return nil
 }
 
-// idles gives what the node takes of a core while nobody asks for anything, in percent, after it
-// has put its index in order.
+// idles waits until the node's background indexing has calmed down, and returns its median idle CPU usage in percent
+// of a core.
 func (n *nodeProcess) idles(ctx context.Context) (float64, error) {
 	for calm := 0; calm < 3; calm++ {
 		took, err := n.takes(ctx, 2*time.Second)
@@ -110,7 +110,7 @@ func (n *nodeProcess) idles(ctx context.Context) (float64, error) {
 	return all[openTimes/2], nil
 }
 
-// takes gives what the node takes of a core for a while, in percent.
+// takes returns the node's CPU usage over the given duration, in percent of a core.
 func (n *nodeProcess) takes(ctx context.Context, while time.Duration) (float64, error) {
 	before, err := n.cpu()
 	if err != nil {
@@ -123,7 +123,8 @@ func (n *nodeProcess) takes(ctx context.Context, while time.Duration) (float64, 
 	return 100 * (after - before) / while.Seconds(), err
 }
 
-// typeAndWait types a word into the page, and gives the milliseconds until a result is there.
+// typeAndWait is JavaScript that types a search term into the page and returns the milliseconds until a result
+// appears.
 const typeAndWait = `(async () => {
 	const until = async f => { while (!f()) await new Promise(r => setTimeout(r, 1)); };
 	await until(() => document.querySelector(".rows .open"));

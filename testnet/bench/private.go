@@ -14,10 +14,10 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// privateMembers is how many nodes hear of a removal.
+// privateMembers is the number of nodes in the private network when a member is removed.
 const privateMembers = 20
 
-// privateRows are of a private network, beside an open one.
+// privateRows returns the benchmark rows that compare a private network with an open one.
 func privateRows() []plannedRow {
 	row := func(name, what, unit string, digits int, who string, a *aim) plannedRow {
 		r := plannedRow{name: "private/" + name, what: what, unit: unit, digits: digits, ours: "private/" + name + "/ours", aim: a}
@@ -34,10 +34,10 @@ func privateRows() []plannedRow {
 	}
 }
 
-// A networkLab is an open network, or a private one.
+// A networkLab starts the nodes of one benchmark network, which is either open or private.
 type networkLab struct {
 	r     *rig
-	name  string // "open" or "ours"
+	name  string // "open", or "ours" for the private network
 	first *nodeProcess
 	count int
 }
@@ -62,7 +62,7 @@ func (c *networkLab) start(ctx context.Context, args ...string) (*nodeProcess, e
 	return c.r.startNode(ctx, fmt.Sprint("private-", c.name, "-", c.count-1), args...)
 }
 
-// joinFlags gives the flags by which one more node joins.
+// joinFlags returns the flags with which a new node joins the network. In a private network it first invites member.
 func (c *networkLab) joinFlags(ctx context.Context, member string) ([]string, error) {
 	if c.name != ours {
 		return []string{"--bootstrap", c.first.addresses.Peer[0]}, nil
@@ -114,7 +114,8 @@ func (r *rig) private(ctx context.Context, s series) error {
 	return acme.removals(ctx, s)
 }
 
-// newcomer starts with nothing, pulls the small image, and fetches the large one.
+// newcomer starts a new node, and measures its time to pull the small image and the CPU cost of fetching the large
+// one.
 func (c *networkLab) newcomer(ctx context.Context, small imageDir, s series) error {
 	author, err := c.first.Status(ctx)
 	if err != nil {
@@ -149,7 +150,8 @@ func (c *networkLab) newcomer(ctx context.Context, small imageDir, s series) err
 	return errors.Join(err, cerr)
 }
 
-// secondNetwork compares two nodes of an open network that have run equally long. One of them is also in acme.
+// secondNetwork measures the memory cost of a second network. It compares two nodes of the same age in an open
+// network, one of which has also joined the private network.
 func (c *networkLab) secondNetwork(ctx context.Context, s series) error {
 	way, err := c.joinFlags(ctx, fmt.Sprint("second", c.count))
 	if err != nil {
@@ -169,7 +171,7 @@ func (c *networkLab) secondNetwork(ctx context.Context, s series) error {
 	if _, err := with.In("acme").Fetch(ctx, api.FetchRequest{Target: "founder/small:1"}, nil); err != nil {
 		return err
 	}
-	time.Sleep(5 * time.Second) // in which both come to rest
+	time.Sleep(5 * time.Second) // let both nodes become idle
 	both, err := with.statusBytes("VmRSS")
 	one, oerr := without.statusBytes("VmRSS")
 	s.add("private/memory/ours", float64(both-one)/1e6)
@@ -177,7 +179,7 @@ func (c *networkLab) secondNetwork(ctx context.Context, s series) error {
 	return errors.Join(err, oerr)
 }
 
-// removals times how long a member who is connected to all nodes stays so.
+// removals measures how long all nodes take to disconnect a member who is removed from the private network.
 func (c *networkLab) removals(ctx context.Context, s series) error {
 	nodes := []*nodeProcess{c.first}
 	join := func(member string) (*nodeProcess, error) {
@@ -214,7 +216,7 @@ func (c *networkLab) removals(ctx context.Context, s series) error {
 		defer bob.kill()
 		err = await(ctx, bob.process, func() (bool, error) {
 			for _, n := range nodes {
-				_ = bob.Connect(ctx, n.addresses.Peer[0]) // it may not have heard of bob yet
+				_ = bob.Connect(ctx, n.addresses.Peer[0]) // fails until n knows that bob is a member
 			}
 			return all(1, "member")()
 		})

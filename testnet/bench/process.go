@@ -15,20 +15,19 @@ import (
 	"time"
 )
 
-// ticksPerSecond of /proc/PID/stat, the same on every Linux (USER_HZ).
+// ticksPerSecond is the unit of CPU times in /proc/PID/stat (USER_HZ), which is the same on every Linux system.
 const ticksPerSecond = 100
 
-// A process is a contender's half of a transfer. What it says goes to a file
-// that is shown only when something went wrong.
+// A process is a child process of the benchmark. Its output goes to a log file, which is shown only on failure.
 type process struct {
 	cmd   *exec.Cmd
 	log   string
-	ended chan struct{} // closed when it has ended
-	err   error         // of its end; read after ended
-	peak  int64         // bytes; read after ended
+	ended chan struct{} // closed when the process has exited
+	err   error         // result of Wait; valid once ended is closed
+	peak  int64         // peak resident bytes; valid once ended is closed
 }
 
-// startProcessAt starts a process at a spot.
+// startProcessAt starts a process in the network namespace of the given endpoint.
 func startProcessAt(ctx context.Context, at endpoint, log string, env []string, name string, args ...string) (*process, error) {
 	if len(at.exec) > 0 {
 		args = slices.Concat(at.exec[1:], []string{name}, args)
@@ -60,13 +59,13 @@ func startCommand(cmd *exec.Cmd, log string) (*process, error) {
 	return p, nil
 }
 
-// watch keeps the peak of the process's memory, which nobody tells once it has
-// ended: what wait4 says counts the memory of this process at the fork too.
+// watch polls the peak memory of the process until it exits. The peak that wait4 reports is unusable, because it
+// includes the parent's memory at the time of the fork.
 func (p *process) watch() {
 	quit, polled := make(chan struct{}), make(chan struct{})
 	go func() {
 		defer close(polled)
-		tick := time.NewTicker(50 * time.Millisecond) // more often it would take CPU from a herd
+		tick := time.NewTicker(50 * time.Millisecond) // faster polling would take CPU from large swarms
 		defer tick.Stop()
 		for {
 			if n, err := p.statusBytes("VmHWM"); err == nil {
@@ -85,7 +84,7 @@ func (p *process) watch() {
 	close(p.ended)
 }
 
-// wait waits for a process that ends by itself.
+// wait waits for the process to exit. If it failed, the error includes the end of its log.
 func (p *process) wait(ctx context.Context) error {
 	select {
 	case <-p.ended:
@@ -98,7 +97,7 @@ func (p *process) wait(ctx context.Context) error {
 	return nil
 }
 
-// stop asks a process to end, and makes it.
+// stop sends SIGTERM and waits for the process to exit, killing it after 20 seconds.
 func (p *process) stop() {
 	_ = p.cmd.Process.Signal(syscall.SIGTERM)
 	select {
@@ -109,18 +108,18 @@ func (p *process) stop() {
 	}
 }
 
-// pause has a process do nothing until resume.
+// pause suspends the process with SIGSTOP until resume is called.
 func (p *process) pause() { _ = p.cmd.Process.Signal(syscall.SIGSTOP) }
 
 func (p *process) resume() { _ = p.cmd.Process.Signal(syscall.SIGCONT) }
 
-// kill ends a process at once.
+// kill sends SIGKILL and waits for the process to exit.
 func (p *process) kill() {
 	_ = p.cmd.Process.Kill()
 	<-p.ended
 }
 
-// failure adds the end of what the process said.
+// failure wraps err with the last lines of the process's log.
 func (p *process) failure(err error) error {
 	b, rerr := os.ReadFile(p.log)
 	if rerr != nil {
@@ -156,11 +155,10 @@ func (p *process) cpu() (float64, error) {
 	return float64(user+system) / ticksPerSecond, err
 }
 
-// ownProcess is this one, for its memory.
+// ownProcess returns the benchmark's own process, for reading its memory usage.
 func ownProcess() *process { return &process{cmd: &exec.Cmd{Process: &os.Process{Pid: os.Getpid()}}} }
 
-// statusBytes is a size of /proc/PID/status: VmHWM is the peak of what was
-// resident, VmRSS what is.
+// statusBytes returns a field of /proc/PID/status in bytes, such as VmRSS (resident memory) or VmHWM (its peak).
 func (p *process) statusBytes(field string) (int64, error) {
 	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.cmd.Process.Pid))
 	if err != nil {
@@ -175,7 +173,7 @@ func (p *process) statusBytes(field string) (int64, error) {
 	return 0, fmt.Errorf("/proc/%d/status tells no %s", p.cmd.Process.Pid, field)
 }
 
-// await polls until so, or an error.
+// await polls cond until it returns true or an error. It fails if p exits first.
 func await(ctx context.Context, p *process, so func() (bool, error)) error {
 	tick := time.NewTicker(5 * time.Millisecond)
 	defer tick.Stop()

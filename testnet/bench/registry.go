@@ -20,24 +20,24 @@ import (
 
 const (
 	registryRounds = 3
-	// loadClients ask for small things, each one after the other, for loadDuration.
+	// loadClients is the number of concurrent clients that send small requests back to back for loadDuration.
 	loadClients  = 16
 	loadWarm     = 500 * time.Millisecond
 	loadDuration = 3 * time.Second
 	smallBlob    = 4 << 10
-	// pullClients pull pulledImage bytes at the same time.
+	// pullClients is the number of clients that concurrently pull an image of pulledImage bytes.
 	pullClients = 50
 	pulledImage = 128 << 20
 )
 
-// A registryServer is a registry that is measured.
+// A registryServer is a running registry under test: a dockchain node or docker-registry.
 type registryServer struct {
 	*process
-	host   string // as docker names it
+	host   string // host:port, as used in image names
 	remove func()
 }
 
-// registry measures what the planned rows need of the front door.
+// registry runs the registry API benchmarks that the planned rows need.
 func (r *rig) registry(ctx context.Context, plan []plannedRow, s series) error {
 	wants := func(of string) bool { return needs(plan, "registry/"+ours+"/"+of) }
 	if wants("push") || wants("pull") || wants("pull-from-peer") {
@@ -69,7 +69,7 @@ func (r *rig) registry(ctx context.Context, plan []plannedRow, s series) error {
 	return nil
 }
 
-// startRegistry starts a fresh registry: ours in a node, or Debian's.
+// startRegistry starts an empty registry: a dockchain node if who is ours, otherwise Debian's docker-registry.
 func (r *rig) startRegistry(ctx context.Context, who string) (*registryServer, *nodeProcess, error) {
 	if who == ours {
 		n, err := r.startNode(ctx, "registry-node")
@@ -82,7 +82,8 @@ func (r *rig) startRegistry(ctx context.Context, who string) (*registryServer, *
 	return d, nil, err
 }
 
-// startDebianRegistry starts one that has nothing, or is a pull-through cache of another.
+// startDebianRegistry starts an empty docker-registry on loopback. If cacheOf is not empty, it is a pull-through cache
+// of that URL.
 func (r *rig) startDebianRegistry(ctx context.Context, cacheOf string) (*registryServer, error) {
 	addr, err := freeAddr()
 	if err != nil {
@@ -91,7 +92,8 @@ func (r *rig) startDebianRegistry(ctx context.Context, cacheOf string) (*registr
 	return r.startDebianRegistryAt(ctx, loopback, addr, cacheOf, nethttp.DefaultClient)
 }
 
-// startDebianRegistryAt starts it somewhere else, where a client reaches it.
+// startDebianRegistryAt is like startDebianRegistry, but listens on addr at the given endpoint, and polls with client
+// until the registry is ready.
 func (r *rig) startDebianRegistryAt(ctx context.Context, at endpoint, addr, cacheOf string, client *nethttp.Client) (*registryServer, error) {
 	binary, err := exec.LookPath(debianRegistry)
 	if err != nil {
@@ -129,7 +131,7 @@ func (r *rig) startDebianRegistryAt(ctx context.Context, at endpoint, addr, cach
 	return d, nil
 }
 
-// freeAddr is one that nobody listened on a moment ago.
+// freeAddr returns a loopback address whose TCP port was free a moment ago.
 func freeAddr() (string, error) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -138,7 +140,7 @@ func freeAddr() (string, error) {
 	return l.Addr().String(), l.Close()
 }
 
-// dockerTransfers has the Docker Engine push to and pull from each by turns.
+// dockerTransfers measures docker push and docker pull, alternating between dockchain and docker-registry.
 func (r *rig) dockerTransfers(ctx context.Context, s series) error {
 	local := r.network + ":bench"
 	if err := loadDockerImage(ctx, local, tenLayers, largeImage); err != nil {
@@ -209,7 +211,7 @@ func (r *rig) pushAndPull(ctx context.Context, who, local string, s series) erro
 	return nil
 }
 
-// awaitHeard waits until a node knows an author's release.
+// awaitHeard waits until n has synced at least one release of author.
 func awaitHeard(ctx context.Context, n *nodeProcess, author string) error {
 	return await(ctx, n.process, func() (bool, error) {
 		log, err := n.Log(ctx, api.LogRequest{Author: author})
@@ -217,8 +219,8 @@ func awaitHeard(ctx context.Context, n *nodeProcess, author string) error {
 	})
 }
 
-// pullFresh pulls what the Engine had until now under another name, and gives it
-// that name again.
+// pullFresh removes the image from Docker, pulls it as name, and returns the rate in MB/s. It then restores the tag
+// local.
 func (r *rig) pullFresh(ctx context.Context, name, local string) (float64, error) {
 	dockerRemove(name, local)
 	rate, err := r.timedDocker(ctx, "pull", "-q", name)
@@ -246,12 +248,12 @@ func docker(ctx context.Context, args ...string) error {
 	return nil
 }
 
-// dockerRemove untags; what was not there is as good as removed.
+// dockerRemove removes image names from Docker, ignoring errors such as a missing image.
 func dockerRemove(names ...string) {
 	_ = exec.Command("docker", append([]string{"rmi", "-f"}, names...)...).Run()
 }
 
-// smallRequests measures how many of them each answers.
+// smallRequests measures how many small requests per second dockchain and docker-registry serve.
 func (r *rig) smallRequests(ctx context.Context, s series) error {
 	for round := range registryRounds {
 		order := []string{ours, debianRegistry}
@@ -295,7 +297,7 @@ func (r *rig) smallRequestsOf(ctx context.Context, who string, s series) error {
 
 const acceptManifests = "application/vnd.oci.image.manifest.v1+json"
 
-// requests is how many a second are answered well.
+// requests returns how many successful requests per second loadClients clients achieve against url.
 func requests(ctx context.Context, method, url string) (float64, error) {
 	transport := &nethttp.Transport{MaxIdleConnsPerHost: loadClients}
 	defer transport.CloseIdleConnections()
@@ -321,7 +323,7 @@ func requests(ctx context.Context, method, url string) (float64, error) {
 	})
 }
 
-// manyPulls has many clients pull one image that the node has to fetch.
+// manyPulls measures a node's peak memory while many clients pull an image that it must fetch from a peer.
 func (r *rig) manyPulls(ctx context.Context, s series) error {
 	from, err := r.startNode(ctx, "publisher")
 	if err != nil {

@@ -10,11 +10,11 @@ import (
 	"time"
 )
 
-// cachedDuration is how long each is pulled from.
+// cachedDuration is how long pulls of a cached image are measured for each registry.
 const cachedDuration = 3 * time.Second
 
-// cachedPulls measures how many pulls by tag a second one client gets of an image that is here, from
-// another registry by whose tags it is to go: ours, and docker-registry as a pull-through cache.
+// cachedPulls measures how many times per second one client can pull a cached upstream image by tag. It compares
+// dockchain with docker-registry as a pull-through cache.
 func (r *rig) cachedPulls(ctx context.Context, s series) error {
 	hub, err := r.startDebianRegistry(ctx, "")
 	if err != nil {
@@ -59,7 +59,7 @@ func (r *rig) cachedPullsOf(ctx context.Context, who, hub, layer string, s serie
 	defer d.remove()
 	base = "http://" + d.host + "/v2/" + base
 	pull := func(ctx context.Context, _ int64) error { return pullByTag(ctx, base, layer) }
-	if err := pull(ctx, 0); err != nil { // now it is here
+	if err := pull(ctx, 0); err != nil { // fills the cache
 		return d.failure(err)
 	}
 	perSecond, err := throughput(ctx, 1, loadWarm, cachedDuration, pull)
@@ -71,7 +71,7 @@ func (r *rig) cachedPullsOf(ctx context.Context, who, hub, layer string, s serie
 	return nil
 }
 
-// pullByTag asks as containerd does: what the tag is, then the manifest by its digest, and the layer.
+// pullByTag pulls as containerd does: it resolves the tag with HEAD, then gets the manifest by digest, then the layer.
 func pullByTag(ctx context.Context, base, layer string) error {
 	req, err := nethttp.NewRequestWithContext(ctx, nethttp.MethodHead, base+"manifests/1", nil)
 	if err != nil {

@@ -15,8 +15,8 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// A stock is what a registry holds while it is asked: a repository with an image
-// under some tags, and other repositories beside it.
+// A registryDataset describes a registry's content during a benchmark: the number of tags in the main repository, and
+// the number of other repositories.
 type registryDataset struct {
 	name, words  string
 	tags, others int
@@ -28,11 +28,11 @@ var registryDatasets = []registryDataset{
 	{name: "5000-repositories", words: "5,000 repositories", tags: 1, others: 4999},
 }
 
-// A registryQuery is asked of a registry again and again by loadClients.
+// A registryQuery is a request that the benchmark's clients send to a registry repeatedly.
 type registryQuery struct {
 	of, words string
 	ask       func(ctx context.Context, c *nethttp.Client, host string) error
-	// asked tells which stocks it is asked with; nil: all.
+	// asked reports whether the query applies to a dataset. If it is nil, the query applies to all.
 	asked func(registryDataset) bool
 }
 
@@ -58,7 +58,7 @@ func askManifest(method string) func(context.Context, *nethttp.Client, string) e
 	}
 }
 
-// request asks for something small and reads the answer.
+// request sends an HTTP request and discards the response body. It returns an error unless the status is 200.
 func request(ctx context.Context, c *nethttp.Client, method, url string) (*nethttp.Response, error) {
 	req, err := nethttp.NewRequestWithContext(ctx, method, url, nil)
 	if err != nil {
@@ -79,7 +79,7 @@ func request(ctx context.Context, c *nethttp.Client, method, url string) (*netht
 	return res, nil
 }
 
-// readList reads a list to its end, as clients do.
+// readList requests all pages of a paginated list, following the Link headers.
 func readList(ctx context.Context, c *nethttp.Client, list string) error {
 	at, err := url.Parse(list)
 	for err == nil {
@@ -96,7 +96,7 @@ func readList(ctx context.Context, c *nethttp.Client, list string) error {
 	return err
 }
 
-// stockRows are the questions with each stock.
+// stockRows returns a benchmark row for each combination of registry query and dataset.
 func stockRows() []plannedRow {
 	var rows []plannedRow
 	for _, stock := range registryDatasets {
@@ -115,7 +115,7 @@ func stockRows() []plannedRow {
 	return rows
 }
 
-// stockedRequests asks both registries by turns, with each stock that is planned.
+// stockedRequests runs the planned queries on each dataset, alternating between dockchain and docker-registry.
 func (r *rig) stockedRequests(ctx context.Context, plan []plannedRow, s series) error {
 	for _, stock := range registryDatasets {
 		var asked []registryQuery
@@ -164,7 +164,7 @@ func (r *rig) askStocked(ctx context.Context, stock registryDataset, asked []reg
 	return nil
 }
 
-// answers is how often a second a question is answered.
+// answers returns how many times per second the registry at host serves q.
 func (r *rig) answers(ctx context.Context, q registryQuery, host string) (float64, error) {
 	transport := &nethttp.Transport{MaxIdleConnsPerHost: loadClients}
 	defer transport.CloseIdleConnections()
@@ -174,7 +174,7 @@ func (r *rig) answers(ctx context.Context, q registryQuery, host string) (float6
 	})
 }
 
-// fill pushes the stock.
+// fill pushes the tags and repositories of a dataset to the registry d.
 func (r *rig) fill(ctx context.Context, d *registryServer, stock registryDataset) error {
 	img, err := makeImage(filepath.Join(r.dir, "stock"), oneLayer, smallBlob)
 	if err != nil {
@@ -189,7 +189,7 @@ func (r *rig) fill(ctx context.Context, d *registryServer, stock registryDataset
 	if err != nil {
 		return err
 	}
-	// Nothing is in it, so that there are no blobs to push to each repository.
+	// An empty index needs no blobs, which would have to be pushed to each repository.
 	const emptyIndex = `{"schemaVersion":2,"mediaType":"application/vnd.oci.image.index.v1+json","manifests":[]}`
 	var g errgroup.Group
 	g.SetLimit(loadClients)
@@ -208,7 +208,7 @@ func (r *rig) fill(ctx context.Context, d *registryServer, stock registryDataset
 	return g.Wait()
 }
 
-// rootOf is the manifest of an image.
+// rootOf returns the raw manifest of img.
 func rootOf(img imageDir) ([]byte, error) {
 	b, err := os.ReadFile(filepath.Join(img.path, "index.json"))
 	if err != nil {

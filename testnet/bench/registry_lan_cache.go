@@ -19,15 +19,17 @@ import (
 )
 
 const (
-	// servedMachines have no node, and pull servedImage bytes in servedLayers layers at once.
+	// servedMachines is the number of machines without a node that concurrently pull an image of servedImage bytes in
+	// servedLayers layers.
 	servedMachines = 10
 	servedImage    = 1000 * oneMB
 	servedLayers   = 10
-	// servedPulls come at once, each of all layers, once the node has them.
+	// servedPulls is the number of concurrent full pulls after the node has cached the image.
 	servedPulls = 200
 )
 
-// servedRows are those of a node that serves machines without one, beside a pull-through cache.
+// servedRows returns the benchmark rows that compare a node serving other machines on its LAN with docker-registry as
+// a pull-through cache.
 func servedRows() []plannedRow {
 	words := fmt.Sprintf("%d machines without a node pull %d MB at once through one", servedMachines, servedImage/oneMB)
 	row := func(name, what, unit, of string, a *aim, digits int) plannedRow {
@@ -44,19 +46,19 @@ func servedRows() []plannedRow {
 	}
 }
 
-// A cacheLab is a local network with a registry, and a machine on which a cache for all others runs.
+// A cacheLab is a simulated LAN with an upstream registry, a cache, and the machines that pull through the cache.
 type cacheLab struct {
 	r        *rig
 	lab      *netns.Lab
-	at       *netns.Place // of the cache
+	at       *netns.Place // network namespace of the cache
 	machines []*nethttp.Client
 	store    *registryServer
 	gate     *testnet.Gate
 	server   *nethttp.Server
-	host     string // of the registry
+	host     string // host of the upstream registry
 }
 
-// served measures by turns ours and docker-registry, each with nothing in it.
+// served alternately measures dockchain and docker-registry as a cache for a LAN, each starting empty.
 func (r *rig) served(ctx context.Context, s series) error {
 	c, err := r.openCacheLab(ctx)
 	if err != nil {
@@ -138,7 +140,7 @@ func (c *cacheLab) close() {
 	}
 }
 
-// pulls has all machines pull at the same moment what the cache does not have.
+// pulls starts an empty cache and measures all machines pulling img through it at once.
 func (c *cacheLab) pulls(ctx context.Context, who string, img imageDir, s series) error {
 	d, base, err := c.start(ctx, who)
 	if err != nil {
@@ -172,7 +174,7 @@ func (c *cacheLab) pulls(ctx context.Context, who string, img imageDir, s series
 	return nil
 }
 
-// rush has many pull at once what the cache has.
+// rush runs servedPulls concurrent pulls of a cached image, and records the failures and the node's peak memory.
 func (c *cacheLab) rush(ctx context.Context, d *registryServer, base string, img imageDir, s series) {
 	var failed atomic.Int64
 	var wg sync.WaitGroup
@@ -200,7 +202,7 @@ func (c *cacheLab) rush(ctx context.Context, d *registryServer, base string, img
 	c.r.logf("served, %d pulls at once: %.1f s, %d failed", servedPulls, time.Since(began).Seconds(), failed.Load())
 }
 
-// start starts a cache that has nothing, and gives the URL below which the image is.
+// start starts an empty cache, and returns it with the API URL of the test repository.
 func (c *cacheLab) start(ctx context.Context, who string) (*registryServer, string, error) {
 	at := endpoint{exec: c.at.Within(), ip: c.at.Inside.String()}
 	if who == debianRegistry {
@@ -222,7 +224,7 @@ func (c *cacheLab) start(ctx context.Context, who string) (*registryServer, stri
 	return &registryServer{n.process, at.ip + ":5000", n.remove}, "http://" + at.ip + ":5000/v2/" + c.host + "/org/app/", nil
 }
 
-// getBy reads what a client gets, and wants all of it.
+// getBy downloads url with client and discards the body. It fails unless the status is 200 and the body is complete.
 func getBy(ctx context.Context, client *nethttp.Client, url string) error {
 	req, err := nethttp.NewRequestWithContext(ctx, nethttp.MethodGet, url, nethttp.NoBody)
 	if err != nil {
@@ -238,7 +240,7 @@ func getBy(ctx context.Context, client *nethttp.Client, url string) error {
 		return errors.New(res.Status)
 	}
 	n, err := io.Copy(io.Discard, res.Body)
-	if err == nil && n != res.ContentLength && res.ContentLength >= 0 { // else it came compressed
+	if err == nil && n != res.ContentLength && res.ContentLength >= 0 { // -1 if the response was compressed
 		err = io.ErrUnexpectedEOF
 	}
 	return err

@@ -2,12 +2,12 @@ package main
 
 import nethttp "net/http"
 
-// requestRate is the unit of many small requests.
+// requestRate is the unit of the rows that measure request throughput.
 const requestRate = "requests/s"
 
 const debianRegistry = "docker-registry"
 
-// registryRows are those of the front door, beside Debian's docker-registry.
+// registryRows returns the benchmark rows that compare the node's registry API with Debian's docker-registry.
 func registryRows() []plannedRow {
 	row := func(name, what, unit, of string, a *aim) plannedRow {
 		r := plannedRow{name: "registry/" + name, what: what, unit: unit, ours: "registry/" + ours + "/" + of, aim: a}

@@ -11,13 +11,14 @@ import (
 	"text/tabwriter"
 )
 
-// Marks of the place of the table in a page that holds more.
+// Markers that delimit the results table within a larger Markdown file.
 const (
 	markBegin = "<!-- bench -->"
 	markEnd   = "<!-- /bench -->"
 )
 
-// cells of a row: ours, peer, ratio, aim, holds.
+// cells formats the row's table cells: dockchain's value, the baseline, their ratio, the target, and whether it is
+// met.
 func (r Row) cells() (mine, peer, ratio, aim, holds string) {
 	mine = number(r.Ours) + " " + r.Unit
 	if r.Peer == nil && r.Who != "" {
@@ -73,8 +74,8 @@ func markdown(rows []Row, m machine) []byte {
 	return b.Bytes()
 }
 
-// writeMarkdown writes the table between the marks of an existing page, or as a
-// file of its own.
+// writeMarkdown writes the results table between the markers in the file at path. A file without markers is
+// overwritten.
 func writeMarkdown(path string, rows []Row, m machine) error {
 	table := markdown(rows, m)
 	page, err := os.ReadFile(path)
@@ -84,8 +85,8 @@ func writeMarkdown(path string, rows []Row, m machine) error {
 	return os.WriteFile(path, between(page, table), 0o644)
 }
 
-// between puts the table between the marks of a page; a page without them is
-// replaced.
+// between returns page with the text between its markers replaced by table. If page has no markers, it returns only
+// the marked table.
 func between(page, table []byte) []byte {
 	marked := fmt.Appendf(nil, "%s\n%s%s", markBegin, table, markEnd)
 	before, rest, ok := bytes.Cut(page, []byte(markBegin))

@@ -16,13 +16,14 @@ import (
 )
 
 const (
-	// refusedRounds are those of the rows about images that their author took back.
+	// refusedRounds is the number of rounds in the benchmarks of revoked images.
 	refusedRounds = 5
-	// refusedSlow is a round after which there is no other: it has seen enough.
+	// refusedSlow ends the revocation benchmark early: no further round follows one that took longer than this.
 	refusedSlow = 10 * time.Second
 )
 
-// A way to ask for an image, which is at the asked node or at its author's alone.
+// A refusedWay is one way to request an image: by registry pull or magnet link, with the image stored locally or only
+// on its author's node.
 type refusedWay struct {
 	name, what string
 	here, pull bool
@@ -35,8 +36,8 @@ var refusedWays = []refusedWay{
 	{"pull-away", "docker's request for an image that a peer had", false, true},
 }
 
-// refusedRows compare how long it takes to refuse what was taken back with how long it
-// takes to accept the like of it.
+// refusedRows returns the benchmark rows that compare the time to refuse a revoked image with the time to serve a
+// valid one.
 func refusedRows() []plannedRow {
 	var rows []plannedRow
 	for _, w := range refusedWays {
@@ -48,7 +49,7 @@ func refusedRows() []plannedRow {
 	return rows
 }
 
-// refusals measures them, of all ways at the same time.
+// refusals times requests for revoked and valid images, trying all refusedWays concurrently.
 func (r *rig) refusals(ctx context.Context, s series) error {
 	from, err := r.startNode(ctx, "author")
 	if err != nil {
@@ -126,7 +127,7 @@ func (r *rig) refusalRound(ctx context.Context, from, to *nodeProcess, round int
 	return errors.Join(errs...)
 }
 
-// ask reports whether a node gives an image.
+// ask requests the image p from n, and reports whether n served it.
 func (w refusedWay) ask(ctx context.Context, n *nodeProcess, p api.Published) (bool, error) {
 	if !w.pull {
 		_, err := n.Fetch(ctx, api.FetchRequest{Target: p.Magnet}, nil)

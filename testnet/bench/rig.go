@@ -12,28 +12,28 @@ import (
 	"time"
 )
 
-// benchTimeout bounds the whole bench.
+// benchTimeout limits the duration of the whole benchmark run.
 const benchTimeout = 30 * time.Minute
 
 // largeImage is the size of the images whose transfer is measured, in bytes.
 const largeImage = 1 << 30
 
-// A rig is the place where everything is measured.
+// A rig holds the settings and resources that all benchmarks share.
 type rig struct {
-	dir       string // everything is in it
-	self      string // this program
-	binary    string // dockchain
+	dir       string // temporary directory for all files
+	self      string // path of this program
+	binary    string // path of the dockchain binary
 	ariaPath  string
 	ariaPorts string
 	network   string
 	rounds    int
-	entries   int // of all logs, where logs are read
-	scale     int // what the sizes of the roads' rows are divided by
+	entries   int // total number of log entries (-entries)
+	scale     int // divisor of data sizes (-scale)
 	warm      *memoryWarmer
 	began     time.Time
 }
 
-// measure runs what the planned rows need.
+// measure runs the benchmarks that the planned rows need, and returns their samples.
 func measure(ctx context.Context, o options, plan []plannedRow) (_ series, err error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, benchTimeout, fmt.Errorf("not done within %s", benchTimeout))
 	defer cancel()
@@ -250,12 +250,12 @@ func newRig(ctx context.Context, o options, plan []plannedRow) (_ *rig, err erro
 	return r, nil
 }
 
-// needsAria says whether any row compares with aria2c.
+// needsAria reports whether any row uses aria2c as its baseline.
 func needsAria(plan []plannedRow) bool {
 	return slices.ContainsFunc(plan, func(r plannedRow) bool { return strings.Contains(r.peer, "/"+aria+"/") })
 }
 
-// logf says on stderr what goes on.
+// logf prints a progress message to stderr.
 func (r *rig) logf(format string, args ...any) {
 	fmt.Fprintf(os.Stderr, "%4.0fs  %s\n", time.Since(r.began).Seconds(), fmt.Sprintf(format, args...))
 }

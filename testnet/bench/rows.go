@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// Row is one line of the result: a median of ours beside that of a peer.
+// Row is one line of the results. It compares dockchain's median (Ours) with that of a baseline (Peer).
 type Row struct {
 	Name  string   `json:"name"`
 	What  string   `json:"what"`
@@ -17,10 +17,10 @@ type Row struct {
 	Min   float64  `json:"ours_min"`
 	Max   float64  `json:"ours_max"`
 	Who   string   `json:"peer_name,omitempty"`
-	Peer  *float64 `json:"peer"`  // null where there is none, or it could not be had
+	Peer  *float64 `json:"peer"`  // null if there is no baseline, or it could not be measured
 	Ratio *float64 `json:"ratio"` // ours / peer
-	Aim   string   `json:"aim"`   // "" is none
-	Holds *bool    `json:"holds"` // null where there is no aim
+	Aim   string   `json:"aim"`   // the target; "" if there is none
+	Holds *bool    `json:"holds"` // whether the target is met; null without a target
 	Runs  int      `json:"runs"`
 }
 
@@ -32,10 +32,10 @@ const (
 	elapsed = "ms"
 )
 
-// An aim bounds a row's value, or its ratio to the peer's.
+// An aim is a target for a row's value, or for its ratio to the baseline.
 type aim struct {
 	ratio bool
-	least bool // else at most, and less than
+	least bool // bound is a minimum rather than an exclusive maximum
 	bound float64
 }
 
@@ -60,8 +60,8 @@ func (a *aim) holds(v float64) bool {
 	return v < a.bound
 }
 
-// A plannedRow is a row before it was measured. ours and peer name series of
-// samples.
+// A plannedRow defines a row before it is measured. The fields ours and peer name the sample series of dockchain and
+// of the baseline.
 type plannedRow struct {
 	name, what, unit string
 	ours             string
@@ -70,12 +70,12 @@ type plannedRow struct {
 	digits           int
 }
 
-// series are samples by name, as "1-layer/ours/fetch/rate".
+// series maps a name, such as "1-layer/ours/fetch/rate", to its samples.
 type series map[string][]float64
 
 func (s series) add(name string, v float64) { s[name] = append(s[name], v) }
 
-// Contenders of the fetch rows.
+// Names of the tools that the fetch benchmarks compare.
 const (
 	ours     = "ours"
 	aria     = "aria2c"
@@ -96,7 +96,7 @@ const (
 	tenLayers = 10
 )
 
-// allRows is the whole plan.
+// allRows returns the definitions of all benchmark rows.
 func allRows() []plannedRow {
 	var rows []plannedRow
 	for _, layers := range []int{oneLayer, tenLayers} {
@@ -147,7 +147,7 @@ func transferRows(layers int) []plannedRow {
 	}
 }
 
-// fetchPrefix begins the names of the rows of fetches.
+// fetchPrefix returns the name prefix of the fetch rows for an image with the given number of layers.
 func fetchPrefix(layers int) string {
 	if layers == oneLayer {
 		return "one-to-one/1GiB"
@@ -173,14 +173,14 @@ func selectRows(pattern *regexp.Regexp) []plannedRow {
 	return slices.DeleteFunc(allRows(), func(r plannedRow) bool { return !pattern.MatchString(r.name) })
 }
 
-// needs says whether any row wants a series that begins so.
+// needs reports whether any planned row uses a sample series whose name has the given path prefix.
 func needs(plan []plannedRow, prefix string) bool {
 	return slices.ContainsFunc(plan, func(r plannedRow) bool {
 		return hasPath(r.ours, prefix) || hasPath(r.peer, prefix)
 	})
 }
 
-// needsNodes says whether any row is about processes of dockchain.
+// needsNodes reports whether any planned row needs the dockchain binary.
 func needsNodes(plan []plannedRow) bool {
 	return slices.ContainsFunc(plan, func(r plannedRow) bool { return !hasPath(r.ours, "ledger") })
 }
@@ -202,7 +202,7 @@ func (r plannedRow) judge(s series) Row {
 		if r.aim != nil && r.aim.ratio {
 			judged = ratio
 		}
-		if ratio = round(ratio, 2); !math.IsInf(ratio, 0) && !math.IsNaN(ratio) { // beside nothing there is none
+		if ratio = round(ratio, 2); !math.IsInf(ratio, 0) && !math.IsNaN(ratio) { // the baseline may be zero
 			row.Ratio = &ratio
 		}
 		peer = round(peer, r.digits)

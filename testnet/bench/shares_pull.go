@@ -17,14 +17,15 @@ import (
 )
 
 const (
-	// sharers hold an image of another registry, and each gives no more than the registry:
-	// sharedRate.
+	// sharers is the number of nodes that seed an upstream image. Each is limited to sharedRate bytes per second, like
+	// the registry.
 	sharers     = 8
 	sharedRate  = 3 * oneMB
 	sharedImage = 48 * oneMB
 )
 
-// sharedRows are of an image that people share, beside its registry.
+// sharedRows returns the benchmark row that compares fetching a shared image from peers with pulling it from its
+// registry.
 func sharedRows() []plannedRow {
 	return []plannedRow{{
 		name: "shared/fetch", what: fmt.Sprintf("shared image, 48 MB, from %d holders who give 3 MB/s each", sharers), unit: seconds, digits: 1,
@@ -104,8 +105,8 @@ func (r *rig) shared(ctx context.Context, s series) (err error) {
 	return nil
 }
 
-// shareAmong has the first node share a new image of the registry, and the others hold it. From
-// then on each gives no more than sharedRate.
+// shareAmong pushes a new image to the registry, shares it from nodes[0] and fetches it on the other nodes. It then
+// limits each node's upload to sharedRate.
 func (r *rig) shareAmong(ctx context.Context, nodes []*nodeProcess, store, name string) (magnet string, err error) {
 	img, err := makeImage(filepath.Join(r.dir, "shared"), tenLayers, sharedImage)
 	if err != nil {
@@ -140,7 +141,7 @@ func (r *rig) shareAmong(ctx context.Context, nodes []*nodeProcess, store, name 
 	return s.Magnet, limit(sharedRate)
 }
 
-// orasCopy gives the seconds for a copy out of a registry into a layout.
+// orasCopy returns the seconds that oras takes to copy an image from a registry to an OCI layout.
 func orasCopy(ctx context.Context, client, dir, name string) (float64, error) {
 	to, err := os.MkdirTemp(dir, "pulled-")
 	if err != nil {

@@ -14,14 +14,14 @@ import (
 )
 
 const (
-	// sharesOfEach are in the log of each author who shares images of other registries.
+	// sharesOfEach is the number of shared upstream images in each author's log.
 	sharesOfEach = 10
-	// searches are made of a node that has all.
+	// searches is the number of searches that are timed once the index is complete.
 	searches = 20
 )
 
-// knownRows are of a node that knows many shared images of other registries, beside one that
-// knows as many releases.
+// knownRows returns the benchmark rows that compare indexing and searching shared upstream images with the same number
+// of releases.
 func knownRows() []plannedRow {
 	row := func(name, what, unit string, digits int) plannedRow {
 		return plannedRow{
@@ -51,7 +51,7 @@ func (r *rig) knownAs(ctx context.Context, s series, what string) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(home)) }()
-	for round := range r.rounds + 1 { // the first also makes what every other start finds
+	for round := range r.rounds + 1 { // round 0 does one-time setup and is not recorded
 		if err := os.RemoveAll(filepath.Join(home, "data", "index")); err != nil {
 			return err
 		}
@@ -90,8 +90,8 @@ func (r *rig) knownAs(ctx context.Context, s series, what string) (err error) {
 	return nil
 }
 
-// runShares writes so many shares into the database of a node, each of another tag, as if their
-// logs had come from others.
+// runShares fills the node database at dir with the given number of share entries, each for a different tag, as if
+// they had been synced from peers.
 func runShares(network, dir, entries string) error {
 	return writeLogs(network, dir, entries, sharesOfEach, func(ctx context.Context, l *ledger.Ledger, a signer, k int) error {
 		share := ledger.Share{Registry: "docker.io", Release: ledgertest.Release("library/app", fmt.Sprintf("1.%d", k), k)}

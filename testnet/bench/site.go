@@ -15,7 +15,7 @@ import (
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
-// sites measures what the planned rows need, each round with nodes that know nothing.
+// sites runs the LAN benchmarks that the planned rows need, with new nodes in each round.
 func (r *rig) sites(ctx context.Context, plan []plannedRow, s series) error {
 	for round := range r.rounds {
 		if err := r.site(ctx, plan, s, round); err != nil {
@@ -82,7 +82,7 @@ func (o *siteLab) rushed(ctx context.Context, name string, upset func(*siteHost)
 	return nil
 }
 
-// eachAlone has each client ask the registry, at the same moment.
+// eachAlone measures the baseline in which all clients pull directly from the registry at once.
 func (o *siteLab) eachAlone(ctx context.Context, s series) error {
 	img, err := o.newSample(ctx, officeLayers, o.r.scaled(aloneImage))
 	if err != nil {
@@ -109,7 +109,7 @@ func (o *siteLab) eachAlone(ctx context.Context, s series) error {
 	return nil
 }
 
-// one has a client pull with its node and without it, by turns.
+// one times a single client's pull through its node and directly from the registry, alternating the order by round.
 func (o *siteLab) one(ctx context.Context, s series, round int) error {
 	img, err := o.newSample(ctx, officeLayers, o.r.scaled(loneImage))
 	if err != nil {
@@ -131,8 +131,8 @@ func (o *siteLab) one(ctx context.Context, s series, round int) error {
 	return nil
 }
 
-// registryDown has members of a site pull what one of them has while the registry fails, each for the
-// first time.
+// registryDown measures how site members pull an image for the first time while the registry is down and another
+// member has the image.
 func (o *siteLab) registryDown(ctx context.Context, s series) error {
 	flags, err := o.membership(ctx)
 	if err != nil {
@@ -183,7 +183,8 @@ func (o *siteLab) registryDown(ctx context.Context, s series) error {
 	return nil
 }
 
-// membership are the flags of a site's members, who believe each other what tags mean.
+// membership returns the flags that make a node a member of a site, whose members trust each other's tag resolutions.
+// It returns nil if the binary does not support sites.
 func (o *siteLab) membership(ctx context.Context) ([]string, error) {
 	help, err := exec.CommandContext(ctx, o.r.binary, "run", "--help").Output()
 	if err != nil || !bytes.Contains(help, []byte("--site-secret")) {

@@ -10,22 +10,21 @@ import (
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
-// A concurrentPullResult is how it went when all desks wanted an image at the same moment that only the
-// registry had.
+// A concurrentPullResult holds the measurements of all LAN hosts pulling an uncached image at once.
 type concurrentPullResult struct {
-	seconds   float64 // until the last had all of it
-	copies    float64 // that the registry gave
-	manifests int     // that were got from it
-	failed    int     // pulls
-	cpu       float64 // seconds of all nodes
-	peak      float64 // MB resident, of the largest
+	seconds   float64 // until the last pull finished
+	copies    float64 // bytes served by the registry, in multiples of the image size
+	manifests int     // manifests served by the registry
+	failed    int     // failed pulls
+	cpu       float64 // CPU seconds of all nodes
+	peak      float64 // highest peak memory of any node, in MB
 }
 
-// wayThrough is how much of the image the registry gave when something happens.
+// wayThrough is the fraction of the image that the registry has served when a fault is injected.
 const wayThrough = 0.4
 
-// rush has all pull. What upsets them, which may be nil, happens in the middle to the node that
-// brings most, whose own pull does not count then.
+// rush has all hosts pull s at once. If upset is not nil, it is called midway to inject a fault into the node that has
+// downloaded the most. That host's pull is excluded from the result.
 func (o *siteLab) rush(ctx context.Context, s sample, upset func(*siteHost)) (res concurrentPullResult, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -35,7 +34,7 @@ func (o *siteLab) rush(ctx context.Context, s sample, upset func(*siteHost)) (re
 	}
 	o.gate.Reset()
 	var mu sync.Mutex
-	var left *siteHost // out of the rush
+	var left *siteHost // the host with the injected fault
 	var wg sync.WaitGroup
 	stop := make(chan struct{})
 	if upset != nil {
@@ -76,7 +75,7 @@ func (o *siteLab) rush(ctx context.Context, s sample, upset func(*siteHost)) (re
 			res.seconds = max(res.seconds, a.seconds)
 		}
 		if len(done) == len(o.desks)-1 && out != nil && !done[out] {
-			cancel() // it may never end
+			cancel() // the faulty host's pull may never finish
 		}
 	}
 	close(stop)
@@ -95,7 +94,8 @@ func (o *siteLab) rush(ctx context.Context, s sample, upset func(*siteHost)) (re
 	return res, err
 }
 
-// awaitFetcher waits until the registry gave so much, and finds who got most of it.
+// awaitFetcher waits until the registry has served the given number of bytes, and returns the host that downloaded the
+// most.
 func (o *siteLab) awaitFetcher(ctx context.Context, stop <-chan struct{}, bytes int64) *siteHost {
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
@@ -118,11 +118,11 @@ func (o *siteLab) awaitFetcher(ctx context.Context, stop <-chan struct{}, bytes 
 	return first
 }
 
-// fetched is how many bytes its node got from registries so far.
+// fetched returns how many bytes the host's node has downloaded from registries.
 func (d *siteHost) fetched(ctx context.Context) float64 {
 	n, err := testnet.Metric(ctx, d.addresses.Socket, "dockchain_upstream_bytes_total")
 	if err != nil {
-		return 0 // it is gone
+		return 0 // the node was killed
 	}
 	return n
 }

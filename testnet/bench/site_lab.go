@@ -20,30 +20,30 @@ import (
 	"github.com/dockchains/dockchain/testnet/netns"
 )
 
-// An siteLab is one local network with a node at each desk, started as people do, and Debian's
-// docker-registry outside, which counts what it gives and gives no more than officeRate.
+// A siteLab is a simulated LAN whose hosts each run a node with default settings. An external docker-registry sits
+// behind a proxy that counts and rate-limits its traffic.
 type siteLab struct {
 	r      *rig
-	client string // asks for all layers at once, as Docker and containerd do
+	client string // path of oras, which downloads layers in parallel like Docker and containerd
 	lab    *netns.Lab
-	router *netns.Place // the place of the first desk
+	router *netns.Place // network namespace of the first host
 	desks  []*siteHost
-	hired  []*siteHost // later
+	hired  []*siteHost // hosts added by addNode
 
-	store  *registryServer // asked directly where nothing is measured
+	store  *registryServer // the registry behind gate, used directly for setup
 	gate   *testnet.Gate
 	server *nethttp.Server
-	host   string // of the registry, as nodes and clients name it
+	host   string // the registry's host in image names
 	images int
-	isTeam bool // the registry wants a login, which all nodes have
+	isTeam bool // the registry requires a login, which all nodes have
 }
 
-// A siteHost has a node and a client.
+// A siteHost is a machine in a siteLab, which runs a node and a registry client.
 type siteHost struct {
 	*nodeProcess
 	name   string
 	place  *netns.Place
-	before float64 // fetched before a rush
+	before float64 // bytes fetched from registries before the current measurement
 }
 
 const (
@@ -56,7 +56,7 @@ func (r *rig) openSiteLab(ctx context.Context) (*siteLab, error) {
 	return (&siteLab{r: r}).open(ctx, officeRate)
 }
 
-// open starts all nodes, with these flags.
+// open creates the LAN and a registry limited to rate bytes per second, and starts all nodes with the flags args.
 func (o *siteLab) open(ctx context.Context, rate float64, args ...string) (_ *siteLab, err error) {
 	r := o.r
 	defer func() {
@@ -95,7 +95,7 @@ func (o *siteLab) open(ctx context.Context, rate float64, args ...string) (_ *si
 	return o, o.awaitAll(ctx)
 }
 
-// openRegistry puts the registry at a public address, on the port that needs no naming.
+// openRegistry starts the rate-limited registry on port 80 of a simulated public address.
 func (o *siteLab) openRegistry(ctx context.Context, rate float64) (err error) {
 	if o.store, err = o.r.startDebianRegistry(ctx, ""); err != nil {
 		return err
@@ -119,7 +119,7 @@ func (o *siteLab) openRegistry(ctx context.Context, rate float64) (err error) {
 	return nil
 }
 
-// startNode starts the node of a desk, with the flags that nodes have by themselves and these.
+// startNode starts the node of host d with default settings plus args.
 func (o *siteLab) startNode(ctx context.Context, d *siteHost, args ...string) error {
 	home := filepath.Join(o.r.dir, d.name)
 	if err := os.Mkdir(home, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
@@ -142,7 +142,7 @@ func (o *siteLab) startNode(ctx context.Context, d *siteHost, args ...string) er
 	return err
 }
 
-// addNode starts a node at one more desk.
+// addNode adds a host to the LAN and starts its node.
 func (o *siteLab) addNode(ctx context.Context, args ...string) (*siteHost, error) {
 	place, err := o.router.Neighbour()
 	if err != nil {
@@ -185,10 +185,10 @@ func (o *siteLab) close() {
 	}
 }
 
-// A sample is an image that only the registry has.
+// A sample is a test image that was pushed to the registry and that no node has cached yet.
 type sample struct {
 	imageDir
-	name string // in the registry, with its tag
+	name string // repository and tag in the registry
 }
 
 func (s sample) repo() string { return strings.TrimSuffix(s.name, ":1") }
@@ -203,12 +203,12 @@ func (o *siteLab) newSample(ctx context.Context, layers int, size int64) (s samp
 	return s, pushLayout(ctx, s.imageDir, "http://"+o.store.host+"/v2/"+s.repo()+"/")
 }
 
-// pull has a desk's client pull through its node.
+// pull times a pull of s on host d through that host's node.
 func (o *siteLab) pull(ctx context.Context, d *siteHost, s sample) (seconds float64, err error) {
 	return o.copy(ctx, d, "localhost:5000/"+o.host+"/"+s.name)
 }
 
-// pullAlone has it ask the registry, as if there was no node.
+// pullAlone times a pull of s on host d directly from the registry, bypassing the node.
 func (o *siteLab) pullAlone(ctx context.Context, d *siteHost, s sample) (seconds float64, err error) {
 	return o.copy(ctx, d, o.host+"/"+s.name)
 }
@@ -229,7 +229,7 @@ func (o *siteLab) copy(ctx context.Context, d *siteHost, from string) (seconds f
 	return time.Since(began).Seconds(), nil
 }
 
-// client asks from a desk, as a program there would.
+// client returns an HTTP client that dials from the host's network namespace.
 func (d *siteHost) client() *nethttp.Client {
 	return &nethttp.Client{Transport: &nethttp.Transport{
 		DisableKeepAlives: true,

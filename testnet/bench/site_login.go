@@ -17,17 +17,17 @@ import (
 )
 
 const (
-	// teamImage is what members of a site get, in teamLayers layers, from a registry of teamRate bytes a second
-	// that wants a login.
+	// teamImage is the size of the image that site members preheat, in teamLayers layers. The registry requires a
+	// login and serves teamRate bytes per second.
 	teamImage  = 1000 * oneMB
 	teamLayers = 10
 	teamRate   = 12.5 * oneMB
-	// teamPulls is how many of them pull it at once, and teamPulled what.
+	// teamPulls is the number of site members that concurrently pull an image of teamPulled bytes.
 	teamPulls  = 10
 	teamPulled = teamImage / 5
 )
 
-// teamRows are those of a site whose registry wants a login.
+// teamRows returns the benchmark rows for a site whose registry requires a login.
 func teamRows() []plannedRow {
 	row := func(name, what, unit string, most float64, digits int) plannedRow {
 		return plannedRow{name: "team/" + name, what: what, unit: unit, ours: "team/" + ours + "/" + name, aim: &aim{bound: most}, digits: digits}
@@ -39,10 +39,10 @@ func teamRows() []plannedRow {
 	}
 }
 
-// teamLogin is what the registry of a team wants.
+// teamLogin is the Authorization header that the private test registry requires.
 var teamLogin = "Basic " + base64.StdEncoding.EncodeToString([]byte("alice:secret"))
 
-// behindLogin refuses who does not log in.
+// behindLogin wraps h with basic authentication that accepts only teamLogin.
 func behindLogin(h nethttp.Handler) nethttp.Handler {
 	return nethttp.HandlerFunc(func(w nethttp.ResponseWriter, r *nethttp.Request) {
 		if r.Header.Get("Authorization") != teamLogin {
@@ -54,13 +54,13 @@ func behindLogin(h nethttp.Handler) nethttp.Handler {
 	})
 }
 
-// logIn leaves in a folder what docker login would, and gives the folder.
+// logIn writes a Docker config.json with the registry's credentials to dir, and returns dir.
 func (o *siteLab) logIn(dir string) (string, error) {
 	text := fmt.Sprintf(`{"auths":{%q:{"auth":%q}}}`, o.host, strings.TrimPrefix(teamLogin, "Basic "))
 	return dir, os.WriteFile(filepath.Join(dir, "config.json"), []byte(text), 0o600)
 }
 
-// team has members of a site pull an image behind a login, and preheat one.
+// team measures the members of a site pulling one private image and preheating another.
 func (r *rig) team(ctx context.Context, s series) error {
 	o, err := r.openTeam(ctx)
 	if err != nil {
@@ -115,7 +115,7 @@ func (r *rig) team(ctx context.Context, s series) error {
 	return nil
 }
 
-// openTeam is an office whose nodes are a site with a secret, with a login each.
+// openTeam starts a siteLab whose nodes share a site secret and are each logged in to the registry.
 func (r *rig) openTeam(ctx context.Context) (*siteLab, error) {
 	o := &siteLab{r: r, isTeam: true}
 	flags, err := o.membership(ctx)

@@ -3,21 +3,22 @@ package main
 import "fmt"
 
 const (
-	// officeImage is what all pull, in officeLayers layers: one copy takes 20 s.
+	// officeImage is the size of the image that all hosts pull, in officeLayers layers. The registry needs 20 s to
+	// serve it once.
 	officeImage  = 60 * oneMB
 	officeLayers = 3
-	// aloneImage is what each asks the registry for by itself, which would take all too long
-	// with the same image.
+	// aloneImage is the image size for the baseline in which every host pulls directly. With officeImage that would
+	// take too long.
 	aloneImage = officeImage / officeDesks
-	// loneImage is what one pulls while nobody else wants it.
+	// loneImage is the size of the image that only a single host pulls.
 	loneImage = officeImage / 2
-	// keptImage is what one node has when the registry goes away.
+	// keptImage is the size of the image that one node has cached when the registry goes down.
 	keptImage = officeImage / 10
 
 	alone = "alone"
 )
 
-// siteRows are those of nodes that share what registries give.
+// siteRows returns the benchmark rows for nodes on one LAN that share their registry downloads.
 func siteRows() []plannedRow {
 	row := func(name, what, unit, of string, most float64, digits int) plannedRow {
 		r := plannedRow{name: "site/" + name, what: what, unit: unit, ours: "site/" + ours + "/" + of, digits: digits}

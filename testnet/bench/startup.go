@@ -17,11 +17,11 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// releasesOfEach are in the log of each author that a node knows when it starts.
+// releasesOfEach is the number of releases in each generated author's log.
 const releasesOfEach = 100
 
-// startRows are of a node that knows many releases and has no index: after an upgrade
-// that makes it anew, or after damage.
+// startRows returns the benchmark rows for starting a node that has many releases but no search index, as after an
+// upgrade or corruption.
 func startRows() []plannedRow {
 	const what = "start with -entries releases and no index"
 	return []plannedRow{
@@ -37,7 +37,7 @@ func (r *rig) starts(ctx context.Context, s series) error {
 	if err := r.knowReleases(ctx, home); err != nil {
 		return err
 	}
-	for round := range r.rounds + 1 { // the first also makes what every other start finds
+	for round := range r.rounds + 1 { // round 0 does one-time setup and is not recorded
 		if err := os.RemoveAll(filepath.Join(data, "index")); err != nil {
 			return err
 		}
@@ -67,12 +67,13 @@ func (r *rig) starts(ctx context.Context, s series) error {
 	return os.RemoveAll(home)
 }
 
-// knowReleases makes the data directory of a node that has heard of -entries releases.
+// knowReleases creates a node's data directory below home, prefilled with -entries releases.
 func (r *rig) knowReleases(ctx context.Context, home string) error {
 	return r.know(ctx, home, "releases")
 }
 
-// know makes the data directory of a node that has heard of -entries releases, or shares.
+// know creates a node's data directory below home, prefilled with -entries log entries of the kind what: "releases" or
+// "shares".
 func (r *rig) know(ctx context.Context, home, what string) error {
 	data := filepath.Join(home, "data")
 	if err := os.MkdirAll(data, 0o700); err != nil {
@@ -90,8 +91,7 @@ func (r *rig) know(ctx context.Context, home, what string) error {
 	return nil
 }
 
-// runReleases writes so many releases into the database of a node, as if their logs had
-// come from others.
+// runReleases fills the node database at dir with the given number of releases, as if they had been synced from peers.
 func runReleases(network, dir, entries string) error {
 	return writeLogs(network, dir, entries, releasesOfEach, func(ctx context.Context, l *ledger.Ledger, a signer, k int) error {
 		_, err := l.AppendRelease(ctx, a.id, a.key, ledgertest.Release("app", fmt.Sprintf("1.%d", k), k))
@@ -99,7 +99,8 @@ func runReleases(network, dir, entries string) error {
 	})
 }
 
-// writeLogs has authors say something ofEach times, each time with another number.
+// writeLogs creates author logs in the database at dir, with ofEach entries per author. It calls say to append each
+// entry, with a unique number k.
 func writeLogs(network, dir, entries string, ofEach int, say func(ctx context.Context, l *ledger.Ledger, a signer, k int) error) (err error) {
 	n, err := strconv.Atoi(entries)
 	if err != nil {

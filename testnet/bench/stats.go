@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// median of at least one value.
+// median returns the median of v, which must not be empty.
 func median(v []float64) float64 {
 	s := slices.Sorted(slices.Values(v))
 	if n := len(s); n%2 == 0 {
@@ -19,8 +19,7 @@ func round(v float64, digits int) float64 {
 	return math.Round(v*f) / f
 }
 
-// quantile of at least one value: the smallest that a share q of them does not
-// exceed.
+// quantile returns the nearest-rank q-quantile of v, which must not be empty.
 func quantile(v []float64, q float64) float64 {
 	s := slices.Sorted(slices.Values(v))
 	return s[max(0, int(math.Ceil(q*float64(len(s))))-1)]

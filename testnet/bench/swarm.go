@@ -9,28 +9,28 @@ import (
 	"time"
 )
 
-// swarmRounds are ours in each herd; the others, who are slower and vary less
-// than the distance to ours, have one.
+// swarmRounds is how many times dockchain runs each swarm scenario. The baselines run once: they are slower, and vary
+// by less than their difference from dockchain.
 const swarmRounds = 3
 
-// A swarmScenario is a number of nodes that want the same image at the same moment from
-// one source, each in a process of its own.
+// A swarmScenario describes a benchmark in which several nodes, each a separate process, fetch the same image from one
+// seeder at once.
 type swarmScenario struct {
 	name    string
 	nodes   int
 	size    int64   // bytes
-	source  int64   // bytes a second that the source may send; 0 is no limit
-	uplinks []int64 // the same of the nodes, by turns; none is no limit
-	// roundTrip is of the packets of any two processes.
+	source  int64   // the seeder's upload limit in bytes per second; 0 is unlimited
+	uplinks []int64 // the nodes' upload limits, assigned round-robin; empty is unlimited
+	// roundTrip is the network round-trip time between any two processes.
 	roundTrip time.Duration
-	// churn has some of the nodes killed and replaced, and one more stopped.
+	// churn kills and replaces some nodes during the transfer, and suspends one more.
 	churn bool
-	// liars is how many peers more there are that claim to have it, lie what they answer.
+	// liars is the number of extra peers that falsely claim to have the image, and lie is how they respond.
 	liars int
 	lie   lie
-	// plain has a client of anacrolix's library as it comes be the only source of ours.
+	// plain makes an unmodified anacrolix/torrent client the only seeder for the dockchain nodes.
 	plain   bool
-	against []string // contenders besides ours
+	against []string // baselines to compare with
 }
 
 const (
@@ -39,8 +39,8 @@ const (
 	fullMiB = 256 << 20
 )
 
-// swarmScenarios are all of them, the smallest first. Those of sixteen, and behind
-// an ordinary client, have less of size and rate, because two cores must carry them.
+// swarmScenarios returns all swarm benchmarks, smallest first. Those with sixteen nodes or a plain BitTorrent seeder
+// use smaller sizes and rates, so that two cores suffice.
 func swarmScenarios() []swarmScenario {
 	all := []string{stock, aria, debianRegistry}
 	even := func(mb int64) []int64 { return []int64{mb * oneMB} }
@@ -68,9 +68,8 @@ func (h swarmScenario) uplink(node int) int64 {
 	return h.uplinks[node%len(h.uplinks)]
 }
 
-// ideal is the least time in seconds in which all could have all of it: the
-// source sends everything once, and every byte that arrives was sent by somebody.
-// Without limits there is none, and it is 0.
+// ideal returns the theoretical minimum time, in seconds, for all nodes to get the image. It is bounded by the seeder
+// sending one copy and by the total upload capacity. It is 0 without upload limits.
 func (h swarmScenario) ideal() float64 {
 	if h.source == 0 {
 		return 0
@@ -82,8 +81,7 @@ func (h swarmScenario) ideal() float64 {
 	return float64(h.size) / float64(min(h.source, sum/int64(h.nodes)))
 }
 
-// killed are the nodes that a herd with churn loses: a tenth of them, and at
-// least one. The one after them is stopped.
+// killed returns how many nodes a scenario with churn kills: a tenth, but at least one. One further node is suspended.
 func (h swarmScenario) killed() int {
 	if !h.churn {
 		return 0
@@ -91,10 +89,10 @@ func (h swarmScenario) killed() int {
 	return max(1, h.nodes/10)
 }
 
-// written is how many bytes all of them write.
+// written returns the total number of bytes that all nodes write to disk.
 func (h swarmScenario) written() int64 { return h.size * int64(h.nodes) }
 
-// steady is how many nodes are there from beginning to end.
+// steady returns the number of nodes that are neither killed nor suspended.
 func (h swarmScenario) steady() int {
 	if !h.churn {
 		return h.nodes
@@ -102,15 +100,15 @@ func (h swarmScenario) steady() int {
 	return h.nodes - h.killed() - 1
 }
 
-// A swarmResult is how a herd fared once.
+// A swarmResult holds the measurements of one run of a swarmScenario.
 type swarmResult struct {
-	seconds   float64 // until the last of those who stayed had all of it
-	first     float64 // until the first had
-	sent      int64   // bytes of pieces by the source
-	wasted    int64   // bytes received and thrown away, by all
-	cpu       float64 // seconds of all processes
-	clean     float64 // seconds of the same without liars, where that was measured
-	liarBytes int64   // bytes that liars were asked for
+	seconds   float64 // until the last surviving node finished
+	first     float64 // seconds until the first node finished
+	sent      int64   // piece bytes sent by the seeder
+	wasted    int64   // bytes that all nodes received and discarded
+	cpu       float64 // CPU seconds of all processes
+	clean     float64 // seconds for the same transfer without lying peers, if measured
+	liarBytes int64   // bytes requested from lying peers
 }
 
 func (h swarmScenario) record(s series, contender string, p swarmResult) {
@@ -130,7 +128,7 @@ func (h swarmScenario) record(s series, contender string, p swarmResult) {
 	}
 }
 
-// swarms measures what the planned rows need of all of them.
+// swarms runs the swarm scenarios that the planned rows need.
 func (r *rig) swarms(ctx context.Context, plan []plannedRow, s series) error {
 	for _, h := range swarmScenarios() {
 		if !needs(plan, h.name) {
@@ -184,8 +182,8 @@ func (r *rig) swarm(ctx context.Context, h swarmScenario, plan []plannedRow, s s
 	return nil
 }
 
-// lonePart is the part of the image that a source alone, which sends a copy for
-// each node, is measured with: its ratio to the ideal is the same.
+// lonePart divides the image size for the registry baseline, which is slow because it sends a full copy to each node.
+// Its ratio to the ideal time does not depend on the size.
 const lonePart = 8
 
 func (r *rig) logSwarm(h swarmScenario, who string, p swarmResult) {
@@ -200,7 +198,7 @@ func (r *rig) logSwarm(h swarmScenario, who string, p swarmResult) {
 		p.seconds, ratio, p.first, float64(p.sent)/float64(h.size), 100*float64(p.wasted)/float64(h.size)/float64(h.nodes), p.cpu)
 }
 
-// cpuOf is the CPU time of running processes so far, of those that are left.
+// cpuOf returns the total CPU seconds of the processes in ps that are still running.
 func cpuOf(ps []*process) float64 {
 	sum := 0.0
 	for _, p := range ps {

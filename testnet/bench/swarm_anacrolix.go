@@ -22,26 +22,24 @@ import (
 	"github.com/dockchains/dockchain/internal/retry"
 )
 
-// stockBurst is what a limited client may send at once; it must not be below the
-// longest request.
+// stockBurst is the burst size of the baselines' rate limiters. It must be at least the size of the largest request.
 const stockBurst = 1 << 20
 
-// A stockReport is what a client says of itself: where it listens, when it had
-// everything, and what it moved. Each is a file beside the others.
+// A stockReport is a JSON file in which a child process reports its listen address, its completion time or its byte
+// counts. Each kind of report is a separate file.
 type stockReport struct {
 	Addr     string `json:"addr,omitempty"`
-	At       int64  `json:"at,omitempty"` // nanoseconds of the wall clock
+	At       int64  `json:"at,omitempty"` // completion time in Unix nanoseconds
 	Sent     int64  `json:"sent,omitempty"`
 	Received int64  `json:"received,omitempty"`
 	Useful   int64  `json:"useful,omitempty"`
 }
 
-// runStock is a BitTorrent client of anacrolix's library as it comes, but for
-// what would leave this machine. It holds what is in its directory, says where
-// it listens, waits for a list of peers, downloads, and goes on seeding until it
-// is told to end:
+// runStock runs an anacrolix/torrent client with default settings, except for features that would contact other
+// machines. It verifies the data in dir, reports its address, waits for a peer list, downloads, and seeds until
+// SIGTERM:
 //
-//	stock DIR TORRENT IP LIMIT STATE
+//	anacrolix DIR TORRENT IP LIMIT STATE
 func runStock(dir, meta, ip, limit, state string) error {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
@@ -95,7 +93,7 @@ func stockConfig(dir, ip string, limit int64) *torrent.ClientConfig {
 	return cfg
 }
 
-// stockDownload waits for the peers, and then for the end.
+// stockDownload waits for the peer list file, downloads t from those peers, and reports the completion time.
 func stockDownload(ctx context.Context, t *torrent.Torrent, state string) error {
 	var peers []string
 	tick := time.NewTicker(time.Millisecond)
@@ -136,7 +134,7 @@ func writeReport(path string, r stockReport) error {
 	return writeAtomic(path, b)
 }
 
-// writeAtomic lets nobody read half of a file.
+// writeAtomic writes a file and renames it into place, so that readers never see partial content.
 func writeAtomic(path string, b []byte) error {
 	if err := os.WriteFile(path+".new", b, 0o600); err != nil {
 		return err
@@ -158,15 +156,14 @@ func readReport(ctx context.Context, p *process, path string) (r stockReport, er
 	return r, err
 }
 
-// A stockClient is such a client and its files.
+// A stockClient is a child process that runs an anacrolix/torrent client.
 type stockClient struct {
 	*process
 	state string
 	addr  string
 }
 
-// stockSwarm has stock clients of anacrolix's library fetch, all of which know
-// one another.
+// stockSwarm runs a swarm scenario with unmodified anacrolix/torrent clients that all know each other's addresses.
 func (r *rig) stockSwarm(ctx context.Context, f *topology, img imageDir) (res swarmResult, err error) {
 	dir := filepath.Join(r.dir, "stock")
 	if err := os.Mkdir(dir, 0o700); err != nil {
@@ -283,7 +280,7 @@ func (r *rig) startStock(ctx context.Context, at endpoint, dir, meta string, lim
 	return r.startSeeder(ctx, at, dir, meta, limit)
 }
 
-// startSeeder starts a client that has what is in its directory.
+// startSeeder starts an anacrolix/torrent client that seeds whatever data is already in dir.
 func (r *rig) startSeeder(ctx context.Context, at endpoint, dir, meta string, limit int64) (_ *stockClient, err error) {
 	c := &stockClient{state: dir + ".state"}
 	c.process, err = startProcessAt(ctx, at, dir+".log", os.Environ(), r.self, childRole, stock, dir, meta, at.ip, strconv.FormatInt(limit, 10), c.state)

@@ -15,7 +15,7 @@ import (
 	pacing "golang.org/x/time/rate"
 )
 
-// ariaSwarm has as many aria2c fetch, which know one another from a tracker.
+// ariaSwarm runs a swarm scenario with aria2c clients that find each other through a tracker.
 func (r *rig) ariaSwarm(ctx context.Context, f *topology, img imageDir) (res swarmResult, err error) {
 	dir := filepath.Join(r.dir, "aria2c")
 	if err := os.Mkdir(dir, 0o700); err != nil {
@@ -86,13 +86,13 @@ func (r *rig) ariaSwarm(ctx context.Context, f *topology, img imageDir) (res swa
 	}
 	res.seconds = time.Since(began).Seconds()
 	res.cpu = cpuOf(all) - cpu
-	all[0].stop() // which tells the tracker what it sent
+	all[0].stop() // makes the seeder report its upload to the tracker
 	res.sent = t.uploaded(seeder)
 	return res, nil
 }
 
-// httpSwarm has as many plain HTTP clients, which check the sha256, fetch from
-// Debian's docker-registry, that sends no faster than the source may.
+// httpSwarm runs a swarm scenario with plain HTTP clients that verify SHA-256. They download from docker-registry,
+// throttled to the seeder's upload limit.
 func (r *rig) httpSwarm(ctx context.Context, f *topology, img imageDir) (res swarmResult, err error) {
 	d, err := r.startDebianRegistry(ctx, "")
 	if err != nil {
@@ -155,8 +155,7 @@ func (r *rig) httpSwarm(ctx context.Context, f *topology, img imageDir) (res swa
 	return res, nil
 }
 
-// A throttlingProxy lets through, to all who connect, so many bytes a second of what a
-// server answers.
+// A throttlingProxy is a TCP proxy that limits the combined rate of a server's responses to all clients.
 type throttlingProxy struct {
 	listener net.Listener
 	server   string

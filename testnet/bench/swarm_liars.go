@@ -21,28 +21,27 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm"
 )
 
-// blobKey, before the hex of a digest, is what holders of the blob are found by.
+// blobKey is the prefix of the DHT key under which peers announce a blob. The hex digest follows.
 const blobKey = "/blob/sha256:"
 
-// A lie is what peers answer that claim to hold a layer.
+// A lie is the way in which a malicious peer responds after falsely announcing a layer.
 type lie string
 
 const (
 	garbage lie = "garbage" // every byte is wrong
-	silence lie = "silence" // nothing comes
-	refusal lie = "refusal" // they say that it does not
+	silence lie = "silence" // requests get no response
+	refusal lie = "refusal" // requests are rejected
 )
 
 var lieWords = map[lie]string{
 	garbage: "send garbage", silence: "claim to have it and answer nothing", refusal: "claim to have it and refuse",
 }
 
-// runLiars is a number of such peers, until they are told to end:
+// runLiars runs peers that falsely announce a layer, until SIGTERM:
 //
 //	liars LIE COUNT DIR NETWORK BOOTSTRAP LAYER KEY STATE
 //
-// LAYER is the file, named by the hex of its digest; KEY is what holders of it
-// are found by.
+// LAYER is the layer's file, named after its hex digest. KEY is the DHT key to announce.
 func runLiars(how lie, count, dir, network, bootstrap, layer, key, state string) error {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
@@ -88,7 +87,7 @@ func runLiars(how lie, count, dir, network, bootstrap, layer, key, state string)
 	return writeReport(state+".end", stockReport{Sent: asked.Load()})
 }
 
-// A liar is one such peer.
+// A liar is a peer that announces a layer but never serves correct data.
 type liar struct {
 	host  *p2p.Host
 	swarm *swarm.Swarm
@@ -116,7 +115,8 @@ func newLiar(keyFile, network string, share resolver) (*liar, error) {
 	return l, nil
 }
 
-// falseLayer gives a layer's torrent that is a lie, and counts the bytes it is asked for.
+// falseLayer returns a resolver with the real torrent info of the layer at path, but whose reads misbehave as how
+// specifies. It adds the requested bytes to count.
 func falseLayer(ctx context.Context, path string, how lie, count *atomic.Int64) (resolver, error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -163,19 +163,19 @@ func (r falseFile) ReadAt(b []byte, off int64) (int, error) {
 	return n, err
 }
 
-// anyRecord keeps every DHT record.
+// anyRecord is a DHT validator that accepts every record.
 type anyRecord struct{}
 
 func (anyRecord) Validate(string, []byte) error        { return nil }
 func (anyRecord) Select(string, [][]byte) (int, error) { return 0, nil }
 
-// A liarProcess is the process of some of them.
+// A liarProcess is a child process that runs several lying peers.
 type liarProcess struct {
 	*process
 	dir, state string
 }
 
-// startLiars has peers of a node's claim to hold the layer of an image.
+// startLiars starts count peers that connect to the node to and falsely announce the first layer of img.
 func (r *rig) startLiars(ctx context.Context, count int, how lie, img imageDir, to *nodeProcess) (*liarProcess, error) {
 	dir, err := os.MkdirTemp(r.dir, "liars-")
 	if err != nil {
@@ -195,7 +195,7 @@ func (r *rig) startLiars(ctx context.Context, count int, how lie, img imageDir, 
 	return g, nil
 }
 
-// end stops them and gives the bytes that they were asked for.
+// end stops the lying peers and returns how many bytes were requested from them.
 func (g *liarProcess) end(ctx context.Context) (int64, error) {
 	_ = g.cmd.Process.Signal(syscall.SIGTERM)
 	report, err := readReport(ctx, g.process, g.state+".end")

@@ -21,7 +21,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// A nodeGroup is the processes of a herd of ours.
+// A nodeGroup holds the dockchain processes of a swarm scenario: the seeder and the downloaders.
 type nodeGroup struct {
 	r      *rig
 	f      *topology
@@ -38,7 +38,7 @@ func (p *nodeGroup) processes() []*process {
 	return all
 }
 
-// remove kills them, also those that are stopped, and takes their data away.
+// remove kills all nodes of the group, including suspended ones, and deletes their data.
 func (p *nodeGroup) remove() {
 	for _, n := range p.nodes {
 		n.kill()
@@ -48,10 +48,10 @@ func (p *nodeGroup) remove() {
 	}
 }
 
-// start starts a node that may send so much, at the site of that number.
+// start starts a node at the topology's endpoint number at. A positive limit caps its upload in bytes per second.
 func (p *nodeGroup) start(ctx context.Context, at int, limit int64, args ...string) (*nodeProcess, error) {
 	if limit > 0 {
-		args = append(args, "--lan-limited", "--upload-limit", strconv.FormatInt(limit, 10)) // sites may be neighbours
+		args = append(args, "--lan-limited", "--upload-limit", strconv.FormatInt(limit, 10)) // the nodes may share a LAN
 	}
 	if p.source != nil {
 		args = append(args, "--bootstrap", p.source.addresses.Peer[0])
@@ -60,7 +60,7 @@ func (p *nodeGroup) start(ctx context.Context, at int, limit int64, args ...stri
 	return p.r.startNodeAt(ctx, p.f.at(at), fmt.Sprintf("herd%d", p.made), args...)
 }
 
-// openNodeGroup starts the source and the nodes, and waits until all have met it.
+// openNodeGroup starts the seeder and the downloaders, and waits until each downloader has a peer.
 func (r *rig) openNodeGroup(ctx context.Context, f *topology) (_ *nodeGroup, err error) {
 	p := &nodeGroup{r: r, f: f}
 	defer func() {
@@ -93,8 +93,8 @@ func awaitPeer(ctx context.Context, n *nodeProcess) error {
 	})
 }
 
-// ourSwarm measures ours, each round with an image that nobody has seen before.
-// Without churn the nodes are the same in all rounds.
+// ourSwarm runs a swarm scenario with dockchain nodes, using a new image in each round. The nodes are reused between
+// rounds unless the scenario has churn.
 func (r *rig) ourSwarm(ctx context.Context, f *topology, s series) error {
 	var p *nodeGroup
 	defer func() {
@@ -134,7 +134,7 @@ func (r *rig) ourSwarm(ctx context.Context, f *topology, s series) error {
 	return nil
 }
 
-// pass has the nodes fetch a new image of the source at the same moment.
+// pass publishes a new image on the seeder and measures all nodes fetching it at once, with count lying peers.
 func (p *nodeGroup) pass(ctx context.Context, round, count int) (res swarmResult, err error) {
 	img, err := makeImage(filepath.Join(p.r.dir, "herd-ours"), oneLayer, p.f.size)
 	if err != nil {
@@ -175,8 +175,8 @@ func (p *nodeGroup) pass(ctx context.Context, round, count int) (res swarmResult
 	return res, err
 }
 
-// fetchAll gives the seconds until the last of the nodes that stay had the image,
-// and the first.
+// fetchAll fetches magnet on all nodes at once. It returns the seconds until the last and the first of the surviving
+// nodes finished.
 func (p *nodeGroup) fetchAll(ctx context.Context, magnet string, size int64) (last, first float64, err error) {
 	steady, killed := p.f.steady(), p.f.killed()
 	times := make([]float64, steady)
@@ -185,7 +185,7 @@ func (p *nodeGroup) fetchAll(ctx context.Context, magnet string, size int64) (la
 	defer cancel()
 	start := time.Now()
 	for i, n := range p.nodes {
-		if i >= steady { // it will not get there
+		if i >= steady { // this node will be killed or suspended
 			go func() { _, _ = n.Fetch(doomed, api.FetchRequest{Target: magnet}, nil) }()
 			continue
 		}
@@ -218,8 +218,8 @@ func (p *nodeGroup) fetchAll(ctx context.Context, magnet string, size int64) (la
 	return last, first, nil
 }
 
-// injectChurn waits for a third of the ideal time, kills nodes and starts others in
-// their place, and stops one more for good.
+// injectChurn waits for a third of the ideal transfer time, then kills and replaces nodes, and permanently suspends
+// one more.
 func (p *nodeGroup) injectChurn(ctx, doomed context.Context, magnet string, steady, killed int) error {
 	if !retry.Sleep(ctx, time.Duration(p.f.ideal()/3*float64(time.Second))) {
 		return ctx.Err()
@@ -239,8 +239,8 @@ func (p *nodeGroup) injectChurn(ctx, doomed context.Context, magnet string, stea
 	return p.nodes[steady+killed].cmd.Process.Signal(syscall.SIGSTOP)
 }
 
-// counters are the bytes of pieces that the source sent, and those that all
-// threw away. Nodes that are gone or stopped are not asked.
+// counters returns the piece bytes that the seeder has sent, and the bytes that the downloaders have discarded. It
+// skips killed and suspended nodes.
 func (p *nodeGroup) counters(ctx context.Context) (sent, wasted int64, err error) {
 	m, err := p.source.metrics(ctx)
 	if err != nil {
@@ -256,7 +256,7 @@ func (p *nodeGroup) counters(ctx context.Context) (sent, wasted int64, err error
 	return sent, wasted, nil
 }
 
-// metrics are those of a node that have one value.
+// metrics scrapes the node's Prometheus metrics and returns their values by name.
 func (n *nodeProcess) metrics(ctx context.Context) (map[string]float64, error) {
 	client := nethttp.Client{Transport: &nethttp.Transport{
 		DisableKeepAlives: true,
@@ -280,7 +280,7 @@ func (n *nodeProcess) metrics(ctx context.Context) (map[string]float64, error) {
 	return singleValues(res.Body)
 }
 
-// singleValues reads the metrics without labels of a Prometheus text.
+// singleValues parses the "name value" lines of the Prometheus text format.
 func singleValues(r io.Reader) (map[string]float64, error) {
 	values := map[string]float64{}
 	lines := bufio.NewScanner(r)

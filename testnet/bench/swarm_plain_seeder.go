@@ -17,9 +17,8 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm"
 )
 
-// plain has what a node published be seeded by a stock client of anacrolix's library
-// instead, which is the only one who has it afterwards: the node is ended once the
-// others know of the release.
+// plain publishes img and makes an unmodified anacrolix/torrent client its only seeder. The publishing node is killed
+// once the other nodes know of the release. It returns the client and a magnet link.
 func (p *nodeGroup) plain(ctx context.Context, img imageDir, name string) (_ *stockClient, target string, err error) {
 	publisher, err := p.start(ctx, 0, 0, "--web-seed", "http://127.0.0.1:1/webseed/")
 	if err != nil {
@@ -57,7 +56,7 @@ func (p *nodeGroup) plain(ctx context.Context, img imageDir, name string) (_ *st
 	return client, bare + "&x.pe=" + client.addr, nil
 }
 
-// layOut writes the .torrent file of an image, and its files as a client has them.
+// layOut downloads an image's .torrent file to meta and its files to dir, arranged as a BitTorrent client expects.
 func layOut(ctx context.Context, base, digest, meta, dir string) error {
 	name := strings.Replace(digest, ":", "-", 1)
 	b, err := bodyOf(ctx, base+name+".torrent")
@@ -108,7 +107,7 @@ func bodyOf(ctx context.Context, url string) ([]byte, error) {
 	return b, err
 }
 
-// plainPass has the nodes fetch a new image of an ordinary client at the same moment.
+// plainPass measures all nodes fetching a new image at once from a plain BitTorrent client.
 func (p *nodeGroup) plainPass(ctx context.Context, round, _ int) (res swarmResult, err error) {
 	img, err := makeImage(filepath.Join(p.r.dir, "herd-ours"), oneLayer, p.f.size)
 	if err != nil {

@@ -2,14 +2,14 @@ package main
 
 import "fmt"
 
-// Units of the herds' rows.
+// Units of the swarm benchmark rows.
 const (
 	ofIdeal    = "× ideal"
 	copiesSent = "copies"
 	percent    = "%"
 )
 
-// swarmRows are those of many nodes that want the same at once.
+// swarmRows returns the benchmark rows in which many nodes fetch the same image at once.
 func swarmRows() []plannedRow {
 	var rows []plannedRow
 	for _, h := range swarmScenarios() {
@@ -18,7 +18,7 @@ func swarmRows() []plannedRow {
 	return rows
 }
 
-// bounds of the ratio to the ideal time.
+// swarmAims holds each scenario's target for the ratio of measured time to ideal time.
 var swarmAims = map[string]float64{
 	"herd/4": 1.08, "herd/8": 1.12, "herd/16": 1.25, "herd/mixed": 1.3, "herd/rtt-20": 1.3, "herd/rtt-50": 1.3, "herd/churn": 1.2,
 }
@@ -37,7 +37,7 @@ func (h swarmScenario) rows() []plannedRow {
 		switch {
 		case h.source > 0:
 			r := row("ratio/"+who, words+", until the last has it", ofIdeal, "ratio", who, nil, 2)
-			if i == 0 && !h.plain { // nodes are waited for before ordinary clients are asked
+			if i == 0 && !h.plain { // no target for a plain seeder: fetches first wait for dockchain peers
 				r.aim = &aim{bound: swarmAims[h.name]}
 			}
 			rows = append(rows, r)
@@ -75,7 +75,7 @@ var swarmNames = map[string]string{
 	stock: "anacrolix/torrent as it comes", aria: "aria2c", debianRegistry: "docker-registry, HTTP + sha256",
 }
 
-// words describe a herd in a table.
+// words returns the scenario's description for the results table.
 func (h swarmScenario) words() string {
 	s := fmt.Sprintf("%d cold nodes, %d MiB", h.nodes, h.size>>20)
 	mb := func(n int64) string { return fmt.Sprintf("%g", float64(n)/oneMB) }

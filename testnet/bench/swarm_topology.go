@@ -9,25 +9,24 @@ import (
 	"github.com/dockchains/dockchain/testnet/netns"
 )
 
-// A endpoint is a place in a network: of the source, or of a node.
+// An endpoint is a network namespace and IP address at which a benchmark process runs.
 type endpoint struct {
-	exec []string // before a command, to have it run there
+	exec []string // command prefix that enters the namespace
 	ip   string
 }
 
 var loopback = endpoint{ip: "127.0.0.1"}
 
-// A topology is where the processes of a herd run: on loopback, or, where there is
-// distance between them, each at a place of its own.
+// A topology is the network of a swarm scenario. It is loopback, or one network namespace per process if the scenario
+// has latency.
 type topology struct {
 	swarmScenario
 	lab   *netns.Lab
-	spots []endpoint // of the source and of the nodes; empty is loopback
+	spots []endpoint // the seeder's, then the nodes'; empty means loopback
 }
 
-// jumbo is the length of packets between distant places, as long as on loopback: with
-// shorter ones the switch, which is in this process, would take the CPU that the nodes
-// need.
+// jumbo is the MTU of links with latency, about that of loopback. With smaller packets, the in-process switch would
+// take CPU time from the nodes.
 const jumbo = 65000
 
 func openTopology(h swarmScenario) (_ *topology, err error) {
@@ -54,8 +53,7 @@ func openTopology(h swarmScenario) (_ *topology, err error) {
 	return f, nil
 }
 
-// at is the spot of the source, 0, or of a node, from 1 on. Nodes that come
-// later share the spots.
+// at returns the endpoint of the seeder for 0, and of node i otherwise. Nodes that join later reuse endpoints.
 func (f *topology) at(i int) endpoint {
 	if len(f.spots) == 0 {
 		return loopback
@@ -63,7 +61,7 @@ func (f *topology) at(i int) endpoint {
 	return f.spots[i%len(f.spots)]
 }
 
-// close takes the network away. Its processes have ended.
+// close removes the simulated network. Its processes must have exited.
 func (f *topology) close() {
 	if f.lab == nil {
 		return

@@ -17,7 +17,8 @@ import (
 
 const strangersTexts = 10_000
 
-// talkRows are of a reader who has the logs of many strangers.
+// talkRows returns the benchmark rows for listing a repository's discussions on a node flooded with posts by untrusted
+// authors.
 func talkRows() []plannedRow {
 	row := func(name, what, unit string, digits int) plannedRow {
 		name = "talk/" + name
@@ -72,7 +73,8 @@ func (r *rig) talk(ctx context.Context, s series) error {
 	return inTurn(s, "talk/page", page(ours), page(beside))
 }
 
-// flood gives a node that is not running the logs of strangers, each with a question.
+// flood fills the data directory of a stopped node with the logs of untrusted authors, each with one spam post about
+// repo.
 func (r *rig) flood(ctx context.Context, name, repo string) error {
 	first, err := r.startNode(ctx, name)
 	if err != nil {

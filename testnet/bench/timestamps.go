@@ -16,7 +16,8 @@ import (
 
 const datedReleases = 1000
 
-// dateRows are of stamps: by openssl ts, and by a calendar with easy blocks.
+// dateRows returns the benchmark rows for timestamps, issued by openssl ts and by a fake Bitcoin calendar with low
+// difficulty.
 func dateRows() []plannedRow {
 	return []plannedRow{
 		{name: "dates/authority", what: "check a stamp of an authority, with its chain", unit: "ms", digits: 2, ours: "dates/authority", aim: &aim{bound: 2}},

@@ -18,8 +18,8 @@ func torrentName(img imageDir) string {
 	return "bench"
 }
 
-// makeTorrent writes a .torrent (BEP 3) of the layers: one file, or several in a
-// directory. Pieces are as long as dockchain's at this size.
+// makeTorrent returns a .torrent file (BEP 3) for the layers of img: a single file, or several in a directory. It uses
+// the piece length that dockchain would.
 func makeTorrent(img imageDir, announce string) ([]byte, error) {
 	var files, pieces bytes.Buffer
 	var readers []io.Reader

@@ -11,8 +11,7 @@ import (
 	"time"
 )
 
-// A tracker introduces BitTorrent clients of this machine to one another (BEP 3,
-// compact answers of BEP 23).
+// A tracker is a minimal BitTorrent tracker on loopback (BEP 3, with the compact responses of BEP 23).
 type tracker struct {
 	listener net.Listener
 	server   *nethttp.Server
@@ -23,7 +22,7 @@ type tracker struct {
 
 type trackedPeer struct {
 	gone, whole bool
-	uploaded    int64 // bytes, by its own word
+	uploaded    int64 // bytes, as reported by the client
 }
 
 func newTracker() (*tracker, error) {
@@ -41,7 +40,7 @@ func (t *tracker) url() string { return "http://" + t.listener.Addr().String() +
 
 func (t *tracker) close() { _ = t.server.Close() }
 
-// seeders is the number of clients that told they have everything.
+// seeders returns the number of active clients that have reported a complete download.
 func (t *tracker) seeders() int {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -54,7 +53,7 @@ func (t *tracker) seeders() int {
 	return n
 }
 
-// anySeeder is one of them.
+// anySeeder returns the address of an arbitrary client that has reported a complete download.
 func (t *tracker) anySeeder() (addr netip.AddrPort) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -66,7 +65,7 @@ func (t *tracker) anySeeder() (addr netip.AddrPort) {
 	return addr
 }
 
-// uploaded is what a client said last that it sent, in bytes.
+// uploaded returns the uploaded bytes that the client at addr last reported.
 func (t *tracker) uploaded(addr netip.AddrPort) int64 {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -86,7 +85,7 @@ func (t *tracker) ServeHTTP(w nethttp.ResponseWriter, r *nethttp.Request) {
 		return
 	}
 	self := netip.AddrPortFrom(from.Addr().Unmap(), uint16(port))
-	uploaded, _ := strconv.ParseInt(q.Get("uploaded"), 10, 64) // 0 where nothing is told
+	uploaded, _ := strconv.ParseInt(q.Get("uploaded"), 10, 64) // 0 if absent
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.peers[self] = trackedPeer{gone: q.Get("event") == "stopped", whole: q.Get("left") == "0", uploaded: uploaded}

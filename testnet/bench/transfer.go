@@ -11,11 +11,11 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// A result is one transfer, or one publish, of one contender.
+// A result holds the measurements of one transfer or one publish.
 type result struct {
 	seconds          float64
-	cpuTo, cpuFrom   float64 // seconds of the fetching and of the seeding side
-	peakTo, peakFrom int64   // bytes
+	cpuTo, cpuFrom   float64 // CPU seconds of the downloader and the seeder
+	peakTo, peakFrom int64   // peak resident bytes of the downloader and the seeder
 }
 
 func (r *rig) record(s series, shape, contender, what string, size int64, res result) {
@@ -32,7 +32,8 @@ func (r *rig) record(s series, shape, contender, what string, size int64, res re
 	s.add(name+"/rss-from", float64(res.peakFrom)/1e6)
 }
 
-// transfers measures one shape of a large image.
+// transfers measures publishing and fetching a large image with the given number of layers, with dockchain and each
+// baseline.
 func (r *rig) transfers(ctx context.Context, layers int, plan []plannedRow, s series) error {
 	shape := shapeName(layers)
 	img, err := makeImage(filepath.Join(r.dir, shape), layers, largeImage)
@@ -84,9 +85,8 @@ func speeds(size int64, fetch result, publish *result) string {
 	return out
 }
 
-// ours publishes on one fresh node and fetches on another, which knows only the
-// link. The clock of the fetch includes finding the peer, the verdicts and the
-// last sync.
+// ours publishes img on one new node and fetches it on another, which has only the magnet link. The fetch time
+// includes peer discovery, verification and the final fsync.
 func (r *rig) ours(ctx context.Context, img imageDir) (fetch result, publish *result, err error) {
 	from, err := r.startNode(ctx, "publisher")
 	if err != nil {
@@ -137,7 +137,7 @@ func (r *rig) ours(ctx context.Context, img imageDir) (fetch result, publish *re
 	return fetch, publish, err
 }
 
-// timed measures what two running processes use for a transfer.
+// timed calls transfer, and returns its duration and the CPU time that the processes to and from used meanwhile.
 func timed(to, from *process, transfer func() error) (result, error) {
 	toBefore, err := to.cpu()
 	if err != nil {
@@ -161,7 +161,8 @@ func timed(to, from *process, transfer func() error) (result, error) {
 	return res, err
 }
 
-// runTransfer runs a fetching process to its end beside a serving one.
+// runTransfer starts a downloading process and waits for it to exit. It returns the duration, and the CPU and memory
+// usage of that process and of the server from.
 func (r *rig) runTransfer(ctx context.Context, from *process, start func() (*process, error)) (result, error) {
 	if err := r.warm.settle(); err != nil {
 		return result{}, err

@@ -43,7 +43,7 @@ func (r *rig) http(ctx context.Context, img imageDir, sync bool) (fetch result, 
 	return fetch, nil, err
 }
 
-// copy is the floor of a publish: the layers read, hashed, written and synced.
+// copy measures the baseline for publishing: reading, hashing, writing and syncing the layers.
 func (r *rig) copy(ctx context.Context, img imageDir) (fetch result, publish *result, err error) {
 	dir := filepath.Join(r.dir, "copy")
 	if err := os.Mkdir(dir, 0o700); err != nil {
@@ -66,8 +66,7 @@ func (r *rig) copy(ctx context.Context, img imageDir) (fetch result, publish *re
 	return fetch, &result{seconds: time.Since(start).Seconds(), cpuTo: p.total(), peakTo: p.peak}, nil
 }
 
-// aria has one aria2c seed the layers to another. The clock runs from the start
-// of the second to its end.
+// aria measures a transfer of the layers between two aria2c processes, from the downloader's start to its exit.
 func (r *rig) aria(ctx context.Context, img imageDir) (fetch result, publish *result, err error) {
 	dir := filepath.Join(r.dir, "aria2c")
 	seed, leech := filepath.Join(dir, "seed"), filepath.Join(dir, "leech")

@@ -14,17 +14,16 @@ import (
 	"github.com/dockchains/dockchain/testnet/netns"
 )
 
-// The link far away: 100 Mbit/s, a round trip of 50 ms, one packet of a hundred
-// lost each way. It is the fetching side's.
+// farLink is the downloader's simulated WAN link: 100 Mbit/s, a 50 ms round trip and 1 % packet loss each way.
 var farLink = netns.Link{Delay: 25 * time.Millisecond, Loss: 0.01, Rate: 100e6 / 8}
 
 const (
 	farImage = 256 << 20
-	// farFile is what HTTP downloads there, which would take too long otherwise.
+	// farFile is the size of the HTTP baseline's download over farLink. The full image would take too long.
 	farFile = 4 << 20
 )
 
-// transportRows compare the roads that lead to peers. The far ones need root.
+// transportRows returns the benchmark rows that compare peer transports. The rows with a simulated WAN link need root.
 func transportRows() []plannedRow {
 	row := func(name, what, ours, who, peer string, a *aim) plannedRow {
 		return plannedRow{name: "roads/" + name, what: what, unit: rate, ours: "roads/" + ours, who: who, peer: "roads/" + peer, aim: a, digits: 1}
@@ -84,7 +83,7 @@ func (r *rig) transports(ctx context.Context, plan []plannedRow, s series) error
 	return nil
 }
 
-// A farLab is one fetching place behind the far link, and the others.
+// A farLab is a simulated network with one downloader behind farLink, and seeders on unrestricted links.
 type farLab struct {
 	*netns.Lab
 	to   endpoint
@@ -111,8 +110,8 @@ func openFarLab(sources int) (_ *farLab, err error) {
 		if err != nil {
 			return nil, err
 		}
-		// What most machines have, CUBIC, may not be chosen in a namespace where it is
-		// not the default; Reno does no better where so much is lost.
+		// Most machines use CUBIC, but a namespace may not select it unless it is the host's default. Reno performs
+		// similarly at this loss rate.
 		if err := p.Sysctl("net.ipv4.tcp_congestion_control=reno"); err != nil {
 			return nil, err
 		}
@@ -126,7 +125,7 @@ func openFarLab(sources int) (_ *farLab, err error) {
 	return f, nil
 }
 
-// far has a node fetch an image over the far link, from as many others as have it.
+// far times a node's fetch of img over farLink from the given number of seeders.
 func (r *rig) far(ctx context.Context, img imageDir, sources int) (seconds float64, err error) {
 	lab, err := openFarLab(sources)
 	if err != nil {
@@ -171,7 +170,7 @@ func (r *rig) far(ctx context.Context, img imageDir, sources int) (seconds float
 	return time.Since(start).Seconds(), nil
 }
 
-// awaitPeers waits until a node is connected to so many.
+// awaitPeers waits until n is connected to at least want peers.
 func (r *rig) awaitPeers(ctx context.Context, n *nodeProcess, want int) error {
 	return await(ctx, n.process, func() (bool, error) {
 		peers, err := n.Peers(ctx)
@@ -185,7 +184,7 @@ func (r *rig) awaitPeers(ctx context.Context, n *nodeProcess, want int) error {
 	})
 }
 
-// farHTTP downloads a file over the far link.
+// farHTTP times a plain HTTP download over farLink.
 func (r *rig) farHTTP(ctx context.Context, size int64) (seconds float64, err error) {
 	img, err := makeImage(filepath.Join(r.dir, "far-http"), 1, size)
 	if err != nil {
@@ -233,5 +232,5 @@ func (r *rig) farHTTP(ctx context.Context, size int64) (seconds float64, err err
 	return time.Since(start).Seconds(), nil
 }
 
-// scaled is a size at the scale of this run.
+// scaled returns size divided by the -scale flag.
 func (r *rig) scaled(size int64) int64 { return size / int64(max(1, r.scale)) }

@@ -19,8 +19,7 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm"
 )
 
-// Contenders of the stream rows: the same swarm, the same bytes, and different
-// roads below.
+// Transports that the stream benchmarks compare, each with the same swarm code and data.
 const (
 	overTCP    = "tcp"
 	overLibp2p = "libp2p"
@@ -32,7 +31,7 @@ var streamTransports = []string{overLibp2p, overTCP, overTLS, overQUIC}
 
 const streamSize = 1 << 30
 
-// streams moves one file from swarm to swarm, each a process, by each road.
+// streams measures the transfer of one file between two swarm processes over each transport.
 func (r *rig) streams(ctx context.Context, plan []plannedRow, s series) error {
 	img, err := makeImage(filepath.Join(r.dir, "streams"), 1, r.scaled(streamSize))
 	if err != nil {
@@ -57,7 +56,8 @@ func (r *rig) streams(ctx context.Context, plan []plannedRow, s series) error {
 	return nil
 }
 
-// stream takes the time from the first dial to the last byte verified.
+// stream transfers file between two processes, and returns the time from the first dial until the last byte is
+// verified.
 func (r *rig) stream(ctx context.Context, road, file string, size int64) (seconds float64, err error) {
 	dir, err := os.MkdirTemp(r.dir, "stream-")
 	if err != nil {
@@ -99,11 +99,11 @@ func (r *rig) stream(ctx context.Context, road, file string, size int64) (second
 	return strconv.ParseFloat(string(b), 64)
 }
 
-// A streamTransport is one end of a way between two swarms.
+// A streamTransport provides the connections for one of the two swarm processes in a stream benchmark.
 type streamTransport struct {
 	dial   func(ctx context.Context, to string) (net.Conn, error)
 	listen func(accept func(from string, c net.Conn)) (addr string, err error)
-	meet   func(ctx context.Context, addr string) (name string, err error) // before the first dial
+	meet   func(ctx context.Context, addr string) (name string, err error) // connects; call before dial
 	close  func() error
 }
 
@@ -150,7 +150,7 @@ func openTransport(name string) (*streamTransport, error) {
 	}, nil
 }
 
-// tcpTransport is TCP and nothing else. Peers have no names there: one is enough.
+// tcpTransport returns a plain TCP transport. It does not identify peers, because there is only one.
 func tcpTransport() *streamTransport {
 	r := &streamTransport{close: func() error { return nil }}
 	r.meet = func(_ context.Context, port string) (string, error) { return port, nil }
@@ -179,9 +179,9 @@ func tcpTransport() *streamTransport {
 	return r
 }
 
-// runSwarmSeed is
+// runSwarmSeed seeds a file over the named transport until the process is killed:
 //
-//	swarm-seed ROAD ADDRFILE FILE    seeds a file until it is killed
+//	swarm-seed TRANSPORT ADDRFILE FILE
 func runSwarmSeed(name, addrFile, file string) error {
 	r, err := openTransport(name)
 	if err != nil {
@@ -223,9 +223,9 @@ func runSwarmSeed(name, addrFile, file string) error {
 	return s.Run(context.Background())
 }
 
-// runSwarmFetch is
+// runSwarmFetch downloads a file over the named transport, and writes the elapsed seconds to tookFile:
 //
-//	swarm-fetch ROAD "ADDR INFOHASH" NAME SIZE PARTIAL TOOKFILE
+//	swarm-fetch TRANSPORT "ADDR INFOHASH" NAME SIZE PARTIAL TOOKFILE
 func runSwarmFetch(name, at, digest, size, partial, tookFile string) error {
 	var addr, hash string
 	if _, err := fmt.Sscan(at, &addr, &hash); err != nil {

@@ -13,12 +13,12 @@ import (
 )
 
 const (
-	// trustRounds are those of the rows about rules, a pair of measures each.
+	// trustRounds is the number of paired samples in the trust policy benchmarks.
 	trustRounds = 21
 	trustImage  = 16 << 20
 )
 
-// trustRows compare pulls and answers under a rule for signatures with those without one.
+// trustRows returns the benchmark rows that compare pulls with and without a policy that requires signatures.
 func trustRows() []plannedRow {
 	row := func(name, what, of, who, peer string, bound float64) plannedRow {
 		return plannedRow{
@@ -32,15 +32,15 @@ func trustRows() []plannedRow {
 	}
 }
 
-// trusting measures them: images with two signatures and with one are pulled by a node that
-// wants two, and by one that wants none.
+// trusting measures pulls of images with one and with two signatures, by a node that requires two and by a node that
+// requires none.
 func (r *rig) trusting(ctx context.Context, s series) error {
 	from, err := r.startNode(ctx, "author")
 	if err != nil {
 		return err
 	}
 	defer from.remove()
-	var others [3]*nodeProcess // who signs too, who has a rule, who has none
+	var others [3]*nodeProcess // the second signer, a node with a policy, and one without
 	for i := range others {
 		if others[i], err = r.startNode(ctx, fmt.Sprintf("trust-%d", i), "--bootstrap", from.addresses.Peer[0]); err != nil {
 			return err
@@ -70,7 +70,7 @@ func (r *rig) trusting(ctx context.Context, s series) error {
 }
 
 func (r *rig) trustRound(ctx context.Context, from, signer, ruled, free *nodeProcess, round int, s series) error {
-	var tags [2]string // of the image that two signed, and of the one that its publisher did
+	var tags [2]string // the image with two signatures, and the one with only the publisher's
 	var repo string
 	var layers []string
 	for i := range tags {
@@ -118,8 +118,8 @@ func (r *rig) trustRound(ctx context.Context, from, signer, ruled, free *nodePro
 	return r.refusedAndAccepted(ctx, ruled, free, repo+"manifests/"+tags[1], s)
 }
 
-// refusedAndAccepted asks both nodes for the manifest of an image that one signed, which only
-// the one without a rule gives.
+// refusedAndAccepted times requests for the manifest of an image with one signature. The node ruled must refuse it,
+// and the node free must serve it.
 func (r *rig) refusedAndAccepted(ctx context.Context, ruled, free *nodeProcess, url string, s series) error {
 	for _, one := range []struct {
 		n      *nodeProcess

@@ -20,7 +20,7 @@ import (
 	"github.com/dockchains/dockchain/testnet/netns"
 )
 
-// updates measures what the planned rows need, each round with nodes that know nothing.
+// updates runs the image update benchmarks that the planned rows need, with new nodes in each round.
 func (r *rig) updates(ctx context.Context, plan []plannedRow, s series) error {
 	if err := netns.Supported(); err != nil {
 		return fmt.Errorf("%w: choose rows with -run", err)
@@ -75,14 +75,13 @@ func (r *rig) updates(ctx context.Context, plan []plannedRow, s series) error {
 	return nil
 }
 
-// baselinePatches are the places of the program that are other ones in the plain one.
+// baselinePatches are the source edits that turn off wire compression and delta transfers in the baseline build.
 var baselinePatches = []struct{ file, is, instead string }{
 	{"p2p/swarm/wire_compression.go", `a.n < minCompressSize`, `a.n > 0`},
 	{"node/internal/images/updater_chunk_lists.go", "const minChunkedLayerSize = 1 << 20", "const minChunkedLayerSize = 1 << 60"},
 }
 
-// buildPlain builds a program that is the same, but neither compresses what it sends nor looks
-// for what is here.
+// buildPlain builds a baseline dockchain without wire compression and delta transfers, and returns its path.
 func (r *rig) buildPlain(ctx context.Context) (string, error) {
 	r.logf("building a dockchain that sends bytes as they are")
 	list := exec.CommandContext(ctx, "go", "list", "-m", "-f", "{{.Dir}}", "github.com/dockchains/dockchain")
@@ -126,11 +125,11 @@ type updateLab struct {
 	r       *rig
 	lab     *netns.Lab
 	holder  *nodeProcess
-	place   *netns.Place // of the holder
+	place   *netns.Place // network namespace of holder
 	fetcher []*nodeProcess
 }
 
-// noDiscoveryFlags keeps nodes from looking for others than those they are told of.
+// noDiscoveryFlags turn off peer discovery, so that nodes connect only to their bootstrap peers.
 var noDiscoveryFlags = []string{"--reach", "public", "--find-peers=false", "--mainline-dht=false"}
 
 func (r *rig) openUpdateLab(ctx context.Context, fetchers int) (_ *updateLab, err error) {
@@ -174,8 +173,8 @@ func (l *updateLab) close() error {
 	return l.lab.Close()
 }
 
-// fetch has some of the nodes fetch a new release at the same moment, and tells how many bytes
-// the holder sent until all had it.
+// fetch publishes img and fetches it on the given nodes at once. It returns the bytes that the publisher sent and the
+// elapsed time.
 func (l *updateLab) fetch(ctx context.Context, name string, img imageDir, nodes []*nodeProcess) (sent uint64, seconds float64, err error) {
 	pub, err := l.holder.Publish(ctx, api.PublishRequest{Source: "oci:" + img.path, As: "me/debian:" + name}, nil)
 	if err != nil {
@@ -206,7 +205,7 @@ func (l *updateLab) fetch(ctx context.Context, name string, img imageDir, nodes 
 	return l.place.Sent() - before, time.Since(began).Seconds(), err
 }
 
-// awaitSize waits until a node has as much of an author's log as another.
+// awaitSize waits until n has at least as many entries of author's log as the node other.
 func awaitSize(ctx context.Context, n *nodeProcess, author string, as *nodeProcess) error {
 	want, err := as.Log(ctx, api.LogRequest{Author: author})
 	if err != nil {
@@ -218,7 +217,8 @@ func awaitSize(ctx context.Context, n *nodeProcess, author string, as *nodeProce
 	})
 }
 
-// updated has one node fetch each release, and then all of them another one.
+// updated measures one node fetching each Debian release in turn, and then all nodes fetching a further update at
+// once.
 func (r *rig) updated(ctx context.Context, plan []plannedRow, images map[string]imageDir, s series) (err error) {
 	fetchers := 1
 	if needs(plan, "updates/"+ours+"/herd") {
@@ -229,7 +229,7 @@ func (r *rig) updated(ctx context.Context, plan []plannedRow, images map[string]
 		return err
 	}
 	defer func() { err = errors.Join(err, l.close()) }()
-	difference := 0.0 // bytes that one node gets where forty packages changed
+	difference := 0.0 // bytes that one node downloads for an update of forty packages
 	for i, of := range debianReleases {
 		name, img := "updates/"+ours+"/"+of.name, images[of.name]
 		if of.name == "herd" {
@@ -264,7 +264,7 @@ func (r *rig) updated(ctx context.Context, plan []plannedRow, images map[string]
 	return nil
 }
 
-// fetchedPlain measures a whole fetch.
+// fetchedPlain times a full download of img with the baseline build, which has no compression or deltas.
 func (r *rig) fetchedPlain(ctx context.Context, img imageDir, s series) error {
 	l, err := r.openUpdateLab(ctx, 1)
 	if err != nil {
@@ -278,7 +278,7 @@ func (r *rig) fetchedPlain(ctx context.Context, img imageDir, s series) error {
 	return nil
 }
 
-// fetchedNear measures a whole fetch between two nodes of one machine.
+// fetchedNear times a full download of img between two nodes over loopback.
 func (r *rig) fetchedNear(ctx context.Context, img imageDir, who string, s series) (err error) {
 	l := &updateLab{r: r}
 	if l.lab, err = netns.New(); err != nil {
@@ -308,8 +308,8 @@ func (r *rig) fetchedNear(ctx context.Context, img imageDir, who string, s serie
 	return err
 }
 
-// copied has skopeo get an image from docker-registry, which has its layer as docker push gives
-// it: in gzip. The next release comes whole too.
+// copied measures the baseline of skopeo downloading img from docker-registry, with a gzip layer as docker push
+// creates it. The result also applies to updates, for which skopeo downloads the whole layer again.
 func (r *rig) copied(ctx context.Context, img imageDir, s series) error {
 	d, err := r.startDebianRegistry(ctx, "")
 	if err != nil {

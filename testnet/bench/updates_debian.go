@@ -20,26 +20,25 @@ import (
 )
 
 const (
-	// debianSuite and debianPackages are what the images of updates are made of.
+	// debianSuite and debianPackages define the Debian system in the update benchmarks' images.
 	debianSuite    = "bookworm"
 	debianPackages = "nginx,python3"
-	// updatedAlone is the package that changes alone.
+	// updatedAlone is the package that changes in the single-package update.
 	updatedAlone = "libssl3"
-	// debianInfo has what dpkg knows of each package.
+	// debianInfo is the directory of dpkg's per-package metadata.
 	debianInfo = "var/lib/dpkg/info/"
 )
 
-// A debianRelease tells how an image differs from the first one. Packages change as by an upgrade
-// or a rebuild: no stretch of their files stays, and they are as long as before and compress as
-// well.
+// A debianRelease describes how a test image differs from the original Debian image. To simulate an upgrade or
+// rebuild, every byte of a changed package's files is altered, while their size and compressibility stay the same.
 type debianRelease struct {
 	name     string
-	packages int           // so many change
-	turn     byte          // what their bytes are exchanged by, other than in any other release
-	later    time.Duration // is added to the times of all files
+	packages int           // number of changed packages
+	turn     byte          // XOR mask for the changed files; unique to each release
+	later    time.Duration // added to the modification time of every file
 }
 
-// debianReleases are published one after another.
+// debianReleases lists the images of the update benchmarks, in the order of publication.
 var debianReleases = []debianRelease{
 	{name: "whole"},
 	{name: "one", packages: 1, turn: 1},
@@ -48,12 +47,12 @@ var debianReleases = []debianRelease{
 	{name: "herd", packages: 40, turn: 3},
 }
 
-// bootstrapDebian makes one in a file system in memory: each of its packages waits for the disk
-// several times.
+// bootstrapDebian is a shell script that builds a Debian root file system as a tar. It works in a tmpfs, because
+// installing each package would otherwise wait for the disk several times.
 const bootstrapDebian = `mount -t tmpfs tmpfs "$0" && TMPDIR="$0" mmdebstrap --quiet --variant=minbase --include="$1" \
 	--dpkgopt=force-unsafe-io --aptopt='Acquire::Languages "none"' "$2" - > "$3"`
 
-// debianTree is the tar of a Debian, which is made once on a machine.
+// debianTree returns the path of a tar of a Debian root file system. It builds the tar on first use and caches it.
 func (r *rig) debianTree(ctx context.Context) (string, error) {
 	dir, err := os.UserCacheDir()
 	if err != nil {
@@ -79,7 +78,7 @@ func (r *rig) debianTree(ctx context.Context) (string, error) {
 	return path, os.Rename(part, path)
 }
 
-// debianImage writes a release as an image of one layer.
+// debianImage writes the given variant of the Debian tar tree as a single-layer OCI layout.
 func (r *rig) debianImage(tree string, of debianRelease) (imageDir, error) {
 	d := imageDir{path: filepath.Join(r.dir, "debian-"+of.name)}
 	if err := os.MkdirAll(d.blobs(), 0o755); err != nil {
@@ -109,7 +108,8 @@ func (r *rig) debianImage(tree string, of debianRelease) (imageDir, error) {
 	return d, d.describe([]string{"sha256:" + name}, []any{descriptor("application/vnd.oci.image.layer.v1.tar", name, d.size)})
 }
 
-// changedFiles are those of so many packages, with what dpkg knows of them.
+// changedFiles chooses the given number of packages in the Debian tar tree, and returns the paths of their files and
+// dpkg metadata.
 func changedFiles(tree string, packages int) (map[string]bool, error) {
 	if packages == 0 {
 		return nil, nil
@@ -154,8 +154,8 @@ func changedFiles(tree string, packages int) (map[string]bool, error) {
 	return changed, nil
 }
 
-// changedPackages are so many, of all sizes: one out of the middle of each of as many classes. So
-// forty are a quarter of the image, whatever packages a Debian has.
+// changedPackages chooses n packages of representative sizes: the median of each of n size classes. Forty packages
+// thus make up about a quarter of the image, whatever its exact packages are.
 func changedPackages(files map[string][]string, sizes map[string]int64, n int) (chosen []string) {
 	if n == 1 {
 		names := slices.Sorted(maps.Keys(files))
@@ -177,14 +177,15 @@ func changedPackages(files map[string][]string, sizes map[string]int64, n int) (
 	return chosen
 }
 
-// filePath is where a file is, whose directory may have been moved to /usr since its package
-// was made.
+// filePath normalizes a path from a tar or a dpkg file list. It strips "usr/", because the usr merge has moved files
+// there.
 func filePath(name string) string {
 	name = strings.TrimPrefix(strings.TrimPrefix(name, "."), "/")
 	return strings.TrimPrefix(name, "usr/")
 }
 
-// write writes the layer as docker build does: times in whole seconds.
+// write copies the tar tree with this release's changes applied. Like docker build, it truncates times to whole
+// seconds.
 func (of debianRelease) write(to io.Writer, tree io.Reader, changed map[string]bool) error {
 	from, t := tar.NewReader(tree), tar.NewWriter(to)
 	for {
@@ -212,7 +213,7 @@ func (of debianRelease) write(to io.Writer, tree io.Reader, changed map[string]b
 	}
 }
 
-// exchanged reads other bytes, the same one for each that is the same.
+// exchanged is a reader that XORs every byte with a constant, which changes the data but not its compressibility.
 type exchanged struct {
 	r    io.Reader
 	turn byte

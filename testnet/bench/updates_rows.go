@@ -7,19 +7,20 @@ import (
 )
 
 const (
-	// plain is the same program that neither compresses nor looks for what is here.
+	// plain names the baseline build of dockchain, without wire compression and delta transfers.
 	plain = "plain"
-	// skopeo copies from docker-registry as docker pull does: layers come whole, in gzip.
+	// skopeo names the baseline that downloads whole gzip layers from docker-registry, as docker pull does.
 	skopeo = "skopeo"
 	// updating is how many nodes update at once.
 	updating = 6
 )
 
-// updatesLink is that of all places: 100 Mbit/s. Long packets have little of the bytes for
-// themselves.
+// updatesLink is the 100 Mbit/s link of every host in the update benchmarks. The large MTU keeps the header overhead
+// small.
 var updatesLink = netns.Link{Delay: farLink.Delay / 5, Rate: farLink.Rate, MTU: 9000}
 
-// updatesRows are of a Debian with nginx and python, and of its next releases. They need root.
+// updatesRows returns the benchmark rows for downloading a Debian image with nginx and Python, and updates to it. They
+// need root.
 func updatesRows() []plannedRow {
 	bytes := func(name, what string, most float64) plannedRow {
 		return plannedRow{

@@ -20,8 +20,8 @@ const (
 	verifySize   = 128 << 20
 )
 
-// verifyRows are those of what Docker has: every byte leaves the Engine once and is hashed
-// once, by us as by whoever does nothing else.
+// verifyRows returns the benchmark row for verifying all images in Docker. Both dockchain and the baseline export and
+// hash every byte once.
 func verifyRows() []plannedRow {
 	return []plannedRow{{
 		name: "verify/all", what: "verify --all, beside docker save of the same images into sha256", unit: elapsed,
@@ -29,7 +29,7 @@ func verifyRows() []plannedRow {
 	}}
 }
 
-// verifyDocker loads images of its own into the Engine, and verifies all that are there.
+// verifyDocker loads test images into the Docker Engine, and times the verification of all the Engine's images.
 func (r *rig) verifyDocker(ctx context.Context, s series) (err error) {
 	n, err := r.startNode(ctx, "verify")
 	if err != nil {
@@ -64,7 +64,7 @@ func (r *rig) verifyDocker(ctx context.Context, s series) (err error) {
 	return nil
 }
 
-// hashImages hashes what docker save gives of all images.
+// hashImages times hashing the output of docker save for all images.
 func hashImages(ctx context.Context) (time.Duration, error) {
 	began := time.Now()
 	list, err := exec.CommandContext(ctx, "docker", "images", "-q", "--no-trunc").Output()

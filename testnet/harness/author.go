@@ -19,26 +19,26 @@ import (
 	"github.com/dockchains/dockchain/p2p"
 )
 
-// Network is the one that nodes of this package are in.
+// Network is the name of the network that test nodes join.
 const Network = "public"
 
-// Author signs whatever it is told, in as many histories as it is told.
+// Author is a test author that signs any statement, and can sign several conflicting logs.
 type Author struct {
 	ID  ledger.AuthorID
 	Key ledger.Key
 
 	t         testing.TB
 	inception ledger.Inception
-	next      ledger.Key // that Rotate brings
+	next      ledger.Key // the key that Rotate switches to
 }
 
-// NewAuthor makes an author who has worked as much as nodes want.
+// NewAuthor returns an author with the proof of work that nodes require by default.
 func NewAuthor(t testing.TB) *Author {
 	t.Helper()
 	return NewWorker(t, quota.DefaultWorkBits)
 }
 
-// NewWorker makes an author who has done so many bits of work.
+// NewWorker returns an author with the given number of bits of proof of work.
 func NewWorker(t testing.TB, bits int) *Author {
 	t.Helper()
 	a := Idler(t)
@@ -51,7 +51,7 @@ func NewWorker(t testing.TB, bits int) *Author {
 	return a
 }
 
-// Idler makes an author who has not worked for its log.
+// Idler returns an author without proof of work.
 func Idler(t testing.TB) *Author {
 	t.Helper()
 	key, err := ledger.GenerateKey(rand.Reader)
@@ -70,15 +70,15 @@ func Idler(t testing.TB) *Author {
 	return a
 }
 
-// History is one log that an author signs. Two of them after the same inception
-// contradict each other.
+// History is one version of an author's log. Two Histories of one author share their first entry, so together they can
+// form a fork.
 type History struct {
 	*ledger.Ledger
 	author *Author
-	key    ledger.Key // that signs now
+	key    ledger.Key // current signing key
 }
 
-// History begins a log.
+// History returns a new version of the author's log that holds only the first entry.
 func (a *Author) History() *History {
 	a.t.Helper()
 	l := ledger.New(ledger.NewMem(), Network)
@@ -90,7 +90,7 @@ func (a *Author) History() *History {
 	return &History{l, a, a.Key}
 }
 
-// Release appends a release and gives it proven.
+// Release appends r to the log and returns the entry with its inclusion proof.
 func (h *History) Release(r ledger.Release) *ledger.Proved {
 	t := h.author.t
 	t.Helper()
@@ -101,7 +101,8 @@ func (h *History) Release(r ledger.Release) *ledger.Proved {
 	return p
 }
 
-// Share appends that a tag of another registry was an image that does not exist, on a day.
+// Share appends a claim that a tag in an upstream registry pointed to a fake image on the given day. The image's
+// digest is derived from repo and content.
 func (h *History) Share(registry, repo, tag, content string, day time.Time) {
 	t := h.author.t
 	t.Helper()
@@ -116,7 +117,7 @@ func (h *History) Share(registry, repo, tag, content string, day time.Time) {
 	}
 }
 
-// Invent gives a release of an image that does not exist.
+// Invent returns a well-formed release of an image that does not exist.
 func Invent(repo, tag string) ledger.Release {
 	sum := digest.FromString(repo + ":" + tag)
 	return ledger.Release{
@@ -130,7 +131,7 @@ func Invent(repo, tag string) ledger.Release {
 	}
 }
 
-// Vouch appends a vouch for another author, for a day.
+// Vouch appends an entry that vouches for the author who and expires after a day.
 func (h *History) Vouch(who ledger.AuthorID) *ledger.Proved {
 	t := h.author.t
 	t.Helper()
@@ -142,7 +143,7 @@ func (h *History) Vouch(who ledger.AuthorID) *ledger.Proved {
 	return p
 }
 
-// Size is the number of entries.
+// Size returns the number of entries in the log.
 func (h *History) Size() uint64 {
 	head, err := h.Head(h.author.ID)
 	if err != nil {
@@ -151,8 +152,7 @@ func (h *History) Size() uint64 {
 	return head.Size
 }
 
-// LogAnswer is what a node answers to "log" that has this log alone, as package
-// reconcile specifies it.
+// LogAnswer responds to a "log" request like a node that has only this log. Package reconcile defines the format.
 func (h *History) LogAnswer(req []byte) ([]byte, error) {
 	q, err := reconcile.DecodePull(req)
 	if err != nil {
@@ -188,7 +188,7 @@ func (h *History) part(w reconcile.Want, maxBytes int) (part reconcile.Part, err
 	return part, err
 }
 
-// HeadAnswer is what a node answers to "head".
+// HeadAnswer returns the response to a "head" request: the log's last entry with its proof.
 func (h *History) HeadAnswer() ([]byte, error) {
 	p, err := h.Prove(context.Background(), h.author.ID, h.Size()-1)
 	if err != nil {
@@ -197,7 +197,7 @@ func (h *History) HeadAnswer() ([]byte, error) {
 	return p.Encode(), nil
 }
 
-// GrowthAnswer is what a node answers to "growth".
+// GrowthAnswer responds to a "growth" request with a consistency proof between two sizes of the log.
 func (h *History) GrowthAnswer(req []byte) ([]byte, error) {
 	var q struct {
 		Author   ledger.AuthorID
@@ -214,7 +214,7 @@ func (h *History) GrowthAnswer(req []byte) ([]byte, error) {
 	return reconcile.EncodeGrowth(prefix, growth), err
 }
 
-// EncodeLog is an answer to "log" about one log, with any content.
+// EncodeLog encodes a response to a "log" request for one log, without validating its content.
 func EncodeLog(size uint64, leaves [][]byte, checkpoint []byte) []byte {
 	b, err := reconcile.EncodeParts([]reconcile.Part{{Size: size, Leaves: leaves, Checkpoint: checkpoint}})
 	if err != nil {
@@ -223,7 +223,7 @@ func EncodeLog(size uint64, leaves [][]byte, checkpoint []byte) []byte {
 	return b
 }
 
-// EncodeReleases is an answer to "releases" or "release".
+// EncodeReleases encodes a response to a "releases" or "release" request.
 func EncodeReleases(proved ...[]byte) []byte {
 	raw := make([]json.RawMessage, len(proved))
 	for i, p := range proved {
@@ -232,7 +232,7 @@ func EncodeReleases(proved ...[]byte) []byte {
 	return mustJSON(map[string]any{"releases": raw})
 }
 
-// AnswerHead answers "reconcile" as a node with one log does.
+// AnswerHead returns a handler that responds to "reconcile" requests like a node that has only the given log head.
 func AnswerHead(author ledger.AuthorID, size uint64, root tlog.Hash) func(req []byte) ([]byte, error) {
 	return func(req []byte) ([]byte, error) {
 		heads := reconcile.NewIndex()
@@ -251,8 +251,8 @@ func mustJSON(v any) []byte {
 	return b
 }
 
-// Serve makes a hostile peer answer with this history: the log and its head, and
-// the releases given, whatever is asked for.
+// Serve makes a hostile peer serve this version of the log. The peer responds to every release request with the given
+// releases.
 func (h *History) Serve(peer *Hostile, releases ...*ledger.Proved) *History {
 	peer.Answer(exchange.OpReconcile, func(req []byte) ([]byte, error) {
 		head, err := h.Head(h.author.ID)
@@ -279,8 +279,8 @@ func (h *History) Serve(peer *Hostile, releases ...*ledger.Proved) *History {
 	return h
 }
 
-// Refuses fetches, again and again until the node refuses what it found, and
-// gives what the verdict has against it by a rule.
+// Refuses retries fetching target until the node finds and rejects it, and returns the verdict's reason for the given
+// rule. The test fails if the node accepts the image.
 func (n *Node) Refuses(target, rule string) string {
 	n.t.Helper()
 	var verdict error
@@ -300,7 +300,8 @@ func (n *Node) Refuses(target, rule string) string {
 	return Accused(n.t, verdict, rule)
 }
 
-// Accused finds what a refusal says about a rule, or fails the test.
+// Accused returns the reason why the given rule failed, according to the verdict in err. It fails the test unless err
+// is a rejection by that rule.
 func Accused(t testing.TB, err error, rule string) string {
 	t.Helper()
 	var refused *exchange.RejectedError

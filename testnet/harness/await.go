@@ -8,17 +8,16 @@ import (
 )
 
 const (
-	// Patience is how long a condition is awaited. Nothing that works takes
-	// nearly as long, on any machine.
+	// Patience is the timeout for awaited conditions. It is far longer than a passing test needs on any machine.
 	Patience = 3 * time.Minute
-	// The longer a condition is awaited, the more rarely it is tried: trying takes the processor from the nodes.
+	// The polling interval grows with the time already waited, because polling takes CPU from the nodes.
 	minPollInterval, maxPollInterval = 10 * time.Millisecond, 200 * time.Millisecond
-	// Short is the timeout for a fetch that must not find anything. What must be
-	// found, and refused, may take longer: see Node.Refuses.
+	// Short is the timeout for a fetch that is expected to find nothing. Finding an image and rejecting it may take
+	// longer: use [Node.Refuses] for that.
 	Short = 3 * time.Second
 )
 
-// Deadline is a context for whatever must end well before the test does.
+// Deadline returns a context with a generous timeout, for operations that must finish before the test times out.
 func Deadline(t testing.TB) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(t.Context(), 4*Patience)
 }
@@ -34,7 +33,7 @@ func Await(t testing.TB, what string, cond func() bool) {
 	})
 }
 
-// AwaitNil polls until try gives no error, or fails the test with the last one.
+// AwaitNil polls try until it returns nil. After [Patience] it fails the test with the last error.
 func AwaitNil(t testing.TB, what string, try func() error) {
 	t.Helper()
 	began := time.Now()

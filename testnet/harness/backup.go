@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Backup copies the data of a stopped node and gives the directory of the copy.
+// Backup copies the data directory of a stopped node and returns the path of the copy.
 func (n *Node) Backup() (dir string) {
 	n.t.Helper()
 	n.net.mu.Lock()
@@ -24,7 +24,7 @@ func (n *Node) Backup() (dir string) {
 	return dir
 }
 
-// Restore puts a copy in the place of the data of a stopped node.
+// Restore replaces the data directory of a stopped node with a copy of dir.
 func (n *Node) Restore(dir string) *Node {
 	n.t.Helper()
 	err := os.RemoveAll(n.home)
@@ -55,13 +55,13 @@ func copyTree(from, to string) error {
 		case d.IsDir():
 			return os.MkdirAll(filepath.Join(to, name), info.Mode().Perm())
 		case !info.Mode().IsRegular():
-			return nil // the socket of a node that did not stop in order
+			return nil // a socket left by a crashed node
 		}
 		return copyFile(path, filepath.Join(to, name), info)
 	})
 }
 
-// copyFile leaves out the holes of a file: the database's logs and its reserve are large, and mostly empty.
+// copyFile copies a file and preserves its holes, because the database's log and reserve files are large and sparse.
 func copyFile(from, to string, info fs.FileInfo) (err error) {
 	src, err := os.Open(from)
 	if err != nil {
@@ -75,7 +75,7 @@ func copyFile(from, to string, info fs.FileInfo) (err error) {
 	defer func() { err = errors.Join(err, dst.Close()) }()
 	for end := int64(0); ; {
 		start, err := src.Seek(end, unix.SEEK_DATA)
-		if errors.Is(err, unix.ENXIO) { // there is no more
+		if errors.Is(err, unix.ENXIO) { // no more data
 			return dst.Truncate(info.Size())
 		} else if err != nil {
 			return err

@@ -12,8 +12,8 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 )
 
-// Cutter is the only way to a node, over which connections do not last: each is
-// cut when so many bytes have passed over it, in both directions.
+// Cutter is a TCP proxy in front of a node that simulates an unreliable link. It closes each connection after a fixed
+// number of bytes, counting both directions.
 type Cutter struct {
 	listener     net.Listener
 	bytesPerConn int64
@@ -24,7 +24,7 @@ type Cutter struct {
 	target string // host:port
 }
 
-// NewCutter makes the way; each is how many bytes a connection carries.
+// NewCutter starts a Cutter that closes every connection once it has carried each bytes.
 func NewCutter(t testing.TB, each int64) *Cutter {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -37,15 +37,15 @@ func NewCutter(t testing.TB, each int64) *Cutter {
 	return c
 }
 
-// Addr is the multiaddr to be announced by the node behind it.
+// Addr returns the proxy's multiaddr, which the proxied node should announce.
 func (c *Cutter) Addr() string {
 	return fmt.Sprintf("/ip4/127.0.0.1/tcp/%d", c.listener.Addr().(*net.TCPAddr).Port)
 }
 
-// AddrOf is the multiaddr under which the node can be dialled.
+// AddrOf returns the multiaddr for dialling the peer id through the proxy.
 func (c *Cutter) AddrOf(id peer.ID) string { return c.Addr() + "/p2p/" + id.String() }
 
-// Behind puts a node behind it, which listens on a multiaddr of TCP.
+// Behind sets the proxy's target to the node that listens on the given TCP multiaddr.
 func (c *Cutter) Behind(listens string) {
 	_, rest, _ := strings.Cut(listens, "/tcp/")
 	port, _, _ := strings.Cut(rest, "/")
@@ -54,10 +54,10 @@ func (c *Cutter) Behind(listens string) {
 	c.target = net.JoinHostPort("127.0.0.1", port)
 }
 
-// Bytes is how many have passed.
+// Bytes returns the total number of bytes that the proxy has carried.
 func (c *Cutter) Bytes() int64 { return c.total.Load() }
 
-// Cuts is how often a connection was cut.
+// Cuts returns the number of connections that the proxy has closed at the byte limit.
 func (c *Cutter) Cuts() int64 { return c.cuts.Load() }
 
 func (c *Cutter) accept() {
@@ -80,7 +80,7 @@ func (c *Cutter) accept() {
 	}
 }
 
-// proxyConn is one connection.
+// proxyConn is one connection that a Cutter forwards.
 type proxyConn struct {
 	cutter    *Cutter
 	ends      [2]net.Conn

@@ -8,27 +8,26 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm"
 )
 
-// Dam lets so many bytes of files pass, whichever are asked for first, and the rest
-// when it is opened. It does not go by their place: a seeder answers a peer's requests
-// one by one, and which piece it lets a peer know of first is chance.
+// Dam stalls a seeder's file reads after a fixed number of bytes, until Open is called. It counts bytes rather than
+// comparing offsets, because a seeder serves requests one at a time and offers its pieces in random order.
 type Dam struct {
 	remaining atomic.Int64 // bytes
 	open      chan struct{}
 	once      sync.Once
 }
 
-// NewDam makes a dam behind so many bytes.
+// NewDam returns a Dam that blocks reads after the given number of bytes.
 func NewDam(after int64) *Dam {
 	d := &Dam{open: make(chan struct{})}
 	d.remaining.Store(after)
 	return d
 }
 
-// Open lets everything pass.
+// Open unblocks all pending and future reads.
 func (d *Dam) Open() { d.once.Do(func() { close(d.open) }) }
 
-// Before gives the same files, of which those pass the dam that are longer than what
-// it lets pass.
+// Before wraps files so that their reads count against the dam's byte limit. Files no larger than the limit are
+// returned unchanged.
 func (d *Dam) Before(files []swarm.Source) []swarm.Source {
 	out, after := make([]swarm.Source, len(files)), d.remaining.Load()
 	for i, f := range files {

@@ -7,8 +7,9 @@ import (
 	"testing"
 )
 
-// Dial connects two peers, or fails the test. libp2p gives a handshake on one machine five seconds, which nodes
-// that share a busy processor can miss: such a dial is made again, as a node does with its bootstrap peers.
+// Dial calls connect until it succeeds, retrying timeouts and failing the test on any other error. libp2p allows a
+// local handshake five seconds, which nodes on a busy CPU can exceed. Real nodes retry their bootstrap peers in the
+// same way.
 func Dial(t testing.TB, who string, connect func(context.Context) error) {
 	t.Helper()
 	ctx, cancel := Deadline(t)

@@ -1,5 +1,5 @@
-// Package testnet is a network of real nodes on loopback, for tests: in this
-// process, as processes of their own, and hostile ones.
+// Package testnet runs networks of real nodes on loopback for tests. It provides in-process nodes, nodes in separate
+// processes, and malicious peers.
 //
 //	net := testnet.New(t, 5).Start().Connect()
 //	net.AwaitPeers(4)
@@ -7,12 +7,11 @@
 //	net.Node(4).AwaitSearch("app", pub.Digest)
 //	got := net.Node(4).Fetch(pub.Magnet)
 //
-// Every node listens on ports that were free and keeps its data in a directory
-// of the test. Its log is kept aside, searched for panics, and shown when the
-// test fails. Whatever takes time is awaited by polling a condition until a
-// deadline; nothing sleeps for luck.
+// Each node listens on free ports and stores its data in a temporary directory. Its log is captured, checked for
+// panics, and printed if the test fails. The helpers poll conditions with a deadline instead of sleeping for a fixed
+// time.
 //
-// A [Process] is the built binary, to be killed, paused and stopped. A [Hostile]
-// speaks the protocols of the network and lies in them; an [Author] signs
-// whatever it is told, in as many histories as it is told.
+// A [Process] runs the built binary, and can be killed, paused and stopped. A [Hostile] peer speaks the network's
+// protocols and sends whatever the test specifies. An [Author] signs arbitrary statements, including conflicting
+// versions of its log.
 package testnet

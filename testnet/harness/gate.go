@@ -10,35 +10,35 @@ import (
 	"golang.org/x/time/rate"
 )
 
-// A Gate stands before a registry: it counts what is taken from there, holds all of it together
-// to a rate, and can fail in its place.
+// A Gate is a reverse proxy in front of a registry. It counts downloads, limits their combined rate, and can simulate
+// failures.
 type Gate struct {
-	// To is the registry, host:port.
+	// To is the host:port of the registry.
 	To string
 
 	mu      sync.Mutex
 	failing http.Handler
 	counted Counted
-	limit   *rate.Limiter // nil: none
+	limit   *rate.Limiter // nil means unlimited
 }
 
-// Counted is what went through a gate.
+// Counted holds the download counters of a [Gate].
 type Counted struct {
-	Manifests int   // answers to GET that had one
+	Manifests int   // successful GET requests for manifests
 	Blobs     int64 // bytes
 }
 
-// chunkSize is what the rate is kept with, in bytes.
+// chunkSize is the buffer and burst size for rate limiting, in bytes.
 const chunkSize = 16 << 10
 
-// Fail has every request answered by something else, until it is nil.
+// Fail makes h handle all requests instead of the registry. A nil h restores proxying.
 func (g *Gate) Fail(h http.Handler) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.failing = h
 }
 
-// SetRate bounds the bytes of blobs that go through in a second. 0 is no limit.
+// SetRate limits blob downloads to the given bytes per second. Zero means unlimited.
 func (g *Gate) SetRate(perSecond float64) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -48,29 +48,29 @@ func (g *Gate) SetRate(perSecond float64) {
 	}
 }
 
-// Silence answers nothing for as long as the client stays.
+// Silence is a handler that never responds. It returns when the client disconnects.
 var Silence = http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
 
-// Status answers with a status alone.
+// Status returns a handler that responds with the given status code and no body.
 func Status(code int) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(code) })
 }
 
-// Counted tells what went through since the last Reset.
+// Counted returns the downloads counted since the last Reset.
 func (g *Gate) Counted() Counted {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.counted
 }
 
-// Reset counts anew.
+// Reset sets the download counters to zero.
 func (g *Gate) Reset() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.counted = Counted{}
 }
 
-// ServeHTTP lets a request through.
+// ServeHTTP forwards the request to the registry, or to the handler set with Fail.
 func (g *Gate) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	g.mu.Lock()
 	failing := g.failing
@@ -85,7 +85,7 @@ func (g *Gate) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	req.Header, req.ContentLength = r.Header.Clone(), r.ContentLength
-	req.Host = r.Host // pushes go on where the registry thinks it is
+	req.Host = r.Host // so that upload URLs point back to the gate
 	res, err := http.DefaultTransport.RoundTrip(req)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadGateway)
@@ -97,11 +97,11 @@ func (g *Gate) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	w.WriteHeader(res.StatusCode)
 	if err := g.copyBody(r, w, res); err != nil {
-		panic(http.ErrAbortHandler) // so that nobody takes it for the whole
+		panic(http.ErrAbortHandler) // so that the client notices the truncation
 	}
 }
 
-// copyBody passes the body on, and counts it.
+// copyBody copies the response body to w. It counts manifests, and counts and rate-limits blob bytes.
 func (g *Gate) copyBody(r *http.Request, w io.Writer, res *http.Response) error {
 	if r.Method != http.MethodGet || res.StatusCode >= http.StatusMultipleChoices {
 		_, err := io.Copy(w, res.Body)

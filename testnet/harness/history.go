@@ -6,7 +6,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// Rotate replaces the author's key in this history.
+// Rotate appends a key rotation to the log, and signs later entries with the new key.
 func (h *History) Rotate() *ledger.Proved {
 	t := h.author.t
 	t.Helper()
@@ -19,11 +19,11 @@ func (h *History) Rotate() *ledger.Proved {
 	return p
 }
 
-// Copy is a history that begins as this one.
+// Copy returns an independent copy of the log, which can then diverge from h.
 func (h *History) Copy() *History { return h.with() }
 
-// Lie is a history that goes on with a release that commits to a wrong state.
-// There is nothing to be added to it.
+// Lie returns a copy of the log with an added release that commits to a wrong state hash. Nothing can be appended to
+// the result.
 func (h *History) Lie(r ledger.Release) *History {
 	t := h.author.t
 	t.Helper()
@@ -34,7 +34,7 @@ func (h *History) Lie(r ledger.Release) *History {
 	return h.with(leaf)
 }
 
-// with is a history that goes on with leaves, whatever they are.
+// with returns a copy of the log with the given leaves appended, without validating them.
 func (h *History) with(more ...[]byte) *History {
 	t, author := h.author.t, h.author.ID
 	t.Helper()

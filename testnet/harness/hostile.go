@@ -18,27 +18,26 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm"
 )
 
-// Hostile is a peer that speaks the network's protocols and says in them what
-// the test wants: whatever a question is, it answers what Answer was given, and
-// whatever torrent is asked for, it serves what Share was given.
+// Hostile is a malicious peer under the test's control. It speaks the network's protocols, handles requests with the
+// functions passed to Answer, and serves the torrents passed to Share.
 type Hostile struct {
 	Host  *p2p.Host
 	t     testing.TB
 	log   *slog.Logger
-	stats func() swarm.Stats // a field with the Swarm would make all that import this compile the torrent library again
+	stats func() swarm.Stats // a *Swarm field would make every importer recompile the torrent library
 
 	mu       sync.Mutex
 	torrents map[swarm.Infohash]Torrent
 	requests map[string]int // by operation
 }
 
-// Torrent is an info dict and the bytes that are given for its pieces.
+// Torrent is a torrent's info dict together with the data to serve for it.
 type Torrent struct {
 	Info  []byte
 	Files []swarm.Source
 }
 
-// Hostile makes a hostile peer that is not connected to anybody yet.
+// Hostile starts a malicious peer that has no connections yet.
 func (n *Net) Hostile() *Hostile {
 	n.t.Helper()
 	h := &Hostile{t: n.t, torrents: map[swarm.Infohash]Torrent{}, requests: map[string]int{}}
@@ -74,7 +73,7 @@ func (h *Hostile) open(keyFile string) error {
 		h.count("stream")
 		sw.Accept(from.String(), c)
 	})
-	// Gossip passes through it unread.
+	// Relay all gossip without validating it.
 	h.Host.SetGossip(func(context.Context, peer.ID, []byte) p2p.Judgement { return p2p.Accept },
 		func(context.Context, peer.ID, []byte) {})
 	h.Host.SetEvidence(func(context.Context, peer.ID, []byte) p2p.Judgement { return p2p.Accept }, nil)
@@ -109,21 +108,20 @@ func (h *Hostile) resolve(ih swarm.Infohash) ([]byte, []swarm.Source, bool) {
 	return t.Info, t.Files, ok
 }
 
-// ID is its peer id.
+// ID returns the peer id.
 func (h *Hostile) ID() peer.ID { return h.Host.ID() }
 
-// Sent is how many bytes of pieces it got rid of.
+// Sent returns the number of piece bytes that the peer has uploaded.
 func (h *Hostile) Sent() int64 { return h.stats().Sent }
 
-// Addr is a multiaddr under which it can be dialled.
+// Addr returns a multiaddr for dialling the peer.
 func (h *Hostile) Addr() string { return h.Host.Addrs()[0] }
 
-// Connect connects it to a node, and waits until the node takes it for a member
-// of the network.
+// Connect dials n, and waits until n recognizes the peer as a network member and receives its gossip.
 func (h *Hostile) Connect(n *Node) *Hostile {
 	h.t.Helper()
 	Await(h.t, fmt.Sprintf("%s to meet the hostile peer %s", n, h.ID()), func() bool {
-		// Of a node that was just restarted the connection before may still seem to be there.
+		// Dial every time: after a restart of n, the old connection may still look alive.
 		h.ConnectAddr(n.Addr())
 		return slices.Contains(n.Members(), h.ID())
 	})
@@ -134,13 +132,13 @@ func (h *Hostile) Connect(n *Node) *Hostile {
 	return h
 }
 
-// ConnectAddr connects it to any peer.
+// ConnectAddr connects to the peer at the given multiaddr.
 func (h *Hostile) ConnectAddr(addr string) {
 	h.t.Helper()
 	Dial(h.t, "a hostile peer", func(ctx context.Context) error { return h.Host.Connect(ctx, addr) })
 }
 
-// Answer sets what it answers to an operation. Until then it knows none.
+// Answer sets the handler for requests of the operation op. Operations without a handler are unsupported.
 func (h *Hostile) Answer(op string, f func(req []byte) ([]byte, error)) *Hostile {
 	h.Host.Handle(op, p2p.MaxAnswer, func(_ context.Context, _ peer.ID, req []byte) ([]byte, error) {
 		h.count(op)
@@ -155,16 +153,14 @@ func (h *Hostile) count(op string) {
 	h.requests[op]++
 }
 
-// Asked is how often it was asked an operation; "stream" counts the torrents
-// that were asked for.
+// Asked returns how many requests the peer has received for op. The name "stream" counts incoming BitTorrent streams.
 func (h *Hostile) Asked(op string) int {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return h.requests[op]
 }
 
-// Mimic makes it answer everything as an honest node would, but for what is
-// answered otherwise from then on.
+// Mimic forwards all operations to the honest node n. Later calls to Answer override single operations.
 func (h *Hostile) Mimic(n *Node) *Hostile {
 	for _, op := range n.Exchange().Operations() {
 		h.Answer(op.Name, func(req []byte) ([]byte, error) {
@@ -178,7 +174,7 @@ func (h *Hostile) Mimic(n *Node) *Hostile {
 	return h
 }
 
-// Share makes it serve a torrent, whether the bytes fit its info dict or not.
+// Share makes the peer seed t under the infohash ih, without checking that the data matches.
 func (h *Hostile) Share(ih swarm.Infohash, t Torrent) *Hostile {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -186,7 +182,7 @@ func (h *Hostile) Share(ih swarm.Infohash, t Torrent) *Hostile {
 	return h
 }
 
-// Claim makes it say in the DHT that it holds what a key stands for.
+// Claim announces the peer as a provider of key in the DHT.
 func (h *Hostile) Claim(key []byte) *Hostile {
 	h.t.Helper()
 	ctx, cancel := Deadline(h.t)
@@ -197,7 +193,7 @@ func (h *Hostile) Claim(key []byte) *Hostile {
 	return h
 }
 
-// Gossip makes it gossip some bytes.
+// Gossip publishes b on the network's gossip topic.
 func (h *Hostile) Gossip(b []byte) *Hostile {
 	h.t.Helper()
 	if err := h.Host.Publish(h.t.Context(), b); err != nil {
@@ -206,7 +202,7 @@ func (h *Hostile) Gossip(b []byte) *Hostile {
 	return h
 }
 
-// Accuse makes it gossip some bytes as evidence against an author.
+// Accuse publishes b on the gossip topic for evidence against authors.
 func (h *Hostile) Accuse(b []byte) *Hostile {
 	h.t.Helper()
 	if err := h.Host.PublishEvidence(h.t.Context(), b); err != nil {
@@ -215,13 +211,13 @@ func (h *Hostile) Accuse(b []byte) *Hostile {
 	return h
 }
 
-// acceptAllValidator keeps every DHT record.
+// acceptAllValidator accepts every DHT record.
 type acceptAllValidator struct{}
 
 func (acceptAllValidator) Validate(string, []byte) error        { return nil }
 func (acceptAllValidator) Select(string, [][]byte) (int, error) { return 0, nil }
 
-// Corrupted gives the same files with every byte wrong.
+// Corrupted wraps files so that every byte read from them is inverted.
 func Corrupted(files []swarm.Source) []swarm.Source {
 	out := make([]swarm.Source, len(files))
 	for i, f := range files {

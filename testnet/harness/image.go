@@ -17,41 +17,41 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 )
 
-// Image is a recipe: the same one always gives the same bytes. It can be
-// published and fetched like any image, and is not made to run.
+// Image describes a synthetic test image. Equal values always produce the same bytes. The image can be published and
+// fetched, but is not meant to run.
 type Image struct {
 	Seed uint64
 	// Layers are the sizes of layers of random bytes.
 	Layers []int64
-	// Blobs are layers given byte by byte, after those of random bytes.
+	// Blobs are layers with explicit content. They follow the random layers.
 	Blobs []Blob
-	// Platforms makes an index with a manifest each; each has one layer of its
-	// own (64 KiB) on top. None: a single manifest, for linux/amd64.
+	// Platforms, if set, produces an index with one manifest per platform, each with an extra 64 KiB layer of its own.
+	// Otherwise the image is a single manifest for linux/amd64.
 	Platforms []string
-	// Nested wraps the index into another one.
+	// Nested wraps the image's index in a second index.
 	Nested bool
 	Title  string
 	Labels map[string]string
-	// Run is how it starts, and Steps made its layers, one each.
+	// Run is the image's runtime config. Steps are its history's build commands, one per layer.
 	Run   ocispec.ImageConfig
 	Steps []string
 }
 
-// Blob is a layer given byte by byte.
+// Blob is a layer with explicit content.
 type Blob struct {
 	MediaType string
 	Data      []byte
-	DiffID    digest.Digest // of the uncompressed bytes; empty: they are Data
+	DiffID    digest.Digest // digest of the uncompressed layer; empty if Data is uncompressed
 }
 
 // Layout is an image laid out as an OCI image layout on disk.
 type Layout struct {
 	Dir   string
 	Root  ocispec.Descriptor
-	Blobs map[digest.Digest]int64 // sizes
+	Blobs map[digest.Digest]int64 // size of each blob
 }
 
-// Lay writes the image into a directory of the test.
+// Lay writes the image as an OCI layout in a temporary directory of the test.
 func (i Image) Lay(t testing.TB) *Layout {
 	t.Helper()
 	l, err := i.Write(t.TempDir())
@@ -83,7 +83,7 @@ func (l *Layout) path(hex string) string {
 	return filepath.Join(l.Dir, ocispec.ImageBlobsDir, "sha256", hex)
 }
 
-// Path is where a blob lies.
+// Path returns the path of the file that holds the blob d.
 func (l *Layout) Path(d digest.Digest) string { return l.path(d.Encoded()) }
 
 func (w *layoutWriter) layers(i Image) (layers []ocispec.Descriptor, diffs []digest.Digest, err error) {
@@ -137,7 +137,7 @@ func (w *layoutWriter) putJSON(mediaType string, v any) (ocispec.Descriptor, err
 	return w.put(mediaType, bytes.NewReader(b))
 }
 
-// root writes the documents over the layers.
+// root writes the configs, manifests and any index for the given layers, and returns the top-level descriptor.
 func (w *layoutWriter) root(i Image, layers []ocispec.Descriptor, diffs []digest.Digest) (ocispec.Descriptor, error) {
 	if len(i.Platforms) == 0 {
 		return w.manifest(i, ocispec.Platform{OS: "linux", Architecture: "amd64"}, layers, diffs)
@@ -195,7 +195,7 @@ func (w *layoutWriter) manifest(i Image, p ocispec.Platform, layers []ocispec.De
 	m := ocispec.Manifest{
 		Versioned: specs.Versioned{SchemaVersion: 2}, MediaType: ocispec.MediaTypeImageManifest,
 		Config: config, Layers: layers,
-		// Without it two recipes with the same layers would be one image.
+		// The seed distinguishes images that have the same layers.
 		Annotations: map[string]string{"org.dockchain.testnet.seed": fmt.Sprint(i.Seed)},
 	}
 	if i.Title != "" {
@@ -221,7 +221,8 @@ func (w *layoutWriter) finish() error {
 	return os.WriteFile(filepath.Join(w.Dir, ocispec.ImageLayoutFile), []byte(`{"imageLayoutVersion":"1.0.0"}`), 0o644)
 }
 
-// InIndex puts the manifest into an index, as the one for linux/amd64, after one of another platform.
+// InIndex wraps the layout's manifest in an index. It becomes the linux/amd64 entry, listed after a dummy for another
+// platform.
 func (l *Layout) InIndex(t testing.TB) {
 	t.Helper()
 	w, own := &layoutWriter{l}, l.Root

@@ -7,8 +7,8 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// Steal gives what somebody has who stole the signing key of a node's author: a
-// copy of the log, as it is, to go on with.
+// Steal simulates the theft of the node's signing key. It returns a copy of the author's log that can be extended with
+// that key.
 func (n *Node) Steal() *History {
 	n.t.Helper()
 	b, err := os.ReadFile(filepath.Join(n.home, "author", "signing.key"))

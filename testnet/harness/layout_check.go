@@ -43,7 +43,7 @@ func SameLayout(t testing.TB, want *Layout, dir string) {
 	}
 }
 
-// Whole tells what a directory lacks of the image.
+// Whole returns an error unless dir holds an intact copy of every blob of l.
 func (l *Layout) Whole(dir string) error {
 	got, err := verifyBlobs(dir)
 	if err != nil {
@@ -57,8 +57,7 @@ func (l *Layout) Whole(dir string) error {
 	return nil
 }
 
-// WholeBlobs fails the test if a blob in a data directory or layout is not what
-// its name says.
+// WholeBlobs fails the test if any blob in a data directory or OCI layout does not match its digest.
 func WholeBlobs(t testing.TB, dir string) {
 	t.Helper()
 	if _, err := verifyBlobs(dir); err != nil {
@@ -66,7 +65,7 @@ func WholeBlobs(t testing.TB, dir string) {
 	}
 }
 
-// verifyBlobs hashes every file under DIR/blobs and gives their sizes.
+// verifyBlobs checks every file under dir/blobs against its digest, and returns the sizes.
 func verifyBlobs(dir string) (map[digest.Digest]int64, error) {
 	paths, err := filepath.Glob(filepath.Join(dir, ocispec.ImageBlobsDir, "*", "*"))
 	if err != nil {

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// logBuffer keeps what one node wrote, the last of it.
+// logBuffer captures the most recent log output of one node.
 type logBuffer struct {
 	name string
 
@@ -15,14 +15,14 @@ type logBuffer struct {
 	problems []string
 }
 
-// maxLogSize bounds the log kept of one node, in bytes.
+// maxLogSize limits the captured log of each node, in bytes.
 const maxLogSize = 256 << 10
 
-// fatalPatterns are what no log may hold.
+// fatalPatterns are strings that fail the test if they appear in a node's log.
 var fatalPatterns = [...]string{"panic: ", "DATA RACE", "fatal error: ", "goroutine 1 [", "[recovered]", "panic recovered", "panic serving"}
 
-// newLogBuffer shows the log at the end of a test that failed, and makes a test
-// fail whose nodes panicked.
+// newLogBuffer returns a logBuffer that, at the end of the test, reports any panics as errors and prints the log if
+// the test failed.
 func newLogBuffer(t testing.TB, name string) *logBuffer {
 	b := &logBuffer{name: name}
 	t.Cleanup(func() {
@@ -38,7 +38,7 @@ func newLogBuffer(t testing.TB, name string) *logBuffer {
 	return b
 }
 
-// Write takes whole lines.
+// Write appends p to the log and scans it for fatalPatterns. It expects complete lines.
 func (b *logBuffer) Write(p []byte) (int, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -54,7 +54,7 @@ func (b *logBuffer) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// Contains tells whether the log kept holds a text.
+// Contains reports whether the captured log contains s.
 func (b *logBuffer) Contains(s string) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -10,7 +10,8 @@ import (
 	"strings"
 )
 
-// Metric asks a node by its socket for one of its metrics, which has no labels.
+// Metric returns the value of a Prometheus series of the node at the given Unix socket. The name must include any
+// labels.
 func Metric(ctx context.Context, socket, name string) (float64, error) {
 	client := &http.Client{Transport: &http.Transport{
 		DisableKeepAlives: true,

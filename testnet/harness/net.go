@@ -23,7 +23,7 @@ type Net struct {
 	nodes []*Node
 	dir   string
 
-	backups int // made so far
+	backups int // number of backups taken
 }
 
 // New makes a network of n nodes that are not started yet. They are closed at
@@ -37,8 +37,8 @@ func New(t testing.TB, n int) *Net {
 	return net
 }
 
-// Configure changes the configuration of nodes before they start: those there
-// are and those added later.
+// Configure sets a function that adjusts each node's configuration before it starts. It also applies to nodes added
+// later.
 func (n *Net) Configure(f func(i int, cfg *node.Config)) *Net {
 	n.configure = f
 	return n
@@ -82,11 +82,11 @@ func (n *Net) Start() *Net {
 	return n
 }
 
-// Neighbours is how many of the nodes before it Connect connects a node to.
+// Neighbours is the number of preceding nodes that [Net.Connect] connects each node to.
 const Neighbours = 4
 
-// Connect connects each node to the four before it: five nodes know one another
-// all, more are a network through which news must travel.
+// Connect connects each node to the previous four. Up to five nodes form a full mesh; with more, messages need several
+// hops.
 func (n *Net) Connect() *Net {
 	n.t.Helper()
 	for i, nd := range n.nodes {
@@ -109,13 +109,13 @@ func (n *Net) AwaitPeers(k int) *Net {
 	return n
 }
 
-// Node gives the node at an index.
+// Node returns the node with index i.
 func (n *Net) Node(i int) *Node { return n.nodes[i] }
 
-// Nodes gives all nodes.
+// Nodes returns all nodes of the network.
 func (n *Net) Nodes() []*Node { return n.nodes }
 
-// Add makes another node, starts it and connects it to the given ones.
+// Add starts a new node and connects it to the given nodes.
 func (n *Net) Add(neighbours ...*Node) *Node {
 	n.t.Helper()
 	nd := n.newNode()
@@ -126,19 +126,19 @@ func (n *Net) Add(neighbours ...*Node) *Node {
 	return nd
 }
 
-// partitionDuration is longer than any test.
+// partitionDuration is how long Cut blocks a peer, which is longer than any test runs.
 const partitionDuration = 24 * time.Hour
 
-// Cut ends every connection between two nodes and lets none come back.
+// Cut closes all connections between a and b, and blocks new ones.
 func (n *Net) Cut(a, b *Node) {
 	a.Node.Host().Block(b.ID(), partitionDuration)
 	b.Node.Host().Block(a.ID(), partitionDuration)
 }
 
-// CutPeer keeps a node and a peer apart.
+// CutPeer makes a disconnect and block the peer p.
 func (n *Net) CutPeer(a *Node, p peer.ID) { a.Node.Host().Block(p, partitionDuration) }
 
-// Heal undoes Cut and connects the two.
+// Heal undoes Cut and reconnects a and b.
 func (n *Net) Heal(a, b *Node) {
 	n.t.Helper()
 	a.Node.Host().Block(b.ID(), 0)
@@ -146,8 +146,8 @@ func (n *Net) Heal(a, b *Node) {
 	a.Connect(b)
 }
 
-// shortTempDir is a directory whose path leaves room for the name of a unix
-// socket (108 bytes), which t.TempDir does not promise.
+// shortTempDir returns a temporary directory whose path is short enough for Unix sockets (108 bytes), which t.TempDir
+// does not guarantee.
 func shortTempDir(t testing.TB) string {
 	t.Helper()
 	dir, err := os.MkdirTemp("", "dc")

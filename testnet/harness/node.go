@@ -17,8 +17,8 @@ import (
 	"github.com/dockchains/dockchain/p2p"
 )
 
-// Node is a node of this process, which can be stopped and started again with
-// the same data. The node itself is nil while it is stopped.
+// Node is an in-process node that can be stopped and restarted with the same data. The embedded node is nil while it
+// is stopped.
 type Node struct {
 	*node.Node
 	t      testing.TB
@@ -32,10 +32,10 @@ type Node struct {
 	done chan error
 }
 
-// Home is the data directory.
+// Home returns the node's data directory.
 func (n *Node) Home() string { return n.home }
 
-// Log tells whether the node's log holds a text.
+// Log reports whether the node's log output contains s.
 func (n *Node) Log(s string) bool { return n.logBuf.Contains(s) }
 
 func (n *Node) running() bool { return n.Node != nil }
@@ -44,7 +44,7 @@ func (n *Node) String() string { return fmt.Sprintf("node %d", n.index) }
 
 func (n *Node) open() error {
 	cfg := node.Loopback(n.home)
-	cfg.WorkBits = quota.DefaultWorkBits // the least that others accept
+	cfg.WorkBits = quota.DefaultWorkBits // the minimum that peers accept
 	n.net.configure(n.index, &cfg)
 	nd, err := node.New(cfg, n.log)
 	if err != nil {
@@ -65,7 +65,7 @@ func (n *Node) Start() *Node {
 	return n
 }
 
-// Stop ends the node as a user would.
+// Stop shuts the node down gracefully.
 func (n *Node) Stop() {
 	n.t.Helper()
 	if err := n.shutdown(); err != nil {
@@ -92,18 +92,17 @@ func (n *Node) cleanup() {
 	}
 }
 
-// Restart stops the node and starts it with the same data. It has the same
-// identity and other ports.
+// Restart stops the node and starts it again with the same data and identity, on new ports.
 func (n *Node) Restart() *Node {
 	n.t.Helper()
 	n.Stop()
 	return n.Start()
 }
 
-// ID is the node's peer id.
+// ID returns the node's peer id.
 func (n *Node) ID() peer.ID { return n.Host().ID() }
 
-// Addr is a multiaddr under which the node can be dialled.
+// Addr returns a multiaddr for dialling the node.
 func (n *Node) Addr() string { return n.Host().Addrs()[0] }
 
 // Connect connects to another node.
@@ -118,8 +117,7 @@ func (n *Node) ConnectAddr(addr string) {
 	Dial(n.t, n.String(), func(ctx context.Context) error { return n.Exchange().Connect(ctx, addr) })
 }
 
-// AwaitPeers waits until the node is connected to k members of the network, who
-// hear its gossip.
+// AwaitPeers waits until the node is connected to k network members that have subscribed to gossip.
 func (n *Node) AwaitPeers(k int) {
 	n.t.Helper()
 	Await(n.t, fmt.Sprintf("%s to have %d peers", n, k), func() bool {
@@ -127,13 +125,13 @@ func (n *Node) AwaitPeers(k int) {
 	})
 }
 
-// AwaitPeer waits until both ends know each other as members of the network.
+// AwaitPeer waits until the node is connected to p and recognizes it as a network member.
 func (n *Node) AwaitPeer(p peer.ID) {
 	n.t.Helper()
 	Await(n.t, fmt.Sprintf("%s to meet %s", n, p), func() bool { return slices.Contains(n.Members(), p) })
 }
 
-// Members are the connected peers that speak the network's protocols.
+// Members returns the connected peers that speak the network's protocols.
 func (n *Node) Members() []peer.ID { return members(n.Host()) }
 
 func members(h *p2p.Host) []peer.ID {
@@ -146,13 +144,13 @@ func members(h *p2p.Host) []peer.ID {
 	return out
 }
 
-// Publish releases an image as me/NAME:TAG.
+// Publish builds img and publishes it as me/name, where name is REPO:TAG.
 func (n *Node) Publish(name string, img Image) exchange.Published {
 	n.t.Helper()
 	return n.PublishLayout(name, img.Lay(n.t))
 }
 
-// PublishLayout releases an image that was laid out already.
+// PublishLayout publishes an existing OCI layout as me/name.
 func (n *Node) PublishLayout(name string, l *Layout) exchange.Published {
 	n.t.Helper()
 	ctx, cancel := Deadline(n.t)
@@ -160,7 +158,7 @@ func (n *Node) PublishLayout(name string, l *Layout) exchange.Published {
 	var p exchange.Published
 	AwaitNil(n.t, fmt.Sprintf("%s to publish %s", n, name), func() (err error) {
 		p, err = n.Exchange().Publish(ctx, exchange.PublishRequest{Source: "oci:" + l.Dir, As: "me/" + name}, nil)
-		if err != nil && !errors.Is(err, exchange.ErrUnwitnessed) { // its witnesses may be slow
+		if err != nil && !errors.Is(err, exchange.ErrUnwitnessed) { // retry if the witnesses are slow
 			n.t.Fatalf("publishing %s on %s: %v", name, n, err)
 		}
 		return err
@@ -171,13 +169,13 @@ func (n *Node) PublishLayout(name string, l *Layout) exchange.Published {
 	return p
 }
 
-// Fetch fetches a magnet link or name, which must be accepted.
+// Fetch fetches an image by magnet link or name. It fails the test unless the node accepts the image.
 func (n *Node) Fetch(target string) exchange.Fetched {
 	n.t.Helper()
 	return n.FetchTo(target, "")
 }
 
-// FetchTo fetches and exports ("oci:DIR").
+// FetchTo is like Fetch, and also exports the image to a destination such as "oci:DIR".
 func (n *Node) FetchTo(target, export string) exchange.Fetched {
 	n.t.Helper()
 	got, err := n.TryFetch(target, export)
@@ -190,15 +188,14 @@ func (n *Node) FetchTo(target, export string) exchange.Fetched {
 	return got
 }
 
-// TryFetch fetches; that it fails is for the caller to judge.
+// TryFetch is like FetchTo, but returns errors instead of failing the test.
 func (n *Node) TryFetch(target, export string) (exchange.Fetched, error) {
 	ctx, cancel := Deadline(n.t)
 	defer cancel()
 	return n.Exchange().Fetch(ctx, exchange.FetchRequest{Target: target, Export: export, Timeout: Patience}, nil)
 }
 
-// FetchLater fetches while the test goes on; the function returned waits for
-// the end.
+// FetchLater starts TryFetch in the background, and returns a function that waits for its result.
 func (n *Node) FetchLater(target, export string) (wait func() (exchange.Fetched, error)) {
 	type result struct {
 		got exchange.Fetched
@@ -215,7 +212,7 @@ func (n *Node) FetchLater(target, export string) (wait func() (exchange.Fetched,
 	}
 }
 
-// Search asks the node's catalogue.
+// Search returns the results of query in the node's search index.
 func (n *Node) Search(query string) []exchange.Found {
 	n.t.Helper()
 	found, _, err := n.Exchange().Search(n.t.Context(), exchange.SearchRequest{Query: query})
@@ -225,7 +222,7 @@ func (n *Node) Search(query string) []exchange.Found {
 	return found
 }
 
-// Finds tells whether a search on the node has an image among its results.
+// Finds reports whether a search for query returns the image with the given digest.
 func (n *Node) Finds(query, digest string) bool {
 	n.t.Helper()
 	return slices.ContainsFunc(n.Search(query), func(f exchange.Found) bool { return f.Digest == digest })
@@ -237,7 +234,7 @@ func (n *Node) AwaitSearch(query, digest string) {
 	Await(n.t, fmt.Sprintf("%s to find %q", n, query), func() bool { return n.Finds(query, digest) })
 }
 
-// Reasons are what the node holds against a peer or for it.
+// Reasons returns the node's explanations for the reputation score of peer p.
 func (n *Node) Reasons(p peer.ID) []string {
 	n.t.Helper()
 	peers, err := n.Exchange().Peers(n.t.Context())
@@ -252,10 +249,10 @@ func (n *Node) Reasons(p peer.ID) []string {
 	return nil
 }
 
-// Score is what the node thinks of a peer, from -1 to 1.
+// Score returns the node's reputation score for peer p, from -1 to 1.
 func (n *Node) Score(p peer.ID) float64 { return n.Exchange().PeerScore(p) }
 
-// AwaitReason waits until the node says a thing about a peer.
+// AwaitReason waits until one of the node's reputation reasons for peer p contains text.
 func (n *Node) AwaitReason(p peer.ID, text string) {
 	n.t.Helper()
 	AwaitNil(n.t, fmt.Sprintf("%s to say %q of %s", n, text, p), func() error {

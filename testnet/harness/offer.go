@@ -19,19 +19,17 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm"
 )
 
-// Offer is an image as an author who may lie offers it: the release, the
-// torrents it names, and the bytes behind them.
+// Offer is an image as published by a possibly malicious author: the release, its torrents and their data.
 type Offer struct {
 	Release ledger.Release
 	Map     image.TorrentMap
 
-	docs     map[digest.Digest][]byte // every blob under the digest it is said to have
+	docs     map[digest.Digest][]byte // blobs, keyed by their claimed digest
 	torrents map[swarm.Infohash]Torrent
 }
 
-// NewOffer offers a layout under REPO:TAG. lie gives the bytes that are offered
-// in place of a layer's, of the same length: the torrents are right for them,
-// but the digest that the manifest gives is another. nil: no lie.
+// NewOffer returns an Offer of l under the name REPO:TAG. If lie is not nil, it returns replacement bytes of the same
+// length for each layer. The torrents then match the replacement, but the manifest's digests do not.
 func NewOffer(t testing.TB, l *Layout, name string, lie func(d digest.Digest, b []byte) []byte) *Offer {
 	t.Helper()
 	o := &Offer{docs: map[digest.Digest][]byte{}, torrents: map[swarm.Infohash]Torrent{}}
@@ -92,12 +90,11 @@ func (o *Offer) image(ctx context.Context, img *image.Image) (swarm.Infohash, er
 	return ih, err
 }
 
-// LieAboutImage puts other piece hashes into the image torrent than its bytes
-// have. Those of the layers stay right.
+// LieAboutImage corrupts a piece hash in the whole-image torrent. The per-layer torrents stay correct.
 func (o *Offer) LieAboutImage() *Offer {
 	ih, err := swarm.ParseInfohash(o.Map.Infohash)
 	if err != nil {
-		panic("an offer without an infohash: " + err.Error()) // NewOffer gave it one
+		panic("an offer without an infohash: " + err.Error()) // NewOffer always sets one
 	}
 	t := o.torrents[ih]
 	delete(o.torrents, ih)
@@ -108,7 +105,7 @@ func (o *Offer) LieAboutImage() *Offer {
 	return o.Squat(ih.String())
 }
 
-// sign writes the release over the map as it is now.
+// sign fills in o.Release for img and the current torrent map.
 func (o *Offer) sign(img *image.Image, name string) {
 	encoded := o.Map.Encode()
 	o.docs[digest.FromBytes(encoded)] = encoded
@@ -124,7 +121,7 @@ func (o *Offer) sign(img *image.Image, name string) {
 	}
 }
 
-// Squat puts another image's infohash on the offer.
+// Squat makes the offer claim the infohash of another image.
 func (o *Offer) Squat(infohash string) *Offer {
 	o.Map.Infohash = infohash
 	encoded := o.Map.Encode()
@@ -135,10 +132,10 @@ func (o *Offer) Squat(infohash string) *Offer {
 	return o
 }
 
-// Magnet is the link that the offer goes by: xt alone.
+// Magnet returns the offer's magnet link, which has only the infohash.
 func (o *Offer) Magnet() string { return "magnet:?xt=urn:btih:" + o.Release.Infohash }
 
-// Serve makes a hostile peer give the offer's blobs and torrents away.
+// Serve makes a hostile peer serve the offer's blobs and torrents.
 func (o *Offer) Serve(peer *Hostile) *Offer {
 	peer.Answer(exchange.OpBlob, func(req []byte) ([]byte, error) {
 		var q struct{ Digest digest.Digest }
@@ -178,7 +175,7 @@ func BareMagnet(t testing.TB, link string) string {
 	return "magnet:?xt=urn:btih:" + InfohashOf(t, link).String()
 }
 
-// InfohashOf is the infohash of a magnet link.
+// InfohashOf returns the infohash in a magnet link.
 func InfohashOf(t testing.TB, link string) swarm.Infohash {
 	t.Helper()
 	m, err := swarm.ParseMagnet(link)
@@ -188,8 +185,7 @@ func InfohashOf(t testing.TB, link string) swarm.Infohash {
 	return m.Infohash
 }
 
-// Torrents are the info dicts and files of every torrent of an image that a node
-// gives to others.
+// Torrents returns the info dict and data of each blob torrent that the node seeds for the image target.
 func (n *Node) Torrents(target string) map[swarm.Infohash]Torrent {
 	n.t.Helper()
 	shown, err := n.Exchange().Show(n.t.Context(), target)
@@ -200,7 +196,7 @@ func (n *Node) Torrents(target string) map[swarm.Infohash]Torrent {
 	for _, b := range shown.Blobs {
 		ih, err := swarm.ParseInfohash(b.Infohash)
 		if err != nil {
-			continue // an empty blob has none
+			continue // an empty blob has no torrent
 		}
 		if info, files, ok := n.Exchange().ResolveTorrent(ih); ok {
 			out[ih] = Torrent{info, files}

@@ -19,8 +19,8 @@ import (
 	"github.com/dockchains/dockchain/node/exchange"
 )
 
-// Build builds the program into a directory. With the tag e2e it is static, as users get it, because those tests put it
-// into containers. Otherwise it has cgo if Go's default says so, so that the tests' packages are not compiled twice.
+// Build builds the dockchain binary in dir. With the tag e2e it is static, like a release, because those tests put it
+// into containers. Otherwise it uses Go's default cgo setting, so that the tests' packages are not compiled twice.
 func Build(dir string) (binary string, err error) {
 	binary = filepath.Join(dir, "dockchain")
 	// Unlike go build, go run keeps the linked program in the build cache. -exec copies it instead of starting it.
@@ -50,14 +50,14 @@ type Process struct {
 	exited chan struct{}
 }
 
-// Home is a data directory for a process.
+// Home returns a new temporary path for the data directory of a [Process].
 func Home(t testing.TB) string {
 	t.Helper()
 	return filepath.Join(shortTempDir(t), "home")
 }
 
-// Run starts a node as a process over a data directory, on free ports of
-// loopback, and waits until it serves. It is killed at the end of the test.
+// Run starts a node process with the data directory home on free loopback ports, and waits until it is ready. The
+// process is killed when the test ends.
 func Run(t testing.TB, binary, home string, args ...string) *Process {
 	t.Helper()
 	p := Launch(t, binary, home, args...)
@@ -65,15 +65,14 @@ func Run(t testing.TB, binary, home string, args ...string) *Process {
 	return p
 }
 
-// Launch is Run without waiting.
+// Launch is like Run, but does not wait for the node to be ready.
 func Launch(t testing.TB, binary, home string, args ...string) *Process {
 	t.Helper()
 	return launch(t, nil, binary, home, append([]string{"--peer", "/ip4/127.0.0.1/tcp/0"}, args...))
 }
 
-// RunWithin starts a node by a command that runs others somewhere, as in a network
-// namespace, and waits until it serves. It listens for peers on all addresses
-// there, port 4747 of TCP and UDP.
+// RunWithin is like Run, but prefixes the command with within, for example to enter a network namespace. The node
+// listens for peers on all addresses there, on TCP and UDP port 4747.
 func RunWithin(t testing.TB, within []string, binary, home string, args ...string) *Process {
 	t.Helper()
 	p := LaunchWithin(t, within, binary, home, args...)
@@ -81,7 +80,7 @@ func RunWithin(t testing.TB, within []string, binary, home string, args ...strin
 	return p
 }
 
-// LaunchWithin is RunWithin without waiting.
+// LaunchWithin is like RunWithin, but does not wait for the node to be ready.
 func LaunchWithin(t testing.TB, within []string, binary, home string, args ...string) *Process {
 	t.Helper()
 	return launch(t, within, binary, home, append([]string{"--find-peers=false"}, args...))
@@ -108,13 +107,13 @@ func launch(t testing.TB, within []string, binary, home string, args []string) *
 	}
 	go func() {
 		defer close(p.exited)
-		_ = p.cmd.Wait() // how it ended is in ProcessState
+		_ = p.cmd.Wait() // ProcessState has the result
 	}()
 	t.Cleanup(p.Kill)
 	return p
 }
 
-// AwaitReady waits until it serves.
+// AwaitReady waits until the node is serving, and sets p.Addresses.
 func (p *Process) AwaitReady() {
 	p.t.Helper()
 	AwaitNil(p.t, "a process to serve", func() error {
@@ -131,18 +130,17 @@ func (p *Process) AwaitReady() {
 	})
 }
 
-// Home is the data directory.
+// Home returns the node's data directory.
 func (p *Process) Home() string { return p.home }
 
-// Kill ends the process as a power cut would, and waits until it is gone. It is
-// no error if it is gone already.
+// Kill sends SIGKILL and waits for the process to exit. The process may have exited already.
 func (p *Process) Kill() {
 	p.signal(syscall.SIGKILL)
 	<-p.exited
 	_ = p.Client.Close()
 }
 
-// Stop asks the process to end, and wants that it does so cleanly.
+// Stop sends SIGTERM and fails the test unless the process exits successfully.
 func (p *Process) Stop() {
 	p.t.Helper()
 	p.signal(syscall.SIGTERM)
@@ -153,7 +151,7 @@ func (p *Process) Stop() {
 	_ = p.Client.Close()
 }
 
-// Pause stops the process from doing anything until Resume.
+// Pause suspends the process with SIGSTOP until Resume is called.
 func (p *Process) Pause() { p.signal(syscall.SIGSTOP) }
 
 // Resume undoes Pause.
@@ -165,7 +163,7 @@ func (p *Process) signal(s syscall.Signal) {
 	}
 }
 
-// Exited tells whether the process is gone.
+// Exited reports whether the process has exited.
 func (p *Process) Exited() bool {
 	select {
 	case <-p.exited:
@@ -175,10 +173,10 @@ func (p *Process) Exited() bool {
 	}
 }
 
-// Log tells whether the process wrote a text.
+// Log reports whether the process's output contains s.
 func (p *Process) Log(s string) bool { return p.logBuf.Contains(s) }
 
-// Peak is the most memory that the process had resident so far, in bytes (Linux).
+// Peak returns the process's peak resident memory in bytes. It works only on Linux.
 func (p *Process) Peak() int64 {
 	p.t.Helper()
 	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.cmd.Process.Pid))

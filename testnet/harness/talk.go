@@ -11,14 +11,14 @@ import (
 	"github.com/dockchains/dockchain/node/exchange"
 )
 
-// MadeUp is an author who has no node, and whose log lies at somebody else's.
+// MadeUp is a fake author without a node. Its log is written directly into another node's ledger.
 type MadeUp struct {
 	ID  ledger.AuthorID
 	key ledger.Key
 	x   *exchange.Exchange
 }
 
-// MakeUp puts the log of a new author into a node, which does not gossip it.
+// MakeUp creates the log of a new author in the node x, without gossiping it.
 func MakeUp(ctx context.Context, x *exchange.Exchange) (m MadeUp, err error) {
 	m.x = x
 	if m.key, err = ledger.GenerateKey(rand.Reader); err != nil {
@@ -32,7 +32,7 @@ func MakeUp(ctx context.Context, x *exchange.Exchange) (m MadeUp, err error) {
 	return m, err
 }
 
-// Talks signs an entry that names a document, whatever that is.
+// Talks appends a discussion entry that refers to document by digest, without validating the document.
 func (m MadeUp) Talks(ctx context.Context, said ledger.Talk, document []byte) error {
 	said.At, said.Text, said.Size = time.Now().UTC().Truncate(time.Second), digest.FromBytes(document), int64(len(document))
 	p, err := m.x.Ledger.Append(ctx, m.ID, []ledger.Key{m.key}, said.Attest())

@@ -1,47 +1,38 @@
-// Command herdsim is a simulation: it plays how an image spreads from one source
-// to up to tens of thousands of nodes that want it at the same time. Time is
-// virtual and there are no sockets; what is real are the rules by which pieces
-// are chosen.
+// Command herdsim simulates how an image spreads from one seeder to as many as tens of thousands of nodes that want it
+// at once. It uses virtual time and no sockets, but the real rules for selecting pieces.
 //
 //	go run ./testnet/herdsim [-nodes 10,100,1000] [-svg FILE] [-rtt 50ms] [-uplinks 10e6,50e6,100e6] …
 //
-// # What is as in a node
+// # Behaviour taken from real nodes
 //
-//   - The source runs package p2p/swarm/superseed itself, by virtual time, for
-//     the 50 visitors it has place for.
-//   - A node asks for pieces in the order of the library that nodes use
-//     (anacrolix/torrent: those begun first, then those that fewest neighbours
-//     have, then by index; among the first few requests of these the rarest, and
-//     then in an order of the node's own), 256 KiB at a time, with a few requests
-//     under way by connection. An idle connection takes over what another one has
-//     not delivered after 300 ms (of real nodes after a second).
-//   - A node connects to 30 others at random and has 50 at most.
-//   - A piece is announced, and given to others, only when all of it is here and
-//     verified.
+//   - The seeder runs package p2p/swarm/superseed, in virtual time, for up to 50 peers.
+//   - A node requests pieces in the order that anacrolix/torrent uses: partial pieces first, then the rarest, then by
+//     index. It sorts the first few of these by rarity and then by a random order of its own. Each request is for
+//     256 KiB, and each connection has a few in flight. An idle connection takes over requests that another has not
+//     served within 300 ms (one second in real nodes).
+//   - A node connects to 30 random peers, and has at most 50 connections.
+//   - A node announces and serves a piece only after it is complete and verified.
 //
-// # What is a model
+// # Simplifications
 //
-// A node sends one request's bytes after the other at its rate: its connections
-// have turns, and of the requests of a connection any may be the next. Nothing
-// limits what a node receives, and nobody is short of CPU. All round trips are
-// the same. A cancelled request is forgotten at once. Garbage is recognised with
-// its piece and its sender found out.
+// A node serves one request at a time at its upload rate. It visits its connections round-robin, and picks a random
+// request from each. Download rates and CPU are unlimited, and all round-trip times are equal. Cancellations take
+// effect at once. Corrupt data is detected when its piece is verified, and its sender is always identified.
 //
-// # Beside real nodes
+// # Comparison with measurements
 //
-// Nodes have pieces of 256 KiB at this size, and so has this command by default;
-// prototypes were measured with others, too. 256 MiB in pieces of 1 MiB, 50 MB/s each (16 nodes: a quarter of both, pieces of
-// 256 KiB), time of the last against the ideal one, and copies sent by the source:
+// At this image size, real nodes and this command default to pieces of 256 KiB. Unless noted, the table is for 256 MiB
+// in pieces of 1 MiB, at 50 MB/s per node. For 16 nodes, size and rate are a quarter of that and pieces are 256 KiB.
+// Each pair is the last node's time relative to the ideal, and the number of copies that the seeder sent:
 //
-//	nodes                             4            8            16
-//	measured, super-seeding       1.03  1.02   1.08  1.07   1.16  1.16
-//	measured, pieces of 256 KiB   1.02  1.01   1.04  1.03
-//	here                          1.04  1.04   1.05  1.04   1.06  1.06
-//	here, pieces of 256 KiB       1.02  1.02   1.04  1.04
+//	nodes                              4            8            16
+//	measured, super-seeding        1.03  1.02   1.08  1.07   1.16  1.16
+//	measured, pieces of 256 KiB    1.02  1.01   1.04  1.03
+//	simulated                      1.04  1.04   1.05  1.04   1.06  1.06
+//	simulated, pieces of 256 KiB   1.02  1.02   1.04  1.04
 //
-// The measured ones come from prototypes of the same rules on two cores, of which
-// 17 processes had too little. Without super-seeding (-plain) the simulation is
-// too strict: all nodes agree on the same pieces for ever, and the source sends
-// 2.1 copies to 4 nodes and 3.1 to 8, where 1.7 and 2.0 were measured; chance, which
-// real clients have more of, sets them apart.
+// The measurements come from prototypes with the same rules on two cores, which were too few for 17 processes. Without
+// super-seeding (-plain) the simulation is too pessimistic, because all nodes keep choosing the same pieces, whereas
+// random timing spreads real clients out. The simulated seeder then sends 2.1 copies to 4 nodes and 3.1 to 8, against
+// 1.7 and 2.0 measured.
 package main

@@ -6,21 +6,21 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/superseed"
 )
 
-// kind is what happens.
+// kind is the type of a simulation event. It determines the meaning of event.a and event.b.
 type kind uint8
 
 const (
-	arrives  kind = iota // node a comes
-	connects             // nodes a and b
-	asks                 // a request of link a arrives at its sender
-	sends                // node a has sent a chunk by link b
-	delivers             // it arrives
-	verifies             // node a: a piece
-	shows                // node a: its neighbours hear of a piece
-	tells                // link a: the source announced a piece
-	ticks                // of the source
-	nudges               // node a looks whether anything moves
-	freezes              // node a
+	arrives  kind = iota // node a joins
+	connects             // nodes a and b connect
+	asks                 // a request reaches the uploader of link a
+	sends                // node a has finished sending a chunk on link b
+	delivers             // a chunk arrives on link a
+	verifies             // node a verifies a piece
+	shows                // the peers of node a learn that it has a piece
+	tells                // the seeder's announcement of a piece arrives on link a
+	ticks                // the seeder's periodic timer fires
+	nudges               // node a checks for stalled requests
+	freezes              // node a stops responding
 )
 
 type event struct {
@@ -30,7 +30,7 @@ type event struct {
 	piece, chunk int32
 }
 
-// heap has the earliest event first.
+// heap is a 4-ary min-heap of events, ordered by time.
 type heap []event
 
 func (w *simulation) push(e event) {

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// arrive has a node come, and go to the source.
+// arrive adds node i to the swarm and connects it to the seeder.
 func (w *simulation) arrive(i int32) {
 	n := &w.nodes[i]
 	n.last = w.now
@@ -16,7 +16,7 @@ func (w *simulation) arrive(i int32) {
 	}
 }
 
-// visit connects a node to the source, or has it wait for a place.
+// visit connects node i to the seeder, or queues it if the seeder has no free connection.
 func (w *simulation) visit(i int32) {
 	if w.visitors >= maxConns {
 		w.waiting = append(w.waiting, i)
@@ -40,7 +40,7 @@ func (w *simulation) visit(i int32) {
 	}
 }
 
-// link makes one by which up sends to down.
+// link creates a link on which node up sends to node down, and returns its index.
 func (w *simulation) link(up, down int32) int32 {
 	k := int32(len(w.links))
 	w.links = append(w.links, link{up: up, down: down})
@@ -59,7 +59,7 @@ func (w *simulation) link(up, down int32) int32 {
 	return k
 }
 
-// onAnnounce has a node hear of a piece at the source.
+// onAnnounce handles the seeder's announcement of a piece on link k.
 func (w *simulation) onAnnounce(k, piece int32) {
 	l := &w.links[k]
 	if l.dead || has(l.shown, piece) {
@@ -74,7 +74,7 @@ func (w *simulation) onAnnounce(k, piece int32) {
 	w.refillOf(k, piece)
 }
 
-// onRequest has a request arrive at the sender, unless it was taken back.
+// onRequest queues r at the uploader of link k, unless the request was cancelled.
 func (w *simulation) onRequest(k int32, r request) {
 	l := &w.links[k]
 	if l.dead || !slices.ContainsFunc(l.reqs, r.same) {
@@ -92,8 +92,8 @@ func (w *simulation) onRequest(k int32, r request) {
 	w.serve(l.up)
 }
 
-// serve has a node send the next chunk: its links have turns, and of the
-// requests of one any may be next, as the library takes them from a map.
+// serve makes node i send its next chunk. It visits the links round-robin and picks a random queued request, like
+// anacrolix/torrent, which iterates over a map.
 func (w *simulation) serve(i int32) {
 	u := &w.nodes[i]
 	if u.busy || u.frozen {
@@ -129,7 +129,7 @@ func (w *simulation) serve(i int32) {
 	}
 }
 
-// sentChunk has a chunk leave a node.
+// sentChunk schedules the delivery of a chunk that node i has finished sending on link k, and starts the next.
 func (w *simulation) sentChunk(i, k int32, r request) {
 	u, l := &w.nodes[i], &w.links[k]
 	u.busy = false
@@ -144,7 +144,7 @@ func (w *simulation) sentChunk(i, k int32, r request) {
 	w.serve(i)
 }
 
-// deliver has a chunk arrive.
+// deliver handles the arrival of a chunk at the downloader of link k.
 func (w *simulation) deliver(k int32, r request) {
 	l := &w.links[k]
 	d := &w.nodes[l.down]
@@ -161,7 +161,7 @@ func (w *simulation) deliver(k int32, r request) {
 		d.wasted += n
 		return
 	}
-	if !mine { // it was asked of somebody else meanwhile
+	if !mine { // the request has moved to another link
 		for _, j := range d.in {
 			if slices.ContainsFunc(w.links[j].reqs, r.same) {
 				w.cancel(j, r)
@@ -184,7 +184,7 @@ func (w *simulation) deliver(k int32, r request) {
 	w.refill(k, true)
 }
 
-// verify has a node check a piece that is whole.
+// verify makes node i check a complete piece. It announces a good piece, and disconnects the senders of a corrupt one.
 func (w *simulation) verify(i, piece int32) {
 	d := &w.nodes[i]
 	if d.frozen {
@@ -212,7 +212,7 @@ func (w *simulation) verify(i, piece int32) {
 	w.push(event{at: w.now + w.RoundTrip/2, kind: shows, a: i, piece: piece})
 }
 
-// announce has the neighbours of a node hear that it has a piece.
+// announce notifies the peers of node i that it has a piece.
 func (w *simulation) announce(i, piece int32) {
 	u := &w.nodes[i]
 	u.shown[piece/64] |= 1 << (piece % 64)
@@ -232,7 +232,8 @@ func (w *simulation) announce(i, piece int32) {
 	}
 }
 
-// announceToSource tells the source; a node that has everything leaves it to others.
+// announceToSource notifies the seeder that u has a piece. Once u has all pieces, it gives up its connection to a
+// waiting node.
 func (w *simulation) announceToSource(l *link, u *node, piece int32) {
 	if l.visitor != nil {
 		l.visitor.Has(int(piece), w.clock())
@@ -255,7 +256,7 @@ func (w *simulation) announceToSource(l *link, u *node, piece int32) {
 	}
 }
 
-// disconnect ends a link with a liar: what it was asked for is asked of others.
+// disconnect closes link k to a peer that sent corrupt data, and frees its requests for other links.
 func (w *simulation) disconnect(k int32) {
 	l := &w.links[k]
 	if l.dead {

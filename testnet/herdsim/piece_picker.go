@@ -6,15 +6,15 @@ import (
 	"slices"
 )
 
-// candidate is a piece that may be asked for by a link.
+// candidate is a piece that could be requested on a link.
 type candidate struct {
 	piece   int32
-	whole   int32 // 0: some of it is here or asked for
+	whole   int32 // 0 if partly downloaded, else 1
 	avail   int32
-	missing int32 // chunks that are neither here nor asked for
+	missing int32 // chunks neither received nor requested
 }
 
-// view is what the sender of a link is known to have.
+// view returns the bitset of pieces that the uploader of l has announced.
 func (w *simulation) view(l *link) []uint64 {
 	if l.shown != nil {
 		return l.shown
@@ -22,10 +22,9 @@ func (w *simulation) view(l *link) []uint64 {
 	return w.nodes[l.up].shown
 }
 
-// refill asks for more by a link, as far as its depth goes. The order is that of
-// anacrolix/torrent: candidates for a few requests are taken by piece, those that
-// were begun first, then the rarest, then the lowest; and of them the rarest go
-// first, then those that come first in an order of the node's own.
+// refill sends requests on link i until its pipeline is full, in the order that anacrolix/torrent uses. It shortlists
+// a few pieces (partial ones first, then the rarest, then by index), and sorts them by rarity and then by the node's
+// own random order.
 func (w *simulation) refill(i int32, steal bool) {
 	l := &w.links[i]
 	d := &w.nodes[l.down]
@@ -48,8 +47,8 @@ func (w *simulation) refill(i int32, steal bool) {
 	}
 }
 
-// refillOf is refill where one piece is new: had there been anything else to ask
-// for, the link would not have room.
+// refillOf is a faster refill for when one piece has just become available on link i. Any other available piece would
+// already have filled the pipeline.
 func (w *simulation) refillOf(i, piece int32) {
 	l := &w.links[i]
 	d := &w.nodes[l.down]
@@ -66,7 +65,7 @@ func (w *simulation) refillOf(i, piece int32) {
 	}
 }
 
-// candidates gives in picked what a link may ask for, best first.
+// candidates sets w.picked to the pieces that node d can request on l, best first.
 func (w *simulation) candidates(l *link, d *node) {
 	w.picked = w.picked[:0]
 	view := w.view(l)
@@ -75,7 +74,7 @@ func (w *simulation) candidates(l *link, d *node) {
 			p := int32(64*k + bits.TrailingZeros64(x))
 			begun := d.got[p] | d.asked[p]
 			c := candidate{piece: p, whole: 1, avail: int32(d.avail[p]), missing: w.chunks(p) - int32(bits.OnesCount64(begun))}
-			if d.got[p] != 0 { // as the library has it: some of it arrived
+			if d.got[p] != 0 { // anacrolix/torrent's definition of a partial piece
 				c.whole = 0
 			}
 			w.picked = append(w.picked, c)
@@ -91,7 +90,7 @@ func (w *simulation) candidates(l *link, d *node) {
 	})
 }
 
-// cut keeps the first candidates in the order of pieces, worth limit chunks.
+// cut truncates w.picked to the highest-priority pieces that together lack at least limit chunks.
 func (w *simulation) cut(limit int32) {
 	before := func(a, b candidate) int {
 		return cmp.Or(cmp.Compare(a.whole, b.whole), cmp.Compare(a.avail, b.avail), cmp.Compare(a.piece, b.piece))
@@ -126,7 +125,7 @@ func (w *simulation) request(i int32, r request) {
 	w.push(event{at: w.now + w.RoundTrip/2, kind: asks, a: i, piece: r.piece, chunk: r.chunk})
 }
 
-// settle notes whether anything of a piece is left to ask for.
+// settle updates d.full, which records whether every chunk of piece p is received or requested.
 func (w *simulation) settle(d *node, p int32) {
 	all := uint64(1)<<w.chunks(p) - 1
 	if (d.got[p]|d.asked[p])&all == all {
@@ -136,8 +135,8 @@ func (w *simulation) settle(d *node, p int32) {
 	}
 }
 
-// steal takes over by an idle link what another one was asked for long enough ago
-// and has more of: the longest queue first, and of it what was asked for last.
+// steal moves a request older than stealGrace to the idle link i. It takes the newest such request from the link with
+// the longest queue.
 func (w *simulation) steal(i int32) {
 	l := &w.links[i]
 	d := &w.nodes[l.down]
@@ -166,7 +165,7 @@ func (w *simulation) steal(i int32) {
 	w.request(i, what)
 }
 
-// cancel takes a request back. What is being sent already arrives all the same.
+// cancel withdraws the request r from link i. A chunk that is already being sent still arrives.
 func (w *simulation) cancel(i int32, r request) {
 	l := &w.links[i]
 	l.reqs = slices.DeleteFunc(l.reqs, r.same)
@@ -176,7 +175,7 @@ func (w *simulation) cancel(i int32, r request) {
 	w.settle(d, r.piece)
 }
 
-// nudge has idle links look for work when nothing has arrived for a while.
+// nudge refills the links of node i if it has received nothing for nudgeInterval, and reschedules itself.
 func (w *simulation) nudge(i int32) {
 	d := &w.nodes[i]
 	if d.done > 0 || d.frozen || d.liar {

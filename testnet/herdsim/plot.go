@@ -7,7 +7,7 @@ import (
 	"math"
 )
 
-// A series is one line of the plot; a point without a line where it has one only.
+// A series is one line of the plot, or a single dot if it has only one point.
 type series struct {
 	label string
 	class string
@@ -39,9 +39,8 @@ text{font:13px system-ui,sans-serif;fill:#24292f}
 </style>
 `
 
-// kraken are the figures that Kraken published: 3 GB to 2,600 hosts of 300 MB/s,
-// whose ideal is 10 s, and its own simulation, which reached 84 to 85 % of the
-// speed with 1,000 peers.
+// kraken holds the published results of Uber's Kraken registry, for comparison: 3 GB to 2,600 hosts at 300 MB/s, with
+// an ideal time of 10 s, and its simulation of 1,000 peers, which reached 84 to 85 % of full speed.
 var kraken = []struct {
 	label string
 	at    point
@@ -53,7 +52,8 @@ var kraken = []struct {
 	{"simulated", point{1000, 1 / 0.845}, "sim"},
 }
 
-// draw plots ratio and copies against the number of nodes.
+// draw returns an SVG that plots the time relative to the ideal, and the copies sent by the seeder, against the number
+// of nodes.
 func draw(results []Result) []byte {
 	quantile := func(label, class string, q float64) series {
 		s := series{label: label, class: class}
@@ -97,7 +97,7 @@ func draw(results []Result) []byte {
 	return b.Bytes()
 }
 
-// caption describe a play below the plot.
+// caption returns the description of the scenario that appears below the plot.
 func (r Result) caption() string {
 	s := fmt.Sprintf("virtual time, no sockets: %d MiB in pieces of %d KiB, source of %g MB/s, nodes of", r.Size>>20, r.Piece>>10, r.Source/1e6)
 	for _, u := range r.Uplinks {
@@ -110,7 +110,7 @@ func (r Result) caption() string {
 	return s + "; Kraken's published points: 3 GB, 2,600 hosts, and its own simulation"
 }
 
-// A frame is where a plot is: x from 1 to 10,000, logarithmic.
+// A frame maps data to the pixel coordinates of one plot. Its x axis is logarithmic, from 1 to 10,000.
 type frame struct {
 	left      int
 	low, high float64

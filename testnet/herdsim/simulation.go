@@ -11,43 +11,43 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/superseed"
 )
 
-// A Scenario is what is played. Rates are bytes a second, sizes bytes.
+// A Scenario holds the parameters of a simulation. Rates are in bytes per second, and sizes in bytes.
 type Scenario struct {
 	Nodes   int
 	Size    int64
 	Piece   int64
-	Chunk   int64   // of one request
-	Source  float64 // what the source may send
+	Chunk   int64   // size of one request
+	Source  float64 // upload rate of the seeder
 	Uplinks []float64
-	// RoundTrip is that of any two.
+	// RoundTrip is the round-trip time between any two nodes.
 	RoundTrip time.Duration
-	// Depth is how many requests a connection has under way.
+	// Depth is the maximum number of requests in flight on each connection.
 	Depth int
-	// Super has the source announce pieces by the rules of package superseed;
-	// without, it shows all of them to everybody.
+	// Super enables super-seeding, as implemented by package superseed. Otherwise the seeder announces all pieces to
+	// all peers.
 	Super bool
-	// Whole has a sender serve a connection until the piece is whole before the
-	// next one's turn; without, connections have turns chunk by chunk.
+	// Whole makes an uploader finish a piece on one connection before it serves the next. Otherwise it switches
+	// connections after each chunk.
 	Whole bool
 	// Verify is how long a piece takes from its last byte to its announcement.
 	Verify time.Duration
-	// Arrivals is the time over which the nodes come, evenly; 0 is all at once.
+	// Arrivals is the period over which the nodes join at an even rate. Zero means all at once.
 	Arrivals time.Duration
-	// Frozen is the share of the nodes that stop for good after a third of the
-	// ideal time, Liars the share that say they have everything and send garbage
-	// until they are found out.
+	// Frozen is the fraction of nodes that stop responding after a third of the ideal time. Liars is the fraction that
+	// announce all pieces and send corrupt data until they are detected.
 	Frozen, Liars float64
 	Seed          uint64
 }
 
 const (
-	// Connections, as p2p/swarm has them: how many a node seeks, and has at most.
+	// The target and maximum number of connections per node, as in package p2p/swarm.
 	wantConns = 30
 	maxConns  = 50
-	// stealGrace and nudgeInterval are p2p/swarm's too.
+	// stealGrace is the age at which a request may move to an idle link, and nudgeInterval is how often a node checks
+	// for stalls. Both model package p2p/swarm.
 	stealGrace    = 300 * time.Millisecond
 	nudgeInterval = 200 * time.Millisecond
-	// maxSimTime bounds a play, in virtual time.
+	// maxSimTime limits the virtual time of a simulation.
 	maxSimTime = time.Hour
 )
 
@@ -60,7 +60,7 @@ func DefaultScenario(nodes int) Scenario {
 	}
 }
 
-// Ideal is the least time in which all could have all of it.
+// Ideal returns the theoretical minimum time for all nodes to download the image.
 func (s Scenario) Ideal() time.Duration {
 	sum := s.Source
 	for i := range s.Nodes {
@@ -69,25 +69,25 @@ func (s Scenario) Ideal() time.Duration {
 	return time.Duration(float64(s.Size) / min(s.Source, sum/float64(s.Nodes)) * 1e9)
 }
 
-// node is the source, number 0, or one of the others.
+// node is a simulated peer. Node 0 is the seeder.
 type node struct {
 	up     float64
-	have   []uint64 // verified, by piece
-	shown  []uint64 // announced to neighbours
-	full   []uint64 // every chunk is here or asked for
-	avail  []int16  // neighbours that have announced the piece
-	perm   []uint16 // what decides between pieces that are equally rare
-	got    []uint64 // by piece: chunks that arrived
-	asked  []uint64 // by piece: chunks asked for
+	have   []uint64 // bitset of verified pieces
+	shown  []uint64 // bitset of pieces announced to peers
+	full   []uint64 // bitset of pieces whose chunks are all received or requested
+	avail  []int16  // by piece: number of peers that announced it
+	perm   []uint16 // random tie-breaker between equally rare pieces
+	got    []uint64 // by piece: bitset of received chunks
+	asked  []uint64 // by piece: bitset of requested chunks
 	bad    map[int32][]int32
 	count  int
-	in     []int32 // links by which it receives
-	out    []int32 // links by which it sends
-	ready  []int32 // of those, the ones with requests waiting, by turns
+	in     []int32 // download links
+	out    []int32 // upload links
+	ready  []int32 // round-robin queue of upload links with pending requests
 	busy   bool
 	joined time.Duration
-	done   time.Duration // 0: not yet
-	last   time.Duration // that a chunk arrived
+	done   time.Duration // completion time; 0 while downloading
+	last   time.Duration // when the last chunk arrived
 
 	frozen, liar           bool
 	sent, received, wasted int64
@@ -96,14 +96,14 @@ type node struct {
 // link is one direction of a connection.
 type link struct {
 	up, down int32
-	reqs     []request // asked for and not arrived
-	queue    []request // at the sender, waiting
+	reqs     []request // requests in flight
+	queue    []request // requests queued at the uploader
 	queued   bool
 	dead     bool
-	shown    []uint64 // by the source, where it shows less than it has
+	shown    []uint64 // pieces announced on this link; only for the seeder's links
 	visitor  *superseed.Visitor
-	piece    int32         // of the last chunk sent
-	useful   time.Duration // last chunk that arrived
+	piece    int32         // piece of the last chunk sent
+	useful   time.Duration // when the last useful chunk arrived
 }
 
 type request struct {
@@ -113,7 +113,7 @@ type request struct {
 
 func (r request) same(o request) bool { return r.piece == o.piece && r.chunk == o.chunk }
 
-// simulation is a play.
+// simulation holds the state of one run of a Scenario.
 type simulation struct {
 	Scenario
 	pieces, words int
@@ -122,9 +122,9 @@ type simulation struct {
 	nodes         []node
 	links         []link
 	seeder        *superseed.Seeder
-	waiting       []int32 // nodes that the source had no place for
+	waiting       []int32 // nodes queued for a connection to the seeder
 	visitors      int
-	left          int // nodes that are to finish
+	left          int // healthy nodes that are still downloading
 	random        *rand.Rand
 	picked        []candidate
 }
@@ -157,7 +157,7 @@ func newSimulation(s Scenario) *simulation {
 	return w
 }
 
-// assignFaults chooses who freezes and who lies.
+// assignFaults randomly chooses the nodes that will freeze and the nodes that send corrupt data.
 func (w *simulation) assignFaults() {
 	order := w.random.Perm(w.Nodes)
 	frozen, liars := int(w.Frozen*float64(w.Nodes)), int(w.Liars*float64(w.Nodes))
@@ -176,14 +176,13 @@ func (w *simulation) assignFaults() {
 	}
 }
 
-// connect has every node seek others at random among those who have come, and
-// then the source, which has place for some.
+// connect schedules each node's arrival, and its connections to random peers that have joined by then.
 func (w *simulation) connect() {
 	type pair struct{ a, b int32 }
 	known := map[pair]bool{}
 	degree := make([]int, w.Nodes+1)
 	for i := 1; i <= w.Nodes; i++ {
-		there := i // with arrivals one after another: those before
+		there := i // with staggered arrivals, only earlier nodes exist
 		if w.Arrivals == 0 {
 			there = w.Nodes
 		}
@@ -235,19 +234,19 @@ func (w *simulation) chunkLength(r request) int64 {
 
 func (w *simulation) clock() time.Time { return time.Unix(0, int64(w.now)) }
 
-// Result is how a play ended.
+// Result holds the outcome of a simulation.
 type Result struct {
 	Scenario
-	Times  []time.Duration // of each node that finished, from its arrival, sorted
-	Last   time.Duration   // when the last had finished, from the beginning
-	Copies float64         // sent by the source
-	Wasted float64         // of what was received, as a share
-	Sent   int64           // by all
-	Got    int64           // by all
+	Times  []time.Duration // sorted download times, from each node's arrival
+	Last   time.Duration   // when the last node finished
+	Copies float64         // bytes sent by the seeder, in multiples of Size
+	Wasted float64         // fraction of received bytes that were discarded
+	Sent   int64           // bytes sent by all nodes
+	Got    int64           // bytes received by all nodes
 	Events int
 }
 
-// Ratio is a quantile of the nodes' times against the ideal one.
+// Ratio returns the q-quantile of the download times, divided by the ideal time.
 func (r Result) Ratio(q float64) float64 {
 	i := min(int(q*float64(len(r.Times))), len(r.Times)-1)
 	return float64(r.Times[i]) / float64(r.Ideal())
@@ -256,7 +255,7 @@ func (r Result) Ratio(q float64) float64 {
 // Simulate runs a scenario to its end.
 func Simulate(s Scenario) (Result, error) { return newSimulation(s).run() }
 
-// drain lets what is under way arrive.
+// drain delivers the chunks that are still in flight.
 func (w *simulation) drain() {
 	for _, e := range w.events {
 		if e.kind == delivers {
@@ -295,7 +294,7 @@ func (w *simulation) run() (Result, error) {
 	return r, nil
 }
 
-// Validate says what of a scenario makes no sense.
+// Validate returns an error if the scenario's parameters are out of range or inconsistent.
 func (s Scenario) Validate() error {
 	switch {
 	case s.Size < 1 || s.Piece < 1 || s.Chunk < 1 || s.Chunk > s.Piece || (s.Piece+s.Chunk-1)/s.Chunk > 63:

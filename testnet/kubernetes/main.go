@@ -1,10 +1,10 @@
-// Command kubernetes asks a real API server whether it takes cmd/release/cluster.yaml:
+// Command kubernetes checks that a real Kubernetes API server accepts cmd/release/cluster.yaml:
 //
 //	sudo apt-get install etcd-server kubernetes-client
 //	sudo env "PATH=$PATH" GOWORK=off go run .
 //
-// It builds the server, which takes ten minutes the first time, and starts it with etcd in a
-// network namespace of its own, where there is nobody else. No kubelet runs, so no pod does.
+// It builds the server, which takes ten minutes the first time, and starts it with etcd in an isolated network
+// namespace. There is no kubelet, so no pods run.
 package main
 
 import (
@@ -27,7 +27,8 @@ const (
 	etcd     = "http://127.0.0.1:2379"
 	server   = "https://127.0.0.1:6443"
 	token    = "only-in-this-namespace"
-	// within is set for the part of this program that runs in the namespace: the directory.
+	// within names the environment variable that passes the work directory to the copy of this program inside the
+	// namespace.
 	within = "DOCKCHAIN_KUBERNETES_IN"
 )
 
@@ -42,7 +43,7 @@ func main() {
 	}
 }
 
-// outside builds what the namespace has no network for.
+// outside builds kube-apiserver, which needs network access, and then reruns this program in a new network namespace.
 func outside() (err error) {
 	dir, err := os.MkdirTemp("", "dockchain-kubernetes-")
 	if err != nil {
@@ -98,7 +99,7 @@ func inside(dir string) (err error) {
 		}
 	}
 	for _, args := range [][]string{
-		{"create", "namespace", "dockchain"}, // --dry-run makes none, and the others want it
+		{"create", "namespace", "dockchain"}, // a dry run needs the namespace but does not create it
 		{"apply", "--dry-run=server", "-f", manifest},
 		{"apply", "-f", manifest},
 		{"-n", "dockchain", "create", "secret", "generic", "site", "--from-file=secret=/dev/stdin"},
@@ -112,7 +113,7 @@ func inside(dir string) (err error) {
 	return nil
 }
 
-// start runs a server until stop.
+// start runs the command line with its output in the file log, and returns a function that kills it.
 func start(log string, line []string) (stop func(), err error) {
 	f, err := os.Create(log)
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/net/dns/dnsmessage"
 )
 
-// DNS is the name server of a lab. It knows addresses of IPv4, and counts how often each is asked for.
+// DNS is a name server for a [Lab]. It serves A records and counts the queries for each host.
 type DNS struct {
 	conn net.PacketConn
 
@@ -18,7 +18,7 @@ type DNS struct {
 	queries map[string]int
 }
 
-// ServeDNS answers at port 53 of the place, until Close.
+// ServeDNS starts a DNS server on port 53 in p's network namespace.
 func (p *Place) ServeDNS() (*DNS, error) {
 	d := &DNS{records: map[string][]netip.Addr{}, queries: map[string]int{}}
 	if err := within(p.inner, func() (err error) {
@@ -34,7 +34,7 @@ func (p *Place) ServeDNS() (*DNS, error) {
 				return
 			}
 			if answer, err := d.handle(b[:n]); err == nil {
-				_, _ = d.conn.WriteTo(answer, from) // the client asks again
+				_, _ = d.conn.WriteTo(answer, from) // the client retries
 			}
 		}
 	}()
@@ -44,14 +44,14 @@ func (p *Place) ServeDNS() (*DNS, error) {
 // Close stops the server.
 func (d *DNS) Close() error { return d.conn.Close() }
 
-// Set gives a host addresses: one for each answer, and the last from then on.
+// Set sets the addresses of host. Successive queries get successive addresses, and the last one repeats.
 func (d *DNS) Set(host string, addresses ...netip.Addr) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.records[host], d.queries[host] = addresses, 0
 }
 
-// Asked counts the questions for the address of a host since Set.
+// Asked returns the number of A queries for host since the last call to Set.
 func (d *DNS) Asked(host string) int {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -81,7 +81,7 @@ func (d *DNS) handle(question []byte) ([]byte, error) {
 	return m.Pack()
 }
 
-// WithinResolving is Within for a command that asks the name server of a file, which is like /etc/resolv.conf.
+// WithinResolving is like Within, but also mounts file over /etc/resolv.conf for the command.
 func (p *Place) WithinResolving(file string) []string {
 	return append(p.Within(), "sh", "-c", `mount --bind "$0" /etc/resolv.conf && exec "$@"`, file)
 }

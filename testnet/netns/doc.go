@@ -1,6 +1,5 @@
-// Package netns builds small internets for tests, on Linux, as root: places that
-// are network namespaces of their own, with NAT between them where wanted, joined
-// by links with delay, loss and a rate.
+// Package netns simulates a small internet for tests, using Linux network namespaces. It needs root. Hosts can be
+// behind NAT, and their links can have delay, loss and a rate limit.
 //
 //	lab, err := netns.New()
 //	defer lab.Close()
@@ -8,16 +7,14 @@
 //	home, err := lab.Home(netns.Cone, netns.Link{Delay: 25 * time.Millisecond, Loss: 0.01, Rate: 100e6 / 8})
 //	cmd := home.Command("dockchain", "run", …)
 //
-// A place has one address, or stands behind a router of its own that has one.
-// Public addresses are of 11.0.0.0/8, which programs take for public and which
-// lead nowhere outside the lab; those behind routers are of 192.168.0.0/16.
+// A host, called a [Place], has a public address or is behind a router that has one. Public addresses are in
+// 11.0.0.0/8, which programs treat as public but which is not routed outside the lab. Addresses behind routers are in
+// 192.168.0.0/16.
 //
-// [DNS] and [Web] play the hosts of that internet, and count what they are asked.
+// [DNS] and [Web] simulate servers on this internet, and record their requests.
 //
-// What joins the places is a switch in this process: each place's way out is a
-// TUN device whose other end the switch holds. It does what tc netem would do, and
-// works where the kernel has no netem: packets wait for the link's rate, in a
-// queue of bounded length, then for its delay, and some are lost, by a seeded
-// generator. NAT is the kernel's, by nftables. Close takes everything away; what
-// a killed process left behind goes when the next lab is made.
+// Each host's uplink is a TUN device connected to a switch in this process. The switch does the job of tc netem, also
+// on kernels that lack it: packets wait in a bounded queue for the rate limit, are delayed, and are dropped according
+// to a seeded random generator. The kernel does NAT, through nftables. Close removes everything, and the next lab
+// cleans up after a killed process.
 package netns

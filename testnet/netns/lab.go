@@ -15,24 +15,24 @@ import (
 	"time"
 )
 
-// prefix begins the names of namespaces; the pid of their maker follows.
+// prefix starts the name of every namespace. The pid of the creating process follows.
 const prefix = "dclab"
 
-// NAT is what stands between a home and the internet.
+// NAT is the type of address translation that a simulated router performs.
 type NAT int
 
 // The kinds of NAT.
 const (
-	// Cone keeps the port of a socket, whoever it talks to: a peer that knows it
-	// from a third one can use it, once the socket has sent something there.
+	// Cone maps a socket to the same public port for all destinations. A peer that learns this port can reach the
+	// socket once the socket has sent it a packet.
 	Cone NAT = iota + 1
-	// Symmetric takes another port for each destination.
+	// Symmetric uses a different public port for each destination.
 	Symmetric
 )
 
-// A Lab is an internet of its own.
+// A Lab is an isolated, simulated internet.
 type Lab struct {
-	name string // of this lab among those of the process
+	name string // unique among the labs of this process
 	done chan struct{}
 	wg   sync.WaitGroup
 
@@ -43,7 +43,7 @@ type Lab struct {
 	homes      int
 }
 
-// Supported says why labs cannot be made here, or nil.
+// Supported returns an error if this machine or user cannot create a Lab.
 func Supported() error {
 	if os.Geteuid() != 0 {
 		return errors.New("network namespaces need root")
@@ -60,8 +60,7 @@ func Supported() error {
 	return f.Close()
 }
 
-// New makes a lab without places, and removes what is left of labs whose process
-// is gone.
+// New returns a Lab without hosts. It also removes namespaces left behind by processes that no longer exist.
 func New() (*Lab, error) {
 	if err := Supported(); err != nil {
 		return nil, err
@@ -89,14 +88,14 @@ func removeStaleNamespaces() error {
 			continue
 		}
 		err := run("ip", "netns", "del", name)
-		if _, still := os.Stat("/run/netns/" + name); still == nil { // else another test was faster
+		if _, still := os.Stat("/run/netns/" + name); still == nil { // another test may have removed it
 			errs = append(errs, err)
 		}
 	}
 	return errors.Join(errs...)
 }
 
-// Close takes everything away. Processes in places must have ended.
+// Close removes the lab's namespaces and devices. All processes in them must have exited.
 func (l *Lab) Close() error {
 	close(l.done)
 	l.mu.Lock()
@@ -113,7 +112,7 @@ func (l *Lab) Close() error {
 	return errors.Join(errs...)
 }
 
-// newNamespace makes a namespace.
+// newNamespace creates a network namespace with loopback up, and returns its name.
 func (l *Lab) newNamespace() (string, error) {
 	l.mu.Lock()
 	name := fmt.Sprintf("%s-%d-%s-%d", prefix, os.Getpid(), l.name, len(l.namespaces))
@@ -125,7 +124,7 @@ func (l *Lab) newNamespace() (string, error) {
 	return name, run("ip", "-n", name, "link", "set", "lo", "up")
 }
 
-// Public makes a place with a public address of its own.
+// Public adds a host with its own public address.
 func (l *Lab) Public(link Link) (*Place, error) {
 	space, err := l.newNamespace()
 	if err != nil {
@@ -134,7 +133,7 @@ func (l *Lab) Public(link Link) (*Place, error) {
 	return l.attach(space, space, link)
 }
 
-// Home makes a place behind a router with NAT.
+// Home adds a host behind a new NAT router.
 func (l *Lab) Home(nat NAT, link Link) (*Place, error) {
 	router, err := l.newNamespace()
 	if err != nil {
@@ -158,7 +157,8 @@ func (l *Lab) Home(nat NAT, link Link) (*Place, error) {
 	return p, nil
 }
 
-// attach gives a namespace its way to the internet.
+// attach connects the namespace outer to the lab's switch with a new public address. The returned Place runs its
+// processes in inner.
 func (l *Lab) attach(outer, inner string, link Link) (*Place, error) {
 	l.mu.Lock()
 	l.places++
@@ -176,7 +176,7 @@ func (l *Lab) attach(outer, inner string, link Link) (*Place, error) {
 	p.tun = tun
 	err = runAll(
 		[]string{"ip", "link", "set", device, "netns", outer, "name", "wan"},
-		// Without an address of IPv6 the kernel asks nobody for a router.
+		// Without an IPv6 address, the kernel sends no router solicitations.
 		[]string{"ip", "-n", outer, "link", "set", "wan", "addrgenmode", "none"},
 		[]string{"ip", "-n", outer, "addr", "add", p.Addr.String() + "/8", "dev", "wan"},
 		[]string{"ip", "-n", outer, "link", "set", "wan", "mtu", strconv.Itoa(link.mtu()), "txqueuelen", "10000", "up"},
@@ -197,7 +197,7 @@ func (l *Lab) attach(outer, inner string, link Link) (*Place, error) {
 	return p, nil
 }
 
-// forward hands a packet to the place it is for.
+// forward routes an IPv4 packet to the downlink of its destination.
 func (l *Lab) forward(packet []byte) {
 	if len(packet) < 20 || packet[0]>>4 != 4 {
 		return

@@ -6,18 +6,18 @@ import (
 	"time"
 )
 
-// Link is what a place's way to the internet is like, the same in both directions.
+// Link describes a host's connection to the simulated internet. It applies to both directions.
 type Link struct {
-	// Delay that each packet takes, one way.
+	// Delay is the one-way delay of each packet.
 	Delay time.Duration
-	// Loss is the share of packets that vanish, from 0 to 1.
+	// Loss is the fraction of packets that are dropped, from 0 to 1.
 	Loss float64
-	// Rate in bytes a second. 0 is no limit.
+	// Rate is the bandwidth in bytes per second. Zero means unlimited.
 	Rate float64
-	// MTU is how long a packet may be, in bytes, when the place is made. Default: 1500.
+	// MTU is the maximum packet size in bytes. It is fixed when the host is created. The default is 1500.
 	MTU int
-	// Queue is how many bytes may wait for the rate, more are dropped. Default: as
-	// much as the rate moves in 50 ms, at least 64 KiB.
+	// Queue is the size in bytes of the rate limiter's buffer; further packets are dropped. The default is 50 ms at
+	// the full rate, but at least 64 KiB.
 	Queue int
 }
 
@@ -35,10 +35,10 @@ func (l Link) mtu() int {
 	return 1500
 }
 
-// maxPacket is how long a packet of IPv4 may be.
+// maxPacket is the maximum size of an IPv4 packet.
 const maxPacket = 1<<16 - 1
 
-// A pipe is one direction of a link. It hands packets on in the order they came.
+// A pipe is one direction of a link. It delivers packets in order.
 type pipe struct {
 	next func([]byte)
 
@@ -46,11 +46,11 @@ type pipe struct {
 	link  Link
 	cut   bool
 	rnd   *rand.Rand
-	free  time.Time // when the last packet will have left
+	free  time.Time // when the last queued packet finishes transmitting
 	wake  chan struct{}
 	queue []queuedPacket
-	sent  uint64 // bytes handed on
-	lost  uint64 // packets that did not make it
+	sent  uint64 // bytes delivered
+	lost  uint64 // packets dropped
 }
 
 type queuedPacket struct {
@@ -68,14 +68,14 @@ func (p *pipe) set(l Link) {
 	p.link = l
 }
 
-// setCut cuts the pipe, or opens it again.
+// setCut sets whether the pipe drops all packets.
 func (p *pipe) setCut(cut bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.cut = cut
 }
 
-// put takes a packet, which is the pipe's from then on.
+// put queues a packet, or drops it according to the link's loss and buffer size. The pipe takes ownership of data.
 func (p *pipe) put(data []byte, now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -103,7 +103,7 @@ func (p *pipe) put(data []byte, now time.Time) {
 	}
 }
 
-// run hands packets on when their time has come, until done is closed.
+// run delivers queued packets when they are due, until done is closed.
 func (p *pipe) run(done <-chan struct{}) {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
@@ -119,7 +119,7 @@ func (p *pipe) run(done <-chan struct{}) {
 	}
 }
 
-// deliver hands on what is due and returns the time until the next is.
+// deliver passes all due packets to p.next, and returns the time until the next packet is due.
 func (p *pipe) deliver(now time.Time) time.Duration {
 	for {
 		p.mu.Lock()

@@ -13,29 +13,28 @@ import (
 	"time"
 )
 
-// A Place is where processes can run: a namespace with a way to the internet.
+// A Place is a simulated host: a network namespace connected to the lab's internet.
 type Place struct {
-	// Addr is the public address, of the place or of the router before it; Inside
-	// the one that the place itself has.
+	// Addr is the public address of the host or of its router. Inside is the address of the host's own interface.
 	Addr, Inside netip.Addr
 
 	lab          *Lab
-	outer, inner string // namespaces; the same for a public place
-	lan          *lan   // nil for a public place
+	outer, inner string // namespaces of the router and the host; equal without NAT
+	lan          *lan   // nil without NAT
 	tun          *os.File
 	up, down     *pipe
 }
 
-// A lan is the local network behind a router: a bridge of the kernel, and a cable to each place.
+// A lan is the local network behind a router: a kernel bridge with a veth pair for each host.
 type lan struct {
-	net    string       // the first three numbers of its addresses; the router has .1
-	places atomic.Int32 // so far
+	net    string       // first three octets; the router is .1
+	places atomic.Int32 // number of hosts
 }
 
-// maxLANHosts is how many places stand behind one router at most.
+// maxLANHosts limits the number of hosts behind one router.
 const maxLANHosts = 40
 
-// build puts a router with NAT before the place.
+// build sets up the NAT router and LAN of p.
 func (p *Place) build(nat NAT) error {
 	err := runAll(
 		[]string{"ip", "-n", p.outer, "link", "add", "lan", "type", "bridge"},
@@ -49,8 +48,7 @@ func (p *Place) build(nat NAT) error {
 	if err := p.join(); err != nil {
 		return err
 	}
-	// A router answers nobody outside, and says so to nobody either: a refusal
-	// would close the hole that the other end is about to make.
+	// The router drops unsolicited packets silently, because a rejection would break hole punching.
 	masquerade := "masquerade"
 	if nat == Symmetric {
 		masquerade = "masquerade fully-random"
@@ -76,8 +74,7 @@ table ip lab {
 `)
 }
 
-// join connects the place to the network behind the router, where all hear each other's
-// multicast.
+// join connects p to its router's LAN, on which all hosts receive each other's multicast.
 func (p *Place) join() error {
 	n := p.lan.places.Add(1)
 	if n > maxLANHosts {
@@ -106,7 +103,7 @@ func (p *Place) nft(rules string) error {
 	return nil
 }
 
-// Neighbour makes another place behind the same router, of which there may be 40.
+// Neighbour adds another host to the LAN of p. A LAN can have up to 40 hosts.
 func (p *Place) Neighbour() (*Place, error) {
 	if p.lan == nil {
 		return nil, errors.New("a public place has no neighbours")
@@ -120,31 +117,30 @@ func (p *Place) Neighbour() (*Place, error) {
 	return &n, n.join()
 }
 
-// Within is what to put before a command so that it runs in the place.
+// Within returns the command prefix that runs a program in p's network namespace.
 func (p *Place) Within() []string { return []string{"ip", "netns", "exec", p.inner} }
 
-// WithinNet is the same for a program that needs the machine's /sys as it is, such as an Engine.
+// WithinNet is like Within, but does not remount /sys. Container engines need the machine's own /sys.
 func (p *Place) WithinNet() []string { return []string{"nsenter", "--net=/run/netns/" + p.inner} }
 
-// Command is a command that runs in the place.
+// Command returns a command that runs in p's network namespace.
 func (p *Place) Command(name string, args ...string) *exec.Cmd {
 	full := append(append(p.Within(), name), args...)
 	return exec.Command(full[0], full[1:]...)
 }
 
-// Sysctl sets a setting of the place's network.
+// Sysctl applies a "name=value" kernel setting in p's network namespace.
 func (p *Place) Sysctl(setting string) error {
 	return run("ip", "netns", "exec", p.inner, "sysctl", "-qw", setting)
 }
 
-// Shape changes the place's link.
+// Shape changes the delay, loss and rate of p's link.
 func (p *Place) Shape(l Link) {
 	p.up.set(l)
 	p.down.set(l)
 }
 
-// Cut takes the place off the internet without a word to anybody, as if a cable
-// far away were pulled; Heal puts it back.
+// Cut silently drops all of p's internet traffic, as if a distant cable were unplugged, until Heal is called.
 func (p *Place) Cut() {
 	p.up.setCut(true)
 	p.down.setCut(true)
@@ -156,7 +152,7 @@ func (p *Place) Heal() {
 	p.down.setCut(false)
 }
 
-// BlockTCP has a firewall before the place swallow every TCP packet.
+// BlockTCP adds a firewall that drops all TCP packets between p and the internet.
 func (p *Place) BlockTCP() error {
 	return p.nft(`
 table ip firewall {
@@ -167,9 +163,8 @@ table ip firewall {
 `)
 }
 
-// RefuseCalls has the router of a home swallow every TCP connection that somebody
-// outside opens, one that meets an opening from inside too: no hole can be made for
-// TCP.
+// RefuseCalls makes p's router drop every inbound TCP SYN, even during a simultaneous open, so that TCP hole punching
+// fails.
 func (p *Place) RefuseCalls() error {
 	return p.nft(`
 table ip refusal {
@@ -178,14 +173,14 @@ table ip refusal {
 `)
 }
 
-// Sent is how many bytes left the place for the internet so far.
+// Sent returns the number of bytes that p has sent to the internet.
 func (p *Place) Sent() uint64 {
 	p.up.mu.Lock()
 	defer p.up.mu.Unlock()
 	return p.up.sent
 }
 
-// read puts what the place sends into its link until the lab is closed.
+// read copies packets from p's TUN device to its uplink until the lab is closed.
 func (p *Place) read() {
 	buf := newPacket()
 	for {
@@ -207,7 +202,7 @@ func (p *Place) read() {
 	}
 }
 
-// write ends the way of a packet. A place that is down takes nothing.
+// write delivers a packet to p's TUN device, and drops it if the device is down.
 func (p *Place) write(packet []byte) {
 	_, _ = p.tun.Write(packet)
 	if cap(packet) == maxPacket {
@@ -215,10 +210,10 @@ func (p *Place) write(packet []byte) {
 	}
 }
 
-// longPacket is from how many bytes on a packet is not copied.
+// longPacket is the size from which read passes its pooled buffer on instead of copying the packet.
 const longPacket = 4 << 10
 
-// packetPool are buffers for one each, that were on their way.
+// packetPool recycles the buffers of large packets after delivery.
 var packetPool = sync.Pool{New: func() any { return new([maxPacket]byte) }}
 
 func newPacket() []byte { return packetPool.Get().(*[maxPacket]byte)[:] }

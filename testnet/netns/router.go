@@ -7,11 +7,10 @@ import (
 	"net"
 )
 
-// natPMPAddr is where routers are asked to forward ports (NAT-PMP, RFC 6886).
+// natPMPAddr is the port on which routers accept port mapping requests (NAT-PMP, RFC 6886).
 const natPMPAddr = ":5351"
 
-// ForwardPorts has the router of a home forward the ports that are asked of it by NAT-PMP,
-// as long as the lab is there.
+// ForwardPorts starts a NAT-PMP server on p's router, which runs until the lab is closed.
 func (p *Place) ForwardPorts() error {
 	if p.lan == nil {
 		return errors.New("a public place has no router")
@@ -43,7 +42,8 @@ func (p *Place) ForwardPorts() error {
 	return nil
 }
 
-// handleNATPMP does what a packet asks for, and keeps each port until the end of the lab.
+// handleNATPMP executes a NAT-PMP request and returns the response, or nil if the request is invalid. Mappings never
+// expire.
 func (p *Place) handleNATPMP(ask []byte, from net.IP, forwarded map[string]bool) []byte {
 	const address, udp, tcp, refused = 0, 1, 2, 2
 	if len(ask) < 2 || ask[0] != 0 || ask[1] > tcp {

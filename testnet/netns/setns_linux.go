@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// within runs a function on a thread that is in a namespace. What it opens stays there.
+// within calls f on a thread in the named network namespace. Sockets that f opens stay in that namespace.
 func within(space string, f func() error) error {
 	there, err := os.Open("/run/netns/" + space)
 	if err != nil {

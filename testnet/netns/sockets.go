@@ -5,7 +5,7 @@ import (
 	"net"
 )
 
-// Listen has this process serve in the place, at a TCP address of it.
+// Listen opens a TCP listener in p's network namespace.
 func (p *Place) Listen(address string) (l net.Listener, err error) {
 	err = within(p.inner, func() error {
 		l, err = net.Listen("tcp", address)
@@ -14,7 +14,7 @@ func (p *Place) Listen(address string) (l net.Listener, err error) {
 	return l, err
 }
 
-// DialContext has this process connect from the place to an IP address and port.
+// DialContext dials an IP address and port from p's network namespace.
 func (p *Place) DialContext(ctx context.Context, network, address string) (c net.Conn, err error) {
 	err = within(p.inner, func() error {
 		c, err = new(net.Dialer).DialContext(ctx, network, address)

@@ -7,14 +7,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// openTUN makes a TUN device in this process's namespace. It lasts as long as the
-// file, also when it was moved into another namespace.
+// openTUN creates a TUN device in this process's namespace. The device exists until the file is closed, even if it
+// moves to another namespace.
 func openTUN() (_ *os.File, name string, err error) {
 	fd, err := unix.Open("/dev/net/tun", unix.O_RDWR|unix.O_CLOEXEC|unix.O_NONBLOCK, 0)
 	if err != nil {
 		return nil, "", fmt.Errorf("opening /dev/net/tun: %w", err)
 	}
-	req, err := unix.NewIfreq("dclab%d") // the kernel counts
+	req, err := unix.NewIfreq("dclab%d") // the kernel fills in the number
 	if err == nil {
 		req.SetUint16(unix.IFF_TUN | unix.IFF_NO_PI)
 		err = unix.IoctlIfreq(fd, unix.TUNSETIFF, req)

@@ -19,8 +19,8 @@ import (
 	"time"
 )
 
-// Web is one server with TLS for all hosts of a lab, with an authority of its own. It notes what is asked. Addresses
-// without a handler answer 404.
+// Web is an HTTPS server that impersonates any host, using its own certificate authority. It records all requests, and
+// responds with 404 to URLs without a handler.
 type Web struct {
 	server    *http.Server
 	listener  net.Listener
@@ -33,7 +33,7 @@ type Web struct {
 	requests map[string][]string
 }
 
-// NewWeb serves on a listener until Close.
+// NewWeb starts a Web server on l, which runs until Close is called.
 func NewWeb(l net.Listener) (w *Web, err error) {
 	w = &Web{listener: l, handlers: map[string]http.Handler{}, expired: map[string]bool{}, requests: map[string][]string{}}
 	if w.key, err = ecdsa.GenerateKey(elliptic.P256(), rand.Reader); err != nil {
@@ -66,7 +66,7 @@ func (w *Web) getCertificate(hello *tls.ClientHelloInfo) (*tls.Certificate, erro
 	return &tls.Certificate{Certificate: [][]byte{der}, PrivateKey: w.key}, err
 }
 
-// Files are a certificate for a host and its key, in PEM, for another server.
+// Files returns a PEM certificate and key for host, for use by another server.
 func (w *Web) Files(host string) (cert, key []byte, err error) {
 	c, err := w.getCertificate(&tls.ClientHelloInfo{ServerName: host})
 	if err != nil {
@@ -76,27 +76,28 @@ func (w *Web) Files(host string) (cert, key []byte, err error) {
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Certificate[0]}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), err
 }
 
-// Authority is what clients have to trust, in PEM.
+// Authority returns the PEM certificate of the CA that clients must trust.
 func (w *Web) Authority() []byte {
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: w.authority.Raw})
 }
 
-// Roots is the same as a pool.
+// Roots returns a certificate pool with the server's CA.
 func (w *Web) Roots() *x509.CertPool {
 	pool := x509.NewCertPool()
 	pool.AddCert(w.authority)
 	return pool
 }
 
-// Trusting is the same as settings of a client.
+// Trusting returns a TLS client config that trusts the server's CA.
 func (w *Web) Trusting() *tls.Config { return &tls.Config{RootCAs: w.Roots()} }
 
-// Dial connects to the server whatever the address, for clients beside its listener.
+// Dial connects to the server, ignoring the requested address. It is for clients in the listener's network namespace.
 func (w *Web) Dial(ctx context.Context, network, _ string) (net.Conn, error) {
 	return new(net.Dialer).DialContext(ctx, network, w.listener.Addr().String())
 }
 
-// Handle serves HOST/PATH, or all other paths of HOST, or with "" all other hosts. Nil takes that back.
+// Handle registers h for an address of the form HOST/PATH. A bare HOST matches the host's other paths, and "" matches
+// all other hosts. A nil h removes the handler.
 func (w *Web) Handle(address string, h http.Handler) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -108,19 +109,19 @@ func (w *Web) Put(address, text string) {
 	w.Handle(address, http.HandlerFunc(func(out http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(out, text) }))
 }
 
-// Commit serves a file of a repository, OWNER/NAME, as GitHub does.
+// Commit serves text as a file of the GitHub repository OWNER/NAME, at its raw.githubusercontent.com URL.
 func (w *Web) Commit(repository, file, text string) {
 	w.Put("raw.githubusercontent.com/"+repository+"/HEAD/"+file, text)
 }
 
-// Expire gives a host a certificate that has expired.
+// Expire makes the server present an expired certificate for host.
 func (w *Web) Expire(host string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.expired[host] = true
 }
 
-// Asked lists the requests that a host got, as "GET /v2/"; with "" those of all hosts.
+// Asked returns the requests that host has received, such as "GET /v2/". An empty host selects all hosts.
 func (w *Web) Asked(host string) []string {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// Unpack gives a copy of the data directories of a release, in testdata/RELEASE, for
-// one test alone.
+// Unpack extracts the data directories that a release wrote, from data.tar.gz in the directory release, and returns
+// the path of the temporary copy.
 func Unpack(t testing.TB, release string) string {
 	t.Helper()
 	f, err := os.Open(filepath.Join(release, "data.tar.gz"))

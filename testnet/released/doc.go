@@ -1,5 +1,5 @@
-// Package released holds what releases promised. Its tests, and those named Released in
-// cmd/dockchain, fail when the program breaks a promise. Commits 8170be9, e6f5ef7 and
+// Package released checks backward compatibility. Its tests, and those named Released in
+// cmd/dockchain, fail when the program breaks a released API. Commits 8170be9, e6f5ef7 and
 // 79119c3 count as released.
 //
 //	testdata/names.txt       exported Go names with their types, see [Names]
@@ -30,7 +30,7 @@
 //	go test ./testnet/released ./cmd/dockchain -run Released -update
 //	git diff testnet/released/testdata
 //
-// The diff may only add names, flags, routes and fields. If a test fails, mend the program and
+// The diff may only add names, flags, routes and fields. If a test fails, fix the program and
 // not the file. Then:
 //
 //   - Run the tests a few times. Add a question mark to the type of each field that is

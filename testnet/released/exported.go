@@ -8,7 +8,7 @@ import (
 	"slices"
 )
 
-// add notes everything that other modules can do with an exported name.
+// add records the public API of the exported object o.
 func (n *Names) add(name string, o types.Object) {
 	switch o := o.(type) {
 	case *types.Const:
@@ -26,7 +26,8 @@ func (n *Names) add(name string, o types.Object) {
 	}
 }
 
-// instance is a generic type or function with the arguments T1, T2 and so on.
+// instance instantiates a generic type or function with the placeholder types T1, T2 and so on, and records their
+// constraints.
 func (n *Names) instance(name string, generic types.Type, params *types.TypeParamList) types.Type {
 	var args []types.Type
 	for p := range params.TypeParams() {
@@ -45,7 +46,7 @@ func (n *Names) instance(name string, generic types.Type, params *types.TypePara
 	}
 	t, err := types.Instantiate(nil, generic, args, false)
 	if err != nil {
-		panic(err) // there are as many arguments as parameters, and no more is checked
+		panic(err) // only the number of arguments is checked, and it matches
 	}
 	return t
 }
@@ -65,7 +66,7 @@ func (n *Names) addType(name string, o *types.TypeName, implied bool) {
 		}
 		addFields(t, add)
 	case *types.Interface:
-		if !hidden(u) { // others may implement it, so it gains no methods either
+		if !hidden(u) { // other modules may implement it, so it must not gain methods
 			add(" type", promise{typ: flat(u)})
 			return
 		}
@@ -88,7 +89,7 @@ func (n *Names) addType(name string, o *types.TypeName, implied bool) {
 	}
 }
 
-// flat is an interface without others inside.
+// flat returns i with its embedded interfaces replaced by their methods.
 func flat(i *types.Interface) types.Type {
 	if !i.IsMethodSet() {
 		return i
@@ -96,7 +97,7 @@ func flat(i *types.Interface) types.Type {
 	return types.NewInterfaceType(slices.Collect(i.Methods()), nil).Complete()
 }
 
-// hidden tells whether an interface has a method that others cannot write.
+// hidden reports whether i has an unexported method, so that other packages cannot implement it.
 func hidden(i *types.Interface) bool {
 	for m := range i.Methods() {
 		if !m.Exported() {
@@ -106,8 +107,8 @@ func hidden(i *types.Interface) bool {
 	return false
 }
 
-// addFields notes the exported fields of a struct and of those embedded in it. Literals
-// name only its own.
+// addFields records the exported fields of a struct. Promoted fields get a separate kind, because composite literals
+// cannot name them.
 func addFields(of types.Type, add func(string, promise)) {
 	seen := map[types.Type]bool{}
 	var walk func(t types.Type, kind string)

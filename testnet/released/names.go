@@ -25,17 +25,17 @@ type Names struct {
 	public  map[*types.TypeName]string // what other modules call a type
 	routes  map[string]*types.TypeName // indirect types, by route
 	of      map[string]promise         // by name and kind, such as "node/api.Status.Peers field"
-	reader  *types.Package             // has the names that types are written with
+	reader  *types.Package             // scope in which recorded type expressions are evaluated
 }
 
-// promise is what else a line says, after the name and its kind.
+// promise is the part of a line in names.txt that follows the name and its kind.
 type promise struct {
-	typ     types.Type // nil: the kind says it all
+	typ     types.Type // nil for kinds that need no type
 	more    string     // such as the value of a constant, or the tag of a field
-	implied bool       // by other lines
+	implied bool       // follows from other lines, so Text omits it
 }
 
-// LoadNames reads the names of the module in dir from what the compiler wrote.
+// LoadNames reads the exported names of the module in dir from the compiler's export data.
 func LoadNames(dir string) (*Names, error) {
 	libraries, err := list(dir, "-find", "-f", `{{if and .GoFiles (ne .Name "main")}}{{.ImportPath}}{{end}}`, "./...")
 	if err != nil {
@@ -54,7 +54,7 @@ func LoadNames(dir string) (*Names, error) {
 	return newNames(ours, importer.ForCompiler(token.NewFileSet(), "gc", func(path string) (io.ReadCloser, error) { return os.Open(exports[path]) }))
 }
 
-// list gives the lines of go list.
+// list runs go list in dir and returns the lines of its output.
 func list(dir string, args ...string) ([]string, error) {
 	cmd := exec.Command("go", append([]string{"list"}, args...)...)
 	cmd.Dir, cmd.Stderr = dir, os.Stderr
@@ -103,7 +103,7 @@ func nameOf(o types.Object) string { return shortPath(o.Pkg()) + "." + o.Name() 
 
 func shortPath(p *types.Package) string { return strings.TrimPrefix(p.Path(), module+"/") }
 
-// named is the defined type that the name of a type stands for, if any.
+// named returns the defined type that the type name o refers to, following aliases. It returns nil if there is none.
 func named(o types.Object) *types.TypeName {
 	if _, ok := o.(*types.TypeName); !ok {
 		return nil
@@ -115,7 +115,8 @@ func named(o types.Object) *types.TypeName {
 	return t.Obj()
 }
 
-// Broken says which of the promised lines, as Text writes them, no longer hold.
+// Broken compares the current API with promised, an earlier output of Text, and returns a message for each
+// incompatible change.
 func (n *Names) Broken(promised []byte) []string {
 	var broken []string
 	for line := range strings.Lines(string(promised)) {
@@ -143,11 +144,11 @@ func (n *Names) Broken(promised []byte) []string {
 
 var (
 	promisedLine = regexp.MustCompile(`^(\S+ \w+)(.*?)( (?:=|json:).*)?$`)
-	// Anything that can be done with a name of the left kind can be done with the right one.
+	// stronger maps a kind to one that is backward compatible with it, such as a pointer method to a value method.
 	stronger = strings.NewReplacer(" promoted", " field", " method", " valuemethod", " struct", " comparablestruct")
 )
 
-// Text has a line for each name, with its kind and what is promised of it:
+// Text returns the API listing, with one line for each exported name that gives its kind and type:
 //
 //	ledger.TypeRotate const string = "rotate"
 //	node/api.Status struct
@@ -175,7 +176,7 @@ func (n *Names) Text() []byte {
 	return b
 }
 
-// unnamed stands for a type that is not promised.
+// unnamed is the placeholder in names.txt for a type that is not covered by the compatibility promise.
 const unnamed = "?"
 
 var (
@@ -186,7 +187,7 @@ var (
 	notName      = regexp.MustCompile(`\W`)
 )
 
-// text writes t with public names and routes only.
+// text formats t, replacing internal type names with their public aliases or NAME#N routes.
 func (n *Names) text(t types.Type) string {
 	if t == nil {
 		return ""
@@ -239,7 +240,7 @@ func (n *Names) declare(name string) string {
 	return pkg + "." + base
 }
 
-// load gives the package of a short path.
+// load imports a package by its path within this module or its full path. It returns nil on failure.
 func (n *Names) load(path string) *types.Package {
 	if p, err := n.imports.Import(module + "/" + path); err == nil {
 		return p

@@ -10,11 +10,10 @@ import (
 	"testing"
 )
 
-// shape is a JSON document without its values: the type of everything in it by its
-// path, as "pins[].size" is "number".
+// shape maps each path in a JSON document to the type of its value, such as "pins[].size" to "number".
 type shape map[string]string
 
-// shapeOf adds what a document has. Of null nothing is known.
+// add records the types of the JSON value v and its descendants under path. It skips nulls.
 func (s shape) add(path string, v any) {
 	switch v := v.(type) {
 	case map[string]any:
@@ -36,16 +35,15 @@ func (s shape) add(path string, v any) {
 	}
 }
 
-// Compare wants each document to have every field that the file promises of it, with
-// the same type. The file has the name of a document in a line, and then a line for
-// the document and each field, indented:
+// Compare checks that each JSON document still has every field that file lists for it, with the same type. The file
+// has a line with each document's name, followed by indented lines for its root and fields:
 //
 //	pin ls
 //		. object
 //		pins[].size number
 //		pins[].holders number?
 //
-// What has a question mark is not there each time. With update the file gets what is new in the documents.
+// A question mark marks an optional field. If update is set, new fields are added to the file.
 func Compare(t testing.TB, file string, update bool, documents map[string][]byte) {
 	t.Helper()
 	promised, err := read(file)

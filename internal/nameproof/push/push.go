@@ -1,4 +1,5 @@
-// Package push puts the image that proves a namespace into a registry, with the login of docker login.
+// Package push uploads the image that proves ownership of a registry namespace, using the credentials from docker
+// login.
 package push
 
 import (
@@ -16,13 +17,13 @@ import (
 	"github.com/dockchains/dockchain/internal/nameproof"
 )
 
-// IsDenied reports whether the registry wants another login.
+// IsDenied reports whether err is a 401 or 403 response from the registry.
 func IsDenied(err error) bool {
 	refused, ok := errors.AsType[*transport.Error](err)
 	return ok && (refused.StatusCode == http.StatusUnauthorized || refused.StatusCode == http.StatusForbidden)
 }
 
-// Image pushes it as HOST/REPO:TAG, unless it is there.
+// Image pushes img to place, of the form HOST/REPO:TAG, unless the tag already points to it.
 func Image(ctx context.Context, place string, img nameproof.Image, userAgent string) (pushed bool, err error) {
 	tag, err := name.NewTag(place)
 	if err != nil {
@@ -43,7 +44,7 @@ func Image(ctx context.Context, place string, img nameproof.Image, userAgent str
 	return true, remote.Put(tag, rawManifest(img.Manifest), options...)
 }
 
-// onlyTLS sends no password in the clear.
+// onlyTLS is a transport that rejects plain HTTP, so that no password is sent unencrypted.
 type onlyTLS struct{ http.RoundTripper }
 
 func (t onlyTLS) RoundTrip(req *http.Request) (*http.Response, error) {

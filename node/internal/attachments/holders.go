@@ -69,7 +69,8 @@ func shuffled(all []peer.ID, most int) []peer.ID {
 }
 
 // Fetch returns the attachment d without storing it. It asks the previous sender, then connected peers, then DHT
-// providers. As a last resort it insists, so that the author serves it too.
+// providers. As a last resort it asks again with the "insist" flag, which overrides the limit on how often the
+// author's node serves the attachment.
 func (h *Holders) Fetch(ctx context.Context, d digest.Digest) ([]byte, error) {
 	if h.store.deps.Net == nil {
 		return nil, errdefs.ErrOffline

@@ -29,7 +29,7 @@ import (
 // ErrCorrupt means that an attachment's file does not match its digest.
 var ErrCorrupt = errors.New("the file was changed")
 
-// maxOwnServes is how often a node serves its own attachment to peers that do not insist.
+// maxOwnServes is how many times a node serves an attachment that it wrote before requests need the "insist" flag.
 const maxOwnServes = 3
 
 // Config configures a [Store].

@@ -1,14 +1,12 @@
-// Package clock tells how far the clock of the machine can be relied on, so that nothing is deleted
-// because it jumped.
+// Package clock detects jumps of the system clock, so that a wrong clock does not make data expire.
 //
-// A clock can be years ahead for some seconds, until a time server has mended it; a laptop sleeps for
-// a week; a board without a battery begins in 1970. From within, a jump that is wrong looks like one
-// that makes up for a sleep. So a jump ahead is in doubt at first. What goes by age sees only the
-// time that is certain: what seems old after a jump waits. The jump is believed when the clock has
-// gone on from there for a sixteenth of it, at most a week. An hour is enough where others say the same;
-// it is not less, as they may be on the same machine, with the same clock.
+// A clock can be years ahead for a few seconds until NTP corrects it, a laptop can sleep for a week, and a board
+// without a battery starts in 1970. A process cannot tell a wrong jump from one that follows a suspend, so every
+// forward jump counts as possible skew at first, and expiry ignores it. The new time is accepted after a probation of
+// one sixteenth of the jump, at most a week. If other nodes report the same time, an hour is enough. They cannot
+// shorten it further, because they may share this machine's clock.
 //
-// What was believed last is in the database, for a clock can also be wrong when the node starts:
+// The last accepted time is stored in the database, because the clock can also be wrong when the node starts:
 //
 //	clock  ->  {"believed":"2026-12-21T14:00:00Z"}
 package clock
@@ -25,45 +23,44 @@ import (
 )
 
 const (
-	// tolerance is how far a clock may be corrected without being in doubt.
+	// tolerance is the largest clock correction that does not count as a jump.
 	tolerance = time.Minute
-	// A jump is believed after a part of it that is one in probationDivisor, within these bounds.
+	// A clock jump is accepted after a probation of its size divided by probationDivisor, clamped to the bounds below.
 	probationDivisor           = 16
 	minProbation, maxProbation = 10 * time.Minute, 7 * 24 * time.Hour
-	agreedProbation            = time.Hour // at most, where others say the same
-	// queryInterval is how often others are asked for their time while this one is in doubt.
+	agreedProbation            = time.Hour // longest probation if other nodes confirm the time
+	// queryInterval is how often other nodes are asked for the time while a clock jump is unconfirmed.
 	queryInterval = time.Minute
-	// saveInterval is how often the time is written down: a crash puts so much of it in doubt.
+	// saveInterval is how often the time is saved. After a crash, up to this much time looks like a clock jump.
 	saveInterval = time.Hour
-	// minLoggedSkew is how much has to be in doubt for a word in the log: more than a night.
+	// minLoggedSkew is the smallest clock jump that is logged. It exceeds an overnight suspend.
 	minLoggedSkew = 24 * time.Hour
 
 	recordKey = "clock"
 	maxRecord = 1 << 10 // bytes
 )
 
-// Clock compares the clock of the machine with the time that has gone by. Its methods may be called
-// concurrently.
+// Clock detects jumps by comparing the wall clock with monotonic time. It is safe for concurrent use.
 type Clock struct {
 	wall      func() time.Time
-	monotonic func() time.Duration // since some moment; no correction changes it
+	monotonic func() time.Duration // elapsed time, unaffected by clock corrections
 	bucket    kv.Bucket
 	log       *slog.Logger
 
 	mu        sync.Mutex
-	trusted   time.Time // on the clock, when steady was at
+	trusted   time.Time // accepted wall time at the monotonic reading trustedAt
 	trustedAt time.Duration
 	skew      skew
 }
 
-// skew is another time than was to be expected, to which the clock went.
+// skew describes a jump of the wall clock that has not been accepted yet.
 type skew struct {
-	offset    time.Duration // 0: there is none
-	stableFor time.Duration // for which the clock has gone on from there
-	agreed    bool          // others said the same last
+	offset    time.Duration // wall time minus expected time; 0 if there was no jump
+	stableFor time.Duration // how long the clock has run steadily since the jump
+	agreed    bool          // other nodes have confirmed the new time
 }
 
-// isAccepted reports whether the clock has gone on for long enough.
+// isAccepted reports whether the clock has run steadily for long enough since the jump to trust the new time.
 func (d skew) isAccepted() bool {
 	needed := min(max(d.offset.Abs()/probationDivisor, minProbation), maxProbation)
 	if d.agreed {
@@ -72,14 +69,15 @@ func (d skew) isAccepted() bool {
 	return d.stableFor >= needed
 }
 
-// record is what the database has.
+// record is the state of a Clock as stored in the database.
 type record struct {
 	Believed time.Time     `json:"believed"`
-	Ahead    time.Duration `json:"ahead,omitempty"` // of that, when it was written
+	Ahead    time.Duration `json:"ahead,omitempty"` // wall time minus Believed when the record was saved
 	Proof    time.Duration `json:"proof,omitempty"`
 }
 
-// Open goes on from what is written down, else from when something was written last; zero: never.
+// Open returns a Clock that resumes from the state saved in notes. Without saved state it starts from last, the time
+// of the node's most recent write, or from the current time if last is zero.
 func Open(notes kv.Bucket, last time.Time, log *slog.Logger) (*Clock, error) {
 	began := time.Now()
 	return open(func() time.Time { return time.Now().Round(0) }, func() time.Duration { return time.Since(began) }, notes, last, log)
@@ -95,7 +93,7 @@ func open(wall func() time.Time, steady func() time.Duration, notes kv.Bucket, l
 		raw, err = tx.Get(recordKey)
 		return err
 	})
-	if errors.Is(err, kv.ErrNotFound) { // it is written down at once, for the power may fail any time
+	if errors.Is(err, kv.ErrNotFound) { // save right away, in case the power fails
 		if err := c.Close(); err != nil {
 			log.Debug("the time is not written down", "err", err)
 		}
@@ -125,15 +123,14 @@ func decodeRecord(b []byte) (r record, err error) {
 	return r, nil
 }
 
-// Doubt is how much of the time on the clock may not have gone by.
+// Doubt returns how far the wall clock may be ahead because of an unconfirmed jump.
 func (c *Clock) Doubt() time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return max(0, c.check())
 }
 
-// IsOff reports whether the clock is at another time than was to be expected, or at one before this
-// program was written.
+// IsOff reports whether the wall clock has made an unconfirmed jump, or shows a date before this program was written.
 func (c *Clock) IsOff() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -142,8 +139,8 @@ func (c *Clock) IsOff() bool {
 
 var written = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// check compares the clock with what was to be expected, and tells how far ahead it is; negative is
-// behind. The caller holds mu.
+// check updates the skew and returns how far the wall clock is ahead of the expected time, or a negative duration if
+// it is behind. The caller must hold c.mu.
 func (c *Clock) check() time.Duration {
 	now, steady := c.wall(), c.monotonic()
 	lived := steady - c.trustedAt
@@ -155,10 +152,10 @@ func (c *Clock) check() time.Duration {
 	c.trusted, c.trustedAt = c.trusted.Add(lived), steady
 	more := ahead - c.skew.offset
 	if c.skew.offset == 0 || more < -tolerance || more > max(tolerance, 2*c.skew.offset.Abs()) {
-		c.skew = skew{offset: ahead} // it went to yet another time
+		c.skew = skew{offset: ahead} // a new jump restarts the probation
 		return ahead
 	}
-	// A laptop that sleeps every night while the weeks before are in doubt is at no other time.
+	// Smaller forward jumps do not restart the probation, or a laptop that sleeps every night would never finish it.
 	c.skew.offset = ahead
 	if c.skew.stableFor += lived; c.skew.isAccepted() {
 		c.trusted, c.skew = now, skew{}
@@ -167,8 +164,8 @@ func (c *Clock) check() time.Duration {
 	return ahead
 }
 
-// Heard takes in what time it is for others, as for a witness who has just cosigned something. Where they
-// are nearer to what was to be expected, the clock is not believed for having gone on.
+// Heard records the time on another machine, such as a witness that has just cosigned. If that time matches the wall
+// clock, a jump is accepted sooner. If it is closer to the time expected without the jump, the probation restarts.
 func (c *Clock) Heard(theirs time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -176,7 +173,7 @@ func (c *Clock) Heard(theirs time.Time) {
 		return
 	}
 	now := c.wall()
-	since := theirs.Sub(c.trusted) // the machine may have been off or asleep for so long
+	since := theirs.Sub(c.trusted) // this machine may have been off or suspended that long
 	switch {
 	case now.Sub(theirs).Abs() <= tolerance:
 		c.skew.agreed = true
@@ -185,8 +182,8 @@ func (c *Clock) Heard(theirs time.Time) {
 	}
 }
 
-// Run writes down what time it is, until ctx ends. While that is in doubt it asks others, by a function
-// that reports false where nobody says anything.
+// Run saves the time periodically until ctx is done. While a forward jump is unconfirmed, it calls others to get the
+// time from other nodes; others returns false if no node responds.
 func (c *Clock) Run(ctx context.Context, others func(context.Context) (time.Time, bool)) {
 	note, ask := time.NewTicker(saveInterval), time.NewTicker(queryInterval)
 	defer note.Stop()
@@ -215,7 +212,7 @@ func (c *Clock) Run(ctx context.Context, others func(context.Context) (time.Time
 	}
 }
 
-// Close writes down what time it is. The clock goes on.
+// Close saves the current state to the database. The Clock remains usable.
 func (c *Clock) Close() error {
 	c.mu.Lock()
 	c.check()

@@ -18,8 +18,8 @@ var ErrOtherNetwork = errors.New("the data directory belongs to another network"
 // DefaultNetwork is the network of a data directory that was created without naming one.
 const DefaultNetwork = "public"
 
-// Network returns the network that home belongs to. The first call records asked, or the default if that is empty.
-// Later calls return [ErrOtherNetwork] if asked names another network.
+// Network returns the name of the network that the data directory home belongs to. The first call saves requested as
+// that name, or the default if requested is empty. Later calls return [ErrOtherNetwork] if requested differs.
 func Network(home, asked string) (string, error) {
 	path := filepath.Join(home, "network")
 	b, err := os.ReadFile(path)

@@ -9,8 +9,8 @@ import (
 	"syscall"
 )
 
-// chownLike gives dir and its contents the owner of like. It acts only for root, who may be restoring the data of a
-// service or of another user.
+// chownLike recursively sets the owner of dir to the owner of the path like. It acts only for root, who may be
+// restoring the data of a service or of another user.
 func chownLike(like, dir string) error {
 	if os.Geteuid() != 0 {
 		return nil

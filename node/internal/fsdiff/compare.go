@@ -11,31 +11,31 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// How a file differs.
+// Values of [Difference.Kind].
 const (
 	Added   = "added"
 	Removed = "removed"
 	Changed = "changed"
 )
 
-// Difference is a file that two images do not have alike.
+// Difference describes a file that differs between two images.
 type Difference struct {
 	Path string `json:"path"`
 	Kind string `json:"kind"`          // added, removed or changed
-	How  string `json:"how,omitempty"` // what has changed, unless only its bytes have
-	Log  bool   `json:"log,omitempty"` // it is a log or a cache of a package manager
+	How  string `json:"how,omitempty"` // what changed; empty if only the content did
+	Log  bool   `json:"log,omitempty"` // the file is a package manager's log or cache
 }
 
-// Result is how the files of two images differ.
+// Result describes how the files of two images differ.
 type Result struct {
-	Differences []Difference // by path
-	Files       int          // that either has, directories too
-	Unread      int          // layers that both begin with, and whose files are not among these
+	Differences []Difference // sorted by path
+	Files       int          // number of files and directories in either image
+	Unread      int          // number of shared base layers that were skipped, and are not counted in Files
 }
 
-// Compare finds what the second image has otherwise than the first. Layers that both begin with are read only if one
-// image alone touches a path. With doubt, no diff ID is believed: layers are common by their IDs, and the others must be
-// what their diff IDs say.
+// Compare returns how the files in the layers b differ from those in the layers a. Shared base layers are read only if
+// some path is modified by just one of the images. If verify is set, diff IDs are not trusted: layers count as shared
+// only if their IDs match too, and all other layers are checked against their diff IDs.
 func Compare(ctx context.Context, a, b []Layer, doubt bool) (Result, error) {
 	common := 0
 	for common < min(len(a), len(b)) && a[common].DiffID == b[common].DiffID && (a[common].ID == b[common].ID || !doubt && a[common].DiffID != "") {
@@ -63,13 +63,14 @@ func Compare(ctx context.Context, a, b []Layer, doubt bool) (Result, error) {
 		}
 	}
 	r, err := compareWith(ctx, a[:common], own, func(path string) bool { return alone[path] })
-	if errors.Is(err, errUnhashed) { // a hard link gave such a path to a file that came by another name
+	if errors.Is(err, errUnhashed) { // a hard link points to a file that was skipped, so hash all files
 		return compareWith(ctx, a[:common], own, nil)
 	}
 	return r, err
 }
 
-// touchedByOne are the paths to which only one image does something, or each something else to what lies below.
+// touchedByOne returns the paths that only one of the two images modifies, or for which their entries are of different
+// kinds (file, directory or whiteout).
 func touchedByOne(a, b [][]*entry) map[string]bool {
 	type touch struct {
 		path string
@@ -166,7 +167,8 @@ func (c *comparison) compareDir(dir string, a, b map[string]*node) {
 	}
 }
 
-// compareFile compares the files of a path, of which one may be nil, and gives the difference that it noted.
+// compareFile compares two versions of the file at path, one of which may be nil. It records and returns their
+// difference, or returns nil if they are equal.
 func (c *comparison) compareFile(path string, a, b *file) *Difference {
 	c.Files++
 	d := Difference{Path: path, Kind: Changed}
@@ -192,7 +194,8 @@ func (c *comparison) compareFile(path string, a, b *file) *Difference {
 	return &c.Differences[len(c.Differences)-1]
 }
 
-// isPlain reports whether a file is absent, or nothing that could be run.
+// isPlain reports whether f is nil, or a regular file without execute or special mode bits, hard links and extended
+// attributes.
 func (f *file) isPlain() bool {
 	return f == nil || f.kind == tar.TypeReg && f.mode&0o7111 == 0 && f.nlink == 1 && f.xattrs == ""
 }

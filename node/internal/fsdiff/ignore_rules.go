@@ -11,19 +11,20 @@ import (
 	"strings"
 )
 
-// isLog reports whether package managers write a file with the time of day in it.
+// isLog reports whether name is a package manager's log or cache, whose content includes timestamps.
 func isLog(name string) bool {
 	isCache, _ := path.Match("var/cache/apt/*.bin", name)
 	return isCache || strings.HasPrefix(name, "var/log/apt/") || name == "var/log/dpkg.log" || name == "var/log/alternatives.log" || name == "var/cache/ldconfig/aux-cache"
 }
 
-// isScripts reports whether a file is Alpine's tar of the scripts of its packages. They run at upgrades, so it is no
-// log; but its entries have the time of the build.
+// isScripts reports whether name is Alpine's tar archive of package scripts. Its entries carry the build time, but it
+// cannot be ignored like a log, because the scripts run during upgrades.
 func isScripts(name string) bool { return strings.TrimPrefix(name, "usr/") == "lib/apk/db/scripts.tar" }
 
 const maxScripts = 16 << 20
 
-// hashScripts hashes such a tar without its times; or as it is, if it is no plain tar.
+// hashScripts writes Alpine's scripts.tar to a hash, omitting the timestamps. Content that is not a well-formed tar
+// archive is hashed verbatim.
 func hashScripts(to io.Writer, content io.Reader) error {
 	b, err := io.ReadAll(content)
 	if err != nil {
@@ -49,10 +50,11 @@ func hashScripts(to io.Writer, content io.Reader) error {
 	return err
 }
 
-// emptySum is that of a file without bytes.
+// emptySum is the entry.sum of an empty file.
 var emptySum = sha256.Sum256([]byte{0})
 
-// isMountPoint reports whether a node is an empty place where engines mount something. Some builders leave these behind.
+// isMountPoint reports whether n is an empty file or directory that container engines mount over, such as /proc. Some
+// builders leave these behind.
 func (n node) isMountPoint(path string) bool {
 	switch path {
 	case "/etc/hosts", "/etc/hostname", "/etc/resolv.conf":

@@ -16,10 +16,10 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// ErrLayer says that a layer is broken, or beyond a limit.
+// ErrLayer means that a layer is malformed or exceeds a limit.
 var ErrLayer = errors.New("cannot compare the layer")
 
-// Limits of one image.
+// Limits for each image in a comparison.
 const (
 	MaxFiles     = 1_000_000
 	MaxBytes     = 100 << 30 // unpacked
@@ -27,38 +27,38 @@ const (
 	maxPath      = 4096
 )
 
-// Layer is one of an image.
+// Layer is an image layer to compare.
 type Layer struct {
-	ID     digest.Digest // as people know it
-	DiffID digest.Digest // of its tar, as the image says
-	// Open gives its tar. The reader fails before its end if the layer is not ID.
+	ID     digest.Digest // digest in the manifest
+	DiffID digest.Digest // digest of the uncompressed tar, according to the image config
+	// Open returns the uncompressed tar stream. The reader must fail before EOF if the layer does not match ID.
 	Open func(context.Context) (io.ReadCloser, error)
 }
 
-// Kinds of entries beside those of tar.
+// Values of entry.kind in addition to the tar type flags.
 const (
 	whiteout = 'W'
 	opaque   = 'O'
 )
 
-// entry is one of a layer.
+// entry holds the metadata and content hash of one tar entry in a layer.
 type entry struct {
 	path     string // without a slash at either end
-	link     string // of a symbolic or hard link; of a device, its numbers
-	xattrs   string // a hash of its extended attributes; "": it has none
+	link     string // link target, or major:minor of a device
+	xattrs   string // hash of the extended attributes; "" if there are none
 	sum      [sha256.Size]byte
 	uid, gid int
 	mode     uint16
 	kind     byte
-	isHashed bool // else sum is not known, of a regular file
+	isHashed bool // false for a regular file whose sum was not computed
 }
 
-// reader reads the layers of one image, and holds them to the limits together.
+// reader reads the layers of one image and enforces the size limits on their total.
 type reader struct {
 	files, nameBytes int
 	bytes            int64
-	verify           bool                   // the diff ID too
-	shouldHash       func(path string) bool // nil: all files
+	verify           bool                   // check each layer against its diff ID
+	shouldHash       func(path string) bool // nil means hash all files
 	hash             hash.Hash
 	buffer           []byte
 }
@@ -109,7 +109,7 @@ func (r *reader) readLayer(ctx context.Context, l Layer) (entries []*entry, err 
 			entries = append(entries, e)
 		}
 	}
-	if _, err := io.Copy(io.Discard, in); err != nil { // its digest is checked at its end
+	if _, err := io.Copy(io.Discard, in); err != nil { // the digest is verified only at EOF
 		return nil, err
 	}
 	if whole != nil && !whole.Verified() {
@@ -118,7 +118,7 @@ func (r *reader) readLayer(ctx context.Context, l Layer) (entries []*entry, err 
 	return entries, nil
 }
 
-// readEntry gives nil for what makes no file.
+// readEntry converts a tar entry and hashes its content. It returns nil for global headers and the root directory.
 func (r *reader) readEntry(h *tar.Header, content io.Reader) (e *entry, err error) {
 	if r.files, r.nameBytes = r.files+1, r.nameBytes+len(h.Name)+len(h.Linkname); r.files > MaxFiles || r.nameBytes > maxNameBytes {
 		return nil, fmt.Errorf("the image has more than %d files, or their names have more than %d MiB", MaxFiles, maxNameBytes>>20)
@@ -165,14 +165,15 @@ func (r *reader) sum(e *entry, size int64, content io.Reader) (err error) {
 	if isScripts(e.path) && size <= maxScripts {
 		err = hashScripts(r.hash, content)
 	} else {
-		r.hash.Write([]byte{0}) // so no file has the hash of a list of scripts
+		r.hash.Write([]byte{0}) // this prefix prevents collisions with the output of hashScripts
 		_, err = io.CopyBuffer(r.hash, struct{ io.Reader }{content}, r.buffer)
 	}
 	r.hash.Sum(e.sum[:0])
 	return err
 }
 
-// cleanPath keeps nothing of the header that the name is from, which may be large.
+// cleanPath validates and normalizes a path from a tar header. The result is a copy, so it does not keep a possibly
+// large header in memory.
 func cleanPath(name string) (string, error) {
 	if len(name) > maxPath {
 		return "", fmt.Errorf("a path has more than %d bytes", maxPath)
@@ -202,7 +203,7 @@ func xattrHash(h *tar.Header) string {
 
 var errTooLarge = fmt.Errorf("the image unpacks to more than %d GiB", MaxBytes>>30)
 
-// limitedReader ends a layer that does not.
+// limitedReader fails once it has read too many bytes or its context is done, to stop endless layers.
 type limitedReader struct {
 	ctx  context.Context //nolint:containedctx // of one call
 	r    io.Reader

@@ -9,31 +9,31 @@ import (
 	"strings"
 )
 
-// node is a name in a tree.
+// node is a directory entry in a tree.
 type node struct {
 	file     *file
 	children map[string]*node
-	layer    int // the last one that has it, or something below it
+	layer    int // last layer that touched this node or a descendant
 }
 
-// file has one name, or several by hard links.
+// file is the equivalent of an inode: hard links make several nodes share one file.
 type file struct {
 	*entry
-	origin    *entry // that has its bytes
-	firstName string // the least of its names, once the tree is settled
+	origin    *entry // the entry that supplied the content
+	firstName string // lexically smallest path of the file; set by countLinks
 	nlink     int
 }
 
-// tree is what some layers unpack to.
+// tree is the in-memory file system that results from applying layers in order.
 type tree struct {
 	root node
-	// nonDirParents are the entries whose parent was no directory, by their paths.
+	// nonDirParents holds the entries whose parent was not a directory, keyed by path.
 	nonDirParents map[string]*entry
 	nodes         int
 	layer         int
 }
 
-// implicitDir is a directory that no entry describes.
+// implicitDir stands in for a parent directory that has no tar entry.
 var implicitDir = &entry{kind: tar.TypeDir, mode: 0o755, isHashed: true}
 
 var errNoTarget = errors.New("is a hard link to a file that the image does not have")
@@ -69,7 +69,7 @@ func (t *tree) apply(e *entry) error {
 	case e.kind == opaque:
 		parent.applyOpaque(t.layer)
 	case e.kind == whiteout:
-		if old := parent.children[name]; old != nil && old.layer == t.layer { // engines disagree on that too
+		if old := parent.children[name]; old != nil && old.layer == t.layer { // engines disagree on same-layer whiteouts
 			t.nonDirParents[e.path] = e
 		}
 		delete(parent.children, name)
@@ -81,7 +81,8 @@ func (t *tree) apply(e *entry) error {
 	return nil
 }
 
-// ensureDir finds or makes one. It is nil where something else is in the way.
+// ensureDir returns the directory at path, creating it and its parents if needed. It returns nil if a path component
+// is not a directory.
 func (t *tree) ensureDir(path string) *node {
 	n := &t.root
 	for name := range strings.SplitSeq(path, "/") {
@@ -116,7 +117,7 @@ func (t *tree) put(parent *node, name string, f *file) *node {
 	return n
 }
 
-// link gives a file another name. Engines apply the mode and owner of that entry to the file.
+// link adds the hard link e to parent. Like container engines, it applies the mode and owner of e to the target file.
 func (t *tree) link(parent *node, name string, e *entry) error {
 	target := &t.root
 	for part := range strings.SplitSeq(e.link, "/") {
@@ -154,20 +155,20 @@ func (n *node) applyOpaque(layer int) {
 	}
 }
 
-// countLinks counts the names of each file.
+// countLinks sets nlink and firstName for every file below n.
 func (n *node) countLinks(path string) {
 	for name, child := range n.children {
 		if f := child.file; f.kind == tar.TypeDir {
 			child.countLinks(path + name + "/")
 		} else if f.nlink++; f.nlink == 1 && len(f.path) == len(path)+len(name) && f.path == path+name {
-			f.firstName = f.path // which costs no memory
+			f.firstName = f.path // reuse the string to save memory
 		} else if f.nlink == 1 || path+name < f.firstName {
 			f.firstName = path + name
 		}
 	}
 }
 
-// sortedNames are those in either of two maps, in ascending order.
+// sortedNames returns the sorted union of the keys of a and b.
 func sortedNames[V any](a, b map[string]V) []string {
 	names := slices.AppendSeq(make([]string, 0, len(a)), maps.Keys(a))
 	for name := range b {

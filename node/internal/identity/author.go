@@ -12,21 +12,18 @@ type Author struct {
 	Again bool
 	// Given is set if peers may have the log from its first entry on, because the data was backed up.
 	Given bool
-	// Restored is non-nil if the keys come from a backup. They may not sign until it is settled.
+	// Restored is non-nil if the keys come from a backup. They must not sign until [Restored.Settle] is called.
 	Restored *Restored
 }
 
-// AuthorFiles keeps the keys of this node's author. Each key is on the disk
-// before anything is signed that names it, so that a crash at any point leaves
-// what Settle needs.
+// AuthorFiles stores the keys of this node's author. Each key is written to disk before any entry that names it is
+// signed, so Settle can recover from a crash at any point.
 type AuthorFiles interface {
-	// Next is the key that the last key event committed to.
+	// Next returns the key that the last key event committed to for the next key rotation.
 	Next() (ledger.Key, error)
-	// Upcoming is the key after that; the same one until Settle puts it in the
-	// place of Next.
+	// Upcoming returns the key that will follow Next. It returns the same key until Settle promotes that key to Next.
 	Upcoming() (ledger.Key, error)
-	// Settle makes the files those of the keys that speak for the author, and
-	// gives the one that signs.
+	// Settle updates the key files to match the author's current key state, and returns the signing key.
 	Settle(ledger.KeyState) (ledger.Key, error)
 }
 

@@ -5,28 +5,27 @@ import (
 	"time"
 )
 
-// Copies knows of other nodes that run with this node's keys, from a copy of its data
-// directory.
+// Copies detects other nodes that run with this node's keys, from a copy of its data directory.
 type Copies interface {
-	// Copies are those that were seen lately.
+	// Copies returns the recently seen nodes that use this node's keys.
 	Copies() []Copy
-	// SeekCopies asks peers who is there now.
+	// SeekCopies queries peers for nodes that are using this node's keys right now.
 	SeekCopies(ctx context.Context) []Copy
 }
 
 // Copy is another node that runs with this node's keys.
 type Copy struct {
 	Addr string `json:"addr"` // multiaddr, as seen by SeenBy
-	// SeenBy is the peer that is connected to both; none: the node is on the local network.
+	// SeenBy is the peer that is connected to both nodes. It is empty if the copy was found on the local network.
 	SeenBy string `json:"seen_by,omitempty"`
-	Signs  bool   `json:"signs"` // it signs as this node's author, with the same key
-	// It changed the keys of the author, and continues without this node.
+	Signs  bool   `json:"signs"` // the copy signs as this node's author, with the same key
+	// Decided means that the copy has rotated the author's keys and continues without this node.
 	Decided bool      `json:"decided,omitempty"`
-	Peer    string    `json:"peer,omitempty"` // its peer id, if it differs from this node's
-	Seen    time.Time `json:"seen"`           // when it was last seen
+	Peer    string    `json:"peer,omitempty"` // the copy's peer id, if it differs from this node's
+	Seen    time.Time `json:"seen"`           // when the copy was last seen
 }
 
-// Where tells it in words.
+// Where returns a human-readable description of the copy's location.
 func (c Copy) Where() string {
 	if c.Peer != "" {
 		return c.Addr + ", peer " + c.Peer

@@ -5,24 +5,25 @@ import (
 	"sync/atomic"
 )
 
-// Restored is that the keys of an author come from a backup, and that it is not known yet
-// how long the log is by now: nothing may be signed. Nil: they do not.
+// Restored blocks signing with keys that come from a backup, until the current length of the author's log is known. A
+// nil Restored means that the keys were not restored.
 type Restored struct {
 	settle func() error
-	lacks  atomic.Pointer[string] // nil: nothing any more
+	lacks  atomic.Pointer[string] // why signing is blocked; nil once it is allowed
 }
 
-// NewRestored is for keys that have a mark on the disk, which settle takes away.
+// NewRestored returns a Restored that blocks signing. The function settle must remove the file that marks the keys as
+// restored.
 func NewRestored(settle func() error) *Restored {
 	r := &Restored{settle: settle}
 	r.Say("no other node has answered yet")
 	return r
 }
 
-// Unsure reports whether nothing may be signed.
+// Unsure reports whether signing is still blocked.
 func (r *Restored) Unsure() bool { return r != nil && r.lacks.Load() != nil }
 
-// Lacks says what is missing, "" where nothing is.
+// Lacks returns the reason why signing is blocked, or "" if it is allowed.
 func (r *Restored) Lacks() string {
 	if r == nil {
 		return ""
@@ -33,10 +34,10 @@ func (r *Restored) Lacks() string {
 	return ""
 }
 
-// Say keeps what is missing.
+// Say sets the reason why signing is blocked.
 func (r *Restored) Say(lacks string) { r.lacks.Store(&lacks) }
 
-// Settle has the author sign from now on, after a restart too.
+// Settle allows the author to sign again. The change persists across restarts.
 func (r *Restored) Settle() error {
 	if !r.Unsure() {
 		return nil

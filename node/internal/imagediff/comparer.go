@@ -48,23 +48,23 @@ type Deps struct {
 // Comparer compares images.
 type Comparer struct {
 	deps  Deps
-	slots chan struct{} // each comparison may need a gigabyte
+	slots chan struct{} // limits concurrent comparisons, each of which may need 1 GB of memory
 }
 
 // New returns a Comparer.
 func New(deps Deps) *Comparer { return &Comparer{deps, make(chan struct{}, 2)} }
 
-// openImage is an image whose files can be read. Those of releases and registries are fetched when they are.
+// openImage is an image opened for reading. The blobs of releases and registry images are fetched on demand.
 type openImage struct {
 	root    image.Descriptor
 	open    func(context.Context, digest.Digest) (io.ReadCloser, error)
-	name    string        // AUTHOR-ID/REPO or HOST/REPO; "": it is a file's, or Docker's
-	source  string        // what it was imported from; "": the node serves it
-	release *index.Record // nil: it is none that the logs here have
+	name    string        // AUTHOR-ID/REPO or HOST/REPO; "" for an image from a file or from Docker
+	source  string        // where the image was imported from; "" if the node serves it
+	release *index.Record // nil if the image is not a release in a local log
 }
 
-// open opens an image: a release if one is known, and else as publish takes it. The user's rules are not asked, because
-// comparing is how people come to sign.
+// open opens target as a release if one is known, and otherwise as any source that publish accepts. It skips the trust
+// policy, because users compare an image before they decide to sign it.
 func (c *Comparer) open(ctx context.Context, target string, insecure bool, report func(transfers.Progress)) (img openImage, err error) {
 	name, inRegistry := strings.CutPrefix(target, "docker://")
 	isThirdParty := c.deps.Puller.IsThirdParty(name) && c.deps.Net != nil && !insecure
@@ -115,7 +115,8 @@ func (c *Comparer) openUpstream(ctx context.Context, name string) (openImage, er
 	}}, err
 }
 
-// openRelease also opens one that is revoked, if it is here: people want to know what was in it.
+// openRelease opens the release t. It also opens a revoked release that is stored locally, so that users can see what
+// it contained.
 func (c *Comparer) openRelease(ctx context.Context, t authorlog.Target) (openImage, error) {
 	if img, ok := c.findLocal(ctx, t); ok && img.root.Digest != "" {
 		return img, nil
@@ -149,7 +150,7 @@ func (c *Comparer) openBlob(ctx context.Context, name string, d digest.Digest) (
 	return c.deps.Pulls.Open(ctx, blob, pull.Options{SkipRules: pull.InspectOnly})
 }
 
-// findLocal finds a release in the logs that are here. It has a root only if it is on the disk whole.
+// findLocal looks up a release in the local logs. The result's root is set only if the complete image is on disk.
 func (c *Comparer) findLocal(ctx context.Context, t authorlog.Target) (openImage, bool) {
 	records, err := c.deps.Catalog.LocalRecords(ctx, t)
 	if err != nil || len(records) == 0 {
@@ -165,7 +166,7 @@ func (c *Comparer) findLocal(ctx context.Context, t authorlog.Target) (openImage
 	return img, true
 }
 
-// readVerified reads a document of the image, and verifies it.
+// readVerified reads a small blob of the image, such as a manifest or config, and verifies its digest.
 func (img openImage) readVerified(ctx context.Context, d image.Descriptor) ([]byte, error) {
 	if err := image.CheckDigest(d.Digest); err != nil {
 		return nil, err
@@ -195,7 +196,7 @@ func (img openImage) document(ctx context.Context, d image.Descriptor) (*image.D
 	return image.Parse("", b)
 }
 
-// openTar opens what a layer unpacks to.
+// openTar returns the uncompressed tar stream of the layer d.
 func (img openImage) openTar(ctx context.Context, d image.Descriptor, report func(transfers.Progress)) (io.ReadCloser, error) {
 	packed, err := img.open(ctx, d.Digest)
 	if err != nil {

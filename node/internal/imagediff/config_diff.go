@@ -17,7 +17,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// config is that of an image, with what only Docker's has.
+// config is an OCI image config, including Docker's extensions.
 type config struct {
 	ocispec.Platform
 	Created time.Time
@@ -40,7 +40,7 @@ type config struct {
 	}
 }
 
-// manifest is that of one platform, with its config.
+// manifest is the manifest of one platform, together with its image config.
 type manifest struct {
 	*image.Document
 	config config
@@ -63,17 +63,17 @@ func (img openImage) manifest(ctx context.Context, d image.Descriptor) (m manife
 	return m, nil
 }
 
-// Setting is something in the configs of two images that differs. Values are JSON; "" is none.
+// Setting is a config value that differs between two images. Values are JSON, or "" if unset.
 type Setting struct {
 	Name string `json:"name"`
 	Was  string `json:"was"`
 	Is   string `json:"is"`
 }
 
-// defaultPath is what engines give a container whose image has none.
+// defaultPath is the PATH that container engines use if the image sets none.
 const defaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
-// runtimeSettings is all that says how an image starts.
+// runtimeSettings returns the config values that affect how a container starts, by name.
 func (c config) runtimeSettings() map[string]any {
 	r := c.Config
 	all := map[string]any{
@@ -84,7 +84,7 @@ func (c config) runtimeSettings() map[string]any {
 	if r.WorkingDir == "/" {
 		delete(all, "WorkingDir")
 	}
-	variables := map[string][]string{} // programs differ on which one counts of several with one name
+	variables := map[string][]string{} // keep duplicates, because programs disagree on which one wins
 	for _, v := range r.Env {
 		name, _, _ := strings.Cut(v, "=")
 		variables[name] = append(variables[name], v)
@@ -97,7 +97,7 @@ func (c config) runtimeSettings() map[string]any {
 	return all
 }
 
-// metadata are what an image says of itself, and changes nothing of what it does.
+// metadata returns the config values that do not affect behaviour: creation time, history and labels.
 func (c config) metadata() map[string]any {
 	all := map[string]any{}
 	if !c.Created.IsZero() {
@@ -127,7 +127,7 @@ func toJSON(v any) string {
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false)
-	_ = e.Encode(v) // texts, numbers and lists of them
+	_ = e.Encode(v) // strings, numbers and lists always encode
 	if text := strings.TrimSpace(b.String()); !slices.Contains([]string{"null", `""`, "[]", "{}"}, text) {
 		return text
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
-// The answers of a comparison, the best first.
+// Verdicts of a comparison, from most to least similar.
 const (
 	Same           = "same"
 	SameFiles      = "same files"
@@ -30,45 +30,45 @@ func worse(a, b string) string {
 type DiffRequest struct {
 	From     string `json:"from"`
 	To       string `json:"to"`
-	Platform string `json:"platform,omitempty"` // compares only this one; "": all that both have
+	Platform string `json:"platform,omitempty"` // the only platform to compare; "" means all that both images have
 	Insecure bool   `json:"insecure,omitempty"` // allows plain HTTP and unverified TLS for registries
-	// Thorough also verifies that layers are what their images say, before it passes over those that both begin with.
+	// Thorough verifies layers instead of trusting the diff IDs in the image configs to identify shared base layers.
 	Thorough bool `json:"thorough,omitempty"`
-	Limit    int  `json:"limit,omitempty"` // most files that are listed for a platform that is different; 0: all
+	Limit    int  `json:"limit,omitempty"` // maximum number of files listed for each differing platform; 0 means all
 }
 
-// Diff is how the second of two images differs from the first.
+// Diff describes how the second of two images differs from the first.
 type Diff struct {
 	Answer    string         `json:"answer"` // the worst of all platforms: same, same files, same but for logs, or different
 	From      string         `json:"from"`   // digest of the first image
-	To        string         `json:"to"`     // digest of the second
+	To        string         `json:"to"`     // digest of the second image
 	Platforms []PlatformDiff `json:"platforms"`
 	OnlyFrom  []string       `json:"only_from,omitempty"` // platforms of the first image that were not compared
-	OnlyTo    []string       `json:"only_to,omitempty"`   // those of the second
-	// SameStored means that the second image, or a platform of it, is the first under another name, and so no
-	// rebuild. Only a thorough comparison checks this.
+	OnlyTo    []string       `json:"only_to,omitempty"`   // platforms of the second image that were not compared
+	// SameStored means that the second image, or one of its platforms, is just the first image under another name
+	// rather than a rebuild. Only a thorough comparison checks this.
 	SameStored bool `json:"same_stored,omitempty"`
 }
 
 // FileDiff is a file that differs.
 type FileDiff = fsdiff.Difference
 
-// PlatformDiff is the answer for one platform.
+// PlatformDiff is the result of comparing one platform of two images.
 type PlatformDiff struct {
 	Platform     string     `json:"platform"`
 	Answer       string     `json:"answer"`
-	Compared     int        `json:"compared"`                // number of files, with directories
-	UnreadLayers int        `json:"unread_layers,omitempty"` // both begin with them, and their files are not in that number
+	Compared     int        `json:"compared"`                // number of files and directories compared
+	UnreadLayers int        `json:"unread_layers,omitempty"` // shared base layers that were skipped and not counted
 	Differing    int        `json:"differing"`               // number of files that differ
-	Files        []FileDiff `json:"files,omitempty"`         // these, with logs last
-	Starts       []Setting  `json:"starts,omitempty"`        // differences in how it starts
-	Remarks      []Setting  `json:"remarks,omitempty"`       // labels, history and times, which do not count
+	Files        []FileDiff `json:"files,omitempty"`         // the files that differ, with logs last
+	Starts       []Setting  `json:"starts,omitempty"`        // differences in runtime settings, such as Entrypoint
+	Remarks      []Setting  `json:"remarks,omitempty"`       // differences in labels, history and times, which do not affect the answer
 }
 
 // Diff compares two images.
 func (c *Comparer) Diff(ctx context.Context, req DiffRequest, report func(transfers.Progress)) (Diff, error) {
 	report = transfers.Reporter(report)
-	defer c.deps.Blobs.Lease()() // what is imported stays until the end
+	defer c.deps.Blobs.Lease()() // protects imported blobs from garbage collection
 	var sides [2]openImage
 	var all, chosen [2][]platform
 	for i, target := range []string{req.From, req.To} {
@@ -153,7 +153,7 @@ func (c *Comparer) diffPlatform(ctx context.Context, sides [2]openImage, pair [2
 	return out, nil
 }
 
-// setFiles also gives the answer.
+// setFiles copies the file differences from r, truncated to limit if the images differ, and sets the verdict p.Answer.
 func (p *PlatformDiff) setFiles(r fsdiff.Result, limit int) {
 	p.Compared, p.UnreadLayers, p.Differing = r.Files, r.Unread, len(r.Differences)
 	var logs []FileDiff

@@ -11,18 +11,18 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// maxManifests bounds those of an image.
+// maxManifests limits the number of manifests in an image.
 const maxManifests = 256
 
 // platform is one manifest of an image that a client may run.
 type platform struct {
-	name     string // os/arch[/variant]; a second one of the same has a number after it
+	name     string // os/arch[/variant]; duplicates get a suffix such as " (2)"
 	manifest image.Descriptor
-	// attestations are the manifests that BuildKit put beside it.
+	// attestations are BuildKit's attestation manifests for this platform.
 	attestations []image.Descriptor
 }
 
-// platforms lists them. Only an index that names no platform has its configs read.
+// platforms returns the platforms of the image. It reads a config only if no index names the manifest's platform.
 func (img openImage) platforms(ctx context.Context) (all []platform, err error) {
 	var beside []image.Descriptor
 	for next, n := []image.Descriptor{img.root}, 0; len(next) > 0; next, n = next[1:], n+1 {
@@ -70,12 +70,12 @@ func (p platform) matches(name string) bool {
 	return p.name == name || strings.HasPrefix(p.name, name+" (")
 }
 
-// trimDefaultVariant leaves out a variant that goes without saying.
+// trimDefaultVariant removes the default CPU variant from a platform name, such as v8 in linux/arm64/v8.
 func trimDefaultVariant(platform string) string {
 	return strings.NewReplacer("/arm64/v8", "/arm64", "/amd64/v1", "/amd64").Replace(platform)
 }
 
-// filterPlatform keeps the platform that somebody chose; "" keeps all.
+// filterPlatform returns the platforms that match the name chosen, or all of them if chosen is empty.
 func filterPlatform(all []platform, chosen string) ([]platform, error) {
 	if chosen = typed.Word(chosen); chosen == "" {
 		return all, nil

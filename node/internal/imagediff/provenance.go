@@ -8,20 +8,20 @@ import (
 	"strings"
 )
 
-// The formats are SLSA provenance 0.2 and 1 (slsa.dev), as BuildKit (docs/attestations/slsa-definitions.md in its
-// repository) and GitHub Actions fill them in.
+// provenanceType is the prefix of the predicate types of SLSA provenance (slsa.dev). Versions 0.2 and 1 are supported,
+// as written by BuildKit (docs/attestations/slsa-definitions.md in its repository) and GitHub Actions.
 
 const provenanceType = "https://slsa.dev/provenance/"
 
-// recipe is how an image was built, in a stranger's words: nothing of it is checked yet.
+// recipe describes how an image was built. Its fields are untrusted input until validate has checked them.
 type recipe struct {
 	url, revision   string
 	dir, dockerfile string
 	target          string
 	args, labels    map[string]string
-	bases           map[string]string // digests, by the names in FROM
-	isHint          bool              // it was built from a directory, which need not have been this commit
-	claimedBy       string            // who does
+	bases           map[string]string // digests of base images, keyed by the name in FROM
+	isHint          bool              // built from a local directory, which may have differed from revision
+	claimedBy       string            // where this information comes from
 }
 
 type resource struct {
@@ -34,7 +34,7 @@ func (r resource) commit() string { return cmp.Or(r.Digest["sha1"], r.Digest["gi
 
 type buildKitMetadata struct{ VCS map[string]string }
 
-// predicate has the members of both versions.
+// predicate is an SLSA provenance predicate, with the fields of both version 0.2 and version 1.
 type predicate struct {
 	Invocation struct {
 		ConfigSource resource
@@ -49,7 +49,7 @@ type predicate struct {
 		ExternalParameters struct {
 			ConfigSource                      resource
 			Request                           struct{ Args map[string]string }
-			Source, Repository, Revision, Ref any // as people write it by hand
+			Source, Repository, Revision, Ref any // common in handwritten provenance
 		}
 		ResolvedDependencies []resource
 	}
@@ -60,10 +60,11 @@ type predicate struct {
 	}
 }
 
-// parseProvenance reads a predicate. Members of another shape are left out; without a source, the recipe has no URL.
+// parseProvenance parses an SLSA predicate, ignoring fields of an unexpected type. The recipe's url is empty if the
+// predicate names no source.
 func parseProvenance(b []byte) recipe {
 	var p predicate
-	_ = json.Unmarshal(b, &p) // it fills in all that fits
+	_ = json.Unmarshal(b, &p) // fields of the right type are decoded despite errors
 	v1, old := p.BuildDefinition.ExternalParameters, p.Invocation
 	r := recipe{args: map[string]string{}, labels: map[string]string{}, bases: map[string]string{}}
 	r.dockerfile = cmp.Or(v1.ConfigSource.Path, old.ConfigSource.EntryPoint)
@@ -112,7 +113,8 @@ func parseProvenance(b []byte) recipe {
 	return r
 }
 
-// setSource takes a URL apart that has a branch or a directory at its end. A commit is better than that branch.
+// setSource sets the recipe's url, revision and dir from a git URI, which may end in a branch and a directory. A
+// non-empty commit takes precedence over the branch.
 func (r *recipe) setSource(uri, commit string) {
 	uri, fragment, _ := strings.Cut(strings.TrimPrefix(uri, "git+"), "#")
 	uri, ref, hasRef := strings.Cut(uri, "@refs/")
@@ -123,7 +125,8 @@ func (r *recipe) setSource(uri, commit string) {
 	r.url, r.revision = uri, cmp.Or(commit, ref)
 }
 
-// baseName reads "pkg:docker/debian@12?platform=linux%2Famd64". What FROM names by its digest needs no pin.
+// baseName returns the image name in a package URL such as "pkg:docker/debian@12?platform=linux%2Famd64". It returns
+// false for an image that FROM already pins by digest.
 func baseName(purl string) (name string, ok bool) {
 	purl, ok = strings.CutPrefix(purl, "pkg:docker/")
 	purl, qualifiers, _ := strings.Cut(purl, "?")
@@ -135,7 +138,8 @@ func baseName(purl string) (name string, ok bool) {
 	return name, ok && err == nil && !strings.Contains(qualifiers, "digest=") && !strings.Contains(tag, ":")
 }
 
-// parseStatement gives the provenance in an in-toto statement, or in a Sigstore bundle of one; nil: it has none.
+// parseStatement returns the provenance predicate of an in-toto statement, which may be wrapped in a Sigstore bundle.
+// It returns nil if b holds no provenance.
 func parseStatement(b []byte) []byte {
 	var s struct {
 		PredicateType string

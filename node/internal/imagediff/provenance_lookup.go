@@ -18,11 +18,12 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// maxStatements bounds those that are read in one place.
+// maxStatements limits how many attestation manifests, and how many layers of each, are searched for provenance.
 const maxStatements = 8
 
-// recipeOf takes the first source that exists. If provenance in the image has no source, its arguments still count.
-// Without asking, it reads only what is on the disk.
+// recipeOf returns how an image was built, from the first of these that names a source repository: embedded
+// provenance, referrers, logs, labels. Build arguments in embedded provenance apply even if it names no source. Unless
+// useNetwork is set, only local data is read.
 func (c *Comparer) recipeOf(ctx context.Context, img openImage, p platform, m manifest, asking bool) recipe {
 	inside := img.provenanceIn(ctx, p.attestations)
 	inside.claimedBy = "BuildKit's provenance in the image"
@@ -65,12 +66,12 @@ func recipeFromLabels(places ...map[string]string) (r recipe) {
 	return r
 }
 
-// provenanceIn reads the first provenance in the layers of some manifests.
+// provenanceIn returns the first provenance found in the layers of the given manifests.
 func (img openImage) provenanceIn(ctx context.Context, manifests []image.Descriptor) recipe {
 	for _, d := range manifests[:min(len(manifests), maxStatements)] {
 		doc, err := img.document(ctx, d)
 		if err != nil {
-			continue // the next place may know
+			continue // another manifest may have provenance
 		}
 		for _, l := range doc.Layers[:min(len(doc.Layers), maxStatements)] {
 			if kind := l.Annotations["in-toto.io/predicate-type"]; l.Size > image.MaxManifest || kind != "" && !strings.HasPrefix(kind, provenanceType) {
@@ -104,7 +105,8 @@ func (c *Comparer) provenanceInReferrers(ctx context.Context, img openImage, ask
 	}))
 }
 
-// referrersByTag is what refers to an image by the index under its tag: on this disk, or in a registry that has no other list.
+// referrersByTag returns the referrers of img from the index under the OCI fallback tag, for local releases and for
+// registries without the referrers API.
 func (c *Comparer) referrersByTag(ctx context.Context, img openImage) []image.Descriptor {
 	name := img.name + ":" + image.ReferrersTag(img.root.Digest)
 	var list openImage
@@ -120,7 +122,7 @@ func (c *Comparer) referrersByTag(ctx context.Context, img openImage) []image.De
 	return doc.Manifests
 }
 
-// openReferrers opens the files of what refers to an image.
+// openReferrers returns a function that opens the manifests and blobs of the referrers of img.
 func (c *Comparer) openReferrers(img openImage) func(context.Context, digest.Digest) (io.ReadCloser, error) {
 	return func(ctx context.Context, d digest.Digest) (io.ReadCloser, error) {
 		if img.release != nil {
@@ -135,12 +137,13 @@ func (c *Comparer) openReferrers(img openImage) func(context.Context, digest.Dig
 	}
 }
 
-// provenanceInLog believes the publisher, and else somebody whom the user trusts: anybody can attest anything.
+// provenanceInLog returns the provenance that a log entry attests for img, and a description of its origin. Anyone can
+// attest anything, so it accepts only the publisher or, failing that, an author whom the user trusts.
 func (c *Comparer) provenanceInLog(img openImage) (found recipe, says string) {
 	if img.release == nil {
 		return found, ""
 	}
-	opinions, _ := c.deps.Catalog.OpinionsOf(*img.release, c.deps.Approver.People()) // without them, labels may know
+	opinions, _ := c.deps.Catalog.OpinionsOf(*img.release, c.deps.Approver.People()) // on error, fall back to labels
 	for _, a := range opinions.Attestations {
 		isPublisher := a.Author == string(img.release.Author)
 		if !strings.HasPrefix(a.PredicateType, provenanceType) || !isPublisher && (!a.Trusted || found.url != "") {
@@ -159,7 +162,7 @@ func (c *Comparer) provenanceInLog(img openImage) (found recipe, says string) {
 	return found, says
 }
 
-// Describe adds to a release where it was built from, and which release came before it. It asks nobody.
+// Describe fills in the source that the release s was built from, and the preceding release. It uses only local data.
 func (c *Comparer) Describe(ctx context.Context, s *authorlog.Shown) {
 	t, err := c.deps.Catalog.MovedTarget(s.Ref)
 	if err != nil || s.Shared != nil {
@@ -171,7 +174,7 @@ func (c *Comparer) Describe(ctx context.Context, s *authorlog.Shown) {
 		return
 	}
 	s.Before = c.previousTag(ctx, *img.release)
-	if img.root.Digest == "" { // some platforms may be here
+	if img.root.Digest == "" { // some platforms may still be stored locally
 		img.root = image.Descriptor{MediaType: s.MediaType, Digest: t.Ref.Digest}
 	}
 	p, m := platform{}, manifest{Document: &image.Document{}}
@@ -189,7 +192,8 @@ func (c *Comparer) Describe(ctx context.Context, s *authorlog.Shown) {
 // maxLookBack bounds the entries that are searched for an earlier release.
 const maxLookBack = 100
 
-// previousTag is the name of the last image before a release that still has a tag in the same repository.
+// previousTag returns the reference of the latest image released before r that still has a tag in the same repository,
+// or "" if there is none.
 func (c *Comparer) previousTag(ctx context.Context, r index.Record) string {
 	from := r.Index - min(r.Index, maxLookBack)
 	leaves, err := c.deps.Ledger.Leaves(r.Author, from, r.Index)

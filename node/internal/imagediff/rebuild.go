@@ -16,25 +16,25 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// RebuildRequest asks how to build an image again.
+// RebuildRequest asks for a script that rebuilds an image from source.
 type RebuildRequest struct {
-	Target   string `json:"target"`             // as in a DiffRequest
-	Platform string `json:"platform,omitempty"` // "": all that the builder can make at once
+	Target   string `json:"target"`             // the image, named as in a DiffRequest
+	Platform string `json:"platform,omitempty"` // "" means all platforms that the builder can build in one run
 	Insecure bool   `json:"insecure,omitempty"` // allows plain HTTP and unverified TLS for registries
-	With     string `json:"with,omitempty"`     // docker, buildx or buildah; "": docker
-	Source   string `json:"source,omitempty"`   // URL of a git repository, in the place of what the image says
-	Revision string `json:"revision,omitempty"` // a commit in it, likewise
+	With     string `json:"with,omitempty"`     // the builder: docker (default), buildx or buildah
+	Source   string `json:"source,omitempty"`   // URL of a git repository; overrides the image's provenance
+	Revision string `json:"revision,omitempty"` // git commit; overrides the image's provenance
 }
 
-// Rebuild is how to build an image again, and compare the two.
+// Rebuild describes how to rebuild an image from source and compare the result with the original.
 type Rebuild struct {
 	Source   string `json:"source"`   // URL of a git repository
 	Revision string `json:"revision"` // a commit, or a branch or tag
-	Says     string `json:"says"`     // where this is from
-	Script   string `json:"script"`   // for sh
+	Says     string `json:"says"`     // where the source and revision were found
+	Script   string `json:"script"`   // POSIX shell script
 }
 
-// Rebuild writes the script, and runs nothing.
+// Rebuild generates a script that rebuilds an image from source. It does not run the script.
 func (c *Comparer) Rebuild(ctx context.Context, req RebuildRequest, report func(transfers.Progress)) (Rebuild, error) {
 	b := build{builder: cmp.Or(strings.ToLower(typed.Word(req.With)), "docker"), image: strings.TrimSpace(req.Target), insecure: req.Insecure}
 	if !slices.Contains([]string{"docker", "buildx", "buildah"}, b.builder) {
@@ -73,7 +73,7 @@ func (c *Comparer) Rebuild(ctx context.Context, req RebuildRequest, report func(
 	case b.revision == "":
 		return Rebuild{}, fmt.Errorf("%w: %s names the source %.200q, but no commit; name it with --revision COMMIT", errdefs.ErrNotFound, b.claimedBy, b.url)
 	}
-	if b.platforms, b.defaultPlatform = namesOf(all), p.name; len(all) == 1 && m.config.OS == "" && p.manifest.Platform == nil { // it names none
+	if b.platforms, b.defaultPlatform = namesOf(all), p.name; len(all) == 1 && m.config.OS == "" && p.manifest.Platform == nil { // the image names no platform
 		b.platforms = []string{hostPlatform}
 	}
 	if !m.config.Created.IsZero() {
@@ -89,7 +89,7 @@ func (c *Comparer) Rebuild(ctx context.Context, req RebuildRequest, report func(
 
 const hostPlatform = "linux/" + runtime.GOARCH
 
-// defaultPlatform is the platform of this machine, or the first.
+// defaultPlatform returns the element of all that matches this machine, or else the first.
 func defaultPlatform(all []platform) platform {
 	return all[max(0, slices.IndexFunc(all, func(p platform) bool { return p.name == hostPlatform }))]
 }

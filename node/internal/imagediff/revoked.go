@@ -15,8 +15,8 @@ import (
 var errNotStored = errors.New("this node lacks files of the image, and peers do not serve revoked images " +
 	"(if Docker has it, compare docker-daemon:NAME)")
 
-// openRevoked opens the parts of a revoked release that are on this disk. Errors for the other parts wrap refusal,
-// which is why they cannot be downloaded.
+// openRevoked opens the locally stored blobs of a revoked release. Errors for missing blobs wrap refusal, the error
+// that prevents their download.
 func (c *Comparer) openRevoked(img openImage, refusal error) (openImage, error) {
 	if c.deps.Pulls.BlockOf(img.name, img.release.Digest) != nil {
 		return openImage{}, refusal

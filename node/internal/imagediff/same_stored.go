@@ -10,8 +10,8 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// isSameStored reports whether the second of two platforms is the first one under another name, and so no rebuild.
-// Equal digests do not decide that: a reproducible build has them too. It depends on where the second one is from.
+// isSameStored reports whether the second image of the pair is just the first under another name, rather than a
+// rebuild. A reproducible build has equal digests too, so the result depends on where the second image comes from.
 func (c *Comparer) isSameStored(ctx context.Context, sides [2]openImage, pair [2]platform) (bool, error) {
 	if same, err := haveSameID(ctx, sides, pair); !same {
 		return false, err
@@ -24,7 +24,7 @@ func (c *Comparer) isSameStored(ctx context.Context, sides [2]openImage, pair [2
 	case !trustpolicy.IsSource(source):
 		name = source
 	case transport != images.EngineTransport:
-		return transport == "blobs" || transport == "docker", nil // the others are files
+		return transport == "blobs" || transport == "docker", nil // other transports read files
 	}
 	if c.deps.EngineNames == nil {
 		return false, nil
@@ -39,7 +39,8 @@ func (c *Comparer) isSameStored(ctx context.Context, sides [2]openImage, pair [2
 	return images.WasLoaded(c.deps.Storage, id)
 }
 
-// haveSameID reports whether two platforms have one config, as they do after Docker has packed the layers again.
+// haveSameID reports whether two platform manifests have the same config digest, which survives when Docker
+// recompresses the layers.
 func haveSameID(ctx context.Context, sides [2]openImage, pair [2]platform) (bool, error) {
 	if pair[0].manifest.Digest == pair[1].manifest.Digest {
 		return true, nil
@@ -52,7 +53,7 @@ func haveSameID(ctx context.Context, sides [2]openImage, pair [2]platform) (bool
 	return err == nil && a.Config != nil && b.Config != nil && a.Config.Digest == b.Config.Digest, err
 }
 
-// isNameOf reports whether a name in Docker shows that img was pulled there.
+// isNameOf reports whether name, an image name in the Docker Engine, refers to img or to its repository.
 func (c *Comparer) isNameOf(ctx context.Context, name string, img openImage) bool {
 	if t, err := c.deps.Catalog.MovedTarget(name); err == nil {
 		found, ok := c.findLocal(ctx, t)

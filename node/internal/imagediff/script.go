@@ -13,7 +13,8 @@ import (
 	"github.com/dockchains/dockchain/internal/lazyregexp"
 )
 
-// All texts in a script are a stranger's. Each is checked for what its program could mistake, and then quoted for sh.
+// The strings in a rebuild script are untrusted. These patterns reject values that git or a builder could
+// misinterpret; the values are also quoted for sh.
 var (
 	urlRegexp      = lazyregexp.New(`^((https|git)://|ssh://(\w[\w.-]*@)?)[\w\[][\w.:\[\]-]*/[^#?\s]+$|^\w[\w.-]*@\w[\w.-]*:[^#?\s-][^#?\s]*$`)
 	revisionRegexp = lazyregexp.New(`^\w[\w./+-]*$`)
@@ -29,7 +30,7 @@ func isPrintable(text string) bool {
 	return len(text) <= 4096 && utf8.ValidString(text) && !strings.ContainsFunc(text, func(r rune) bool { return !unicode.IsPrint(r) })
 }
 
-// validate refuses what cannot stand in a script, or in a line for people.
+// validate returns an error if any field is unsafe to put in a shell script or to display.
 func (r recipe) validate() error {
 	texts := []string{r.url, r.revision, r.dir, r.dockerfile, r.target}
 	for _, pairs := range []map[string]string{r.args, r.labels} {
@@ -61,7 +62,7 @@ func (r recipe) validate() error {
 	return nil
 }
 
-// String says where an image was built from, in a line.
+// String returns a one-line description of the source that the image was built from.
 func (r recipe) String() string {
 	text := r.url
 	if r.dir != "" {
@@ -85,16 +86,16 @@ func shellQuote(word string) string {
 	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }
 
-// build is a recipe with the image that it should give.
+// build holds the state for generating a rebuild script: the recipe and the properties of the expected image.
 type build struct {
 	recipe
 	builder         string
 	image           string // as the user named it
-	name            string // of its repository, or the same
+	name            string // repository name, or the same as image
 	platforms       []string
-	defaultPlatform string // of these, for a builder that makes one
-	created         string // in seconds since 1970; "": it does not say
-	isDockerFormat  bool   // its manifest has Docker's format
+	defaultPlatform string // used if the builder supports only one platform at a time
+	created         string // creation time in Unix seconds; "" if unknown
+	isDockerFormat  bool   // the manifest is in Docker's format, not OCI's
 	insecure        bool
 
 	notes, commands []string
@@ -107,7 +108,8 @@ func (b *build) addCommand(words ...string) {
 	b.commands = append(b.commands, strings.Join(words, " "))
 }
 
-// script joins its commands with &&, so that a failed build is not taken for the one before.
+// script returns the rebuild script. The commands are joined with &&, so that a stale image is never compared after a
+// failed build.
 func (b *build) script() (string, error) {
 	if err := b.validate(); err != nil {
 		return "", err
@@ -146,7 +148,7 @@ func (b *build) script() (string, error) {
 	return "# " + strings.Join(b.notes, "\n# ") + "\n" + strings.Join(b.commands, " &&\n") + "\n", nil
 }
 
-// build runs a builder. Its context is quoted already.
+// build appends the command that runs builder. The build context must already be shell-quoted.
 func (b *build) build(builder string, options []string, context string) {
 	b.addCommand(append(strings.Fields(builder), options...)...)
 	command := &b.commands[len(b.commands)-1]
@@ -158,7 +160,7 @@ func (b *build) build(builder string, options []string, context string) {
 	*command += " " + context
 }
 
-// shortName is a word for the result, from the last part of the image's name.
+// shortName returns a name for the rebuilt image, derived from the last path element of the original's name.
 func (b *build) shortName() string {
 	name, _, _ := strings.Cut(path.Base(strings.ToLower(b.name)), "@")
 	return cmp.Or(wordRegexp().FindString(name[:min(len(name), 64)]), "image")
@@ -213,19 +215,20 @@ func (b *build) pins() (all []string) {
 	return all
 }
 
-// needsClone reports whether the script gets the source. Builders do so themselves, but not all of them know ssh.
+// needsClone reports whether the script must clone the source itself. Builders can fetch git URLs, but not all of them
+// support ssh.
 func (b *build) needsClone() bool {
 	return !strings.HasPrefix(b.url, "https://") && !strings.HasPrefix(b.url, "git://")
 }
 
-// context is where the builder finds the source, quoted.
+// context returns the shell-quoted build context. It appends commands to clone the source if needed.
 func (b *build) context() string {
 	if b.needsClone() {
 		b.commands = append(b.commands, `source=$(mktemp -d)`, fmt.Sprintf(`(umask 022 && cd "$source" && git init -q && git fetch -q %s %s && git checkout -q FETCH_HEAD)`, shellQuote(b.url), shellQuote(b.revision)))
 		return `-f "$source"` + shellQuote(path.Join("/", b.dir, cmp.Or(b.dockerfile, "Dockerfile"))) + ` "$source"` + shellQuote("/"+b.dir)
 	}
 	url := strings.TrimSuffix(b.url, "/")
-	if strings.HasPrefix(url, "https://") && !strings.HasSuffix(url, ".git") { // else builders take it for a file
+	if strings.HasPrefix(url, "https://") && !strings.HasSuffix(url, ".git") { // or builders treat the URL as a file
 		url += ".git"
 	}
 	return shellQuote(strings.TrimSuffix(url+"#"+b.revision+":"+b.dir, ":"))

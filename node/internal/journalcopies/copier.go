@@ -1,12 +1,12 @@
-// Package journalcopies has another node keep a copy of this machine's journal, and keeps those of
-// others. Whoever has a journal brings it:
+// Package journalcopies replicates this machine's journal to other nodes, and stores replicas of their journals. The
+// owner of a journal pushes its entries:
 //
 //	journal-copy {"checkpoint":"…","first":300,"entries":["q83v…",…]}  → {"size":412}
 //
-// The checkpoint is that of the journal with these entries, signed by its author; the answer says
-// how many are on the disk of the node asked. Without entries it is a sign of life, which comes
-// every minute. Where entries before the first one made room, "gone" has the hashes that stand for
-// them in the tree. "wrong" in an answer says why nothing was taken.
+// The checkpoint covers the journal up to and including these entries, and is signed by its author. The response is
+// the number of entries on the receiver's disk. A request without entries is a heartbeat, sent every minute. If
+// earlier entries were pruned, "gone" has the Merkle tree hashes that replace them. In a response, "wrong" is the
+// reason why the entries were rejected.
 package journalcopies
 
 import (
@@ -33,19 +33,19 @@ import (
 )
 
 const (
-	// Op is the operation of the direct protocol.
+	// Op is the name of the peer request that pushes journal entries.
 	Op = "journal-copy"
-	// MaxResponse bounds an answer, in bytes.
+	// MaxResponse is the maximum size of a response, in bytes.
 	MaxResponse = 256
 )
 
-// What can be wrong, beside what package journal/copies says.
+// Reasons for rejecting entries, in addition to those in package journal/copies.
 const (
-	reasonUntrusted     = "stranger" // the node asked has no reason to keep something of this author
-	reasonUnknownAuthor = "unheard"  // it does not have the author's log yet, which says by which key
+	reasonUntrusted     = "stranger" // the receiver does not store journals of this author
+	reasonUnknownAuthor = "unheard"  // the receiver lacks the author's log, and so the signing key
 )
 
-// request brings entries.
+// request is the body of an Op request, which pushes journal entries to a replica.
 type request struct {
 	Checkpoint string             `json:"checkpoint"`
 	First      uint64             `json:"first"`
@@ -79,18 +79,19 @@ type Copier struct {
 	targets []*target
 }
 
-// Config says whose journals are kept here.
+// Config selects the journals that a [Copier] stores, and the peers that it replicates to.
 type Config struct {
-	// Keeper has the copies; nil: there are none.
+	// Keeper stores the copies of other nodes' journals. If it is nil, none are accepted.
 	Keeper *copies.Keeper
-	// Of are authors, by name or id, whose journals are kept beside those of whom the user trusts
-	// or gave a name.
+	// Of lists authors, by name or id, whose journals are accepted. Authors whom the user trusts or has given an alias
+	// are always accepted.
 	Of []string
-	// To are peers that are to keep a copy of this node's journal, as Bring has them.
+	// To lists the peers that receive a copy of this node's journal, as peer ids or multiaddrs.
 	To []string
-	// IsOld tells that a peer does not know the operation.
+	// IsOld reports whether an error means that the peer does not support the operation.
 	IsOld func(error) bool
-	// Sealer gives the room that has the keys of sealed copies. With Seals, this node's journal is copied only so.
+	// Sealer returns the service that holds the keys of sealed (encrypted) copies. If Seals is set, this node's
+	// journal is replicated only in sealed form.
 	Sealer func() Sealer
 	Seals  bool
 }
@@ -98,14 +99,14 @@ type Config struct {
 // New returns a Copier, and lets the nodes in cfg.To read this node's log.
 func New(cfg Config, deps Deps, log *slog.Logger) *Copier {
 	for _, text := range cfg.To {
-		if t, err := parseTarget(text); err == nil { // else Bring says so
+		if t, err := parseTarget(text); err == nil { // Bring reports invalid targets
 			deps.Catalog.ExposeLogTo(t.id)
 		}
 	}
 	return &Copier{deps: deps, cfg: cfg, log: log}
 }
 
-// Take takes in what a peer brings of its journal.
+// Take handles an [Op] request, storing the journal entries that a peer has pushed.
 func (copier *Copier) Take(ctx context.Context, from peer.ID, b []byte) ([]byte, error) {
 	r, err := decodeRequest(b)
 	if err != nil {
@@ -114,7 +115,8 @@ func (copier *Copier) Take(ctx context.Context, from peer.ID, b []byte) ([]byte,
 	return copier.receive(ctx, from, r, func(copies.Signed) error { return nil })
 }
 
-// receive adds entries whose author signed them, and that pass one more check.
+// receive stores the entries in r if their author is accepted, the signature is valid and check succeeds. It returns
+// the encoded response.
 func (copier *Copier) receive(ctx context.Context, from peer.ID, r request, check func(copies.Signed) error) ([]byte, error) {
 	if copier.cfg.Keeper == nil {
 		return nil, errdefs.ErrNotFound
@@ -141,7 +143,8 @@ func (copier *Copier) receive(ctx context.Context, from peer.ID, r request, chec
 	return peers.Encode(a), nil
 }
 
-// refusalReason says why nothing of an author is kept here.
+// refusalReason checks the author and signature of s. It returns the reason for rejecting the entries, or "" to accept
+// them.
 func (copier *Copier) refusalReason(ctx context.Context, s copies.Signed) (string, error) {
 	if wanted, err := copier.acceptsAuthor(s.Author); err != nil || !wanted {
 		return reasonUntrusted, err
@@ -156,7 +159,7 @@ func (copier *Copier) refusalReason(ctx context.Context, s copies.Signed) (strin
 	}
 	err = witness.Authors(copier.deps.Ledger).Verify(ctx, c, n)
 	switch {
-	case errors.Is(err, witness.ErrUnknownLog), errors.Is(err, witness.ErrUntrusted): // or keys changed, and that is not known here yet
+	case errors.Is(err, witness.ErrUnknownLog), errors.Is(err, witness.ErrUntrusted): // or a key rotation is not synced yet
 		return reasonUnknownAuthor, nil
 	case err != nil:
 		return "", err
@@ -174,7 +177,7 @@ func (copier *Copier) acceptsAuthor(author ledger.AuthorID) (bool, error) {
 	}), nil
 }
 
-// decodeRequest reads what somebody brings for a plain copy.
+// decodeRequest parses an [Op] request. It rejects sealed entries.
 func decodeRequest(b []byte) (r request, err error) {
 	if err = peers.DecodeStrict(b, &r); err == nil && r.Sealed != nil {
 		err = fmt.Errorf("%w: sealed entries need their own signature", errdefs.ErrMalformed)
@@ -182,7 +185,7 @@ func decodeRequest(b []byte) (r request, err error) {
 	return r, err
 }
 
-// part is what a request brings. The signature is yet to be verified.
+// part returns the checkpoint and the entries in r. It does not verify the signature.
 func (r request) part() (s copies.Signed, p journal.Part, err error) {
 	n, err := note.Parse([]byte(r.Checkpoint))
 	if err != nil {

@@ -8,25 +8,26 @@ import (
 	"github.com/dockchains/dockchain/node/journal/copies"
 )
 
-// HostEntry is an entry in the journal of some machine.
+// HostEntry is a journal entry together with the machine that recorded it.
 type HostEntry struct {
 	Host   string `json:"host"` // your name for the machine's author; "me" is this machine
 	Author string `json:"author"`
 	journal.Entry
 }
 
-// HostEntries is a list of entries of several machines, by time.
+// HostEntries is a list of journal entries from several machines, sorted by time.
 type HostEntries struct {
 	Entries []HostEntry `json:"entries"`
-	// Next is the "from" of the next request: by author and journal, the number after that of the last
-	// entry.
+	// Next is the cursor to pass as "from" in the next request. It holds the next entry number for each author and
+	// journal.
 	Next copies.Ends `json:"next"`
-	// Sealed counts the entries of that time that this node cannot read. An answer to a request with "from" lacks it.
+	// Sealed counts the encrypted entries in the time range that this node cannot read. It is omitted if the request
+	// has "from".
 	Sealed []SealedEntries `json:"sealed,omitempty"`
 }
 
-// All gives the last entries of this node's journal and of those that are copied here, by
-// time, or those behind where a request before ended; then it waits for one.
+// All returns entries from this node's journal and its copies of other journals, sorted by time. If from is nil, it
+// returns the latest entries. Otherwise it returns those after the cursor from, blocking up to wait if there are none.
 func (copier *Copier) All(ctx context.Context, own *journal.Journal, f journal.Filter, from copies.Ends, limit int, wait time.Duration) (HostEntries, error) {
 	end := time.NewTimer(wait)
 	defer end.Stop()

@@ -15,21 +15,21 @@ import (
 	"github.com/dockchains/dockchain/node/journal"
 )
 
-// StretchRequest asks for the proof of all entries of some time.
+// StretchRequest asks for a proof of all journal entries in a time range.
 type StretchRequest struct {
-	Host  string // a machine whose journal is copied here; default: this one
+	Host  string // a machine whose journal this node has a copy of; default: this machine
 	Since time.Time
 	Until time.Time // default: now
 }
 
-// Stretch is such a proof.
+// Stretch is a proof of all journal entries in a time range.
 type Stretch struct {
 	Proof   string `json:"proof"`
-	Missing []Span `json:"missing,omitempty"` // times of which nothing is known here
-	Sealed  []Span `json:"sealed,omitempty"`  // days that stay sealed in the proof; those to whom they were disclosed can read them there
+	Missing []Span `json:"missing,omitempty"` // periods for which this node has no journal data
+	Sealed  []Span `json:"sealed,omitempty"`  // days that stay encrypted, except to readers who were given the keys
 }
 
-// Span is a stretch of time.
+// Span is a time range.
 type Span struct {
 	Since time.Time `json:"since"`
 	Until time.Time `json:"until"`
@@ -40,7 +40,7 @@ func (s Span) String() string {
 	return s.Since.UTC().Format(form) + " to " + s.Until.UTC().Format(form) + " UTC"
 }
 
-// uncoveredSpans is what of a span lies in none of those that are covered.
+// uncoveredSpans returns the gaps in whole that no span in covered overlaps. It ignores gaps of up to two heartbeats.
 func uncoveredSpans(whole Span, covered []Span) (all []Span) {
 	slices.SortFunc(covered, func(a, b Span) int { return a.Since.Compare(b.Since) })
 	for _, c := range append(covered, Span{whole.Until, whole.Until}) {
@@ -57,7 +57,8 @@ func uncoveredSpans(whole Span, covered []Span) (all []Span) {
 	return all
 }
 
-// Prove proves a stretch of this machine's journal, or of the copies of another's.
+// Prove returns a proof of the entries in a time range, from this machine's journal or from the copies of another
+// machine's.
 func (copier *Copier) Prove(ctx context.Context, own *journal.Journal, req StretchRequest) (out Stretch, err error) {
 	host, err := copier.deps.Catalog.ResolveAuthor(cmp.Or(req.Host, authorlog.SelfAuthor))
 	if err != nil {

@@ -20,17 +20,18 @@ import (
 	"github.com/dockchains/dockchain/node/journal/copies"
 )
 
-// OpSealed brings sealed entries, all of one day. Its request is a row of fields, each with its length before it as a varint:
+// OpSealed is the name of the peer request that pushes sealed (encrypted) entries, all from one day. The request is a
+// sequence of fields, each prefixed with its length as a varint:
 //
-//  1. a checkpoint with the origin "<that of the journal>/sealed", whose root is the SHA-256 of all that follows it. The tree
-//     covers only the entries' hashes, so without it another keeper could bring garbage first
-//  2. the request of Op, without entries, and with "sealed": the day and its lock
-//  3. each entry, as journal.Part has it
+//  1. a checkpoint with the origin "<journal's origin>/sealed", whose root is the SHA-256 of the remaining fields.
+//     The journal's tree covers only the entries' hashes, so without this another replica could push garbage first
+//  2. an Op request without entries, whose "sealed" holds the day and its encrypted key
+//  3. each entry, encoded as in journal.Part
 const OpSealed = "journal-sealed"
 
 var errSealedUnsupported = errors.New("it runs an older release, which keeps only plain copies, so it gets none; update it")
 
-// Sealer has the keys of sealed copies.
+// Sealer provides the daily keys that encrypt and decrypt sealed journal copies.
 type Sealer interface {
 	SealDay(ctx context.Context, day uint32) (journal.LockedDay, []byte, error)
 	OpenDays(ctx context.Context, author ledger.AuthorID, days []journal.LockedDay, fresh bool) []sealing.OpenedDay
@@ -59,7 +60,7 @@ func encodeSealed(j *journal.Journal, r request) ([]byte, error) {
 	return append(appendField(nil, signed), body...), err
 }
 
-// decodeSealed reads what somebody brings. The signatures are yet to be verified.
+// decodeSealed parses an [OpSealed] request and returns it with its outer checkpoint. It does not verify signatures.
 func decodeSealed(b []byte) (r request, signed []byte, err error) {
 	signed, body, ok := cutField(b)
 	head, rest, hasHead := cutField(body)
@@ -85,7 +86,7 @@ func decodeSealed(b []byte) (r request, signed []byte, err error) {
 	return r, signed, nil
 }
 
-// TakeSealed takes in what a peer brings for a sealed copy.
+// TakeSealed handles an [OpSealed] request, storing the encrypted journal entries that a peer has pushed.
 func (copier *Copier) TakeSealed(ctx context.Context, from peer.ID, b []byte) ([]byte, error) {
 	r, signed, err := decodeSealed(b)
 	if err != nil {
@@ -104,16 +105,17 @@ func (copier *Copier) TakeSealed(ctx context.Context, from peer.ID, b []byte) ([
 	})
 }
 
-// SealedEntries are entries of a copy that this node cannot read.
+// SealedEntries summarizes the entries of a journal copy that this node cannot decrypt.
 type SealedEntries struct {
 	Host    string    `json:"host"`
 	Entries uint64    `json:"entries"`
-	Since   time.Time `json:"since"` // the beginning of their first day
-	Until   time.Time `json:"until"` // the end of their last
-	Why     string    `json:"why"`   // of the last day
+	Since   time.Time `json:"since"` // start of the first unreadable day
+	Until   time.Time `json:"until"` // end of the last unreadable day
+	Why     string    `json:"why"`   // why the last day cannot be decrypted
 }
 
-// unlock gives a copy the keys that this author has, and says of the other days why they are shut.
+// unlock supplies the journal copy h with the daily keys that this node's author has. For each day that stays
+// encrypted, it returns the reason.
 func (copier *Copier) unlock(ctx context.Context, h copies.Held, fresh bool) map[journal.Day]string {
 	days := h.Locked()
 	if len(days) == 0 {
@@ -131,7 +133,8 @@ func (copier *Copier) unlock(ctx context.Context, h copies.Held, fresh bool) map
 	return shut
 }
 
-// unlockAll opens what can be opened. With count, it counts the rest.
+// unlockAll supplies all journal copies with the available keys. If count is set, it returns a summary of the entries
+// that match f and stay encrypted.
 func (copier *Copier) unlockAll(ctx context.Context, f journal.Filter, count bool) (all []SealedEntries, err error) {
 	for _, h := range copier.cfg.Keeper.Held("") {
 		why := copier.unlock(ctx, h, false)

@@ -18,15 +18,15 @@ import (
 )
 
 const (
-	// maxBatchBytes is how many bytes of entries a request has, which is text of 64 KiB at most.
+	// maxBatchBytes limits the entry bytes in one request, so that the encoded request fits in 64 KiB.
 	maxBatchBytes = 40 << 10
-	// heartbeatInterval is how often others hear of a machine where nothing happens.
+	// heartbeatInterval is how often an empty request is sent to each replica while the journal is idle.
 	heartbeatInterval = time.Minute
-	// batchDelay is how long what happens is put together.
+	// batchDelay is how long to wait for more entries before sending a batch.
 	batchDelay = 200 * time.Millisecond
-	// The first pause after a failure, doubled each time up to the second.
+	// Bounds of the exponential backoff after a failed request.
 	minBackoff, maxBackoff = 250 * time.Millisecond, heartbeatInterval
-	// warnAfterFailures is after how many failures the user hears of one that may be away for a moment.
+	// warnAfterFailures is the number of consecutive transient failures after which a warning is logged.
 	warnAfterFailures = 5
 )
 
@@ -39,14 +39,14 @@ var (
 	errShorter       = errors.New("its copy has more entries than the journal here: some were lost or removed on this machine")
 )
 
-// target is a node that keeps a copy.
+// target is a node that this machine's journal is replicated to.
 type target struct {
 	name string // as the user wrote it
 	id   peer.ID
-	addr string // multiaddr; "": it is found by its id
+	addr string // multiaddr; "" to look the peer up by id
 
-	// For who brings it the journal:
-	journal  uint64 // its number; another one: nothing is known yet
+	// The following fields belong to the target's sendLoop goroutine.
+	journal  uint64 // number of the journal that copied refers to
 	copied   uint64
 	failures int
 	warned   bool
@@ -55,15 +55,15 @@ type target struct {
 	status Target
 }
 
-// Target is how far a node is that keeps a copy of this journal.
+// Target is the replication status of a node that stores a copy of this machine's journal.
 type Target struct {
 	Peer    string
-	Entries uint64 // that it has
-	Behind  uint64 // that it does not have yet
-	Error   string // why, if there is trouble
+	Entries uint64 // number of entries that the node has
+	Behind  uint64 // number of entries that the node still lacks
+	Error   string // why the last attempt failed, if it did
 }
 
-// CheckPeer wants a peer id, or a multiaddr that ends in one.
+// CheckPeer returns an error unless text is a peer id, or a multiaddr that ends in a peer id.
 func CheckPeer(text string) error {
 	_, err := parseTarget(text)
 	return err
@@ -83,8 +83,8 @@ func parseTarget(text string) (*target, error) {
 	return t, nil
 }
 
-// Bring brings a journal to nodes, until ctx ends. Each is served by itself: one that is slow or
-// away holds up none.
+// Bring replicates j to the given peers until ctx is done. Each peer has its own goroutine, so a slow or unreachable
+// peer does not delay the others.
 func (copier *Copier) Bring(ctx context.Context, j *journal.Journal, to []string) error {
 	for _, text := range to {
 		t, err := parseTarget(text)
@@ -103,7 +103,7 @@ func (copier *Copier) Bring(ctx context.Context, j *journal.Journal, to []string
 	return nil
 }
 
-// Targets tells how far they are.
+// Targets returns the replication status of each target node, given the current size of the journal.
 func (copier *Copier) Targets(size uint64) []Target {
 	copier.mu.Lock()
 	defer copier.mu.Unlock()
@@ -142,7 +142,7 @@ func (copier *Copier) sendLoop(ctx context.Context, j *journal.Journal, t *targe
 	}
 }
 
-// sendMissing sends all that a node does not have, and at least a sign of life.
+// sendMissing sends t a heartbeat, followed by all journal entries that t lacks.
 func (copier *Copier) sendMissing(ctx context.Context, j *journal.Journal, t *target) error {
 	number := j.Number()
 	if number == 0 {
@@ -175,7 +175,8 @@ func (copier *Copier) sendMissing(ctx context.Context, j *journal.Journal, t *ta
 	return err
 }
 
-// sendBatch sends one part, with a checkpoint of the journal up to there.
+// sendBatch sends the entries p to t, with a checkpoint that ends at the last of them. It returns the number of
+// entries that t has.
 func (copier *Copier) sendBatch(ctx context.Context, j *journal.Journal, t *target, p journal.Part) (has uint64, err error) {
 	if copier.cfg.Seals {
 		if p, err = p.Seal(func(day uint32) (journal.LockedDay, []byte, error) { return copier.cfg.Sealer().SealDay(ctx, day) }); err != nil {
@@ -234,7 +235,7 @@ func decodeResponse(b []byte) (has uint64, err error) {
 	return 0, fmt.Errorf("%w: an unknown reason", errdefs.ErrMalformed)
 }
 
-// recordResult tells the user of trouble, once.
+// recordResult updates the status of t after an attempt to send. It logs one warning for each run of failures.
 func (copier *Copier) recordResult(t *target, err error) {
 	t.mu.Lock()
 	t.status.Entries, t.status.Error = t.copied, ""

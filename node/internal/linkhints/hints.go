@@ -22,7 +22,7 @@ const Max = 2
 // Hints are the addresses in a magnet link.
 type Hints struct {
 	Nodes    []string `json:"nodes,omitempty"`   // multiaddrs of this node
-	Clients  []string `json:"clients,omitempty"` // its host:port for BitTorrent clients
+	Clients  []string `json:"clients,omitempty"` // this node's host:port for BitTorrent clients
 	Trackers []string `json:"trackers,omitempty"`
 	WebSeeds []string `json:"web_seeds,omitempty"`
 }

@@ -9,8 +9,9 @@ import (
 	"github.com/dockchains/dockchain/p2p"
 )
 
-// ServedAddr returns the address to bind so that other machines can reach addr, or "" if addr is not shared. If
-// users log in at addr over TLS, keeps is true: addr stays theirs, and the other addresses are open to everyone.
+// ServedAddr returns the address to listen on so that other machines can use the registry configured at addr, or "" if
+// its port cannot be shared with them. The result keeps is true if addr itself stays reserved for users who log in
+// over TLS, and only the machine's other addresses serve anonymous clients.
 func ServedAddr(addr string, hasTLS bool) (where string, keeps bool) {
 	host, port, err := net.SplitHostPort(addr)
 	if err != nil {

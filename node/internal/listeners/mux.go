@@ -21,7 +21,7 @@ type Mux struct {
 	remote *subListener
 }
 
-// subListener accepts one of the two kinds of connection.
+// subListener is a net.Listener for either the local or the remote connections of a Mux.
 type subListener struct {
 	addr   net.Addr
 	conns  chan net.Conn
@@ -66,7 +66,7 @@ func (m *Mux) Run(ctx context.Context) error {
 	defer stop()
 	for {
 		c, err := m.Accept()
-		var temp interface{ Temporary() bool } // as when too many files are open
+		var temp interface{ Temporary() bool } // for example, too many open files
 		switch {
 		case err == nil:
 			m.listenerFor(c).deliver(c)

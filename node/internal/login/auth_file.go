@@ -16,18 +16,17 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// Lookup gives what docker login, podman login and their like left for a repository of a
-// registry, host[:port], what is said of the repository itself first. They are read
-// anew each time, so that a new login counts at once. In order:
+// Lookup returns the credentials that docker login, podman login and similar tools saved for repo at the registry
+// host[:port], most specific first. It reads these sources on every call, so that a new login applies at once:
 //
-//	$REGISTRY_AUTH_FILE                                     podman login --authfile
-//	$DOCKER_AUTH_CONFIG                                     the text itself, as CI runners have it
-//	$DOCKER_CONFIG/config.json, or ~/.docker/config.json    docker login, az acr login, aws ecr
-//	$XDG_RUNTIME_DIR/containers/auth.json, or that in /run/user/UID                podman login
-//	/run/containers/UID/auth.json                                                  podman login without a session
+//	$REGISTRY_AUTH_FILE                                                       podman login --authfile
+//	$DOCKER_AUTH_CONFIG                                                       inline JSON, as CI runners set it
+//	$DOCKER_CONFIG/config.json, or ~/.docker/config.json                      docker login, az acr login, aws ecr
+//	$XDG_RUNTIME_DIR/containers/auth.json, by default below /run/user/UID     podman login
+//	/run/containers/UID/auth.json                                             podman login without a session
 //	$XDG_CONFIG_HOME/containers/auth.json, or ~/.config/containers/auth.json
 //
-// An error tells what could not be read; what was found counts all the same.
+// The error lists the sources that could not be read. The returned credentials are usable even then.
 func (r *Reader) Lookup(host, repo string) ([]Secret, error) {
 	var files []authFile
 	var errs []error
@@ -55,7 +54,7 @@ func wrapError(what string, err error) error {
 	return fmt.Errorf("reading %s: %w", what, err)
 }
 
-// authFilePaths are the files that logins are left in; the first is "" where none is named.
+// authFilePaths returns the paths of the credential files. The first is $REGISTRY_AUTH_FILE, which may be empty.
 func authFilePaths(env func(string) string) []string {
 	home, uid := env("HOME"), os.Getuid()
 	if me, err := user.Current(); home == "" && err == nil {
@@ -101,7 +100,7 @@ func readFile(path string) (authFile, error) {
 	}
 	info, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
-		return authFile{}, nil // somebody else's home
+		return authFile{}, nil // missing, or in another user's home
 	}
 	if err == nil && info.Size() > maxFile {
 		err = fmt.Errorf("more than %d bytes", maxFile)
@@ -120,13 +119,13 @@ func decodeFile(b []byte) (authFile, error) {
 	var f authFile
 	b, err := typed.Saved(b)
 	if err != nil || len(b) == 0 {
-		return f, err // nothing is in it as podman makes it before the first login
+		return f, err // podman creates an empty file before the first login
 	}
 	err = json.Unmarshal(b, &f)
 	return f, err
 }
 
-// secret reads an entry. Some have what docker login wrote, some what people did.
+// secret returns the credentials in e. It accepts handwritten entries as well as those from docker login.
 func (e authEntry) secret() Secret {
 	s := Secret{User: e.Username, Password: e.Password, Identity: e.IdentityToken, Bearer: e.RegistryToken}
 	text := strings.TrimRight(strings.TrimSpace(e.Auth), "=")
@@ -140,11 +139,11 @@ func (e authEntry) secret() Secret {
 	return s
 }
 
-// authKey is what a login was left for.
+// authKey is the registry, and optionally the repository prefix, that a saved login applies to.
 type authKey struct{ host, repo string }
 
-// parseAuthKey reads the spellings of keys: https://index.docker.io/v1/, HOST, HOST:443,
-// http://HOST/v2/, and, as podman has them, HOST/ORG and HOST/ORG/APP.
+// parseAuthKey parses a key of a credential file: https://index.docker.io/v1/, HOST, HOST:443, http://HOST/v2/, or
+// podman's HOST/ORG and HOST/ORG/APP.
 func parseAuthKey(s string) authKey {
 	rest := strings.ToLower(strings.TrimSpace(s))
 	_, after, isURL := strings.Cut(rest, "://")
@@ -159,7 +158,7 @@ func parseAuthKey(s string) authKey {
 	return authKey{DockerName(strings.TrimSuffix(host, ":443")), path}
 }
 
-// matchLength tells how well a key fits what is asked for: by the length of its path, or -1.
+// matchLength returns the length of k's repository prefix if k applies to host and repo, and -1 otherwise.
 func (k authKey) matchLength(host, repo string) int {
 	switch {
 	case k.host != parseAuthKey(host).host:
@@ -170,7 +169,8 @@ func (k authKey) matchLength(host, repo string) int {
 	return -1
 }
 
-// findSecrets looks for a repository in files, and asks the helpers that they name.
+// findSecrets returns the credentials for a repository, most specific first, from files and from the credential
+// helpers that the files name.
 func findSecrets(files []authFile, host, repo string, ask func(helper, server string) (Secret, error)) ([]Secret, error) {
 	type fit struct {
 		Secret
@@ -208,7 +208,7 @@ func findSecrets(files []authFile, host, repo string, ask func(helper, server st
 			}
 			note(e.secret(), how)
 			if server != "" && !named && how == 0 && !e.secret().isSet() {
-				server, named = name, true // as it was given to docker login
+				server, named = name, true // spelled as it was passed to docker login
 			}
 		}
 		if server != "" {
@@ -225,9 +225,8 @@ func findSecrets(files []authFile, host, repo string, ask func(helper, server st
 	return out, errors.Join(errs...)
 }
 
-// names are those for which a file may have passwords, the one first under which docker login keeps a
-// registry. Signing in by browser leaves two tokens of the docker command's own beside the password of
-// Docker Hub, which no registry takes
+// names returns the keys of f.Auths, starting with the one that docker login uses for host. It omits the access and
+// refresh tokens that a browser login to Docker Hub stores for the Docker CLI itself, which no registry accepts
 // (https://github.com/docker/cli/blob/v28.2.2/cli/command/registry/login.go).
 func (f authFile) names(host string) []string {
 	all := slices.DeleteFunc(slices.Sorted(maps.Keys(f.Auths)), func(name string) bool {
@@ -247,7 +246,7 @@ func (f authFile) names(host string) []string {
 	return all
 }
 
-// serverName is how docker login names a registry to helpers.
+// serverName returns the name that docker login passes to credential helpers for a registry host.
 func serverName(host string) string {
 	if DockerName(host) == "index.docker.io" {
 		return "https://index.docker.io/v1/"

@@ -1,19 +1,18 @@
-// Package login answers registries that ask who is there. It speaks Docker's token
-// authentication (https://distribution.github.io/distribution/spec/auth/token/) and
-// its way with identity tokens (…/spec/auth/oauth/):
+// Package login authenticates requests to container registries. It implements Docker's token authentication
+// (https://distribution.github.io/distribution/spec/auth/token/) and its OAuth flow for identity tokens
+// (…/spec/auth/oauth/):
 //
 //	401, WWW-Authenticate: Bearer realm="https://auth.example/token",service="registry.example"
 //	GET https://auth.example/token?service=registry.example&scope=repository:org/app:pull
 //	{"token":"…","expires_in":300}
 //
-// Passwords and tokens belong to one place: a scheme, a host and a port. A challenge
-// is answered only with what belongs to the place that gave it, wherever the request
-// came from; so a registry that redirects to another learns nothing of it, and gives
-// nothing of its own away. A password is told to the place itself and to the token
-// server that it names, over HTTPS, or in the clear where Config.Plain has it.
+// Passwords and tokens belong to one origin: a scheme, a host and a port. A challenge is answered only with the
+// credentials of the origin that sent it, so a redirect between registries leaks credentials in neither direction. A
+// password is sent only to its origin and to the token server that the origin names, over HTTPS unless
+// [Config.AllowHTTP] permits plain HTTP.
 //
-// What does not open is not insisted on: of several logins that there are for a place
-// each is tried, and at the end none, as an expired one hides no public image.
+// Each login for an origin is tried in turn, followed by anonymous access, so that an expired login does not block
+// public images.
 package login
 
 import (
@@ -30,15 +29,15 @@ import (
 	"github.com/dockchains/dockchain/internal/cache"
 )
 
-// ErrDenied says that a registry asks for what is not there, or may not be told.
+// ErrDenied means that a registry requires credentials that are unavailable, or that cannot be sent safely.
 var ErrDenied = errors.New("the registry denies access to this node")
 
-// TokenError is the answer of a token server that gives no token. Its body is closed.
+// TokenError holds an error response from a token server. The response body is already closed.
 type TokenError struct{ Response *http.Response }
 
 func (e *TokenError) Error() string { return "its token server answers " + e.Response.Status }
 
-// isRefusal tells whether another login may be let in.
+// isRefusal reports whether the token server rejected the credentials, so that another login might succeed.
 func (e *TokenError) isRefusal() bool {
 	switch e.Response.StatusCode {
 	case http.StatusBadRequest, http.StatusUnauthorized, http.StatusForbidden:
@@ -47,19 +46,19 @@ func (e *TokenError) isRefusal() bool {
 	return false
 }
 
-// Secret is what docker login left for a registry. The zero value is nothing.
+// Secret holds the credentials that docker login saved for a registry. The zero value means anonymous access.
 type Secret struct {
 	User, Password string
-	Identity       string // a token to get others with, in place of a password
-	Bearer         string // a token for the registry itself
+	Identity       string // OAuth refresh token, used instead of a password
+	Bearer         string // token that is sent directly to the registry
 }
 
 func (s Secret) isSet() bool {
 	return s.User != "" && s.Password != "" || s.Identity != "" || s.Bearer != ""
 }
 
-// DockerName is the name that docker login keeps a registry under: Docker Hub has one
-// for all of its own.
+// DockerName returns the host name under which docker login stores a registry's credentials. All of Docker Hub's host
+// names map to index.docker.io.
 func DockerName(host string) string {
 	switch host {
 	case "docker.io", "registry-1.docker.io", "registry.hub.docker.com":
@@ -68,16 +67,15 @@ func DockerName(host string) string {
 	return host
 }
 
-// Config is who is asked, and what may be told.
+// Config configures an [Authorizer].
 type Config struct {
-	// Registry is the host[:port] that is asked first, for Scope, as in
-	// repository:org/app:pull. Others that it leads to name their own scope.
+	// Registry is the host[:port] of the primary registry, which the scope passed to [Authorizer.Do] refers to.
+	// Registries that it redirects to name their own scope.
 	Registry string
-	// Secrets gives what there is for a repository at a host[:port], the likeliest
-	// first, and tells what could not be looked at. The repository is "" where it is not
-	// known. Nil: nothing.
+	// Secrets returns the credentials for a repository at host[:port], best match first, and an error for sources that
+	// could not be read. The repository is "" if unknown. If Secrets is nil, all requests are anonymous.
 	Secrets func(host, repo string) ([]Secret, error)
-	// AllowHTTP tells whether a host[:port] may be told secrets over plain HTTP. Nil: none.
+	// AllowHTTP reports whether credentials may be sent to host[:port] over plain HTTP. If it is nil, they never are.
 	AllowHTTP func(host string) bool
 	// Now is the clock. Default time.Now.
 	Now func() time.Time
@@ -92,7 +90,7 @@ type Authorizer struct {
 	refused *cache.LRU[loginKey, refusal]
 }
 
-// loginKey is a secret at a place whose token server did not take it.
+// loginKey identifies credentials that the token server of an origin has rejected.
 type loginKey struct {
 	origin
 	Secret
@@ -103,8 +101,8 @@ type refusal struct {
 	until time.Time
 }
 
-// refusalTTL is how long a secret is not shown to a token server again that did not take
-// it: who shows a wrong one often is locked out.
+// refusalTTL is how long to stop sending credentials that a token server rejected. Repeated failures could lock the
+// account.
 const refusalTTL = 10 * time.Minute
 
 // New returns an Authorizer with no cached tokens.
@@ -119,41 +117,41 @@ func New(cfg Config) *Authorizer {
 	}
 }
 
-// origin is where an answer comes from.
+// origin is the scheme and host[:port] of a URL.
 type origin struct{ scheme, host string }
 
 var defaultPorts = map[string]string{"http": ":80", "https": ":443"}
 
-// originOf writes a place in one way: names in lower case, without the usual port.
+// originOf returns the normalized origin of u: in lower case and without the default port.
 func originOf(u *url.URL) origin {
 	scheme := strings.ToLower(u.Scheme)
 	host := strings.TrimSuffix(strings.ToLower(u.Host), ":")
 	return origin{scheme, strings.TrimSuffix(host, defaultPorts[scheme])}
 }
 
-// SameOrigin tells whether two URLs are of one place.
+// SameOrigin reports whether two URLs have the same scheme, host and port.
 func SameOrigin(a, b *url.URL) bool { return originOf(a) == originOf(b) }
 
-// tokenKey is what a token is for: a place, and what the registry was first asked for.
+// tokenKey identifies a cached token by its origin and the scope of the original request.
 type tokenKey struct {
 	origin
 	scope string
 }
 
-// token is what a place was shown, and accepted.
+// token is an Authorization header that a registry has accepted.
 type token struct {
 	header     string
 	expires    time.Time
-	challenges []challenge // what it was the answer to
-	logins     []Secret    // that there were then
+	challenges []challenge // the challenges that the token answered
+	logins     []Secret    // the credentials available when the token was obtained
 }
 
 // Send makes one request, without following redirects.
 type Send func(*http.Request) (*http.Response, error)
 
-// Do makes a request without a body, and answers the challenge of its place. Where
-// there is nothing to answer it with, the challenge itself is the answer. Token servers
-// are asked with send too, which judges where that leads.
+// Do sends req, which must have no body, and retries with credentials if the server responds with a challenge. If it
+// cannot answer the challenge, it returns that response. Token requests also go through send, so send can restrict
+// their destination.
 func (k *Authorizer) Do(req *http.Request, scope string, send Send) (*http.Response, error) {
 	u := tokenKey{originOf(req.URL), scope}
 	shown := k.cachedToken(u)
@@ -171,7 +169,7 @@ func (k *Authorizer) Do(req *http.Request, scope string, send Send) (*http.Respo
 		return nil, err
 	}
 	if len(offered) == 0 {
-		offered = shown.challenges // who refuses an expired password need not ask for another
+		offered = shown.challenges // a registry may reject an expired password without a new challenge
 	}
 	res, err = k.logIn(req, u, shown, offered, logins, res, send)
 	if err == nil && res.StatusCode == http.StatusUnauthorized && unread != nil {
@@ -181,8 +179,8 @@ func (k *Authorizer) Do(req *http.Request, scope string, send Send) (*http.Respo
 	return res, err
 }
 
-// shouldTryNextLogin tells whether another login may change an answer. Registries hide what
-// somebody may not see in several ways, and limit whom they do not know.
+// shouldTryNextLogin reports whether other credentials might change a response with the given status code. Registries
+// hide private images behind 401, 403 or 404, and rate-limit anonymous clients.
 func shouldTryNextLogin(code int, shown token, logins []Secret) bool {
 	switch code {
 	case http.StatusUnauthorized:
@@ -190,20 +188,20 @@ func shouldTryNextLogin(code int, shown token, logins []Secret) bool {
 	case http.StatusForbidden:
 		return shown.header != "" || len(logins) > 0
 	case http.StatusNotFound, http.StatusTooManyRequests:
-		return !slices.Equal(shown.logins, logins) // a new one, or one that was not asked for yet
+		return !slices.Equal(shown.logins, logins) // there are new or untried credentials
 	}
 	return false
 }
 
-// logIn tries what there is, and nothing at the end, until the place is content. If it
-// never is, the first refusal counts.
+// logIn retries req with each login, and finally anonymously, until the registry accepts it. If all attempts fail, it
+// returns the first rejection.
 func (k *Authorizer) logIn(req *http.Request, u tokenKey, shown token, offered []challenge, logins []Secret, res *http.Response, send Send) (*http.Response, error) {
 	var first error
 	tried := []string{"", shown.header}
 	asks := res.StatusCode == http.StatusUnauthorized
 	fail := func(err error) (*http.Response, error) {
 		if !asks {
-			return res, nil // which says more than that another login fails
+			return res, nil // the registry's response is more informative than err
 		}
 		discard(res)
 		return nil, err
@@ -244,13 +242,13 @@ func (k *Authorizer) logIn(req *http.Request, u tokenKey, shown token, offered [
 	return res, nil
 }
 
-// discard lets the connection be used again where little is left of an answer.
+// discard drains up to 4 KiB of the response body and closes it, so that the connection can be reused.
 func discard(res *http.Response) {
 	_, _ = io.CopyN(io.Discard, res.Body, 4<<10)
 	_ = res.Body.Close()
 }
 
-// withAuthorization is a request that shows one thing, or nothing.
+// withAuthorization returns a copy of req with the given Authorization header, or with none if header is empty.
 func withAuthorization(req *http.Request, header string) *http.Request {
 	req = req.Clone(req.Context())
 	req.Header.Del("Authorization")
@@ -267,17 +265,16 @@ func (k *Authorizer) cachedToken(u tokenKey) token {
 	return token{}
 }
 
-// maxTokens bounds what is remembered.
+// maxTokens limits the entries in each cache of tokens or credentials.
 const maxTokens = 1000
 
-// isPrimary tells whether a place is the registry that is asked first.
+// isPrimary reports whether p is the origin of [Config.Registry], rather than the target of a redirect.
 func (k *Authorizer) isPrimary(p origin) bool {
 	return originOf(&url.URL{Scheme: p.scheme, Host: k.cfg.Registry}) == p
 }
 
-// Logins gives what there is for the place and the repository of a URL, and tells what
-// could not be looked at. docker login keeps a host as it was given, with the usual port
-// too.
+// Logins returns the credentials for the origin and repository of a URL, and an error for sources that could not be
+// read. It tries the registry's name as configured first, because docker login keeps an explicit default port.
 func (k *Authorizer) Logins(of *url.URL) ([]Secret, error) {
 	at := originOf(of)
 	if k.cfg.Secrets == nil || at.host == "" || at.scheme != "https" && !k.allowsHTTP(at.host) {
@@ -292,7 +289,7 @@ func (k *Authorizer) Logins(of *url.URL) ([]Secret, error) {
 	return k.cfg.Secrets(at.host, repo)
 }
 
-// repoOf finds the repository in a path of the registry protocol.
+// repoOf returns the repository name in a URL path of the registry API, or "".
 func repoOf(path string) string {
 	_, path, _ = strings.Cut(path, "/v2/")
 	for _, what := range []string{"/manifests/", "/blobs/", "/tags/", "/referrers/"} {
@@ -328,8 +325,8 @@ func (k *Authorizer) authorizeUnlessRefused(req *http.Request, u tokenKey, offer
 	return t, err
 }
 
-// authorize does what a place asks for: it shows a token that its server gives, or the
-// password, or nothing.
+// authorize returns the Authorization header that answers the offered challenges with secret. It prefers a bearer
+// token to basic authentication, and returns an empty token if neither applies.
 func (k *Authorizer) authorize(req *http.Request, u tokenKey, offered []challenge, secret Secret, send Send) (t token, err error) {
 	for _, c := range offered {
 		switch {
@@ -343,7 +340,7 @@ func (k *Authorizer) authorize(req *http.Request, u tokenKey, offered []challeng
 	}
 	for _, c := range offered {
 		if c.scheme == "basic" && secret.basic() != "" {
-			return token{header: secret.basic(), expires: k.cfg.Now().Add(time.Minute)}, nil // then a logout counts
+			return token{header: secret.basic(), expires: k.cfg.Now().Add(time.Minute)}, nil // short, to notice a logout
 		}
 	}
 	return token{}, err

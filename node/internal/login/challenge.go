@@ -7,14 +7,13 @@ import (
 
 const maxChallenge = 16 << 10
 
-// challenge is one way to say who is there that a place offers.
+// challenge is one authentication scheme offered in a WWW-Authenticate header.
 type challenge struct {
 	scheme string            // in lower case
-	params map[string]string // by names in lower case
+	params map[string]string // keys are in lower case
 }
 
-// parseChallenges reads WWW-Authenticate headers (RFC 9110, section 11.6.1). One may
-// hold several challenges, and there may be several of them.
+// parseChallenges parses WWW-Authenticate headers (RFC 9110, section 11.6.1). Each header may hold several challenges.
 func parseChallenges(headers []string) (out []challenge) {
 	for _, h := range headers {
 		if len(h) > maxChallenge {
@@ -54,7 +53,8 @@ func cutItem(s string) (item, rest string) {
 	return strings.TrimSpace(s), ""
 }
 
-// cutScheme tells whether an item begins a challenge: a word that no = follows.
+// cutScheme splits a header item into an authentication scheme and its first parameter. It returns false unless item
+// starts a new challenge, with a word that is not followed by "=".
 func cutScheme(item string) (scheme, param string, ok bool) {
 	i := strings.IndexAny(item, " \t=\"")
 	if i < 0 {
@@ -79,8 +79,8 @@ func unquote(s string) string {
 	return b.String()
 }
 
-// challengesOf gives what a place asks for. Some tell it only where a client says hello,
-// at /v2/, which docker asks first.
+// challengesOf returns the authentication challenges in res. If there are none, it requests /v2/, because some
+// registries send challenges only at that endpoint, which Docker requests first.
 func challengesOf(req *http.Request, res *http.Response, send Send) ([]challenge, error) {
 	if got := parseChallenges(res.Header.Values("WWW-Authenticate")); len(got) > 0 {
 		return got, nil
@@ -108,7 +108,7 @@ func challengesOf(req *http.Request, res *http.Response, send Send) ([]challenge
 	}
 	got := parseChallenges(answer.Header.Values("WWW-Authenticate"))
 	for _, c := range got {
-		delete(c.params, "scope") // of no repository: ghcr.io says user/image there
+		delete(c.params, "scope") // a placeholder at /v2/: ghcr.io sends "user/image"
 	}
 	return got, nil
 }

@@ -14,13 +14,13 @@ import (
 	"github.com/dockchains/dockchain/internal/cache"
 )
 
-// helperTimeout is how long a credential helper may take: some ask a cloud.
+// helperTimeout limits the run time of a credential helper. Some helpers call cloud APIs.
 const helperTimeout = 10 * time.Second
 
-// identityUser stands before an identity token in place of a user.
+// identityUser is the user name that marks the password as an identity token.
 const identityUser = "<token>"
 
-// Reader reads what logins left. The zero value is ready for use.
+// Reader reads registry credentials from auth files and credential helpers. The zero value is ready to use.
 type Reader struct {
 	run func(name, server string) (Secret, error) // nil: runHelper
 
@@ -34,8 +34,8 @@ type cachedSecret struct {
 	until  time.Time
 }
 
-// queryHelper asks a helper, one at a time. What took a second or more, as where a keyring waits
-// for somebody to unlock it, counts for thirty times as long: no pull waits for it twice.
+// queryHelper runs a credential helper; calls are serialized. If the helper takes a second or more, for example to
+// unlock a keyring, its result is cached for 30 times that duration, so that a pull does not wait twice.
 func (r *Reader) queryHelper(name, server string) (Secret, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -75,7 +75,7 @@ func runHelper(name, server string) (Secret, error) {
 	switch {
 	case err == nil:
 		return decodeHelper(out.Bytes())
-	case strings.HasPrefix(said, "credentials not found"): // its way to say so
+	case strings.HasPrefix(said, "credentials not found"): // the helper has no login for this server
 		return Secret{}, nil
 	case errors.Is(err, exec.ErrNotFound):
 		return Secret{}, fmt.Errorf("the credential helper docker-credential-%s is not in the PATH of this node", name)
@@ -91,7 +91,7 @@ func decodeHelper(b []byte) (Secret, error) {
 	return NewSecret(a.Username, a.Secret), nil
 }
 
-// NewSecret is a user and a password, or, after the user "<token>", an identity token.
+// NewSecret returns a Secret for user and password. If user is "<token>", password is an identity token.
 func NewSecret(user, password string) Secret {
 	if user == identityUser {
 		return Secret{Identity: password}

@@ -15,13 +15,13 @@ import (
 )
 
 const (
-	maxToken = 64 << 10 // bytes of a token server's answer
-	// defaultTokenTTL is how long a token counts whose server does not say.
+	maxToken = 64 << 10 // maximum size of a token server's response, in bytes
+	// defaultTokenTTL is the lifetime of a token whose server does not specify one.
 	defaultTokenTTL = time.Minute
 )
 
-// fetchToken asks the token server that a place names, which gets the secret of that
-// place and leads nowhere else.
+// fetchToken exchanges secret for a token at the token server named in the challenge parameters. It follows no
+// redirects to other origins.
 func (k *Authorizer) fetchToken(asked *http.Request, u tokenKey, params map[string]string, secret Secret, send Send) (token, error) {
 	realm, err := url.Parse(params["realm"])
 	if err != nil || realm.Host == "" {
@@ -61,14 +61,14 @@ func (k *Authorizer) fetchToken(asked *http.Request, u tokenKey, params map[stri
 	return token{header: "Bearer " + text, expires: k.cfg.Now().Add(lives)}, nil
 }
 
-// Upgrade tells whether a URL in the clear means the place that gave it over HTTPS: a
-// registry behind a proxy with TLS may not know of it.
+// Upgrade reports whether the http URL u, received from the https URL by, points to the same server and should use
+// HTTPS too. A registry behind a TLS proxy may generate such URLs.
 func Upgrade(u, by *url.URL) bool {
 	return strings.EqualFold(u.Scheme, "http") && by.Scheme == "https" && strings.EqualFold(u.Hostname(), by.Hostname()) &&
 		(u.Port() == "" || u.Port() == "80" || u.Port() == by.Port())
 }
 
-// sendTokenRequest follows a token server to another path of its own, and nowhere else.
+// sendTokenRequest sends req to a token server, following redirects only within the same origin.
 func sendTokenRequest(req *http.Request, send Send) (*http.Response, error) {
 	for range 3 {
 		res, err := send(req)
@@ -86,9 +86,9 @@ func sendTokenRequest(req *http.Request, send Send) (*http.Response, error) {
 	return nil, errors.New("its token server redirects in circles")
 }
 
-// scopes are what a token is asked for: what the registry was first asked for, and what
-// the place itself names, as some know the repository by another name, and Azure's lists tags for
-// metadata_read alone. Nothing is written, so no more than to read.
+// scopes returns the scopes to request a token for: first, from the original request, and named, from the challenge.
+// Some registries know the repository by another name, and Azure needs metadata_read to list tags. Write actions are
+// dropped. Unless own is set, named replaces first.
 func scopes(first, named string, own bool) (out []string) {
 	if own || named == "" {
 		out = append(out, first)
@@ -108,8 +108,7 @@ func scopes(first, named string, own bool) (out []string) {
 	return out
 }
 
-// withActions adds what may be done with a repository to the scope that is there for it, or as one of
-// its own.
+// withActions merges actions into the scope for repository, or appends a new scope if there is none.
 func withActions(scopes []string, repository string, actions []string) []string {
 	at := slices.IndexFunc(scopes, func(s string) bool { return strings.HasPrefix(s, repository) })
 	if at < 0 {
@@ -125,7 +124,8 @@ func withActions(scopes []string, repository string, actions []string) []string 
 	return scopes
 }
 
-// checkCleartext refuses to tell a secret in the clear that is not told so anyway.
+// checkCleartext returns an error if the token server realm uses plain HTTP although the registry by uses HTTPS, or if
+// secret would travel unencrypted to a host that is not allowed to receive it.
 func (k *Authorizer) checkCleartext(realm, by origin, secret Secret) error {
 	switch {
 	case realm.scheme == "https":
@@ -140,13 +140,13 @@ func (k *Authorizer) checkCleartext(realm, by origin, secret Secret) error {
 
 func nameOf(p origin) string { return (&url.URL{Host: p.host}).Hostname() }
 
-// tokenRequest asks for a token: with an identity token by POST, else by GET.
+// tokenRequest builds a request to a token server: a POST if secret has an identity token, otherwise a GET.
 func tokenRequest(asked *http.Request, realm *url.URL, q url.Values, secret Secret) (*http.Request, error) {
 	method, to, body := http.MethodGet, *realm, ""
 	if secret.Identity == "" {
 		to.RawQuery = q.Encode()
 	} else {
-		q.Set("scope", strings.Join(q["scope"], " ")) // one field here, as OAuth has it (RFC 6749, section 3.3)
+		q.Set("scope", strings.Join(q["scope"], " ")) // OAuth uses a single field (RFC 6749, section 3.3)
 		q.Set("grant_type", "refresh_token")
 		q.Set("refresh_token", secret.Identity)
 		q.Set("client_id", "dockchain")
@@ -168,13 +168,13 @@ func tokenRequest(asked *http.Request, realm *url.URL, q url.Values, secret Secr
 	return req, nil
 }
 
-// decodeToken reads a token server's answer: the token, and how long it counts. One that
-// gives none does not refuse it: it is out of order, or somebody else answers in its place.
+// decodeToken parses a token server's response and returns the token and its lifetime. A response without a token is
+// not treated as a denial: the server is broken, or something intercepted the request.
 func decodeToken(b []byte) (string, time.Duration, error) {
 	var a struct {
 		Token       string `json:"token"`
 		AccessToken string `json:"access_token"`
-		ExpiresIn   any    `json:"expires_in"` // a number, but some write it as text
+		ExpiresIn   any    `json:"expires_in"` // seconds; some servers send a string
 	}
 	if len(b) > maxToken {
 		return "", 0, fmt.Errorf("its token server sent a token of more than %d bytes", maxToken)
@@ -196,5 +196,5 @@ func decodeToken(b []byte) (string, time.Duration, error) {
 	if n, err := strconv.ParseFloat(fmt.Sprint(a.ExpiresIn), 64); err == nil && n >= 1 {
 		lives = time.Duration(min(n, 3600)) * time.Second
 	}
-	return text, lives * 9 / 10, nil // clocks and ways take some of it
+	return text, lives * 9 / 10, nil // allow for clock drift and latency
 }

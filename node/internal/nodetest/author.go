@@ -12,14 +12,14 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// Author is a publisher with a log of its own, for making things to send.
+// Author is a test publisher with its own in-memory log.
 type Author struct {
 	Ledger *ledger.Ledger
 	ID     ledger.AuthorID
 	Key    ledger.Key
 }
 
-// NewAuthor makes one, with a new key.
+// NewAuthor returns an Author with a new key and a new log.
 func NewAuthor(t testing.TB) *Author {
 	t.Helper()
 	key, err := ledger.GenerateKey(rand.Reader)
@@ -50,5 +50,5 @@ func (a *Author) Release(t testing.TB, tag, infohash string) *ledger.Proved {
 	return p
 }
 
-// FakeInfohash is one of nothing.
+// FakeInfohash is a well-formed infohash that belongs to no torrent.
 const FakeInfohash = "92d8a68ae0b4a6aa668f9c6addb2b69240fea1e3"

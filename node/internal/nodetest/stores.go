@@ -57,7 +57,7 @@ func OpenStores(t testing.TB) *Stores {
 	return d
 }
 
-// ImportLog takes over an author's log as it is.
+// ImportLog copies the current log of a into l.
 func ImportLog(t testing.TB, l *ledger.Ledger, a *Author) {
 	t.Helper()
 	head, err := a.Ledger.Head(a.ID)

@@ -1,8 +1,6 @@
-// Command tessera appends leaves to a log of Tessera's POSIX driver, by many
-// writers at once, and prints how many it took each second: what the bench of
-// dockchain is compared with. An entry counts when its index is durable. It is a
-// module of its own so that what tessera needs does not move the versions of
-// dockchain's dependencies.
+// Command tessera appends leaves concurrently to a log that uses Tessera's POSIX driver, and prints the appends per
+// second. This is the baseline for dockchain's ledger benchmark. An entry counts once its index is durable. The
+// command is a separate module, so that Tessera does not affect the versions of dockchain's dependencies.
 package main
 
 import (
@@ -21,8 +19,8 @@ import (
 	"golang.org/x/mod/sumdb/note"
 )
 
-// batchAge is what an entry waits for others at most: as short as helps, for
-// all writers wait for the batch.
+// batchAge is the longest time that an entry waits for its batch to fill. It is short because all writers block on the
+// batch.
 const batchAge = 10 * time.Millisecond
 
 func main() {

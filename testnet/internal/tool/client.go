@@ -30,7 +30,7 @@ func New(t *testing.T, name string, args ...string) Client {
 // Build builds a program of the module testnet/clients.
 func Build(t *testing.T, name, pkg string) Client {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), "go", "tool", "-n", pkg) // it stays in the build cache
+	cmd := exec.CommandContext(t.Context(), "go", "tool", "-n", pkg) // prints the binary's path in the build cache
 	cmd.Dir, cmd.Env = testenv.ModulePath("testnet/clients"), append(os.Environ(), "CGO_ENABLED=0")
 	var said bytes.Buffer
 	cmd.Stderr = &said

@@ -1,4 +1,5 @@
-// Reader is the program of a container. It says that it is ready, and then the SHA-256 of each file that a line names.
+// Reader runs inside a test container. It prints "ready", and then the SHA-256 of each file whose path it reads from
+// standard input.
 package main
 
 import (

@@ -15,6 +15,7 @@ func TestServicesGetAllDependencies(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer n.Close()
+	privateOnly := map[string]bool{"Members": true, "Membership": true, "FounderKey": true}
 	checked := 0
 	for service, v := range reflect.ValueOf(n.services).Elem().Fields() {
 		if v = reflect.Indirect(v); v.Kind() != reflect.Struct || !v.FieldByName("deps").IsValid() {
@@ -22,7 +23,7 @@ func TestServicesGetAllDependencies(t *testing.T) {
 		}
 		checked++
 		for dep, v := range v.FieldByName("deps").Fields() {
-			if v.IsZero() && dep.Name != "Members" && dep.Name != "Membership" { // the network is open
+			if v.IsZero() && !privateOnly[dep.Name] {
 				t.Errorf("%s has no %s", service.Name, dep.Name)
 			}
 		}

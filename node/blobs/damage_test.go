@@ -84,10 +84,11 @@ func TestCheckKeepsAReplacement(t *testing.T) {
 func TestCheckCachedHashesAfterServing(t *testing.T) {
 	t.Parallel()
 	s, d, _ := storeWith(t, content(4, minCachedSize))
+	first := 0
 	if _, ok := changeTime(s.Path(d)); !ok {
-		t.Skip("this system has no ctime")
+		first = minCachedSize // without a ctime, no result is cached
 	}
-	for _, want := range []int{0, minCachedSize} {
+	for _, want := range []int{first, minCachedSize} {
 		read := 0
 		if err := s.CheckCached(t.Context(), d, func(n int) { read += n }); err != nil || read != want {
 			t.Errorf("CheckCached read %d bytes, want %d: %v", read, want, err)

@@ -2,7 +2,7 @@ package node
 
 import "github.com/dockchains/dockchain/node/internal/views"
 
-// Addresses are those in use.
+// Addresses returns the addresses that the node is listening on.
 func (n *Node) Addresses() views.Addresses {
 	a := views.Addresses{Peer: []string{}}
 	if n.host == nil {

@@ -23,7 +23,7 @@ type backend struct {
 	node *Node
 }
 
-// Show adds where a release was built from, and the number of its threads.
+// Show describes an image, including the source that it was built from and its number of discussion threads.
 func (b backend) Show(ctx context.Context, target string) (authorlog.Shown, error) {
 	s, err := b.node.services.Images.Show(ctx, target)
 	if err == nil {
@@ -33,7 +33,7 @@ func (b backend) Show(ctx context.Context, target string) (authorlog.Shown, erro
 	return s, err
 }
 
-// Publish also makes a name visible again that was deleted in the registry.
+// Publish publishes an image. If its name had been deleted in the local registry, the name becomes visible again.
 func (b backend) Publish(
 	ctx context.Context, req images.PublishRequest, report func(transfers.Progress),
 ) (images.Published, error) {
@@ -51,8 +51,8 @@ func (b backend) Publish(
 	return got, nil
 }
 
-// RecoverKeys also changes the peer ID at the next start if copies of the data directory are left behind. Peers hear
-// only one of the nodes that share an ID.
+// RecoverKeys replaces the author's keys. With req.Alone, it also gives the node a new peer ID at the next start.
+// Copies of the data directory keep the old ID, and peers talk to only one of the nodes that share an ID.
 func (b backend) RecoverKeys(ctx context.Context, req authorlog.RecoverRequest) (authorlog.Recovered, error) {
 	got, err := b.node.services.Signer.RecoverKeys(ctx, req)
 	if err != nil || !req.Alone {
@@ -61,7 +61,8 @@ func (b backend) RecoverKeys(ctx context.Context, req authorlog.RecoverRequest) 
 	return got, b.resetPeerID()
 }
 
-// RotateKeys also changes the peer ID at the next start if a copy of this node is running.
+// RotateKeys replaces the author's keys. If a copy of this node is running, it also gives the node a new peer ID at
+// the next start.
 func (b backend) RotateKeys(ctx context.Context) (authorlog.AuthorStatus, error) {
 	copied := b.node.host != nil && len(b.node.host.Copies()) > 0
 	got, err := b.node.services.Signer.RotateKeys(ctx)
@@ -78,7 +79,7 @@ func (b backend) resetPeerID() error {
 	return nil
 }
 
-// ExportLog writes a log to dir, which is the client's directory if it lends its files.
+// ExportLog writes an author's log to dir. If the client passes file descriptors, dir is opened by the client.
 func (b backend) ExportLog(ctx context.Context, name, dir string) (authorlog.ExportedLog, error) {
 	return imageio.ExportLog(ctx, b.node.services.Reader, name, dir)
 }

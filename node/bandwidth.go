@@ -16,8 +16,7 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm"
 )
 
-// What Config has of package bandwidth, named again for those who know only this
-// package.
+// These aliases let callers fill in the bandwidth settings of [Config] without importing other packages.
 type (
 	Bandwidth       = bandwidth.Config
 	BandwidthWindow = bandwidth.Window
@@ -27,10 +26,10 @@ type (
 	Rates           = swarm.Rates
 )
 
-// GuestClass is the class of people without a node, whose rate is Bandwidth.Guests.
+// GuestClass is the traffic class of guests, who pull without running a node. Bandwidth.Guests limits their rate.
 const GuestClass = bandwidth.Guests
 
-// ClassNames are the classes of peers, in the order of Limits.Classes.
+// ClassNames returns the names of the peers' traffic classes, in the order of Limits.Classes.
 func ClassNames() []string {
 	var out []string
 	for _, c := range swarm.Classes() {
@@ -39,7 +38,7 @@ func ClassNames() []string {
 	return out
 }
 
-// ParseWindow reads the times of a window: "08:00", "18:00" and "mon-fri".
+// ParseWindow parses the start, end and weekdays of a bandwidth window, such as "08:00", "18:00" and "mon-fri".
 func ParseWindow(from, to, days string) (w BandwidthWindow, err error) {
 	if w.From, err = bandwidth.ParseClock(from); err != nil {
 		return w, err
@@ -51,7 +50,7 @@ func ParseWindow(from, to, days string) (w BandwidthWindow, err error) {
 	return w, err
 }
 
-// limits are the rates from the start.
+// limits returns the rate limits at startup. UploadLimit applies if Bandwidth sets no upload limit.
 func (c Config) limits() swarm.Limits {
 	l := c.Bandwidth.Limits
 	if l.Upload == 0 {
@@ -82,15 +81,14 @@ func (c Config) validateBandwidth() error {
 
 const (
 	defaultPeers = 192
-	// minPeers keeps a node in the DHT and the gossip.
+	// minPeers is the lowest peer limit at which a node still takes part in the DHT and in gossip.
 	minPeers = 12
 )
 
-// lowWater is to how many connections are closed when there are too many; 0 is the
-// default.
+// lowWater returns how many peer connections remain after trimming an excess. Zero selects the default.
 func lowWater(b Budget) int { return b.Peers / 3 }
 
-// openBandwidth sets the limits that hold now.
+// openBandwidth creates the bandwidth governor, which applies the current rate limits.
 func (n *Node) openBandwidth() (err error) {
 	c := n.cfg.Bandwidth
 	c.Limits, c.Budget, c.Kept = n.cfg.limits(), n.cfg.Budget, n.store.Limits()
@@ -107,17 +105,18 @@ func (n *Node) openBandwidth() (err error) {
 	return err
 }
 
-// classOf is the class of a connected peer.
+// classOf returns the traffic class of a connected peer.
 func (n *Node) classOf(id peer.ID) swarm.Class { return n.swarm.ClassOf(n.host.Via(id)) }
 
-// awaitUpload lets the answer to a direct request wait for its turn.
+// awaitUpload blocks until the upload rate limit allows sending a response of the given size to a peer.
 func (n *Node) awaitUpload(ctx context.Context, to peer.ID, bytes int) {
 	if bytes > 0 {
 		n.swarm.AwaitUpload(ctx, n.classOf(to), bytes)
 	}
 }
 
-// awaitWebSeed lets what the web seed sends wait for its turn, and refuses while paused.
+// awaitWebSeed blocks until the upload rate limit allows the web seed to send bytes. It fails while transfers are
+// paused.
 func (n *Node) awaitWebSeed(ctx context.Context, to netip.Addr, bytes int) error {
 	if n.swarm.Paused() {
 		return errdefs.ErrPaused
@@ -125,7 +124,7 @@ func (n *Node) awaitWebSeed(ctx context.Context, to netip.Addr, bytes int) error
 	return n.swarm.AwaitTurn(ctx, n.swarm.ClientAt(to), bytes)
 }
 
-// checkNotPaused refuses content while paused; what keeps logs going is answered.
+// checkNotPaused rejects peer requests for image content while transfers are paused. Log replication continues.
 func (n *Node) checkNotPaused(op string) error {
 	switch op {
 	case peers.OpBlob, peers.OpInfo, peers.OpLayer, peers.OpChunks, peers.OpSeek:
@@ -136,7 +135,7 @@ func (n *Node) checkNotPaused(op string) error {
 	return nil
 }
 
-// limitsAPI is the node as the API shows and sets its limits.
+// limitsAPI implements [api.Limits], which shows and changes the node's bandwidth limits.
 type limitsAPI struct{ n *Node }
 
 func (n *Node) apiLimits() api.Limits {

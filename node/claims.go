@@ -16,10 +16,10 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// NamesConfig says whether the names that authors claim are checked. Its fields say their defaults.
+// NamesConfig controls the verification of names, such as domains, that authors claim.
 type NamesConfig = claims.Config
 
-// Pin pins an image, and looks up its domain if that has no registry.
+// Pin pins an image. If the name starts with a domain that hosts no registry, Pin looks up the domain's author.
 func (b backend) Pin(
 	ctx context.Context, req retention.PinRequest, report func(transfers.Progress),
 ) (got retention.Pin, err error) {
@@ -30,8 +30,8 @@ func (b backend) Pin(
 	return got, err
 }
 
-// SetAlias gives an author a name that means nothing else in the registry. The author may be given by a name that it
-// claims, or left out where the alias is that name.
+// SetAlias gives an author a local name, which must not be in use in the registry. a.Author may be a name that the
+// author claims, such as a domain. It may be empty if the alias itself is the claimed name.
 func (b backend) SetAlias(ctx context.Context, a authorlog.Alias) error {
 	claimed := a.Name
 	if a.Author == "" && strings.Contains(a.Name, ".") {
@@ -42,7 +42,7 @@ func (b backend) SetAlias(ctx context.Context, a authorlog.Alias) error {
 	}
 	if strings.Contains(a.Author, ".") {
 		author, err := b.node.services.Names.Lookup(ctx, a.Author)
-		if err != nil && !errors.Is(err, errdefs.ErrChangedHands) { // else this is the user's decision
+		if err != nil && !errors.Is(err, errdefs.ErrChangedHands) { // setting the alias accepts the new owner
 			return err
 		}
 		claimed, a.Author = a.Author, string(author)
@@ -69,7 +69,7 @@ func (n *Node) setAlias(ctx context.Context, a authorlog.Alias) error {
 	return n.services.SetAlias(ctx, a)
 }
 
-// RemoveAlias also forgets whom a name meant that no longer counts.
+// RemoveAlias removes an alias. If there is no such alias, it forgets the recorded owner of a lapsed name claim.
 func (b backend) RemoveAlias(ctx context.Context, name string) error {
 	err := b.node.services.Syncer.RemoveAlias(ctx, name)
 	if errors.Is(err, errdefs.ErrNoAlias) && b.node.services.Names.Forget(name) {

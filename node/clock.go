@@ -9,8 +9,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/clock"
 )
 
-// openClock finds out how far the clock can be relied on, which was right when something was written last.
-// One that was given is always right.
+// openClock starts tracking clock skew. last is the time of the latest database write, which is assumed to be correct.
+// A clock set in Config.Now is trusted and not tracked.
 func (n *Node) openClock(last time.Time) (err error) {
 	if n.cfg.Now != nil {
 		return nil
@@ -19,7 +19,7 @@ func (n *Node) openClock(last time.Time) (err error) {
 		return fmt.Errorf("reading the saved time: %w", err)
 	}
 	n.onClose(func() error {
-		if err := n.clock.Close(); err != nil { // as on a full disk
+		if err := n.clock.Close(); err != nil { // for example, on a full disk
 			n.log.Debug("the time is not written down", "err", err)
 		}
 		return nil
@@ -27,7 +27,7 @@ func (n *Node) openClock(last time.Time) (err error) {
 	return nil
 }
 
-// lastWritten is when something was written in a directory, zero where there is nothing.
+// lastWritten returns the latest modification time of the entries in dir, or the zero time if there are none.
 func lastWritten(dir string) (last time.Time) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -41,7 +41,7 @@ func lastWritten(dir string) (last time.Time) {
 	return last
 }
 
-// medianPeerTime is what the clocks of connected peers say, in the middle.
+// medianPeerTime returns the median of the connected peers' clocks. It reports false if no peer responded.
 func (n *Node) medianPeerTime(ctx context.Context) (time.Time, bool) {
 	s, err := n.services.Peers.Clock(ctx)
 	return s.Now.Add(-time.Duration(s.Ahead * float64(time.Second))), err == nil && s.Peers > 0
@@ -54,7 +54,7 @@ func (n *Node) now() time.Time {
 	return n.cfg.Now()
 }
 
-// safeNow is a time that has come for certain, by which things are old.
+// safeNow returns the current time minus possible clock skew. Use it for expiry.
 func (n *Node) safeNow() time.Time {
 	if n.clock == nil {
 		return n.now()

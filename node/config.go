@@ -22,241 +22,215 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm"
 )
 
-// Config is everything a node can be told. The zero value of a listener turns
-// it off.
+// Config holds all settings of a node. An empty listen address turns that listener off.
 type Config struct {
 	// Home is the data directory; it is made if it does not exist. Required.
 	Home string
 	// Network names the network that the node joins. Default: the one that the
 	// data directory belongs to, else "public".
 	Network string
-	// Invitation is the name of a file with an invitation to a private network, or the line itself. In a new data
-	// directory that network is the first one; else it is a further one. Default none.
+	// Invitation is an invitation to a private network, or the name of a file that holds one. That network becomes the
+	// primary network of a new data directory, and a secondary network otherwise. Default none.
 	Invitation string
-	// Version is told to peers and by the API. Default "dev".
+	// Version is the program version reported to peers and by the API. Default "dev".
 	Version string
 
 	// Registry is the host:port of the OCI registry. Default 127.0.0.1:5000.
 	Registry string
-	// Mirror is the host:port of a registry whose names are all docker.io's, for
-	// Docker's registry-mirrors. Default none.
+	// Mirror is the host:port of a docker.io mirror, for Docker's registry-mirrors setting. Default none.
 	Mirror string
-	// Serve are the addresses of machines without a node: networks as 10.0.0.0/8, single addresses, or
-	// "private" for all private ranges. Registry and Mirror answer them too, in plain HTTP, on all
-	// addresses of this machine unless they have others: they read what other registries give to anybody
-	// and what authors published. Containers on this machine are served as well. Mirror is 127.0.0.1:5005
-	// then, if it has no address. Default none.
+	// Serve lists the addresses of other machines that may pull without running a node: ranges such as 10.0.0.0/8,
+	// single addresses, or "private" for all private ranges. Registry and Mirror then also serve plain HTTP, on all
+	// interfaces unless they have a non-loopback address. These machines, and containers on this one, can pull public
+	// upstream images and published images. An empty Mirror becomes 127.0.0.1:5005. Default none.
 	Serve []string
-	// Guests opens a door for people without a node. Default: none.
+	// Guests configures a listener for users who pull without running a node. Default: off.
 	Guests GuestsConfig
 	// ServePublic allows public addresses in Serve. Default false.
 	ServePublic bool
-	// RegistryCert and RegistryKey are PEM files: the registry and the mirror speak
-	// TLS with them. RegistryHtpasswd is a file of the users they serve, NAME:HASH
-	// by line, with bcrypt. All are read again when they change. Off loopback all
-	// three are needed. Default none.
+	// RegistryCert and RegistryKey are the PEM files for TLS on the registry and the mirror. RegistryHtpasswd is a
+	// file of allowed users, one NAME:HASH per line, with bcrypt hashes. The files are reloaded when they change. A
+	// non-loopback address requires all three. Default none.
 	RegistryCert, RegistryKey, RegistryHtpasswd string
-	// RegistryReaders is another such file, of users who may only pull. Default none.
+	// RegistryReaders is an htpasswd file of users who may only pull. Default none.
 	RegistryReaders string
-	// LoginsFor says which clients of registry and mirror get what other registries give
-	// only to who logs in, by the logins of this node's user: "all", "none", or some users,
-	// as "alice,bob". Default: none where users log in here, else all.
+	// LoginsFor selects the registry and mirror clients that may pull private upstream images with this node's
+	// credentials: "all", "none", or user names such as "alice,bob". Default: none if the registry requires a login,
+	// otherwise all.
 	LoginsFor string
-	// RegistryHosts are names under which clients know the registry, beside those
-	// of this machine and of RegistryCert. A proxy is believed when it says that
-	// clients used one of them, and whether with TLS (X-Forwarded-Host,
-	// X-Forwarded-Proto). Default none.
+	// RegistryHosts are host names of the registry, in addition to this machine's names and the names in RegistryCert.
+	// A proxy's X-Forwarded-Host and X-Forwarded-Proto headers are trusted for these hosts. Default none.
 	RegistryHosts []string
-	// API is the host:port of the JSON API and the metrics. Default
-	// 127.0.0.1:4780. The unix socket <home>/api.sock is always there.
+	// API is the host:port of the JSON API and the metrics. Default 127.0.0.1:4780. The node always listens on the
+	// unix socket <home>/api.sock too.
 	API string
-	// GroupSocket is another unix socket for commands, open to the group that its
-	// directory belongs to. Whoever is in that group may do all that this node's user
-	// may, and signs as its author. Default none.
+	// GroupSocket is the path of a second API socket, open to the group that owns its directory. Group members have
+	// the full rights of this node's user, including signing as its author. Default none.
 	GroupSocket string
-	// APICert and APIKey are PEM files, which the API needs off loopback, beside
-	// the token that it always wants. Default none.
+	// APICert and APIKey are the PEM files for TLS on the API, required on a non-loopback address. Clients always need
+	// the API token as well. Default none.
 	APICert, APIKey string
-	// OnlyThisMachine has registry, mirror and API answer nobody but this machine, so that
-	// they may listen on any address without a certificate. In a container its machine is
-	// the gateway, by which published ports come in, and listeners of loopback are opened to
-	// it: whoever sets this promises that these ports are published on 127.0.0.1 alone.
-	// Default false.
+	// OnlyThisMachine makes the registry, mirror and API reject other machines, so they may listen on any address
+	// without a certificate. In a container, it admits the gateway through which published ports arrive, and opens
+	// loopback listeners to that gateway. You must then publish the ports only on 127.0.0.1. Default false.
 	OnlyThisMachine bool
 	// Peer holds the multiaddrs that libp2p listens on. Default: port 4747, TCP
 	// and QUIC, on all interfaces.
 	Peer []string
-	// Announce holds the multiaddrs told to peers, where the node cannot see them
-	// itself, as behind a forwarded port. Default: those that it finds out.
+	// Announce holds the multiaddrs to advertise to peers if the node cannot detect them, for example behind a
+	// forwarded port. Default: the detected addresses.
 	Announce []string
-	// Reach says whether others can dial this node: auto finds out, public and
-	// private know. Default auto.
+	// Reach states whether other nodes can dial this one: "public", "private", or "auto" to detect it. Default auto.
 	Reach string
-	// NoRelaying keeps a node that others can dial from relaying, within bounds,
-	// for those that nobody can.
+	// NoRelaying stops a publicly reachable node from offering a limited relay to unreachable peers.
 	NoRelaying bool
-	// PortMapping asks the router (UPnP, NAT-PMP) to forward the ports of Peer and
-	// BitTorrent, unless they are of loopback. Default true.
+	// PortMapping asks the router (UPnP, NAT-PMP) to forward the non-loopback ports of Peer and BitTorrent. Default
+	// true.
 	PortMapping bool
-	// EncryptLAN also encrypts the pieces that go to nodes on the local network, which
-	// costs a third of the rate. What is in the swarm is public; who listens on that
-	// network learns who fetches what of it. Default false.
+	// EncryptLAN also encrypts pieces sent to nodes on the local network, which costs a third of the throughput. The
+	// content is public, but without encryption an eavesdropper on the LAN sees who downloads what. Default false.
 	EncryptLAN bool
 	// BitTorrent is the host:port for ordinary BitTorrent clients. Default
 	// 0.0.0.0:4748.
 	BitTorrent string
 
-	// Door is what clients of the registry may take. Of its fields those that bound
-	// something count; they say their defaults.
+	// Door holds the resource limits for registry clients. Only its limit fields are used; see them for defaults.
 	Door registry.Config
-	// Pull is how images are pulled through the registry. Its fields say their
-	// defaults.
+	// Pull configures pulls through the registry. See its fields for defaults.
 	Pull transfers.PullConfig
-	// Site says with whom this node shares what registries give to anybody. Its fields say
-	// their defaults.
+	// Site selects the peers with which this node shares public images of upstream registries. See its fields for
+	// defaults.
 	Site mirror.Config
-	// Upstream is how third-party registries are asked, for names as
-	// quay.io/org/app. Its fields say their defaults. Credentials are those that
-	// docker login left, where UpstreamLogin has it.
+	// Upstream configures the client for third-party registries, used for names such as quay.io/org/app. See its
+	// fields for defaults, and UpstreamLogin for credentials.
 	Upstream upstream.Config
-	// UpstreamLogin reads from registries as docker login does. Default true.
+	// UpstreamLogin uses the credentials saved by docker login for upstream registries. Default true.
 	UpstreamLogin bool
 
-	// Metrics is the host:port of a listener that serves /metrics to anybody, and nothing else.
-	// Default: none; the API's listener has them too.
+	// Metrics is the host:port of a listener that serves only /metrics, without authentication. The API serves the
+	// metrics too. Default none.
 	Metrics string
 
-	// Events is the host:port where registries post their notifications to
-	// /events, besides the API's listener. EventsCert and EventsKey are files in
-	// PEM of its certificate, EventsTokenFile holds the bearer token that they
-	// show; default: that of the API. Off loopback both are required. Default:
-	// none.
+	// Events is the host:port of an extra listener for notifications that registries post to /events. The API accepts
+	// them too. EventsCert and EventsKey are the listener's PEM files for TLS. EventsTokenFile holds the bearer token
+	// that registries must send; without it, they send the API token. A non-loopback address requires TLS and the
+	// token file. Default none.
 	Events, EventsCert, EventsKey, EventsTokenFile string
-	// Notify says what of notifications is kept, and who is told what our own
-	// registry does. Its fields say their defaults.
+	// Notify configures the retention of registry notifications, and the endpoints that receive the local registry's
+	// events. See its fields for defaults.
 	Notify NotifyConfig
 
-	// Bootstrap holds multiaddrs of nodes to join by, as /dns/seed.example/tcp/4747. They may
-	// end in /p2p/ID.
+	// Bootstrap holds the multiaddrs of nodes to contact when joining the network, such as /dns/seed.example/tcp/4747.
+	// They may end in /p2p/ID.
 	Bootstrap []string
 	// MDNS looks for nodes on the local network. Default true.
 	MDNS bool
-	// FindPeers has a node without members find some in BitTorrent's own DHT, and one that
-	// others can dial tell its address there: who asks learns that this address runs a node.
-	// A node that listens only on loopback does neither. Default true.
+	// FindPeers lets a node without peers find some in the BitTorrent mainline DHT. A publicly reachable node also
+	// announces itself there, so anyone can learn that its address runs a node. A node that listens only on loopback
+	// does neither. Default true.
 	FindPeers bool
-	// FindPeersIfPrivate lets private networks do so too. Default false: alarms in companies react to BitTorrent.
+	// FindPeersIfPrivate applies FindPeers to private networks too. Default false, because BitTorrent traffic can
+	// trigger alerts in company networks.
 	FindPeersIfPrivate bool
-	// MainlineDHT announces image torrents to BitTorrent's own DHT, for ordinary
-	// clients. Default false.
+	// MainlineDHT announces image torrents to the BitTorrent mainline DHT, for ordinary clients. Default false.
 	MainlineDHT bool
-	// MainlineByHome announces them there, without MainlineDHT, where the data directory was
-	// made so: on the public network, from the release on that has this. A node that listens
-	// on loopback alone, for peers or for clients, announces nothing. Default true.
+	// MainlineByHome implies MainlineDHT if the data directory has the "mainline" marker file. New directories on the
+	// public network get the marker; directories from older versions lack it. The setting has no effect if Peer or
+	// BitTorrent is loopback-only. Default true.
 	MainlineByHome bool
-	// MainlineListen is the UDP host:port of that DHT. Default: any port.
+	// MainlineListen is the UDP host:port for the mainline DHT. Default: any port.
 	MainlineListen string
-	// MainlineBootstrap are the host:port that it starts from. Default: the usual
-	// routers of the internet.
+	// MainlineBootstrap holds the host:port addresses for joining the mainline DHT. Default: the well-known routers.
 	MainlineBootstrap []string
 	// LocalDiscovery announces images to ordinary clients on the local network, by
 	// multicast (BEP 14), and looks for them there. Default false.
 	LocalDiscovery bool
-	// Trackers are announce URLs for image torrents. They are put into magnet links
-	// but for those whose URL may hold a passkey. Default none.
+	// Trackers are announce URLs for image torrents. Magnet links include them, except for URLs that may contain a
+	// passkey. Default none.
 	Trackers []string
-	// WebSeeds are http or https URLs below which the images of this node lie as
-	// directories (BEP 19), as <URL of the API>/webseed/, for magnet links. Default
-	// none.
+	// WebSeeds are HTTP or HTTPS base URLs that serve this node's images as directories (BEP 19), such as <URL of the
+	// API>/webseed/. Magnet links include them. Default none.
 	WebSeeds []string
-	// LocalLinks lets trackers and web seeds that a magnet link names be on this
-	// machine and in private networks, and the hosts of names that authors claim. Default false.
+	// LocalLinks allows loopback and private addresses for the trackers and web seeds of magnet links, and for the
+	// hosts contacted to verify authors' name claims. Default false.
 	LocalLinks bool
-	// Names says whether the names that authors claim are checked. Default: in the public network.
+	// Names controls the verification of names, such as domains, that authors claim. Default: on in the public
+	// network.
 	Names NamesConfig
-	// PEX tells ordinary clients of one another. Default true.
+	// PEX enables peer exchange with ordinary BitTorrent clients. Default true.
 	PEX bool
-	// UploadLimit is Bandwidth.Limits.Upload in short. Default 0: no limit.
+	// UploadLimit is shorthand for Bandwidth.Limits.Upload. Default 0: no limit.
 	UploadLimit int64
-	// Bandwidth are the rates of traffic with peers, of all and by class, and when
-	// others hold. Default: no limits.
+	// Bandwidth holds the rate limits for peer traffic: in total, per class and per time window. Default: no limits.
 	Bandwidth Bandwidth
-	// LoopbackLAN takes peers on this machine for the LAN, which is free of the rates
-	// of all. Default false.
+	// LoopbackLAN counts peers on this machine as LAN peers, which are exempt from the total rate limits. Default
+	// false.
 	LoopbackLAN bool
-	// Budget bounds what is open for peers. Its fields default to 768 connections,
-	// 50 of a torrent, 192 peers, and 1 MiB of memory for each connection.
+	// Budget limits the resources used for peers. The defaults are 768 connections, 50 per torrent, 192 peers, and 1
+	// MiB of memory per connection.
 	Budget Budget
 
-	// WorkBits is the proof of work that this node's author does before its log
-	// begins, once: 2^WorkBits hashes. Each bit more is twice the room at other
-	// nodes, and less than their Quota.WorkBits (16) is none. Default 18, some
-	// tenths of a second; -1 for none; at most 40.
+	// WorkBits is the difficulty of the one-time proof of work that starts the author's log: 2^WorkBits hashes. Each
+	// extra bit doubles the author's quota on other nodes. Below their Quota.WorkBits (16), the quota is zero. Default
+	// 18, which takes a few tenths of a second; -1 for no work; at most 40.
 	WorkBits int
-	// Quota limits what peers and other authors may bring here. Its fields say
-	// their defaults.
+	// Quota limits the data that this node accepts from peers and other authors. See its fields for defaults.
 	Quota quota.Config
 
-	// Storage says what is kept on the disk. Its fields say their defaults.
+	// Storage configures disk usage and retention. See its fields for defaults.
 	Storage Storage
-	// Early says when podman starts images before their layers are here.
+	// Early configures lazy pulls, in which podman starts a container before its layers are downloaded.
 	Early EarlyConfig
 	// NoLoader leaves it to another program to load followed images into Docker. Default false.
 	NoLoader bool
-	// FindDocker finds the Engine that gets them, and whose images there is news of.
-	// Default: that of the docker command, or else podman's service.
+	// FindDocker locates the Docker Engine that followed images are loaded into, and whose images are checked for
+	// updates and revocations. Default: the engine that the docker command uses, or else podman's service.
 	FindDocker func() (engine.Place, error)
 
-	// Journal says how much the journal of this machine keeps. Its fields say their
-	// defaults.
+	// Journal sets the retention limits of this machine's event journal. See its fields for defaults.
 	Journal JournalConfig
-	// JournalEndpoints are told what the journal has. Their fields say their defaults.
+	// JournalEndpoints are the destinations that journal entries are forwarded to. See their fields for defaults.
 	JournalEndpoints []JournalEndpoint
-	// News says what there is news of: images on this machine that were revoked, or of which newer ones
-	// exist. Its fields say their defaults; DefaultConfig also asks other registries.
+	// News configures alerts about local images that were revoked or have a newer version. See its fields for
+	// defaults. DefaultConfig also enables checks of upstream registries.
 	News NewsConfig
-	// WatchDocker has the journal keep what the Docker Engine of this machine does with
-	// containers and images. Default false.
+	// WatchDocker records the local Docker Engine's container and image events in the journal. Default false.
 	WatchDocker bool
-	// JournalCopy are nodes that are to keep a copy of it, by peer id or as a multiaddr that
-	// ends in /p2p/ID. Default: none.
+	// JournalCopy lists the nodes that this machine's journal is replicated to, each as a peer ID or a multiaddr that
+	// ends in /p2p/ID. Default none.
 	JournalCopy []string
-	// JournalTrustees, by name or author id, make these copies sealed ones. JournalNeed of them can disclose days of
-	// it together; default: more than half.
+	// JournalTrustees, if set, are the authors (by name or ID) for whom the journal's replicas are encrypted.
+	// JournalNeed trustees together can disclose chosen days of the journal; the default is a majority.
 	JournalTrustees []string
 	JournalNeed     int
-	// JournalCopiesOf are authors, by name or id, whose journals are kept here if they bring
-	// them, beside those whom the user trusts or gave a name. Default: none.
+	// JournalCopiesOf lists authors, by name or ID, who may replicate their journals to this node. Trusted authors and
+	// authors with an alias always may. Default none.
 	JournalCopiesOf []string
 
-	// Policy is the file of a C2SP tlog-policy (package policy): the witnesses
-	// that this node's author asks to cosign, under URLs as "https://w.example/"
-	// or "libp2p:<peer id>", and whose cosignatures are kept and counted. Default:
-	// none.
+	// Policy is the path of a C2SP tlog-policy file (package policy). It lists witnesses by URL, such as
+	// "https://w.example/" or "libp2p:<peer id>". The node asks them to cosign its author's log, and stores and counts
+	// their cosignatures. Default none.
 	Policy string
-	// RequireWitnesses refuses content whose author's log the quorum of Policy has
-	// not cosigned. Default false: how many have is told, and that is all.
+	// RequireWitnesses rejects content unless the witness quorum of Policy has cosigned its author's log. Default
+	// false: the number of cosignatures is only reported.
 	RequireWitnesses bool
-	// WitnessMaxAge is how long ago the quorum may have cosigned the log, by the
-	// median of its clocks, with RequireWitnesses: an author, or whoever stands
-	// between, who withholds the newer log, is refused after that. Default 0:
-	// however long. Authors have their logs cosigned again every six hours.
+	// WitnessMaxAge is the maximum age of the quorum's cosignatures, by their median timestamp. It needs
+	// RequireWitnesses, and limits how long an author or an intermediary can withhold newer log entries. Authors renew
+	// their cosignatures every six hours. Default 0: no limit.
 	WitnessMaxAge time.Duration
 
-	// Dates says who dates the log and the journal. Default: nobody.
+	// Dates selects the services that timestamp the log and the journal. Default none.
 	Dates DatesConfig
 
-	// File is the configuration file that all this was read from, for backups. Default:
-	// none.
+	// File is the path of the configuration file, which backups include. Default none.
 	File string
 
-	// Now is the clock that cosignatures, quotas, reputation and what this node's
-	// author says are timed by. Default time.Now. Its being wrong costs what is
-	// fresh or what is let in, and never lets an older log replace a newer one.
+	// Now is the clock for cosignatures, quotas, reputation and the author's log entries. Default time.Now. A wrong
+	// clock affects freshness and admission checks, but never lets an older log replace a newer one.
 	Now func() time.Time
 }
 
-// defaultWorkBits is four times the work that other nodes want at least.
+// defaultWorkBits is four times the minimum proof of work that other nodes require.
 const defaultWorkBits = quota.DefaultWorkBits + 2
 
 func (c Config) workBits() int {
@@ -266,8 +240,7 @@ func (c Config) workBits() int {
 	return max(c.WorkBits, 0)
 }
 
-// DefaultConfig is what run uses where it is told nothing else; Home is the
-// caller's to set.
+// DefaultConfig returns the defaults of "dockchain run". The caller must set Home.
 func DefaultConfig() Config {
 	return Config{
 		Version:    "dev",
@@ -290,8 +263,7 @@ func DefaultConfig() Config {
 	}
 }
 
-// Loopback is a configuration for a node that talks to this machine alone, on
-// whatever ports are free: for tests, quickstart and playgrounds.
+// Loopback returns a configuration that listens only on free loopback ports, for tests, quickstart and playgrounds.
 func Loopback(home string) Config {
 	return Config{
 		Home:       home,
@@ -307,8 +279,7 @@ func Loopback(home string) Config {
 	}
 }
 
-// Validate tells everything that is wrong at once, but for what the packages
-// below validate themselves.
+// Validate returns all problems in c as one error. Some settings are checked later, by the packages that use them.
 func (c Config) Validate() error {
 	var errs []error
 	if c.Home == "" {
@@ -379,7 +350,7 @@ func (c Config) Validate() error {
 	return errors.Join(errs...)
 }
 
-// The files of a data directory, besides blobs/ and staging/ of package blobs.
+// These methods return paths in the data directory. Package blobs manages blobs/ and staging/.
 func (c Config) dbDir() string             { return filepath.Join(c.Home, "db") }
 func (c Config) indexDir() string          { return filepath.Join(c.Home, "index") }
 func (c Config) chunksDir() string         { return filepath.Join(c.Home, "chunks") }
@@ -392,5 +363,5 @@ func (c Config) dhtNodes() string          { return filepath.Join(c.Home, "mainl
 func (c Config) tokenPath() string         { return filepath.Join(c.Home, "api.token") }
 func (c Config) socketPath() string        { return SocketPath(c.Home) }
 
-// SocketPath is where the node with this data directory answers its commands.
+// SocketPath returns the path of the API socket in the data directory home.
 func SocketPath(home string) string { return filepath.Join(home, "api.sock") }

@@ -7,10 +7,10 @@ import (
 	"github.com/dockchains/dockchain/p2p"
 )
 
-// discoveryEnabled says whether this node looks for members in BitTorrent's DHT, and is found there.
+// discoveryEnabled reports whether this node finds peers and announces itself in the mainline DHT.
 func (n *Node) discoveryEnabled() bool { return n.cfg.FindPeers && !p2p.OnlyLoopback(n.cfg.Peer) }
 
-// discoveryConfig is how the host does that; nil: not at all.
+// discoveryConfig returns the function that finds peers in the mainline DHT, or nil if discovery is off.
 func (n *Node) discoveryConfig() p2p.FindFunc {
 	if !n.discoveryEnabled() {
 		return nil

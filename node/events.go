@@ -12,14 +12,13 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// The configuration of notifications, named again for those who know only this
-// package.
+// These aliases let callers fill in [Config.Notify] without importing package notify.
 type (
 	NotifyConfig   = notify.Config
 	NotifyEndpoint = notify.Endpoint
 )
 
-// notify is Config.Notify with the node's clock.
+// notify returns c.Notify, with c.Now as its default clock.
 func (c Config) notify() NotifyConfig {
 	if c.Notify.Now == nil {
 		c.Notify.Now = c.Now
@@ -45,13 +44,13 @@ func (c Config) validateEvents() error {
 	return errors.Join(errs...)
 }
 
-// eventsServer is the listener for notifications with what stands behind it.
+// eventsServer receives notifications from other registries.
 type eventsServer struct {
 	listener net.Listener
 	handler  http.Handler
 }
 
-// openEvents opens the listener for notifications, if there is to be one.
+// openEvents binds the listener for registry notifications, if one is configured.
 func (n *Node) openEvents() error {
 	if n.cfg.Events == "" {
 		return nil

@@ -2,5 +2,5 @@ package node
 
 import "github.com/dockchains/dockchain/node/internal/guests"
 
-// GuestsConfig opens a door for people without a node. Its fields say their defaults.
+// GuestsConfig configures the listener for users who pull without running a node.
 type GuestsConfig = guests.Config

@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/retention"
 )
 
-// Images lists the images that are here, and adds to the sums what else the data directory has.
+// Images lists the local images. The disk usage totals include unfinished downloads and the database.
 func (b backend) Images(ctx context.Context, req retention.ImagesRequest) (retention.ImagesHere, error) {
 	here, err := b.node.services.Collector.Images(ctx, req)
 	if err != nil {

@@ -30,13 +30,13 @@ func IsNew(home string) bool {
 	return true
 }
 
-// isInvitation tells the line itself, or a part of it that has secrets, from the name of a file.
+// isInvitation reports whether s is an invitation, or a fragment of one with secrets, rather than a file name.
 func isInvitation(s string) bool {
 	return strings.HasPrefix(strings.ToLower(strings.TrimLeft(s, " \t\r\n\"'<`")), members.Scheme) ||
 		strings.Contains(s, "?member=") || strings.Contains(s, "secret=") || strings.Contains(s, "&key=")
 }
 
-// ReadInvitation gives the text of a file, or the line itself.
+// ReadInvitation returns fileOrLine if it is an invitation, and otherwise the text of the file that it names.
 func ReadInvitation(fileOrLine string) (string, error) {
 	if isInvitation(fileOrLine) {
 		return fileOrLine, nil
@@ -53,11 +53,11 @@ func ReadInvitation(fileOrLine string) (string, error) {
 	return InvitationText(b)
 }
 
-// InvitationText decodes what an editor saved, or a shell piped.
+// InvitationText converts the bytes of an invitation file or pipe to UTF-8 text. Blank input is an error.
 func InvitationText(b []byte) (string, error) {
 	text, err := typed.Document(b)
 	if err != nil {
-		text = strings.ToValidUTF8(string(b), " ") // the line itself is ASCII
+		text = strings.ToValidUTF8(string(b), " ") // the invitation itself is ASCII
 	}
 	if strings.TrimSpace(text) == "" {
 		return "", fmt.Errorf("%w: it is empty", errdefs.ErrBadInvitation)
@@ -65,8 +65,8 @@ func InvitationText(b []byte) (string, error) {
 	return text, nil
 }
 
-// BeginPrivate makes a private network the first one of a new data directory: it founds it, or joins by an invitation.
-// Of cfg it uses Home, Version, Bootstrap and Now. After a refusal nothing is written.
+// BeginPrivate founds or joins a private network as the primary network of a new data directory. It uses only Home,
+// Version, Bootstrap and Now of cfg. If the invitation is rejected, it writes nothing.
 func BeginPrivate(
 	ctx context.Context, cfg Config, req api.NetworkRequest, log *slog.Logger,
 ) (out api.Joined, err error) {
@@ -97,8 +97,8 @@ func initPrimary(ctx context.Context, cfg Config, req api.NetworkRequest) (met b
 	return met, writePrivate(cfg.Home, i, called)
 }
 
-// applyInvitation reads Config.Invitation. In a new data directory it becomes the first network; else it is
-// returned, for joinInvited.
+// applyInvitation reads cfg.Invitation. In a new data directory, it sets up the invitation's network as the primary
+// one. Otherwise it returns the invitation, to be passed to joinInvited.
 func applyInvitation(ctx context.Context, cfg Config, log *slog.Logger) (string, error) {
 	if cfg.Invitation == "" {
 		return "", nil
@@ -121,7 +121,8 @@ func applyInvitation(ctx context.Context, cfg Config, log *slog.Logger) (string,
 	return "", err
 }
 
-// joinInvited adds the network of an invitation. One that the node has already changes nothing, even after it left.
+// joinInvited joins the network of the invitation in text. If the node has already used this invitation, it does
+// nothing, even if the node has since left the network.
 func (n *Node) joinInvited(ctx context.Context, text string) error {
 	if text == "" {
 		return nil

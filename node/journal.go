@@ -10,11 +10,10 @@ import (
 	"github.com/dockchains/dockchain/node/journal"
 )
 
-// JournalConfig says how much the journal of this machine keeps.
+// JournalConfig holds the retention limits of this machine's event journal.
 type JournalConfig = journal.Limits
 
-// openJournal opens the journal of what happens on this machine, which has no files until
-// something does.
+// openJournal opens this machine's event journal. Its files are created with the first event.
 func (n *Node) openJournal() (err error) {
 	n.keyring = n.cfg.authorDir().Keyring(n.ledger, n.me.ID)
 	restored, err := n.cfg.authorDir().RestoredAt()
@@ -58,5 +57,5 @@ func (n *Node) pruneJournal(ctx context.Context) {
 	}
 }
 
-// Journal keeps what happens on this machine, for a caller in this process.
+// Journal returns this machine's event journal.
 func (n *Node) Journal() *journal.Journal { return n.journal }

@@ -12,12 +12,12 @@ import (
 	"github.com/dockchains/dockchain/node/journal"
 )
 
-// journalAPI gives the journal to the API.
+// journalAPI implements [api.Journal].
 type journalAPI struct{ n *Node }
 
 var _ api.Journal = journalAPI{}
 
-// disabledReason says why no journal is kept, "" where one is.
+// disabledReason returns why the journal is disabled, or "" if it is enabled.
 func (d journalAPI) disabledReason() (string, error) {
 	err := d.n.keyring.MaySign()
 	if errors.Is(err, journal.ErrSeveralKeys) {
@@ -74,7 +74,7 @@ func (d journalAPI) VerifyJournal(ctx context.Context) (c api.JournalCheck, err 
 	}
 	svc := d.n.services
 	dates, err := j.Dates(ctx, svc.Dates.Checker(), d.n.now())
-	if err != nil && len(c.Faults) == 0 { // else they say why entries cannot be read
+	if err != nil && len(c.Faults) == 0 { // any faults already explain the read error
 		return c, err
 	}
 	if len(dates.Days)+len(dates.NotDated) > 0 || dates.Changed != nil {

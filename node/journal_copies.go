@@ -13,7 +13,7 @@ import (
 	"github.com/dockchains/dockchain/p2p"
 )
 
-// openJournalCopies opens what is kept here of the journals of other machines.
+// openJournalCopies opens the local replicas of other machines' journals.
 func (n *Node) openJournalCopies() (journalcopies.Config, error) {
 	keeper, err := journals.Open(journals.Config{
 		Dir:     filepath.Join(n.cfg.Home, "journal-copies"),

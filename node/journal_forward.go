@@ -8,10 +8,10 @@ import (
 	"github.com/dockchains/dockchain/node/journal/forward"
 )
 
-// JournalEndpoint is somebody who is told what the journal of this machine has.
+// JournalEndpoint is a destination that this machine's journal entries are forwarded to.
 type JournalEndpoint = forward.Endpoint
 
-// openForwarding finds how far the endpoints of the journal are.
+// openForwarding sets up journal forwarding, resuming each endpoint at its saved position.
 func (n *Node) openForwarding() (err error) {
 	if !n.online {
 		return nil
@@ -34,7 +34,7 @@ func (n *Node) openForwarding() (err error) {
 	return err
 }
 
-// journalEndpoints tells how far they are.
+// journalEndpoints returns the backlog and last error of each journal forwarding endpoint.
 func (n *Node) journalEndpoints() (out []views.JournalEndpoint) {
 	if n.forwarding == nil {
 		return nil

@@ -12,12 +12,12 @@ import (
 	"github.com/dockchains/dockchain/node/internal/retention"
 )
 
-// EarlyConfig says when podman starts images before their layers are here. Its fields say their defaults.
+// EarlyConfig configures lazy pulls, in which podman starts a container before its layers are downloaded.
 type EarlyConfig = lazypull.Config
 
 type backgroundFetches = retention.Fetches
 
-// allFetches lists the images that podman pulled among the fetches in the background.
+// allFetches implements [api.Fetches]. It lists podman's lazy pulls together with the background fetches.
 type allFetches struct {
 	*backgroundFetches
 	starter *lazypull.Starter
@@ -27,7 +27,7 @@ type allFetches struct {
 
 // AskFetch implements api.Fetches.
 func (all allFetches) AskFetch(ctx context.Context, req retention.Request) (retention.Record, error) {
-	_ = all.names.WithDomainLookup(ctx, req.Target, func() error { // the record says what is wrong with it
+	_ = all.names.WithDomainLookup(ctx, req.Target, func() error { // the fetch record reports any error
 		_, err := all.catalog.ParseTarget(req.Target)
 		return err
 	})

@@ -7,7 +7,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/listeners"
 )
 
-// openAPI listens for commands, programs and clients of the registry.
+// openAPI binds the listeners of the API, the registry, the mirror and registry notifications.
 func (n *Node) openAPI() (err error) {
 	if n.token, err = listeners.LoadOrCreateToken(n.cfg.tokenPath()); err != nil {
 		return fmt.Errorf("reading the API token: %w", err)

@@ -13,7 +13,7 @@ import (
 // servedMirror is the default of Config.Mirror when Config.Serve is set.
 const servedMirror = "127.0.0.1:5005"
 
-// withServed adds the mirror that clients without a node need.
+// withServed returns c with a default Mirror address if Serve is set, because remote clients need the mirror.
 func (c Config) withServed() Config {
 	if len(c.Serve) > 0 && c.Mirror == "" {
 		c.Mirror = servedMirror
@@ -36,7 +36,8 @@ type remoteListener struct {
 	host string // the registry that it mirrors, if any
 }
 
-// listenShared is listen for the registry and the mirror, which Config.Serve opens to others.
+// listenShared binds the registry or mirror address, and shares it with other machines if Config.Serve is set. host is
+// the mirrored registry, if any.
 func (n *Node) listenShared(addr, host string) (net.Listener, error) {
 	d := n.registryGuard
 	where, keeps := listeners.ServedAddr(addr, d.Certificate != nil)

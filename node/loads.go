@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/node/engine"
 )
 
-// loadsAPI hands out the images to load, with the password that the registry's door wants.
+// loadsAPI hands out jobs for loading images into Docker, and adds the local registry's password to each.
 type loadsAPI struct {
 	api.Loads
 	guard *api.Door
@@ -28,7 +28,7 @@ func (n *Node) loads() api.Loads {
 	return loadsAPI{n.services.Loads, &cmp.Or(n.primary, n).registryGuard}
 }
 
-// runLoader has Docker pull followed images, until ctx ends.
+// runLoader makes Docker pull the images of followed tags, until ctx ends.
 func (n *Node) runLoader(ctx context.Context) {
 	cfg := loader.Config{Find: n.cfg.FindDocker}
 	if cfg.Find == nil {

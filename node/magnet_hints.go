@@ -16,7 +16,7 @@ func (n *Node) peerHints() (libp2p, bittorrent []string) {
 	return libp2p, linkhints.BitTorrent(n.swarm.Addr(), n.host.Hints(4*linkhints.Max))
 }
 
-// saveHints keeps the saved addresses up to date until ctx is done.
+// saveHints keeps the magnet link addresses in links.json up to date until ctx is done.
 func (n *Node) saveHints(ctx context.Context) {
 	current := func() linkhints.Hints {
 		h := linkhints.Hints{Trackers: linkhints.PublicTrackers(n.cfg.Trackers), WebSeeds: n.cfg.WebSeeds}

@@ -8,8 +8,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/news"
 )
 
-// newsCounts returns the counts of this network's news. The first network adds the revoked images that run from all
-// others, because doctor and Prometheus ask only it.
+// newsCounts counts this network's update and revocation alerts. The primary network also includes the revoked images
+// of secondary networks that are still running, because doctor and Prometheus query only the primary.
 func (n *Node) newsCounts(ctx context.Context) (*news.Counts, error) {
 	counts, err := n.services.News.Counts(ctx)
 	if err != nil {

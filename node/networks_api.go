@@ -19,11 +19,11 @@ import (
 	"github.com/dockchains/dockchain/node/internal/members"
 )
 
-// networksAPI are the first network and the further ones, as the API has them.
+// networksAPI implements [api.Networks] for the primary and secondary networks.
 type networksAPI struct{ *secondaries }
 
-// NetworksIn names the networks of a data directory from its files, the first one first. It opens nothing, so only
-// Name, Network, Private, First and Location are set.
+// NetworksIn lists the networks of a data directory, primary first. It opens no database, so only Name, Network,
+// Private, First and Location are set.
 func NetworksIn(home string) ([]api.Network, error) {
 	names, err := secondaryNames(home)
 	if err != nil {
@@ -39,14 +39,14 @@ func NetworksIn(home string) ([]api.Network, error) {
 		all = append(all, api.Network{Name: name, Network: name, Private: true, Location: FurtherHome(home, name)})
 	}
 	for i, n := range all {
-		if p, _ := readPrivate(n.Location); p != nil { // whoever opens it says what is wrong
+		if p, _ := readPrivate(n.Location); p != nil { // opening the network reports any error
 			all[i].Name, all[i].Network, all[i].Private = p.localName, p.Network, true
 		}
 	}
 	return all, nil
 }
 
-// networkStatus tells how this node stands in its own.
+// networkStatus returns n's membership state, peer count and addresses in its network.
 func (n *Node) networkStatus() api.Network {
 	s := api.Network{Name: n.cfg.Network, State: members.StateOpen}
 	if n.members != nil {
@@ -62,7 +62,7 @@ func (n *Node) networkStatus() api.Network {
 // Networks implements api.Networks.
 func (all networksAPI) Networks(context.Context) ([]api.Network, error) {
 	list := []api.Network{all.primary.networkStatus()}
-	names, err := secondaryNames(all.primary.cfg.Home) // one may have been restored meanwhile
+	names, err := secondaryNames(all.primary.cfg.Home) // reread: a network may have been restored since startup
 	if err != nil {
 		return nil, err
 	}
@@ -82,7 +82,7 @@ func (all networksAPI) Networks(context.Context) ([]api.Network, error) {
 	return list, nil
 }
 
-// private finds a private network.
+// private returns the node of the named network, or an error if the network is not private.
 func (all networksAPI) private(name string) (*Node, error) {
 	n, err := all.node(members.NormalizeName(name))
 	if err == nil && n.members == nil {
@@ -163,7 +163,8 @@ func (all networksAPI) AddNetwork(ctx context.Context, req api.NetworkRequest) (
 	return out, nil
 }
 
-// invitationOf reads the invitation of a request, or makes that of a founder.
+// invitationOf parses req.Invitation, or creates the founder's invitation to a new network if it is empty. It also
+// returns the network's local name.
 func invitationOf(req api.NetworkRequest) (i members.Invitation, called string, err error) {
 	called = members.NormalizeName(req.Name)
 	if req.Invitation == "" {
@@ -178,7 +179,7 @@ func invitationOf(req api.NetworkRequest) (i members.Invitation, called string, 
 	return i, called, members.CheckName(called)
 }
 
-// findByInvitation is the node of the network that an invitation leads to, or nil. The caller holds changing.
+// findByInvitation returns the node of the invitation's network, or nil. The caller holds changeMu.
 func (all networksAPI) findByInvitation(i members.Invitation) *Node {
 	nodes := []*Node{all.primary}
 	for _, name := range all.names() {
@@ -194,7 +195,8 @@ func (all networksAPI) findByInvitation(i members.Invitation) *Node {
 	return nil
 }
 
-// checkName wants a name that means nothing else in the registry.
+// checkName returns an error if a network, an author or a repository already uses name, or if the node has reached its
+// limit of networks.
 func (all networksAPI) checkName(ctx context.Context, name string) error {
 	first := all.primary
 	owner, err := first.services.Catalog.OwnerOf(name)
@@ -213,7 +215,7 @@ func (all networksAPI) checkName(ctx context.Context, name string) error {
 
 func (all networksAPI) add(ctx context.Context, i members.Invitation, called string) (_ *Node, err error) {
 	home := FurtherHome(all.primary.cfg.Home, called)
-	if err := os.RemoveAll(home); err != nil { // it has no invitation: its making or removal was cut short
+	if err := os.RemoveAll(home); err != nil { // leftovers of an interrupted add or removal
 		return nil, err
 	}
 	defer func() {
@@ -234,8 +236,8 @@ func (all networksAPI) add(ctx context.Context, i members.Invitation, called str
 	return all.open(called)
 }
 
-// initPrivateDir opens the data directory of a private network once, so that it has an author, and a founder's has
-// a list.
+// initPrivateDir opens and closes the data directory of a private network, to create its author and, for the founder,
+// the member list.
 func initPrivateDir(ctx context.Context, cfg Config, log *slog.Logger) (_ api.Network, err error) {
 	n, err := OpenOffline(cfg, log)
 	if err != nil {
@@ -246,10 +248,10 @@ func initPrivateDir(ctx context.Context, cfg Config, log *slog.Logger) (_ api.Ne
 	return n.networkStatus(), err
 }
 
-// rejoinTimeout is how long a new invitation waits for a member.
+// rejoinTimeout is how long rejoin tries to connect to the members named in an invitation.
 const rejoinTimeout = 5 * time.Second
 
-// rejoin has a node go on with another invitation to its network, or come back after it left.
+// rejoin switches n to another invitation to the same network, or rejoins the network after leaving it.
 func (n *Node) rejoin(ctx context.Context, i members.Invitation) error {
 	was := n.members.Invitation()
 	if n.me.ID == was.Founder && !was.IsSameKey(i) && n.networkStatus().State != members.StateLeft {
@@ -265,7 +267,7 @@ func (n *Node) rejoin(ctx context.Context, i members.Invitation) error {
 	ctx, cancel := context.WithTimeout(ctx, rejoinTimeout)
 	defer cancel()
 	for _, addr := range i.At {
-		if n.host.Connect(ctx, addr) == nil { // else it goes on trying by itself, at its own pace
+		if n.host.Connect(ctx, addr) == nil { // after a failure, the host retries in the background
 			break
 		}
 	}
@@ -307,7 +309,7 @@ func (all networksAPI) Leave(ctx context.Context, req api.LeaveRequest) (api.Lef
 	}
 }
 
-// removeImages empties the first network, whose data directory cannot go while it is open.
+// removeImages removes all images of the primary network, whose data directory cannot be deleted while it is open.
 func (n *Node) removeImages(ctx context.Context) error {
 	var digests []string
 	err := n.eachImage(ctx, func(img api.ImageHere) { digests = append(digests, img.Digest) })

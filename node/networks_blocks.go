@@ -7,7 +7,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/multinet"
 )
 
-// syncBlocks exchanges blocks between a secondary network that is being opened and those that are open.
+// syncBlocks merges the blocklist of a secondary network that is being opened with the lists of the open networks.
 func (n *Node) syncBlocks() error {
 	if n.primary == nil {
 		return nil
@@ -19,7 +19,7 @@ func (n *Node) syncBlocks() error {
 	return multinet.SyncBlocks(context.Background(), stores)
 }
 
-// blocksAPI implements [api.Blocks] for all networks. Names are those of node's network.
+// blocksAPI implements [api.Blocks] across all networks. It resolves names in the network of node.
 type blocksAPI struct{ node *Node }
 
 func (b blocksAPI) Blocks(context.Context) ([]api.Block, error) {
@@ -34,7 +34,8 @@ func (b blocksAPI) Unblock(ctx context.Context, target string) (api.Block, error
 	return withBlockList(b.node, func(l multinet.BlockList) (api.Block, error) { return l.Unblock(ctx, target) })
 }
 
-// withBlockList calls do while no network is added or left, so that none misses a change.
+// withBlockList calls do with the blocklist of all networks. No network can be added or left during the call, so none
+// misses a change.
 func withBlockList[T any](n *Node, do func(multinet.BlockList) (T, error)) (none T, _ error) {
 	f := n.first().secondaries
 	f.changeMu.Lock()

@@ -19,7 +19,7 @@ func (n *Node) layerList() (dir, name string) {
 	return filepath.Join(n.cfg.Home, secondaryDir), n.prefix()
 }
 
-// trackLayers makes a private network list its layers, for the leak checks of the others.
+// trackLayers records the layer digests of a private network, so that other networks can avoid publishing them.
 func (n *Node) trackLayers() error {
 	if n.private == nil {
 		return nil
@@ -28,7 +28,8 @@ func (n *Node) trackLayers() error {
 	return leakcheck.Track(dir, name, n.blobs, n.log)
 }
 
-// checkPrivateLayers runs the leak check for an image that is about to be given to this network.
+// checkPrivateLayers checks that an image about to be published in this network leaks no layers of another private
+// network.
 func (n *Node) checkPrivateLayers(ctx context.Context, root digest.Digest, allowed string) error {
 	dir, _ := n.layerList()
 	c := leakcheck.Checker{Dir: dir, Target: n.leakcheckNetwork(), Registries: n.upstream}

@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/multinet"
 )
 
-// first returns the node of the first network, which may be n.
+// first returns the node of the primary network, which may be n.
 func (n *Node) first() *Node { return cmp.Or(n.primary, n) }
 
 // localName returns the name of n's network on this machine.
@@ -35,7 +35,7 @@ func (n *Node) asNetwork() multinet.Network {
 	}
 }
 
-// networks returns all networks, the first one first. open is f.node, or f.nodeLocked if the caller holds changeMu.
+// networks returns all networks, primary first. open is f.node, or f.nodeLocked if the caller holds changeMu.
 func (f *secondaries) networks(open func(name string) (*Node, error)) ([]multinet.Network, error) {
 	all := []multinet.Network{f.primary.asNetwork()}
 	names, err := secondaryNames(f.primary.cfg.Home)
@@ -49,7 +49,7 @@ func (f *secondaries) networks(open func(name string) (*Node, error)) ([]multine
 	return all, err
 }
 
-// opened returns the nodes that are open now, the first one first. It does not wait for changeMu.
+// opened returns the nodes that are open now, primary first. It does not wait for changeMu.
 func (f *secondaries) opened() []*Node {
 	nodes := []*Node{f.primary}
 	for _, name := range f.names() {

@@ -19,16 +19,16 @@ import (
 	"github.com/dockchains/dockchain/node/internal/news"
 )
 
-// Each network after the first is a node of its own in this process, with its data in networks/NAME. They share no
-// store, so no door of one can give what belongs to another. The first one's registry and API pass on what is theirs.
+// Each secondary network is a separate Node in this process, with its data in networks/NAME. The nodes share no store,
+// so none can serve another network's content. The primary node's registry and API forward requests to them.
 
 const (
 	secondaryDir = "networks"
-	// maxSecondaries bounds the networks beside the first.
+	// maxSecondaries is the maximum number of secondary networks.
 	maxSecondaries = 32
 )
 
-// FurtherHome is the data directory of a further network.
+// FurtherHome returns the data directory of the named secondary network.
 func FurtherHome(home, name string) string { return filepath.Join(home, secondaryDir, name) }
 
 func isSecondary(home string) bool {
@@ -37,7 +37,7 @@ func isSecondary(home string) bool {
 	return filepath.Base(dir) == secondaryDir && err == nil
 }
 
-// secondaryNames are those of the further networks in a data directory.
+// secondaryNames returns the names of the secondary networks in a data directory.
 func secondaryNames(home string) ([]string, error) {
 	entries, err := os.ReadDir(filepath.Join(home, secondaryDir))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -53,7 +53,7 @@ func secondaryNames(home string) ([]string, error) {
 	return names, err
 }
 
-// secondaries are the networks beside a node's own.
+// secondaries manages the networks that a node has joined in addition to its primary one.
 type secondaries struct {
 	primary *Node
 	// changeMu is held while a network is added, opened or left.
@@ -65,12 +65,12 @@ type secondaries struct {
 }
 
 type secondaryNode struct {
-	node *Node // nil: it is not open
-	err  error // why not
+	node *Node // nil if the network is not open
+	err  error // why opening failed
 	stop func()
 }
 
-// openSecondaries opens them all for a node that is to run. Offline each is opened when it is asked for.
+// openSecondaries opens all secondary networks of an online node. An offline node opens each on first use.
 func (n *Node) openSecondaries() error {
 	n.secondaries = &secondaries{primary: n, all: map[string]*secondaryNode{}}
 	if n.primary != nil {
@@ -104,7 +104,7 @@ func (f *secondaries) find(name string) *secondaryNode {
 	return f.all[name]
 }
 
-// node finds a network by its name here, the first one too.
+// node returns the node of the primary or secondary network with the given local name, opening it if needed.
 func (f *secondaries) node(name string) (*Node, error) {
 	if name == f.primary.prefix() || f.primary.private == nil && name == f.primary.cfg.Network {
 		return f.primary, nil
@@ -117,13 +117,13 @@ func (f *secondaries) node(name string) (*Node, error) {
 	return f.nodeLocked(name)
 }
 
-// nodeLocked opens a further network, unless it is open. The caller holds changing.
+// nodeLocked returns the node of a secondary network, opening it if needed. The caller holds changeMu.
 func (f *secondaries) nodeLocked(name string) (*Node, error) {
 	switch known := f.find(name); {
 	case known != nil && known.node != nil:
 		return known.node, nil
 	case known == nil:
-		if names, _ := secondaryNames(f.primary.cfg.Home); !slices.Contains(names, name) { // else it was restored meanwhile
+		if names, _ := secondaryNames(f.primary.cfg.Home); !slices.Contains(names, name) { // it may be newly restored
 			return nil, fmt.Errorf("%w: this node does not take part in %.64q", errdefs.ErrNoNetwork, name)
 		}
 	}
@@ -155,7 +155,8 @@ func (f *secondaries) open(name string) (*Node, error) {
 	return n, nil
 }
 
-// config is the first network's, without listeners, and without what names its peers or tells others.
+// config derives a secondary network's configuration from the primary's. It drops the listeners, the peer addresses,
+// and the settings that send data to third parties.
 func (f *secondaries) config(name string) (c Config, err error) {
 	c = f.primary.cfg
 	c.Home, c.Network, c.Invitation = FurtherHome(c.Home, name), "", ""
@@ -176,7 +177,7 @@ func (f *secondaries) config(name string) (c Config, err error) {
 	return c, err
 }
 
-// run serves them until ctx ends.
+// run runs the secondary networks until ctx ends.
 func (f *secondaries) run(ctx context.Context) {
 	f.mu.Lock()
 	f.runCtx = ctx
@@ -198,7 +199,7 @@ func (f *secondaries) isServing() bool {
 	return f.runCtx != nil
 }
 
-// start runs an open network, if the first one runs. The caller holds mu.
+// start runs an open secondary network, if the primary is running. The caller holds mu.
 func (f *secondaries) start(name string) {
 	known := *f.all[name]
 	if f.runCtx == nil || known.node == nil || known.stop != nil {
@@ -216,7 +217,7 @@ func (f *secondaries) start(name string) {
 	}()
 }
 
-// closeNetwork stops and closes one. Its name stays taken.
+// closeNetwork stops and closes a secondary network. Its name stays reserved.
 func (f *secondaries) closeNetwork(name string) error {
 	f.mu.Lock()
 	known := f.all[name]
@@ -247,7 +248,7 @@ func (f *secondaries) close() error {
 	return errors.Join(errs...)
 }
 
-// handler is the API of a network; nil: it is the first.
+// handler returns the API handler of the named network, or nil for the primary network.
 func (f *secondaries) handler(name string) (http.Handler, error) {
 	n, err := f.node(name)
 	if err != nil || n == f.primary {
@@ -256,8 +257,8 @@ func (f *secondaries) handler(name string) (http.Handler, error) {
 	return n.handler, nil
 }
 
-// registry is that of the further network whose name a repository begins with; nil: there is none. The names of
-// one that does not open are refused: the first network must not take what is pushed under them.
+// registry returns the registry handler of the named secondary network, or nil if there is no such network. It fails
+// if the network cannot be opened, so that pushes meant for it never reach the primary network.
 func (f *secondaries) registry(name string) (http.Handler, error) {
 	if f.find(name) == nil {
 		return nil, nil
@@ -284,7 +285,7 @@ func (f *secondaries) refusedConns() uint64 {
 
 // takenPorts returns the ports of the secondary networks, which may not be listening yet.
 func (f *secondaries) takenPorts() (ports []int) {
-	names, _ := secondaryNames(f.primary.cfg.Home) // at worst a port is tried in vain
+	names, _ := secondaryNames(f.primary.cfg.Home) // at worst, the caller tries a port that is taken
 	for _, name := range names {
 		if port, err := listeners.SecondaryPort(FurtherHome(f.primary.cfg.Home, name)); err == nil {
 			ports = append(ports, port)

@@ -10,13 +10,12 @@ import (
 	"github.com/dockchains/dockchain/node/internal/news"
 )
 
-// NewsConfig says what there is news of, and who is told. Its fields say their defaults.
+// NewsConfig selects the images to check for updates and revocations, and the endpoints to notify.
 type NewsConfig = news.Config
 
-// dockerImages lists the images of the local Docker. It is asked once for each whether it came from a
-// registry.
+// dockerImages lists the images of the local Docker Engine. It caches whether each was pulled from a registry.
 type dockerImages struct {
-	find   func() (engine.Place, error) // nil: as docker does
+	find   func() (engine.Place, error) // nil: use the docker command's engine
 	pulled map[digest.Digest]bool
 }
 

@@ -1,33 +1,32 @@
-// Package node wires a dockchain node together: data directory, host, swarm,
-// services, API. It decides nothing itself.
+// Package node assembles a dockchain node from its data directory, libp2p host, BitTorrent swarm, services and API.
+// The logic lives in the packages that it connects.
 //
-// A data directory holds
+// A data directory holds:
 //
-//	blobs/ staging/   content files and downloads under way (package blobs)
-//	db/               records (package store); its lock is the node's
-//	backup-format-1/  db/ as it was before a newer program changed it
-//	journal/          what happened on this machine (package journal)
-//	journal-copies/   the same of other machines (package copies)
-//	tally             how images did here, counted from it
-//	index/            the catalogue, which can be rebuilt from db/
-//	network           the name of the network it belongs to
-//	author/           the signing keys of "me" and its proof of work, mode 0600
+//	blobs/ staging/   content files and unfinished downloads (package blobs)
+//	db/               records (package store); its lock guards the whole directory
+//	backup-format-1/  a copy of db/ from before its format was upgraded
+//	journal/          this machine's event journal (package journal)
+//	journal-copies/   replicas of other machines' journals (package copies)
+//	tally             per-image run statistics, computed from the journal
+//	index/            the search index, which can be rebuilt from db/
+//	network           the name of the directory's network
+//	author/           the author's signing keys and proof of work, mode 0600
 //	peer.key          the libp2p identity, mode 0600
-//	witness.key       what cosigns the logs of others, mode 0600
-//	mainline.nodes    nodes of BitTorrent's DHT to start from next time
-//	trust.toml        whom its user trusts, and whose signatures images need
-//	guests/           the certificate for guests and the account at its authority, mode 0600
-//	api.token         what TCP clients of the API show, mode 0600
-//	api.sock          where commands reach the running node
-//	node.log          what a node in the background logs, and node.log.1 what it did before
-//	links.json        the addresses in its magnet links, for commands while it does not run
-//	mainline          is there where images are announced to BitTorrent's own DHT unless
-//	                  told otherwise: in directories that were made so
-//	invitation        in a private network: its secret and this member's key, mode 0600
-//	called, left      that network's name on this machine, and whether this node has left it
-//	networks/NAME/    the data directory of a further network, with its port for peers
-//	networks/NAME.layers  the layers that were seen in a private network, also in the first
-//	.restoring/       a backup that is being restored: nothing here is in use yet
+//	witness.key       the key that cosigns other authors' logs, mode 0600
+//	mainline.nodes    mainline DHT nodes to bootstrap from at the next start
+//	trust.toml        trusted people, and the signatures that images require
+//	guests/           the guest listener's certificate and ACME account, mode 0600
+//	api.token         the token for TCP clients of the API, mode 0600
+//	api.sock          the API socket that commands connect to
+//	node.log          the log of a background node; node.log.1 is the previous log
+//	links.json        the node's magnet link addresses, for offline commands
+//	mainline          a marker: images are announced to the mainline DHT by default
+//	invitation        a private network's secret and this member's key, mode 0600
+//	called, left      the private network's local name; a marker that the node left it
+//	networks/NAME/    the data directory of a secondary network, with its peer port
+//	networks/NAME.layers  the layers seen in a private network, primary or secondary
+//	.restoring/       a backup that is being restored and is not in use yet
 package node
 
 import (
@@ -65,7 +64,7 @@ import (
 	"github.com/dockchains/dockchain/reputation"
 )
 
-// Node is a node with everything open: New opens, Run serves, Close undoes New.
+// Node is a dockchain node. New opens it, Run serves, and Close releases what New opened.
 type Node struct {
 	cfg    Config
 	log    *slog.Logger
@@ -73,7 +72,7 @@ type Node struct {
 	me     identity.Author
 
 	store      *store.Store
-	clock      *clock.Clock // nil: the configuration has one
+	clock      *clock.Clock // nil if Config.Now is set
 	disk       datadir.WriteCheck
 	blobs      *blobs.Store
 	ledger     *ledger.Ledger
@@ -86,7 +85,7 @@ type Node struct {
 	notify     *notify.Service
 	journal    *journal.Journal
 	tally      *tally.Tally
-	forwarding *forward.Service // of the journal; nil offline
+	forwarding *forward.Service // forwards journal entries; nil offline
 	keyring    authorkeys.Keyring
 	watcher    *watch.Watcher // nil: the Docker Engine is not watched
 	records    *recordGate    // nil offline
@@ -96,19 +95,19 @@ type Node struct {
 	upstream   *upstream.Client
 	handler    http.Handler
 
-	private     *privateState // nil: the network is open
-	members     *members.List // likewise
-	primary     *Node         // of a further network: the node whose listeners it uses
+	private     *privateState // nil unless the network is private
+	members     *members.List // nil unless the network is private
+	primary     *Node         // set in a secondary network: the node whose listeners it uses
 	secondaries *secondaries
 
 	token            string
 	apiTCP           net.Listener // nil when off
 	apiSocket        net.Listener
-	groupSocket      net.Listener     // commands of a group; nil when off
-	registryListener net.Listener     // of the registry; nil when off
-	mirrorListener   net.Listener     // of docker.io; nil when off
+	groupSocket      net.Listener     // Config.GroupSocket; nil when off
+	registryListener net.Listener     // nil when off
+	mirrorListener   net.Listener     // the docker.io mirror; nil when off
 	events           *eventsServer    // nil when off
-	remoteListeners  []remoteListener // to machines without a node
+	remoteListeners  []remoteListener // serve the machines in Config.Serve
 
 	metricsServer *metricsServer // nil when off
 
@@ -178,7 +177,7 @@ func (n *Node) openAuthor() (err error) {
 	return nil
 }
 
-// openData opens what is on the disk, bottom layer first.
+// openData opens the on-disk stores in dependency order.
 func (n *Node) openData() (err error) {
 	if err := datadir.CheckComplete(n.cfg.Home); err != nil {
 		return err
@@ -250,13 +249,13 @@ func openIndex(dir string, log *slog.Logger) (*index.Index, error) {
 		return i, err
 	}
 	log.Info("the search index is being rebuilt; searches find less until it is done")
-	log.Debug("the search index cannot be used", "err", err) // which may have all of an old one's description
+	log.Debug("the search index cannot be used", "err", err) // err may contain the whole old index mapping
 	return index.Create(dir, log)
 }
 
 func (n *Node) onClose(f func() error) { n.closers = append(n.closers, f) }
 
-// Close closes what New opened, the last first. It is no error to close twice.
+// Close closes everything that New opened, in reverse order. It is safe to call twice.
 func (n *Node) Close() error {
 	var errs []error
 	for i := len(n.closers) - 1; i >= 0; i-- {

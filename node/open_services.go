@@ -155,7 +155,7 @@ func (n *Node) newsSources() news.Sources {
 		n.log.Debug("this machine has no name", "err", err)
 	}
 	watching, prefix := n, ""
-	if n.primary != nil { // only the first network watches Docker
+	if n.primary != nil { // only the primary network watches Docker
 		watching, prefix = n.primary, n.prefix()
 	}
 	return news.Sources{

@@ -27,7 +27,7 @@ type networkAdapter struct {
 	node *Node
 }
 
-// Request counts the answer as downloaded.
+// Request sends a request to a peer, and adds the size of the response to the download statistics.
 func (n networkAdapter) Request(ctx context.Context, to peer.ID, op string, req []byte) ([]byte, error) {
 	b, err := n.Host.Request(ctx, to, op, req)
 	n.node.swarm.Downloaded(n.node.classOf(to), len(b))
@@ -168,7 +168,7 @@ func (n *Node) registerHandlers() {
 	n.host.HandleStream(func(from peer.ID, c net.Conn) { n.swarm.Accept(from.String(), c) })
 }
 
-// gossipValidator converts the results of judge to those of package p2p.
+// gossipValidator adapts a validator that returns an authorlog.Judgement to package p2p.
 func gossipValidator(
 	judge func(context.Context, peer.ID, []byte) authorlog.Judgement,
 ) func(context.Context, peer.ID, []byte) p2p.Judgement {

@@ -18,24 +18,25 @@ import (
 	"github.com/dockchains/dockchain/p2p"
 )
 
-// The files that make a data directory one of a private network.
+// These files hold the state of a private network in its data directory.
 const (
 	invitationFile  = "invitation"
 	networkNameFile = "called"
 	leftFile        = "left"
 )
 
-// ErrClosedDoor: the configuration asks for something that would let images out of a private network.
+// ErrClosedDoor means that a setting is not allowed in a private network, because it would expose images to
+// non-members.
 var ErrClosedDoor = errors.New("it is off in a private network")
 
-// privateState is what those files say.
+// privateState is this node's saved membership of a private network.
 type privateState struct {
 	members.Invitation
 	localName string
 	left      bool
 }
 
-// readPrivate is nil for the data directory of an open network.
+// readPrivate reads the membership files in home. It returns nil if the network is not private.
 func readPrivate(home string) (*privateState, error) {
 	path := filepath.Join(home, invitationFile)
 	b, err := os.ReadFile(path)
@@ -49,7 +50,7 @@ func readPrivate(home string) (*privateState, error) {
 	if err != nil {
 		return nil, fmt.Errorf("reading %s: %w", path, err)
 	}
-	called, _ := os.ReadFile(filepath.Join(home, networkNameFile)) // without it the network has its own name
+	called, _ := os.ReadFile(filepath.Join(home, networkNameFile)) // the name defaults to i.Network
 	_, absent := os.Stat(filepath.Join(home, leftFile))
 	p := &privateState{i, cmp.Or(strings.TrimSpace(string(called)), i.Network), absent == nil}
 	if isSecondary(home) {
@@ -58,7 +59,7 @@ func readPrivate(home string) (*privateState, error) {
 	return p, nil
 }
 
-// writePrivate makes a data directory one of a private network, or gives it another invitation.
+// writePrivate saves a private network's invitation and local name in home, and removes the "left" marker.
 func writePrivate(home string, i members.Invitation, called string) error {
 	if err := datadir.Create(home); err != nil {
 		return fmt.Errorf("making the data directory: %w", err)
@@ -80,8 +81,8 @@ func placeholderFounder() ledger.AuthorID {
 	return ledger.AuthorIDOf([]byte("the author of this data directory"))
 }
 
-// openPrivate reads whether the network is private, and closes the doors that must be closed then. Nothing else
-// has read the configuration yet.
+// openPrivate loads the private network's state, if any, and turns off the settings that would expose its images. It
+// must run before anything else uses n.cfg.
 func (n *Node) openPrivate() (err error) {
 	if n.private, err = readPrivate(n.cfg.Home); err != nil || n.private == nil {
 		return err
@@ -100,7 +101,7 @@ func (n *Node) openPrivate() (err error) {
 	return nil
 }
 
-// checkPrivateOptions names all that is asked for and off in a private network.
+// checkPrivateOptions returns an error that names every enabled option that a private network forbids.
 func (c Config) checkPrivateOptions() error {
 	var errs []error
 	for _, door := range []struct {
@@ -123,7 +124,8 @@ func (c Config) checkPrivateOptions() error {
 	return errors.Join(errs...)
 }
 
-// markPrivate has older programs refuse the data of a private network, and refuses that data without its invitation.
+// markPrivate marks the database of a private network, so that older versions refuse to open it. It fails if the
+// database is marked but the invitation file is missing.
 func (n *Node) markPrivate() error {
 	if n.private != nil {
 		return n.store.MarkPrivate()
@@ -136,7 +138,7 @@ func (n *Node) markPrivate() error {
 	return err
 }
 
-// openMembers reads the list of members, before any peer can come.
+// openMembers loads a private network's member list. It must run before peers can connect.
 func (n *Node) openMembers() (err error) {
 	p := n.private
 	if p == nil {
@@ -177,7 +179,7 @@ func (n *Node) warnOfWitnesses() {
 	}
 }
 
-// restrictToMembers makes the host one of a private network, if this is one.
+// restrictToMembers returns c changed to admit only members, if the network is private.
 func (n *Node) restrictToMembers(c p2p.Config) p2p.Config {
 	if n.members != nil {
 		c.Network, c.Members = n.private.WireName(), n.members
@@ -185,7 +187,7 @@ func (n *Node) restrictToMembers(c p2p.Config) p2p.Config {
 	return c
 }
 
-// prefix may stand before the names of this network's images; "": the network is open.
+// prefix returns a private network's local name, which may prefix its image names. It returns "" for an open network.
 func (n *Node) prefix() string {
 	if n.private == nil {
 		return ""

@@ -11,8 +11,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/services"
 )
 
-// Run serves until ctx ends, an essential part fails or somebody stops the node by its API,
-// which is no error.
+// Run serves until ctx ends or an essential component fails. It returns nil if the node is stopped through its API.
 func (n *Node) Run(ctx context.Context) error {
 	serving, end := context.WithCancel(ctx)
 	defer end()

@@ -9,10 +9,10 @@ import (
 	"github.com/dockchains/dockchain/node/internal/mirror"
 )
 
-// siteConfig has the name of this machine, by which other members of the site know it.
+// siteConfig returns Config.Site, with the host name as the default machine name shown to other site members.
 func (n *Node) siteConfig() mirror.Config {
 	c := n.cfg.Site
-	if name, err := os.Hostname(); err == nil && c.Machine == "" { // else they know its peer id
+	if name, err := os.Hostname(); err == nil && c.Machine == "" { // without a name, members show the peer ID
 		c.Machine = name
 	}
 	return c
@@ -29,7 +29,7 @@ func (n *Node) memberStatus(ctx context.Context) mirror.MemberStatus {
 	return m
 }
 
-// rateLimits are what registries still let this node pull.
+// rateLimits returns the remaining pull allowance at each upstream registry.
 func (n *Node) rateLimits() (all []mirror.RateLimit) {
 	if n.upstream == nil {
 		return nil
@@ -46,7 +46,7 @@ func (n *Node) rateLimits() (all []mirror.RateLimit) {
 	return all
 }
 
-// validateSite wants a secret, unless a private network has one.
+// validateSite validates c.Site. A private network needs no site secret, because its invitation provides one.
 func (c Config) validateSite() error {
 	site := c.Site
 	_, err := os.Stat(filepath.Join(c.Home, invitationFile))

@@ -41,7 +41,7 @@ func (b backend) Status(ctx context.Context) (views.Status, error) {
 	return s, err
 }
 
-// readinessChecks are the conditions of readiness.
+// readinessChecks returns the checks that the API's readiness probe runs.
 func (n *Node) readinessChecks() []api.Check {
 	return []api.Check{
 		{Name: "data", Run: func(context.Context) error {

@@ -2,7 +2,7 @@ package node
 
 import "context"
 
-// stopSignal ends when somebody stops the node by its API.
+// stopSignal is a context that is canceled when the API receives a stop request.
 type stopSignal struct {
 	context.Context
 	trigger func()
@@ -13,7 +13,7 @@ func newStopSignal() stopSignal {
 	return stopSignal{ctx, cancel}
 }
 
-// stopper is for the API; a data directory that a command has opened is nothing to stop.
+// stopper returns the function that the API calls to stop the node. It returns nil offline, where nothing is running.
 func (s stopSignal) stopper(online bool) func() {
 	if !online {
 		return nil

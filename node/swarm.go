@@ -11,8 +11,8 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm"
 )
 
-// bitTorrent is what a node uses of a swarm.Swarm. Node does not name that type: each package that uses a Node would
-// compile the torrent library's generic code again, which takes seconds.
+// bitTorrent is the part of swarm.Swarm that a Node uses. With the concrete type, every package that uses Node would
+// recompile the torrent library's generic code, which takes seconds.
 type bitTorrent interface {
 	images.Swarm
 	bandwidth.Swarm

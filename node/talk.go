@@ -6,7 +6,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 )
 
-// Search adds the numbers of threads.
+// Search searches for images, and adds the number of discussion threads to each result.
 func (b backend) Search(ctx context.Context, req authorlog.SearchRequest) ([]authorlog.Found, int, error) {
 	all, total, err := b.node.services.Images.Search(ctx, req)
 	for i := range all {

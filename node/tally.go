@@ -34,7 +34,7 @@ func (n *Node) openTally() {
 // loadedManifest returns the digest of the image that any network loaded into Docker with this name and config, or "".
 func (n *Node) loadedManifest(name, config string) string {
 	networks := []*Node{n}
-	if n.secondaries != nil { // they open after the tally
+	if n.secondaries != nil { // the statistics are opened before the secondary networks
 		networks = n.secondaries.opened()
 	}
 	for _, network := range networks {

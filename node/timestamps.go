@@ -7,15 +7,15 @@ import (
 	"github.com/dockchains/dockchain/node/internal/timestamps"
 )
 
-// DatesConfig says who is asked for dates, and whose count. Its fields say their defaults.
+// DatesConfig selects the timestamp services to use and to trust.
 type DatesConfig = timestamps.Config
 
-// ProveRelease adds the dates of the release.
+// ProveRelease returns the log proof of a release, with its timestamps.
 func (b backend) ProveRelease(ctx context.Context, target string) (authorlog.LedgerProof, error) {
 	return b.withDates(ctx, target, b.node.services.Reader.ProveRelease)
 }
 
-// ProveSignatures adds those of all signers.
+// ProveSignatures returns the log proofs of an image's signatures, with the timestamps of all signers.
 func (b backend) ProveSignatures(ctx context.Context, target string) (authorlog.LedgerProof, error) {
 	return b.withDates(ctx, target, b.node.services.Prover.ProveSignatures)
 }

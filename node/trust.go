@@ -11,8 +11,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/trustpolicy"
 )
 
-// aliasTrusted gives the authors whom the user trusts their names, so that alice/app is hers
-// here too, and tells which names mean something else already.
+// aliasTrusted makes the name of each trusted person an alias of their author ID, so that alice/app resolves to
+// Alice's image. It returns a note for each name that is already taken.
 func (n *Node) aliasTrusted(ctx context.Context) (notes []string) {
 	for _, a := range n.services.Approver.Unnamed() {
 		n.services.Names.CheckSoon(ledger.AuthorID(a.Author))
@@ -26,7 +26,7 @@ func (n *Node) aliasTrusted(ctx context.Context) (notes []string) {
 	return notes
 }
 
-// syncTrusted names them and reads what they signed.
+// syncTrusted creates aliases for the trusted authors and starts fetching their logs.
 func (n *Node) syncTrusted(ctx context.Context) {
 	for _, note := range n.aliasTrusted(ctx) {
 		n.log.Info("a name is already taken", "note", note)
@@ -34,8 +34,8 @@ func (n *Node) syncTrusted(ctx context.Context) {
 	n.services.Approver.PrefetchLogs()
 }
 
-// Trust gives a person keys, and her author her name. A domain without keys is asked for its author, unless it is
-// an alias.
+// Trust adds a person's keys to the trust policy, and makes the person's name an alias of their author ID. If req has
+// no keys and names a domain that is not an alias, Trust looks up the domain's author.
 func (b backend) Trust(ctx context.Context, req trustpolicy.TrustRequest) (trustpolicy.TrustStatus, error) {
 	if domain, err := nameproof.Parse(req.Name); err == nil && len(req.Keys) == 0 {
 		if nameproof.KindOf(domain) != nameproof.Domain {
@@ -59,7 +59,7 @@ func (b backend) Trust(ctx context.Context, req trustpolicy.TrustRequest) (trust
 	return s, nil
 }
 
-// Trusted tells whom the user trusts, and names those whom somebody wrote into the file.
+// Trusted returns the trust policy. It also creates aliases for people who were added to trust.toml by hand.
 func (b backend) Trusted(ctx context.Context) (trustpolicy.TrustStatus, error) {
 	s, err := b.node.services.Approver.Trusted(ctx)
 	if err == nil {
@@ -68,7 +68,7 @@ func (b backend) Trusted(ctx context.Context) (trustpolicy.TrustStatus, error) {
 	return s, err
 }
 
-// UnrequireAs takes a rule with a role away.
+// UnrequireAs removes the signature rule for the given image pattern and role.
 func (b backend) UnrequireAs(ctx context.Context, images, role string) (trustpolicy.TrustStatus, error) {
 	return b.node.services.Approver.UnrequireAs(ctx, images, role)
 }

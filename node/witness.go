@@ -12,8 +12,8 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// openWitness makes this node a witness of the logs that it has, with a key that
-// is made at the first call and signs nothing else.
+// openWitness sets up the witness, which cosigns the logs stored on this node. Its dedicated key is created on first
+// use.
 func (n *Node) openWitness() error {
 	key, err := authorkeys.LoadOrCreateKey(n.cfg.witnessKey())
 	if err != nil {
@@ -38,7 +38,7 @@ func (n *Node) openWitness() error {
 	return nil
 }
 
-// WitnessKey is what a policy names this node by as a witness.
+// WitnessKey returns the public key that identifies this node in a witness policy.
 func (n *Node) WitnessKey() note.Key { return n.witness.Key() }
 
 // witnessRule reads the policy of witnesses, if there is one.

@@ -19,7 +19,7 @@ type (
 	PeerStatus  = peers.PeerStatus
 )
 
-// Changes to this author's log.
+// Requests and results of the methods that append to this node's author log.
 type (
 	AcceptRequest   = authorlog.AcceptRequest
 	AttestRequest   = authorlog.AttestRequest
@@ -69,12 +69,13 @@ func (x *Exchange) Endorse(ctx context.Context, req EndorseRequest) (Said, error
 	return x.services().Signer.Endorse(ctx, req, authorlog.SourcesOf(x.services().Puller, x.Pushed))
 }
 
-// ProposeKeys proposes to change the keys, which the new ones have to sign.
+// ProposeKeys proposes a change of the author's keys. The new keys must also sign the proposal.
 func (x *Exchange) ProposeKeys(ctx context.Context, req KeyChange) (Said, error) {
 	return x.services().Signer.ProposeKeys(ctx, req)
 }
 
-// RecoverKeys replaces the keys as RotateKeys does, voids entries, and signs the protective ones again.
+// RecoverKeys replaces the keys after a compromise and voids the log entries selected by req. It signs protective
+// entries among them, such as revocations, again.
 func (x *Exchange) RecoverKeys(ctx context.Context, req RecoverRequest) (Recovered, error) {
 	return x.services().Signer.RecoverKeys(ctx, req)
 }

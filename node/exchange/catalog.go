@@ -6,7 +6,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 )
 
-// The catalog of releases.
+// Types for searching and describing released images.
 type (
 	Alias           = authorlog.Alias
 	Attestation     = authorlog.Attestation
@@ -48,8 +48,7 @@ func (x *Exchange) RebuildIndex(ctx context.Context, report func(Progress)) (int
 	return x.services().Catalog.RebuildIndex(ctx, report)
 }
 
-// Released reports whether the ledger here has a release of a reference, whatever
-// the verdict on it; it asks nobody.
+// Released reports whether the local ledger has a release of ref, valid or not. It contacts no peers.
 func (x *Exchange) Released(ctx context.Context, ref string) (bool, error) {
 	return x.services().Catalog.IsReleased(ctx, ref)
 }

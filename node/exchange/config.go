@@ -16,8 +16,7 @@ import (
 	"github.com/dockchains/dockchain/reputation"
 )
 
-// Config is everything an Exchange stands on. Net and Swarm are nil in an
-// offline opening of the data directory.
+// Config holds the settings and dependencies of an Exchange. Net and Swarm are nil offline.
 type Config struct {
 	Me         Author
 	Store      *store.Store
@@ -31,50 +30,46 @@ type Config struct {
 	Importers map[string]Importer
 	Exporters map[string]Exporter
 	Engine    Engine // nil: no Docker Engine here
-	// Images hashes images where they are, for verify; nil: it knows releases alone.
+	// Images computes the digests of images outside the store, for verification. If it is nil, only releases can be
+	// verified.
 	Images ImageReader
-	// Quota limits what peers and other authors may bring here. The authors that
-	// this node's user gave a name have no limits.
+	// Quota limits the data accepted from peers and other authors. Authors with an alias are exempt.
 	Quota quota.Config
-	// Witness cosigns the logs of others; nil: this node is none.
+	// Witness cosigns other authors' logs. If it is nil, this node is not a witness.
 	Witness *witness.Witness
-	// Rule says whose cosignatures this author asks for, which ones on other logs
-	// are kept, and whether content without them is refused. The Ledger was told
-	// to require it.
+	// Rule names the witnesses whose cosignatures are requested and stored, and states whether content without them is
+	// rejected. The caller must also pass it to Ledger.Require.
 	Rule policy.Rule
-	// PeerHints are put into magnet links: libp2p multiaddrs and BitTorrent
-	// host:port addresses of this node. May be nil.
+	// PeerHints returns this node's libp2p multiaddrs and BitTorrent host:port addresses, for magnet links. It may be
+	// nil.
 	PeerHints func() (libp2p, bittorrent []string)
-	// LinkTrackers and LinkWebSeeds are put into them too, for other people's
-	// BitTorrent clients: announce URLs, and URLs below which the images of this
-	// node lie.
+	// LinkTrackers and LinkWebSeeds are the announce URLs and web seed URLs to put in magnet links, for ordinary
+	// BitTorrent clients.
 	LinkTrackers, LinkWebSeeds []string
-	// IsRegistry tells whether clients know this node's registry by a host or host:port,
-	// which people leave before a name. Nil: it is not known.
+	// IsRegistry reports whether a host or host:port names this node's registry, which users may include in an image
+	// name. It may be nil.
 	IsRegistry func(host string) bool
-	// Upstream asks third-party registries. Nil: names in them are not resolved.
+	// Upstream is the client for third-party registries. If it is nil, their image names are not resolved.
 	Upstream Upstream
-	// Pulling is how images are pulled through the registry.
+	// Pulling configures pulls through the registry.
 	Pulling PullConfig
-	// Storage says what is kept on the disk.
+	// Storage configures disk usage and retention.
 	Storage StorageConfig
-	// Shelf is the local registry's need of files; nil: there is none.
+	// Shelf reports which blobs the local registry needs, for garbage collection. It is nil without a registry.
 	Shelf Shelf
-	// Pushed tells what the local registry has beside an image, which is published with
-	// it; nil: nothing.
+	// Pushed lists an image's referrers in the local registry, which are published with the image. It may be nil.
 	Pushed Pushed
-	// Paused tells that nothing is to be fetched from peers now: what is under way
-	// waits, and nothing new begins. Nil: never.
+	// Paused reports whether downloads from peers are paused: running ones wait, and new ones do not start. Nil means
+	// never.
 	Paused func() bool
-	// Site says with whom this node shares what registries give to anybody.
+	// Site selects the peers with which this node shares public images of upstream registries.
 	Site SiteConfig
-	// TrustFile has the people whom this user trusts, and the rules whose signatures images
-	// need (package people). "": there is none.
+	// TrustFile is the path of the file with trusted people and signature rules (package people), or "" for none.
 	TrustFile string
-	// JournalCopying says whose journals are kept here.
+	// JournalCopying configures the replication of journals between nodes.
 	JournalCopying JournalCopying
-	// ChunkLists is a directory for what is remembered of layers, so that updates cost what
-	// changed; it may be lost. "": nothing is.
+	// ChunkLists is a cache directory for the chunk lists of layers, which let an update download only the changes. It
+	// is safe to delete. "" disables the cache.
 	ChunkLists string
 	// Join opens the network, whose host, swarm and witness may call x from then on. If it is nil, the fields Net,
 	// Swarm, Paused and Witness are used. Call Rooms and JournalCopier only after New has returned.
@@ -83,13 +78,13 @@ type Config struct {
 	Now func() time.Time
 }
 
-// Outside is what Join opened.
+// Outside holds the network components that Config.Join opened.
 type Outside struct {
-	Net     Network // nil: there is none
+	Net     Network // nil offline
 	Swarm   Swarm
 	Witness *witness.Witness
-	Copies  Copies // nil: nobody looks for them
-	Around  Around // nil: there are no neighbours
+	Copies  Copies // detects nodes with the same keys; may be nil
+	Around  Around // reaches the peers of this site; may be nil
 	Paused  func() bool
 }
 

@@ -17,7 +17,7 @@ func (x *Exchange) Contents(ctx context.Context, req ContentsRequest) (Contents,
 	return x.services().ContentsReader.Read(ctx, req)
 }
 
-// Look asks others for an image that this node has not heard of.
+// Look queries peers for an image that this node does not know yet.
 func (x *Exchange) Look(ctx context.Context, target string) error {
 	return x.services().ContentsReader.Discover(ctx, target)
 }

@@ -1,8 +1,8 @@
-// Package exchange is the released Go API of a node's services: publish, fetch, pull, search and verify. It only
+// Package exchange is the stable Go API of a node's services: publish, fetch, pull, search and verify. It only
 // forwards to the packages below node/internal, and gets no new features.
 //
-// Nothing from a peer is trusted. A release counts when its verdict accepts it, a document when its digest matches, a
-// layer when its pieces and its whole digest match, and an image when the torrents derived from its bytes are those
+// Nothing from a peer is trusted. A release must pass the ledger's validation. A manifest or config must match its
+// digest, and a layer its piece hashes and its digest. The torrents derived from an image's bytes must match the ones
 // that its author signed.
 package exchange
 
@@ -21,7 +21,7 @@ import (
 type Exchange struct {
 	Config
 	current atomic.Pointer[services.Services]
-	runs    trustpolicy.Journal // from CountRuns
+	runs    trustpolicy.Journal // set by CountRuns
 }
 
 // New opens the services without a node. It loads the list of local images, and updates the index from the ledger.

@@ -21,7 +21,7 @@ type (
 	Source       = images.Source
 )
 
-// Images that somebody asked for and does not wait for.
+// The status record and the request of a background fetch.
 type (
 	FetchRecord = retention.Record
 	FetchAsked  = retention.Request
@@ -35,7 +35,7 @@ const (
 	FetchFailed  = retention.Failed
 )
 
-// ErrManyFetches: there are as many as there may be.
+// ErrManyFetches means that the queue of background fetches is full.
 var ErrManyFetches = errdefs.ErrManyFetches
 
 // AskFetch queues a background fetch, which survives a restart.
@@ -53,16 +53,15 @@ func (x *Exchange) StopFetch(ctx context.Context, which string) error {
 	return x.services().Fetches.StopFetch(ctx, which)
 }
 
-// Fetch finds a release of the target, asks for its verdict, fetches what is
-// missing of its content, asks for the verdict again now that the bytes are here,
-// and then holds the image: seeds and announces it. An image of another registry comes from
-// whoever shares it.
+// Fetch resolves the target to a release, validates it and downloads the missing content. It then validates the
+// release against the content, and seeds and announces the image. An image of an upstream registry comes from the
+// peers that share it.
 func (x *Exchange) Fetch(ctx context.Context, req FetchRequest, report func(Progress)) (Fetched, error) {
 	s := x.services()
 	got, err := s.Pulls.Fetch(ctx, req, pull.Options{
 		Interactive: true,
 		Progress:    report,
-		OnFetched:   s.Donor.Forget, // the user wants the image, so it is no longer a donation
+		OnFetched:   s.Donor.Forget, // a requested image no longer counts as donated space
 	})
 	if err == nil {
 		got.SignedBy = s.Approver.SignedBy(ctx, got.Ref, digest.Digest(got.Digest))

@@ -7,14 +7,14 @@ import (
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 )
 
-// The journal of a node, as its witnesses see it.
+// Types for cosigning a node's journal and for checking it against its witnesses.
 type (
 	Journal       = authorlog.Journal
 	SignedJournal = authorlog.SignedJournal
 	JournalSeen   = authorlog.JournalSeen
 )
 
-// What a witness says of a journal.
+// Results of comparing a journal with the checkpoint that a witness last cosigned.
 const (
 	JournalSame      = authorlog.JournalSame
 	JournalAhead     = authorlog.JournalAhead
@@ -38,7 +38,7 @@ func (x *Exchange) KnownJournals(ctx context.Context, j authorlog.JournalQuerySi
 	return x.services().Witnesses.KnownJournals(ctx, j)
 }
 
-// JournalCosignedBy is how many entries witnesses have seen, and how many of them have.
+// JournalCosignedBy returns the number of cosigned journal entries, and the number of witnesses that cosigned them.
 func JournalCosignedBy(seen []JournalSeen) (size uint64, by int) { return authorlog.CosignedBy(seen) }
 
 // HasWitnesses reports whether any witnesses are configured.

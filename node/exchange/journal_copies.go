@@ -10,16 +10,16 @@ import (
 	"github.com/dockchains/dockchain/node/journal/copies"
 )
 
-// JournalCopying says whose journals are kept here beside this node's own.
+// JournalCopying configures the replication of journals between nodes.
 type JournalCopying = journalcopies.Config
 
-// CheckJournalPeer wants a peer id, or a multiaddr that ends in one.
+// CheckJournalPeer returns an error unless text is a peer ID or a multiaddr that ends in a peer ID.
 func CheckJournalPeer(text string) error { return journalcopies.CheckPeer(text) }
 
 // JournalCopier returns the service that replicates journals between nodes.
 func (x *Exchange) JournalCopier() *compat.Copier { return compat.NewCopier(x.services()) }
 
-// CopyJournal has other nodes keep a copy of a journal, until ctx ends.
+// CopyJournal replicates j to the nodes listed in to, until ctx ends.
 func (x *Exchange) CopyJournal(ctx context.Context, j *journal.Journal, to []string) error {
 	return x.services().Copier.Bring(ctx, j, to)
 }

@@ -31,8 +31,7 @@ var (
 	ErrNoProof       = authorlog.ErrNoProof
 )
 
-// CheckProof verifies what ProveRelease made, or any proved entry, without any
-// store.
+// CheckProof verifies a proof from ProveRelease, or the inclusion proof of any log entry. It needs no store.
 func CheckProof(proof []byte) (CheckedProof, error) { return authorlog.CheckProof(proof) }
 
 // About describes e in one line.
@@ -44,7 +43,7 @@ func (x *Exchange) ExportLog(ctx context.Context, name, dir string) (ExportedLog
 	return x.services().Reader.ExportLog(ctx, name, dir)
 }
 
-// Log reads entries of an author's log, all of them of one history.
+// Log returns entries of an author's log. All come from one consistent version of the log.
 func (x *Exchange) Log(ctx context.Context, req LogRequest) (Log, error) {
 	return x.services().Reader.Log(ctx, req)
 }
@@ -54,8 +53,8 @@ func (x *Exchange) LogEntry(ctx context.Context, name string, index uint64) (Log
 	return x.services().Reader.LogEntry(ctx, name, index)
 }
 
-// ProveRelease proves a release to strangers: of a name with a tag that it is the
-// latest, of a magnet link or a name with a digest that it is in the log.
+// ProveRelease returns a proof of a release that anyone can verify. For a tag, it proves that the release is the
+// latest. For a magnet link or a digest, it proves that the release is in the log.
 func (x *Exchange) ProveRelease(ctx context.Context, text string) (LedgerProof, error) {
 	return x.services().Reader.ProveRelease(ctx, text)
 }

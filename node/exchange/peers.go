@@ -57,7 +57,7 @@ func (x *Exchange) Operations() []peers.Operation {
 	return ops
 }
 
-// GiveNeighbour serves a stream that a peer opened to take a blob, and closes it.
+// GiveNeighbour serves a blob download on a stream that peer p opened, and closes the stream.
 func (x *Exchange) GiveNeighbour(ctx context.Context, p peer.ID, c net.Conn) {
 	x.services().Site.ServeStream(ctx, p, c)
 }

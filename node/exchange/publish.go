@@ -27,8 +27,8 @@ func (x *Exchange) Publish(ctx context.Context, req PublishRequest, report func(
 	return x.services().Publisher.Publish(ctx, req, report)
 }
 
-// PublishReferrers releases what was pushed to a repository of this node's author and
-// refers to a digest, if that is in an image which was released there.
+// PublishReferrers publishes the referrers of subject that were pushed to name, a repository of this node's author. It
+// does nothing unless subject belongs to an image released in that repository.
 func (x *Exchange) PublishReferrers(ctx context.Context, name string, subject digest.Digest) error {
 	return x.services().Publisher.PublishReferrers(ctx, name, subject)
 }

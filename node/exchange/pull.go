@@ -51,8 +51,8 @@ func (x *Exchange) OpenContent(ctx context.Context, name string, d digest.Digest
 // c is still downloading.
 func Whole(c Content) *os.File { return transfers.CompleteFile(c) }
 
-// Pull resolves a name and returns as soon as the documents of the image are here, and
-// the verdict on its release and the user's own rules let it be used.
+// Pull resolves an image name, and checks the release's validity and the user's trust rules. It returns as soon as the
+// manifests and configs are local, without waiting for layers.
 func (x *Exchange) Pull(ctx context.Context, req PullRequest) (Pulled, error) {
 	return x.services().Pulls.Pull(ctx, req, pull.Options{Interactive: true})
 }
@@ -62,7 +62,7 @@ func (x *Exchange) Pulls(ctx context.Context, req PullsRequest) ([]PullRecord, e
 	return x.services().Transfers.Pulls(ctx, req)
 }
 
-// Referrers lists what refers to a digest under a name, beside what was pushed here.
+// Referrers lists the OCI referrers of a digest in a repository, apart from the ones pushed to the local registry.
 func (x *Exchange) Referrers(ctx context.Context, req ReferrersRequest) ([]image.Descriptor, error) {
 	return x.services().Puller.Referrers(ctx, req)
 }

@@ -30,7 +30,7 @@ const (
 // Parameters of log replication.
 const (
 	ManyParts = authorlog.MultiPartSize
-	// KeepEvery is how often what changes all the time is written to the store.
+	// KeepEvery is the interval at which frequently changing state is flushed to the store.
 	KeepEvery = peers.FlushInterval
 )
 
@@ -39,25 +39,23 @@ func (x *Exchange) CatchUp(ctx context.Context, author ledger.AuthorID, from pee
 	return x.services().Syncer.CatchUp(ctx, author, from)
 }
 
-// CheckRecord verifies a record, and that it agrees with what is known here of
-// its author's log.
+// CheckRecord verifies a DHT record, and checks that it is consistent with the local copy of its author's log.
 func (x *Exchange) CheckRecord(p *ledger.Proved) (*ledger.Entry, error) {
 	return x.services().Forks.CheckRecord(p)
 }
 
-// CompareRecords looks for a contradiction between two records of one author.
+// CompareRecords checks whether two DHT records of one author prove a fork of the author's log.
 func (x *Exchange) CompareRecords(a, b *ledger.Proved) {
 	x.services().Forks.CompareRecords(a, b)
 }
 
-// Judge verifies a gossiped entry before it is passed on: its author's
-// signatures, its place in the author's log, and that this log is a continuation
-// of the one this node has seen.
+// Judge validates a gossiped log entry before it is relayed. It checks the author's signatures, the inclusion proof,
+// and consistency with the local copy of the log.
 func (x *Exchange) Judge(ctx context.Context, from peer.ID, data []byte) Judgement {
 	return x.services().Syncer.ValidateGossip(ctx, from, data)
 }
 
-// JudgeEvidence is the gossip validator of evidence against authors.
+// JudgeEvidence validates gossiped evidence that an author misbehaved, for example by forking their log.
 func (x *Exchange) JudgeEvidence(ctx context.Context, from peer.ID, data []byte) Judgement {
 	return x.services().Forks.ValidateEvidence(ctx, from, data)
 }
@@ -72,7 +70,7 @@ func (x *Exchange) QuotaStats() quota.Stats {
 	return x.services().Quotas.QuotaStats()
 }
 
-// Receive takes an entry that Judge accepted.
+// Receive processes a gossiped log entry that [Exchange.Judge] accepted.
 func (x *Exchange) Receive(ctx context.Context, from peer.ID, data []byte) {
 	x.services().Syncer.Receive(ctx, from, data)
 }

@@ -6,14 +6,14 @@ import (
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
-// What clients pulled through the registry, and what no other registry had to give for it.
+// Statistics of pulls through the registry, and of the upstream traffic that the node saved.
 type (
 	PullFigures     = transfers.PullFigures
 	RegistryFigures = transfers.RegistryFigures
 	FiguresRequest  = transfers.FiguresRequest
 )
 
-// Savings lists the figures of pulls by registry, and by day where that is wanted.
+// Savings returns pull statistics per registry and, if req asks for it, per day.
 func (x *Exchange) Savings(ctx context.Context, req FiguresRequest) ([]RegistryFigures, error) {
 	return x.services().Transfers.Savings.Savings(ctx, req)
 }

@@ -6,12 +6,12 @@ import (
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 )
 
-// Search asks the catalogue; it never waits for the network.
+// Search searches the local catalog. It never waits for the network.
 func (x *Exchange) Search(ctx context.Context, req authorlog.SearchRequest) ([]authorlog.Found, int, error) {
 	return x.services().Images.Search(ctx, req)
 }
 
-// Show describes one image whole, from what this node knows.
+// Show returns the details of one image, using only local data.
 func (x *Exchange) Show(ctx context.Context, text string) (authorlog.Shown, error) {
 	return x.services().Images.Show(ctx, text)
 }

@@ -10,13 +10,13 @@ import (
 // ProofSignatures is the kind of a proof of who signed an image.
 const ProofSignatures = authorlog.ProofSignatures
 
-// MaxSignaturesFile bounds a file with such a proof in bytes.
+// MaxSignaturesFile is the maximum size of a signature proof file, in bytes.
 const MaxSignaturesFile = authorlog.MaxSignaturesFile
 
-// ProofType is the media type of such a proof beside an image, and its artifact type.
+// ProofType is the media type and artifact type of a signature proof that is attached to an image.
 const ProofType = authorlog.ProofType
 
-// What a proof of signatures proves.
+// The options and results of CheckSignatures.
 type (
 	Checking          = authorlog.Checking
 	CheckedSignatures = authorlog.CheckedSignatures
@@ -25,8 +25,8 @@ type (
 	CheckedWitness    = authorlog.CheckedWitness
 )
 
-// CheckSignatures verifies what ProveSignatures made, and asks the user's rules, without any
-// store and without the network; see [authorlog.CheckSignatures].
+// CheckSignatures verifies a proof from ProveSignatures, and applies the user's trust rules to it. It needs no store
+// and no network. See [authorlog.CheckSignatures].
 func CheckSignatures(proof []byte, by Checking) (CheckedSignatures, error) {
 	return authorlog.CheckSignatures(proof, by)
 }
@@ -37,5 +37,5 @@ func (x *Exchange) ProveSignatures(ctx context.Context, text string) (LedgerProo
 	return x.services().Prover.ProveSignatures(ctx, text)
 }
 
-// ProvedImage is the image whose release a proof of signatures has.
+// ProvedImage returns the descriptor of the released image in a signature proof.
 func ProvedImage(p LedgerProof) (image.Descriptor, error) { return authorlog.ProvedImage(p) }

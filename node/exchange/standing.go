@@ -8,13 +8,13 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// How reliably an image runs.
+// An image's reliability score ("standing"), and a user's report on how the image ran.
 type (
 	Standing = runs.Standing
 	RanSaid  = runs.Said
 )
 
-// Standings, and the reports behind them.
+// Requests and results for reliability scores ("standings") and the run reports that they are computed from.
 type (
 	Counted            = trustpolicy.Counted
 	JudgementRequest   = trustpolicy.JudgementRequest
@@ -35,17 +35,18 @@ func (x *Exchange) ShareReports(ctx context.Context, req ReportsRequest) (Report
 	return x.services().Rater.ShareReports(ctx, req)
 }
 
-// TrustJudgement says that another author judges images well.
+// TrustJudgement signs a log entry stating that this author trusts another author's reports about images.
 func (x *Exchange) TrustJudgement(ctx context.Context, req JudgementRequest) (Said, error) {
 	return x.services().Rater.TrustJudgement(ctx, req)
 }
 
-// Standings returns whose reports count here and, if author is set, the standing of that author's images.
+// Standings lists the authors whose run reports count on this node. If author is set, it also returns the reliability
+// scores of that author's images.
 func (x *Exchange) Standings(ctx context.Context, author string) (Standings, error) {
 	return x.services().Rater.Standings(ctx, author)
 }
 
-// CountRuns adds the container runs in j to the standing of images. Call it before Run.
+// CountRuns includes the container runs recorded in j in the reliability scores of images. Call it before Run.
 func (x *Exchange) CountRuns(j trustpolicy.Journal) {
 	x.runs = j
 	x.services().Rater.SetJournal(j)

@@ -30,13 +30,13 @@ type (
 	Sweep          = retention.Sweep
 )
 
-// Kinds of what fills the disk besides images.
+// Categories of disk usage other than images.
 const (
 	KindUnfinished = retention.KindUnfinished
 	KindDatabase   = retention.KindDatabase
 )
 
-// ListImages lists the images that are here, the largest first, and what fills the blob store.
+// ListImages lists the local images, largest first, with the blob store's disk usage by category.
 func (x *Exchange) ListImages(ctx context.Context, req ImagesRequest) (ImagesHere, error) {
 	return x.services().Collector.Images(ctx, req)
 }
@@ -46,7 +46,7 @@ func (x *Exchange) Collect(ctx context.Context, req CollectRequest, report func(
 	return x.services().Collector.Collect(ctx, req, report)
 }
 
-// Pin keeps an image, which is fetched if it is not here.
+// Pin protects an image from garbage collection, and fetches the image if it is not local.
 func (x *Exchange) Pin(ctx context.Context, req PinRequest, report func(Progress)) (Pin, error) {
 	return x.services().Pinner.Pin(ctx, req, report)
 }
@@ -61,7 +61,7 @@ func (x *Exchange) StorageFigures() StorageFigures {
 	return x.services().Collector.StorageStats()
 }
 
-// Unpin removes a pin, or stops following.
+// Unpin removes the pin on target, or stops following its updates.
 func (x *Exchange) Unpin(ctx context.Context, target string) error {
 	return x.services().Pinner.Unpin(ctx, target)
 }

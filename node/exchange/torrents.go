@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// Seeding.
+// Types for seeding images over BitTorrent.
 type (
 	LayoutFile = images.LayoutFile
 	Swarm      = images.Swarm
@@ -19,7 +19,7 @@ type (
 // MaxTorrentFile bounds a .torrent file for MagnetOf, in bytes.
 const MaxTorrentFile = metainfo.MaxTorrentFile
 
-// MagnetOf is the magnet link that says what a .torrent file does.
+// MagnetOf returns the magnet link for a .torrent file.
 func MagnetOf(torrent []byte) (string, error) { return images.MagnetOf(torrent) }
 
 // AddWebSeed prepends a URL to the web seeds of a file from TorrentFile.
@@ -32,14 +32,13 @@ func (x *Exchange) OpenBlob(d digest.Digest) (*os.File, error) {
 	return x.services().Seeder.OpenBlob(d)
 }
 
-// OpenLayout opens a file of the layout of an image that is seeded: name and path
-// are those in its torrent.
+// OpenLayout opens a file in the OCI layout of a seeded image. name is the torrent's name, and path is the file's path
+// in the torrent.
 func (x *Exchange) OpenLayout(ctx context.Context, name, path string) (LayoutFile, error) {
 	return x.services().Seeder.OpenLayout(ctx, name, path)
 }
 
-// ResolveTorrent finds the torrent a stream asks for: its info dictionary and
-// where its bytes are.
+// ResolveTorrent returns the info dictionary and the local files of a torrent that a peer requests.
 func (x *Exchange) ResolveTorrent(ih metainfo.Infohash) (info []byte, files []metainfo.Source, ok bool) {
 	return x.services().Seeder.ResolveTorrent(ih)
 }

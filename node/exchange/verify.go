@@ -16,9 +16,8 @@ type (
 	ImageReader   = trustpolicy.Reader
 )
 
-// Verify asks for the verdict on a release that this node knows, or on an image as publish
-// takes it. Every byte that is here is hashed. A verdict against it is an answer, not an
-// error.
+// Verify verifies a known release, or an image in any source that Publish accepts. It hashes all local content. A
+// rejection is reported in the result, not as an error.
 func (x *Exchange) Verify(ctx context.Context, text string, report func(Progress)) (Verified, error) {
 	return x.services().Verifier.VerifyImage(ctx, VerifyRequest{Target: text}, report)
 }

@@ -19,7 +19,7 @@ type (
 	WitnessStatus   = authorlog.WitnessStatus
 )
 
-// Witnesses and their responses.
+// Outcomes of a cosigning request, and the URL scheme of witnesses that are peers.
 const (
 	AnswerCosigned = authorlog.AnswerCosigned
 	AnswerNone     = authorlog.AnswerNone
@@ -27,14 +27,14 @@ const (
 	PeerScheme     = authorlog.PeerScheme
 )
 
-// Contradicted freezes the log of an author of whom this node, as a witness, was
-// shown another checkpoint than the one it cosigned.
+// Contradicted handles a checkpoint that conflicts with one that this node cosigned as a witness. It freezes the
+// author's log as forked.
 func (x *Exchange) Contradicted(ctx context.Context, origin string, theirs []byte) {
 	x.services().Witnesses.OnContradiction(ctx, origin, theirs)
 }
 
-// ExplainPolicy reads a policy and, if that is wanted, asks its witnesses to
-// cosign the newest checkpoint of this author's log.
+// ExplainPolicy parses and describes a witness policy. If req asks for it, it also requests the witnesses'
+// cosignatures on the latest checkpoint of this author's log.
 func (x *Exchange) ExplainPolicy(ctx context.Context, req PolicyRequest) (PolicyStatus, error) {
 	return x.services().Witnesses.ExplainPolicy(ctx, req)
 }

@@ -6,15 +6,15 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// RuleAllowed is the row of a verdict that a block adds. Images that are not blocked do not have it.
+// RuleAllowed names the failed check that the blocklist adds to a verdict. It appears only for blocked images.
 const RuleAllowed = "allowed"
 
-// BlockedReason is that row. name is what was blocked, as the user called it.
+// BlockedReason returns the failed RuleAllowed check for a verdict. name is the blocked item, as the user named it.
 func BlockedReason(name, reason string) ledger.Reason {
 	return ledger.Reason{Rule: RuleAllowed, Text: fmt.Sprintf("The owner of this node has blocked %s: %s", name, reason)}
 }
 
-// IsBlocked reports whether a verdict has that row.
+// IsBlocked reports whether v rejects an image because of the blocklist.
 func IsBlocked(v ledger.Verdict) bool {
 	for _, r := range v.Reasons {
 		if r.Rule == RuleAllowed && !r.OK {

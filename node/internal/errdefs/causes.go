@@ -11,14 +11,13 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// ErrOtherRegistry: the name of an image that is no author's.
+// ErrOtherRegistry means that a name refers to an upstream registry where an author's image is required.
 var ErrOtherRegistry = errors.New("a name that begins with a host belongs to another registry")
 
-// ErrOwnName: somebody publishes under a name that is nobody's here.
+// ErrOwnName means that the user tried to publish under an unknown author name instead of "me".
 var ErrOwnName = errors.New("you publish under your own name, which is me")
 
-// A cause is what in a request is wrong. It has no code of its own, and a hint that tells
-// more than that of the code.
+// A cause is a specific kind of bad request. It shares the general error code, but has a more precise hint.
 type cause struct {
 	err  error
 	hint string
@@ -38,7 +37,7 @@ func causes() []cause {
 	}
 }
 
-// withCauseHint gives a problem the hint of its cause.
+// withCauseHint replaces the general hint of a bad request or unknown alias, if err has a more specific cause.
 func withCauseHint(p Problem, err error) Problem {
 	if p.Err != ErrBadRequest && p.Err != ErrNoAlias {
 		return p

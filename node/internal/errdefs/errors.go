@@ -14,11 +14,10 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// IsForgery reports whether err speaks against what was sent, rather than of
-// trouble on this node.
+// IsForgery reports whether err means that a peer sent invalid log data, rather than that something failed locally.
 func IsForgery(err error) bool {
 	if errors.Is(err, ledger.ErrSuperseded) {
-		return false // of who has not heard of it
+		return false // the sender may just be out of date
 	}
 	for _, e := range []error{
 		ledger.ErrBadAuthor, ledger.ErrBadKey, ledger.ErrBadEntry, ledger.ErrBadSignature, ledger.ErrBadCheckpoint,
@@ -32,125 +31,122 @@ func IsForgery(err error) bool {
 	return false
 }
 
-// Sentinels that a person can meet; cmd/dockchain maps each to an exit code and
-// a hint.
+// Errors that users can see. [Problems] maps each to an exit code and a hint.
 var (
-	// ErrNotFound: nobody here knows it, or nobody reachable has it.
+	// ErrNotFound means that the item is unknown locally, or that no reachable peer has it.
 	ErrNotFound = errors.New("not found")
-	// ErrTimeout: the time allowed passed without progress.
+	// ErrTimeout means that an operation made no progress within its timeout.
 	ErrTimeout = errors.New("timed out waiting for peers")
-	// ErrNotYours: a release under another author's name.
+	// ErrNotYours means that the user tried to sign under another author's name.
 	ErrNotYours = errors.New("you can only sign for your own author")
-	// ErrNeedsOthers: more keys than this node's have to sign.
+	// ErrNeedsOthers means that an entry of a multisig author needs the signatures of other key holders.
 	ErrNeedsOthers = errors.New("others must sign this with their keys too")
-	// ErrNotOpen: an image of another registry that not everybody may have.
+	// ErrNotOpen means that an upstream image is not publicly accessible.
 	ErrNotOpen = errors.New("the image is not public in its registry")
-	// ErrUndecided: what a tag of another registry is, is not agreed upon here.
+	// ErrUndecided means that the authors who share an upstream tag disagree about its digest.
 	ErrUndecided = errors.New("cannot tell which image this name means")
-	// ErrNotGiven: a repository that its author did not transfer to this one.
+	// ErrNotGiven means that the repository to accept was not transferred to this author.
 	ErrNotGiven = errors.New("its author has not transferred this repository to you")
-	// ErrBadRequest: a request that does not parse.
+	// ErrBadRequest means that a request is malformed or invalid.
 	ErrBadRequest = errors.New("bad request")
-	// ErrUnknownHash: a magnet link without a BitTorrent v1 infohash.
+	// ErrUnknownHash means that a magnet link has no BitTorrent v1 infohash.
 	ErrUnknownHash = metainfo.ErrUnknownHash
-	// ErrNoAlias: a petname that this node does not know.
+	// ErrNoAlias means that an author's name is not a known local alias.
 	ErrNoAlias = errors.New("unknown author name")
-	// ErrAliasTaken: a petname that means something else on this node.
+	// ErrAliasTaken means that the name for a new alias is already in use on this node.
 	ErrAliasTaken = errors.New("the name is already taken")
-	// ErrNotMember: a node or a log does not belong to a private network.
+	// ErrNotMember means that a node or author is not a member of the private network.
 	ErrNotMember = errors.New("not a member")
-	// ErrReadOnlyMember: a member who may only read was about to sign.
+	// ErrReadOnlyMember means that a read-only member of a private network tried to sign a log entry.
 	ErrReadOnlyMember = errors.New("nobody would take in what this node signs")
-	// ErrNoQuestions: a repository or a thread takes no text of this author now.
+	// ErrNoQuestions means that a repository or discussion thread does not accept this author's posts now.
 	ErrNoQuestions = errors.New("your text is not taken")
-	// ErrSealed: this author has no key for it.
+	// ErrSealed means that a document is encrypted and this author has no key for it.
 	ErrSealed = errors.New("it is sealed")
-	// ErrNoReaderKey: somebody has none, or has lost it.
+	// ErrNoReaderKey means that a reader of an encrypted document has no encryption key, or has lost it.
 	ErrNoReaderKey = errors.New("a reader's key is missing")
-	// ErrNotFounder: only the founder's author changes the list of members.
+	// ErrNotFounder means that someone other than a private network's founder tried to change its member list.
 	ErrNotFounder = errors.New("only the founder can invite and remove")
-	// ErrNoMember and ErrMemberExists are about the name of a member, ErrNoNetwork and ErrNetworkTaken that of a network.
+	// ErrNoMember and ErrMemberExists mean that a member's name is unknown or already in use. ErrNoNetwork and
+	// ErrNetworkTaken mean the same for a network's name.
 	ErrNoMember     = errors.New("no such member")
 	ErrMemberExists = errors.New("the member's name is taken")
 	ErrNoNetwork    = errors.New("no such network")
 	ErrNetworkTaken = errors.New("the network's name is taken here")
-	// ErrBadInvitation: a text has no whole invitation.
+	// ErrBadInvitation means that a text contains no complete, valid invitation.
 	ErrBadInvitation = errors.New("the invitation cannot be read")
-	// ErrFromPrivate: an image has a layer that is known only from a private network.
+	// ErrFromPrivate means that an image to publish has a layer known only from another, private network.
 	ErrFromPrivate = errors.New("it would leave a private network")
-	// ErrUnproven: a name that an author and its host do not both give.
+	// ErrUnproven means that a name, such as a domain, is not confirmed by both an author's log and the name's host.
 	ErrUnproven = errors.New("the name means no author")
-	// ErrChangedHands: its host names another author than before.
+	// ErrChangedHands means that a claimed name, such as a domain, now points to a different author.
 	ErrChangedHands = errors.New("the name has changed hands")
-	// ErrNoEngine: the Docker Engine is needed and does not answer.
+	// ErrNoEngine means that the Docker Engine is needed but does not respond.
 	ErrNoEngine = errors.New("cannot reach the Docker Engine")
-	// ErrEngineDenied: there is a Docker Engine, and this user may not use it.
+	// ErrEngineDenied means that this user lacks permission to use the Docker Engine.
 	ErrEngineDenied = fmt.Errorf("%w: this user has no permission to use it", ErrNoEngine)
-	// ErrNameTaken: the Docker Engine has another image of that name.
+	// ErrNameTaken means that the Docker Engine already uses the name for an unrelated image.
 	ErrNameTaken = errors.New("another image in Docker has this name, and loading would replace it")
-	// ErrNotLoaded: the Docker Engine did not take an image, or could not.
+	// ErrNotLoaded means that the Docker Engine rejected an image or failed to load it.
 	ErrNotLoaded = errors.New("the Docker Engine did not load the image")
-	// ErrElsewhere: layers that only their maker gives out.
+	// ErrElsewhere means that an image needs non-distributable layers, which only its vendor serves.
 	ErrElsewhere = errors.New("the image has layers that only its vendor distributes")
-	// ErrSiteSecret: nodes off the local network know each other by a secret.
+	// ErrSiteSecret means that a site lacks the shared secret that authenticates members outside the LAN.
 	ErrSiteSecret = errors.New("the site needs a secret")
-	// ErrOffline: the road needs the network and this is an offline opening of
-	// the data directory.
+	// ErrOffline means that an operation needs the network, but the data directory was opened without a running node.
 	ErrOffline = errors.New("the node is not running")
-	// ErrRejected: the verdict was against the content. RejectedError has it.
+	// ErrRejected means that an image failed verification. [RejectedError] has the reasons.
 	ErrRejected = errors.New("verification failed")
-	// ErrBehind: others have seen more of this author's log than is here.
+	// ErrBehind means that other nodes have entries of this author's log that the local copy lacks.
 	ErrBehind = errors.New("other nodes have more of your log than this one")
-	// ErrRestored: the keys come from a backup, and it is not known how long the log is.
+	// ErrRestored means that the author was restored from a backup, and the current size of its log is not yet known.
 	ErrRestored = errors.New("after a restore, nothing can be signed until other nodes confirm how long your log is")
-	// ErrDiverged: others have seen another history of this author than the one
-	// here.
+	// ErrDiverged means that other nodes have a version of this author's log that conflicts with the local one.
 	ErrDiverged = errors.New("other nodes have a different history of your log")
-	// ErrCopied: another node runs with the keys of this one.
+	// ErrCopied means that another node is running with this node's author keys.
 	ErrCopied = errors.New("another node signs with your keys: it runs with a copy of this data directory")
-	// ErrReplaced: that node changed the keys, and goes on without this one.
+	// ErrReplaced means that a copy of this node has rotated the author's keys, so this node can no longer sign.
 	ErrReplaced = errors.New("another node changed the keys of your author: it runs with a copy of this data directory")
-	// ErrOwnFrozen: this author's log is frozen, and a change of keys thaws it.
+	// ErrOwnFrozen means that this author's log is frozen because it forked. Changing the keys unfreezes it.
 	ErrOwnFrozen = fmt.Errorf("your keys signed two histories of your log: %w", ledger.ErrFrozen)
-	// ErrNoPolicy: what is asked needs a policy of witnesses.
+	// ErrNoPolicy means that the request needs a witness policy and none is configured.
 	ErrNoPolicy = errors.New("this node has no witness policy")
-	// ErrUnwitnessed: the policy wants a quorum of witnesses, and none answers.
+	// ErrUnwitnessed means that the policy requires a quorum of witnesses, but none responds.
 	ErrUnwitnessed = errors.New("no witness in your policy confirms how long your log is")
-	// ErrOverQuota: a limit of this node keeps it out. OverQuotaError says which.
+	// ErrOverQuota means that another author's data exceeds a quota of this node. OverQuotaError names the quota.
 	ErrOverQuota = errors.New("over quota")
-	// ErrStorageQuota: what is kept here leaves no room for more. A blobs.QuotaError
-	// says how much.
+	// ErrStorageQuota means that the storage quota is used up by data that cannot be evicted. blobs.QuotaError has the
+	// sizes.
 	ErrStorageQuota = blobs.ErrQuota
-	// ErrKeysAsked: a backup has private keys, and is not given to everybody who may use
-	// the node.
+	// ErrKeysAsked means that an API client may not make a backup, because backups contain private keys.
 	ErrKeysAsked = errors.New("a backup contains the node's keys, so only root and the user that runs the node can make one")
-	// ErrNotYourNode: others may use the node, and only root and its user stop it.
+	// ErrNotYourNode means that someone other than root or the node's user tried to stop the node.
 	ErrNotYourNode = errors.New("only root and the user that runs the node can stop it")
-	// ErrPaused: the user, or the schedule, stopped all traffic with peers.
+	// ErrPaused means that the user or the bandwidth schedule has paused traffic with peers.
 	ErrPaused = errors.New("traffic with peers is paused")
-	// ErrManyFetches: as many images as there may be are on the list of fetches.
+	// ErrManyFetches means that the queue of background fetches is full.
 	ErrManyFetches = errors.New("the list of fetches is full")
-	// ErrDamaged: the disk does not give back what was written to it.
+	// ErrDamaged means that stored content is corrupt.
 	ErrDamaged = errors.New("part of it is damaged on the disk")
-	// ErrKept: an image is to be removed that the user published, shares or pinned.
+	// ErrKept means that removing an image needs confirmation, because the user published, shared or pinned it.
 	ErrKept = errors.New("this image is more than a copy that you fetched")
-	// ErrInUse: an image is to be removed that is on its way here, or to a client.
+	// ErrInUse means that an image cannot be removed, because it is being downloaded or pulled.
 	ErrInUse = errors.New("this image is in use")
-	// ErrNoSpace: the disk is full.
+	// ErrNoSpace means that the disk is full.
 	ErrNoSpace = errors.New("no space left on the disk")
 )
 
-// Of asking a node.
+// Errors from calling a node's API.
 var (
-	// ErrNotRunning: nothing listens on the node's socket or address.
+	// ErrNotRunning means that nothing listens on the node's socket or address.
 	ErrNotRunning = errors.New("no node is running")
-	// ErrUnauthorized: the request carried no token, or a wrong one.
+	// ErrUnauthorized means that the request had no API token, or a wrong one.
 	ErrUnauthorized = errors.New("the API token is missing or wrong")
-	// ErrRefused: a guard turned the request away (Host or Origin).
+	// ErrRefused means that the request was rejected for its Host or Origin header.
 	ErrRefused = errors.New("the request was refused")
-	// ErrTooLarge: the body was over 1 MiB.
+	// ErrTooLarge means that the request body exceeds 1 MiB.
 	ErrTooLarge = errors.New("the request is too large")
-	// ErrBroken: the node went away in the middle of its answer.
+	// ErrBroken means that the connection to the node ended in the middle of a response.
 	ErrBroken = errors.New("the node stopped before it had finished")
 )
 
@@ -160,8 +156,8 @@ type RejectedError struct {
 	Verdict ledger.Verdict
 }
 
-// IsSuperseded tells whether an image was refused for nothing but that its author released the
-// tag again while it was on its way: then the new one is to be had.
+// IsSuperseded reports whether err rejects an image only because its tag was released again during the download. The
+// caller should retry to get the new release.
 func IsSuperseded(err error) bool {
 	var e *RejectedError
 	if !errors.As(err, &e) {
@@ -175,7 +171,7 @@ func IsSuperseded(err error) bool {
 	return true
 }
 
-// MaxSupersededRetries is how often a pull or fetch begins anew for that.
+// MaxSupersededRetries is how often a pull or fetch restarts because a newer release has replaced its tag.
 const MaxSupersededRetries = 5
 
 func (e *RejectedError) Error() string {
@@ -190,20 +186,20 @@ func (e *RejectedError) Error() string {
 
 func (e *RejectedError) Unwrap() error { return ErrRejected }
 
-// IsNotFound reports whether err says that something is simply not there, in any of
-// the domains.
+// IsNotFound reports whether err is a not-found error of this package, the stores, the ledger or the search index.
 func IsNotFound(err error) bool {
 	return errors.Is(err, ErrNotFound) || errors.Is(err, store.ErrNotFound) ||
 		errors.Is(err, blobs.ErrNotFound) || errors.Is(err, ledger.ErrUnknownAuthor) ||
 		errors.Is(err, index.ErrNotFound)
 }
 
-// IsNoRelease tells whether a name that is no release's may still be that of another image.
+// IsNoRelease reports whether err means that a name does not resolve to a release. It may still name another kind of
+// image.
 func IsNoRelease(err error) bool {
 	return IsNotFound(err) || errors.Is(err, ErrNoAlias) || errors.Is(err, ErrBadRequest)
 }
 
-// WrapNotFound says of what the ledger does not have that it was not found.
+// WrapNotFound wraps the ledger's not-found errors in ErrNotFound, and returns other errors unchanged.
 func WrapNotFound(err error) error {
 	if errors.Is(err, ledger.ErrUnknownAuthor) || errors.Is(err, ledger.ErrNotFound) {
 		return fmt.Errorf("%w: %w", ErrNotFound, err)
@@ -211,7 +207,7 @@ func WrapNotFound(err error) error {
 	return err
 }
 
-// DamageError tells of an image that was here whole that its bytes are not what they were.
+// DamageError wraps a corruption error from reading a stored image in ErrDamaged, and returns other errors unchanged.
 func DamageError(err error) error {
 	if errors.Is(err, transport.ErrCorrupt) {
 		return fmt.Errorf("%w: %w", ErrDamaged, err)
@@ -219,7 +215,7 @@ func DamageError(err error) error {
 	return err
 }
 
-// SpaceError names a full disk by our sentinel.
+// SpaceError wraps a disk-full error in ErrNoSpace, and returns other errors unchanged.
 func SpaceError(err error) error {
 	if err != nil && (errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) || errors.Is(err, blobs.ErrNoSpace)) {
 		return fmt.Errorf("%w: %w", ErrNoSpace, err)
@@ -228,11 +224,10 @@ func SpaceError(err error) error {
 }
 
 var (
-	// ErrUpstream: a third-party registry cannot be asked, and gave no answer before
-	// that would do.
+	// ErrUpstream means that a request to an upstream registry failed, and no cached response can replace it.
 	ErrUpstream = errors.New("cannot get it from its registry")
-	// ErrUpstreamDenied: it does not give the image to who asks.
+	// ErrUpstreamDenied means that the upstream registry denied access to the image.
 	ErrUpstreamDenied = errors.New("not allowed to get it from its registry")
-	// ErrUpstreamLimited: it was asked too often.
+	// ErrUpstreamLimited means that the upstream registry's rate limit was exceeded.
 	ErrUpstreamLimited = errors.New("too many requests to its registry")
 )

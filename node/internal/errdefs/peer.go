@@ -2,6 +2,5 @@ package errdefs
 
 import "errors"
 
-// ErrMalformed is an answer or request of a peer that does not parse. It is told to peers,
-// and to nobody at a terminal.
+// ErrMalformed means that a peer's request or response is invalid. It is reported to peers, not to users.
 var ErrMalformed = errors.New("the peer sent garbage")

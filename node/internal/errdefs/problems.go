@@ -15,16 +15,16 @@ import (
 	"github.com/dockchains/dockchain/node/transport"
 )
 
-// Problem is an error that people meet, and all that is said of it.
+// A Problem describes how a sentinel error is presented by the API and the command line.
 type Problem struct {
 	Err    error
-	Code   string // on the wire; empty: it does not travel
-	Status int    // of HTTP
-	Exit   int    // code of a command that ends with it
-	Hint   string // the next step, for who sits at a terminal; empty: there is none to tell
+	Code   string // error code in API responses; empty if the API never returns the error
+	Status int    // HTTP status code
+	Exit   int    // exit code of the command
+	Hint   string // the suggested next step for the user; may be empty
 }
 
-// Problems are in the order of asking: the first that errors.Is wins.
+// Problems returns the table of known errors. Order matters: [Lookup] returns the first that matches with errors.Is.
 func Problems() []Problem {
 	return []Problem{
 		{ErrRejected, "rejected", http.StatusUnprocessableEntity, 12, "do not use this image; dockchain verify TARGET lists the reasons"},
@@ -120,7 +120,7 @@ func Problems() []Problem {
 	}
 }
 
-// Lookup finds what is said of an error.
+// Lookup returns the Problem that matches err, if there is one.
 func Lookup(err error) (Problem, bool) {
 	for _, p := range Problems() {
 		if errors.Is(err, p.Err) {

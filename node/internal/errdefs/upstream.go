@@ -8,7 +8,7 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// UpstreamError says what a registry answered in the words of the roads.
+// UpstreamError wraps an error from an upstream registry in the matching sentinel of this package.
 func UpstreamError(err error) error {
 	switch {
 	case errors.Is(err, upstream.ErrNotFound):

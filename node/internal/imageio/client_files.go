@@ -8,7 +8,7 @@ import (
 	"github.com/dockchains/dockchain/node/transport"
 )
 
-// withClientFiles returns a context in which paths refer to the API client's files, if it lends them.
+// withClientFiles returns a context in which the API client opens paths for the node, if the client offers that.
 func withClientFiles(ctx context.Context) context.Context {
 	if dial, ok := api.LentFiles(ctx); ok {
 		ctx = transport.On(ctx, lent.Disk{Dial: dial})

@@ -77,8 +77,8 @@ func (Engine) Names(ctx context.Context, ref string) (id string, names []string,
 	return img.ID.String(), append(img.Names, img.Origins...), err
 }
 
-// OpenEngine connects to the Docker Engine that the API client lends, or else to the one that the docker command
-// would use.
+// OpenEngine connects to the API client's Docker Engine if the client provides a connection, and otherwise to the
+// Engine that the docker command would use.
 func OpenEngine(ctx context.Context) (e *engine.Engine, err error) {
 	if dial, ok := api.LentEngine(ctx); ok {
 		e, err = engine.Over(ctx, dial)

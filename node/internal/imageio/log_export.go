@@ -16,8 +16,8 @@ import (
 // checkpointFile records the size of an exported log.
 const checkpointFile = "checkpoint"
 
-// ExportLog writes the named log to dir, which is the API client's directory if it lends its files. Files of an
-// earlier export are not written again.
+// ExportLog writes the named log to dir, through the API client if it provides file access. Files of an earlier export
+// are not written again.
 func ExportLog(ctx context.Context, logs *authorlog.Reader, name, dir string) (res authorlog.ExportedLog, err error) {
 	if _, ok := api.LentFiles(ctx); !ok {
 		return logs.ExportLog(ctx, name, dir)

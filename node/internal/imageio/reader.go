@@ -92,7 +92,7 @@ func fromEngine(ctx context.Context, ref string, report progressFunc) (trustpoli
 		return trustpolicy.Image{}, err
 	}
 	if name, err := transport.DockerName(ref); err == nil && slices.Contains(img.Names, name) {
-		img.Names = []string{name} // the others may be under other rules
+		img.Names = []string{name} // other trust rules may apply to the image's other names
 	}
 	var out trustpolicy.Image
 	err = e.Hash(ctx, []engine.Image{img}, report, func(img engine.Image, p transport.Passed, err error) {

@@ -9,8 +9,7 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm"
 )
 
-// FetchBlob fetches a layer torrent into the partial download of d, which is synced
-// meanwhile.
+// FetchBlob downloads a layer torrent into the partial file of blob d, and syncs the file to disk as it grows.
 func FetchBlob(ctx context.Context, x *Seeder, d digest.Digest, job swarm.Job) (swarm.Result, error) {
 	ahead := x.deps.Blobs.Ahead(d)
 	job.Reached = ahead.Reached

@@ -9,7 +9,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 )
 
-// WithdrawBlocked stops seeding what is blocked. The seeder does so by itself too, but after it has judged all images.
+// WithdrawBlocked stops seeding blocked images at once. The seeder's background review does the same, but is slower
+// because it validates every image.
 func (s *Seeder) WithdrawBlocked(ctx context.Context) {
 	if s.deps.Swarm == nil || s.deps.Net == nil {
 		return
@@ -21,7 +22,7 @@ func (s *Seeder) WithdrawBlocked(ctx context.Context) {
 	}
 }
 
-// checkNotBlocked is the refusal of an image that is about to be released here, or nil.
+// checkNotBlocked returns an error if the image to publish, or its repository, is on the blocklist.
 func (p *Publisher) checkNotBlocked(repo string, root digest.Digest) error {
 	blocks := p.deps.Blocks
 	if b := cmp.Or(blocks.Of(root.String()), blocks.OfRepository(p.deps.Me.ID, repo)); b != nil {
@@ -30,7 +31,7 @@ func (p *Publisher) checkNotBlocked(repo string, root digest.Digest) error {
 	return nil
 }
 
-// blockOf finds the block of an image, or nil.
+// blockOf returns the blocklist entry for the image, or nil.
 func (c NamedImage) blockOf(blocks *authorlog.Blocks) *authorlog.Block {
 	return blocks.OfImage(c.Author, c.Release, c.Share)
 }

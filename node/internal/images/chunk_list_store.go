@@ -13,13 +13,13 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// maxChunkListBytes bounds the lists on the disk, in bytes: those of some 100 GB of layers.
+// maxChunkListBytes limits the disk space of cached chunk lists. It is enough for about 100 GB of layers.
 const maxChunkListBytes = 64 << 20
 
-// A shelf has encoded lists as files that are named after their layers. It may lose any of them,
-// as after a crash: they are made again.
+// A chunkListStore caches encoded chunk lists on disk, in one file per layer. A lost list, for example after a crash,
+// is computed again.
 type chunkListStore struct {
-	dir      string // "": there is none
+	dir      string // "" disables the cache
 	maxBytes int64
 	mu       sync.Mutex
 }
@@ -28,7 +28,7 @@ func (s *chunkListStore) path(d digest.Digest) string {
 	return filepath.Join(s.dir, d.Algorithm().String()+"-"+d.Encoded())
 }
 
-// get is the list of a layer, nil where it is not here.
+// get returns the chunk list of layer d, or nil if it is not cached.
 func (s *chunkListStore) get(d digest.Digest) []byte {
 	if s.dir == "" {
 		return nil
@@ -38,7 +38,7 @@ func (s *chunkListStore) get(d digest.Digest) []byte {
 		return nil
 	}
 	now := time.Now()
-	_ = os.Chtimes(s.path(d), now, now) // what was used last is kept longest
+	_ = os.Chtimes(s.path(d), now, now) // for LRU eviction
 	return b
 }
 
@@ -48,7 +48,7 @@ func (s *chunkListStore) drop(d digest.Digest) {
 	}
 }
 
-// put keeps a list, and gives up the ones that were not used for longest.
+// put caches the chunk list of layer d, and evicts the least recently used lists if needed.
 func (s *chunkListStore) put(d digest.Digest, b []byte) error {
 	if s.dir == "" {
 		return nil
@@ -95,7 +95,7 @@ func (s *chunkListStore) evict(n int64) error {
 	return nil
 }
 
-// layers are those of which there is a list.
+// layers returns the digests of the layers that have a cached chunk list.
 func (s *chunkListStore) layers() (all []digest.Digest) {
 	if s.dir == "" {
 		return nil

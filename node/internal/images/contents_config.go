@@ -12,28 +12,27 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// Run is how an image starts, and what its author says about that.
+// Run holds the runtime settings and labels from an image's config.
 type Run struct {
 	User       string            `json:"user,omitempty"` // empty: root
 	Ports      []string          `json:"ports,omitempty"`
 	Volumes    []string          `json:"volumes,omitempty"`
 	Entrypoint []string          `json:"entrypoint,omitempty"`
-	Command    []string          `json:"command,omitempty"` // after the entrypoint
+	Command    []string          `json:"command,omitempty"` // arguments to the entrypoint
 	Directory  string            `json:"directory,omitempty"`
 	Env        []string          `json:"env,omitempty"`
 	Labels     map[string]string `json:"labels,omitempty"`
 	Created    *time.Time        `json:"created,omitempty"`
 }
 
-// configSummary is what a config tells.
+// configSummary holds the fields of an image config that are shown to users.
 type configSummary struct {
 	Run
 	platform string
-	steps    []string // those that made layers
+	steps    []string // the build steps that created layers
 }
 
-// readConfig reads the config of an image. An artifact has another document in that place,
-// which tells nothing.
+// readConfig summarizes an image config. The summary is empty if b is something else, such as an artifact's config.
 func readConfig(b []byte) (d configSummary) {
 	var c ocispec.Image
 	if json.Unmarshal(b, &c) != nil {
@@ -55,7 +54,7 @@ func readConfig(b []byte) (d configSummary) {
 	return d
 }
 
-// stepOf writes a step as its Dockerfile had it, where the builder changed that.
+// stepOf formats a history entry as its Dockerfile instruction, without the text that builders add.
 func stepOf(h ocispec.History) string {
 	s := strings.TrimSpace(strings.TrimSuffix(strings.TrimSpace(h.CreatedBy), "# buildkit"))
 	const shell, instruction = "/bin/sh -c ", "#(nop) "

@@ -15,15 +15,15 @@ import (
 	"github.com/dockchains/dockchain/reputation"
 )
 
-// Both timeouts grow by the time that the document takes at minDocumentRate.
+// Timeouts for fetching a manifest or config. Both grow by the document's transfer time at minDocumentRate.
 const (
 	documentTimeout     = 5 * time.Second         // for one document, from any holder
 	documentPeerTimeout = 1500 * time.Millisecond // for one holder: others have the document too
 	minDocumentRate     = 256 << 10               // bytes a second
 )
 
-// A documentGetter reads the documents of one image from disk or from peers. It keeps fetched documents in memory
-// only.
+// A documentGetter reads the manifests and configs of one image from disk or from peers. It keeps fetched ones only in
+// memory.
 type documentGetter struct {
 	seeder   *Seeder
 	peers    *peers.Peers

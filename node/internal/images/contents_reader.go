@@ -22,10 +22,10 @@ import (
 )
 
 const (
-	// MaxContentsBytes bounds the documents of an image that are fetched to describe it: a manifest and a
-	// config of the size that each may have.
+	// MaxContentsBytes limits the bytes fetched to describe an image. It allows one manifest and one config of the
+	// maximum size.
 	MaxContentsBytes = 2 * image.MaxManifest
-	// discoverTimeout is how long an image is looked for that this node has not heard of.
+	// discoverTimeout is how long Discover searches for an unknown image.
 	discoverTimeout = 10 * time.Second
 )
 
@@ -52,30 +52,30 @@ func NewContentsReader(deps ContentsReaderDeps, log *slog.Logger) *ContentsReade
 	return &ContentsReader{deps, log}
 }
 
-// ContentsRequest names an image, and the platform where it has several: "" is this machine's, or
-// the first.
+// ContentsRequest selects an image and one of its platforms. An empty Platform means this machine's platform, or else
+// the first one.
 type ContentsRequest struct {
 	Target   string
 	Platform string
 }
 
-// Contents are the parts of an image, for one platform.
+// Contents describes the layers and runtime settings of one platform of an image.
 type Contents struct {
-	Digest    string     `json:"digest"`              // of the manifest
+	Digest    string     `json:"digest"`              // digest of the manifest
 	Platform  string     `json:"platform,omitempty"`  // the platform described here
 	Platforms []Platform `json:"platforms,omitempty"` // all platforms of the image, if there are several
-	Size      int64      `json:"size"`                // of the layers
+	Size      int64      `json:"size"`                // total size of the layers, in bytes
 	Layers    []Layer    `json:"layers"`
 	Run
 }
 
-// Platform is one that an image is for.
+// Platform names one platform of a multi-platform image, and the digest of its manifest.
 type Platform struct {
 	Platform string `json:"platform"`
 	Digest   string `json:"digest"`
 }
 
-// Layer is a layer, and the step that made it, if the image tells.
+// Layer describes an image layer, with the build step that created it if the image's history has one.
 type Layer struct {
 	Digest string `json:"digest"`
 	Size   int64  `json:"size"`
@@ -83,7 +83,7 @@ type Layer struct {
 	Local  bool   `json:"local"`
 }
 
-// Read describes an image that this node has heard of.
+// Read describes the contents of an image in the local catalog. It fetches missing manifests and configs from peers.
 func (r *ContentsReader) Read(ctx context.Context, req ContentsRequest) (Contents, error) {
 	root, ih, err := r.find(ctx, req.Target)
 	if err != nil {
@@ -106,7 +106,7 @@ func (r *ContentsReader) Read(ctx context.Context, req ContentsRequest) (Content
 	return out, r.describe(ctx, &out, m, docs)
 }
 
-// choosePlatform takes the manifest of a platform. Without one it is this machine's, or the first.
+// choosePlatform returns the manifest for platform. An empty platform means this machine's, or else the first one.
 func choosePlatform(ctx context.Context, root image.Descriptor, platform string, get image.Getter) (image.Descriptor, error) {
 	if platform = typed.Word(platform); platform != "" {
 		p, err := image.ParsePlatform(platform)
@@ -122,7 +122,7 @@ func choosePlatform(ctx context.Context, root image.Descriptor, platform string,
 	return d, err
 }
 
-// describe reads a manifest and its config.
+// describe fills out from manifest m and its config.
 func (r *ContentsReader) describe(ctx context.Context, out *Contents, m image.Descriptor, docs *documentGetter) error {
 	b, err := docs.get(ctx, m)
 	if err != nil {
@@ -152,8 +152,8 @@ func (r *ContentsReader) describe(ctx context.Context, out *Contents, m image.De
 	return nil
 }
 
-// find gives the first document of an image, and its infohash, as the logs here have them: that
-// of a release, or, by its link, of what somebody shares.
+// find looks up the root descriptor and infohash of target in the local logs. target names a release, or is the magnet
+// link of a shared upstream image.
 func (r *ContentsReader) find(ctx context.Context, target string) (root image.Descriptor, ih metainfo.Infohash, err error) {
 	t, err := r.deps.Catalog.MovedTarget(target)
 	if err != nil {
@@ -183,7 +183,7 @@ func (r *ContentsReader) find(ctx context.Context, target string) (root image.De
 	return root, ih, r.deps.Catalog.NotFoundError(t)
 }
 
-// releaseRoot names the document of a release, whose log alone tells its size.
+// releaseRoot returns the root descriptor of a release. It reads the log, because rec lacks the descriptor's size.
 func (r *ContentsReader) releaseRoot(ctx context.Context, rec index.Record) (image.Descriptor, error) {
 	p, err := r.deps.Ledger.Prove(ctx, rec.Author, rec.Index)
 	if err != nil {
@@ -200,8 +200,8 @@ func (r *ContentsReader) releaseRoot(ctx context.Context, rec index.Record) (ima
 	return image.Descriptor{MediaType: desc.MediaType, Digest: desc.Digest, Size: desc.Size}, nil
 }
 
-// Discover asks others for an image that this node has not heard of, as when somebody pastes a
-// link. It is known here afterwards.
+// Discover queries peers for an unknown image, such as a pasted magnet link. It syncs the author's log, which adds the
+// image to the local catalog.
 func (r *ContentsReader) Discover(ctx context.Context, target string) error {
 	if r.deps.Net == nil {
 		return errdefs.ErrOffline

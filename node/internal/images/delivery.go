@@ -17,36 +17,35 @@ import (
 )
 
 const (
-	// maxDeliveries bounds the images on their way to clients at once.
+	// maxDeliveries limits the concurrent image downloads that registry clients start.
 	maxDeliveries = 64
-	// maxPriorityBlobs bounds the blobs of an image that are brought out of turn at once,
-	// because a client reads them.
+	// maxPriorityBlobs limits the blobs per image that are downloaded ahead of the queue because a client is reading
+	// them.
 	maxPriorityBlobs = 6
 )
 
-// delivery is what an image of an author has for one platform, on its way to clients, who read
-// what is here of it before the rest is. There is one for each, however many ask. It begins when
-// somebody reads a layer.
+// A delivery downloads one platform of a released image while registry clients stream its layers. All clients of that
+// platform share one delivery. It starts when a client first reads a layer.
 type delivery struct {
 	fetcher         *Fetcher
 	preview         *preview
-	manifest        digest.Digest // "": all of the image is wanted
+	manifest        digest.Digest // the platform to download; "" for all
 	blobs           map[digest.Digest]image.TorrentBlob
 	size            int64
-	requestsAtStart int // how often the image had been asked for when this began
+	requestsAtStart int // preview.requestCount() when the delivery was created
 
-	start chan struct{} // closed when somebody reads
+	start chan struct{} // closed on a client's first read
 	once  sync.Once
 	wants chan digest.Digest
 	deliveryClients
 }
 
-// deliveryClients are the clients of a delivery, and what they are told.
+// deliveryClients tracks the pulls that wait for a delivery, and the statistics to record for them.
 type deliveryClients struct {
 	mu         sync.Mutex
-	byteCounts func() (fromPeers, fromDisk int64) // so far; nil until something is fetched
-	pulls      []*transfers.TrackedPull           // of the list, which wait for the end
-	stopTimer  func()                             // notes for the first of them that nothing comes any more
+	byteCounts func() (fromPeers, fromDisk int64) // running totals; nil before the download starts
+	pulls      []*transfers.TrackedPull           // pulls to update when the delivery ends
+	stopTimer  func()                             // stops timing the first pull's download phase
 	finished   bool
 }
 
@@ -66,7 +65,8 @@ func (f *Fetcher) newDelivery(s *preview, manifest digest.Digest) *delivery {
 	return d
 }
 
-// joinDelivery joins the delivery that has a layer of an image, or prepares one.
+// joinDelivery joins the delivery of image s that includes layer, or creates one. Call the returned function to leave
+// it.
 func (f *Fetcher) joinDelivery(s *preview, layer digest.Digest) (*transfers.Task[*delivery], func(), error) {
 	t, leave, ok := f.deliveries.Find(func(d *delivery) bool {
 		_, has := d.blobs[layer]
@@ -81,15 +81,15 @@ func (f *Fetcher) joinDelivery(s *preview, layer digest.Digest) (*transfers.Task
 		func(ctx context.Context, t *transfers.Task[*delivery]) error { return t.Value.run(ctx) })
 }
 
-// isStale reports whether a delivery ended before the image was asked for anew. What went wrong with
-// it may be over.
+// isStale reports whether d has finished and the image was requested again since d began. The new request needs a new
+// delivery, because an error of d may have been temporary.
 func (d *delivery) isStale(s *preview) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.finished && d.requestsAtStart < s.requestCount()
 }
 
-// addPull has a pull on the list wait for the end.
+// addPull attaches a tracked pull to d. The pull counts as active until d ends.
 func (d *delivery) addPull(o *transfers.TrackedPull) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -108,7 +108,7 @@ func (d *delivery) addPull(o *transfers.TrackedPull) {
 	})
 }
 
-// finishPulls tells the list how the transfer ended.
+// finishPulls records the delivery's byte counts and error in the attached pulls.
 func (d *delivery) finishPulls(err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -137,7 +137,7 @@ func (d *delivery) finishPulls(err error) {
 	}
 }
 
-// run brings the image, and checks it as Fetch does.
+// run waits for a client's first read, then downloads the image and verifies it against its release.
 func (d *delivery) run(ctx context.Context) (err error) {
 	defer func() { d.finishPulls(err) }()
 	select {
@@ -172,11 +172,11 @@ func (d *delivery) run(ctx context.Context) (err error) {
 	return nil
 }
 
-// downloadHooks are what an image passes through that is read before it is here whole.
+// downloadHooks connect a download to a consumer that reads the image while it is still arriving.
 type downloadHooks struct {
-	// onDocuments is called with what is to come, when the documents and configs are here.
+	// onDocuments is called once the manifests and configs are stored. m lists the blobs that the download covers.
 	onDocuments func(dl *download, m image.TorrentMap)
-	// wants are blobs that somebody waits for.
+	// wants receives the blobs that a reader is waiting for, which are downloaded first.
 	wants <-chan digest.Digest
 }
 
@@ -191,7 +191,7 @@ func (d *delivery) hooks() *downloadHooks {
 	}}
 }
 
-// prioritize has a blob brought before others.
+// prioritize starts the delivery if needed, and moves a blob to the front of its download queue.
 func (d *delivery) prioritize(of digest.Digest) {
 	for _, o := range d.preview.takePulls() {
 		d.addPull(o)
@@ -199,12 +199,12 @@ func (d *delivery) prioritize(of digest.Digest) {
 	d.once.Do(func() { close(d.start) })
 	select {
 	case d.wants <- of:
-	default: // it comes when its turn is
+	default: // the channel is full, so the blob is downloaded in normal order
 	}
 }
 
-// fetchDocuments gets all documents and configs of an image, from its root, and so finds
-// out whether the torrent map lists the blobs of the image, and no others.
+// fetchDocuments downloads all manifests and configs of an image, and checks that the torrent map m lists exactly the
+// image's blobs.
 func (d *download) fetchDocuments(ctx context.Context, c *Candidate, m image.TorrentMap) error {
 	listed := make(map[digest.Digest]image.TorrentBlob, len(m.Blobs))
 	for _, b := range m.Blobs {
@@ -243,8 +243,7 @@ func (d *download) fetchDocuments(ctx context.Context, c *Candidate, m image.Tor
 	return g.Wait()
 }
 
-// fetchError is that of a document which could not be had, which says nothing of
-// the image.
+// fetchError means that a manifest or config could not be downloaded. It does not imply that the image is invalid.
 type fetchError struct {
 	digest digest.Digest
 	err    error

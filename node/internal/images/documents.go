@@ -15,9 +15,9 @@ import (
 const (
 	// documentFetchTimeout is how long peers are asked for a document.
 	documentFetchTimeout = 5 * time.Second
-	// readmeGracePeriod is how long a fetch waits for it at its end.
+	// readmeGracePeriod is how long a finished image download waits for an attached document, such as the README.
 	readmeGracePeriod = time.Second
-	// maxDocumentFetches bounds the documents that are asked for at once.
+	// maxDocumentFetches limits the concurrent downloads of attached documents.
 	maxDocumentFetches = 64
 )
 

@@ -22,14 +22,14 @@ import (
 
 // Readme is the README of an image, signed by its author.
 type Readme struct {
-	Digest string `json:"digest"` // of the text
+	Digest string `json:"digest"` // digest of the text
 	Author string `json:"author"`
 	Entry  uint64 `json:"entry"` // entry of the author's log that signs the digest
 	Size   int64  `json:"size"`  // in bytes
 	Text   string `json:"text"`  // Markdown
 }
 
-// Readme gives the README of a release, wherever it is.
+// Readme returns the README of a release, from disk or from peers.
 func (r *Documents) Readme(ctx context.Context, rec index.Record) (Readme, error) {
 	s, err := r.Of(ReadmeKind, rec.Author, rec.Digest)
 	if err != nil {
@@ -46,7 +46,7 @@ func (r *Documents) Readme(ctx context.Context, rec index.Record) (Readme, error
 	return Readme{Digest: s.Document.Digest.String(), Author: string(s.Author), Entry: s.Entry, Size: s.Document.Size, Text: string(b)}, nil
 }
 
-// LocalReadme gives the README of a release if it is on this disk, and else "". It asks nobody.
+// LocalReadme returns the README of a release if it is on disk, and "" otherwise. It contacts no peers.
 func (r *Documents) LocalReadme(author ledger.AuthorID, image digest.Digest) (string, error) {
 	s, err := r.Of(ReadmeKind, author, image)
 	if s == nil || err != nil {
@@ -56,7 +56,7 @@ func (r *Documents) LocalReadme(author ledger.AuthorID, image digest.Digest) (st
 	return string(b), err
 }
 
-// ReadmeRef names the README of a release, or is nil.
+// ReadmeRef returns the descriptor of a release's README, or nil if it has none.
 func (r *Documents) ReadmeRef(rec index.Record) (*authorlog.AttestedContent, error) {
 	s, err := r.Of(ReadmeKind, rec.Author, rec.Digest)
 	if s == nil || err != nil {
@@ -131,14 +131,15 @@ func (r *Documents) fetch(ctx context.Context, s SignedDocument, ih metainfo.Inf
 	return doc.Data, nil
 }
 
-// ReadmeRequest asks for a document about an image, which an author signed.
+// ReadmeRequest asks a peer for a README or another document that an author attached to an image.
 type ReadmeRequest struct {
 	Image  digest.Digest `json:"image"`
 	Author string        `json:"author"`
-	Digest digest.Digest `json:"digest"` // of the document
+	Digest digest.Digest `json:"digest"` // digest of the requested document
 }
 
-// HandleDocument gives a document that is kept here, unless its author takes the image back, or it is blocked.
+// HandleDocument answers a peer's ReadmeRequest with the stored document. It returns ErrNotFound if the image is
+// revoked or blocked, or if the author's log is frozen.
 func (r *Documents) HandleDocument(_ context.Context, _ peer.ID, req []byte) ([]byte, error) {
 	var q ReadmeRequest
 	if err := peers.DecodeStrict(req, &q); err != nil {

@@ -10,26 +10,26 @@ import (
 
 // DocumentKind is a kind of document that authors sign about their images.
 type DocumentKind struct {
-	name      string // begins the keys of its records
+	name      string // prefix of the database keys
 	predicate string
 	mediaType string
-	limit     int64  // bytes
-	op        string // by which peers are asked for it
+	limit     int64  // maximum size in bytes
+	op        string // the wire operation that requests such a document
 }
 
 // MaxDocument bounds the documents of all kinds, in bytes.
 const MaxDocument = 1 << 20
 
-// The documentKinds.
+// The kinds of documents that authors can attach to an image.
 var (
 	ReadmeKind = &DocumentKind{"readme", ledger.ReadmePredicate, "text/markdown", ledger.MaxReadme, peers.OpReadme}
-	// IndexesKind is the list of the indexes of an image's layers: see layer_indexes.go.
+	// IndexesKind is the kind of an [Indexes] document, which enables lazy pulls of an image's layers.
 	IndexesKind = &DocumentKind{"indexes", authorlog.IndexesPredicate, "application/vnd.dockchain.layer-indexes.v1+json", MaxDocument, peers.OpDocument}
 
 	documentKinds = []*DocumentKind{ReadmeKind, IndexesKind}
 )
 
-// statement says that a document is of this kind and about an image, which is named for people.
+// statement returns the attestation that attaches document to image. name is the image's display name.
 func (k *DocumentKind) statement(image digest.Digest, name string, document []byte) *ledger.Attest {
 	return &ledger.Attest{
 		Name: name[max(len(name)-ledger.MaxTitle, 0):], Subject: image, PredicateType: k.predicate,
@@ -37,7 +37,7 @@ func (k *DocumentKind) statement(image digest.Digest, name string, document []by
 	}
 }
 
-// signedDocumentOf is the document that an entry signs, or nil.
+// signedDocumentOf returns the attached document that log entry e attests, or nil.
 func signedDocumentOf(e *ledger.Entry) *SignedDocument {
 	a, ok := e.Statement.(*ledger.Attest)
 	if !ok || a.Content == nil {

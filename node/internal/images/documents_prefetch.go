@@ -8,8 +8,8 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// Prefetch gets the documents about an image that is being fetched, beside it. Whoever has the image
-// calls wait, which gives them a moment more. What goes wrong is no trouble of theirs.
+// Prefetch starts downloading an image's attached documents in the background. Call wait once the image is complete,
+// to give them a short grace period. Errors are ignored.
 func (r *Documents) Prefetch(author ledger.AuthorID, image digest.Digest, infohash string) (wait func()) {
 	var waits []func()
 	for _, kind := range documentKinds {
@@ -36,7 +36,7 @@ func (r *Documents) prefetch(s SignedDocument, infohash string) (wait func()) {
 	if err != nil {
 		return func() {}
 	}
-	leave() // it goes on for as long as it may
+	leave() // the download continues until its timeout
 	return func() {
 		select {
 		case <-t.Done:
@@ -45,7 +45,7 @@ func (r *Documents) prefetch(s SignedDocument, infohash string) (wait func()) {
 	}
 }
 
-// OnEntries gets the documents that authors sign of images which are here already.
+// OnEntries starts downloading the documents that new log entries attach to local images.
 func (r *Documents) OnEntries(entries []*ledger.Entry) {
 	for _, e := range entries {
 		s := signedDocumentOf(e)
@@ -69,7 +69,7 @@ func (r *Documents) OnEntries(entries []*ledger.Entry) {
 	}
 }
 
-// localImage finds an image that is held here.
+// localImage returns the infohash of the local image with the given root digest, if there is one.
 func (r *Documents) localImage(image digest.Digest) (infohash string, held bool) {
 	for _, ih := range r.deps.Seeder.Inventory.WithBlob(image) {
 		if hold, ok := r.deps.Seeder.Inventory.Get(ih); ok && hold.Map.Image.Digest == image {

@@ -14,19 +14,19 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// SignedDocument is what the author of an image says its document of a kind is.
+// SignedDocument describes a document, such as a README, that an author attached to an image with a log entry.
 type SignedDocument struct {
 	Kind     *DocumentKind
 	Author   ledger.AuthorID
 	Image    digest.Digest
-	Entry    uint64 // of the author's log
+	Entry    uint64 // index in the author's log
 	Document ledger.Descriptor
 }
 
-// maxStatementLookback bounds the last statements of an author about one image that are looked at.
+// maxStatementLookback bounds how many of an author's latest log entries about an image are searched for a document.
 const maxStatementLookback = 256
 
-// Of is the document of a kind about an image that an author released, or nil.
+// Of returns the latest unrevoked document of the given kind that author attached to image, or nil.
 func (r *Documents) Of(kind *DocumentKind, author ledger.AuthorID, image digest.Digest) (*SignedDocument, error) {
 	var places []store.EntryAt // the newest last
 	err := r.deps.Store.EachAbout(string(image), author, func(at store.EntryAt) bool {
@@ -50,7 +50,7 @@ func (r *Documents) Of(kind *DocumentKind, author ledger.AuthorID, image digest.
 	return nil, nil
 }
 
-// ValidateReadme tells whether a text can be a README.
+// ValidateReadme returns an error if text is blank, too long for a README, or not UTF-8 text.
 func ValidateReadme(text string) error {
 	switch {
 	case len(text) > ledger.MaxReadme:
@@ -63,8 +63,8 @@ func ValidateReadme(text string) error {
 	return nil
 }
 
-// Sign keeps a document and says that it is the one of its kind about an image, unless that is said already.
-// The image is named for people.
+// Sign stores document and appends a log entry that attaches it to image, unless it is already attached. name is the
+// image's display name.
 func (r *Documents) Sign(ctx context.Context, kind *DocumentKind, image digest.Digest, name string, document []byte) (ledger.Descriptor, error) {
 	st := kind.statement(image, name, document)
 	if err := r.save(ctx, SignedDocument{Kind: kind, Author: r.deps.Me.ID, Image: image, Document: *st.Content}, document); err != nil {

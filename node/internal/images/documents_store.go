@@ -13,12 +13,12 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// Documents that were signed here, or came from peers as such, are noted in the bucket store.Storage. KIND is
-// readme or indexes:
+// recordKey returns the key in store.Storage that marks a blob as an attached document. KIND is readme or indexes:
 //
 //	KIND/IMAGE/AUTHOR -> the digest of the document
-//	KIND-copy/IMAGE   -> the document that this node's author signed. Nobody else may have it, and an earlier
-//	                     release takes the file for one that nothing needs.
+//	KIND-copy/IMAGE   -> a backup of a document that this node's author signed
+//
+// The backup exists because there may be no other copy, and older versions garbage-collect the blob.
 func (k *DocumentKind) recordKey(author ledger.AuthorID, image digest.Digest) string {
 	return k.name + "/" + image.String() + "/" + string(author)
 }
@@ -27,7 +27,7 @@ func (k *DocumentKind) backupKey(image digest.Digest) string {
 	return k.name + "-copy/" + image.String()
 }
 
-// save stores a document, and notes what it is.
+// save stores document as a blob, and records which image and author it belongs to.
 func (r *Documents) save(ctx context.Context, s SignedDocument, document []byte) error {
 	defer r.deps.Blobs.Lease()()
 	if _, err := r.deps.Seeder.PutBytes(ctx, document); err != nil {
@@ -43,7 +43,8 @@ func (r *Documents) save(ctx context.Context, s SignedDocument, document []byte)
 	}))
 }
 
-// restore brings a document back from its copy; nil: there is none.
+// restore recreates the blob of one of this author's documents from its backup in the database. It returns the
+// content, or nil if there is no backup.
 func (r *Documents) restore(kind *DocumentKind, author ledger.AuthorID, image, document digest.Digest) (text []byte, err error) {
 	if author != r.deps.Me.ID {
 		return nil, nil
@@ -64,14 +65,14 @@ func (r *Documents) restore(kind *DocumentKind, author ledger.AuthorID, image, d
 	return text, nil
 }
 
-// backUpOwn makes the copies that an earlier release did not make.
+// backUpOwn copies this author's documents into the database if they have no backup yet. Older versions made none.
 func (r *Documents) backUpOwn(kind *DocumentKind, needs map[digest.Digest][]digest.Digest) error {
 	missing := map[string][]byte{}
 	err := r.deps.Store.Storage().View(func(tx kv.Txn) error {
 		for image := range needs {
 			document, err := tx.Get(kind.recordKey(r.deps.Me.ID, image))
 			if err != nil {
-				continue // it is another author's
+				continue // the document is another author's
 			}
 			if _, err := tx.Get(kind.backupKey(image)); !errors.Is(err, kv.ErrNotFound) {
 				continue
@@ -82,13 +83,13 @@ func (r *Documents) backUpOwn(kind *DocumentKind, needs map[digest.Digest][]dige
 		}
 		return tx.Err()
 	})
-	for key, text := range missing { // one by one: a transaction has its limits
+	for key, text := range missing { // one transaction each, to stay within the size limit
 		err = errors.Join(err, r.deps.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(key, text) }))
 	}
 	return err
 }
 
-// load is a document that was kept, or nil.
+// load returns the content of a stored document, or nil if it is not stored.
 func (r *Documents) load(kind *DocumentKind, author ledger.AuthorID, image, document digest.Digest) ([]byte, error) {
 	var noted []byte
 	err := r.deps.Store.Storage().View(func(tx kv.Txn) (err error) {
@@ -118,8 +119,8 @@ func ignoreMissing(err error) error {
 	return err
 }
 
-// Referenced tells the documents that belong to images, by the image. Which of the others are not
-// here any more is forgotten.
+// Referenced returns the digests of attached documents by image, for the images that isKept accepts. For other images,
+// it deletes the records of documents whose blobs are gone.
 func (r *Documents) Referenced(isKept func(image digest.Digest) bool) (map[digest.Digest][]digest.Digest, error) {
 	needs := map[digest.Digest][]digest.Digest{}
 	for _, kind := range documentKinds {

@@ -27,27 +27,26 @@ import (
 )
 
 const (
-	// parallelBlobs bounds the blobs of one image under way at once.
+	// parallelBlobs limits the concurrent blob downloads per image.
 	parallelBlobs = 6
-	// nodeIdleTimeout is how long nodes may leave a blob without a verified piece
-	// before ordinary clients are asked too.
+	// nodeIdleTimeout is how long a download waits for a verified piece from dockchain nodes before it also tries
+	// ordinary BitTorrent clients.
 	nodeIdleTimeout = 15 * time.Second
-	// minRate is how many bytes a second let nobody lose patience: a piece may take
-	// minutes on a slow link, which several blobs share.
+	// minRate is the lowest rate, in bytes per second, that counts as progress. Counting only complete pieces would
+	// time out on a slow link, where several blobs share the bandwidth and a piece can take minutes.
 	minRate = 1 << 10
 )
 
-// download brings the blobs of one image here. Its holders are found while it
-// runs.
+// A download fetches the blobs of one image. It keeps looking for peers that have the image while it runs.
 type download struct {
 	fetcher  *Fetcher
 	ih       metainfo.Infohash
-	repo     Repo // whose image it is; set before blobs
+	repo     Repo // the image's repository; set before fetchBlobs
 	report   func(transfers.Progress)
 	holders  *peers.Holders
 	external externalSource
-	hashing  *ImageHashing   // set before blobs
-	ctx      context.Context // of what goes on beside; ends with close
+	hashing  *ImageHashing   // set before fetchBlobs
+	ctx      context.Context // for background lookups; canceled by close
 	stop     context.CancelFunc
 	lookups  sync.WaitGroup
 	downloadStats
@@ -112,8 +111,8 @@ func (d *download) fetchMetadata(ctx context.Context, c *Candidate) (image.Torre
 	return m, mapDigest, nil
 }
 
-// ensureLog makes sure that the author's log is here up to the release, so that this
-// node can vouch for it to others and notices when the log changes.
+// ensureLog syncs the author's log up to the release, so that this node can prove the release to peers and notices
+// later changes to the log.
 func (d *download) ensureLog(ctx context.Context, c *Candidate) error {
 	defer d.fetcher.deps.Quotas.State.MarkAwaited(c.Author)()
 	for {
@@ -129,7 +128,7 @@ func (d *download) ensureLog(ctx context.Context, c *Candidate) error {
 				break
 			}
 			if errors.Is(err, errdefs.ErrOverQuota) {
-				return err // which does not change by asking others
+				return err // trying other peers would not help
 			}
 		}
 		if head, herr := d.fetcher.deps.Ledger.Head(c.Author); herr == nil && head.Size >= c.size {
@@ -143,8 +142,7 @@ func (d *download) ensureLog(ctx context.Context, c *Candidate) error {
 	}
 }
 
-// fetchBlobs gets every blob of the map that is not here, those that somebody wants
-// meanwhile out of turn.
+// fetchBlobs downloads the missing blobs of m. Digests received on wants skip the queue.
 func (d *download) fetchBlobs(ctx context.Context, m image.TorrentMap, wants <-chan digest.Digest) error {
 	g, ctx := errgroup.WithContext(ctx)
 	out, stop := context.WithCancel(ctx)
@@ -165,7 +163,7 @@ func (d *download) fetchBlobs(ctx context.Context, m image.TorrentMap, wants <-c
 	return g.Wait()
 }
 
-// fetchPriorityBlobs gets blobs that somebody wants, until ctx ends, which is no error.
+// fetchPriorityBlobs downloads the blobs received on wants. It returns nil when ctx ends.
 func (d *download) fetchPriorityBlobs(ctx context.Context, m image.TorrentMap, wants <-chan digest.Digest) error {
 	g, gctx := errgroup.WithContext(ctx)
 	g.SetLimit(maxPriorityBlobs)
@@ -191,8 +189,7 @@ func (d *download) fetchNamedBlob(ctx context.Context, b image.TorrentBlob) erro
 	return nil
 }
 
-// fetchBlob gets one blob, unless it is here: directly where it is small, else
-// through its layer torrent.
+// fetchBlob downloads b if it is missing: a small blob with a single request, a larger one through its layer torrent.
 func (d *download) fetchBlob(ctx context.Context, b image.TorrentBlob) error {
 	other := d.fetcher.deps.Transfers.PartialBlobs.Acquire(b.Digest, b.Size)
 	unlock, err := d.lockBlob(ctx, b, other)
@@ -225,7 +222,7 @@ func (d *download) fetchBlob(ctx context.Context, b image.TorrentBlob) error {
 	return err
 }
 
-// countLocal counts a blob that was here before, once.
+// countLocal reports a blob that was already on disk as complete, and adds it to the statistics once.
 func (d *download) countLocal(b image.TorrentBlob) {
 	d.mu.Lock()
 	known := d.seen[b.Digest]
@@ -236,7 +233,7 @@ func (d *download) countLocal(b image.TorrentBlob) {
 	d.report(transfers.Progress{Step: "fetch", Item: b.Digest.String(), Done: b.Size, Total: b.Size})
 }
 
-// fetchDirect gets a small blob in one answer from any holder.
+// fetchDirect downloads a small blob with a single request, trying peers until one has it or ctx ends.
 func (d *download) fetchDirect(ctx context.Context, want digest.Digest, size int64) error {
 	var last error
 	feed, cancel := d.holders.Subscribe()
@@ -306,8 +303,8 @@ func (d *download) fetchDirectFrom(ctx context.Context, p peer.ID, want digest.D
 	return errdefs.SpaceError(d.fetcher.deps.Blobs.Put(ctx, want, size, bytes.NewReader(doc.Data)))
 }
 
-// rankedPeers are the known holders, then other connected peers, best reputation
-// first, without those that failed.
+// rankedPeers returns the peers known to have the image, then the other connected peers, each group best reputation
+// first. It omits the peers in failed.
 func (d *download) rankedPeers(connected []peer.ID, failed map[peer.ID]int) []peer.ID {
 	var out []peer.ID
 	seen := map[peer.ID]bool{d.fetcher.deps.Net.ID(): true}
@@ -323,13 +320,13 @@ func (d *download) rankedPeers(connected []peer.ID, failed map[peer.ID]int) []pe
 	return out
 }
 
-// isStalled reports whether a fetch ended for want of somebody who sends.
+// isStalled reports whether err means that no peer was sending data.
 func isStalled(err error) bool {
 	return errors.Is(err, swarm.ErrNoPeers) || errors.Is(err, swarm.ErrStalled)
 }
 
-// fetchTorrent gets a blob through its layer torrent. The blob store sees it only
-// when its digest matched; the swarm hashed it while it arrived.
+// fetchTorrent downloads a blob through its layer torrent. The swarm hashes the bytes as they arrive, and the blob
+// enters the store only if its digest matches.
 func (d *download) fetchTorrent(ctx context.Context, b image.TorrentBlob, arr *transfers.PartialBlob) error {
 	ih, err := metainfo.ParseInfohash(b.Infohash)
 	if err != nil {
@@ -338,7 +335,7 @@ func (d *download) fetchTorrent(ctx context.Context, b image.TorrentBlob, arr *t
 	more, cancel := d.holders.Feed(ctx)
 	defer cancel()
 	if b.Size >= MinProvidedBlobSize {
-		// The same layer may be held by those who hold another image with it.
+		// Peers that have other images may have this layer too.
 		look, stop := context.WithCancel(ctx)
 		var looking sync.WaitGroup
 		defer looking.Wait()
@@ -380,14 +377,13 @@ func (d *download) fetchTorrent(ctx context.Context, b image.TorrentBlob, arr *t
 	defer stopWaiting()
 	res, err := d.fetchPreemptible(alone, b, job, content)
 	for isStalled(err) && retry.Sleep(alone, peers.LookupInterval) {
-		// Nobody of ours delivers: let those help whom only ordinary clients reach,
-		// whose requests are shorter and slower.
+		// No dockchain node is sending. Add ordinary BitTorrent clients, which use smaller requests and are slower.
 		job.Addrs, job.Public, job.Missing = d.external.link.Peers, !d.fetcher.deps.Catalog.IsPrivate(), nil
 		job.Peers = d.fetcher.deps.Reputation.Rank(reputation.Peer, peers.PeerStrings(d.holders.List()))
 		res, err = d.fetchPreemptible(alone, b, job, content)
 	}
 	if err != nil && d.hasBlob(b.Digest, b.Size) {
-		return nil // it came with the whole image
+		return nil // the blob arrived through the image torrent
 	}
 	if errors.Is(err, swarm.ErrWrongContent) {
 		arr.Restart()

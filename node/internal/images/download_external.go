@@ -23,29 +23,28 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// Nodes give each other an image blob by blob. Ordinary BitTorrent clients and web
-// servers know the image torrent only. Where no node gives anything, the whole image
-// is fetched by that one, from the addresses, trackers and web seeds of the link and
-// by what discovery is on. All that is needed of it is the release: what its torrent
-// map lists is derived from the bytes.
+// Nodes exchange an image blob by blob, but ordinary BitTorrent clients and web seeds know only the torrent of the
+// whole image. If no node sends data, the download falls back to that torrent. It uses the magnet link's addresses,
+// trackers and web seeds, and any enabled discovery. Only the release is needed: the torrent map is derived from the
+// downloaded bytes.
 
-// externalFallbackDelay is how long nothing may come from nodes, of whom none is known to hold the
-// image, before ordinary clients are asked; it is patience where some are.
+// externalFallbackDelay is how long a download may be idle before it tries ordinary BitTorrent clients, if no
+// connected node is known to have the image. Otherwise nodeIdleTimeout applies.
 const externalFallbackDelay = 3 * time.Second
 
-// maxFetcherLookupInterval is the longest pause between two look-ups of others who fetch the
-// same.
+// maxFetcherLookupInterval is the longest pause between DHT lookups for other nodes that are downloading the same
+// image.
 const maxFetcherLookupInterval = 15 * time.Second
 
-// externalSource is the road by the image torrent.
+// externalSource holds the state of the fallback download from ordinary BitTorrent clients and web seeds.
 type externalSource struct {
-	link metainfo.Magnet // what it says of others; zero where there is no link
+	link metainfo.Magnet // names peers, trackers and web seeds; zero without a magnet link
 	done chan struct{}   // closed when all blobs and the torrent map are in the store
 
-	idle transfers.IdleTimer // of nodes
+	idle transfers.IdleTimer // time since a dockchain node last sent data
 }
 
-// trackProgress notes what comes from nodes.
+// trackProgress wraps report so that progress from dockchain nodes resets the idle timer.
 func (o *externalSource) trackProgress(report func(transfers.Progress)) func(transfers.Progress) {
 	o.idle.Reset()
 	grown := transfers.OnAdvance(o.idle.Reset)
@@ -55,7 +54,7 @@ func (o *externalSource) trackProgress(report func(transfers.Progress)) func(tra
 	}
 }
 
-// cancelOnDone ends a context also when the image has come this way.
+// cancelOnDone returns a copy of ctx that is canceled when the fallback download has completed the image.
 func (o *externalSource) cancelOnDone(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(ctx)
 	go func() {
@@ -68,22 +67,22 @@ func (o *externalSource) cancelOnDone(ctx context.Context) (context.Context, con
 	return ctx, cancel
 }
 
-// flatKey is the name under which the flat bytes of the image torrent are kept, which
-// is not their digest.
+// flatKey returns the blob store key of the partial file for the whole image torrent. It is not a digest of the
+// content.
 func (d *download) flatKey() digest.Digest {
 	return digest.FromString("image torrent " + d.ih.String())
 }
 
-// partialPath is where those bytes are while they arrive.
+// partialPath returns the path of the file that the image torrent is downloaded into.
 func (d *download) partialPath() string { return d.fetcher.deps.Blobs.Partial(d.flatKey()) }
 
-// fetchExternal fetches the image by its image torrent when nodes are quiet. Only that
-// the content is not what was signed ends the download.
+// fetchExternal waits until dockchain nodes stop sending, then downloads the image torrent from ordinary clients. It
+// calls refuse if the content does not match the release or storage is full, and retries after other errors.
 func (d *download) fetchExternal(ctx context.Context, c *Candidate, report func(transfers.Progress), refuse func(error)) {
 	if d.fetcher.deps.Catalog.IsPrivate() || !d.awaitIdle(ctx) {
 		return
 	}
-	// The bytes are there twice while they are put into the store.
+	// Unpacking the torrent into the store needs space for two copies.
 	unreserve, err := d.fetcher.deps.Blobs.Reserve(ctx, []blobs.Want{{Digest: d.flatKey(), Size: 2 * c.Release.Size}})
 	if err != nil {
 		d.fetcher.log.Info("no node has the image, and there is no room to fetch it from ordinary BitTorrent clients", "infohash", d.ih, "err", err)
@@ -117,7 +116,7 @@ func (d *download) fetchExternal(ctx context.Context, c *Candidate, report func(
 	}
 }
 
-// awaitIdle waits until it is time to ask others than nodes.
+// awaitIdle waits until nodes have been idle long enough to try ordinary clients. It returns false if ctx ends first.
 func (d *download) awaitIdle(ctx context.Context) bool {
 	for retry.Sleep(ctx, peers.LookupInterval) {
 		limit := externalFallbackDelay
@@ -134,8 +133,8 @@ func (d *download) awaitIdle(ctx context.Context) bool {
 	return false
 }
 
-// connectFetchers has nodes that fetch from the same ordinary clients know each other,
-// until ctx ends.
+// connectFetchers announces this download in the DHT, and adds other nodes that are downloading the same image torrent
+// to met, until ctx ends.
 func (d *download) connectFetchers(ctx context.Context, met *peers.Holders) {
 	key := peers.FetchersKey(d.ih)
 	defer d.fetcher.deps.Net.StopProvide(key)
@@ -184,8 +183,8 @@ func (d *download) fetchImageTorrent(ctx context.Context, c *Candidate, report f
 	return res, err
 }
 
-// prefill refuses a torrent that is not in the shape of an image layout, and puts the
-// blobs that are here into the file that is to be filled.
+// prefill checks that the torrent is an OCI image layout, and copies the blobs that are already local into its partial
+// file.
 func (d *download) prefill(ctx context.Context, info []byte) error {
 	files, err := layoutFiles(info)
 	if err != nil {
@@ -206,7 +205,7 @@ func (d *download) prefill(ctx context.Context, info []byte) error {
 func (d *download) copyLocal(ctx context.Context, to *os.File, file layoutFile) error {
 	b, err := d.fetcher.deps.Blobs.Open(file.digest)
 	if err != nil {
-		return nil // it is to be fetched
+		return nil // not local, so it will be downloaded
 	}
 	defer b.Close()
 	if st, err := b.Stat(); err != nil || st.Size() != file.Size {
@@ -225,8 +224,8 @@ type layoutFile struct {
 	digest digest.Digest
 }
 
-// layoutFiles are the blobs of an image torrent. Whether they are what they are named
-// by is for the store to find out.
+// layoutFiles returns the blobs listed in an image torrent's info dictionary. The digests come from file names; the
+// blob store verifies them later.
 func layoutFiles(info []byte) ([]layoutFile, error) {
 	spans, err := metainfo.FilesOf(info)
 	if err != nil {
@@ -249,8 +248,8 @@ func layoutFiles(info []byte) ([]layoutFile, error) {
 	return out, nil
 }
 
-// unpack puts the blobs and the torrent map into the store, if they are what the
-// release commits to.
+// unpack copies the blobs of a downloaded image torrent into the store, and derives the torrent map. It fails if they
+// do not match the release.
 func (d *download) unpack(ctx context.Context, c *Candidate, res swarm.Result, report func(transfers.Progress)) error {
 	files, err := layoutFiles(res.Info)
 	if err != nil {
@@ -282,7 +281,7 @@ func (d *download) unpack(ctx context.Context, c *Candidate, res swarm.Result, r
 	return nil
 }
 
-// deriveMap makes the torrent map of an image whose blobs are here.
+// deriveMap computes the torrent map from the image's local blobs, checks it against the release, and stores it.
 func (d *download) deriveMap(ctx context.Context, c *Candidate, info []byte) error {
 	img, err := image.Walk(ctx, c.root(), d.fetcher.deps.Seeder.ReadDocument)
 	if err != nil {
@@ -309,7 +308,8 @@ func (d *download) deriveMap(ctx context.Context, c *Candidate, info []byte) err
 	return err
 }
 
-// loadStoredInfo takes the info dict of the image torrent from the store, if it is there.
+// loadStoredInfo passes the image torrent's stored info dictionary, if any, to the hasher, which can then skip
+// hashing.
 func (d *download) loadStoredInfo() {
 	if t, err := d.fetcher.deps.Store.Torrent(d.ih.String()); err == nil {
 		if err := d.hashing.Torrent.Believe(t.Info); err != nil {

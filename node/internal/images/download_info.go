@@ -6,12 +6,12 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 )
 
-// fetchInfo asks the holders of the image for the info dict of its torrent, each
-// once, until one has it or ctx ends. That spares a second SHA-1 of every byte.
-// The infohash, which the release commits to, binds the dict, and the dict the
-// digests of the image; only its piece hashes are taken on trust. Where they are
-// wrong, the link gives ordinary clients nothing, from any node that holds the
-// image: the swarm hashes each piece before it serves it to them.
+// fetchInfo requests the image torrent's info dictionary from each holder once, until it succeeds or ctx ends. This
+// avoids a second SHA-1 pass over the image.
+//
+// The signed infohash authenticates the dictionary, including the blob digests. Only the piece hashes go unchecked. If
+// they are wrong, no node can serve the torrent to ordinary clients, because the swarm hashes each piece before
+// serving it to them.
 func (d *download) fetchInfo(ctx context.Context) {
 	grown, cancel := d.holders.Subscribe()
 	defer cancel()

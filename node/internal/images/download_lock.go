@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm"
 )
 
-// lockBlob waits until no other download brings a blob. Meanwhile, the progress of that one counts as this one's.
+// lockBlob locks b for downloading. While another download holds the lock, lockBlob reports that download's progress.
 func (d *download) lockBlob(ctx context.Context, b image.TorrentBlob, arr *transfers.PartialBlob) (unlock func(), err error) {
 	for {
 		waiting, cancel := context.WithTimeout(ctx, time.Second)
@@ -26,7 +26,8 @@ func (d *download) lockBlob(ctx context.Context, b image.TorrentBlob, arr *trans
 	}
 }
 
-// fetchPreemptible fetches a blob, and stands back whenever a container waits for other bytes. content is called for each turn.
+// fetchPreemptible downloads a blob, pausing whenever a lazily started container is waiting for other data. It calls
+// content for a new writer at the start and after each pause.
 func (d *download) fetchPreemptible(ctx context.Context, b image.TorrentBlob, job swarm.Job, content func() io.Writer) (swarm.Result, error) {
 	all := swarm.Result{FromPeers: map[string]int64{}}
 	var done, came int64
@@ -43,7 +44,7 @@ func (d *download) fetchPreemptible(ctx context.Context, b image.TorrentBlob, jo
 			return res, err
 		}
 		if res.Info == nil {
-			continue // it had not begun
+			continue // preempted before the download started
 		}
 		job.Info, job.Verified, job.Missing, done = res.Info, res.Have, nil, 0
 		for _, e := range res.Have {

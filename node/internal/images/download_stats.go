@@ -7,13 +7,13 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// downloadStats is what a download has got, and from whom.
+// downloadStats counts a download's bytes by source.
 type downloadStats struct {
 	mu       sync.Mutex
 	from     map[string]int64 // bytes by peer
 	fromDisk int64
-	saved    int64                  // by how many bytes the torrents were shorter on the wire
-	seen     map[digest.Digest]bool // blobs that were here or have come
+	saved    int64                  // bytes saved by compression on the wire
+	seen     map[digest.Digest]bool // blobs that are already counted
 }
 
 func (d *download) countPeerBytes(from peer.ID, n int64) { d.countBytes(from.String(), n) }
@@ -24,7 +24,7 @@ func (d *download) countBytes(from string, n int64) {
 	d.from[from] += n
 }
 
-// sources are the bytes got from peers, in all and by peer.
+// sources returns the bytes received from peers, in total and per peer.
 func (d *download) sources() (int64, map[string]int64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -35,7 +35,7 @@ func (d *download) sources() (int64, map[string]int64) {
 	return total, d.from
 }
 
-// wireBytes is how many of n bytes from peers passed the wire, 0 where that is all of them.
+// wireBytes returns the compressed size of the n bytes received from peers, or 0 if compression saved nothing.
 func (d *download) wireBytes(n int64) int64 {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -45,7 +45,7 @@ func (d *download) wireBytes(n int64) int64 {
 	return max(n-d.saved, 1)
 }
 
-// resumedBytes are the bytes that were here already.
+// resumedBytes returns the number of bytes that were already on disk.
 func (d *download) resumedBytes() int64 {
 	d.mu.Lock()
 	defer d.mu.Unlock()

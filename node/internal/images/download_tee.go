@@ -5,8 +5,7 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// blobTee are the bytes of a blob on their way to the hash of the image torrent, and to
-// those who read them already.
+// blobTee copies a downloading blob to the image torrent's hasher and to the clients that are streaming the blob.
 type blobTee struct {
 	hash    *metainfo.PassingFile
 	readers *transfers.VerifiedWriter

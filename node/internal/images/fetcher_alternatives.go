@@ -13,27 +13,25 @@ import (
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
-// A magnet link without an author names content, and anybody may release that:
-// also somebody who promises other bytes under the link, or none at all. A fetch
-// of such a link therefore goes from one release to the next until the content
-// of one is here and is what its author signed.
+// A magnet link without an author identifies only content. Anyone can sign a release for its infohash, including a
+// release with wrong or unavailable content. A fetch of such a link therefore tries one release after another, until
+// the downloaded content matches one.
 
 const (
-	// alternativeTimeout bounds the search for another release of a link after one
-	// was passed over.
+	// alternativeTimeout limits the search for another release of a magnet link after one release has failed.
 	alternativeTimeout = 5 * time.Second
-	// alternativeIdleTimeout is how long a release of a link may bring no byte before
-	// others are tried, if there are any.
+	// alternativeIdleTimeout is how long a download may be idle before the fetch tries another release of the same
+	// magnet link, if one exists.
 	alternativeIdleTimeout = 10 * time.Second
 )
 
-// errContentUnavailable ends the attempt at a release whose content nobody gives.
+// errContentUnavailable cancels the download of a release that no peer is serving.
 var errContentUnavailable = errors.New("no node has the content of this release")
 
-// findAndObtain finds a release of the target whose content can be had, and
-// obtains it.
+// findAndObtain finds a release of t and downloads its content. For a magnet link without an author, it tries other
+// releases if the content is unavailable or wrong.
 func (f *Fetcher) findAndObtain(ctx context.Context, t authorlog.Target, req approvalRequest, stall *transfers.Stall, report func(transfers.Progress)) (*Candidate, *fetchResult, error) {
-	var refused *errdefs.RejectedError // what was wrong with one
+	var refused *errdefs.RejectedError // the latest rejection of a release
 	var liars, absent []ledger.AuthorID
 	overtaken := 0
 	for first := true; ; first = false {
@@ -47,10 +45,10 @@ func (f *Fetcher) findAndObtain(ctx context.Context, t authorlog.Target, req app
 		switch {
 		case err == nil:
 		case absent != nil && ctx.Err() == nil:
-			absent = nil // somebody may have it by now
+			absent = nil // retry these authors: their content may be available now
 			continue
 		case refused == nil && errors.Is(err, errdefs.ErrTimeout) && req.Timeout > defaultTimeout && ctx.Err() == nil:
-			continue // who gives it longer waits for its author to be heard of
+			continue // with a long timeout, keep waiting for the author's log
 		case refused != nil:
 			return nil, nil, refused
 		default:
@@ -76,7 +74,7 @@ func (f *Fetcher) findAndObtain(ctx context.Context, t authorlog.Target, req app
 	}
 }
 
-// findAlternative is find, but does not look for long when there was one already.
+// findAlternative calls Find, limited to alternativeTimeout if an earlier release has been skipped.
 func (f *Fetcher) findAlternative(ctx context.Context, t authorlog.Target) (*Candidate, error) {
 	if len(t.SkipAuthors) > 0 {
 		var cancel context.CancelFunc
@@ -86,15 +84,14 @@ func (f *Fetcher) findAlternative(ctx context.Context, t authorlog.Target) (*Can
 	return f.Find(ctx, t)
 }
 
-// hasAlternative says whether there is a release of the target by somebody whom it does not
-// pass over.
+// hasAlternative reports whether t has a release by an author who is not in t.SkipAuthors.
 func (f *Fetcher) hasAlternative(ctx context.Context, t authorlog.Target) bool {
 	_, err := f.findAlternative(ctx, t)
 	return err == nil
 }
 
-// tryCandidate obtains the content of a release, and gives up early where there is another
-// one, by somebody whom t does not pass over.
+// tryCandidate checks the trust rules for c and downloads its content. It abandons an idle download early if an author
+// outside t.SkipAuthors has another release of t.
 func (f *Fetcher) tryCandidate(ctx context.Context, t authorlog.Target, c *Candidate, req approvalRequest, whole *transfers.Stall, report func(transfers.Progress)) (*fetchResult, error) {
 	done := f.deps.Transfers.Fetches.Begin(t.Text, c.Release.Size)
 	defer done.End()

@@ -21,12 +21,13 @@ import (
 const (
 	// maxParentReleases bounds the releases of a repository that are searched for a manifest, the newest first.
 	maxParentReleases = 256
-	// torrentMapTimeout is how long the description of one may take to come.
+	// torrentMapTimeout limits the download of one release's torrent map.
 	torrentMapTimeout = 5 * time.Second
 )
 
-// platformOf finds, for the digest of a manifest that no release names, the image that it is in and
-// the platform for which it is. cause is why no release was found.
+// platformOf handles a target that names a platform manifest by digest, and so has no release of its own. It returns
+// the released image that contains the manifest, and the manifest's platform. cause is the error of the failed release
+// lookup.
 func (f *Fetcher) platformOf(ctx context.Context, t authorlog.Target, cause error) (in authorlog.Target, platform string, ok bool) {
 	if !mayBeChildManifest(t, cause) {
 		return t, "", false
@@ -43,7 +44,7 @@ func (f *Fetcher) platformOf(ctx context.Context, t authorlog.Target, cause erro
 	if i < 0 {
 		return t, "", false
 	}
-	// Of several for one platform, as versions of Windows, a fetch takes the first.
+	// If several manifests share a platform, as Windows versions do, a fetch can select only the first.
 	pick, err := pickPlatform(s.platforms[i].platforms[0])
 	if err != nil {
 		return t, "", false
@@ -52,13 +53,14 @@ func (f *Fetcher) platformOf(ctx context.Context, t authorlog.Target, cause erro
 	return in, s.platforms[i].platforms[0], err == nil && d == t.Ref.Digest
 }
 
-// mayBeChildManifest reports whether a digest that no release has may be that of a manifest in one.
+// mayBeChildManifest reports whether t, whose release lookup failed with cause, could name a manifest inside a
+// released index.
 func mayBeChildManifest(t authorlog.Target, cause error) bool {
 	return t.Magnet == nil && t.Ref.Digest != "" && t.Shared.Host == "" && (errdefs.IsNotFound(cause) || errors.Is(cause, errdefs.ErrTimeout))
 }
 
-// pullChildManifest pulls a manifest that no release names, as that of one platform: by the image that it is
-// in. cause is why no release was found.
+// pullChildManifest pulls a platform manifest by digest, through the released index that contains it. If there is no
+// such index, it returns cause, the error of the failed release lookup.
 func (f *Fetcher) pullChildManifest(ctx context.Context, req transfers.PullRequest, t authorlog.Target, o *transfers.TrackedPull, cause error) (image.Descriptor, error) {
 	if !mayBeChildManifest(t, cause) {
 		return image.Descriptor{}, cause
@@ -72,7 +74,7 @@ func (f *Fetcher) pullChildManifest(ctx context.Context, req transfers.PullReque
 		return image.Descriptor{}, err
 	}
 	s.recordRequest(t)
-	// Rules may let the image through and not know the manifest by itself.
+	// Check the index first: the trust rules may accept the manifest only as part of an approved index.
 	_ = req.Approve(ctx, c.root())
 	d, ok := f.localDocument(ctx, t)
 	if !ok {
@@ -85,7 +87,7 @@ func (f *Fetcher) pullChildManifest(ctx context.Context, req transfers.PullReque
 	return d, nil
 }
 
-// releaseWithBlob finds the release of a repository whose image has a blob.
+// releaseWithBlob finds a release in t's repository whose image contains the blob t.Ref.Digest.
 func (f *Fetcher) releaseWithBlob(ctx context.Context, t authorlog.Target) (authorlog.Target, *Candidate, error) {
 	moved, err := f.deps.Catalog.FollowMoves(t)
 	if err != nil {
@@ -110,7 +112,7 @@ func (f *Fetcher) releaseWithBlob(ctx context.Context, t authorlog.Target) (auth
 	return t, nil, errdefs.ErrNotFound
 }
 
-// indexReleases are the releases of a repository that have other manifests in them, the newest first.
+// indexReleases returns the releases of a repository whose root is an image index, newest first.
 func (f *Fetcher) indexReleases(ctx context.Context, author ledger.AuthorID, repo string) ([]*ledger.Release, error) {
 	var all []*ledger.Release
 	err := f.deps.Ledger.EntriesOf(ctx, author, 0, func(e *ledger.Entry) error {
@@ -125,7 +127,7 @@ func (f *Fetcher) indexReleases(ctx context.Context, author ledger.AuthorID, rep
 	return all, err
 }
 
-// firstWithBlob finds one of some releases whose image has a blob; nil: none is known to.
+// firstWithBlob returns a release from all whose image contains blob d, or nil if it finds none.
 func (f *Fetcher) firstWithBlob(ctx context.Context, all []*ledger.Release, d digest.Digest) (found *ledger.Release) {
 	ctx, cancel := context.WithTimeout(ctx, f.deps.Transfers.PullConfig.Patience)
 	defer cancel()
@@ -151,7 +153,8 @@ func (f *Fetcher) firstWithBlob(ctx context.Context, all []*ledger.Release, d di
 	return found
 }
 
-// torrentMap gets the list of an image's blobs, from peers if need be. It stays for a while.
+// torrentMap returns the torrent map (the blob list) of r. It fetches a missing map from peers and caches it in the
+// blob store.
 func (f *Fetcher) torrentMap(ctx context.Context, r *ledger.Release) (m image.TorrentMap, err error) {
 	if m, err = f.deps.Seeder.ReadMap(r.Torrents.Digest); err == nil || f.deps.Net == nil {
 		return m, err

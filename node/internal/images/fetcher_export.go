@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
-// CheckDestination says before a fetch that nobody would take the image.
+// CheckDestination returns an error if req asks to load the image and the Docker Engine is unreachable.
 func (f *Fetcher) CheckDestination(ctx context.Context, req FetchRequest) error {
 	if !req.Load {
 		return nil
@@ -26,7 +26,8 @@ func (f *Fetcher) CheckDestination(ctx context.Context, req FetchRequest) error 
 	return nil
 }
 
-// newStreamingExport hands a release on while it comes; nil where nothing is written in one go.
+// newStreamingExport prepares to load or export c while it is downloading. It returns nil unless the destination is
+// the Docker Engine or a tar archive.
 func (f *Fetcher) newStreamingExport(ctx context.Context, req FetchRequest, c *Candidate, report func(transfers.Progress)) *StreamingExport {
 	if !req.Load && !strings.HasPrefix(req.Export, "docker-archive:") && !strings.HasPrefix(req.Export, "oci-archive:") {
 		return nil
@@ -36,7 +37,7 @@ func (f *Fetcher) newStreamingExport(ctx context.Context, req FetchRequest, c *C
 	})
 }
 
-// exportHooks let it begin as soon as the documents are here.
+// exportHooks returns hooks that start h once the manifests and configs are downloaded. It returns nil if h is nil.
 func exportHooks(h *StreamingExport) *downloadHooks {
 	if h == nil {
 		return nil
@@ -44,7 +45,7 @@ func exportHooks(h *StreamingExport) *downloadHooks {
 	return &downloadHooks{wants: h.Wants(), onDocuments: func(_ *download, m image.TorrentMap) { h.Start(m) }}
 }
 
-// deliver hands a fetched image on: into the Docker Engine, or to a file.
+// deliver loads a fetched image into the Docker Engine and exports it to a file, as far as req asks for these.
 func (f *Fetcher) deliver(ctx context.Context, req FetchRequest, c *Candidate, root image.Descriptor, src Source, report func(transfers.Progress)) (out ExportResult, err error) {
 	ref := c.Ref(f.deps.Catalog)
 	if req.Load {
@@ -64,7 +65,7 @@ func (f *Fetcher) deliver(ctx context.Context, req FetchRequest, c *Candidate, r
 	return out, nil
 }
 
-// ExportLocal hands on an image that is here and that nobody released.
+// ExportLocal loads or exports a local image that has no release, as req specifies.
 func ExportLocal(ctx context.Context, x *Fetcher, req FetchRequest, c NamedImage, root image.Descriptor, report func(transfers.Progress)) (ExportResult, error) {
 	return x.deliver(ctx, req, &Candidate{NamedImage: c}, root, x.deps.Blobs, report)
 }

@@ -24,9 +24,9 @@ import (
 // defaultTimeout is the time without progress after which a fetch gives up.
 const defaultTimeout = time.Minute
 
-// FetchReleased finds a release of the target, checks its verdict, calls approve, and downloads the missing content.
-// It then checks the verdict on that content, and seeds and announces the image. An export starts during the
-// download, but an image that either verdict refuses is never kept, loaded or exported.
+// FetchReleased finds a release of the target, validates it, calls approve, and downloads the missing content. It then
+// validates the release against that content, and seeds and announces the image. An export starts during the download,
+// but an image that fails either validation is never kept, loaded or exported.
 func (f *Fetcher) FetchReleased(
 	ctx context.Context, req FetchRequest, approve Approve, report func(transfers.Progress),
 ) (Fetched, error) {
@@ -88,7 +88,7 @@ func (f *Fetcher) FetchTarget(ctx context.Context, t authorlog.Target, req Fetch
 	if !res.Verdict.Accepted {
 		return res, &errdefs.RejectedError{Ref: res.Ref, Verdict: res.Verdict}
 	}
-	stall.Stop() // what follows is local
+	stall.Stop() // the remaining steps need no network
 	f.deps.Seeder.AddParentIndex(got.infohash, c.Share)
 	f.deps.Quotas.Touch(c.Author, true)
 	if !req.Behind {
@@ -112,28 +112,28 @@ func (f *Fetcher) FetchTarget(ctx context.Context, t authorlog.Target, req Fetch
 	return res, err
 }
 
-// fetchResult is the content of an image, here and held: all of it, or what was picked.
+// fetchResult describes an image whose requested platforms are downloaded and in the inventory.
 type fetchResult struct {
 	local     *LocalImage
 	infohash  metainfo.Infohash
 	fromPeers int64
-	onWire    int64 // of these, 0 for all
+	onWire    int64 // compressed size of fromPeers; 0 if uncompressed
 	fromDisk  int64
 	sources   map[string]int64
-	export    *StreamingExport // nil where nothing is handed on before the end
+	export    *StreamingExport // nil unless the image is exported while it downloads
 }
 
-// ensureContent makes sure that the content of a release is here, checks it against
-// the release, and holds it. Others read it meanwhile; nobody, where s is nil.
+// ensureContent downloads the missing content of a release, verifies it, and adds the image to the inventory. The
+// hooks s, which may be nil, let others read the image during the download.
 func (f *Fetcher) ensureContent(ctx context.Context, t authorlog.Target, c *Candidate, pick picker, s *downloadHooks, report func(transfers.Progress)) (got *fetchResult, err error) {
 	ih, err := metainfo.ParseInfohash(c.Release.Infohash)
 	if err != nil {
 		return nil, err
 	}
-	defer f.deps.Blobs.Lease()() // what comes or is found here stays until it is held
+	defer f.deps.Blobs.Lease()() // prevent garbage collection until the image is registered
 	if held, ok := f.deps.Seeder.Inventory.Get(ih); ok && WantsLocalCheck(ctx) {
 		if f.deps.Seeder.checkLocal(ctx, held.Map.Blobs, report) && held.Subset == nil {
-			f.deps.Seeder.IsIntact(ctx, ih, held) // drops it, also if nothing can be downloaded now
+			f.deps.Seeder.IsIntact(ctx, ih, held) // unregisters the damaged image, even if the download fails
 		}
 	}
 	if held, ok := UseIntact(ctx, f.deps.Seeder, ih); ok && held.Map.Image.Digest == c.Release.Image.Digest {
@@ -152,8 +152,8 @@ func (f *Fetcher) ensureContent(ctx context.Context, t authorlog.Target, c *Cand
 	return got, err
 }
 
-// download brings something of an image. It ends early where the author takes the release back, or
-// there is not enough disk space.
+// download sets up a download of image ih and passes it to run. It cancels run if the release is revoked or disk space
+// runs out.
 func (f *Fetcher) download(ctx context.Context, t authorlog.Target, c *Candidate, ih metainfo.Infohash, report func(transfers.Progress), bring func(context.Context, *download) error) error {
 	if f.deps.Net == nil {
 		return errdefs.ErrOffline
@@ -188,7 +188,7 @@ func (f *Fetcher) download(ctx context.Context, t authorlog.Target, c *Candidate
 	return err
 }
 
-// downloadContent brings the image by a download.
+// downloadContent uses dl to download the selected platforms of c, then verifies, registers and announces the image.
 func (f *Fetcher) downloadContent(ctx context.Context, dl *download, c *Candidate, pick picker, s *downloadHooks, report func(transfers.Progress)) (*fetchResult, error) {
 	m, mapDigest, err := dl.fetchMetadata(ctx, c)
 	if err != nil {
@@ -249,10 +249,9 @@ func (f *Fetcher) downloadContent(ctx context.Context, dl *download, c *Candidat
 	return &fetchResult{local: held, infohash: dl.ih, fromPeers: fromPeers, onWire: dl.wireBytes(fromPeers), fromDisk: dl.resumedBytes(), sources: sources}, nil
 }
 
-// verifyContent derives, from the bytes that are here, the list of blobs and the
-// torrents, and holds the image if they are what its author signed. What passed
-// by while it was fetched, and had its digest, is not read again, and nothing is
-// where the info dict of the image torrent was learned.
+// verifyContent derives the blob list and the torrents from the local bytes, and registers the image if they match the
+// release. It does not reread blobs that were hashed during the download, nor any blob if the image torrent's info
+// dictionary is known.
 func (f *Fetcher) verifyContent(ctx context.Context, c *Candidate, m image.TorrentMap, hashed *ImageHashing, mapDigest digest.Digest, report func(transfers.Progress)) (*LocalImage, error) {
 	img, err := image.Walk(ctx, c.root(), f.deps.Seeder.ReadDocument)
 	if err != nil {
@@ -279,7 +278,8 @@ func (f *Fetcher) verifyContent(ctx context.Context, c *Candidate, m image.Torre
 	return f.deps.Seeder.Register(ctx, d.Map, mapDigest)
 }
 
-// rejectContent is the verdict against content that is not what was signed.
+// rejectContent returns the RejectedError for content that does not match its release, and lowers the author's
+// reputation.
 func (f *Fetcher) rejectContent(ctx context.Context, c *Candidate, infohash string, cause error) error {
 	f.deps.Reputation.Observe(peers.AuthorSubject(c.Author), reputation.BrokenPromise, 1)
 	v := f.deps.Validator.Verdict(ctx, ledger.Claim{

@@ -20,26 +20,24 @@ import (
 	"github.com/dockchains/dockchain/reputation"
 )
 
-// Candidate is a release whose verdict, as far as it goes without the content,
-// is good.
+// Candidate is a release that has passed all checks that do not need its content.
 type Candidate struct {
 	NamedImage
 	proved  *ledger.Proved
-	size    uint64 // entries of the log to be had before the content is accepted
+	size    uint64 // log entries that must be synced before the content is accepted
 	trusted []ledger.Reason
-	refused bool      // by the user's rules, whoever else shares it
-	holders []peer.ID // who gave its documents, where a client looked at these first
+	refused bool      // the trust rules reject this shared image, whoever shares it
+	holders []peer.ID // peers found while fetching the manifests for a preview
 }
 
-// root is the document that was released.
+// root returns the descriptor of the released manifest or index.
 func (c *Candidate) root() image.Descriptor {
 	r := c.Release.Image
 	return image.Descriptor{MediaType: r.MediaType, Digest: r.Digest, Size: r.Size}
 }
 
-// requiredLogSize is how much of an author's log is to be had for a release: up to it,
-// or, where witnesses are required, all that they may have seen, so that what the
-// author said since is known.
+// requiredLogSize returns how many log entries must be synced to accept release e. Normally the log is needed up to e.
+// If witnesses are required, it is needed up to checkpoint c, so that later entries such as revocations are seen.
 func (f *Fetcher) requiredLogSize(e *ledger.Entry, c ledger.Checkpoint) uint64 {
 	if f.deps.Validator.Rule.Required {
 		return c.Size
@@ -47,12 +45,12 @@ func (f *Fetcher) requiredLogSize(e *ledger.Entry, c ledger.Checkpoint) uint64 {
 	return e.Index + 1
 }
 
-// lookupTimeout bounds the search for a name in a log that is not here, or not whole.
+// lookupTimeout limits the search among peers for a name whose author's log is missing or incomplete locally.
 const lookupTimeout = 10 * time.Second
 
-// Find looks for a release of the target: here first, then among peers. What was refused
-// on the way is told when nothing better came. A magnet link is looked for until ctx
-// ends; a name that the whole log of its author does not have is not.
+// Find returns a valid release of t, searching the local logs first and then peers. If it finds only invalid releases,
+// it returns a RejectedError. It searches for a magnet link until ctx ends, but fails at once for a name that is not
+// in its author's complete log.
 func (f *Fetcher) Find(ctx context.Context, t authorlog.Target) (*Candidate, error) {
 	c, refused, err := f.findLocal(ctx, t)
 	if refused != nil && f.completeLog(ctx, t) {
@@ -71,7 +69,7 @@ func (f *Fetcher) Find(ctx context.Context, t authorlog.Target) (*Candidate, err
 		return f.findAmongPeers(ctx, t, refused)
 	}
 	if refused != nil && (f.deps.Net == nil || authorlog.LacksWitnesses(refused.Verdict)) {
-		return nil, refused // whoever could help was asked
+		return nil, refused // there is no one left to ask
 	}
 	if f.deps.Net == nil {
 		return nil, f.deps.Catalog.NotFoundError(t)
@@ -99,8 +97,7 @@ func (f *Fetcher) Find(ctx context.Context, t authorlog.Target) (*Candidate, err
 	return f.findAmongPeers(ctx, t, refused)
 }
 
-// reuseChunks looks for a release of the target in the logs here, and tells what was
-// refused.
+// findLocal returns a valid release of t from the local logs. If there are only invalid ones, it returns a rejection.
 func (f *Fetcher) findLocal(ctx context.Context, t authorlog.Target) (c *Candidate, refused *errdefs.RejectedError, err error) {
 	for again := true; again; {
 		here, err := f.localReleases(ctx, t)
@@ -116,13 +113,13 @@ func (f *Fetcher) findLocal(ctx context.Context, t authorlog.Target) (c *Candida
 			if r := (*errdefs.RejectedError)(nil); errors.As(err, &r) && (refused == nil || f.isFinal(t, refused)) {
 				refused = r
 			}
-			again = again || !authorlog.SameText(f.deps.Validator.NewestCheckpoint(p), p.Checkpoint) // asking for witnesses brought more of the log
+			again = again || !authorlog.SameText(f.deps.Validator.NewestCheckpoint(p), p.Checkpoint) // the log grew meanwhile
 		}
 	}
 	return nil, refused, nil
 }
 
-// localReleases are those of the target in this node's ledger, and what shares it.
+// localReleases returns proofs of the entries in the local ledger that release or share t.
 func (f *Fetcher) localReleases(ctx context.Context, t authorlog.Target) ([]*ledger.Proved, error) {
 	places, err := f.localShares(t)
 	if err != nil {
@@ -150,14 +147,13 @@ func (f *Fetcher) localReleases(ctx context.Context, t authorlog.Target) ([]*led
 	return t.SortByLinkName(out), nil
 }
 
-// evaluate asks for the verdict on a release, as far as it goes without the
-// content.
+// evaluate checks that p is a valid release of t, as far as is possible without the content.
 func (f *Fetcher) evaluate(ctx context.Context, t authorlog.Target, p *ledger.Proved) (*Candidate, error) {
 	claim := t.Claim(p)
 	v := f.deps.Witnesses.Verdict(ctx, &claim)
 	p = claim.Proved
 	if !v.Accepted && ctx.Err() != nil {
-		return nil, context.Cause(ctx) // it says that the check was interrupted
+		return nil, context.Cause(ctx) // the check was interrupted, so v is not a real rejection
 	}
 	if !v.Accepted {
 		return nil, &errdefs.RejectedError{Ref: t.Text, Verdict: v}
@@ -193,7 +189,7 @@ func (f *Fetcher) findAmongPeers(ctx context.Context, t authorlog.Target, refuse
 	defer cancel()
 	var mu sync.Mutex
 	var found *Candidate
-	var others atomic.Int32 // questions besides those of eachPeer
+	var others atomic.Int32 // running queries, apart from those of EachPeer
 	moved := false
 	take := func(c *Candidate, err error) {
 		mu.Lock()
@@ -277,8 +273,8 @@ func (f *Fetcher) queryDHT(ctx context.Context, t authorlog.Target) (*Candidate,
 	return f.evaluate(ctx, t, p)
 }
 
-// queryPeer asks one peer for its releases of the target, and brings our copy of
-// their authors' logs up to them, so that growth is checked now and remembered.
+// queryPeer requests a peer's releases of t, and returns the first valid one. It syncs each author's log up to the
+// release, which verifies and stores the new entries.
 func (f *Fetcher) queryPeer(ctx context.Context, t authorlog.Target, p peer.ID) (*Candidate, error) {
 	ask, cancel := context.WithTimeout(ctx, peers.QueryTimeout)
 	defer cancel()
@@ -309,7 +305,7 @@ func (f *Fetcher) queryPeer(ctx context.Context, t authorlog.Target, p peer.ID) 
 	return nil, last
 }
 
-// evaluateRemote considers a release that a peer told us.
+// evaluateRemote validates a release that a peer sent, after syncing the author's log if the local copy is behind.
 func (f *Fetcher) evaluateRemote(ctx context.Context, t authorlog.Target, proved *ledger.Proved, from peer.ID) (*Candidate, error) {
 	_, err := f.deps.Forks.Check(ctx, proved)
 	var behind *ledger.Behind

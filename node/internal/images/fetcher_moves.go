@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 )
 
-// followRemoteMoves follows a name to authors whose logs are not here yet.
+// followRemoteMoves follows transfers of t's repository to other authors, fetching their logs if they are not local.
 func (f *Fetcher) followRemoteMoves(ctx context.Context, t authorlog.Target) (authorlog.Target, error) {
 	for range authorlog.MaxMoves {
 		var err error
@@ -31,13 +31,11 @@ func (f *Fetcher) followRemoteMoves(ctx context.Context, t authorlog.Target) (au
 	return t, nil
 }
 
-// errMoved ends a search: the name leads to another author, as was learnt on the
-// way.
+// errMoved ends a search that has discovered that the repository was transferred to another author.
 var errMoved = errors.New("the repository was transferred to another author")
 
-// orMoved turns the answer of a peer that knows no release under a name into
-// errMoved, if the author's log, which is brought for that, gives the repository
-// away.
+// orMoved handles err from a failed release query. If the author's log is not local, it syncs the log from the peer,
+// and adds errMoved to err if the repository was transferred.
 func (f *Fetcher) orMoved(ctx context.Context, t authorlog.Target, from peer.ID, err error) error {
 	if t.Magnet != nil || len(t.Moved) > 0 {
 		return err
@@ -51,8 +49,8 @@ func (f *Fetcher) orMoved(ctx context.Context, t authorlog.Target, from peer.ID,
 	return err
 }
 
-// followNewMoves follows a name further than before, where a search brought the log of
-// its author.
+// followNewMoves follows repository transfers that came to light in a search that returned err. It returns the updated
+// target, and whether to search again.
 func (f *Fetcher) followNewMoves(ctx context.Context, t authorlog.Target, err error) (further authorlog.Target, far bool) {
 	wasMoved := errors.Is(err, errMoved)
 	if t.Magnet != nil || err != nil && !wasMoved {

@@ -80,7 +80,7 @@ func (f *Fetcher) pullCurrent(ctx context.Context, req transfers.PullRequest, t 
 	if err != nil {
 		return f.pullChildManifest(ctx, req, asked, o, err)
 	}
-	if t.IsByTag() { // clients look for a tag, and then take what it means by its digest
+	if t.IsByTag() { // clients resolve the tag, then pull by digest
 		defer f.deps.Seeder.RecordName(c.NamedImage)
 	}
 	if root, held, err := f.localRoot(ctx, t, c); held || err != nil {
@@ -103,13 +103,13 @@ func (f *Fetcher) pullCurrent(ctx context.Context, req transfers.PullRequest, t 
 	if err := req.Approve(ctx, c.root()); err != nil {
 		return image.Descriptor{}, err
 	}
-	s.recordRequest(asked) // the name as the client knows it, where the repository moved
+	s.recordRequest(asked) // the client's name, which differs if the repository was transferred
 	s.addPull(o)
 	f.deps.Quotas.Touch(c.Author, true) // a client that has the layers runs the image without any download
 	return c.root(), nil
 }
 
-// findToPull finds a release of the target whose verdict is good.
+// findToPull returns a valid release of t, and t after following repository transfers.
 func (f *Fetcher) findToPull(ctx context.Context, t authorlog.Target) (*Candidate, authorlog.Target, error) {
 	stall, ctx := transfers.NewStall(ctx, f.deps.Transfers.PullConfig.Patience, errdefs.ErrTimeout)
 	defer stall.Cancel(nil)
@@ -129,8 +129,8 @@ func (f *Fetcher) findToPull(ctx context.Context, t authorlog.Target) (*Candidat
 	return nil, t, transfers.StallError(ctx, err)
 }
 
-// localRoot gives the root of an image that is held already, if the verdict on its
-// content is good too.
+// localRoot returns the root descriptor of c and true if the complete image is local. It fails if the release is not
+// valid for that content.
 func (f *Fetcher) localRoot(ctx context.Context, t authorlog.Target, c *Candidate) (image.Descriptor, bool, error) {
 	ih, err := metainfo.ParseInfohash(c.Release.Infohash)
 	if err != nil {
@@ -149,8 +149,8 @@ func (f *Fetcher) localRoot(ctx context.Context, t authorlog.Target, c *Candidat
 	return RootOf(held.Map), true, nil
 }
 
-// localDocument finds a document that is named by its digest inside an image that
-// may be read already, as that of one platform, which no release names.
+// localDocument returns the descriptor of the manifest that t names by digest, if it is part of a local or previewed
+// image. This finds platform manifests, which have no release of their own.
 func (f *Fetcher) localDocument(ctx context.Context, t authorlog.Target) (image.Descriptor, bool) {
 	if t.Magnet != nil || t.Ref.Digest == "" {
 		return image.Descriptor{}, false
@@ -174,8 +174,8 @@ func (f *Fetcher) localDocument(ctx context.Context, t authorlog.Target) (image.
 	return image.Descriptor{MediaType: doc.MediaType, Digest: t.Ref.Digest, Size: int64(len(b))}, true
 }
 
-// recordPullSource tells a pull of an image by digest, after somebody looked at its tag, where
-// its bytes come from: out of what is held, or with the layers that its client asks for next.
+// recordPullSource attributes the bytes of a pull by digest. A local image counts as read from disk. Otherwise o is
+// attached to the image's preview, to be credited with the layer downloads that follow.
 func (f *Fetcher) recordPullSource(o *transfers.TrackedPull, name string, d digest.Digest) {
 	if o == nil {
 		return
@@ -196,9 +196,8 @@ func (f *Fetcher) recordPullSource(o *transfers.TrackedPull, name string, d dige
 	}
 }
 
-// OpenReleased opens a blob that is here and may be given, or that belongs to an image which was
-// asked for by the name. What is not here begins to come with the first read, unless somebody only
-// peeks.
+// OpenReleased opens a local blob that may be served, or a blob of an image that a client requested as name. The first
+// read of a missing blob starts its download, unless peek is set.
 func (f *Fetcher) OpenReleased(ctx context.Context, name string, d digest.Digest, peek bool) (transfers.Content, error) {
 	s, seen := f.previews.find(name, d)
 	if seen && !peek {
@@ -219,7 +218,7 @@ func (f *Fetcher) OpenReleased(ctx context.Context, name string, d digest.Digest
 		return nil, fmt.Errorf("%w: %s", errdefs.ErrNotFound, d)
 	}
 	t, release := s.release()
-	if b := release.blockOf(f.deps.Blocks); b != nil { // since it was looked at
+	if b := release.blockOf(f.deps.Blocks); b != nil { // it may have been blocked since the preview
 		return nil, b.Refusal(t.Text)
 	}
 	if _, ok := s.documents[d]; ok {
@@ -240,8 +239,8 @@ func (f *Fetcher) OpenReleased(ctx context.Context, name string, d digest.Digest
 	return c, nil
 }
 
-// openDocument opens a document of an image that clients looked at, as long as its release is
-// accepted. It is fetched again if it was evicted.
+// openDocument opens a manifest or config of a previewed image, if the release is still valid. It downloads the
+// document again if it was evicted.
 func (f *Fetcher) openDocument(ctx context.Context, s *preview, d digest.Digest) (transfers.Content, error) {
 	t, c := s.release()
 	ih, err := infohashOf(c.Release)

@@ -15,12 +15,10 @@ type FetchRequest struct {
 	// Target is a magnet link, or a reference: "alice/app:1.0",
 	// "bafkrei…/app:1.0", "me/app@sha256:…".
 	Target string `json:"target"`
-	// Timeout is the longest time without progress, both while looking for somebody who has the image
-	// and while bytes are missing. 0: one minute.
+	// Timeout is the longest time without progress, during both the search and the download. 0: one minute.
 	Timeout time.Duration `json:"timeout,omitempty"`
-	// Load loads the image into the Docker Engine, tagged LoadAs. The default tag is that of the
-	// reference, if it is free there or belongs to another release of the same repository. An image
-	// requested only by its digest gets no tag.
+	// Load loads the image into the Docker Engine, with the tag LoadAs. The default is the reference's tag, if Docker
+	// does not use that tag for an image of another repository. An image requested only by digest gets no tag.
 	Load   bool   `json:"load,omitempty"`
 	LoadAs string `json:"load_as,omitempty"`
 	// Export writes the image as "oci:DIR[:NAME]", as "docker-archive:FILE[:NAME:TAG]" (a tar for
@@ -29,13 +27,13 @@ type FetchRequest struct {
 	Export string `json:"export,omitempty"`
 	// Platform fetches only this platform, os/arch[/variant]. "": all of them.
 	Platform string `json:"platform,omitempty"`
-	// Behind is for what nobody waits for: it has nothing else stand back.
+	// Behind marks a background fetch, which does not take priority over other transfers.
 	Behind bool `json:"-"`
 }
 
-// Approve says whether a release may be used here, with a reason for the verdict if there is
-// one. Of an image of another registry the author is "", repo has the registry before it, and
-// inside are indexes that have it in them.
+// Approve returns an error if the user's trust rules forbid an image. Otherwise it may return a reason to add to the
+// verdict. For an upstream image, author is "", repo starts with the registry host, and inside lists the indexes that
+// contain the image.
 type Approve func(ctx context.Context, author ledger.AuthorID, repo string, image digest.Digest, inside ...digest.Digest) (*ledger.Reason, error)
 
 // ApproveAll is the Approve that accepts every release.
@@ -78,14 +76,13 @@ type Fetched struct {
 	// Platform is the requested platform, also if it was requested by the digest of its manifest.
 	Platform string  `json:"platform,omitempty"`
 	Seconds  float64 `json:"seconds"`
-	// SignedBy are the people you trust whose signatures on it count, as in verify; "me" is you.
+	// SignedBy lists the people you trust who have validly signed the image, as in verify; "me" is you.
 	SignedBy []string `json:"signed_by,omitempty"`
-	// SharedBy is the author whose statement led to an image of another registry.
+	// SharedBy is the author who shared the image, if it comes from another registry.
 	SharedBy string           `json:"shared_by,omitempty"`
 	Sources  map[string]int64 `json:"sources,omitempty"` // bytes from each peer, by peer id or host:port
-	Moved    []authorlog.Move `json:"moved,omitempty"`   // how the name came to its present author
-	// Foreign is the number of layers left out, because their maker allows nobody else to distribute
-	// them.
+	Moved    []authorlog.Move `json:"moved,omitempty"`   // repository transfers that led to the current author
+	// Foreign is the number of non-distributable layers, which were left out.
 	Foreign int `json:"foreign,omitempty"`
 	// Loaded is the name in the Docker Engine, or the id of an image without a name.
 	Loaded   string `json:"loaded,omitempty"`

@@ -9,20 +9,20 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// What an author takes back is given by nobody any more. To wait for it would take the
-// whole time that a fetch has; so it is refused as soon as the author's log says so.
+// No node serves a revoked image, so its download would only time out. A fetch therefore fails as soon as the author's
+// log shows the revocation.
 
-// authorCheckTimeout bounds the asking whether an author released a tag again: news of that come within
-// moments anyway. A download that takes longer looks for what its author says by now.
+// authorCheckTimeout limits the log refresh that checks whether a revoked tag was released again. It is short because
+// gossip delivers new releases quickly anyway. It is also the delay before a download starts watching for revocations.
 const authorCheckTimeout = 250 * time.Millisecond
 
-// isFinal reports whether to look further for a release of the target is in vain.
+// isFinal reports whether the rejection is definitive, so that searching for other releases of t is pointless.
 func (f *Fetcher) isFinal(t authorlog.Target, refused *errdefs.RejectedError) bool {
 	return refused != nil && f.deps.Validator.IsFinal(t.Author, refused.Verdict)
 }
 
-// completeLog asks for the rest of a log that has a release of t and that a quota cut short. The node is about to use
-// the author's image, so a larger quota applies. It reports whether there was such a log.
+// completeLog syncs the rest of a log that has a release of t but was truncated by a quota. A larger quota now
+// applies, because the node is about to use the author's image. It reports whether there was such a log.
 func (f *Fetcher) completeLog(ctx context.Context, t authorlog.Target) bool {
 	releases, _ := f.localReleases(ctx, t) // findLocal reports errors
 	for _, p := range releases {
@@ -37,10 +37,9 @@ func (f *Fetcher) completeLog(ctx context.Context, t authorlog.Target) bool {
 	return false
 }
 
-// findRenewed gives the release of a target that its author made after one that was
-// taken back, or says why that one is refused.
+// findRenewed looks for a newer release of t that replaces a revoked one. If there is none, it returns the rejection.
 func (f *Fetcher) findRenewed(ctx context.Context, t authorlog.Target, refused *errdefs.RejectedError) (*Candidate, error) {
-	if t.IsByTag() { // other bytes, which a tag alone may mean
+	if t.IsByTag() { // only a tag can point to new content
 		ask, cancel := context.WithTimeout(ctx, authorCheckTimeout)
 		defer cancel()
 		if _, err := f.deps.Syncer.Refresh(ask, t.Author); err != nil && ask.Err() == nil {
@@ -65,14 +64,14 @@ func (f *Fetcher) findRenewed(ctx context.Context, t authorlog.Target, refused *
 	return nil, refused
 }
 
-// watchRevocation ends a download when the author of its release turns out to take it back:
-// who fetches by a link may not have heard of the author before.
+// watchRevocation calls refuse if the release turns out to be revoked during the download. A fetch by magnet link can
+// start before the author's log is known.
 func (d *download) watchRevocation(ctx context.Context, t authorlog.Target, c *Candidate, refuse func(error)) {
 	if !retry.Sleep(ctx, authorCheckTimeout) {
 		return
 	}
 	claim := t.Claim(c.proved)
-	claim.Tagged = false // a newer release of the tag is for the end to find out
+	claim.Tagged = false // the final check detects a newer release of the tag
 	d.fetcher.deps.Syncer.Watch(ctx, c.Author, func() {
 		if v := d.fetcher.deps.Validator.Verdict(ctx, claim); ctx.Err() == nil && d.fetcher.deps.Validator.IsFinal(c.Author, v) {
 			refuse(&errdefs.RejectedError{Ref: t.Text, Verdict: v})

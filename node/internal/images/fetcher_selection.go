@@ -15,10 +15,10 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// picker tells the manifest of an image that is wanted, by its documents. nil: all are.
+// A picker selects the platform manifest to download from an image. A nil picker selects all platforms.
 type picker func(ctx context.Context, root image.Descriptor, get image.Getter) (digest.Digest, error)
 
-// pickPlatform is for who names a platform: "" is all of them.
+// pickPlatform returns a picker for platform, or nil (all platforms) if platform is empty.
 func pickPlatform(platform string) (picker, error) {
 	platform = typed.Word(platform)
 	if platform == "" {
@@ -38,13 +38,13 @@ func pickManifest(d digest.Digest) picker {
 	return func(context.Context, image.Descriptor, image.Getter) (digest.Digest, error) { return d, nil }
 }
 
-// selection is what was picked of an image; nil is all of it.
+// A selection is the platform manifest chosen for download. A nil selection means the whole image.
 type selection struct {
 	manifest  digest.Digest
 	platforms []platformManifest
 }
 
-// filter lists the blobs that are wanted.
+// filter returns m with only the blobs that the selected platform needs.
 func (p *selection) filter(m image.TorrentMap) image.TorrentMap {
 	if p != nil {
 		m.Blobs = filterBlobs(m, p.platforms, []digest.Digest{p.manifest})
@@ -52,7 +52,7 @@ func (p *selection) filter(m image.TorrentMap) image.TorrentMap {
 	return m
 }
 
-// selectPlatform picks of an image whose documents are here. It is nil also where that is all there is.
+// selectPlatform applies pick to an image whose manifests are local. It returns nil if the whole image is needed.
 func (f *Fetcher) selectPlatform(ctx context.Context, c *Candidate, m image.TorrentMap, pick picker) (*selection, error) {
 	if pick == nil {
 		return nil, nil
@@ -72,7 +72,7 @@ func (f *Fetcher) selectPlatform(ctx context.Context, c *Candidate, m image.Torr
 	return p, nil
 }
 
-// selectLocal finds what is picked of an image that is held in part.
+// selectLocal returns the partially stored image ih, if it includes the platform that pick selects.
 func (f *Fetcher) selectLocal(ctx context.Context, c *Candidate, ih metainfo.Infohash, pick picker) (*LocalImage, bool) {
 	if hold, ok := f.deps.Seeder.Inventory.Get(ih); pick == nil || !ok || hold.Map.Image.Digest != c.Release.Image.Digest {
 		return nil, false
@@ -84,9 +84,9 @@ func (f *Fetcher) selectLocal(ctx context.Context, c *Candidate, ih metainfo.Inf
 	return f.deps.Seeder.localSubset(ctx, ih, d)
 }
 
-// registerSelection holds what was picked, now that it is here. Each document and layer has the digest by
-// which the signed one names it; that others get the layers by the torrents in the map is checked
-// here. It is nil where all of the image is here by now, to be held as a whole.
+// registerSelection adds a downloaded platform to the inventory. The blob digests are already verified; it also checks
+// the layers' infohashes against m, because peers request layers by them. It returns nil if the whole image is now
+// local, which the caller must register.
 func (f *Fetcher) registerSelection(ctx context.Context, c *Candidate, m image.TorrentMap, mapDigest digest.Digest, p *selection) (*LocalImage, error) {
 	if p == nil || f.deps.Seeder.checkBlobsExist(m.Blobs) == nil {
 		return nil, nil

@@ -12,11 +12,11 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// maxSharers bounds the statements that are looked at for one link.
+// maxSharers limits how many share entries are considered for one magnet link.
 const maxSharers = 16
 
-// localShares are the entries by which a link's image is shared, whom this user trusts first. It
-// comes as a release does, but has the name that it has in its registry, and no author.
+// localShares returns the positions of the local log entries that share t, trusted authors first. A shared image is
+// downloaded like a release, but keeps its upstream name and has no author.
 func (f *Fetcher) localShares(t authorlog.Target) (places []store.EntryAt, err error) {
 	if t.Magnet == nil || t.Shared.Host != "" {
 		return t.SharedAt[:min(len(t.SharedAt), maxSharers)], nil
@@ -30,8 +30,8 @@ func (f *Fetcher) localShares(t authorlog.Target) (places []store.EntryAt, err e
 	return places, err
 }
 
-// fetchParentIndex gets what the tag was, where only one platform of it is shared, and makes sure that
-// this is one of them: anybody may say so.
+// fetchParentIndex handles a share of one platform of an upstream tag. It downloads the tag's index and checks that it
+// lists the shared manifest, because anyone could claim that it does.
 func (f *Fetcher) fetchParentIndex(ctx context.Context, c *Candidate, report func(transfers.Progress)) error {
 	if c.Share == nil || c.Share.Index == nil {
 		return nil

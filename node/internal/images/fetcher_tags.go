@@ -2,8 +2,8 @@ package images
 
 import "context"
 
-// Tags lists the tags of an author's repository as [authorlog.Catalog.Tags] does, as its
-// author has them now: a log that is not here is brought, and the others are refreshed.
+// Tags lists the tags of an author's repository like [authorlog.Catalog.Tags], after syncing the author's log from
+// peers.
 func (f *Fetcher) Tags(ctx context.Context, name, after string, limit int) ([]string, error) {
 	author, _, err := f.deps.Catalog.ParseRepo(name)
 	if err != nil {
@@ -13,7 +13,7 @@ func (f *Fetcher) Tags(ctx context.Context, name, after string, limit int) ([]st
 	if err != nil {
 		return nil, err
 	}
-	if author != f.deps.Me.ID && f.deps.Net != nil && after == "" { // the pages are of one list
+	if author != f.deps.Me.ID && f.deps.Net != nil && after == "" { // sync only for the first page, so pages are consistent
 		if _, err := f.deps.Ledger.Head(author); err != nil {
 			f.deps.Syncer.FetchLog(ctx, author)
 		} else if _, err := f.deps.Syncer.Refresh(ctx, author); err != nil {

@@ -9,13 +9,13 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// maxHashCacheBytes bounds the states of hashes that are remembered, in bytes: those of 64 GiB.
+// maxHashCacheBytes limits the memory for cached hash states. It is enough for 64 GiB of blobs.
 const maxHashCacheBytes = 8 << 20
 
-// hashCache remembers what hashing the latest blobs said about their torrents, so that
-// publishing them takes no second SHA-256 of every byte. It is the blobs.Hashes.
+// hashCache implements blobs.Hashes. It keeps the intermediate hash states of recently stored blobs, so that building
+// their torrents needs no second SHA-256 pass.
 type hashCache struct {
-	maxBytes int // bytes
+	maxBytes int
 	mu       sync.Mutex
 	states   map[digest.Digest]*metainfo.States
 	order    []digest.Digest // oldest first
@@ -42,7 +42,7 @@ func (h *hashCache) Stored(d digest.Digest, by hash.Hash) {
 	}
 }
 
-// get is what hashing a blob said, nil if that is forgotten.
+// get returns the hash states of blob d, or nil if they are not cached.
 func (h *hashCache) get(d digest.Digest) *metainfo.States {
 	h.mu.Lock()
 	defer h.mu.Unlock()

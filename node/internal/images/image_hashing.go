@@ -7,15 +7,14 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// ImageHashing finds the image torrent of an image while its blobs arrive, until somebody
-// has given its info dict.
+// ImageHashing computes the piece hashes of an image torrent while its blobs download. It stops if a peer supplies the
+// info dictionary.
 type ImageHashing struct {
 	Torrent *metainfo.ImageHasher
-	files   map[digest.Digest]int // places of the blobs among the torrent's files
+	files   map[digest.Digest]int // index of each blob in the torrent's file list
 }
 
-// NewImageHashing lays the image out as its torrent map lists it; that the map is right is
-// found out later.
+// NewImageHashing returns an ImageHashing for the blobs listed in m. The caller must verify m later.
 func (s *Seeder) NewImageHashing(root image.Descriptor, m image.TorrentMap) (*ImageHashing, error) {
 	img := &image.Image{Root: root}
 	for _, b := range m.Blobs {
@@ -32,7 +31,7 @@ func (s *Seeder) NewImageHashing(root image.Descriptor, m image.TorrentMap) (*Im
 	return h, err
 }
 
-// File takes the bytes of a blob as they arrive.
+// File returns the writer that hashes blob d as it is downloaded.
 func (h *ImageHashing) File(d digest.Digest) *metainfo.PassingFile {
 	return h.Torrent.File(h.files[d])
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// UseLocal finds a held image for who uses it.
+// UseLocal records a use of image ih, and returns the image if it is stored completely.
 func (s *Seeder) UseLocal(ih metainfo.Infohash) (*LocalImage, bool) {
 	held, ok := s.Inventory.Use(ih, s.deps.Clock.Now())
 	if part, here := s.Inventory.Get(ih); here {
@@ -38,33 +38,32 @@ func SameBlobs(img *image.Image, m image.TorrentMap) bool {
 	return true
 }
 
-// LocalImage is an accepted image that is here, and therefore given to others: whole, or only for
-// some of its platforms.
+// LocalImage is a verified image that this node stores and seeds, for all or some of its platforms.
 type LocalImage struct {
 	Record store.Held
-	Map    image.TorrentMap // with the blobs that are here
-	Subset *PlatformSubset  // nil: all are
+	Map    image.TorrentMap // lists only the stored blobs
+	Subset *PlatformSubset  // nil if all platforms are stored
 }
 
-// lastUseTimes are when somebody here used a held image last.
+// lastUseTimes holds the time of each local image's last use.
 type lastUseTimes map[metainfo.Infohash]time.Time
 
-// Inventory is the stock of images held, as the doors ask for it: what may be
-// given to peers is what some accepted release covers, and nothing else.
+// Inventory is the in-memory index of local images and their blobs. The node consults it to serve peers only blobs
+// that belong to a valid release.
 type Inventory struct {
 	mu      sync.RWMutex
-	Images  map[metainfo.Infohash]*LocalImage // those that are here whole
-	partial map[metainfo.Infohash]*LocalImage // the others
-	// ByBlob has the held images that a blob belongs to.
+	Images  map[metainfo.Infohash]*LocalImage // complete images
+	partial map[metainfo.Infohash]*LocalImage // images stored for only some platforms
+	// ByBlob maps a blob to the local images that contain it.
 	ByBlob map[digest.Digest][]metainfo.Infohash
-	// Layer finds the blob of a layer torrent.
+	// Layer maps the infohash of a layer torrent to its blob.
 	Layer map[metainfo.Infohash]digest.Digest
-	// withdrawn are those that are not seeded, because no release is accepted.
+	// withdrawn marks the images that are not seeded, because they have no valid release.
 	withdrawn map[metainfo.Infohash]bool
-	// lost are images that were here whole, and lack a file now. Who wants a part of one has all of
-	// it mended: nobody asked for less.
+	// lost marks images that were complete but now lack a file. Fetching any platform of such an image repairs all
+	// platforms, because the user wanted the whole image.
 	lost          map[metainfo.Infohash]bool
-	parentIndexes map[metainfo.Infohash][]digest.Digest // indexes that are given with an image
+	parentIndexes map[metainfo.Infohash][]digest.Digest // upstream indexes served along with a shared platform
 	Used          lastUseTimes
 }
 
@@ -83,7 +82,7 @@ func NewInventory() *Inventory {
 	}
 }
 
-// Add puts an image into the stock, in the place of a part of it.
+// Add adds an image, replacing a partial entry for it. It does nothing if the image is already complete.
 func (h *Inventory) Add(ih metainfo.Infohash, hold *LocalImage) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -112,7 +111,7 @@ func (h *Inventory) Add(ih metainfo.Infohash, hold *LocalImage) {
 	}
 }
 
-// SetLost notes that an image which was held whole lacks a file, or that this does not matter any more.
+// SetLost sets or clears the mark that a formerly complete image lacks a file.
 func (h *Inventory) SetLost(ih metainfo.Infohash, lost bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -127,14 +126,14 @@ func (h *Inventory) isLost(ih metainfo.Infohash) bool {
 	return h.lost[ih]
 }
 
-// Remove takes an image out of the stock.
+// Remove removes an image from the inventory. It deletes no files.
 func (h *Inventory) Remove(ih metainfo.Infohash) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.removeLocked(ih)
 }
 
-// removeLocked does so. The caller holds mu.
+// removeLocked is Remove for callers that hold mu.
 func (h *Inventory) removeLocked(ih metainfo.Infohash) {
 	hold, ok := h.getLocked(ih)
 	if !ok {
@@ -151,7 +150,7 @@ func (h *Inventory) removeLocked(ih metainfo.Infohash) {
 	h.unindexBlobs(ih, hold)
 }
 
-// unindexBlobs undoes what Add noted of the blobs of an image. The caller holds mu.
+// unindexBlobs removes an image's entries from ByBlob and Layer. The caller holds mu.
 func (h *Inventory) unindexBlobs(ih metainfo.Infohash, hold *LocalImage) {
 	h.unindexBlob(hold.Record.Map, ih)
 	for _, b := range hold.Map.Blobs {
@@ -172,7 +171,7 @@ func (h *Inventory) unindexBlob(d digest.Digest, ih metainfo.Infohash) {
 	}
 }
 
-// RemoveIdle takes an image out of the stock that nobody used since a time.
+// RemoveIdle removes and returns an image, unless it has been used since the given time.
 func (h *Inventory) RemoveIdle(ih metainfo.Infohash, since time.Time) (*LocalImage, bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -184,7 +183,7 @@ func (h *Inventory) RemoveIdle(ih metainfo.Infohash, since time.Time) (*LocalIma
 	return hold, true
 }
 
-// Use is Image for who uses it. That something uses a part of one is noted too.
+// Use records a use of a complete or partial image. It returns the image only if it is complete.
 func (h *Inventory) Use(ih metainfo.Infohash, now time.Time) (*LocalImage, bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -195,14 +194,14 @@ func (h *Inventory) Use(ih metainfo.Infohash, now time.Time) (*LocalImage, bool)
 	return hold, ok
 }
 
-// LastUse is when somebody used an image last, at the latest when it came.
+// LastUse returns when an image was last used, or when it was added if it was never used.
 func (h *Inventory) LastUse(ih metainfo.Infohash) time.Time {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	return h.lastUseLocked(ih)
 }
 
-// lastUseLocked does so. The caller holds mu.
+// lastUseLocked is LastUse for callers that hold mu.
 func (h *Inventory) lastUseLocked(ih metainfo.Infohash) time.Time {
 	if at, ok := h.Used[ih]; ok {
 		return at
@@ -213,7 +212,7 @@ func (h *Inventory) lastUseLocked(ih metainfo.Infohash) time.Time {
 	return time.Time{}
 }
 
-// Complete finds an image that is held whole.
+// Complete returns an image if all its platforms are stored.
 func (h *Inventory) Complete(ih metainfo.Infohash) (*LocalImage, bool) {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
@@ -221,14 +220,14 @@ func (h *Inventory) Complete(ih metainfo.Infohash) (*LocalImage, bool) {
 	return hold, ok
 }
 
-// Get finds an image of which all or some platforms are held.
+// Get returns an image if all or some of its platforms are stored.
 func (h *Inventory) Get(ih metainfo.Infohash) (*LocalImage, bool) {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	return h.getLocked(ih)
 }
 
-// getLocked does so. The caller holds mu.
+// getLocked is Get for callers that hold mu.
 func (h *Inventory) getLocked(ih metainfo.Infohash) (*LocalImage, bool) {
 	if hold, ok := h.Images[ih]; ok {
 		return hold, true
@@ -237,15 +236,14 @@ func (h *Inventory) getLocked(ih metainfo.Infohash) (*LocalImage, bool) {
 	return hold, ok
 }
 
-// WithBlob are the held images that a blob belongs to.
+// WithBlob returns the infohashes of the local images that contain blob d.
 func (h *Inventory) WithBlob(d digest.Digest) []metainfo.Infohash {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	return slices.Clone(h.ByBlob[d])
 }
 
-// setWithdrawn notes that an image is not seeded any more, or that it is again,
-// and reports whether that is new.
+// setWithdrawn records whether seeding of an image is suspended, and reports whether the state changed.
 func (h *Inventory) setWithdrawn(ih metainfo.Infohash, withdrawn bool) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -266,15 +264,15 @@ func (h *Inventory) LayerBlob(ih metainfo.Infohash) (digest.Digest, bool) {
 	return d, ok
 }
 
-// All are the images held, whole or in part.
+// All returns all local images, complete or partial.
 func (h *Inventory) All() []*LocalImage {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	return slices.AppendSeq(slices.Collect(maps.Values(h.Images)), maps.Values(h.partial))
 }
 
-// IsPartialRoot reports whether a document is the first one of an image, and no image that is held whole
-// has it.
+// IsPartialRoot reports whether root is the root manifest of a partially stored image, and belongs to no complete
+// image.
 func (h *Inventory) IsPartialRoot(root digest.Digest) bool {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
@@ -289,16 +287,15 @@ func (h *Inventory) IsPartialRoot(root digest.Digest) bool {
 	return first
 }
 
-// Partial are the images of which only some platforms are held.
+// Partial returns the images that are stored for only some platforms.
 func (h *Inventory) Partial() []*LocalImage {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
 	return slices.Collect(maps.Values(h.partial))
 }
 
-// loadInventory reads the records of held images back at the start. A record
-// whose torrent map or blobs are gone is passed over with a warning: the image
-// can be fetched again.
+// loadInventory fills the inventory from the database at startup. It skips, with a warning, images whose torrent map
+// or blobs are missing. They can be fetched again.
 func (s *Seeder) loadInventory() error {
 	records, err := s.deps.Store.AllHeld()
 	if err != nil {
@@ -322,8 +319,8 @@ func (s *Seeder) loadInventory() error {
 	return loadParentIndexes(s)
 }
 
-// RestoreOwnReleases holds the images of this node's own releases that are here but
-// not held: a crash came between the signing and the holding.
+// RestoreOwnReleases registers this author's released images that are on disk but not in the inventory, as after a
+// crash between signing and registering.
 func (s *Seeder) RestoreOwnReleases(ctx context.Context) error {
 	return s.deps.Ledger.EntriesOf(ctx, s.deps.Me.ID, 0, func(e *ledger.Entry) error {
 		if e.Release != nil {
@@ -333,8 +330,8 @@ func (s *Seeder) RestoreOwnReleases(ctx context.Context) error {
 	})
 }
 
-// RestoreOwn holds an image that this author released or shares, unless it is held, not here
-// whole, or was removed.
+// RestoreOwn adds an image that this author released or shared to the inventory. It skips an image that is already
+// registered, is incomplete, or was removed by the user.
 func RestoreOwn(ctx context.Context, x *Seeder, r *ledger.Release) {
 	if x.Inventory.HasComplete(r.Infohash) || x.IsRemoved(r.Infohash) {
 		return
@@ -369,8 +366,7 @@ func (s *Seeder) Unregister(ctx context.Context, ih metainfo.Infohash) error {
 	return nil
 }
 
-// ReadLocalImage reads the torrent map of a held image, and looks whether all of its blobs
-// are here.
+// ReadLocalImage loads the torrent map of the image in rec, and returns an error if any of its blobs is missing.
 func (s *Seeder) ReadLocalImage(rec store.Held) (*LocalImage, metainfo.Infohash, error) {
 	ih, err := metainfo.ParseInfohash(rec.Infohash)
 	if err != nil {
@@ -383,7 +379,7 @@ func (s *Seeder) ReadLocalImage(rec store.Held) (*LocalImage, metainfo.Infohash,
 	return &LocalImage{Record: rec, Map: m}, ih, s.checkBlobsExist(m.Blobs)
 }
 
-// checkBlobsExist is an error unless all of these blobs are here.
+// checkBlobsExist returns an error unless all blobs are stored and have the expected size.
 func (s *Seeder) checkBlobsExist(blobs []image.TorrentBlob) error {
 	for _, b := range blobs {
 		size, err := s.deps.Blobs.Stat(b.Digest)
@@ -397,7 +393,7 @@ func (s *Seeder) checkBlobsExist(blobs []image.TorrentBlob) error {
 	return nil
 }
 
-// ReadMap reads a torrent map that is here.
+// ReadMap reads and parses a torrent map from the blob store.
 func (s *Seeder) ReadMap(d digest.Digest) (image.TorrentMap, error) {
 	b, err := s.ReadBlob(d, image.MaxManifest)
 	if err != nil {

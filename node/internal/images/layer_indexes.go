@@ -25,30 +25,30 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// MinIndexedSize is the size from which on an image gets indexes, in bytes. A smaller one is here as soon as it could
-// be mounted, and is not worth an entry in the log.
+// MinIndexedSize is the minimum size, in bytes, of an image that gets layer indexes for lazy pulls. A smaller image
+// downloads as quickly as it could be mounted, and is not worth a log entry.
 const MinIndexedSize = 32 << 20
 
-// Indexes is the document by which an author lets others mount the layers of an image before they have them:
+// Indexes is the signed document that lets nodes mount an image's layers before downloading them:
 //
 //	{"layers":{"sha256:LAYER":"sha256:INDEX",…},"tars":{"sha256:LAYER":{"digest":…,"size":…,"infohash":…},…}}
 //
-// It names the digests of their indexes (package layerindex), and for layers that are gzip files also their tars.
-// These are functions of the layers, so every holder can give them. Layers that cannot be mounted are left out. Fields
-// may be added.
+// It maps each layer to the digest of its file index (package layerindex), and each gzip layer to its uncompressed
+// tar. Both are computed from the layer, so any node that has the layer can serve them. Layers that cannot be mounted
+// are omitted. Fields may be added.
 type Indexes struct {
 	Layers map[digest.Digest]digest.Digest `json:"layers"`
 	Tars   map[digest.Digest]SignedTar     `json:"tars,omitempty"`
 }
 
-// SignedTar is what an author says of the tar in a gzip file.
+// SignedTar describes the uncompressed tar of a gzip layer, as signed by the image's author.
 type SignedTar struct {
 	Digest   digest.Digest `json:"digest"`
 	Size     int64         `json:"size"`
-	Infohash string        `json:"infohash"` // that it would have as a layer
+	Infohash string        `json:"infohash"` // infohash of the tar's layer torrent
 }
 
-// DecodeIndexes reads such a document.
+// DecodeIndexes parses and validates an [Indexes] document.
 func DecodeIndexes(b []byte) (all Indexes, err error) {
 	err = json.Unmarshal(b, &all)
 	for layer, index := range all.Layers {
@@ -67,7 +67,7 @@ func DecodeIndexes(b []byte) (all Indexes, err error) {
 	return all, nil
 }
 
-// IndexOf makes the index of a layer that is here.
+// IndexOf builds the file index of a local, uncompressed layer.
 func (s *Seeder) IndexOf(ctx context.Context, layer digest.Digest) ([]byte, error) {
 	f, err := s.deps.Blobs.Open(layer)
 	if err != nil {
@@ -81,7 +81,7 @@ func (s *Seeder) IndexOf(ctx context.Context, layer digest.Digest) ([]byte, erro
 	return layerindex.Build(ctx, f, info.Size())
 }
 
-// indexLayer makes the index of a layer, and tells of its tar if it is a gzip file.
+// indexLayer builds the file index of a layer. For a gzip layer, it also describes the uncompressed tar.
 func (s *Seeder) indexLayer(ctx context.Context, layer digest.Digest) (index []byte, _ SignedTar, err error) {
 	if !s.IsGzip(layer) {
 		index, err = s.IndexOf(ctx, layer)
@@ -94,7 +94,8 @@ func (s *Seeder) indexLayer(ctx context.Context, layer digest.Digest) (index []b
 	return t.Index, SignedTar{t.Digest, t.Size, metainfo.InfohashOf(t.Info).String()}, nil
 }
 
-// startIndexing lists the indexes of an image beside other work. The document is nil if the image gets none.
+// startIndexing builds an image's [Indexes] document in the background. The returned function waits for the encoded
+// document, which is nil if the image gets no indexes.
 func (p *Publisher) startIndexing(ctx context.Context, img *image.Image) (document func(report func(transfers.Progress)) []byte) {
 	ready := make(chan []byte, 1)
 	go func() {
@@ -121,7 +122,7 @@ func (p *Publisher) startIndexing(ctx context.Context, img *image.Image) (docume
 				return nil
 			})
 		}
-		_ = g.Wait() // none fails
+		_ = g.Wait() // the goroutines return no errors
 		if b := peers.Encode(all); size >= MinIndexedSize && len(b) <= MaxDocument {
 			ready <- b
 		}
@@ -137,15 +138,15 @@ func (p *Publisher) startIndexing(ctx context.Context, img *image.Image) (docume
 	}
 }
 
-// Previewed is a release whose documents a client of the registry has just read.
+// Previewed is a release whose manifests a registry client has recently read.
 type Previewed struct {
 	Author  ledger.AuthorID
 	Release *ledger.Release
 	Blobs   []image.TorrentBlob
-	Holders []peer.ID // that were seen
+	Holders []peer.ID // peers known to have the image
 }
 
-// Previewed finds the release that has a manifest and was asked for by a name, AUTHOR-ID/REPO.
+// Previewed returns the previewed or local release of name (AUTHOR-ID/REPO) that contains manifest.
 func (f *Fetcher) Previewed(ctx context.Context, name string, manifest digest.Digest) (Previewed, bool) {
 	if s, ok := f.previews.find(name, manifest); ok {
 		_, c := s.release()
@@ -167,12 +168,12 @@ func (f *Fetcher) Previewed(ctx context.Context, name string, manifest digest.Di
 	return Previewed{}, false
 }
 
-// MountedKey begins the records of layers that podman has from this node, in the bucket store.Storage:
+// MountedKey is the key prefix, in store.Storage, for the layers that podman mounts from this node:
 //
-//	mounted/sha256:LAYER/ID -> a record of package early
+//	mounted/sha256:LAYER/ID -> a record of package lazypull
 const MountedKey = "mounted/"
 
-// MountedBlobs lists the files of these layers. They stay on the disk, whatever becomes of their images.
+// MountedBlobs lists the blobs that podman's mounted layers need. They stay on disk even if their images are removed.
 func (s *Seeder) MountedBlobs() (all []digest.Digest, err error) {
 	err = s.deps.Store.Storage().View(func(tx kv.Txn) error {
 		for key, b := range tx.Each(MountedKey, "") {

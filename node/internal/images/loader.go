@@ -17,26 +17,25 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// Source is where the blobs of an image are read that is handed on.
+// A Source provides the blobs of an image that is being loaded or exported.
 type Source interface {
 	Open(d digest.Digest) (*os.File, error)
 	Stat(d digest.Digest) (int64, error)
 }
 
-// Engine is the Docker Engine, opened when it is needed.
+// Engine loads images into the Docker Engine. It connects on demand.
 type Engine interface {
 	Load(ctx context.Context, root image.Descriptor, src Source, name, platform string, progress func(done, total int64)) error
 }
 
-// GuardedEngine is an Engine that asks before a name there changes its image.
+// GuardedEngine is an Engine that consults Loading.Yields before it moves a tag away from another image.
 type GuardedEngine interface {
 	Engine
-	// LoadAs loads an image and tells its id there.
+	// LoadAs loads an image and returns its Docker image ID.
 	LoadAs(ctx context.Context, root image.Descriptor, src Source, l Loading) (id string, err error)
 }
 
-// PingableEngine is an Engine that can be asked whether it is there, before anything is
-// fetched for it.
+// PingableEngine is an Engine whose availability can be checked before a download starts.
 type PingableEngine interface {
 	Engine
 	Ping(ctx context.Context) error
@@ -44,21 +43,20 @@ type PingableEngine interface {
 
 // Loading says how an image is put into the Docker Engine.
 type Loading struct {
-	Name     string // REPO:TAG; empty: it gets none
-	Platform string // empty: the Engine's own
-	// Yields tells whether another image that has the name gives it up, which the Engine
-	// knows by these digests. nil: every image does.
+	Name     string // REPO:TAG; empty to load the image untagged
+	Platform string // empty for the Engine's native platform
+	// Yields reports whether Name may be taken from the image that has it now, which digests identify. Nil always
+	// allows it.
 	Yields   func(digests []digest.Digest) bool
 	Progress func(done, total int64)
 }
 
-// Exporter writes an image out, for example as an OCI layout. path may end in a name that
-// was chosen, as skopeo writes it; else the image is called refName, as "app:1.0".
+// An Exporter writes an image to path, for example as an OCI layout. path may end in an image name, in skopeo's
+// syntax. The default name is refName, such as "app:1.0".
 type Exporter func(ctx context.Context, root image.Descriptor, src Source, path, refName, platform string, report func(item string, done, total int64)) error
 
-// ExportName is what an image is called where it is handed on to, and no author stands
-// before names: me/team/app:1.0 is team/app:1.0. One that was asked for by its digest alone
-// has no name, as after docker pull NAME@DIGEST.
+// ExportName returns an image's name in Docker or in an exported file, which omits the author: me/team/app:1.0 becomes
+// team/app:1.0. It returns "" if target has only a digest, as docker pull NAME@DIGEST sets no tag.
 func ExportName(names *authorlog.Catalog, target, repo, tag string) string {
 	if t, err := names.ParseTarget(target); err == nil && t.Magnet == nil && t.Ref.Tag == "" {
 		return ""
@@ -66,9 +64,9 @@ func ExportName(names *authorlog.Catalog, target, repo, tag string) string {
 	return repo + ":" + tag
 }
 
-// Repo is whose image it is.
+// Repo identifies a repository of an author or of an upstream registry.
 type Repo struct {
-	Author ledger.AuthorID // or the host of another registry
+	Author ledger.AuthorID // an author ID, or the host of an upstream registry
 	Name   string
 }
 
@@ -88,9 +86,8 @@ type Loader struct {
 	Log  *slog.Logger
 }
 
-// Load puts an image into the Docker Engine and tells its name there, or its id where it
-// has none. A name that nobody chose goes to it if it is free, or has another release of
-// the same repository.
+// Load loads an image into the Docker Engine, and returns its name there, or its ID if it is untagged. Unless the user
+// has chosen the name, the name must be unused or belong to another release of repo.
 func (l *Loader) Load(ctx context.Context, repo Repo, chosen bool, root image.Descriptor, src Source, loading Loading) (string, error) {
 	if !chosen {
 		loading.Yields = func(digests []digest.Digest) bool { return l.isRelease(ctx, repo, loading.Name, digests) }
@@ -109,13 +106,12 @@ func (l *Loader) Load(ctx context.Context, repo Repo, chosen bool, root image.De
 	return loading.Name, nil
 }
 
-// loadedKey begins the records of what has which name in the Docker Engine: its id there,
-// and AUTHOR/REPO. By these a release gives way to the next when its content is not here
-// any more.
+// loadedKey is the key prefix of records that map a Docker image name to "ID AUTHOR/REPO". They let a new release take
+// over the name even after the old release's content is deleted.
 const loadedKey = "loaded/"
 
-// loadedRootKey begins the records of what these images are outside the Engine: their id there,
-// and the digest of the manifest or index.
+// loadedRootKey is the key prefix of records that map a Docker image name to its image ID and the digest of its
+// manifest or index.
 const loadedRootKey = "loaded-root/"
 
 func (l *Loader) recordLoaded(repo Repo, name, id string, root digest.Digest) error {
@@ -124,8 +120,7 @@ func (l *Loader) recordLoaded(repo Repo, name, id string, root digest.Digest) er
 	})
 }
 
-// isRelease tells whether one of the digests, of a root, a manifest or a config, is that of
-// a release of a repository.
+// isRelease reports whether any of digests (of an index, manifest or config) belongs to a release of repo.
 func (l *Loader) isRelease(ctx context.Context, repo Repo, name string, digests []digest.Digest) bool {
 	var noted string
 	err := l.deps.Store.Storage().View(func(tx kv.Txn) error {
@@ -153,7 +148,7 @@ func (l *Loader) isRelease(ctx context.Context, repo Repo, name string, digests 
 	return false
 }
 
-// isShared tells whether an image is known to have been in a repository of another registry.
+// isShared reports whether a log entry shares image, given by digest or infohash, from the upstream repository repo.
 func (l *Loader) isShared(repo Repo, image string) bool {
 	all, _, err := l.deps.Catalog.Shares.Of(image)
 	return err == nil && slices.ContainsFunc(all, func(s authorlog.Sharer) bool { return s.Registry == string(repo.Author) && s.Repo == repo.Name })

@@ -10,8 +10,8 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// Loaded tells which author's image was loaded into the Docker Engine under a name, and its id there.
-// The name may have gone to another image since.
+// Loaded returns the repository and Docker image ID of the release that this node last loaded as name. Docker may have
+// moved the name to another image since.
 func Loaded(records kv.Bucket, name string) (repo Repo, id digest.Digest, ok bool) {
 	err := records.View(func(tx kv.Txn) error {
 		noted, err := tx.Get(loadedKey + name)
@@ -24,13 +24,13 @@ func Loaded(records kv.Bucket, name string) (repo Repo, id digest.Digest, ok boo
 		return nil
 	})
 	if _, notAuthor := ledger.ParseAuthorID(string(repo.Author)); notAuthor != nil {
-		return Repo{}, "", false // the name is one in another registry
+		return Repo{}, "", false // an image of an upstream registry
 	}
 	return repo, id, err == nil && repo.Name != ""
 }
 
-// LoadedManifest is the digest of the manifest or index of an image that was loaded, by its name in the
-// Docker Engine and the digest of its configuration. "": it was not, or is not known any more.
+// LoadedManifest returns the manifest or index digest of an image that this node loaded into Docker, given its name
+// there and its config digest. It returns "" if the image is unknown.
 func LoadedManifest(records kv.Bucket, releases *index.Index, name, config string) (root string) {
 	err := records.View(func(tx kv.Txn) error {
 		noted, err := tx.Get(loadedRootKey + name)
@@ -42,7 +42,7 @@ func LoadedManifest(records kv.Bucket, releases *index.Index, name, config strin
 	if err == nil && root != "" {
 		return root
 	}
-	repo, id, ok := Loaded(records, name) // by a release that did not note it
+	repo, id, ok := Loaded(records, name) // older versions did not record the root digest
 	if !ok || string(id) != config {
 		return ""
 	}

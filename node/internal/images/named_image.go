@@ -8,17 +8,17 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// NamedImage is an image that somebody released, or one of another registry that somebody shares:
-// that has the name that it has there, and no author.
+// NamedImage is a released image or a shared upstream image. A shared image keeps its upstream name and has no
+// publisher.
 type NamedImage struct {
-	Author  ledger.AuthorID // who says so
+	Author  ledger.AuthorID // signer of the release or share
 	Release *ledger.Release
-	Share   *ledger.Share // nil: Author released it. Else Release is of this
-	// ByName tells that somebody asked for it by its name, and not by a link that has another.
+	Share   *ledger.Share // nil for a release; otherwise Release is the share's
+	// ByName is set if the user requested the shared image by its upstream name, rather than by magnet link.
 	ByName bool
 }
 
-// Publisher is who released it; "" where it is only shared.
+// Publisher returns the author who released the image, or "" for a shared upstream image.
 func (c NamedImage) Publisher() ledger.AuthorID {
 	if c.Share != nil {
 		return ""
@@ -26,7 +26,7 @@ func (c NamedImage) Publisher() ledger.AuthorID {
 	return c.Author
 }
 
-// Sharer is who shares it; "" where it was released.
+// Sharer returns the author who shares the upstream image, or "" for a released image.
 func (c NamedImage) Sharer() string {
 	if c.Share == nil {
 		return ""
@@ -34,7 +34,7 @@ func (c NamedImage) Sharer() string {
 	return string(c.Author)
 }
 
-// Name is that in magnet links.
+// Name returns the image's display name for magnet links.
 func (c NamedImage) Name() string {
 	if c.Share != nil {
 		return c.Share.Name()
@@ -42,7 +42,7 @@ func (c NamedImage) Name() string {
 	return c.Release.Repo + ":" + c.Release.Tag
 }
 
-// Repo is whose image it is: an author's, or a registry's.
+// Repo returns the image's repository, which belongs to an author or to an upstream registry.
 func (c NamedImage) Repo() Repo {
 	if c.Share != nil {
 		return Repo{Author: ledger.AuthorID(c.Share.Registry), Name: c.Share.Repo}
@@ -50,7 +50,7 @@ func (c NamedImage) Repo() Repo {
 	return Repo{Author: c.Author, Name: c.Release.Repo}
 }
 
-// Ref is what this user calls it.
+// Ref returns the image's reference, using the local alias of its author.
 func (c NamedImage) Ref(names *authorlog.Catalog) string {
 	if c.Share != nil {
 		return c.Share.Name()
@@ -58,8 +58,8 @@ func (c NamedImage) Ref(names *authorlog.Catalog) string {
 	return names.RefOf(c.Author, c.Release.Repo, c.Release.Tag)
 }
 
-// ExportName is what it is called where it is handed on to, after somebody asked for a target.
-// Docker leaves its own registry away.
+// ExportName returns the name in Docker or in an exported file for an image that was requested as target. Like Docker,
+// it omits "docker.io/" and "library/".
 func (c NamedImage) ExportName(names *authorlog.Catalog, target string) string {
 	switch {
 	case c.Share == nil:

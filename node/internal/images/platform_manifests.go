@@ -10,16 +10,15 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// platformManifest is what an image has for one platform: a manifest, with its layers and those of the
-// attestations about it.
+// platformManifest describes one platform of an image: its manifest, its layers, and the layers of its attestations.
 type platformManifest struct {
 	manifest  digest.Digest
-	platforms []string // os/arch[/variant]; none for what runs nowhere
+	platforms []string // os/arch[/variant]; empty for artifacts that cannot run
 	layers    []digest.Digest
 }
 
-// platformManifests are those of an image whose documents image.Walk read already, in its order. An
-// attestation that names no manifest of the image is a branch of its own.
+// platformManifests splits an image by platform, in manifest order. image.Walk must already have validated the image.
+// An attestation whose subject is not in the image gets its own entry.
 func platformManifests(ctx context.Context, root image.Descriptor, get image.Getter) ([]platformManifest, error) {
 	s := platformSplitter{get: get, documents: map[digest.Digest]bool{}, subjects: map[digest.Digest]digest.Digest{}}
 	if err := s.read(ctx, root, false); err != nil {
@@ -28,7 +27,7 @@ func platformManifests(ctx context.Context, root image.Descriptor, get image.Get
 	return s.mergeAttestations(), nil
 }
 
-// platformSplitter is an image that is taken apart.
+// platformSplitter collects the platform manifests of an image while walking its indexes.
 type platformSplitter struct {
 	get       image.Getter
 	all       []platformManifest
@@ -64,7 +63,7 @@ func (s *platformSplitter) read(ctx context.Context, d image.Descriptor, attests
 	return nil
 }
 
-// addPlatform notes another platform that a manifest serves.
+// addPlatform records an additional platform for a manifest that an index lists more than once.
 func (s *platformSplitter) addPlatform(d image.Descriptor) {
 	i := slices.IndexFunc(s.all, func(b platformManifest) bool { return b.manifest == d.Digest })
 	if i < 0 || d.Platform == nil || isAttestation(d) {
@@ -105,7 +104,7 @@ func (s *platformSplitter) add(ctx context.Context, d image.Descriptor, doc *ima
 	return nil
 }
 
-// mergeAttestations puts attestations to what they are about.
+// mergeAttestations returns the platform manifests, with each attestation's layers added to its subject.
 func (s *platformSplitter) mergeAttestations() (out []platformManifest) {
 	at := map[digest.Digest]int{}
 	for _, b := range s.all {
@@ -122,19 +121,19 @@ func (s *platformSplitter) mergeAttestations() (out []platformManifest) {
 			out = append(out, b)
 		}
 	}
-	for i := range out { // a layer may have the bytes of a document, as the empty one of artifacts
+	for i := range out { // a layer can equal a config, such as the empty blob of artifacts
 		out[i].layers = slices.DeleteFunc(out[i].layers, func(l digest.Digest) bool { return s.documents[l] })
 	}
 	return out
 }
 
-// isAttestation recognises what BuildKit puts beside an image to speak of it.
+// isAttestation reports whether d is a BuildKit attestation manifest.
 func isAttestation(d image.Descriptor) bool {
 	return d.Annotations["vnd.docker.reference.type"] == "attestation-manifest" ||
 		d.Platform != nil && d.Platform.OS == "unknown" && d.Platform.Architecture == "unknown"
 }
 
-// platformName is the one spelling of a platform, "" for what is none.
+// platformName returns the normalized os/arch[/variant] of p, or "" if p is invalid.
 func platformName(p ocispec.Platform) string {
 	p, err := image.ParsePlatform(image.FormatPlatform(p))
 	if err != nil {
@@ -143,8 +142,8 @@ func platformName(p ocispec.Platform) string {
 	return image.FormatPlatform(p)
 }
 
-// filterBlobs gives the blobs that some manifests of an image need: all documents and configs, by which
-// anybody sees what there is, and the layers of these manifests. Layers of no branch belong to all.
+// filterBlobs returns the blobs of m that the given manifests need: their layers, and layers that belong to no
+// platform. It includes all manifests and configs, so that clients can see every platform.
 func filterBlobs(m image.TorrentMap, all []platformManifest, manifests []digest.Digest) (out []image.TorrentBlob) {
 	needed, others := map[digest.Digest]bool{}, map[digest.Digest]bool{}
 	for _, b := range all {

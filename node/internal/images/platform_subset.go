@@ -16,24 +16,24 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// PlatformSubset says which platforms of an image are here, where that is not all of it. All documents are,
-// so that anybody sees what there is; the layers are those of some manifests.
+// PlatformSubset describes an image that is stored for only some platforms. All manifests and configs are stored, so
+// that clients can see every platform, but only the layers of the listed ones.
 type PlatformSubset struct {
-	FullMap           image.TorrentMap // what the author signed; that of the Holding has what is here
+	FullMap           image.TorrentMap // the signed map; LocalImage.Map lists only the stored blobs
 	Platforms         []string
 	platformManifests []platformManifest
 	manifests         []digest.Digest
 }
 
-// subsetKey + infohash -> subsetRecord, in the bucket store.Storage. An earlier release does not know
-// it: there the image is not held, and its files go when nothing else needs them.
+// subsetKey is the key prefix of subsetRecords in store.Storage; the infohash follows it. Older versions ignore these
+// records, and garbage-collect the image's files unless something else needs them.
 const subsetKey = "part/"
 
-// subsetRecord is what is kept of an image that is here in part. It is written last, and alone:
-// a crash before that leaves files that the next fetch finds.
+// subsetRecord is the database record of a partially stored image. It is written in one step after the blobs, so a
+// crash leaves only files that the next fetch reuses.
 type subsetRecord struct {
 	Held      store.Held      `json:"held"`
-	Manifests []digest.Digest `json:"manifests"` // with all of their layers
+	Manifests []digest.Digest `json:"manifests"` // the manifests whose layers are all stored
 }
 
 func decodeSubset(b []byte) (rec subsetRecord, err error) {
@@ -52,7 +52,7 @@ func decodeSubset(b []byte) (rec subsetRecord, err error) {
 	return rec, err
 }
 
-// subsetOf describes what some manifests of an image have. All of them may be all of the image.
+// subsetOf returns a partial LocalImage that covers the given manifests, even if they make up the whole image.
 func subsetOf(rec store.Held, m image.TorrentMap, all []platformManifest, manifests []digest.Digest) *LocalImage {
 	p := &PlatformSubset{FullMap: m, platformManifests: all, manifests: manifests}
 	hold := &LocalImage{Record: rec, Map: m, Subset: p}
@@ -73,7 +73,7 @@ func subsetOf(rec store.Held, m image.TorrentMap, all []platformManifest, manife
 	return hold
 }
 
-// SignedMap is the torrent map that an author signed, also of an image that is here in part.
+// SignedMap returns the full torrent map that the author signed, even if the image is only partially stored.
 func (li *LocalImage) SignedMap() image.TorrentMap {
 	if li.Subset != nil {
 		return li.Subset.FullMap
@@ -81,12 +81,12 @@ func (li *LocalImage) SignedMap() image.TorrentMap {
 	return li.Map
 }
 
-// hasManifest reports whether a manifest is here with its layers.
+// hasManifest reports whether the layers of one of the image's manifests are stored.
 func (li *LocalImage) hasManifest(manifest digest.Digest) bool {
 	return li.Subset == nil || slices.Contains(li.Subset.manifests, manifest)
 }
 
-// FillLocalStatus notes whether an image is here, or which platforms of it are.
+// FillLocalStatus sets f.Local if image ih is complete, or f.LocalPlatforms if it is partially stored.
 func (s *Seeder) FillLocalStatus(ih metainfo.Infohash, f *authorlog.Found) {
 	hold, ok := s.Inventory.Get(ih)
 	if f.Local = ok && hold.Subset == nil; ok && hold.Subset != nil {
@@ -94,7 +94,7 @@ func (s *Seeder) FillLocalStatus(ih metainfo.Infohash, f *authorlog.Found) {
 	}
 }
 
-// HasPlatform reports whether an image is here for a platform, as a fetch for that would find it.
+// HasPlatform reports whether image ih is stored for platform, matching the platform as a fetch would.
 func (s *Seeder) HasPlatform(ctx context.Context, ih metainfo.Infohash, platform string) bool {
 	hold, ok := s.Inventory.Get(ih)
 	if !ok || hold.Subset == nil {
@@ -108,8 +108,8 @@ func (s *Seeder) HasPlatform(ctx context.Context, ih metainfo.Infohash, platform
 	return err == nil && hold.hasManifest(d)
 }
 
-// IsSubsetIntact reports whether an image that is held in part lost nothing of that. Else it is to be
-// fetched again.
+// IsSubsetIntact reports whether a partially stored image still has all its recorded blobs. If not, it must be fetched
+// again.
 func (s *Seeder) IsSubsetIntact(ctx context.Context, ih metainfo.Infohash) bool {
 	hold, ok := s.Inventory.Get(ih)
 	if !ok {
@@ -119,8 +119,8 @@ func (s *Seeder) IsSubsetIntact(ctx context.Context, ih metainfo.Infohash) bool 
 	return s.checkBlobsExist(hold.Map.Blobs) == nil
 }
 
-// registerPlatform adds a manifest to what is held of an accepted image. Its files and their torrents are
-// here, and stay until then.
+// registerPlatform adds one platform of a verified image to the inventory and the database. The caller must have
+// stored its blobs and torrents, and must hold a lease on them.
 func (s *Seeder) registerPlatform(m image.TorrentMap, mapDigest digest.Digest, all []platformManifest, manifest digest.Digest) (*LocalImage, error) {
 	s.subsetMu.Lock()
 	defer s.subsetMu.Unlock()
@@ -148,8 +148,8 @@ func (s *Seeder) registerPlatform(m image.TorrentMap, mapDigest digest.Digest, a
 	return hold, nil
 }
 
-// localSubset finds an image of which a manifest is held with all that belongs to it. What was lost
-// of that is to be fetched again.
+// localSubset returns the partially stored image ih if it has all blobs that manifest needs. It reports false if any
+// were lost, so that they are fetched again.
 func (s *Seeder) localSubset(ctx context.Context, ih metainfo.Infohash, manifest digest.Digest) (*LocalImage, bool) {
 	hold, ok := s.Inventory.Get(ih)
 	if !ok || hold.Subset == nil || !hold.hasManifest(manifest) {
@@ -165,8 +165,8 @@ func (s *Seeder) localSubset(ctx context.Context, ih metainfo.Infohash, manifest
 	return hold, true
 }
 
-// loadSubsets reads back, at the start, of which images there are parts. Manifests that lost a file
-// are passed over: they can be fetched again.
+// loadSubsets adds the partially stored images to the inventory at startup. It skips platforms with missing files,
+// which can be fetched again.
 func (s *Seeder) loadSubsets() error {
 	var stale []string
 	err := s.deps.Store.Storage().View(func(tx kv.Txn) error {
@@ -197,14 +197,14 @@ func (s *Seeder) loadSubset(b []byte) error {
 	if err != nil {
 		return err
 	}
-	s.Inventory.Add(ih, hold) // unless it is held whole: a crash came before this was forgotten
+	s.Inventory.Add(ih, hold) // no effect if the image is complete and a crash left this record behind
 	if at := s.LastAccess(rec.Held.Root.Digest, rec.Held.Added); at.After(rec.Held.Added) {
 		s.Inventory.Use(ih, at)
 	}
 	return nil
 }
 
-// readSubset finds what is here of an image, by its documents.
+// readSubset returns the image of rec, limited to the platforms whose blobs are all still on disk.
 func (s *Seeder) readSubset(rec subsetRecord) (*LocalImage, error) {
 	m, err := s.ReadMap(rec.Held.Map)
 	if err != nil {
@@ -226,7 +226,7 @@ func (s *Seeder) readSubset(rec subsetRecord) (*LocalImage, error) {
 	return subsetOf(rec.Held, m, all, whole), nil
 }
 
-// DeleteRecord removes the record of an image that was held.
+// DeleteRecord deletes the database record of a local image.
 func (s *Seeder) DeleteRecord(hold *LocalImage) error {
 	if hold.Subset == nil {
 		return s.deps.Store.DeleteHeld(hold.Record.Infohash)

@@ -17,14 +17,14 @@ import (
 )
 
 const (
-	// maxPreviews bounds the images that are remembered because clients looked at them.
+	// maxPreviews is the capacity of the preview cache.
 	maxPreviews = 256
-	// samePullWindow is how soon after a look at an image its layers belong to the same pull.
+	// samePullWindow is how long after a manifest request a layer request counts as part of the same pull.
 	samePullWindow = 30 * time.Second
 )
 
-// preview is an image of an author of which only the documents were fetched. Clients read these first.
-// Which layers they want shows when they ask for one, so a client that only looks downloads none.
+// A preview is a released image of which only the manifests and configs have been fetched. Layers are downloaded when
+// a client requests one, so inspecting an image downloads none.
 type preview struct {
 	key       string
 	torrents  image.TorrentMap
@@ -34,19 +34,19 @@ type preview struct {
 	mu        sync.Mutex
 	target    authorlog.Target
 	candidate *Candidate
-	names     map[string]bool // AUTHOR-ID/REPO by which it was asked for
-	requests  int             // how often
-	read      []digest.Digest // manifests, the one that was read last at the end
+	names     map[string]bool // the AUTHOR-ID/REPO names that clients used
+	requests  int             // number of requests for the image
+	read      []digest.Digest // manifests that clients read, most recent last
 	pulls     []pendingPull
 }
 
-// pendingPull is a pull of the list that may ask for layers.
+// pendingPull is a tracked pull that has read the manifest and may request layers next.
 type pendingPull struct {
 	pull *transfers.TrackedPull
 	at   time.Time
 }
 
-// release is the one by which the image is brought.
+// release returns the target and the release to use for downloading the image.
 func (s *preview) release() (authorlog.Target, *Candidate) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -81,7 +81,7 @@ func (s *preview) requestCount() int {
 	return s.requests
 }
 
-// addPull remembers a pull on the list for the layers that it asks for.
+// addPull remembers a tracked pull, so that the layer downloads that follow are attributed to it.
 func (s *preview) addPull(o *transfers.TrackedPull) {
 	if o == nil {
 		return
@@ -94,7 +94,7 @@ func (s *preview) addPull(o *transfers.TrackedPull) {
 	}
 }
 
-// takePulls takes the pulls that were noted of late, the newest first.
+// takePulls clears the pending pulls, and returns the ones added within samePullWindow, newest first.
 func (s *preview) takePulls() (all []*transfers.TrackedPull) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -117,8 +117,8 @@ func (s *preview) recordRead(d digest.Digest) {
 	s.read = append(slices.DeleteFunc(s.read, func(of digest.Digest) bool { return of == d }), d)
 }
 
-// manifestWith is the manifest for which a layer is wanted: of those that have it the one that was
-// read last, or else the first. "": none has it.
+// manifestWith returns the platform manifest that contains layer, or "" if none does. Among several, it picks the most
+// recently read, or else the first.
 func (s *preview) manifestWith(layer digest.Digest) (manifest digest.Digest) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -175,7 +175,8 @@ func (s *preview) has(name string, d digest.Digest) bool {
 // previewTask fetches the documents of one image for all clients that wait for them.
 type previewTask struct{ result *preview }
 
-// preview waits with others for the documents of a release. Where they are here, nobody is asked.
+// preview returns the preview of release c, downloading its manifests and configs if they are missing. Concurrent
+// callers share one download.
 func (f *Fetcher) preview(ctx context.Context, t authorlog.Target, c *Candidate) (*preview, error) {
 	if s, err := f.readPreview(ctx, t, c); err == nil {
 		return f.previews.add(s), nil
@@ -201,7 +202,7 @@ func (f *Fetcher) preview(ctx context.Context, t authorlog.Target, c *Candidate)
 	}
 }
 
-// fetchDocuments fetches the documents of a release.
+// fetchDocuments downloads the torrent map, manifests and configs of a release, and returns its preview.
 func (f *Fetcher) fetchDocuments(ctx context.Context, t authorlog.Target, c *Candidate) (s *preview, err error) {
 	defer f.deps.Blobs.Lease()()
 	stall, ctx := transfers.NewStall(ctx, f.deps.Transfers.PullConfig.Patience, errdefs.ErrTimeout)
@@ -230,7 +231,8 @@ func (f *Fetcher) fetchDocuments(ctx context.Context, t authorlog.Target, c *Can
 	return s, nil
 }
 
-// readPreview reads an image whose documents are here, with the author's log up to its release.
+// readPreview builds a preview from local data. It fails if a manifest or config is missing, or if the author's log is
+// not synced up to the release.
 func (f *Fetcher) readPreview(ctx context.Context, t authorlog.Target, c *Candidate) (*preview, error) {
 	if head, err := f.deps.Ledger.Head(c.Author); err != nil || head.Size < c.size {
 		return nil, errors.Join(err, errdefs.ErrNotFound)

@@ -36,8 +36,8 @@ type PublisherDeps struct {
 type Publisher struct {
 	deps PublisherDeps
 	log  *slog.Logger
-	// referrersMu is held from reading what refers to an image until it is released: lists
-	// follow one another, and what is pushed meanwhile finds the image released.
+	// referrersMu is held from reading an image's referrers until the image is released. This orders updates of
+	// referrer lists, and ensures that a concurrent referrer push sees the release.
 	referrersMu sync.Mutex
 }
 
@@ -46,7 +46,8 @@ func NewPublisher(deps PublisherDeps, log *slog.Logger) *Publisher {
 	return &Publisher{deps: deps, log: log}
 }
 
-// Import reads an image into the blob store, from a source as in a PublishRequest. Only a lease keeps it there.
+// Import copies an image into the blob store. source has the syntax of PublishRequest.Source. The caller must hold a
+// lease to protect the blobs from garbage collection.
 func (p *Publisher) Import(ctx context.Context, source string, insecure bool, report func(transfers.Progress)) (image.Descriptor, error) {
 	return p.importImage(ctx, PublishRequest{Source: source, Insecure: insecure}, report)
 }

@@ -11,9 +11,8 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// mergeTags adds manifests under tags to others. cosign has the signatures of an image as the
-// layers of one manifest, each with its annotations: where two sources have other ones, the
-// layers of both are in it.
+// mergeTags adds the tagged manifests in more to have. If both have a tag, it merges the layers of the two manifests,
+// because cosign stores an image's signatures as the layers of a single manifest.
 func (p *Publisher) mergeTags(ctx context.Context, have, more []Tagged) ([]Tagged, error) {
 	for _, t := range more {
 		i := slices.IndexFunc(have, func(h Tagged) bool { return h.Tag == t.Tag })
@@ -30,7 +29,8 @@ func (p *Publisher) mergeTags(ctx context.Context, have, more []Tagged) ([]Tagge
 	return have, nil
 }
 
-// mergeManifests gives a manifest with the layers of two. What does not read is left out.
+// mergeManifests returns a manifest with the signature layers of both a and b. If one cannot be parsed, it returns the
+// other.
 func (p *Publisher) mergeManifests(ctx context.Context, a, b image.Descriptor) (image.Descriptor, error) {
 	if a.Digest == b.Digest {
 		return a, nil
@@ -61,7 +61,7 @@ func (p *Publisher) mergeManifests(ctx context.Context, a, b image.Descriptor) (
 	return p.putJSON(ctx, a.MediaType, first.Manifest)
 }
 
-// signatureManifest is one whose layers are signatures.
+// signatureManifest is a cosign manifest, whose layers are signatures, with its config.
 type signatureManifest struct {
 	ocispec.Manifest
 	config ocispec.Image
@@ -84,7 +84,7 @@ func (p *Publisher) readSignatureManifest(d image.Descriptor) (m signatureManife
 	if err := json.Unmarshal(b, &m.config); err != nil {
 		return m, err
 	}
-	if len(m.config.RootFS.DiffIDs) != len(m.Layers) { // some write none
+	if len(m.config.RootFS.DiffIDs) != len(m.Layers) { // some tools omit the diff IDs
 		m.config.RootFS.DiffIDs = nil
 		for _, l := range m.Layers {
 			m.config.RootFS.DiffIDs = append(m.config.RootFS.DiffIDs, l.Digest)
@@ -93,7 +93,7 @@ func (p *Publisher) readSignatureManifest(d image.Descriptor) (m signatureManife
 	return m, nil
 }
 
-// sameLayer tells whether two layers are one signature.
+// sameLayer reports whether two layers hold the same cosign signature.
 func sameLayer(a, b image.Descriptor) bool {
 	const signature = "dev.cosignproject.cosign/signature"
 	return a.Digest == b.Digest && a.Annotations[signature] == b.Annotations[signature]

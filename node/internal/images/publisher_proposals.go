@@ -11,8 +11,8 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// AppendProposal adds what enough people signed to this author's log, after the
-// key that is here has signed it too.
+// AppendProposal adds this node's signature to a proposed entry that enough other key holders have signed, and appends
+// the entry to the author's log.
 func (p *Publisher) AppendProposal(ctx context.Context, proposal string) (authorlog.Appended, error) {
 	prop, err := ledger.DecodeProposal([]byte(proposal))
 	if err != nil {
@@ -51,7 +51,7 @@ func (p *Publisher) appendProposalLocked(ctx context.Context, prop *ledger.Propo
 			key = next
 		}
 	}
-	if _, err := prop.Sign(key); err != nil && !errors.Is(err, ledger.ErrBadSignature) { // a key that is not among them need not sign
+	if _, err := prop.Sign(key); err != nil && !errors.Is(err, ledger.ErrBadSignature) { // our key may not be a signer
 		return out, nil, err
 	}
 	proved, err := p.deps.Ledger.AppendProposal(ctx, prop)
@@ -72,8 +72,8 @@ func (p *Publisher) appendProposalLocked(ctx context.Context, prop *ledger.Propo
 	return out, proved, errors.Join(err, p.deps.Signer.IndexOwn(ctx, proved))
 }
 
-// announceRelease holds the image of an own release, which was imported when it
-// was proposed, and announces it.
+// announceRelease registers and announces the image of a proposed release that is now signed. The image was imported
+// with the proposal.
 func (p *Publisher) announceRelease(ctx context.Context, e *ledger.Entry, proved *ledger.Proved) error {
 	defer p.deps.Blobs.Lease()()
 	if err := p.deps.Seeder.RestoreOwnReleases(ctx); err != nil {

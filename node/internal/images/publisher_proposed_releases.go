@@ -11,20 +11,20 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// proposedKey begins the records of releases that wait to be signed.
+// proposedKey is the database key prefix of ProposedRelease records.
 const proposedKey = "proposed/"
 
-// ProposedRelease is the content of a release that others have yet to sign.
+// ProposedRelease identifies the content of a release that other key holders have yet to sign.
 type ProposedRelease struct {
 	Root digest.Digest `json:"root"`
 	Map  digest.Digest `json:"map"`
 	At   time.Time     `json:"at"`
 }
 
-// proposalTTL is how long that content is kept.
+// proposalTTL is how long the content of an unsigned proposal is protected from garbage collection.
 const proposalTTL = 30 * 24 * time.Hour
 
-// DecodeProposed reads a record of a release that waits to be signed.
+// DecodeProposed parses and validates a stored ProposedRelease.
 func DecodeProposed(b []byte) (p ProposedRelease, err error) {
 	if err := peers.DecodeStrict(b, &p); err != nil {
 		return p, err
@@ -32,15 +32,15 @@ func DecodeProposed(b []byte) (p ProposedRelease, err error) {
 	return p, errors.Join(image.CheckDigest(p.Root), image.CheckDigest(p.Map))
 }
 
-// RetainProposed keeps the content of a release, or of an image to share, until it is signed.
+// RetainProposed protects the content of a proposed release or share from garbage collection while it awaits
+// signatures.
 func (p *Publisher) RetainProposed(root, torrents digest.Digest) error {
 	return p.deps.Store.Storage().Update(func(tx kv.Txn) error {
 		return tx.Set(proposedKey+root.String(), peers.Encode(ProposedRelease{Root: root, Map: torrents, At: p.deps.Clock.Now().UTC()}))
 	})
 }
 
-// Proposed are the releases that wait to be signed. Those that waited for too long
-// are forgotten.
+// Proposed returns the releases that await signatures. It deletes records older than proposalTTL.
 func (p *Publisher) Proposed() (all []ProposedRelease, err error) {
 	var old []string
 	err = p.deps.Store.Storage().View(func(tx kv.Txn) error {

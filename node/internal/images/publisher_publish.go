@@ -20,7 +20,7 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// EngineTransport is where an image without a transport name comes from.
+// EngineTransport is the transport name of the Docker Engine, the default source of images.
 const EngineTransport = "docker-daemon"
 
 // Publish imports an image, derives its torrents, releases it in this node's log
@@ -34,12 +34,12 @@ func (p *Publisher) Publish(ctx context.Context, req PublishRequest, report func
 	if err := checkReadme(req); err != nil {
 		return Published{}, err
 	}
-	if p.deps.Me.Restored.Unsure() { // else it is asked when the release is signed
+	if p.deps.Me.Restored.Unsure() { // fail before the import; signing checks again
 		if err := p.checkCanSign(ctx); err != nil {
 			return Published{}, fmt.Errorf("signing the release: nothing was read yet: %w", err)
 		}
 	}
-	defer p.deps.Blobs.Lease()() // what comes stays until it is held
+	defer p.deps.Blobs.Lease()() // prevent garbage collection until the image is registered
 	brought := newImportedReferrers(&req)
 	root, err := p.importImage(ctx, req, report)
 	if err != nil {
@@ -72,7 +72,7 @@ func (p *Publisher) Publish(ctx context.Context, req PublishRequest, report func
 		}
 		return p.proposeRelease(ctx, ref, releaseOf(req, ref, img, d, mapDigest, p.deps.Clock.Now()))
 	}
-	if indexes != nil { // who hears of the release finds them
+	if indexes != nil { // sign them first, so that peers who see the release find them
 		if _, err := p.deps.Documents.Sign(ctx, IndexesKind, root.Digest, ref.Repo+":"+ref.Tag, indexes); err != nil {
 			return Published{}, fmt.Errorf("signing the release: %w", errdefs.SpaceError(err))
 		}
@@ -99,15 +99,16 @@ func (p *Publisher) Publish(ctx context.Context, req PublishRequest, report func
 	}, nil
 }
 
-// checkCanSign wants restored data to be as long as the author's log is by now.
+// checkCanSign returns an error if the author may not sign now, for example because a restored log may be out of date.
 func (p *Publisher) checkCanSign(ctx context.Context) error {
 	p.deps.Signer.AppendMu.Lock()
 	defer p.deps.Signer.AppendMu.Unlock()
 	return p.deps.Signer.EnsureReady(ctx)
 }
 
-// startCostEstimate finds out what an update to an image costs, while that is hashed, signed and announced.
-// Who wants to be told then waits a quarter as long again, or a second.
+// startCostEstimate estimates in the background how many bytes an update to img downloads. The first returned function
+// waits for the result, for at most a quarter of the time elapsed so far or one second, whichever is longer. stop
+// cancels the estimate.
 func (p *Publisher) startCostEstimate(ctx context.Context, ref image.Ref, img *image.Image) (told func() int64, stop func()) {
 	began, before := time.Now(), p.deps.Clock.Now()
 	ctx, cancel := context.WithCancel(ctx)
@@ -128,7 +129,7 @@ func (p *Publisher) startCostEstimate(ctx context.Context, ref image.Ref, img *i
 	}, stop
 }
 
-// deriveTorrents makes and records the torrents of an image, and gives the digest of their map.
+// deriveTorrents computes and stores the torrents of an image. It also returns the digest of the torrent map.
 func (p *Publisher) deriveTorrents(ctx context.Context, img *image.Image, report func(transfers.Progress)) (*DerivedTorrents, digest.Digest, error) {
 	d, err := p.deps.Seeder.DeriveTorrents(ctx, img, nil, func(done, total int64) {
 		report(transfers.Progress{Step: "hash", Item: img.Root.Digest.String(), Done: done, Total: total})
@@ -143,7 +144,7 @@ func (p *Publisher) deriveTorrents(ctx context.Context, img *image.Image, report
 	return d, mapDigest, errdefs.SpaceError(p.deps.Seeder.RecordTorrent(d))
 }
 
-// signResult is what the log says now.
+// signResult describes the log entries that Publisher.sign appended or found.
 type signResult struct {
 	proved    *ledger.Proved
 	existed   bool
@@ -151,7 +152,7 @@ type signResult struct {
 	readme    *authorlog.AttestedContent
 }
 
-// sign releases an image, after what refers to it, and holds it.
+// sign appends log entries for an image's referrers, README and release, in that order, and then registers the image.
 func (p *Publisher) sign(ctx context.Context, req PublishRequest, ref image.Ref, img *image.Image, d *DerivedTorrents, mapDigest digest.Digest, brought *importedReferrers, announcing *sync.WaitGroup) (s signResult, err error) {
 	p.referrersMu.Lock()
 	defer p.referrersMu.Unlock()
@@ -160,20 +161,20 @@ func (p *Publisher) sign(ctx context.Context, req PublishRequest, ref image.Ref,
 			return s, err
 		}
 	}
-	if s.readme, err = p.signReadme(ctx, req, ref, img.Root.Digest); err != nil { // who hears of the release finds it
+	if s.readme, err = p.signReadme(ctx, req, ref, img.Root.Digest); err != nil { // must precede the release
 		return s, fmt.Errorf("signing the README: %w", err)
 	}
 	if s.proved, s.existed, err = p.release(ctx, ref, releaseOf(req, ref, img, d, mapDigest, p.deps.Clock.Now())); err != nil {
 		return s, fmt.Errorf("signing the release: %w", errdefs.SpaceError(err))
 	}
-	// Only now: what nobody signed is not seeded. A crash in between is mended by
-	// holdReleased at the next start.
+	// Register after signing, so that unsigned content is never seeded. After a crash in between, RestoreOwnReleases
+	// registers the image at the next start.
 	p.deps.Seeder.RegisterSigned(ctx, d.Map, mapDigest)
 	p.deps.Seeder.RecordName(NamedImage{Author: p.deps.Me.ID, Release: &ledger.Release{Repo: ref.Repo, Tag: ref.Tag, Infohash: d.Infohash.String()}})
 	return s, nil
 }
 
-// ownRef parses a name under "me", or under this author's own id. Without either it is under "me".
+// ownRef parses a tagged name that must belong to this node's author. A name without a slash gets the prefix "me/".
 func (p *Publisher) ownRef(s string) (image.Ref, error) {
 	name := p.deps.Catalog.Normalize(s)
 	if name != "" && !strings.Contains(name, "/") {
@@ -183,7 +184,7 @@ func (p *Publisher) ownRef(s string) (image.Ref, error) {
 	if err != nil {
 		return ref, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
-	if !strings.Contains(s, ref.Repo) && strings.Contains(strings.ToLower(s), ref.Repo) { // it is signed for ever
+	if !strings.Contains(s, ref.Repo) && strings.Contains(strings.ToLower(s), ref.Repo) { // signed names are permanent
 		return ref, fmt.Errorf("%w: %w %.300q: names have lower-case letters only; write %s", errdefs.ErrBadRequest, image.ErrBadReference, s, ref)
 	}
 	if ref.Digest != "" {
@@ -203,8 +204,8 @@ func (p *Publisher) ownRef(s string) (image.Ref, error) {
 	return ref, nil
 }
 
-// importImage brings the image into the blob store and picks the platform that
-// was asked for.
+// importImage copies the image into the blob store. It returns its root, or the manifest of req.Platform if that is
+// set.
 func (p *Publisher) importImage(ctx context.Context, req PublishRequest, report func(transfers.Progress)) (image.Descriptor, error) {
 	transport, name := splitSource(req.Source, p.deps.Importers)
 	imp, ok := p.deps.Importers[transport]
@@ -265,13 +266,13 @@ func releaseOf(req PublishRequest, ref image.Ref, img *image.Image, d *DerivedTo
 	return r.Fit()
 }
 
-// labelOf is an annotation of the image, or a label of its config.
+// labelOf returns the image's annotation with the given key, or else its config label.
 func labelOf(img *image.Image, key string) string {
 	return authorlog.FirstNonEmpty(img.Annotations[key], img.Labels[key])
 }
 
-// release appends to this author's log, unless the log's latest word on the tag
-// is the same already, and was not taken back.
+// release appends r to this author's log. If the tag's latest release is identical and not revoked, it returns that
+// release with existed set.
 func (p *Publisher) release(ctx context.Context, ref image.Ref, r ledger.Release) (proved *ledger.Proved, existed bool, err error) {
 	p.deps.Signer.AppendMu.Lock()
 	defer p.deps.Signer.AppendMu.Unlock()
@@ -298,7 +299,7 @@ func (p *Publisher) release(ctx context.Context, ref image.Ref, r ledger.Release
 	if err != nil {
 		return nil, false, err
 	}
-	// It is signed now. What the index lacks is read again at the next start.
+	// The release is signed, so an indexing error is only logged. The search index catches up at the next start.
 	head, err := p.deps.Ledger.Head(p.deps.Me.ID)
 	if err == nil {
 		_, err = p.deps.Catalog.IndexLog(context.WithoutCancel(ctx), p.deps.Me.ID, proved.Index, head.Size)
@@ -309,14 +310,14 @@ func (p *Publisher) release(ctx context.Context, ref image.Ref, r ledger.Release
 	return proved, false, nil
 }
 
-// sameRelease tells whether two releases of an image say the same of it.
+// sameRelease reports whether a and b have the same image, metadata and torrents.
 func sameRelease(a, b ledger.Release) bool {
 	return a.Image == b.Image && a.Title == b.Title && a.Description == b.Description && maps.Equal(a.Labels, b.Labels) &&
-		a.Torrents.Digest == b.Torrents.Digest // what an earlier version released may name torrents that nobody seeds now
+		a.Torrents.Digest == b.Torrents.Digest // releases by older versions may name torrents that no node seeds
 }
 
-// proposeRelease leaves the signing to several people. Nothing is held or
-// announced before they have.
+// proposeRelease returns a proposal of r for the other key holders to sign. The image is not seeded or announced until
+// they have.
 func (p *Publisher) proposeRelease(ctx context.Context, ref image.Ref, r ledger.Release) (Published, error) {
 	p.deps.Signer.AppendMu.Lock()
 	defer p.deps.Signer.AppendMu.Unlock()

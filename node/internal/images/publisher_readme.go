@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// checkReadme refuses what can be no README before anything is done.
+// checkReadme validates the README of req, if it has one.
 func checkReadme(req PublishRequest) error {
 	if req.Readme == "" {
 		return nil

@@ -9,20 +9,20 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// referrerSources are where the signatures of an image may be, besides the repository that it is
-// published to.
+// referrerSources are the places to look for an image's referrers, such as signatures, apart from the target
+// repository.
 type referrerSources struct {
-	pushed   string             // another repository here, "me/NAME", or ""
-	imported *importedReferrers // nil: nothing
+	pushed   string             // another local repository, "me/NAME", or ""
+	imported *importedReferrers // may be nil
 }
 
-// importedReferrers is what came with an image from where it was imported: from a registry or a layout.
+// importedReferrers holds the referrers that were imported with an image from a registry or an OCI layout.
 type importedReferrers struct {
 	mu        sync.Mutex
 	bySubject map[digest.Digest]Attached
 }
 
-// newImportedReferrers has the importer of a request bring what the source has beside the image.
+// newImportedReferrers sets req.Attach, so that the returned value collects the referrers that the importer finds.
 func newImportedReferrers(req *PublishRequest) *importedReferrers {
 	b := &importedReferrers{bySubject: map[digest.Digest]Attached{}}
 	req.Attach = func(subject digest.Digest, a Attached) {
@@ -42,8 +42,8 @@ func (b *importedReferrers) attached(subject digest.Digest) Attached {
 	return b.bySubject[subject]
 }
 
-// collectReferrers gathers what refers to a manifest. The signatures that several sources have under
-// one tag are put together.
+// collectReferrers gathers the referrers of subject from all sources. It merges cosign signatures that several sources
+// have under the same tag.
 func (p *Publisher) collectReferrers(ctx context.Context, ref image.Ref, others referrerSources, subject digest.Digest) (all Attached, err error) {
 	names := []string{ref.Name()}
 	if others.pushed != "" && others.pushed != ref.Name() {

@@ -16,40 +16,38 @@ import (
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
-// Signatures, SBOMs and attestations travel with their image, as releases of their own
-// beside it. What was pushed to the image's repository and has it, or a manifest in it, as
-// its subject is listed in an index under the tag image.ReferrersTag, where clients look
-// when a registry does not tell; and the tags by which cosign finds its own are released
-// as they are. That goes on with what refers to these.
+// Signatures, SBOMs and attestations are published with their image, as separate releases. The referrers of each
+// manifest are listed in an index under the tag image.ReferrersTag, the OCI fallback for registries without the
+// referrers API. cosign's tags are released unchanged. Referrers of referrers are handled the same way.
 //
 //	me/app:1.0                sha256:aa…
-//	me/app:sha256-aa…         an index of what refers to it
-//	me/app:sha256-aa….sig     what cosign pushed there
+//	me/app:sha256-aa…         an index of the image's referrers
+//	me/app:sha256-aa….sig     the signatures that cosign pushed
 //
-// They are released before the image is, the last in a chain first: whoever has a log as
-// far as an image has the lists of that moment, and can tell that there are no others.
+// Referrers are released before their subject. A node that has the log up to an image therefore knows all referrers
+// that the image had at that time.
 
-// Bounds of a list: the newest are in it.
+// Limits of a referrers index. Only the newest referrers that fit are listed.
 const (
 	maxReferrers     = 1000
-	maxReferrerBytes = image.MaxManifest - 64<<10 // of their manifests, whose annotations the list repeats
-	referrerBytes    = 512                        // of an entry without annotations, at most
+	maxReferrerBytes = image.MaxManifest - 64<<10 // total manifest size; the index repeats their annotations
+	referrerBytes    = 512                        // maximum size of an index entry without annotations
 )
 
-// Pushed is the local registry, as far as it knows what belongs to an image.
+// Pushed finds an image's referrers in the local registry.
 type Pushed interface {
-	// Attached gives what was pushed to a repository, "me/app", and refers to a digest.
+	// Attached returns the referrers of subject that were pushed to the repository name, such as "me/app".
 	Attached(name string, subject digest.Digest) (Attached, error)
-	// Left are those of a list whose manifests were not deleted from a repository.
+	// Left returns list without the manifests that were deleted from the repository.
 	Left(name string, list []image.Descriptor) ([]image.Descriptor, error)
 }
 
-// Attached is what was pushed beside an image.
+// Attached holds the referrers of an image, such as signatures and SBOMs.
 type Attached struct {
-	Referrers []image.Descriptor // as an index lists them, the oldest first
-	Tags      []Tagged           // by which cosign finds what belongs to the image
-	// Deleted tells that manifests were deleted from the repository: a list that was
-	// released before may have some of them.
+	Referrers []image.Descriptor // OCI referrers, oldest first
+	Tags      []Tagged           // cosign's tags for the image, such as sha256-….sig
+	// Deleted is set if manifests were deleted from the repository, so a previously released referrers index may be
+	// stale.
 	Deleted bool
 }
 
@@ -59,17 +57,16 @@ type Tagged struct {
 	Root image.Descriptor
 }
 
-// attachment is a release beside an image.
+// An attachment is a referrers index or a cosign tag that is released together with an image.
 type attachment struct {
 	Tagged
 	img       *image.Image
-	referrers int  // manifests that refer to what it is beside
-	existed   bool // the log says so already
+	referrers int  // number of referrers in the attachment
+	existed   bool // already released
 }
 
-// PublishReferrers releases what was pushed to a repository of this node's author, "me/app",
-// and refers to a digest, if that is in an image which was released there: else it goes with
-// the image.
+// PublishReferrers releases the referrers of subject that were pushed to name, such as "me/app". If subject is not yet
+// part of an image released there, it does nothing: publishing the image will include them.
 func (p *Publisher) PublishReferrers(ctx context.Context, name string, subject digest.Digest) error {
 	ref, err := p.ownRef(name + ":" + image.ReferrersTag(subject))
 	if err != nil || p.deps.Pushed == nil {
@@ -102,11 +99,10 @@ func (p *Publisher) isManifestReleased(ctx context.Context, ref image.Ref, d dig
 	return false, nil
 }
 
-// releaseAttached releases what was pushed to the repository of ref, or is in other sources,
-// and refers to manifests or to what refers to them. It gives how much that is, in all. The
-// caller holds attaching, and waits for the announcements.
+// releaseAttached releases the direct and indirect referrers of subjects, taken from ref's repository and from others.
+// It returns their number. The caller holds referrersMu, and must wait on announcing.
 func (p *Publisher) releaseAttached(ctx context.Context, ref image.Ref, others referrerSources, subjects []digest.Digest, announcing *sync.WaitGroup) (n int, err error) {
-	var all []attachment // each after what it belongs to
+	var all []attachment // each follows its subject
 	seen := map[digest.Digest]bool{}
 	for len(subjects) > 0 {
 		subject := subjects[0]
@@ -138,7 +134,7 @@ func (p *Publisher) releaseAttached(ctx context.Context, ref image.Ref, others r
 	return n, nil
 }
 
-// releaseOne releases an image whose documents were read.
+// releaseOne releases and registers img as ref, and announces it in the background.
 func (p *Publisher) releaseOne(ctx context.Context, ref image.Ref, img *image.Image, announcing *sync.WaitGroup) error {
 	d, mapDigest, err := p.deriveTorrents(ctx, img, transfers.Reporter(nil))
 	if err != nil {
@@ -153,7 +149,7 @@ func (p *Publisher) releaseOne(ctx context.Context, ref image.Ref, img *image.Im
 	return nil
 }
 
-// attachedTo gives the releases that a manifest is to have beside it.
+// attachedTo returns the cosign tags and the referrers index to release for subject.
 func (p *Publisher) attachedTo(ctx context.Context, ref image.Ref, others referrerSources, subject digest.Digest) ([]attachment, error) {
 	pushed, err := p.collectReferrers(ctx, ref, others, subject)
 	if err != nil {
@@ -181,7 +177,7 @@ func (p *Publisher) attachedTo(ctx context.Context, ref image.Ref, others referr
 	return append(all, l), nil
 }
 
-// documentsOf are the manifests and indexes of an image.
+// documentsOf returns the digests of an image's manifests and indexes.
 func documentsOf(img *image.Image) (all []digest.Digest) {
 	for _, b := range img.Blobs {
 		if b.Role == image.RoleIndex || b.Role == image.RoleManifest {
@@ -191,16 +187,15 @@ func documentsOf(img *image.Image) (all []digest.Digest) {
 	return all
 }
 
-// isReleased reports whether this author's latest word on a tag is that image, which is
-// held here.
+// isReleased reports whether this author's latest release of t.Tag is t.Root, is not revoked, and is stored locally.
 func (p *Publisher) isReleased(ctx context.Context, repo string, t Tagged) bool {
 	rec, err := p.deps.Catalog.Resolve(ctx, p.deps.Me.ID, repo, t.Tag)
 	return err == nil && rec.Revoked == "" && rec.Digest == t.Root.Digest && len(p.deps.Seeder.Inventory.WithBlob(rec.Digest)) > 0
 }
 
-// buildReferrersIndex gives the index of what refers to a manifest: what an earlier one has and was not
-// deleted since, though its push may be gone, and what was pushed. Where there never was
-// any, it has no root.
+// buildReferrersIndex builds the referrers index of subject. It lists the previous index's entries that were not
+// deleted, even if the registry no longer has them, followed by pushed. Root is empty if there never were any
+// referrers.
 func (p *Publisher) buildReferrersIndex(ctx context.Context, ref image.Ref, subject digest.Digest, pushed []image.Descriptor) (attachment, error) {
 	l := attachment{Tagged: Tagged{Tag: image.ReferrersTag(subject)}}
 	last, had := p.lastReferrersIndex(ctx, ref.Repo, l.Tag)
@@ -240,7 +235,7 @@ func (p *Publisher) buildReferrersIndex(ctx context.Context, ref image.Ref, subj
 	return l, err
 }
 
-// lastReferrersIndex is the index that was released last, and what it has.
+// lastReferrersIndex returns the latest index released under tag and its entries, or zero values.
 func (p *Publisher) lastReferrersIndex(ctx context.Context, repo, tag string) (image.Descriptor, []image.Descriptor) {
 	rec, err := p.deps.Catalog.Resolve(ctx, p.deps.Me.ID, repo, tag)
 	if err != nil || rec.Revoked != "" || !image.IsIndex(rec.MediaType) {
@@ -258,7 +253,7 @@ func (p *Publisher) lastReferrersIndex(ctx context.Context, repo, tag string) (i
 	return image.Descriptor{MediaType: rec.MediaType, Digest: rec.Digest, Size: int64(len(b))}, doc.Manifests
 }
 
-// newestOf are the last of a list that fit into one index.
+// newestOf returns the longest suffix of all that fits into one referrers index.
 func newestOf(all []image.Descriptor) []image.Descriptor {
 	budget := int64(maxReferrerBytes)
 	for i, d := range slices.Backward(all) {

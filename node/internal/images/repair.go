@@ -26,7 +26,7 @@ func WithLocalCheck(ctx context.Context) context.Context {
 // WantsLocalCheck reports whether ctx comes from [WithLocalCheck].
 func WantsLocalCheck(ctx context.Context) bool { return ctx.Value(localCheckKey{}) != nil }
 
-// checkLocal sets the damaged blobs of an image aside, and reports whether there were any.
+// checkLocal verifies the stored blobs in all, quarantines damaged ones, and reports whether there were any.
 func (s *Seeder) checkLocal(ctx context.Context, all []image.TorrentBlob, report func(transfers.Progress)) bool {
 	var damaged atomic.Bool
 	var g errgroup.Group
@@ -105,7 +105,7 @@ func (f *Fetcher) refetch(ctx context.Context, ih metainfo.Infohash) error {
 	seeder := f.deps.Seeder
 	hold, held := seeder.Inventory.Complete(ih)
 	if !held && !seeder.Inventory.isLost(ih) || !f.deps.Validator.MayServe(ctx, ih) {
-		return nil // it was removed, revoked or blocked
+		return nil // the image was removed, revoked or blocked
 	}
 	if held && seeder.IsIntact(ctx, ih, hold) {
 		return seeder.seed(ctx, hold)
@@ -127,7 +127,7 @@ func (f *Fetcher) canDeliver(t authorlog.Target) bool {
 		}
 	}
 	if len(all) == 0 {
-		return true // it is being fetched
+		return true // the image is still being fetched
 	}
 	s, ok := f.previews.find(authorlog.RepoName(t), t.Ref.Digest)
 	if ok {

@@ -54,22 +54,20 @@ type Seeder struct {
 	dhtRecords    dhtRecordKeys
 	suspects      suspectBlobs
 	tars          tarCache
-	subsetMu      sync.Mutex // of platforms to what is here of an image
+	subsetMu      sync.Mutex // serializes adding platforms to partially stored images
 }
 
-// dhtRecordKeys are the keys of the releases that the DHT has records of, the oldest first.
+// dhtRecordKeys holds the keys of the release records that this node maintains in the DHT, oldest first.
 type dhtRecordKeys struct {
 	sync.Mutex
 	keys []string
 }
 
-// Links are what magnet links say besides the image.
+// Links holds the peer, tracker and web seed addresses for magnet links.
 type Links struct {
-	// Peers are libp2p multiaddrs and BitTorrent host:port addresses of this node. May
-	// be nil.
+	// Peers returns this node's libp2p multiaddrs and BitTorrent host:port addresses. It may be nil.
 	Peers func() (libp2p, bittorrent []string)
-	// Trackers are announce URLs, and WebSeeds URLs below which the images of this node
-	// lie.
+	// Trackers are announce URLs. WebSeeds are base URLs that serve this node's images over HTTP.
 	Trackers, WebSeeds []string
 }
 
@@ -96,7 +94,7 @@ func NewSeeder(cfg SeederConfig, deps SeederDeps, log *slog.Logger) (*Seeder, er
 	return x, nil
 }
 
-// Run seeds and announces what may be given, until ctx ends.
+// Run seeds and announces the local images that have a valid release, until ctx ends.
 func (s *Seeder) Run(ctx context.Context) {
 	var wg sync.WaitGroup
 	wg.Go(func() { s.announceAll(ctx) })
@@ -105,7 +103,8 @@ func (s *Seeder) Run(ctx context.Context) {
 	wg.Wait()
 }
 
-// CheckLeak asks LeakCheck, unless the user allowed all layers to leave. Named layers narrow allowAll.
+// CheckLeak returns an error if publishing root would leak layers of a private network. layers lists the allowed
+// digests, separated by commas. If it is empty, allowAll skips the check.
 func (s *Seeder) CheckLeak(ctx context.Context, root digest.Digest, allowAll bool, layers string) error {
 	if allowAll && layers == "" || s.deps.LeakCheck == nil {
 		return nil

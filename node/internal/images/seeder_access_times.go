@@ -10,16 +10,16 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// usedKey begins the records of when an image was used last, by its digest.
+// usedKey is the database key prefix for the last-use times of images. The root digest follows it.
 const usedKey = "used/"
 
-// accessTimes is when images were used, as far as it is not written down yet.
+// accessTimes buffers the last-use times of images until they are saved.
 type accessTimes struct {
 	mu sync.Mutex
 	at map[digest.Digest]time.Time
 }
 
-// Touch notes that an image is used now, which is written down now and then.
+// Touch records that an image is being used now. FlushAccessTimes saves the time.
 func (s *Seeder) Touch(root digest.Digest) {
 	s.accessTimes.mu.Lock()
 	defer s.accessTimes.mu.Unlock()
@@ -29,7 +29,7 @@ func (s *Seeder) Touch(root digest.Digest) {
 	s.accessTimes.at[root] = s.deps.Clock.Now()
 }
 
-// LastAccess is when an image was used last; otherwise, if nobody used it since.
+// LastAccess returns when an image was last used. It returns otherwise if no later use is recorded.
 func (s *Seeder) LastAccess(root digest.Digest, otherwise time.Time) time.Time {
 	s.accessTimes.mu.Lock()
 	at, ok := s.accessTimes.at[root]
@@ -50,10 +50,10 @@ func (s *Seeder) LastAccess(root digest.Digest, otherwise time.Time) time.Time {
 	return at
 }
 
-// DecodeUsed reads when an image was used.
+// DecodeUsed parses a stored last-use time.
 func DecodeUsed(b []byte) (time.Time, error) { return time.Parse(time.RFC3339, string(b)) }
 
-// FlushAccessTimes writes down what was used.
+// FlushAccessTimes saves the buffered last-use times to the database.
 func (s *Seeder) FlushAccessTimes() {
 	st := &s.accessTimes
 	st.mu.Lock()
@@ -83,8 +83,7 @@ func (s *Seeder) FlushAccessTimes() {
 	}
 }
 
-// DeleteAccessTime forgets when an image was used that is here no more. That it is not
-// forgotten costs a record.
+// DeleteAccessTime deletes the last-use time of a removed image. A failure only leaves a stale record, and is logged.
 func (s *Seeder) DeleteAccessTime(root digest.Digest) {
 	s.accessTimes.mu.Lock()
 	delete(s.accessTimes.at, root)

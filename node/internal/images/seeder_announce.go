@@ -13,16 +13,15 @@ import (
 )
 
 const (
-	// providedBlob is the size from which a blob has provider records of its
-	// own: smaller ones come with the image.
+	// MinProvidedBlobSize is the minimum size of a blob that gets its own DHT provider record. Smaller blobs are found
+	// through their image.
 	MinProvidedBlobSize = 1 << 20
 	// announceParallel bounds the announcements under way at once.
 	announceParallel = 8
 )
 
-// Announce tells the network of a held image: gossip for those who listen, the
-// DHT for those who come later. Each part may fail without harm; p2p repeats
-// provider records on its own, and Run repeats all of it at the next start.
+// Announce announces a local image by gossip, for nodes that are online, and in the DHT, for later lookups. Failures
+// are only logged: package p2p renews provider records, and Run announces again at the next start.
 func (s *Seeder) Announce(ctx context.Context, ih metainfo.Infohash, m image.TorrentMap, p *ledger.Proved) {
 	if s.deps.Net == nil {
 		return
@@ -52,16 +51,16 @@ func (s *Seeder) Announce(ctx context.Context, ih metainfo.Infohash, m image.Tor
 	for _, key := range blobKeys(m) {
 		try("blob", func() error { return s.deps.Net.Provide(ctx, key) })
 	}
-	_ = g.Wait() // every part reports itself
+	_ = g.Wait() // each goroutine logs its own error
 }
 
-// isRelease tells a release from what shares an image: the DHT has records of releases alone.
+// isRelease reports whether p is a release rather than a share. Only releases get DHT records.
 func isRelease(p *ledger.Proved) bool {
 	e, err := ledger.DecodeEntry(p.Author(), p.Index, p.Entry)
 	return err == nil && e.Release != nil
 }
 
-// blobKeys are the DHT keys of an image's larger blobs.
+// blobKeys returns the DHT keys of the blobs in m with at least MinProvidedBlobSize bytes.
 func blobKeys(m image.TorrentMap) [][]byte {
 	var keys [][]byte
 	for _, b := range m.Blobs {
@@ -72,13 +71,13 @@ func blobKeys(m image.TorrentMap) [][]byte {
 	return keys
 }
 
-// A network that announces many keys together, soon and without being waited for.
+// A batchProvider is a network that can announce many DHT keys together, in the background.
 type batchProvider interface {
 	ProvideAll(keys ...[]byte) error
 }
 
-// provide has the DHT told of a held image, with others where the network does that: there
-// may be ten thousand.
+// provide announces this node in the DHT as a holder of an image. It uses batches if the network supports them,
+// because there may be ten thousand images.
 func (s *Seeder) provide(ctx context.Context, ih metainfo.Infohash, m image.TorrentMap) {
 	many, ok := s.deps.Net.(batchProvider)
 	if !ok {
@@ -90,12 +89,11 @@ func (s *Seeder) provide(ctx context.Context, ih metainfo.Infohash, m image.Torr
 	}
 }
 
-// maxDHTRecords bounds the releases of this node's author that the DHT has records of, the
-// newest: of the others tell those who hold the image.
+// maxDHTRecords is how many of this author's newest releases have DHT records. Older releases are requested from the
+// nodes that hold the image.
 const maxDHTRecords = 1000
 
-// putRecord puts a record of a release into the DHT, in the place of the oldest one where
-// there are too many.
+// putRecord stores a release record in the DHT. Beyond maxDHTRecords, it stops renewing the oldest record.
 func (s *Seeder) putRecord(ctx context.Context, ih metainfo.Infohash, p *ledger.Proved) error {
 	key := peers.RecordKey(ih, ledger.AuthorIDOf(p.Inception))
 	s.dhtRecords.Lock()
@@ -110,7 +108,7 @@ func (s *Seeder) putRecord(ctx context.Context, ih metainfo.Infohash, p *ledger.
 	return s.deps.Net.PutValue(ctx, key, p.Encode())
 }
 
-// announceAll seeds and announces, at the start, what is held from before.
+// announceAll seeds and announces the stored images at startup.
 func (s *Seeder) announceAll(ctx context.Context) {
 	var given []*LocalImage
 	for _, hold := range s.Inventory.All() {
@@ -121,7 +119,7 @@ func (s *Seeder) announceAll(ctx context.Context) {
 		if err != nil {
 			continue // loadInventory parsed it
 		}
-		// Noted first: the verdict may change while it is asked for.
+		// Mark the image first, because its validity may change during the check.
 		s.Inventory.setWithdrawn(ih, true)
 		if !s.deps.Validator.MayServe(ctx, ih) {
 			s.log.Info("an image is not seeded, because none of its releases is accepted", "infohash", ih)
@@ -134,8 +132,8 @@ func (s *Seeder) announceAll(ctx context.Context) {
 	s.announceOwn(ctx, given)
 }
 
-// announceOwn tells of this author's releases, the newest first. Gossip has that one alone:
-// it leads to the whole log.
+// announceOwn announces this author's releases of the given images, newest first. Only the newest is gossiped, which
+// makes peers sync the whole log.
 func (s *Seeder) announceOwn(ctx context.Context, given []*LocalImage) {
 	slices.SortFunc(given, func(a, b *LocalImage) int { return b.Record.Added.Compare(a.Record.Added) })
 	var g errgroup.Group
@@ -166,25 +164,24 @@ func (s *Seeder) announceOwn(ctx context.Context, given []*LocalImage) {
 			return nil
 		})
 	}
-	_ = g.Wait() // every part reports itself
+	_ = g.Wait() // each goroutine logs its own error
 }
 
-// announceLoop announces what is fetched while the node runs.
+// announceLoop announces the newly fetched images in AnnounceQueue, until ctx ends.
 func (s *Seeder) announceLoop(ctx context.Context) {
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case hold := <-s.AnnounceQueue:
-			if ih, err := metainfo.ParseInfohash(hold.Record.Infohash); err == nil && s.Inventory.HasComplete(hold.Record.Infohash) { // else it was removed at once
+			if ih, err := metainfo.ParseInfohash(hold.Record.Infohash); err == nil && s.Inventory.HasComplete(hold.Record.Infohash) { // it may have been removed
 				s.provide(ctx, ih, hold.Map)
 			}
 		}
 	}
 }
 
-// OwnRelease is this author's release of an image, or else what it says where it shares that;
-// nil where there is neither.
+// OwnRelease returns the proof of this author's release or else share of image ih, or nil if there is neither.
 func (s *Seeder) OwnRelease(ctx context.Context, ih metainfo.Infohash) *ledger.Proved {
 	places, err := s.deps.Store.ReleasesOf(ih.String())
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// HandleBlob gives a small blob that an accepted release covers.
+// HandleBlob serves a small blob to a peer, if the blob belongs to a valid release.
 func (s *Seeder) HandleBlob(ctx context.Context, _ peer.ID, req []byte) ([]byte, error) {
 	var q peers.BlobRequest
 	if err := peers.DecodeStrict(req, &q); err != nil {
@@ -26,7 +26,7 @@ func (s *Seeder) HandleBlob(ctx context.Context, _ peer.ID, req []byte) ([]byte,
 	return s.ReadBlob(q.Digest, peers.MaxDirectBlob)
 }
 
-// HandleInfo gives the info dictionary of a held image's torrent.
+// HandleInfo serves the info dictionary of a local image's torrent to a peer.
 func (s *Seeder) HandleInfo(ctx context.Context, _ peer.ID, req []byte) ([]byte, error) {
 	var q peers.InfoRequest
 	if err := peers.DecodeStrict(req, &q); err != nil {
@@ -46,8 +46,8 @@ func (s *Seeder) HandleInfo(ctx context.Context, _ peer.ID, req []byte) ([]byte,
 	return t.Info, nil
 }
 
-// ResolveTorrent finds the torrent a stream asks for: its info dictionary and
-// where its bytes are. Only what an accepted release covers is found.
+// ResolveTorrent returns the info dictionary and local files of a torrent that a peer requests. It finds only torrents
+// that belong to a valid release.
 func (s *Seeder) ResolveTorrent(ih metainfo.Infohash) (info []byte, files []metainfo.Source, ok bool) {
 	t, err := s.deps.Store.Torrent(ih.String())
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 // ErrMapMismatch: the torrent map does not describe the image.
 var ErrMapMismatch = errors.New("its torrent map lists other blobs than the image has")
 
-// Swarm is what the roads need of BitTorrent.
+// Swarm is the part of the BitTorrent client that seeding and fetching use.
 type Swarm interface {
 	Seed(ctx context.Context, info []byte, files []metainfo.Source) error
 	Unseed(ih metainfo.Infohash)
@@ -23,17 +23,17 @@ type Swarm interface {
 	Fetch(ctx context.Context, job swarm.Job) (swarm.Result, error)
 }
 
-// What a link says of others who have an image. It must stay short enough to be pasted.
+// Limits on the nodes named in a magnet link, which must stay short enough to paste.
 const (
 	maxLinkNodes  = 3 // multiaddrs, this node's included
 	maxLinkOthers = 2
-	// findHoldersTimeout is how long a question about one image waits to hear who has it.
+	// findHoldersTimeout limits the DHT lookup in FindHolders.
 	findHoldersTimeout = 500 * time.Millisecond
 )
 
-// A network that remembers who has what.
+// A holderLister is a network that caches the providers of DHT keys.
 type holderLister interface {
-	// Holders gives an address each of up to max peers that provide a key, and asks nobody.
+	// Holders returns one address for each of up to max cached providers of key. It sends no requests.
 	Holders(key []byte, max int) []string
 }
 
@@ -45,20 +45,20 @@ func (s *Seeder) HoldersOf(ih metainfo.Infohash, max int) []string {
 	return nil
 }
 
-// FindHolders asks the network for a moment who has an image, where nobody is known to.
+// FindHolders briefly searches the DHT for nodes that have an image, so that HoldersOf can return them. It does
+// nothing if the image is local or a holder is known.
 func (s *Seeder) FindHolders(ctx context.Context, ih metainfo.Infohash) {
 	if _, here := s.Inventory.Complete(ih); here || s.deps.Net == nil || len(s.deps.Net.Connected()) == 0 || len(s.HoldersOf(ih, 1)) > 0 {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, findHoldersTimeout)
 	defer cancel()
-	for range s.deps.Net.FindProviders(ctx, peers.InfohashKey(ih), 1) { // the network remembers them
+	for range s.deps.Net.FindProviders(ctx, peers.InfohashKey(ih), 1) { // the network caches the results
 	}
 }
 
-// LinkTo is the link to an image that may be elsewhere: it names others who are known to
-// have it. This node is named as one who finds more of them, and is not asked for the bytes
-// of what it does not have.
+// LinkTo returns a magnet link for an image that need not be local. The link names known holders, and this node,
+// through which more can be found. It has this node's BitTorrent addresses and web seeds only if the image is local.
 func (s *Seeder) LinkTo(ih metainfo.Infohash, author ledger.AuthorID, name string, size int64) metainfo.Magnet {
 	m := metainfo.Magnet{Infohash: ih, Name: name, Size: size, Author: string(author), Trackers: s.Links.Trackers}
 	if s.deps.Catalog.IsPrivate() {
@@ -71,7 +71,7 @@ func (s *Seeder) LinkTo(ih metainfo.Infohash, author ledger.AuthorID, name strin
 	if _, here := s.Inventory.Complete(ih); here {
 		m.WebSeeds = s.Links.WebSeeds
 		m.Addrs = slices.Concat(m.Addrs, others)
-		if len(m.Trackers) == 0 && len(m.Peers) > 0 { // many clients know nothing of x.pe
+		if len(m.Trackers) == 0 && len(m.Peers) > 0 { // many clients ignore the x.pe parameter
 			m.Trackers = []string{"http://" + m.Peers[0] + swarm.AnnouncePath}
 		}
 	} else {

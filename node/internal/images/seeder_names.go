@@ -7,15 +7,15 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// nameKey + AUTHOR-ID/REPO:TAG, or HOST/REPO:TAG, -> infohash, in the bucket store.Storage: the names by
-// which the user published, shared, fetched or pulled images. A name means one image, the last, as a
-// tag does in Docker. What the logs of others call that image besides is no name of the user's.
+// nameKey is the key prefix, in store.Storage, of records that map AUTHOR-ID/REPO:TAG or HOST/REPO:TAG to an infohash.
+// They hold only the names under which the user published, shared, fetched or pulled an image, not its names in other
+// logs. Like a Docker tag, a name points to the latest such image.
 const nameKey = "name/"
 
-// recordKey is the name of an image in these records.
+// recordKey returns the image's key below nameKey: AUTHOR-ID/REPO:TAG or HOST/REPO:TAG.
 func (c NamedImage) recordKey() string { return c.Repo().String() + ":" + c.Release.Tag }
 
-// RecordName remembers by which name the user has an image. Without the record, it has one name less.
+// RecordName saves c's name as a local name of its image. A failure only loses that name, and is logged.
 func (s *Seeder) RecordName(c NamedImage) {
 	key, infohash := nameKey+c.recordKey(), c.Release.Infohash
 	if c.Release.Tag == "" || s.LookupName(c.recordKey()) == infohash {
@@ -26,7 +26,7 @@ func (s *Seeder) RecordName(c NamedImage) {
 	}
 }
 
-// LookupName is the image that has a name here, by its infohash; "" if none has.
+// LookupName returns the infohash of the image with the given local name, or "".
 func (s *Seeder) LookupName(name string) (infohash string) {
 	err := s.deps.Store.Storage().View(func(tx kv.Txn) error {
 		b, err := tx.Get(nameKey + name)
@@ -39,12 +39,12 @@ func (s *Seeder) LookupName(name string) (infohash string) {
 	return infohash
 }
 
-// NamesOf are the names that an image has here.
+// NamesOf returns the local names of an image.
 func (s *Seeder) NamesOf(infohash string) (names []string, err error) {
 	return s.names(func(of string) bool { return of == infohash })
 }
 
-// AllNames are the images that have names here, by infohash.
+// AllNames returns a map from each local image name to its infohash.
 func (s *Seeder) AllNames() (infohashes map[string]string, err error) {
 	infohashes = map[string]string{}
 	err = s.deps.Store.Storage().View(func(tx kv.Txn) error {
@@ -68,9 +68,9 @@ func (s *Seeder) names(is func(infohash string) bool) (names []string, err error
 	return names, err
 }
 
-// RemoveNames takes names away from the images that have them.
+// RemoveNames deletes local image names. The images stay.
 func (s *Seeder) RemoveNames(names ...string) error {
-	for some := range slices.Chunk(names, 1000) { // a transaction has its limits
+	for some := range slices.Chunk(names, 1000) { // stay within the transaction size limit
 		err := kv.MakeRoom(s.deps.Store.Storage(), func(tx kv.Txn) error {
 			var errs []error
 			for _, name := range some {
@@ -85,7 +85,7 @@ func (s *Seeder) RemoveNames(names ...string) error {
 	return nil
 }
 
-// PruneNames forgets the names of images that are not here.
+// PruneNames deletes the names of images that are not stored completely.
 func (s *Seeder) PruneNames() error {
 	names, err := s.names(func(infohash string) bool { return !s.Inventory.HasComplete(infohash) })
 	if err != nil {

@@ -10,8 +10,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// OpenBlob opens a blob that an accepted image covers, for a door that hands it
-// to somebody: what lies here without an accepted release stays here.
+// OpenBlob opens a blob for serving. It returns ErrNotFound unless the blob belongs to a valid release.
 func (s *Seeder) OpenBlob(d digest.Digest) (*os.File, error) {
 	if err := d.Validate(); err != nil {
 		return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)

@@ -13,11 +13,12 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// parentIndexKey + infohash + "/" + digest -> nothing, in the bucket store.Storage: indexes that are
-// given and kept together with a held image, which is one platform of them. No torrent has them.
+// parentIndexKey starts the keys "beside/INFOHASH/DIGEST" in store.Storage, which have no value. Each names an
+// upstream index of which the local image is one platform. The index is kept and served with the image, but is in no
+// torrent.
 const parentIndexKey = "beside/"
 
-// AddParentIndex has what a shared tag was given with the one platform of it that is held.
+// AddParentIndex records the upstream index named in share, if any, so that it is kept and served with image ih.
 func (s *Seeder) AddParentIndex(ih metainfo.Infohash, share *ledger.Share) {
 	if share == nil || share.Index == nil || !s.Inventory.addParentIndex(ih, share.Index.Digest) {
 		return
@@ -28,7 +29,7 @@ func (s *Seeder) AddParentIndex(ih metainfo.Infohash, share *ledger.Share) {
 	}
 }
 
-// CheckIndexContains is an error unless an index that is here has an image in it.
+// CheckIndexContains returns an error unless the locally stored index lists manifest d.
 func (s *Seeder) CheckIndexContains(index, d digest.Digest) error {
 	b, err := s.ReadBlob(index, image.MaxManifest)
 	if err != nil {
@@ -41,7 +42,7 @@ func (s *Seeder) CheckIndexContains(index, d digest.Digest) error {
 	return err
 }
 
-// loadParentIndexes reads back which there are, and forgets those of images that are not held any more.
+// loadParentIndexes loads the parent index records into the inventory, and deletes the records of removed images.
 func loadParentIndexes(x *Seeder) error {
 	var stale []string
 	err := x.deps.Store.Storage().View(func(tx kv.Txn) error {
@@ -64,7 +65,7 @@ func loadParentIndexes(x *Seeder) error {
 	return deleteKeys(x.deps.Store.Storage(), stale)
 }
 
-// deleteKeys deletes records also where the disk is full.
+// deleteKeys deletes the given keys. It works even if the disk is full.
 func deleteKeys(from kv.Bucket, stale []string) error {
 	if len(stale) == 0 {
 		return nil
@@ -79,7 +80,7 @@ func deleteKeys(from kv.Bucket, stale []string) error {
 	})
 }
 
-// addParentIndex reports whether that is new.
+// addParentIndex associates an upstream index with the local image ih, and reports whether it added the association.
 func (h *Inventory) addParentIndex(ih metainfo.Infohash, index digest.Digest) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -91,7 +92,7 @@ func (h *Inventory) addParentIndex(ih metainfo.Infohash, index digest.Digest) bo
 	return true
 }
 
-// ParentIndexes are the indexes that are given with a held image.
+// ParentIndexes returns the upstream indexes that list the local image ih and are served with it.
 func (h *Inventory) ParentIndexes(ih metainfo.Infohash) []digest.Digest {
 	h.mu.RLock()
 	defer h.mu.RUnlock()

@@ -11,8 +11,7 @@ import (
 // PinKey begins the keys of pins in the bucket store.Storage. The digest of the image follows.
 const PinKey = "pin/"
 
-// IsPinned reports whether the user pinned an image, by its root. One whose pin cannot be read
-// counts as pinned.
+// IsPinned reports whether the user pinned the image with the given root digest. It returns true after a read error.
 func (s *Seeder) IsPinned(root digest.Digest) bool {
 	err := s.deps.Store.Storage().View(func(tx kv.Txn) error {
 		_, err := tx.Get(PinKey + root.String())

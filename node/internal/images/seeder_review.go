@@ -11,11 +11,10 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// What is held was accepted when it came. Whether it is given away is asked anew:
-// its author may take it back, or be proven to have broken the rules. Every door
-// asks here, and what no door gives any more is not seeded or announced either.
+// A stored image was valid when it arrived, but its author may later revoke it or be proven to have forked the log. So
+// every server rechecks validity before serving a blob, and invalid images are no longer seeded or announced.
 
-// MayServeBlob reports whether a held image that may be given has the blob.
+// MayServeBlob reports whether blob d belongs to a local image that has a valid release.
 func (s *Seeder) MayServeBlob(ctx context.Context, d digest.Digest) bool {
 	for _, ih := range s.Inventory.WithBlob(d) {
 		if s.deps.Validator.MayServe(ctx, ih) {
@@ -25,11 +24,11 @@ func (s *Seeder) MayServeBlob(ctx context.Context, d digest.Digest) bool {
 	return false
 }
 
-// OnEntries does so where entries call for it.
+// OnEntries triggers a revalidation of the local images, if any of the new log entries could affect them.
 func (s *Seeder) OnEntries(entries []*ledger.Entry) {
 	for _, e := range entries {
 		if e.Inception != nil {
-			continue // nothing of this author was held before
+			continue // a new author cannot affect stored images
 		}
 		released := e.Release
 		if e.Share != nil {
@@ -56,13 +55,12 @@ func (h *Inventory) HasComplete(infohash string) bool {
 	return held
 }
 
-// minReviewInterval is how often held images are judged anew where cosignatures grow old.
+// minReviewInterval is the shortest interval between checks of local images for expired witness cosignatures.
 const minReviewInterval = time.Minute
 
-// reviewLoop stops seeding and announcing what may not be given any more, and
-// begins again with what may.
+// reviewLoop stops seeding and announcing images that become invalid, and resumes if they become valid again.
 func (s *Seeder) reviewLoop(ctx context.Context) {
-	var old <-chan time.Time // cosignatures may be
+	var old <-chan time.Time // ticks if cosignatures can expire
 	if s.deps.Validator.Rule.Required && s.deps.Validator.Rule.MaxAge > 0 {
 		t := time.NewTicker(max(minReviewInterval, s.deps.Validator.Rule.MaxAge/16))
 		defer t.Stop()
@@ -85,8 +83,7 @@ func (s *Seeder) reviewLoop(ctx context.Context) {
 	}
 }
 
-// review stops or begins to seed and announce a held image, where the verdict on
-// it has changed.
+// review starts or stops seeding and announcing a local image if its validity has changed.
 func (s *Seeder) review(ctx context.Context, hold *LocalImage) {
 	ih, err := metainfo.ParseInfohash(hold.Record.Infohash)
 	if err != nil {
@@ -108,7 +105,7 @@ func (s *Seeder) review(ctx context.Context, hold *LocalImage) {
 	}
 }
 
-// startServing seeds a held image, and has its holders' keys announced.
+// startServing seeds a local image and announces it in the DHT. It reports whether seeding succeeded.
 func (s *Seeder) startServing(ctx context.Context, ih metainfo.Infohash, hold *LocalImage) bool {
 	if err := s.seed(ctx, hold); err != nil {
 		s.log.Warn("cannot seed an image", "infohash", ih, "err", err)
@@ -118,7 +115,7 @@ func (s *Seeder) startServing(ctx context.Context, ih metainfo.Infohash, hold *L
 	return true
 }
 
-// Unseed undoes seed and announce, but for layers that another image covers.
+// Unseed stops seeding and announcing an image, except for layers that another valid image has too.
 func (s *Seeder) Unseed(ctx context.Context, ih metainfo.Infohash, hold *LocalImage) {
 	s.deps.Swarm.Unseed(ih)
 	s.deps.Net.StopProvide(peers.InfohashKey(ih))

@@ -13,14 +13,13 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// suspectBlobs are blobs that did not read as they should. Whoever fetches an image with one has it
-// hashed again.
+// suspectBlobs lists blobs that may be damaged on disk. They are hashed again when their image is next fetched.
 type suspectBlobs struct {
 	mu  sync.Mutex
 	all []digest.Digest
 }
 
-// maxSuspectBlobs bounds them; the oldest are forgotten.
+// maxSuspectBlobs is the capacity of suspectBlobs. The oldest entries are dropped.
 const maxSuspectBlobs = 4096
 
 // MarkSuspect notes blobs that may be damaged on the disk.
@@ -36,7 +35,7 @@ func MarkSuspect(x *Seeder, all ...image.TorrentBlob) {
 	x.suspects.all = x.suspects.all[max(0, len(x.suspects.all)-maxSuspectBlobs):]
 }
 
-// among are those of an image.
+// among returns the digests of the given blobs that are suspected of being damaged.
 func (s *suspectBlobs) among(blobs []image.TorrentBlob) (all []digest.Digest) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -54,8 +53,8 @@ func (s *suspectBlobs) remove(d digest.Digest) {
 	s.all = slices.DeleteFunc(s.all, func(of digest.Digest) bool { return of == d })
 }
 
-// UseIntact finds a held image for who uses it. What was lost of one is to be fetched again,
-// where that is possible now.
+// UseIntact records a use of the complete local image ih, and returns it. If the image has missing or damaged blobs
+// and downloads are possible, it reports false so that the caller fetches them.
 func UseIntact(ctx context.Context, x *Seeder, ih metainfo.Infohash) (*LocalImage, bool) {
 	held, ok := x.UseLocal(ih)
 	if ok && x.deps.Net != nil && !x.deps.Pause.Active() && !x.IsIntact(ctx, ih, held) {
@@ -64,8 +63,8 @@ func UseIntact(ctx context.Context, x *Seeder, ih metainfo.Infohash) (*LocalImag
 	return held, ok
 }
 
-// IsIntact tells whether a held image is here still. One that lost files, or has damaged ones, is
-// not held any more, so that it can be fetched.
+// IsIntact reports whether a local image has all its blobs, and none is known to be damaged. If not, it removes the
+// image from the inventory, so that it can be fetched again.
 func (s *Seeder) IsIntact(ctx context.Context, ih metainfo.Infohash, hold *LocalImage) bool {
 	s.verifySuspects(ctx, hold.Map.Blobs)
 	_, _, err := s.ReadLocalImage(hold.Record)
@@ -81,7 +80,7 @@ func (s *Seeder) IsIntact(ctx context.Context, ih metainfo.Infohash, hold *Local
 	return false
 }
 
-// verifySuspects hashes those of some blobs that may be damaged.
+// verifySuspects rehashes the blobs in all that are marked as possibly damaged.
 func (s *Seeder) verifySuspects(ctx context.Context, all []image.TorrentBlob) {
 	for _, d := range s.suspects.among(all) {
 		switch err := s.deps.Blobs.Check(ctx, d); {

@@ -26,31 +26,32 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// maxCompressionRatio is how many times longer than its gzip file a tar may be, beyond its first 64 MiB.
+// maxCompressionRatio guards against gzip bombs: a layer may unpack to this multiple of its size, plus 64 MiB.
 const maxCompressionRatio = 50
 
-// Tar is what a layer unpacks to that is a gzip file. Finding that out takes as long as unpacking, so it is kept in a
-// file, which may be deleted at any time: the windows of package gzipat, this as JSON, and where that begins (8 bytes).
+// Tar describes the uncompressed content of a gzip layer. Computing it takes a full decompression, so it is cached in
+// a file that may be deleted at any time. The file holds the windows of package gzipat, the Tar as JSON, and the
+// JSON's offset (8 bytes).
 type Tar struct {
 	Digest digest.Digest       `json:"digest"`
 	Size   int64               `json:"size"`
-	Index  []byte              `json:"index"` // of package layerindex
-	Info   []byte              `json:"info"`  // the info dict that the tar would have as a layer
+	Index  []byte              `json:"index"` // the file index, in the format of package layerindex
+	Info   []byte              `json:"info"`  // info dictionary of the tar's layer torrent
 	Places []gzipat.Checkpoint `json:"places"`
 }
 
-// tarCache are these files.
+// tarCache is the directory of cached [Tar] descriptions, with one lock per layer.
 type tarCache struct {
 	dir   string
 	locks transfers.KeyedMutex
 }
 
-// TarFile is where the Tar of a layer is kept.
+// TarFile returns the path of the file that caches a layer's [Tar].
 func (s *Seeder) TarFile(layer digest.Digest) string {
 	return filepath.Join(s.tars.dir, layer.Encoded())
 }
 
-// IsGzip reports whether a layer is here, and a gzip file.
+// IsGzip reports whether a layer is stored locally and is gzip-compressed.
 func (s *Seeder) IsGzip(layer digest.Digest) bool {
 	f, err := s.deps.Blobs.Open(layer)
 	if err != nil {
@@ -60,7 +61,7 @@ func (s *Seeder) IsGzip(layer digest.Digest) bool {
 	return gzipat.IsGzip(f)
 }
 
-// TarOf reads or makes the Tar of such a layer.
+// TarOf returns the [Tar] of a local gzip layer, computing it if it is not cached.
 func (s *Seeder) TarOf(ctx context.Context, layer digest.Digest) (*Tar, error) {
 	unlock, err := s.tars.locks.Lock(ctx, layer.String())
 	if err != nil {
@@ -109,8 +110,9 @@ func readTar(path string) (*Tar, error) {
 	return t, json.NewDecoder(io.NewSectionReader(f, begin, end-begin)).Decode(t)
 }
 
-// scanTar unpacks a layer once. Pieces are hashed on the way, for which the tar's size is taken from gzip's trailer; that
-// tells it only up to 4 GiB, and larger tars may be unpacked again. name stands for the digest until that is known.
+// scanTar decompresses a gzip layer and computes its Tar. To hash torrent pieces in the same pass, it takes the tar's
+// size from the gzip trailer. That size is modulo 4 GiB, so larger tars need a second pass. name is a placeholder for
+// the tar's digest in the info dictionary.
 func scanTar(ctx context.Context, f io.ReaderAt, size int64, name string, windows io.Writer) (*Tar, error) {
 	var trailer [4]byte
 	if _, err := f.ReadAt(trailer[:], size-4); err != nil {
@@ -139,7 +141,8 @@ func scanTar(ctx context.Context, f io.ReaderAt, size int64, name string, window
 	return t, err
 }
 
-// tee gives the bytes of a source, at most so many, to readers that work beside it. Those may leave the rest unread.
+// tee streams the output of source to concurrent readers, which may stop early. It fails if the output reaches limit
+// bytes.
 func tee(most int64, source func(io.Writer) error, readers ...func(io.Reader) error) error {
 	var g errgroup.Group
 	var pipes []*io.PipeWriter
@@ -171,13 +174,13 @@ func tee(most int64, source func(io.Writer) error, readers ...func(io.Reader) er
 	return cmp.Or(g.Wait(), err)
 }
 
-// PruneTars removes the files of layers that are gone.
+// PruneTars deletes the cached [Tar] files of layers that are no longer stored.
 func (s *Seeder) PruneTars() {
-	all, _ := os.ReadDir(s.tars.dir) // there may be none
+	all, _ := os.ReadDir(s.tars.dir) // the directory may not exist
 	for _, e := range all {
 		if d := digest.NewDigestFromEncoded(digest.SHA256, e.Name()); d.Validate() == nil {
 			if _, err := s.deps.Blobs.Stat(d); errors.Is(err, blobs.ErrNotFound) {
-				_ = os.Remove(s.TarFile(d)) // it is tried again
+				_ = os.Remove(s.TarFile(d)) // the next call retries
 			}
 		}
 	}

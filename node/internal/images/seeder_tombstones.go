@@ -8,12 +8,12 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// removedKey + infohash -> TIME, in the bucket store.Storage: images that the user removed. Only the
-// user brings them back, and not a start that still finds their files, a followed repository, or
-// another node that wants them kept.
+// removedKey is the key prefix, in store.Storage, of tombstones that map an infohash to the time when the user removed
+// the image. A tombstone keeps a restart, a followed repository or a peer's replication request from bringing the
+// image back.
 const removedKey = "removed/"
 
-// maxRemoved bounds these records. Of too many, the oldest goes.
+// maxRemoved limits the number of tombstones for removed images. The oldest is dropped first.
 const maxRemoved = 10_000
 
 // MarkRemoved remembers that the user removed an image.
@@ -50,7 +50,7 @@ func (s *Seeder) IsRemoved(infohash string) bool {
 	return err == nil
 }
 
-// clearRemoved forgets that an image was removed: it is here again.
+// clearRemoved deletes the tombstone of an image that is stored again.
 func (s *Seeder) clearRemoved(infohash string) {
 	if !s.IsRemoved(infohash) {
 		return

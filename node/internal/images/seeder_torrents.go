@@ -16,8 +16,7 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// ReadBlob reads a small blob into memory, and checks it: what is on a disk for
-// years is not always what was written.
+// ReadBlob reads a blob of at most limit bytes into memory, and verifies its digest to detect disk corruption.
 func (s *Seeder) ReadBlob(d digest.Digest, limit int64) ([]byte, error) {
 	f, err := s.deps.Blobs.Open(d)
 	if err != nil {
@@ -32,7 +31,7 @@ func (s *Seeder) ReadBlob(d digest.Digest, limit int64) ([]byte, error) {
 		return nil, fmt.Errorf("blob %s is larger than %d bytes", d, limit)
 	}
 	if got := d.Algorithm().FromBytes(b); got != d {
-		_ = s.deps.Blobs.Check(context.Background(), d) // sets it aside
+		_ = s.deps.Blobs.Check(context.Background(), d) // quarantines the blob
 		return nil, fmt.Errorf("blob %s is damaged on disk: its bytes are %s", d, got)
 	}
 	return b, nil
@@ -43,7 +42,7 @@ func (s *Seeder) ReadDocument(_ context.Context, d image.Descriptor) ([]byte, er
 	return s.ReadBlob(d.Digest, image.MaxManifest)
 }
 
-// blobSource is a file of a torrent that is a blob.
+// blobSource returns a torrent file at path that reads from blob d.
 func (s *Seeder) blobSource(path []string, d digest.Digest, size int64) metainfo.Source {
 	return metainfo.Source{Path: path, Size: size, Open: func() (io.ReaderAt, io.Closer, error) {
 		f, err := s.deps.Blobs.Open(d)
@@ -54,8 +53,7 @@ func (s *Seeder) blobSource(path []string, d digest.Digest, size int64) metainfo
 	}}
 }
 
-// ImageSources are the files of an image torrent, from the torrent map that
-// names them in order.
+// ImageSources returns the files of the image torrent that m describes, in order.
 func (s *Seeder) ImageSources(m image.TorrentMap) []metainfo.Source {
 	img := &image.Image{Root: RootOf(m)}
 	for _, b := range m.Blobs {
@@ -64,7 +62,7 @@ func (s *Seeder) ImageSources(m image.TorrentMap) []metainfo.Source {
 	return s.LayoutSources(img)
 }
 
-// LayoutSources are the files of an image torrent, from the image.
+// LayoutSources returns the files of img's torrent, which form an OCI layout.
 func (s *Seeder) LayoutSources(img *image.Image) []metainfo.Source {
 	var files []metainfo.Source
 	for _, f := range image.LayoutFiles(img) {
@@ -77,13 +75,12 @@ func (s *Seeder) LayoutSources(img *image.Image) []metainfo.Source {
 	return files
 }
 
-// RootOf is the root document of the image that a map is of.
+// RootOf returns the descriptor of the root manifest or index in m.
 func RootOf(m image.TorrentMap) image.Descriptor {
 	return image.Descriptor{MediaType: m.Image.MediaType, Digest: m.Image.Digest, Size: m.Image.Size}
 }
 
-// CountForeignLayers counts the layers of an image held here that no node has, as only their
-// maker may distribute them.
+// CountForeignLayers counts the non-distributable layers of a local image. Nodes never store these.
 func (s *Seeder) CountForeignLayers(ctx context.Context, m image.TorrentMap) (int, error) {
 	img, err := image.Walk(ctx, RootOf(m), s.ReadDocument)
 	if err != nil {
@@ -92,17 +89,16 @@ func (s *Seeder) CountForeignLayers(ctx context.Context, m image.TorrentMap) (in
 	return len(img.Foreign), nil
 }
 
-// DerivedTorrents is what the bytes of an image say about its torrents.
+// DerivedTorrents holds the torrent metadata computed from an image's content.
 type DerivedTorrents struct {
 	Map      image.TorrentMap
 	MapBytes []byte
 	Infohash metainfo.Infohash
-	Info     []byte // of the image torrent
+	Info     []byte // info dictionary of the image torrent
 }
 
-// DeriveTorrents computes the torrents of an image whose blobs are all here, and
-// records those of its layers, which need not be computed twice. hasher is the
-// image's where some of its bytes passed by already, else nil.
+// DeriveTorrents computes the torrents of a complete local image, and stores the layer torrents for reuse. hasher has
+// the hashes computed during the download, or is nil.
 func (s *Seeder) DeriveTorrents(ctx context.Context, img *image.Image, hasher *metainfo.ImageHasher, report func(done, total int64)) (*DerivedTorrents, error) {
 	if hasher == nil {
 		var err error
@@ -138,8 +134,8 @@ func (s *Seeder) DeriveTorrents(ctx context.Context, img *image.Image, hasher *m
 	return d, nil
 }
 
-// KnownLayer is the torrent of a blob, if it was derived before. One that has another
-// form than now is not known: it is of an earlier version.
+// KnownLayer returns the stored torrent of blob d. It fails if there is none, or if an older version stored it in
+// another format.
 func (s *Seeder) KnownLayer(d digest.Digest) (store.Torrent, error) {
 	t, err := s.deps.Store.TorrentOf(store.LayerTorrent, d)
 	if err == nil {
@@ -169,8 +165,7 @@ func (s *Seeder) layerTorrent(ctx context.Context, d digest.Digest, size int64) 
 	return ih.String(), s.deps.Store.PutTorrent(store.Torrent{Infohash: ih.String(), Kind: store.LayerTorrent, Digest: d, Size: size, Info: info})
 }
 
-// RecordTorrent keeps the image torrent, which says nothing yet about whether
-// the image is accepted.
+// RecordTorrent stores the image torrent. This does not yet allow the image to be served.
 func (s *Seeder) RecordTorrent(d *DerivedTorrents) error {
 	err := s.deps.Store.PutTorrent(store.Torrent{
 		Infohash: d.Infohash.String(), Kind: store.ImageTorrent,
@@ -182,9 +177,9 @@ func (s *Seeder) RecordTorrent(d *DerivedTorrents) error {
 	return nil
 }
 
-// Register records an accepted image, whose blobs and torrents are here, and opens it to the
-// swarm. Where it cannot be recorded it is held all the same, until the next start: an error
-// together with a holding says so.
+// Register adds a verified image to the inventory and the database, and seeds it. Its blobs and torrents must be
+// stored. If the database write fails, Register returns both the image and an error, and the image stays registered
+// until the next start.
 func (s *Seeder) Register(ctx context.Context, m image.TorrentMap, mapDigest digest.Digest) (*LocalImage, error) {
 	hold := &LocalImage{Map: m, Record: store.Held{
 		Infohash: m.Infohash, Root: RootOf(m), Map: mapDigest, Size: m.Size, Added: s.deps.Clock.Now().UTC(),
@@ -205,7 +200,7 @@ func (s *Seeder) Register(ctx context.Context, m image.TorrentMap, mapDigest dig
 		return hold, fmt.Errorf("recording the image: %w", err)
 	}
 	if partly && part.Subset != nil {
-		if err := s.DeleteRecord(part); err != nil { // the next start passes it over
+		if err := s.DeleteRecord(part); err != nil { // a leftover record is ignored at startup
 			s.log.Debug("that an image was here in part is not forgotten", "infohash", ih, "err", err)
 		}
 	}
@@ -213,7 +208,7 @@ func (s *Seeder) Register(ctx context.Context, m image.TorrentMap, mapDigest dig
 	return hold, nil
 }
 
-// RegisterSigned does so for a release that was signed just now: nothing may fail any more.
+// RegisterSigned is Register for a newly signed release. It only logs errors, because the release cannot be undone.
 func (s *Seeder) RegisterSigned(ctx context.Context, m image.TorrentMap, mapDigest digest.Digest) {
 	if _, err := s.Register(ctx, m, mapDigest); err != nil {
 		s.log.Warn("your release will be recorded only at the next start", "infohash", m.Infohash, "err", err)

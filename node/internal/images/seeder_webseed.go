@@ -14,14 +14,13 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// LayoutFile is an open file of an image's layout. The digest is that of a blob, and
-// empty for the other files.
+// LayoutFile is an open file of an image's OCI layout. Digest is empty unless the file is a blob.
 type LayoutFile struct {
 	io.ReadSeekCloser
 	Digest digest.Digest
 }
 
-// servableImage finds the held image whose torrent has a name, if it may be given.
+// servableImage returns the complete local image with the given torrent name, if it has a valid release.
 func (s *Seeder) servableImage(ctx context.Context, name string) (*LocalImage, error) {
 	alg, hex, ok := strings.Cut(name, "-")
 	root := digest.Digest(alg + ":" + hex)
@@ -43,8 +42,8 @@ func (s *Seeder) servableImage(ctx context.Context, name string) (*LocalImage, e
 	return nil, fmt.Errorf("%w: this node does not share the image %s", errdefs.ErrNotFound, root)
 }
 
-// OpenLayout opens a file of the layout of an image that is seeded: name and path are
-// those in its torrent.
+// OpenLayout opens a file in the OCI layout of a seeded image. name is the torrent's name, and path is the file's path
+// in the torrent.
 func (s *Seeder) OpenLayout(ctx context.Context, name, path string) (LayoutFile, error) {
 	hold, err := s.servableImage(ctx, name)
 	if err != nil {

@@ -14,15 +14,14 @@ import (
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
-// ErrExportAborted ends what is handed on where the fetch ended before its verdict.
+// ErrExportAborted cancels a streaming export whose fetch ended before the image was verified.
 var ErrExportAborted = errors.New("the fetch ended before the image was accepted")
 
-// StreamingExport hands an image on while it is still on its way: into the Docker Engine, or into an
-// archive. It reads blobs as pieces verify, in whatever order they come, and asks for none
-// before others. The end of what it writes is withheld until the verdict on all of the image is
-// good: without one there is no image. A nil Onward hands nothing on.
+// A StreamingExport writes an image to the Docker Engine or to an archive while it is still downloading. It reads
+// blobs as their pieces are verified, without changing the piece order. It withholds the end of its output until the
+// whole image is verified, so a rejected image never appears. A nil *StreamingExport exports nothing.
 //
-// It is the Source of what it hands on, and a transport.Arriving.
+// It implements [Source] and transport.Arriving.
 type StreamingExport struct {
 	store     *blobs.Store
 	transfers *transfers.Transfers
@@ -33,30 +32,29 @@ type StreamingExport struct {
 	wants     chan digest.Digest
 	export    func(ctx context.Context, root image.Descriptor, src Source) (ExportResult, error)
 	started   bool
-	fetchDone chan struct{} // closed when nobody brings anything any more
-	fetchErr  error         // why, after came
+	fetchDone chan struct{} // closed when the download has ended
+	fetchErr  error         // the download's error; valid after fetchDone
 	exportVerdict
 	exportOutcome
 }
 
-// ExportResult is where an image was handed on to: its name in the Docker Engine, or its id there if
-// it has none, and the path that was written.
+// ExportResult holds the name (or ID, if untagged) of an image loaded into Docker, and the path of an exported one.
 type ExportResult struct{ Loaded, Exported string }
 
-// exportVerdict is the verdict on all of the image.
+// exportVerdict signals to a streaming export that the whole image has passed verification.
 type exportVerdict struct {
 	decideOnce sync.Once
-	accepted   chan struct{} // closed when it is good
+	accepted   chan struct{} // closed when the image is accepted
 }
 
-// exportOutcome is what became of an export.
+// exportOutcome holds the result of a finished export.
 type exportOutcome struct {
 	done chan struct{} // closed when out and err are set
 	out  ExportResult
 	err  error
 }
 
-// NewStreamingExport is for an image of which the documents are not here yet; begin hands it on.
+// NewStreamingExport returns an export that has not started. [StreamingExport.Start] calls begin to write the image.
 func NewStreamingExport(ctx context.Context, store *blobs.Store, t *transfers.Transfers, begin func(ctx context.Context, root image.Descriptor, src Source) (ExportResult, error)) *StreamingExport {
 	h := &StreamingExport{
 		store: store, transfers: t, wants: make(chan digest.Digest, 64), export: begin,
@@ -66,10 +64,10 @@ func NewStreamingExport(ctx context.Context, store *blobs.Store, t *transfers.Tr
 	return h
 }
 
-// Wants are blobs that it waits for.
+// Wants returns a channel of the blobs that the export is waiting for.
 func (h *StreamingExport) Wants() <-chan digest.Digest { return h.wants }
 
-// Start is called when the documents of the image are here.
+// Start starts the export in the background. The image's manifests and configs must be stored.
 func (h *StreamingExport) Start(m image.TorrentMap) {
 	h.blobs = make(map[digest.Digest]image.TorrentBlob, len(m.Blobs))
 	for _, b := range m.Blobs {
@@ -82,7 +80,7 @@ func (h *StreamingExport) Start(m image.TorrentMap) {
 	}()
 }
 
-// FetchDone says that all is here, or why it is not: then it waits for the end, too.
+// FetchDone signals the end of the download. If err is not nil, it aborts the export and waits for it to stop.
 func (h *StreamingExport) FetchDone(err error) {
 	if h == nil {
 		return
@@ -94,7 +92,7 @@ func (h *StreamingExport) FetchDone(err error) {
 	}
 }
 
-// Abort ends it without an image, unless it was accepted, and waits for that.
+// Abort cancels the export, unless it was committed, and waits for it to stop.
 func (h *StreamingExport) Abort(cause error) {
 	if h == nil {
 		return
@@ -106,7 +104,7 @@ func (h *StreamingExport) Abort(cause error) {
 	h.stop(nil)
 }
 
-// Commit lets it end, and waits for that. ok: it had begun.
+// Commit accepts the image and waits for the export to finish. ok is false if the export never started.
 func (h *StreamingExport) Commit() (out ExportResult, ok bool, err error) {
 	if h == nil || !h.started {
 		return ExportResult{}, false, nil
@@ -116,10 +114,10 @@ func (h *StreamingExport) Commit() (out ExportResult, ok bool, err error) {
 	return h.out, true, h.err
 }
 
-// Open opens a blob that is here whole.
+// Open opens a completely downloaded blob.
 func (h *StreamingExport) Open(d digest.Digest) (*os.File, error) { return h.store.Open(d) }
 
-// Stat tells the size of a blob that is here whole.
+// Stat returns the size of a completely downloaded blob.
 func (h *StreamingExport) Stat(d digest.Digest) (int64, error) { return h.store.Stat(d) }
 
 // Arrive opens a blob of the image, to be read while it arrives.
@@ -130,15 +128,14 @@ func (h *StreamingExport) Arrive(d digest.Digest) (io.ReadCloser, error) {
 	}
 	select {
 	case h.wants <- d:
-	default: // it comes when its turn is
+	default: // the channel is full, so the blob is downloaded in normal order
 	}
 	c := h.transfers.OpenPartial(h.ctx, d, b.Size, h.fetchDone, func() error { return h.fetchErr }, func() {})
 	c.DisablePriority()
 	return c, nil
 }
 
-// Accepted waits for the verdict on the whole image. Without a good one it is an
-// error.
+// Accepted blocks until the whole image is verified. It returns an error if the export is aborted instead.
 func (h *StreamingExport) Accepted() error {
 	select {
 	case <-h.accepted:

@@ -7,7 +7,7 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// MagnetOf is the magnet link that says what a .torrent file does.
+// MagnetOf returns the magnet link for a .torrent file.
 func MagnetOf(torrent []byte) (string, error) {
 	m, err := metainfo.MagnetOf(torrent)
 	if err != nil {

@@ -32,17 +32,17 @@ type Updater struct {
 	deps       UpdaterDeps
 	log        *slog.Logger
 	lists      chunkListStore
-	chunkSlot  chan struct{}      // one layer is cut at a time
-	chunkQueue chan digest.Digest // layers to be cut that nobody waits for
+	chunkSlot  chan struct{}      // semaphore: one layer is chunked at a time
+	chunkQueue chan digest.Digest // layers to chunk in the background
 	rates      rates
 	names      releaseNames
 
 	sketchesOnce sync.Once
-	// ReusedBytes is how many bytes that verified were found here.
+	// ReusedBytes counts the verified bytes that were copied from local layers instead of downloaded.
 	ReusedBytes atomic.Int64
 
 	mu       sync.Mutex
-	sketches map[digest.Digest]chunks.Sketch // of layers that were cut
+	sketches map[digest.Digest]chunks.Sketch // similarity sketches of the chunked layers
 }
 
 // NewUpdater returns an Updater that caches chunk lists in dir, which it creates on first use. If dir is empty,

@@ -17,13 +17,13 @@ import (
 	"github.com/dockchains/dockchain/p2p/press"
 )
 
-// minChunkedLayerSize is from how many bytes on it is worth while to ask for the chunks of a layer.
+// minChunkedLayerSize is the smallest layer, in bytes, for which a delta update is worthwhile.
 const minChunkedLayerSize = 1 << 20
 
-// errCompressed: the layer is compressed, or too short to be cut.
+// errCompressed means that a layer has no chunk list, because it is compressed or too small.
 var errCompressed = errors.New("only layers that are not compressed have chunks")
 
-// HandleChunks tells the chunks of a layer that an accepted release covers.
+// HandleChunks serves a layer's chunk list to a peer, if the layer belongs to a valid release.
 func (u *Updater) HandleChunks(ctx context.Context, _ peer.ID, req []byte) ([]byte, error) {
 	var q peers.BlobRequest
 	if err := peers.DecodeStrict(req, &q); err != nil {
@@ -43,7 +43,7 @@ func (u *Updater) HandleChunks(ctx context.Context, _ peer.ID, req []byte) ([]by
 	return l.Encode(), nil
 }
 
-// chunkList has the chunks of a layer that is here, which it cuts where nobody did.
+// chunkList returns the chunk list of a local layer, computing it if it is not cached.
 func (u *Updater) chunkList(ctx context.Context, d digest.Digest) (chunks.List, error) {
 	size, err := u.deps.Blobs.Stat(d)
 	if err != nil {
@@ -68,7 +68,7 @@ func (u *Updater) chunkList(ctx context.Context, d digest.Digest) (chunks.List, 
 		return nil, context.Cause(ctx)
 	}
 	if l, ok := u.cachedList(d, size); ok {
-		return l, nil // somebody made it meanwhile
+		return l, nil // another goroutine computed it meanwhile
 	}
 	l, err := chunks.Cut(contextReader{ctx, f})
 	if err != nil {
@@ -82,28 +82,28 @@ func (u *Updater) chunkList(ctx context.Context, d digest.Digest) (chunks.List, 
 	return l, nil
 }
 
-// requeueIfCanceled has a layer cut later whose cutting ctx ended, unless that is of no use.
+// requeueIfCanceled queues layer d for background chunking if ctx was canceled, except by errNoCommonChunks.
 func (u *Updater) requeueIfCanceled(ctx context.Context, d digest.Digest) {
 	if ctx.Err() != nil && !errors.Is(context.Cause(ctx), errNoCommonChunks) {
 		u.enqueueChunking(d)
 	}
 }
 
-// cachedList is a list from the disk.
+// cachedList returns the chunk list of layer d from the disk cache.
 func (u *Updater) cachedList(d digest.Digest, size int64) (chunks.List, bool) {
 	b := u.lists.get(d)
 	if b == nil {
 		return nil, false
 	}
 	l, err := chunks.Decode(b, size)
-	if err != nil { // a crash cut it short
+	if err != nil { // truncated by a crash
 		u.lists.drop(d)
 		return nil, false
 	}
 	return l, true
 }
 
-// maxSketches bounds the layers that are compared by what was noted of them.
+// maxSketches limits the number of layer sketches kept in memory for finding similar layers.
 const maxSketches = 4096
 
 func (u *Updater) addSketch(d digest.Digest, s chunks.Sketch) {
@@ -130,5 +130,5 @@ func (u contextReader) Read(b []byte) (int, error) {
 func isCompressed(f *os.File) bool {
 	var head [press.HeadSize]byte
 	_, err := f.ReadAt(head[:], 0)
-	return err != nil || press.IsCompressed(head[:]) // of what cannot be read nothing comes
+	return err != nil || press.IsCompressed(head[:]) // skip an unreadable layer too
 }

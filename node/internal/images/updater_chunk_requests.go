@@ -13,14 +13,14 @@ import (
 )
 
 const (
-	// maxChunkPeers bounds the holders that are asked for one list, askWithin the wait for it. Who
-	// says nothing for a moment is not waited for alone.
+	// maxChunkPeers limits the peers asked for one chunk list, and chunksTimeout the total wait. If a peer is silent
+	// for chunksHedgeDelay, the next one is asked too.
 	maxChunkPeers    = 3
 	chunksTimeout    = 10 * time.Second
 	chunksHedgeDelay = 2 * time.Second
 )
 
-// requestChunks has a holder tell the chunks of a layer; nil: none does.
+// requestChunks requests the chunk list of b from holders. It returns nil if none provides it.
 func (u *Updater) requestChunks(ctx context.Context, b image.TorrentBlob, holders []peer.ID) chunks.List {
 	ctx, cancel := context.WithTimeout(ctx, chunksTimeout)
 	defer cancel()
@@ -49,7 +49,8 @@ func (u *Updater) requestChunks(ctx context.Context, b image.TorrentBlob, holder
 	return nil
 }
 
-// requestFrom asks one holder. That it does not know the question is no fault: released nodes do not.
+// requestChunksFrom requests the chunk list of b from p. A failed request is not penalized, because older versions
+// lack the operation.
 func (u *Updater) requestChunksFrom(ctx context.Context, p peer.ID, b image.TorrentBlob) chunks.List {
 	answer, err := u.deps.Net.Request(ctx, p, peers.OpChunks, peers.Encode(peers.BlobRequest{Digest: b.Digest}))
 	if err != nil {

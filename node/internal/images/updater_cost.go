@@ -12,9 +12,9 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// Cost is how many bytes of an image those lack who have the last release of its repository before
-// a time, the same tag's where there is one. 0: nobody has another, or ctx ended before that was known. What
-// is cut for it, others are told at once when they ask.
+// Cost returns how many bytes of img a user of the previous release must download. That is the repository's last
+// release stored before the given time, preferably of the same tag. Cost returns 0 if there is none or ctx ends. The
+// chunk lists that it computes are cached for peers.
 func (u *Updater) Cost(ctx context.Context, author ledger.AuthorID, repo, tag string, img *image.Image, before time.Time) (n int64) {
 	last := u.previousImage(ctx, author, repo, tag, img.Root.Digest, before)
 	if last == nil {
@@ -39,7 +39,7 @@ func (u *Updater) Cost(ctx context.Context, author ledger.AuthorID, repo, tag st
 			continue
 		}
 		l, err := u.chunkList(ctx, b.Digest)
-		if err != nil { // it comes whole
+		if err != nil { // no delta: the whole blob is downloaded
 			n += b.Size
 			continue
 		}
@@ -55,12 +55,12 @@ func (u *Updater) Cost(ctx context.Context, author ledger.AuthorID, repo, tag st
 	return n
 }
 
-// previousImage is the image that a tag had last beside one, or that was released last in its repository;
-// nil where there is none, or it is that one.
+// previousImage returns the newest local image of tag other than current, or else the newest image of the repository.
+// It ignores images stored after before, and returns nil rather than current.
 func (u *Updater) previousImage(ctx context.Context, author ledger.AuthorID, repo, tag string, but digest.Digest, before time.Time) (last *LocalImage) {
 	for _, hold := range u.releasedIn(ctx, author, repo) {
 		if hold.Record.Added.After(before) {
-			continue // this release itself, as a rule
+			continue // usually the new release itself
 		}
 		if slices.Contains(hold.tags, tag) && hold.Map.Image.Digest != but {
 			return hold.LocalImage
@@ -75,10 +75,10 @@ func (u *Updater) previousImage(ctx context.Context, author ledger.AuthorID, rep
 	return last
 }
 
-// maxChunkQueue bounds the layers that are to be cut though nobody waits for it any more.
+// maxChunkQueue is the capacity of the background chunking queue.
 const maxChunkQueue = 64
 
-// enqueueChunking has a layer cut when there is time, so that who asks again has its chunks.
+// enqueueChunking queues layer d for background chunking, so that its chunk list is ready for the next request.
 func (u *Updater) enqueueChunking(d digest.Digest) {
 	select {
 	case u.chunkQueue <- d:
@@ -86,7 +86,7 @@ func (u *Updater) enqueueChunking(d digest.Digest) {
 	}
 }
 
-// Run cuts layers for which nobody waited long enough, one after another, until ctx ends.
+// Run computes the chunk lists of queued layers, one at a time, until ctx ends.
 func (u *Updater) Run(ctx context.Context) {
 	for {
 		select {

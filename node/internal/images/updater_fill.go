@@ -19,24 +19,23 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// fillTimeout bounds the search for what is here, and its copying.
+// fillTimeout limits the time that Fill spends finding and copying local chunks.
 const fillTimeout = 45 * time.Second
 
-// errNoCommonChunks: nothing of a layer that was being cut is wanted.
+// errNoCommonChunks cancels the chunking of a local layer that shares nothing with the wanted layer.
 var errNoCommonChunks = errors.New("the old layer is unlike the new one")
 
-// A Layer is one that is to be fetched.
+// A WantedLayer is a layer that is about to be downloaded.
 type WantedLayer struct {
 	Blob image.TorrentBlob
-	// Author and Repo are whose image it belongs to.
+	// Author and Repo identify the repository of the layer's image.
 	Author  ledger.AuthorID
 	Repo    string
-	Holders []peer.ID // whom to ask for its chunks, best first
+	Holders []peer.ID // peers to ask for the chunk list, best first
 }
 
-// Fill copies what is here of a layer into its partial download, and tells how many bytes that
-// are and which ones are missing then. A download that was cut short keeps what it has. Nothing
-// of it has been verified.
+// Fill copies the chunks that l shares with local layers into l's partial file, keeping any data from an interrupted
+// download. It returns the number of bytes copied and the ranges still missing. The caller must verify the result.
 func (u *Updater) Fill(ctx context.Context, l WantedLayer) (n int64, missing []chunks.Run) {
 	began := time.Now()
 	if l.Blob.Size < minChunkedLayerSize || len(l.Holders) == 0 || u.deps.Pause.Active() || u.rates.hasFasterPeer(l.Holders) {
@@ -52,11 +51,11 @@ func (u *Updater) Fill(ctx context.Context, l WantedLayer) (n int64, missing []c
 	defer cancel()
 	old, known := u.repoLayers(ctx, l.Author, l.Repo)
 	if len(old) == 0 && (known || !u.hasLists()) {
-		return 0, nil // its layers come compressed, or nothing here is like any
+		return 0, nil // the repository's layers are compressed, or there are no layers to compare with
 	}
 	cutCtx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	if len(old) > 0 && u.lists.dir != "" { // the holder may have to cut the new one meanwhile
+	if len(old) > 0 && u.lists.dir != "" { // chunk the old layer while the peer chunks the new one
 		cutting.Go(func() { _, _ = u.chunkList(cutCtx, old[0]) })
 	}
 	list := u.requestChunks(ctx, l.Blob, l.Holders)
@@ -65,7 +64,7 @@ func (u *Updater) Fill(ctx context.Context, l WantedLayer) (n int64, missing []c
 	}
 	f := layerFiller{updater: u, stop: stop, path: path, size: l.Blob.Size, wanted: chunks.NewWanted(list)}
 	begun, err := f.resume(ctx)
-	if err != nil { // what it has is verified by pieces
+	if err != nil { // the swarm still verifies the existing pieces
 		u.log.Debug("it is not known what a partial download lacks", "digest", l.Blob.Digest, "err", errors.Join(err, f.close()))
 		return 0, nil
 	}
@@ -81,7 +80,7 @@ func (u *Updater) Fill(ctx context.Context, l WantedLayer) (n int64, missing []c
 	return f.copied, f.wanted.Missing()
 }
 
-// hasLists tells whether any layer was cut here.
+// hasLists reports whether any local layer has a chunk list.
 func (u *Updater) hasLists() bool {
 	u.loadSketches()
 	u.mu.Lock()
@@ -89,7 +88,8 @@ func (u *Updater) hasLists() bool {
 	return len(u.sketches) > 0
 }
 
-// orderBases puts those that are alike behind those of the repository.
+// orderBases returns the layers to copy chunks from: first old, the repository's layers, then others similar to
+// wanted.
 func (u *Updater) orderBases(old []digest.Digest, wanted chunks.Sketch) []digest.Digest {
 	for _, d := range u.similarLayers(wanted) {
 		if !slices.Contains(old, d) {
@@ -99,10 +99,10 @@ func (u *Updater) orderBases(old []digest.Digest, wanted chunks.Sketch) []digest
 	return old[:min(len(old), maxBaseLayers)]
 }
 
-// A layerFiller is a partial download into which old layers are copied.
+// A layerFiller copies chunks from local layers into the partial file of a new layer.
 type layerFiller struct {
 	updater *Updater
-	stop    context.CancelCauseFunc // ends the cutting that began before it was known what is wanted
+	stop    context.CancelCauseFunc // cancels the speculative chunking that Fill started
 	path    string
 	size    int64
 	wanted  *chunks.Wanted
@@ -128,7 +128,8 @@ func (f *layerFiller) copyFromLayers(ctx context.Context, layers []digest.Digest
 	return nil
 }
 
-// chunkList has the chunks of an old layer; nil: there are none, or it is not worth while to cut it.
+// chunkList returns the chunk list of the local layer d, or nil if it has none or is too different to be worth
+// chunking.
 func (f *layerFiller) chunkList(ctx context.Context, d digest.Digest) chunks.List {
 	size, err := f.updater.deps.Blobs.Stat(d)
 	if err != nil {
@@ -153,13 +154,13 @@ func (f *layerFiller) chunkList(ctx context.Context, d digest.Digest) chunks.Lis
 	return l
 }
 
-// copyChunks takes chunks out of one layer. What is not there as its list says is left out, and the
-// list is given up.
+// copyChunks copies the given chunks from layer d. If a chunk's hash does not match, it skips the chunk, drops d's
+// cached list and marks d as suspect.
 func (f *layerFiller) copyChunks(ctx context.Context, d digest.Digest, all []chunks.Copy) error {
 	if len(all) == 0 {
 		return nil
 	}
-	old, err := f.updater.deps.Blobs.Open(d) // open, it stays readable when it is collected
+	old, err := f.updater.deps.Blobs.Open(d) // an open file survives garbage collection
 	if err != nil {
 		for _, c := range all {
 			f.wanted.Lacks(c)
@@ -194,7 +195,8 @@ func (f *layerFiller) copyChunks(ctx context.Context, d digest.Digest, all []chu
 // maxReadSize is how much is read at one time, at most.
 const maxReadSize = 1 << 20
 
-// contiguousChunks is how many chunks follow one another in both layers.
+// contiguousChunks returns how many leading chunks are adjacent in both source and destination, up to maxReadSize
+// bytes.
 func contiguousChunks(all []chunks.Copy) int {
 	n, length := 1, int64(all[0].Len)
 	for n < len(all) && all[n].From == all[0].From+length && all[n].To == all[0].To+length && length+int64(all[n].Len) <= maxReadSize {
@@ -204,17 +206,17 @@ func contiguousChunks(all []chunks.Copy) int {
 	return n
 }
 
-// copyRun copies chunks that follow one another, and tells how many were not what they should be.
+// copyRun copies adjacent chunks, and returns how many it skipped because their hash did not match.
 func (f *layerFiller) copyRun(old *os.File, run []chunks.Copy) (wrong int, err error) {
 	last := run[len(run)-1]
 	b := f.buf[:last.From+int64(last.Len)-run[0].From]
-	n, _ := old.ReadAt(b, run[0].From) // what cannot be read is not right either
+	n, _ := old.ReadAt(b, run[0].From) // a read error shows up as a hash mismatch
 	clear(b[n:])
 	for i, c := range run {
 		if chunks.Sum(b[c.From-run[0].From:][:c.Len]) == c.Hash {
 			continue
 		}
-		if i > 0 { // those before it are right
+		if i > 0 { // the earlier chunks matched
 			if _, err := f.copyRun(old, run[:i]); err != nil {
 				return 0, err
 			}
@@ -230,8 +232,8 @@ func (f *layerFiller) copyRun(old *os.File, run []chunks.Copy) (wrong int, err e
 	return 0, err
 }
 
-// resume looks for what a download has that was cut short, and tells whether there is one. Pieces
-// of which some is missing do not verify, so they would come whole again.
+// resume opens the partial file of an interrupted download and marks its correct chunks as present. Without this,
+// incomplete torrent pieces would be downloaded again in full. It reports whether the file existed.
 func (f *layerFiller) resume(ctx context.Context) (begun bool, err error) {
 	f.dst, err = os.OpenFile(f.path, os.O_RDWR, 0o600)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -245,7 +247,7 @@ func (f *layerFiller) resume(ctx context.Context) (begun bool, err error) {
 		return false, err
 	}
 	zeros := make([]byte, chunks.MaxChunk)
-	empty := map[uint32]uint64{} // hashes of zeros, which most of it may be, by length
+	empty := map[uint32]uint64{} // hashes of all-zero chunks by length; the file may be mostly zeros
 	f.wanted.Keep(func(at int64, c chunks.Chunk) bool {
 		b := f.buf[:c.Len]
 		if ctx.Err() != nil {

@@ -10,12 +10,12 @@ import (
 )
 
 const (
-	// defaultCopyRate is how many bytes a second are taken to be found and copied here before that was
+	// defaultCopyRate is the assumed speed of finding and copying local chunks, in bytes per second, until it is
 	// measured.
 	defaultCopyRate = 250 << 20
-	// minRateSample is from how many bytes on a transfer tells how fast it goes.
+	// minRateSample is the smallest transfer, in bytes, that is used to measure a rate.
 	minRateSample = 16 << 20
-	// maxRates bounds the peers that are remembered.
+	// maxRates limits the number of peers whose download rate is cached.
 	maxRates = 1024
 )
 
@@ -42,7 +42,7 @@ func (u *Updater) RecordRate(from map[string]int64, took time.Duration) {
 	}
 }
 
-// recordCopy notes how long it took to find and copy so many bytes.
+// recordCopy records the speed at which n bytes of local chunks were found and copied.
 func (r *rates) recordCopy(n int64, took time.Duration) {
 	if n < minRateSample || took <= 0 {
 		return

@@ -10,27 +10,27 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// taggedImage is an image that is here, with the tags under which it came out in one repository.
+// taggedImage is a local image with the tags that it was released under in one repository.
 type taggedImage struct {
 	*LocalImage
 	tags []string
 }
 
-// releaseNames remembers what the author who was asked about last has called the images that are
-// here. Without it, each release would read one entry of the log for every image on the disk.
+// releaseNames caches the names under which one author, the one queried last, released the local images. Without it,
+// each release would cost one log read per local image.
 type releaseNames struct {
 	mu         sync.Mutex
 	author     ledger.AuthorID
-	size       uint64                   // of the log, as far as it is considered
-	byInfohash map[string][]releaseName // by infohash
+	size       uint64 // number of log entries that the cache reflects
+	byInfohash map[string][]releaseName
 }
 
 type releaseName struct{ repo, tag string }
 
-// maxNewEntries are read to keep the names true. After more, they are forgotten.
+// maxNewEntries is the most new log entries that are read to update releaseNames. With more, the cache is reset.
 const maxNewEntries = 1000
 
-// releasedIn are the images here that an author released in a repository, the last to come first.
+// releasedIn returns the local images that author released in repo, most recently stored first.
 func (u *Updater) releasedIn(ctx context.Context, author ledger.AuthorID, repo string) (found []taggedImage) {
 	known := &u.names
 	known.mu.Lock()
@@ -63,7 +63,7 @@ func (u *Updater) releasedIn(ctx context.Context, author ledger.AuthorID, repo s
 	return found
 }
 
-// updateNames takes in what a log has got since the last time.
+// updateNames applies the new entries of author's log to u.names. The caller holds u.names.mu.
 func (u *Updater) updateNames(ctx context.Context, author ledger.AuthorID) error {
 	k := &u.names
 	head, err := u.deps.Ledger.Head(author)
@@ -80,14 +80,14 @@ func (u *Updater) updateNames(ctx context.Context, author ledger.AuthorID) error
 			if err != nil {
 				return err
 			}
-			k.byInfohash[r.Infohash] = append(names, releaseName{r.Repo, r.Tag}) // the store may not have noted it yet
+			k.byInfohash[r.Infohash] = append(names, releaseName{r.Repo, r.Tag}) // may not be indexed yet
 		}
 		k.size = e.Index + 1
 		return nil
 	})
 }
 
-// namesOf are those under which an author released an image.
+// namesOf returns the repositories and tags under which author released an image.
 func (u *Updater) namesOf(ctx context.Context, infohash string, author ledger.AuthorID) (names []releaseName, err error) {
 	places, err := u.deps.Store.ReleasesOf(infohash)
 	if err != nil {

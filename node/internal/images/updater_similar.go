@@ -12,16 +12,16 @@ import (
 )
 
 const (
-	// maxBaseImages bounds the images of one repository whose layers are looked at, the newest first.
+	// maxBaseImages is how many of a repository's newest images are searched for reusable chunks.
 	maxBaseImages = 4
-	// maxBaseLayers bounds the layers from which one is put together, minSimilarity how many of the 64
-	// hashes one of another repository must have in common with it.
+	// maxBaseLayers limits the local layers that one delta update copies from. minSimilarity is how many of the 64
+	// sketch hashes a layer of another repository must share with the new layer.
 	maxBaseLayers = 16
 	minSimilarity = 4
 )
 
-// repoLayers are the layers of images of a repository that are here and can have something in
-// common with the next ones. known tells that there are images at all.
+// repoLayers returns the large, uncompressed layers of a repository's newest local images, as sources for a delta
+// update. known reports whether the repository has any local image.
 func (u *Updater) repoLayers(ctx context.Context, author ledger.AuthorID, repo string) (layers []digest.Digest, known bool) {
 	images := 0
 	for _, hold := range u.releasedIn(ctx, author, repo) {
@@ -47,7 +47,7 @@ func (u *Updater) isUncompressed(d digest.Digest) bool {
 	return !isCompressed(f)
 }
 
-// similarLayers are layers that were cut before, the most alike first.
+// similarLayers returns the chunked local layers that resemble wanted, most similar first.
 func (u *Updater) similarLayers(wanted chunks.Sketch) (layers []digest.Digest) {
 	u.loadSketches()
 	u.mu.Lock()
@@ -65,7 +65,7 @@ func (u *Updater) similarLayers(wanted chunks.Sketch) (layers []digest.Digest) {
 	return layers
 }
 
-// loadSketches notes the layers that were cut before this start, once.
+// loadSketches computes the sketches of the chunk lists cached on disk. Only the first call has an effect.
 func (u *Updater) loadSketches() {
 	u.sketchesOnce.Do(func() {
 		for _, d := range u.lists.layers() {

@@ -15,39 +15,39 @@ import (
 )
 
 const (
-	// requestWindow is how many bytes a holder is asked for at a time. More would fill a longer link, and have a new read
-	// wait longer behind them.
+	// requestWindow limits the bytes of outstanding requests per peer. A larger window would suit high-latency links,
+	// but a container's new read would queue longer.
 	requestWindow = 2 << 20
-	// hedgeDelay is when a piece that a container waits for is asked of a second holder.
+	// hedgeDelay is how long a container waits for a piece before it is also requested from a second peer.
 	hedgeDelay = time.Second
-	// streamIdleTimeout is how long a stream stays open with nothing to ask.
+	// streamIdleTimeout is how long a stream stays open without requests.
 	streamIdleTimeout = 10 * time.Second
-	// A holder is left alone for stalledCooldown after it sent nothing, and for corruptCooldown after a wrong piece.
+	// A peer is avoided for stalledCooldown after it fails to respond, and for corruptCooldown after a corrupt piece.
 	stalledCooldown, corruptCooldown = 2 * time.Second, time.Hour
-	// maxWants bounds the pieces that are wanted ahead.
+	// maxWants limits the pieces queued for prefetching.
 	maxWants = 2 * maxOrderPieces
 )
 
-// wantedPiece is a piece to be taken from a holder.
+// wantedPiece is a layer piece in the download queue.
 type wantedPiece struct {
 	layer *pendingLayer
 	piece int
 	done  chan struct{}
-	err   error // read after done
+	err   error // valid once done is closed
 
 	// The downloader's mu guards these.
-	readers       int // that wait for it
+	readers       int // number of reads waiting for the piece
 	requestedFrom []peer.ID
 	requestedAt   time.Time
-	via           peer.ID // the taker to whom a holder referred
-	noReferral    bool    // that was in vain
+	via           peer.ID // the downloading peer that a holder redirected the request to
+	noReferral    bool    // the redirect failed or was not followed
 }
 
 func (w *wantedPiece) clearRequest(p peer.ID) {
 	w.requestedFrom = slices.DeleteFunc(w.requestedFrom, func(of peer.ID) bool { return of == p })
 }
 
-// opFor tells how a peer is to be asked for it now; 0: not at all.
+// opFor returns the operation with which to request w from p now, or 0 if p should not be asked.
 func (w *wantedPiece) opFor(p peer.ID) (kind byte) {
 	isLate := w.readers > 0 && time.Since(w.requestedAt) > hedgeDelay
 	switch {
@@ -71,10 +71,10 @@ type downloader struct {
 
 	mu              sync.Mutex
 	wants           []*wantedPiece
-	streams         map[peer.ID]bool // holders with a stream
+	streams         map[peer.ID]bool // peers with an open stream
 	cooldown        map[peer.ID]time.Time
-	failedReferrals map[peer.ID]time.Time       // by takers to whom holders referred
-	lastReceived    map[*pendingLayer]time.Time // when a piece of a layer came last
+	failedReferrals map[peer.ID]time.Time       // when a redirect to each peer last failed
+	lastReceived    map[*pendingLayer]time.Time // when each layer last received a piece
 	changed         chan struct{}
 }
 
@@ -123,7 +123,7 @@ func (d *downloader) leave(w *wantedPiece) {
 	w.readers--
 }
 
-// wake has the streams look for work. The caller holds mu.
+// wake makes the stream goroutines check the queue again. The caller holds mu.
 func (d *downloader) wake() {
 	close(d.changed)
 	d.changed = make(chan struct{})
@@ -171,7 +171,7 @@ func (c *pendingLayer) knownHolders() []peer.ID {
 	return slices.Clone(c.holders)
 }
 
-// connectHolders opens streams to the holders of a layer, and reports whether there is any.
+// connectHolders opens streams to the peers that have layer c. It reports whether any stream is open or opening.
 func (d *downloader) connectHolders(c *pendingLayer) (some bool) {
 	return d.connect(c.knownHolders()...)
 }
@@ -268,7 +268,7 @@ func (d *downloader) next(
 				break
 			}
 			if kind := w.opFor(p); kind != 0 && waits == (w.readers > 0) {
-				if p != w.via && time.Since(d.lastReceived[w.layer]) > hedgeDelay { // else the holder is as slow
+				if p != w.via && time.Since(d.lastReceived[w.layer]) > hedgeDelay { // only if the layer has stalled
 					d.failReferral(w)
 				}
 				w.requestedFrom, w.requestedAt = append(w.requestedFrom, p), time.Now()

@@ -20,9 +20,9 @@ import (
 )
 
 const (
-	// holdersTimeout is how long holders are looked for.
+	// holdersTimeout limits the search for peers that have an image's layers.
 	holdersTimeout = 3 * time.Second
-	// maxHolders bounds those that are asked for the pieces of one layer.
+	// maxHolders limits the peers from which the pieces of one layer are requested.
 	maxHolders = 4
 )
 
@@ -39,7 +39,7 @@ func (s *Starter) prepareFetch(ctx context.Context, p *mountPlan, missing []*lay
 	st := s.active[p.manifest]
 	s.mu.Unlock()
 	if st != nil {
-		return st, nil // a pull before this one began it
+		return st, nil // an earlier pull started the fetch
 	}
 	var digests []digest.Digest
 	for _, l := range missing {
@@ -93,7 +93,7 @@ func (s *Starter) findHolders(
 		if !has || len(holders) == max(maxHolders, enough) {
 			return
 		}
-		if holders = append(holders, p); len(holders) == enough { // others that are as near come in the same time
+		if holders = append(holders, p); len(holders) == enough { // wait briefly for peers with similar latency
 			time.AfterFunc(min(time.Since(began)/2, holdersTimeout/30), cancel)
 		}
 	}, func() bool { return true })
@@ -126,14 +126,15 @@ func (s *Starter) probe(
 	return true, order
 }
 
-// fetchMetadata gets the info dict and the index of a layer from the first holder that has the right ones, and keeps them.
+// fetchMetadata downloads a layer's info dictionary and file index from the first holder whose copies match the signed
+// hashes, and stores them.
 func (s *Starter) fetchMetadata(ctx context.Context, l *layer, holders []peer.ID) (*pendingLayer, error) {
 	var info, index []byte
 	err := errNotAvailable
 	for _, holder := range holders {
 		info, index, err = s.fetchMetadataFrom(ctx, holder, l)
 		if err == nil && (metainfo.InfohashOf(info).String() != l.signedInfohash || digest.FromBytes(index).String() != l.Index) {
-			err = errIndexMismatch // the author may be the liar, so the holder is not blamed
+			err = errIndexMismatch // the author may have signed a wrong index, so the peer is not blamed for that
 			if metainfo.InfohashOf(info).String() != l.signedInfohash && l.Packed == "" {
 				s.deps.Peers.Penalize(holder, reputation.BadPiece)
 			}
@@ -163,7 +164,7 @@ func (s *Starter) fetchMetadataFrom(ctx context.Context, p peer.ID, l *layer) (i
 		return nil, nil, err
 	}
 	defer c.Close()
-	c.idleTimeout = prepareTimeout / 2 // it may have to read all of the layer first
+	c.idleTimeout = prepareTimeout / 2 // the peer may have to read the whole layer first
 	if err := c.send(request{kind: opInfo, digest: l.blob()}, request{kind: opIndex, digest: l.blob()}); err != nil {
 		return nil, nil, err
 	}

@@ -22,38 +22,38 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// layer is one that podman has from this node.
+// layer is the stored record of a layer that is mounted for podman.
 type layer struct {
 	Mount
-	Info     digest.Digest   `json:"info,omitempty"` // the file with its info dict, until it is whole
-	Infohash string          `json:"infohash"`       // of the image that brought it
-	Manifest digest.Digest   `json:"manifest"`       // of that image
-	Author   ledger.AuthorID `json:"author"`         // who released that
+	Info     digest.Digest   `json:"info,omitempty"` // blob with the info dictionary, until the layer is complete
+	Infohash string          `json:"infohash"`       // infohash of the image that the layer was pulled with
+	Manifest digest.Digest   `json:"manifest"`       // manifest of that image
+	Author   ledger.AuthorID `json:"author"`         // author of that image
 	Repo     string          `json:"repo"`
-	Image    string          `json:"image"` // what the user calls it
-	Dir      string          `json:"dir"`   // of the service that mounts it
+	Image    string          `json:"image"` // the image's display name
+	Dir      string          `json:"dir"`   // the mount service's directory
 
-	signedInfohash string // the infohash of its tar, during a pull
+	signedInfohash string // the signed infohash of the layer's tar; set during a pull
 }
 
-// Mount is a layer that podman is to have.
+// Mount describes a layer that the mount service should mount for podman.
 type Mount struct {
-	ID     string `json:"id"`               // podman's
+	ID     string `json:"id"`               // podman's layer ID
 	Parent string `json:"parent,omitempty"` // the ID of the layer below
 	Digest string `json:"digest"`
 	Size   int64  `json:"size"`  // bytes
-	Index  string `json:"index"` // the digest of its index
-	// Packed is the digest of the gzip file that has this tar, where the image names that.
+	Index  string `json:"index"` // digest of the layer's file index
+	// Packed is the digest of the gzip-compressed layer, if the image uses one. The other fields describe the tar.
 	Packed     string `json:"packed,omitempty"`
 	PackedSize int64  `json:"packed_size,omitempty"` // bytes
-	// Whole says that all of it is here, and matched its digest and its index.
+	// Whole is true once the layer is fully downloaded and matches its digest and file index.
 	Whole  bool   `json:"whole,omitempty"`
-	Broken string `json:"broken,omitempty"` // why nothing of it may be read any more
-	// Offered changes with each pull that relies on it.
+	Broken string `json:"broken,omitempty"` // why the layer may no longer be read
+	// Offered is a version number that increases with each pull that uses the layer.
 	Offered uint64 `json:"offered"`
 }
 
-// blob is the layer as its image names it.
+// blob returns the layer's digest in the image manifest: that of the gzip file, or else of the tar.
 func (m Mount) blob() digest.Digest { return digest.Digest(cmp.Or(m.Packed, m.Digest)) }
 func (m Mount) blobSize() int64     { return cmp.Or(m.PackedSize, m.Size) }
 
@@ -66,8 +66,8 @@ func (l *layer) digest() digest.Digest { return digest.Digest(l.Digest) }
 func (l *layer) isPending() bool       { return !l.Whole && l.Broken == "" }
 func (l *layer) key() string           { return images.MountedKey + l.Digest + "/" + l.ID }
 
-// LayerID is what podman calls a layer on top of another one; the lowest has none below it. With any other ID, podman
-// would copy the layer out of its mount.
+// LayerID returns podman's ID for the layer diffID on top of parent, which is empty for the base layer. With any other
+// ID, podman would copy the layer out of its mount.
 func LayerID(parent string, diffID digest.Digest) string {
 	if parent == "" {
 		return diffID.Encoded()
@@ -108,7 +108,7 @@ func (s *Starter) load() error {
 	return nil
 }
 
-// put saves layers, and tells the service. The caller holds mu.
+// put saves layer records and notifies the mount service. The caller holds mu.
 func (s *Starter) put(all ...*layer) error {
 	err := s.deps.Store.Update(func(tx kv.Txn) error {
 		for _, l := range all {
@@ -128,7 +128,8 @@ func (s *Starter) put(all ...*layer) error {
 	return nil
 }
 
-// replan follows a change of the layers. The caller holds mu.
+// replan publishes a new version of the mount plan after s.layers has changed, and cancels unneeded downloads. The
+// caller holds mu.
 func (s *Starter) replan() {
 	s.version++
 	s.cancelUnneeded()
@@ -145,7 +146,7 @@ func (s *Starter) drop(l *layer) {
 	s.replan()
 }
 
-// finishLayer notes that a layer is whole, or why it never will be.
+// finishLayer marks the pending layer d as complete or, if broken gives a reason, as permanently failed.
 func (s *Starter) finishLayer(d digest.Digest, broken string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -157,14 +158,14 @@ func (s *Starter) finishLayer(d digest.Digest, broken string) {
 			s.log.Error("a layer that containers already read is withdrawn; their reads fail from now on",
 				"image", l.Image, "digest", d, "err", broken)
 		}
-		if err := s.put(l); err != nil { // after a restart it is found out again
+		if err := s.put(l); err != nil { // the layer is checked again after a restart
 			s.log.Warn("cannot save what became of a mounted layer", "digest", d, "err", err)
 			s.replan()
 		}
 	}
 }
 
-// pruneRemoved forgets the layers of a service that was removed with its directory.
+// pruneRemoved drops the layer records of a mount service that has stopped and whose directory is gone.
 func (s *Starter) pruneRemoved() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

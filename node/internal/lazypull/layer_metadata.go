@@ -12,13 +12,13 @@ import (
 	"github.com/dockchains/dockchain/internal/layerindex"
 )
 
-// layerMetadata is what was found out about a layer that is here.
+// layerMetadata is the cached result of indexing a local layer.
 type layerMetadata struct {
 	layer digest.Digest
 	index []byte
 	err   error
 
-	// Of a gzip file.
+	// These fields are set only for a gzip layer.
 	tar        digest.Digest
 	info       []byte
 	seekPoints []gzipat.Checkpoint
@@ -31,7 +31,7 @@ func (ps *pieceServer) metadataOf(ctx context.Context, d digest.Digest) (layerMe
 		return m, m.err
 	}
 	isGzip := ps.indexer.IsGzip(d)
-	unlock, err := ps.buildLocks.Lock(ctx, strconv.FormatBool(isGzip)) // those take long
+	unlock, err := ps.buildLocks.Lock(ctx, strconv.FormatBool(isGzip)) // slow gzip layers must not delay tars
 	if err != nil {
 		return layerMetadata{}, err
 	}

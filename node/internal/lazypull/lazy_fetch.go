@@ -20,30 +20,30 @@ import (
 )
 
 const (
-	// headStart is how long the fetch of the rest leaves the link to a container that is about to start.
+	// headStart delays the download of the full image, so that a starting container gets the bandwidth first.
 	headStart = time.Second
 	// minBackoff and maxBackoff bound the delay before a failed fetch is retried.
 	minBackoff, maxBackoff = 2 * time.Second, 30 * time.Second
-	// maxHistory bounds the fetches that stay on the list after their end.
+	// maxHistory limits the finished lazy pulls that Fetches lists.
 	maxHistory = 20
 )
 
 // lazyFetch is one platform of an image that containers may read while it is fetched.
 type lazyFetch struct {
 	target  string          // AUTHOR-ID/REPO@MANIFEST
-	digests []digest.Digest // of all its layers, from the lowest on; nil after a restart
+	digests []digest.Digest // all layers, base layer first; nil after a restart
 	pending []*pendingLayer
-	order   []byte // in which an earlier start read, as a peer says
+	order   []byte // a peer's record of the pieces that a container reads at startup
 	release func() // releases the reserved disk space
 	stop    context.CancelFunc
-	read    []pieceRef // so far, guarded by the Starter's mu
+	read    []pieceRef // pieces that containers have read; guarded by the Starter's mu
 
 	mu    sync.Mutex
 	state Fetch
 	sum   transfers.ProgressSum
 }
 
-// Fetch is an image that podman pulled: how far it is, or why it did not start early.
+// Fetch is the progress of a lazy pull by podman, or the reason why the pull was not lazy.
 type Fetch struct {
 	Image          string
 	Manifest       digest.Digest
@@ -51,9 +51,9 @@ type Fetch struct {
 	Rate           float64
 	Peers          int
 	Started, Ended time.Time
-	Read           bool   // a container reads it already
-	Declined       bool   // it was pulled as usual
-	Why            string // that is so, or the fetch does not get on
+	Read           bool   // a container is already reading the image
+	Declined       bool   // podman pulled the image normally
+	Why            string // why the lazy pull was declined or is failing
 }
 
 func newLazyFetch(of *layer, all []*layer) *lazyFetch {
@@ -65,7 +65,7 @@ func newLazyFetch(of *layer, all []*layer) *lazyFetch {
 	return st
 }
 
-// startFetch begins to fetch the layers of a start, unless that goes on already. The caller holds mu.
+// startFetch starts downloading the layers of st, unless its image is already being fetched. The caller holds mu.
 func (s *Starter) startFetch(st *lazyFetch) {
 	if s.active[st.state.Manifest] != nil {
 		return
@@ -83,7 +83,7 @@ func (s *Starter) startFetch(st *lazyFetch) {
 	s.spawn(func() { s.fetchRest(ctx, st) })
 }
 
-// cancelUnneeded ends what goes on for layers that podman has no more, or has whole. The caller holds mu.
+// cancelUnneeded cancels the downloads of layers that are complete or no longer mounted. The caller holds mu.
 func (s *Starter) cancelUnneeded() {
 	coming, whole := map[digest.Digest]bool{}, map[digest.Digest]bool{}
 	for _, l := range s.layers {
@@ -97,7 +97,7 @@ func (s *Starter) cancelUnneeded() {
 		}
 	}
 	for _, st := range s.active {
-		if !st.hasAny(coming) && !st.hasAll(whole) { // else its fetch is about to hold the image
+		if !st.hasAny(coming) && !st.hasAll(whole) { // if all are complete, let the fetch register the image
 			st.stop()
 		}
 	}
@@ -111,7 +111,7 @@ func (st *lazyFetch) hasAll(set map[digest.Digest]bool) bool {
 	return !slices.ContainsFunc(st.pending, func(c *pendingLayer) bool { return !set[c.digest] })
 }
 
-// resume goes on with the starts that a restart cut short.
+// resume continues the lazy pulls that a restart interrupted.
 func (s *Starter) resume() {
 	s.mu.Lock()
 	byManifest := map[digest.Digest][]*layer{}
@@ -134,7 +134,7 @@ func (s *Starter) resume() {
 			}
 			st.pending, wants = append(st.pending, c), append(wants, l.requiredBlobs()...)
 		}
-		if release, err := s.deps.Blobs.Reserve(s.ctx, wants); err == nil { // else the fetch says so
+		if release, err := s.deps.Blobs.Reserve(s.ctx, wants); err == nil { // the fetch reports a lack of space
 			st.release = release
 		}
 		s.mu.Lock()
@@ -177,7 +177,7 @@ func (s *Starter) fetchRest(ctx context.Context, st *lazyFetch) {
 	}
 }
 
-// isPermanent reports whether an image is not what its author signed, or the author took it back.
+// isPermanent reports whether err means that the image was revoked or does not match its signed release.
 func isPermanent(err error) bool {
 	rejected, ok := errors.AsType[*errdefs.RejectedError](err)
 	return errors.Is(err, ledger.ErrRevoked) || ok && slices.ContainsFunc(rejected.Verdict.Reasons, func(r ledger.Reason) bool {
@@ -208,7 +208,7 @@ func (s *Starter) finish(st *lazyFetch) {
 	s.addHistory(f)
 }
 
-// addHistory keeps a fetch on the list after its end, in the place of an earlier one. The caller holds mu.
+// addHistory records a finished fetch, replacing any earlier one of the same manifest. The caller holds mu.
 func (s *Starter) addHistory(f Fetch) {
 	all := append(slices.DeleteFunc(s.history, func(old Fetch) bool { return old.Manifest == f.Manifest }), f)
 	s.history = all[max(0, len(all)-maxHistory):]
@@ -236,7 +236,7 @@ func (st *lazyFetch) snapshot() Fetch {
 	return st.state
 }
 
-// Fetches lists the images that are on their way, and the last ones that ended or did not start early.
+// Fetches lists the running lazy pulls, and the latest ones that finished or were declined.
 func (s *Starter) Fetches() []Fetch {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -244,7 +244,7 @@ func (s *Starter) Fetches() []Fetch {
 	for _, st := range s.active {
 		f, taken := st.snapshot(), int64(0)
 		for _, c := range st.pending {
-			if c.Packed == "" { // else they are no part of what is fetched
+			if c.Packed == "" { // tar pieces do not count towards a gzip download
 				taken += c.received.Load()
 			}
 		}

@@ -17,36 +17,36 @@ import (
 
 // States of a mount.
 const (
-	Early    = "early"    // reads may wait for pieces
-	Whole    = "whole"    // it reads the node's plain file
-	Failed   = "failed"   // it could not be mounted, or is withdrawn
+	Early    = "early"    // still downloading; reads may wait for pieces
+	Whole    = "whole"    // complete; reads go directly to the blob file
+	Failed   = "failed"   // mounting failed, or the layer was withdrawn
 	Released = "released" // podman no longer uses it
 )
 
 const (
-	// syncTimeout is how long the service waits for a new plan before it reports again.
+	// syncTimeout is how long SyncMounts waits for a new mount plan before it returns the current one.
 	syncTimeout = 20 * time.Second
-	// serviceTTL is how long after its last request the service counts as running.
+	// serviceTTL is how long after its last request the mount service counts as running.
 	serviceTTL = 3 * time.Second
 )
 
-// MountsReport is a report by the service that mounts layers.
+// MountsReport is the state that the mount service reports to the node.
 type MountsReport struct {
-	Dir     string         `json:"dir"`            // its directory; when that is gone, so are its mounts
-	Version uint64         `json:"version"`        // of the plan that it followed last; 0: none
-	Mounts  []MountState   `json:"mounts"`         // what became of each layer in that plan
+	Dir     string         `json:"dir"`            // the service's directory; removing it removes the mounts
+	Version uint64         `json:"version"`        // version of the last plan applied; 0: none
+	Mounts  []MountState   `json:"mounts"`         // the state of each layer in that plan
 	Read    []PieceRequest `json:"read,omitempty"` // pieces that containers read for the first time since the last report
 }
 
 // MountState is the state of one mount.
 type MountState struct {
 	ID      string `json:"id"`
-	Offered uint64 `json:"offered"` // as in the plan
+	Offered uint64 `json:"offered"` // the layer's "offered" value from the plan
 	State   string `json:"state"`   // early, whole, failed or released
 	Why     string `json:"why,omitempty"`
 }
 
-// MountsPlan is all layers that podman is to have.
+// MountsPlan lists all layers that the mount service should mount for podman.
 type MountsPlan struct {
 	Version uint64  `json:"version"`
 	Mounts  []Mount `json:"mounts"`
@@ -55,12 +55,12 @@ type MountsPlan struct {
 // MountSource is the data from which a layer is mounted.
 type MountSource struct {
 	Index   []byte `json:"index"`
-	Info    []byte `json:"info,omitempty"` // the info dict by which pieces are verified, unless it is whole
-	File    string `json:"file"`           // that has the layer when it is whole
-	Partial string `json:"partial"`        // that has its pieces until then
+	Info    []byte `json:"info,omitempty"` // the info dictionary that verifies pieces; absent for a complete layer
+	File    string `json:"file"`           // path of the layer once it is complete
+	Partial string `json:"partial"`        // path of the layer while it is downloading
 }
 
-// mountService is what is known of it.
+// mountService is the node's view of the mount service, from its last report.
 type mountService struct {
 	dir      string
 	mounts   map[string]MountState
@@ -70,12 +70,13 @@ type mountService struct {
 
 func (m *mountService) isRunning() bool { return m.waiting > 0 || time.Since(m.lastSeen) < serviceTTL }
 
-// SyncMounts hears a report, and gives the plan as soon as that is another than the report is about, or after some time.
+// SyncMounts is the mount service's long poll. It applies the report r, and returns the mount plan as soon as its
+// version differs from r.Version, or after syncTimeout.
 func (s *Starter) SyncMounts(ctx context.Context, r MountsReport) (MountsPlan, error) {
 	defer s.applyReport(r)()
 	ctx, cancel := context.WithTimeout(ctx, syncTimeout)
 	defer cancel()
-	_ = s.await(ctx, func() bool { return s.version != r.Version }) // else the same plan is given again
+	_ = s.await(ctx, func() bool { return s.version != r.Version }) // on timeout, return the same plan
 	if s.ctx.Err() != nil {
 		return MountsPlan{}, errdefs.ErrOffline
 	}
@@ -110,7 +111,7 @@ func (s *Starter) applyReport(r MountsReport) (left func()) {
 	}
 }
 
-// MountSource gives what the layer with an ID is mounted from.
+// MountSource returns the file index and the paths needed to mount the layer with the given podman ID.
 func (s *Starter) MountSource(ctx context.Context, id string) (src MountSource, err error) {
 	s.mu.Lock()
 	known, ok := s.layers[id]
@@ -136,22 +137,22 @@ func (s *Starter) MountSource(ctx context.Context, id string) (src MountSource, 
 	return src, err
 }
 
-// MountsStatus is the layers that podman has from this node.
+// MountsStatus lists the layers that podman mounts from this node.
 type MountsStatus struct {
-	Service bool          `json:"service"` // the service that mounts them is running
+	Service bool          `json:"service"` // the mount service is running
 	Layers  []MountStatus `json:"layers"`
 }
 
-// MountStatus is one of them.
+// MountStatus is the status of one layer that is mounted for podman.
 type MountStatus struct {
-	Image  string `json:"image"` // that brought it
+	Image  string `json:"image"` // the image that the layer was pulled with
 	Digest string `json:"digest"`
 	Size   int64  `json:"size"`          // bytes
 	State  string `json:"state"`         // early, whole or failed
-	Why    string `json:"why,omitempty"` // why it failed, or why reads of it do
+	Why    string `json:"why,omitempty"` // why mounting or reading the layer failed
 }
 
-// Mounts lists them, by image.
+// Mounts returns the status of the layers mounted for podman, sorted by image.
 func (s *Starter) Mounts(context.Context) (MountsStatus, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -20,29 +20,29 @@ import (
 )
 
 const (
-	// maxReadAhead bounds what is fetched ahead of a container that reads a file from end to end, in bytes.
+	// maxReadAhead limits the read-ahead for a container's sequential reads, in bytes.
 	maxReadAhead = 8 << 20
-	// shortReadTimeout is how long reads wait after one has waited in vain, until somebody sends again.
+	// shortReadTimeout is the timeout for a layer's reads after one has timed out, until a peer sends a piece again.
 	shortReadTimeout = 2 * time.Second
 )
 
 // pendingLayer is a layer that containers read while it is fetched.
 type pendingLayer struct {
-	Mount            // as it was offered
+	Mount            // the layer's entry in the mount plan when the fetch began
 	digest, manifest digest.Digest
 	infohash, image  string
 	signedInfohash   string           // identifies the piece hashes in layout
-	layout           *metainfo.Layout // nil: it was lost
-	end              func()           // of its standing back
+	layout           *metainfo.Layout // nil if the info dictionary was lost
+	end              func()           // undoes ReadPriority.MarkMounted
 
-	received atomic.Int64 // bytes, piece by piece
+	received atomic.Int64 // bytes received as single pieces, outside the swarm
 
 	mu              sync.Mutex
 	holders         []peer.ID
-	lastLookup      time.Time // for more of them
-	lastPiece       int       // the piece that was waited for last
-	sequentialReads int       // how many before it were read in order
-	lastError       string    // why a read failed, until somebody sends again
+	lastLookup      time.Time // time of the last search for holders
+	lastPiece       int       // the piece that the last read waited for
+	sequentialReads int       // read-ahead window in pieces; grows with sequential reads
+	lastError       string    // why a read failed; cleared when a piece arrives
 }
 
 func newPendingLayer(l *layer, info []byte) (c *pendingLayer, err error) {
@@ -63,11 +63,11 @@ func newPendingLayer(l *layer, info []byte) (c *pendingLayer, err error) {
 
 // PieceRequest names a piece that a container waits for.
 type PieceRequest struct {
-	Digest string `json:"digest"` // of the layer
+	Digest string `json:"digest"` // digest of the layer
 	Piece  int    `json:"piece"`
 }
 
-// ReadPiece returns when a verified piece of a mounted layer is in the layer's file.
+// ReadPiece downloads one piece of a mounted layer, and blocks until it is verified and written to the layer's file.
 func (s *Starter) ReadPiece(ctx context.Context, req PieceRequest) error {
 	d := digest.Digest(req.Digest)
 	s.mu.Lock()
@@ -95,7 +95,8 @@ func (s *Starter) ReadPiece(ctx context.Context, req PieceRequest) error {
 	return err
 }
 
-// recordRead notes a read that waits. It tells how many pieces to fetch ahead of it, and how long it may wait.
+// recordRead updates the read-ahead state for a read of piece. It returns the number of pieces to prefetch, and the
+// read's idle timeout.
 func (c *pendingLayer) recordRead(piece int, patience time.Duration) (ahead int, _ time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -107,10 +108,11 @@ func (c *pendingLayer) recordRead(piece int, patience time.Duration) (ahead int,
 	if c.lastPiece = piece; c.lastError != "" {
 		patience = min(patience, shortReadTimeout)
 	}
-	return c.sequentialReads / 2 * 2, patience // two in a row are often chance
+	return c.sequentialReads / 2 * 2, patience // no read-ahead after just two sequential reads
 }
 
-// awaitPiece keeps holders at work for a piece, and looks for others while none sends.
+// awaitPiece waits for w to be downloaded. It keeps streams to the layer's holders open, and searches for more if none
+// is sending.
 func (s *Starter) awaitPiece(ctx context.Context, w *wantedPiece, patience time.Duration) error {
 	began := time.Now()
 	for {
@@ -128,7 +130,7 @@ func (s *Starter) awaitPiece(ctx context.Context, w *wantedPiece, patience time.
 			return nil
 		}
 		stalled := time.Since(began) > patience && s.downloader.idleTime(w.layer) > patience
-		if stalled && !s.hasBlob(w.layer.blob(), w.layer.blobSize()) { // else it is being unpacked
+		if stalled && !s.hasBlob(w.layer.blob(), w.layer.blobSize()) { // a stored blob is still being unpacked
 			return fmt.Errorf("%w: nobody sends a piece of %s", errdefs.ErrTimeout, w.layer.image)
 		}
 	}
@@ -154,7 +156,7 @@ func (s *Starter) refreshHolders(c *pendingLayer) {
 	})
 }
 
-// failRead says that a container gets an error.
+// failRead logs and records that a container's read of layer c timed out. It does so once until a piece arrives.
 func (s *Starter) failRead(c *pendingLayer, waited time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -169,7 +171,7 @@ func (s *Starter) failRead(c *pendingLayer, waited time.Duration) {
 	}
 }
 
-// hasPiece reports whether a piece is here, and right.
+// hasPiece reports whether a piece of layer c is on disk and matches its hash.
 func (s *Starter) hasPiece(c *pendingLayer, piece int) bool {
 	if _, err := s.deps.Blobs.Stat(c.digest); err == nil {
 		return true
@@ -178,7 +180,7 @@ func (s *Starter) hasPiece(c *pendingLayer, piece int) bool {
 	return err == nil
 }
 
-// readPiece gives a piece of the download if that is right.
+// readPiece reads a piece from the layer's partial file and verifies it.
 func (s *Starter) readPiece(c *pendingLayer, piece int) ([]byte, error) {
 	f, err := os.Open(s.deps.Blobs.Partial(c.digest))
 	if err != nil {
@@ -193,7 +195,8 @@ func (s *Starter) readPiece(c *pendingLayer, piece int) ([]byte, error) {
 	return b, err
 }
 
-// writePiece puts a verified piece into the download. The swarm may write there too: it finds the piece at its next turn.
+// writePiece writes a verified piece to the layer's partial file. The swarm shares that file, and finds the piece when
+// it next resumes.
 func (s *Starter) writePiece(c *pendingLayer, piece int, b []byte) error {
 	s.writeMu.RLock()
 	defer s.writeMu.RUnlock()

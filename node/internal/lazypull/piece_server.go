@@ -20,9 +20,9 @@ import (
 )
 
 const (
-	// serveIdleTimeout is how long a taker may ask nothing, or read nothing.
+	// serveIdleTimeout is how long a peer may go without sending a request or reading a response.
 	serveIdleTimeout = time.Minute
-	// maxServedStreams bounds the streams that are served at once, each of which holds a piece twice.
+	// maxServedStreams limits the concurrent incoming streams. Each buffers two copies of a piece.
 	maxServedStreams = 64
 )
 
@@ -55,7 +55,7 @@ func (ps *pieceServer) release(taker peer.ID) {
 	ps.streams = slices.Delete(ps.streams, i, i+1)
 }
 
-// ServeStream serves a stream that a peer opened for an early start, after its first byte, and closes it.
+// ServeStream answers a peer's lazy pull requests on c, and closes c. The caller has already read StreamMagic.
 func (s *Starter) ServeStream(to peer.ID, c net.Conn) {
 	defer c.Close()
 	defer context.AfterFunc(s.ctx, func() { _ = c.Close() })()
@@ -78,7 +78,7 @@ func (s *Starter) ServeStream(to peer.ID, c net.Conn) {
 		} else if err == nil {
 			out = appendResponse(out[:0], b)
 		}
-		for part := range slices.Chunk(out, 64<<10) { // a slow link has the time for each
+		for part := range slices.Chunk(out, 64<<10) { // renew the deadline per chunk, for slow links
 			if _, err = c.Write(part); err != nil || c.SetDeadline(time.Now().Add(serveIdleTimeout)) != nil {
 				s.log.Debug("a taker of pieces left", "peer", to, "err", err)
 				return

@@ -21,24 +21,24 @@ import (
 )
 
 const (
-	// prepareTimeout bounds how long podman waits for a manifest because of all this.
+	// prepareTimeout limits how long setting up a lazy pull may delay podman's manifest request.
 	prepareTimeout = 20 * time.Second
 	// maxLayers bounds the layers that are mounted: each takes two loop devices.
 	maxLayers = 1000
 )
 
-// mountPlan is an image that podman is pulling.
+// mountPlan holds the release and layers of an image that podman is pulling.
 type mountPlan struct {
 	images.Previewed
-	name     string // AUTHOR-ID/REPO, as it was asked for
-	ref      string // what the user calls it
+	name     string // the requested AUTHOR-ID/REPO
+	ref      string // the image's display name
 	manifest digest.Digest
-	layers   []*layer // from the lowest on
+	layers   []*layer // base layer first
 }
 
-// Prepare mounts the layers of an author's image for podman, which waits for its manifest. Where that is not
-// possible, podman pulls as usual, and the list of fetches says why. The only error is that podman would use a layer
-// which is not verified yet, for an image that may not rely on that.
+// Prepare mounts the layers of a released image while podman waits for its manifest. If that is not possible, podman
+// pulls normally, and Fetches reports why. Prepare fails only if podman would reuse a mounted layer that is not
+// verified yet, and this image may not rely on it.
 func (s *Starter) Prepare(ctx context.Context, name string, manifest image.Descriptor) error {
 	s.mu.Lock()
 	idle := !s.service.isRunning() && len(s.layers) == 0
@@ -105,7 +105,7 @@ func (s *Starter) planFor(ctx context.Context, name string, manifest image.Descr
 	return p, len(p.layers) > 0
 }
 
-// mount has as many of the lowest layers mounted as can be, and tells how many these are.
+// mount mounts as many of the image's layers as possible, starting at the base layer, and returns their number.
 func (s *Starter) mount(ctx context.Context, p *mountPlan) (int, error) {
 	indexes, err := s.signedIndexes(ctx, p)
 	if err != nil {
@@ -139,7 +139,8 @@ func (s *Starter) mount(ctx context.Context, p *mountPlan) (int, error) {
 	return len(all), nil
 }
 
-// applySignedIndex completes a layer with what its author signed, and reports whether it can be mounted.
+// applySignedIndex fills in l's index digest, infohash and tar from the author's signed data. It reports whether l can
+// be mounted.
 func (l *layer) applySignedIndex(indexes images.Indexes, torrents []image.TorrentBlob) bool {
 	index, ok := indexes.Layers[l.digest()]
 	i := slices.IndexFunc(torrents, func(b image.TorrentBlob) bool { return b.Digest == l.digest() && b.Size == l.Size })
@@ -151,7 +152,7 @@ func (l *layer) applySignedIndex(indexes images.Indexes, torrents []image.Torren
 		l.Packed, l.PackedSize = l.Digest, l.Size
 		l.Digest, l.Size, l.signedInfohash = tar.Digest.String(), tar.Size, tar.Infohash
 	}
-	return l.ID == LayerID(l.Parent, l.digest()) // the config names the same tar
+	return l.ID == LayerID(l.Parent, l.digest()) // the config's diff ID must match the tar
 }
 
 func (s *Starter) hasBlob(d digest.Digest, size int64) bool {
@@ -187,7 +188,8 @@ func (s *Starter) checkAuthorSuffices(p *mountPlan) error {
 	if !s.deps.Approver.AuthorSuffices(p.name, p.Author) {
 		return errors.New("your rules need the signatures of others, which count only for the whole image")
 	}
-	// podman uses a layer for all images that name its digest. So a stranger could get into other images.
+	// podman reuses a layer for every image that lists its digest, so an untrusted author could inject files into
+	// other images.
 	if names, err := s.deps.Aliases(p.Author); err != nil || len(names) == 0 && !s.deps.Approver.Trusts(p.Author) {
 		return errors.New("its author is a stranger; dockchain alias add gives them a name")
 	}
@@ -256,14 +258,14 @@ func (s *Starter) awaitMounts(ctx context.Context, all []*layer) error {
 	return cmp.Or(err, failed)
 }
 
-// awaitVerified holds back a manifest while podman would use layers for it that are not verified, and were not just
-// mounted for it.
+// awaitVerified waits until podman can reuse no unverified layer for p's remaining layers, those above the mounted
+// ones. Layers of the same author are exempt if that author may be pulled lazily.
 func (s *Starter) awaitVerified(ctx context.Context, p *mountPlan, mounted int) error {
 	mayRely := s.checkAuthorSuffices(p) == nil
 	other := ""
 	err := s.await(ctx, func() bool {
 		return !slices.ContainsFunc(p.layers[mounted:], func(l *layer) bool {
-			for _, known := range s.layers { // podman finds a layer by each of these
+			for _, known := range s.layers { // podman matches layers by ID, blob digest or tar digest
 				isFound := known.ID == l.ID || known.blob() == l.blob() || known.digest() == l.blob()
 				if isFound && known.isPending() && !(mayRely && known.Author == p.Author) {
 					other = known.Image
@@ -279,7 +281,7 @@ func (s *Starter) awaitVerified(ctx context.Context, p *mountPlan, mounted int) 
 	return nil
 }
 
-// decline notes why an image is pulled as usual.
+// decline records why an image is pulled normally instead of lazily.
 func (s *Starter) decline(p *mountPlan, why error) {
 	s.log.Debug("an image does not start early", "image", p.ref, "err", why)
 	text := strings.TrimPrefix(why.Error(), errdefs.ErrNotFound.Error()+": ")

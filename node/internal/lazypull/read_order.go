@@ -14,19 +14,20 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// An order lists the pieces that a start read, as pairs of varints: the number of the layer in its manifest, from 0,
-// and that of the piece. Nobody signs it: a wrong one only has right pieces come in another order.
+// orderKey is the database key prefix of read orders. A read order lists the pieces that a container read at startup,
+// as pairs of varints: the layer's index in the manifest, from 0, and the piece's index. It is unsigned, because a
+// wrong one only changes the order in which verified pieces arrive.
 const orderKey = "order/"
 
 const (
-	// maxOrderPieces bounds the pieces in an order, and maxOrderBytes its bytes.
+	// maxOrderPieces and maxOrderBytes limit the length and the encoded size of a read order.
 	maxOrderPieces = 2048
 	maxOrderBytes  = maxOrderPieces * 6
-	// startupWindow is how long after podman's pull a read belongs to the start.
+	// startupWindow is how long after podman's pull a container's reads are recorded in the read order.
 	startupWindow = 30 * time.Second
-	// maxPrefetchBytes bounds the bytes that are fetched because an order says so.
+	// maxPrefetchBytes limits the bytes prefetched for one read order.
 	maxPrefetchBytes = 512 << 20
-	// maxOrders bounds those kept.
+	// maxOrders limits the number of stored read orders.
 	maxOrders = 1000
 )
 
@@ -39,7 +40,7 @@ func encodeOrder(all []pieceRef) (b []byte) {
 	return b
 }
 
-// decodeOrder reads as far as an order makes sense.
+// decodeOrder parses a read order, stopping at the first invalid entry.
 func decodeOrder(b []byte) (all []pieceRef) {
 	for len(all) < maxOrderPieces {
 		layer, n := binary.Uvarint(b)
@@ -70,7 +71,7 @@ func (s *Starter) orderOf(manifest digest.Digest) (order []byte, err error) {
 	return order, err
 }
 
-// prefetch fetches the pieces that an earlier start read, before the rest.
+// prefetch downloads first the pieces that an earlier container of this image read at startup.
 func (s *Starter) prefetch(ctx context.Context, st *lazyFetch) {
 	if own, err := s.orderOf(st.state.Manifest); err == nil {
 		st.order = own
@@ -99,7 +100,8 @@ func (s *Starter) prefetch(ctx context.Context, st *lazyFetch) {
 	}
 }
 
-// recordReads hears which pieces containers read for the first time. The caller holds mu.
+// recordReads adds the pieces that containers read for the first time to their images' read orders. The caller holds
+// mu.
 func (s *Starter) recordReads(all []PieceRequest) {
 	for manifest, st := range s.active {
 		before, isRead := len(st.read), false

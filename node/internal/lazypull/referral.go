@@ -15,14 +15,15 @@ import (
 // Nodes that start an image at the same time need the same pieces. A holder sends a piece to one of them, and refers
 // the next few to that node. Referrals are not chained: responses arrive in order, so a chain could deadlock.
 const (
-	// referralTTL is how long after a piece was given that is done.
+	// referralTTL is how long after serving a piece to a peer this node redirects requests for it to that peer.
 	referralTTL = 10 * time.Second
 	fanOut      = 8
-	// busyHolderDelay is how long the fetch of the rest then leaves the holder to the starts of others.
+	// busyHolderDelay is how long bulk downloads pause after a redirect, to free the holder for other nodes' starting
+	// containers.
 	busyHolderDelay = 3 * time.Second
-	// slowPeerCooldown is how long no piece is asked of a taker that was too slow with one.
+	// slowPeerCooldown is how long redirects to a peer are ignored after it was too slow to deliver a piece.
 	slowPeerCooldown = time.Minute
-	// maxServedPieces bounds the pieces that are remembered for it.
+	// maxServedPieces limits the served pieces that are remembered for redirects.
 	maxServedPieces = 4096
 )
 
@@ -32,7 +33,7 @@ type servedPiece struct {
 	referred int
 }
 
-// referral is an answer that names another taker.
+// A referral is a response that redirects a piece request to another downloading peer.
 type referral struct{ to peer.ID }
 
 func (r referral) Error() string { return "it is to be asked of " + r.to.String() }
@@ -52,7 +53,8 @@ func (ps *pieceServer) refer(taker peer.ID, q request) peer.ID {
 	return last.to
 }
 
-// relayPiece gives a piece of a layer that this node is starting itself. It waits for one that is on its way.
+// relayPiece returns a piece of a layer that this node is itself pulling lazily. It waits briefly if the piece is
+// still queued.
 func (s *Starter) relayPiece(layer digest.Digest, piece int) ([]byte, error) {
 	var c *pendingLayer
 	s.mu.Lock()
@@ -71,7 +73,7 @@ func (s *Starter) relayPiece(layer digest.Digest, piece int) ([]byte, error) {
 	return s.readPiece(c, piece)
 }
 
-// await waits for a piece if it is wanted.
+// await waits for a piece if it is in the download queue, and returns at once otherwise.
 func (d *downloader) await(ctx context.Context, c *pendingLayer, piece int) {
 	d.mu.Lock()
 	w := d.find(c, piece)

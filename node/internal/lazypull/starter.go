@@ -12,11 +12,11 @@ import (
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
-// Config says when images start early. The zero value is the default.
+// Config configures lazy pulls. Zero fields take their defaults.
 type Config struct {
-	// Holders is how many nodes must have an image before a container may depend on them. Default 2.
+	// Holders is how many nodes must have an image for it to be pulled lazily. Default 2.
 	Holders int
-	// Patience is how long a container's read waits while nobody sends its piece. Default a minute.
+	// Patience is how long a container's read waits while no peer sends data. Default one minute.
 	Patience time.Duration
 }
 
@@ -29,17 +29,17 @@ type Starter struct {
 	ctx          context.Context // cancels all background work
 	stop         context.CancelFunc
 	wg           sync.WaitGroup
-	prepareLocks transfers.KeyedMutex // by manifest, and by tar
-	writeMu      sync.RWMutex         // shared while a piece is written, so that none is after a layer was hashed
+	prepareLocks transfers.KeyedMutex // keyed by manifest digest, or by tar digest
+	writeMu      sync.RWMutex         // read-locked by piece writes, so that none follows a layer's final hash
 	downloader   *downloader
 	server       *pieceServer
 
 	mu      sync.Mutex
 	layers  map[string]*layer               // by podman's ID
-	pending map[digest.Digest]*pendingLayer // those of them that are not whole
+	pending map[digest.Digest]*pendingLayer // mounted layers that are still downloading
 	active  map[digest.Digest]*lazyFetch    // images that are still being fetched, by manifest
-	history []Fetch                         // the last pulls that did not start early, and starts that ended
-	version uint64                          // of the plan
+	history []Fetch                         // recent lazy pulls that finished or were declined
+	version uint64                          // version of the mount plan
 	changed chan struct{}                   // closed when the plan or the service's report changes
 	service mountService
 }

@@ -18,15 +18,17 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// A layer that is a gzip file is mounted as its tar, of which holders give pieces. The rest comes as the gzip file, so
-// that this node holds the image as any other, and is then unpacked into a blob that only podman needs.
+// A gzip layer is mounted as its uncompressed tar, and peers serve pieces of that tar. The background fetch still
+// downloads the gzip file, so that the node can seed the image normally. That file is then unpacked into a blob that
+// only podman uses.
 
 // maxSyncUnpackBytes bounds the gzip files that are unpacked while podman waits for a manifest, in bytes.
 const maxSyncUnpackBytes = 1 << 30
 
 var errTarMismatch = fmt.Errorf("%w: it unpacks to other bytes", errIndexMismatch)
 
-// unpack makes sure that the tar of a layer is here, and that it is what its gzip file unpacks to.
+// unpack decompresses the gzip layer of m into the blob store, unless the tar is already stored. It checks that the
+// gzip file's content matches m.Digest.
 func (s *Starter) unpack(ctx context.Context, m Mount) error {
 	tar := digest.Digest(m.Digest)
 	unlock, err := s.prepareLocks.Lock(ctx, "tar "+m.Digest)
@@ -34,7 +36,7 @@ func (s *Starter) unpack(ctx context.Context, m Mount) error {
 		return err
 	}
 	defer unlock()
-	if _, err := s.deps.Blobs.Use(tar); err == nil { // it may have come with another image
+	if _, err := s.deps.Blobs.Use(tar); err == nil { // another image may have provided the tar
 		made, err := s.server.metadataOf(ctx, m.blob())
 		if err == nil && made.tar != tar {
 			err = errTarMismatch
@@ -58,7 +60,7 @@ func (s *Starter) unpack(ctx context.Context, m Mount) error {
 	return errdefs.SpaceError(err)
 }
 
-// inflate writes into the download of the tar, where containers find their pieces meanwhile.
+// inflate decompresses m's gzip blob into the tar's partial file, which containers may be reading.
 func (s *Starter) inflate(ctx context.Context, m Mount) error {
 	f, err := s.deps.Blobs.Open(m.blob())
 	if err != nil {
@@ -101,7 +103,7 @@ func (r *tarPieceReader) open(s *Starter, layer digest.Digest) error {
 		return err
 	}
 	if r.windows, err = os.Open(s.deps.Indexer.TarFile(layer)); err != nil {
-		s.server.dropMetadata(layer) // the user has deleted it
+		s.server.dropMetadata(layer) // the cache file was deleted
 		return err
 	}
 	if r.file, err = s.deps.Blobs.Open(layer); err != nil {

@@ -15,7 +15,7 @@ import (
 	"github.com/dockchains/dockchain/node/blobs"
 )
 
-// verifyLocal compares the layers that are here with what their author signed, and gives the others.
+// verifyLocal checks the locally stored layers against their signed indexes, and returns the layers that are missing.
 func (s *Starter) verifyLocal(ctx context.Context, all []*layer) (missing []*layer, err error) {
 	packed := int64(0)
 	for _, l := range all {
@@ -77,7 +77,8 @@ func (s *Starter) isPending(c *pendingLayer) bool {
 	return s.pending[c.digest] == c
 }
 
-// finishIfComplete compares a layer with its index if it is whole, and reports whether that is done.
+// finishIfComplete checks a fully downloaded layer against its signed index, and marks it complete or broken. It
+// reports whether it did either.
 func (s *Starter) finishIfComplete(ctx context.Context, c *pendingLayer) bool {
 	if _, err := s.deps.Blobs.Use(c.blob()); err != nil {
 		return false
@@ -91,7 +92,7 @@ func (s *Starter) finishIfComplete(ctx context.Context, c *pendingLayer) bool {
 		s.finishLayer(c.digest, "")
 	case errors.Is(err, errIndexMismatch):
 		s.finishLayer(c.digest, err.Error())
-	default: // as on a full disk
+	default: // for example, the disk is full
 		s.log.Debug("a mounted layer cannot be compared with its index", "digest", c.digest, "err", err)
 		retry.Sleep(ctx, maxBackoff)
 		return false
@@ -99,10 +100,11 @@ func (s *Starter) finishIfComplete(ctx context.Context, c *pendingLayer) bool {
 	return true
 }
 
-// rehash removes a layer unless it has its digest. Pieces that were written beside the swarm are known only by what
-// one author signed, and the swarm may have verified others in their place, for another author's image.
+// rehash verifies the digest of a completed layer, and deletes the layer on a mismatch. Pieces written outside the
+// swarm were checked only against one author's piece hashes, and may have overwritten pieces that the swarm verified
+// for another author's image.
 func (s *Starter) rehash(ctx context.Context, c *pendingLayer) error {
-	s.writeMu.Lock() // the last one is written
+	s.writeMu.Lock() // wait for piece writes in progress
 	taken := c.received.Load()
 	s.writeMu.Unlock()
 	if _, err := s.deps.Blobs.Stat(c.digest); err != nil || taken == 0 {

@@ -22,26 +22,26 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// A stream for early starts is one beside the swarm (swarm.OpenBeside) that begins with the byte StreamMagic. Then the
-// taker asks as often as it likes, and the holder answers in the same order. Numbers are big-endian.
+// StreamMagic is the first byte of a lazy pull stream, a non-torrent stream opened with swarm.OpenBeside. The
+// downloader then sends any number of requests, and the peer responds in order. Numbers are big-endian.
 //
-//	question  KIND(1) SHA-256(32) PIECE(4)
-//	answer    FORM(1) LENGTH(4) BYTES
+//	request   KIND(1) SHA-256(32) PIECE(4)
+//	response  FORM(1) LENGTH(4) BYTES
 //
-// FORM is 0 if the holder does not give that, 1 for plain bytes, 2 for a frame of zstd, and 3 for the peer ID of another
-// taker, who has the piece. Of a layer that is a gzip file, all answers are about its tar. Nothing is believed: the
-// author signs the index, and the info dict by which pieces are verified. The order is a hint.
+// FORM is 0 if the data is not available, 1 for plain bytes, 2 for a zstd frame, and 3 for the peer ID of another
+// downloader that has the piece. For a gzip layer, all responses refer to its tar. Responses are untrusted: the author
+// signs the file index and the info dictionary that verifies pieces. The read order is only a hint.
 const StreamMagic = 'e'
 
-// Kinds of questions. A holder answers others with form 0.
+// Kinds of requests. An unknown kind gets formNone in response.
 const (
-	opHas   = 'h' // whether it gives a layer: no bytes
+	opHas   = 'h' // whether the peer serves a layer; the response is empty
 	opInfo  = 'i' // the layer's info dict
-	opIndex = 'x' // its index
+	opIndex = 'x' // the layer's file index
 	opPiece = 'p'
-	// opPieceDirect is not answered with another taker.
+	// opPieceDirect requests a piece like opPiece, but forbids a redirect to another peer.
 	opPieceDirect = 'P'
-	opOrder       = 'o' // the order in which a start of a manifest read its pieces
+	opOrder       = 'o' // the order in which a manifest's container read pieces at startup
 )
 
 const (
@@ -51,7 +51,7 @@ const (
 	formReferral
 )
 
-// responseTimeout is how long a holder may send nothing while it owes an answer.
+// responseTimeout is how long a peer may be silent while a response is outstanding.
 const responseTimeout = 5 * time.Second
 
 const maxPeerID = 64 // bytes
@@ -70,7 +70,7 @@ func decodeRequest(b []byte) request {
 	return request{b[0], digest.NewDigestFromBytes(digest.SHA256, b[1:1+sha256.Size]), binary.BigEndian.Uint32(b[1+sha256.Size:])}
 }
 
-// stream is the taker's end. One goroutine uses it.
+// stream is the downloader's end of a lazy pull stream. It is not safe for concurrent use.
 type stream struct {
 	conn        net.Conn
 	r           *bufio.Reader
@@ -94,7 +94,7 @@ func (s *Starter) openStream(ctx context.Context, p peer.ID) (*stream, error) {
 	return c, nil
 }
 
-// idleTimeoutReader reads from a holder that may be slow, but not silent.
+// idleTimeoutReader renews the stream's read deadline before each read, so that only a silent peer times out.
 type idleTimeoutReader struct{ *stream }
 
 func (c idleTimeoutReader) Read(b []byte) (int, error) {
@@ -116,7 +116,7 @@ func (c *stream) send(all ...request) error {
 	b := make([]byte, 0, len(all)*requestSize)
 	for _, q := range all {
 		var sum [sha256.Size]byte
-		if q.digest.Algorithm() == digest.SHA256 { // nobody gives anything for another one
+		if q.digest.Algorithm() == digest.SHA256 { // other digests are sent as zeros, which match nothing
 			_, _ = hex.Decode(sum[:], []byte(q.digest.Encoded()))
 		}
 		b = binary.BigEndian.AppendUint32(append(append(b, q.kind), sum[:]...), q.piece)
@@ -128,7 +128,7 @@ func (c *stream) send(all ...request) error {
 	return err
 }
 
-// receive reads the next one, of at most so many bytes.
+// receive reads the next response, whose payload may have at most limit bytes.
 func (c *stream) receive(most int) ([]byte, error) { return readResponse(c.r, most) }
 
 func readResponse(r io.Reader, most int) ([]byte, error) {
@@ -165,9 +165,9 @@ func readResponse(r io.Reader, most int) ([]byte, error) {
 	return b, nil
 }
 
-// appendResponse packs the bytes if that makes them shorter.
+// appendResponse appends a response with payload b to out, compressed if that is shorter.
 func appendResponse(out, b []byte) []byte {
-	const least = 1 << 10 // frames of fewer bytes do not say their size
+	const least = 1 << 10 // smaller zstd frames omit their content size
 	head := len(out)
 	out = append(out, formCompressed, 0, 0, 0, 0)
 	if len(b) >= least {
@@ -181,7 +181,7 @@ func appendResponse(out, b []byte) []byte {
 	return out
 }
 
-// Both are made at their first use, and their options are valid.
+// The shared zstd encoder and decoder are created on first use. Their options are valid, so errors are ignored.
 var (
 	compressor = sync.OnceValue(func() *zstd.Encoder {
 		e, _ := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(2),

@@ -24,12 +24,12 @@ type Registries interface {
 	IsOpen(context.Context, upstream.Ref) (bool, error)
 }
 
-// An ImageWalker calls a function for each of some images.
+// An ImageWalker iterates over a set of images, calling a function for each.
 type ImageWalker func(context.Context, func(retention.ImageHere)) error
 
 // A Network is one of the node's networks.
 type Network struct {
-	Name       string // as given to [Track]; "" if it is open
+	Name       string // as passed to [Track]; "" for an open network
 	Private    bool
 	Blobs      *blobs.Store
 	EachImage  ImageWalker // releases, and images of other registries
@@ -46,7 +46,7 @@ type Checker struct {
 	Registries Registries
 }
 
-// A leak is a layer that would leave private networks.
+// A leak is a layer of a private network that publishing an image would expose.
 type leak struct {
 	members.Layer
 	number   int // its position in the image, from 1

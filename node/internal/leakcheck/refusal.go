@@ -16,7 +16,7 @@ import (
 // maxImageNames bounds the images that a refusal lists for a layer. A base layer may be in thousands.
 const maxImageNames = 10
 
-// refusal returns the error for some leaks, which names each with its images.
+// refusal returns an ErrFromPrivate error that names each leaked layer and the private images that contain it.
 func (c Checker) refusal(ctx context.Context, leaks []leak) error {
 	images, err := c.privateImages(ctx)
 	if err != nil {

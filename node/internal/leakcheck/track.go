@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/members"
 )
 
-// layersSuffix turns the name of a network into that of its members.LayerFile.
+// layersSuffix is appended to a network's name to form the file name of its members.LayerFile.
 const layersSuffix = ".layers"
 
 // Track lists the current and future layers of a private network's store, in a file in dir.

@@ -10,9 +10,9 @@ import (
 	"github.com/dockchains/dockchain/node/internal/retention"
 )
 
-// A BlockList keeps the same blocks in all networks. Each network stores its own copy, so a block is in every backup
-// and outlives the network in which it was made. A copy is named by its id: the name may be private, and whoever is
-// refused reads it.
+// A BlockList keeps the user's blocklist identical in all networks. Each network stores its own copy of an entry, so
+// the entry is in every backup and outlives the network where it was made. Copies carry only the ID: the name may be
+// private, and refused clients would see it.
 //
 // The caller serializes all calls, also with [SyncBlocks].
 type BlockList struct {
@@ -21,7 +21,7 @@ type BlockList struct {
 	Current Network
 }
 
-// Blocks returns all blocks, newest first. Those made in another private network are named NETWORK/NAME.
+// Blocks returns all blocklist entries, newest first. Entries made in another private network are named NETWORK/NAME.
 func (l BlockList) Blocks() (all []authorlog.Block) {
 	names := map[string]string{}
 	for _, n := range l.Networks {
@@ -67,7 +67,7 @@ func (l BlockList) Block(ctx context.Context, req retention.BlockRequest) (autho
 	})
 }
 
-// Unblock ends a block in all networks.
+// Unblock removes a target from the blocklists of all networks.
 func (l BlockList) Unblock(ctx context.Context, target string) (authorlog.Block, error) {
 	listed := l.Blocks()
 	if i := slices.IndexFunc(listed, func(b authorlog.Block) bool { return b.Name == target }); i >= 0 {
@@ -85,7 +85,7 @@ func (l BlockList) Unblock(ctx context.Context, target string) (authorlog.Block,
 	})
 }
 
-// inOthers repeats a change that was made in origin.
+// inOthers applies change to the blocklist of every network except origin.
 func (l BlockList) inOthers(origin Network, change func(BlockStore) error) error {
 	var errs []error
 	for _, n := range l.Networks {
@@ -100,8 +100,8 @@ func (l BlockList) inOthers(origin Network, change func(BlockStore) error) error
 	return errors.Join(errs...)
 }
 
-// SyncBlocks gives each store the blocks that only others have. Call it before a network starts to serve: it may be
-// new or restored, or a crash may have interrupted a change. An interrupted Unblock is undone.
+// SyncBlocks copies blocklist entries until every store has all of them. Call it before a network starts to serve: it
+// may be new or restored, or a crash may have interrupted a change. An interrupted Unblock is undone.
 func SyncBlocks(ctx context.Context, stores []BlockStore) error {
 	union := map[string]authorlog.BlockRecord{}
 	for _, s := range stores {

@@ -1,4 +1,4 @@
-// Package multinet does what concerns all networks of a node. Each network has its own store and its own logs, but
-// a digest or an id does not say to which one it belongs. [Locate] finds that network, and [BlockList] applies each
-// block to all of them.
+// Package multinet implements lookups and blocklists across all networks of a node. Each network has its own store and
+// logs, but a digest or ID does not name its network. [Locate] finds that network, and [BlockList] applies each
+// blocklist entry to all networks.
 package multinet

@@ -29,7 +29,7 @@ const (
 type LocateRequest struct {
 	Target  string
 	Purpose Purpose // "": ToRead
-	// Default is the network that the caller would use otherwise, and wins a tie; "": the first.
+	// Default is the network that the caller would use otherwise. It wins a tie. "" means the primary network.
 	Default string
 }
 
@@ -40,8 +40,8 @@ type Location struct {
 	Also    []string `json:"also,omitempty"`    // other networks that have the same image
 }
 
-// Locate finds the network of a digest, a magnet link, an author's id, an image that is named with one, or a thread.
-// It fails rather than guess where a wrong choice could disclose or remove something.
+// Locate finds the network of a digest, magnet link, author ID, AUTHOR-ID/REPO name or discussion thread. It fails
+// rather than guess where a wrong choice could disclose or remove something.
 func Locate(ctx context.Context, networks []Network, req LocateRequest) (Location, error) {
 	if req.Purpose == "" {
 		req.Purpose = ToRead
@@ -95,8 +95,9 @@ func isAuthorID(s string) bool {
 	return isShort || err == nil
 }
 
-// locatePushed handles an image that was pushed to the open network's registry, which discloses nothing, and then
-// published in a private network. Its name may mean another image there, so the result has its digest.
+// locatePushed finds the network of an image that was pushed as name to the open network's local registry, but may
+// have been published in a private network. A push alone discloses nothing. The name may mean another image in that
+// network, so the result uses the digest.
 func (l locator) locatePushed(ctx context.Context, name string) (Location, error) {
 	d, err := l.fallback.Index.Unreleased(ctx, name)
 	if d == "" || err != nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/retention"
 )
 
-// A Network is one of a node's networks. In a list, the node's first network comes first.
+// A Network is one of a node's networks. Lists start with the primary network.
 type Network struct {
 	Name    string
 	Private bool
@@ -21,7 +21,7 @@ type Network struct {
 
 // An Index reports what one network knows. [LocalIndex] implements it.
 type Index interface {
-	// Image looks up a digest, its beginning, or a magnet link.
+	// Image looks up a digest, a digest prefix, or a magnet link.
 	Image(ctx context.Context, id string) (Presence, error)
 	// HasAuthor looks up a full or short author id.
 	HasAuthor(ctx context.Context, id string) (bool, error)
@@ -38,7 +38,7 @@ type Presence struct {
 	Signed   bool // this node's author has released, shared, endorsed or attested it
 }
 
-// A BlockStore has the blocks of one network. [retention.Collector] implements it.
+// A BlockStore holds the blocklist of one network. [retention.Collector] implements it.
 type BlockStore interface {
 	Block(context.Context, retention.BlockRequest) (authorlog.Block, error)
 	Unblock(ctx context.Context, target string) (authorlog.Block, error)

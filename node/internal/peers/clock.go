@@ -13,7 +13,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// Bounds of asking peers for their time.
+// Limits for querying peers' clocks.
 const (
 	maxClockPeers = 16
 	clockTimeout  = 3 * time.Second
@@ -24,25 +24,25 @@ const (
 type ClockStatus struct {
 	Now   time.Time `json:"now"`   // the time on this node
 	Peers int       `json:"peers"` // number of peers that sent their time
-	// Ahead is how far this clock is ahead of the median of theirs, in seconds.
+	// Ahead is how far this node's clock is ahead of the peers' median, in seconds.
 	Ahead float64 `json:"ahead"`
 	// Stepped is how far the clock was set forward since the node started, in seconds; negative: back.
 	Stepped float64 `json:"stepped"`
 }
 
-// clockBaseline is what the clock said when the node began.
+// clockBaseline holds the wall and monotonic clock readings at startup.
 type clockBaseline struct{ wall, monotonic time.Time }
 
 func newClockBaseline(now func() time.Time) clockBaseline {
 	return clockBaseline{wall: now().Round(0), monotonic: time.Now()}
 }
 
-// drift is how much more time went by on the clock than did.
+// drift returns how much further the wall clock has advanced than the monotonic clock since the baseline.
 func (t clockBaseline) drift(now time.Time) time.Duration {
 	return now.Round(0).Sub(t.wall) - time.Since(t.monotonic)
 }
 
-// HandleTime tells what the clock of this node says.
+// HandleTime responds to a peer with this node's time, in Unix milliseconds.
 func (ps *Peers) HandleTime(_ context.Context, _ peer.ID, req []byte) ([]byte, error) {
 	if len(req) != 0 {
 		return nil, fmt.Errorf("%w: a question about the time is empty", errdefs.ErrMalformed)
@@ -50,7 +50,7 @@ func (ps *Peers) HandleTime(_ context.Context, _ peer.ID, req []byte) ([]byte, e
 	return strconv.AppendInt(nil, ps.deps.Clock.Now().UnixMilli(), 10), nil
 }
 
-// decodeTime reads such an answer.
+// decodeTime parses an OpTime response: Unix milliseconds in decimal.
 func decodeTime(b []byte) (time.Time, error) {
 	if len(b) > 20 {
 		return time.Time{}, fmt.Errorf("%w: a time of %d bytes", errdefs.ErrMalformed, len(b))
@@ -91,8 +91,8 @@ func (ps *Peers) Clock(ctx context.Context) (ClockStatus, error) {
 	return s, nil
 }
 
-// clockOffset is how many seconds this clock is ahead of a peer's, halfway through the
-// question; nil: it did not say.
+// clockOffset returns how many seconds this node's clock is ahead of p's, allowing for half the round trip. It returns
+// nil without a valid response.
 func (ps *Peers) clockOffset(ctx context.Context, p peer.ID) *float64 {
 	asked, began := ps.deps.Clock.Now(), time.Now()
 	b, err := ps.deps.Net.Request(ctx, p, OpTime, nil)

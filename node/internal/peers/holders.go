@@ -15,10 +15,10 @@ type Holders struct {
 	subscribers map[chan struct{}]struct{}
 }
 
-// NewHolders is an empty set.
+// NewHolders returns an empty set.
 func NewHolders() *Holders { return &Holders{subscribers: map[chan struct{}]struct{}{}} }
 
-// Add puts a peer into the set, once.
+// Add adds p to the set and notifies subscribers, unless p is already present.
 func (h *Holders) Add(p peer.ID) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -34,14 +34,14 @@ func (h *Holders) Add(p peer.ID) {
 	}
 }
 
-// List is the set as it is now, in the order of coming.
+// List returns a copy of the set, in insertion order.
 func (h *Holders) List() []peer.ID {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return slices.Clone(h.known)
 }
 
-// Subscribe gives a channel that says when the set has grown.
+// Subscribe returns a channel that receives a value when the set grows.
 func (h *Holders) Subscribe() (grown <-chan struct{}, cancel func()) {
 	f := make(chan struct{}, 1)
 	h.mu.Lock()
@@ -54,7 +54,7 @@ func (h *Holders) Subscribe() (grown <-chan struct{}, cancel func()) {
 	}
 }
 
-// Feed sends each holder, known or to come, once, until it is cancelled.
+// Feed returns a channel that yields the ID of each current and future holder once, and a function that stops it.
 func (h *Holders) Feed(ctx context.Context) (<-chan string, func()) {
 	ctx, stop := context.WithCancel(ctx)
 	grown, unfollow := h.Subscribe()

@@ -9,7 +9,7 @@ import (
 // Network is the part of the peer-to-peer host that services use.
 type Network interface {
 	ID() peer.ID
-	Connect(ctx context.Context, addrs ...string) error // of one peer
+	Connect(ctx context.Context, addrs ...string) error // addrs must belong to one peer
 	Connected() []peer.ID
 	PeerInfos() []PeerInfo
 	Publish(ctx context.Context, data []byte) error
@@ -42,16 +42,15 @@ type PeerStatus struct {
 	Connected bool     `json:"connected"`
 	// Direction is "in" if the peer connected to this node, "out" if this node connected to it.
 	Direction string `json:"direction,omitempty"`
-	// Road is how bytes reach a connected peer: "tcp", "quic", or "relay", which is slow, limited and
-	// goes through a third node.
+	// Road is the connection's transport: "tcp", "quic", or "relay", which goes through a third node and is slow and
+	// limited.
 	Road    string `json:"road,omitempty"`
 	Near    bool   `json:"near,omitempty"`    // the peer is on this machine or its local network
-	Punched bool   `json:"punched,omitempty"` // the connection goes through a hole in a NAT
-	// Site is "neighbour" or "member" if the peer is one: these nodes give each other what registries
-	// sent them.
+	Punched bool   `json:"punched,omitempty"` // the connection was made by NAT hole punching
+	// Site is "neighbour" or "member" if the peer shares cached registry images with this node in that role.
 	Site      string   `json:"site,omitempty"`
 	LatencyMS float64  `json:"latency_ms,omitempty"`
-	BytesFrom int64    `json:"bytes_from,omitempty"` // verified bytes that it sent to this node in the last day
+	BytesFrom int64    `json:"bytes_from,omitempty"` // verified bytes received from the peer in the last day
 	Agent     string   `json:"agent,omitempty"`
 	Score     float64  `json:"score"` // -1 worst, 0 unknown, 1 best
 	Reasons   []string `json:"reasons,omitempty"`

@@ -1,6 +1,5 @@
-// Package peers asks other nodes, and remembers how they behaved. What nodes ask
-// each other, and how it is written, stands in wire.go. Nothing that comes from a
-// peer is believed here: it is parsed strictly, and whoever asked verifies it.
+// Package peers sends requests to other nodes and records their reputation. wire.go defines the requests and their
+// encoding. Responses are untrusted: this package parses them strictly, and the caller must verify them.
 package peers
 
 import (

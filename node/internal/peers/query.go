@@ -17,7 +17,7 @@ const (
 	MaxParallelQueries = 8
 	// MaxConnectedQueries bounds the connected peers asked besides the DHT's providers.
 	MaxConnectedQueries = 16
-	// QueryTimeout bounds one question.
+	// QueryTimeout is the timeout of one request to a peer.
 	QueryTimeout = 10 * time.Second
 	// LookupInterval is the pause between two look-ups of providers while nobody has
 	// answered, or more are wanted.
@@ -26,8 +26,8 @@ const (
 	MaxProviders = 32
 )
 
-// GroupByPeer sorts multiaddrs by the peer they lead to. Each peer is dialled at all of its
-// addresses together: a goroutine for each would have chance choose the road.
+// GroupByPeer groups multiaddrs by peer ID, so that all addresses of a peer can go into one dial. Separate concurrent
+// dials would leave the choice of transport to chance.
 func GroupByPeer(addrs []string) map[peer.ID][]string {
 	out := map[peer.ID][]string{}
 	for _, a := range addrs {
@@ -38,10 +38,9 @@ func GroupByPeer(addrs []string) map[peer.ID][]string {
 	return out
 }
 
-// EachPeer calls f, in parallel, once for each peer that may know about a DHT
-// key: connected ones, then its providers, looked up again and again. It returns
-// when every f has returned, and ctx has ended or, after a look-up, enough says
-// so; nil enough never does.
+// EachPeer calls f concurrently for each peer that may know a DHT key: first connected peers, then the providers from
+// repeated lookups. It stops when ctx ends, or when enough, which may be nil, returns true after a lookup. It waits
+// for all calls of f.
 func (ps *Peers) EachPeer(ctx context.Context, key []byte, f func(peer.ID), enough func() bool) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
@@ -84,7 +83,7 @@ func (ps *Peers) EachPeer(ctx context.Context, key []byte, f func(peer.ID), enou
 	}
 }
 
-// PeerStrings are the ids as reputation knows them.
+// PeerStrings converts peer IDs to the strings that package reputation uses.
 func PeerStrings(ids []peer.ID) []string {
 	out := make([]string, len(ids))
 	for i, id := range ids {

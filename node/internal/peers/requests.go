@@ -14,48 +14,47 @@ import (
 )
 
 const (
-	// announceWait is how long a publish waits for the network; the rest of the
-	// announcement goes on behind it and is repeated at each start.
+	// AnnounceWait is how long publishing waits for its announcement. The rest continues in the background, and is
+	// repeated at each start.
 	AnnounceWait = 10 * time.Second
 )
 
-// What proves a fault is gossiped on a topic of its own as it is kept, in one of
-// two encodings that no bytes have in common: evidence.Proof, or ledger.Proved
-// for a wrong state. Who missed it asks, whenever logs are compared, for the
-// authors that are frozen elsewhere.
+// Evidence that an author misbehaved is gossiped in its stored form, on a separate topic. It is an evidence.Proof, or
+// a ledger.Proved for an invalid state; no bytes decode as both. A node that missed the gossip catches up during log
+// reconciliation, by asking peers for their frozen authors.
 
 const (
-	// maxFrozen bounds the authors in one answer of OpFrozen.
+	// MaxFrozen limits the authors in one OpFrozen response.
 	MaxFrozen = 1024
 )
 
-// FlushInterval is how often reputation is written to the store. It changes all the time,
-// a stop writes it too, and what a crash loses are observations.
+// FlushInterval is how often the constantly changing reputation data is saved. It is also saved at shutdown, and a
+// crash loses only recent observations.
 const FlushInterval = 15 * time.Minute
 
-// PeerSubject is a peer as reputation knows it.
+// PeerSubject returns the key of a peer in package reputation.
 func PeerSubject(p peer.ID) reputation.Subject {
 	return reputation.Subject{Kind: reputation.Peer, ID: p.String()}
 }
 
-// AuthorSubject is an author as reputation knows it.
+// AuthorSubject returns the key of an author in package reputation.
 func AuthorSubject(a ledger.AuthorID) reputation.Subject {
 	return reputation.Subject{Kind: reputation.Author, ID: string(a)}
 }
 
-// Penalize remembers what a peer did wrong.
+// Penalize records misbehaviour in p's reputation.
 func (ps *Peers) Penalize(p peer.ID, what reputation.Event) {
 	ps.deps.Reputation.Observe(PeerSubject(p), what, 1)
 }
 
-// Reward remembers what a peer did well.
+// Reward credits p's reputation with verified bytes, and records the latency of its response.
 func (ps *Peers) Reward(p peer.ID, bytes int64, took time.Duration) {
 	ps.deps.Reputation.Observe(PeerSubject(p), reputation.Verified, bytes)
 	ps.deps.Reputation.ObserveLatency(PeerSubject(p), took)
 }
 
-// ObserveSwarm takes what the swarm saw of a peer (a peer id, or host:port of an
-// ordinary client).
+// ObserveSwarm records a BitTorrent event in a peer's reputation. from is a peer ID, or the host:port of an ordinary
+// client.
 func (ps *Peers) ObserveSwarm(from string, e swarm.Event) {
 	s := reputation.Subject{Kind: reputation.Peer, ID: from}
 	switch e.Kind {
@@ -70,11 +69,10 @@ func (ps *Peers) ObserveSwarm(from string, e swarm.Event) {
 	}
 }
 
-// PeerScore is what gossipsub asks for.
+// PeerScore returns p's reputation score, which gossipsub uses as the application score.
 func (ps *Peers) PeerScore(p peer.ID) float64 { return ps.deps.Reputation.Score(PeerSubject(p)) }
 
-// Peers lists the peers connected or remembered, with what this node thinks of
-// them and why.
+// Peers lists the connected and remembered peers, with their reputation scores and the reasons for them.
 func (ps *Peers) Peers(context.Context) ([]PeerStatus, error) {
 	var out []PeerStatus
 	seen := map[string]bool{}
@@ -109,20 +107,20 @@ func (ps *Peers) Connect(ctx context.Context, addr string) error {
 }
 
 const (
-	// requestTimeout bounds one question and its answer.
+	// requestTimeout limits the round trip of Peers.Request.
 	requestTimeout = 30 * time.Second
 )
 
-// Request asks a peer one question.
+// Request sends one request to a peer and returns the response. It times out after requestTimeout.
 func (ps *Peers) Request(ctx context.Context, to peer.ID, op string, req []byte) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	return ps.deps.Net.Request(ctx, to, op, req)
 }
 
-// Operation answers one request of the direct protocol.
+// An Operation is the handler for one kind of request from peers.
 type Operation struct {
 	Name      string
-	MaxAnswer int // bytes
+	MaxAnswer int // maximum response size, in bytes
 	Answer    func(ctx context.Context, from peer.ID, req []byte) ([]byte, error)
 }

@@ -13,40 +13,43 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// Operations of the direct protocol (/dockchain/<network>/sync/1.0.0). A request
-// is one frame, so is its answer; p2p frames and bounds them. Questions and
-// answers are JSON objects in one spelling, without white space or unknown fields,
-// except for those of OpReconcile, OpLog and OpCosign, which packages
-// ledger/reconcile and ledger/witness specify, and the answers of OpHead, OpGrowth,
-// OpBlob, OpInfo, OpChunks, OpReadme, OpDocument and OpEvidence, which are the entry, its growth (package
-// ledger/reconcile), the blob, the info dictionary, the list, the document and the evidence themselves.
+// Operations of the request/response protocol between nodes (/dockchain/<network>/sync/1.0.0). A request and its
+// response are one frame each; package p2p does the framing and limits their size.
+//
+// Messages are canonical JSON objects, without white space or unknown fields, with two exceptions. Packages
+// ledger/reconcile and ledger/witness specify OpReconcile, OpLog, OpCosign and the response to OpGrowth. The responses
+// to OpHead, OpBlob, OpInfo, OpChunks, OpReadme, OpDocument and OpEvidence are the requested data itself.
 //
 //	releases  {"infohash":"2f72…"}                      → {"releases":[PROVED,…]}
 //	release   {"author":"bafk…","repo":"app","tag":"1"} → {"releases":[PROVED]}
-//	reconcile request frame                             → answer frame: the heads that differ here
-//	log       question for entries of logs              → parts of them
+//	reconcile request frame                             → response frame: the log heads that differ
+//	log       request for log entries                   → ranges of the logs
 //	head      {"author":"bafk…"}                        → PROVED: the newest entry of a log
-//	growth    {"author":"bafk…","from":3,"to":7}        → how the log grew from one size to another
-//	frozen    {"after":"bafk…"}                         → {"authors":["bafk…",…]}: whose logs are frozen here
-//	evidence  {"author":"bafk…"}                        → what proves that it broke the rules, as it is gossiped
-//	add-checkpoint request                              → answer of a witness
+//	growth    {"author":"bafk…","from":3,"to":7}        → proof of the log's growth between two sizes
+//	frozen    {"after":"bafk…"}                         → {"authors":["bafk…",…]}: authors with frozen logs
+//	evidence  {"author":"bafk…"}                        → proof of the author's misbehaviour, as gossiped
+//	add-checkpoint request                              → the witness's response
 //	blob      {"digest":"sha256:…"}                     → the bytes, at most MaxDirectBlob
 //	info      {"infohash":"2f72…"}                      → the info dictionary of an image torrent
-//	layer     {"digest":"sha256:…"}                     → {"infohash":"92d8…","size":1048576}: the torrent of a blob
-//	chunks    {"digest":"sha256:…"}                     → its chunks, if it is a layer that is not compressed (package chunks)
-//	keep      {"infohash":"2f72…","author":"bafk…"}     → {"new":true}: this node holds the image, or will from now on
-//	site      {"proof":"q83v…","site":"office"}         → {"proof":"3q2+…"}: both know the secret of one site; site may be empty
-//	view      {"of":"pulls","limit":20}                 → {"name":"ci-3","pulls":[…]}: what a member of the site did; fields may be added
-//	recent    {"ref":"quay.io/org/app:1","age":810000}  → {"root":DESCRIPTOR,"age":40}: the registry's answer, younger than so many ms; fields may be added
-//	permit    {"name":"quay.io/org/app","digest":"sha256:…","age":40} → {}: the registry gives a member of the site this manifest; fields may be added
-//	preheat   {"id":"5f3c","image":"quay.io/org/app:1.0"} → {"state":"running","done":40,"total":90}: fetch it, member, and how far are you? fields may be added
-//	signed    {"digest":"sha256:…"}                     → {"signatures":[…]}: who signed an image of another registry
-//	copy      {"proof":"q83v…","signs":true}            → the same of the node asked: both have the key of one author
-//	readme    {"image":"sha256:…","author":"bafk…","digest":"sha256:…"} → the README that the author signed for the image, if it has that digest
-//	document  the same                                  → the same for other kinds of documents, which may be longer
-//	time      nothing                                   → milliseconds since 1970, in decimal
+//	layer     {"digest":"sha256:…"}                     → {"infohash":"92d8…","size":1048576}: the blob's torrent
+//	chunks    {"digest":"sha256:…"}                     → an uncompressed layer's chunk list (package chunks)
+//	keep      {"infohash":"2f72…","author":"bafk…"}     → {"new":true}: the peer stores the image, or will
+//	site      {"proof":"q83v…","site":"office"}         → {"proof":"3q2+…"}: both know the site's secret
+//	view      {"of":"pulls","limit":20}                 → {"name":"ci-3","pulls":[…]}: a site member's activity
+//	recent    {"ref":"quay.io/org/app:1","age":810000}  → {"root":DESCRIPTOR,"age":40}: a tag cached within age ms
+//	permit    {"name":"quay.io/org/app","digest":"sha256:…","age":40}
+//	          → {}: the registry lets a site member pull this manifest
+//	preheat   {"id":"5f3c","image":"quay.io/org/app:1.0"}
+//	          → {"state":"running","done":40,"total":90}: a site member fetches the image and reports progress
+//	signed    {"digest":"sha256:…"}                     → {"signatures":[…]}: signatures of an upstream image
+//	copy      {"proof":"q83v…","signs":true}            → the peer's own proof: both have one author's key
+//	readme    {"image":"sha256:…","author":"bafk…","digest":"sha256:…"}
+//	          → the README that the author signed for the image, if it has that digest
+//	document  as for readme                             → another kind of attached document, which may be larger
+//	time      empty                                     → Unix time in milliseconds, in decimal
 //
-// PROVED is a proved entry as package ledger specifies it: complete in itself.
+// PROVED is a log entry with a self-contained proof, as package ledger specifies. The "site" field may be empty.
+// Fields may be added to view, recent, permit and preheat.
 const (
 	OpReleases  = "releases"
 	OpRelease   = "release"
@@ -62,32 +65,31 @@ const (
 	OpLayer     = "layer"
 	OpKeep      = "keep"
 	OpTime      = "time"
-	OpTag       = "tag"     // what a member of the site knows of a tag
-	OpRecent    = "recent"  // what a tag is that a member of the site follows
-	OpView      = "view"    // what a member of the site did
-	OpSeek      = "seek"    // a blob that somebody on the same site may have
-	OpSite      = "site"    // whether both know the secret of one site
-	OpPermit    = "permit"  // what a registry gives to the login of a member of the site
-	OpPreheat   = "preheat" // an image that a member of the site is to have soon
+	OpTag       = "tag"     // gets a site member's cached digest of a tag
+	OpRecent    = "recent"  // gets the recent digest of a tag that a site member follows
+	OpView      = "view"    // gets a site member's activity
+	OpSeek      = "seek"    // looks for a blob within the site
+	OpSite      = "site"    // proves that both nodes know the site's secret
+	OpPermit    = "permit"  // states that a registry lets a site member pull a manifest
+	OpPreheat   = "preheat" // asks a site member to prefetch an image
 	OpSigned    = "signed"
-	OpCopy      = "copy" // whether both run with one author's key
+	OpCopy      = "copy" // checks whether both nodes have the same author key
 	OpReadme    = "readme"
 	OpDocument  = "document"
 	OpChunks    = "chunks"
 )
 
 const (
-	// MaxReleases bounds how many releases of one image are asked for and told.
+	// MaxReleases limits the releases in one response.
 	MaxReleases = 16
-	// MaxPage bounds the leaves that are read at once for people, in bytes.
+	// MaxPage limits the bytes of log entries that are read at once for display.
 	MaxPage = 2 << 20
-	// MaxResponse bounds every answer but blobs.
+	// MaxResponse is the default size limit of a response, in bytes. Blobs have their own.
 	MaxResponse = 4 << 20
-	// MaxDirectBlob bounds a blob that travels in one answer: documents and
-	// torrent maps.
+	// MaxDirectBlob is the size limit of a blob sent in a single response, such as a manifest or torrent map.
 	MaxDirectBlob = image.MaxManifest
-	// MaxDirectLayer is the size up to which layers and configs travel in one
-	// answer too: a torrent would cost more round trips than bytes.
+	// MaxDirectLayer is the largest layer or config that is fetched with a single request. For such small blobs, a
+	// torrent's round trips would cost more than the transfer.
 	MaxDirectLayer = 64 << 10
 )
 
@@ -108,27 +110,27 @@ type ReleaseRequest struct {
 	Tag    string `json:"tag"`
 }
 
-// ReleasesResponse has proved releases.
+// ReleasesResponse lists releases, each an encoded ledger.Proved.
 type ReleasesResponse struct {
 	Releases []json.RawMessage `json:"releases"`
 }
 
-// FrozenRequest asks for authors whose logs are frozen, in order, after one.
+// FrozenRequest asks for a page of the authors whose logs are frozen for misbehaviour, with IDs greater than After.
 type FrozenRequest struct {
 	After string `json:"after"`
 }
 
-// FrozenResponse has author ids, sorted.
+// FrozenResponse lists the IDs of authors with frozen logs, in ascending order.
 type FrozenResponse struct {
 	Authors []string `json:"authors"`
 }
 
-// EvidenceRequest asks for what froze a log.
+// EvidenceRequest asks for the proof of misbehaviour for which an author's log was frozen.
 type EvidenceRequest struct {
 	Author string `json:"author"`
 }
 
-// HeadRequest asks for the newest entry of a log, proved.
+// HeadRequest asks for the newest entry of an author's log, with its inclusion proof.
 type HeadRequest struct {
 	Author string `json:"author"`
 }
@@ -140,11 +142,10 @@ type GrowthRequest struct {
 	To     uint64 `json:"to"`
 }
 
-// SameKeyProof proves to a peer that this node has the key of its author, as package logs
-// specifies.
+// SameKeyProof proves to a peer that the sender has the same author key. Package authorlog defines the proof.
 type SameKeyProof struct {
 	Proof string `json:"proof"`
-	Signs bool   `json:"signs"` // and that it signs with it
+	Signs bool   `json:"signs"` // the sender actively signs with the key
 }
 
 // BlobRequest asks for a small blob.
@@ -152,7 +153,7 @@ type BlobRequest struct {
 	Digest digest.Digest `json:"digest"`
 }
 
-// DecodeStrict reads exactly what encode writes of v.
+// DecodeStrict decodes the JSON in b into v. It returns ErrMalformed unless b is exactly what Encode produces.
 func DecodeStrict(b []byte, v any) error {
 	dec := json.NewDecoder(bytes.NewReader(b))
 	dec.DisallowUnknownFields()
@@ -165,11 +166,11 @@ func DecodeStrict(b []byte, v any) error {
 	return nil
 }
 
-// Encode spells a question or an answer in the one way that DecodeStrict takes.
+// Encode returns the canonical JSON of a request or response, the only form that DecodeStrict accepts.
 func Encode(v any) []byte {
 	var b bytes.Buffer
 	enc := json.NewEncoder(&b)
-	enc.SetEscapeHTML(false) // or what is proven would be spelled otherwise
+	enc.SetEscapeHTML(false) // escaping would change the bytes of embedded proofs
 	if err := enc.Encode(v); err != nil {
 		panic("encoding a wire struct: " + err.Error()) // plain structs always encode
 	}
@@ -196,7 +197,7 @@ func DecodeReleases(b []byte) ([]*ledger.Proved, error) {
 	return out, nil
 }
 
-// DecodeFrozen wants authors in ascending order, after the given one.
+// DecodeFrozen parses a FrozenResponse. The author IDs must be ascending and greater than after.
 func DecodeFrozen(b []byte, after string) ([]ledger.AuthorID, error) {
 	var a FrozenResponse
 	if err := DecodeStrict(b, &a); err != nil {
@@ -222,24 +223,22 @@ func DecodeFrozen(b []byte, after string) ([]ledger.AuthorID, error) {
 // InfohashKey is the DHT key of an image's holders.
 func InfohashKey(ih metainfo.Infohash) []byte { return []byte("/image/" + ih.String()) }
 
-// FetchersKey is the DHT key of those who fetch the image torrent from ordinary
-// clients, to give to one another what they get.
+// FetchersKey returns the DHT key under which nodes that download an image torrent from ordinary clients find each
+// other, to exchange pieces.
 func FetchersKey(ih metainfo.Infohash) []byte { return []byte("/fetchers/" + ih.String()) }
 
 // BlobKey is the DHT key of a blob's holders.
 func BlobKey(d digest.Digest) []byte { return []byte("/blob/" + d.String()) }
 
-// LogKey is the DHT key of those who hold an author's log.
+// LogKey returns the DHT key of the nodes that store an author's log.
 func LogKey(a ledger.AuthorID) []byte { return []byte("/log/" + string(a)) }
 
-// OpinionKey is the DHT key of the record of what an author says of an image: an endorsement, or
-// how it ran. The author alone can write it.
+// OpinionKey returns the DHT key of author a's endorsement or run report for an image. Only a can write that record.
 func OpinionKey(ih metainfo.Infohash, a ledger.AuthorID) string {
 	return "/opinion/" + ih.String() + "/" + string(a)
 }
 
-// RecordKey is the DHT key of the record by which an author says that it
-// released the image: single writer, validated by ValidRecord.
+// RecordKey returns the DHT key of author a's release record for an image. The DHT validator lets only a write it.
 func RecordKey(ih metainfo.Infohash, a ledger.AuthorID) string {
 	return "/release/" + ih.String() + "/" + string(a)
 }

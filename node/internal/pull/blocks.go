@@ -9,12 +9,12 @@ import (
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 )
 
-// BlockOf returns the block on image d or on the author's repository name, or nil.
+// BlockOf returns the blocklist entry for image d or for the repository name, or nil.
 func (s *Service) BlockOf(name string, d digest.Digest) *authorlog.Block {
 	return cmp.Or(s.deps.Blocks.Of(d.String()), s.blockOfName(name))
 }
 
-// BlockOfPart returns the block on an image that contains blob d, or nil.
+// BlockOfPart returns the blocklist entry for an image that contains blob d, or nil.
 func (s *Service) BlockOfPart(d digest.Digest) *authorlog.Block {
 	if b := s.deps.Blocks.OfBlob(d); b != nil && b.Kind == authorlog.BlockedImage {
 		return b
@@ -22,7 +22,7 @@ func (s *Service) BlockOfPart(d digest.Digest) *authorlog.Block {
 	return nil
 }
 
-// blockOfName returns the block on AUTHOR/REPO[:TAG][@DIGEST], or nil.
+// blockOfName returns the blocklist entry for AUTHOR/REPO[:TAG][@DIGEST], or nil.
 func (s *Service) blockOfName(name string) *authorlog.Block {
 	if s.deps.Blocks.IsEmpty() || !strings.Contains(name, "/") {
 		return nil

@@ -8,8 +8,9 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// resolve calls try, and for an interactive request also looks up the domain that target begins with. A domain often
-// turns out to have no registry only when try fails. If it then names an author, try runs again with all its checks.
+// resolve runs try. For an interactive request whose target starts with a domain that hosts no registry, it also looks
+// up the author who claims the domain. The missing registry often shows only when try fails, so try may run a second
+// time, with all its checks.
 func resolve[T any](
 	ctx context.Context, domains Domains, target string, opts Options, try func() (T, error),
 ) (got T, err error) {

@@ -13,7 +13,8 @@ type Options struct {
 	// Interactive marks a request that a user waits for. An unknown domain in the name is looked up at once, and a
 	// fetch fails before the download if the image could not be loaded afterwards.
 	Interactive bool
-	// SkipRules, if set, is the reason why the user's rules do not apply. Blocks and verdicts always apply.
+	// SkipRules, if set, is the reason to skip the user's trust rules. The blocklist and release validation always
+	// apply.
 	SkipRules Exemption
 	// Progress, if not nil, receives the progress of a fetch or download.
 	Progress func(transfers.Progress)

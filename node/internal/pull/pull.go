@@ -78,8 +78,8 @@ func (s *Service) Open(ctx context.Context, blob Blob, opts Options) (transfers.
 
 // Fetch downloads and verifies an image, and loads or exports it if req says so.
 //
-// It leaves blocks to the source, because a refused fetch reports the release's whole verdict, and a block is one
-// reason in it.
+// The image's source checks the blocklist, so that a refusal lists the block together with all other validation
+// results.
 func (s *Service) Fetch(ctx context.Context, req images.FetchRequest, opts Options) (images.Fetched, error) {
 	got, err := resolve(ctx, s.deps.Domains, req.Target, opts, func() (images.Fetched, error) {
 		return s.fetch(ctx, req, opts)
@@ -95,7 +95,7 @@ func (s *Service) fetch(ctx context.Context, req images.FetchRequest, opts Optio
 		if err := s.deps.Releases.CheckDestination(ctx, req); err != nil {
 			return images.Fetched{}, err
 		}
-		if !req.Load && req.Export == "" { // these hash what they copy
+		if !req.Load && req.Export == "" { // loading and exporting verify the blobs anyway
 			ctx = images.WithLocalCheck(ctx)
 		}
 	}

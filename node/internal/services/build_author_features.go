@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/timestamps"
 )
 
-// buildAuthorFeatures builds timestamps, sealed documents and talk.
+// buildAuthorFeatures builds the services for timestamps, encrypted documents and discussion threads.
 func (s *Services) buildAuthorFeatures(f *Features, deps Deps, log *slog.Logger) (err error) {
 	s.Stamper = timestamps.New(f.Timestamps, timestamps.Deps{
 		Me:        deps.Me,

@@ -2,7 +2,7 @@ package services
 
 import "github.com/dockchains/dockchain/node/internal/pull"
 
-// buildPulls builds the entry for every pull and fetch.
+// buildPulls builds the service that every pull and fetch goes through.
 func (s *Services) buildPulls(Config, Deps) error {
 	deps := pull.Deps{
 		Catalog:  s.Catalog,

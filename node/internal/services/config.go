@@ -100,7 +100,7 @@ type Features struct {
 	Timestamps timestamps.Config
 	Sealing    sealing.Config
 	Talk       talk.Config
-	TalkKey    func() (ledger.Key, error) // signs the delivery of private texts
+	TalkKey    func() (ledger.Key, error) // returns the key that signs the delivery of private messages
 
 	Claims    claims.Config
 	ClaimsEnv claims.Environment

@@ -69,7 +69,7 @@ func (s *Services) catchUpIndex(ctx context.Context) {
 	s.Log.Debug("updating the index from the ledger", "entries", lag.Total)
 	began := time.Now()
 	switch _, err := s.Catalog.CatchUp(ctx, nil); {
-	case errors.Is(err, context.Canceled): // the node stops, or a rebuild goes on in its place
+	case errors.Is(err, context.Canceled): // the node is stopping, or an index rebuild has taken over
 	case err != nil:
 		s.Log.Error("the search index is incomplete until the next start or dockchain index rebuild", "err", err)
 	default:

@@ -7,15 +7,15 @@ import (
 
 type backgroundKey struct{}
 
-// WithBackground is for what no client waits for: it stands back while clients pull, and is on no pull's account.
+// WithBackground marks ctx as background work, which yields to client pulls and is not counted towards any pull.
 func WithBackground(ctx context.Context) context.Context {
 	return context.WithValue(ctx, backgroundKey{}, true)
 }
 
-// IsBackground reports whether a context is that of something that stands back.
+// IsBackground reports whether ctx comes from [WithBackground].
 func IsBackground(ctx context.Context) bool { return ctx.Value(backgroundKey{}) != nil }
 
-// HasActiveClients reports whether clients are taking images from here now.
+// HasActiveClients reports whether any registry client is reading a blob now.
 func (p *PullList) HasActiveClients() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -9,16 +9,16 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// Client is a client of the registry, for as long as one request of its lasts.
+// Client represents a registry client during one HTTP request.
 type Client struct {
-	// Reads says that it wants the bytes of a layer or config, and not only whether there is one.
+	// Reads is set if the request downloads a layer or config, rather than only checking that it exists.
 	Reads bool
 
 	id       clientID
-	onFinish func(whole bool, err error) // nil: it reads nothing of a pull
+	onFinish func(whole bool, err error) // nil unless the request reads a blob of a tracked pull
 }
 
-// clientID is how the requests of one client are known: they come over several connections.
+// clientID identifies a registry client across connections, by user agent and IP address.
 type clientID struct{ agent, machine string }
 
 func clientOf(agent, from string) clientID {
@@ -31,7 +31,7 @@ func clientOf(agent, from string) clientID {
 
 type clientKey struct{}
 
-// WithClient notes in a context whose request it is.
+// WithClient returns a context that carries a new Client with the given user agent and remote address.
 func WithClient(ctx context.Context, agent, from string) (context.Context, *Client) {
 	c := &Client{id: clientOf(agent, from)}
 	return context.WithValue(ctx, clientKey{}, c), c
@@ -40,7 +40,8 @@ func WithClient(ctx context.Context, agent, from string) (context.Context, *Clie
 // Machine returns the client's address without the port.
 func (c *Client) Machine() string { return c.id.machine }
 
-// Finish tells whether the client got all that it asked for, or else why not, unless it left.
+// Finish records the end of the request: whether the client received everything, and any error. err may be nil if the
+// client disconnected.
 func (c *Client) Finish(whole bool, err error) {
 	if c.onFinish != nil {
 		c.onFinish(whole, err)
@@ -48,8 +49,8 @@ func (c *Client) Finish(whole bool, err error) {
 	}
 }
 
-// BeginRead gives the pull for which a client opens a part of an image, and has it go on until the
-// client has that. Without a client, or where it pulls nothing, it is the newest of the repository.
+// BeginRead returns the pull that a read of blob d belongs to, and keeps it active until [Client.Finish]. If ctx has
+// no client or the client has no pull, it returns the repository's newest pull.
 func (p *PullList) BeginRead(ctx context.Context, repo string, d digest.Digest) *TrackedPull {
 	c, _ := ctx.Value(clientKey{}).(*Client)
 	if c == nil {
@@ -71,14 +72,14 @@ func (p *PullList) BeginRead(ctx context.Context, repo string, d digest.Digest) 
 	return o
 }
 
-// findActive is the newest pull of a client that goes on, and of several the one whose image has a part.
+// findActive returns a client's newest open pull of repo, preferring one whose image contains blob d.
 func (p *PullList) findActive(who clientID, repo string, d digest.Digest) (newest *TrackedPull) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.pickByBlob(p.clientPulls(who, repo), d)
 }
 
-// clientPulls are the pulls of a repository that a client is at, the newest first. The caller holds mu.
+// clientPulls returns a client's open pulls of repo, newest first. The caller holds mu.
 func (p *PullList) clientPulls(who clientID, repo string) (out []*TrackedPull) {
 	now := p.now().UTC()
 	for i := len(p.list) - 1; i >= 0; i-- {
@@ -89,8 +90,7 @@ func (p *PullList) clientPulls(who clientID, repo string) (out []*TrackedPull) {
 	return out
 }
 
-// pickByBlob is the first of some pulls whose image has a part, or else simply the first one. The caller
-// holds mu.
+// pickByBlob returns the first pull whose image contains blob d, or else the first pull. The caller holds mu.
 func (p *PullList) pickByBlob(all []*TrackedPull, d digest.Digest) *TrackedPull {
 	if len(all) == 0 {
 		return nil
@@ -105,17 +105,18 @@ func (p *PullList) pickByBlob(all []*TrackedPull, d digest.Digest) *TrackedPull 
 	return all[0]
 }
 
-// belongsTo reports whether a pull may be one of a client. Before a restart its machine was not noted.
+// belongsTo reports whether o could be a pull by the given client. Pulls from before a restart have no address, and
+// match by user agent.
 func (o *TrackedPull) belongsTo(who clientID) bool {
 	return o.Client == who.agent && (o.restored || o.machine == who.machine)
 }
 
-// clientProgress is how far the client of a pull is.
+// clientProgress tracks the blob reads of a pull's client.
 type clientProgress struct {
-	tracked    bool                        // it reads over the registry, which tells whether it got all
-	requests   int                         // requests
-	incomplete map[digest.Digest]bool      // what it has only a part of
-	readEnds   map[digest.Digest]time.Time // when it last read each blob; zero while it reads
+	tracked    bool                        // the registry reports whether each read completed
+	requests   int                         // reads in progress
+	incomplete map[digest.Digest]bool      // blobs that the client received only in part
+	readEnds   map[digest.Digest]time.Time // when each blob's last read ended; zero during a read
 }
 
 func (o *TrackedPull) beginRead(d digest.Digest) {
@@ -148,5 +149,5 @@ func (o *TrackedPull) endRead(d digest.Digest, whole bool, err error, now time.T
 	r.incomplete[d] = true
 }
 
-// isAborted reports whether the client left in the middle of something, and did not come back for it.
+// isAborted reports whether the client stopped partway through a blob and has not resumed.
 func (r *clientProgress) isAborted() bool { return r.requests == 0 && len(r.incomplete) > 0 }

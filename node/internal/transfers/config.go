@@ -10,41 +10,35 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// PullConfig is how images are pulled through the registry. The zero value is the
-// default.
+// PullConfig configures pulls through the registry. Zero fields take their defaults.
 type PullConfig struct {
-	// Patience bounds the time without progress of a pull. Clients wait 100 seconds
-	// and more, so this end gives up first, with a reason. Default 30 s.
+	// Patience is the idle timeout of a pull. Clients wait 100 seconds or more, so the node times out first and can
+	// report a reason. Default 30 s.
 	Patience time.Duration
-	// Fresh is how long the answer of a third-party registry to a tag counts before
-	// it is asked again. Default: not at all, so each pull has what the tag is now.
+	// Fresh is how long the digest of an upstream tag is cached. Default 0: every pull asks the upstream registry.
 	Fresh time.Duration
-	// Soon is how long a registry may take to say what a tag means before it counts as away, where
-	// an older answer can serve; one that answered lately gets twice as long. Default 5 s.
+	// Soon is the timeout for resolving an upstream tag when a cached digest is available as a fallback. It doubles
+	// for a registry that responded recently. Default 5 s.
 	Soon time.Duration
-	// Away and AwayMost are the first and the longest pause between two questions to a
-	// registry that does not answer. Default 1 s and 30 s.
+	// Away and AwayMost are the initial and maximum backoff for an unreachable registry. Default 1 s and 30 s.
 	Away, AwayMost time.Duration
-	// SwarmBudget is how long somebody is looked for who has a layer of a
-	// third-party image, before its registry is asked. Default 200 ms.
+	// SwarmBudget is how long to search for peers that have an upstream layer before downloading it from its registry.
+	// Default 200 ms.
 	SwarmBudget time.Duration
-	// SwarmPatience is how long peers may bring nothing of it before the registry is
-	// asked for the rest. Default 5 s.
+	// SwarmPatience is how long peers may send nothing before the rest of a layer is downloaded from its registry.
+	// Default 5 s.
 	SwarmPatience time.Duration
-	// Linger is how long a transfer goes on that no client waits for any more: one
-	// that was cut off comes back, and one that asked for a manifest asks for the
-	// layers next. What came by then stays, and whoever asks later goes on from it.
-	// Default 2 min.
+	// Linger is how long a download continues after its last client leaves, because clients reconnect, or request
+	// layers after the manifest. Downloaded bytes are kept, and a later request resumes from them. Default 2 min.
 	Linger time.Duration
-	// Follow is how often a registry is asked what a tag is whose image this node shares and
-	// follows. Default 6 h.
+	// Follow is the polling interval for upstream tags that this node shares and follows. Default 6 h.
 	Follow time.Duration
-	// TrustPeople lets the people whom this user trusts say what a tag is that they share, while
-	// its registry cannot be asked. Default: this node's last answer counts, or that of its site.
+	// TrustPeople resolves the tags of an unreachable registry from the shares that trusted people have signed. By
+	// default, only digests cached by this node or its site are used.
 	TrustPeople bool
 }
 
-// Filled has the defaults where nothing is set.
+// Filled returns c with defaults in place of unset fields.
 func (c PullConfig) Filled() PullConfig {
 	or := func(d *time.Duration, v time.Duration) {
 		if *d <= 0 {
@@ -62,31 +56,31 @@ func (c PullConfig) Filled() PullConfig {
 	return c
 }
 
-// ErrBusy: as much is under way as this node does at once.
+// ErrBusy means that the node has reached its limit of concurrent transfers.
 var ErrBusy = errors.New("too many transfers at once")
 
 // PullRequest asks for an image on behalf of a client of the registry.
 type PullRequest struct {
 	Target string // "alice/app:1.0", "bafk…/app@sha256:…", "quay.io/org/app:1.0"
 	Client string // user agent, for the list of pulls
-	From   string // host:port of the client's end of the connection; "": it has none
-	// Peek: only the root is looked at, as by HEAD. Layers are fetched when
-	// somebody pulls the image or opens one.
+	From   string // the client's host:port; "" if there is no connection
+	// Peek requests only the root manifest, as for HEAD. Layers are fetched when a client pulls the image or opens a
+	// layer.
 	Peek bool
-	// Wholly: the client reads all of the image here, or nothing of it. For another
-	// registry's image, its layers are looked for before the answer.
+	// Wholly is set for a client that must get either the whole image from this node or none of it. For an upstream
+	// image, the node locates the layers before it responds.
 	Wholly bool
-	// Approver, if there is one, is asked before more than documents is fetched.
+	// Approver, if not nil, must accept the image before any layer is fetched.
 	Approver Approver
 }
 
 // Approver says whether a client may have an image.
 type Approver interface {
-	// Approve is the refusal, or nil.
+	// Approve returns an error if the client may not pull the image with this root manifest.
 	Approve(ctx context.Context, root image.Descriptor) error
 }
 
-// Approve asks the approver.
+// Approve calls r.Approver. It accepts every image if there is none.
 func (r PullRequest) Approve(ctx context.Context, root image.Descriptor) error {
 	if r.Approver == nil {
 		return nil
@@ -96,22 +90,22 @@ func (r PullRequest) Approve(ctx context.Context, root image.Descriptor) error {
 
 // Pulled is an image that a client may read.
 type Pulled struct {
-	// Root is verified: its document and all documents below it are here or can be
+	// Root is the verified root manifest or index. It and the manifests and configs below it are local, or can be
 	// opened with OpenContent.
 	Root image.Descriptor
-	// Stale, if it is not zero, says that the registry upstream could not be asked,
-	// and that this is its last good answer, of that time.
+	// Stale, if not zero, means that the upstream registry was unreachable and Root is its cached response from that
+	// time.
 	Stale time.Time
-	// Whose is the member of the site, a peer ID, who had that answer; "": this node.
+	// Whose is the peer ID of the site member that cached the stale response, or "" for this node.
 	Whose string
-	// People are those whom this user trusts and who say so, where the answer is theirs; Stale is
-	// then the day on which they said it.
+	// People lists the trusted people whose signed shares resolved the tag, if any did. Stale is then the day they
+	// signed.
 	People []string
-	// Said tells which images others say that it is, where they were asked and do not agree.
+	// Said describes the conflicting digests that others reported for the tag, if any.
 	Said string
 }
 
-// Old tells people of an answer that is, and is empty for others.
+// Old returns a warning for users if the tag was resolved from stale data, and "" otherwise.
 func (p Pulled) Old() string {
 	if p.Stale.IsZero() {
 		return ""

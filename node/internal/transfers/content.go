@@ -14,15 +14,14 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm"
 )
 
-// Content is a blob to be read. What is still on its way is read as it arrives:
-// Read blocks at bytes that are not here yet, gives those of verified pieces only,
-// and withholds the end until the digest of the whole matched. Seek never blocks.
+// Content is a readable blob that may still be downloading. Read blocks until bytes arrive, returns only verified
+// pieces, and withholds the end until the whole digest matches. Seek never blocks.
 type Content interface {
 	io.ReadSeekCloser
 	Size() int64
 }
 
-// fileContent is a blob that is here whole.
+// fileContent is the Content of a completely stored blob.
 type fileContent struct {
 	*os.File
 	size int64
@@ -30,8 +29,8 @@ type fileContent struct {
 
 func (c *fileContent) Size() int64 { return c.size }
 
-// CompleteFile gives the file of a content that is here whole, at its present place, so
-// that it can be sent without being copied; nil for one that is on its way.
+// CompleteFile returns the file behind c, at its current offset, so that it can be sent without copying. It returns
+// nil if c is still downloading.
 func CompleteFile(c Content) *os.File {
 	if f, ok := c.(*fileContent); ok {
 		return f.File
@@ -55,28 +54,29 @@ func (t *Transfers) OpenComplete(d digest.Digest) (Content, error) {
 	return &fileContent{f, st.Size()}, nil
 }
 
-// partialReader is a blob on its way.
+// partialReader is the Content of a blob that is still downloading.
 type partialReader struct {
 	ctx         context.Context
 	transfers   *Transfers
 	blob        *PartialBlob
-	done        <-chan struct{} // closed when nobody brings it any more
-	err         func() error    // why, after done
+	done        <-chan struct{} // closed when the download ends
+	err         func() error    // the download's error; valid after done
 	release     func()
-	prioritize  bool   // the swarm is to bring first what is read next
-	onFirstRead func() // called before the first byte is waited for; nil: it comes by itself
+	prioritize  bool   // ask the swarm for the pieces at the read offset first
+	onFirstRead func() // starts the download on demand; nil if it runs anyway
 	readState
 }
 
-// readState is how far a blob on its way was read.
+// readState is the open file and the position of a partialReader.
 type readState struct {
-	f       *os.File // nil until the first bytes are here
-	attempt int      // of f
+	f       *os.File // nil until the first bytes arrive
+	attempt int      // the download attempt that f belongs to
 	off     int64
 	read    bool // something was read from f
 }
 
-// OpenPartial follows a blob that somebody brings. leave is called by Close.
+// OpenPartial returns a reader for blob d while another goroutine downloads it. done closes when that download ends,
+// and err then returns its error. Close calls leave.
 func (t *Transfers) OpenPartial(ctx context.Context, d digest.Digest, size int64, done <-chan struct{}, err func() error, leave func()) *partialReader {
 	a := t.PartialBlobs.Acquire(d, size)
 	if have, serr := t.deps.Blobs.Stat(d); serr == nil && have == size {
@@ -87,16 +87,16 @@ func (t *Transfers) OpenPartial(ctx context.Context, d digest.Digest, size int64
 	return c
 }
 
-// DisablePriority has it read what comes in whatever order the swarm brings it.
+// DisablePriority stops c's read offset from influencing the order in which pieces are downloaded.
 func (c *partialReader) DisablePriority() {
 	c.prioritize = false
 	c.blob.removeReader(c)
 }
 
-// OnFirstRead has begin called once somebody waits for a byte: until then nothing need come.
+// OnFirstRead registers begin, which starts the download, to be called when a read first waits for data.
 func (c *partialReader) OnFirstRead(begin func()) { c.onFirstRead = sync.OnceFunc(begin) }
 
-// Rests reports whether nothing is to come unless somebody reads.
+// Rests reports whether the download starts only when the blob is read.
 func (c *partialReader) Rests() bool { return c.onFirstRead != nil }
 
 func (c *partialReader) Size() int64 { return c.blob.size }
@@ -126,8 +126,8 @@ func (c *partialReader) Seek(offset int64, whence int) (int64, error) {
 	return offset, nil
 }
 
-// Unseen is how much of it is here already, as long as that is more than may be read yet. While
-// it grows, waiting is not in vain.
+// Unseen returns the number of bytes downloaded if some are not readable yet, and 0 otherwise. A growing value shows
+// that the download is progressing although reads block.
 func (c *partialReader) Unseen() int64 {
 	shown, _, _ := c.blob.State()
 	if here, _, _ := c.blob.Written(); here > shown {
@@ -136,7 +136,7 @@ func (c *partialReader) Unseen() int64 {
 	return 0
 }
 
-// Await waits until the next byte may be read, or why not is known.
+// Await blocks until the next byte is readable, the download fails, or ctx ends.
 func (c *partialReader) Await(ctx context.Context) error {
 	_, err := c.await(ctx)
 	return err
@@ -158,7 +158,7 @@ func (c *partialReader) Read(b []byte) (int, error) {
 	}
 	n, err := c.f.ReadAt(b[:min(int64(len(b)), shown-c.off)], c.off)
 	if n > 0 {
-		err = nil // what is wrong shows at the next byte
+		err = nil // the next Read reports the error
 		c.read = true
 	} else if err == io.EOF {
 		err = io.ErrUnexpectedEOF
@@ -167,8 +167,7 @@ func (c *partialReader) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// Skip waits until more is here, goes to the end of it, and tells how much that was. At the end of the blob, it
-// gives io.EOF.
+// Skip waits for readable bytes, seeks past them, and returns their number. It returns io.EOF at the end of the blob.
 func (c *partialReader) Skip() (int64, error) {
 	if c.off >= c.blob.size {
 		return 0, io.EOF
@@ -204,7 +203,7 @@ func (c *partialReader) await(ctx context.Context) (int64, error) {
 		if shown > c.off {
 			err := c.open()
 			if _, now, _ := c.blob.State(); now != c.attempt {
-				continue // it may be another file
+				continue // the download restarted, so the file may have changed
 			}
 			return shown, err
 		}
@@ -238,13 +237,12 @@ func (c *partialReader) closeFile() error {
 	return err
 }
 
-// open opens the blob or what is here of it. Once open, it is the same file,
-// wherever it is moved to.
+// open opens the complete blob or else its partial file. The open file stays valid when it is renamed into the store.
 func (c *partialReader) open() (err error) {
 	if c.f != nil {
 		return nil
 	}
-	for range 2 { // it may be moved in between
+	for range 2 { // the file may be renamed between the two opens
 		if c.f, err = c.transfers.deps.Blobs.Open(c.blob.digest); err == nil {
 			return nil
 		}

@@ -1,12 +1,10 @@
-// Package transfers is the work under way that several may wait for: one download of
-// a digest at a time, content that is read while it arrives, and the lists of fetches
-// and of pulls that people look at.
+// Package transfers coordinates downloads that several clients share. It allows one download per digest at a time,
+// lets clients read blobs as they arrive, and keeps the lists of fetches and pulls that users see.
 //
-// [Savings] counts by registry and day what clients pulled, where it came from, and how
-// much of it no registry had to give.
+// [Savings] counts, per registry and day, what clients pulled, where the bytes came from, and how much upstream
+// traffic was avoided.
 //
-// What clients got is counted as it is written to them, and what came as it arrives. What a
-// registry gave is owed to clients until they got as much: what they get beyond is saved. So a
-// client that is cut off and comes back saves nothing, and of several that read a layer while
-// it comes all but one do.
+// Bytes are counted as they are received and as they are served. Served bytes count as saved only once they exceed the
+// bytes received from the registry. A client that reconnects and resumes therefore saves nothing, and n clients that
+// stream one download save n-1 copies.
 package transfers

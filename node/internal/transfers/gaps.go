@@ -2,11 +2,11 @@ package transfers
 
 import "github.com/dockchains/dockchain/p2p/swarm"
 
-// SmallGap is skipped by no request of its own: fetching it again is cheaper.
+// SmallGap is the distance, in bytes, below which two missing ranges are merged. Downloading the bytes between them
+// again is cheaper than another request.
 const SmallGap = 1 << 20
 
-// Gaps are what the extents leave of a size, without those too small to be worth a
-// request.
+// Gaps returns the ranges of [0, size) that have does not cover. It merges ranges that are less than SmallGap apart.
 func Gaps(have []swarm.Extent, size int64) (out []swarm.Extent) {
 	at := int64(0)
 	add := func(to int64) {

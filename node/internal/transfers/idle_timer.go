@@ -5,20 +5,21 @@ import (
 	"time"
 )
 
-// IdleTimer is how long nothing has come.
+// IdleTimer measures the time since data last arrived.
 type IdleTimer struct {
 	mu    sync.Mutex
 	since time.Time
 }
 
-// Reset begins it anew: something came.
+// Reset restarts the timer. Call it when data arrives.
 func (s *IdleTimer) Reset() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.since = time.Now()
 }
 
-// Elapsed tells how long it is. In a pause nothing can come, so that does not count.
+// Elapsed returns the time since the last Reset. If paused is set, it resets the timer first, so pauses do not count
+// as idle time.
 func (s *IdleTimer) Elapsed(paused bool) time.Duration {
 	if paused {
 		s.Reset()

@@ -9,11 +9,11 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// maxScannedDocuments bounds the documents that are read to find a part, as the list of pulls waits for that.
+// maxScannedDocuments limits the manifests that imageHasBlob reads, because it runs with the PullList locked.
 const maxScannedDocuments = 32
 
-// imageHasBlob reports whether an image has a part, as far as its documents are here. Of one that is not here
-// anything may be a part.
+// imageHasBlob reports whether the local manifests of image root refer to the blob part. It returns true if root
+// itself is not stored.
 func (t *Transfers) imageHasBlob(root, part digest.Digest) bool {
 	if root == part {
 		return true

@@ -39,7 +39,7 @@ func (k *KeyedMutex) Lock(ctx context.Context, key string) (unlock func(), err e
 	}
 }
 
-// TryLock is lock where nobody has the key.
+// TryLock locks key if it is free, and reports whether it did.
 func (k *KeyedMutex) TryLock(key string) (unlock func(), ok bool) {
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()

@@ -6,14 +6,13 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// withheldTail is how much of the end of a blob nobody sees before the digest of the
-// whole matched: whoever reads what is still on its way has either all of the right
-// bytes, or not all bytes.
+// withheldTail is how many bytes at the end of a blob stay unreadable until the whole digest matches. A streaming
+// client therefore never receives a complete but wrong blob.
 const withheldTail = 64 << 10
 
-// PartialBlob is a blob on its way here, as those see it who read it meanwhile. It has two
-// marks. Clients read up to what is proven, or came from whom they asked for it; neighbours,
-// who prove the whole themselves, up to what is here.
+// A PartialBlob shares the progress of a blob's download with concurrent readers. It tracks two offsets. Registry
+// clients may read the bytes that are verified or came from the upstream registry. Neighbouring nodes verify the blob
+// themselves, and may read all bytes written.
 type PartialBlob struct {
 	digest digest.Digest
 	size   int64
@@ -21,29 +20,29 @@ type PartialBlob struct {
 
 	mu       sync.Mutex
 	readable int64 // bytes from the start that may be read
-	written  int64 // bytes from the start that are in the file, proven or not
+	written  int64 // bytes from the start that are in the file, verified or not
 	complete bool  // the blob is in the store
 	attempts
-	changed chan struct{} // closed and replaced when any of these changes
+	changed chan struct{} // closed and replaced when any field above changes
 
-	readers map[*partialReader]int64 // and where they are
-	last    Progress                 // of the download that brings it
+	readers map[*partialReader]int64 // the offset of each prioritized reader
+	last    Progress                 // the download's latest progress
 }
 
-// attempts are how often a blob began anew because it was wrong.
+// attempts tracks the restarts of a blob's download after it received wrong data.
 type attempts struct {
-	attempt     int // that often
-	lastRestart int // the turn that began with the first byte last
-	full        int // 1 + the last turn at whose end all was here; 0: none
+	attempt     int // the current attempt, counted from 0
+	lastRestart int // the last attempt that started from byte 0
+	full        int // 1 + the last failed attempt that wrote every byte; 0 if none
 }
 
-// PartialBlobs are the blobs that somebody brings or waits for.
+// PartialBlobs is the reference-counted set of blobs that are being downloaded or awaited.
 type PartialBlobs struct {
 	mu   sync.Mutex
 	live map[digest.Digest]*PartialBlob
 }
 
-// Acquire gives a blob on its way; the caller lets go of it with Drop.
+// Acquire returns the PartialBlob for d, creating it if needed. The caller must call Release.
 func (bs *PartialBlobs) Acquire(d digest.Digest, size int64) *PartialBlob {
 	bs.mu.Lock()
 	defer bs.mu.Unlock()
@@ -59,7 +58,7 @@ func (bs *PartialBlobs) Acquire(d digest.Digest, size int64) *PartialBlob {
 	return b
 }
 
-// Release lets go of a blob that Of gave.
+// Release drops a reference that Acquire returned.
 func (bs *PartialBlobs) Release(b *PartialBlob) {
 	bs.mu.Lock()
 	defer bs.mu.Unlock()
@@ -80,28 +79,29 @@ func (bs *PartialBlobs) ForgetComplete(d digest.Digest) {
 	}
 }
 
-// State is how much may be read, at which turn, and what tells of a change.
+// State returns the number of readable bytes, the current download attempt, and a channel that closes at the next
+// change.
 func (b *PartialBlob) State() (shown int64, turn int, changed <-chan struct{}) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.readable, b.attempt, b.changed
 }
 
-// SetProgress notes how far the download is that brings it.
+// SetProgress records the progress of the blob's download.
 func (b *PartialBlob) SetProgress(p Progress) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.last = p
 }
 
-// Progress is what was noted last.
+// Progress returns the last value passed to SetProgress, if any.
 func (b *PartialBlob) Progress() (p Progress, ok bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.last, b.last.Step != ""
 }
 
-// setReaderOffset notes where a reader is.
+// setReaderOffset records the offset that reader c needs next.
 func (b *PartialBlob) setReaderOffset(c *partialReader, off int64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -114,7 +114,7 @@ func (b *PartialBlob) removeReader(c *partialReader) {
 	delete(b.readers, c)
 }
 
-// IsAwaited reports whether somebody waits for one of the n bytes from one on.
+// IsAwaited reports whether any reader's offset is in [from, from+n).
 func (b *PartialBlob) IsAwaited(from, n int64) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -126,7 +126,7 @@ func (b *PartialBlob) IsAwaited(from, n int64) bool {
 	return false
 }
 
-// ReadOffset is where the first of the readers is.
+// ReadOffset returns the lowest offset of any reader. ok is false if there are no readers.
 func (b *PartialBlob) ReadOffset() (off int64, ok bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -143,7 +143,7 @@ func (b *PartialBlob) notify() {
 	b.changed = make(chan struct{})
 }
 
-// SetVerified lets readers go on up to a byte that verified, except for what is held back.
+// SetVerified makes the first verified bytes readable, except for the blob's last withheldTail bytes.
 func (b *PartialBlob) SetVerified(verified int64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -162,7 +162,7 @@ func (b *PartialBlob) MarkComplete() {
 	b.notify()
 }
 
-// SetWritten says that the file has so many bytes from the start.
+// SetWritten records that the first n bytes are in the file, though perhaps not verified.
 func (b *PartialBlob) SetWritten(n int64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -172,19 +172,20 @@ func (b *PartialBlob) SetWritten(n int64) {
 	}
 }
 
-// Written is how many bytes from the start the file has, at which turn, and what tells of a
-// change.
+// Written returns the number of leading bytes in the file, the current download attempt, and a channel that closes at
+// the next change.
 func (b *PartialBlob) Written() (here int64, turn int, changed <-chan struct{}) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.written, b.attempt, b.changed
 }
 
-// Restart says that what arrived was wrong.
+// Restart starts a new download attempt from byte 0, because the data was wrong. Readers that have read any of it
+// fail.
 func (b *PartialBlob) Restart() { b.restart(false) }
 
-// Rewind says that what arrived after the bytes that are shown was wrong. These are the first
-// of the file that is written from now on, so readers go on.
+// Rewind starts a new download attempt because the data after the readable bytes was wrong. The new file must begin
+// with the readable bytes, so that readers can continue.
 func (b *PartialBlob) Rewind() { b.restart(true) }
 
 func (b *PartialBlob) restart(shown bool) {
@@ -201,24 +202,25 @@ func (b *PartialBlob) restart(shown bool) {
 	b.notify()
 }
 
-// WasFull reports whether all of the blob was here at a turn, though it was wrong.
+// WasFull reports whether the given download attempt wrote every byte before the content turned out to be wrong.
 func (b *PartialBlob) WasFull(turn int) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.full == turn+1
 }
 
-// canResume reports whether who read something at a turn can read on.
+// canResume reports whether bytes read during the given download attempt are still valid.
 func (b *PartialBlob) canResume(turn int) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return turn >= b.lastRestart
 }
 
-// VerifiedWriter is a writer for verified bytes in order from the first, which shows them.
+// VerifiedWriter returns a writer that makes bytes readable. Write the blob's verified bytes to it in order, from the
+// start.
 func (b *PartialBlob) VerifiedWriter() *VerifiedWriter { return &VerifiedWriter{blob: b} }
 
-// VerifiedWriter shows readers as much of a blob as was written to it.
+// A VerifiedWriter counts the bytes written to it, and marks that many bytes of a PartialBlob as verified.
 type VerifiedWriter struct {
 	blob *PartialBlob
 	n    int64
@@ -229,7 +231,7 @@ func (f *VerifiedWriter) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// Pass implements swarm.Passer: the bytes are read from the file.
+// Pass implements swarm.Passer. It advances by n bytes without the data, which readers get from the file.
 func (f *VerifiedWriter) Pass(n int64) bool {
 	f.n += n
 	f.blob.SetVerified(f.n)

@@ -6,22 +6,21 @@ import (
 	"time"
 )
 
-// maxYieldTime is how long the comparison of logs stands back at most.
+// maxYieldTime is the longest time that log syncing yields to foreground work.
 const maxYieldTime = 500 * time.Millisecond
 
-// A Priority has what nobody waits for stand back at the beginning of what somebody does:
-// a new node that is given a link connects to a peer, and would else first take in all the
-// logs that the peer has. The zero value is ready.
+// A Priority briefly delays background work when a user's request starts. Without it, a new node that fetches a magnet
+// link would first sync all logs of the peer that it connects to. The zero value is ready to use.
 type Priority struct {
 	mu            sync.Mutex
-	active        int           // who have begun something
-	free          chan struct{} // closed when it is over; nil: nobody stands back
+	active        int           // foreground requests in progress
+	free          chan struct{} // closed when background work may resume; nil if it is not delayed
 	started       time.Time
 	timer         *time.Timer
-	cooldownUntil time.Time // for as long as others stood back, they do not again
+	cooldownUntil time.Time // after a delay, background work runs for at least as long
 }
 
-// Foreground begins something that somebody waits for.
+// Foreground marks the start of work that a user is waiting for. Call done when it ends.
 func (c *Priority) Foreground() (done func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -54,7 +53,7 @@ func (c *Priority) end() {
 	c.cooldownUntil = now.Add(now.Sub(c.started))
 }
 
-// Yield waits until nobody is to be let pass, or ctx ends.
+// Yield blocks while foreground work has priority, or until ctx ends.
 func (c *Priority) Yield(ctx context.Context) {
 	c.mu.Lock()
 	free := c.free

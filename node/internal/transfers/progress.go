@@ -11,8 +11,8 @@ const (
 	pullKey = "pull/"
 )
 
-// OnAdvance calls progressed when something has arrived, for reports come also while
-// nothing does.
+// OnAdvance returns a progress callback that calls progressed only when a report shows new bytes. Stalled downloads
+// send reports too.
 func OnAdvance(progressed func()) func(Progress) {
 	var mu sync.Mutex
 	seen := map[string]Progress{}
@@ -30,7 +30,7 @@ func OnAdvance(progressed func()) func(Progress) {
 	}
 }
 
-// Reporter makes nil a progress function too.
+// Reporter returns report, or a no-op function if report is nil.
 func Reporter(report func(Progress)) func(Progress) {
 	if report == nil {
 		return func(Progress) {}
@@ -49,18 +49,17 @@ type Progress struct {
 	Total int64   `json:"total"`          // bytes; 0: unknown
 	Rate  float64 `json:"rate,omitempty"` // bytes per second
 	Peers int     `json:"peers,omitempty"`
-	// Moved is when bytes last arrived of what cannot be told yet to be right. It stays in
-	// the node.
+	// Moved is when bytes last arrived, even unverified ones. It is not sent to API clients.
 	Moved time.Time `json:"-"`
-	// Found is what a "find" found; nil before that. It stays in the node too.
+	// Found is the result of the "find" step, and nil until then. It is not sent to API clients.
 	Found *Found `json:"-"`
 }
 
-// Found is the release that a fetch brings.
+// Found describes the release that a fetch is about to download.
 type Found struct {
-	Ref    string // as this user would write it
+	Ref    string // the image's name, with the author's local alias
 	Digest digest.Digest
-	Size   int64 // of all blobs
+	Size   int64 // total size of the blobs, in bytes
 }
 
 // Transfer is a fetch in progress.

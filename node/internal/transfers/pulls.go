@@ -19,8 +19,8 @@ import (
 const (
 	// MaxPulls bounds the list of pulls.
 	MaxPulls = 1000
-	// samePullWindow is how soon the next request of a client belongs to the same pull:
-	// one pull asks for a tag, digests and layers, one after the other.
+	// samePullWindow is the longest gap between two requests of one pull. A client requests the tag, manifests and
+	// layers in sequence.
 	samePullWindow = 30 * time.Second
 	maxReasonLen   = 400 // bytes
 )
@@ -36,7 +36,7 @@ const (
 type PullRecord struct {
 	ID        uint64    `json:"id"`
 	Started   time.Time `json:"started"`
-	Name      string    `json:"name"` // as the client requested it
+	Name      string    `json:"name"` // the image name that the client requested
 	Digest    string    `json:"digest,omitempty"`
 	Client    string    `json:"client,omitempty"` // user agent
 	State     string    `json:"state"`            // running, done, failed
@@ -48,41 +48,41 @@ type PullRecord struct {
 	Seconds        float64 `json:"seconds"` // from the first request to the last byte
 	Why            string  `json:"why,omitempty"`
 	PullTimes
-	Member string `json:"member,omitempty"` // node of the site through which it went, in a list of all of them
+	Member string `json:"member,omitempty"` // the node that served the pull; set in site-wide lists
 }
 
-// PullsRequest asks for a part of the list of pulls.
+// PullsRequest selects entries from the list of pulls.
 type PullsRequest struct {
 	Limit int    `json:"limit,omitempty"` // 0: 20, at most 1000
-	After uint64 `json:"after,omitempty"` // only those with a higher id
+	After uint64 `json:"after,omitempty"` // only pulls with a higher ID
 }
 
-// TrackedPull is a pull of the list, and what goes on for it.
+// TrackedPull is an entry of a PullList: a PullRecord and the pull's live state.
 type TrackedPull struct {
 	PullRecord
 	repo   string // HOST/REPO or AUTHOR-ID/REPO
-	Active int    // transfers
+	Active int    // downloads in progress
 	last   time.Time
 	Failed bool
 
-	countedDay      string // the day on which it was counted; "": not yet
-	upstreamCounted bool   // it was counted that a registry gave something
+	countedDay      string // the day that Savings counted the pull for; "" if not counted yet
+	upstreamCounted bool   // Savings has counted that the pull used the upstream registry
 
-	outcomeCounted bool         // it was counted how it ended
-	restored       bool         // it is from before a restart
-	machine        string       // of its client
-	remoteAddr     string       // the connection by which it was asked for
-	wantsContent   bool         // more than documents was asked for
-	hasError       bool         // Why tells what went wrong
-	successor      *TrackedPull // the pull that its transfers go on for, as its client left
+	outcomeCounted bool         // included in PullOutcomes
+	restored       bool         // loaded from the database after a restart
+	machine        string       // the client's IP address
+	remoteAddr     string       // host:port of the connection that started the pull
+	wantsContent   bool         // the client requested blobs, not only manifests
+	hasError       bool         // Why contains an error message
+	successor      *TrackedPull // the pull that took over the downloads after the client left
 	progress       clientProgress
 	phases         [numPhases]phaseTimer
 }
 
-// PullList is the list, the newest last.
+// PullList records the recent pulls of registry clients, oldest first.
 type PullList struct {
 	now func() time.Time
-	// imageHasBlob tells whether an image has a part, as far as its documents are here; nil: nobody knows.
+	// imageHasBlob reports whether the local manifests of image root refer to the blob part. It may be nil.
 	imageHasBlob func(root, part digest.Digest) bool
 
 	mu           sync.Mutex
@@ -108,9 +108,9 @@ func newPullList(now func() time.Time, book *Savings) *PullList {
 	}
 }
 
-// Begin notes that a client asks for an image, or for a document inside the one that it is pulling.
-// Each time that it asks for an image is a pull of its own, under the tag by which it looked for it;
-// only that it asks twice over one connection before it reads anything does not count.
+// Begin returns the pull that a manifest request belongs to. A request for a manifest inside an image that the client
+// is pulling joins that pull. So does a repeated request on the same connection before any blob is read. Any other
+// request starts a new pull, named by the tag that the client resolved.
 func (p *PullList) Begin(req PullRequest, repo string) *TrackedPull {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -138,8 +138,8 @@ func (p *PullList) Begin(req PullRequest, repo string) *TrackedPull {
 	return all[0]
 }
 
-// RestartIfChanged gives the pull that a client is at which asked for a tag: another one, if the tag was another
-// image when it asked last.
+// RestartIfChanged returns a new pull if the requested tag now resolves to a different image than it did for o.
+// Otherwise it returns o.
 func (p *PullList) RestartIfChanged(o *TrackedPull, req PullRequest, repo string, got Pulled) *TrackedPull {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -167,13 +167,13 @@ func (p *PullList) add(req PullRequest, repo string, now time.Time) *TrackedPull
 
 func truncate(s string, max int) string { return s[:min(len(s), max)] }
 
-// targetDigest is the digest by which a target is named; "": it has a tag.
+// targetDigest returns the digest after "@" in target, or "" if there is none.
 func targetDigest(target string) digest.Digest {
 	_, d, _ := strings.Cut(target, "@")
 	return digest.Digest(d)
 }
 
-// Update changes a pull of the list, and tells what it has come to.
+// Update calls f on o under the lock, then recomputes o's state and duration. It does nothing if o is nil.
 func (p *PullList) Update(o *TrackedPull, f func(*TrackedPull)) {
 	if o == nil {
 		return
@@ -196,13 +196,13 @@ func (p *PullList) Update(o *TrackedPull, f func(*TrackedPull)) {
 	p.count(o)
 }
 
-// SelfClient is the client of what this node pulls for itself.
+// SelfClient is the client name of pulls that the node starts itself.
 const SelfClient = "dockchain"
 
-// count counts a pull once its image was found, and that a registry gave something for it.
+// count adds o to the statistics once its image is resolved, and counts once that it used the upstream registry.
 func (p *PullList) count(o *TrackedPull) {
 	if o.repo == "" || o.Client == SelfClient {
-		return // it was counted before a restart, or is nobody's
+		return // counted before a restart, or not a client's pull
 	}
 	if o.countedDay == "" && o.Digest != "" {
 		o.countedDay = dayOf(o.Started)
@@ -214,7 +214,7 @@ func (p *PullList) count(o *TrackedPull) {
 	}
 }
 
-// AddReason adds a reason that is not there yet.
+// AddReason appends an explanation to o.Why, unless it is already there.
 func (o *TrackedPull) AddReason(why string) {
 	switch {
 	case why == "" || o.Why == why:
@@ -235,7 +235,7 @@ func containsReason(all, why string) bool {
 	return false
 }
 
-// SetResolved notes what a name turned out to be.
+// SetResolved records the digest that o's name resolved to, or the error.
 func (p *PullList) SetResolved(o *TrackedPull, got Pulled, err error) {
 	p.Update(o, func(o *TrackedPull) {
 		if err != nil {
@@ -250,7 +250,7 @@ func (p *PullList) SetResolved(o *TrackedPull, got Pulled, err error) {
 	})
 }
 
-// recordError notes what went wrong with it.
+// recordError marks the pull as failed because of err.
 func (o *TrackedPull) recordError(err error) {
 	o.Failed, o.hasError = true, true
 	if errors.Is(err, context.Canceled) {
@@ -272,17 +272,17 @@ func (p *PullList) latest(repo string) *TrackedPull {
 	return nil
 }
 
-// canResume reports whether the next request of its client may still belong to a pull.
+// isOpen reports whether the client's next request may still belong to this pull.
 func (o *TrackedPull) isOpen(now time.Time) bool {
 	return o.Active > 0 || o.progress.requests > 0 || now.Sub(o.last) <= samePullWindow
 }
 
-// AddDiskBytes notes a blob that was here.
+// AddDiskBytes counts blob d as served from the local disk for pull o.
 func (p *PullList) AddDiskBytes(o *TrackedPull, d image.Descriptor) {
 	p.Update(o, func(o *TrackedPull) { o.FromDisk += d.Size })
 }
 
-// IsPulling reports whether bytes of an image are on their way to a client.
+// IsPulling reports whether a client's pull of image root has a download in progress.
 func (p *PullList) IsPulling(root digest.Digest) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

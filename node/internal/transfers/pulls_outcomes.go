@@ -6,17 +6,17 @@ import (
 	"time"
 )
 
-// PullDurationBuckets are the upper bounds, in seconds, by which pulls are counted that took as long.
+// PullDurationBuckets returns the upper bounds, in seconds, of the pull duration histogram.
 func PullDurationBuckets() []float64 {
 	return []float64{0.5, 1, 2, 5, 10, 30, 60, 120, 300, 600, 1800}
 }
 
-// PullOutcomes counts pulls that are over, since the start of the node: their clients asked for nothing more
-// within 30 seconds.
+// PullOutcomes counts the pulls that have ended since the node started. A pull ends after 30 seconds without a
+// request.
 type PullOutcomes struct {
 	ByState map[string]uint64  // by state, PullDone or PullFailed
-	Seconds float64            // that those done took together
-	Buckets map[float64]uint64 // those done within so many seconds
+	Seconds float64            // total duration of the successful pulls
+	Buckets map[float64]uint64 // cumulative histogram of their durations, by upper bound in seconds
 }
 
 func newPullOutcomes() PullOutcomes {
@@ -27,7 +27,7 @@ func newPullOutcomes() PullOutcomes {
 	return e
 }
 
-// add counts a pull. One that failed says nothing of how long pulls take.
+// add counts an ended pull. Failed pulls are left out of the durations.
 func (e *PullOutcomes) add(r PullRecord) {
 	e.ByState[r.State]++
 	if r.State != PullDone {
@@ -52,7 +52,7 @@ func (p *PullList) countEnded(now time.Time) {
 	}
 }
 
-// Outcomes are the pulls that are over.
+// Outcomes returns the counts and durations of the pulls that have ended.
 func (p *PullList) Outcomes() PullOutcomes {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -60,7 +60,7 @@ func (p *PullList) Outcomes() PullOutcomes {
 	return PullOutcomes{maps.Clone(p.outcomes.ByState), p.outcomes.Seconds, maps.Clone(p.outcomes.Buckets)}
 }
 
-// trim drops the oldest pulls beyond those that the list has room for. The caller holds mu.
+// trim drops the oldest pulls beyond MaxPulls, and remembers their images as recent. The caller holds mu.
 func (p *PullList) trim(now time.Time) {
 	if len(p.list) <= MaxPulls {
 		return

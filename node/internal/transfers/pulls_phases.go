@@ -5,38 +5,38 @@ import (
 	"time"
 )
 
-// What a pull spends its time on.
+// The phases of a pull, which are timed separately.
 const (
-	PhaseResolve    = iota // until it was known which image it is
-	PhaseQueue             // other transfers from the registry went first
-	PhaseIdle              // neighbours sent nothing
-	PhaseRegistry          // the registry sent
-	PhaseNeighbours        // neighbours sent
-	PhasePeers             // other peers sent
+	PhaseResolve    = iota // resolving the name to a digest
+	PhaseQueue             // queued behind other downloads from the registry
+	PhaseIdle              // waiting for neighbours that sent nothing
+	PhaseRegistry          // downloading from the upstream registry
+	PhaseNeighbours        // downloading from neighbours
+	PhasePeers             // downloading from other peers
 	numPhases
 )
 
-// PullTimes are how long parts of a pull took, in seconds. Several may go on at once.
+// PullTimes holds the durations of a pull's phases, in seconds. Phases may overlap.
 type PullTimes struct {
-	Answer     float64 `json:"answer_seconds,omitzero"`         // until the node knew which image it is
+	Answer     float64 `json:"answer_seconds,omitzero"`         // resolving the name to a digest
 	Queue      float64 `json:"queue_seconds,omitzero"`          // waiting for other transfers from the registry
 	Silence    float64 `json:"neighbour_wait_seconds,omitzero"` // waiting for neighbours that sent nothing
-	Registry   float64 `json:"registry_seconds,omitzero"`       // while the registry sent
-	Neighbours float64 `json:"neighbour_seconds,omitzero"`      // while neighbours sent
-	Peers      float64 `json:"peer_seconds,omitzero"`           // while other peers sent
+	Registry   float64 `json:"registry_seconds,omitzero"`       // downloading from the upstream registry
+	Neighbours float64 `json:"neighbour_seconds,omitzero"`      // downloading from neighbours
+	Peers      float64 `json:"peer_seconds,omitzero"`           // downloading from other peers
 }
 
-// span is a time from one moment to another.
+// span is a time interval.
 type span struct{ from, to time.Time }
 
-// phaseTimer is the time in which at least one thing of a kind went on.
+// phaseTimer measures the time that a pull spends in one phase. Overlapping intervals count once.
 type phaseTimer struct {
 	open int
 	from time.Time // when open became 1
-	past []span    // apart from each other, in order
+	past []span    // finished intervals, disjoint and sorted
 }
 
-// maxSpans bounds the spans of one kind; beyond it the closest two become one.
+// maxSpans limits the intervals in a phaseTimer. Beyond it, the closest two are merged.
 const maxSpans = 32
 
 func (s *phaseTimer) begin(now time.Time) {
@@ -87,7 +87,7 @@ func later(a, b time.Time) time.Time {
 	return b
 }
 
-// seconds are those until now.
+// seconds returns the total time in the phase up to now.
 func (s phaseTimer) seconds(now time.Time) float64 {
 	if s.open > 0 {
 		s.past = slices.Clone(s.past)
@@ -100,7 +100,7 @@ func (s phaseTimer) seconds(now time.Time) float64 {
 	return sum.Round(time.Millisecond).Seconds()
 }
 
-// StartPhase notes that a pull is at something until done is called.
+// StartPhase starts timing a phase of o, such as PhaseResolve. Call done when the phase ends.
 func (p *PullList) StartPhase(o *TrackedPull, on int) (done func()) {
 	if o == nil {
 		return func() {}
@@ -114,7 +114,7 @@ func (p *PullList) StartPhase(o *TrackedPull, on int) (done func()) {
 	return func() { note((*phaseTimer).end) }
 }
 
-// AddPhase notes that a pull was at something for the last while.
+// AddPhase records that o has just spent the duration last in the given phase.
 func (p *PullList) AddPhase(o *TrackedPull, on int, last time.Duration) {
 	if o == nil {
 		return

@@ -10,18 +10,19 @@ import (
 )
 
 const (
-	// slowPullSeconds is how long a pull takes, in seconds, before it says what took the time.
+	// slowPullSeconds is the duration from which a pull's record explains why it was slow.
 	slowPullSeconds = 2
-	// minCauseSeconds is the least that a part of it took, in seconds and of the whole.
+	// A phase is reported as a cause of a slow pull if it took at least this many seconds and this fraction of the
+	// pull.
 	minCauseSeconds, minCauseFraction = 1, 0.1
-	// maxCauses bounds the parts that are told.
+	// maxCauses limits the phases reported as causes of a slow pull.
 	maxCauses = 3
 )
 
-// record is a pull as people see it, with what it spent its time on. The caller holds mu.
+// record returns o's PullRecord for display, with phase times and the causes of slowness. The caller holds mu.
 func (o *TrackedPull) record(now time.Time) PullRecord {
 	r := o.PullRecord
-	if o.restored { // it was written down so
+	if o.restored { // the saved record is already complete
 		return r
 	}
 	of := func(on int) float64 { return o.phases[on].seconds(now) }
@@ -58,7 +59,7 @@ func (r *PullRecord) slowReason() (why []string) {
 		{r.Registry, "the registry gave " + rate(r.FromUpstream, r.Registry)},
 		{r.Neighbours, "neighbours gave " + rate(r.FromNeighbours, r.Neighbours)},
 	}
-	if n := r.FromPeers - r.FromNeighbours; n > 0 { // of a released image it is known in the end
+	if n := r.FromPeers - r.FromNeighbours; n > 0 { // for a released image, n is known only at the end
 		causes = append(causes, cause{r.Peers, "peers gave " + rate(n, r.Peers)})
 	}
 	slices.SortStableFunc(causes, func(a, b cause) int { return cmp.Compare(b.seconds, a.seconds) })
@@ -70,5 +71,5 @@ func (r *PullRecord) slowReason() (why []string) {
 	return why
 }
 
-// clientLeft is why a pull ended whose client did not wait for the answer.
+// clientLeft is the reason recorded when a client cancels its request.
 const clientLeft = "the client left before there was an answer"

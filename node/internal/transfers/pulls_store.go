@@ -13,15 +13,13 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// How often the list of pulls, and what they saved, is written down. A crash loses that much
-// of it.
+// The intervals at which the list of pulls and the savings statistics are saved. A crash loses at most one interval.
 const (
 	pullsFlushInterval   = time.Second
 	savingsFlushInterval = 10 * time.Second
 )
 
-// loadPulls reads the list back. What was under way when the node stopped is not in
-// it.
+// loadPulls loads the saved list of pulls. Pulls that were running when the node stopped were not saved.
 func (t *Transfers) loadPulls() error {
 	p := t.PullList
 	if err := p.recent.load(t.deps.Store.Upstream()); err != nil {
@@ -42,8 +40,8 @@ func (t *Transfers) loadPulls() error {
 	})
 }
 
-// restoredPull is a pull from before a restart. Its client may go on with it, if it is of another
-// registry; else its name is not enough to know it by.
+// restoredPull converts a saved record to a TrackedPull. A client can resume it only for an upstream image, because
+// other names do not identify the repository.
 func restoredPull(r PullRecord) *TrackedPull {
 	o := &TrackedPull{PullRecord: r, restored: true, last: r.Started, Failed: r.State == PullFailed, upstreamCounted: r.FromUpstream > 0}
 	if ref, err := upstream.ParseRef(r.Name); err == nil {
@@ -55,7 +53,7 @@ func restoredPull(r PullRecord) *TrackedPull {
 	return o
 }
 
-// DecodePull reads a record of the list.
+// DecodePull parses a stored PullRecord.
 func DecodePull(b []byte) (PullRecord, error) {
 	var r PullRecord
 	if err := json.Unmarshal(b, &r); err != nil {
@@ -69,7 +67,7 @@ func DecodePull(b []byte) (PullRecord, error) {
 
 func pullKeyOf(id uint64) string { return fmt.Sprintf("%s%020d", pullKey, id) }
 
-// flushLoop writes the list down now and then, until ctx ends.
+// flushLoop periodically saves the list of pulls and the savings statistics, until ctx ends.
 func (t *Transfers) flushLoop(ctx context.Context) {
 	tick, sums := time.NewTicker(pullsFlushInterval), time.NewTicker(savingsFlushInterval)
 	defer tick.Stop()
@@ -93,13 +91,13 @@ func (t *Transfers) flushSavings() {
 	}
 }
 
-// Flush writes down the last of it.
+// Flush saves the list of pulls and the savings statistics now.
 func (t *Transfers) Flush() {
 	t.FlushPulls()
 	t.flushSavings()
 }
 
-// FlushPulls writes down what changed in the list of pulls.
+// FlushPulls saves the finished pulls that have changed since the last call.
 func (t *Transfers) FlushPulls() {
 	p := t.PullList
 	p.mu.Lock()

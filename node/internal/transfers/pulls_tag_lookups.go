@@ -7,20 +7,19 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// maxTagLookups bounds the looks remembered.
+// maxTagLookups limits how many recent tag lookups a PullList remembers.
 const maxTagLookups = 256
 
-// tagLookup is that a client asked what a tag is. Docker and containerd do that first, and then pull by the
-// digest that they were told.
+// A tagLookup records that a client resolved a tag. Docker and containerd resolve the tag first, then pull by digest.
 type tagLookup struct {
 	at     time.Time
 	client clientID
 	repo   string
-	name   string // with the tag or digest
+	name   string // the requested name, including its tag or digest
 	digest digest.Digest
 }
 
-// RecordTagLookup notes what a client was told of a tag, or that it checked a digest.
+// RecordTagLookup records that a client's HEAD request for a tag or digest resolved to got.
 func (p *PullList) RecordTagLookup(req PullRequest, repo string, got digest.Digest) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -28,7 +27,8 @@ func (p *PullList) RecordTagLookup(req PullRequest, repo string, got digest.Dige
 	p.tagLookups = p.tagLookups[max(0, len(p.tagLookups)-maxTagLookups):]
 }
 
-// lookedUpTag is the tag by which a client came to a digest, or the target as it is. The caller holds mu.
+// lookedUpTag returns the tagged name that the client recently resolved to target's digest, or else target. The caller
+// holds mu.
 func (p *PullList) lookedUpTag(who clientID, repo, target string, now time.Time) string {
 	d := targetDigest(target)
 	for i := len(p.tagLookups) - 1; i >= 0 && d != ""; i-- {

@@ -11,8 +11,8 @@ func (o *TrackedPull) addBytes(s Sources) {
 	o.FromUpstream += s.Upstream
 }
 
-// AddBytes notes what came for a pull. It counts on the day on which the pull began, so that the
-// figures of a day are the sums of its pulls.
+// AddBytes records bytes downloaded for o. They count for the day on which o began, so that a day's statistics are the
+// sum of its pulls.
 func (p *PullList) AddBytes(o *TrackedPull, s Sources) {
 	if o == nil {
 		return
@@ -21,14 +21,14 @@ func (p *PullList) AddBytes(o *TrackedPull, s Sources) {
 	p.Update(o, func(o *TrackedPull) { o.addBytes(s) })
 }
 
-// PullTransfer is a transfer for the pull that began it, whoever joins later.
+// A PullTransfer attributes one download to the pull that started it, even if other pulls join later.
 type PullTransfer struct {
 	list     *PullList
-	registry string       // as the book has it
-	pull     *TrackedPull // nil: it is not on the list
+	registry string       // the registry's label in Savings
+	pull     *TrackedPull // nil if the download belongs to no pull
 }
 
-// BeginTransfer notes one more transfer for a pull of a repository; nil is the newest one.
+// BeginTransfer records the start of a download for pull o. If o is nil, it uses the newest pull of repo.
 func (p *PullList) BeginTransfer(repo string, o *TrackedPull) *PullTransfer {
 	if o == nil {
 		o = p.latest(repo)
@@ -38,17 +38,17 @@ func (p *PullList) BeginTransfer(repo string, o *TrackedPull) *PullTransfer {
 	return l
 }
 
-// StartPhase notes what its pull is at until done is called.
+// StartPhase starts timing a phase of the transfer's pull. Call done when the phase ends.
 func (l *PullTransfer) StartPhase(on int) (done func()) {
 	return l.list.StartPhase(l.list.successorOf(l.pull), on)
 }
 
-// AddPhase notes what its pull was at for the last while.
+// AddPhase records that the transfer's pull has just spent the duration last in the given phase.
 func (l *PullTransfer) AddPhase(on int, last time.Duration) {
 	l.list.AddPhase(l.list.successorOf(l.pull), on, last)
 }
 
-// AddBytes notes what it brought.
+// AddBytes records bytes that the transfer downloaded.
 func (l *PullTransfer) AddBytes(s Sources) {
 	if l.pull == nil {
 		l.list.savings.AddReceived(l.registry, dayOf(l.list.now()), s)
@@ -56,8 +56,8 @@ func (l *PullTransfer) AddBytes(s Sources) {
 	l.list.AddBytes(l.list.successorOf(l.pull), s)
 }
 
-// JoinTransfer notes that a pull waits for a transfer that another one began. Where the client of that one
-// left, the rest comes for this one.
+// JoinTransfer records that pull o is waiting for a download that the pull began started. If that pull's client has
+// left, the remaining bytes count for o.
 func (p *PullList) JoinTransfer(o, began *TrackedPull) {
 	if o == nil || o == began {
 		return
@@ -74,18 +74,18 @@ func (p *PullList) JoinTransfer(o, began *TrackedPull) {
 	})
 }
 
-// successorOf is the pull for which a transfer goes on that another one began.
+// successorOf returns the pull that has taken over o's downloads, or o itself.
 func (p *PullList) successorOf(o *TrackedPull) *TrackedPull {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for o != nil && o.successor != nil { // each is newer than the one before
+	for o != nil && o.successor != nil { // cannot loop: a successor is always newer
 		o = o.successor
 	}
 	return o
 }
 
-// End notes that it is over. Where the registry tells whether clients got all that they asked for,
-// that counts: one may have left, or come back for the rest.
+// End records the end of the transfer. err fails the pull only if the client's reads are not tracked. Otherwise the
+// reads decide, because the client may have left or resumed.
 func (l *PullTransfer) End(why string, err error) {
 	l.list.Update(l.pull, func(o *TrackedPull) {
 		o.Active = max(o.Active-1, 0)
@@ -101,8 +101,8 @@ func (l *PullTransfer) End(why string, err error) {
 	})
 }
 
-// AddDocumentBytes notes a document that came for a repository. Clients ask for tags by HEAD first, so it
-// may come before the pull that it belongs to. What nodes gave counts once there is one.
+// AddDocumentBytes records the download of a manifest of repo. Clients send HEAD first, so the pull may not exist yet.
+// The bytes are then held for the next pull, and bytes from peers are counted only once it starts.
 func (p *PullList) AddDocumentBytes(repo string, s Sources) {
 	o, now := p.latest(repo), p.now()
 	if o != nil && p.isActive(o, now) {
@@ -125,7 +125,7 @@ func (p *PullList) isActive(o *TrackedPull, now time.Time) bool {
 	return o.isOpen(now)
 }
 
-// unattributedBytes is what came when nobody pulled its repository.
+// unattributedBytes holds bytes downloaded for a repository while it had no open pull.
 type unattributedBytes struct {
 	at time.Time
 	Sources
@@ -135,5 +135,5 @@ func (s Sources) plus(o Sources) Sources {
 	return Sources{Peers: s.Peers + o.Peers, Upstream: s.Upstream + o.Upstream, Neighbours: s.Neighbours + o.Neighbours}
 }
 
-// fromNodes are those without what registries gave.
+// fromNodes returns s without the bytes from upstream registries.
 func (s Sources) fromNodes() Sources { return Sources{Peers: s.Peers, Neighbours: s.Neighbours} }

@@ -11,19 +11,20 @@ import (
 	"github.com/dockchains/dockchain/internal/retry"
 )
 
-// readGracePeriod is how long a fetch stands back after a container's read was served: the next one usually follows.
+// readGracePeriod is how long downloads stay paused after a container's read is served, because another read usually
+// follows.
 const readGracePeriod = 500 * time.Millisecond
 
-// ErrPreempted ends the turn of a fetch.
+// ErrPreempted interrupts a layer download so that a container's read gets the bandwidth.
 var ErrPreempted = errors.New("a container waits for other bytes")
 
-// ReadPriority has the fetches of layers that containers already read stand back while any such read waits. Otherwise the
-// bytes that it needs would queue behind all the rest. The zero value is ready.
+// ReadPriority pauses the downloads of lazily mounted layers while a container is waiting for a read. Otherwise the
+// read would queue behind the bulk data. The zero value is ready to use.
 type ReadPriority struct {
 	mu      sync.Mutex
 	mounted map[digest.Digest]int
 	waiting int
-	last    time.Time // when the last one was served
+	last    time.Time // when the last read was served
 	slots   map[*fetchSlot]bool
 }
 
@@ -49,7 +50,7 @@ func (r *ReadPriority) MarkMounted(d digest.Digest) (end func()) {
 	})
 }
 
-// BeginRead says that a read waits for bytes.
+// BeginRead pauses the downloads of mounted layers for a container's read. Call served when the read completes.
 func (r *ReadPriority) BeginRead() (served func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -66,8 +67,8 @@ func (r *ReadPriority) BeginRead() (served func()) {
 	})
 }
 
-// Acquire waits until a blob may be fetched, and calls meanwhile now and then. Its context ends with [ErrPreempted] when
-// the fetch has to stand back again.
+// Acquire blocks until blob d may be downloaded, calling meanwhile periodically. The returned context is canceled with
+// [ErrPreempted] when the download must pause again.
 func (r *ReadPriority) Acquire(ctx context.Context, d digest.Digest, meanwhile func()) (_ context.Context, done func()) {
 	ctx, end := context.WithCancelCause(ctx)
 	t := &fetchSlot{d, end}

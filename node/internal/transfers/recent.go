@@ -18,7 +18,7 @@ const (
 	RecentTTL = 30 * 24 * time.Hour
 	// maxRecent bounds the remembered names. Beyond it, the oldest tenth is dropped.
 	maxRecent = 100_000
-	// recentKey + pull/NAME or fetch/NAME -> RecentImage, in the bucket store.Upstream.
+	// recentKey is the key prefix of RecentImage records in store.Upstream. "pull/NAME" or "fetch/NAME" follows it.
 	recentKey = "recent/"
 )
 

@@ -12,27 +12,26 @@ import (
 )
 
 const (
-	// ReleasedLabel is what images of authors are counted under, which need no registry.
+	// ReleasedLabel is the registry label in statistics for images published on dockchain.
 	ReleasedLabel = "dockchain"
-	// OthersLabel is what registries are counted under for which there is no room.
+	// OthersLabel is the label in statistics for all registries beyond the limit on distinct labels.
 	OthersLabel = "others"
-	// maxRegistryLabels bounds the registries that are counted by name since the start: metrics have
-	// all of them.
+	// maxRegistryLabels limits the distinct registries in the running totals, each of which becomes a metrics label.
 	maxRegistryLabels = 100
 )
 
 // PullFigures counts the pulls of a period.
 type PullFigures struct {
 	Pulls          int64 `json:"pulls"`                 // images pulled by clients, however many requests each one took
-	Asked          int64 `json:"asked"`                 // pulls for which a registry sent something
+	Asked          int64 `json:"asked"`                 // pulls that downloaded from the upstream registry
 	FromPeers      int64 `json:"bytes_from_peers"`      // sent by peers to this node for these pulls
-	FromNeighbours int64 `json:"bytes_from_neighbours"` // the part of these that neighbours sent
+	FromNeighbours int64 `json:"bytes_from_neighbours"` // the part of the bytes from peers that neighbours sent
 	FromUpstream   int64 `json:"bytes_from_upstream"`   // sent by registries to this node
 	FromDisk       int64 `json:"bytes_from_disk"`       // sent to clients from this node's disk
 	Saved          int64 `json:"bytes_saved"`           // sent to clients without a registry having to send them
 }
 
-// Add adds others.
+// Add adds the counters of o to f.
 func (f *PullFigures) Add(o PullFigures) {
 	f.Pulls += o.Pulls
 	f.Asked += o.Asked
@@ -43,20 +42,21 @@ func (f *PullFigures) Add(o PullFigures) {
 	f.Saved += o.Saved
 }
 
-// Sources are how many bytes came from where.
+// Sources counts downloaded bytes by their source.
 type Sources struct {
 	Peers, Upstream int64
-	Neighbours      int64 // not among Peers
+	Neighbours      int64 // not included in Peers
 }
 
-// Savings has the figures. It is safe for concurrent use.
+// Savings keeps pull statistics per registry and day, including the upstream traffic avoided. It is safe for
+// concurrent use.
 type Savings struct {
 	bucket  kv.Bucket
 	now     func() time.Time
-	safeNow func() time.Time // by which days are old
+	safeNow func() time.Time // the clock for expiring old days
 	log     *slog.Logger
 
-	flushMu sync.Mutex // held while figures are neither fresh nor in the bucket
+	flushMu sync.Mutex // held while statistics move from pending to the bucket
 
 	mu      sync.Mutex
 	totals  map[string]*registryAccount // by registry, since the start
@@ -65,18 +65,18 @@ type Savings struct {
 
 type registryAccount struct {
 	PullFigures
-	unserved int64 // bytes that the registry gave, and no client got yet
+	unserved int64 // bytes received from the registry and not yet served to a client
 }
 
-// statsKey is where figures stand in the bucket.
+// statsKey identifies the statistics of one registry on one day.
 type statsKey struct{ day, registry string }
 
-// NewSavings opens the book that is in a bucket.
+// NewSavings returns a Savings that stores its statistics in bucket.
 func NewSavings(bucket kv.Bucket, now func() time.Time, log *slog.Logger) *Savings {
 	return &Savings{bucket: bucket, now: now, safeNow: now, log: log, totals: map[string]*registryAccount{}, pending: map[statsKey]PullFigures{}}
 }
 
-// RegistryOf is what a repository is counted under, HOST/REPO or AUTHOR-ID/REPO.
+// RegistryOf returns the statistics label of repo: the host for HOST/REPO, or ReleasedLabel for AUTHOR-ID/REPO.
 func RegistryOf(repo string) string {
 	ref, err := upstream.ParseRef(repo)
 	if err != nil {
@@ -86,10 +86,10 @@ func RegistryOf(repo string) string {
 	return host
 }
 
-// dayOf is that of a time in UTC, as statistics of repositories have it.
+// dayOf returns the UTC date of t as YYYY-MM-DD, the format that repository statistics use too.
 func dayOf(t time.Time) string { return t.UTC().Format(time.DateOnly) }
 
-// account is that of a registry. The caller holds mu.
+// account returns the running totals of a registry, or of OthersLabel if there are too many. The caller holds mu.
 func (b *Savings) account(registry string) *registryAccount {
 	a := b.totals[registry]
 	if a == nil && len(b.totals) >= maxRegistryLabels {
@@ -103,7 +103,7 @@ func (b *Savings) account(registry string) *registryAccount {
 	return a
 }
 
-// add counts on a day. The caller holds mu.
+// add adds f to a registry's totals and to its statistics for day. The caller holds mu.
 func (b *Savings) add(day, registry string, f PullFigures) {
 	b.account(registry).Add(f)
 	at := statsKey{day, registry}
@@ -122,14 +122,14 @@ func (b *Savings) CountPull(registry, day string) {
 	b.add(day, registry, PullFigures{Pulls: 1})
 }
 
-// CountUpstreamPull counts that a registry gave something for a pull of a day.
+// CountUpstreamPull counts a pull on day that downloaded from the upstream registry.
 func (b *Savings) CountUpstreamPull(registry, day string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.add(day, registry, PullFigures{Asked: 1})
 }
 
-// AddReceived counts what came to this node for a pull that began on a day.
+// AddReceived counts bytes that this node downloaded for a pull that began on day.
 func (b *Savings) AddReceived(registry, day string, s Sources) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -137,7 +137,7 @@ func (b *Savings) AddReceived(registry, day string, s Sources) {
 	b.add(day, registry, PullFigures{FromPeers: s.Peers + s.Neighbours, FromNeighbours: s.Neighbours, FromUpstream: s.Upstream})
 }
 
-// AddServed counts what a client got. Here says that it had not to be waited for.
+// AddServed counts n bytes served to a client. fromDisk means that they were already stored.
 func (b *Savings) AddServed(registry string, n int64, here bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -151,7 +151,7 @@ func (b *Savings) AddServed(registry string, n int64, here bool) {
 	b.add(dayOf(b.now()), registry, f)
 }
 
-// Totals are the figures by registry since the start, for metrics.
+// Totals returns the statistics of each registry since the node started, for metrics.
 func (b *Savings) Totals() map[string]PullFigures {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -162,7 +162,7 @@ func (b *Savings) Totals() map[string]PullFigures {
 	return out
 }
 
-// takePending gives what is not in the bucket yet, and begins anew.
+// takePending returns and clears the unsaved statistics.
 func (b *Savings) takePending() map[statsKey]PullFigures {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -171,7 +171,7 @@ func (b *Savings) takePending() map[statsKey]PullFigures {
 	return taken
 }
 
-// restorePending adds figures that could not be written to those that came meanwhile.
+// restorePending merges the result of takePending back into the unsaved statistics after a failed write.
 func (b *Savings) restorePending(taken map[statsKey]PullFigures) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// MergeRows adds rows that are about the same registry and day, and has them in the order of a list.
+// MergeRows sums rows with the same registry and day. It sorts the result by newest day, then by most pulls.
 func MergeRows(rows []RegistryFigures) []RegistryFigures {
 	sums := map[statsKey]PullFigures{}
 	for _, r := range rows {
@@ -28,8 +28,8 @@ func sortedRows(sums map[statsKey]PullFigures) []RegistryFigures {
 	return rows
 }
 
-// CollapseRows makes at most so many rows of a list, or two for each day: registries with few pulls go into
-// the row of others.
+// CollapseRows reduces rows to at most limit, or two per day if that is more. It merges the registries with the fewest
+// pulls under OthersLabel.
 func CollapseRows(rows []RegistryFigures, most int) []RegistryFigures {
 	if len(rows) <= most {
 		return rows

@@ -9,29 +9,29 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// FiguresRequest asks for the figures of some days.
+// FiguresRequest selects a date range of pull statistics.
 type FiguresRequest struct {
-	From  string `json:"from,omitempty"`  // the first day, as 2026-12-21; "": 30 days with the last one
+	From  string `json:"from,omitempty"`  // the first day, such as 2026-12-21; "": a range of 30 days
 	To    string `json:"to,omitempty"`    // the last day; "": today
-	Daily bool   `json:"daily,omitempty"` // each day for itself
+	Daily bool   `json:"daily,omitempty"` // return one row per registry and day
 }
 
 // RegistryFigures counts the pulls from one registry.
 type RegistryFigures struct {
-	// Registry is the host in its names, such as "docker.io". "dockchain" is for images of authors,
-	// and "others" for registries beyond 1,000 a day.
+	// Registry is the registry's host, such as "docker.io". "dockchain" stands for images published on dockchain, and
+	// "others" for registries beyond 1,000 a day.
 	Registry string `json:"registry"`
-	Day      string `json:"day,omitempty"` // in UTC; none: all requested days together
+	Day      string `json:"day,omitempty"` // UTC date; empty for the sum of all requested days
 	PullFigures
 }
 
 const (
 	defaultDays = 30
-	// maxRows bounds an answer.
+	// maxRows limits the rows that a statistics query returns.
 	maxRows = 50_000
 )
 
-// days are the first and the last one of a request.
+// days validates the request's date range, and returns its first and last day with defaults applied.
 func (r FiguresRequest) days(now time.Time) (from, to string, err error) {
 	last := now.UTC()
 	if r.To != "" {
@@ -51,7 +51,7 @@ func (r FiguresRequest) days(now time.Time) (from, to string, err error) {
 	return from, to, nil
 }
 
-// Savings gives the figures by registry, of the newest day first, and of the most pulls.
+// Savings returns pull statistics per registry, sorted by newest day, then by most pulls.
 func (b *Savings) Savings(_ context.Context, r FiguresRequest) ([]RegistryFigures, error) {
 	from, to, err := r.days(b.now())
 	if err != nil {
@@ -76,7 +76,7 @@ func (b *Savings) Savings(_ context.Context, r FiguresRequest) ([]RegistryFigure
 	return sortedRows(sums), nil
 }
 
-// Today are the figures of this day, of all registries.
+// Today returns today's pull statistics, summed over all registries.
 func (b *Savings) Today() (sum PullFigures, err error) {
 	day := dayOf(b.now())
 	err = b.each(day, day, func(_ statsKey, f PullFigures) error {
@@ -86,7 +86,8 @@ func (b *Savings) Today() (sum PullFigures, err error) {
 	return sum, err
 }
 
-// each goes through the figures of days, some of which come in two parts.
+// each calls fn for the statistics in an inclusive date range. A key can occur twice, with saved and with unsaved
+// counts.
 func (b *Savings) each(from, to string, fn func(statsKey, PullFigures) error) error {
 	b.flushMu.Lock()
 	defer b.flushMu.Unlock()

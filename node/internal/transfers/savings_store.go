@@ -12,22 +12,22 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// What is kept, in the bucket store.Upstream:
+// Daily statistics are stored in the bucket store.Upstream:
 //
 //	day/2026-12-21/docker.io  -> PullFigures
 const (
 	dayKey = "day/"
-	// maxRegistries are counted by name on a day.
+	// maxRegistries limits the registries that get their own statistics record per day.
 	maxRegistries = 1000
 	// retentionDays is how many days are kept.
 	retentionDays = 366
-	// maxPruneBatch bounds the records forgotten at one time.
+	// maxPruneBatch limits the expired records deleted per transaction.
 	maxPruneBatch = 1000
 )
 
 var errBadStats = errors.New("no figures of a day")
 
-// decodeStats reads a record.
+// decodeStats parses and validates a stored PullFigures record.
 func decodeStats(b []byte) (f PullFigures, err error) {
 	dec := json.NewDecoder(bytes.NewReader(b))
 	dec.DisallowUnknownFields()
@@ -54,7 +54,7 @@ func decodeStatsKey(key string) (statsKey, error) {
 
 func (p statsKey) key() string { return dayKey + p.day + "/" + p.registry }
 
-// Flush writes down what was counted since the last time.
+// Flush adds the unsaved statistics to the database.
 func (b *Savings) Flush() error {
 	b.flushMu.Lock()
 	defer b.flushMu.Unlock()
@@ -78,11 +78,11 @@ func (b *Savings) Flush() error {
 	return nil
 }
 
-// statsWriter adds figures to records.
+// statsWriter adds pull statistics to the stored daily records within one transaction.
 type statsWriter struct {
 	tx         kv.Txn
-	registries map[string]int // of days that got another one
-	added      bool           // some did
+	registries map[string]int // registries per day, counted when a day gets a new record
+	added      bool           // a new record was created
 }
 
 func (w *statsWriter) add(at statsKey, f PullFigures) error {
@@ -96,7 +96,7 @@ func (w *statsWriter) add(at statsKey, f PullFigures) error {
 	} else if err != nil {
 		return err
 	}
-	if old, err := decodeStats(was); err == nil { // a damaged one begins anew
+	if old, err := decodeStats(was); err == nil { // a damaged record is overwritten
 		f.Add(old)
 	}
 	b, err := json.Marshal(f)
@@ -106,7 +106,7 @@ func (w *statsWriter) add(at statsKey, f PullFigures) error {
 	return w.tx.Set(at.key(), b)
 }
 
-// hasCapacity reports whether a day takes another registry.
+// hasCapacity reports whether day has fewer than maxRegistries records.
 func (w *statsWriter) hasCapacity(day string) bool {
 	if _, counted := w.registries[day]; !counted {
 		for range kv.Keys(w.tx, dayKey+day+"/", "") {
@@ -116,7 +116,7 @@ func (w *statsWriter) hasCapacity(day string) bool {
 	return w.registries[day] < maxRegistries
 }
 
-// prune removes the oldest days when there are new records.
+// prune deletes records older than retentionDays. It does so only if new records were added.
 func (b *Savings) prune(tx kv.Txn, added bool) error {
 	if !added {
 		return tx.Err()

@@ -6,17 +6,17 @@ import (
 	"time"
 )
 
-// Stall ends a context with a cause when progressed is not called for a while.
+// A Stall is an idle timeout: it cancels a context if Progressed is not called in time.
 type Stall struct {
 	timeout time.Duration
 	Cancel  context.CancelCauseFunc
 
 	mu     sync.Mutex
 	timer  *time.Timer
-	paused func() bool // while that is so, nothing can progress; nil: never
+	paused func() bool // suspends the timeout while it returns true; may be nil
 }
 
-// NewStall ends a context with cause when nothing progressed for a while.
+// NewStall returns a Stall and a context that is canceled with cause after the given time without progress.
 func NewStall(parent context.Context, after time.Duration, cause error) (*Stall, context.Context) {
 	ctx, cancel := context.WithCancelCause(parent)
 	s := &Stall{timeout: after, Cancel: cancel}
@@ -36,13 +36,13 @@ func NewStall(parent context.Context, after time.Duration, cause error) (*Stall,
 	return s, ctx
 }
 
-// Progressed puts the end off.
+// Progressed restarts the idle timeout.
 func (s *Stall) Progressed() { s.timer.Reset(s.timeout) }
 
-// Stop ends the watch without ending the context.
+// Stop stops the timer without canceling the context.
 func (s *Stall) Stop() { s.timer.Stop() }
 
-// PauseWhile keeps the context from ending while something is so; nil ends that.
+// PauseWhile suspends the timeout while paused returns true. Passing nil removes the condition.
 func (s *Stall) PauseWhile(so func() bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

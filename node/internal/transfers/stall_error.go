@@ -8,7 +8,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// StallError prefers the reason why the context ended to what its end caused.
+// StallError wraps err in ErrTimeout if an idle timeout canceled ctx. It leaves a RejectedError unchanged.
 func StallError(ctx context.Context, err error) error {
 	var rejected *errdefs.RejectedError
 	if cause := context.Cause(ctx); cause != nil && errors.Is(cause, errdefs.ErrTimeout) &&

@@ -10,8 +10,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// failureTTL is how long the reason of a failure is kept for those who ask for a
-// part of what failed.
+// failureTTL is how long Find still returns a failed task, so that follow-up requests get its error.
 const failureTTL = time.Minute
 
 var (
@@ -19,43 +18,43 @@ var (
 	errStopping  = errors.New("the node is stopping")
 )
 
-// IsStopping reports whether something ended because the node is stopping.
+// IsStopping reports whether err was caused by the node shutting down.
 func IsStopping(err error) bool { return errors.Is(err, errStopping) }
 
-// Task is work in the background for whoever waits for it. It ends a while after
-// the last one left.
+// A Task is background work shared by several waiters. It is canceled some time after the last waiter leaves.
 type Task[T any] struct {
 	Value T
 	group *Tasks[T]
 	key   string
 	stop  context.CancelCauseFunc
 	Done  chan struct{}
-	Err   error // of the work; set before done is closed
+	Err   error // set before Done is closed
 
-	abandoned bool        // guarded by all.mu; it is ending, because nobody waited
-	waiters   int         // guarded by all.mu
-	timer     *time.Timer // guarded by all.mu; runs while joined is 0
+	abandoned bool        // guarded by group.mu; canceled for lack of waiters
+	waiters   int         // guarded by group.mu
+	timer     *time.Timer // guarded by group.mu; runs while waiters is 0
 }
 
-// Tasks are those under way, at most one for each key.
+// Tasks runs shared background tasks, at most one per key, like singleflight.
 type Tasks[T any] struct {
 	max    int
-	linger time.Duration // how long work goes on that nobody waits for any more
+	linger time.Duration // how long a task continues without waiters
 
 	mu      sync.Mutex
-	live    map[string]*Task[T] // with those that failed of late
+	live    map[string]*Task[T] // running and recently failed tasks
 	working int
 	stopped bool
 	running sync.WaitGroup
 }
 
-// NewTasks has at most max under way at once, each for a while after nobody waits for it.
+// NewTasks returns a Tasks that runs at most max tasks at once. Each continues for linger after its last waiter
+// leaves.
 func NewTasks[T any](max int, linger time.Duration) *Tasks[T] {
 	return &Tasks[T]{max: max, linger: linger, live: map[string]*Task[T]{}}
 }
 
-// Join waits with others for the task of a key. Where there is none, begin gives
-// what it is about and run does the work. The caller calls leave, once.
+// Join adds the caller as a waiter on the task for key. If none is running, it starts one: begin creates its Value,
+// and run does the work. The caller must call leave.
 func (ts *Tasks[T]) Join(key string, begin func() T, run func(context.Context, *Task[T]) error) (t *Task[T], leave func(), err error) {
 	ts.mu.Lock()
 	defer ts.mu.Unlock()
@@ -71,7 +70,7 @@ func (ts *Tasks[T]) Join(key string, begin func() T, run func(context.Context, *
 	return t, ts.addWaiter(t), nil
 }
 
-// start starts the work, once the task that had the key has ended. The caller holds mu.
+// start creates a task, which runs once the previous task for key has ended. The caller holds mu.
 func (ts *Tasks[T]) start(key string, of T, run func(context.Context, *Task[T]) error) *Task[T] {
 	ctx, stop := context.WithCancelCause(context.Background())
 	t := &Task[T]{Value: of, group: ts, key: key, stop: stop, Done: make(chan struct{})}
@@ -105,7 +104,7 @@ func (ts *Tasks[T]) start(key string, of T, run func(context.Context, *Task[T]) 
 	return t
 }
 
-// abandon ends the work, unless somebody has just come.
+// abandon cancels the task if it still has no waiters.
 func (t *Task[T]) abandon() {
 	t.group.mu.Lock()
 	defer t.group.mu.Unlock()
@@ -123,7 +122,7 @@ func (ts *Tasks[T]) remove(t *Task[T]) {
 	}
 }
 
-// addWaiter counts one more who waits. The caller holds mu.
+// addWaiter adds a waiter to t, and returns the function that removes it. The caller holds mu.
 func (ts *Tasks[T]) addWaiter(t *Task[T]) (leave func()) {
 	if !t.IsDone() {
 		t.waiters++
@@ -138,7 +137,8 @@ func (ts *Tasks[T]) addWaiter(t *Task[T]) (leave func()) {
 	})
 }
 
-// Find joins the first task, also one that failed of late, that match picks.
+// Find joins a running task whose Value satisfies match. Failing that, it returns a matching task that failed
+// recently.
 func (ts *Tasks[T]) Find(match func(T) bool) (t *Task[T], leave func(), ok bool) {
 	ts.mu.Lock()
 	defer ts.mu.Unlock()
@@ -168,7 +168,7 @@ func (t *Task[T]) IsDone() bool {
 	}
 }
 
-// StopAll ends all tasks, lets none begin, and waits for them.
+// StopAll cancels all tasks, rejects new ones, and waits for the running ones to return.
 func (ts *Tasks[T]) StopAll() {
 	ts.mu.Lock()
 	ts.stopped = true

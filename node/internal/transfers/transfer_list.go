@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// TransferList are the fetches under way, for Status.
+// TransferList tracks the running fetches, for the node's status.
 type TransferList struct {
 	mu   sync.Mutex
 	live map[*transferEntry]struct{}
@@ -18,8 +18,8 @@ type transferEntry struct {
 	sum   ProgressSum
 }
 
-// ProgressSum is how far the blobs of one image are. The zero value is ready; whoever has it guards
-// it.
+// ProgressSum totals the download progress of an image's blobs. The zero value is ready to use. It is not safe for
+// concurrent use.
 type ProgressSum struct {
 	Done  int64
 	Rate  float64
@@ -27,7 +27,7 @@ type ProgressSum struct {
 	items map[string]Progress // by blob
 }
 
-// Add notes how far one is.
+// Add records the latest progress of one blob, and recomputes the totals.
 func (s *ProgressSum) Add(p Progress) {
 	if s.items == nil {
 		s.items = map[string]Progress{}
@@ -55,7 +55,7 @@ func (t *TransferList) Begin(target string, total int64) *transferEntry {
 	return e
 }
 
-// Update notes how far a fetch is.
+// Update records the fetch's download progress.
 func (e *transferEntry) Update(p Progress) {
 	if p.Step != "fetch" {
 		return
@@ -73,10 +73,10 @@ func (e *transferEntry) End() {
 	delete(e.list.live, e)
 }
 
-// Transfers are the fetches under way, the oldest first.
+// Transfers returns the running fetches, oldest first.
 func (t *Transfers) Transfers() []Transfer { return t.Fetches.List() }
 
-// List are the fetches under way.
+// List returns the running fetches, oldest first.
 func (t *TransferList) List() []Transfer {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -88,7 +88,7 @@ func (t *TransferList) List() []Transfer {
 	return out
 }
 
-// IsBusy reports whether more than so many images are being fetched, or a client pulls one.
+// IsBusy reports whether more than the given number of fetches are running, or a client's pull is downloading.
 func (t *Transfers) IsBusy(fetches int) bool {
 	t.Fetches.mu.Lock()
 	live := len(t.Fetches.live)

@@ -21,7 +21,7 @@ type Deps struct {
 type Transfers struct {
 	deps         Deps
 	log          *slog.Logger
-	PullConfig   PullConfig // filled
+	PullConfig   PullConfig // with defaults applied
 	BlobLock     KeyedMutex // one download of a digest at a time
 	Fetches      TransferList
 	Priority     Priority
@@ -49,5 +49,5 @@ func New(cfg PullConfig, deps Deps, log *slog.Logger) (*Transfers, error) {
 	return x, nil
 }
 
-// Run writes the list of pulls down now and then, until ctx ends.
+// Run periodically saves the list of pulls and the savings statistics, until ctx ends.
 func (t *Transfers) Run(ctx context.Context) { t.flushLoop(ctx) }

@@ -15,11 +15,11 @@ type JournalCopy struct {
 	Author  string    `json:"author"`
 	Name    string    `json:"name"` // your name for the machine
 	Entries uint64    `json:"entries"`
-	Heard   time.Time `json:"heard"` // when it was last heard from
+	Heard   time.Time `json:"heard"` // when the machine last contacted this node
 	Silent  bool      `json:"silent"`
 	// Wrong is "changed" or "shorter" if the journal on its machine no longer matches the copy.
 	Wrong string     `json:"wrong,omitempty"`
-	Since *time.Time `json:"since,omitempty"` // when this was noticed
-	// Missed is the number of entries that were removed there, to make room, before they were copied.
+	Since *time.Time `json:"since,omitempty"` // when the mismatch was detected
+	// Missed is the number of entries that the machine pruned before they could be copied.
 	Missed uint64 `json:"missed,omitempty"`
 }

@@ -21,18 +21,17 @@ const (
 type RegistryEvent struct {
 	Action         string
 	Repository     string
-	Tag            string // as the client named it, or the one that was deleted; empty for a digest
-	FromRepository string // of a mount
+	Tag            string // the requested or deleted tag; empty for a request by digest
+	FromRepository string // the source of a cross-repository blob mount
 	MediaType      string
-	Digest         digest.Digest // empty where a tag was deleted
+	Digest         digest.Digest // empty if a tag was deleted
 	Size           int64         // bytes of the manifest or the blob
 	// References are the descriptors in a pushed manifest.
 	References []image.Descriptor
-	// Method tells a HEAD, which asks only, from a GET.
+	// Details of the HTTP request. Method distinguishes a HEAD from a GET.
 	Method, UserAgent, Addr, Host, RequestID string
-	Actor                                    string // who the client said it is; empty for anybody
-	// URL is where the client finds the manifest or the blob by its digest; empty where it
-	// was deleted.
+	Actor                                    string // the user name that the client sent; empty if anonymous
+	// URL is the registry URL of the manifest or blob, by digest. It is empty for a deletion.
 	URL  string
 	Time time.Time
 }

@@ -20,7 +20,7 @@ type StatsRequest struct {
 	Order  string // "asc" or "desc"; default: names ascending, all else descending
 	Limit  int    // default 100, at most 1000
 	Last   string // the name after which the page begins
-	Query  string // what names must contain
+	Query  string // a substring that names must contain
 	Actors bool   // fill in ActorNames
 }
 
@@ -28,7 +28,7 @@ type StatsRequest struct {
 type StatsPage struct {
 	Total        int               `json:"total"` // number of repositories on all pages
 	Repositories []RepositoryStats `json:"repositories"`
-	Next         string            `json:"next,omitempty"` // the Last of the next page, where there is one
+	Next         string            `json:"next,omitempty"` // pass as "last" to get the next page; empty on the last page
 }
 
 // RepositoryStats counts what happened to a repository, here or in a registry that sends
@@ -46,16 +46,16 @@ type RepositoryStats struct {
 	LastPush  time.Time `json:"last_push,omitzero"`
 	FirstPull time.Time `json:"first_pull,omitzero"`
 	LastPull  time.Time `json:"last_pull,omitzero"`
-	// Deleted is when all of it was deleted, unless something was pushed since.
+	// Deleted is when the whole repository was deleted, unless something was pushed since.
 	Deleted     time.Time `json:"deleted,omitzero"`
-	BytesPushed int64     `json:"bytes_pushed"` // of blobs
+	BytesPushed int64     `json:"bytes_pushed"` // total size of the pushed blobs
 	BytesPulled int64     `json:"bytes_pulled"`
 	Actors      int       `json:"actors"`
 	Tags        int       `json:"tags"`
 	ActorNames  []string  `json:"actor_names,omitempty"`
 }
 
-// RepositoryDetail is everything known about a repository, newest first.
+// RepositoryDetail breaks a repository's statistics down by day, tag and user, newest first.
 type RepositoryDetail struct {
 	RepositoryStats
 	History []StatsDay   `json:"history"`
@@ -63,9 +63,9 @@ type RepositoryDetail struct {
 	ByActor []StatsActor `json:"by_actor"`
 }
 
-// StatsDay counts one day, in UTC.
+// StatsDay holds a repository's statistics for one UTC day.
 type StatsDay struct {
-	Day         string `json:"day"` // 2026-11-20
+	Day         string `json:"day"` // the date, such as 2026-11-20
 	Pushes      int64  `json:"pushes"`
 	Pulls       int64  `json:"pulls"`
 	Deletes     int64  `json:"deletes"`
@@ -73,10 +73,10 @@ type StatsDay struct {
 	BytesPulled int64  `json:"bytes_pulled"`
 }
 
-// StatsTag counts what happened to a tag.
+// StatsTag counts the pushes and pulls of a tag.
 type StatsTag struct {
 	Tag      string    `json:"tag"`
-	Digest   string    `json:"digest,omitempty"` // of the last push
+	Digest   string    `json:"digest,omitempty"` // digest of the last push
 	Pushes   int64     `json:"pushes"`
 	Pulls    int64     `json:"pulls"`
 	LastPush time.Time `json:"last_push,omitzero"`
@@ -84,7 +84,7 @@ type StatsTag struct {
 	Deleted  time.Time `json:"deleted,omitzero"` // when it was deleted, unless it was pushed since
 }
 
-// StatsActor counts what somebody did.
+// StatsActor counts one user's pushes and pulls.
 type StatsActor struct {
 	Name   string    `json:"name"`
 	Pushes int64     `json:"pushes"`

@@ -28,7 +28,7 @@ type RepositoryTag struct {
 	Error     string    `json:"error,omitempty"`   // why the last attempt failed
 }
 
-// RepositorySettings change a repository; what is nil stays.
+// RepositorySettings is an update of a repository's settings. Omitted fields stay unchanged.
 type RepositorySettings struct {
 	PublishOnPush *bool `json:"publish_on_push,omitempty"`
 }

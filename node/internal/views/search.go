@@ -38,7 +38,8 @@ type Images struct {
 // NewImages returns an Images.
 func NewImages(deps ImagesDeps) Images { return Images{deps} }
 
-// Search asks the catalogue; it never waits for the network.
+// Search returns a page of matching images from the local catalog, and the total number of matches. It never waits for
+// the network.
 func (x Images) Search(ctx context.Context, req authorlog.SearchRequest) ([]authorlog.Found, int, error) {
 	q, err := parseQuery(req.Query)
 	if err != nil {
@@ -87,7 +88,7 @@ func (x Images) Search(ctx context.Context, req authorlog.SearchRequest) ([]auth
 		} else if k := shared[h.Ref()]; k != nil && k.HasPlatform(q.Platform) {
 			f = x.sharedResult(ctx, h.Ref(), k)
 		} else {
-			total-- // it was taken back meanwhile, or is for other machines
+			total-- // the share was revoked meanwhile, or is for another platform
 			continue
 		}
 		if err != nil {
@@ -99,7 +100,8 @@ func (x Images) Search(ctx context.Context, req authorlog.SearchRequest) ([]auth
 	return found, total, nil
 }
 
-// normalizePlatform writes a platform as the catalogue has it. Without a variant it is any of them.
+// normalizePlatform converts a platform filter to the search index's spelling. It adds no default variant, so os/arch
+// matches all variants.
 func normalizePlatform(s string) string {
 	p, err := image.ParsePlatform(typed.Word(s))
 	if err != nil {
@@ -121,7 +123,7 @@ func parseQuery(text string) (index.Query, error) {
 	return index.Query{Infohash: m.Infohash.String()}, err
 }
 
-// releaseResult writes a record of the catalogue as this user sees it.
+// releaseResult converts a search index record to a result, adding local aliases, trust and storage status.
 func (x Images) releaseResult(ctx context.Context, r index.Record) authorlog.Found {
 	f := authorlog.Found{
 		Ref: x.deps.Catalog.RefOf(r.Author, r.Repo, r.Tag), Digest: r.Digest.String(), Author: string(r.Author),
@@ -137,7 +139,7 @@ func (x Images) releaseResult(ctx context.Context, r index.Record) authorlog.Fou
 	return f
 }
 
-// sharedAmong tells who shares those of some answers that are images of other registries.
+// sharedAmong returns the share information for the upstream images among hits, by name.
 func (x Images) sharedAmong(ctx context.Context, hits []index.Hit) (map[string]*authorlog.KnownImage, error) {
 	var names []string
 	for _, h := range hits {

@@ -11,8 +11,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// addLocalFilters adds the filters that only this node can answer: by whom its user trusts, and by what is
-// here.
+// addLocalFilters adds the filters to q that depend on this node's state: trusted signers and locally stored images.
 func (x Images) addLocalFilters(ctx context.Context, q *index.Query, req authorlog.SearchRequest) (err error) {
 	switch req.Signer {
 	case "":
@@ -27,7 +26,7 @@ func (x Images) addLocalFilters(ctx context.Context, q *index.Query, req authorl
 	return err
 }
 
-// localImages are the images that are on this node, for a platform or for any.
+// localImages returns a search filter for the images stored locally for platform. An empty platform matches all.
 func (x Images) localImages(ctx context.Context, platform string) (*index.Among, error) {
 	among, held := &index.Among{}, map[string]bool{}
 	for _, hold := range x.deps.Seeder.Inventory.All() {
@@ -39,7 +38,7 @@ func (x Images) localImages(ctx context.Context, platform string) (*index.Among,
 	if err != nil || len(names) == 0 {
 		return among, err
 	}
-	// People may give different images for one name. The first one counts, as in the answers.
+	// Authors may share different digests under one name. Use the first, as search results do.
 	known, err := x.deps.Index.Known(ctx, 1, names...)
 	for name, k := range known {
 		if len(k.Said) > 0 && held[k.Said[0].Infohash] && matchesPlatform(platform, k.Said[0].Platforms) {
@@ -49,7 +48,7 @@ func (x Images) localImages(ctx context.Context, platform string) (*index.Among,
 	return among, err
 }
 
-// matchesPlatform reports whether a platform, os/arch[/variant], is among others; "" is any.
+// matchesPlatform reports whether all contains platform (os/arch[/variant]) or a variant of it. "" always matches.
 func matchesPlatform(platform string, all []string) bool {
 	return platform == "" || slices.ContainsFunc(all, func(p string) bool {
 		return p == platform || strings.HasPrefix(p, platform+"/")

@@ -11,10 +11,11 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// maxShown bounds the holders, and the tags, that are told of an image.
+// maxShown limits the number of holders, and of tags, that Show lists for an image.
 const maxShown = 100
 
-// siblingTags are the tags of a release's repository; none where its name moved on.
+// siblingTags returns the tags of rec's repository, following transfers. It returns none if the new owner has no such
+// repository.
 func (x Images) siblingTags(rec index.Record) ([]string, error) {
 	t, err := x.deps.Catalog.MovedTarget(rec.Ref())
 	if err != nil {
@@ -27,7 +28,7 @@ func (x Images) siblingTags(rec index.Record) ([]string, error) {
 	return tags, err
 }
 
-// Show describes one image whole, from what this node knows.
+// Show returns the details of a released or shared image in the local catalog.
 func (x Images) Show(ctx context.Context, text string) (authorlog.Shown, error) {
 	rec, moved, err := x.Release(ctx, text)
 	if errdefs.IsNoRelease(err) {
@@ -72,7 +73,8 @@ func (x Images) Show(ctx context.Context, text string) (authorlog.Shown, error) 
 	return s, nil
 }
 
-// Release finds the release that a target is, in the ledger that is here.
+// Release resolves an image name or magnet link to a release in the local ledger. It also returns the repository
+// transfers that it followed.
 func (x Images) Release(ctx context.Context, text string) (rec index.Record, moved []authorlog.Move, err error) {
 	t, err := x.deps.Catalog.MovedTarget(text)
 	if err != nil {
@@ -92,7 +94,7 @@ func (x Images) Release(ctx context.Context, text string) (rec index.Record, mov
 	return records[0], t.Moved, nil
 }
 
-// sharedResult writes an image of another registry as this user sees it.
+// sharedResult converts a shared upstream image to a search result, adding trust and local storage status.
 func (x Images) sharedResult(ctx context.Context, name string, k *authorlog.KnownImage) authorlog.Found {
 	f := authorlog.Found{Ref: name, Title: k.Title, Description: k.Description, Created: k.Since, Shared: k.View(name, x.deps.Seeder.LinkTo)}
 	if len(k.Said) == 0 {
@@ -106,7 +108,7 @@ func (x Images) sharedResult(ctx context.Context, name string, k *authorlog.Know
 	return f
 }
 
-// showShared describes an image of another registry whole.
+// showShared returns the details of a shared upstream image.
 func (x Images) showShared(ctx context.Context, name string, k *authorlog.KnownImage) (s authorlog.Shown, err error) {
 	s.Found = x.sharedResult(ctx, name, k)
 	if len(k.Said) == 0 {
@@ -135,7 +137,7 @@ func (x Images) showShared(ctx context.Context, name string, k *authorlog.KnownI
 	return s, x.showStanding(&s, rec)
 }
 
-// standingOf is how an image stands, without who says so.
+// standingOf returns an image's reliability score without the individual reports, or nil if it has none.
 func (x Images) standingOf(r index.Record) *runs.Standing {
 	s, _ := x.deps.Rater.Of(r.Author, r.Repo)
 	if s == nil {
@@ -144,7 +146,7 @@ func (x Images) standingOf(r index.Record) *runs.Standing {
 	return &runs.Standing{Score: s.Score, People: s.People}
 }
 
-// showStanding tells how an image stands, and its author, with each person's part.
+// showStanding adds the reliability scores of an image and of its author to s, with each reporter's contribution.
 func (x Images) showStanding(s *authorlog.Shown, r index.Record) error {
 	if ih, err := metainfo.ParseInfohash(r.Infohash); err == nil {
 		x.deps.Rater.RequestOpinions(ih)

@@ -5,32 +5,32 @@ import (
 	"time"
 )
 
-// Kinds of events that are kept.
+// Kinds of registry notifications that the node stores for inspection.
 const (
-	// OddEvents came from registries and could not be understood.
+	// OddEvents are incoming registry notifications that the node could not interpret.
 	OddEvents = "odd"
-	// DeadEvents were to go to an endpoint and were given up.
+	// DeadEvents are outgoing notifications that could not be delivered (dead letters).
 	DeadEvents = "dead"
 )
 
-// KeptEventsRequest asks for a page of kept events.
+// KeptEventsRequest asks for a page of stored notifications that were unreadable or undeliverable.
 type KeptEventsRequest struct {
 	Kind  string // OddEvents or DeadEvents
-	After string // the id that was the last of the page before; empty: from the oldest
-	Limit int    // 0, or more than 100: 100
+	After string // the last ID of the previous page; empty to start at the oldest
+	Limit int    // default and maximum 100
 }
 
 // KeptEvent is a notification that the node did not understand, or could not deliver.
 type KeptEvent struct {
 	ID       string          `json:"id"` // id of the record on this node
-	At       time.Time       `json:"at"` // when it arrived, or was given up
+	At       time.Time       `json:"at"` // when it arrived, or when delivery was abandoned
 	Endpoint string          `json:"endpoint,omitempty"`
 	Reason   string          `json:"reason"`
-	Event    json.RawMessage `json:"event"` // a string if it was not JSON, or was too long
+	Event    json.RawMessage `json:"event"` // the notification; a string if it was not JSON or was too long
 }
 
-// KeptEventsPage is a page of kept notifications.
+// KeptEventsPage is a page of stored notifications that were unreadable or undeliverable.
 type KeptEventsPage struct {
 	Events []KeptEvent `json:"events"`
-	Next   string      `json:"next,omitempty"` // After, of the next page; empty: there is none
+	Next   string      `json:"next,omitempty"` // pass as "after" to get the next page; empty on the last page
 }

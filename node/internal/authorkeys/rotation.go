@@ -62,7 +62,7 @@ func (d Dir) Settle(keys ledger.KeyState) (ledger.Key, error) {
 	return signing, err
 }
 
-// installStaged renames the staged keys that keys names.
+// installStaged moves the staged key files into place if the log's key state lists them.
 func (d Dir) installStaged(keys ledger.KeyState) error {
 	signing, found, err := loadKey(d.path(stagedSigningKeyFile))
 	if found && keys.Has(signing.Public()) {

@@ -23,23 +23,23 @@ import (
 // blockKey + Block.ID -> BlockRecord, in the bucket store.Storage.
 const blockKey = "block/"
 
-// maxBlocks bounds them.
+// maxBlocks limits the size of the blocklist.
 const maxBlocks = 10_000
 
-// What can be blocked.
+// Values of Block.Kind.
 const (
 	BlockedImage      = "image"
 	BlockedRepository = "repository"
 	BlockedAuthor     = "author"
 )
 
-// Block is something that this node neither gives to anybody nor fetches.
+// Block is a blocklist entry: an image, repository or author that this node neither serves nor fetches.
 type Block struct {
 	Kind string `json:"kind"` // image, repository or author
 	// ID is a digest, the infohash of an unknown link, AUTHOR-ID/REPO, HOST/REPO or an author's id.
 	ID     string    `json:"id"`
-	Name   string    `json:"name"`   // what you called it
-	Reason string    `json:"reason"` // shown to whoever asks for it
+	Name   string    `json:"name"`   // the name you gave when blocking
+	Reason string    `json:"reason"` // shown to clients whose request is refused
 	Since  time.Time `json:"since"`
 }
 
@@ -48,16 +48,16 @@ func (b Block) Refusal(ref string) error {
 	return &errdefs.RejectedError{Ref: ref, Verdict: ledger.Verdict{Reasons: []ledger.Reason{errdefs.BlockedReason(b.Name, b.Reason)}}}
 }
 
-// BlockRecord is a block with what it covers.
+// BlockRecord is the stored form of a Block, with the other ids and the blobs that it covers.
 type BlockRecord struct {
 	Block
-	// Also are further ids: a repository under its other owners, or the infohashes of an image.
+	// Also lists more blocked ids: the repository's names under its other owners, or the image's infohashes.
 	Also []string `json:"also,omitempty"`
-	// Parts are the files of the image, or of a repository in another registry, as far as they were known.
+	// Parts are the known blobs of the blocked image or upstream repository.
 	Parts []digest.Digest `json:"parts,omitempty"`
 }
 
-// Blocks are all of them. Every request asks here, so they are in memory, and reading takes no lock.
+// Blocks is the node's blocklist. Every request checks it, so it is held in memory and reads take no lock.
 type Blocks struct {
 	bucket   kv.Bucket
 	onChange func()
@@ -66,7 +66,7 @@ type Blocks struct {
 	current atomic.Pointer[blockSet]
 }
 
-// blockSet does not change once it is made.
+// blockSet is an immutable snapshot of the blocklist.
 type blockSet struct {
 	records map[string]BlockRecord
 	byID    map[string]*Block
@@ -89,7 +89,8 @@ func newBlockSet(records map[string]BlockRecord) *blockSet {
 	return s
 }
 
-// openBlocks fails on a record that it cannot read: without it the node would give what it must not.
+// openBlocks loads the blocklist. An unreadable record is an error, because skipping it would let the node serve
+// blocked content.
 func openBlocks(bucket kv.Bucket, changed func()) (*Blocks, error) {
 	records := map[string]BlockRecord{}
 	err := bucket.View(func(tx kv.Txn) error {
@@ -131,7 +132,7 @@ func (b *Blocks) Put(r BlockRecord) error {
 	})
 }
 
-// Delete ends a block.
+// Delete removes the block with the given id.
 func (b *Blocks) Delete(id string) error {
 	return b.update(func(tx kv.Txn, records map[string]BlockRecord) error {
 		delete(records, id)
@@ -151,7 +152,7 @@ func (b *Blocks) update(do func(kv.Txn, map[string]BlockRecord) error) error {
 	return nil
 }
 
-// All lists them, the newest first.
+// All returns all blocks, newest first.
 func (b *Blocks) All() []BlockRecord {
 	return slices.SortedFunc(maps.Values(b.snapshot().records), func(x, y BlockRecord) int {
 		return cmp.Or(y.Since.Compare(x.Since), cmp.Compare(x.ID, y.ID))
@@ -161,7 +162,7 @@ func (b *Blocks) All() []BlockRecord {
 // IsEmpty reports whether nothing is blocked.
 func (b *Blocks) IsEmpty() bool { return len(b.snapshot().records) == 0 }
 
-// Of finds the block of any of some ids, or nil.
+// Of returns the first block that covers one of ids, or nil.
 func (b *Blocks) Of(ids ...string) *Block {
 	s := b.snapshot()
 	for _, id := range ids {
@@ -172,7 +173,7 @@ func (b *Blocks) Of(ids ...string) *Block {
 	return nil
 }
 
-// OfBlob finds the block of an image that has a file, or nil. Other images may have that file too.
+// OfBlob returns the block of an image that contains blob d, or nil. Unblocked images may contain d too.
 func (b *Blocks) OfBlob(d digest.Digest) *Block { return b.snapshot().byBlob[d] }
 
 // OfRepository finds the block of an author's repository, or nil.
@@ -180,7 +181,7 @@ func (b *Blocks) OfRepository(author ledger.AuthorID, repo string) *Block {
 	return b.Of(string(author)+"/"+repo, string(author))
 }
 
-// OfUpstream finds the block of a repository in another registry, however it is written, or nil.
+// OfUpstream returns the block of an upstream repository, or nil. It normalizes name first.
 func (b *Blocks) OfUpstream(name string) *Block {
 	if b.IsEmpty() {
 		return nil
@@ -192,10 +193,10 @@ func (b *Blocks) OfUpstream(name string) *Block {
 	return b.Of(ref.Repository())
 }
 
-// OfEntry finds the block of what an entry releases or shares, or nil.
+// OfEntry returns the block that covers the image released or shared by e, or nil.
 func (b *Blocks) OfEntry(e *ledger.Entry) *Block { return b.OfImage(e.Author, e.Release, e.Share) }
 
-// OfImage finds the block of what an author shares, or else releases, or nil.
+// OfImage returns the block that covers author's share s or, if s is nil, release r. It returns nil if there is none.
 func (b *Blocks) OfImage(author ledger.AuthorID, r *ledger.Release, s *ledger.Share) *Block {
 	switch {
 	case s != nil:
@@ -206,14 +207,14 @@ func (b *Blocks) OfImage(author ledger.AuthorID, r *ledger.Release, s *ledger.Sh
 	return nil
 }
 
-// addToVerdict adds a row to the verdict on what is blocked.
+// addToVerdict turns v into a rejection, with the block as a reason, if the image in c is blocked.
 func (b *Blocks) addToVerdict(v ledger.Verdict, c ledger.Claim) ledger.Verdict {
 	if b.IsEmpty() {
 		return v
 	}
 	found := b.Of(c.Infohash, c.Digest.String())
 	if p := c.Proved; p != nil && found == nil {
-		if e, err := ledger.DecodeEntry(p.Author(), p.Index, p.Entry); err == nil { // else it is refused anyway
+		if e, err := ledger.DecodeEntry(p.Author(), p.Index, p.Entry); err == nil { // invalid entries are rejected anyway
 			found = b.OfEntry(e)
 		}
 	}
@@ -223,7 +224,8 @@ func (b *Blocks) addToVerdict(v ledger.Verdict, c ledger.Claim) ledger.Verdict {
 	return v
 }
 
-// HasBlockedEntry reports whether a block covers something that releases or shares an image, or might.
+// HasBlockedEntry reports whether any log entry that releases or shares the image is blocked. It also returns true if
+// the entries cannot be read.
 func (j *Validator) HasBlockedEntry(infohash string) bool {
 	ih, err := metainfo.ParseInfohash(infohash)
 	if err != nil {
@@ -233,7 +235,8 @@ func (j *Validator) HasBlockedEntry(infohash string) bool {
 	return err != nil || slices.ContainsFunc(places, j.isBlocked)
 }
 
-// IsReleaseBlocked reports whether a block covers an author's release of an image, or might.
+// IsReleaseBlocked reports whether author's release of image is blocked. It also returns true if the release cannot be
+// read.
 func (j *Validator) IsReleaseBlocked(author ledger.AuthorID, image digest.Digest) bool {
 	if j.Blocks.IsEmpty() {
 		return false

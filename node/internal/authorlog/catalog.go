@@ -37,13 +37,13 @@ type CatalogDeps struct {
 // Catalog resolves names to releases, keeps the search index up to date, and notifies subscribers of new log entries.
 type Catalog struct {
 	deps CatalogDeps
-	// Shares are the images of other registries that somebody shares.
+	// Shares looks up the upstream images that authors share.
 	Shares Shares
 
 	log             *slog.Logger
-	Heads           *reconcile.Index // of all logs here
+	Heads           *reconcile.Index // heads of the local logs, as advertised to peers
 	named           namedAuthors
-	reindexLock     transfers.KeyedMutex // one change of what stands of a log at a time
+	reindexLock     transfers.KeyedMutex // by author; serializes reindexing of a log
 	subscribers     []func([]*ledger.Entry) error
 	lateSubscribers atomic.Pointer[[]func([]*ledger.Entry)]
 	pass            indexPass
@@ -63,11 +63,11 @@ func NewCatalog(deps CatalogDeps, log *slog.Logger) (*Catalog, error) {
 	return x, x.LoadAliases()
 }
 
-// OnEntries has others hear of the entries that the index has got, one after the other.
-// It is called before any come.
+// OnEntries sets the callbacks that are called, in order, with newly indexed entries. Call it before indexing starts.
 func (c *Catalog) OnEntries(hear ...func([]*ledger.Entry) error) { c.subscribers = hear }
 
-// Subscribe has one more hear of them, after all others. It may be called while entries come, by one at a time.
+// Subscribe adds a callback for newly indexed entries, which runs after the existing ones. It may be called during
+// indexing, but not concurrently with itself.
 func (c *Catalog) Subscribe(hear func([]*ledger.Entry)) {
 	all := []func([]*ledger.Entry){hear}
 	if before := c.lateSubscribers.Load(); before != nil {

@@ -7,33 +7,34 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// Name is a name that an author claims, and whose host names that author too. It does not mean that the author can be
+// Name is a domain or account that an author claims and has proved to control. It does not mean that the author can be
 // trusted.
 type Name struct {
 	Name    string    `json:"name"`    // a domain, github.com/ACCOUNT or REGISTRY/NAMESPACE
-	Checked time.Time `json:"checked"` // when the host last named the author
-	// The domain has a registry of its own, so it does not name the author's images.
+	Checked time.Time `json:"checked"` // when the proof was last verified
+	// Registry is set if the domain runs its own registry. Image names with that domain then refer to the registry,
+	// not to the author.
 	Registry bool `json:"registry,omitempty"`
-	// LooksLike is the name of another author whom you trust or gave a name, if the two look alike.
+	// LooksLike is a confusingly similar name of another author whom you trust or have an alias for.
 	LooksLike string `json:"looks_like,omitempty"`
 }
 
-// Claims knows which names authors claim, and what their hosts said. Only NamespaceOf may contact anybody.
+// Claims resolves the domains and accounts that authors claim. Only NamespaceOf may use the network.
 type Claims interface {
-	// AuthorOf finds whose images a domain names; "": nobody's. The error says why it no longer does, where it was
-	// in use here.
+	// AuthorOf returns the author that domain resolves to, or "". If this node has used the domain and it no longer
+	// resolves, the error says why.
 	AuthorOf(domain string) (ledger.AuthorID, error)
-	// DomainOf is the domain by which an author's images are printed, or "".
+	// DomainOf returns the domain to show in the names of an author's images, or "".
 	DomainOf(ledger.AuthorID) string
-	// NamesOf are all names that count.
+	// NamesOf returns an author's verified names.
 	NamesOf(ledger.AuthorID) []Name
-	// NamespaceOf finds the author whom the namespace of HOST/REPO names, and the rest of REPO. With ask, the
-	// registry is asked about claims that do not count yet.
+	// NamespaceOf returns the verified owner of the namespace in HOST/REPO, and the part of REPO after the namespace.
+	// If ask is set, it queries the registry about unverified claims.
 	NamespaceOf(ctx context.Context, repository string, ask bool) (author ledger.AuthorID, rest string)
-	// OnEntries hears of entries that were indexed, and OnLogRemoved of a log that is no longer here.
+	// OnEntries is called with newly indexed entries, and OnLogRemoved after a log was deleted.
 	OnEntries([]*ledger.Entry)
 	OnLogRemoved(ledger.AuthorID)
-	// OnTrustChanged hears that the user named or trusts other authors than before.
+	// OnTrustChanged is called when the user's aliases or trusted authors change.
 	OnTrustChanged()
 }
 

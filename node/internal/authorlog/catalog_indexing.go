@@ -8,7 +8,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// IndexLog applies the entries [from, to) of one log, in pages.
+// IndexLog indexes the entries [from, to) of author's log, and returns how many it indexed.
 func (c *Catalog) IndexLog(ctx context.Context, author ledger.AuthorID, from, to uint64) (int, error) {
 	n := 0
 	for from < to {
@@ -43,8 +43,8 @@ func (c *Catalog) readPage(ctx context.Context, author ledger.AuthorID, from, to
 	return entries, nil
 }
 
-// apply folds verified entries into the catalogue. The store's notes come first:
-// what the index has applied is asked of it after a crash.
+// apply indexes verified entries and notifies subscribers. It updates the store's lookup tables before the search
+// index, because crash recovery resumes from the index's position.
 func (c *Catalog) apply(entries []*ledger.Entry) error {
 	if err := errors.Join(c.deps.Store.NoteReleases(entries...), c.deps.Store.NoteAbout(entries...)); err != nil {
 		return err
@@ -69,8 +69,8 @@ func (c *Catalog) apply(entries []*ledger.Entry) error {
 	return errors.Join(errs...)
 }
 
-// ResetRewrittenLogs has the logs folded anew that did not only grow: the index may
-// not have heard of it before the node stopped.
+// ResetRewrittenLogs drops from the index all logs that were frozen or replaced, so that they are indexed again. The
+// node may have stopped before the index saw the change.
 func (c *Catalog) ResetRewrittenLogs() error {
 	authors, err := c.deps.Store.Refolded()
 	if err != nil {
@@ -84,7 +84,7 @@ func (c *Catalog) ResetRewrittenLogs() error {
 	return nil
 }
 
-// Reindex folds a log anew of which other entries stand than before.
+// Reindex indexes author's log from scratch. Call it when the set of valid entries has changed.
 func (c *Catalog) Reindex(ctx context.Context, author ledger.AuthorID) error {
 	unlock, err := c.reindexLock.Lock(ctx, string(author))
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 // Lag is the progress of an index that is catching up with the logs. Images that it lacks are found by name
 // and link, but not by a search.
 type Lag struct {
-	Done  uint64 `json:"done"` // entries of Total that it has so far
+	Done  uint64 `json:"done"` // entries indexed so far
 	Total uint64 `json:"total"`
 }
 
@@ -23,26 +23,25 @@ type unindexedRange struct {
 	from, to uint64
 }
 
-// indexPass is one bringing of the index up to the ledger; there is one at a time.
+// indexPass is the state of a run that brings the index up to date with the ledger. Only one runs at a time.
 type indexPass struct {
-	runMu sync.Mutex // held by who indexes
+	runMu sync.Mutex // held for the whole run
 
 	mu   sync.Mutex
 	logs []unindexedRange
 	lag  Lag
-	stop context.CancelFunc // ends the one under way
+	stop context.CancelFunc // cancels the current run
 }
 
-// Lag is zero where the index has all that the ledger has.
+// Lag returns the progress of indexing. It is zero if the index is up to date.
 func (c *Catalog) Lag() Lag {
 	c.pass.mu.Lock()
 	defer c.pass.mu.Unlock()
 	return c.pass.lag
 }
 
-// ComputeLag finds out which ledger entries the index lacks, so that a crash between ledger
-// and index, a damaged index and one of another version mend themselves: CatchUp brings
-// them. It tells how many they are.
+// ComputeLag finds the ledger entries that the index lacks and returns their number. CatchUp then indexes them.
+// Together they recover from a crash between the two writes, a damaged index or an index of another version.
 func (c *Catalog) ComputeLag(ctx context.Context) (uint64, error) {
 	applied := c.deps.Index.Applied()
 	var logs []unindexedRange
@@ -77,20 +76,18 @@ func (c *Catalog) ComputeLag(ctx context.Context) (uint64, error) {
 	return lag.Total, ctx.Err()
 }
 
-// CatchUp folds into the index what Compare found that it lacks, and returns the number of
-// entries read.
+// CatchUp indexes the missing entries that ComputeLag found, and returns the number of entries read.
 func (c *Catalog) CatchUp(ctx context.Context, report func(transfers.Progress)) (int, error) {
 	c.pass.runMu.Lock()
 	defer c.pass.runMu.Unlock()
 	return c.catchUp(ctx, report)
 }
 
-// RebuildIndex drops the index and folds it anew from the ledger. It returns the number of
-// entries read.
+// RebuildIndex empties the index and rebuilds it from the ledger. It returns the number of entries read.
 func (c *Catalog) RebuildIndex(ctx context.Context, report func(transfers.Progress)) (int, error) {
 	c.pass.mu.Lock()
 	if c.pass.stop != nil {
-		c.pass.stop() // what it does is in vain
+		c.pass.stop() // the current run's work would be discarded
 	}
 	c.pass.mu.Unlock()
 	c.pass.runMu.Lock()
@@ -130,18 +127,18 @@ func (c *Catalog) catchUp(ctx context.Context, report func(transfers.Progress)) 
 	return g.read, nil
 }
 
-// TryLockLog keeps a log from being indexed until unlock, unless that goes on just now.
+// TryLockLog prevents reindexing of author's log until unlock is called. ok is false if the log is being indexed.
 func (c *Catalog) TryLockLog(author ledger.AuthorID) (unlock func(), ok bool) {
 	return c.reindexLock.TryLock(string(author))
 }
 
-// indexBatch has the entries of several short logs indexed together, which costs a fraction
-// of one log after the other. While it has any of a log, nobody changes what stands of it.
+// indexBatch indexes the entries of several short logs together, which is much cheaper than log by log. It holds the
+// reindex lock of every log that has entries in the batch.
 type indexBatch struct {
 	catalog *Catalog
 	entries []*ledger.Entry
 	unlocks []func()
-	lag     uint64 // what the entries are of it
+	lag     uint64 // added to Lag.Done at the next flush
 	read    int
 }
 
@@ -156,7 +153,7 @@ func (g *indexBatch) add(ctx context.Context, b unindexedRange) error {
 	g.unlocks = append(g.unlocks, unlock)
 	stands, err := g.catalog.deps.Ledger.StandingSize(b.author)
 	if errdefs.IsNotFound(err) {
-		stands, err = 0, nil // it was given up since
+		stands, err = 0, nil // the log was evicted in the meantime
 	}
 	if err != nil {
 		return err
@@ -182,7 +179,7 @@ func (g *indexBatch) add(ctx context.Context, b unindexedRange) error {
 	return nil
 }
 
-// flush applies what was gathered, and keeps the logs.
+// flush indexes the batched entries without releasing the locks on their logs.
 func (g *indexBatch) flush() error {
 	if err := g.catalog.apply(g.entries); err != nil {
 		return err

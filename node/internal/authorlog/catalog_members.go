@@ -10,21 +10,22 @@ import (
 // MemberList says whose logs belong to a private network, and what their authors are called.
 type MemberList interface {
 	Withdrawals
-	// CheckAppend is nil if an author's log may grow by leaves, which begin at an index. They are not verified yet.
+	// CheckAppend returns an error if membership does not allow appending leaves to author's log at index from. The
+	// leaves are not verified yet.
 	CheckAppend(author ledger.AuthorID, from uint64, leaves [][]byte) error
-	// AuthorOf finds the author who has a name, or "".
+	// AuthorOf returns the author of the member with the given name, or "".
 	AuthorOf(name string) ledger.AuthorID
-	// Names are those of all members' authors. Callers do not change them.
+	// Names maps the members' authors to their names. Callers must not modify the map.
 	Names() map[ledger.AuthorID]string
 	// IsMember reports whether an author belongs to a member who was not removed.
 	IsMember(ledger.AuthorID) bool
-	// Prefix is the network's name on this machine, which may stand before the names of images.
+	// Prefix returns the network's local name, an optional prefix of image names.
 	Prefix() string
-	// OnEntries hears of entries that were indexed.
+	// OnEntries is called with newly indexed entries.
 	OnEntries([]*ledger.Entry)
 }
 
-// Members are those in use.
+// Members returns the member list. In an open network the list is empty and accepts every log.
 func (c *Catalog) Members() MemberList {
 	if c.deps.Members != nil {
 		return c.deps.Members
@@ -32,7 +33,7 @@ func (c *Catalog) Members() MemberList {
 	return openMembership{}
 }
 
-// IsPrivate reports whether the network has members.
+// IsPrivate reports whether the network is restricted to members.
 func (c *Catalog) IsPrivate() bool { return c.deps.Members != nil }
 
 type openMembership struct{}
@@ -47,7 +48,8 @@ func (openMembership) AffectedAuthors([]*ledger.Entry) []ledger.AuthorID   { ret
 func (openMembership) Prefix() string                                      { return "" }
 func (openMembership) OnEntries([]*ledger.Entry)                           {}
 
-// OnMembersChanged asks the peers again for logs that were refused, and has members' images found first.
+// OnMembersChanged updates the search ranking, which prefers members, and syncs with a few peers to fetch logs that
+// were refused before.
 func (syncer *Syncer) OnMembersChanged() {
 	if err := syncer.deps.Catalog.updateRanking(); err != nil {
 		syncer.log.Warn("search results still follow the earlier list of members", "err", err)
@@ -61,13 +63,14 @@ func (syncer *Syncer) OnMembersChanged() {
 	}
 }
 
-// memberResyncPeers is how many peers are asked at once. The others' turns come as always.
+// memberResyncPeers is the number of peers to sync with right after a membership change. The periodic sync covers the
+// rest.
 const memberResyncPeers = 3
 
-// joiningKey marks the context in which the membership itself is signed.
+// joiningKey is a context key that is set while the membership entry is being signed, to prevent recursion.
 type joiningKey struct{}
 
-// signMembership puts the membership into this author's log, if that needs one.
+// signMembership appends a membership entry to this node's log if one is needed.
 func (signer *Signer) signMembership(ctx context.Context) error {
 	if signer.deps.Membership == nil || ctx.Value(joiningKey{}) != nil {
 		return nil

@@ -10,10 +10,10 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// IsAnyAuthor reports whether the target says nothing of whose release is meant.
+// IsAnyAuthor reports whether t is a magnet link without an author, so that any author's release matches.
 func (t Target) IsAnyAuthor() bool { return t.Magnet != nil && t.Author == "" }
 
-// Move is a step of a repository from one author to another.
+// Move is the transfer of a repository from one author to another.
 type Move struct {
 	Repo     string `json:"repo"`
 	From     string `json:"from"`     // author
@@ -24,7 +24,7 @@ type Move struct {
 	Accept uint64 `json:"accept,omitempty"`
 }
 
-// MaxMoves bounds the steps that a name is followed.
+// MaxMoves is the maximum number of transfers that are followed to resolve a name.
 const MaxMoves = 16
 
 // ParseRepo parses AUTHOR/REPO.
@@ -41,8 +41,7 @@ func (c *Catalog) ParseRepo(name string) (ledger.AuthorID, string, error) {
 	return author, ref.Repo, err
 }
 
-// moves are the steps that a repository took from this author, the last of which
-// may not be accepted yet.
+// moves returns the chain of transfers of repo, starting at author. The last one may not be accepted yet.
 func (c *Catalog) moves(author ledger.AuthorID, repo string) ([]Move, error) {
 	var out []Move
 	for at := author; len(out) < MaxMoves; {
@@ -63,9 +62,8 @@ func (c *Catalog) moves(author ledger.AuthorID, repo string) ([]Move, error) {
 	return nil, fmt.Errorf("%w: %s was transferred more than %d times", ledger.ErrTransferred, repo, MaxMoves)
 }
 
-// FollowMoves makes a name one under the author that its repository went to, and
-// remembers the steps. What the authors before released counts where those after
-// released nothing under the tag.
+// FollowMoves returns t with the repository's current owner as its author, and with the transfers recorded. A previous
+// owner's release still applies if no later owner has released that tag.
 func (c *Catalog) FollowMoves(t Target) (Target, error) {
 	if t.Magnet != nil {
 		return t, nil
@@ -88,7 +86,7 @@ func (c *Catalog) FollowMoves(t Target) (Target, error) {
 	return t, nil
 }
 
-// MovedTarget parses and follows a target.
+// MovedTarget parses an image reference and follows any transfers of its repository.
 func (c *Catalog) MovedTarget(text string) (Target, error) {
 	t, err := c.ParseTarget(text)
 	if err != nil {
@@ -97,7 +95,7 @@ func (c *Catalog) MovedTarget(text string) (Target, error) {
 	return c.FollowMoves(t)
 }
 
-// AcceptsAuthor reports whether an author's release may answer the target.
+// AcceptsAuthor reports whether a release by author can match t. Previous owners of the repository are accepted too.
 func (t Target) AcceptsAuthor(author ledger.AuthorID) bool {
 	return t.Author == "" || author == t.Author || slices.Contains(t.owners, author)
 }

@@ -11,16 +11,15 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// namedAuthors are the authors that this node's user gave a name, and those of the people whom she
-// trusts.
+// namedAuthors holds the authors that the user has aliases for, and the authors of trusted people.
 type namedAuthors struct {
 	mu           sync.Mutex
 	authors      map[ledger.AuthorID]bool
 	people       []ledger.AuthorID
-	peopleLoaded bool // the people were told
+	peopleLoaded bool // SetTrustedAuthors has been called
 }
 
-// SetTrustedAuthors is told by which authors the people speak whom this node's user trusts.
+// SetTrustedAuthors sets the author ids of the people whom the user trusts.
 func (c *Catalog) SetTrustedAuthors(all []ledger.AuthorID) {
 	c.named.mu.Lock()
 	c.named.people, c.named.peopleLoaded = all, true
@@ -30,8 +29,8 @@ func (c *Catalog) SetTrustedAuthors(all []ledger.AuthorID) {
 	}
 }
 
-// updateRanking has what those released or share whom this user trusts found before what others did.
-// It waits until the people are known, so that a start ranks nothing twice.
+// updateRanking makes searches rank the images of trusted authors first. It leaves the index alone until
+// SetTrustedAuthors has been called, so that startup ranks only once.
 func (c *Catalog) updateRanking() error {
 	c.Claims().OnTrustChanged()
 	c.named.mu.Lock()
@@ -43,8 +42,7 @@ func (c *Catalog) updateRanking() error {
 	return c.deps.Index.Prefer(slices.Collect(maps.Keys(c.Shares.trusted())))
 }
 
-// Trusts reports whether an author is this node's own, or its user gave it a name or trusts
-// who speaks by it, or it is a member's.
+// Trusts reports whether author is this node's own, has an alias, or belongs to a trusted person or a network member.
 func (c *Catalog) Trusts(author ledger.AuthorID) (bool, error) {
 	if author == c.deps.Me.ID || c.Members().IsMember(author) {
 		return true, nil
@@ -64,7 +62,7 @@ func (c *Catalog) IsNamed(author ledger.AuthorID) bool {
 	return c.named.authors[author]
 }
 
-// LoadAliases reads whom this node's user gave a name.
+// LoadAliases reloads the user's aliases from the store and updates the search ranking.
 func (c *Catalog) LoadAliases() error {
 	aliases, err := c.deps.Store.Aliases()
 	if err != nil {
@@ -80,18 +78,17 @@ func (c *Catalog) LoadAliases() error {
 	return c.updateRanking()
 }
 
-// Owner says whose a name is, by its first component.
+// Owner classifies an image name by the author that its first component refers to.
 type Owner int
 
-// Owners of names.
+// Values of Owner.
 const (
-	OwnerNone   Owner = iota // of no author
-	OwnerMe                  // of this node's
-	OwnerAuthor              // of another, by petname, domain or id
+	OwnerNone   Owner = iota // not an author
+	OwnerMe                  // this node's author
+	OwnerAuthor              // another author, by alias, domain or id
 )
 
-// OwnerOf tells whose names are that begin with a component. A petname wins over
-// whatever else the word may mean.
+// OwnerOf classifies the first component of an image name. An alias takes precedence over member names and domains.
 func (c *Catalog) OwnerOf(first string) (Owner, error) {
 	if first == SelfAuthor {
 		return OwnerMe, nil
@@ -102,7 +99,7 @@ func (c *Catalog) OwnerOf(first string) (Owner, error) {
 	}
 	if errors.Is(err, store.ErrNotFound) {
 		if id, err = c.Claims().AuthorOf(first); err != nil {
-			return OwnerAuthor, nil // whoever resolves it says why it means nobody
+			return OwnerAuthor, nil // resolving the name will report the error
 		}
 	}
 	switch {
@@ -116,7 +113,7 @@ func (c *Catalog) OwnerOf(first string) (Owner, error) {
 	return OwnerAuthor, nil
 }
 
-// aliasOrMember finds the author whom this user gave a name, or else the member who has it.
+// aliasOrMember resolves name as an alias or, failing that, as the name of a network member.
 func (c *Catalog) aliasOrMember(name string) (ledger.AuthorID, error) {
 	id, err := c.deps.Store.Alias(name)
 	if member := c.Members().AuthorOf(name); member != "" && errors.Is(err, store.ErrNotFound) {
@@ -125,7 +122,7 @@ func (c *Catalog) aliasOrMember(name string) (ledger.AuthorID, error) {
 	return id, err
 }
 
-// memberName is an author's name in a private network, unless an alias gives that name to another.
+// memberName returns author's member name in a private network, or "" if there is none or an alias shadows it.
 func (c *Catalog) memberName(author ledger.AuthorID) string {
 	name := c.Members().Names()[author]
 	if name == "" {
@@ -137,8 +134,7 @@ func (c *Catalog) memberName(author ledger.AuthorID) string {
 	return name
 }
 
-// IsReleased reports whether the ledger here has a release of a reference, whatever
-// the verdict on it; it asks nobody.
+// IsReleased reports whether the local ledger has a release of ref, valid or not. It does not use the network.
 func (c *Catalog) IsReleased(ctx context.Context, ref string) (bool, error) {
 	t, err := c.ParseTarget(ref)
 	if err == nil {

@@ -14,9 +14,8 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// Normalize writes what somebody typed for an image as names are written, see [image.Meant], and
-// without this node's registry before it: "127.0.0.1:5000/me/app" is me/app. Magnet links
-// stay as they are.
+// Normalize returns the canonical form of an image name typed by a user (see [image.Meant]). It strips this node's
+// registry host: "127.0.0.1:5000/me/app" becomes me/app. Magnet links are unchanged.
 func (c *Catalog) Normalize(text string) string {
 	if metainfo.IsMagnet(text) {
 		return text
@@ -36,12 +35,12 @@ func (c *Catalog) Normalize(text string) string {
 	return name
 }
 
-// normalizeAuthor writes the name or the id of an author as it is written.
+// normalizeAuthor returns the canonical form of an author name or id typed by a user.
 func normalizeAuthor(name string) string {
 	return nameproof.ASCII(strings.ToLower(strings.TrimRight(typed.Word(name), "/")))
 }
 
-// parseName reads AUTHOR/REPO[:TAG][@DIGEST] as it is meant.
+// parseName normalizes and parses AUTHOR/REPO[:TAG][@DIGEST]. It resolves the author and expands a short digest.
 func (c *Catalog) parseName(text string) (t Target, err error) {
 	t.Text = text
 	name, begins, short := image.ShortDigest(c.Normalize(text))
@@ -56,15 +55,15 @@ func (c *Catalog) parseName(text string) (t Target, err error) {
 	if t.Author, err = c.ResolveAuthor(t.Ref.Author); err != nil || !short {
 		return t, err
 	}
-	if !strings.HasSuffix(name, ":"+t.Ref.Tag) { // the default
+	if !strings.HasSuffix(name, ":"+t.Ref.Tag) { // ParseRef added the default tag
 		t.Ref.Tag = ""
 	}
 	t.Ref.Digest, err = c.expandDigest(t, begins)
 	return t, err
 }
 
-// byDigest finds the one image whose digest begins so, as the first released it of those who stand
-// by it.
+// byDigest resolves the digest prefix begins, which must match exactly one image, to the first release of that image.
+// It prefers releases that are not revoked.
 func byDigest(x *Catalog, t Target, begins string) (Target, error) {
 	all, err := x.deps.Store.DigestsFrom(begins)
 	switch {
@@ -98,7 +97,7 @@ func byDigest(x *Catalog, t Target, begins string) (Target, error) {
 	return t, nil
 }
 
-// expandDigest finds the one image of the target's repository whose digest begins so.
+// expandDigest returns the full digest of the only image in t's repository that has the digest prefix begins.
 func (c *Catalog) expandDigest(t Target, begins string) (digest.Digest, error) {
 	t, err := c.FollowMoves(t)
 	if err != nil {

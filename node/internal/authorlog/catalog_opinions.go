@@ -24,17 +24,15 @@ type AttestedContent struct {
 	Size      int64  `json:"size"`
 }
 
-// MaxOpinions bounds the endorsements, and the attestations, that are told of an
-// image.
+// MaxOpinions limits how many endorsements, and how many attestations, are returned for an image.
 const MaxOpinions = 100
 
-// Opinions are what others say of an image. Each author and each OpenPGP
-// key endorses once, however often it says so; those whom this user trusts come first, and
-// then those that it named.
+// Opinions are the endorsements and attestations of an image. There is at most one endorsement per author or OpenPGP
+// key. Trusted people come first, then authors with an alias.
 type Opinions struct {
 	Endorsements []Endorsement `json:"endorsements,omitempty"`
 	Attestations []Attestation `json:"attestations,omitempty"`
-	Dated        *Date         `json:"dated,omitempty"` // the earliest date of the release
+	Dated        *Date         `json:"dated,omitempty"` // the earliest timestamp of the release
 }
 
 // Endorsement is an author's signed approval of an image.
@@ -62,7 +60,7 @@ type Attestation struct {
 	Size          int    `json:"size,omitempty"` // bytes of the predicate, if the entry contains it
 	// Content is where the predicate is, if the entry does not contain it.
 	Content *AttestedContent `json:"content,omitempty"`
-	Sealed  *Sealed          `json:"sealed,omitempty"` // only some people can read it
+	Sealed  *Sealed          `json:"sealed,omitempty"` // set if the attestation is encrypted
 }
 
 // Voucher says that an author vouches for another one until a given time.
@@ -92,8 +90,8 @@ func ReadEntry(l *ledger.Ledger, at store.EntryAt) (e *ledger.Entry, why string,
 	return e, why, err
 }
 
-// OpinionsOf are what others than its publisher say of an image. Whom this user
-// trusts is heard first.
+// OpinionsOf returns the endorsements and attestations of an image, with those of trusted people first. The
+// publisher's own endorsements are left out.
 func (c *Catalog) OpinionsOf(rec index.Record, trusted *people.Trust) (Opinions, error) {
 	var o Opinions
 	if rec.Index > 0 {
@@ -116,7 +114,7 @@ func (c *Catalog) OpinionsOf(rec index.Record, trusted *people.Trust) (Opinions,
 				return
 			}
 			if s.PredicateType == dated.Predicate {
-				return // it is about a log
+				return // a timestamp of a log, not about the image
 			}
 			if _, ok := s.Readme(); (ok || s.PredicateType == IndexesPredicate) && e.Author == rec.Author {
 				return // it is a part of the release
@@ -145,8 +143,7 @@ func (c *Catalog) OpinionsOf(rec index.Record, trusted *people.Trust) (Opinions,
 	return o, nil
 }
 
-// RepoOf is the one name of a release's repository; of an image of another registry, which has no
-// author, the name that it has there.
+// RepoOf returns the canonical repository name of rec: AUTHOR-ID/REPO, or HOST/REPO for an upstream image.
 func RepoOf(rec index.Record) string {
 	if rec.Author == "" {
 		return rec.Repo
@@ -154,8 +151,8 @@ func RepoOf(rec index.Record) string {
 	return string(rec.Author) + "/" + rec.Repo
 }
 
-// signedBy notes whose signature one on an image is. ok is false where it is not what it says
-// to be, or does not count any more.
+// signedBy fills in said with the role, comment and signer of image signature s. It returns false if s has an OpenPGP
+// signature that is malformed or not valid.
 func (c *Catalog) signedBy(s ledger.ImageSignature, at store.EntryAt, trusted *people.Trust, said *Endorsement) (ok bool) {
 	said.Role, said.Comment = s.Role, s.Comment
 	if len(s.OpenPGP) == 0 {
@@ -168,17 +165,17 @@ func (c *Catalog) signedBy(s ledger.ImageSignature, at store.EntryAt, trusted *p
 	said.Person, said.Key, said.Trusted = "", "openpgp:"+found[0].Signer(), false
 	k := trusted.Signer(found[0])
 	if k == nil {
-		return true // by its own word
+		return true // unknown key: listed unverified
 	}
 	said.Key = "openpgp:" + k.Fingerprint()
 	said.Person, _, _ = trusted.Owner(said.Key)
 	data := openpgp.Over(found...)
-	_, _ = data.Write(s.Text()) // hashes take all
+	_, _ = data.Write(s.Text()) // writing to a hash never fails
 	fault, _ := k.CheckDated(found[0], data, c.deps.Clock.Now(), c.deps.Dates.TimeOf(at))
 	return fault == nil
 }
 
-// TrueFirst sorts that of which something is so before the rest.
+// TrueFirst is a comparison function that sorts true before false.
 func TrueFirst(a, b bool) int {
 	switch {
 	case a == b:
@@ -189,16 +186,15 @@ func TrueFirst(a, b bool) int {
 	return 1
 }
 
-// statementAuthor is an author who says something.
+// statementAuthor describes the author of a log entry from the user's point of view.
 type statementAuthor struct {
-	name   string // as this user calls the author
-	named  bool   // this user gave it a name
-	person string // of whom this user trusts
+	name   string // display name
+	named  bool   // name is an alias or member name
+	person string // the trusted person who owns the author, or ""
 }
 
-// eachStatementAbout calls f with the statements about a subject that count, in the order
-// in which each author made them. However many strangers speak, those that this
-// user named or trusts are heard.
+// eachStatementAbout calls f for the valid entries about subject, in log order for each author. Entries of aliased and
+// trusted authors are always included, however many other authors have written.
 func (c *Catalog) eachStatementAbout(subject string, trusted *people.Trust, f func(e *ledger.Entry, by statementAuthor)) error {
 	names, err := c.NamedAuthors()
 	if err != nil {
@@ -265,8 +261,8 @@ func (c *Catalog) entriesAbout(subject string, names map[ledger.AuthorID]string,
 	return places, nil
 }
 
-// NamedAuthors are this user's own author and those that it gave a name, with the
-// first of their names.
+// NamedAuthors returns the names of this node's author, of aliased authors and of network members. If an author has
+// several aliases, the first is used.
 func (c *Catalog) NamedAuthors() (map[ledger.AuthorID]string, error) {
 	aliases, err := c.deps.Store.Aliases()
 	if err != nil {
@@ -286,7 +282,7 @@ func (c *Catalog) NamedAuthors() (map[ledger.AuthorID]string, error) {
 	return names, nil
 }
 
-// NameIn is what to call an author, and whether that is a name that this user gave.
+// NameIn returns author's name in names and true, or else author's domain or id and false.
 func (c *Catalog) NameIn(names map[ledger.AuthorID]string, author ledger.AuthorID) (name string, trusted bool) {
 	if name, trusted = names[author]; !trusted {
 		name = FirstNonEmpty(c.Claims().DomainOf(author), string(author))
@@ -294,7 +290,7 @@ func (c *Catalog) NameIn(names map[ledger.AuthorID]string, author ledger.AuthorI
 	return name, trusted
 }
 
-// VouchersFor are those who speak for an author now.
+// VouchersFor returns the unexpired vouches for author, those of aliased authors first.
 func (c *Catalog) VouchersFor(author ledger.AuthorID) ([]Voucher, error) {
 	latest := map[ledger.AuthorID]Voucher{}
 	err := c.eachStatementAbout(string(author), &people.Trust{}, func(e *ledger.Entry, by statementAuthor) {

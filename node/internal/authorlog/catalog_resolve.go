@@ -20,9 +20,8 @@ const (
 	MaxResults     = 100
 )
 
-// LocalRecords are the releases of a target that this node's ledger has, best
-// first; none is no error. What the owners before released counts where those
-// after released nothing.
+// LocalRecords returns the releases in the local ledger that match t, best first. An empty result is not an error. If
+// the repository's current owner has no match, the previous owners are tried.
 func (c *Catalog) LocalRecords(ctx context.Context, t Target) ([]index.Record, error) {
 	if len(t.owners) == 0 {
 		return c.recordsOf(ctx, t)
@@ -36,7 +35,7 @@ func (c *Catalog) LocalRecords(ctx context.Context, t Target) ([]index.Record, e
 	return nil, nil
 }
 
-// recordsOf are those of the target's author.
+// recordsOf is LocalRecords without the fallback to previous owners.
 func (c *Catalog) recordsOf(ctx context.Context, t Target) ([]index.Record, error) {
 	if t.Magnet == nil && t.Ref.Digest == "" {
 		rec, err := c.Resolve(ctx, t.Author, t.Ref.Repo, t.Ref.Tag)
@@ -68,12 +67,12 @@ func (c *Catalog) recordsOf(ctx context.Context, t Target) ([]index.Record, erro
 	return records, nil
 }
 
-// Resolve gives what author/repo:tag stands for, or ErrNotFound. The ledger is asked, which
-// knows a release before the index has it; what was taken back comes with the reason.
+// Resolve returns the release that author/repo:tag points to, or ErrNotFound. It reads the ledger, which may be ahead
+// of the index. A revoked release is returned with the reason.
 func (c *Catalog) Resolve(ctx context.Context, author ledger.AuthorID, repo, tag string) (index.Record, error) {
 	at, err := c.deps.Ledger.Tagged(author, repo, tag)
 	if errors.Is(err, ledger.ErrNotFound) {
-		return c.deps.Index.Resolve(author, repo, tag) // of a tag whose last release does not count
+		return c.deps.Index.Resolve(author, repo, tag) // for a tag whose last release is void
 	}
 	if err != nil {
 		return index.Record{}, err
@@ -81,8 +80,7 @@ func (c *Catalog) Resolve(ctx context.Context, author ledger.AuthorID, repo, tag
 	return c.RecordAt(ctx, store.ReleaseAt{Author: author, Index: at})
 }
 
-// Newest gives the release that an author made last of a repository and did not take back,
-// among the tags that wanted takes, or ErrNotFound.
+// Newest returns author's latest unrevoked release of repo whose tag satisfies wanted, or ErrNotFound.
 func (c *Catalog) Newest(ctx context.Context, author ledger.AuthorID, repo string, wanted func(tag string) bool) (index.Record, error) {
 	at, err := c.deps.Ledger.Newest(author, repo, wanted)
 	if err != nil {
@@ -91,7 +89,7 @@ func (c *Catalog) Newest(ctx context.Context, author ledger.AuthorID, repo strin
 	return c.RecordAt(ctx, store.ReleaseAt{Author: author, Index: at})
 }
 
-// matchesTarget reports whether a release answers a target as far as names go.
+// matchesTarget reports whether r has the author, repository and tag that t specifies.
 func (c *Catalog) matchesTarget(r index.Record, t Target) bool {
 	if t.Author != "" && r.Author != t.Author {
 		return false
@@ -99,7 +97,7 @@ func (c *Catalog) matchesTarget(r index.Record, t Target) bool {
 	return t.Magnet != nil || r.Repo == t.Ref.Repo && (t.Ref.Tag == "" || r.Tag == t.Ref.Tag)
 }
 
-// RecordAt reads a release out of the ledger as the catalogue would have it.
+// RecordAt reads a release from the ledger and returns it as an index record.
 func (c *Catalog) RecordAt(ctx context.Context, at store.ReleaseAt) (index.Record, error) {
 	leaves, err := c.deps.Ledger.Range(ctx, at.Author, at.Index, at.Index+1, peers.MaxPage)
 	if err != nil {
@@ -115,13 +113,13 @@ func (c *Catalog) RecordAt(ctx context.Context, at store.ReleaseAt) (index.Recor
 	return rec, err
 }
 
-// DescribeBlob describes a blob of an image, and says whether it is here.
+// DescribeBlob describes a blob of an image, including whether it is stored locally.
 func (c *Catalog) DescribeBlob(d digest.Digest, size int64, infohash string) ShownBlob {
 	_, err := c.deps.Blobs.Stat(d)
 	return ShownBlob{Digest: d.String(), Size: size, Infohash: infohash, Local: err == nil}
 }
 
-// Aliases lists this user's petnames.
+// Aliases lists the user's aliases for authors.
 func (c *Catalog) Aliases(context.Context) ([]Alias, error) {
 	all, err := c.deps.Store.Aliases()
 	if err != nil {
@@ -134,14 +132,14 @@ func (c *Catalog) Aliases(context.Context) ([]Alias, error) {
 	return out, nil
 }
 
-// SearchRequest is a query in the index's grammar.
+// SearchRequest is an image search. Query uses the syntax of package index.
 type SearchRequest struct {
 	Query    string `json:"query"`
 	Platform string `json:"platform,omitempty"`
-	Author   string `json:"author,omitempty"` // petname, "me" or author id
-	Limit    int    `json:"limit,omitempty"`  // 0: 25, at most 100
+	Author   string `json:"author,omitempty"` // alias, "me" or author id
+	Limit    int    `json:"limit,omitempty"`  // default 25, at most 100
 	Offset   int    `json:"offset,omitempty"`
-	// Signer "trusted" finds only images that this user or a person of GET trust signed.
+	// Signer, if "trusted", limits the results to images signed by you or by someone you trust.
 	Signer string `json:"signer,omitempty"`
 	// Local finds only images of which all or some platforms are on this node.
 	Local bool `json:"local,omitempty"`
@@ -162,11 +160,11 @@ type Found struct {
 	Digest string `json:"digest"`
 	Magnet string `json:"magnet"`
 	Author string `json:"author"`
-	Names  []Name `json:"names,omitempty"` // the domains and accounts that name the author
+	Names  []Name `json:"names,omitempty"` // the author's verified domains and accounts
 	// Signer is "me", "trusted" (a person you trust), "named" (you only gave the author a name) or
 	// "stranger"; left out for images of other registries.
 	Signer string `json:"signer,omitempty"`
-	// SignedBy are the people you trust whose signatures on it count, as in verify; "me" is you.
+	// SignedBy lists the people you trust who have a valid signature on the image; "me" is you.
 	SignedBy []string `json:"signed_by,omitempty"`
 	// SignerName is your name for the signer, if there is one.
 	SignerName  string            `json:"signer_name,omitempty"`
@@ -180,14 +178,14 @@ type Found struct {
 	// LocalPlatforms are the platforms on this node, if only some of them are.
 	LocalPlatforms []string `json:"local_platforms,omitempty"`
 	Score          float64  `json:"score"`
-	// Unwitnessed is how many witnesses have seen it, if this node's policy requires more.
+	// Unwitnessed says how many witnesses have cosigned the release, if this node's policy requires more.
 	Unwitnessed string `json:"unwitnessed,omitempty"`
-	// Shared describes an image of another registry, and is nil for releases. Ref is its name there,
-	// and Digest and Magnet are those of its first digest.
+	// Shared describes an image from another registry, and is nil for releases. Ref is then its name in that registry,
+	// and Digest and Magnet belong to the first shared digest.
 	Shared *Shared `json:"shared,omitempty"`
-	// Standing is how well it has proved itself to people you trust; nil: none of them says anything.
+	// Standing is the image's score from run reports by people you trust. It is nil if there are none.
 	Standing *runs.Standing `json:"standing,omitempty"`
-	// Talk is the number of threads about its repository that you can see.
+	// Talk is the number of visible discussion threads about the image's repository.
 	Talk int `json:"talk,omitempty"`
 }
 
@@ -199,12 +197,12 @@ type Shown struct {
 	LogSize   uint64           `json:"log_size"`          // entries of that log on this node
 	Revoked   string           `json:"revoked,omitempty"` // why its author revoked it
 	Blobs     []ShownBlob      `json:"blobs,omitempty"`
-	Holders   []string         `json:"holders,omitempty"`    // peers known to have it
+	Holders   []string         `json:"holders,omitempty"`    // peers known to have the image
 	Tags      []string         `json:"tags,omitempty"`       // the first 100 tags of its repository
-	Moved     []Move           `json:"moved,omitempty"`      // how the name came to its present author
+	Moved     []Move           `json:"moved,omitempty"`      // transfers of the repository to its current owner
 	Readme    *AttestedContent `json:"readme,omitempty"`     // the README that its author signed
-	BuiltFrom string           `json:"built_from,omitempty"` // its source, and who says so, in a line
-	Before    string           `json:"before,omitempty"`     // the image that was released in its repository before it
+	BuiltFrom string           `json:"built_from,omitempty"` // one line on the image's source and who attests to it
+	Before    string           `json:"before,omitempty"`     // the previous release in the repository
 	// AuthorStanding is the standing of everything that its author released.
 	AuthorStanding *runs.Standing `json:"author_standing,omitempty"`
 	Opinions

@@ -11,34 +11,36 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// Sealed is what everybody can know of a sealed document. People have your names for them.
+// Sealed is the public metadata of an encrypted document. People are listed by your names for them.
 type Sealed struct {
-	Since    time.Time   `json:"since"`           // as its author claims
-	Dated    *Date       `json:"dated,omitempty"` // as others prove
+	Since    time.Time   `json:"since"`           // creation time claimed by the author
+	Dated    *Date       `json:"dated,omitempty"` // timestamp by a third party
 	For      []string    `json:"for,omitempty"`
 	Trustees []string    `json:"trustees,omitempty"`
 	Need     int         `json:"need,omitempty"` // how many trustees can disclose it together
 	Opened   []Disclosed `json:"opened,omitempty"`
 }
 
-// Disclosed says who opened a sealed document for whom.
+// Disclosed records who disclosed the key of a sealed document, and to whom.
 type Disclosed struct {
 	By     string   `json:"by"`
-	Entry  uint64   `json:"entry"`          // in the log of that person
+	Entry  uint64   `json:"entry"`          // entry in the log of By
 	To     []string `json:"to,omitempty"`   // empty: everybody
-	IsPart bool     `json:"part,omitempty"` // a trustee's part, not the whole key
+	IsPart bool     `json:"part,omitempty"` // a trustee's key share, not the whole key
 }
 
-// Disclosure is one with its place.
+// Disclosure is a disclosure of a sealed document's key, with its position in a log.
 type Disclosure struct {
 	sealed.Disclosure
 	At store.EntryAt
 }
 
-// maxDisclosers bounds the people whose disclosures of one seal are read, and maxAttests the statements of one.
+// maxDisclosers limits the authors whose disclosures are read for one sealed document. maxAttests limits the entries
+// read per author and subject.
 const maxDisclosers, maxAttests = 128, 1024
 
-// EachAttest gives the last attestations of one author about a subject, the newest first, until f says false.
+// EachAttest calls f for the recent attestations about subject by one author, newest first, until f returns false.
+// stands is false for a void entry.
 func (c *Catalog) EachAttest(subject digest.Digest, by ledger.AuthorID, f func(a *ledger.Attest, index uint64, stands bool) bool) error {
 	var places []store.EntryAt
 	err := c.deps.Store.EachAbout(string(subject), by, func(at store.EntryAt) bool {
@@ -60,7 +62,8 @@ func (c *Catalog) EachAttest(subject digest.Digest, by ledger.AuthorID, f func(a
 	return nil
 }
 
-// DisclosuresOf are those of people who can have a seal's key or a part of it. People are all of these.
+// DisclosuresOf returns the disclosures of seal s, and the people who may hold its key or a key share. Disclosures by
+// anyone else are ignored.
 func (c *Catalog) DisclosuresOf(at store.EntryAt, s sealed.Seal) (all []Disclosure, people []ledger.AuthorID, err error) {
 	add := func(more ...ledger.AuthorID) {
 		for _, a := range more {
@@ -87,7 +90,7 @@ func (c *Catalog) DisclosuresOf(at store.EntryAt, s sealed.Seal) (all []Disclosu
 	return all, people, err
 }
 
-// NamesOf are what this user calls some authors.
+// NamesOf returns the display names of authors.
 func (c *Catalog) NamesOf(authors []ledger.AuthorID) (names []string) {
 	for _, a := range authors {
 		names = append(names, c.NameOf(a))
@@ -95,7 +98,7 @@ func (c *Catalog) NamesOf(authors []ledger.AuthorID) (names []string) {
 	return names
 }
 
-// describeSealed describes a sealed document, or is nil.
+// describeSealed returns the public metadata of the sealed document in a, or nil if a has none.
 func (c *Catalog) describeSealed(a *ledger.Attest, at store.EntryAt) *Sealed {
 	s, ok := sealed.ParseSeal(a)
 	if !ok {
@@ -105,7 +108,7 @@ func (c *Catalog) describeSealed(a *ledger.Attest, at store.EntryAt) *Sealed {
 	for _, t := range s.Trustees {
 		out.Trustees = append(out.Trustees, c.NameOf(t.Author))
 	}
-	all, _, _ := c.DisclosuresOf(at, s) // those that can be read
+	all, _, _ := c.DisclosuresOf(at, s) // best effort
 	for _, d := range all[:min(len(all), MaxOpinions)] {
 		out.Opened = append(out.Opened, Disclosed{c.NameOf(d.At.Author), d.At.Index, c.NamesOf(d.To), d.IsPart})
 	}

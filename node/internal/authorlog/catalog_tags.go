@@ -14,13 +14,12 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// referrersTag is the tag under which an author publishes what refers to an image, as
-// signatures and SBOMs do (the fallback of the OCI distribution specification).
+// referrersTag matches the tags that list an image's referrers, such as signatures and SBOMs (the fallback tag schema
+// of the OCI distribution specification).
 var referrersTag = regexp.MustCompile(`^sha256-[0-9a-f]{64}$`)
 
-// Tags returns up to limit tags under which a repository has something to pull, after
-// the given one ("": from the first), in ascending order of bytes; ErrNotFound where no
-// log here names the repository. The target is one that [Catalog.Follow] has followed.
+// Tags returns up to limit pullable tags of t's repository that sort after the given tag, in byte order. It returns
+// ErrNotFound if no local log has the repository. t must come from [Catalog.FollowMoves].
 func (c *Catalog) Tags(t Target, after string, limit int) ([]string, error) {
 	tags, err := c.tagsOf(t, after, limit)
 	if err != nil || len(tags) > 0 {
@@ -34,7 +33,7 @@ func (c *Catalog) Tags(t Target, after string, limit int) ([]string, error) {
 	return nil, fmt.Errorf("%w: this node knows no release of %s/%s", errdefs.ErrNotFound, c.NameOf(t.Author), t.Ref.Repo)
 }
 
-// TagsOf lists the tags of AUTHOR/REPO that stand for an image.
+// TagsOf returns the tags of AUTHOR/REPO that point to digest d.
 func (c *Catalog) TagsOf(name string, d digest.Digest) (tags []string, err error) {
 	t, err := c.MovedTarget(name)
 	for _, owner := range t.owners {
@@ -63,8 +62,8 @@ func (c *Catalog) tagsOf(t Target, after string, limit int) ([]string, error) {
 	return tags[:min(len(tags), limit)], nil
 }
 
-// tagsAfter are the next tags, of which the present owner's word counts; upTo is the
-// last, or empty where there are no more.
+// tagsAfter returns one page of tags, merged across the repository's owners; the latest owner wins. upTo is the cursor
+// for the next page, or "" at the end.
 func (c *Catalog) tagsAfter(t Target, after string, limit int) (all []ledger.Tag, upTo string, err error) {
 	for _, owner := range t.owners {
 		tags, err := c.deps.Ledger.Tags(owner, t.Ref.Repo, after, limit)
@@ -93,8 +92,7 @@ func (c *Catalog) tagsAfter(t Target, after string, limit int) (all []ledger.Tag
 	return all, upTo, nil
 }
 
-// NotFoundError is an ErrNotFound that says what there is instead of a release that no log here
-// has.
+// NotFoundError returns an ErrNotFound for t that suggests similar tags or repositories.
 func (c *Catalog) NotFoundError(t Target) error {
 	if t.Magnet != nil {
 		return fmt.Errorf("%w: no author known to this node has released %s", errdefs.ErrNotFound, t.Text)
@@ -126,11 +124,11 @@ func (c *Catalog) NotFoundError(t Target) error {
 }
 
 const (
-	maxSuggestionCandidates = 1000 // names that are compared with one that is not there
-	maxSuggestions          = 3    // of them that are told
+	maxSuggestionCandidates = 1000 // names compared with a name that was not found
+	maxSuggestions          = 3    // names suggested in the error
 )
 
-// similarNames are the few names that are most like one that somebody typed.
+// similarNames returns up to maxSuggestions of names, by ascending edit distance to name.
 func similarNames(name string, names []string) []string {
 	names = slices.Clone(names)
 	far := make(map[string]int, len(names))
@@ -141,8 +139,8 @@ func similarNames(name string, names []string) []string {
 	return names[:min(len(names), maxSuggestions)]
 }
 
-// OwnRepositories lists up to limit repositories of this node's author, "me/app", after a name of
-// any ("": from the first), in ascending order of bytes.
+// OwnRepositories returns up to limit repositories of this node's author, such as "me/app", that sort after the given
+// name, in byte order.
 func (c *Catalog) OwnRepositories(after string, limit int) ([]string, error) {
 	const mine = SelfAuthor + "/"
 	repo, isMine := strings.CutPrefix(after, mine)

@@ -11,23 +11,21 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// A node that only pulls, as the runners of a CI do, has an author who says nothing. As long as the
-// log of this node's author has no more than its beginning, others do not get it, since they would
-// keep it for good. Some need it all the same:
+// A node that only pulls, such as a CI runner, never appends to its log. While the log has only its inception entry,
+// it is withheld from peers, which would otherwise store it forever. It is still served to:
 //
-//	the witnesses of the policy, and nodes that keep copies of the journal: both check signatures
-//	everybody, once the data was backed up: others say after a restore how long the log is
-//
-// A witness that is reached over HTTP may be any peer, so with one of these everybody gets it too.
+//   - the policy's witnesses and the nodes that replicate the journal, which verify signatures
+//   - everyone once there is a backup, since a restored node learns the log's length from peers
+//   - everyone if a witness is reached over HTTP, since that witness could be any peer
 
-// logAudience are those who get the log of this node's author before it says anything.
+// logAudience is the set of peers that may fetch this node's log while it has only its inception entry.
 type logAudience struct {
 	mu    sync.Mutex
 	peers map[peer.ID]bool
 	all   bool
 }
 
-// ExposeLogTo has a peer get the log of this node's author from its beginning.
+// ExposeLogTo lets p fetch this node's log even if it has only its inception entry.
 func (c *Catalog) ExposeLogTo(p peer.ID) {
 	c.audience.mu.Lock()
 	defer c.audience.mu.Unlock()
@@ -37,7 +35,7 @@ func (c *Catalog) ExposeLogTo(p peer.ID) {
 	c.audience.peers[p] = true
 }
 
-// ExposeLog has everybody get it.
+// ExposeLog lets all peers fetch this node's log even if it has only its inception entry.
 func (c *Catalog) ExposeLog() error {
 	c.audience.mu.Lock()
 	c.audience.all = true
@@ -52,7 +50,7 @@ func (c *Catalog) ExposeLog() error {
 	return c.advertiseHead(head)
 }
 
-// ExposeLog has everybody get the log of this node's author now, though it may say nothing yet.
+// ExposeLog stops withholding this node's still empty log from peers, and gossips its head.
 func (signer *Signer) ExposeLog(ctx context.Context) error {
 	head, err := signer.deps.Ledger.Head(signer.deps.Me.ID)
 	if err != nil || !signer.deps.Catalog.isWithheld(head) {
@@ -67,8 +65,7 @@ func (signer *Signer) ExposeLog(ctx context.Context) error {
 	return nil
 }
 
-// isWithheld reports whether a log is that of this node's author, and says nothing that others are to
-// hear.
+// isWithheld reports whether head is that of this node's log, and the log is still empty and hidden from peers.
 func (c *Catalog) isWithheld(head ledger.Head) bool {
 	if head.Author != c.deps.Me.ID || head.Size > 1 {
 		return false
@@ -78,7 +75,7 @@ func (c *Catalog) isWithheld(head ledger.Head) bool {
 	return !c.audience.all
 }
 
-// isVisibleTo reports whether a peer gets a log that is here.
+// isVisibleTo reports whether p may fetch the log with the given head.
 func (c *Catalog) isVisibleTo(p peer.ID, head ledger.Head) bool {
 	if !c.isWithheld(head) {
 		return true
@@ -88,7 +85,7 @@ func (c *Catalog) isVisibleTo(p peer.ID, head ledger.Head) bool {
 	return c.audience.peers[p]
 }
 
-// advertiseHead has others hear of a log, unless it is kept back.
+// advertiseHead adds h to the heads that peers sync against, unless the log is withheld.
 func (c *Catalog) advertiseHead(h ledger.Head) error {
 	if c.isWithheld(h) {
 		return nil
@@ -96,7 +93,7 @@ func (c *Catalog) advertiseHead(h ledger.Head) error {
 	return c.Heads.Set(reconcile.Head{Author: h.Author, Size: h.Size, Root: h.Root})
 }
 
-// headOf is the head of a log that is here, also where others do not hear of it.
+// headOf returns the head of a local log, even if the log is withheld from peers.
 func (c *Catalog) headOf(author ledger.AuthorID) (reconcile.Head, bool) {
 	if h, ok := c.Heads.Get(author); ok || author != c.deps.Me.ID {
 		return h, ok

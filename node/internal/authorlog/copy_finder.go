@@ -22,13 +22,13 @@ import (
 )
 
 const (
-	// MaxCopyResponse bounds an answer, in bytes.
+	// MaxCopyResponse is the maximum size in bytes of a response to peers.OpCopy.
 	MaxCopyResponse = 256
-	// copyQueryTimeout bounds the questions that are asked at once, maxCopyQueryPeers the connected peers
-	// among those who are.
+	// copyQueryTimeout limits one round of queries. maxCopyQueryPeers limits the connected peers that SeekCopies
+	// queries.
 	copyQueryTimeout  = 5 * time.Second
 	maxCopyQueryPeers = 16
-	// copyPollInterval is how often those that were seen are asked again.
+	// copyPollInterval is how often known copies of this node are queried again.
 	copyPollInterval = 20 * time.Second
 )
 
@@ -47,10 +47,10 @@ type CopyFinder struct {
 	grew       chan struct{}
 
 	mu   sync.Mutex
-	seen map[peer.ID]identity.Copy // those with one of their own
+	seen map[peer.ID]identity.Copy // copies that have their own peer id
 }
 
-// copyCredential is what this node can prove.
+// copyCredential holds the secret, derived from the signing key, with which copies of a node recognize each other.
 type copyCredential struct {
 	secret [sha256.Size]byte
 	signs  bool
@@ -66,10 +66,10 @@ func NewCopyFinder(deps CopyFinderDeps, log *slog.Logger) *CopyFinder {
 	}
 }
 
-// SetKey notes with which key this node signs, and whether it does.
+// SetKey records this node's signing key, and whether the node currently signs with it.
 func (f *CopyFinder) SetKey(key ledger.Key, signs bool) {
 	pem, err := key.MarshalPrivate()
-	if err != nil { // there is no key, and no copy of it
+	if err != nil { // without a private key there can be no copies
 		f.credential.Store(nil)
 		return
 	}
@@ -103,7 +103,7 @@ func (f *CopyFinder) SeekCopies(ctx context.Context) []identity.Copy {
 	return f.Copies()
 }
 
-// Query asks peers whether they are copies.
+// Query asks the given peers whether they hold this node's signing key, and records the results.
 func (f *CopyFinder) Query(ctx context.Context, who ...peer.ID) {
 	mine := f.credential.Load()
 	if mine == nil {
@@ -123,7 +123,7 @@ func (f *CopyFinder) Query(ctx context.Context, who ...peer.ID) {
 			if err == nil {
 				err = peers.DecodeStrict(b, &theirs)
 			}
-			if err != nil { // nearly everybody is somebody else
+			if err != nil { // the normal case: the peer is not a copy
 				f.forget(p)
 				return
 			}
@@ -133,7 +133,8 @@ func (f *CopyFinder) Query(ctx context.Context, who ...peer.ID) {
 	wg.Wait()
 }
 
-// HandleCopy tells a copy that this node is one. Others learn nothing.
+// HandleCopy answers a peer that proves it holds this node's key with a proof of its own. Other peers get ErrNotFound
+// and learn nothing.
 func (f *CopyFinder) HandleCopy(_ context.Context, from peer.ID, req []byte) ([]byte, error) {
 	var theirs peers.SameKeyProof
 	if err := peers.DecodeStrict(req, &theirs); err != nil {
@@ -194,15 +195,16 @@ func (f *CopyFinder) addrOf(p peer.ID) string {
 	return "/p2p/" + p.String()
 }
 
-// OnRemoteAppend is told that this author's log grew elsewhere: whoever signed may run now.
+// OnRemoteAppend triggers a search for copies. Call it when another node has appended to this node's log, since that
+// node may still be running.
 func (f *CopyFinder) OnRemoteAppend() {
 	select {
 	case f.grew <- struct{}{}:
-	default: // somebody looks soon
+	default: // a search is already pending
 	}
 }
 
-// Run looks for who signs elsewhere, until ctx ends.
+// Run polls known copies of this node, and searches for new ones after OnRemoteAppend, until ctx is done.
 func (f *CopyFinder) Run(ctx context.Context) {
 	tick := time.NewTicker(copyPollInterval)
 	defer tick.Stop()
@@ -220,7 +222,7 @@ func (f *CopyFinder) Run(ctx context.Context) {
 	}
 }
 
-// LogProviders are those who announce this author's log, as its own nodes do.
+// LogProviders returns the peers that announce this node's log in the DHT. Copies of this node do so too.
 func (f *CopyFinder) LogProviders(ctx context.Context) []peer.ID {
 	ctx, cancel := context.WithTimeout(ctx, copyQueryTimeout)
 	defer cancel()

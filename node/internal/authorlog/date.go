@@ -19,21 +19,21 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// Who gives a date.
+// Values of Date.Kind.
 const (
 	ByAuthority = "authority"
 	ByBitcoin   = "bitcoin"
 	ByWitnesses = "witnesses"
 )
 
-// Date says that something was said not later than some time. It may have been said long before.
+// Date is a verified timestamp: a log entry existed by the time Before. The entry may be much older.
 type Date struct {
 	Before time.Time `json:"before"`
 	Kind   string    `json:"kind"` // authority, bitcoin or witnesses
 	By     string    `json:"by"`   // the authority, the block, or the witnesses
 }
 
-// String says it for people.
+// String returns a human-readable description of the timestamp.
 func (d Date) String() string {
 	switch at := d.Before.UTC(); d.Kind {
 	case ByBitcoin:
@@ -45,7 +45,7 @@ func (d Date) String() string {
 	}
 }
 
-// DateOf is that of a stamp that was checked.
+// DateOf returns the Date for a verified timestamp.
 func DateOf(kind dated.Kind, before time.Time, by string) Date {
 	if kind == dated.Bitcoin {
 		return Date{before, ByBitcoin, by}
@@ -53,7 +53,8 @@ func DateOf(kind dated.Kind, before time.Time, by string) Date {
 	return Date{before, ByAuthority, by}
 }
 
-// witnessedDate is the median time of a quorum, so that one witness cannot move it; nil: there is no quorum.
+// witnessedDate returns the median cosigning time of a witness quorum, which a single witness cannot shift. It returns
+// nil without a quorum.
 func witnessedDate(s policy.Sighting) *Date {
 	if !s.Quorum || s.Asked == 0 || s.Time.IsZero() {
 		return nil
@@ -65,7 +66,7 @@ func witnessedDate(s policy.Sighting) *Date {
 	return &Date{s.Time.UTC(), ByWitnesses, strings.Join(names, ", ")}
 }
 
-// source tells apart those of whom each has its own earliest date.
+// source returns a key that groups dates by issuer: one per authority, one for Bitcoin and one for witnesses.
 func (d Date) source() string {
 	if d.Kind == ByAuthority {
 		return d.By
@@ -73,7 +74,7 @@ func (d Date) source() string {
 	return " " + d.Kind
 }
 
-// earliestOfEach keeps one for each source, the earliest first.
+// earliestOfEach returns the earliest date from each issuer, sorted by time. It modifies all.
 func earliestOfEach(all []Date) []Date {
 	slices.SortStableFunc(all, func(a, b Date) int { return a.Before.Compare(b.Before) })
 	seen := map[string]bool{}
@@ -84,10 +85,12 @@ func earliestOfEach(all []Date) []Date {
 	})
 }
 
-// DateTrust says whose dates count. Its zero value has the built-in roots and Bitcoin's work.
+// DateTrust specifies which timestamps are trusted. The zero value trusts the built-in root certificates and Bitcoin's
+// proof of work.
 type DateTrust = dated.Trust
 
-// OpenDateTrust adds a file of roots in PEM, and one of Bitcoin's headers, 80 bytes each. Either may be "".
+// OpenDateTrust returns a DateTrust that also uses a PEM file of root certificates and a file of 80-byte Bitcoin block
+// headers. Either path may be "".
 func OpenDateTrust(roots, headers string) (t DateTrust, err error) {
 	if roots != "" {
 		if t.Authorities.Roots, err = loadRoots(roots); err != nil {
@@ -103,7 +106,8 @@ func OpenDateTrust(roots, headers string) (t DateTrust, err error) {
 	return t, nil
 }
 
-// loadRoots also takes one certificate in DER, as authorities often hand theirs out.
+// loadRoots reads root certificates from a PEM file. It also accepts a single DER certificate, the format that many
+// authorities publish.
 func loadRoots(file string) (*x509.CertPool, error) {
 	b, err := os.ReadFile(file)
 	if err != nil {
@@ -119,7 +123,8 @@ func loadRoots(file string) (*x509.CertPool, error) {
 	return nil, cmp.Or(err, fmt.Errorf("%s has no certificate", file))
 }
 
-// hasHeader looks where a file of all headers has it, and else everywhere. The file is opened each time: it grows.
+// hasHeader reports whether file contains a Bitcoin block header. It tries the offset for height first, then scans the
+// file. The file is reopened on each call because it may grow.
 func hasHeader(file string, header []byte, height uint64) (bool, error) {
 	f, err := os.Open(file)
 	if err != nil {

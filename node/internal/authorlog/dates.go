@@ -24,15 +24,16 @@ import (
 const (
 	// maxDatedLogs bounds the number of logs whose timestamps are cached.
 	maxDatedLogs = 1000
-	// Of the stamps that cover an entry, the first few of each authority are checked, for some authorities.
+	// Limits on how many of the timestamps that cover an entry are verified.
 	maxStampsPerAuthority, maxAuthorities = 2, 8
-	// stampRecheckInterval is how long a stamp that failed is left alone: the user's headers may grow.
+	// stampRecheckInterval is the minimum time before a failed timestamp is verified again. The Bitcoin header file
+	// may have grown by then.
 	stampRecheckInterval = 10 * time.Second
 )
 
 // DatesConfig configures [Dates].
 type DatesConfig struct {
-	// Trust lists the authorities and Bitcoin headers that count. Nil means the defaults.
+	// Trust lists the trusted timestamp authorities and Bitcoin headers. Nil means the defaults.
 	Trust *DateTrust
 	// StampsEnabled is set if this node requests timestamps for its own log.
 	StampsEnabled bool
@@ -58,22 +59,23 @@ type Dates struct {
 	logs *cache.LRU[ledger.AuthorID, *logStamps]
 }
 
-// logStamps are those in one log, as far as its head.
+// logStamps caches the timestamps in one log, up to head.
 type logStamps struct {
-	// isStale says that the store has noted a stamp since. It does that a moment after the head has moved.
+	// isStale is set when a new timestamp has been indexed. Comparing heads is not enough, because indexing happens
+	// just after the head moves.
 	isStale atomic.Bool
 
 	mu   sync.Mutex
 	head ledger.Head
-	all  []*stamp // by size, and then by their places
+	all  []*stamp // sorted by covered log size, then entry index
 }
 
 type stamp struct {
 	index, size uint64
-	authority   uint64 // the entry that has its certificates; 0: it is Bitcoin's
+	authority   uint64 // index of the entry with the certificates; 0 for Bitcoin
 	kind        dated.Kind
 
-	checked time.Time // zero: not yet
+	checked time.Time // time of the last verification, or zero
 	date    Date
 	err     error
 }
@@ -83,7 +85,7 @@ func NewDates(cfg DatesConfig, deps DatesDeps, log *slog.Logger) *Dates {
 	return &Dates{cfg: cfg, deps: deps, log: log, logs: cache.New[ledger.AuthorID, *logStamps](maxDatedLogs)}
 }
 
-// Checker checks stamps as the user wants it.
+// Checker returns the configured DateTrust, or the default.
 func (d *Dates) Checker() DateTrust {
 	if t := d.cfg.Trust; t != nil {
 		return *t
@@ -157,13 +159,14 @@ func (d *Dates) update(s *logStamps, author ledger.AuthorID, head ledger.Head) {
 	s.head = head
 }
 
-// hasPrefix reports whether a log still begins as it did. After a theft its author may give a history up.
+// hasPrefix reports whether the first size entries of author's log still hash to root. An author may replace the
+// history after a key theft.
 func (d *Dates) hasPrefix(author ledger.AuthorID, size uint64, root tlog.Hash) bool {
 	now, err := d.deps.Ledger.RootAt(author, size)
 	return size > 0 && err == nil && now == root
 }
 
-// stampAt reads the stamp in an entry as it stands there.
+// stampAt decodes the timestamp in a log entry without verifying it. ok is false if the entry has none.
 func (d *Dates) stampAt(author ledger.AuthorID, index uint64) (e dated.Entry, s dated.Stamp, ok bool) {
 	leaves, err := d.deps.Ledger.Leaves(author, index, index+1)
 	if err != nil || len(leaves) == 0 {
@@ -180,19 +183,19 @@ func (d *Dates) stampAt(author ledger.AuthorID, index uint64) (e dated.Entry, s 
 	return e, s, ok && err == nil && e.Size <= index && e.Certificates < index
 }
 
-// IsStamp reports whether an entry is one.
+// IsStamp reports whether the entry at index in author's log is a timestamp.
 func (d *Dates) IsStamp(author ledger.AuthorID, index uint64) bool {
 	_, _, ok := d.stampAt(author, index)
 	return ok
 }
 
-// CertificatesAt are those in the stamp of an entry.
+// CertificatesAt returns the certificates embedded in the timestamp entry at index.
 func (d *Dates) CertificatesAt(author ledger.AuthorID, index uint64) [][]byte {
 	_, s, _ := d.stampAt(author, index)
 	return s.Certificates
 }
 
-// loadStamp is a stamp with its certificates, and the checkpoint that it must be about.
+// loadStamp reads a timestamp with its certificates and the checkpoint that it must cover.
 func (d *Dates) loadStamp(author ledger.AuthorID, one *stamp) (p dated.Proof, err error) {
 	e, s, _ := d.stampAt(author, one.index)
 	if e.Certificates > 0 {
@@ -203,7 +206,7 @@ func (d *Dates) loadStamp(author ledger.AuthorID, one *stamp) (p dated.Proof, er
 	return p, err
 }
 
-// check says why a stamp is no date. The caller holds its log.
+// check verifies a timestamp and caches the result. The caller must hold the lock of its logStamps.
 func (d *Dates) check(author ledger.AuthorID, one *stamp) error {
 	if one.checked.IsZero() || one.err != nil && time.Since(one.checked) > stampRecheckInterval {
 		var p dated.Proof
@@ -219,7 +222,7 @@ func (d *Dates) check(author ledger.AuthorID, one *stamp) error {
 	return dated.CheckClock(one.kind, one.date.Before, d.deps.Clock.Now())
 }
 
-// covering are the first stamps that are about an entry, whether they hold or not.
+// covering returns the first few timestamps of each authority that cover the entry at index. It does not verify them.
 func (s *logStamps) covering(index uint64) (some []*stamp) {
 	from, _ := slices.BinarySearchFunc(s.all, index, func(one *stamp, index uint64) int { return map[bool]int{true: 1, false: -1}[one.size > index] })
 	taken := map[uint64]int{}
@@ -231,7 +234,7 @@ func (s *logStamps) covering(index uint64) (some []*stamp) {
 	return some
 }
 
-// Earliest is the first date of an entry, or nil.
+// Earliest returns the earliest verified timestamp of an entry, or nil.
 func (d *Dates) Earliest(author ledger.AuthorID, index uint64) *Date {
 	if d == nil {
 		return nil
@@ -239,7 +242,8 @@ func (d *Dates) Earliest(author ledger.AuthorID, index uint64) *Date {
 	return d.earliest(author, index, d.currentWitnessed(author))
 }
 
-// TimeOf finds, when it is called, the earliest time at which an entry is known to have existed.
+// TimeOf returns a function that looks up the earliest time at which an entry is known to have existed. Without a
+// timestamp, that is the current time.
 func (d *Dates) TimeOf(at store.EntryAt) func() time.Time {
 	return func() time.Time {
 		if first := d.Earliest(at.Author, at.Index); first != nil {
@@ -261,7 +265,8 @@ func (d *Dates) earliest(author ledger.AuthorID, index uint64, now witnessedReco
 	return first
 }
 
-// describe gives entries of one log their dates, and says of stamps among them why they are none.
+// describe fills in the dates of entries of author's log. For timestamp entries it appends the verification result to
+// About.
 func (d *Dates) describe(author ledger.AuthorID, entries []LogEntry) {
 	if d == nil {
 		return
@@ -285,8 +290,8 @@ func (d *Dates) describe(author ledger.AuthorID, entries []LogEntry) {
 	}
 }
 
-// prove gives the lines that date an entry in a proof whose checkpoint has some size. It has the stamps of authorities
-// that this node does not know too: the reader may.
+// prove returns the timestamp lines for a proof of entry index against the checkpoint of the given size. It includes
+// authorities that this node does not trust, because the proof's reader may.
 func (d *Dates) prove(ctx context.Context, author ledger.AuthorID, index, size uint64) (lines []string) {
 	d.withStamps(author, func(s *logStamps) {
 		holds := map[uint64]bool{}
@@ -306,22 +311,22 @@ func (d *Dates) prove(ctx context.Context, author ledger.AuthorID, index, size u
 	return lines
 }
 
-// witnessedKey + AUTHOR/SIZE -> seen, in the bucket store.Storage. Only the newest cosignatures are kept with a log, and the oldest
-// give the best dates.
+// witnessedKey + AUTHOR/SIZE -> witnessedRecord, in the bucket store.Storage. These records are needed because a log
+// keeps only its newest cosignatures, while the oldest give the best dates.
 const witnessedKey = "seen/"
 
-// witnessedRecord is when witnesses saw the beginning of a log.
+// witnessedRecord records when witnesses cosigned the first Size entries of a log.
 type witnessedRecord struct {
 	Size uint64    `json:"size"`
 	Root tlog.Hash `json:"root"`
-	Date *Date     `json:"date"` // nil: they have not
+	Date *Date     `json:"date"` // nil without a quorum
 }
 
 func (d *Dates) currentWitnessed(author ledger.AuthorID) witnessedRecord {
 	if d.deps.Validator.Rule.Policy == nil {
 		return witnessedRecord{}
 	}
-	s, _ := d.deps.Validator.Observation(author, 1) // else it has no quorum
+	s, _ := d.deps.Validator.Observation(author, 1) // an error counts as no quorum
 	return witnessedRecord{s.Checkpoint.Size, s.Checkpoint.Root, witnessedDate(s)}
 }
 
@@ -335,12 +340,13 @@ func (d *Dates) witnessed(author ledger.AuthorID, index uint64, now witnessedRec
 	return nil
 }
 
-// firstWitnessed is the first record of at least some size.
+// firstWitnessed returns the oldest stored record that covers at least size entries of author's log, or the zero
+// value.
 func (d *Dates) firstWitnessed(author ledger.AuthorID, size uint64) (first witnessedRecord) {
 	if d.deps.Validator.Rule.Policy == nil {
 		return first
 	}
-	_ = d.deps.Store.Storage().View(func(tx kv.Txn) error { // without it, the newest cosignatures count
+	_ = d.deps.Store.Storage().View(func(tx kv.Txn) error { // on error, callers use the newest cosignatures
 		for _, b := range tx.Each(witnessedKey+string(author)+"/", fmt.Sprintf("%020d", size)) {
 			return json.Unmarshal(b, &first)
 		}

@@ -8,30 +8,27 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// ErrForeignRecord is a DHT record that is not its key's to write.
+// ErrForeignRecord means that a DHT record does not match its key.
 var ErrForeignRecord = errors.New("the record does not belong under this key")
 
-// Records judges the DHT's value records: under
-// /release/<infohash>/<author id> stands a proved release of that image by that
-// author, and nothing else. So nobody can squat another's key, and a record needs
-// no trust in the peer that gave it. Under /opinion/<infohash>/<author id> stands a proved entry by
-// which that author says something of an image.
+// Records validates DHT value records. /release/<infohash>/<author id> may hold only a proved release of that image by
+// that author. So nobody can squat on another author's key, and the peer that serves a record need not be trusted.
+// /opinion/<infohash>/<author id> holds a proved endorsement, signature or run report by that author.
 type Records struct {
-	// Check verifies a proved entry, and that it agrees with what this node has
-	// seen of its author's log; see forks.CheckRecord. nil verifies only.
+	// Check verifies a proved entry and compares it with the local log; see [Forks.CheckRecord]. If nil, only the
+	// proof is verified.
 	Check func(*ledger.Proved) (*ledger.Entry, error)
-	// Compare is shown two records of one key, each of them good by itself; see
-	// forks.CompareRecords. May be nil.
+	// Compare, if not nil, is called with pairs of valid records for the same key; see [Forks.CompareRecords].
 	Compare func(a, b *ledger.Proved)
 }
 
-// Validate accepts a value that is its key's.
+// Validate returns an error unless value is a valid record for key.
 func (r Records) Validate(key string, value []byte) error {
 	_, err := r.read(key, value)
 	return err
 }
 
-// Select picks the value whose release stands latest in the log.
+// Select returns the index of the valid value whose entry is latest in the log.
 func (r Records) Select(key string, values [][]byte) (int, error) {
 	best, at := -1, uint64(0)
 	var last *ledger.Proved
@@ -83,7 +80,7 @@ func (r Records) read(key string, value []byte) (*ledger.Proved, error) {
 	return p, nil
 }
 
-// isOpinion tells whether a statement says what an image is worth.
+// isOpinion reports whether s is an endorsement, an image signature or a run report.
 func isOpinion(s ledger.Statement) bool {
 	switch s := s.(type) {
 	case *ledger.Endorse:

@@ -1,43 +1,36 @@
-// Package authorlog has the logs of all authors: it verifies and keeps them, finds in them what people
-// name, gives them to others, has witnesses cosign them, and signs what this node's author says.
+// Package authorlog verifies, stores, indexes and replicates the authors' signed append-only logs, and appends to this
+// node's own log.
 //
-// [Judge] gives the verdict on content, and is alone in asking the ledger for it:
-// what a fetch accepts is what every door gives. It keeps what witnesses cosigned of
-// each log, on which the verdict rests, and the verdicts on images until something is
-// heard that may change them.
+// [Validator] decides whether an image is acceptable. It is the only caller of the ledger's verdict, so fetching and
+// serving apply the same rules. It stores the witness cosignatures that verdicts depend on, and caches verdicts until
+// something may change them.
 //
-// [Catalog] folds the ledger into the index, and finds in it what people name:
-// releases by name, digest or magnet link, authors by the names that this node's user
-// gave them, and where a repository moved.
+// [Catalog] feeds the ledger into the search index. It resolves releases by name, digest or magnet link, resolves
+// aliases, and follows repository transfers.
 //
-// [Quotas] bounds what peers and other authors may bring here, and gives up the
-// logs that are worth least when there is no more room. Authors that this node's user
-// gave a name have no limits.
+// [Quotas] limits what peers and other authors may store on this node, and evicts the least valuable logs when space
+// runs out. Aliased authors have no limits.
 //
-// [Forks] convicts authors who signed two histories: evidence that strangers can
-// check freezes a log here and is passed on, whatever the quotas say.
+// [Forks] detects authors who signed two histories. Evidence that anyone can verify freezes the log and is forwarded
+// regardless of quotas.
 //
-// [Reader] gives the logs that are here: to people, as entries, proofs and files, to
-// peers that catch up, and as records of the DHT.
+// [Reader] serves the local logs: to users as entries, proofs and files, to peers that are catching up, and as DHT
+// records.
 //
-// [Syncer] keeps up with the logs of other authors: by gossip, by catching up
-// with peers that have more, and by comparing all logs with a peer now and then.
-// Entries are verified before they are passed on or kept.
+// [Syncer] keeps other authors' logs current through gossip, catch-up requests and periodic reconciliation with a
+// peer. Entries are verified before they are forwarded or stored.
 //
-// [Witnesses] asks witnesses for cosignatures: on this author's log whenever it has
-// grown, and on the logs of others where a verdict lacks nothing else. It answers for
-// this node as a witness too.
+// [Witnesses] requests cosignatures: for this node's log whenever it grows, and for other logs when a verdict lacks
+// nothing else. It also handles requests to this node as a witness.
 //
-// [CopyFinder] knows the other nodes that run with this node's keys. Those that have its
-// peer id too, as a cloned machine does, are found by the host (package p2p). Those with a
-// peer id of their own, as whatever was restored from a backup has, are asked directly:
+// [CopyFinder] detects other nodes that run with this node's keys. Package p2p finds copies that have the same peer
+// id, such as a cloned machine. Copies with their own peer id, such as a restored backup, are queried directly:
 //
-//	copy {"proof":"q83v…","signs":true}  → the same of the node asked
+//	copy {"proof":"q83v…","signs":true}  → the same fields for the responder
 //
-// The proof is a MAC over both peer ids, the sender's first, by a secret that only the
-// author's signing key gives. Streams are authenticated, so nobody else can say it again.
+// The proof is a MAC over both peer ids, the sender's first, keyed with a secret derived from the signing key. Streams
+// are authenticated, so no other peer can replay it.
 //
-// [Signer] says what this node's author says: keys, revocations, endorsements and
-// whatever else goes into its log. Before each word others are asked whether the log here
-// is whole, and whether somebody else signs with the same key.
+// [Signer] appends key changes, revocations, endorsements and other statements to this node's log. Before signing, it
+// asks peers whether the local log is complete and whether another node signs with the same key.
 package authorlog

@@ -8,17 +8,16 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 )
 
-// fairQueue are the catch-ups that wait. Peers take turns, and only some of the
-// workers may be busy with the same one, so that whoever brings much, or answers
-// slowly, holds up nobody else's news.
+// fairQueue schedules sync jobs round-robin by peer. It limits the active jobs per peer, so that a busy or slow peer
+// cannot delay the others.
 type fairQueue struct {
-	maxQueued int // that may wait, for each peer
-	maxActive int // that may be worked on, for each peer
-	maxPeers  int // that may have some waiting
+	maxQueued int // queued jobs per peer
+	maxActive int // running jobs per peer
+	maxPeers  int // peers with queued jobs
 
 	mu      sync.Mutex
-	waiting map[peer.ID][]syncJob // never empty lists
-	order   []peer.ID             // of those with some waiting, whose turn is next first
+	waiting map[peer.ID][]syncJob // has no empty slices
+	order   []peer.ID             // peers with queued jobs, in round-robin order
 	busy    map[peer.ID]int
 	changed chan struct{} // closed and replaced when there may be something to do
 }
@@ -30,7 +29,7 @@ func newFairQueue(perPeer, atOnce, peers int) *fairQueue {
 	}
 }
 
-// add lets one wait, and reports whether there was room for it.
+// add enqueues c. It returns false if the queue is full.
 func (t *fairQueue) add(c syncJob) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -46,7 +45,7 @@ func (t *fairQueue) add(c syncJob) bool {
 	return true
 }
 
-// take waits for the next one. done is to be called when it is worked off.
+// take blocks until a job can run. The caller must call done when the job has finished.
 func (t *fairQueue) take(ctx context.Context) (c syncJob, done func(), err error) {
 	for {
 		t.mu.Lock()

@@ -33,7 +33,7 @@ type ForksDeps struct {
 type Forks struct {
 	deps     ForksDeps
 	log      *slog.Logger
-	suspects chan suspect // records of the DHT that contradict something
+	suspects chan suspect // DHT records that may reveal a fork
 }
 
 // NewForks returns a Forks.
@@ -41,13 +41,13 @@ func NewForks(deps ForksDeps, log *slog.Logger) *Forks {
 	return &Forks{deps: deps, log: log, suspects: make(chan suspect, maxSuspects)}
 }
 
-// Run looks into what is suspect, until ctx ends.
+// Run examines conflicting DHT records for forks until ctx is done.
 func (forks *Forks) Run(ctx context.Context) { forks.convictSuspects(ctx) }
 
-// Judgement is the gossip validator's answer.
+// Judgement is the result of validating a gossip message.
 type Judgement int
 
-// Reject blames the peer, Ignore drops without blame, Accept passes on.
+// Reject drops the message and penalizes the sender, Ignore only drops it, and Accept forwards it.
 const (
 	Reject Judgement = iota
 	Ignore
@@ -55,11 +55,11 @@ const (
 )
 
 const (
-	// maxFrozenPages bounds how many answers one peer may give at a time.
+	// maxFrozenPages limits the pages of frozen authors that one SyncEvidence call requests.
 	maxFrozenPages = 64
 )
 
-// Check is Ledger.Check that remembers the contradictions it meets.
+// Check calls Ledger.Check. If p reveals a fork, it also freezes the log and gossips the evidence.
 func (forks *Forks) Check(ctx context.Context, p *ledger.Proved) (*ledger.Entry, error) {
 	entry, err := forks.deps.Ledger.Check(p)
 	if errors.Is(err, ledger.ErrFork) {
@@ -68,8 +68,8 @@ func (forks *Forks) Check(ctx context.Context, p *ledger.Proved) (*ledger.Entry,
 	return entry, err
 }
 
-// Convict freezes the log of an author who contradicts itself and tells others.
-// That it fails changes nothing about what was refused.
+// Convict freezes author's forked log and gossips the evidence that prove returns. Errors are only logged, since the
+// conflicting entries are rejected either way.
 func (forks *Forks) Convict(ctx context.Context, author ledger.AuthorID, prove func() (*evidence.Proof, error)) {
 	data, err := forks.proveAndFreeze(ctx, prove)
 	if errors.Is(err, errReplaced) || errors.Is(err, errDuplicateEvidence) {
@@ -98,7 +98,7 @@ func (forks *Forks) proveAndFreeze(ctx context.Context, prove func() (*evidence.
 	return data, forks.freeze(ctx, fork, data)
 }
 
-// PublishEvidence passes a proof on to all peers.
+// PublishEvidence gossips encoded evidence against an author.
 func (forks *Forks) PublishEvidence(ctx context.Context, data []byte) {
 	if forks.deps.Net == nil {
 		return
@@ -108,14 +108,14 @@ func (forks *Forks) PublishEvidence(ctx context.Context, data []byte) {
 	}
 }
 
-// errReplaced is a contradiction between histories of which the author's next
-// keys have decided which stands: it convicts nobody.
+// errReplaced means that the author has already resolved a fork with the pre-committed next keys, so the log is not
+// frozen.
 var errReplaced = errors.New("the author's next keys have decided between these histories")
 
-// errDuplicateEvidence is a contradiction that says nothing more than what is kept.
+// errDuplicateEvidence means that evidence of a fork adds nothing to the stored evidence.
 var errDuplicateEvidence = errors.New("as much is known of this author")
 
-// freeze keeps a verified proof against an author whose log is here.
+// freeze stores verified evidence of a fork, freezes the author's local log and reindexes it.
 func (forks *Forks) freeze(ctx context.Context, fork *evidence.Fork, data []byte) error {
 	f := ledger.Fault{Kind: ledger.FaultFork, Common: fork.Stand(), Evidence: data}
 	if fork.Final {
@@ -140,8 +140,8 @@ func (forks *Forks) freeze(ctx context.Context, fork *evidence.Fork, data []byte
 	return forks.deps.Catalog.Reindex(ctx, fork.Author)
 }
 
-// isReplaced reports whether the log here decides between the sides of a fork: each
-// that is not of it was given up.
+// isReplaced reports whether the local log resolves fork: each side either is part of the local log or was abandoned
+// by a key change.
 func (forks *Forks) isReplaced(ctx context.Context, fork *evidence.Fork) (bool, error) {
 	head, err := forks.deps.Ledger.Head(fork.Author)
 	if err != nil {
@@ -163,7 +163,7 @@ func (forks *Forks) isReplaced(ctx context.Context, fork *evidence.Fork) (bool, 
 	return true, nil
 }
 
-// matchesLocalLog reports whether a checkpoint is of the log here.
+// matchesLocalLog reports whether c is a checkpoint of a prefix of author's local log.
 func (forks *Forks) matchesLocalLog(ctx context.Context, author ledger.AuthorID, head ledger.Head, c ledger.Checkpoint) bool {
 	if c.Size == 0 || c.Size > head.Size {
 		return false
@@ -172,17 +172,16 @@ func (forks *Forks) matchesLocalLog(ctx context.Context, author ledger.AuthorID,
 	return err == nil && ledger.CheckConsistency(proof, c, ledger.Checkpoint{Size: head.Size, Root: head.Root}) == nil
 }
 
-// verifyEvidence verifies what is gossiped against an author, and freezes the
-// author's log if it holds. About an author of whom nothing is here it is not
-// passed on: anybody can make authors to convict. known tells that the author was
-// found guilty before.
+// verifyEvidence verifies gossiped evidence and freezes the author's log if it is valid. Evidence about an unknown
+// author is not forwarded, because anyone can create authors and fork their logs. known is true if the log was already
+// frozen.
 func (forks *Forks) verifyEvidence(ctx context.Context, from peer.ID, data []byte) (_ Judgement, known bool) {
 	proof, err := evidence.Decode(data)
 	if err != nil {
 		return forks.verifyStateEvidence(ctx, from, data)
 	}
 	if forks.hasEvidence(proof.Proved.Author(), data) {
-		return Ignore, true // and has been passed on when it was new
+		return Ignore, true // forwarded when first seen
 	}
 	fork, err := proof.Verify()
 	if err == nil && fork.Older.Origin != ledger.Origin(forks.deps.Ledger.Network(), fork.Author) {
@@ -206,7 +205,7 @@ func (forks *Forks) hasEvidence(author ledger.AuthorID, data []byte) bool {
 	return err == nil && bytes.Equal(f.Evidence, data)
 }
 
-// verifyStateEvidence judges the evidence of a wrong state.
+// verifyStateEvidence is verifyEvidence for evidence that an author signed an incorrect state commitment.
 func (forks *Forks) verifyStateEvidence(ctx context.Context, from peer.ID, data []byte) (_ Judgement, known bool) {
 	p, err := ledger.DecodeProved(data)
 	if err == nil {
@@ -234,7 +233,7 @@ func (forks *Forks) verifyStateEvidence(ctx context.Context, from peer.ID, data 
 	}
 }
 
-// HandleEvidence gives what proves that an author broke the rules.
+// HandleEvidence serves the evidence for which an author's log was frozen.
 func (forks *Forks) HandleEvidence(_ context.Context, _ peer.ID, req []byte) ([]byte, error) {
 	var q peers.EvidenceRequest
 	if err := peers.DecodeStrict(req, &q); err != nil {
@@ -273,8 +272,7 @@ func (forks *Forks) HandleFrozen(_ context.Context, _ peer.ID, req []byte) ([]by
 	return peers.Encode(a), nil
 }
 
-// SyncEvidence asks a peer for the evidence against authors that are frozen there
-// and not here.
+// SyncEvidence fetches from a peer the evidence for logs that the peer has frozen and this node has not.
 func (forks *Forks) SyncEvidence(ctx context.Context, from peer.ID) error {
 	after := ""
 	for range maxFrozenPages {

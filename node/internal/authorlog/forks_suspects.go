@@ -11,21 +11,20 @@ import (
 	"github.com/dockchains/dockchain/ledger/evidence"
 )
 
-// Records of the DHT are judged while a look-up waits. What contradicts the log
-// here, or another record, is proven and gossiped behind it.
+// DHT records are validated while a lookup waits. Records that conflict with the local log or with each other are
+// therefore examined, and the evidence gossiped, in the background.
 
-// maxSuspects bounds the contradictions that wait; one beyond it is met again
-// with the next look-up.
+// maxSuspects limits the queue of conflicting DHT records. A dropped record turns up again in the next lookup.
 const maxSuspects = 64
 
-// suspect is a record that contradicts the log here, or another record.
+// suspect is a DHT record that may conflict with the local log or with another record.
 type suspect struct {
 	record *ledger.Proved
-	other  *ledger.Proved // nil: the log here
+	other  *ledger.Proved // nil if record conflicts with the local log
 }
 
-// CheckRecord verifies a record, and that it agrees with what is known here of its
-// author's log. That it is longer than that is no contradiction.
+// CheckRecord verifies a DHT record and checks it against the author's local log. A record that is ahead of the local
+// log is accepted.
 func (forks *Forks) CheckRecord(p *ledger.Proved) (*ledger.Entry, error) {
 	e, err := forks.deps.Ledger.Check(p)
 	var behind *ledger.Behind
@@ -38,7 +37,7 @@ func (forks *Forks) CheckRecord(p *ledger.Proved) (*ledger.Entry, error) {
 	return e, err
 }
 
-// CompareRecords looks for a contradiction between two records of one author.
+// CompareRecords queues two records of the same author for a fork check if their checkpoints differ.
 func (forks *Forks) CompareRecords(a, b *ledger.Proved) {
 	if a.Author() == b.Author() && !bytes.Equal(a.Checkpoint, b.Checkpoint) {
 		forks.enqueueSuspect(suspect{a, b})
@@ -72,7 +71,7 @@ func (forks *Forks) convictSuspect(ctx context.Context, s suspect) {
 	}
 	proof, err := evidence.Between(s.record, s.other, tlog.Hash{}, nil)
 	if err != nil {
-		return // they can both be true, as far as they show
+		return // the records do not prove a fork
 	}
 	forks.Convict(ctx, s.record.Author(), func() (*evidence.Proof, error) { return proof, nil })
 }

@@ -16,40 +16,40 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// Sources know images that nobody released.
+// Sources are the places to look up images that have no release in any log.
 type Sources struct {
 	Registries Registries
-	Local      LocalRegistry // nil: nothing is pushed here
+	Local      LocalRegistry // nil if the node accepts no pushes
 }
 
-// SourcesOf are other registries and, if it can tell of images, what was pushed here.
+// SourcesOf returns Sources for r and, if it implements LocalRegistry, for pushed.
 func SourcesOf(r Registries, pushed any) Sources {
-	shelf, _ := pushed.(LocalRegistry) // nil: nothing is pushed here
+	shelf, _ := pushed.(LocalRegistry) // may be nil
 	return Sources{Registries: r, Local: shelf}
 }
 
-// Registries are others than this node's.
+// Registries looks up images in upstream registries.
 type Registries interface {
-	// DigestOf asks the registry what a name means now, or whether it has a digest.
+	// DigestOf asks the registry to resolve ref's tag, or to confirm that ref's digest exists.
 	DigestOf(ctx context.Context, ref upstream.Ref) (digest.Digest, error)
 	// NamesOf are the names, HOST/REPO, by which an image was pulled.
 	NamesOf(d digest.Digest) ([]string, error)
 }
 
-// LocalRegistry is what was pushed here, by names as "me/app" and "team/app".
+// LocalRegistry looks up images that were pushed to this node, by names such as "me/app" and "team/app".
 type LocalRegistry interface {
-	// DigestOf is what has a tag, or "".
+	// DigestOf returns the digest that name:tag points to, or "".
 	DigestOf(name, tag string) (digest.Digest, error)
 	// NamesOf are the names to which an image was pushed.
 	NamesOf(d digest.Digest) ([]string, error)
 }
 
-// signTarget is an image as it is signed: a digest in one repository.
+// signTarget identifies an image to sign: a digest in one repository.
 type signTarget struct {
 	root      string // an author id, or a registry
 	name      string
 	digest    digest.Digest
-	publisher ledger.AuthorID // who released it; "": nobody
+	publisher ledger.AuthorID // "" if the image has no release
 }
 
 func (i signTarget) repository() string { return i.root + "/" + i.name }
@@ -65,8 +65,8 @@ type imageFinder struct {
 	sources Sources
 }
 
-// find finds what people mean. One word is an image of Docker Hub, as for docker; this
-// node's registry before it makes it one that was pushed here.
+// find resolves an image reference typed by the user. As in docker, a single word is a Docker Hub image. With this
+// node's registry as prefix, it is a locally pushed image.
 func (i imageFinder) find(ctx context.Context, text string) (signTarget, error) {
 	if d, ok := image.MeantDigest(text); ok {
 		return i.findByDigest(ctx, d)
@@ -104,8 +104,8 @@ func (i imageFinder) find(ctx context.Context, text string) (signTarget, error) 
 	return img, err
 }
 
-// upstreamImage asks for an image of another registry. A digest is what it is, so it can be
-// signed while nobody can be asked; but not if the registry has no such image.
+// upstreamImage resolves name in its upstream registry. A reference with a digest also succeeds while the registry is
+// unreachable, but not if the registry reports that the image does not exist.
 func upstreamImage(ctx context.Context, name string, r Registries) (signTarget, error) {
 	ref, err := upstream.ParseRef(name)
 	if err != nil {
@@ -122,8 +122,8 @@ func upstreamImage(ctx context.Context, name string, r Registries) (signTarget, 
 	return signTarget{root: root, name: repo, digest: d}, nil
 }
 
-// findOwn finds what this author released under a name, or what was pushed here under it,
-// which is signed as what it becomes when it is published.
+// findOwn resolves name among this author's releases and the locally pushed images. A pushed image is signed under the
+// name that it will have once published.
 func (i imageFinder) findOwn(ctx context.Context, shelf, name string) (signTarget, error) {
 	ref, err := image.ParseRef(SelfAuthor + "/" + name)
 	if err != nil {
@@ -148,7 +148,7 @@ func (i imageFinder) findOwn(ctx context.Context, shelf, name string) (signTarge
 	return signTarget{root: string(i.deps.Me.ID), name: ref.Repo, digest: there}, nil
 }
 
-// pushedDigest is what a reference means on the shelf, or "".
+// pushedDigest resolves ref among the images pushed to s. It returns "" if there is no match.
 func pushedDigest(s LocalRegistry, name string, ref image.Ref) (digest.Digest, error) {
 	if s == nil {
 		return "", nil
@@ -158,14 +158,14 @@ func pushedDigest(s LocalRegistry, name string, ref image.Ref) (digest.Digest, e
 	}
 	names, err := s.NamesOf(ref.Digest)
 	for _, n := range names {
-		if strings.TrimPrefix(n, SelfAuthor+"/") == ref.Repo { // signed as this author's, wherever it was pushed
+		if strings.TrimPrefix(n, SelfAuthor+"/") == ref.Repo { // with or without the "me/" prefix
 			return ref.Digest, err
 		}
 	}
 	return "", err
 }
 
-// findByDigest finds the one repository that an image is known to be in.
+// findByDigest returns the repository that contains image d. An unreleased image must be in exactly one.
 func (i imageFinder) findByDigest(ctx context.Context, d digest.Digest) (signTarget, error) {
 	rec, err := i.knownImage(ctx, d.String())
 	if err == nil || !errdefs.IsNotFound(err) {
@@ -200,7 +200,7 @@ func (i imageFinder) findByDigest(ctx context.Context, d digest.Digest) (signTar
 	return signTarget{}, fmt.Errorf("%w: %s is in several repositories, but a signature covers one: name %s or %s", errdefs.ErrBadRequest, d, all[0], all[1])
 }
 
-// knownImage is the release that a name, a magnet link or a digest means here.
+// knownImage resolves a name, magnet link or digest to a release in the local ledger.
 func (signer *Signer) knownImage(ctx context.Context, text string) (index.Record, error) {
 	if d, ok := image.MeantDigest(text); ok {
 		places, err := signer.deps.Store.ReleasesOfDigest(d)

@@ -17,42 +17,40 @@ import (
 	"github.com/dockchains/dockchain/reputation"
 )
 
-// A log that is a little behind is brought up to date by one answer. One that is
-// far behind comes in parts, each of them verified against the newest checkpoint
-// of the peer and kept beyond the head (ledger.Approach): after a cut, a restart
-// or with another peer it goes on from there.
+// A log that is slightly behind is updated with one response. A log that is far behind is fetched in parts. Each part
+// is verified against the peer's newest checkpoint and staged (ledger.Approach), so the fetch can resume after a
+// disconnect, after a restart or from another peer.
 
 const (
 	// catchUpTimeout bounds one catch-up of one log with one peer.
 	catchUpTimeout = 10 * time.Minute
-	// firstPart is what a log of unknown length is asked for, firstBatchSize a part
-	// of a long one; later ones are as much as batchDivisor of what came without
-	// failure: a cut wastes no more than that share.
+	// FirstPartSize is the number of bytes first requested of a log of unknown length. Parts of a long log start at
+	// firstBatchSize and grow to 1/batchDivisor of the bytes received so far, which bounds the share that a disconnect
+	// wastes.
 	FirstPartSize  = 64 << 10
 	firstBatchSize = 32 << 10
 	batchDivisor   = 8
 )
 
-// errCheckpointUnavailable says that a peer does not have the log under a checkpoint that
-// somebody else has shown.
+// errCheckpointUnavailable means that a peer cannot serve a log at the checkpoint that came from another peer.
 var errCheckpointUnavailable = errors.New("the peer has no such log")
 
-// LogFetch is a log that one peer is asked for.
+// LogFetch is one download of an author's log from one peer.
 type LogFetch struct {
 	Syncer   *Syncer
 	Author   ledger.AuthorID
 	From     peer.ID
-	Head     ledger.Head // when it began; Size 0: unknown author
-	received int         // bytes, since nothing failed
+	Head     ledger.Head // local head at the start; Size is 0 for a new author
+	received int         // bytes received so far
 }
 
-// CatchUp fetches what is missing here of an author's log from a peer, verifies
-// it and folds it into the index. That this node has it already is no error.
+// CatchUp fetches the missing entries of author's log from a peer, then verifies and indexes them. It returns nil if
+// nothing is missing.
 func (syncer *Syncer) CatchUp(ctx context.Context, author ledger.AuthorID, from peer.ID) error {
 	return syncer.catchUp(ctx, author, from, nil)
 }
 
-// catchUp is CatchUp with an answer that has come already, or nil.
+// catchUp is CatchUp with an optional prefetched first part.
 func (syncer *Syncer) catchUp(ctx context.Context, author ledger.AuthorID, from peer.ID, first *prefetchedPart) error {
 	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
 	defer cancel()
@@ -66,7 +64,7 @@ func (syncer *Syncer) catchUp(ctx context.Context, author ledger.AuthorID, from 
 		return err
 	}
 	wasFrozen := syncer.deps.Validator.IsFrozen(author)
-	if head.Size == 0 && first == nil { // who gave an answer already was charged for it
+	if head.Size == 0 && first == nil { // a prefetched log was already charged to the peer
 		if err := syncer.deps.Quotas.AdmitLog(author, from); err != nil {
 			return fmt.Errorf("asking for the log of %s: %w", author, err)
 		}
@@ -94,8 +92,8 @@ func (syncer *Syncer) catchUp(ctx context.Context, author ledger.AuthorID, from 
 	return nil
 }
 
-// indexChanged folds what is new of a log since it had a head: all of it, if it
-// was replaced, or if other entries stand than before.
+// indexChanged updates the index after a fetch; was is the previous head. It reindexes the whole log if the log was
+// replaced or frozen, and otherwise only indexes the new entries.
 func (syncer *Syncer) indexChanged(ctx context.Context, author ledger.AuthorID, was ledger.Head, wasFrozen bool) error {
 	head, err := syncer.deps.Ledger.Head(author)
 	if was.Size == 0 && !syncer.deps.Validator.IsFrozen(author) || errdefs.IsNotFound(err) || err == nil && head.Root == was.Root && head.Size == was.Size {
@@ -109,7 +107,7 @@ func (syncer *Syncer) indexChanged(ctx context.Context, author ledger.AuthorID, 
 	return errors.Join(err, syncer.deps.Catalog.Reindex(ctx, author), syncer.deps.Catalog.advertiseHead(head))
 }
 
-// indexGrown folds what is new of a log since it had a size.
+// indexGrown indexes the entries of author's log starting at index from.
 func (syncer *Syncer) indexGrown(ctx context.Context, author ledger.AuthorID, from uint64) error {
 	head, err := syncer.deps.Ledger.Head(author)
 	if errdefs.IsNotFound(err) {
@@ -153,7 +151,8 @@ func (p *LogFetch) run(ctx context.Context, first *prefetchedPart) error {
 	return p.catchUpLong(ctx, part)
 }
 
-// RequestPart asks for a part of the log.
+// RequestPart requests up to maxBytes of entries, starting at index from, of the log at the given size (0 for the
+// newest).
 func (p *LogFetch) RequestPart(ctx context.Context, from, size uint64, maxBytes int) (*reconcile.Part, error) {
 	parts, err := p.Syncer.RequestParts(ctx, p.From, reconcile.Pull{MaxBytes: maxBytes, Wants: []reconcile.Want{{Author: p.Author, From: from, Size: size}}})
 	if err != nil {
@@ -180,8 +179,8 @@ func (syncer *Syncer) RequestParts(ctx context.Context, from peer.ID, q reconcil
 	return parts, nil
 }
 
-// extend takes the whole of what is missing. The log at the peer may be another
-// one than ours by the same author: then that is proven.
+// extend appends part, which holds all missing entries, to the local log. If the peer has a different history, extend
+// goes on to check for a fork.
 func (p *LogFetch) extend(ctx context.Context, part *reconcile.Part) error {
 	x, leaves := p.Syncer, part.Leaves
 	if len(leaves) == 0 && (p.Head.Size == 0 || bytes.Equal(part.Checkpoint, p.Head.Checkpoint)) {
@@ -212,7 +211,8 @@ func (p *LogFetch) extend(ctx context.Context, part *reconcile.Part) error {
 	return err
 }
 
-// assignBlame blames whoever is to blame for entries that are not kept.
+// assignBlame handles an error that rejected entries: it gossips evidence if the author is at fault, and penalizes the
+// peer for a forgery.
 func (p *LogFetch) assignBlame(ctx context.Context, err error) {
 	if errors.Is(err, ledger.ErrWrongState) {
 		if f, err := p.Syncer.deps.Ledger.Fault(p.Author); err == nil {
@@ -224,7 +224,7 @@ func (p *LogFetch) assignBlame(ctx context.Context, err error) {
 	}
 }
 
-// inception is leaf 0 of the log, which begins with leaves if nothing is here.
+// inception returns entry 0 of the log, from the ledger or, for a new log, from leaves.
 func (p *LogFetch) inception(leaves [][]byte) ([]byte, error) {
 	if p.Head.Size == 0 {
 		if len(leaves) == 0 {
@@ -256,15 +256,15 @@ func (p *LogFetch) requestHead(ctx context.Context) (*ledger.Proved, error) {
 	return proved, nil
 }
 
-// resume goes on from what is kept beyond the head: to the checkpoint that it
-// was verified against, or to the one that this peer has.
+// resume continues a fetch from the staged entries. It aims for the checkpoint that they were verified against, and
+// falls back to this peer's newest.
 func (p *LogFetch) resume(ctx context.Context, st ledger.Stage) error {
 	target, err := ledger.DecodeProved(st.Target)
 	if err != nil {
 		return errors.Join(err, p.Syncer.deps.Ledger.Unstage(ctx, p.Author))
 	}
 	a, err := p.Syncer.deps.Ledger.Approach(ctx, target)
-	if err != nil { // it is here by another way, or contradicts what came since
+	if err != nil { // already reached, or in conflict with newer entries
 		if uerr := p.Syncer.deps.Ledger.Unstage(ctx, p.Author); uerr != nil {
 			return errors.Join(err, uerr)
 		}
@@ -276,8 +276,8 @@ func (p *LogFetch) resume(ctx context.Context, st ledger.Stage) error {
 	return err
 }
 
-// catchUpLong goes towards the newest checkpoint of the peer; part has come already, or
-// is nil.
+// catchUpLong fetches the log in parts, up to the peer's newest checkpoint. part is an already received first part, or
+// nil.
 func (p *LogFetch) catchUpLong(ctx context.Context, part *reconcile.Part) error {
 	target, err := p.requestHead(ctx)
 	if err != nil {
@@ -299,12 +299,12 @@ func (p *LogFetch) catchUpLong(ctx context.Context, part *reconcile.Part) error 
 		return err
 	}
 	if part != nil && part.Size != a.Goal().Size {
-		part = nil // it has grown meanwhile
+		part = nil // the peer's log has grown in the meantime
 	}
 	return p.fetchParts(ctx, a, target, part)
 }
 
-// fetchParts fetches one part after the other. part has come already, or is nil.
+// fetchParts fetches and stages parts until the log reaches target. part is an already received first part, or nil.
 func (p *LogFetch) fetchParts(ctx context.Context, a *ledger.Approach, target *ledger.Proved, part *reconcile.Part) error {
 	size := a.Goal().Size
 	for {
@@ -345,18 +345,18 @@ func (p *LogFetch) fetchParts(ctx context.Context, a *ledger.Approach, target *l
 	}
 }
 
-// blamePeer blames the peer for a log that it claims to have.
+// blamePeer penalizes the peer for not serving a log that it advertised, and returns the error to report.
 func (p *LogFetch) blamePeer(size uint64) error {
 	p.Syncer.deps.Peers.Penalize(p.From, reputation.BrokenPromise)
 	return fmt.Errorf("%w: no entries of the log of %d", errdefs.ErrMalformed, size)
 }
 
-// batchSize is how much the next part may have.
+// batchSize returns the maximum size in bytes of the next part.
 func (p *LogFetch) batchSize() int {
 	return min(max(firstBatchSize, p.received/batchDivisor), reconcile.MaxPull)
 }
 
-// ensureSpace wants room for all of the log, and for the part that has come.
+// ensureSpace checks membership, and that the quota allows the log's final entry count and the bytes received so far.
 func (p *LogFetch) ensureSpace(ctx context.Context, inception []byte, reached, size uint64, leaves [][]byte) error {
 	if err := p.Syncer.deps.Catalog.Members().CheckAppend(p.Author, reached, leaves); err != nil {
 		return err

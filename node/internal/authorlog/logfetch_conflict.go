@@ -15,9 +15,8 @@ import (
 	"github.com/dockchains/dockchain/reputation"
 )
 
-// diagnoseConflict finds out why entries of the peer do not go on from those here:
-// it made them up, or the author signed two histories. target is the newest
-// entry of the peer, or nil where that is not known.
+// diagnoseConflict determines why the peer's entries do not extend the local log: either the peer forged them or the
+// author signed two histories. target is the peer's newest entry; if nil, it is requested.
 func (p *LogFetch) diagnoseConflict(ctx context.Context, target *ledger.Proved) (err error) {
 	x := p.Syncer
 	if target == nil {
@@ -25,7 +24,7 @@ func (p *LogFetch) diagnoseConflict(ctx context.Context, target *ledger.Proved) 
 			return err
 		}
 	}
-	_, err = x.deps.Forks.Check(ctx, target) // which convicts, if it sees a contradiction
+	_, err = x.deps.Forks.Check(ctx, target) // freezes the log if it finds a fork
 	var behind *ledger.Behind
 	if err != nil && !errors.As(err, &behind) {
 		p.assignBlame(ctx, err)
@@ -56,8 +55,8 @@ func (p *LogFetch) diagnoseConflict(ctx context.Context, target *ledger.Proved) 
 	return ledger.ErrFork
 }
 
-// discardStaged drops what is kept beyond the head, because the log of the peer is
-// another one, and proves that, if the peer's is the longer of the two.
+// discardStaged drops the staged entries because they conflict with the peer's log. If the peer's log is the longer
+// one, it also proves the fork.
 func (p *LogFetch) discardStaged(ctx context.Context, theirs *ledger.Proved) error {
 	x := p.Syncer
 	st, err := x.deps.Ledger.Staged(p.Author)
@@ -85,14 +84,13 @@ func (p *LogFetch) discardStaged(ctx context.Context, theirs *ledger.Proved) err
 	return ledger.ErrFork
 }
 
-// growthProof is how the peer's log grew from a size.
+// growthProof is the root hash of a prefix of the peer's log, with a consistency proof for it.
 type growthProof struct {
 	prefix tlog.Hash
 	proof  []tlog.Hash
 }
 
-// requestGrowthProof asks how the log under a proved entry grew from a size, and verifies
-// the answer.
+// requestGrowthProof requests and verifies a consistency proof from size from to target's checkpoint.
 func (p *LogFetch) requestGrowthProof(ctx context.Context, target *ledger.Proved, from uint64) (growthProof, error) {
 	_, c, err := target.Verify()
 	if err != nil {

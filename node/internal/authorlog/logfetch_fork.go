@@ -11,23 +11,21 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// maxForkBytes bounds the entries, in bytes, of a log that is read whole to be
-// weighed against the one here: they are held in memory.
+// maxForkBytes limits the size of a conflicting log that is downloaded for comparison, since it is held in memory.
 const maxForkBytes = 64 << 20
 
-// errForkTooLarge is a log of more than that.
+// errForkTooLarge means that a conflicting log exceeds maxForkBytes.
 var errForkTooLarge = errors.New("the log is too large to be weighed against the one here")
 
-// needsFullCompare says of what came beyond the log here that it takes the whole log
-// of the peer to judge it.
+// needsFullCompare reports whether err, from appending a peer's entries, is a conflict that only the peer's whole log
+// can resolve.
 func needsFullCompare(err error, entries int) bool {
 	return errors.Is(err, ledger.ErrBadRange) || errors.Is(err, ledger.ErrFork) || errors.Is(err, ledger.ErrFrozen) && entries > 0 ||
 		entries == 0 && errors.Is(err, ledger.ErrBadSignature)
 }
 
-// compareFork reads the whole log of a peer, which is not the one here with more behind
-// it, and has the ledger decide which of them stands. Neither: that is proven,
-// with what they have in common. Of a log too large for that, instead is done.
+// compareFork downloads the peer's conflicting log and lets the ledger decide which history is valid. If neither wins,
+// it proves the fork, including the common prefix. If the log is too large, it calls instead.
 func (p *LogFetch) compareFork(ctx context.Context, why error, instead func() error) error {
 	leaves, checkpoint, err := p.readAll(ctx)
 	if errors.Is(err, errForkTooLarge) {

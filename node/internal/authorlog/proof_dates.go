@@ -13,10 +13,10 @@ import (
 	"github.com/dockchains/dockchain/ledger/policy"
 )
 
-// maxDatesInProof bounds their bytes, so that the file stays within MaxProofFile.
+// maxDatesInProof limits the bytes of timestamps in a proof, so that the file stays within MaxProofFile.
 const maxDatesInProof = 1 << 20
 
-// AddTo puts the dates of all its entries beside a proof in the program's own format.
+// AddTo sets p.Dates to the timestamps of the entries in p. The proof must be in dockchain's own format.
 func (d *Dates) AddTo(ctx context.Context, p *LedgerProof) {
 	checked, err := CheckSignatures([]byte(p.Proof), Checking{})
 	if err != nil {
@@ -34,13 +34,13 @@ func (d *Dates) AddTo(ctx context.Context, p *LedgerProof) {
 	p.Dates = strings.Join(lines, "")
 }
 
-// proofDates are the stamps in its file.
+// proofDates holds the timestamps parsed from a proof file, and the number of malformed ones.
 type proofDates struct {
 	all    []dated.Proof
 	broken int
 }
 
-// parseProofDates finds those in the file of a proof. They stand after its JSON, where earlier releases do not look.
+// parseProofDates extracts the timestamps from a proof file. They follow the JSON, where older releases ignore them.
 func parseProofDates(proof []byte) (all []dated.Proof, broken int) {
 	text := toUTF8(proof)
 	if !strings.Contains(text, "dated:") {
@@ -53,7 +53,8 @@ func parseProofDates(proof []byte) (all []dated.Proof, broken int) {
 	return dated.ParseProofs(text[strings.LastIndexByte(text, '}')+1:])
 }
 
-// datesOf are those that a proof has of an entry, and why its other stamps are none.
+// datesOf verifies the proof's timestamps that cover entry index. It returns the valid dates and the errors of the
+// invalid ones.
 func (by Checking) datesOf(index uint64, c ledger.Checkpoint) (all []Date, wrong []string) {
 	if by.dates.broken > 0 {
 		wrong = append(wrong, dated.ErrNotDated.Error()+": a line that begins with dated: is damaged")
@@ -77,7 +78,7 @@ func (by Checking) datesOf(index uint64, c ledger.Checkpoint) (all []Date, wrong
 	return earliestOfEach(all), wrong
 }
 
-// provenAt is the earliest time that stamps or a quorum of witnesses give a signature, and else now.
+// provenAt returns the earliest of dates, the time at which a witness quorum cosigned note, and the current time.
 func (by Checking) provenAt(dates []Date, note []byte) time.Time {
 	times := []time.Time{by.Now}
 	for _, d := range dates {

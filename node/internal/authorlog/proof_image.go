@@ -8,10 +8,10 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// ProofType is the media type of a proof of signatures beside an image, and its artifact type.
+// ProofType is the media type and artifact type of a signature proof that is attached to an image as a referrer.
 const ProofType = "application/vnd.dockchain.proof.v1+json"
 
-// ProvedImage is the image whose release a proof of signatures has.
+// ProvedImage verifies a signature proof and returns the descriptor of the image released in it.
 func ProvedImage(p LedgerProof) (image.Descriptor, error) {
 	signed, err := ledger.DecodeSigned([]byte(p.Proof))
 	if err != nil {

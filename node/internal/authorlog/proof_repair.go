@@ -12,16 +12,15 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// MaxProofFile bounds a file with a proof in bytes: it may be in UTF-16.
+// MaxProofFile is the maximum size of a proof file in bytes, with allowance for UTF-16.
 const MaxProofFile = 2*ledger.MaxLatest + 2
 
-// signaturePrefix is what stands before each signature of a checkpoint, at the beginning of a line:
-// an em dash and a space. It is the one character of a proof that is not in ASCII, and
-// becomes another one, or several, where a program takes the text for another encoding.
+// signaturePrefix matches the em dash and space that start a checkpoint's signature line, also when garbled. The dash
+// is the only non-ASCII character in a proof, so a wrong encoding turns it into other characters.
 var signaturePrefix = regexp.MustCompile(`(^|\n|\\n)(?:[^\x00-\x7f]{1,12}|-{1,3}|\?{1,3}) `)
 
-// repairProofText gives the text of a proof as it was before a mail broke its lines, Notepad
-// saved it, or PowerShell wrote it to a file. What it restores wrongly does not verify.
+// repairProofText undoes the line wrapping and re-encoding that mail clients, Notepad or PowerShell apply to a proof.
+// This is safe, because a wrongly repaired proof does not verify.
 func repairProofText(b []byte) []byte {
 	s := toUTF8(b)
 	s = strings.NewReplacer("\r\n", "\n", "\r", "\n", "\ufeff", "", "\u00a0", " ").Replace(s)
@@ -44,13 +43,12 @@ func repairProofText(b []byte) []byte {
 }
 
 var (
-	// lineBreakRegexp is one, with what a reply puts before the next line.
+	// lineBreakRegexp matches a newline and any mail quoting after it.
 	lineBreakRegexp = regexp.MustCompile(`\n[> ]*`)
 	originRegexp    = regexp.MustCompile(`"checkpoint":"([^"\\]+)\\n`)
 )
 
-// toUTF8 reads text in any encoding of Unicode, or else in Windows-1252, of which proofs
-// have the em dash only.
+// toUTF8 decodes text in any Unicode encoding. It falls back to Windows-1252, where only the em dash needs converting.
 func toUTF8(b []byte) string {
 	if s, err := typed.Decode(b); err == nil {
 		return s
@@ -58,10 +56,10 @@ func toUTF8(b []byte) string {
 	return string(bytes.ReplaceAll(b, []byte{0x97}, []byte("—")))
 }
 
-// repairLines gives a tlog-proof its lines back: the extra data and the signatures are
-// long ones, which mails and terminals break. Other text may come after it.
+// repairLines rejoins the long lines of a tlog-proof (extra data and signatures) that a mail client or terminal has
+// wrapped. It drops any text after the proof.
 func repairLines(s string) string {
-	var head, text, sigs []string // up to the hashes, the checkpoint without its signatures, and these
+	var head, text, sigs []string // header and hashes; checkpoint body; signature lines
 	for line := range strings.SplitSeq(s, "\n") {
 		line = strings.Trim(line, "> ")
 		switch signed := len(sigs) > 0; {
@@ -92,7 +90,7 @@ func proofOfLines(head, text, sigs []string) string {
 	if len(head) > 1 && strings.HasPrefix(head[1], "extra") {
 		head[1] = "extra " + stripSpaces(head[1][len("extra"):])
 	}
-	if n := len(text) - 2; n > 1 { // the origin is broken: size and root are short, and nothing else is there
+	if n := len(text) - 2; n > 1 { // the origin was wrapped; the last two lines are size and root
 		text = append([]string{strings.Join(text[:n], "")}, text[n:]...)
 	}
 	for i, sig := range sigs {

@@ -16,72 +16,72 @@ import (
 	"github.com/dockchains/dockchain/node/people"
 )
 
-// ProofSignatures is the kind of a [ledger.Signed]: who signed an image.
+// ProofSignatures is the proof kind of a [ledger.Signed], which proves who signed an image.
 const ProofSignatures = "signatures"
 
-// MaxSignaturesFile bounds a file with such a proof in bytes: it may be in UTF-16.
+// MaxSignaturesFile is the maximum size of a signature proof file in bytes, with allowance for UTF-16.
 const MaxSignaturesFile = 2*ledger.MaxSigned + 2
 
-// Checking is by what a proof is judged.
+// Checking holds the trust settings against which a proof is verified.
 type Checking struct {
-	Trust  *people.Trust // whom the user trusts, and what images need; nil: nobody, and nothing
-	Policy string        // of witnesses, as C2SP tlog-policy has it; "": none is known
+	Trust  *people.Trust // trusted people and signature rules; may be nil
+	Policy string        // witness policy in C2SP tlog-policy format; may be empty
 	Now    time.Time
-	Dates  *DateTrust // whose dates count; nil: the usual ones
+	Dates  *DateTrust // trusted timestamp issuers; nil for the defaults
 
 	witnesses *policy.Policy
 	dates     *proofDates
 }
 
-// CheckedSignatures is who signed an image, and what the user's rules say of it.
+// CheckedSignatures is the result of verifying a proof: who signed the image, and whether your rules accept it.
 type CheckedSignatures struct {
-	Kind       string             `json:"kind"`       // signatures, or that of a proof without them
+	Kind       string             `json:"kind"`       // "signatures", or the kind of a plain release proof
 	Repository string             `json:"repository"` // AUTHOR-ID/REPO, or HOST/REPO
 	Digest     string             `json:"digest"`
 	Release    *CheckedProof      `json:"release,omitempty"`
-	Signatures []CheckedSignature `json:"signatures"`     // those of people whom the user trusts first
-	Rule       *CheckedRule       `json:"rule,omitempty"` // that is for this image
+	Signatures []CheckedSignature `json:"signatures"`     // trusted signers first
+	Rule       *CheckedRule       `json:"rule,omitempty"` // the result of the rules for this image
 }
 
-// CheckedSignature is one that a proof has.
+// CheckedSignature is the verification result for one signature in a proof.
 type CheckedSignature struct {
-	Name    string `json:"name"`    // of the person in the user's file, or the key
-	Trusted bool   `json:"trusted"` // the person is in that file
+	Name    string `json:"name"`    // the signer's name in the trust file, or else the key
+	Trusted bool   `json:"trusted"` // the signer is in the trust file
 	Key     string `json:"key"`     // an author id, or openpgp: and a fingerprint
-	// State is good, or why it does not count: revoked, expired, weak, altered, unfit, or
-	// unknown, of an OpenPGP key that is not in the file.
+	// State is good, revoked, expired, weak, altered, unfit or unknown. Unknown means an OpenPGP key that is not in
+	// the trust file.
 	State  string `json:"state"`
 	Why    string `json:"why,omitempty"`
-	Role   string `json:"role,omitempty"` // as what it was signed
-	Author string `json:"author"`         // whose log it is in, as are the next three
+	Role   string `json:"role,omitempty"` // the role in which the signer signed
+	Author string `json:"author"`         // owner of the log that Entry, Type and Size refer to
 	Entry  uint64 `json:"entry"`
 	Type   string `json:"type"`
-	Size   uint64 `json:"size"` // of the log, as of which it is so
-	// Witnesses are those of the user's policy who saw the log like this.
+	Size   uint64 `json:"size"` // log size at the proof's checkpoint
+	// Witnesses are the witnesses in your policy who cosigned the checkpoint.
 	Witnesses []CheckedWitness `json:"witnesses,omitempty"`
 	Dates     []Date           `json:"dates,omitempty"`     // the earliest first
-	NotDated  []string         `json:"not_dated,omitempty"` // why stamps in the proof do not count
+	NotDated  []string         `json:"not_dated,omitempty"` // why timestamps in the proof were rejected
 }
 
-// CheckedWitness is a witness who saw a log.
+// CheckedWitness is a witness with a valid cosignature on a checkpoint.
 type CheckedWitness struct {
-	Name string    `json:"name"` // in the policy
-	Time time.Time `json:"time"` // as the witness says
+	Name string    `json:"name"` // the witness's name in the policy
+	Time time.Time `json:"time"` // the time in the cosignature
 }
 
-// CheckedRule is what a rule of the user says.
+// CheckedRule is the result of applying your signature rules to an image.
 type CheckedRule struct {
 	Images string `json:"images"`
 	OK     bool   `json:"ok"`
-	Text   string `json:"text"` // why, in a sentence
+	Text   string `json:"text"` // explanation of the result
 }
 
-// stateUnknown is the state of a signature by an OpenPGP key that is not here.
+// stateUnknown is the state of a signature whose OpenPGP key is not in the trust file.
 const stateUnknown = "unknown"
 
-// CheckSignatures verifies a proof of who signed an image, as CheckProof does others, and asks
-// the user's rules. Of a proof of a release it is the publisher who signed; what is neither is
-// ErrNoProof. A rule that is not met is an answer, not an error.
+// CheckSignatures verifies a signature proof offline and applies the user's rules. A release proof counts as the
+// publisher's signature. Input that is not a proof yields ErrNoProof. An unmet rule is reported in the result, not as
+// an error.
 func CheckSignatures(proof []byte, by Checking) (CheckedSignatures, error) {
 	if by.Policy != "" {
 		var err error
@@ -117,13 +117,13 @@ func CheckSignatures(proof []byte, by Checking) (CheckedSignatures, error) {
 	return out, nil
 }
 
-// verifySigned gives nil for what is no proof of signatures.
+// verifySigned decodes and verifies a signature proof. It returns all nil if the input is not of that kind.
 func verifySigned(proof []byte) (*ledger.Signed, []ledger.Signature, error) {
 	if len(proof) > MaxSignaturesFile {
 		return nil, nil, fmt.Errorf("%w: %w: a proof has at most %d bytes", ErrNoProof, ledger.ErrTooLarge, ledger.MaxSigned)
 	}
 	text := bytes.TrimSpace(proof)
-	if isSigned(text) { // most come as they were written
+	if isSigned(text) { // fast path: most proofs need no repair
 		if p, all, err := parseSignedProof(text); err == nil {
 			return p, all, nil
 		}
@@ -143,7 +143,7 @@ func parseSignedProof(text []byte) (*ledger.Signed, []ledger.Signature, error) {
 	return p, all, err
 }
 
-// releaseIn is what a proof of signatures proves of the release.
+// releaseIn verifies a signature proof and returns the release in it.
 func releaseIn(text []byte) (CheckedProof, error) {
 	_, all, err := parseSignedProof(text)
 	if err != nil {
@@ -157,7 +157,7 @@ func releaseIn(text []byte) (CheckedProof, error) {
 
 func isSigned(text []byte) bool { return bytes.HasPrefix(text, []byte(`{"repository":`)) }
 
-// checkRelease takes the proof of a release for the signature of its publisher.
+// checkRelease verifies a release proof and treats it as the publisher's signature.
 func (by Checking) checkRelease(proof []byte) (out CheckedSignatures, err error) {
 	p, err := CheckProof(proof)
 	if err != nil {
@@ -168,7 +168,7 @@ func (by Checking) checkRelease(proof []byte) (out CheckedSignatures, err error)
 		p.Dates, p.NotDated = by.datesOf(p.Entry.Index, ledger.Checkpoint{Origin: p.Origin, Size: p.Size, Root: root})
 	}
 	out.Kind, out.Release = p.Kind, &p
-	if p.Digest == "" { // of another entry
+	if p.Digest == "" { // the entry is not a release
 		return out, nil
 	}
 	out.Repository, out.Digest = p.Ref[:max(0, lastColon(p.Ref))], p.Digest
@@ -198,7 +198,7 @@ func (by Checking) checkSignature(s ledger.Signature) CheckedSignature {
 	return one
 }
 
-// identifyKey says whose the key is.
+// identifyKey sets the signature's Name and Trusted from the owner of its key in the trust file.
 func (by Checking) identifyKey(one *CheckedSignature) {
 	one.Name = one.Key
 	if by.Trust == nil {
@@ -209,7 +209,8 @@ func (by Checking) identifyKey(one *CheckedSignature) {
 	}
 }
 
-// checkOpenPGP checks a signature by the keys in the user's file. Nobody else's can be checked.
+// checkOpenPGP verifies an OpenPGP signature against the keys in the trust file, and stores the result in one.
+// Signatures by other keys get the state unknown.
 func (by Checking) checkOpenPGP(one *CheckedSignature, signed ledger.ImageSignature, made time.Time) {
 	found, err := openpgp.ReadSignatures(signed.OpenPGP)
 	if err != nil || len(found) != 1 {
@@ -226,7 +227,7 @@ func (by Checking) checkOpenPGP(one *CheckedSignature, signed ledger.ImageSignat
 				continue
 			}
 			data := openpgp.Over(found...)
-			_, _ = data.Write(signed.Text()) // hashes take all
+			_, _ = data.Write(signed.Text()) // writing to a hash never fails
 			one.Key, one.State, one.Why = k.ID(), people.Good, ""
 			if f, outlived := k.OpenPGP.CheckDated(found[0], data, by.Now, func() time.Time { return made }); f != nil {
 				one.State, one.Why = f.Word, f.Why
@@ -244,7 +245,7 @@ func (by Checking) checkOpenPGP(one *CheckedSignature, signed ledger.ImageSignat
 	}
 }
 
-// cosigners tells which witnesses saw a checkpoint. Cosignatures of others say nothing here.
+// cosigners returns the policy's witnesses that cosigned the checkpoint note. Other cosignatures are ignored.
 func (by Checking) cosigners(note []byte) (all []CheckedWitness) {
 	if by.witnesses == nil {
 		return nil
@@ -256,11 +257,11 @@ func (by Checking) cosigners(note []byte) (all []CheckedWitness) {
 	return all
 }
 
-// checkpointIn is the signed note in the proof of an entry that was verified.
+// checkpointIn returns the signed checkpoint in an already verified entry proof.
 func checkpointIn(proof []byte) []byte {
 	p, err := decodeProof(proofText(proof))
 	if err != nil {
-		return nil // it is one of signatures
+		return nil // a signature proof
 	}
 	switch p := p.(type) {
 	case *ledger.Latest:
@@ -271,8 +272,8 @@ func checkpointIn(proof []byte) []byte {
 	return nil
 }
 
-// Refusal is the verdict against the image, or nil: its publisher took it back, or a rule of
-// the user is not met.
+// Refusal returns a RejectedError if the publisher revoked the image or one of the user's rules is not met, and nil
+// otherwise.
 func (c CheckedSignatures) Refusal() error {
 	var v ledger.Verdict
 	for _, s := range c.Signatures {
@@ -289,7 +290,7 @@ func (c CheckedSignatures) Refusal() error {
 	return &errdefs.RejectedError{Ref: c.Repository + "@" + c.Digest, Verdict: v}
 }
 
-// applyRule has the rule for an image count its signatures.
+// applyRule sorts out's signatures, trusted first, and sets out.Rule from the rules that match the repository.
 func (by Checking) applyRule(out *CheckedSignatures) {
 	rank := func(s CheckedSignature) int {
 		switch {
@@ -313,12 +314,12 @@ func (by Checking) applyRule(out *CheckedSignatures) {
 	}
 }
 
-// ruleSignatures are the signatures of a proof as a rule sees them.
+// ruleSignatures converts the signatures in proof to the input for evaluating rule.
 func (by Checking) ruleSignatures(rule people.Rule, proof CheckedSignatures) (all []people.Said) {
 	for _, s := range proof.Signatures {
 		name, _, _ := by.Trust.Owner(s.Key)
 		switch p := by.Trust.Person(name); {
-		case s.State == stateUnknown, s.State == openpgp.Altered: // anybody can put somebody's name on one
+		case s.State == stateUnknown, s.State == openpgp.Altered: // unverified: anyone could have forged it
 		case rule.As != "" && p != nil && p.Owns(proof.Repository):
 			all = append(all, p.AsPublisher(rule))
 		case s.State == people.Good:

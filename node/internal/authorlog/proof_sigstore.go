@@ -8,12 +8,10 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// formatSigstore is sigstore's bundle, one a line for each key that signed; see
-// [ledger.Entry.Bundles].
+// formatSigstore is the proof format with one Sigstore bundle per line and signing key; see [ledger.Entry.Bundles].
 const formatSigstore = "sigstore"
 
-// sigstore writes the entries that sign an image: those that stand, and whose signature is
-// that of the log's author.
+// sigstore converts p to Sigstore bundles. Revoked signatures and OpenPGP signatures are left out.
 func (p LedgerProof) sigstore() (LedgerProof, error) {
 	entries, err := entriesIn([]byte(p.Proof))
 	if err != nil {

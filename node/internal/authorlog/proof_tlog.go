@@ -18,13 +18,12 @@ const (
 	formatTlog = "tlog"      // a C2SP tlog-proof (https://c2sp.org/tlog-proof)
 )
 
-// In writes a proof in another format: "" or "dockchain" as it is, "sigstore" as bundles for
-// sigstore's tools, which have the signatures alone, and "tlog" as a C2SP tlog-proof of the release. That proves that the entry is in the log, and not that it is
-// the latest.
+// In converts p to another format. "" and "dockchain" return p unchanged. "sigstore" returns Sigstore bundles, which
+// hold only the signatures. "tlog" returns a C2SP tlog-proof, which proves that the release is in the log but not that
+// it is the latest.
 //
-// Its extra data is the same entry as a ledger.Proved with the checkpoint and the hashes
-// left out, so that [CheckProof] needs no more than the file, and other tools find the
-// bytes of the entry, whose hash is in the log, in its member "entry".
+// The extra data of a tlog-proof is a ledger.Proved without checkpoint and hashes. So [CheckProof] needs only the
+// file, and other tools find the bytes of the logged entry in the JSON field "entry".
 func (p LedgerProof) In(format string) (LedgerProof, error) {
 	switch format {
 	case "", formatOwn:
@@ -53,7 +52,7 @@ func (p LedgerProof) In(format string) (LedgerProof, error) {
 	return p, nil
 }
 
-// provedIn is the release that a proof of ours is about, as an entry of its log.
+// provedIn decodes a release proof in dockchain's format and returns the inclusion proof of the release.
 func provedIn(proof []byte) (*ledger.Proved, error) {
 	if !isLatest(proof) {
 		return ledger.DecodeProved(proof)
@@ -89,12 +88,12 @@ func decodeTlog(b []byte) (*ledger.Proved, error) {
 	return p, nil
 }
 
-// ErrNoProof: a text that is no proof, or a part of one.
+// ErrNoProof means that the input is not a proof, or is truncated.
 var ErrNoProof = errors.New("this is not a complete proof")
 
-// CheckProof verifies what ProveRelease made, or any proved entry, without any store, in
-// either format, and as mails and editors leave it; see restored. Whether the log has
-// grown since is for the caller to find out. Text without the beginning or the end of a proof is ErrNoProof.
+// CheckProof verifies the output of ProveRelease, or any proved entry, offline. It accepts the dockchain and tlog
+// formats, and repairs damage by mail clients and editors. It cannot tell whether the log has grown since. Truncated
+// input yields ErrNoProof.
 func CheckProof(proof []byte) (CheckedProof, error) {
 	if len(proof) > MaxProofFile {
 		return CheckedProof{}, fmt.Errorf("%w: %w: a proof has at most %d bytes", ErrNoProof, ledger.ErrTooLarge, ledger.MaxLatest)
@@ -108,7 +107,7 @@ func CheckProof(proof []byte) (CheckedProof, error) {
 	}
 	p, err := decodeProof(text)
 	if err != nil {
-		if !errors.Is(err, ledger.ErrBadProof) { // its form is broken: that proves nothing against anybody
+		if !errors.Is(err, ledger.ErrBadProof) { // malformed input is no sign of forgery
 			err = fmt.Errorf("%w: %w", ErrNoProof, err)
 		}
 		return CheckedProof{}, err
@@ -127,14 +126,14 @@ func kindOf(latest bool) string {
 	return ProofEntry
 }
 
-// proofText gives a proof as it was written, out of what people did to it since.
+// proofText recovers the original text of a proof that was re-encoded, reformatted or wrapped in JSON output.
 func proofText(proof []byte) []byte {
 	text := repairProofText(proof)
 	var answer LedgerProof
 	if err := json.Unmarshal(text, &answer); err == nil && answer.Proof != "" { // printed with -o json
 		text = repairProofText([]byte(answer.Proof))
 	}
-	if plain, err := typed.JSON(text); err == nil { // a formatter may have had it
+	if plain, err := typed.JSON(text); err == nil { // undo JSON reformatting
 		text = typed.Members(plain, ledger.Members())
 	}
 	return text

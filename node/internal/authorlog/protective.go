@@ -13,7 +13,7 @@ type grant struct {
 	to   ledger.AuthorID
 }
 
-// grantIn returns the grant that st makes, and its end. The last statement about a grant counts.
+// grantIn returns the grant that st makes, and its expiry. A later statement about the same grant overrides it.
 func grantIn(st ledger.Statement) (g grant, until time.Time, ok bool) {
 	switch s := st.(type) {
 	case *ledger.Vouch:
@@ -26,8 +26,8 @@ func grantIn(st ledger.Statement) (g grant, until time.Time, ok bool) {
 	return grant{}, time.Time{}, false
 }
 
-// isProtective reports whether voiding e would give back something that e took away. granted has the ends of the
-// grants that count without e.
+// isProtective reports whether e revokes, removes or shortens something that voiding e would restore. granted maps the
+// grants that apply without e to their expiry.
 func isProtective(e *ledger.Entry, granted map[grant]time.Time) bool {
 	if g, until, ok := grantIn(e.Statement); ok {
 		return until.Before(granted[g])

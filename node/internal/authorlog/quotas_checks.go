@@ -16,29 +16,29 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// Where package quota is asked:
+// The quota checks, by code path:
 //
-//	gossip          Hear before anything is verified, Publish once it is
-//	direct answers  Hear before anything is verified
-//	catching up     Begin before a log that is new here is asked for, Keep and
-//	                Admit before anything is stored; no rate for the rest, because
-//	                this node asks, and a log is kept as a whole or not at all
-//	evidence        Accuse before it is verified, given back if it proves anything:
-//	                nobody's quota silences a proof
+//	gossip            Hear before verification, Publish after it
+//	direct responses  Hear before verification
+//	catch-up          Begin before requesting a new log, Keep and Admit before storing;
+//	                  no other rate limit, because this node makes the requests and
+//	                  stores a log either completely or not at all
+//	evidence          Accuse before verification, refunded if the evidence is valid,
+//	                  so that quotas never suppress a proof
 //
-// A log that somebody here waits for, as in a fetch, is asked for at no rate, and
-// no log that came unasked keeps it out. A private network has no quotas for authors: it takes in only members' logs.
+// A log that a local operation, such as a fetch, is waiting for is not rate limited, and takes priority over
+// unsolicited logs. A private network has no author quotas, because it accepts only members' logs.
 
-// QuotaState are the quotas with what they rest on.
+// QuotaState holds the quota limits, and the usage and vouches that quota decisions depend on.
 type QuotaState struct {
 	*quota.Quota
 	inventory *quota.Stock
-	evicted   atomic.Uint64 // logs
+	evicted   atomic.Uint64 // number of evicted logs
 	refused   *cache.LRU[ledger.AuthorID, refusedLog]
 
 	mu      sync.Mutex
-	vouches map[ledger.AuthorID]map[ledger.AuthorID]time.Time // for whom, by which author, until when
-	awaited map[ledger.AuthorID]int                           // who somebody here waits for
+	vouches map[ledger.AuthorID]map[ledger.AuthorID]time.Time // vouched author -> voucher -> expiry
+	awaited map[ledger.AuthorID]int                           // local operations waiting for each log
 	dirty   map[ledger.AuthorID]bool                          // logs whose usage is not stored yet
 }
 
@@ -56,17 +56,17 @@ func newQuotaState(cfg quota.Config) (*QuotaState, error) {
 	}, nil
 }
 
-// OverQuotaError is a limit that refused something.
+// OverQuotaError reports which quota was exceeded.
 type OverQuotaError struct {
 	quota.Decision
-	Again bool // it did so before, and was not asked anew
+	Again bool // the refusal comes from the cache
 }
 
 func (e *OverQuotaError) Error() string { return errdefs.ErrOverQuota.Error() + ": " + e.Reason }
 
 func (e *OverQuotaError) Unwrap() error { return errdefs.ErrOverQuota }
 
-// QuotaRefusal is nil if d is not one.
+// QuotaRefusal returns an OverQuotaError for d, or nil if d.OK is set.
 func QuotaRefusal(d quota.Decision) error {
 	if d.OK {
 		return nil
@@ -74,12 +74,12 @@ func QuotaRefusal(d quota.Decision) error {
 	return &OverQuotaError{Decision: d}
 }
 
-// ChargePeer charges a peer for what it sent.
+// ChargePeer counts received entries and bytes against the sender's rate limit.
 func (q *Quotas) ChargePeer(from peer.ID, entries, bytes int) error {
 	return QuotaRefusal(q.State.Hear(from.String(), quota.Cost{Entries: int64(entries), Bytes: int64(bytes)}))
 }
 
-// ChargeAuthor charges an author for a verified entry that is new here.
+// ChargeAuthor counts a new, verified entry against its author's rate limit.
 func (q *Quotas) ChargeAuthor(ctx context.Context, p *ledger.Proved) error {
 	a, err := q.quotaOf(ctx, p.Author(), p.Inception)
 	if err != nil {
@@ -88,8 +88,8 @@ func (q *Quotas) ChargeAuthor(ctx context.Context, p *ledger.Proved) error {
 	return QuotaRefusal(q.State.Publish(a, quota.Cost{Entries: 1, Bytes: int64(len(p.Entry))}))
 }
 
-// Fits reports whether there is room for so much more of an author's log, before
-// all of it has come; inception is leaf 0.
+// Fits returns an error if the additional entries and bytes would exceed author's quota. It is for logs that are still
+// downloading. inception is entry 0 of the log.
 func (q *Quotas) Fits(ctx context.Context, author ledger.AuthorID, inception []byte, entries uint64, bytes int) error {
 	a, err := q.quotaOf(ctx, author, inception)
 	if err != nil || a.Exempt {
@@ -102,8 +102,8 @@ func (q *Quotas) Fits(ctx context.Context, author ledger.AuthorID, inception []b
 	return nil
 }
 
-// EnsureSpace wants room for entries of an author, and makes it where that means to
-// give up logs that are worth less.
+// EnsureSpace checks that author's quota allows the additional entries and bytes, and evicts less valuable logs if the
+// node needs space for them.
 func (q *Quotas) EnsureSpace(ctx context.Context, author ledger.AuthorID, inception []byte, entries, bytes int) error {
 	a, err := q.quotaOf(ctx, author, inception)
 	if err != nil {
@@ -116,8 +116,8 @@ func (q *Quotas) EnsureSpace(ctx context.Context, author ledger.AuthorID, incept
 	return q.reclaim(ctx, a, cost)
 }
 
-// AdmitLog charges a peer for a log that is new here, unless somebody waits for
-// it, and refuses one again that was refused a short while ago.
+// AdmitLog counts a new log against the rate limit of the peer that offers it, and rejects logs that were refused
+// recently. Trusted and awaited authors are exempt.
 func (q *Quotas) AdmitLog(author ledger.AuthorID, from peer.ID) error {
 	trusted, err := q.deps.Catalog.Trusts(author)
 	if err != nil || trusted || q.deps.Catalog.IsPrivate() || q.State.isAwaited(author) {
@@ -129,14 +129,14 @@ func (q *Quotas) AdmitLog(author ledger.AuthorID, from peer.ID) error {
 	return QuotaRefusal(q.State.Begin(from.String()))
 }
 
-// quotaOf is what decisions on an author rest on; inception is leaf 0 of its log.
+// quotaOf collects the inputs for quota decisions about author. inception is entry 0 of the log.
 func (q *Quotas) quotaOf(ctx context.Context, author ledger.AuthorID, inception []byte) (quota.Author, error) {
 	a := quota.Author{ID: string(author)}
 	trusted, err := q.deps.Catalog.Trusts(author)
 	if a.Exempt = trusted || q.deps.Catalog.IsPrivate(); err != nil || a.Exempt {
 		return a, err
 	}
-	e, err := ledger.DecodeEntry(author, 0, inception) // which checks the work
+	e, err := ledger.DecodeEntry(author, 0, inception) // verifies the proof of work
 	if err != nil {
 		return a, err
 	}

@@ -9,10 +9,10 @@ import (
 	"github.com/dockchains/dockchain/ledger/quota"
 )
 
-// warnRatio is the part of a quota at which an author is warned.
+// warnRatio is the fraction of the quota at which an author is warned.
 const warnRatio = 0.8
 
-// ownUsage is the measured part of this node's own log. It is not in the inventory, whose logs may be evicted.
+// ownUsage caches the size of this node's own log. That log is not in the inventory, whose logs may be evicted.
 type ownUsage struct {
 	mu  sync.Mutex
 	log quota.Log

@@ -11,22 +11,20 @@ import (
 const (
 	// maxRefused bounds the number of cached refusals. After a miss, the quota is checked again.
 	maxRefused = 16_384
-	// refusalTTL is how long a log is not asked for again whose limit does not
-	// pass by itself.
+	// refusalTTL is how long a refused log is not requested again, if the exceeded limit has no retry time.
 	refusalTTL = 10 * time.Minute
 )
 
-// refusedLog is a log that a limit kept out.
+// refusedLog is a cached quota refusal of a log.
 type refusedLog struct {
 	decision quota.Decision
-	until    time.Time // when it may be asked for again
+	until    time.Time // when the log may be requested again
 }
 
-// RecordRefusal remembers why an author's log was not taken, if that is what err
-// says.
+// RecordRefusal caches err if it is a quota refusal of author's log.
 func (l *QuotaState) RecordRefusal(author ledger.AuthorID, err error) {
 	var over *OverQuotaError
-	if !errors.As(err, &over) || over.Rule == quota.PeerAuthors || over.Again { // nothing about the author
+	if !errors.As(err, &over) || over.Rule == quota.PeerAuthors || over.Again { // nothing new about the author
 		return
 	}
 	wait := refusalTTL
@@ -36,13 +34,12 @@ func (l *QuotaState) RecordRefusal(author ledger.AuthorID, err error) {
 	l.refused.Set(author, refusedLog{over.Decision, time.Now().Add(wait)})
 }
 
-// ClearRefusal forgets that a log was refused: what that rested on has changed.
+// ClearRefusal drops the cached refusal of author's log. Call it when the author's quota may have changed.
 func (l *QuotaState) ClearRefusal(author ledger.AuthorID) {
 	l.refused.Delete(author)
 }
 
-// CachedRefusal refuses a log for the reason of the last time, until it may be
-// asked for again.
+// CachedRefusal returns the cached refusal of author's log, or nil if there is none or it has expired.
 func (l *QuotaState) CachedRefusal(author ledger.AuthorID) error {
 	if r, ok := l.refused.Get(author); ok && time.Now().Before(r.until) {
 		return &OverQuotaError{Decision: r.decision, Again: true}
@@ -61,7 +58,7 @@ func (q *Quotas) RefusalReason(author ledger.AuthorID) error {
 	return nil
 }
 
-// MarkAwaited says that somebody here waits for an author's log until done is called.
+// MarkAwaited records that a local operation is waiting for author's log, until done is called.
 func (l *QuotaState) MarkAwaited(author ledger.AuthorID) (done func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -4,22 +4,21 @@ import (
 	"github.com/dockchains/dockchain/ledger/quota"
 )
 
-// LimitStatus shows what others may store on this node, what they use, and what was refused since it
-// started.
+// LimitStatus shows the quotas for other authors' logs, their usage, and the refusals since the node started.
 type LimitStatus struct {
 	Limits  map[string]float64 `json:"limits"`
-	Authors int64              `json:"authors"` // number of authors whose logs are here, without this node's own
+	Authors int64              `json:"authors"` // number of stored logs, excluding this node's own
 	Entries int64              `json:"entries"`
-	Bytes   int64              `json:"bytes"`   // of all these logs
+	Bytes   int64              `json:"bytes"`   // total size of the stored logs
 	Largest int64              `json:"largest"` // bytes of the largest log
 	GivenUp uint64             `json:"given_up"`
 	Refused map[string]uint64  `json:"refused"` // number of refusals, by limit
 }
 
-// QuotaStats are for metrics.
+// QuotaStats returns the quota counters, for metrics.
 func (q *Quotas) QuotaStats() quota.Stats { return q.State.Stats() }
 
-// Limits tells of the limits and of what they bound.
+// Limits returns the configured quotas and their current usage.
 func (q *Quotas) Limits() LimitStatus {
 	t := q.State.inventory.Totals()
 	s := LimitStatus{

@@ -11,8 +11,8 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// UsageOf is how much of a log is stored here. It is measured when it is asked for
-// and counted on from there.
+// UsageOf returns the stored entries and bytes of author's log. It measures the log on first use and incrementally
+// after that.
 func (q *Quotas) UsageOf(ctx context.Context, author ledger.AuthorID) (quota.Room, error) {
 	head, err := q.deps.Ledger.Head(author)
 	if errors.Is(err, ledger.ErrUnknownAuthor) {
@@ -25,7 +25,7 @@ func (q *Quotas) UsageOf(ctx context.Context, author ledger.AuthorID) (quota.Roo
 	return quota.Room{Entries: l.Entries, Bytes: l.Bytes}, err
 }
 
-// measure counts on what is stored of a log up to a size.
+// measure updates the recorded usage of author's log to cover its first size entries.
 func (q *Quotas) measure(ctx context.Context, author ledger.AuthorID, size uint64) (quota.Log, error) {
 	l, known := q.State.inventory.Get(string(author))
 	if !known || l.Entries > int64(size) {
@@ -70,15 +70,14 @@ func SizeOf(leaves [][]byte) (n int) {
 	return n
 }
 
-// markDirty notes that the usage of a log is to be stored.
+// markDirty marks the usage of author's log for the next FlushUsage.
 func (l *QuotaState) markDirty(author ledger.AuthorID) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.dirty[author] = true
 }
 
-// MeasureAll measures all logs of others: those that a crash kept from being
-// counted, for the rest is read from the store.
+// MeasureAll loads the saved usage of all other authors' logs, and counts any entries that a crash left unrecorded.
 func (q *Quotas) MeasureAll(ctx context.Context) error {
 	known, err := q.deps.Store.LoadUsage()
 	if err != nil {
@@ -107,7 +106,7 @@ func (q *Quotas) MeasureAll(ctx context.Context) error {
 	}
 }
 
-// OnStored measures logs that grew.
+// OnStored updates the usage of the logs that entries were added to, and clears their cached refusals.
 func (q *Quotas) OnStored(entries []*ledger.Entry) error {
 	var last ledger.AuthorID
 	for _, e := range entries {
@@ -124,7 +123,7 @@ func (q *Quotas) OnStored(entries []*ledger.Entry) error {
 	return nil
 }
 
-// Touch notes that somebody here asked for an author's log, or fetched an image.
+// Touch records a local use of author's log. fetched is true if one of the author's images was fetched.
 func (q *Quotas) Touch(author ledger.AuthorID, fetched bool) {
 	wasInUse := q.isInUse(author)
 	q.State.inventory.Use(string(author), fetched)
@@ -141,7 +140,7 @@ func (q *Quotas) isInUse(author ledger.AuthorID) bool {
 	return l.Fetched
 }
 
-// FlushUsage writes down what changed since the last time.
+// FlushUsage saves the usage records that changed since the last flush.
 func (q *Quotas) FlushUsage() {
 	q.State.mu.Lock()
 	changed := q.State.dirty
@@ -158,8 +157,7 @@ func (q *Quotas) FlushUsage() {
 	}
 }
 
-// reclaim gives up logs for more of an author's, where all of them together are
-// at their bound.
+// reclaim evicts other logs if adding cost to a's log would exceed the total limit for all logs.
 func (q *Quotas) reclaim(ctx context.Context, a quota.Author, cost quota.Cost) error {
 	giveUp, d := q.State.inventory.Admit(a, q.State.isAwaited(ledger.AuthorID(a.ID)), cost, q.authorPriority,
 		func(author string) bool { return q.deps.Validator.IsFrozen(ledger.AuthorID(author)) })
@@ -175,8 +173,8 @@ func (q *Quotas) reclaim(ctx context.Context, a quota.Author, cost quota.Cost) e
 	return nil
 }
 
-// authorPriority tells what this node thinks of an author. That an image is held says
-// nothing of whoever released it: anybody can release what others have made.
+// authorPriority returns the facts that rank an author's log for eviction. Merely storing one of the author's images
+// does not count, because anyone can release someone else's image.
 func (q *Quotas) authorPriority(author string) quota.Regard {
 	id := ledger.AuthorID(author)
 	r := quota.Regard{Asked: q.State.isAwaited(id)}
@@ -188,8 +186,8 @@ func (q *Quotas) authorPriority(author string) quota.Regard {
 	return r
 }
 
-// evict forgets an author's log, unless it is being caught up with or indexed. What is left
-// after a crash in it, the next start puts right: the ledger goes last.
+// evict deletes author's log, unless it is being synced or indexed. The ledger is deleted last, so that the next start
+// can recover from a crash midway.
 func (q *Quotas) evict(ctx context.Context, author ledger.AuthorID) error {
 	unlock, ok := q.LogLock.TryLock(string(author))
 	if !ok {

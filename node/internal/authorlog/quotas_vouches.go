@@ -7,17 +7,16 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// Whose vouches count: those of this node's own author and of the authors that its
-// user gave a name, and nobody else's. Authors cost nothing but work, so that a
-// thousand of them that vouch for one another are as good as none.
+// Only vouches by this node's author and by trusted authors count. Creating an author costs only proof of work, so a
+// thousand unknown authors that vouch for each other prove nothing.
 
-// VouchesFor counts the trusted authors that vouch for one now.
+// VouchesFor returns the number of unexpired vouches for author by trusted authors.
 func (q *Quotas) VouchesFor(author ledger.AuthorID) (n int, err error) {
 	q.State.mu.Lock()
 	vouches := maps.Clone(q.State.vouches[author])
 	q.State.mu.Unlock()
 	for by, expires := range vouches {
-		trusted, err := q.deps.Catalog.Trusts(by) // a name may have been taken back since
+		trusted, err := q.deps.Catalog.Trusts(by) // the alias may have been removed since
 		if err != nil {
 			return n, err
 		}
@@ -28,7 +27,7 @@ func (q *Quotas) VouchesFor(author ledger.AuthorID) (n int, err error) {
 	return n, nil
 }
 
-// RecordVouch remembers that an author speaks for another one.
+// RecordVouch records that author by vouches for v.For.
 func (l *QuotaState) RecordVouch(by ledger.AuthorID, v *ledger.Vouch) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

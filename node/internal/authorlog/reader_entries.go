@@ -25,18 +25,18 @@ const (
 
 // LogRequest asks for some entries of a log.
 type LogRequest struct {
-	Author string  `json:"author"`          // petname, "me" or author id
-	From   *uint64 `json:"from,omitempty"`  // index of the first; nil: the last Limit entries
-	Limit  int     `json:"limit,omitempty"` // 0: 25, at most 100
+	Author string  `json:"author"`          // alias, "me" or author id
+	From   *uint64 `json:"from,omitempty"`  // index of the first entry; if nil, the last Limit entries
+	Limit  int     `json:"limit,omitempty"` // default 25, at most 100
 }
 
 // Log is an author's log, as far as this node has it.
 type Log struct {
 	Author  string     `json:"author"`
 	Size    uint64     `json:"size"` // number of entries
-	Root    string     `json:"root"` // of the Merkle tree over them
+	Root    string     `json:"root"` // root hash of the log's Merkle tree
 	Frozen  string     `json:"frozen,omitempty"`
-	Entries []LogEntry `json:"entries"` // the requested ones
+	Entries []LogEntry `json:"entries"` // the requested range
 }
 
 // LogEntry is one entry of a log.
@@ -44,17 +44,17 @@ type LogEntry struct {
 	Author      string          `json:"author"`
 	Index       uint64          `json:"index"`
 	Type        string          `json:"type"`
-	About       string          `json:"about"`                  // what it says, in one line
+	About       string          `json:"about"`                  // one-line summary
 	SignedBy    []string        `json:"signed_by"`              // fingerprints of keys
 	Statement   json.RawMessage `json:"statement,omitempty"`    // the signed in-toto statement; not in lists
-	Dated       *Date           `json:"dated,omitempty"`        // its earliest date
-	DatePending bool            `json:"date_pending,omitempty"` // this node will ask for one
+	Dated       *Date           `json:"dated,omitempty"`        // the entry's earliest timestamp
+	DatePending bool            `json:"date_pending,omitempty"` // this node will request a timestamp
 }
 
 // Kinds of proofs.
 const (
-	ProofLatest = "latest" // the latest release of its tag, and not revoked
-	ProofEntry  = "entry"  // in its author's log
+	ProofLatest = "latest" // the release is the latest of its tag, and not revoked
+	ProofEntry  = "entry"  // the entry is in its author's log
 )
 
 // LedgerProof lets somebody without a node check a release.
@@ -64,33 +64,33 @@ type LedgerProof struct {
 	Entry  uint64 `json:"entry"`
 	Kind   string `json:"kind"`
 	Proof  string `json:"proof"`           // a ledger.Latest or ledger.Proved, encoded; or a C2SP tlog-proof
-	Dates  string `json:"dates,omitempty"` // lines that date its entries; in a file they follow the proof
+	Dates  string `json:"dates,omitempty"` // timestamp lines; in a file they follow the proof
 }
 
-// CheckedProof is what a proof proves.
+// CheckedProof holds the facts that a verified proof establishes.
 type CheckedProof struct {
 	Kind     string   `json:"kind"`
-	Ref      string   `json:"ref,omitempty"` // of a release, as are the next two
+	Ref      string   `json:"ref,omitempty"` // Ref, Digest and Infohash are set for releases
 	Digest   string   `json:"digest,omitempty"`
 	Infohash string   `json:"infohash,omitempty"`
 	Entry    LogEntry `json:"entry"`
-	Origin   string   `json:"origin"` // of the checkpoint, as are the next two
+	Origin   string   `json:"origin"` // Origin, Size and Root come from the checkpoint
 	Size     uint64   `json:"size"`
 	Root     string   `json:"root"`
-	// Witnesses are those of the user's policy who saw the log like this.
+	// Witnesses are the witnesses in your policy who cosigned the checkpoint.
 	Witnesses []CheckedWitness `json:"witnesses,omitempty"`
 	Dates     []Date           `json:"dates,omitempty"`     // the earliest first
-	NotDated  []string         `json:"not_dated,omitempty"` // why stamps in the proof do not count
+	NotDated  []string         `json:"not_dated,omitempty"` // why timestamps in the proof were rejected
 }
 
-// ExportedLog tells what an export wrote.
+// ExportedLog is the result of exporting a log.
 type ExportedLog struct {
 	Author string `json:"author"`
 	Dir    string `json:"dir"`
 	Size   uint64 `json:"size"`
 }
 
-// Log reads entries of an author's log, all of them of one history.
+// Log returns a range of entries of an author's log. It retries if the log's history is replaced during the read.
 func (r *Reader) Log(ctx context.Context, req LogRequest) (Log, error) {
 	for {
 		author, head, err := r.LogOf(req.Author)
@@ -105,8 +105,7 @@ func (r *Reader) Log(ctx context.Context, req LogRequest) (Log, error) {
 	}
 }
 
-// wasReplaced says whether a log, since it had a head, was replaced by one that does
-// not begin with it, as a recovery does.
+// wasReplaced reports whether author's log no longer extends head, as can happen after a key recovery.
 func (r *Reader) wasReplaced(author ledger.AuthorID, head ledger.Head) (bool, error) {
 	now, err := r.deps.Ledger.Head(author)
 	if err != nil || now.Size == head.Size {
@@ -175,8 +174,8 @@ func (r *Reader) LogEntry(ctx context.Context, name string, index uint64) (LogEn
 	return EntryOf(e)
 }
 
-// ProveRelease proves a release to strangers: of a name with a tag that it is
-// the latest, of a magnet link or a name with a digest that it is in the log.
+// ProveRelease returns a proof that can be verified offline. For a tag it proves that the release is the latest. For a
+// magnet link or digest it proves that the release is in the log.
 func (r *Reader) ProveRelease(ctx context.Context, text string) (LedgerProof, error) {
 	t, err := r.deps.Catalog.MovedTarget(text)
 	if err != nil {
@@ -197,8 +196,8 @@ func (r *Reader) ProveRelease(ctx context.Context, text string) (LedgerProof, er
 			}
 			return LedgerProof{}, err
 		}
-		// Who gave the repository away released it: that it is in that log can be proven, but
-		// not that it is the latest word.
+		// The release is by a previous owner of the repository. We can prove that it is in that log, but not that it
+		// is the latest.
 	}
 	records, err := r.deps.Catalog.LocalRecords(ctx, t)
 	if err != nil {
@@ -237,8 +236,7 @@ func checkedProof(kind string, e *ledger.Entry, c ledger.Checkpoint) (CheckedPro
 	return out, nil
 }
 
-// ExportLog writes a log as C2SP tiles into a directory of this machine, or
-// brings one up to date.
+// ExportLog writes a log as C2SP tiles to the local directory dir, or updates an earlier export there.
 func (r *Reader) ExportLog(ctx context.Context, name, dir string) (ExportedLog, error) {
 	author, head, err := r.LogOf(name)
 	if err != nil {
@@ -253,8 +251,7 @@ func (r *Reader) ExportLog(ctx context.Context, name, dir string) (ExportedLog, 
 	return ExportedLog{Author: string(author), Dir: dir, Size: head.Size}, nil
 }
 
-// snapshot is a log at the size that it had: entries that come meanwhile are
-// for the next export.
+// snapshot is a ledger pinned to one head, so that an export ignores entries that arrive while it runs.
 type snapshot struct {
 	*ledger.Ledger
 	head ledger.Head
@@ -262,7 +259,7 @@ type snapshot struct {
 
 func (s snapshot) Head(ledger.AuthorID) (ledger.Head, error) { return s.head, nil }
 
-// LogOf finds the log of an author by name, or says which limit keeps it out.
+// LogOf resolves an author name and returns the head of its log. If a quota refused the log, it returns that error.
 func (r *Reader) LogOf(name string) (ledger.AuthorID, ledger.Head, error) {
 	author, err := r.deps.Catalog.ResolveAuthor(name)
 	if err != nil {
@@ -286,7 +283,7 @@ func (r *Reader) FrozenReason(author ledger.AuthorID) (string, error) {
 	return fault.Kind, err
 }
 
-// EntryOf describes an entry. The leaf has been decoded, so it has this form.
+// EntryOf converts a decoded ledger entry to its API form.
 func EntryOf(e *ledger.Entry) (LogEntry, error) {
 	var envelope struct {
 		Payload    []byte `json:"payload"`
@@ -304,7 +301,7 @@ func EntryOf(e *ledger.Entry) (LogEntry, error) {
 	return out, nil
 }
 
-// DescribeEntry says in a line what an entry says.
+// DescribeEntry returns a one-line summary of e.
 func DescribeEntry(e *ledger.Entry) string {
 	if in := e.Inception; in != nil {
 		return fmt.Sprintf("an author of the network %s, for whom %d of %d keys speak", in.Network, in.Threshold, len(in.Keys))
@@ -312,7 +309,7 @@ func DescribeEntry(e *ledger.Entry) string {
 	return DescribeStatement(e.Statement)
 }
 
-// DescribeStatement puts a statement into a line.
+// DescribeStatement returns a one-line summary of st.
 func DescribeStatement(st ledger.Statement) string {
 	keys := func(k ledger.KeySet) string { return fmt.Sprintf("%d of %d new keys", k.Threshold, len(k.Keys)) }
 	switch s := st.(type) {
@@ -379,7 +376,7 @@ func DescribeStatement(st ledger.Statement) string {
 	return "of a type that this version does not know"
 }
 
-// describeSignature tells what a signature is for, and by whom it is if not by the log's author.
+// describeSignature returns a one-line summary of an image signature.
 func describeSignature(s ledger.ImageSignature) string {
 	line := fmt.Sprintf("stands by %s@%s", s.Repository, s.Digest)
 	if s.Role != "" {
@@ -398,6 +395,6 @@ func withText(line, text string) string {
 	return line + ": " + text
 }
 
-// IndexesPredicate is the type of the Attest by which whoever released an image signs the indexes of its layers
-// (images.Indexes). The last one counts.
+// IndexesPredicate is the predicate type with which a publisher attests the file indexes of an image's layers
+// (images.Indexes). The latest attestation wins.
 const IndexesPredicate = "https://github.com/dockchains/dockchain/layer-indexes/v1"

@@ -17,11 +17,11 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// maxShares bounds what is told of those who share one image, and of the names that it has.
+// maxShares limits the share entries in a response about one image.
 const maxShares = 8
 
-// HandleReleases tells every release this node knows for an infohash, and after these who shares
-// it. Earlier versions pass over shares as over other entries that are no release.
+// HandleReleases serves proofs of all known releases of an infohash, followed by its share entries. Older versions
+// skip the shares, like any entry that is not a release.
 func (r *Reader) HandleReleases(ctx context.Context, _ peer.ID, req []byte) ([]byte, error) {
 	var q peers.ReleasesRequest
 	if err := peers.DecodeStrict(req, &q); err != nil {
@@ -51,14 +51,14 @@ func (r *Reader) HandleReleases(ctx context.Context, _ peer.ID, req []byte) ([]b
 	for _, at := range places[:min(len(places), peers.MaxReleases)] {
 		p, err := r.deps.Ledger.Prove(ctx, at.Author, at.Index)
 		if errors.Is(err, ledger.ErrNotFound) {
-			continue // it was of a history that was given up
+			continue // the entry belongs to an abandoned history
 		}
 		if err != nil {
 			return nil, err
 		}
 		proved := p.Encode()
 		if size += len(proved) + 1; size > peers.MaxResponse-64 {
-			break // of authors whose keys changed often, fewer fit
+			break // proofs grow with each key rotation, so not all may fit
 		}
 		a.Releases = append(a.Releases, proved)
 	}
@@ -68,7 +68,7 @@ func (r *Reader) HandleReleases(ctx context.Context, _ peer.ID, req []byte) ([]b
 	return peers.Encode(a), nil
 }
 
-// HandleRelease tells the latest release under a name.
+// HandleRelease serves a proof of the latest release of a tag.
 func (r *Reader) HandleRelease(ctx context.Context, _ peer.ID, req []byte) ([]byte, error) {
 	var q peers.ReleaseRequest
 	if err := peers.DecodeStrict(req, &q); err != nil {
@@ -88,9 +88,8 @@ func (r *Reader) HandleRelease(ctx context.Context, _ peer.ID, req []byte) ([]by
 	return peers.Encode(peers.ReleasesResponse{Releases: []json.RawMessage{p.Encode()}}), nil
 }
 
-// HandleLog gives entries of logs, from where the asker has them on, as many as
-// it wants. Of a log that another one follows there may be none, when there is no
-// room for it any more; the asker asks again.
+// HandleLog serves the requested ranges of one or more logs, up to the request's byte limit. Logs after the first are
+// left out if they do not fit; the peer then requests them again.
 func (r *Reader) HandleLog(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
 	q, err := reconcile.DecodePull(req)
 	if err != nil {
@@ -108,7 +107,7 @@ func (r *Reader) HandleLog(ctx context.Context, from peer.ID, req []byte) ([]byt
 		}
 		size := SizeOf(part.Leaves)
 		if size > left && len(parts) > 0 {
-			break // one entry that is larger than what is left
+			break // a single entry exceeds the remaining budget
 		}
 		left -= size
 		spare -= 2*len(part.Leaves) + len(part.Checkpoint) + 32*len(part.Growth) + 64
@@ -117,19 +116,19 @@ func (r *Reader) HandleLog(ctx context.Context, from peer.ID, req []byte) ([]byt
 	return reconcile.EncodeParts(parts)
 }
 
-// maxEntriesPerPart bounds the entries in one part, which may be very short.
+// maxEntriesPerPart limits the number of entries in one part of a response, since entries can be very small.
 const maxEntriesPerPart = 8192
 
 func (r *Reader) partOf(ctx context.Context, by peer.ID, w reconcile.Want, maxBytes int) (reconcile.Part, error) {
 	if w.Author == r.deps.Me.ID && w.From == 0 && r.deps.Me.Restored.Unsure() {
-		return reconcile.Part{}, nil // who has nothing of it would only say again what is here
+		return reconcile.Part{}, nil // the peer would only echo our possibly outdated log
 	}
 	head, err := r.deps.Ledger.Head(w.Author)
 	if err == nil && !r.deps.Catalog.isVisibleTo(by, head) {
 		return reconcile.Part{}, nil
 	}
 	if errdefs.IsNotFound(err) || err == nil && (w.Size > head.Size || w.From > head.Size) {
-		if err == nil && w.Size == 0 { // the asker has more; it may want to know what is here
+		if err == nil && w.Size == 0 { // the peer is ahead; report our head
 			return reconcile.Part{Size: head.Size, Checkpoint: head.Checkpoint}, nil
 		}
 		return reconcile.Part{}, nil
@@ -154,7 +153,7 @@ func (r *Reader) partOf(ctx context.Context, by peer.ID, w reconcile.Want, maxBy
 	return part, err
 }
 
-// HandleHead gives the newest entry of a log, proven.
+// HandleHead serves the newest entry of a log with its inclusion proof.
 func (r *Reader) HandleHead(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
 	var q peers.HeadRequest
 	if err := peers.DecodeStrict(req, &q); err != nil {
@@ -178,7 +177,7 @@ func (r *Reader) HandleHead(ctx context.Context, from peer.ID, req []byte) ([]by
 	return p.Encode(), nil
 }
 
-// HandleGrowth proves how a log grew.
+// HandleGrowth serves a consistency proof between two sizes of a log.
 func (r *Reader) HandleGrowth(ctx context.Context, _ peer.ID, req []byte) ([]byte, error) {
 	var q peers.GrowthRequest
 	if err := peers.DecodeStrict(req, &q); err != nil {

@@ -19,38 +19,35 @@ import (
 )
 
 const (
-	// maxUntrustedSharers bounds the sharers of an image that are told besides those whom this user
-	// trusts.
+	// maxUntrustedSharers limits how many untrusted sharers of an image are returned.
 	maxUntrustedSharers = 100
-	// maxShareLookback is how many statements of an author on an image are looked at for one that it
-	// did not take back.
+	// maxShareLookback is how many of an author's shares of an image are searched for one that is not revoked.
 	maxShareLookback = 4
 )
 
-// Sharer is an author who shares an image of another registry, with the last that it says of
-// that. It speaks for what a tag was, and does not stand by the image.
+// Sharer is an author who shares an upstream image, with the author's latest share entry. A share states which digest
+// a tag pointed to. It does not endorse the image.
 type Sharer struct {
 	Author  ledger.AuthorID
-	Called  string // as this user calls the author
-	Trusted bool   // it is this user's own, has a name here, or somebody trusted speaks by it
-	Entry   uint64 // of its log
-	// Share says what the tag was (Root), which image is given (Image), and since when the
-	// author says so (Created): the same is not said again while a tag stays.
+	Called  string // the author's display name
+	Trusted bool   // own author, aliased, or owned by a trusted person
+	Entry   uint64 // index in the author's log
+	// Share has the tag's digest (Root), the seeded image (Image), and when the author first stated this (Created).
+	// The entry is not repeated while the tag is unchanged.
 	*ledger.Share
 }
 
-// Shares are the images of other registries that somebody shares, as the logs here tell.
+// Shares looks up in the local logs which upstream images authors share.
 type Shares struct{ *Catalog }
 
-// Of tells who shares an image, with the last word of each that counts:
+// Of returns the authors who share an image, each with their latest valid share entry:
 //
-//	Of("docker.io/library/postgres:17")  who says what that tag was (see Meant for names that people type)
-//	Of("sha256:…")                       who shares that image, or one platform of that index
-//	Of(infohash)                         who shares what a magnet link is for
+//	Of("docker.io/library/postgres:17")  sharers of that tag (see ParseUpstreamRef for user input)
+//	Of("sha256:…")                       sharers of that image, or of one platform of that index
+//	Of(infohash)                         sharers of a magnet link's image
 //
-// Whom this user trusts comes first, and all of them do, however many strangers speak. Of
-// these there are up to 100, the longest word first; more counts the others. It asks nobody,
-// and nobody is no error.
+// All trusted sharers come first. Up to 100 untrusted ones follow, oldest share first, and more counts the rest. Of
+// does not use the network, and an empty result is not an error.
 func (shares Shares) Of(image string) (all []Sharer, more int, err error) {
 	names, err := shares.NamedAuthors()
 	if err != nil {
@@ -82,7 +79,7 @@ func (shares Shares) Of(image string) (all []Sharer, more int, err error) {
 	return append(all, strangers...), more, nil
 }
 
-// trusted are the authors whom this user trusts, its own among them.
+// trusted returns the set of trusted authors, including this node's own.
 func (shares Shares) trusted() map[ledger.AuthorID]bool {
 	shares.named.mu.Lock()
 	defer shares.named.mu.Unlock()
@@ -102,8 +99,8 @@ func (shares Shares) trusted() map[ledger.AuthorID]bool {
 	return all
 }
 
-// sharers reads the first word of each author that counts, of up to maxUntrustedSharers, and counts the
-// authors after these.
+// sharers returns the first valid share of each author in places, for up to maxUntrustedSharers authors. more is the
+// number of remaining authors.
 func (shares Shares) sharers(places []store.EntryAt, image string, names map[ledger.AuthorID]string) (all []Sharer, more int) {
 	var heard ledger.AuthorID
 	for _, at := range places {
@@ -117,7 +114,7 @@ func (shares Shares) sharers(places []store.EntryAt, image string, names map[led
 		}
 		e, err := shares.At(at, image)
 		if err != nil {
-			continue // it was taken back, or is of a history that was given up
+			continue // revoked, or part of an abandoned history
 		}
 		heard = at.Author
 		s := Sharer{Author: e.Author, Entry: e.Index, Share: e.Share}
@@ -127,9 +124,8 @@ func (shares Shares) sharers(places []store.EntryAt, image string, names map[led
 	return all, more
 }
 
-// Torrents are the infohashes under which an image is shared as one of a repository, HOST/REPO, by
-// its digest or that of an index it is in: first those of whom this user trusts, and up to most.
-// None: nobody is known to share it there.
+// Torrents returns the infohashes under which image is shared in the repository HOST/REPO, those from trusted authors
+// first. image is the digest of a manifest or of its index. most limits the number of results.
 func (shares Shares) Torrents(repo string, image digest.Digest, most int) (all []string, err error) {
 	var places []store.EntryAt
 	for _, author := range append(slices.Sorted(maps.Keys(shares.trusted())), "") {
@@ -143,7 +139,7 @@ func (shares Shares) Torrents(repo string, image digest.Digest, most int) (all [
 	for _, at := range places {
 		e, err := shares.At(at, string(image))
 		if err != nil || e.Share.Registry+"/"+e.Share.Repo != repo {
-			continue // it was taken back, or is of another repository
+			continue // revoked, or shared in another repository
 		}
 		if !slices.Contains(all, e.Share.Infohash) {
 			all = append(all, e.Share.Infohash)
@@ -155,8 +151,8 @@ func (shares Shares) Torrents(repo string, image digest.Digest, most int) (all [
 	return all, nil
 }
 
-// At reads what shares an image, by any of the names that Of takes; ErrNotFound
-// where the entry does not, or not any more.
+// At returns the share entry at the given position. It returns ErrNotFound if the entry is revoked or does not share
+// image, which may have any form that Of accepts.
 func (shares Shares) At(at store.EntryAt, image string) (*ledger.Entry, error) {
 	e, _, err := shares.EntryAt(at)
 	if err != nil {
@@ -176,9 +172,9 @@ func isSubject(s *ledger.Share, image string) bool {
 	return slices.Contains([]string{s.Name(), s.Infohash, string(s.Image.Digest), string(s.Root().Digest)}, image)
 }
 
-// ParseUpstreamRef reads what somebody typed for an image of another registry, as Docker does where
-// nothing here has that name: "postgres:17" is docker.io/library/postgres:17. ok is false where
-// it is a magnet link, or an author's.
+// ParseUpstreamRef parses user input as an upstream image name, with Docker's defaults: "postgres:17" is
+// docker.io/library/postgres:17. ok is false for a magnet link, a bare digest, or a name of an author or of the local
+// registry.
 func (shares Shares) ParseUpstreamRef(text string) (ref upstream.Ref, ok bool, err error) {
 	if _, is := image.BareDigest(text); is || metainfo.IsMagnet(text) {
 		return ref, false, nil
@@ -209,8 +205,7 @@ func (shares Shares) ParseUpstreamRef(text string) (ref upstream.Ref, ok bool, e
 	return ref, true, nil
 }
 
-// MatchShare tells whether what somebody shares may answer the target, and gives it the name that
-// was asked for.
+// MatchShare reports whether the share s by the given author matches t. It returns a copy of s with the requested tag.
 func (t Target) MatchShare(s ledger.Share, by ledger.AuthorID) (*ledger.Share, bool) {
 	if t.Magnet == nil || !t.AcceptsAuthor(by) || t.Shared.Host != "" && t.Shared.Name() != s.Registry+"/"+s.Repo {
 		return nil, false

@@ -12,17 +12,17 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// TagConsensus is what a tag of another registry was by the word of people.
+// TagConsensus is the image that trusted sharers agree an upstream tag pointed to.
 type TagConsensus struct {
 	Root  ledger.Descriptor
-	Since time.Time // the day on which one of them said so last
-	Who   []string  // as this user calls them
+	Since time.Time // date of the most recent share
+	Who   []string  // display names of the sharers
 }
 
-// Consensus asks the people whom this user trusts what a tag was. It is nil where none of them
-// shares it, or they say different things. Said tells who says what, strangers too, and is ""
-// where nobody shares it. A mere name for an author is no trust in what is run here, and what
-// this node's own author shares, this node had from the registry.
+// Consensus returns the image that trusted people agree tag points to, or nil if none of them shares it or they
+// disagree. said describes all shares, including untrusted ones, and is "" if there are none. Authors that only have
+// an alias do not count, since an alias does not imply trust in what runs here. Nor does this node's own author, whose
+// shares only repeat the registry.
 func (shares Shares) Consensus(tag upstream.Ref) (agreed *TagConsensus, said string, err error) {
 	all, more, err := shares.Of(tag.String())
 	if err != nil || len(all) == 0 {
@@ -50,12 +50,11 @@ func (shares Shares) Consensus(tag upstream.Ref) (agreed *TagConsensus, said str
 	return &a, Choices(tag, all, more), nil
 }
 
-// maxChoices bounds the images that are told where somebody has to choose, and the names of
-// those who speak for one.
+// maxChoices limits the digests that Choices lists, and the sharers that it names for each.
 const maxChoices = 5
 
-// Choices tells which images a tag is said to be, by whom and since when: those whom this user
-// trusts by name, and how many others.
+// Choices describes for the user which digests sharers report for tag, and since when. It names the trusted sharers
+// and counts the others.
 func Choices(tag upstream.Ref, sharers []Sharer, more int) string {
 	type choice struct {
 		root   digest.Digest
@@ -64,7 +63,7 @@ func Choices(tag upstream.Ref, sharers []Sharer, more int) string {
 		since  time.Time
 	}
 	var all []choice
-	for _, s := range sharers { // who is trusted comes first, and who said it first
+	for _, s := range sharers { // sorted: trusted first, then oldest first
 		i := slices.IndexFunc(all, func(c choice) bool { return c.root == s.Root().Digest })
 		if i < 0 {
 			i, all = len(all), append(all, choice{root: s.Root().Digest, since: s.Created})

@@ -18,15 +18,15 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// KnownImage is an image of another registry as this user sees it.
+// KnownImage is what the search index knows about a shared upstream image.
 type KnownImage struct {
 	Shared                    // without magnet links
-	Said        []index.Claim // what is given for each of Shared.Digests
-	Title       string        // of somebody trusted: strangers cannot choose them
+	Said        []index.Claim // the seeded image for each of Shared.Digests
+	Title       string        // Title and Description come only from trusted sharers
 	Description string
 }
 
-// authorNamer knows what this user calls people.
+// authorNamer maps author ids to display names.
 type authorNamer struct {
 	catalog *Catalog
 	names   map[ledger.AuthorID]string
@@ -49,8 +49,8 @@ func (c authorNamer) nameAll(authors []ledger.AuthorID) (names []string) {
 	return names
 }
 
-// Known tells who shares images of other registries, HOST/REPO:TAG each, as far as the index
-// has it. Of whom nobody speaks is missing.
+// Known looks up upstream images, named HOST/REPO:TAG, in the index. Images that nobody shares are absent from the
+// result.
 func (shares Shares) Known(ctx context.Context, trust *people.Trust, names ...string) (map[string]*KnownImage, error) {
 	if len(names) == 0 {
 		return nil, nil
@@ -111,10 +111,11 @@ func (c authorNamer) describe(k *index.Known) *KnownImage {
 	return out
 }
 
-// popularityFactor is how many times as many people make one of two names the better known.
+// popularityFactor is how many times more sharers a similar name needs to count as the better-known one.
 const popularityFactor = 5
 
-// lookalike finds the best known repository that one is taken for, if that is better known.
+// lookalike returns the best-known repository whose name could be confused with repo, or nil if none is better known
+// than repo.
 func (shares Shares) lookalike(ctx context.Context, by authorNamer, repo string) (*Likeness, error) {
 	all, err := shares.deps.Index.Alike(ctx, repo)
 	if err != nil || len(all) == 0 {
@@ -133,8 +134,8 @@ func (shares Shares) lookalike(ctx context.Context, by authorNamer, repo string)
 	return &Likeness{Ref: best.Repo, People: best.People, Trusted: by.nameAll(best.Preferred)}, nil
 }
 
-// Lookup finds the image of another registry that somebody asks about: by its name as Docker
-// reads it, by a digest or by a link. ErrNotFound where nobody shares it.
+// Lookup finds a shared upstream image by Docker-style name, digest or magnet link. It returns ErrNotFound if nobody
+// shares the image.
 func (shares Shares) Lookup(ctx context.Context, trust *people.Trust, text string) (name string, k *KnownImage, err error) {
 	nobody := fmt.Errorf("%w: nobody known to this node shares %s", errdefs.ErrNotFound, text)
 	ref, ok, err := shares.ParseUpstreamRef(text)
@@ -171,10 +172,10 @@ func (shares Shares) Lookup(ctx context.Context, trust *people.Trust, text strin
 	return name, k, nil
 }
 
-// Linker makes the link to an image.
+// Linker builds the magnet link for an image.
 type Linker func(ih metainfo.Infohash, author ledger.AuthorID, name string, size int64) metainfo.Magnet
 
-// View gives what people see of an image, with links to what is given for each digest.
+// View returns the API form of k, with a magnet link for each digest.
 func (k *KnownImage) View(name string, link Linker) *Shared {
 	s := k.Shared
 	s.Digests = slices.Clone(s.Digests)
@@ -186,7 +187,8 @@ func (k *KnownImage) View(name string, link Linker) *Shared {
 	return &s
 }
 
-// HasPlatform tells whether what is given is for a platform, os/arch[/variant]; "" is any.
+// HasPlatform reports whether the image with the preferred digest is shared for platform, os/arch[/variant]. ""
+// matches any.
 func (k *KnownImage) HasPlatform(platform string) bool {
 	return platform == "" || len(k.Said) > 0 && slices.ContainsFunc(k.Said[0].Platforms, func(p string) bool {
 		return p == platform || strings.HasPrefix(p, platform+"/")

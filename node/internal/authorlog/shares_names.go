@@ -6,12 +6,11 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// maxSharesPerAuthor is how many statements of an author on an image are looked at for all names that it has.
+// maxSharesPerAuthor limits how many of an author's shares of one image Names reads.
 const maxSharesPerAuthor = 16
 
-// Names tells who shares an image, as Of does, and after that what else they say of it: one image
-// is postgres:17 and postgres:latest, and of one index several platforms may be shared. There are
-// at most so many.
+// Names returns the result of Of, followed by the same authors' other shares of image. An image can have several tags,
+// such as postgres:17 and postgres:latest, and an index several shared platforms. most limits the number of results.
 func (shares Shares) Names(image string, most int) ([]Sharer, error) {
 	all, _, err := shares.Of(image)
 	if err != nil {
@@ -27,7 +26,7 @@ func (shares Shares) Names(image string, most int) ([]Sharer, error) {
 		for _, at := range places {
 			e, err := shares.At(at, image)
 			if err != nil || slices.Contains(heard, shareKey(e.Share)) {
-				continue // it was taken back, or said anew
+				continue // revoked, or superseded by a newer entry
 			}
 			heard = append(heard, shareKey(e.Share))
 			s.Entry, s.Share = e.Index, e.Share
@@ -37,13 +36,13 @@ func (shares Shares) Names(image string, most int) ([]Sharer, error) {
 	return all[:min(len(all), most)], nil
 }
 
-// shareKey is said, whenever that was.
+// shareKey identifies a share regardless of its date.
 func shareKey(s *ledger.Share) string {
 	return s.Name() + " " + s.Infohash + " " + string(s.Root().Digest)
 }
 
-// SortByLinkName puts first what shares the image of a link by the name that the link has: others
-// may share the same one by other names.
+// SortByLinkName moves to the front the shares whose name equals that in t's magnet link. The same image may be shared
+// under several names.
 func (t Target) SortByLinkName(all []*ledger.Proved) []*ledger.Proved {
 	if t.Magnet == nil || t.Magnet.Name == "" || len(all) < 2 {
 		return all

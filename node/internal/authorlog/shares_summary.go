@@ -7,33 +7,32 @@ import (
 	"time"
 )
 
-// Shared is an image of another registry that people share, and what its tag was according to them.
+// Shared describes who shares an image from another registry, and which digests they report for its tag.
 type Shared struct {
 	People int `json:"people"` // number of people who share it
-	// Trusted are those among them whom you trust, by your names for them; "me" is you.
+	// Trusted lists the sharers whom you trust, by your names for them; "me" is you.
 	Trusted []string `json:"trusted,omitempty"`
-	// Since is the day from which the tag was the first of the digests, according to the people you
-	// trust or, if none of them says anything, to everybody.
+	// Since is the day on which the first of Digests was first reported by someone you trust or, if no such person
+	// shares the tag, by anyone.
 	Since    time.Time `json:"since,omitzero"`
-	Disputed bool      `json:"disputed,omitempty"` // the people who count for this do not agree
-	// Digests is what the tag was, according to them. The digest that counts comes first: the one from
-	// people you trust, or else from most people and, of equal ones, the one given for longest. There
-	// are at most 8; More counts the others.
+	Disputed bool      `json:"disputed,omitempty"` // trusted sharers (without any, all sharers) disagree
+	// Digests are the digests reported for the tag, best first: by trusted sharers, then number of sharers, then age.
+	// There are at most 8; More counts the others.
 	Digests   []SaidDigest `json:"digests"`
 	More      int          `json:"more,omitempty"`
 	LooksLike *Likeness    `json:"looks_like,omitempty"`
 }
 
-// MaxSharedDigests bounds the digests that are told of one name.
+// MaxSharedDigests limits the digests that are listed for one shared tag.
 const MaxSharedDigests = 8
 
-// SaidDigest is an image that a tag was, according to some people.
+// SaidDigest is a digest that sharers report for a tag.
 type SaidDigest struct {
 	Digest  string    `json:"digest"`
-	People  int       `json:"people"`            // number of people who say so
-	Trusted []string  `json:"trusted,omitempty"` // those among them whom you trust, as in Shared
-	First   time.Time `json:"first"`             // the first day on which one of them said so
-	Last    time.Time `json:"last"`              // the day on which the last of them began to say so
+	People  int       `json:"people"`            // number of sharers who report this digest
+	Trusted []string  `json:"trusted,omitempty"` // names of the sharers whom you trust
+	First   time.Time `json:"first"`             // day of the earliest report
+	Last    time.Time `json:"last"`              // day on which the newest sharer first reported it
 	Magnet  string    `json:"magnet"`
 }
 
@@ -44,7 +43,7 @@ type Likeness struct {
 	Trusted []string `json:"trusted,omitempty"`
 }
 
-// Summary tells in a line who shares an image, and whether they say the same:
+// Summary returns one line on who shares the image and whether they agree on its digest:
 //
 //	shared by 12 people, 2 of them yours; same digest since 3 December
 func (s *Shared) Summary(now time.Time) string {
@@ -71,7 +70,7 @@ func (s *Shared) Summary(now time.Time) string {
 	return text
 }
 
-// String tells it after the name of the other:
+// String returns the warning to print after the name of the lesser-known repository:
 //
 //	looks like docker.io/library/postgres, which 12 people share
 func (l *Likeness) String() string {
@@ -82,7 +81,7 @@ func (l *Likeness) String() string {
 	return "looks like " + l.Ref + ", which " + formatPeople(l.People) + verb
 }
 
-// Summary tells who says it, and since when:
+// Summary returns one line on who reports the digest, and since when:
 //
 //	11 people, alice among them, since 3 December, the last since 9 December
 func (d *SaidDigest) Summary(now time.Time) string {

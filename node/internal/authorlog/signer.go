@@ -42,7 +42,7 @@ type Signer struct {
 	deps        SignerDeps
 	Restoration *Restoration
 	log         *slog.Logger
-	AppendMu    sync.Mutex // one entry at a time: sequence numbers are in order
+	AppendMu    sync.Mutex // serializes appends to this node's log
 	identity    atomic.Pointer[currentIdentity]
 	onKeyChange []func(ledger.Key) // guarded by AppendMu
 	quickChecks quickChecks

@@ -9,26 +9,26 @@ import (
 
 // Appended is an entry that was added to this author's log, or a proposal for one.
 type Appended struct {
-	Type     string `json:"type"` // of the entry
-	What     string `json:"what"` // what it says, in one line
+	Type     string `json:"type"` // entry type
+	What     string `json:"what"` // one-line summary
 	Author   string `json:"author"`
 	Entry    uint64 `json:"entry"`
-	Existed  bool   `json:"existed,omitempty"`  // the log already said so
+	Existed  bool   `json:"existed,omitempty"`  // the log already had an equivalent entry
 	Proposal string `json:"proposal,omitempty"` // made for others to sign, instead of an entry
 	Image    string `json:"image,omitempty"`    // the endorsed image, as REPOSITORY@DIGEST
-	Text     string `json:"text,omitempty"`     // what an OpenPGP key has to sign for it, if that was requested
+	Text     string `json:"text,omitempty"`     // the text to sign with an OpenPGP key, if requested
 }
 
-// SignOptions are how something is signed.
+// SignOptions are the options common to all signing requests.
 type SignOptions struct {
 	Propose bool `json:"propose,omitempty"` // makes a proposal for others to sign, and adds nothing to the log
 }
 
-// Way is the name by which requests embed SignOptions, and programs set them.
+// Way is an alias of SignOptions. Requests embed it under this name, which is part of the public API.
 type Way = SignOptions
 
-// AppendStatement adds a statement to this author's log and gossips it, unless the log
-// says the same: said tells where, if it does.
+// AppendStatement appends st to this node's log and gossips it. It first calls said, and appends nothing if said
+// returns the index of an equivalent entry.
 func (signer *Signer) AppendStatement(ctx context.Context, st ledger.Statement, opts SignOptions, said func() (uint64, bool, error)) (Appended, error) {
 	out, p, err := signer.appendLocked(ctx, st, opts, said)
 	if p != nil {
@@ -37,7 +37,8 @@ func (signer *Signer) AppendStatement(ctx context.Context, st ledger.Statement, 
 	return out, err
 }
 
-// appendLocked gives the entry as soon as it is in the log, even beside an error.
+// appendLocked is AppendStatement without the gossip. It acquires AppendMu. Once the entry is in the log it is
+// returned, even with an error.
 func (signer *Signer) appendLocked(ctx context.Context, st ledger.Statement, opts SignOptions, said func() (uint64, bool, error)) (Appended, *ledger.Proved, error) {
 	signer.AppendMu.Lock()
 	defer signer.AppendMu.Unlock()

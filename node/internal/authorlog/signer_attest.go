@@ -25,7 +25,7 @@ type AttestRequest struct {
 	Way
 }
 
-// BuildAttest is the statement that a request asks for.
+// BuildAttest builds the unsigned attestation for req.
 func (signer *Signer) BuildAttest(ctx context.Context, req AttestRequest, in Sources) (*ledger.Attest, error) {
 	st := &ledger.Attest{PredicateType: typed.Word(req.PredicateType)}
 	if rec, err := signer.knownImage(ctx, req.Target); err == nil {
@@ -48,7 +48,7 @@ func (signer *Signer) BuildAttest(ctx context.Context, req AttestRequest, in Sou
 	return st, nil
 }
 
-// Attest says something about an image: a release, or any that [Signer.Endorse] takes.
+// Attest signs an attestation about a release, or about any other image that [Signer.Endorse] accepts.
 func (signer *Signer) Attest(ctx context.Context, req AttestRequest, in Sources) (Appended, error) {
 	st, err := signer.BuildAttest(ctx, req, in)
 	if err != nil {
@@ -66,8 +66,8 @@ func (signer *Signer) Attest(ctx context.Context, req AttestRequest, in Sources)
 // inTotoStatement is the type of statements of in-toto's attestation framework, v1.
 const inTotoStatement = "https://in-toto.io/Statement/v1"
 
-// predicateOf puts a document into an attestation: the predicate itself, or that
-// of a statement that is about the same image.
+// predicateOf sets st's predicate from document, which is either a bare predicate or an in-toto statement about the
+// same image.
 func predicateOf(st *ledger.Attest, document []byte) error {
 	var compact bytes.Buffer
 	if err := json.Compact(&compact, document); err != nil {
@@ -83,7 +83,7 @@ func predicateOf(st *ledger.Attest, document []byte) error {
 		Predicate     json.RawMessage `json:"predicate"`
 	}
 	if json.Unmarshal(st.Predicate, &s) != nil || s.Type != inTotoStatement {
-		return nil // some other object
+		return nil // a bare predicate
 	}
 	if st.PredicateType != "" && st.PredicateType != s.PredicateType {
 		return fmt.Errorf("%w: the statement has the type %q, not %q", errdefs.ErrBadRequest, s.PredicateType, st.PredicateType)

@@ -9,26 +9,26 @@ import (
 	"github.com/dockchains/dockchain/node/internal/identity"
 )
 
-// ignoreCopyKey is in the context of who says that this node is the one to go on.
+// ignoreCopyKey is a context key that allows signing although a copy of this node also signs. Key changes set it.
 type ignoreCopyKey struct{}
 
-// SigningIdentity is whom a node speaks for. Rank is how often the keys changed up to the one that
-// is here, and one more: of two copies the one above is right. 0: it signs nothing.
+// SigningIdentity is the author that a node signs for. Rank is 1 plus the number of key changes up to the node's key,
+// or 0 if the node cannot sign. Of two copies of a node, the higher rank wins.
 type SigningIdentity struct {
 	Who  string
 	Rank uint32
 }
 
-// currentIdentity is with what this node spoke last.
+// currentIdentity is the node's signing identity and key as of the last UpdateIdentity.
 type currentIdentity struct {
 	SigningIdentity
 	key ledger.PublicKey
 }
 
-// Identity is that of this node.
+// Identity returns this node's current signing identity.
 func (signer *Signer) Identity() SigningIdentity { return signer.identity.Load().SigningIdentity }
 
-// UpdateIdentity notes with which key the next word is signed. The caller is about to sign.
+// UpdateIdentity recomputes the signing identity from the current key and log. Call it before signing.
 func (signer *Signer) UpdateIdentity() {
 	v := currentIdentity{SigningIdentity{Who: string(signer.deps.Me.ID)}, signer.deps.Me.Key.Public()}
 	keys, err := signer.deps.Ledger.Keys(signer.deps.Me.ID)
@@ -47,13 +47,13 @@ func (signer *Signer) findCopies(ctx context.Context) {
 	signer.deps.CopyFinder.SeekCopies(ctx)
 }
 
-// checkSoleSigner wants no other node to sign as this author. left reports that there was one, and
-// is not any more.
+// checkSoleSigner returns an error if another node signs as this author. left is true if such a node was known but has
+// gone.
 func (signer *Signer) checkSoleSigner(ctx context.Context) (left bool, err error) {
 	if signer.Identity().Rank == 0 || signer.signingCopy() == nil {
 		return false, nil
 	}
-	signer.findCopies(ctx) // it may have been stopped since
+	signer.findCopies(ctx) // the copy may have stopped since
 	switch c := signer.signingCopy(); {
 	case c == nil:
 		return true, nil

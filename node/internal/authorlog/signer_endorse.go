@@ -18,16 +18,16 @@ type EndorseRequest struct {
 	Target  string `json:"target"`
 	Role    string `json:"role,omitempty"`    // the role in which somebody approves it
 	Comment string `json:"comment,omitempty"` // one line
-	Ask     bool   `json:"ask,omitempty"`     // signs nothing; the answer has the text that a PGP key signs
-	// OpenPGP is a detached signature of that text, in base64, by the person who approves the image.
+	Ask     bool   `json:"ask,omitempty"`     // only return the text to sign with an OpenPGP key
+	// OpenPGP is the approver's detached signature, in base64, of the text that Ask returns.
 	OpenPGP string `json:"openpgp,omitempty"`
-	// Digest is the image that the target must still mean; "": any.
+	// Digest, if set, is the digest that Target must still resolve to.
 	Digest string `json:"digest,omitempty"`
 	Way
 }
 
-// Endorse stands by an image: by an endorsement where another author released it, and else,
-// or for the owner of an OpenPGP key, by a signature on its repository and digest.
+// Endorse signs an approval of an image. For another author's release it appends an endorsement. For any other image,
+// or with an OpenPGP signature, it appends a signature over the repository and digest.
 func (signer *Signer) Endorse(ctx context.Context, req EndorseRequest, in Sources) (Appended, error) {
 	find := imageFinder{signer, in}
 	img, err := find.find(ctx, req.Target)
@@ -75,7 +75,7 @@ func (i imageFinder) endorse(ctx context.Context, img signTarget, req EndorseReq
 	return out, err
 }
 
-// checkSignable wants an image that nobody took back, neither its publisher nor this author.
+// checkSignable returns an error if img's publisher or this author has revoked it.
 func (i imageFinder) checkSignable(img signTarget) error {
 	if img.publisher != "" {
 		if err := i.deps.Validator.CheckNotRevoked(img.publisher, img.digest); err != nil {
@@ -89,7 +89,7 @@ func (i imageFinder) checkSignable(img signTarget) error {
 	return err
 }
 
-// detachedSignature reads the one OpenPGP signature of a request.
+// detachedSignature decodes base64 text that must hold exactly one OpenPGP signature.
 func detachedSignature(text string) ([]byte, error) {
 	b, err := base64.StdEncoding.DecodeString(text)
 	if err != nil {
@@ -105,7 +105,7 @@ func detachedSignature(text string) ([]byte, error) {
 	return found[0].Bytes(), nil
 }
 
-// isSameSignature tells whether a statement is a signature that says the same by the same key.
+// isSameSignature reports whether st is an image signature with the same content and signer as s.
 func isSameSignature(st ledger.Statement, s ledger.ImageSignature) bool {
 	a, ok := st.(*ledger.Attest)
 	if !ok {
@@ -126,8 +126,7 @@ func signerOf(s ledger.ImageSignature) string {
 	return found[0].Signer()
 }
 
-// findStatement finds the newest statement of this author about a subject that is
-// the same and still counts.
+// findStatement returns the index of this author's newest valid entry about subject for which same returns true.
 func (signer *Signer) findStatement(subject string, same func(ledger.Statement) bool) (entry uint64, is bool, err error) {
 	places, err := signer.deps.Store.About(subject, signer.deps.Me.ID)
 	if err != nil {

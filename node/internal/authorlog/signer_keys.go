@@ -17,22 +17,21 @@ import (
 // AuthorStatus shows who signs for an author, as far as this node knows the log.
 type AuthorStatus struct {
 	Author string   `json:"author"`
-	Names  []Name   `json:"names,omitempty"` // the domains and accounts that name the author
+	Names  []Name   `json:"names,omitempty"` // the author's verified domains and accounts
 	Keys   []string `json:"keys"`            // fingerprints
-	// VerifierKeys are the same keys as C2SP vkeys, with which other tools check the checkpoints of
-	// the log.
+	// VerifierKeys are the signing keys as C2SP vkeys, with which other tools can verify the log's checkpoints.
 	VerifierKeys  []string `json:"verifier_keys"`
 	Threshold     int      `json:"threshold"`
 	Next          []string `json:"next"` // fingerprints of the next keys; none: the keys can never change
 	NextThreshold int      `json:"next_threshold"`
 	Size          uint64   `json:"size"`    // number of entries in the log
-	Work          int      `json:"work"`    // bits of work in its inception
+	Work          int      `json:"work"`    // proof-of-work bits in the log's first entry
 	Vouches       int      `json:"vouches"` // number of trusted authors who vouch for it
-	Room          int64    `json:"room"`    // bytes that it may store here; 0: no limit
-	Used          int64    `json:"used"`    // bytes that it stores here
+	Room          int64    `json:"room"`    // the log's quota on this node in bytes; 0 if unlimited
+	Used          int64    `json:"used"`    // size of the log on this node in bytes
 	Retired       bool     `json:"retired"`
 	Frozen        string   `json:"frozen,omitempty"`
-	Thaws         bool     `json:"thaws,omitempty"` // dockchain author recover can unfreeze it
+	Thaws         bool     `json:"thaws,omitempty"` // dockchain author recover can unfreeze the log
 	CanSign       bool     `json:"can_sign"`        // the key is on this node
 
 	// QuotaWarning says that your own log is close to the quota that other nodes give it.
@@ -47,16 +46,16 @@ type AuthorStatus struct {
 type RevokedKey struct {
 	Key       string `json:"key"`        // fingerprint
 	Entry     uint64 `json:"entry"`      // the entry that revokes it
-	LastValid uint64 `json:"last_valid"` // the last entry for which it counts
+	LastValid uint64 `json:"last_valid"` // the last entry for which the key is valid
 }
 
-// Keys of a log's state (package ledger) that say so.
+// Keys in a log's state (see package ledger) that record retirement and revoked keys.
 const (
 	stateRetired    = "retired"
 	stateRevokedKey = "revoked/key/" // + fingerprint
 )
 
-// Author tells who speaks for an author.
+// Author returns the keys, quota and vouches of the named author.
 func (signer *Signer) Author(ctx context.Context, name string) (AuthorStatus, error) {
 	author, head, err := signer.deps.Reader.LogOf(name)
 	if err != nil {
@@ -94,7 +93,7 @@ func (signer *Signer) Author(ctx context.Context, name string) (AuthorStatus, er
 	return s, nil
 }
 
-// addRevocationsAndVouches adds the keys that the author revoked, and who speaks for whom.
+// addRevocationsAndVouches fills in s.RevokedKeys, s.Vouchers and s.VouchesFor.
 func (signer *Signer) addRevocationsAndVouches(ctx context.Context, author ledger.AuthorID, s *AuthorStatus) (err error) {
 	items, err := signer.deps.Ledger.States(author)
 	if err != nil {
@@ -126,15 +125,15 @@ func (signer *Signer) isRetired(author ledger.AuthorID) (bool, error) {
 	return err == nil, err
 }
 
-// IndexOwn indexes a new entry of this author. The log has it, so that no end of
-// ctx keeps the index from having it.
+// IndexOwn indexes a new entry of this node's log. It ignores cancellation of ctx, because the entry is already
+// committed.
 func (signer *Signer) IndexOwn(ctx context.Context, p *ledger.Proved) error {
 	_, err := signer.deps.Catalog.IndexLog(context.WithoutCancel(ctx), signer.deps.Me.ID, p.Index, p.Index+1)
 	return err
 }
 
-// Gossip tells of a new entry that is no release. Who does not hear of it learns
-// it by comparing logs.
+// Gossip announces a new entry other than a release. It is best effort: peers that miss the entry get it through log
+// reconciliation.
 func (signer *Signer) Gossip(ctx context.Context, p *ledger.Proved) {
 	if signer.deps.Net == nil {
 		return
@@ -146,7 +145,7 @@ func (signer *Signer) Gossip(ctx context.Context, p *ledger.Proved) {
 	}
 }
 
-// WrapBadEntry says of what the ledger does not take that the request was bad.
+// WrapBadEntry wraps a ledger.ErrBadEntry in ErrBadRequest. Other errors are returned unchanged.
 func WrapBadEntry(err error) error {
 	if errors.Is(err, ledger.ErrBadEntry) {
 		return fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
@@ -154,7 +153,7 @@ func WrapBadEntry(err error) error {
 	return err
 }
 
-// describeQuota tells how much an author may keep here, and why.
+// describeQuota fills in the quota, usage, proof of work and vouch count of s.
 func (signer *Signer) describeQuota(ctx context.Context, author ledger.AuthorID, s *AuthorStatus) error {
 	begin, err := signer.deps.Ledger.Leaves(author, 0, 1)
 	if err != nil {

@@ -8,15 +8,15 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// KeyChange asks for a proposal to change the keys of an author. From then on, this node's next key
-// and those of others sign.
+// KeyChange requests a proposal to change an author's keys. The new key set consists of this node's next key and the
+// keys of Holders.
 type KeyChange struct {
 	Threshold int      `json:"threshold"`           // how many of the keys must sign
-	Holders   []string `json:"holders,omitempty"`   // of the other keys, as ledger.Holder encodes them
+	Holders   []string `json:"holders,omitempty"`   // the other key holders, each an encoded ledger.Holder
 	VoidFrom  uint64   `json:"void_from,omitempty"` // revokes entries from this one on; 0: none
 }
 
-// ProposeKeys proposes to change the keys, which the new ones have to sign.
+// ProposeKeys returns a proposal to change the author's keys. The new keys must sign it.
 func (signer *Signer) ProposeKeys(ctx context.Context, req KeyChange) (Appended, error) {
 	signer.AppendMu.Lock()
 	defer signer.AppendMu.Unlock()
@@ -52,8 +52,8 @@ func parseHolders(lines []string) ([]ledger.Holder, error) {
 	return holders, nil
 }
 
-// Propose makes a proposal of a statement, signed by a key that is here. The
-// caller holds x.publish.
+// Propose returns a proposal for st that is signed with key, for the other key holders to sign. The caller must hold
+// AppendMu.
 func (signer *Signer) Propose(ctx context.Context, st ledger.Statement, key ledger.Key) (Appended, error) {
 	out := Appended{Type: st.Type(), What: DescribeStatement(st), Author: string(signer.deps.Me.ID)}
 	if err := signer.EnsureReady(ctx); err != nil {
@@ -71,8 +71,8 @@ func (signer *Signer) Propose(ctx context.Context, st ledger.Statement, key ledg
 	return out, nil
 }
 
-// CheckSingleKey wants one key to be enough to speak for this author, or to change its
-// keys; and to speak, that its log goes on.
+// CheckSingleKey returns ErrNeedsOthers if this author needs several keys to sign or, if change is set, to change its
+// keys. Without change it also fails if the log is frozen.
 func (signer *Signer) CheckSingleKey(change bool) error {
 	if f, err := signer.deps.Ledger.Fault(signer.deps.Me.ID); err == nil && !change && !f.Final() {
 		return fmt.Errorf("%w: its first %d entries stay valid", errdefs.ErrOwnFrozen, f.Common)

@@ -11,30 +11,28 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// Copies of a data directory that are used in turn each go on where the other one
-// stopped: before every word the peers are asked whether they have more of this author's
-// log. Gossip brings an entry to all of them within a moment, so the first who answer
-// are enough, and nobody waits for the others.
+// Copies of a data directory may be used one after another, and each must continue where the last one stopped. So
+// before every append, the signer asks peers whether they have newer entries of this author's log. Gossip reaches all
+// peers quickly, so the first few responses are enough.
 
 const (
-	// quickCheckTTL is how long an answer counts: a word is asked about more than once.
+	// quickCheckTTL is how long the result of quickCheck is reused, since one append runs the check several times.
 	quickCheckTTL = 500 * time.Millisecond
-	// quickCheckTimeout bounds the wait, glanceEnough the answers that end it.
+	// quickCheck waits for quickCheckResponses responses, but no longer than quickCheckTimeout.
 	quickCheckTimeout   = 500 * time.Millisecond
 	quickCheckResponses = 3
-	// slowPeerCooldown is when a peer is waited for again that did not answer in time, or
-	// said what was not true.
+	// slowPeerCooldown is how long quickCheck skips a peer that answered late or falsely.
 	slowPeerCooldown = 10 * time.Minute
 )
 
-// quickChecks is what is remembered of them.
+// quickChecks is the state kept between calls to quickCheck.
 type quickChecks struct {
 	mu   sync.Mutex
-	at   time.Time             // of the last
-	slow map[peer.ID]time.Time // not waited for since then
+	at   time.Time             // time of the last check
+	slow map[peer.ID]time.Time // when each peer was marked slow
 }
 
-// begin reports whether it is time to ask once more.
+// begin reports whether a new check is due, and if so records its start.
 func (g *quickChecks) begin() bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -62,14 +60,14 @@ func (g *quickChecks) isResponsive(p peer.ID) bool {
 	return !slow
 }
 
-// quickResponse is what a peer answered.
+// quickResponse says whether a peer has this node's log, and whether its copy differs.
 type quickResponse struct {
 	peer            peer.ID
 	differs, hasLog bool
 }
 
-// quickCheck takes in what peers have more of this author's log. Who is late is heard all the
-// same: then the next word waits until all were asked.
+// quickCheck briefly asks peers for newer entries of this node's log and fetches them. A late response that reports a
+// difference forces a full check before the next append.
 func (signer *Signer) quickCheck(ctx context.Context) error {
 	if signer.deps.Net == nil || !signer.quickChecks.begin() {
 		return nil
@@ -94,7 +92,8 @@ func (signer *Signer) quickCheck(ctx context.Context) error {
 	return signer.reconcileKeys()
 }
 
-// firstDifferingPeers asks peers, and gives those among the first to answer that have another log.
+// firstDifferingPeers queries the given peers, and returns those among the first responders whose copy of this node's
+// log is ahead of head or conflicts with it.
 func (signer *Signer) firstDifferingPeers(ctx context.Context, asked []peer.ID, head ledger.Head) (more []peer.ID) {
 	answers := make(chan quickResponse, len(asked))
 	for _, p := range asked {
@@ -108,7 +107,7 @@ func (signer *Signer) firstDifferingPeers(ctx context.Context, asked []peer.ID, 
 			}
 			answers <- quickResponse{p, other, any}
 			if other {
-				signer.deps.Witnesses.InvalidateOwnLog() // waits for the word that is being asked about
+				signer.deps.Witnesses.InvalidateOwnLog() // blocks until the current check has finished
 			}
 		}()
 	}

@@ -13,10 +13,10 @@ import (
 
 // RecoverRequest asks to change the keys after the signing key was stolen, or signed two histories.
 type RecoverRequest struct {
-	// VoidFrom is the first entry to revoke. Nil: in a frozen log, the first one that its two
-	// histories do not have in common; with WithoutMissing and Alone, none.
+	// VoidFrom is the first entry to revoke. If nil, a frozen log is revoked from the point where it forked;
+	// otherwise, with WithoutMissing or Alone, nothing is revoked.
 	VoidFrom *uint64 `json:"void_from,omitempty"`
-	// WithoutMissing gives up entries of the log that others have seen, but that nobody provides.
+	// WithoutMissing abandons entries that other nodes have seen but that no peer serves.
 	WithoutMissing bool `json:"without_missing,omitempty"`
 	// Alone also gives this node a new peer id, which no copy of its data directory has.
 	Alone bool `json:"alone,omitempty"`
@@ -130,7 +130,7 @@ func (signer *Signer) recordGrant(granted map[grant]time.Time, e *ledger.Entry) 
 	return err
 }
 
-// voidFrom is the first entry to take back.
+// voidFrom returns the index of the first entry that req revokes.
 func (signer *Signer) voidFrom(req RecoverRequest) (uint64, error) {
 	head, err := signer.deps.Ledger.Head(signer.deps.Me.ID)
 	if err != nil {

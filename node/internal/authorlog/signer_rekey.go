@@ -18,7 +18,7 @@ const maxAtomicEntries = 1000
 type FounderKey interface {
 	// StageFounderKey saves a new key, and returns the statements that list it and remove the earlier ones.
 	StageFounderKey() ([]ledger.Statement, error)
-	// RemovesFounderKey reports whether e is such a removal.
+	// RemovesFounderKey reports whether e removes an earlier member key of the founder.
 	RemovesFounderKey(e *ledger.Entry) bool
 }
 
@@ -30,7 +30,7 @@ type rekeyPlan struct {
 
 // RotateKeys replaces the author's keys, and a founder's member key, with keys that no copy of the data directory has.
 func (signer *Signer) RotateKeys(ctx context.Context) (AuthorStatus, error) {
-	signer.deps.CopyFinder.SeekCopies(ctx) // one may have changed the keys already
+	signer.deps.CopyFinder.SeekCopies(ctx) // a copy may have changed the keys already
 	return signer.rekey(ctx, func() (rekeyPlan, error) { return rekeyPlan{}, nil })
 }
 

@@ -16,40 +16,39 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// Data that was restored from a backup signs nothing before it is known how long the log
-// is by now, and all of it is here: who does not know of an entry signs a second history,
-// and who does not know of a change of keys loses the author for good with another one.
-// So say
+// A node restored from a backup does not sign until it knows the current size of its log and has all entries. Missing
+// an entry would fork the log, and missing a key change would lose the author permanently with the next one. The size
+// is confirmed by any of:
 //
-//	the quorum of the witnesses, where a policy wants one
-//	three peers that keep the log, where none does: one may be behind, or lie
-//	another node that signs as this author: it has all of the log
-//	the user: nobody else has it
+//   - the witness quorum, if the policy requires one
+//   - otherwise three peers that store the log, since a single peer may lag or lie
+//   - another node that signs as this author, which has the whole log
+//   - the user, who states that nobody else has the log
 //
-// An author who never released anything is no exception: the backup may be older than the
-// first release. Peers that do not know the log do not get it from here meanwhile (package
-// logs), nor do witnesses: they would only say again what this node said.
+// An author without releases is no exception, because the backup may predate the first release. Until then the log is
+// not sent to witnesses, or to peers that lack it, since they would only echo the restored state.
 
 const (
 	minHolders = 3
-	// restoreMinBackoff is the pause after others were asked in vain the first time. Each one after
-	// is twice as long, up to restoreMaxBackoff, as long as no other peer connects.
+	// A restored node retries its queries with exponential backoff from restoreMinBackoff to restoreMaxBackoff. A
+	// change in the connected peers resets the backoff.
 	restoreMinBackoff   = 500 * time.Millisecond
 	restoreMaxBackoff   = 30 * time.Second
 	restorePollInterval = 50 * time.Millisecond
 )
 
-// Restoration hears out those who know how long the log is.
+// Restoration confirms the size of this node's log with peers and witnesses after a restore from backup.
 type Restoration struct {
 	signer *Signer
 	copies *CopyFinder
 
-	// Who has said it since the start of the node. Witnesses.Own.Mu guards them.
+	// holders and witnesses have reported the log's size since the node started. Witnesses.Own.Mu guards both.
 	holders   map[peer.ID]bool
 	witnesses map[string]bool // by their names in the policy
 }
 
-// Run asks until enough have answered, or ctx ends, so that the next word need not wait.
+// Run confirms the log's size in the background, so that the next append need not wait. It returns on success or when
+// ctx is done.
 func (r *Restoration) Run(ctx context.Context) {
 	x := r.signer
 	backoff := retry.Backoff{Min: restoreMinBackoff, Max: restoreMaxBackoff}
@@ -67,7 +66,7 @@ func (r *Restoration) Run(ctx context.Context) {
 	}
 }
 
-// awaitPeers waits, and reports whether others connected meanwhile.
+// awaitPeers waits up to pause, and reports whether the number of connected peers changed from met.
 func (r *Restoration) awaitPeers(ctx context.Context, met int, pause time.Duration) bool {
 	ctx, cancel := context.WithTimeout(ctx, pause)
 	defer cancel()
@@ -86,8 +85,8 @@ func (r *Restoration) awaitPeers(ctx context.Context, met int, pause time.Durati
 	return false
 }
 
-// confirmLogSize wants enough others to have said how long the log is, and takes in what is
-// missing. The caller is about to sign, and holds Own.Mu.
+// confirmLogSize fetches the entries that a restored log lacks. It returns an error until enough peers or witnesses
+// have confirmed the size. The caller is about to sign and holds Own.Mu.
 func (r *Restoration) confirmLogSize(ctx context.Context) error {
 	x := r.signer
 	if !x.deps.Me.Restored.Unsure() {
@@ -113,7 +112,7 @@ func (r *Restoration) confirmLogSize(ctx context.Context) error {
 		return missing
 	}
 	if c := x.signingCopy(); c != nil {
-		// It goes on undisturbed, until the user says which one is to.
+		// Leave the other node as the signer until the user chooses between the two.
 		x.deps.Me.Restored.Say("another node signs for your author")
 		if ctx.Value(ignoreCopyKey{}) != nil {
 			return nil
@@ -136,8 +135,8 @@ func (r *Restoration) done() error {
 	return nil
 }
 
-// NobodyElse takes the user's word for it that nobody has more of this author's log. Where
-// somebody shows more, nothing is signed all the same.
+// NobodyElse lets a restored node sign, on the user's assurance that no other node has newer entries. Signing is still
+// refused if a peer proves otherwise.
 func (r *Restoration) NobodyElse(ctx context.Context) (AuthorStatus, error) {
 	x := r.signer
 	x.AppendMu.Lock()
@@ -171,7 +170,7 @@ func (r *Restoration) queryHolders(ctx context.Context) error {
 	var (
 		wg     sync.WaitGroup
 		mu     sync.Mutex
-		others []peer.ID // that have another log than the one here
+		others []peer.ID // peers whose copy differs from the local log
 	)
 	for _, p := range slices.Compact(asked) {
 		wg.Go(func() {
@@ -193,7 +192,7 @@ func (r *Restoration) queryHolders(ctx context.Context) error {
 	return x.fetchOwnLog(ctx, others)
 }
 
-// queryWitnesses asks those of the policy how much of the log they have cosigned.
+// queryWitnesses asks the policy's witnesses how many entries of this node's log they have cosigned.
 func (r *Restoration) queryWitnesses(ctx context.Context) error {
 	x := r.signer
 	head, err := x.deps.Ledger.Head(x.deps.Me.ID)
@@ -232,8 +231,8 @@ func (r *Restoration) queryWitnesses(ctx context.Context) error {
 	return missing
 }
 
-// Replaced reports whether the keys of this author were changed elsewhere, to none that is
-// here. Where the next key can still change them, only the signing key was lost.
+// Replaced reports whether another node has changed this author's keys to keys that this node lacks. It returns false
+// if this node still has a valid next key.
 func (r *Restoration) Replaced() bool {
 	x := r.signer
 	keys, err := x.deps.Ledger.Keys(x.deps.Me.ID)
@@ -246,8 +245,8 @@ func (r *Restoration) Replaced() bool {
 	return !speaks && rerr == nil && !retired
 }
 
-// orReplaced says first that the keys here are of no use any more: no answer of others
-// helps then, and no signature either.
+// orReplaced returns ErrReplaced if this node's keys are obsolete and err is nil or ErrRestored, since waiting for
+// peers cannot help then. Otherwise it returns err.
 func (r *Restoration) orReplaced(err error) error {
 	if err != nil && !errors.Is(err, errdefs.ErrRestored) || r.signer.deps.Validator.IsFrozen(r.signer.deps.Me.ID) || !r.Replaced() {
 		return err
@@ -263,7 +262,7 @@ func (r *Restoration) known() []peer.ID {
 	return ids
 }
 
-// missingResponses says who has not answered yet, "" where enough have.
+// missingResponses describes the confirmations that are still missing, or returns "" if there are enough.
 func (r *Restoration) missingResponses() string {
 	for _, c := range r.copies.Copies() {
 		if p, err := peer.Decode(c.Peer); err == nil && c.Signs && r.holders[p] {

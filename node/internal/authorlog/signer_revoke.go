@@ -31,15 +31,15 @@ type RevokeRequest struct {
 type Revoked struct {
 	What    string `json:"what"` // the digest, REPO:TAG or "key" and a fingerprint
 	Author  string `json:"author"`
-	Entry   uint64 `json:"entry"`             // of the revocation
-	Existed bool   `json:"existed,omitempty"` // the log already said so
-	// Proposal is for others to sign.
+	Entry   uint64 `json:"entry"`             // index of the revocation in the log
+	Existed bool   `json:"existed,omitempty"` // the log already had this revocation
+	// Proposal is the revocation for the other key holders to sign, if a proposal was requested.
 	Proposal string `json:"proposal,omitempty"`
 }
 
-// Revoke takes back a tag, whose later releases count again, or for good a digest,
-// also one that was endorsed or attested, or what a key signed. The founder of a private network
-// can also name a release of a former member.
+// Revoke revokes a tag, a digest or a key. A revoked tag can be released again. Revoking a digest is permanent, and
+// also works for images that were only endorsed or attested. The founder of a private network can also revoke a former
+// member's release.
 func (signer *Signer) Revoke(ctx context.Context, req RevokeRequest) (Revoked, error) {
 	w, err := signer.withdrawalFor(ctx, req)
 	if err != nil {
@@ -50,7 +50,7 @@ func (signer *Signer) Revoke(ctx context.Context, req RevokeRequest) (Revoked, e
 	}
 	res, err := signer.withdraw(ctx, *w, req.Way)
 	if _, attested := (imageFinder{Signer: signer}).attestedDigest(req.Target); attested && err == nil && !req.Propose {
-		req.LastValid = 0 // it is an entry of the other log
+		req.LastValid = 0 // it referred to the former member's log
 		_, err = signer.revokeOwn(ctx, req)
 	}
 	return res, err
@@ -74,7 +74,7 @@ func (signer *Signer) revokeOwn(ctx context.Context, req RevokeRequest) (Revoked
 	return Revoked{What: st.String(), Author: said.Author, Entry: said.Entry, Existed: said.Existed, Proposal: said.Proposal}, err
 }
 
-// revocation is the statement that a request asks for.
+// revocation builds the unsigned revocation for req.
 func (signer *Signer) revocation(req RevokeRequest) (*ledger.Revoke, error) {
 	st := &ledger.Revoke{Reason: req.Reason, LastValid: req.LastValid}
 	if req.Key != "" {
@@ -113,8 +113,8 @@ func (signer *Signer) revocation(req RevokeRequest) (*ledger.Revoke, error) {
 	return st, nil
 }
 
-// attestedDigest is the digest in a name, HOST/REPO@DIGEST or AUTHOR/REPO@DIGEST, if this author said
-// something of that image.
+// attestedDigest returns the digest in HOST/REPO@DIGEST or AUTHOR/REPO@DIGEST. ok is true only if this author has
+// signed, attested or shared that image.
 func (i imageFinder) attestedDigest(name string) (d digest.Digest, ok bool) {
 	_, text, pinned := strings.Cut(name, "@")
 	if d, ok = image.MeantDigest(text); !pinned || !ok {
@@ -124,8 +124,7 @@ func (i imageFinder) attestedDigest(name string) (d digest.Digest, ok bool) {
 	return d, err == nil && len(said) > 0
 }
 
-// ownKey finds the one key that ever spoke for this author whose fingerprint
-// begins like this.
+// ownKey expands a fingerprint prefix, which must match exactly one current or former key of this author.
 func (signer *Signer) ownKey(begins string) (string, error) {
 	if len(begins) < 8 {
 		return "", fmt.Errorf("%w: at least 8 digits of the key's fingerprint are needed", errdefs.ErrBadRequest)
@@ -152,7 +151,7 @@ func (signer *Signer) ownKey(begins string) (string, error) {
 	return found, nil
 }
 
-// checkKeyRevocable wants enough keys to be left without one.
+// checkKeyRevocable returns an error if revoking the key would leave fewer keys than the signing threshold.
 func (signer *Signer) checkKeyRevocable(fingerprint string) error {
 	keys, err := signer.deps.Ledger.Keys(signer.deps.Me.ID)
 	if err != nil {
@@ -165,13 +164,12 @@ func (signer *Signer) checkKeyRevocable(fingerprint string) error {
 	return nil
 }
 
-// lastReleased is the last entry of this author's log that a revocation is
-// about.
+// lastReleased returns the index of the last entry in this author's log that st applies to.
 func (signer *Signer) lastReleased(ctx context.Context, st *ledger.Revoke) (uint64, error) {
 	never := fmt.Errorf("%w: you have not released %s", errdefs.ErrNotFound, st)
 	if st.Key != "" {
 		head, err := signer.deps.Ledger.Head(signer.deps.Me.ID)
-		return head.Size, err // all that it signed so far may stay good
+		return head.Size, err // a key can be revoked without voiding any entry
 	}
 	if st.Digest == "" {
 		rec, err := signer.deps.Catalog.Resolve(ctx, signer.deps.Me.ID, st.Repo, st.Tag)
@@ -203,8 +201,7 @@ func (signer *Signer) lastReleased(ctx context.Context, st *ledger.Revoke) (uint
 	return last, nil
 }
 
-// statementsAbout is what this author said of a digest besides releasing it: signatures and other
-// statements, and that it shares it.
+// statementsAbout returns the positions of this author's signatures, attestations and shares of d.
 func statementsAbout(x *Signer, d digest.Digest) ([]store.EntryAt, error) {
 	said, err := x.deps.Store.About(string(d), x.deps.Me.ID)
 	shared, serr := x.deps.Store.Shares(string(d), x.deps.Me.ID, 1)
@@ -213,7 +210,7 @@ func statementsAbout(x *Signer, d digest.Digest) ([]store.EntryAt, error) {
 
 // isRevoked reports whether the log has such a revocation already, and where.
 func (signer *Signer) isRevoked(st *ledger.Revoke, released uint64) (entry uint64, is bool, err error) {
-	key := "revoked/digest/" + string(st.Digest) // package ledger: State
+	key := "revoked/digest/" + string(st.Digest) // key format of the log state in package ledger
 	switch {
 	case st.Key != "":
 		key = stateRevokedKey + st.Key

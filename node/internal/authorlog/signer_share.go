@@ -9,12 +9,12 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// maxPriorShares bounds what this author said of a tag before that a new word is compared with.
+// maxPriorShares limits how many of this author's earlier shares of a tag are checked for a duplicate.
 const maxPriorShares = 64
 
-// Share says in this author's log what a tag of another registry was on a day, and proves it, or
-// proposes to say so: then there is no proof. What Existed is in the log already, and the tag was
-// nothing else since, or is said to have been this on the same day.
+// Share appends a share entry, which states the digest of an upstream tag on a given day, and returns its proof. With
+// opts.Propose there is no proof. An equal earlier entry is reused (Existed) if the tag has not changed since, or if
+// it has the same date.
 func Share(ctx context.Context, x *Signer, s *ledger.Share, opts SignOptions) (Appended, *ledger.Proved, error) {
 	st, err := s.Attest()
 	if err != nil {
@@ -31,7 +31,7 @@ func Share(ctx context.Context, x *Signer, s *ledger.Share, opts SignOptions) (A
 	if err != nil && p == nil {
 		return out, nil, err
 	}
-	if err != nil { // it is signed: what the index lacks is read again at the next start
+	if err != nil { // the entry is committed; the next start indexes it
 		x.log.Warn("what was shared is not in the index", "entry", p.Index, "err", err)
 	}
 	if out.Existed {
@@ -41,17 +41,17 @@ func Share(ctx context.Context, x *Signer, s *ledger.Share, opts SignOptions) (A
 	return out, p, nil
 }
 
-// shareOfTag finds where this author says the same of a tag.
+// shareOfTag returns the index of an entry in this author's log that makes s redundant.
 func shareOfTag(x *Signer, s *ledger.Share, st *ledger.Attest) (entry uint64, is bool, err error) {
 	places, err := x.deps.Store.Shares(s.Name(), x.deps.Me.ID, maxPriorShares)
 	if err != nil {
 		return 0, false, err
 	}
-	stayed := true // the tag was the same since
+	stayed := true // no newer entry has another digest for the tag
 	for _, at := range places {
 		e, err := x.deps.Catalog.Shares.At(at, s.Name())
 		if errdefs.IsNotFound(err) {
-			continue // it was taken back
+			continue // revoked
 		}
 		if err != nil {
 			return 0, false, err

@@ -19,36 +19,33 @@ import (
 	"github.com/dockchains/dockchain/reputation"
 )
 
-// An author whose data directory is an old copy would sign a second history with
-// the next word. Therefore nothing is appended to the log of this author after a
-// start before others were asked how much of it they have seen: the peers, who
-// give what is missing here, and the witnesses of the policy, who say its size.
+// A node that runs on an outdated copy of its data directory would fork its log with the next append. So before the
+// first append after a start, it asks peers for missing entries and the policy's witnesses for the log's size:
 //
-//	another node signs with the same key             nothing is signed (ErrCopied)
-//	a peer has more, and it continues the log here   it is taken, and signing goes on
-//	a peer shows more, and nobody gives it           nothing is signed (ErrBehind)
-//	a peer has another history                       the log is frozen: two were signed
-//	a witness has seen more, and no peer has it      nothing is signed (ErrBehind)
-//	a witness has seen another history               nothing is signed (ErrDiverged)
-//	no witness of a policy with a quorum answers     nothing is signed (ErrUnwitnessed)
-//	nobody answers, and no quorum is wanted          signing goes on
+//	another node signs with the same key             refuse to sign (ErrCopied)
+//	a peer has entries that extend the local log     fetch them, then sign
+//	a peer proves more entries, nobody serves them   refuse to sign (ErrBehind)
+//	a peer has another history                       freeze the forked log
+//	a witness has seen more, and no peer has it      refuse to sign (ErrBehind)
+//	a witness has seen another history               refuse to sign (ErrDiverged)
+//	a quorum is required, and no witness answers     refuse to sign (ErrUnwitnessed)
+//	no quorum is required, and nobody answers        sign
 //
-// After that some peers are asked before each word, briefly: see glance. Data that was
-// restored with dockchain restore wants more: see Restoration.
+// Later appends only run quickCheck. After dockchain restore the checks are stricter; see Restoration.
 
 const (
-	// maxOwnLogPeers bounds the peers asked for this author's log at once, ownLogTimeout
-	// the wait for their answers and for those of the witnesses.
+	// maxOwnLogPeers limits the peers that are queried about this node's log. ownLogTimeout limits the wait for peers
+	// and witnesses.
 	maxOwnLogPeers = 16
 	ownLogTimeout  = 5 * time.Second
-	// knownPeerTimeout is how long the first word after a start waits for one of the
-	// peers known from before.
+	// knownPeerTimeout is how long the first append after a start waits for a previously known peer to connect.
 	knownPeerTimeout = 5 * time.Second
 )
 
 type ignoreMissingKey struct{}
 
-// EnsureReady is called before anything is signed. In a private network it has the log say whose it is.
+// EnsureReady returns an error unless it is safe to append to this node's log. In a private network it also appends
+// the membership entry if that is missing. Call it before signing anything.
 func (signer *Signer) EnsureReady(ctx context.Context) error {
 	if err := signer.ensureLogComplete(ctx); err != nil {
 		return err
@@ -56,8 +53,8 @@ func (signer *Signer) EnsureReady(ctx context.Context) error {
 	return signer.signMembership(ctx)
 }
 
-// ensureLogComplete wants the log of this author to be whole, and nobody else to sign with its key. It asks thoroughly once
-// after a start and when there is doubt, and else briefly.
+// ensureLogComplete checks that this node has all of its own log and that no other node signs with its key. It runs
+// the full check after a start or InvalidateOwnLog, and otherwise only quickCheck.
 func (signer *Signer) ensureLogComplete(ctx context.Context) (err error) {
 	signer.deps.Witnesses.Own.Mu.Lock()
 	defer signer.deps.Witnesses.Own.Mu.Unlock()
@@ -76,7 +73,7 @@ func (signer *Signer) ensureLogComplete(ctx context.Context) (err error) {
 		if !left {
 			return signer.quickCheck(ctx)
 		}
-		signer.deps.Witnesses.Own.Complete = false // what the other one signed is to be taken in
+		signer.deps.Witnesses.Own.Complete = false // fetch what the departed copy signed
 	}
 	if err := signer.syncOwnLog(ctx); err != nil {
 		if ctx.Value(ignoreMissingKey{}) == nil || !errors.Is(err, errdefs.ErrBehind) && !errors.Is(err, errdefs.ErrDiverged) {
@@ -116,14 +113,13 @@ func (signer *Signer) syncOwnLog(ctx context.Context) error {
 	return signer.checkWitnessedSize(ctx)
 }
 
-// requiresQuorum reports whether this author's policy wants cosignatures.
+// requiresQuorum reports whether the witness policy requires cosignatures.
 func (signer *Signer) requiresQuorum() bool {
 	return signer.deps.Validator.Rule.Policy != nil && signer.deps.Validator.Rule.Policy.Quorum != "none" && len(signer.deps.Validator.Rule.Policy.Witnesses) > 0
 }
 
-// fetchRest wants somebody to be asked for the rest of a log that was lost here and begun
-// again: a node with a new database knows no peer yet, and its first word would begin a
-// second history.
+// fetchRest asks peers for the rest of this node's log after the database was lost, and fails if none answers. Such a
+// node knows no peers yet, and its first append would fork the log.
 func (signer *Signer) fetchRest(ctx context.Context) error {
 	head, err := signer.deps.Ledger.Head(signer.deps.Me.ID)
 	if err != nil || !signer.deps.Me.Again || head.Size > 1 || signer.deps.Syncer.FetchRest(ctx, signer.deps.Me.ID) {
@@ -132,8 +128,8 @@ func (signer *Signer) fetchRest(ctx context.Context) error {
 	return fmt.Errorf("%w: the data directory was lost, and no node that may have the rest of the log answers", errdefs.ErrBehind)
 }
 
-// awaitKnownPeers waits a moment for a node that was just started to find one of
-// the peers that it had.
+// awaitKnownPeers waits up to knownPeerTimeout for a first connection, if the node has saved peers from an earlier
+// run.
 func (signer *Signer) awaitKnownPeers(ctx context.Context) {
 	known, err := signer.deps.Store.Peers()
 	if err != nil || len(known) == 0 {
@@ -152,8 +148,8 @@ func (signer *Signer) awaitKnownPeers(ctx context.Context) {
 	}
 }
 
-// syncFromPeers fetches from peers what they have of this author's log and is
-// missing here. A peer who has made it up is blamed for it and changes nothing.
+// syncFromPeers fetches missing entries of this node's log from peers. Forged entries are dropped and their sender is
+// penalized.
 func (signer *Signer) syncFromPeers(ctx context.Context) error {
 	head, err := signer.deps.Ledger.Head(signer.deps.Me.ID)
 	if err != nil {
@@ -180,7 +176,7 @@ func (signer *Signer) syncFromPeers(ctx context.Context) error {
 	return signer.fetchOwnLog(ctx, from)
 }
 
-// ownLogPeers are those that are asked for this author's log.
+// ownLogPeers returns the connected peers to query about this node's log, best reputation first.
 func (signer *Signer) ownLogPeers() []peer.ID {
 	var out []peer.ID
 	ranked := signer.deps.Reputation.Rank(reputation.Peer, peers.PeerStrings(signer.deps.Net.Connected()))
@@ -192,9 +188,8 @@ func (signer *Signer) ownLogPeers() []peer.ID {
 	return out
 }
 
-// fetchOwnLog fetches what peers say they have more of this author's log. Of one that shows
-// an entry with this author's signatures it is true: then nothing may be signed before
-// it is here.
+// fetchOwnLog fetches newer entries of this node's log from the given peers. It returns ErrBehind if a peer proves
+// that entries exist which could not be fetched.
 func (signer *Signer) fetchOwnLog(ctx context.Context, from []peer.ID) error {
 	known := uint64(0)
 	for _, p := range from {
@@ -217,8 +212,8 @@ func (signer *Signer) fetchOwnLog(ctx context.Context, from []peer.ID) error {
 	return fmt.Errorf("%w: %d entries, and this node has %d", errdefs.ErrBehind, known, head.Size)
 }
 
-// peerHeadDiffers reports whether a peer says that it has another log of this author
-// than the one here or its beginning, and whether it has any.
+// peerHeadDiffers reports whether p claims a copy of this node's log that is ahead of head or conflicts with it, and
+// whether p has the log at all.
 func (signer *Signer) peerHeadDiffers(ctx context.Context, p peer.ID, head ledger.Head) (other, any bool) {
 	parts, err := signer.deps.Syncer.RequestParts(ctx, p, reconcile.Pull{MaxBytes: 1, Wants: []reconcile.Want{{Author: signer.deps.Me.ID, From: head.Size}}})
 	if err != nil {
@@ -228,7 +223,7 @@ func (signer *Signer) peerHeadDiffers(ctx context.Context, p peer.ID, head ledge
 	return a.Size > head.Size || a.Size == head.Size && noteText(a.Checkpoint) != noteText(head.Checkpoint), a.Size > 0
 }
 
-// noteText is what signatures of a checkpoint are over.
+// noteText returns the text of a signed note without its signatures, or "" if the note is malformed.
 func noteText(signed []byte) string {
 	n, err := note.Parse(signed)
 	if err != nil {
@@ -237,8 +232,8 @@ func noteText(signed []byte) string {
 	return n.Text
 }
 
-// reconcileKeys puts the keys in their places, in case that what was caught up with
-// changes them. The caller is about to sign.
+// reconcileKeys updates the key files and the signing key if fetched entries have rotated this author's keys. The
+// caller is about to sign.
 func (signer *Signer) reconcileKeys() error {
 	keys, err := signer.deps.Ledger.Keys(signer.deps.Me.ID)
 	if err != nil || signer.deps.Me.Files == nil || keys.Has(signer.deps.Me.Key.Public()) {

@@ -12,11 +12,11 @@ import (
 // TransferRequest asks to give a repository of this author to another one.
 type TransferRequest struct {
 	Name string `json:"name"` // me/REPO
-	To   string `json:"to"`   // petname or author id
+	To   string `json:"to"`   // alias or author id
 	Way
 }
 
-// AcceptRequest asks to accept a repository that its author gives to this one.
+// AcceptRequest asks to accept a repository that another author has transferred to you.
 type AcceptRequest struct {
 	Name string `json:"name"` // AUTHOR/REPO
 	Way
@@ -47,7 +47,7 @@ func (signer *Signer) Transfer(ctx context.Context, req TransferRequest) (Append
 	})
 }
 
-// AcceptRepository takes over what another author's log gives to this one.
+// AcceptRepository accepts a repository that another author has transferred to this node's author.
 func (signer *Signer) AcceptRepository(ctx context.Context, req AcceptRequest) (Appended, error) {
 	from, repo, err := signer.deps.Catalog.ParseRepo(req.Name)
 	if err != nil {

@@ -13,12 +13,12 @@ import (
 
 // VouchRequest asks to vouch for another author.
 type VouchRequest struct {
-	Author string    `json:"author"` // petname or author id
+	Author string    `json:"author"` // alias or author id
 	Until  time.Time `json:"until"`  // a time in the past ends a vouch
 	Way
 }
 
-// Vouch speaks for another author until a time, as the last word on it.
+// Vouch vouches for another author until req.Until. It replaces any earlier vouch for that author.
 func (signer *Signer) Vouch(ctx context.Context, req VouchRequest) (Appended, error) {
 	author, err := signer.deps.Catalog.ResolveAuthor(req.Author)
 	if err != nil {
@@ -42,7 +42,7 @@ func (signer *Signer) Vouch(ctx context.Context, req VouchRequest) (Appended, er
 	})
 }
 
-// vouchesBy are for whom an author's log speaks now.
+// vouchesBy returns the unexpired vouches that the given author has made.
 func (signer *Signer) vouchesBy(ctx context.Context, by ledger.AuthorID) ([]Voucher, error) {
 	names, err := signer.deps.Catalog.NamedAuthors()
 	if err != nil {

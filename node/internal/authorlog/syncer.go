@@ -35,8 +35,8 @@ type SyncerDeps struct {
 type Syncer struct {
 	deps      SyncerDeps
 	log       *slog.Logger
-	catchUps  *fairQueue   // single logs
-	compares  *fairQueue   // all logs of a peer
+	catchUps  *fairQueue   // jobs that fetch one log
+	compares  *fairQueue   // jobs that reconcile all logs with a peer
 	delayed   atomic.Int64 // catch-ups that wait to be tried again
 	compared  comparedHeads
 	refreshes *cache.LRU[ledger.AuthorID, refreshState]
@@ -54,7 +54,7 @@ func NewSyncer(deps SyncerDeps, log *slog.Logger) *Syncer {
 	}
 }
 
-// Run catches up and compares, until ctx ends.
+// Run processes sync jobs and periodically reconciles logs with peers, until ctx is done.
 func (syncer *Syncer) Run(ctx context.Context) {
 	var wg sync.WaitGroup
 	wg.Go(func() { syncer.compareLoop(ctx) })

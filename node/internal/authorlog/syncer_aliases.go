@@ -13,7 +13,7 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// SetAlias gives an author a name of this user's own.
+// SetAlias sets the user's alias for an author, and requests the author's log again if a quota refused it.
 func (syncer *Syncer) SetAlias(ctx context.Context, a Alias) error {
 	a.Name, a.Author = typed.Word(a.Name), strings.ToLower(typed.Word(a.Author))
 	author, err := ledger.ParseAuthorID(a.Author)
@@ -34,7 +34,7 @@ func (syncer *Syncer) SetAlias(ctx context.Context, a Alias) error {
 	return nil
 }
 
-// RemoveAlias forgets a petname.
+// RemoveAlias deletes an alias.
 func (syncer *Syncer) RemoveAlias(_ context.Context, name string) error {
 	err := syncer.deps.Store.DeleteAlias(typed.Word(name))
 	if errors.Is(err, store.ErrNotFound) {
@@ -43,7 +43,7 @@ func (syncer *Syncer) RemoveAlias(_ context.Context, name string) error {
 	return errors.Join(err, syncer.deps.Catalog.LoadAliases())
 }
 
-// retryRefused asks the peers for a log that a limit kept out and may not any more.
+// retryRefused requests author's log again if a quota refused it. Call it when the quota may have grown.
 func (syncer *Syncer) retryRefused(author ledger.AuthorID) {
 	gap, _ := syncer.deps.Validator.rejected.gap(author) // the verdict reports errors
 	if gap == nil && syncer.deps.Quotas.RefusalReason(author) == nil {
@@ -81,8 +81,8 @@ func (syncer *Syncer) RecordVouches(entries []*ledger.Entry) error {
 	return nil
 }
 
-// LoadVouches reads for whom the trusted authors vouch: all of them, or the one
-// given.
+// LoadVouches loads the vouches made by the author only or, if only is "", by this node's author and all aliased
+// authors.
 func (syncer *Syncer) LoadVouches(ctx context.Context, only ledger.AuthorID) error {
 	authors := []ledger.AuthorID{only}
 	if only == "" {

@@ -17,46 +17,44 @@ import (
 )
 
 const (
-	// catchUpWorkers fetch logs, half of them at most from the same peer;
-	// compareWorkers compare all logs with those of a peer, which takes long.
+	// catchUpWorkers is the number of concurrent log fetches, at most half of them from one peer. compareWorkers is
+	// the number of concurrent reconciliations, which take much longer.
 	catchUpWorkers = 4
 	compareWorkers = 2
-	// Bounds of what waits, for each peer and in peers.
+	// Queue limits: waiting jobs per peer, and peers with waiting jobs.
 	catchUpsPerPeer = 256
 	comparesPerPeer = 2
 	maxSources      = 256
 	// maxCatchUpTries bounds the requests for a log that is known to be longer than the local copy.
 	maxCatchUpTries = 8
-	// compareInterval is how often the logs of some peer are compared with ours:
-	// gossip is a hint, and now and then one is missed.
+	// compareInterval is how often all logs are reconciled with a random peer, to make up for lost gossip.
 	compareInterval = time.Minute
-	// recompareDelay is when a new peer takes part in gossip, at the latest.
+	// recompareDelay is the delay before a second reconciliation with a new peer. By then gossip with that peer has
+	// started.
 	recompareDelay = 3 * time.Second
 )
 
 // catchUpBackoff spaces the attempts to catch up with one log.
 var catchUpBackoff = retry.Backoff{Min: 50 * time.Millisecond, Max: 5 * time.Second}
 
-// syncJob is a log, or with no author the list of all logs, to be had from a
-// peer.
+// syncJob is a job to fetch author's log from a peer or, if author is empty, to reconcile all logs with the peer.
 type syncJob struct {
 	author ledger.AuthorID
 	from   peer.ID
 	size   uint64 // entries that the log is known to have
 	signed []byte // a checkpoint with cosignatures to keep, if it becomes the newest
-	tries  int    // so far
-	keys   int    // changes of keys that the log is known to have, if there are more than here
+	tries  int    // attempts so far
+	keys   int    // key changes the log is known to have, if the local copy has fewer
 }
 
-// OnConnect is called for each new peer: its logs are compared with ours, and
-// what is longer there is fetched. Gossip between the two begins only after
-// that, and what was passed on in between is found by comparing again.
+// OnConnect schedules two log reconciliations with a new peer. The second finds entries that were published after the
+// first but before gossip with the peer started.
 func (syncer *Syncer) OnConnect(p peer.ID) {
 	syncer.enqueue(syncJob{from: p})
 	syncer.enqueueAfter(syncJob{from: p}, recompareDelay)
 }
 
-// Enqueue has the log of an author brought from a peer, soon.
+// Enqueue schedules a fetch of author's log from a peer.
 func (syncer *Syncer) Enqueue(author ledger.AuthorID, from peer.ID) {
 	syncer.enqueue(syncJob{author: author, from: from})
 }
@@ -71,7 +69,7 @@ func (syncer *Syncer) enqueue(c syncJob) {
 	}
 }
 
-// runWorkers works off what waits, with so many workers, until ctx ends.
+// runWorkers processes the queue with the given number of goroutines until ctx is done.
 func (syncer *Syncer) runWorkers(ctx context.Context, waiting *fairQueue, workers int) {
 	var wg sync.WaitGroup
 	for range workers {
@@ -112,7 +110,7 @@ func (syncer *Syncer) process(ctx context.Context, c syncJob) {
 	}
 }
 
-// localSize is how far a log reaches here, 0 when that cannot be told.
+// localSize returns the number of local entries of author's log, including staged ones, or 0 on error.
 func (syncer *Syncer) localSize(ctx context.Context, author ledger.AuthorID) uint64 {
 	size, _, err := syncer.deps.Ledger.Reached(ctx, author)
 	if err != nil {
@@ -121,8 +119,7 @@ func (syncer *Syncer) localSize(ctx context.Context, author ledger.AuthorID) uin
 	return size
 }
 
-// resumeLater goes on, soon and with whoever there is, with a log of which only
-// some could be had.
+// resumeLater schedules the rest of a partly fetched log, and reports whether author's log is partly fetched.
 func (syncer *Syncer) resumeLater(author ledger.AuthorID, from peer.ID) bool {
 	st, err := syncer.deps.Ledger.Staged(author)
 	if err == nil {
@@ -131,8 +128,8 @@ func (syncer *Syncer) resumeLater(author ledger.AuthorID, from peer.ID) bool {
 	return err == nil
 }
 
-// pickPeer is whom to ask: who passed the news on, and from the second time on,
-// one after the other, one of the other peers.
+// pickPeer returns the peer for c's next attempt. Attempts alternate between the announcing peer and the connected
+// peers, in order of reputation.
 func (syncer *Syncer) pickPeer(c syncJob) peer.ID {
 	if c.tries%2 == 0 {
 		return c.from
@@ -148,8 +145,8 @@ func (syncer *Syncer) pickPeer(c syncJob) peer.ID {
 	return p
 }
 
-// retryLater asks again for a log that is still shorter here than it is known to
-// be. Whoever passes news on may not have caught up with it yet.
+// retryLater requeues c with backoff if the local log is still incomplete. The peer that forwarded the gossip may not
+// have fetched the entries yet itself.
 func (syncer *Syncer) retryLater(c syncJob) {
 	head, err := syncer.deps.Ledger.Head(c.author)
 	if err != nil && !errdefs.IsNotFound(err) {
@@ -178,8 +175,7 @@ func (syncer *Syncer) enqueueAfter(c syncJob, pause time.Duration) {
 	})
 }
 
-// compareLoop compares logs with one peer after the other, so that what
-// gossip did not bring comes all the same.
+// compareLoop periodically reconciles logs with a random peer, to get entries that gossip missed.
 func (syncer *Syncer) compareLoop(ctx context.Context) {
 	tick := time.NewTicker(compareInterval)
 	defer tick.Stop()
@@ -195,15 +191,15 @@ func (syncer *Syncer) compareLoop(ctx context.Context) {
 	}
 }
 
-// maxCatchUps bounds the catch-ups that wait to be tried again; a hint beyond it
-// is dropped, and the next gossip or connection asks again.
+// maxCatchUps limits the sync jobs that wait for a retry. Further jobs are dropped; the next gossip message or
+// connection creates them again.
 const maxCatchUps = 1024
 
-// fetchLogTimeout bounds the search for a log that nobody here has heard of.
+// fetchLogTimeout limits how long FetchLog and FetchRest search for a log.
 const fetchLogTimeout = 10 * time.Second
 
-// FetchRest asks peers, and those who announce it, for more of a log that is here, and
-// reports whether anybody answered.
+// FetchRest asks connected peers and DHT providers for newer entries of a local log, and reports whether any of them
+// answered.
 func (syncer *Syncer) FetchRest(ctx context.Context, author ledger.AuthorID) bool {
 	ctx, cancel := context.WithTimeout(ctx, fetchLogTimeout)
 	defer cancel()
@@ -218,7 +214,7 @@ func (syncer *Syncer) FetchRest(ctx context.Context, author ledger.AuthorID) boo
 	return answered.Load()
 }
 
-// FetchLog asks peers for a log that is not here, and reports whether it is now.
+// FetchLog fetches an unknown author's log from peers, and reports whether it succeeded.
 func (syncer *Syncer) FetchLog(ctx context.Context, author ledger.AuthorID) bool {
 	if syncer.deps.Net == nil {
 		return false

@@ -8,8 +8,8 @@ import (
 	"github.com/dockchains/dockchain/ledger/reconcile"
 )
 
-// comparedHeads remembers the heads of logs that were read, contradict what is
-// here and changed nothing, so that they are not read again at each comparison.
+// comparedHeads remembers conflicting log heads that have been downloaded and rejected, so that later reconciliations
+// skip them.
 type comparedHeads struct {
 	roots *cache.LRU[ledger.AuthorID, tlog.Hash]
 }

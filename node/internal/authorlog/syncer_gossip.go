@@ -28,7 +28,7 @@ func (syncer *Syncer) ValidateGossip(ctx context.Context, from peer.ID, data []b
 	var behind *ledger.Behind
 	switch {
 	case err == nil && syncer.isLatest(entry):
-		return Accept // caught up with already; others may not have
+		return Accept // already stored, but other peers may lack it
 	case err == nil:
 		return Ignore
 	case errors.As(err, &behind) && !behind.Keys && syncer.deps.Validator.IsFrozen(behind.Author):
@@ -41,7 +41,7 @@ func (syncer *Syncer) ValidateGossip(ctx context.Context, from peer.ID, data []b
 		}
 		return Accept
 	case errors.Is(err, ledger.ErrFork), errors.Is(err, ledger.ErrSuperseded):
-		return Ignore // who passed it on may have seen no other history
+		return Ignore // the sender may not know of the other history
 	case !errdefs.IsForgery(err):
 		syncer.log.Warn("cannot check an entry", "err", err)
 		return Ignore
@@ -67,12 +67,12 @@ func (syncer *Syncer) onOverQuota(from peer.ID, p *ledger.Proved, behind *ledger
 	}
 }
 
-// Receive takes an entry that Judge accepted. The entries before it that are
-// missing here are fetched from the peer that passed it on.
+// Receive handles a gossiped entry that ValidateGossip accepted. It schedules a fetch of the missing entries from the
+// sender.
 func (syncer *Syncer) Receive(ctx context.Context, from peer.ID, data []byte) {
 	p, err := ledger.DecodeProved(data)
 	if err != nil {
-		return // Judge had it, and accepts no such thing
+		return // ValidateGossip rejects such data
 	}
 	author := ledger.AuthorIDOf(p.Inception)
 	c := syncJob{author: author, from: from, size: p.Index + 1}
@@ -90,7 +90,7 @@ func (syncer *Syncer) Receive(ctx context.Context, from peer.ID, data []byte) {
 		}
 	}
 	if len(syncer.deps.Validator.WitnessKeys()) > 0 {
-		c.signed = p.Checkpoint // who passed it on may not have kept its cosignatures
+		c.signed = p.Checkpoint // the sender may not have stored the cosignatures
 	}
 	syncer.enqueue(c)
 }

@@ -17,17 +17,15 @@ import (
 )
 
 const (
-	// compareTimeout bounds the comparison with one peer and all the logs that
-	// it brings.
+	// compareTimeout limits one reconciliation with a peer, including the log fetches.
 	compareTimeout = 10 * time.Minute
-	// maxFailures is how many logs in a row a peer may fail to give before the
-	// comparison with it ends.
+	// maxFailures is the number of consecutive failed log fetches that ends a reconciliation.
 	maxFailures = 8
-	// MultiPartSize is how many bytes of entries are asked for at once, of many logs.
+	// MultiPartSize is the byte limit of a request for entries of several logs.
 	MultiPartSize = 256 << 10
 )
 
-// UpdateHeads brings the index of heads up to what entries were added to.
+// UpdateHeads updates the advertised heads of the logs that entries were added to.
 func (syncer *Syncer) UpdateHeads(entries []*ledger.Entry) error {
 	var last ledger.AuthorID
 	for _, e := range entries {
@@ -46,7 +44,7 @@ func (syncer *Syncer) UpdateHeads(entries []*ledger.Entry) error {
 	return nil
 }
 
-// HandleReconcile tells which heads here differ from the asker's.
+// HandleReconcile answers one round of set reconciliation with the local log heads that differ from the peer's.
 func (syncer *Syncer) HandleReconcile(_ context.Context, from peer.ID, req []byte) ([]byte, error) {
 	var also []reconcile.Head
 	if own, err := syncer.deps.Ledger.Head(syncer.deps.Me.ID); err == nil && syncer.deps.Catalog.isWithheld(own) && syncer.deps.Catalog.isVisibleTo(from, own) {
@@ -59,8 +57,8 @@ func (syncer *Syncer) HandleReconcile(_ context.Context, from peer.ID, req []byt
 	return b, nil
 }
 
-// compare finds out which logs a peer has that are longer than here, or other
-// than here, and catches up with them; then, which of them are frozen there.
+// compare fetches the logs that are longer or different at a peer, and then the evidence for logs that the peer has
+// frozen.
 func (syncer *Syncer) compare(ctx context.Context, from peer.ID) error {
 	ctx, cancel := context.WithTimeout(ctx, compareTimeout)
 	defer cancel()
@@ -97,17 +95,16 @@ func (syncer *Syncer) compareHeads(ctx context.Context, from peer.ID) error {
 	return nil
 }
 
-// prefetchedPart is a part of a log that came with those of others.
+// prefetchedPart is a part of a log that arrived in a batched response.
 type prefetchedPart struct {
-	from uint64 // the index that it was asked for from
+	from uint64 // index of the first requested entry
 	part reconcile.Part
 }
 
-// syncHeads catches up with logs that a peer has more of. Many of them come in
-// one answer.
+// syncHeads fetches the logs for which a peer has newer or different heads, many logs per request.
 func (syncer *Syncer) syncHeads(ctx context.Context, from peer.ID, heads []reconcile.Head, failures *int) error {
 	heads = slices.DeleteFunc(slices.Clone(heads), func(h reconcile.Head) bool { return !syncer.needsSync(h) })
-	// One that is on its way in parts goes on where it stopped.
+	// Partly fetched logs resume in their own jobs.
 	heads = slices.DeleteFunc(heads, func(h reconcile.Head) bool { return syncer.resumeLater(h.Author, from) })
 	heads = slices.DeleteFunc(heads, func(h reconcile.Head) bool { return syncer.admitLog(h, from) != nil })
 	for len(heads) > 0 {
@@ -137,7 +134,7 @@ func (syncer *Syncer) syncHeads(ctx context.Context, from peer.ID, heads []recon
 			}
 			syncer.log.Debug("not caught up", "peer", from, "author", author, "err", err)
 			if errors.Is(err, errdefs.ErrOverQuota) || errors.Is(err, errdefs.ErrNotMember) {
-				continue // no fault of the peer's, and no reason not to take the next one
+				continue // not the peer's fault
 			}
 			syncer.resumeLater(author, from)
 			if *failures++; *failures == maxFailures {
@@ -149,7 +146,7 @@ func (syncer *Syncer) syncHeads(ctx context.Context, from peer.ID, heads []recon
 	return nil
 }
 
-// admitLog charges the peer for a log that is new here.
+// admitLog applies the quota for new logs, unless the log is already stored.
 func (syncer *Syncer) admitLog(h reconcile.Head, from peer.ID) error {
 	if _, known := syncer.deps.Catalog.headOf(h.Author); known {
 		return nil
@@ -157,8 +154,7 @@ func (syncer *Syncer) admitLog(h reconcile.Head, from peer.ID) error {
 	return syncer.deps.Quotas.AdmitLog(h.Author, from)
 }
 
-// needsSync reports whether a head that a peer told has something for us: more
-// entries, or others in the same number.
+// needsSync reports whether a peer's head h is ahead of the local log or conflicts with it.
 func (syncer *Syncer) needsSync(h reconcile.Head) bool {
 	mine, known := syncer.deps.Catalog.headOf(h.Author)
 	switch {
@@ -175,8 +171,7 @@ func (syncer *Syncer) needsSync(h reconcile.Head) bool {
 	return err == nil && root != h.Root
 }
 
-// wasCompared says of the outcome of a catch-up that a log was read and weighed, and
-// changed nothing.
+// wasCompared reports whether err means that a peer's conflicting log was read and rejected.
 func wasCompared(err error) bool {
 	return errors.Is(err, ledger.ErrFork) || errors.Is(err, ledger.ErrFrozen) || errors.Is(err, ledger.ErrSuperseded)
 }

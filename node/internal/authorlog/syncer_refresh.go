@@ -17,34 +17,32 @@ import (
 	"github.com/dockchains/dockchain/reputation"
 )
 
-// Gossip brings what an author says within moments. Whoever misses something in a log
-// that is here, as a tag that somebody just told of, asks once more before saying that
-// it does not exist: the nodes that announce the log, which are the author's own, and
-// the peers. Clients ask for signatures that nobody made at each pull, so the answer is
-// remembered for a moment, and nobody waits again for an author's node that is away.
+// Gossip delivers new entries within moments, but a user may ask for a tag even sooner. So before reporting that
+// something does not exist, the node refreshes the log from its DHT providers, which are the author's nodes, and from
+// connected peers. Clients ask for nonexistent signatures on every pull, so results are cached briefly, and so is an
+// author's node being unreachable.
 
 const (
-	// refreshTTL is how long an answer counts.
+	// refreshTTL is how long the result of a refresh is reused.
 	refreshTTL = 500 * time.Millisecond
-	// refreshTimeout bounds the asking, connectedPeerTimeout that of peers who are connected.
+	// refreshTimeout limits a refresh with a DHT lookup, and connectedPeerTimeout a refresh from known peers only.
 	refreshTimeout       = 3 * time.Second
 	connectedPeerTimeout = time.Second
-	// unreachableTTL is how long nobody looks again for an author's node that did not answer.
+	// unreachableTTL is how long the DHT lookup is skipped after none of an author's nodes answered.
 	unreachableTTL = 30 * time.Second
-	// maxRefreshStates bounds the authors remembered; one forgotten is asked for again.
+	// maxRefreshStates limits the cached refresh states. A miss costs one more refresh.
 	maxRefreshStates = 4096
 )
 
 // refreshState records the last attempt to get a log from its author's nodes.
 type refreshState struct {
-	at            time.Time // when the last asking began
+	at            time.Time // start of the last refresh
 	authorNodes   []peer.ID // the author's nodes that answered
-	unreachableAt time.Time // when none did
+	unreachableAt time.Time // when none of the author's nodes answered
 }
 
-// Refresh brings a log that is here up to what its author says now, as far as that can
-// be known within a short time. It reports whether the log here is all that there is
-// known to be; one that is not here is not.
+// Refresh makes a short attempt to fetch the newest entries of author's log. It reports whether the local log is
+// complete as far as is known, which is false if the log is not stored.
 func (syncer *Syncer) Refresh(ctx context.Context, author ledger.AuthorID) (whole bool, err error) {
 	head, err := syncer.deps.Ledger.Head(author)
 	if errdefs.IsNotFound(err) {
@@ -74,8 +72,8 @@ func (syncer *Syncer) Refresh(ctx context.Context, author ledger.AuthorID) (whol
 	return false, err
 }
 
-// ProvenSize is the size of an author's log that a peer proves to be longer than here, or as
-// long. Of two histories it convicts the author.
+// ProvenSize returns the size of author's log that a peer can prove with a signed head. If that head reveals a fork,
+// the log is frozen.
 func (syncer *Syncer) ProvenSize(ctx context.Context, author ledger.AuthorID, from peer.ID) (uint64, error) {
 	pull := LogFetch{Syncer: syncer, Author: author, From: from}
 	newest, err := pull.requestHead(ctx)
@@ -93,19 +91,19 @@ func (syncer *Syncer) ProvenSize(ctx context.Context, author ledger.AuthorID, fr
 	return newest.Index + 1, err
 }
 
-// refresh is one asking.
+// refresh is the state of one call to Syncer.Refresh.
 type refresh struct {
 	syncer *Syncer
 	author ledger.AuthorID
-	size   uint64 // of the log here when it began
+	size   uint64 // size of the local log at the start
 
 	mu          sync.Mutex
 	authorNodes []peer.ID // the author's nodes that answered
 	newest      uint64    // index of the newest entry that a peer has, if it is not here
 }
 
-// run asks the author's nodes that answered before; if they do not, those that announce
-// the log, and the peers.
+// run queries the author's nodes that answered last time. If none answers, it falls back to DHT providers and
+// connected peers.
 func (r *refresh) run(ctx context.Context, was refreshState) refreshState {
 	if len(was.authorNodes) > 0 {
 		r.queryPeers(ctx, connectedPeerTimeout, staticPeers(was.authorNodes), nil)
@@ -126,14 +124,14 @@ func (r *refresh) run(ctx context.Context, was refreshState) refreshState {
 	return refreshState{unreachableAt: time.Now()}
 }
 
-// peerSource gives peers as it finds them.
+// peerSource yields peers as they are discovered.
 type peerSource func(ctx context.Context) iter.Seq[peer.ID]
 
 func staticPeers(ids []peer.ID) peerSource {
 	return func(context.Context) iter.Seq[peer.ID] { return slices.Values(ids) }
 }
 
-// providers are the nodes that announce the log, as they are found.
+// providers yields the nodes that announce the log in the DHT.
 func (r *refresh) providers(ctx context.Context) iter.Seq[peer.ID] {
 	return func(yield func(peer.ID) bool) {
 		ctx, cancel := context.WithCancel(ctx)
@@ -146,8 +144,8 @@ func (r *refresh) providers(ctx context.Context) iter.Seq[peer.ID] {
 	}
 }
 
-// queryPeers asks peers how long the log is there, and brings what is longer. One answer of the
-// author's nodes is enough.
+// queryPeers fetches newer entries from the author's nodes (homes) and from other peers. It stops querying once one of
+// the author's nodes has answered.
 func (r *refresh) queryPeers(ctx context.Context, within time.Duration, homes peerSource, others []string) {
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
@@ -175,7 +173,7 @@ func (r *refresh) queryPeers(ctx context.Context, within time.Duration, homes pe
 	}
 }
 
-// queryPeer reports whether a peer answered, and the log here is as long now.
+// queryPeer fetches newer entries from p, and reports whether the local log has now caught up with p's.
 func (r *refresh) queryPeer(ctx, asking context.Context, p peer.ID) bool {
 	pull := LogFetch{Syncer: r.syncer, Author: r.author, From: p}
 	newest, err := pull.requestHead(asking)
@@ -201,8 +199,7 @@ func (r *refresh) queryPeer(ctx, asking context.Context, p peer.ID) bool {
 	return false
 }
 
-// Watch brings a log up to what its author says now, and calls grown then and whenever there
-// is more of it, until ctx ends.
+// Watch refreshes author's log, then calls grown once and again whenever the log grows, until ctx is done.
 func (syncer *Syncer) Watch(ctx context.Context, author ledger.AuthorID, grown func()) {
 	if _, err := syncer.deps.Ledger.Head(author); errdefs.IsNotFound(err) {
 		syncer.FetchLog(ctx, author)

@@ -12,30 +12,29 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// RepoName is the name of a target's repository with the id of its author.
+// RepoName returns t's repository as AUTHOR-ID/REPO.
 func RepoName(t Target) string { return string(t.Author) + "/" + t.Ref.Repo }
 
-// Target is what a fetch, verify or show is about: a magnet link or a name.
+// Target is a parsed image reference, either a magnet link or a name, as passed to fetch, verify or show.
 type Target struct {
 	Text   string
-	Magnet *metainfo.Magnet // when it is a link
-	Ref    image.Ref        // when it is a name
-	Author ledger.AuthorID  // of the name, or of the link where it says
-	// Shared is the name in another registry by which somebody asked for the image of the link:
-	// then who shares it as one of that repository counts alone, and Ref.Digest is what the tag
-	// is.
+	Magnet *metainfo.Magnet // nil for a name
+	Ref    image.Ref        // zero for a plain magnet link
+	Author ledger.AuthorID  // empty for a magnet link without an author
+	// Shared is the upstream name that was resolved to Magnet, if any. Only shares in that repository match then, and
+	// Ref.Digest is the digest of the tag.
 	Shared upstream.Ref
-	// SharedAt are the entries that say so, whom this user trusts first.
+	// SharedAt lists the share entries for Shared, those of trusted authors first.
 	SharedAt []store.EntryAt
-	// SkipAuthors are authors whose release of the link is not wanted any more.
+	// SkipAuthors lists authors whose releases of the magnet link are to be ignored.
 	SkipAuthors []ledger.AuthorID
-	// Moved are the steps by which the name's repository came to author, and owners
-	// who had it, the present one first; see follow.
+	// Moved lists the transfers that brought the repository to Author, and owners lists its owners, the current one
+	// first. FollowMoves sets both.
 	Moved  []Move
 	owners []ledger.AuthorID
 }
 
-// Infohash is the link's, or empty for a name.
+// Infohash returns the magnet link's infohash, or "" if t is a name.
 func (t Target) Infohash() string {
 	if t.Magnet == nil {
 		return ""
@@ -43,7 +42,7 @@ func (t Target) Infohash() string {
 	return t.Magnet.Infohash.String()
 }
 
-// Claim is that a release is what the target asks for.
+// Claim returns the input for a verdict on whether the release p satisfies t.
 func (t Target) Claim(p *ledger.Proved) ledger.Claim {
 	return ledger.Claim{
 		Proved: p, Infohash: t.Infohash(), Digest: t.Ref.Digest,
@@ -51,11 +50,11 @@ func (t Target) Claim(p *ledger.Proved) ledger.Claim {
 	}
 }
 
-// IsByTag reports whether the target means whatever has a tag now, and not certain bytes.
+// IsByTag reports whether t names a mutable tag rather than a digest or magnet link.
 func (t Target) IsByTag() bool { return t.Magnet == nil && t.Ref.Digest == "" }
 
-// WrapNotFound adds to the error that nobody has the image why that may be so: a link without
-// quotes ends for the shell at its first &, before the addresses.
+// WrapNotFound adds a hint to a not-found or timeout error if t is a magnet link without addresses. The shell cuts an
+// unquoted link at the first &, which drops them.
 func (t Target) WrapNotFound(err error) error {
 	if t.Magnet == nil || t.Shared.Host != "" || !t.Magnet.IsBare() || !errors.Is(err, errdefs.ErrTimeout) && !errors.Is(err, errdefs.ErrNotFound) {
 		return err
@@ -63,8 +62,8 @@ func (t Target) WrapNotFound(err error) error {
 	return fmt.Errorf("%w; the link has no addresses: put the whole link in quotes, or the shell cuts it at the first &", err)
 }
 
-// ParseTarget reads what people name an image by: AUTHOR/REPO[:TAG][@DIGEST], a
-// magnet link, as it was pasted, or the digest of a release that is known here.
+// ParseTarget parses an image reference typed by a user: AUTHOR/REPO[:TAG][@DIGEST], a magnet link, or the digest of a
+// known release.
 func (c *Catalog) ParseTarget(s string) (Target, error) {
 	t := Target{Text: s}
 	if metainfo.IsMagnet(s) {
@@ -75,7 +74,7 @@ func (c *Catalog) ParseTarget(s string) (Target, error) {
 		if m.Network != "" && (m.Network != c.deps.Ledger.Network() || !c.IsPrivate()) {
 			return t, fmt.Errorf("%w: the link belongs to the private network %s, which only its members can reach", errdefs.ErrNoNetwork, m.Network)
 		}
-		if c.IsPrivate() { // asking them would tell the infohash
+		if c.IsPrivate() { // contacting outsiders would leak the infohash
 			m.Peers, m.Trackers, m.WebSeeds = nil, nil, nil
 		}
 		t.Magnet = &m
@@ -92,8 +91,7 @@ func (c *Catalog) ParseTarget(s string) (Target, error) {
 	return c.parseName(s)
 }
 
-// ResolveAuthor finds the author that this user calls by a name: "me", a
-// petname, a member's name, a domain, or the id itself.
+// ResolveAuthor returns the author id for "me", an alias, a member name, a domain or an id.
 func (c *Catalog) ResolveAuthor(name string) (ledger.AuthorID, error) {
 	name = normalizeAuthor(name)
 	if name == SelfAuthor {
@@ -112,13 +110,12 @@ func (c *Catalog) ResolveAuthor(name string) (ledger.AuthorID, error) {
 	return id, err
 }
 
-// RefOf writes a reference as this user would: with "me", the petname or the domain
-// where the author has one.
+// RefOf formats AUTHOR/REPO:TAG with the author's display name.
 func (c *Catalog) RefOf(author ledger.AuthorID, repo, tag string) string {
 	return image.Ref{Author: c.NameOf(author), Repo: repo, Tag: tag}.String()
 }
 
-// NameOf is what this user calls an author.
+// NameOf returns an author's display name: "me", an alias, a member name, a domain, or else the id.
 func (c *Catalog) NameOf(author ledger.AuthorID) string {
 	if author == c.deps.Me.ID {
 		return SelfAuthor

@@ -22,11 +22,11 @@ type ValidatorDeps struct {
 type Validator struct {
 	deps ValidatorDeps
 	log  *slog.Logger
-	// Rule says whose cosignatures are kept, and whether content without them is
-	// refused. The Ledger was told to require it.
+	// Rule lists the witnesses whose cosignatures are stored, and says whether releases need them. The Ledger must be
+	// configured with the same rule.
 	Rule     policy.Rule
 	Verdicts *VerdictCache
-	Blocks   *Blocks // nil: there are none
+	Blocks   *Blocks // nil blocks nothing
 	rejected *rejectedHeads
 }
 

@@ -14,13 +14,13 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// IsFrozen reports whether an author is proven to have broken the rules.
+// IsFrozen reports whether author's log is frozen because of a proven fault, such as a fork.
 func (j *Validator) IsFrozen(author ledger.AuthorID) bool {
 	_, err := j.deps.Ledger.Fault(author)
 	return err == nil
 }
 
-// Verdict asks for the verdict on a claim, as far as this node knows.
+// Verdict checks the release in c against the local ledger, the witness rule and the blocklist.
 func (j *Validator) Verdict(ctx context.Context, c ledger.Claim) ledger.Verdict {
 	if c.Proved != nil {
 		c.Cosigned = j.cosigned(c.Proved.Author())
@@ -37,7 +37,7 @@ func (j *Validator) ledgerVerdict(ctx context.Context, c ledger.Claim) ledger.Ve
 	return j.rejected.addToVerdict(v, c.Proved.Author())
 }
 
-// LacksWitnesses tells that a verdict would be another one with more witnesses.
+// LacksWitnesses reports whether v is a rejection only because cosignatures are missing.
 func LacksWitnesses(v ledger.Verdict) bool {
 	for _, r := range v.Reasons {
 		if !r.OK && r.Rule != ledger.RuleWitnessed {
@@ -47,21 +47,21 @@ func LacksWitnesses(v ledger.Verdict) bool {
 	return !v.Accepted
 }
 
-// IsFinal tells that nobody who is asked could bring a better verdict on a release than
-// this one: its author takes it back or may say nothing new any more, or it is blocked.
+// IsFinal reports whether v is a rejection that no other peer's proof could change: the release is revoked or blocked,
+// or the author's log is frozen.
 func (j *Validator) IsFinal(author ledger.AuthorID, v ledger.Verdict) bool {
 	failed := map[string]bool{}
 	for _, r := range v.Reasons {
 		failed[r.Rule] = !r.OK
 	}
 	if v.Accepted || failed[ledger.RuleSigned] {
-		return false // anybody may send what is badly signed
+		return false // any peer can send a bad signature
 	}
 	return failed[ledger.RuleUnrevoked] || failed[errdefs.RuleAllowed] || failed[ledger.RuleGrown] && author != "" && j.IsFrozen(author)
 }
 
-// CheckNotRevoked gives ledger.ErrRevoked, with the reason, for an image of which its author
-// takes every release back.
+// CheckNotRevoked returns ledger.ErrRevoked, with the reason, if author has released image and revoked every such
+// release.
 func (j *Validator) CheckNotRevoked(author ledger.AuthorID, image digest.Digest) error {
 	places, err := j.deps.Store.ReleasesOfDigest(image)
 	if err != nil {
@@ -92,8 +92,8 @@ func (j *Validator) CheckNotRevoked(author ledger.AuthorID, image digest.Digest)
 	return fmt.Errorf("%w: %s", ledger.ErrRevoked, why)
 }
 
-// cosigned is the checkpoint of a log that its quorum cosigned last, as far as
-// this node was told; none, if there is none.
+// cosigned returns the last stored checkpoint of author's log that has a witness quorum. The result has at most one
+// element.
 func (j *Validator) cosigned(author ledger.AuthorID) [][]byte {
 	signed, err := j.deps.Store.Cosigned(author)
 	switch {
@@ -106,8 +106,8 @@ func (j *Validator) cosigned(author ledger.AuthorID) [][]byte {
 	return [][]byte{signed}
 }
 
-// SaveCosignedHead remembers the head of a log if the quorum cosigned it: the
-// log grows on before the next head is.
+// SaveCosignedHead stores the head of author's log if a quorum has cosigned it. Verdicts rely on it while newer heads
+// await their cosignatures.
 func (j *Validator) SaveCosignedHead(author ledger.AuthorID) {
 	if j.Rule.Policy == nil {
 		return
@@ -126,7 +126,7 @@ func (j *Validator) SaveCosignedHead(author ledger.AuthorID) {
 	}
 }
 
-// Observation is what witnesses have seen of a log that has at least size entries.
+// Observation evaluates the witness cosignatures on the checkpoints that cover at least size entries of author's log.
 func (j *Validator) Observation(author ledger.AuthorID, size uint64) (policy.Sighting, error) {
 	head, err := j.deps.Ledger.Head(author)
 	if err != nil {
@@ -143,8 +143,7 @@ func (j *Validator) Observation(author ledger.AuthorID, size uint64) (policy.Sig
 	return j.Rule.Judge(notes...), nil
 }
 
-// NewestCheckpoint is the larger of two checkpoints of a log: that of a proof, and the
-// newest here.
+// NewestCheckpoint returns p's checkpoint or that of the local log, whichever is newer.
 func (j *Validator) NewestCheckpoint(p *ledger.Proved) []byte {
 	head, err := j.deps.Ledger.Head(p.Author())
 	if err != nil {
@@ -158,8 +157,8 @@ func (j *Validator) NewestCheckpoint(p *ledger.Proved) []byte {
 	return head.Checkpoint
 }
 
-// WithSignatures is the proof with the signatures on its checkpoint that signed has,
-// if it is the same one.
+// WithSignatures returns a copy of p with signed as its checkpoint, if the two checkpoints differ only in signatures.
+// Otherwise it returns p.
 func WithSignatures(p *ledger.Proved, signed []byte) *ledger.Proved {
 	if !SameText(p.Checkpoint, signed) {
 		return p
@@ -169,7 +168,7 @@ func WithSignatures(p *ledger.Proved, signed []byte) *ledger.Proved {
 	return &out
 }
 
-// SameText reports whether two signed notes say the same.
+// SameText reports whether two signed notes have the same text, ignoring signatures.
 func SameText(a, b []byte) bool {
 	n, err := note.Parse(a)
 	if err != nil {
@@ -179,8 +178,7 @@ func SameText(a, b []byte) bool {
 	return err == nil && n.Text == m.Text
 }
 
-// UnwitnessedReason says in a few words why a release does not have the witnesses that
-// this node asks for, or "".
+// UnwitnessedReason returns a text such as "1 of 3 witnesses" if an entry lacks required cosignatures, or "".
 func (j *Validator) UnwitnessedReason(author ledger.AuthorID, index uint64) (string, error) {
 	if j.Rule.Policy == nil {
 		return "", nil
@@ -192,8 +190,8 @@ func (j *Validator) UnwitnessedReason(author ledger.AuthorID, index uint64) (str
 	return fmt.Sprintf("%d of %d witnesses", s.Asked, s.Of), nil
 }
 
-// AdoptCosignatures keeps what witnesses of the policy signed of a head that is
-// here, as somebody else tells it.
+// AdoptCosignatures copies the policy witnesses' cosignatures from a checkpoint sent by a peer to the matching local
+// head.
 func (j *Validator) AdoptCosignatures(ctx context.Context, author ledger.AuthorID, signed []byte) {
 	if len(j.WitnessKeys()) == 0 || len(signed) == 0 {
 		return
@@ -207,7 +205,7 @@ func (j *Validator) AdoptCosignatures(ctx context.Context, author ledger.AuthorI
 	}
 }
 
-// WitnessKeys are those of the policy.
+// WitnessKeys returns the keys of the policy's witnesses.
 func (j *Validator) WitnessKeys() []note.Key {
 	if j.Rule.Policy == nil {
 		return nil

@@ -14,32 +14,31 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// cachedVerdict says whether an image may be given, and whose releases were asked.
+// cachedVerdict records whether an image may be served, and the authors whose entries were checked.
 type cachedVerdict struct {
 	ok      bool
 	authors []ledger.AuthorID
-	at      time.Time // when it was asked for
+	at      time.Time // when the verdict was computed
 }
 
-// verdictTTL is how long a verdict counts where cosignatures grow too old by themselves.
+// verdictTTL is how long a verdict is cached if the policy sets a maximum age for cosignatures.
 const verdictTTL = time.Second
 
-// VerdictCache are those on images, as far as somebody asked, until something is
-// heard that may change them.
+// VerdictCache caches whether images may be served, until an event invalidates the results.
 type VerdictCache struct {
-	Changed chan struct{} // what is held must be looked at anew
+	Changed chan struct{} // signalled on invalidation: recheck the local images
 
 	mu    sync.RWMutex
 	known map[metainfo.Infohash]cachedVerdict
 	epoch int
 }
 
-// NewVerdictCache knows none yet.
+// NewVerdictCache returns an empty cache.
 func NewVerdictCache() *VerdictCache {
 	return &VerdictCache{Changed: make(chan struct{}, 1), known: map[metainfo.Infohash]cachedVerdict{}}
 }
 
-// get is the verdict on an image, if it is known.
+// get returns the cached verdict for ih, if any, and the epoch to pass to set.
 func (v *VerdictCache) get(ih metainfo.Infohash) (is cachedVerdict, known bool, epoch int) {
 	v.mu.RLock()
 	defer v.mu.RUnlock()
@@ -47,14 +46,14 @@ func (v *VerdictCache) get(ih metainfo.Infohash) (is cachedVerdict, known bool, 
 	return is, known, v.epoch
 }
 
-// Epoch changes whenever a verdict may have.
+// Epoch returns a counter that increases with every invalidation.
 func (v *VerdictCache) Epoch() int {
 	v.mu.RLock()
 	defer v.mu.RUnlock()
 	return v.epoch
 }
 
-// set keeps a verdict that was asked for in an epoch.
+// set caches a verdict, unless the cache has been invalidated since epoch.
 func (v *VerdictCache) set(ih metainfo.Infohash, is cachedVerdict, epoch int) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -63,7 +62,7 @@ func (v *VerdictCache) set(ih metainfo.Infohash, is cachedVerdict, epoch int) {
 	}
 }
 
-// Invalidate begins another epoch.
+// Invalidate drops all cached verdicts.
 func (v *VerdictCache) Invalidate() {
 	v.mu.Lock()
 	v.epoch++
@@ -72,7 +71,7 @@ func (v *VerdictCache) Invalidate() {
 	v.notify()
 }
 
-// invalidateAuthor does so for the images that an author released.
+// invalidateAuthor drops the cached verdicts that depend on author's log.
 func (v *VerdictCache) invalidateAuthor(author ledger.AuthorID) {
 	v.mu.Lock()
 	v.epoch++
@@ -84,12 +83,11 @@ func (v *VerdictCache) invalidateAuthor(author ledger.AuthorID) {
 func (v *VerdictCache) notify() {
 	select {
 	case v.Changed <- struct{}{}:
-	default: // it will be looked at anyway
+	default: // a signal is already pending
 	}
 }
 
-// MayServe reports whether some release of a held image is accepted, or something that shares
-// it.
+// MayServe reports whether a local image has at least one accepted release or share.
 func (j *Validator) MayServe(ctx context.Context, ih metainfo.Infohash) bool {
 	old, known, epoch := j.Verdicts.get(ih)
 	if known && (j.Rule.MaxAge == 0 || j.deps.Clock.Now().Sub(old.at).Abs() < verdictTTL) {
@@ -104,8 +102,8 @@ func (j *Validator) MayServe(ctx context.Context, ih metainfo.Infohash) bool {
 	return v.ok
 }
 
-// authorizingEntries are the entries by which an image may be given: its releases, and after these what
-// shares it, this node's own first.
+// authorizingEntries returns the log entries that could permit serving an image: its releases, then this node's share,
+// then other shares.
 func (j *Validator) authorizingEntries(ih metainfo.Infohash) ([]store.EntryAt, error) {
 	var all []store.EntryAt
 	releases, err := j.deps.Store.ReleasesOf(ih.String())
@@ -119,8 +117,8 @@ func (j *Validator) authorizingEntries(ih metainfo.Infohash) ([]store.EntryAt, e
 	return all, err
 }
 
-// Rejection is the verdict against the newest release of an image that may not be given; nil
-// where there is none.
+// Rejection returns a RejectedError that explains why an image may not be served, based on its last release or share.
+// It returns nil if that entry is accepted or there is none.
 func (j *Validator) Rejection(ctx context.Context, ih metainfo.Infohash) error {
 	places, err := j.authorizingEntries(ih)
 	if err != nil || len(places) == 0 {
@@ -138,8 +136,7 @@ func (j *Validator) Rejection(ctx context.Context, ih metainfo.Infohash) error {
 	return &errdefs.RejectedError{Verdict: v}
 }
 
-// computeVerdict asks for the verdict on the releases of an image, and on what shares it, until
-// one is accepted.
+// computeVerdict checks the releases and shares of an image until it finds one that is accepted.
 func (j *Validator) computeVerdict(ctx context.Context, ih metainfo.Infohash) (cachedVerdict, error) {
 	v := cachedVerdict{at: j.deps.Clock.Now()}
 	places, err := j.authorizingEntries(ih)
@@ -149,7 +146,7 @@ func (j *Validator) computeVerdict(ctx context.Context, ih metainfo.Infohash) (c
 	for _, at := range places {
 		p, err := j.deps.Ledger.Prove(ctx, at.Author, at.Index)
 		if errors.Is(err, ledger.ErrNotFound) {
-			continue // it was of a history that was given up
+			continue // the entry belongs to an abandoned history
 		}
 		if err != nil {
 			return v, err
@@ -162,14 +159,12 @@ func (j *Validator) computeVerdict(ctx context.Context, ih metainfo.Infohash) (c
 	return v, ctx.Err()
 }
 
-// Invalidate has the doors ask again, because an author said or did something
-// that may change the verdict on what is held.
+// Invalidate drops all cached verdicts. Call it after any event that may change whether an image can be served.
 func (j *Validator) Invalidate() {
 	j.Verdicts.Invalidate()
 }
 
-// InvalidateAuthor does so for the images of one author, of whose log witnesses have
-// seen more.
+// InvalidateAuthor drops the cached verdicts on one author's images, for example after new cosignatures.
 func (j *Validator) InvalidateAuthor(author ledger.AuthorID) {
 	j.Verdicts.invalidateAuthor(author)
 }

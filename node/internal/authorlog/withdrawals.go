@@ -16,7 +16,8 @@ type Withdrawals interface {
 	MayWithdraw(author ledger.AuthorID) bool
 	// FindWithdrawal returns the founder's entry that equals w, apart from its reason.
 	FindWithdrawal(w ledger.Withdrawal) (entry uint64, ok bool)
-	// AffectedAuthors returns the authors whose releases entries may withdraw or reinstate. The founder is never one.
+	// AffectedAuthors returns the authors whose releases may be withdrawn or reinstated by entries. The result never
+	// includes the founder.
 	AffectedAuthors(entries []*ledger.Entry) []ledger.AuthorID
 }
 
@@ -101,8 +102,8 @@ func (signer *Signer) withdraw(ctx context.Context, w ledger.Withdrawal, way Way
 	}, err
 }
 
-// applyWithdrawals replays the logs whose releases entries withdraw or reinstate, which updates search, seeding and
-// news. It runs before entries are indexed, so that it runs again after a crash.
+// applyWithdrawals replays the logs that withdrawals in entries affect, which updates search, seeding and news. It
+// runs before entries are indexed, so that it runs again after a crash.
 func (c *Catalog) applyWithdrawals(entries []*ledger.Entry) error {
 	for _, author := range c.Members().AffectedAuthors(entries) {
 		c.deps.Validator.InvalidateAuthor(author)

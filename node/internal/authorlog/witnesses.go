@@ -46,7 +46,7 @@ type Witnesses struct {
 	Set            *WitnessSet
 	Own            OwnLog
 	recentSearches *recentSearches
-	connected      connectedWitnesses // for the journal
+	connected      connectedWitnesses // wakes journal cosigning when a witness connects
 }
 
 // NewWitnesses returns a client for the witnesses in the validator's policy, and lets them read this node's log.
@@ -66,43 +66,42 @@ func NewWitnesses(deps WitnessesDeps, log *slog.Logger) (*Witnesses, error) {
 	return &Witnesses{deps: deps, log: log, Set: set, recentSearches: newRecentSearches()}, nil
 }
 
-// Run has this author's log cosigned, until ctx ends.
+// Run keeps this node's log cosigned by the witnesses until ctx is done.
 func (witnesses *Witnesses) Run(ctx context.Context) { witnesses.cosignLoop(ctx) }
 
-// PeerScheme begins the URL of a witness in a policy that is asked over this
-// network, before its peer id: "libp2p:12D3KooW…". Others are asked over HTTP.
+// PeerScheme is the URL scheme of a witness that is reached over the p2p network, as in "libp2p:12D3KooW…". Other
+// witnesses are reached over HTTP.
 const PeerScheme = "libp2p:"
 
 const (
 	// cosignTimeout bounds one round of asking all witnesses.
 	cosignTimeout = 10 * time.Second
-	// cosignMinBackoff is the pause after the first round in which too few answered: a
-	// witness that knows nothing of the log yet hears of it soon. Each one after is
-	// twice as long, up to cosignMaxBackoff: one that is away comes back.
+	// Cosigning rounds that miss the quorum are retried with exponential backoff. It starts low because a witness that
+	// does not know the log yet soon will, and is capped because offline witnesses come back.
 	cosignMinBackoff = 100 * time.Millisecond
 	cosignMaxBackoff = 5 * time.Minute
-	// cosignWarnAfter is after how many rounds the operator hears of it.
+	// cosignWarnAfter is the number of failed rounds after which a warning is logged.
 	cosignWarnAfter = 10
-	// cosignRefreshInterval is when witnesses are asked to say again, and today, what they
-	// said of a log that does not grow: readers may want it fresh.
+	// cosignRefreshInterval is how often an unchanged log is cosigned again, because readers may require recent
+	// cosignatures.
 	cosignRefreshInterval = 6 * time.Hour
 )
 
-// WitnessSet are those of the policy, for this author to ask.
+// WitnessSet holds the clients for the policy's witnesses, and the state of the cosigning loop.
 type WitnessSet struct {
 	Clients     []*witness.Client
-	peers       []peer.ID     // those that are asked over this network
-	grown       chan struct{} // this author's log has
-	reconnected chan struct{} // one of the peers connected
+	peers       []peer.ID     // witnesses reached over p2p
+	grown       chan struct{} // signalled when this node's log grows
+	reconnected chan struct{} // signalled when a p2p witness connects
 	after       func(time.Duration) <-chan time.Time
-	round       *cosignRound // under way; nil: none is
+	round       *cosignRound // the round in progress, or nil
 }
 
 func newWitnessSet() *WitnessSet {
 	return &WitnessSet{grown: make(chan struct{}, 1), reconnected: make(chan struct{}, 1), after: time.After}
 }
 
-// configure reads where the witnesses of a policy are. A nil policy has none.
+// configure creates a client for each witness in p that has a URL. p may be nil.
 func (w *WitnessSet) configure(p *policy.Policy, net peers.Network) error {
 	if p == nil || net == nil {
 		return nil
@@ -135,7 +134,7 @@ func transportTo(address string, net peers.Network) (witness.Transport, error) {
 	return witness.HTTP{Prefix: prefix}, err
 }
 
-// peerWitness asks a peer over the direct protocol.
+// peerWitness is a witness.Transport that sends p2p requests.
 type peerWitness struct {
 	net  peers.Network
 	peer peer.ID
@@ -150,7 +149,7 @@ func (w peerWitness) AddCheckpoint(ctx context.Context, body []byte) (witness.An
 	return witness.ParseAnswer(b)
 }
 
-// HandleCosign cosigns a checkpoint, where this node is a witness.
+// HandleCosign serves a request to cosign a checkpoint. It returns ErrNotFound if this node is not a witness.
 func (witnesses *Witnesses) HandleCosign(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
 	if witnesses.deps.Witness == nil {
 		return nil, errdefs.ErrNotFound
@@ -162,8 +161,8 @@ func (witnesses *Witnesses) HandleCosign(ctx context.Context, from peer.ID, req 
 	return a.Encode(), nil
 }
 
-// OnContradiction freezes the log of an author of whom this node, as a witness, was
-// shown another checkpoint than the one it cosigned.
+// OnContradiction freezes a log after this node, as a witness, received a checkpoint that conflicts with one it has
+// cosigned.
 func (witnesses *Witnesses) OnContradiction(ctx context.Context, origin string, theirs []byte) {
 	_, name, _ := strings.Cut(origin, "/l/")
 	author, err := ledger.ParseAuthorID(name)
@@ -175,7 +174,7 @@ func (witnesses *Witnesses) OnContradiction(ctx context.Context, origin string, 
 	})
 }
 
-// OnEntries has the witnesses asked, if the entries are this author's.
+// OnEntries starts a cosigning round if any of the entries belong to this node's log.
 func (witnesses *Witnesses) OnEntries(entries []*ledger.Entry) {
 	if !slices.ContainsFunc(entries, func(e *ledger.Entry) bool { return e.Author == witnesses.deps.Me.ID }) {
 		return
@@ -189,15 +188,15 @@ func (witnesses *Witnesses) proveGrowth(author ledger.AuthorID) witness.Prover {
 	}
 }
 
-// isCosigned reports whether the quorum has signed a checkpoint, and not long ago:
-// nor in a future that the clock here knows nothing of.
+// isCosigned reports whether a quorum cosigned a checkpoint within cosignRefreshInterval. Cosignatures dated too far
+// in the future do not count.
 func (witnesses *Witnesses) isCosigned(signed []byte) bool {
 	s := witnesses.deps.Validator.Rule.Judge(signed)
 	age := witnesses.deps.Clock.Now().Sub(s.Time)
 	return s.Quorum && (s.Of == 0 || age < cosignRefreshInterval && age > -policy.MaxAhead)
 }
 
-// gossipLast tells others of the cosignatures on a head.
+// gossipLast gossips a log's newest entry, so that peers get the cosignatures on its checkpoint.
 func (witnesses *Witnesses) gossipLast(ctx context.Context, head ledger.Head) {
 	if witnesses.deps.Catalog.isWithheld(head) {
 		return

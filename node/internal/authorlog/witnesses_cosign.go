@@ -14,16 +14,15 @@ import (
 	"github.com/dockchains/dockchain/ledger/witness"
 )
 
-// cosignLoop asks the witnesses of the policy whenever this author's log has
-// grown, and now and then. Publishing does not wait for them. Where too few answer
-// they are asked again, more and more rarely, and as soon as one of them connects.
+// cosignLoop requests cosignatures whenever this node's log grows, and periodically. Publishing does not wait for it.
+// Without a quorum it retries with backoff, or as soon as a witness connects.
 func (witnesses *Witnesses) cosignLoop(ctx context.Context) {
 	m := witnesses.Set
 	if len(m.Clients) == 0 {
 		return
 	}
 	for tries := 0; ; {
-		if witnesses.deps.Me.Restored.Unsure() { // they are to say what they saw before
+		if witnesses.deps.Me.Restored.Unsure() { // keep the witnesses' pre-restore state for Restoration
 			select {
 			case <-ctx.Done():
 				return
@@ -31,7 +30,7 @@ func (witnesses *Witnesses) cosignLoop(ctx context.Context) {
 			}
 			continue
 		}
-		drain(m.reconnected) // who is here by now is asked now
+		drain(m.reconnected) // this round covers all witnesses connected so far
 		done, err := witnesses.cosignHead(ctx)
 		if ctx.Err() != nil {
 			return
@@ -68,7 +67,7 @@ func cosignBackoff(tries int) time.Duration {
 	return retry.Jitter(retry.Backoff{Min: cosignMinBackoff, Max: cosignMaxBackoff}.Delay(tries), 7.0/8, 9.0/8)
 }
 
-// OnConnect has a witness asked that was away, as soon as it is here.
+// OnConnect retries pending cosigning requests if p is a witness.
 func (witnesses *Witnesses) OnConnect(p peer.ID) {
 	if slices.Contains(witnesses.Set.peers, p) {
 		wake(witnesses.Set.reconnected)
@@ -79,7 +78,7 @@ func (witnesses *Witnesses) OnConnect(p peer.ID) {
 func wake(c chan struct{}) {
 	select {
 	case c <- struct{}{}:
-	default: // somebody did already
+	default: // a signal is already pending
 	}
 }
 
@@ -90,15 +89,15 @@ func drain(c chan struct{}) {
 	}
 }
 
-// cosignRound is one cosigning of this author's log: who has signed in it is not asked
-// again while others are waited for.
+// cosignRound collects cosignatures on one checkpoint across retries, so that witnesses that have signed are not asked
+// again.
 type cosignRound struct {
 	started time.Time
-	note    note.Note // the head, with what was signed in this round
+	note    note.Note // the checkpoint with this round's cosignatures
 }
 
-// currentRound is the round about a head: a new one where the log has grown, or where
-// the last one took so long that who signed first is due again.
+// currentRound returns the round for head. It starts a new one if the log has grown or the current round is older than
+// cosignRefreshInterval.
 func (m *WitnessSet) currentRound(head ledger.Head, now time.Time) (*cosignRound, error) {
 	n, err := note.Parse(head.Checkpoint)
 	if err != nil {
@@ -120,8 +119,8 @@ func (r *cosignRound) pending(all []*witness.Client) []*witness.Client {
 	})
 }
 
-// cosignHead asks once, keeps the cosignatures and gossips them. It reports
-// whether there is nothing more to ask for.
+// cosignHead makes one attempt to get this node's head cosigned, then stores and gossips the cosignatures. done is
+// true if the quorum is reached.
 func (witnesses *Witnesses) cosignHead(ctx context.Context) (done bool, err error) {
 	head, err := witnesses.deps.Ledger.Head(witnesses.deps.Me.ID)
 	if err != nil || witnesses.isCosigned(head.Checkpoint) {
@@ -143,7 +142,7 @@ func (witnesses *Witnesses) cosignHead(ctx context.Context) (done bool, err erro
 	signed := n.Encode()
 	fresh, err := witnesses.deps.Ledger.Cosigned(ctx, witnesses.deps.Me.ID, signed, witnesses.deps.Validator.WitnessKeys()...)
 	if errors.Is(err, ledger.ErrConflict) {
-		return false, nil // it has grown meanwhile
+		return false, nil // the log has grown in the meantime
 	}
 	if err != nil {
 		return false, err

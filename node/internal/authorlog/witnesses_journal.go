@@ -13,48 +13,48 @@ import (
 	"github.com/dockchains/dockchain/ledger/witness"
 )
 
-// Journal is that of this node, which the witnesses of its author's log cosign too.
+// Journal is this node's audit journal, which the policy's witnesses also cosign.
 type Journal interface {
 	Size() uint64
 	Grown() <-chan struct{}
-	// Head signs the newest checkpoint, and says how many entries it is of; a moment later
-	// it is the same one, though the journal grew.
+	// Head returns the newest signed checkpoint and its size. The result is cached briefly, so it may lag behind the
+	// journal.
 	Head() (signed []byte, size uint64, err error)
 	ProveGrowth(ctx context.Context, older, newer uint64) ([]tlog.Hash, error)
-	// Note keeps a cosignature on a checkpoint.
+	// Note stores a witness's cosignature on a checkpoint.
 	Note(key note.Key, checkpoint []byte, sig note.Sig) error
 
-	// Before is the journal that went before, and how many entries of it were cosigned as far
-	// as is known; 0: there was none, or the witness has been asked.
+	// Before returns the number of the previous, lost journal and how many of its entries are known to be cosigned.
+	// number is 0 if there is none, or if this witness has already been asked about it.
 	Before(key note.Key) (number, cosigned uint64)
-	// Question is a checkpoint by which a witness tells how much it cosigned of that one.
+	// Question returns a checkpoint for asking a witness how many entries of the given journal it has cosigned.
 	Question(number uint64) ([]byte, error)
-	// NoteBefore keeps what it said.
+	// NoteBefore records how many entries of the previous journal a witness has cosigned.
 	NoteBefore(ctx context.Context, key note.Key, cosigned uint64) error
 
 	JournalQuerySigner
-	// NoteKnown keeps which of the journals that a witness cosigned are missing here, and says how
-	// many of these are news.
+	// NoteKnown records which of the journals known to a witness are missing locally, and returns how many were not
+	// recorded before.
 	NoteKnown(ctx context.Context, known []witness.KnownJournal) (int, error)
 }
 
-// JournalQuerySigner signs the question which journals of its author a witness has cosigned.
+// JournalQuerySigner signs a request that asks a witness which of this author's journals it has cosigned.
 type JournalQuerySigner interface {
 	AskJournals(to note.Key) ([]byte, error)
 }
 
 const (
-	// journalBatchDelay is how long what happens is put together before witnesses are asked.
+	// journalBatchDelay is how long journal entries accumulate before witnesses are asked to cosign them.
 	journalBatchDelay = 200 * time.Millisecond
-	// journalHeartbeatInterval is when they are asked though nothing happened: a journal that falls silent
-	// is one that somebody stopped.
+	// journalHeartbeatInterval is how often an unchanged journal is cosigned, so that silence shows that the journal
+	// was stopped.
 	journalHeartbeatInterval = 10 * time.Minute
-	// journalMaxBackoff bounds the pauses between questions to one that does not cosign.
+	// journalMaxBackoff caps the delay between retries to a failing witness.
 	journalMaxBackoff = time.Minute
 )
 
-// RunJournalCosigning has a journal cosigned, until ctx ends. Each witness is asked by itself: one that
-// is slow or away holds up none.
+// RunJournalCosigning keeps j cosigned until ctx is done. Each witness has its own goroutine, so a slow or offline one
+// delays no other.
 func (witnesses *Witnesses) RunJournalCosigning(ctx context.Context, j Journal) {
 	var wg sync.WaitGroup
 	for _, c := range witnesses.Set.Clients {
@@ -65,16 +65,16 @@ func (witnesses *Witnesses) RunJournalCosigning(ctx context.Context, j Journal) 
 	wg.Wait()
 }
 
-// journalWitness is one that is asked about the journal.
+// journalWitness keeps the journal cosigned by one witness.
 type journalWitness struct {
 	witnesses *Witnesses
 	journal   Journal
 	client    *witness.Client
 	log       *slog.Logger
-	cosigned  uint64 // entries that it cosigned
-	failures  int    // in vain, since it did last
-	warned    bool   // the user, of this trouble
-	listed    bool   // it was asked which journals it knows
+	cosigned  uint64 // journal size at the last cosignature
+	failures  int    // consecutive failed attempts
+	warned    bool   // the current failure has been logged
+	listed    bool   // queryKnown has run
 }
 
 func (w *journalWitness) run(ctx context.Context) {
@@ -103,13 +103,13 @@ func (w *journalWitness) run(ctx context.Context) {
 	}
 }
 
-// connectedWitnesses are witnesses that connect, for all who wait for one.
+// connectedWitnesses notifies all waiters when a witness connects.
 type connectedWitnesses struct {
 	mu sync.Mutex
 	c  chan struct{}
 }
 
-// next is closed when one has connected since the call.
+// next returns a channel that is closed when the next witness connects.
 func (w *connectedWitnesses) next() <-chan struct{} {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -128,7 +128,7 @@ func (w *connectedWitnesses) wake() {
 	}
 }
 
-// wait waits for a time, or for what may come before.
+// wait blocks until d has passed, before is ready or ctx is done.
 func (w *journalWitness) wait(ctx context.Context, before <-chan struct{}, d time.Duration) {
 	select {
 	case <-ctx.Done():
@@ -137,10 +137,10 @@ func (w *journalWitness) wait(ctx context.Context, before <-chan struct{}, d tim
 	}
 }
 
-// requestCosignature has the newest checkpoint cosigned.
+// requestCosignature asks the witness to cosign the journal's newest checkpoint, and stores the cosignature.
 func (w *journalWitness) requestCosignature(ctx context.Context) error {
 	if w.witnesses.deps.Me.Restored.Unsure() {
-		return errNotYet // its keys may have been changed
+		return errNotYet // the restored keys may be outdated
 	}
 	ctx, cancel := context.WithTimeout(ctx, cosignTimeout)
 	defer cancel()
@@ -165,12 +165,13 @@ func (w *journalWitness) requestCosignature(ctx context.Context) error {
 	return w.queryKnown(ctx)
 }
 
-// queryKnown looks for journals that somebody deleted here with all that told of them.
+// queryKnown asks the witness which journals it has cosigned, to detect journals that were deleted locally without a
+// trace.
 func (w *journalWitness) queryKnown(ctx context.Context) error {
 	known, err := queryKnownJournals(ctx, w.journal, w.client)
 	if err != nil {
 		w.log.Debug("the witness does not tell which journals it knows", "err", err)
-		return nil // as one of an older release; verify asks again
+		return nil // the witness may be an older release; journal verify asks again
 	}
 	lost, err := w.journal.NoteKnown(ctx, known)
 	if lost > 0 {
@@ -181,7 +182,7 @@ func (w *journalWitness) queryKnown(ctx context.Context) error {
 
 var errNotYet = errors.New("it is not known yet whether the keys of this author are the newest")
 
-// queryLostJournal asks how much was cosigned of a journal that is lost.
+// queryLostJournal asks the witness how many entries of the previous, lost journal it has cosigned.
 func (w *journalWitness) queryLostJournal(ctx context.Context) error {
 	number, _ := w.journal.Before(w.client.Key())
 	if number == 0 {
@@ -193,7 +194,7 @@ func (w *journalWitness) queryLostJournal(ctx context.Context) error {
 	}
 	size, err := w.client.Seen(ctx, question)
 	if errors.Is(err, witness.ErrUnknownLog) {
-		return nil // it may know the new one all the same
+		return nil // the witness may still accept the new journal
 	}
 	if err != nil {
 		return err
@@ -201,7 +202,7 @@ func (w *journalWitness) queryLostJournal(ctx context.Context) error {
 	return w.journal.NoteBefore(ctx, w.client.Key(), size)
 }
 
-// reportFailure tells the user, once.
+// reportFailure logs a failed cosigning attempt. It warns at most once per series of failures.
 func (w *journalWitness) reportFailure(err error) {
 	w.log.Debug("the journal is not cosigned", "err", err)
 	if w.warned {
@@ -220,7 +221,8 @@ func (w *journalWitness) reportFailure(err error) {
 	w.warned = true
 }
 
-// isContradiction tells that a witness saw something else than is here.
+// isContradiction reports whether err means that a witness has cosigned a longer or different history than the local
+// one.
 func isContradiction(err error) bool {
 	return errors.Is(err, witness.ErrAhead) || errors.Is(err, witness.ErrFork) || errors.Is(err, witness.ErrInconsistent)
 }

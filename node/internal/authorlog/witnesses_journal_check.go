@@ -10,35 +10,35 @@ import (
 	"github.com/dockchains/dockchain/ledger/witness"
 )
 
-// JournalSeen is the answer of a witness about the journal.
+// JournalSeen is the result of comparing the journal with what one witness has cosigned.
 type JournalSeen struct {
-	Witness string `json:"witness"` // its name in the policy
+	Witness string `json:"witness"` // the witness's name in the policy
 	// State is "same", "ahead" (it cosigned more entries than there are here), "different", "unseen"
 	// or "no answer".
 	State string `json:"state"`
-	Size  uint64 `json:"size"` // number of entries that it cosigned
+	Size  uint64 `json:"size"` // number of entries that the witness cosigned
 	Why   string `json:"why,omitempty"`
 }
 
-// What a witness says of a journal.
+// Values of JournalSeen.State.
 const (
-	JournalSame      = "same"      // it cosigned these very entries
-	JournalAhead     = "ahead"     // it cosigned more than there are here: some are missing
-	JournalDifferent = "different" // it cosigned others
-	JournalUnseen    = "unseen"    // it has seen nothing of it
+	JournalSame      = "same"      // the cosigned entries match the local ones
+	JournalAhead     = "ahead"     // cosigned entries are missing locally
+	JournalDifferent = "different" // the cosigned entries differ from the local ones
+	JournalUnseen    = "unseen"    // the witness does not know the journal
 	JournalNoAnswer  = "no answer"
 )
 
 // IsBad reports whether entries are missing or different here.
 func (s JournalSeen) IsBad() bool { return s.State == JournalAhead || s.State == JournalDifferent }
 
-// SignedJournal can be signed as it was at any size.
+// SignedJournal is a journal that can sign a checkpoint for any of its past sizes.
 type SignedJournal interface {
 	Size() uint64
 	Checkpoint(size uint64) ([]byte, error)
 }
 
-// CheckJournal asks each witness what it saw of a journal, and tells it nothing new.
+// CheckJournal compares j with what each witness has cosigned. It does not change the witnesses' state.
 func (witnesses *Witnesses) CheckJournal(ctx context.Context, j SignedJournal) []JournalSeen {
 	out := make([]JournalSeen, len(witnesses.Set.Clients))
 	if j.Size() == 0 {
@@ -66,10 +66,10 @@ func (witnesses *Witnesses) nameOf(c *witness.Client) string {
 	return c.Key().Name
 }
 
-// compareJournal asks for the size that a witness has, and then whether it is of these entries.
+// compareJournal asks a witness for its cosigned size of j, then checks that the root hash at that size matches.
 func compareJournal(ctx context.Context, j SignedJournal, c *witness.Client) JournalSeen {
 	size := j.Size()
-	for range 8 { // it cosigns more meanwhile
+	for range 8 { // the witness may cosign more between the requests
 		signed, err := j.Checkpoint(size)
 		if err != nil {
 			return JournalSeen{State: JournalDifferent, Size: size, Why: err.Error()}
@@ -94,8 +94,8 @@ func compareJournal(ctx context.Context, j SignedJournal, c *witness.Client) Jou
 	return JournalSeen{State: JournalNoAnswer, Size: size, Why: "it grows too fast to be compared"}
 }
 
-// CosignedBy is how many entries at least two witnesses have seen, or one where no other has,
-// and how many have seen so many.
+// CosignedBy returns the largest journal size that two witnesses confirm (or one, if only one agrees with the
+// journal), and the number of witnesses that confirm it.
 func CosignedBy(seen []JournalSeen) (size uint64, by int) {
 	var sizes []uint64
 	for _, s := range seen {

@@ -9,8 +9,8 @@ import (
 	"github.com/dockchains/dockchain/ledger/witness"
 )
 
-// KnownJournals are those of this author that witnesses have cosigned, with the most that one of
-// them knows. Those that do not answer, or know no such question, say nothing.
+// KnownJournals returns this author's journals that any witness has cosigned, each with the largest reported size.
+// Witnesses that fail or do not support the request are skipped.
 func (witnesses *Witnesses) KnownJournals(ctx context.Context, j JournalQuerySigner) []witness.KnownJournal {
 	ctx, cancel := context.WithTimeout(ctx, cosignTimeout)
 	defer cancel()

@@ -12,34 +12,32 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// Sighted is the view that the witnesses of this node's policy have of an image's
-// release, or of an author's log.
+// Sighted shows which witnesses of this node's policy have cosigned a release or an author's log.
 type Sighted struct {
 	Author    string            `json:"author"`
-	Entry     *uint64           `json:"entry,omitempty"` // the release; absent: the request was for the log
+	Entry     *uint64           `json:"entry,omitempty"` // index of the release; absent for a whole log
 	LogSize   uint64            `json:"log_size"`        // number of entries on this node
-	Size      uint64            `json:"size"`            // number of entries that they cosigned; 0: none
-	Time      *time.Time        `json:"time,omitempty"`  // median time of their cosignatures
+	Size      uint64            `json:"size"`            // number of cosigned entries
+	Time      *time.Time        `json:"time,omitempty"`  // median time of the cosignatures
 	Policy    bool              `json:"policy"`          // this node has a policy
 	Required  bool              `json:"required"`        // content without these cosignatures is refused
-	Asked     int               `json:"asked"`           // number of witnesses in the quorum that have seen it
+	Asked     int               `json:"asked"`           // number of the quorum's witnesses that have cosigned
 	Of        int               `json:"of"`              // number of witnesses in the quorum
 	Unknown   int               `json:"unknown"`         // cosignatures by other witnesses, which do not count
-	Quorum    bool              `json:"quorum"`          // enough witnesses have seen it, and recently enough
+	Quorum    bool              `json:"quorum"`          // there are enough recent cosignatures
 	Why       string            `json:"why"`             // explanation, in one sentence
 	Witnesses []SightingWitness `json:"witnesses"`       // all witnesses of the policy, in its order
 }
 
-// SightingWitness is a witness of the policy.
+// SightingWitness is the cosigning status of one witness of the policy.
 type SightingWitness struct {
-	Name string     `json:"name"`           // its name in the policy
+	Name string     `json:"name"`           // the witness's name in the policy
 	Key  string     `json:"key"`            // C2SP vkey
-	Time *time.Time `json:"time,omitempty"` // when it cosigned; absent: it has not
+	Time *time.Time `json:"time,omitempty"` // time of the cosignature, if there is one
 }
 
-// Observe tells what witnesses have seen of a release or, where the target is
-// the name or the id of an author, of a log. Where that is not enough they are
-// asked now, as for a fetch.
+// Observe reports the cosignatures on a release or, if text names an author, on that author's log. Like a fetch, it
+// requests more cosignatures if the quorum is not met.
 func (witnesses *Witnesses) Observe(ctx context.Context, text string) (Sighted, error) {
 	author, entry, err := witnesses.resolveSubject(ctx, text)
 	if err != nil {
@@ -63,7 +61,7 @@ func (witnesses *Witnesses) Observe(ctx context.Context, text string) (Sighted, 
 	if err != nil {
 		return Sighted{}, err
 	}
-	if head, err = witnesses.deps.Ledger.Head(author); err != nil { // asking may have brought more of it
+	if head, err = witnesses.deps.Ledger.Head(author); err != nil { // the log may have grown during the refresh
 		return Sighted{}, err
 	}
 	out := witnesses.describeObservation(s)
@@ -71,7 +69,7 @@ func (witnesses *Witnesses) Observe(ctx context.Context, text string) (Sighted, 
 	return out, nil
 }
 
-// resolveSubject is the author, and the entry of the release, that a text means.
+// resolveSubject resolves text to an author and, if text names an image, the index of its release.
 func (witnesses *Witnesses) resolveSubject(ctx context.Context, text string) (ledger.AuthorID, *uint64, error) {
 	if !strings.ContainsAny(text, "/:") {
 		author, err := witnesses.deps.Catalog.ResolveAuthor(text)
@@ -91,7 +89,7 @@ func (witnesses *Witnesses) resolveSubject(ctx context.Context, text string) (le
 	return records[0].Author, &records[0].Index, nil
 }
 
-// refreshObservation is a sighting after the witnesses were asked.
+// refreshObservation requests cosignatures on author's log and then evaluates them again.
 func (witnesses *Witnesses) refreshObservation(ctx context.Context, author ledger.AuthorID, need, last uint64) (policy.Sighting, error) {
 	unlock, err := witnesses.recentSearches.Lock(ctx, string(author))
 	if err != nil {

@@ -4,16 +4,16 @@ import (
 	"sync"
 )
 
-// OwnLog is whether the log of this author is known to be whole.
+// OwnLog records whether this node is known to have all entries of its own log.
 type OwnLog struct {
 	Mu       sync.Mutex
-	Complete bool // others were asked, and nothing that they said forbids to sign
+	Complete bool // the full check with peers and witnesses has passed
 }
 
-// Wake has the witnesses asked about this author's log now.
+// Wake starts a cosigning round for this node's log now.
 func (witnesses *Witnesses) Wake() { wake(witnesses.Set.grown) }
 
-// InvalidateOwnLog has others asked again before the next word.
+// InvalidateOwnLog forces a full check with peers and witnesses before the next append.
 func (witnesses *Witnesses) InvalidateOwnLog() {
 	witnesses.Own.Mu.Lock()
 	defer witnesses.Own.Mu.Unlock()

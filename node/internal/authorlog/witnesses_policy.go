@@ -14,14 +14,14 @@ import (
 // PolicyRequest asks to explain a policy of witnesses.
 type PolicyRequest struct {
 	Text string `json:"text,omitempty"` // the policy; empty: this node's own
-	Ask  bool   `json:"ask,omitempty"`  // also asks its witnesses
+	Ask  bool   `json:"ask,omitempty"`  // also test whether the witnesses cosign
 }
 
-// PolicyStatus is a policy of witnesses, explained.
+// PolicyStatus is a parsed witness policy.
 type PolicyStatus struct {
 	Witnesses []PolicyWitness `json:"witnesses"`
 	Groups    []PolicyGroup   `json:"groups"`
-	Logs      []string        `json:"logs"`   // C2SP vkeys of the logs that it is for; none: any log
+	Logs      []string        `json:"logs"`   // C2SP vkeys of the covered logs; empty for all logs
 	Quorum    string          `json:"quorum"` // name of a witness or group, or "none"
 }
 
@@ -30,8 +30,8 @@ type PolicyWitness struct {
 	Name   string `json:"name"`
 	Key    string `json:"key"` // C2SP vkey
 	URL    string `json:"url,omitempty"`
-	Answer string `json:"answer,omitempty"` // one of the Answer constants; absent: it was not asked
-	Why    string `json:"why,omitempty"`    // why it did not cosign
+	Answer string `json:"answer,omitempty"` // cosigned, refused or none; absent if not asked
+	Why    string `json:"why,omitempty"`    // why the witness did not cosign
 }
 
 // PolicyGroup is a group of witnesses, of which Threshold members must have seen a log.
@@ -41,16 +41,15 @@ type PolicyGroup struct {
 	Members   []string `json:"members"`
 }
 
-// What a witness did that was asked to cosign this author's log.
+// Values of PolicyWitness.Answer: the outcome of a request to cosign this node's log.
 const (
 	AnswerCosigned = "cosigned"
-	AnswerRefused  = "refused" // it is there, and says no
+	AnswerRefused  = "refused" // reachable, but declined
 	AnswerNone     = "none"
 )
 
-// ExplainPolicy reads a policy and, if that is wanted, asks its witnesses to
-// cosign the newest checkpoint of this author's log. What they sign is kept if
-// they are witnesses of this node's own policy.
+// ExplainPolicy parses a witness policy. With req.Ask it also asks each witness to cosign this node's newest
+// checkpoint, and stores the cosignatures of witnesses in this node's own policy.
 func (witnesses *Witnesses) ExplainPolicy(ctx context.Context, req PolicyRequest) (PolicyStatus, error) {
 	p := witnesses.deps.Validator.Rule.Policy
 	if req.Text != "" {
@@ -81,7 +80,7 @@ func (witnesses *Witnesses) ExplainPolicy(ctx context.Context, req PolicyRequest
 	return out, witnesses.probeAll(ctx, p, out.Witnesses)
 }
 
-// probeAll asks the witnesses of a policy, and writes down their answers.
+// probeAll asks each witness in p to cosign this node's head, and records the outcomes in answers.
 func (witnesses *Witnesses) probeAll(ctx context.Context, p *policy.Policy, answers []PolicyWitness) error {
 	head, err := witnesses.deps.Ledger.Head(witnesses.deps.Me.ID)
 	if err != nil {
@@ -122,7 +121,7 @@ func (witnesses *Witnesses) probe(ctx context.Context, w policy.Witness, checkpo
 	}
 }
 
-// isRefusal tells that a witness answered, and did not cosign.
+// isRefusal reports whether err means that a witness responded but declined to cosign.
 func isRefusal(err error) bool {
 	for _, refusal := range []error{
 		witness.ErrAhead, witness.ErrFork, witness.ErrInconsistent, witness.ErrUnknownLog, witness.ErrUntrusted,

@@ -21,15 +21,14 @@ import (
 const (
 	// cosignSearchTimeout bounds one search for cosignatures on a log.
 	cosignSearchTimeout = 10 * time.Second
-	// cosignSearchCooldown is when the search for those on the same log may begin again.
+	// cosignSearchCooldown is the minimum time between two searches for cosignatures on the same log.
 	cosignSearchCooldown = time.Second
-	// maxRecentSearches bounds the logs remembered of which cosignatures were sought.
+	// maxRecentSearches limits the logs for which the time of the last search is remembered.
 	maxRecentSearches = 1024
 )
 
-// Verdict asks for the verdict on a claim. Where all that it lacks is witnesses,
-// the log's holders and the witnesses themselves are asked for cosignatures
-// before it is refused; the proof of the claim gets those that came.
+// Verdict is like Validator.Verdict, but if only cosignatures are missing, it first requests them from witnesses and
+// peers. It adds the new cosignatures to c.Proved.
 func (witnesses *Witnesses) Verdict(ctx context.Context, c *ledger.Claim) ledger.Verdict {
 	v := witnesses.deps.Validator.Verdict(ctx, *c)
 	if witnesses.deps.Net == nil || !LacksWitnesses(v) {
@@ -57,9 +56,8 @@ func (witnesses *Witnesses) Verdict(ctx context.Context, c *ledger.Claim) ledger
 	return v
 }
 
-// findCosignatures asks the witnesses and, at the same time, peers that have the
-// log for cosignatures on it. It returns the checkpoint of the proof, or the newest
-// here if that is larger, with those that came.
+// findCosignatures requests cosignatures on p's log from witnesses and peers concurrently. It returns the newer of p's
+// checkpoint and the local one, with the cosignatures received.
 func (witnesses *Witnesses) findCosignatures(ctx context.Context, p *ledger.Proved) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, cosignSearchTimeout)
 	defer cancel()
@@ -81,11 +79,10 @@ func (witnesses *Witnesses) findCosignatures(ctx context.Context, p *ledger.Prov
 	return signed, err
 }
 
-// requestCosignatures asks those of the policy to cosign a checkpoint now, and keeps what
-// they signed.
+// requestCosignatures asks the policy's witnesses to cosign checkpoint, and stores and returns the result.
 func (witnesses *Witnesses) requestCosignatures(ctx context.Context, author ledger.AuthorID, checkpoint []byte) ([]byte, error) {
 	if author == witnesses.deps.Me.ID && witnesses.deps.Me.Restored.Unsure() {
-		return checkpoint, nil // they are to say what they saw before
+		return checkpoint, nil // keep the witnesses' pre-restore state for Restoration
 	}
 	n, err := witness.Collect(ctx, checkpoint, witnesses.proveGrowth(author), witnesses.Set.Clients, func(n note.Note) bool { return witnesses.deps.Validator.Rule.Judge(n.Encode()).Wrong == nil })
 	if len(n.Sigs) == 0 {
@@ -96,11 +93,11 @@ func (witnesses *Witnesses) requestCosignatures(ctx context.Context, author ledg
 	return signed, err
 }
 
-// queryPeerCosignatures asks the peers that may have the log of an author for what
-// they have of it, until its cosignatures are enough.
+// queryPeerCosignatures collects cosignatures on author's log from connected peers and DHT providers, until the policy
+// is met.
 func (witnesses *Witnesses) queryPeerCosignatures(ctx context.Context, author ledger.AuthorID) {
 	if author == witnesses.deps.Me.ID {
-		return // nobody knows more of it
+		return // peers get these cosignatures from this node
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -139,8 +136,7 @@ func (witnesses *Witnesses) queryPeerCosignatures(ctx context.Context, author le
 	}
 }
 
-// queryHead takes the cosignatures that a peer has on the newest head here, or
-// catches up with it where its log is longer.
+// queryHead adopts a peer's cosignatures on the local head of author's log, or catches up if the peer's log is longer.
 func (witnesses *Witnesses) queryHead(ctx context.Context, author ledger.AuthorID, from peer.ID) error {
 	head, err := witnesses.deps.Ledger.Head(author)
 	if err != nil && !errdefs.IsNotFound(err) {

@@ -11,24 +11,24 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// Bounds of the list in WitnessStatus.
+// Default and maximum length of WitnessStatus.Cosigned.
 const (
 	defaultCosigned = 100
 	maxCosigned     = 1000
 )
 
-// CosignedRequest asks for a part of what this node cosigned.
+// CosignedRequest selects a page of the logs that this node has cosigned.
 type CosignedRequest struct {
-	After string // origin; "": from the first
+	After string // list origins after this one; "" for the first page
 	Limit int    // default 100, at most 1,000
 }
 
-// WitnessStatus is this node as a witness, and the witnesses that it asks.
+// WitnessStatus describes this node's role as a witness, and its own witness policy.
 type WitnessStatus struct {
 	Key      string     `json:"key"`              // C2SP vkey, as in a policy
-	Address  string     `json:"address"`          // as a policy has it; empty without a network
+	Address  string     `json:"address"`          // URL to use in a policy; empty when offline
 	Policy   string     `json:"policy,omitempty"` // this node's own policy
-	Cosigned []Cosigned `json:"cosigned"`         // by origin
+	Cosigned []Cosigned `json:"cosigned"`         // sorted by origin
 }
 
 // Cosigned is the newest checkpoint of a log that this node cosigned.
@@ -40,8 +40,7 @@ type Cosigned struct {
 	Time   time.Time `json:"time"`
 }
 
-// WitnessStatus tells what others need to make this node their witness, and what
-// it cosigned.
+// WitnessStatus returns this node's witness key and address, and the logs that it has cosigned.
 func (witnesses *Witnesses) WitnessStatus(ctx context.Context, req CosignedRequest) (WitnessStatus, error) {
 	s := WitnessStatus{Cosigned: []Cosigned{}}
 	if witnesses.deps.Witness == nil {
@@ -68,8 +67,7 @@ func (witnesses *Witnesses) WitnessStatus(ctx context.Context, req CosignedReque
 	return s, err
 }
 
-// authorOf is the author of a log as this user calls them, "" where the origin
-// names none.
+// authorOf returns the display name of the author in a checkpoint origin, or "" if there is none.
 func (witnesses *Witnesses) authorOf(origin string) string {
 	_, name, _ := strings.Cut(origin, "/l/")
 	author, err := ledger.ParseAuthorID(name)

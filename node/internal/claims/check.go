@@ -10,10 +10,10 @@ import (
 )
 
 const (
-	// siteCooldown is how long a site is left alone after a check there confirmed nothing. So invented names below one
-	// domain cost its host little, and keep no other name waiting.
+	// siteCooldown is how long a base domain is not queried after a failed check. So bogus claims under one domain put
+	// little load on its host and do not delay other names.
 	siteCooldown = time.Minute
-	// resultTTL is how long an answer serves those who ask at once.
+	// resultTTL is how long the result of a check is reused, so that concurrent lookups share one request.
 	resultTTL = 2 * time.Second
 )
 
@@ -25,8 +25,8 @@ const (
 	resultUnreachable = "away"
 )
 
-// Results counts the checks since the start: "named" (the host names an author who claims it), "changed" (another one
-// than before), "nobody" and "away".
+// Results counts the checks since the start by outcome: "named" (a claim was confirmed), "changed" (the proof names a
+// different author than before), "nobody" and "away" (host unreachable).
 func (r *Resolver) Results() map[string]uint64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -48,14 +48,15 @@ func (r *Resolver) Run(ctx context.Context) {
 	}
 }
 
-// updateNextDue has the next look at all names come in time for one. The caller holds mu.
+// updateNextDue moves the next scan forward if name is due before it. The caller must hold mu.
 func (r *Resolver) updateNextDue(name *nameState) {
 	if name.due.Before(r.next) {
 		r.next = name.due
 	}
 }
 
-// nextDue finds the name to check now, or "": first those that matter to the user, then the one that has waited longest.
+// nextDue returns the name to check now, or "". Names that the user uses or that known authors claim come first, then
+// the most overdue.
 func (r *Resolver) nextDue() string {
 	if !r.cfg.Check {
 		return ""
@@ -99,7 +100,7 @@ func baseDomain(name string) string {
 	return host[strings.LastIndexByte(host[:max(0, strings.LastIndexByte(host, '.'))], '.')+1:]
 }
 
-// check asks the host of a name, unless somebody has just done so.
+// check fetches the proof for a name from its host and records the result, unless a check has just finished.
 func (r *Resolver) check(ctx context.Context, text string) {
 	unlock, err := r.checkLocks.Lock(ctx, text)
 	if err != nil {
@@ -123,7 +124,7 @@ func (r *Resolver) check(ctx context.Context, text string) {
 	name, now := r.getOrAdd(text), r.deps.Clock.Now().UTC()
 	before := name.HostAuthor
 	if name.applyResult(a, now); name.HostAuthor == r.deps.Me.ID && name.isConfirmed() {
-		name.Owner = name.HostAuthor // the user has taken it over
+		name.Owner = name.HostAuthor // the user has proved ownership
 	}
 	name.schedule(now, name.claimants[r.deps.Me.ID])
 	r.updateNextDue(name)

@@ -19,21 +19,22 @@ import (
 	"github.com/dockchains/dockchain/p2p/reach"
 )
 
-// requestTimeout bounds a question to a host, with its redirects.
+// requestTimeout limits one request for a proof, including redirects.
 const requestTimeout = 5 * time.Second
 
 var errPrivateAddress = errors.New("it is on this machine or in a private network, where nodes ask only with --local-links")
 
-// checkResult is what a host said.
+// checkResult is the outcome of fetching a name's proof from its host.
 type checkResult struct {
 	author      ledger.AuthorID
-	digest      digest.Digest // of the image that a registry has in its place
-	registry    bool          // the domain has one
-	unreachable bool          // it said neither yes nor no
-	problem     string        // the address, what came of it, and the way out
+	digest      digest.Digest // digest of the proof image, for a registry namespace
+	registry    bool          // the domain runs a registry
+	unreachable bool          // the check was inconclusive
+	problem     string        // for the user: the URL, what failed and how to fix it
 }
 
-// hostClient asks them, anonymously. Strangers choose the names, so it goes only to public addresses.
+// hostClient fetches name proofs anonymously. Untrusted authors choose the names, so by default it connects only to
+// public addresses.
 type hostClient struct {
 	Environment
 	direct, proxied *http.Transport
@@ -55,7 +56,7 @@ func newHostClient(cfg Config, s Environment) *hostClient {
 	return h
 }
 
-// dialControl sees each address that is dialled, whatever DNS said before.
+// dialControl rejects non-public addresses at dial time, after DNS resolution.
 func (h *hostClient) dialControl(_, address string, _ syscall.RawConn) error {
 	at, err := netip.ParseAddrPort(address)
 	if err != nil {
@@ -84,7 +85,7 @@ func (h *hostClient) RoundTrip(req *http.Request) (*http.Response, error) {
 	if via, err := h.proxied.Proxy(req); err == nil && via == nil {
 		return h.direct.RoundTrip(req)
 	}
-	all, _ := net.DefaultResolver.LookupNetIP(req.Context(), "ip", req.URL.Hostname()) // perhaps only the proxy finds it
+	all, _ := net.DefaultResolver.LookupNetIP(req.Context(), "ip", req.URL.Hostname()) // only the proxy may be able to resolve it
 	for _, a := range all {
 		if err := h.checkAddr(a); err != nil {
 			return nil, err
@@ -103,7 +104,8 @@ func (h *hostClient) query(ctx context.Context, name string) checkResult {
 	return h.queryRegistry(ctx, name)
 }
 
-// queryRegistry asks by HEAD, which registries do not count as a pull, unless that tells no digest.
+// queryRegistry fetches the digest of a namespace's proof image. It uses HEAD, which registries do not count as a
+// pull, and falls back to GET if the response has no digest.
 func (h *hostClient) queryRegistry(ctx context.Context, name string) checkResult {
 	ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), requestTimeout)
 	defer cancel()

@@ -19,13 +19,14 @@ import (
 
 const maxRedirects = 3
 
-// webResponse is an answer of a web server, up to a byte more than a file may have.
+// webResponse is an HTTP response with up to nameproof.MaxFileSize+1 bytes of its body.
 type webResponse struct {
 	*http.Response
 	body []byte
 }
 
-// get follows redirects only between a host and the same with or without "www.". Another one is the answer.
+// get fetches a URL. It follows only HTTPS redirects on the same host, with or without "www.", and returns any other
+// redirect as the response.
 func (h *hostClient) get(ctx context.Context, address string) (webResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
@@ -52,7 +53,8 @@ func siteName(u *url.URL) string {
 	return strings.TrimPrefix(strings.TrimSuffix(strings.ToLower(u.Host), ":443"), "www.")
 }
 
-// queryFile reads the file at an address. missing tells the way out if it is not there.
+// queryFile fetches and parses the proof file at a URL. If the file does not exist, found is false and missing
+// supplies the hint for the user.
 func (h *hostClient) queryFile(ctx context.Context, address string, missing func(webResponse) string) (a checkResult, found bool) {
 	p, err := h.get(ctx, address)
 	if err != nil {
@@ -99,8 +101,8 @@ func (h *hostClient) queryGitHub(ctx context.Context, name string) checkResult {
 	return user
 }
 
-// queryDomain also finds out whether the domain has a registry, but only if its file names somebody. So those who
-// merely claim it cause one request.
+// queryDomain fetches a domain's proof file, and checks whether the domain runs a registry. It skips that check unless
+// the file names an author, so an unproven claim causes only one request.
 func (h *hostClient) queryDomain(ctx context.Context, domain string) checkResult {
 	a, _ := h.queryFile(ctx, nameproof.FileURLs(domain)[0], func(p webResponse) string {
 		if strings.EqualFold(p.Header.Get("Server"), "github.com") {
@@ -118,14 +120,15 @@ func (h *hostClient) queryDomain(ctx context.Context, domain string) checkResult
 	return a
 }
 
-// hasRegistry asks as clients do, knowing whom the domain names, or not yet. Many web servers answer every address with their first page.
+// hasRegistry probes /v2/ to find out whether domain runs a registry. The status alone is not enough, since many web
+// servers serve their home page at every path. author is the domain's owner, or "" if not known yet.
 func (h *hostClient) hasRegistry(ctx context.Context, domain string, author ledger.AuthorID) (bool, error) {
 	p, err := h.get(ctx, "https://"+domain+"/v2/")
 	if err != nil {
 		return false, err
 	}
 	switch code, named := p.StatusCode, p.Header.Get("Dockchain-Author"); {
-	case named != "" && (author == "" || named == string(author)): // her node's door for guests
+	case named != "" && (author == "" || named == string(author)): // the author's own dockchain node
 		return false, nil
 	case p.Header.Get("Docker-Distribution-Api-Version") != "":
 		return true, nil
@@ -142,7 +145,7 @@ func (h *hostClient) hasRegistry(ctx context.Context, domain string, author ledg
 	return false, nil
 }
 
-// unreachableResult says why an address gave no answer.
+// unreachableResult converts a failed request into a result with an explanation for the user.
 func unreachableResult(address string, err error) checkResult {
 	var invalid x509.CertificateInvalidError
 	var unverified *tls.CertificateVerificationError

@@ -11,10 +11,10 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// maxRead bounds the entries of an author that are read for claims: the newest.
+// maxRead limits the entries per author that are searched for claims. The newest are read.
 const maxRead = 256
 
-// claim is one that stands in a log.
+// claim is an active name claim in an author's log.
 type claim struct {
 	Name  string `json:"name"`
 	Entry uint64 `json:"entry"`
@@ -41,7 +41,7 @@ func (r *Resolver) OnEntries(entries []*ledger.Entry) {
 	}
 }
 
-// isRecovery reports whether a statement can void the end of a claim.
+// isRecovery reports whether s can void earlier entries, and so restore a claim that was ended.
 func isRecovery(s ledger.Statement) bool {
 	switch s.(type) {
 	case *ledger.Recover, *ledger.Revoke:
@@ -59,7 +59,7 @@ func (r *Resolver) claimsOf(author ledger.AuthorID) []claim {
 	return r.claims[author]
 }
 
-// reload takes an author's claims from the log.
+// reload updates the cached claims of author from the log.
 func (r *Resolver) reload(author ledger.AuthorID) {
 	r.readMu.Lock()
 	defer r.readMu.Unlock()
@@ -113,7 +113,7 @@ func (r *Resolver) read(author ledger.AuthorID) (all []claim, err error) {
 	return all, nil
 }
 
-// replace makes these the claims of an author. The caller holds mu.
+// replace sets author's claims and schedules checks for the new ones. The caller must hold mu.
 func (r *Resolver) replace(author ledger.AuthorID, all []claim) {
 	now, before := r.deps.Clock.Now(), r.claims[author]
 	for _, c := range before {
@@ -144,7 +144,8 @@ func (r *Resolver) getOrAdd(text string) *nameState {
 	return r.names[text]
 }
 
-// reloadAll reads the claims in all logs: some may have come before a crash, or while an older program ran.
+// reloadAll reloads the claims from all logs. The cache may lack claims that arrived just before a crash or under an
+// older release.
 func (r *Resolver) reloadAll(ctx context.Context) error {
 	unseen := map[ledger.AuthorID]bool{}
 	r.mu.Lock()

@@ -15,17 +15,18 @@ import (
 )
 
 const (
-	// logSyncTimeout bounds the asking of peers for the claim of an author whom a host names.
+	// logSyncTimeout limits fetching the log of the author that a proof names.
 	logSyncTimeout = 5 * time.Second
-	// negativeTTL is how long pulls do not ask a host again, and registryTTL how long if it has a registry.
+	// negativeTTL is the minimum time between pull-triggered lookups of a host. registryTTL applies instead if the
+	// host runs a registry.
 	negativeTTL, registryTTL = 5 * time.Second, day
 	maxNegativeEntries       = 1000
 )
 
 var errDisabled = fmt.Errorf("%w: this node does not check names; start it with --check-names", errdefs.ErrUnproven)
 
-// Lookup asks the host of a name now, and finds the author who claims it too. If the name has changed hands, the error
-// says so, and comes with the new owner.
+// Lookup checks a name with its host now, and returns the author whose claim is confirmed. If the owner has changed,
+// it returns the new owner together with ErrChangedHands.
 func (n *Names) Lookup(ctx context.Context, text string) (ledger.AuthorID, error) {
 	r := n.deps.Resolver
 	text, err := nameproof.Parse(text)
@@ -55,7 +56,7 @@ func (n *Names) Lookup(ctx context.Context, text string) (ledger.AuthorID, error
 	}
 }
 
-// snapshot is a name as it is now, with none of its claimants but the one whom its host names.
+// snapshot returns a copy of a name's state. Its claimants include only the author that the host names.
 func (r *Resolver) snapshot(text string) nameState {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -80,8 +81,9 @@ func (n *Names) syncLog(ctx context.Context, author ledger.AuthorID) {
 	}
 }
 
-// WithDomainLookup runs use, which fetches or pulls an image by a name. If that begins with a domain which has no registry, and
-// names nobody so far, the domain is asked at once: before use if somebody claims it, else after use has failed.
+// WithDomainLookup calls use, which fetches or pulls target. If target starts with an unresolved domain that has no
+// registry, it checks the domain's proof: before use if an author claims the domain, and otherwise after use has
+// failed, followed by a retry.
 func (n *Names) WithDomainLookup(ctx context.Context, target string, use func() error) error {
 	domain, _, several := strings.Cut(n.deps.Catalog.Normalize(target), "/")
 	if !n.deps.Resolver.cfg.Check || !several || !strings.Contains(domain, ".") {
@@ -114,8 +116,7 @@ func isNoRegistry(err error) bool {
 	return errors.Is(err, errdefs.ErrNotFound) || errors.Is(err, errdefs.ErrUpstream) || errors.Is(err, errdefs.ErrOtherRegistry)
 }
 
-// lookupUnlessRegistry asks a domain whom it names, and gives the error of Ask. Those who pull at the same time share one
-// answer.
+// lookupUnlessRegistry calls Lookup for domain unless the domain runs a registry. Concurrent pulls share one lookup.
 func (n *Names) lookupUnlessRegistry(ctx context.Context, domain string) (asked bool, _ error) {
 	r := n.deps.Resolver
 	if _, err := n.deps.Store.Alias(domain); err == nil || !nameproof.IsCanonical(domain) || r.isKnownRegistry(domain) {
@@ -140,13 +141,14 @@ func (n *Names) lookupUnlessRegistry(ctx context.Context, domain string) (asked 
 	return true, err
 }
 
-// isKnownRegistry needs no question: the settings say so, or images were pulled from there.
+// isKnownRegistry reports whether domain is known to be a registry from an earlier check, the settings or past pulls.
+// It sends no request.
 func (r *Resolver) isKnownRegistry(domain string) (is bool) {
 	name := r.snapshot(domain)
 	if name.Registry || r.isRegistry(domain) {
 		return true
 	}
-	_ = r.deps.Store.Upstream().View(func(tx kv.Txn) error { // else the host is asked
+	_ = r.deps.Store.Upstream().View(func(tx kv.Txn) error { // on error, the caller probes the host
 		for range kv.Keys(tx, mirror.ImageKey+domain+"/", "") {
 			is = true
 			break
@@ -156,7 +158,8 @@ func (r *Resolver) isKnownRegistry(domain string) (is bool) {
 	return is
 }
 
-// allowLookup reports whether a pull may cause a question about a name, and notes that it does.
+// allowLookup reports whether a pull may trigger a lookup of a name now, and if so suppresses further ones for
+// negativeTTL.
 func (r *Resolver) allowLookup(text string) bool {
 	until, _ := r.negative.Get(text)
 	if wait := until.Sub(r.deps.Clock.Now()); wait > 0 && wait <= registryTTL {
@@ -170,7 +173,7 @@ func (r *Resolver) suppressLookups(text string, d time.Duration) {
 	r.negative.Set(text, r.deps.Clock.Now().Add(d))
 }
 
-// CheckSoon has the claims of an author checked next, unless they count.
+// CheckSoon makes author's claimed names due now if they have never been checked.
 func (r *Resolver) CheckSoon(author ledger.AuthorID) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -13,26 +13,26 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// record is what is kept of a name.
+// record is the persistent state of a claimed name.
 type record struct {
-	// Owner is the author whom the name has meant here. Only the user changes it.
+	// Owner is the author that the name is pinned to: the first who proved it. Only the user can change it.
 	Owner ledger.AuthorID `json:"means,omitempty"`
-	// HostAuthor is whom the host named in its last answer, and Digest the image that a registry had.
+	// HostAuthor is the author named in the host's last response. Digest is that of a registry's proof image.
 	HostAuthor ledger.AuthorID `json:"says,omitempty"`
 	Digest     digest.Digest   `json:"digest,omitempty"`
-	Registry   bool            `json:"registry,omitempty"` // the domain has one
-	Since      time.Time       `json:"since,omitzero"`     // when it began to say so
+	Registry   bool            `json:"registry,omitempty"` // the domain runs a registry
+	Since      time.Time       `json:"since,omitzero"`     // when the host first named HostAuthor
 	Answered   time.Time       `json:"answered,omitzero"`
 	Checked    time.Time       `json:"asked,omitzero"`
 	Problem    string          `json:"problem,omitempty"`  // why the last check found no author
 	Failures   int             `json:"failures,omitempty"` // checks in a row that confirmed no claim
-	// Used says that somebody here named images by the domain.
+	// Used is set once this node has resolved an image name through the domain.
 	Used bool `json:"used,omitempty"`
-	// Declined is a new owner of whom the user knows, and whom the name is not to mean.
+	// Declined is a new owner whom the user has chosen not to accept.
 	Declined ledger.AuthorID `json:"declined,omitempty"`
 }
 
-// nameState is one that somebody claims, or claimed.
+// nameState is the in-memory state of a name that is or was claimed.
 type nameState struct {
 	record
 	text      string
@@ -40,25 +40,26 @@ type nameState struct {
 	due       time.Time
 }
 
-// isConfirmed reports whether the host names one who claims it.
+// isConfirmed reports whether the author that the host names also claims the name.
 func (n *nameState) isConfirmed() bool { return n.claimants[n.HostAuthor] }
 
-// ownerChanged reports whether the host names another author than the one whom the name has meant.
+// ownerChanged reports whether the host names an author other than the pinned owner.
 func (n *nameState) ownerChanged() bool {
 	return n.Owner != "" && n.HostAuthor != "" && n.HostAuthor != n.Owner
 }
 
-// isValid reports whether the name means its author at a time.
+// isValid reports whether the host has confirmed the pinned owner's claim within confirmationTTL.
 func (n *nameState) isValid(now time.Time) bool {
 	return n.isConfirmed() && n.HostAuthor == n.Owner && now.Sub(n.Answered) < confirmationTTL
 }
 
-// namesImages reports whether it is a domain without a registry, as far as is known.
+// namesImages reports whether the name can prefix image names: it is a domain that has had a proof and runs no
+// registry.
 func (n *nameState) namesImages() bool {
 	return nameproof.KindOf(n.text) == nameproof.Domain && !n.Registry && !n.Since.IsZero()
 }
 
-// addClaimant notes an author who claims it.
+// addClaimant records that author claims the name.
 func (n *nameState) addClaimant(author ledger.AuthorID, now time.Time) {
 	n.claimants[author] = true
 	if n.HostAuthor == "" && n.Digest != "" && n.Digest == nameproof.NewImage(author).Digest() {
@@ -76,7 +77,7 @@ func (n *nameState) assignOwner() {
 	}
 }
 
-// applyResult notes the outcome of a check.
+// applyResult records the outcome of a check.
 func (n *nameState) applyResult(a checkResult, now time.Time) {
 	n.Checked, n.Problem = now, a.problem
 	if !a.unreachable {
@@ -109,8 +110,8 @@ func (n *nameState) claimantByDigest(d digest.Digest) ledger.AuthorID {
 	return ""
 }
 
-// schedule finds the time of the next check. One that failed is repeated after an hour, and then less and less often:
-// authors claim a name before they put up its proof.
+// schedule sets the time of the next check. A failed check is retried after an hour (a minute for the user's own
+// claim) and then with backoff, because authors claim a name before they publish its proof.
 func (n *nameState) schedule(now time.Time, isOwn bool) {
 	pause, spread := recheckInterval-firstCheckWindow, firstCheckWindow
 	if n.Failures > 0 {
@@ -125,7 +126,7 @@ func (n *nameState) schedule(now time.Time, isOwn bool) {
 	n.due = n.due.Add(rand.N(spread))
 }
 
-// scheduleSoon has the name checked within an hour for a new claim, but not twice in one hour.
+// scheduleSoon schedules a check within the next hour, for a new claim. Checks stay at least an hour apart.
 func (n *nameState) scheduleSoon(now time.Time) {
 	due := now.Add(rand.N(firstCheckWindow))
 	if earliest := n.Checked.Add(firstCheckWindow); due.Before(earliest) && !n.Checked.After(now) {
@@ -136,7 +137,7 @@ func (n *nameState) scheduleSoon(now time.Time) {
 	}
 }
 
-// checkOwner says why the name does not mean an author, or with "" anybody; nil: it does.
+// checkOwner returns an error unless the name currently resolves to author or, if author is "", to anyone.
 func (n *nameState) checkOwner(author ledger.AuthorID, now time.Time) error {
 	switch {
 	case n.isValid(now) && (author == "" || author == n.Owner):
@@ -147,7 +148,7 @@ func (n *nameState) checkOwner(author ledger.AuthorID, now time.Time) error {
 	return fmt.Errorf("%w: %s", errdefs.ErrUnproven, n.invalidReason(author))
 }
 
-// invalidReason is the same in words, for a name that does not count.
+// invalidReason explains to the user why the name does not resolve to author.
 func (n *nameState) invalidReason(author ledger.AuthorID) string {
 	switch {
 	case n.Checked.IsZero():

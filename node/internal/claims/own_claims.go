@@ -23,19 +23,19 @@ type OwnClaim struct {
 	Name  string `json:"name"`
 	Kind  string `json:"kind"`  // "domain", "github" or "namespace"
 	Entry uint64 `json:"entry"` // the claim in the author's log
-	Proof string `json:"proof"` // where the proof belongs
-	// The host names the author, or did so at most 30 days ago and is away since.
+	Proof string `json:"proof"` // where to publish the proof
+	// Holds is set if the host confirms the claim, or did so within 30 days and has been unreachable since.
 	Holds    bool      `json:"holds"`
 	Checked  time.Time `json:"checked,omitzero"`   // when the host was last asked
-	Problem  string    `json:"problem,omitempty"`  // what is wrong, and the way out
-	Registry bool      `json:"registry,omitempty"` // the domain has a registry of its own, so it names no images
+	Problem  string    `json:"problem,omitempty"`  // what is wrong and how to fix it
+	Registry bool      `json:"registry,omitempty"` // the domain runs a registry, so it cannot prefix your image names
 }
 
-// Claimed is the entry of a claim, and how the claim stands.
+// Claimed is the result of claiming a name: the log entry and the claim's status.
 type Claimed struct {
 	authorlog.Appended
 	Claim *OwnClaim `json:"claim,omitempty"` // left out for a proposal
-	// The node does not check names, so the claim will not come to hold here.
+	// Unchecked is set if name checks are disabled, so this node will never confirm the claim.
 	Unchecked bool `json:"unchecked,omitempty"`
 }
 
@@ -68,7 +68,7 @@ func (r *Resolver) ownClaims() []OwnClaim {
 	return all
 }
 
-// Claim signs a claim, unless the log has it, and asks its host.
+// Claim signs a claim to a name, unless the log already has it, and checks the proof on its host.
 func (n *Names) Claim(ctx context.Context, req ClaimRequest) (Claimed, error) {
 	text, said, err := n.sign(ctx, req, false)
 	out := Claimed{Appended: said, Unchecked: !n.deps.Resolver.cfg.Check}

@@ -10,24 +10,25 @@ import (
 )
 
 const (
-	// ownerChangeTTL is how long a change of hands is reported that concerns nobody whom the user knows.
+	// ownerChangeTTL is how long an owner change is reported if the user neither uses the name nor knows its previous
+	// owner.
 	ownerChangeTTL = 7 * day
 	// maxChanged bounds the names that are reported.
 	maxChanged = 10
 )
 
-// ChangedName is a name whose host names another author than before. It means nobody until you decide.
+// ChangedName is a name whose proof now points to a different author. It does not resolve until you choose an owner.
 type ChangedName struct {
 	Name   string    `json:"name"`
-	Before string    `json:"before"` // the author whom it named
-	Now    string    `json:"now"`    // the author whom it names
+	Before string    `json:"before"` // the previous author
+	Now    string    `json:"now"`    // the author in the current proof
 	Since  time.Time `json:"since"`
-	// You gave the earlier author this name, so it still means that author here.
+	// Kept is set if the name is also your alias for the previous author, and so still resolves to that author.
 	Kept bool `json:"kept,omitempty"`
 }
 
-// Changed lists the names that have changed hands, first those that matter to the user. Anybody can sell a domain to
-// themselves, so the others are not listed for long.
+// Changed lists the names whose owner has changed, starting with those that the user uses or whose previous owner the
+// user knows. Others expire from the list, because anyone can stage such a change.
 func (r *Resolver) Changed() (all []ChangedName) {
 	known := r.known()
 	r.mu.Lock()
@@ -50,13 +51,15 @@ func (r *Resolver) Changed() (all []ChangedName) {
 	return all[:min(len(all), maxChanged)]
 }
 
-// HasNoRegistry reports whether a domain is known to have no registry, which an alias of that name would hide.
+// HasNoRegistry reports whether domain is known to run no registry, so that an alias of that name would shadow
+// nothing.
 func (r *Resolver) HasNoRegistry(domain string) bool {
 	name := r.snapshot(domain)
 	return name.namesImages()
 }
 
-// SetOwner notes whom the user wants a name to mean: its present owner, or another one.
+// SetOwner records the user's choice of author for a name. Choosing the author that the host names accepts that owner;
+// any other choice declines it.
 func (r *Resolver) SetOwner(text string, author ledger.AuthorID) {
 	r.update(text, func(name *nameState) {
 		if name.HostAuthor == author && name.isConfirmed() {
@@ -67,7 +70,7 @@ func (r *Resolver) SetOwner(text string, author ledger.AuthorID) {
 	})
 }
 
-// Forget drops whom a name has meant, if it no longer counts, and reports whether there was such a name.
+// Forget unpins the owner of a name that is no longer valid, and reports whether it did.
 func (r *Resolver) Forget(text string) (was bool) {
 	r.update(text, func(name *nameState) {
 		if was = name.Owner != "" && !name.isValid(r.deps.Clock.SafeNow()); was {

@@ -11,7 +11,8 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// AuthorOf implements [authorlog.Claims]. A domain that was used here does not fall to a registry of its next owner.
+// AuthorOf implements [authorlog.Claims]. A used domain that is no longer valid yields an error, so that pulls cannot
+// fall back to a registry run by its next owner.
 func (r *Resolver) AuthorOf(domain string) (ledger.AuthorID, error) {
 	r.mu.Lock()
 	name := r.names[domain]
@@ -38,7 +39,7 @@ func (r *Resolver) AuthorOf(domain string) (ledger.AuthorID, error) {
 	return "", nil
 }
 
-// DomainOf implements [authorlog.Claims]. A domain that means somebody else here is not printed, nor one that looks so.
+// DomainOf implements [authorlog.Claims]. It skips domains that equal or resemble the user's name for another author.
 func (r *Resolver) DomainOf(author ledger.AuthorID) string {
 	for _, name := range r.NamesOf(author) {
 		if nameproof.KindOf(name.Name) != nameproof.Domain || name.Registry || name.LooksLike != "" {
@@ -67,7 +68,7 @@ func (r *Resolver) NamesOf(author ledger.AuthorID) []authorlog.Name {
 	return all
 }
 
-// validNames are the names of an author that count. The caller holds mu.
+// validNames returns author's currently verified names. The caller must hold mu.
 func (r *Resolver) validNames(author ledger.AuthorID) (all []authorlog.Name) {
 	for _, c := range r.claims[author] {
 		if name := r.names[c.Name]; name.Owner == author && name.isValid(r.deps.Clock.SafeNow()) {
@@ -96,7 +97,7 @@ func (r *Resolver) NamespaceOf(ctx context.Context, repository string, ask bool)
 	return "", ""
 }
 
-// resolve is whom a name means, or "". claimed: somebody claims it.
+// resolve returns the verified owner of a name, or "", and whether any author claims it.
 func (r *Resolver) resolve(text string) (author ledger.AuthorID, claimed bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -107,12 +108,12 @@ func (r *Resolver) resolve(text string) (author ledger.AuthorID, claimed bool) {
 	return author, name != nil && len(name.claimants) > 0
 }
 
-// knownNames is what the user knows. It does not change once it is made.
+// knownNames is an immutable snapshot of the authors and names that the user knows.
 type knownNames struct {
-	authors   map[ledger.AuthorID]bool   // the user's own, and those named or trusted
-	aliases   map[string]ledger.AuthorID // aliases and people
-	claimed   map[string]bool            // by these authors
-	skeletons map[string]string          // of the names given, and of those of these authors that count
+	authors   map[ledger.AuthorID]bool   // own, aliased and trusted authors
+	aliases   map[string]ledger.AuthorID // by alias or trusted person's name
+	claimed   map[string]bool            // names that the known authors claim
+	skeletons map[string]string          // known names by typed.Shape, to detect lookalikes
 }
 
 func (f *knownNames) looksLike(name string) string { return f.skeletons[typed.Shape(name)] }

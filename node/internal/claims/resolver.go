@@ -19,21 +19,21 @@ import (
 
 const (
 	day = 24 * time.Hour
-	// firstCheckWindow is how soon a new claim is checked, and recheckInterval how often one that holds.
+	// A new claim is checked within firstCheckWindow, and a confirmed claim every recheckInterval.
 	firstCheckWindow, recheckInterval = time.Hour, 7 * day
-	// confirmationTTL is how long a name counts after its host last said so.
+	// confirmationTTL is how long a name stays valid after its host last confirmed it.
 	confirmationTTL = 30 * day
 )
 
-// Config says whether and how hosts are asked.
+// Config controls the verification of claimed names.
 type Config struct {
-	// Check has hosts asked. Default false.
+	// Check enables fetching proofs from the hosts of claimed names. Default false.
 	Check bool
-	// CheckIfPublic has them asked in the public network, without Check. DefaultConfig sets it.
+	// CheckIfPublic implies Check in the public network. DefaultConfig sets it.
 	CheckIfPublic bool
-	// Pause is the least time between two checks that nobody waits for. Default 5 s.
+	// Pause is the minimum time between two background checks. Default 5 s.
 	Pause time.Duration
-	// Roots are the authorities of hosts. Default: the system's.
+	// Roots are the trusted TLS root certificates. Default: the system's.
 	Roots *x509.CertPool
 	// Dial connects to hosts. Default: to public addresses, and with LocalLinks to private ones.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
@@ -66,17 +66,17 @@ type Resolver struct {
 	log        *slog.Logger
 	hosts      *hostClient
 
-	readMu     sync.Mutex           // one log at a time, so that the newest reading stays
-	saveMu     sync.Mutex           // likewise for the records
+	readMu     sync.Mutex           // serializes reloads, so that the newest wins
+	saveMu     sync.Mutex           // serializes saves, so that the newest wins
 	checkLocks transfers.KeyedMutex // one check of a name at a time
 
 	mu           sync.Mutex
 	claims       map[ledger.AuthorID][]claim // the oldest first
 	names        map[string]*nameState
-	dirty        map[string]bool // keys of records
-	knownCache   *knownNames     // nil: it has to be found out again
-	trustVersion int             // counts the changes of whom the user knows
-	next         time.Time       // no check is due before
+	dirty        map[string]bool // keys of unsaved records
+	knownCache   *knownNames     // nil if it must be rebuilt
+	trustVersion int             // incremented by OnTrustChanged
+	next         time.Time       // earliest time at which a check is due
 	cooldown     map[string]time.Time
 	negative     *cache.LRU[string, time.Time] // when a pull may query each host again
 	results      map[string]uint64

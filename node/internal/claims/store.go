@@ -14,13 +14,13 @@ import (
 
 const (
 	claimsKey, nameKey = "claims/", "claimed/"
-	// unusedNameTTL is how long a name that nobody claims or used here keeps whom it meant.
+	// unusedNameTTL is how long an unclaimed, unused name keeps its pinned owner.
 	unusedNameTTL = 365 * day
 	// saveBatchSize bounds the records of a transaction.
 	saveBatchSize = 500
 )
 
-// load leaves out records that do not parse: logs and hosts have it all.
+// load reads the saved records. It skips corrupt ones, which are rebuilt from the logs and hosts.
 func (r *Resolver) load() error {
 	now := r.deps.Clock.Now()
 	err := r.deps.Store.Storage().View(func(tx kv.Txn) error {
@@ -85,7 +85,7 @@ func (r *Resolver) save() {
 	}
 }
 
-// valueOf is nil for a record that is gone. The caller holds mu.
+// valueOf returns the encoded record for key, or nil if it is to be deleted. The caller must hold mu.
 func (r *Resolver) valueOf(key string) []byte {
 	if author, ok := strings.CutPrefix(key, claimsKey); ok {
 		if all := r.claims[ledger.AuthorID(author)]; all != nil {
@@ -97,7 +97,7 @@ func (r *Resolver) valueOf(key string) []byte {
 	return nil
 }
 
-// prune forgets names that nobody claims, and that nobody would miss. The caller holds mu.
+// prune deletes names that are unclaimed, unused and not recently checked. The caller must hold mu.
 func (r *Resolver) prune() {
 	now := r.deps.Clock.SafeNow()
 	for text, name := range r.names {

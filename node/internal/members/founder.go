@@ -17,7 +17,7 @@ import (
 // InviteRequest asks to let somebody into a private network.
 type InviteRequest struct {
 	Name     string    `json:"name"`                // what all members call the newcomer
-	ReadOnly bool      `json:"read_only,omitempty"` // may fetch and give, and not publish
+	ReadOnly bool      `json:"read_only,omitempty"` // may download and seed, but not publish
 	Until    time.Time `json:"until,omitzero"`      // when the membership ends; default: never
 	// At are up to three addresses by which the newcomer finds the network, as multiaddrs.
 	// Default: this node's.
@@ -31,12 +31,12 @@ type Invited struct {
 	Name string `json:"name"`
 	// Invitation is the line for the newcomer. It is a secret, and the node does not keep it.
 	Invitation string `json:"invitation"`
-	Addresses  int    `json:"addresses"` // how many the invitation has
+	Addresses  int    `json:"addresses"` // number of addresses in the invitation
 	// NameKeptBy is the id of the author who keeps the name, if this invitation extends an earlier one.
 	NameKeptBy string `json:"name_kept_by,omitempty"`
 }
 
-// RemoveRequest asks to put a member out.
+// RemoveRequest asks to remove a member from a private network.
 type RemoveRequest struct {
 	Name string `json:"name"`
 	authorlog.Way

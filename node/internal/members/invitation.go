@@ -22,7 +22,7 @@ import (
 const (
 	// Scheme begins every invitation.
 	Scheme = "dockchain:"
-	// MaxText bounds the text that an invitation is looked for in, such as a whole mail.
+	// MaxText is the maximum size of the text, such as a whole email, that Parse searches for an invitation.
 	MaxText = 64 << 10
 	// MaxName limits the length of a network's name, so that protocol names can hold the suffix of WireName.
 	MaxName = 24
@@ -63,7 +63,7 @@ func NewNetwork(network, member string) (Invitation, error) {
 	return i.withNewKey(member, time.Time{})
 }
 
-// withNewKey is an invitation to the same network with a new key.
+// withNewKey returns an invitation to the same network for member, with a new key.
 func (i Invitation) withNewKey(member string, until time.Time) (_ Invitation, err error) {
 	if ledger.CheckMemberName(member) != nil {
 		return Invitation{}, fmt.Errorf("%w: a member's name is at most %d letters and digits, with - or _ between them, and not me or localhost",
@@ -77,7 +77,7 @@ func (i Invitation) withNewKey(member string, until time.Time) (_ Invitation, er
 	return i, err
 }
 
-// CheckName says why a network cannot have a name.
+// CheckName returns an error if name is not a valid name for a private network.
 func CheckName(name string) error {
 	switch {
 	case name == "public" || name == "me" || name == "localhost":
@@ -91,12 +91,12 @@ func CheckName(name string) error {
 
 func (i Invitation) publicKey() ed25519.PublicKey { return ed25519.PublicKey(i.key[ed25519.SeedSize:]) }
 
-// IsSameNetwork reports whether two invitations lead to one network.
+// IsSameNetwork reports whether both invitations are for the same network.
 func (i Invitation) IsSameNetwork(other Invitation) bool {
 	return i.Founder == other.Founder && i.WireName() == other.WireName()
 }
 
-// IsSameKey reports whether two invitations are for one member.
+// IsSameKey reports whether both invitations have the same member key.
 func (i Invitation) IsSameKey(other Invitation) bool { return i.key.Equal(other.key) }
 
 // WireName is the network's name in protocols, multicast DNS and BitTorrent's DHT. Nobody can guess it.
@@ -104,11 +104,11 @@ func (i Invitation) WireName() string {
 	return i.Network + "-" + hex.EncodeToString(i.derive("network", 10))
 }
 
-// SiteSecret is the secret of sites in this network.
+// SiteSecret derives the shared secret for sites (groups of nodes on one LAN) in this network.
 func (i Invitation) SiteSecret() []byte { return i.derive("site", secretSize) }
 
 func (i Invitation) derive(purpose string, size int) []byte {
-	b, _ := hkdf.Key(sha256.New, i.secret, nil, "dockchain members "+purpose, size) // only a size of thousands fails
+	b, _ := hkdf.Key(sha256.New, i.secret, nil, "dockchain members "+purpose, size) // fails only for sizes of several kilobytes
 	return b
 }
 
@@ -116,7 +116,7 @@ func secretEncoding() *base32.Encoding {
 	return base32.NewEncoding("abcdefghijklmnopqrstuvwxyz234567").WithPadding(base32.NoPadding)
 }
 
-// Encode is the invitation with its secrets.
+// Encode returns the invitation line, including its secrets.
 func (i Invitation) Encode() string {
 	line := Scheme + i.Network + "?member=" + i.Member
 	if !i.Until.IsZero() {
@@ -141,7 +141,8 @@ var (
 
 func badInvitation(why string) error { return fmt.Errorf("%w: %s", errdefs.ErrBadInvitation, why) }
 
-// Parse finds the invitation in a text, whatever a mail or a chat has done to its lines. No error quotes the text.
+// Parse extracts an invitation from text, undoing the line wrapping and quoting of mail and chat programs. Errors
+// never quote the text, which holds secrets.
 func Parse(text string) (Invitation, error) {
 	if len(text) > MaxText {
 		return Invitation{}, badInvitation("the text is longer than 64 KiB")
@@ -176,7 +177,7 @@ func Parse(text string) (Invitation, error) {
 	return parseLine(body)
 }
 
-// parseLine leaves out fields that it does not know.
+// parseLine parses an invitation without its checksum. It ignores unknown fields.
 func parseLine(body string) (i Invitation, err error) {
 	var fields string
 	var seed []byte

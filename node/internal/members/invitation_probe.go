@@ -17,11 +17,11 @@ import (
 	"github.com/dockchains/dockchain/p2p"
 )
 
-// probeTimeout is how long an invitation waits for a member's answer.
+// probeTimeout is how long ProbeInvitation waits for a member to respond.
 const probeTimeout = 5 * time.Second
 
-// ProbeInvitation asks the members at an invitation's addresses, and at more, whether they take it. It writes nothing. The error
-// says why they never will; met is false where nobody answered.
+// ProbeInvitation tests whether members accept an invitation, by connecting to its addresses and those in more. It
+// writes nothing to disk. A permanent refusal is returned as an error. met is false if no member responded.
 func ProbeInvitation(ctx context.Context, i Invitation, more []string, now time.Time) (met bool, err error) {
 	if isExpired(i.Until, now) {
 		return false, fmt.Errorf("%w: %w", errdefs.ErrNotMember, expiredError(i.Member, i.Network, i.Until))
@@ -54,7 +54,7 @@ func ProbeInvitation(ctx context.Context, i Invitation, more []string, now time.
 	return t.connected, err
 }
 
-// invitationProbe is a newcomer without data. It implements p2p.Members.
+// invitationProbe is the minimal p2p.Members of a node that has only an invitation.
 type invitationProbe struct {
 	Invitation
 	answered func()

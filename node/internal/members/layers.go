@@ -13,10 +13,10 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// maxDocument bounds the manifests and configs that are read.
+// maxDocument is the maximum size in bytes of a manifest or config that is read.
 const maxDocument = 8 << 20
 
-// document is what matters here of an index, a manifest or a config.
+// document holds the fields of an index, manifest or config that are needed to find layers.
 type document struct {
 	Manifests, Layers []descriptor
 	Config            json.RawMessage // a descriptor in a manifest, settings in a config
@@ -30,7 +30,7 @@ type descriptor struct {
 	Size   int64
 }
 
-// readDocument gives nothing of a file that is missing, or is no JSON.
+// readDocument decodes the file at path. It returns the zero value if the file is missing or not JSON.
 func readDocument(path string) (doc document) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -43,16 +43,17 @@ func readDocument(path string) (doc document) {
 	return doc
 }
 
-// Layer is a layer by both its names. Another compression changes the digest, and not the id.
+// Layer identifies a layer by digest and diff ID. Recompressing a layer changes the digest but not the diff ID.
 type Layer struct{ Digest, DiffID digest.Digest }
 
-// emptyLayer is the id of a tar without files, and emptyJSON the digest of {}: they tell nothing.
+// emptyLayer is the diff ID of an empty tar, and emptyJSON the digest of {}. Neither reveals private content.
 const (
 	emptyLayer = "sha256:5f70bf18a086007016e948b04aed3b82103a36bea41755b6cddfaf10ace3c6ef"
 	emptyJSON  = "sha256:44136fa355b3678a1146ad16f7e8649e94fb4fc21fe77e8310c060f61caaff8a"
 )
 
-// LayersOf are those of an image, as far as its documents are at the paths that pathOf gives.
+// LayersOf returns the non-empty layers of the image root. It reads manifests and configs from the paths that pathOf
+// returns, and skips missing ones.
 func LayersOf(root digest.Digest, pathOf func(digest.Digest) string) (all []Layer) {
 	seen := map[digest.Digest]bool{}
 	for todo := []digest.Digest{root}; len(todo) > 0; todo = todo[1:] {
@@ -82,8 +83,8 @@ func LayersOf(root digest.Digest, pathOf func(digest.Digest) string) (all []Laye
 	return all
 }
 
-// LayerFile lists the layers that were ever seen in a private network, a digest by line. It outlives the images: Docker
-// keeps what was pulled.
+// LayerFile lists every layer ever seen in a private network, one digest per line. Entries stay after their images are
+// removed, because Docker still has the pulled layers.
 type LayerFile struct {
 	path string
 
@@ -109,14 +110,14 @@ func OpenLayerFile(path string) (*LayerFile, error) {
 	return l, lines.Err()
 }
 
-// Has reports whether a layer is listed by either name.
+// Has reports whether the layer's digest or diff ID is listed.
 func (l *LayerFile) Has(layer Layer) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.known[layer.Digest] || l.known[layer.DiffID]
 }
 
-// Record lists the layers that a file names, if it is a manifest or a config.
+// Record adds the layers that the manifest or config at path refers to. Other files are ignored.
 func (l *LayerFile) Record(path string, size int64) error {
 	if size > maxDocument {
 		return nil
@@ -131,7 +132,7 @@ func (l *LayerFile) Record(path string, size int64) error {
 	var lines strings.Builder
 	for _, d := range named {
 		if !l.known[d] && d.Validate() == nil {
-			lines.WriteString("\n" + d.String()) // a line that a crash cut spoils no other
+			lines.WriteString("\n" + d.String()) // newline first, in case a crash truncated the last line
 		}
 	}
 	if lines.Len() == 0 {

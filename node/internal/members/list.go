@@ -23,7 +23,7 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// ListConfig identifies a private network and this node's place in it.
+// ListConfig identifies a private network and this node's membership in it.
 type ListConfig struct {
 	Invitation     Invitation
 	InvitationFile string          // where Invitation is saved

@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// keeperOf returns the author who has name by an invitation that was not removed, or "".
+// keeperOf returns the author that name resolves to, if that author's invitation has not been removed, or "".
 func (s *snapshot) keeperOf(name string) ledger.AuthorID {
 	id := s.authors[name]
 	for _, key := range s.keysOf[id] {

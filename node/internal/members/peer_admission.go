@@ -42,7 +42,7 @@ func (l *List) Admit(key ed25519.PublicKey, proof []byte) error {
 		return l.checkActive(entry)
 	}
 	if len(snap.members) == 0 && l.cfg.Me != i.Founder {
-		return nil // a newcomer has only the secret to go by
+		return nil // a new node has no list yet, and relies on the network secret
 	}
 	return errUnlisted
 }

@@ -16,8 +16,8 @@ type keyID string
 
 // member is a key that the founder listed.
 type member struct {
-	ledger.Member        // as it was invited; Removed and Logs are of its removal
-	entry         uint64 // of the invitation, in the founder's log
+	ledger.Member        // from the invitation; Removed and Logs come from the removal
+	entry         uint64 // index of the invitation in the founder's log
 	authors       []author
 	// joined is the entry of the first invitation that this one extends, or else equals entry.
 	joined uint64
@@ -32,7 +32,7 @@ type author struct {
 type snapshot struct {
 	members []*member // in the order of their invitations
 	byKey   map[keyID]*member
-	keysOf  map[ledger.AuthorID][]keyID // listed or not
+	keysOf  map[ledger.AuthorID][]keyID // each author's member keys, including unlisted ones
 	names   map[ledger.AuthorID]string
 	authors map[string]ledger.AuthorID
 	size    uint64 // of the founder's log

@@ -4,22 +4,22 @@ import "time"
 
 // The states of a node in a network.
 const (
-	StateOpen    = "open" // the network has no members: anybody who knows its name is in
+	StateOpen    = "open" // no member list: anyone who knows the network's name can join
 	StateMember  = "member"
-	StateWaiting = "waiting" // for the list of members
-	StateRefused = "refused" // by the member that answered last
+	StateWaiting = "waiting" // waiting for the member list
+	StateRefused = "refused" // the last member to respond refused this node
 	StateRemoved = "removed"
 	StateExpired = "expired"
 	StateLeft    = "left"
-	StateBroken  = "broken" // its data does not open
+	StateBroken  = "broken" // the network's data cannot be opened
 )
 
 // Network is a network that a node takes part in.
 type Network struct {
-	Name    string `json:"name"`    // on this machine
-	Network string `json:"network"` // its name for all members, and in magnet links
+	Name    string `json:"name"`    // the network's name on this machine
+	Network string `json:"network"` // the name that all members and magnet links use
 	Private bool   `json:"private"`
-	First   bool   `json:"first"` // names of images need no prefix in it
+	First   bool   `json:"first"` // the default network: its image names need no prefix
 	// State is "open", "member", "waiting" (for the list of members), "refused", "removed", "expired", "left" or "broken".
 	State    string    `json:"state"`
 	Reason   string    `json:"reason,omitempty"`  // why this node is not a member
@@ -27,10 +27,10 @@ type Network struct {
 	May      string    `json:"may,omitempty"`     // "invite", "publish" or "read"
 	Until    time.Time `json:"until,omitzero"`    // when this node's membership ends
 	Founder  string    `json:"founder,omitempty"` // author id
-	Members  int       `json:"members,omitempty"` // how many are in
+	Members  int       `json:"members,omitempty"` // number of current members
 	Peers    int       `json:"peers"`             // connected now
 	Listens  []string  `json:"listens,omitempty"` // this node's addresses for peers
-	Location string    `json:"location"`          // its data directory
+	Location string    `json:"location"`          // the network's data directory
 }
 
 // Member is somebody whom the founder invited.
@@ -41,10 +41,10 @@ type Member struct {
 	Until   time.Time `json:"until,omitzero"`
 	Entry   uint64    `json:"entry"`         // the invitation in the founder's log
 	Me      bool      `json:"me,omitempty"`  // this node has the member's invitation
-	Authors []string  `json:"authors"`       // their names in references
-	Nodes   []string  `json:"nodes"`         // peer ids that this node met, the latest first
-	Online  int       `json:"online"`        // how many nodes are connected to this one
-	Seen    time.Time `json:"seen,omitzero"` // when one was last connected
+	Authors []string  `json:"authors"`       // names of the member's authors, as used in image names
+	Nodes   []string  `json:"nodes"`         // peer ids of the member's nodes, newest first
+	Online  int       `json:"online"`        // number of the member's nodes connected to this node
+	Seen    time.Time `json:"seen,omitzero"` // when a node of the member was last connected
 }
 
 // state returns this node's state and, unless that is StateMember, the reason. A refusal counts only while host is

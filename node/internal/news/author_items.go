@@ -52,16 +52,16 @@ func (n *News) authorItem(ctx context.Context, repo images.Repo, list []*localIm
 	return nil, nil
 }
 
-// hasImage reports whether this node has an image itself.
+// hasImage reports whether the image is in this node's store, and not only in Docker.
 func (n *News) hasImage(h *localImage) bool {
 	return slices.ContainsFunc(h.roots, func(d digest.Digest) bool { return len(n.deps.Inventory.WithBlob(d)) > 0 })
 }
 
-// imageStatus is what became of an image that somebody has.
+// imageStatus says whether a local image has been revoked or its tag has moved.
 type imageStatus struct {
 	image         *localImage
-	revokedReason string        // its author takes it back; "": it stands
-	current       *index.Record // what its tag is now, where that is another image that stands
+	revokedReason string        // "" if the image is not revoked
+	current       *index.Record // the tag's valid release, if it is now another image
 }
 
 // replacement returns the tag to use instead of a revoked image: its own if that was released again, or else the
@@ -210,14 +210,15 @@ func (n *News) newerItem(ctx context.Context, repo images.Repo, list []*localIma
 			return nil, err
 		}
 		if slices.Contains(h.roots, rec.Digest) {
-			continue // it has another name, too
+			continue // the same image under a newer tag
 		}
 		return n.newerThan(repo, h, rec), nil
 	}
 	return nil, nil
 }
 
-// isFirstOfKind reports whether none of those before is another version of the same kind.
+// isFirstOfKind reports whether h's tag is a version, and no image in before has a version of the same kind (see
+// version.kind).
 func isFirstOfKind(before []*localImage, h *localImage) bool {
 	v, ok := parseVersion(h.tag)
 	return ok && !slices.ContainsFunc(before, func(b *localImage) bool {

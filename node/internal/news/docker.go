@@ -9,30 +9,30 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// DockerImage is one in the local Docker.
+// DockerImage is an image in the local Docker Engine.
 type DockerImage struct {
-	ID             digest.Digest // of its configuration, or of its manifest
+	ID             digest.Digest // digest of the config or of the manifest
 	Names, Origins []string      // NAME:TAG, and REPO@DIGEST
 	Pulled         bool          // it came from a registry
 }
 
 const (
-	// dockerTimeout is how long Docker may take to list its images, and dockerCacheTTL how long the list serves.
+	// dockerTimeout limits listing Docker's images, and dockerCacheTTL is how long the list is cached.
 	dockerTimeout  = 5 * time.Second
 	dockerCacheTTL = time.Minute
 )
 
-// dockerCache remembers what the local Docker has.
+// dockerCache caches the image list of the local Docker Engine.
 type dockerCache struct {
-	list func(context.Context) ([]DockerImage, error) // nil: there is none
+	list func(context.Context) ([]DockerImage, error) // nil without Docker
 	log  *slog.Logger
 
 	mu      sync.Mutex
 	last    []DockerImage
-	expires time.Time // until then
+	expires time.Time // when last must be refreshed
 }
 
-// images are those that there are. While Docker does not answer, they are those that it had last.
+// images returns Docker's images. If Docker does not respond, it returns the last known list.
 func (d *dockerCache) images(ctx context.Context) []DockerImage {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -51,7 +51,7 @@ func (d *dockerCache) images(ctx context.Context) []DockerImage {
 	return d.last
 }
 
-// invalidate has Docker asked again.
+// invalidate makes the next call to images query Docker.
 func (d *dockerCache) invalidate() {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -22,7 +22,7 @@ type sender interface {
 type endpoint struct {
 	sender sender
 	name   string
-	next   uint64 // number of the next item that it gets
+	next   uint64 // number of the next item to send
 }
 
 // openEndpoints loads each endpoint's cursor and deletes those of endpoints that are no longer configured. A new
@@ -86,7 +86,7 @@ func (n *News) deliver(ctx context.Context, e *endpoint) {
 	}
 }
 
-// message is an item as endpoints get it.
+// message converts i to a webhook message.
 func (i Item) message() forward.Message {
 	return forward.Message{
 		ID: i.ID, Kind: "news." + i.Kind, Subject: i.Ref, Time: i.Since, Data: i,
@@ -94,7 +94,7 @@ func (i Item) message() forward.Message {
 	}
 }
 
-// Line is an item in a plain line of text.
+// Line formats i as one line of plain text.
 func (i Item) Line() string {
 	ref := i.Ref
 	if i.Kind == Newer {
@@ -103,12 +103,12 @@ func (i Item) Line() string {
 	return i.Kind + ": " + ref + ": " + i.Text + " (" + i.Command + ")"
 }
 
-// cursor is the next item of an endpoint; 0: it is new.
+// cursor returns the number of the next item to send to an endpoint, or 0 for a new endpoint.
 func (k *stateStore) cursor(name string) (next uint64, err error) {
 	err = k.bucket.View(func(tx kv.Txn) error {
 		b, err := tx.Get(cursorKey + name)
 		if err == nil {
-			next, _ = strconv.ParseUint(string(b), 10, 64) // one that does not read begins anew
+			next, _ = strconv.ParseUint(string(b), 10, 64) // a corrupt cursor counts as a new endpoint
 		}
 		return err
 	})
@@ -122,7 +122,7 @@ func (k *stateStore) setCursor(name string, next uint64) error {
 	return k.bucket.Update(func(tx kv.Txn) error { return tx.Set(cursorKey+name, strconv.AppendUint(nil, next, 10)) })
 }
 
-// pruneCursors drops those of all endpoints but the named ones.
+// pruneCursors deletes the cursors of all endpoints except the given ones.
 func (k *stateStore) pruneCursors(but map[string]bool) error {
 	var gone []string
 	err := k.bucket.View(func(tx kv.Txn) error {

@@ -18,14 +18,14 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// localImage is an image that somebody has here.
+// localImage is an image that is stored or running on this machine.
 type localImage struct {
 	tag        string
-	roots      []digest.Digest // of its manifest or index, which Docker may know by several; none: only its name is known
+	roots      []digest.Digest // manifest and index digests; empty if only the name is known
 	containers []string        // names of containers
 }
 
-// inventory is what is here, by repository: an author's, or one in another registry.
+// inventory holds the local images by repository, either an author's or an upstream one.
 type inventory map[images.Repo][]*localImage
 
 // add adds an image, or merges it into an existing entry for the same image.
@@ -49,7 +49,7 @@ type inventoryBuilder struct {
 	deps      *Deps
 	log       *slog.Logger
 	inventory inventory
-	named     map[string]string // infohashes by the names that the user has for them: AUTHOR-ID/REPO:TAG
+	named     map[string]string // infohashes of fetched images, by AUTHOR-ID/REPO:TAG
 	since     time.Time
 	prefix    string // see Sources.Prefix
 }
@@ -206,7 +206,8 @@ func (b *inventoryBuilder) addImage(
 	}
 }
 
-// isInNetwork reports whether a client's name for an image can mean one of this network.
+// isInNetwork reports whether a client's image name can refer to this network. A secondary network requires its
+// prefix.
 func (b *inventoryBuilder) isInNetwork(name string) bool {
 	if b.isOwnRegistry(name) {
 		_, name, _ = strings.Cut(name, "/")
@@ -224,7 +225,7 @@ func (b *inventoryBuilder) isOwnRegistry(name string) bool {
 func (b *inventoryBuilder) parseThirdParty(name string) (ref upstream.Ref, ok bool) {
 	first, _, several := strings.Cut(name, "/")
 	switch {
-	case name == "" || b.isOwnRegistry(name) || several && first == "localhost": // what podman built
+	case name == "" || b.isOwnRegistry(name) || several && first == "localhost": // podman's prefix for local builds
 		return ref, false
 	case !several || !upstream.IsHost(first):
 		name = "docker.io/" + name

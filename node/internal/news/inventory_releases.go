@@ -52,7 +52,7 @@ func (b *inventoryBuilder) rank(rec index.Record, t authorlog.Target, isUpstream
 		return 8
 	case sameRepo:
 		return 7
-	case name == ref && (trusted || b.wasLoaded(rec, name)): // as fetch --load calls it
+	case name == ref && (trusted || b.wasLoaded(rec, name)): // the name that fetch --load uses
 		return 6
 	case b.named[string(rec.Author)+"/"+ref] == rec.Infohash && rec.Infohash != "":
 		return 5
@@ -100,5 +100,5 @@ func (b *inventoryBuilder) releasesOf(d digest.Digest, author ledger.AuthorID) [
 	return places[:min(len(places), maxReleases)]
 }
 
-// maxReleases bounds the releases of one image that are looked at: anybody can release it once more.
+// maxReleases limits the releases of one image that are examined, since anyone can release it again.
 const maxReleases = 100

@@ -7,66 +7,67 @@ import (
 
 // Kinds of news.
 const (
-	Revoked = "revoked" // its author takes the image back
-	Frozen  = "frozen"  // its author's log broke the rules
+	Revoked = "revoked" // the author revoked the image
+	Frozen  = "frozen"  // the author's log is frozen
 	Newer   = "newer"   // there is a newer version
-	Moved   = "moved"   // its tag is another image now
+	Moved   = "moved"   // the tag now points to another image
 )
 
-// Kinds are all of them, the most urgent first.
+// Kinds returns all kinds of news, most urgent first.
 func Kinds() []string { return []string{Revoked, Frozen, Newer, Moved} }
 
-// Item is one piece of news. There is one for a repository, and one for an author whose log is frozen.
+// Item is a notification about a local image. There is at most one per repository, or per author if the author's log
+// is frozen.
 type Item struct {
 	ID     string `json:"id"`
 	Kind   string `json:"kind"` // revoked, frozen, newer or moved
-	Ref    string `json:"ref"`  // what the user has
+	Ref    string `json:"ref"`  // the affected local image
 	Digest string `json:"digest,omitempty"`
-	// Text is a part of a sentence that says what happened, in one line.
+	// Text is a one-line description of what happened.
 	Text   string `json:"text"`
-	Reason string `json:"reason,omitempty"` // in its author's words
-	Newer  string `json:"newer,omitempty"`  // what there is in its place
-	// RunsAs are containers that run it on this machine, the first 10.
+	Reason string `json:"reason,omitempty"` // the reason for the revocation or freeze
+	Newer  string `json:"newer,omitempty"`  // the image to use instead
+	// RunsAs names up to 10 local containers that run the image.
 	RunsAs  []string  `json:"runs_as,omitempty"`
-	Command string    `json:"command"` // that helps
-	Since   time.Time `json:"since"`   // when this node noticed it
+	Command string    `json:"command"` // suggested command
+	Since   time.Time `json:"since"`   // when this node noticed the change
 	Read    bool      `json:"read,omitempty"`
 
-	number   uint64 // in the order of being reported
+	number   uint64 // sequence number, in reporting order
 	subject  string // AUTHOR-ID/REPO, HOST/REPO or AUTHOR-ID
-	dedupKey string // is another one when there is something else to report
+	dedupKey string // changes when there is something new to report
 }
 
 // Request asks for news.
 type Request struct {
-	Since time.Time // only what was noticed since then
-	// From is the next of an answer before, to get only what came after it.
+	Since time.Time // only items noticed at or after this time
+	// From is the Next of an earlier List. Only newer items are returned.
 	From uint64
-	// Wait is how long to wait for something to come, with From.
+	// Wait is how long to block if no item matches.
 	Wait time.Duration
 }
 
-// List is the news that there is, the most urgent first.
+// List holds the current news items, most urgent first.
 type List struct {
 	News  []Item   `json:"news"`
-	Muted []string `json:"muted"` // repositories that are left out
-	// Next is what the next request says as from, to go on after these.
+	Muted []string `json:"muted"` // muted repositories
+	// Next is the value to pass as from in the next request, to get only newer items.
 	Next uint64 `json:"next"`
 }
 
-// Counts say how much news there is.
+// Counts summarizes the unread news.
 type Counts struct {
-	// Kinds counts by kind what was not read yet, and Running what of it is about images that run here.
+	// Kinds counts the unread items by kind. Running counts only the items about running images.
 	Kinds   map[string]int `json:"kinds"`
 	Running map[string]int `json:"running,omitempty"`
 	// RevokedRunning are revoked images that run here, even if their news is read, muted or turned off.
 	RevokedRunning []Item `json:"revoked_running,omitempty"`
 }
 
-// maxLine bounds what strangers say, in letters.
+// maxLine is the maximum length, in runes, of untrusted text in an item.
 const maxLine = 120
 
-// sanitizeLine makes one short line of what a stranger wrote, without control characters.
+// sanitizeLine reduces untrusted text to one short line without control characters.
 func sanitizeLine(text string) string {
 	out, space := make([]rune, 0, maxLine), false
 	for _, r := range text {

@@ -52,7 +52,7 @@ func (n *News) list(req Request) List {
 	return l
 }
 
-// items are those found last.
+// items returns a copy of the last scan's items.
 func (n *News) items() []Item {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -95,7 +95,7 @@ func (n *News) Counts(ctx context.Context) (*Counts, error) {
 	return &c, nil
 }
 
-// ReadNews notes that an item was read.
+// ReadNews marks an item as read.
 func (n *News) ReadNews(_ context.Context, id string) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -109,7 +109,7 @@ func (n *News) ReadNews(_ context.Context, id string) error {
 	return fmt.Errorf("%w: there is no news with the id %.100q", errdefs.ErrNotFound, id)
 }
 
-// MuteNews leaves a repository out, or takes it in again.
+// MuteNews mutes or unmutes the news about a repository.
 func (n *News) MuteNews(ctx context.Context, name string, on bool) error {
 	repo, err := n.parseRepo(name)
 	if err != nil {
@@ -129,7 +129,7 @@ func (n *News) MuteNews(ctx context.Context, name string, on bool) error {
 	return err
 }
 
-// invalidate has the next look not rely on the last one.
+// invalidate makes the next scan run even if the last result is still fresh.
 func (n *News) invalidate() {
 	n.scanMu.Lock()
 	defer n.scanMu.Unlock()

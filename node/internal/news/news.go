@@ -18,23 +18,23 @@ import (
 
 // Values of Config.From.
 const (
-	FromAll   = "all"   // also from other registries
-	FromLocal = "local" // only from what is here
+	FromAll   = "all"   // also poll upstream registries
+	FromLocal = "local" // use only the local logs
 	FromNone  = "off"
 )
 
-// Config says what there is news of, and who is told.
+// Config selects the sources of news and the webhooks that receive it.
 type Config struct {
-	// From says where news comes from: "all" also asks other registries whether tags moved, "local" asks
-	// nobody, and "off" reports nothing. Default "local".
+	// From selects the sources: "all" also polls other registries for moved tags, "local" sends no requests, and "off"
+	// reports nothing. Default "local".
 	From string
-	// Every is how often registries are asked. Default six hours.
+	// Every is how often registries are polled. Default six hours.
 	Every time.Duration
-	// Endpoints are told what there is. Their fields say their defaults.
+	// Endpoints are the webhooks that receive news. Their fields document their defaults.
 	Endpoints []forward.Endpoint
 }
 
-// Validate tells everything that is wrong with the settings at once.
+// Validate returns all errors in the settings, joined.
 func (c Config) Validate() error {
 	var errs []error
 	if !slices.Contains([]string{"", FromAll, FromLocal, FromNone}, c.From) {

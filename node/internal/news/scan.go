@@ -55,7 +55,7 @@ func (n *News) findItems(ctx context.Context, have inventory, stale map[images.R
 	return now, nil
 }
 
-// fingerprint is another one when something else is here.
+// fingerprint returns a string that changes when a repository's local images or their containers change.
 func fingerprint(list []*localImage) string {
 	var b strings.Builder
 	for _, h := range list {
@@ -64,7 +64,7 @@ func fingerprint(list []*localImage) string {
 	return b.String()
 }
 
-// inUseFirst orders images: those that run, and of these and the others the newest version.
+// inUseFirst sorts running images first, and then by descending version.
 func inUseFirst(a, b *localImage) int {
 	if x, y := len(a.containers) > 0, len(b.containers) > 0; x != y {
 		if x {
@@ -110,7 +110,7 @@ func (n *News) addFrozen(frozen map[ledger.AuthorID]*Item, repo images.Repo, lis
 	i.Text = sentence("its author signed "+why+", so nothing new by them counts", i.runningText())
 }
 
-// setContainers notes the containers of images.
+// setContainers adds the containers of the given images to i.RunsAs.
 func (i *Item) setContainers(list ...*localImage) {
 	for _, h := range list {
 		i.RunsAs = append(i.RunsAs, h.containers...)
@@ -122,10 +122,10 @@ func (i *Item) setContainers(list ...*localImage) {
 	}
 }
 
-// maxContainers bounds those that are named.
+// maxContainers limits the length of Item.RunsAs.
 const maxContainers = 10
 
-// runningText says where it runs; "" where it does not.
+// runningText names the containers that run the item's image, or returns "" if there are none.
 func (i *Item) runningText() string {
 	if len(i.RunsAs) == 0 {
 		return ""
@@ -149,7 +149,7 @@ func (h *localImage) digest() string {
 	return h.roots[0].String()
 }
 
-// refOf is what the user calls an image: postgres:17 as docker does.
+// refOf returns an image's display name. Docker Hub names are shortened as in docker: postgres:17.
 func (n *News) refOf(repo images.Repo, tag string) string {
 	name := n.nameOf(repo)
 	if tag != "" {

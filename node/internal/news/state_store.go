@@ -25,13 +25,13 @@ const (
 	budgetKey = "news/asked"
 )
 
-// maxRecords bounds what is remembered of news that there is no more.
+// maxRecords is the number of records above which old records without a current item are pruned.
 const maxRecords = 20_000
 
-// record is what was reported of a repository or an author.
+// record is the stored state of the last item reported for a repository or author.
 type record struct {
-	Number   uint64    `json:"number"` // later ones have higher numbers
-	DedupKey string    `json:"what"`   // KIND and what it was about
+	Number   uint64    `json:"number"` // increasing sequence number
+	DedupKey string    `json:"what"`   // Item.Kind, a space and Item.dedupKey
 	Since    time.Time `json:"since"`
 	Read     bool      `json:"read,omitempty"`
 }
@@ -43,8 +43,8 @@ func decodeRecord(b []byte) (r record, err error) {
 	return r, err
 }
 
-// cooldownOf is how long nothing else is reported of the same kind and subject: who releases every minute makes
-// one item a day.
+// cooldownOf returns the minimum time between two items of one kind about the same subject. An author who releases
+// every minute causes only one item a day.
 func cooldownOf(kind string) time.Duration {
 	if kind == Revoked || kind == Frozen {
 		return 10 * time.Minute
@@ -52,7 +52,7 @@ func cooldownOf(kind string) time.Duration {
 	return 24 * time.Hour
 }
 
-// stateStore is what was reported, read and muted.
+// stateStore persists which items were reported and read, and which repositories are muted.
 type stateStore struct {
 	bucket kv.Bucket
 	log    *slog.Logger
@@ -60,7 +60,7 @@ type stateStore struct {
 	mu      sync.Mutex
 	records map[string]record // by subject
 	muted   map[string]bool
-	last    uint64 // number
+	last    uint64 // highest record number
 }
 
 func (k *stateStore) load() error {
@@ -81,7 +81,8 @@ func (k *stateStore) load() error {
 	})
 }
 
-// report completes items by when they were reported, and tells whether some are new.
+// report records the items that are new, fills in every item's id, time and read state, and reports whether any was
+// new.
 func (k *stateStore) report(items []Item, now time.Time) (some bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -115,7 +116,7 @@ func (i *Item) complete(r record, now time.Time) {
 
 const movedText = "its tag is another image"
 
-// formatDay is a day as people say it.
+// formatDay formats at as "today", as a weekday if it is within six days, or else as a date.
 func formatDay(at, now time.Time) string {
 	at, now = at.Local(), now.Local()
 	switch {
@@ -127,7 +128,7 @@ func formatDay(at, now time.Time) string {
 	return at.Weekday().String()
 }
 
-// prune drops the older half of the records without news. The caller holds mu.
+// prune deletes the older half of the records, except those of current items. The caller must hold mu.
 func (k *stateStore) prune(items []Item, changes map[string]*record) {
 	open := map[string]bool{}
 	for _, i := range items {
@@ -144,10 +145,10 @@ func (k *stateStore) prune(items []Item, changes map[string]*record) {
 	}
 }
 
-// put writes records, and removes those that are nil. Without them, something is reported twice after a
-// restart.
+// put saves the changed records and deletes the nil ones. Errors are only logged: at worst, an item is reported again
+// after a restart.
 func (k *stateStore) put(changes map[string]*record) {
-	for some := range slices.Chunk(slices.Collect(maps.Keys(changes)), 1000) { // a transaction has its limits
+	for some := range slices.Chunk(slices.Collect(maps.Keys(changes)), 1000) { // stay within the transaction size limit
 		err := k.bucket.Update(func(tx kv.Txn) error {
 			var errs []error
 			for _, subject := range some {
@@ -167,7 +168,7 @@ func (k *stateStore) put(changes map[string]*record) {
 	}
 }
 
-// markRead notes that an item was.
+// markRead marks the item about subject as read.
 func (k *stateStore) markRead(subject string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -184,7 +185,7 @@ func (k *stateStore) isMuted(repo images.Repo) bool {
 	return k.muted[repo.String()]
 }
 
-// mute leaves a repository out, or takes it in again.
+// mute mutes or unmutes repo.
 func (k *stateStore) mute(repo images.Repo, on bool) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -209,7 +210,7 @@ func (k *stateStore) allMuted() []string {
 	return slices.Sorted(maps.Keys(k.muted))
 }
 
-// lastReported is what was reported last of a repository: KIND and what it was about.
+// lastReported returns the DedupKey of the last item reported for repo, or "".
 func (k *stateStore) lastReported(repo images.Repo) string {
 	k.mu.Lock()
 	defer k.mu.Unlock()

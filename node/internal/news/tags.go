@@ -18,33 +18,34 @@ import (
 )
 
 const (
-	// maxDailyQueries is how many tags a registry is asked for in a day.
+	// maxDailyQueries limits the tag lookups per registry and day.
 	maxDailyQueries = 100
-	// maxCachedTags bounds the remembered answers. Members of the site can ask for any tag.
+	// maxCachedTags limits the tag cache. A limit is needed because site members can request any tag.
 	maxCachedTags = 10_000
-	// queryTimeout is how long a registry may take.
+	// queryTimeout limits one tag lookup in a registry.
 	queryTimeout = 20 * time.Second
 )
 
-// tagCache are what other registries say that tags are.
+// tagCache caches the digests of upstream tags, and tracks the daily request budget.
 type tagCache struct {
 	mu      sync.Mutex
 	results *cache.LRU[string, tagResult] // by HOST/REPO:TAG
 	budget  queryBudget
-	queryMu sync.Mutex // question at a time
+	queryMu sync.Mutex // serializes registry lookups
 }
 
-// tagResult is what a registry said; Digest is "" where it said nothing.
+// tagResult is a cached tag lookup. digest is "" if no lookup has succeeded.
 type tagResult struct {
 	digest digest.Digest
 	at     time.Time
 }
 
-// queryBudget is how often registries were asked, which a restart does not begin anew.
+// queryBudget holds the polling schedule and the day's request counts. It is saved so that a restart does not reset
+// them.
 type queryBudget struct {
-	Next time.Time      `json:"next"` // when they are asked again
+	Next time.Time      `json:"next"` // time of the next poll
 	Day  string         `json:"day"`
-	Tags map[string]int `json:"tags"` // on that day, by host
+	Tags map[string]int `json:"tags"` // lookups on Day, by registry host
 }
 
 func newTagCache(n *News) *tagCache {
@@ -62,7 +63,7 @@ func newTagCache(n *News) *tagCache {
 	return t
 }
 
-// spendBudget counts a question, and tells whether the registry may be asked.
+// spendBudget reports whether today's budget allows another request to host, and if so counts it.
 func (n *News) spendBudget(host string) bool {
 	t := n.tags
 	t.mu.Lock()
@@ -77,7 +78,7 @@ func (n *News) spendBudget(host string) bool {
 	return true
 }
 
-// saveBudget writes down when registries are asked again, and how often they were.
+// saveBudget saves the time of the next poll and today's request counts.
 func (n *News) saveBudget(next time.Time) {
 	n.tags.mu.Lock()
 	n.tags.budget.Next = next.UTC()
@@ -91,12 +92,12 @@ func (n *News) saveBudget(next time.Time) {
 	}
 }
 
-// cachedTag is what a registry said last of a tag; ok is false where that is not known.
+// cachedTag returns the last lookup result for HOST/REPO:TAG, if there is one.
 func (n *News) cachedTag(name string) (a tagResult, ok bool) {
 	return n.tags.results.Get(name)
 }
 
-// recordTag notes what a registry says. Where it says nothing, what it said before stands.
+// recordTag caches the result of a tag lookup. If d is "", the previous digest is kept.
 func (n *News) recordTag(name string, d digest.Digest) {
 	n.tags.mu.Lock()
 	defer n.tags.mu.Unlock()
@@ -107,7 +108,7 @@ func (n *News) recordTag(name string, d digest.Digest) {
 	n.tags.results.Set(name, tagResult{d, n.deps.Clock.Now()})
 }
 
-// movedItem tells of a repository in another registry that the tag of an image is another one now.
+// movedItem returns an item if the upstream tag of a local image now points to another digest, or nil.
 func (n *News) movedItem(repo images.Repo, list []*localImage) *Item {
 	for _, h := range list {
 		now := n.currentDigest(repo, h.tag)
@@ -116,7 +117,7 @@ func (n *News) movedItem(repo images.Repo, list []*localImage) *Item {
 		}
 		pulled := func(other *localImage) bool { return other.tag == h.tag && slices.Contains(other.roots, now) }
 		if len(h.containers) == 0 && slices.ContainsFunc(list, pulled) {
-			continue // the new one is here, and nobody runs the old one
+			continue // the new image is already pulled, and the old one is not running
 		}
 		ref := n.refOf(repo, h.tag)
 		i := &Item{
@@ -129,7 +130,8 @@ func (n *News) movedItem(repo images.Repo, list []*localImage) *Item {
 	return nil
 }
 
-// currentDigest is the image that a tag is, as far as is known: after a restart, as it was reported.
+// currentDigest returns the last known digest of an upstream tag, or "". After a restart it falls back to the last
+// reported item.
 func (n *News) currentDigest(repo images.Repo, tag string) digest.Digest {
 	if a, ok := n.cachedTag(repo.String() + ":" + tag); ok && a.digest != "" {
 		return a.digest
@@ -141,7 +143,7 @@ func (n *News) currentDigest(repo images.Repo, tag string) digest.Digest {
 	return digest.Digest(d)
 }
 
-// head asks a registry, within bounds. Whatever keeps it from answering is no news.
+// head resolves ref with a HEAD request, subject to the daily budget and queryTimeout.
 func (n *News) head(ctx context.Context, ref upstream.Ref) (digest.Digest, error) {
 	if n.deps.Upstream == nil || !n.spendBudget(ref.Host) {
 		return "", errBudgetSpent
@@ -151,5 +153,5 @@ func (n *News) head(ctx context.Context, ref upstream.Ref) (digest.Digest, error
 	return n.deps.Upstream.Head(ctx, ref)
 }
 
-// errBudgetSpent: the registry was asked often enough today.
+// errBudgetSpent means that today's request budget for a registry is used up.
 var errBudgetSpent = errors.New("the registry is not asked any more today")

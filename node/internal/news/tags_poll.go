@@ -18,12 +18,12 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// Op is the direct request by which members of a site ask each other what a tag is now:
+// Op is the p2p request with which site members ask each other for the current digest of a tag:
 //
-//	{"ref":"docker.io/library/postgres:17"}  → {"digest":"sha256:…"}, or "" where the registry does not tell
+//	{"ref":"docker.io/library/postgres:17"}  → {"digest":"sha256:…"}, or "" if the lookup failed
 const Op = "tag-now"
 
-// MaxResponse bounds the answers, in bytes.
+// MaxResponse is the maximum size in bytes of a response to Op.
 const MaxResponse = 1 << 10
 
 type (
@@ -54,7 +54,7 @@ func (n *News) pollRegistries(ctx context.Context) {
 
 // pollTags resolves the tags of local images: those of running images first, then the least recently resolved.
 func (n *News) pollTags(ctx context.Context) {
-	silent := map[string]bool{} // hosts
+	silent := map[string]bool{} // hosts to skip for the rest of this poll
 	for _, w := range n.tagsToPoll(ctx) {
 		if silent[w.ref.Host] || ctx.Err() != nil {
 			continue
@@ -75,7 +75,7 @@ func (n *News) pollTags(ctx context.Context) {
 	}
 }
 
-// polledTag is a tag to ask for.
+// polledTag is an upstream tag to poll, with the fields that set its priority.
 type polledTag struct {
 	ref     upstream.Ref
 	running bool
@@ -132,7 +132,7 @@ func (n *News) queryTag(ctx context.Context, ref upstream.Ref) (digest.Digest, e
 	return n.queryRegistry(ctx, ref)
 }
 
-// queryRegistry gives what the registry said a while ago, as to another member, or asks it now.
+// queryRegistry resolves ref in its registry. It reuses a recent result, such as one fetched for another site member.
 func (n *News) queryRegistry(ctx context.Context, ref upstream.Ref) (digest.Digest, error) {
 	n.tags.queryMu.Lock()
 	defer n.tags.queryMu.Unlock()

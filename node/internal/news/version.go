@@ -9,20 +9,20 @@ import (
 	"github.com/dockchains/dockchain/internal/lazyregexp"
 )
 
-// version is a tag that people count up: 1.2, v1.2.3-alpine3.19, 2024-01-05, 1.2-rc1.
+// version is a parsed version tag, such as 1.2, v1.2.3-alpine3.19, 2024-01-05 or 1.2-rc1.
 type version struct {
-	// kind is what has to be the same for one to follow another: 1.2-alpine is of another kind than 1.2.
+	// kind identifies the tag's variant. Only versions of the same kind are comparable: 1.2-alpine and 1.2 are not.
 	kind         string
 	numbers      []uint64
-	stage        int      // of one that is not final yet; final: it is
-	stageNumbers []uint64 // the number of that stage
-	revisions    []uint64 // revisions of the image, and versions of the system in it
+	stage        int      // prerelease rank from stages, or finalStage
+	stageNumbers []uint64 // the 1 in rc1
+	revisions    []uint64 // image revisions and distribution versions
 }
 
-// finalStage is the stage after all others.
+// finalStage is the stage of a version that is not a prerelease. It sorts after all others.
 const finalStage = 9
 
-// stages come in this order. Tags of the first are built again and again.
+// stages ranks the prerelease labels. Rank 0 is for rolling builds.
 var stages = map[string]int{
 	"dev": 0, "snapshot": 0, "nightly": 0, "canary": 0, "edge": 0, "next": 0, "unstable": 0, "test": 0, "testing": 0,
 	"a": 1, "alpha": 1, "b": 2, "beta": 2, "m": 2, "milestone": 2, "pre": 3, "preview": 3, "ea": 3, "c": 4, "cr": 4, "rc": 4,
@@ -37,10 +37,10 @@ var (
 	noSeries         = []string{"sha", "sha1", "sha256", "git", "commit", "ref", "pr", "mr", "g"}
 )
 
-// maxNumbers bounds those in a version. Nobody counts with more.
+// maxNumbers is the maximum count of numeric components in a tag that is treated as a version.
 const maxNumbers = 8
 
-// parseVersion reads a tag. Not ok: it is none that people count up, such as latest.
+// parseVersion parses tag as a version. ok is false for other tags, such as latest or a commit hash.
 func parseVersion(tag string) (v version, ok bool) {
 	tag = strings.ToLower(tag)
 	first := strings.IndexAny(tag, "0123456789")
@@ -65,7 +65,7 @@ func parseVersion(tag string) (v version, ok bool) {
 	return v, len(v.numbers)+len(v.stageNumbers)+len(v.revisions) <= maxNumbers
 }
 
-// parseNumbers reads the numbers that come first. Dates and numbers of builds are of other classes than versions.
+// parseNumbers parses the leading numbers of a tag into v. class is "date", "build", or "" for an ordinary version.
 func (v *version) parseNumbers(text string) (class, rest string, ok bool) {
 	if m := dateRegexp().FindStringSubmatch(text); m != nil && m[2] == m[4] {
 		for _, n := range []string{m[1], m[3], m[5], m[6], m[7], m[8]} {
@@ -85,7 +85,8 @@ func (v *version) parseNumbers(text string) (class, rest string, ok bool) {
 	return class, m[2], true
 }
 
-// parseSuffix reads what comes after them, and false where that is not about a version.
+// parseSuffix parses the prerelease label and variant that follow a tag's numbers. It returns false if the tag is not
+// a version.
 func (v *version) parseSuffix(rest string) bool {
 	if rest == "" {
 		return true
@@ -107,7 +108,7 @@ func (v *version) parseSuffix(rest string) bool {
 			}
 			continue
 		case attached && i == 0:
-			return false // as 4f is in a commit
+			return false // for example the f of a commit hash 4f…
 		}
 		if m := distroRegexp().FindStringSubmatch(word); m != nil {
 			if !appendNumbers(&v.revisions, m[2]) {
@@ -140,7 +141,7 @@ func (v version) compare(w version) int {
 	return cmp.Or(compareNumbers(v.numbers, w.numbers), cmp.Compare(v.stage, w.stage), compareNumbers(v.stageNumbers, w.stageNumbers), compareNumbers(v.revisions, w.revisions))
 }
 
-// compareNumbers has 1.2 and 1.2.0 be the same.
+// compareNumbers compares version components, padding with zeros so that 1.2 equals 1.2.0.
 func compareNumbers(a, b []uint64) int {
 	at := func(list []uint64, i int) uint64 {
 		if i < len(list) {
@@ -156,14 +157,14 @@ func compareNumbers(a, b []uint64) int {
 	return 0
 }
 
-// isUpgradeOf reports whether somebody who has one version may want this one: it comes after it, is of its
-// kind, and is final unless the other is not either.
+// isUpgradeOf reports whether v is a later version of the same kind as w. A prerelease is only an upgrade of another
+// prerelease.
 func (v version) isUpgradeOf(w version) bool {
 	return v.kind == w.kind && (v.stage == finalStage || w.stage != finalStage) && v.compare(w) > 0
 }
 
-// newest is the last of the tags that follow one, "" if none does. Of 2 and 2.0 it takes the one that is
-// written like the first.
+// newest returns the highest of tags that is an upgrade of the tag than, or "". Among equals such as 2 and 2.0, it
+// prefers the one with the same number of components as that tag.
 func newest(than string, tags []string) string {
 	mine, ok := parseVersion(than)
 	if !ok {

@@ -10,11 +10,11 @@ import (
 
 // A watchList tracks which local repositories new log entries affect. Other entries cost only a map lookup.
 type watchList struct {
-	changed chan struct{} // has one when something was said about one of them
+	changed chan struct{} // signalled when a repository becomes stale
 
 	mu       sync.Mutex
 	byAuthor map[ledger.AuthorID]map[string]bool // names of repositories by author
-	stale    map[images.Repo]bool                // something was said about these
+	stale    map[images.Repo]bool                // repositories with new entries since the last scan
 }
 
 func newWatchList() *watchList {
@@ -41,7 +41,7 @@ func (w *watchList) onEntries(entries []*ledger.Entry) {
 		case *ledger.Attest, *ledger.Endorse, *ledger.Vouch:
 			continue
 		}
-		for repo := range repos { // it may take back any release
+		for repo := range repos { // the entry may revoke any release
 			w.stale[images.Repo{Author: e.Author, Name: repo}], some = true, true
 		}
 	}

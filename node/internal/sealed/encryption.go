@@ -11,7 +11,7 @@ import (
 // MaxDocument bounds a sealed file, in bytes.
 const MaxDocument = 64 << 10
 
-// Encrypt is an age file for some recipients, "age1…".
+// Encrypt encrypts plain to the given X25519 recipients ("age1…") and returns the age file.
 func Encrypt(plain []byte, recipients ...string) ([]byte, error) {
 	var to []age.Recipient
 	for _, text := range recipients {
@@ -31,7 +31,7 @@ func Encrypt(plain []byte, recipients ...string) ([]byte, error) {
 	return b.Bytes(), err
 }
 
-// Decrypt reads such a file.
+// Decrypt decrypts an age file with an identity.
 func Decrypt(box []byte, with age.Identity) ([]byte, error) {
 	r, err := age.Decrypt(bytes.NewReader(box), with)
 	if err != nil {
@@ -40,7 +40,7 @@ func Decrypt(box []byte, with age.Identity) ([]byte, error) {
 	return io.ReadAll(r)
 }
 
-// FileKey finds the key of a file that is for an identity.
+// FileKey decrypts the header of an age file and returns its symmetric file key.
 func FileKey(box []byte, with age.Identity) ([]byte, error) {
 	header, err := age.ExtractHeader(bytes.NewReader(box))
 	if err != nil {
@@ -49,7 +49,7 @@ func FileKey(box []byte, with age.Identity) ([]byte, error) {
 	return age.DecryptHeader(header, with)
 }
 
-// DecryptWithKey reads a file with its key.
+// DecryptWithKey decrypts an age file with its file key.
 func DecryptWithKey(box, key []byte) ([]byte, error) {
 	return Decrypt(box, age.NewInjectedFileKeyIdentity(key))
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// The types of the attestations.
+// Predicate types of this package's attestations.
 const (
 	KeyPredicate        = "https://github.com/dockchains/dockchain/reader-key/v1"
 	DocumentPredicate   = "https://github.com/dockchains/dockchain/sealed/v1"
@@ -21,29 +21,29 @@ const (
 )
 
 const (
-	// MaxReaders bounds those of a document, and of a disclosure.
+	// MaxReaders limits the recipients of a document or a disclosure.
 	MaxReaders = 32
-	// MaxDays bounds those of one disclosure.
+	// MaxDays limits the journal days in one disclosure.
 	MaxDays = 366
 )
 
-// KeySubject is what the announcement of a reader's key is about.
+// KeySubject returns the subject digest of the attestations that announce author's reader key.
 func KeySubject(author ledger.AuthorID) digest.Digest {
 	return digest.FromString("dockchain reader key " + string(author))
 }
 
-// JournalSubject is what the seals of an author's journals are about.
+// JournalSubject returns the subject digest of author's journal seals.
 func JournalSubject(author ledger.AuthorID) digest.Digest {
 	return digest.FromString("dockchain sealed journal " + string(author))
 }
 
-// SealSubject is what the disclosures of a seal are about.
+// SealSubject returns the subject digest for disclosures of the seal at the given entry of author's log.
 func SealSubject(author ledger.AuthorID, entry uint64) digest.Digest {
 	return digest.FromString(fmt.Sprintf("dockchain sealed %s/%d", author, entry))
 }
 
 func attest(name string, subject digest.Digest, kind string, predicate any) *ledger.Attest {
-	b, _ := json.Marshal(predicate) // of plain values
+	b, _ := json.Marshal(predicate) // cannot fail for these types
 	return &ledger.Attest{Name: name, Subject: subject, PredicateType: kind, Predicate: b}
 }
 
@@ -51,12 +51,12 @@ type announcement struct {
 	Recipient string `json:"recipient"`
 }
 
-// KeyAnnouncement says under which key an author reads.
+// KeyAnnouncement returns the attestation that announces author's public reader key.
 func KeyAnnouncement(author ledger.AuthorID, recipient string) *ledger.Attest {
 	return attest("reader key", KeySubject(author), KeyPredicate, announcement{recipient})
 }
 
-// ParseRecipient is the key that an attestation announces, or "".
+// ParseRecipient returns the reader key that a announces, or "".
 func ParseRecipient(a *ledger.Attest) string {
 	var k announcement
 	if a.PredicateType != KeyPredicate || json.Unmarshal(a.Predicate, &k) != nil {
@@ -68,39 +68,39 @@ func ParseRecipient(a *ledger.Attest) string {
 	return k.Recipient
 }
 
-// Seal says who can open a document, or the copies of a journal.
+// Seal is the log entry that lists who can decrypt a document or the copies of a journal.
 type Seal struct {
-	At       time.Time         `json:"at"` // as its author claims
+	At       time.Time         `json:"at"` // creation time claimed by the author
 	Document digest.Digest     `json:"document,omitempty"`
 	Size     int64             `json:"size,omitempty"`
 	For      []ledger.AuthorID `json:"for,omitempty"`
-	Own      []byte            `json:"own,omitempty"` // of a journal: the secret that all keys come from, for its author
+	Own      []byte            `json:"own,omitempty"` // a journal's master secret, encrypted to its author
 	Trustees []Trustee         `json:"trustees,omitempty"`
 	Need     int               `json:"need,omitempty"`
 	Lock     Lock              `json:"lock,omitzero"`
 }
 
-// Trustee has a part, or of a journal a seed.
+// Trustee is a holder of a key share. Box is the share, or the seed for a journal, encrypted to Recipient.
 type Trustee struct {
 	Author    ledger.AuthorID `json:"author"`
 	Recipient string          `json:"recipient"`
 	Box       []byte          `json:"box"`
 }
 
-// IsJournal tells the two kinds apart.
+// IsJournal reports whether s seals a journal rather than a document.
 func (s Seal) IsJournal() bool { return s.Document == "" }
 
-// Context is that of its lock.
+// Context returns the string that binds s.Lock to its author and document; see NewLock.
 func (s Seal) Context(author ledger.AuthorID) string {
 	return string(author) + " " + string(s.Document)
 }
 
-// TrusteeIndex is an author's place among the trustees, or -1.
+// TrusteeIndex returns the index of author in s.Trustees, or -1.
 func (s Seal) TrusteeIndex(author ledger.AuthorID) int {
 	return slices.IndexFunc(s.Trustees, func(t Trustee) bool { return t.Author == author })
 }
 
-// Attest is its entry.
+// Attest encodes s as an attestation about subject.
 func (s Seal) Attest(name string, subject digest.Digest) *ledger.Attest {
 	if s.IsJournal() {
 		return attest(name, subject, JournalPredicate, s)
@@ -108,7 +108,7 @@ func (s Seal) Attest(name string, subject digest.Digest) *ledger.Attest {
 	return attest(name, subject, DocumentPredicate, s)
 }
 
-// ParseSeal reads one, and reports whether an attestation is one.
+// ParseSeal decodes a as a Seal. ok is false if it is not a valid seal.
 func ParseSeal(a *ledger.Attest) (s Seal, ok bool) {
 	isJournal := a.PredicateType == JournalPredicate
 	if !isJournal && a.PredicateType != DocumentPredicate || json.Unmarshal(a.Predicate, &s) != nil || s.IsJournal() != isJournal {
@@ -125,7 +125,7 @@ func ParseSeal(a *ledger.Attest) (s Seal, ok bool) {
 	return s, n <= MaxTrustees && s.Need <= n && s.Need >= min(n, 1) && validAuthors(trustees) && validAuthors(s.For)
 }
 
-// validAuthors wants few, and none twice.
+// validAuthors reports whether all holds at most MaxReaders valid and distinct author ids.
 func validAuthors(all []ledger.AuthorID) bool {
 	for i, a := range all {
 		if id, err := ledger.ParseAuthorID(string(a)); err != nil || id != a || i == MaxReaders || slices.Contains(all[:i], a) {
@@ -135,30 +135,30 @@ func validAuthors(all []ledger.AuthorID) bool {
 	return true
 }
 
-// Disclosure hands over the key of a seal, or a trustee's part of it.
+// Disclosure is the log entry that reveals a seal's key, or a trustee's key share.
 type Disclosure struct {
-	Author ledger.AuthorID   `json:"author"` // of the seal
+	Author ledger.AuthorID   `json:"author"` // Author and Entry locate the seal
 	Entry  uint64            `json:"entry"`
-	To     []ledger.AuthorID `json:"to,omitempty"` // none: everybody
+	To     []ledger.AuthorID `json:"to,omitempty"` // empty for a public disclosure
 	IsPart bool              `json:"part,omitempty"`
-	// Of a journal: the first day, counted from 1970, and how many.
+	// Day is the first disclosed journal day, counted from 1970, and Days the number of days.
 	Day  uint32 `json:"day,omitempty"`
 	Days uint32 `json:"days,omitempty"`
-	// Secret has 16 bytes, or so many for each day. Unless it is for everybody, they are in an age file.
+	// Secret is the 16-byte key or key share, one per day for a journal. Unless To is empty, it is encrypted with age.
 	Secret []byte `json:"secret"`
 }
 
-// Attest is its entry.
+// Attest encodes d as an attestation.
 func (d Disclosure) Attest() *ledger.Attest {
 	return attest("disclosure", SealSubject(d.Author, d.Entry), DisclosurePredicate, d)
 }
 
-// IsFor reports whether an author gets the secret.
+// IsFor reports whether d is public or addressed to author.
 func (d Disclosure) IsFor(author ledger.AuthorID) bool {
 	return len(d.To) == 0 || slices.Contains(d.To, author)
 }
 
-// ParseDisclosure reads one, and reports whether an attestation is one.
+// ParseDisclosure decodes a as a Disclosure. ok is false if it is not a valid disclosure.
 func ParseDisclosure(a *ledger.Attest) (d Disclosure, ok bool) {
 	if a.PredicateType != DisclosurePredicate || json.Unmarshal(a.Predicate, &d) != nil {
 		return Disclosure{}, false
@@ -166,7 +166,7 @@ func ParseDisclosure(a *ledger.Attest) (d Disclosure, ok bool) {
 	return d, a.Subject == SealSubject(d.Author, d.Entry) && validAuthors(d.To) && validAuthors([]ledger.AuthorID{d.Author}) && d.Days <= MaxDays && d.Day < 1<<24
 }
 
-// Describe tells people what an attestation of these types says, or is "".
+// Describe returns a one-line summary of a key announcement, seal or disclosure, and "" for other attestations.
 func Describe(a *ledger.Attest) string {
 	if key := ParseRecipient(a); key != "" {
 		return "reads sealed documents with " + key

@@ -10,33 +10,33 @@ import (
 )
 
 const (
-	// KeySize is that of keys, parts and seeds, in bytes.
+	// KeySize is the size in bytes of keys, key shares and seeds.
 	KeySize = 16
-	// MaxTrustees keeps the groups few: there are at most 35.
+	// MaxTrustees limits the trustees of a seal. A Lock has a mask for each possible quorum, so at most 35.
 	MaxTrustees = 7
 )
 
-// Lock gives its key to any group of trustees that is large enough.
+// Lock stores a key so that any quorum of trustees can recover it from their key shares.
 type Lock struct {
-	Hashes []byte `json:"hashes"`          // of each trustee's part
-	Masks  []byte `json:"masks,omitempty"` // of each group
+	Hashes []byte `json:"hashes"`          // a hash of each trustee's share, concatenated
+	Masks  []byte `json:"masks,omitempty"` // the masked key for each quorum, concatenated
 }
 
-// Random is a new key, part or seed.
+// Random returns KeySize random bytes, for a key, key share or seed.
 func Random() []byte {
 	b := make([]byte, KeySize)
 	_, _ = rand.Read(b) // it never fails
 	return b
 }
 
-// Derive makes one secret of another, for a purpose.
+// Derive derives a KeySize-byte subkey of secret for the given purpose, with HMAC-SHA256.
 func Derive(secret []byte, purpose ...any) []byte {
 	h := hmac.New(sha256.New, secret)
 	fmt.Fprintln(h, purpose...)
 	return h.Sum(nil)[:KeySize]
 }
 
-// groups are all sets of need among n, as bits.
+// groups returns all subsets of n trustees that have need members, as bit masks.
 func groups(n, need int) (all []uint) {
 	for g := range uint(1) << n {
 		if bits.OnesCount(g) == need {
@@ -46,7 +46,7 @@ func groups(n, need int) (all []uint) {
 	return all
 }
 
-// masked is b, XOR a hash of each part in a group; nil: one is missing.
+// masked returns b XORed with a hash of each key share in group, or nil if one of the shares is missing.
 func masked(b []byte, parts [][]byte, group uint) []byte {
 	out := append([]byte(nil), b...)
 	for i, part := range parts {
@@ -61,7 +61,8 @@ func masked(b []byte, parts [][]byte, group uint) []byte {
 	return out
 }
 
-// NewLock locks a key; without one it has only the hashes. The context says what it is for, so that no part fits anywhere else.
+// NewLock returns a Lock from which any need of the key shares in parts recover key. If key is nil, the Lock only
+// verifies shares. context is included in the hashes, so that a share is not valid for another lock.
 func NewLock(key []byte, parts [][]byte, need int, context string) (l Lock) {
 	for _, part := range parts {
 		l.Hashes = append(l.Hashes, Derive(part, "hash", context)...)
@@ -81,12 +82,13 @@ func nth(b []byte, i int) []byte {
 	return b[i*KeySize : (i+1)*KeySize]
 }
 
-// VerifyPart reports whether a part is that of a trustee.
+// VerifyPart reports whether part is the key share of the trustee with the given index.
 func (l Lock) VerifyPart(trustee int, part []byte, context string) bool {
 	return len(part) == KeySize && hmac.Equal(nth(l.Hashes, trustee), Derive(part, "hash", context))
 }
 
-// Open gives the key, or nil if the parts are too few. Those that are missing are nil, and the others fit.
+// Open recovers the key, or returns nil if there are fewer than need shares. parts has one element per trustee: a
+// verified share, or nil.
 func (l Lock) Open(parts [][]byte, need int) []byte {
 	for i, g := range groups(min(len(parts), MaxTrustees), need) {
 		if key := masked(nth(l.Masks, i), parts, g); len(key) == KeySize {

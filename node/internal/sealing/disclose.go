@@ -17,26 +17,27 @@ import (
 // DiscloseRequest asks to let more people read a sealed document, or days of a journal. It cannot be taken back.
 type DiscloseRequest struct {
 	Author string `json:"author"`          // a name or an author id
-	Entry  uint64 `json:"entry,omitempty"` // of that author's log
-	// Since and Until, instead of Entry, are a stretch of that author's journal. All days (UTC) that it touches are disclosed.
+	Entry  uint64 `json:"entry,omitempty"` // index of the sealed document in the author's log
+	// Since and Until select a time range of the author's journal, instead of Entry. Every day (UTC) that the range
+	// touches is disclosed.
 	Since  time.Time `json:"since,omitzero"`
 	Until  time.Time `json:"until,omitzero"`    // default: now
 	To     []string  `json:"to"`                // names or author ids, or "all"
-	DryRun bool      `json:"dry_run,omitempty"` // only say what it would do
+	DryRun bool      `json:"dry_run,omitempty"` // only report what would be disclosed
 	authorlog.Way
 }
 
-// Disclosed is what was disclosed, or would be.
+// Disclosed describes a disclosure or, in a dry run, what would be disclosed.
 type Disclosed struct {
 	To    []string  `json:"to,omitempty"`   // empty: everybody
-	Need  int       `json:"need,omitempty"` // if you give a trustee's part: how many parts open it
-	Since time.Time `json:"since,omitzero"` // of a journal: the whole days
+	Need  int       `json:"need,omitempty"` // key shares needed to decrypt, if you disclose as a trustee
+	Since time.Time `json:"since,omitzero"` // for a journal, the range rounded to whole days
 	Until time.Time `json:"until,omitzero"`
-	// Entries are those of your log. A journal whose trustees changed takes one for each list that you are on.
+	// Entries are the new entries in your log. A journal needs one for each of its trustee lists that includes you.
 	Entries []authorlog.Appended `json:"entries,omitempty"`
 }
 
-// Disclose hands over a key if this author has it, and else its part as a trustee.
+// Disclose gives others the key to a sealed document or to journal days. A trustee discloses only its key share.
 func (s *Sealer) Disclose(ctx context.Context, req DiscloseRequest) (out Disclosed, err error) {
 	author, err := s.deps.Catalog.ResolveAuthor(req.Author)
 	if err != nil {
@@ -86,7 +87,8 @@ func (s *Sealer) audience(ctx context.Context, names []string) (to []ledger.Auth
 	return to, recipients, err
 }
 
-// findPublicDisclosure finds the same disclosure for everybody. One for people is made again: their keys may have changed.
+// findPublicDisclosure returns the index of an identical public disclosure in this node's log. Disclosures to named
+// people never match, and are repeated because their keys may have changed.
 func (s *Sealer) findPublicDisclosure(d sealed.Disclosure) (entry uint64, is bool, err error) {
 	want := d.Attest()
 	err = s.deps.Catalog.EachAttest(want.Subject, s.deps.Me.ID, func(a *ledger.Attest, index uint64, stands bool) bool {

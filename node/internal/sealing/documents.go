@@ -20,11 +20,11 @@ import (
 // SealRequest asks to attach a statement to an image that only some people can read.
 type SealRequest struct {
 	authorlog.AttestRequest
-	For []string `json:"for,omitempty"` // its readers, by name or author id; you are one anyway
+	For []string `json:"for,omitempty"` // readers besides you, by name or author id
 	Trustees
 }
 
-// statement is what a sealed file holds.
+// statement is the plaintext of a sealed document: an in-toto statement plus its author.
 type statement struct {
 	Type          string          `json:"_type"`
 	Subject       []subject       `json:"subject"`
@@ -102,7 +102,7 @@ func (s *Sealer) statementOf(a *ledger.Attest) ([]byte, error) {
 	return b.Bytes(), err
 }
 
-// unescapeHTML undoes what Go's JSON does to three characters on the way through the API.
+// unescapeHTML reverses the escaping of <, > and & that encoding/json applies in API messages.
 func unescapeHTML(json string) string {
 	return strings.NewReplacer(`\\`, `\\`, `\u003c`, "<", `\u003e`, ">", `\u0026`, "&").Replace(json)
 }
@@ -110,31 +110,31 @@ func unescapeHTML(json string) string {
 // OpenRequest asks to read a sealed document, or for the keys to days of a journal.
 type OpenRequest struct {
 	Author string `json:"author"`          // a name or an author id
-	Entry  uint64 `json:"entry,omitempty"` // of that author's log
-	// Sealed asks for the file as it is, which needs no key.
+	Entry  uint64 `json:"entry,omitempty"` // index of the sealed document in the author's log
+	// Sealed requests the encrypted file, which needs no key.
 	Sealed bool `json:"sealed,omitempty"`
-	// Days, instead of Entry, are the sealed days in the proof of a stretch of that author's journal.
+	// Days, instead of Entry, requests the keys for the encrypted days in a proof from the author's journal.
 	Days []LockedDay `json:"days,omitempty"`
 }
 
-// Opened is a sealed document, as far as it was asked for.
+// Opened is the result of an OpenRequest: a decrypted document, its encrypted file, or keys for journal days.
 type Opened struct {
-	Image         string          `json:"image,omitempty"` // digest of what it is about
+	Image         string          `json:"image,omitempty"` // digest of the image that the document is about
 	Name          string          `json:"name,omitempty"`
 	PredicateType string          `json:"predicate_type,omitempty"`
 	Predicate     json.RawMessage `json:"predicate,omitempty"`
-	File          []byte          `json:"file,omitempty"` // the age file, with Sealed
+	File          []byte          `json:"file,omitempty"` // the encrypted age file, if Sealed was set
 	Days          []OpenedDay     `json:"days,omitempty"` // in the order of the request
 }
 
-// Text is the predicate for people.
+// Text returns the predicate as indented JSON.
 func (o Opened) Text() (string, error) {
 	var b bytes.Buffer
 	err := json.Indent(&b, o.Predicate, "", "  ")
 	return unescapeHTML(b.String()), err
 }
 
-// Open reads a document that this author may read.
+// Open decrypts a sealed document, or returns its encrypted file or the keys for journal days, as req selects.
 func (s *Sealer) Open(ctx context.Context, req OpenRequest) (Opened, error) {
 	author, err := s.deps.Catalog.ResolveAuthor(req.Author)
 	if err != nil {

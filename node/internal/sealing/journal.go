@@ -16,19 +16,19 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// LockedDay is a day of a sealed copy.
+// LockedDay identifies one encrypted day of a journal copy, with the lock from which trustees recover its key.
 type LockedDay = journal.LockedDay
 
-// OpenedDay has the key of one, or why there is none.
+// OpenedDay holds the key for one journal day, or the reason why it is not available.
 type OpenedDay struct {
 	Key []byte `json:"key,omitempty"`
 	Why string `json:"why,omitempty"`
 }
 
-// trusteeCheckInterval is how often the node looks whether a trustee has another key.
+// trusteeCheckInterval is how often the node checks whether a trustee's key has changed.
 const trusteeCheckInterval = time.Minute
 
-// ownJournal is the seal under which this machine's journal is copied.
+// ownJournal caches the seal and master secret that encrypt the copies of this node's journal.
 type ownJournal struct {
 	mu      sync.Mutex
 	checked time.Time
@@ -36,20 +36,21 @@ type ownJournal struct {
 	secret  []byte
 }
 
-// All keys of a journal come from one secret.
+// seedOf derives a trustee's seed from the journal's master secret. partOf derives the trustee's key share for a day
+// from that seed, and dayKey the day's key from the master secret.
 func seedOf(secret []byte, trustee int) []byte { return sealed.Derive(secret, "seed", trustee) }
 func partOf(seed []byte, day uint32) []byte    { return sealed.Derive(seed, "part", day) }
 func dayKey(secret []byte, day uint32) []byte  { return sealed.Derive(secret, "day", day) }
 
 func dayContext(author ledger.AuthorID, day uint32) string { return fmt.Sprint(author, " day ", day) }
 
-// dayLock is a lock with a hash of its key, which shows whether a key that somebody gave is right.
+// dayLock is the lock for one journal day, plus a hash of the day's key for verifying disclosed keys.
 type dayLock struct {
 	sealed.Lock
 	Check []byte `json:"check"`
 }
 
-// SealDay gives the key under which a day of this machine's journal is copied, and its lock.
+// SealDay returns the lock and the encryption key for copies of one day of this node's journal.
 func (s *Sealer) SealDay(ctx context.Context, day uint32) (LockedDay, []byte, error) {
 	own := &s.journal
 	own.mu.Lock()
@@ -70,7 +71,7 @@ func (s *Sealer) SealDay(ctx context.Context, day uint32) (LockedDay, []byte, er
 	return LockedDay{Day: journal.Day{Seal: own.seal.at.Index, Day: day}, Lock: lock}, key, err
 }
 
-// sealsOf are those of an author's journals, the newest first.
+// sealsOf returns the journal seals in author's log, newest first.
 func (s *Sealer) sealsOf(author ledger.AuthorID) (all []seal, err error) {
 	err = s.deps.Catalog.EachAttest(sealed.JournalSubject(author), author, func(a *ledger.Attest, index uint64, _ bool) bool {
 		if found, ok := sealed.ParseSeal(a); ok && found.IsJournal() {
@@ -81,7 +82,8 @@ func (s *Sealer) sealsOf(author ledger.AuthorID) (all []seal, err error) {
 	return all, err
 }
 
-// sealJournal finds the seal for today's trustees and their keys, or makes one.
+// sealJournal returns the journal's seal and master secret. It signs a new seal if the trustees or their keys have
+// changed.
 func (s *Sealer) sealJournal(ctx context.Context) (seal, []byte, error) {
 	trustees, need, err := s.trustees(s.cfg.Journal)
 	if err != nil {
@@ -161,7 +163,7 @@ func (sc secrets) openDay(d LockedDay) ([]byte, error) {
 	}
 	keys, why := sc.candidateKeys(lock.Lock, dayContext(sc.seal.at.Author, d.Day.Day), &d.Day.Day)
 	if sc.seal.at.Author == sc.sealer.deps.Me.ID {
-		secret, _ := sc.sealer.decrypt(sc.seal.Own) // without it, the key is wrong
+		secret, _ := sc.sealer.decrypt(sc.seal.Own) // on error, the derived key fails the check below
 		keys = append(keys, candidateKey{dayKey(secret, d.Day.Day), sc.sealer.deps.Me.ID})
 	}
 	for _, k := range keys {
@@ -174,7 +176,8 @@ func (sc secrets) openDay(d LockedDay) ([]byte, error) {
 	return nil, why
 }
 
-// journalDisclosures has this author's secrets for some days, of each seal that it has any of.
+// journalDisclosures builds the disclosures for a time range of author's journal, one for each seal whose key or key
+// share this node holds.
 func (s *Sealer) journalDisclosures(ctx context.Context, author ledger.AuthorID, since, until time.Time, out *Disclosed) (all []sealed.Disclosure, err error) {
 	if until.IsZero() || until.After(s.deps.Clock.Now()) {
 		until = s.deps.Clock.Now()

@@ -19,12 +19,12 @@ import (
 
 // ReaderKeyRequest asks to announce the key with which you read sealed documents.
 type ReaderKeyRequest struct {
-	// Replace makes a new key although your log announces one whose file is lost.
+	// Replace creates a new key even if your log announces a key whose file is lost.
 	Replace bool `json:"replace,omitempty"`
 	authorlog.Way
 }
 
-// identity reads this author's key.
+// identity loads this author's private reader key.
 func (s *Sealer) identity() (*age.X25519Identity, error) {
 	b, err := os.ReadFile(s.cfg.KeyFile)
 	if err != nil {
@@ -32,12 +32,12 @@ func (s *Sealer) identity() (*age.X25519Identity, error) {
 	}
 	id, err := age.ParseX25519Identity(strings.TrimSpace(string(b)))
 	if err != nil {
-		return nil, fmt.Errorf("%s is damaged", s.cfg.KeyFile) // the library's words may quote it
+		return nil, fmt.Errorf("%s is damaged", s.cfg.KeyFile) // age's error could quote the private key
 	}
 	return id, nil
 }
 
-// announcedKey is the last key that an author's log has, or "".
+// announcedKey returns the latest reader key in author's log, or "", and the index of its entry.
 func (s *Sealer) announcedKey(author ledger.AuthorID) (recipient string, entry uint64, err error) {
 	err = s.deps.Catalog.EachAttest(sealed.KeySubject(author), author, func(a *ledger.Attest, index uint64, stands bool) bool {
 		if stands {
@@ -48,7 +48,7 @@ func (s *Sealer) announcedKey(author ledger.AuthorID) (recipient string, entry u
 	return recipient, entry, err
 }
 
-// checkOwnKey says why this author cannot read what others seal for it, or is nil.
+// checkOwnKey returns an error if this node's log announces a reader key that the key file does not hold.
 func (s *Sealer) checkOwnKey() error {
 	recipient, _, err := s.announcedKey(s.deps.Me.ID)
 	if recipient == "" || err != nil {
@@ -61,7 +61,7 @@ func (s *Sealer) checkOwnKey() error {
 		errdefs.ErrNoReaderKey, s.cfg.KeyFile)
 }
 
-// ReaderKey makes a key unless there is one, and announces it.
+// ReaderKey creates this author's reader key if needed, and announces the public key in the log.
 func (s *Sealer) ReaderKey(ctx context.Context, req ReaderKeyRequest) (authorlog.Appended, error) {
 	s.keyMu.Lock()
 	defer s.keyMu.Unlock()
@@ -84,7 +84,7 @@ func (s *Sealer) ReaderKey(ctx context.Context, req ReaderKeyRequest) (authorlog
 	})
 }
 
-// ensureOwnKey is that of an author who seals something. It is made and announced the first time.
+// ensureOwnKey returns this author's private reader key. It creates and announces the key on first use.
 func (s *Sealer) ensureOwnKey(ctx context.Context) (*age.X25519Identity, error) {
 	if _, err := s.ReaderKey(ctx, ReaderKeyRequest{}); err != nil {
 		return nil, fmt.Errorf("announcing your reader's key (dockchain author reader-key): %w", err)
@@ -92,7 +92,7 @@ func (s *Sealer) ensureOwnKey(ctx context.Context) (*age.X25519Identity, error) 
 	return s.identity()
 }
 
-// recipients are the keys of some authors, in their order.
+// recipients returns the public reader key of each author. It fails if any has announced none.
 func (s *Sealer) recipients(authors []ledger.AuthorID) (all []string, err error) {
 	var without []ledger.AuthorID
 	for _, a := range authors {
@@ -115,7 +115,8 @@ func (s *Sealer) formatNames(authors []ledger.AuthorID) string {
 	return strings.Join(s.deps.Catalog.NamesOf(authors), ", ")
 }
 
-// Problems are the keys that are missing: this author's, and those of the journal's trustees. It asks nobody.
+// Problems describes the missing reader keys of this author and of the journal's trustees. It does not use the
+// network.
 func (s *Sealer) Problems() (all []string) {
 	if err := s.checkOwnKey(); err != nil {
 		all = append(all, err.Error())

@@ -11,15 +11,16 @@ import (
 	"github.com/dockchains/dockchain/node/internal/sealed"
 )
 
-// secrets are all that this author has of one seal.
+// secrets holds the key material that this author has for one seal.
 type secrets struct {
 	sealer    *Sealer
 	seal      seal
-	own       []byte                 // its part or seed
-	disclosed []authorlog.Disclosure // with their secrets in the open
+	own       []byte                 // this author's key share or seed, if it is a trustee
+	disclosed []authorlog.Disclosure // with Secret decrypted
 }
 
-// secretsOf reads what was disclosed to this author. With fresh, it first asks peers for what people have said lately.
+// secretsOf collects this author's own key share and the disclosures that it can read. If fresh is set, it first
+// refreshes the logs of possible disclosers.
 func (s *Sealer) secretsOf(ctx context.Context, of seal, fresh bool) (secrets, error) {
 	all, people, err := s.deps.Catalog.DisclosuresOf(of.at, of.Seal)
 	if fresh && err == nil {
@@ -27,13 +28,13 @@ func (s *Sealer) secretsOf(ctx context.Context, of seal, fresh bool) (secrets, e
 		all, _, err = s.deps.Catalog.DisclosuresOf(of.at, of.Seal)
 	}
 	have := secrets{sealer: s, seal: of}
-	have.own, _ = s.ownPart(of) // others' may do without it
+	have.own, _ = s.ownPart(of) // other trustees' shares may be enough
 	for _, d := range all {
 		if !d.IsFor(s.deps.Me.ID) {
 			continue
 		}
 		if len(d.To) > 0 {
-			d.Secret, _ = s.decrypt(d.Secret) // then it fits nothing, and is named as wrong
+			d.Secret, _ = s.decrypt(d.Secret) // on error, the secret is later reported as wrong
 		}
 		have.disclosed = append(have.disclosed, d)
 	}
@@ -45,7 +46,8 @@ type candidateKey struct {
 	from ledger.AuthorID
 }
 
-// secretIn is the one for a day, or with nil for a document. covers says whether the disclosure is about that.
+// secretIn returns d's secret for a journal day, or for a document if day is nil. covers is false if d does not
+// include that day.
 func secretIn(d authorlog.Disclosure, day *uint32) (secret []byte, covers bool) {
 	if day == nil {
 		return d.Secret, true

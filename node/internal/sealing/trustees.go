@@ -12,17 +12,17 @@ import (
 	"github.com/dockchains/dockchain/node/internal/sealed"
 )
 
-// Trustees are people of whom some can disclose a thing together.
+// Trustees names the people who each hold a key share. Any Need of them together can disclose the sealed data.
 type Trustees struct {
 	Trustees []string `json:"trustees,omitempty"` // names or author ids, at most seven
-	Need     int      `json:"need,omitempty"`     // how many of them; default: more than half
+	Need     int      `json:"need,omitempty"`     // number of trustees needed; default: a majority
 }
 
 func splitNames(names []string) []string {
 	return strings.FieldsFunc(strings.Join(names, ","), func(r rune) bool { return r == ',' || r == ';' || unicode.IsSpace(r) })
 }
 
-// Validate says what is wrong with the numbers.
+// Validate checks the number of trustees and the threshold.
 func (t Trustees) Validate() error {
 	return t.checkCount(len(slices.Compact(slices.Sorted(slices.Values(splitNames(t.Trustees))))))
 }
@@ -49,7 +49,8 @@ func (s *Sealer) trustees(t Trustees) (all []ledger.AuthorID, need int, err erro
 	return all, min(cmp.Or(t.Need, len(all)/2+1), len(all)), nil
 }
 
-// splitKey gives each trustee a secret, and locks a key with them.
+// splitKey adds to seal an encrypted secret for each trustee, and a lock from which seal.Need of the secrets recover
+// key.
 func (s *Sealer) splitKey(seal *sealed.Seal, trustees []ledger.AuthorID, key []byte, secret func(i int) []byte) error {
 	recipients, err := s.recipients(trustees)
 	if err != nil || len(trustees) == 0 {
@@ -68,7 +69,8 @@ func (s *Sealer) splitKey(seal *sealed.Seal, trustees []ledger.AuthorID, key []b
 	return nil
 }
 
-// ownPart is this author's part of a seal, or its seed; nil: it is no trustee.
+// ownPart decrypts this author's key share in a seal, or its seed for a journal. It returns nil if this author is not
+// a trustee.
 func (s *Sealer) ownPart(of seal) ([]byte, error) {
 	i := of.TrusteeIndex(s.deps.Me.ID)
 	if i < 0 {

@@ -16,13 +16,14 @@ import (
 )
 
 const (
-	// maxEntriesPerAuthor bounds the last entries of one author about one repository that are read.
+	// maxEntriesPerAuthor limits the entries that are read per author and repository. The newest are used.
 	maxEntriesPerAuthor = 5000
-	// maxThreads bounds the newest threads of a repository that are shown, beside the inbox, and maxTexts the last texts of one.
+	// maxThreads limits the public threads shown per repository, and maxTexts the messages shown per thread. The
+	// newest are kept.
 	maxThreads, maxTexts = 500, 200
 )
 
-// Why a text is shown here, the best reason first.
+// Ranks say why a message is visible on this node. Lower ranks have priority.
 const (
 	rankOwn = iota
 	rankTrusted
@@ -30,36 +31,36 @@ const (
 	rankUntrusted // only in the inbox
 )
 
-// message is an entry that names one.
+// message is a talk entry in a log: a reference to a text, or an action such as closing a thread.
 type message struct {
 	ledger.Talk
 	at   store.EntryAt
 	id   string
 	rank int
-	// published says that everybody sees it.
+	// published is set if the message is visible to everyone.
 	published bool
-	// takenBack are the texts that the entry takes back, if it is the user's own.
+	// takenBack lists the texts that this entry retracts. It is set only for the user's own entries.
 	takenBack []digest.Digest
 }
 
 type thread struct {
-	rootKey        string // of its first text, which may be unknown here
+	rootKey        string // entryKey of the first message, which may not be stored
 	id             string
 	messages       []*message
 	closed, hidden bool
 }
 
-// board is the talk about one repository, as far as this node may show it.
+// board holds the discussion threads about one repository that are visible on this node.
 type board struct {
 	repo     string
-	byAuthor map[ledger.AuthorID][]*message // all entries of those whom it was read for
+	byAuthor map[ledger.AuthorID][]*message // cached entries of the authors read so far
 	threads  []*thread                      // the newest first
 	off      bool
 	redirect string
 	isStale  bool
 }
 
-// idOf names a text, and the thread that it begins.
+// idOf derives the user-visible id of a message, and of the thread that it starts, from its entry key.
 func idOf(place string) string {
 	sum := sha256.Sum256([]byte(place))
 	return strings.ToLower(base32.StdEncoding.EncodeToString(sum[:10]))
@@ -156,7 +157,7 @@ func (t *Talk) messagesBy(b *board, author ledger.AuthorID) ([]*message, error) 
 	return all, err
 }
 
-// activeMessages are the texts among an author's entries that are not taken back, nor over the limit of their day.
+// activeMessages returns one author's text messages, without those that are retracted or exceed the daily limit.
 func activeMessages(all []*message, isOwner bool) (texts []*message) {
 	gone, ofDay := map[uint64]bool{}, map[int64]int{}
 	for _, x := range all {
@@ -176,13 +177,14 @@ func activeMessages(all []*message, isOwner bool) (texts []*message) {
 	return texts
 }
 
-// moderation are those of a repository's author about one thread.
+// moderation holds the repository owner's decisions about one thread.
 type moderation struct {
 	closed, hidden bool
-	answered       map[ledger.AuthorID]uint64 // up to which entry she has answered somebody
+	answered       map[ledger.AuthorID]uint64 // per participant, the last entry that the owner answered
 }
 
-// applyModeration reads what a repository's author has said. A text of hers opens a thread again that she had closed or hidden.
+// applyModeration applies the repository owner's entries to b, and returns the moderation state by thread. A new
+// message by the owner reopens a closed or hidden thread.
 func (b *board) applyModeration(said []*message) map[string]*moderation {
 	all, stands := map[string]*moderation{}, map[*message]bool{}
 	for _, x := range activeMessages(said, true) {
@@ -267,7 +269,7 @@ func (t *Talk) readBoard(b *board) error {
 			threads[place].messages = append(threads[place].messages, x)
 		}
 	}
-	for place, th := range threads { // anybody can claim to answer a text of another repository, and must not get its id
+	for place, th := range threads { // a reply to another repository's message must not take over its id
 		author, _, _ := ledger.ParseTalkPlace(place)
 		if id := idOf(place); slices.ContainsFunc(b.byAuthor[author], func(x *message) bool { return x.id == id && x.Thread+x.Act == "" }) {
 			th.id = id
@@ -277,7 +279,7 @@ func (t *Talk) readBoard(b *board) error {
 	return nil
 }
 
-// rank says why a text is shown here, and reports whether it is.
+// rank sets x.rank and x.published, and reports whether x is visible on this node.
 func (t *Talk) rank(b *board, x *message, place string, d *moderation) bool {
 	owner, _ := ownerOf(b.repo)
 	asker, _, _ := ledger.ParseTalkPlace(place)
@@ -298,8 +300,8 @@ func (t *Talk) rank(b *board, x *message, place string, d *moderation) bool {
 	return true
 }
 
-// sortMessages sorts by the times that authors claim, but puts an answer after what it answers, whatever their clocks say. A reply to
-// nothing, to itself or in a circle stays where its time puts it.
+// sortMessages sorts threads newest first, and their messages by claimed time. A reply always follows its parent,
+// regardless of clocks. Replies with a missing parent or in a cycle are placed by time.
 func sortMessages(threads []*thread, now time.Time) []*thread {
 	began := map[*thread]time.Time{}
 	for _, th := range threads {
@@ -324,7 +326,7 @@ func sortMessages(threads []*thread, now time.Time) []*thread {
 			add(x)
 		}
 		if th.messages, began[th] = sorted, sorted[0].At; began[th].After(now.Add(24 * time.Hour)) {
-			began[th] = time.Time{} // nobody gets the first place that way
+			began[th] = time.Time{} // a future date must not pin a thread to the top
 		}
 	}
 	slices.SortFunc(threads, func(a, b *thread) int { return cmp.Or(began[b].Compare(began[a]), cmp.Compare(b.rootKey, a.rootKey)) })

@@ -8,22 +8,23 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// inbox says which texts of strangers this author sees.
+// inbox selects the messages from untrusted authors that the repository owner sees.
 type inbox struct {
 	admitted map[*message]bool
 	overflow map[string]int // by repository: the number of questions that did not fit
 }
 
-// question is what one stranger says in one thread.
+// question holds one untrusted author's messages in one thread.
 type question struct {
 	repo          string
 	messages      []*message
 	vouches, work int
-	nth           int // of this stranger's questions, so that one cannot crowd the others out
+	nth           int // ordinal among this author's questions, so nobody crowds out others
 	isLocal       bool
 }
 
-// fillInbox takes the open questions with most vouches and work. The caller holds mu, and has caught up.
+// fillInbox admits the open questions whose authors have the most vouches and proof of work. The caller holds mu and
+// has called applyEvents.
 func (t *Talk) fillInbox() (*inbox, error) {
 	if t.inbox != nil {
 		return t.inbox, nil
@@ -67,7 +68,7 @@ func (t *Talk) questionsIn(repo string, th *thread, asked map[ledger.AuthorID]in
 		}
 		if by[author] == nil {
 			q := &question{repo: repo, work: t.workOf(author), nth: asked[author], isLocal: t.public.Has(x.Text)}
-			q.vouches, _ = t.deps.VouchesFor(author) // else none
+			q.vouches, _ = t.deps.VouchesFor(author) // zero on error
 			by[author], all = q, append(all, q)
 			asked[author]++
 		}
@@ -85,14 +86,14 @@ func (t *Talk) workOf(author ledger.AuthorID) int {
 	return t.workBits[author]
 }
 
-// boardView is a repository's talk as the user sees it. It is a copy, which needs no lock.
+// boardView is a copy of the part of a board that the user sees. It can be used without a lock.
 type boardView struct {
 	repo        string
 	threads     []threadView
 	off         bool
 	redirect    string
 	overflow    int
-	missingLogs []ledger.AuthorID // who were answered, and whose logs are not here
+	missingLogs []ledger.AuthorID // authors of answered messages that are not stored yet
 }
 
 type threadView struct {
@@ -101,7 +102,7 @@ type threadView struct {
 	closed, hidden bool
 }
 
-// viewsOf is the talk about some repositories.
+// viewsOf applies pending events and returns the views of the given repositories.
 func (t *Talk) viewsOf(repos ...string) (all []boardView, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -116,9 +117,9 @@ func (t *Talk) viewsOf(repos ...string) (all []boardView, err error) {
 	return all, nil
 }
 
-// trackedViews is all talk that is kept up to date.
+// trackedViews returns the views of all tracked repositories.
 func (t *Talk) trackedViews() ([]boardView, error) {
-	t.mu.Lock() // nobody is between hearing and noting
+	t.mu.Lock() // applyEvents must not be midway between events and flags
 	t.eventsMu.Lock()
 	isQuiet := t.events == nil && len(t.flags.all(aboutKey)) == 0
 	t.eventsMu.Unlock()
@@ -126,7 +127,7 @@ func (t *Talk) trackedViews() ([]boardView, error) {
 	if isQuiet {
 		return nil, nil
 	}
-	if _, err := t.viewsOf(); err != nil { // there may be more of it by now
+	if _, err := t.viewsOf(); err != nil { // pending events may add tracked repositories
 		return nil, err
 	}
 	return t.viewsOf(t.flags.all(aboutKey)...)

@@ -12,11 +12,11 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// privateTexts are those that wait here, were sent, or have come.
+// privateTexts returns all stored private messages: queued, sent and received.
 func (t *Talk) privateTexts() map[digest.Digest]ledger.TalkText {
 	all := map[digest.Digest]ledger.TalkText{}
 	for _, d := range t.private.All() {
-		b, _ := t.private.Get(d) // one that is damaged is left out
+		b, _ := t.private.Get(d) // corrupt messages are skipped
 		if doc, err := ledger.DecodeTalkText(b); err == nil {
 			all[d] = doc
 		}

@@ -19,13 +19,14 @@ import (
 	"github.com/dockchains/dockchain/node/internal/peers"
 )
 
-// opPrivate brings a private text in two requests. The first finds a node of the repository's author:
+// opPrivate delivers a private message in two requests. The first verifies that the peer belongs to the repository's
+// owner:
 //
-//	talk-private {"repo":"bafkrei…/app","nonce":"…"}                → her signature on the nonce and both peer ids
-//	talk-private {"text":"<base64>","author":"…","signed":"…"}      → nothing, once the text is on her disk
+//	talk-private {"repo":"bafkrei…/app","nonce":"…"}            → the owner's signature on the nonce and both peer ids
+//	talk-private {"text":"<base64>","author":"…","signed":"…"}  → empty, once the message is on the owner's disk
 //
-// author is a ledger.Proved with the writer's keys, since his log may be nowhere else. Signatures have the form of checkpoints, with
-// an origin that no log has, and a hash as the root.
+// author is a ledger.Proved with the sender's keys, since no other node may have the sender's log. Signatures are
+// formatted as checkpoints, with an origin that no log uses and a hash as the root.
 const (
 	opPrivate          = "talk-private"
 	maxPrivateResponse = 2 << 10
@@ -39,7 +40,7 @@ type delivery struct {
 	Signed string `json:"signed,omitempty"`
 }
 
-// token is what an author signs of something.
+// token returns the pseudo-checkpoint that author signs to authenticate the given values for one purpose.
 func (t *Talk) token(author ledger.AuthorID, purpose string, of ...any) ledger.Checkpoint {
 	return ledger.Checkpoint{Origin: ledger.Origin(t.deps.Ledger.Network(), author) + "/talk-" + purpose, Size: 1, Root: sha256.Sum256(fmt.Appendln(nil, of...))}
 }
@@ -87,14 +88,14 @@ func (t *Talk) send(ctx context.Context, d digest.Digest, doc ledger.TalkText) b
 		return false
 	}
 	owner, _ := ownerOf(doc.Repo)
-	_, _ = t.deps.Syncer.Refresh(ctx, owner) // her keys may have been stolen
+	_, _ = t.deps.Syncer.Refresh(ctx, owner) // the owner may have replaced stolen keys
 	keys, err := t.deps.Ledger.Keys(owner)
 	me, perr := t.deps.Ledger.Prove(ctx, t.deps.Me.ID, 0)
 	signed, serr := t.signToken("text", d)
 	if errors.Join(err, perr, serr) != nil || t.deps.IsFrozen(owner) {
 		return false
 	}
-	keys.Threshold = 1 // any of several people may read it
+	keys.Threshold = 1 // any one key holder may read the message
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var arrived atomic.Bool
@@ -104,7 +105,7 @@ func (t *Talk) send(ctx context.Context, d digest.Digest, doc ledger.TalkText) b
 		if err != nil || !isSigned(proof, t.token(owner, "node", nonce, t.deps.Net.ID(), p), keys) {
 			return
 		}
-		b, err := t.private.Get(d) // unless it was taken back
+		b, err := t.private.Get(d) // fails if the message was retracted
 		if err == nil {
 			_, err = t.deps.Peers.Request(ctx, p, opPrivate, peers.Encode(delivery{Text: b, Author: me.Encode(), Signed: string(signed)}))
 		}

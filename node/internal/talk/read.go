@@ -18,59 +18,59 @@ import (
 // fetchTimeout is how long a reader waits for texts that are not here.
 const fetchTimeout = 4 * time.Second
 
-// Request asks for threads: of a repository, one of them, or with neither the inbox.
+// Request selects the threads of a repository, or one thread. With neither, it selects the inbox.
 type Request struct {
 	Repo   string // AUTHOR/REPO; a tag may follow
-	Thread string // its id or that of one of its texts, or four letters and more of that
-	After  uint64 // the version of an earlier answer: wait until there may be something new
+	Thread string // id of the thread or of a message in it; at least 4 characters
+	After  uint64 // Version of an earlier result; blocks up to Wait for a change
 	Wait   time.Duration
 }
 
-// Threads are those that you can see, the newest first. In the inbox, those of people whom you trust come before the others.
+// Threads lists the threads that you can see, newest first. In the inbox, threads of people you trust come first.
 type Threads struct {
 	Threads   []Thread `json:"threads"`
-	More      int      `json:"more,omitempty"`      // questions of strangers for which the inbox has no room
-	Off       bool     `json:"off,omitempty"`       // the repository's author takes no questions
-	Elsewhere string   `json:"elsewhere,omitempty"` // she takes them there
+	More      int      `json:"more,omitempty"`      // questions from untrusted authors that exceed the inbox limit
+	Off       bool     `json:"off,omitempty"`       // the repository's owner has turned questions off
+	Elsewhere string   `json:"elsewhere,omitempty"` // URL where the owner accepts questions instead
 	Muted     []string `json:"muted,omitempty"`     // in the inbox: the people whom you muted
 	HasSpoken bool     `json:"has_spoken"`          // you have written a public text before
 	Version   uint64   `json:"version"`
 }
 
-// Thread is a question with what follows it.
+// Thread is a question with its replies.
 type Thread struct {
 	ID        string `json:"id"`
 	About     string `json:"about"`            // the repository, with the tag that the first text was written for
-	Newest    string `json:"newest,omitempty"` // the repository's newest tag, if that is another one
-	IsYours   bool   `json:"yours,omitempty"`  // the repository is
+	Newest    string `json:"newest,omitempty"` // the repository's newest tag, if the thread is about an older image
+	IsYours   bool   `json:"yours,omitempty"`  // you own the repository
 	Published bool   `json:"published"`        // everybody sees the thread
 	Private   bool   `json:"private,omitempty"`
 	Closed    bool   `json:"closed,omitempty"`
 	Hidden    bool   `json:"hidden,omitempty"`
-	Waits     string `json:"waits,omitempty"` // for whom, and what may keep her
+	Waits     string `json:"waits,omitempty"` // whose answer is pending, and any reason for a delay
 	Texts     []Text `json:"texts"`
 }
 
-// Text is what one person wrote.
+// Text is one message in a thread.
 type Text struct {
 	ID        string    `json:"id"`
 	Author    string    `json:"author"`
 	Name      string    `json:"name"`                // your name for the author
-	ByAuthor  bool      `json:"by_author,omitempty"` // of the repository
-	Stranger  bool      `json:"stranger,omitempty"`  // the writer is none whose word counts for you
-	At        time.Time `json:"at"`                  // as the writer claims
+	ByAuthor  bool      `json:"by_author,omitempty"` // written by the repository's owner
+	Stranger  bool      `json:"stranger,omitempty"`  // the writer is outside your trust circle
+	At        time.Time `json:"at"`                  // time claimed by the writer
 	Published bool      `json:"published"`
 	Unread    bool      `json:"unread,omitempty"`
-	Text      string    `json:"text"` // Markdown; empty: no node that has it could be reached yet
+	Text      string    `json:"text"` // Markdown; empty if not downloaded yet
 }
 
-// Counts are the threads with texts that the user has not read.
+// Counts holds the numbers of threads with unread messages.
 type Counts struct {
 	Questions int `json:"questions"` // about your images
 	Answers   int `json:"answers"`   // in threads that you wrote in
 }
 
-// String says it for people, or is "".
+// String returns a human-readable summary, or "" if both counts are zero.
 func (c Counts) String() string {
 	var parts []string
 	plural := map[bool]string{false: "s"}
@@ -91,7 +91,7 @@ func (t *Talk) hasEntries(repo string) (has bool) {
 	return has
 }
 
-// Count is how many threads the user can see about the repository of an image. It asks nobody.
+// Count returns the number of visible threads about ref's repository. It does not use the network.
 func (t *Talk) Count(ref string) int {
 	target, err := t.deps.Catalog.ParseTarget(ref)
 	repo := string(target.Author) + "/" + target.Ref.Repo
@@ -109,14 +109,15 @@ func (t *Talk) isUnread(x *message) bool {
 	return x.at.Author != t.deps.Me.ID && t.public.Has(x.Text) && !t.flags.has(readKey+x.id)
 }
 
-// concerns reports whether a thread is about the user's repository or has a text of his, and whether he has something to read in it.
+// concerns reports whether the user owns the thread's repository or has written in the thread, and if so whether it
+// has unread messages.
 func (t *Talk) concerns(repo string, th threadView) (concerns, unread bool) {
 	owner, _ := ownerOf(repo)
 	concerns = owner == t.deps.Me.ID && !th.closed || owner != t.deps.Me.ID && slices.ContainsFunc(th.messages, func(x message) bool { return x.rank == rankOwn })
 	return concerns, concerns && slices.ContainsFunc(th.messages, func(x message) bool { return t.isUnread(&x) })
 }
 
-// Unread is nil where there is nothing to read.
+// Unread counts the threads with unread messages. It returns nil if there are none.
 func (t *Talk) Unread() (*Counts, error) {
 	all, err := t.trackedViews()
 	var c Counts
@@ -140,7 +141,7 @@ func (t *Talk) Unread() (*Counts, error) {
 	return &c, err
 }
 
-// Threads fetches the texts that are missing, for a few seconds.
+// Threads returns the requested threads. It waits up to fetchTimeout for missing texts to download.
 func (t *Talk) Threads(ctx context.Context, req Request) (out Threads, err error) {
 	t.eventsMu.Lock()
 	changed, version := t.changed, t.version
@@ -224,15 +225,15 @@ func (t *Talk) inboxThreads(ctx context.Context) (out Threads, err error) {
 	return out, err
 }
 
-// threadMatch is a thread, and the text in it that somebody named.
+// threadMatch is the thread or message that an id refers to.
 type threadMatch struct {
 	boardView
 	thread  threadView
-	named   *message      // nil: the thread itself
-	private digest.Digest // instead of all that
+	named   *message      // nil if the id is the thread's
+	private digest.Digest // a private message; the other fields are then unset
 }
 
-// find looks among the threads that the user has seen.
+// find resolves an id prefix among the threads of tracked repositories and the private messages.
 func (t *Talk) find(id string) (f threadMatch, err error) {
 	if id = strings.ToLower(typed.Word(id)); len(id) < 4 {
 		return f, fmt.Errorf("%w: %q is neither a thread nor AUTHOR/REPO", errdefs.ErrBadRequest, id)

@@ -23,13 +23,13 @@ const (
 	trustPollInterval = 5 * time.Second
 	// minRetryDelay and maxRetryDelay bound the backoff for downloading or delivering a text.
 	minRetryDelay, maxRetryDelay = time.Second, 5 * time.Minute
-	// roundTimeout bounds the fetching of one round, so that texts that nobody has hold nothing up.
+	// roundTimeout limits one round of downloads, so that unavailable texts do not block others.
 	roundTimeout = 20 * time.Second
 	// maxLogRequests bounds the logs that are asked for at once.
 	maxLogRequests = 8
 )
 
-// header is what a text says of itself; the zero value is that of one that cannot be shown.
+// header holds the fields of a text document that must match its log entry. The zero value marks an invalid document.
 type header struct {
 	by   ledger.AuthorID
 	repo string
@@ -40,7 +40,7 @@ func (h header) matches(x *message) bool { return h == header{x.at.Author, x.Rep
 
 func keyOf(repo string) []byte { return []byte("/talk/" + repo) }
 
-// check reads a document, and reports whether it is the text of an entry.
+// check decodes the document b, caches its header, and reports whether it matches the entry x.
 func (t *Talk) check(x *message, b []byte) (ledger.TalkText, bool) {
 	doc, err := ledger.DecodeTalkText(b)
 	h := header{doc.By, doc.Repo, int64(len(b))}
@@ -55,7 +55,7 @@ func (t *Talk) check(x *message, b []byte) (ledger.TalkText, bool) {
 	return doc, h.matches(x)
 }
 
-// document is the text of an entry, if it is here.
+// document returns the text of x, if it is stored and valid.
 func (t *Talk) document(x *message) (ledger.TalkText, bool) {
 	b, err := t.public.Get(x.Text)
 	if errors.Is(err, attachments.ErrCorrupt) {
@@ -86,11 +86,11 @@ func withinQuota(all []boardView) (texts []*message) {
 	return texts
 }
 
-// prune deletes the texts that are not shown any more, and gives those that are.
+// prune deletes the texts that are no longer visible, and returns the views of the tracked repositories.
 func (t *Talk) prune() ([]boardView, error) {
 	t.writeMu.Lock()
 	defer t.writeMu.Unlock()
-	here := t.public.All() // what comes after this was wanted after it
+	here := t.public.All() // list first, so that texts stored from now on are kept
 	all, err := t.trackedViews()
 	if err != nil {
 		return nil, err
@@ -123,7 +123,7 @@ func (t *Talk) missing(all []boardView) []*message {
 	return slices.DeleteFunc(withinQuota(all), func(x *message) bool { return t.public.Has(x.Text) })
 }
 
-// fetch brings texts, as far as somebody has them.
+// fetch downloads the missing texts from peers, best effort.
 func (t *Talk) fetch(ctx context.Context, missing []*message) {
 	if t.deps.Net == nil {
 		return
@@ -149,7 +149,7 @@ func (t *Talk) fetch(ctx context.Context, missing []*message) {
 					t.notify()
 				}
 			}
-			signal(t.wakeSync) // it may have been taken back meanwhile
+			signal(t.wakeSync) // the text may have been retracted in the meantime
 			return err
 		})
 	}
@@ -169,7 +169,7 @@ func (t *Talk) requestLogs(ctx context.Context, authors []ledger.AuthorID) {
 			if _, err := t.deps.Ledger.Head(a); err != nil {
 				t.deps.Syncer.FetchLog(ctx, a)
 			} else {
-				_, _ = t.deps.Syncer.Refresh(ctx, a) // what is here has to do then
+				_, _ = t.deps.Syncer.Refresh(ctx, a) // on error, the local log is used
 			}
 		})
 	}
@@ -181,7 +181,7 @@ func (t *Talk) Run(ctx context.Context) {
 	defer wg.Wait()
 	work := make(chan []boardView, 1)
 	wg.Go(func() { t.deliver(ctx) })
-	wg.Go(func() { t.runFetch(ctx, work) }) // apart, so that nothing delays the deleting
+	wg.Go(func() { t.runFetch(ctx, work) }) // separate, so that downloads never delay deletions
 	t.findOwn()
 	look := time.NewTicker(trustPollInterval)
 	defer look.Stop()
@@ -191,7 +191,7 @@ func (t *Talk) Run(ctx context.Context) {
 			return
 		case <-look.C:
 			if len(t.flags.all(aboutKey)) > 0 {
-				_, _ = t.viewsOf() // it wakes this loop if others count now
+				_, _ = t.viewsOf() // signals wakeSync if the trust circle has changed
 			}
 		case <-t.wakeSync:
 			all, err := t.prune()
@@ -253,11 +253,11 @@ func (t *Talk) runFetch(ctx context.Context, work chan []boardView) {
 	}
 }
 
-// findOwn finds questions about this author's repositories that came while an earlier release ran.
+// findOwn starts tracking the user's repositories that received questions while an older dockchain version ran.
 func (t *Talk) findOwn() {
 	const page = 1000
 	for after := ""; ; {
-		names, _ := t.deps.Ledger.Repos(t.deps.Me.ID, after, page) // else new entries tell
+		names, _ := t.deps.Ledger.Repos(t.deps.Me.ID, after, page) // on error, tracking starts with the next new entry
 		for _, name := range names {
 			if after = name; t.hasEntries(string(t.deps.Me.ID) + "/" + name) {
 				t.mu.Lock()

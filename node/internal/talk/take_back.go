@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// ownTextsTakenBack returns the user's texts that x takes back, including those whose entries are void.
+// ownTextsTakenBack returns the user's texts that x retracts, including those whose entries are void.
 func (t *Talk) ownTextsTakenBack(x *message) (texts []digest.Digest) {
 	if x.Act != ledger.TalkTakeBack || x.at.Author != t.deps.Me.ID {
 		return nil
@@ -28,8 +28,8 @@ func (t *Talk) ownTextsTakenBack(x *message) (texts []digest.Digest) {
 	return texts
 }
 
-// deleteTakenBack deletes the user's texts that the log takes back. They are still here after a crash during
-// TakeBack, and after the restore of an older backup.
+// deleteTakenBack deletes the user's texts that the log retracts. They can remain after a crash during TakeBack, or
+// after restoring an older backup.
 func (t *Talk) deleteTakenBack() (err error) {
 	var texts []digest.Digest
 	t.mu.Lock()

@@ -30,9 +30,10 @@ import (
 const (
 	// maxStoredBytes bounds the bytes of all texts.
 	maxStoredBytes = 256 << 20
-	// maxPerDay bounds the texts of one author about another's repository.
+	// maxPerDay limits the messages that an author can post per day about someone else's repository.
 	maxPerDay = 20
-	// maxUntrusted bounds the open questions of strangers in the inbox, and apart from them their private texts.
+	// maxUntrusted limits the open questions from untrusted authors in the inbox. The same limit applies separately to
+	// their private messages.
 	maxUntrusted = 100
 )
 
@@ -46,12 +47,12 @@ type Talk struct {
 	deps                   Deps
 	log                    *slog.Logger
 	public, private        *attachments.Store
-	wakeSync, wakeDelivery chan struct{} // of the loops for public and for private texts
+	wakeSync, wakeDelivery chan struct{} // wake Run and deliver
 	flags                  flagStore
-	writeMu                sync.Mutex // from the check of a text's limits until it is in the log
+	writeMu                sync.Mutex // held from checking a text's limits until it is in the log
 
 	eventsMu sync.Mutex
-	events   []logEvent // since the boards were read
+	events   []logEvent // pending for applyEvents
 	changed  chan struct{}
 	version  uint64
 
@@ -59,8 +60,8 @@ type Talk struct {
 	boards   *boardCache
 	circle   []ledger.AuthorID
 	inbox    *inbox                   // nil if it must be rebuilt
-	headers  map[digest.Digest]header // of texts that were read
-	workBits map[ledger.AuthorID]int  // bits of work
+	headers  map[digest.Digest]header // of the texts decoded so far
+	workBits map[ledger.AuthorID]int  // cached proof-of-work bits
 }
 
 // New returns a Talk with the texts stored in cfg.Home, and subscribes it to new log entries.
@@ -105,7 +106,7 @@ func ownerOf(repo string) (ledger.AuthorID, string) {
 	return ledger.AuthorID(author), name
 }
 
-// isMine reports whether a repository is this author's, or was.
+// isMine reports whether this node's author owns repo, or did before a transfer.
 func (t *Talk) isMine(repo string) bool {
 	owner, name := ownerOf(repo)
 	if owner != t.deps.Me.ID {

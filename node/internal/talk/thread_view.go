@@ -15,7 +15,7 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// repoOf finds AUTHOR-ID/REPO by a name, and the tag or digest that was typed with it, if any.
+// repoOf resolves name to AUTHOR-ID/REPO. version is the tag or digest in name, if it has one.
 func (t *Talk) repoOf(ctx context.Context, name string) (repo, version string, err error) {
 	target, err := t.deps.Catalog.ParseTarget(name)
 	if err == nil && target.Magnet != nil {
@@ -43,7 +43,7 @@ func (t *Talk) repoOf(ctx context.Context, name string) (repo, version string, e
 	return string(owner) + "/" + ref.Repo, version, err
 }
 
-// release is that of a tag, or with "" the newest.
+// release returns repo's release for tag, or its newest release if tag is "".
 func (t *Talk) release(ctx context.Context, repo, tag string) (index.Record, error) {
 	owner, name := ownerOf(repo)
 	return t.deps.Catalog.Newest(ctx, owner, name, func(has string) bool { return has == tag || tag == "" && !strings.HasPrefix(has, "sha256-") })
@@ -56,7 +56,7 @@ func (t *Talk) subjectName(repo string, image digest.Digest) string {
 	if image == "" {
 		return text
 	}
-	places, _ := t.deps.Entries.ReleasesOfDigestBy(image, owner) // else it has no tag
+	places, _ := t.deps.Entries.ReleasesOfDigestBy(image, owner) // on error, the tag is omitted
 	for _, at := range slices.Backward(places) {
 		if e, _, err := t.deps.Catalog.EntryAt(store.EntryAt(at)); err == nil && e.Release != nil && e.Release.Repo == name {
 			return text + ":" + e.Release.Tag
@@ -65,13 +65,13 @@ func (t *Talk) subjectName(repo string, image digest.Digest) string {
 	return text
 }
 
-// isUnanswered reports whether a thread lacks a word of the repository's author.
+// isUnanswered reports whether an open thread has a message that the repository's owner has not answered.
 func (t *Talk) isUnanswered(repo string, th threadView) bool {
 	owner, _ := ownerOf(repo)
 	return !th.closed && !th.hidden && slices.ContainsFunc(th.messages, func(x message) bool { return !x.published && x.at.Author != owner })
 }
 
-// awaitedAuthor names a repository's author, and what may keep her from answering.
+// awaitedAuthor returns the name of repo's owner, with any reason why an answer may not come.
 func (t *Talk) awaitedAuthor(repo string) string {
 	owner, name := ownerOf(repo)
 	who := t.deps.Catalog.NameOf(owner)
@@ -119,7 +119,7 @@ func (t *Talk) describe(ctx context.Context, s boardView, wanted func(threadView
 			one.Texts = append(one.Texts, Text{
 				ID: x.id, Author: string(x.at.Author), Name: t.deps.Catalog.NameOf(x.at.Author), ByAuthor: x.at.Author == owner, Stranger: x.rank >= rankPublic,
 				At: x.At, Published: x.published, Text: doc.Text,
-				Unread: concerns && doc.Text != "" && t.isUnread(&x), // it may have arrived since it was looked for
+				Unread: concerns && doc.Text != "" && t.isUnread(&x), // the text may have arrived after the lookup above
 			})
 		}
 		if one.About = t.subjectName(s.repo, image); image != "" && newest().Digest != image {

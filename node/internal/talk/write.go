@@ -16,15 +16,16 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// SayRequest begins a thread, or changes what is taken here. It has one of text, off, on, elsewhere, mute and unmute.
+// SayRequest starts a thread or changes discussion settings. Set exactly one of text, off, on, elsewhere, mute and
+// unmute.
 type SayRequest struct {
 	Repo    string `json:"repo,omitempty"` // AUTHOR/REPO; a tag or digest says which release the text is for
 	Text    string `json:"text,omitempty"` // Markdown, at most 16 KiB
 	Private bool   `json:"private,omitempty"`
 
-	// For a repository of yours:
-	Off       bool   `json:"off,omitempty"`       // take no questions
-	On        bool   `json:"on,omitempty"`        // take them here again
+	// Off, On and Elsewhere apply to a repository that you own.
+	Off       bool   `json:"off,omitempty"`       // stop accepting questions
+	On        bool   `json:"on,omitempty"`        // accept questions again
 	Elsewhere string `json:"elsewhere,omitempty"` // send people to this URL
 
 	Mute   string `json:"mute,omitempty"` // an author whose texts are deleted here, and no longer fetched
@@ -32,19 +33,19 @@ type SayRequest struct {
 	authorlog.Way
 }
 
-// ReplyRequest does something in a thread. It has one of its fields.
+// ReplyRequest replies to a thread or changes its state. Set exactly one of text, read, close and hide.
 type ReplyRequest struct {
 	Text  string `json:"text,omitempty"`
-	Read  bool   `json:"read,omitempty"`  // mark its texts as read
-	Close bool   `json:"close,omitempty"` // as the repository's author; a private one is deleted
-	Hide  bool   `json:"hide,omitempty"`  // the same
+	Read  bool   `json:"read,omitempty"`  // mark the thread as read
+	Close bool   `json:"close,omitempty"` // close the thread (owner only); deletes a private message
+	Hide  bool   `json:"hide,omitempty"`  // unpublish the thread (owner only)
 	authorlog.Way
 }
 
-// Done says what came of a request.
+// Done is the result of posting or moderating a message.
 type Done struct {
 	Thread string              `json:"thread,omitempty"`
-	Says   string              `json:"says"` // for people
+	Says   string              `json:"says"` // human-readable outcome
 	Signed *authorlog.Appended `json:"signed,omitempty"`
 }
 
@@ -55,7 +56,7 @@ func exactlyOne(fields ...bool) error {
 	return nil
 }
 
-// NormalizeText makes a text as it was typed or pasted fit to be shown, or says why it is not.
+// NormalizeText normalizes the line endings and surrounding white space of a message, and validates it.
 func NormalizeText(text string) (string, error) {
 	text = strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(strings.TrimPrefix(text, "\ufeff"))
 	text = strings.TrimRight(strings.TrimLeft(text, "\n"), " \t\n")
@@ -65,7 +66,7 @@ func NormalizeText(text string) (string, error) {
 	return text, nil
 }
 
-// Say begins a thread, or changes what is taken here.
+// Say starts a thread, sets whether a repository accepts questions, or mutes or unmutes an author.
 func (t *Talk) Say(ctx context.Context, req SayRequest) (Done, error) {
 	if err := exactlyOne(req.Text != "", req.Off, req.On, req.Elsewhere != "", req.Mute != "", req.Unmute != ""); err != nil {
 		return Done{}, err
@@ -91,7 +92,7 @@ func (t *Talk) Say(ctx context.Context, req SayRequest) (Done, error) {
 	return t.startThread(ctx, t.currentName(repo), version, req)
 }
 
-// currentName is the name that a repository has now.
+// currentName follows the transfers of repo and returns its current AUTHOR-ID/REPO.
 func (t *Talk) currentName(repo string) string {
 	owner, name := ownerOf(repo)
 	for range 8 {
@@ -111,7 +112,7 @@ func (t *Talk) startThread(ctx context.Context, repo, version string, req SayReq
 	}
 	if doc.Image, err = digest.Parse(version); err != nil {
 		rec, err := t.release(ctx, repo, version)
-		if doc.Image = rec.Digest; err != nil && version != "" { // revoked, perhaps: a good reason to ask
+		if doc.Image = rec.Digest; err != nil && version != "" { // questions about a revoked tag are allowed
 			owner, name := ownerOf(repo)
 			if _, err := t.deps.Ledger.Tagged(owner, name, version); err != nil {
 				return Done{}, fmt.Errorf("%w: %s has no tag %s", errdefs.ErrNotFound, t.subjectName(repo, ""), version)
@@ -134,7 +135,7 @@ func (t *Talk) startThread(ctx context.Context, repo, version string, req SayReq
 	return t.write(ctx, doc, ledger.Talk{}, req.Way)
 }
 
-// write keeps a text, and signs its entry.
+// write stores a text and appends its entry to the log.
 func (t *Talk) write(ctx context.Context, doc ledger.TalkText, said ledger.Talk, way authorlog.Way) (Done, error) {
 	t.writeMu.Lock()
 	defer t.writeMu.Unlock()
@@ -169,7 +170,7 @@ func (t *Talk) sign(ctx context.Context, said ledger.Talk, way authorlog.Way) (a
 	return t.deps.Signer.AppendStatement(ctx, said.Attest(), way, func() (uint64, bool, error) { return 0, false, nil })
 }
 
-// checkWrite refuses what no node would show.
+// checkWrite rejects a message that exceeds the daily limit, since no node would show it.
 func (t *Talk) checkWrite(said ledger.Talk) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -186,7 +187,7 @@ func (t *Talk) checkWrite(said ledger.Talk) error {
 	return nil
 }
 
-// signAction signs a decision of a repository's author, or a take-back, and deletes what is not shown any more.
+// signAction appends a moderation action or a retraction to the log, and deletes the texts that are no longer visible.
 func (t *Talk) signAction(ctx context.Context, said ledger.Talk, way authorlog.Way, says string) (Done, error) {
 	if said.Act != ledger.TalkTakeBack && !t.isMine(said.Repo) {
 		return Done{}, fmt.Errorf("%w: only the author of %s decides that",
@@ -200,7 +201,7 @@ func (t *Talk) signAction(ctx context.Context, said ledger.Talk, way authorlog.W
 	return Done{Says: says, Signed: &signed}, err
 }
 
-// Reply writes in a thread, or decides about it.
+// Reply posts to a thread, closes it or hides it, and marks it as read.
 func (t *Talk) Reply(ctx context.Context, id string, req ReplyRequest) (done Done, err error) {
 	if err := exactlyOne(req.Text != "", req.Read, req.Close, req.Hide); err != nil {
 		return done, err
@@ -235,8 +236,9 @@ func (t *Talk) Reply(ctx context.Context, id string, req ReplyRequest) (done Don
 	return done, t.flags.set(true, readKey, read...)
 }
 
-// reply replies to the text that was named, or else to the last one of whoever began the thread. The author's answer publishes it,
-// with what that person wrote there before. So a stranger who adds spam to a thread gains nothing.
+// reply answers the message in f or, by default, the last one. For the repository's owner the default is the last
+// message by the thread's starter. The owner's answer publishes only that person's messages up to that one, so spam
+// that others add stays unpublished.
 func (t *Talk) reply(ctx context.Context, f threadMatch, req ReplyRequest) (_ Done, err error) {
 	isMine := t.isMine(f.repo)
 	if f.thread.closed && !isMine {
@@ -262,8 +264,8 @@ func (t *Talk) reply(ctx context.Context, f threadMatch, req ReplyRequest) (_ Do
 	return done, err
 }
 
-// lastRead is the text that a repository's author answers, or nil. None before it may be missing here, or its writer could
-// hold one back until it is published.
+// lastRead returns the message that the owner's reply answers, or nil. It stops before the writer's first text that is
+// not downloaded; otherwise a writer could withhold a text and have it published unread.
 func (t *Talk) lastRead(f threadMatch) (to *message, err error) {
 	writer, _, _ := ledger.ParseTalkPlace(f.thread.rootKey)
 	if f.named != nil {
@@ -286,7 +288,7 @@ func (t *Talk) lastRead(f threadMatch) (to *message, err error) {
 	return to, nil
 }
 
-// TakeBack removes the user's texts in a thread from every node that hears of it.
+// TakeBack retracts the user's messages in a thread. Every node that receives the retraction deletes them.
 func (t *Talk) TakeBack(ctx context.Context, id string, way authorlog.Way) (Done, error) {
 	f, err := t.find(id)
 	if err != nil {

@@ -15,42 +15,43 @@ import (
 )
 
 const (
-	authorityInterval, calendarInterval = time.Hour, 24 * time.Hour // at most so often
-	// retryInterval is the pause after a failure, and between two looks at what is pending.
+	authorityInterval, calendarInterval = time.Hour, 24 * time.Hour // minimum time between requests
+	// retryInterval is the delay after a failed request, and between two polls of pending timestamps.
 	retryInterval = 20 * time.Minute
-	// pendingTTL is how long a calendar's promise is waited for. A later stamp dates the same entries.
+	// pendingTTL is how long a pending calendar timestamp is polled. Dropping it is safe, since a later timestamp
+	// covers the same entries.
 	pendingTTL = 30 * 24 * time.Hour
 )
 
-// jobState is how far one service has dated one log.
+// jobState is the saved progress of timestamping one log with one service.
 type jobState struct {
-	Asked   ledger.Checkpoint `json:"asked"`             // the last one that it has answered about
-	At      time.Time         `json:"at"`                // when it was last asked
-	Failed  bool              `json:"failed,omitempty"`  // it did not answer then
-	Looked  time.Time         `json:"looked,omitzero"`   // at what is pending
-	Dated   time.Time         `json:"dated,omitzero"`    // when its last stamp was kept
+	Asked   ledger.Checkpoint `json:"asked"`             // last checkpoint that the service accepted
+	At      time.Time         `json:"at"`                // time of the last request
+	Failed  bool              `json:"failed,omitempty"`  // the last request failed
+	Looked  time.Time         `json:"looked,omitzero"`   // when Pending was last polled
+	Dated   time.Time         `json:"dated,omitzero"`    // when the last timestamp was stored
 	Pending []pendingStamp    `json:"pending,omitempty"` // the oldest first
-	// Certificates is the entry of the log that has the authority's.
+	// Certificates is the index of the log entry that holds the authority's certificates.
 	Certificates uint64    `json:"certificates,omitempty"`
 	FailingSince time.Time `json:"failing_since,omitzero"`
 	Problem      string    `json:"problem,omitempty"`
 }
 
-// pendingStamp is a stamp that is not kept yet.
+// pendingStamp is a requested timestamp that is not yet stored in the log or journal.
 type pendingStamp struct {
 	Of       ledger.Checkpoint `json:"of"`
 	Since    time.Time         `json:"since"`
-	Stamp    []byte            `json:"stamp,omitempty"`    // encoded; none: calendars have only promised it
-	Promises map[string][]byte `json:"promises,omitempty"` // their timestamps, by their URLs
+	Stamp    []byte            `json:"stamp,omitempty"`    // encoded; nil until a Bitcoin block confirms it
+	Promises map[string][]byte `json:"promises,omitempty"` // incomplete timestamps, by calendar URL
 }
 
-// job has one service date one log. Only its own goroutine uses it.
+// job timestamps one log with one service. Except for snapshot, only its own goroutine uses it.
 type job struct {
 	*Stamper
 	target  stampable
 	service string
 	jobState
-	snapshot atomic.Pointer[jobState] // as it was saved last
+	snapshot atomic.Pointer[jobState] // the last saved state, for Status
 }
 
 func (d *Stamper) newJob(of stampable, service string) *job {
@@ -83,7 +84,8 @@ func (j *job) save() bool {
 	return err == nil
 }
 
-// hasElapsed also holds after the clock was set back by as much.
+// hasElapsed reports whether at least pause has passed since the given time. It is also true if the clock was set back
+// by that much.
 func (j *job) hasElapsed(since time.Time, pause time.Duration) bool {
 	return j.deps.Clock.Now().Sub(since).Abs() >= pause
 }
@@ -123,7 +125,7 @@ func (j *job) request(ctx context.Context, c ledger.Checkpoint) {
 		if j.recordResult(nil); p.Stamp == nil {
 			j.count(j.service, "pending")
 		}
-	case ctx.Err() != nil: // the node stops, and asks again at its start
+	case ctx.Err() != nil: // shutting down; retry at the next start
 		j.jobState = before
 	default:
 		j.recordResult(err)
@@ -131,7 +133,7 @@ func (j *job) request(ctx context.Context, c ledger.Checkpoint) {
 	j.save()
 }
 
-// recordResult records how the service did.
+// recordResult updates the job's failure status and counters with the outcome of a request.
 func (j *job) recordResult(err error) {
 	if err == nil {
 		j.FailingSince, j.Problem = time.Time{}, ""
@@ -144,7 +146,7 @@ func (j *job) recordResult(err error) {
 	j.count(j.service, "failed")
 }
 
-// finishPending completes what calendars promised, and keeps what is complete.
+// finishPending upgrades pending calendar timestamps, stores the complete ones and drops the obsolete ones.
 func (j *job) finishPending(ctx context.Context) {
 	var failed error
 	began := j.deps.Clock.Now()

@@ -18,10 +18,12 @@ import (
 	"github.com/dockchains/dockchain/ledger/dated"
 )
 
-// errPending is no failure: a calendar waits for a block, or the chain has too few after it.
+// errPending means that a timestamp is not ready: the calendar is waiting for a block, or the block has too few
+// confirmations.
 var errPending = errors.New("it answers 404 Not Found")
 
-// doRequest posts a body, or without one gets. It follows no redirect, and reads no more than a stamp can have.
+// doRequest sends a POST, or a GET if body is nil. It follows no redirects and limits the response to dated.MaxStamp
+// bytes.
 func (d *Stamper) doRequest(ctx context.Context, address, mediaType string, body []byte) ([]byte, error) {
 	req, err := http.NewRequestWithContext(ctx, map[bool]string{true: http.MethodGet, false: http.MethodPost}[body == nil], address, bytes.NewReader(body))
 	if err != nil {
@@ -51,7 +53,7 @@ func (d *Stamper) doRequest(ctx context.Context, address, mediaType string, body
 	return b, err
 }
 
-// requestFromAuthority gives an encoded stamp that holds.
+// requestFromAuthority requests an RFC 3161 timestamp of text, verifies it and returns it encoded.
 func (j *job) requestFromAuthority(ctx context.Context, text string) ([]byte, error) {
 	b, err := dated.Request(text)
 	if err == nil {
@@ -66,7 +68,8 @@ func (j *job) requestFromAuthority(ctx context.Context, text string) ([]byte, er
 
 func joinURL(server, path string) string { return strings.TrimSuffix(server, "/") + path }
 
-// submit asks all calendars at once. Two must promise, since calendars fall away.
+// submit sends the hash of text to all OpenTimestamps calendars concurrently. At least two must accept it, since a
+// calendar may shut down.
 func (d *Stamper) submit(ctx context.Context, text string) (map[string][]byte, error) {
 	sum, all := sha256.Sum256([]byte(text)), d.cfg.calendars()
 	promises := map[string][]byte{}
@@ -94,7 +97,8 @@ func (d *Stamper) submit(ctx context.Context, text string) (map[string][]byte, e
 	return promises, nil
 }
 
-// firstPath finds a calendar's promise in a timestamp, or else the earliest block.
+// firstPath returns the path in an OpenTimestamps proof that ends in a pending attestation or, if isPending is false,
+// in the earliest Bitcoin block.
 func firstPath(timestamp, message []byte, isPending bool) (dated.Path, error) {
 	paths, err := dated.ParsePaths(timestamp, message)
 	if paths = slices.DeleteFunc(paths, func(p dated.Path) bool { return p.IsPending != isPending }); len(paths) == 0 {
@@ -103,7 +107,8 @@ func firstPath(timestamp, message []byte, isPending bool) (dated.Path, error) {
 	return slices.MinFunc(paths, func(a, b dated.Path) int { return cmp.Compare(a.Height, b.Height) }), nil
 }
 
-// upgrade asks each calendar that promised, until one leads to a block. It fails only if all of them do.
+// upgrade completes a pending timestamp. It tries each calendar that accepted it, until one returns a path to a
+// Bitcoin block.
 func (d *Stamper) upgrade(ctx context.Context, p pendingStamp) (dated.Stamp, error) {
 	why := errors.New("no calendar that promised it is in use any more")
 	for _, calendar := range d.cfg.calendars() {
@@ -140,7 +145,7 @@ func (d *Stamper) upgradeAt(ctx context.Context, calendar string, promise []byte
 	for _, server := range d.cfg.servers() {
 		if s.Headers, err = d.fetchHeaders(ctx, server, rest.Height); err != nil {
 			err = fmt.Errorf("the headers at %s: %w", redactURL(server), err)
-		} else if _, _, err = d.deps.Dates.Checker().Check(s, text); err == nil { // else the chain may have been reorganised
+		} else if _, _, err = d.deps.Dates.Checker().Check(s, text); err == nil { // may fail after a chain reorganization
 			break
 		}
 	}
@@ -150,7 +155,8 @@ func (d *Stamper) upgradeAt(ctx context.Context, calendar string, promise []byte
 	return s, err
 }
 
-// fetchHeaders asks an Esplora server for those of a block and the next ones, the last first: it is the one that may be missing.
+// fetchHeaders fetches dated.Blocks block headers, starting at height, from an Esplora server. It requests the last
+// one first, since that block may not exist yet.
 func (d *Stamper) fetchHeaders(ctx context.Context, server string, height uint64) (all []byte, err error) {
 	get := func(path string, size int) ([]byte, error) {
 		b, err := d.doRequest(ctx, joinURL(server, path), "", nil)

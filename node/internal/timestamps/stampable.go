@@ -12,19 +12,21 @@ import (
 	"github.com/dockchains/dockchain/node/journal"
 )
 
-// stampable is this node's log, or its journal.
+// stampable is an append-only log to timestamp: this node's author log or its journal.
 type stampable interface {
 	name() string
-	// latest is its checkpoint, and its size without the stamps at its end; 0: there is nothing to date.
+	// latest returns the newest checkpoint, and the log's size without trailing timestamp entries. The size is 0 if
+	// there is nothing to timestamp.
 	latest() (c ledger.Checkpoint, said uint64)
 	hasPrefix(ledger.Checkpoint) bool
-	// saveStamp stores a stamp for good. It is told where the last one had its certificates, and tells that of this one.
+	// saveStamp stores a timestamp permanently. certificates is the index of the entry with the previous timestamp's
+	// certificates; the result is the index to pass next time.
 	saveStamp(ctx context.Context, of ledger.Checkpoint, s dated.Stamp, certificates uint64) (uint64, error)
 }
 
 type ownLog struct {
 	deps              Deps
-	size, contentSize uint64 // at the last look
+	size, contentSize uint64 // cached by latest
 }
 
 func (*ownLog) name() string { return "log" }
@@ -41,7 +43,7 @@ func (l *ownLog) latest() (ledger.Checkpoint, uint64) {
 			l.contentSize--
 		}
 	}
-	if l.contentSize == 1 { // only its keys
+	if l.contentSize == 1 { // only the inception entry
 		return ledger.Checkpoint{}, 0
 	}
 	return ledger.Checkpoint{Origin: l.origin(), Size: head.Size, Root: head.Root}, l.contentSize
@@ -73,7 +75,7 @@ type ownJournal struct{ *journal.Journal }
 func (ownJournal) name() string { return "journal" }
 
 func (j ownJournal) latest() (ledger.Checkpoint, uint64) {
-	c, _ := j.Unsigned(j.Size()) // else it has no size
+	c, _ := j.Unsigned(j.Size()) // on error, the size is 0
 	return c, c.Size
 }
 

@@ -1,13 +1,14 @@
-// Package timestamps has this node's log and its journal dated: it asks timestamp authorities and Bitcoin's calendars about
-// their checkpoints, and keeps the stamps (package dated) in that log, or beside that journal. Nothing but a hash leaves the
-// machine. Package logs reads stamps, whoever made them.
+// Package timestamps obtains trusted timestamps for this node's log and journal. It submits their checkpoints to RFC
+// 3161 authorities and OpenTimestamps calendars, and stores the results (package dated) in the log or with the
+// journal. Only a hash leaves the machine. Package authorlog verifies the timestamps of all authors.
 //
-// Each service has a record for each of the two, in the bucket store.Storage:
+// The bucket store.Storage has one record per service for the log, and one for the journal:
 //
-//	dating/log/http://timestamp.example   -> record
-//	dating/journal/bitcoin                -> record
+//	dating/log/http://timestamp.example   -> jobState
+//	dating/journal/bitcoin                -> jobState
 //
-// The record is saved before a service is asked, and with its answer, so a crash costs neither a stamp nor a request too many.
+// The record is saved before each request and again with the response, so a crash neither loses a timestamp nor causes
+// an extra request.
 package timestamps
 
 import (
@@ -32,28 +33,28 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// Bitcoin stands for its calendars among the services.
+// Bitcoin is the service name that selects the OpenTimestamps calendars.
 const Bitcoin = "bitcoin"
 
-// Config says who is asked for dates, and whose count.
+// Config selects the timestamp services to use, and the timestamps to trust.
 type Config struct {
-	// Services are URLs of timestamp authorities (RFC 3161), or "bitcoin". Default: nobody is asked.
+	// Services are URLs of timestamp authorities (RFC 3161), or "bitcoin". Default: none.
 	Services []string
-	// Roots is a PEM file with the roots of authorities, in addition to the built-in ones.
+	// Roots is a PEM file with root certificates of timestamp authorities, in addition to the built-in ones.
 	Roots string
 	// Calendars are URLs of OpenTimestamps calendars. Default: four public ones.
 	Calendars []string
-	// Server is the URL of an Esplora server, which gives the headers of blocks. Default: two public ones.
+	// Server is the URL of an Esplora server that provides Bitcoin block headers. Default: two public ones.
 	Server string
-	// Headers is a file of Bitcoin's headers, 80 bytes each. With it, only blocks in that file count.
+	// Headers is a file of 80-byte Bitcoin block headers. If set, only blocks in that file are trusted.
 	Headers string
-	// Every is how often the node looks for something to date. Default 5 s.
+	// Every is how often the node checks for new entries to timestamp. Default 5 s.
 	Every time.Duration
-	// Patience is how long a service may take. Default 20 s.
+	// Patience is the timeout of a request to a service. Default 20 s.
 	Patience time.Duration
 }
 
-// Validate reports everything that is wrong at once.
+// Validate returns all errors in the settings, joined.
 func (c Config) Validate() error {
 	var errs []error
 	check := func(flag string, all ...string) {
@@ -86,8 +87,8 @@ func (c Config) services() (all []string) {
 	return all
 }
 
-// calendars are asked directly, and not through their pools: a pool's answer names the calendar to ask later, and no address
-// in an answer is ever used.
+// calendars returns the calendar URLs. The defaults are calendars and not pools: a pool's response names the calendar
+// to poll later, and this package never follows a URL from a response.
 func (c Config) calendars() []string {
 	if len(c.Calendars) > 0 {
 		return c.Calendars
@@ -130,7 +131,7 @@ type Stamper struct {
 	results map[Result]int64
 }
 
-// Result is how a request to a service ended: dated, pending or failed.
+// Result is the key of a request counter: a service and an outcome (dated, pending or failed).
 type Result struct{ Service, Result string }
 
 // New returns a Stamper. It sends no request before Run.
@@ -151,7 +152,7 @@ func New(cfg Config, deps Deps, log *slog.Logger) *Stamper {
 	return d
 }
 
-// Run asks until ctx ends. A service that hangs delays no other.
+// Run requests timestamps until ctx is done. Each service has its own goroutines, so one that hangs delays no other.
 func (d *Stamper) Run(ctx context.Context) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
@@ -196,7 +197,7 @@ func redactURL(service string) string {
 	return u.String()
 }
 
-// disabledReason says why this node's author gets no stamps, or "".
+// disabledReason returns why this node's log cannot be timestamped, or "".
 func disabledReason(l *ledger.Ledger, me ledger.AuthorID) string {
 	if keys, err := l.Keys(me); err == nil && keys.Threshold > 1 {
 		return "several keys must sign for your author, so the node cannot add stamps to its log"

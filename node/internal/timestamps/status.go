@@ -8,9 +8,9 @@ import (
 	"github.com/dockchains/dockchain/node/internal/views"
 )
 
-// Status says how each service does.
+// Status returns the status of each configured timestamp service.
 func (d *Stamper) Status() (all []views.TimestampService) {
-	for pair := range slices.Chunk(d.jobs, 2) { // of the log, and of the journal
+	for pair := range slices.Chunk(d.jobs, 2) { // each service has a log job and a journal job
 		s := views.TimestampService{Service: redactURL(pair[0].service)}
 		for _, j := range pair {
 			r := j.snapshot.Load()

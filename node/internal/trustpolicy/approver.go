@@ -19,26 +19,25 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// RuleTrusted is the name of the user's own rules in a verdict.
+// RuleTrusted is the rule name under which a verdict reports the user's signature rules.
 const RuleTrusted = "trusted"
 
-// ThirdPartyImages is what is known of images of other registries.
+// ThirdPartyImages looks up images that were pulled from upstream registries.
 type ThirdPartyImages interface {
-	// Granted describes a blob of an image that was pulled by a name.
+	// Granted returns the descriptor of blob d if it belongs to an image pulled from the repository name.
 	Granted(name string, d digest.Digest) (image.Descriptor, bool)
-	// IndexesWith are the images that were pulled by a name, HOST/REPO, and have a
-	// manifest in them.
+	// IndexesWith returns the indexes pulled from name, HOST/REPO, that contain manifest d.
 	IndexesWith(name string, d digest.Digest) []digest.Digest
-	// ManifestsWith are those that were pulled by a name, and have a config or layer.
+	// ManifestsWith returns the manifests pulled from name that contain the config or layer d.
 	ManifestsWith(name string, d digest.Digest) []image.Descriptor
 }
 
 // Signatures finds cosign's signatures.
 type Signatures interface {
-	// CosignSignatures are those that a repository has of an image. An error says that
-	// it cannot be found out.
+	// CosignSignatures returns the signatures of image d in the repository name. An error means that the result is
+	// unknown.
 	CosignSignatures(ctx context.Context, name string, d digest.Digest) ([]cosign.Signature, error)
-	// CachedSignatures returns those that are known without the network.
+	// CachedSignatures is like CosignSignatures but does not use the network.
 	CachedSignatures(ctx context.Context, name string, d digest.Digest) ([]cosign.Signature, error)
 }
 
@@ -55,8 +54,8 @@ type ApproverDeps struct {
 	Syncer     *authorlog.Syncer
 	Seeder     *images.Seeder
 	ThirdParty ThirdPartyImages
-	Signatures Signatures // of other registries' images
-	// ReleasedSignatures finds those of authors' images.
+	Signatures Signatures // finds cosign signatures of upstream images
+	// ReleasedSignatures finds cosign signatures of images that authors have released.
 	ReleasedSignatures Signatures
 	// IsThirdParty reports whether a name belongs to another registry.
 	IsThirdParty func(name string) bool
@@ -92,15 +91,14 @@ func NewApprover(file *PolicyFile, deps ApproverDeps, log *slog.Logger) *Approve
 	}
 }
 
-// PolicyError is why the file of people and rules cannot be used, or nil. Nothing that a rule
-// might refuse is given before it was read once.
+// PolicyError returns the error from loading the policy file, or nil. Until the file has loaded once, every image that
+// a rule could match is refused.
 func (ap *Approver) PolicyError() error {
 	_, _, err := ap.file.read()
 	return err
 }
 
-// OnEntries is told of new entries: they may be signatures that were missing, or take some
-// back.
+// OnEntries invalidates the cached decisions if the new log entries could add or revoke signatures.
 func (ap *Approver) OnEntries(entries []*ledger.Entry) {
 	for _, e := range entries {
 		switch e.Statement.(type) {

@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// repoBlob is a config or layer, asked for by the name of a repository.
+// repoBlob identifies a config or layer within a repository.
 type repoBlob struct {
 	repository string
 	digest     digest.Digest

@@ -45,7 +45,7 @@ func (ap *Approver) cosignSignatures(
 	return all, err
 }
 
-// checkCosign returns what s says about image d, for each of the keys that made it.
+// checkCosign verifies the cosign signature s on image d, and returns a result for each of keys that made s.
 func checkCosign(s cosign.Signature, keys []people.Key, u Use, d digest.Digest) (all []people.Said) {
 	for _, k := range keys {
 		var err error

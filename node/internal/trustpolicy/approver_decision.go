@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	// approvalTTL is how long an answer counts: keys expire.
+	// approvalTTL is how long an approval is cached. It is limited because keys expire.
 	approvalTTL = time.Minute
-	// refusalTTL is how long a refusal counts without news.
+	// refusalTTL is how long a refusal is cached, unless a new log entry invalidates it.
 	refusalTTL = 2 * time.Second
 	// maxDecisions bounds the cache of decisions.
 	maxDecisions = 10_000
@@ -59,9 +59,8 @@ func (a *decisionCache) set(key string, is people.Answer, now time.Time, news in
 	a.entries.Set(key, cachedDecision{is, now})
 }
 
-// evaluateRule counts the signatures on an image for a rule. What is here is asked first. Only if
-// that is not enough, others are: the registry of the image for what cosign signed, and peers
-// for what the missing people said since.
+// evaluateRule checks an image's signatures against r. It tries local signatures first. If they are not enough, it
+// fetches cosign signatures from the registry and the signers' logs from peers.
 func (ap *Approver) evaluateRule(ctx context.Context, trust *people.Trust, changes int, r people.Rule, u Use) people.Answer {
 	key := fmt.Sprint(changes, r.Images, " ", r.As, " ", u.Publisher, u.Outside, strings.Join(u.Repositories, ","), u.digests())
 	a, known, news := ap.decisions.get(key, ap.deps.Clock.Now())
@@ -78,7 +77,7 @@ func (ap *Approver) evaluateRule(ctx context.Context, trust *people.Trust, chang
 	return a
 }
 
-// fetchSignatures looks for signatures that are not here.
+// fetchSignatures fetches missing signatures from the registry and from peers, and evaluates r again.
 func (ap *Approver) fetchSignatures(ctx context.Context, trust *people.Trust, r people.Rule, u Use) people.Answer {
 	var wg sync.WaitGroup
 	var fromRegistry []people.Said

@@ -15,23 +15,24 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// Use is an image that somebody wants to use.
+// Use describes an image to check against the rules.
 type Use struct {
-	// Repositories are the names that lead to it, by their one names: its author's, and
-	// those of the authors before. A rule for any of them counts.
+	// Repositories are the canonical names of the image's repository, under its current and previous owner. A rule for
+	// any of them applies.
 	Repositories []string
 	Digest       digest.Digest
-	Inside       []digest.Digest // indexes that have it in them: who signed them, signed it
-	Publisher    ledger.AuthorID // who released it under such a name; "": nobody
-	Outside      string          // HOST/REPO as it was asked for in another registry
-	// Domains are DOMAIN/REPO for the domains that name its author. A rule may have been written for one before it did.
+	Inside       []digest.Digest // indexes that contain the image; their signatures count too
+	Publisher    ledger.AuthorID // the author who released the image, or ""
+	Outside      string          // the requested HOST/REPO, for an upstream image
+	// Domains lists DOMAIN/REPO for each verified domain of the author. Rules written before a domain was verified use
+	// such names.
 	Domains []string
 
-	role string // that signatures must have, while they are read for a rule
+	role string // the role required by the rule being evaluated
 }
 
-// repositories finds what a target is called by its one names. own: it is this user's, and
-// not asked about.
+// repositories returns a Use with the canonical repository names of target. own is true for the user's own images, to
+// which no rules apply.
 func (ap *Approver) repositories(target string) (u Use, own bool, err error) {
 	if ap.deps.ThirdParty != nil && ap.deps.IsThirdParty(target) {
 		ref, err := upstream.ParseRef(target)
@@ -68,11 +69,11 @@ func (ap *Approver) domainNames(repositories []string) (all []string) {
 	return all
 }
 
-// matchingRules are those for the names of an image, each once.
+// matchingRules returns the rules that match any of u's names, without duplicates.
 func matchingRules(t *people.Trust, u Use) (all []people.Rule) {
 	for i, name := range slices.Concat(u.Repositories, u.Domains) {
 		for _, r := range t.RulesFor(name) {
-			holds := i < len(u.Repositories) || r.Images != "*" // an exception for the author holds
+			holds := i < len(u.Repositories) || r.Images != "*" // "*" must not override an exception for the author
 			if holds && !slices.ContainsFunc(all, r.IsSame) {
 				all = append(all, r)
 			}
@@ -81,8 +82,8 @@ func matchingRules(t *people.Trust, u Use) (all []people.Rule) {
 	return all
 }
 
-// Evaluate says whether the user's rules let an image be used. ok is false where there is
-// nothing to say: no rule, and nobody who is trusted signed it.
+// Evaluate applies the user's rules to an image; reason.OK says whether it is allowed. ok is false if no rule matches
+// and no trusted person signed the image.
 func (ap *Approver) Evaluate(ctx context.Context, u Use) (reason ledger.Reason, ok bool) {
 	trust, changes, broken := ap.file.read()
 	if trust == nil {
@@ -104,18 +105,19 @@ func (ap *Approver) Evaluate(ctx context.Context, u Use) (reason ledger.Reason, 
 	return reason, true
 }
 
-// reasonWithoutRule tells who signed an image of which no rule asks anything.
+// reasonWithoutRule lists the trusted signers of an image that no rule matches. ok is false if there are none.
 func (ap *Approver) reasonWithoutRule(ctx context.Context, trust *people.Trust, u Use) (reason ledger.Reason, ok bool) {
 	a := ap.knownSigners(ctx, trust, u)
 	return ledger.Reason{Rule: RuleTrusted, OK: true, Text: a.Text()}, a.Got > 0
 }
 
-// Refusal is the verdict that a reason alone makes.
+// Refusal returns a RejectedError for ref with a single reason.
 func Refusal(ref string, reason ledger.Reason) error {
 	return &errdefs.RejectedError{Ref: ref, Verdict: ledger.Verdict{Reasons: []ledger.Reason{reason}}}
 }
 
-// resolvePublisher notes who released an image under one of its names, or an index that has it.
+// resolvePublisher sets u.Publisher to the author who released the image, or an index that contains it, in one of
+// u.Repositories.
 func (ap *Approver) resolvePublisher(ctx context.Context, u *Use) error {
 	for _, d := range u.digests() {
 		places, err := ap.deps.Store.ReleasesOfDigest(d)
@@ -135,8 +137,8 @@ func (ap *Approver) resolvePublisher(ctx context.Context, u *Use) error {
 
 func (u Use) digests() []digest.Digest { return append([]digest.Digest{u.Digest}, u.Inside...) }
 
-// isAttachment tells a signature, an SBOM or a list of them from an image: clients must have it
-// to find out who signed, and there is nothing in it to run.
+// isAttachment reports whether root is a signature, an SBOM or a referrers list. These are exempt from the rules:
+// clients need them to verify an image, and they contain nothing to run.
 func (ap *Approver) isAttachment(root image.Descriptor, tag string) bool {
 	b, err := ap.deps.Seeder.ReadBlob(root.Digest, image.MaxManifest)
 	if err != nil {

@@ -10,9 +10,8 @@ import (
 	"github.com/dockchains/dockchain/node/people"
 )
 
-// CheckLocal says whether an image may be used that somebody has already, by the name of its
-// repository: AUTHOR/REPO, or HOST/REPO in another registry. It is one image by all digests,
-// and who signed it by one of them, signed it. ok is false where there is nothing to say.
+// CheckLocal applies the rules to an already downloaded image in the repository name, AUTHOR/REPO or HOST/REPO. All
+// digests identify the same image, so a signature on any of them counts. ok is as for Evaluate.
 func (ap *Approver) CheckLocal(ctx context.Context, name string, digests []digest.Digest) (reason ledger.Reason, ok bool, err error) {
 	u, ok, err := ap.localUse(ctx, name, digests)
 	if err != nil || !ok {
@@ -45,7 +44,7 @@ func (ap *Approver) localUse(ctx context.Context, name string, digests []digest.
 	return u, true, nil
 }
 
-// Trusts tells whether an author is somebody whom this node's user trusts, or the user.
+// Trusts reports whether author belongs to the user or to a trusted person.
 func (ap *Approver) Trusts(author ledger.AuthorID) bool {
 	trust, _, _ := ap.file.read()
 	if trust == nil || author == ap.deps.Me.ID {
@@ -55,8 +54,8 @@ func (ap *Approver) Trusts(author ledger.AuthorID) bool {
 	return ok
 }
 
-// AuthorSuffices reports whether the user's rules accept an image with nothing but its author's signature. Others sign
-// its digest, which says nothing of its first bytes before all of them are here.
+// AuthorSuffices reports whether the rules accept an image on its author's signature alone. Other people sign only the
+// digest, which cannot vouch for a partly downloaded image.
 func (ap *Approver) AuthorSuffices(name string, author ledger.AuthorID) bool {
 	u, own, err := ap.repositories(name)
 	trust, _, _ := ap.file.read()

@@ -10,19 +10,18 @@ import (
 )
 
 const (
-	// logRefreshTimeout bounds the asking for what people said of late. Gossip brings that
-	// within moments, so whoever refuses an image need not wait long for it.
+	// logRefreshTimeout limits the refresh of a signer's log. It is short because gossip normally delivers new entries
+	// within moments.
 	logRefreshTimeout = time.Second
-	// firstSyncTimeout bounds it for somebody of whom nothing was read yet.
+	// firstSyncTimeout limits the first fetch of a signer's log.
 	firstSyncTimeout = 3 * time.Second
-	// logRefreshInterval is how long nobody asks again.
+	// logRefreshInterval is the minimum time between two refreshes of a signer's log.
 	logRefreshInterval = 30 * time.Second
 )
 
-// logSyncs are the askings of others for what people said: one at a time for each author,
-// for all who wait for it.
+// logSyncs deduplicates fetches of signers' logs: one runs per author, and all callers share it.
 type logSyncs struct {
-	ctx  context.Context // of all of them
+	ctx  context.Context // parent of all fetches
 	stop context.CancelFunc
 	wg   sync.WaitGroup
 
@@ -36,15 +35,15 @@ func newLogSyncs() *logSyncs {
 	return a
 }
 
-// logSync is one of them.
+// logSync is one fetch of an author's log.
 type logSync struct {
 	since time.Time
 	done  chan struct{}
-	found bool // set before done: the log is here
+	found bool // the fetch succeeded; set before done is closed
 }
 
-// start gives the asking to wait for, and begins another when it is time. Who found nobody
-// the last time does not keep people waiting the next time.
+// start returns the fetch of author's log to wait for, and starts a new one if one is due. After a failed fetch the
+// new one runs in the background, and callers do not wait.
 func (a *logSyncs) start(author ledger.AuthorID, now time.Time, bring func(context.Context, ledger.AuthorID) bool) *logSync {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -73,14 +72,13 @@ func (a *logSync) isDone() bool {
 	}
 }
 
-// Stop ends what others are asked.
+// Stop cancels the background log fetches and waits for them to end.
 func (ap *Approver) Stop() {
 	ap.syncs.stop()
 	ap.syncs.wg.Wait()
 }
 
-// syncLogs asks others for what people said that is not here yet, and tells by name of whom
-// nothing was ever read.
+// syncLogs refreshes the logs of the given people, and returns the names of those with a log that is still missing.
 func (ap *Approver) syncLogs(ctx context.Context, all []people.Person) (unread map[string]bool) {
 	for _, a := range ap.startSyncs(all) {
 		select {
@@ -99,7 +97,7 @@ func (ap *Approver) syncLogs(ctx context.Context, all []people.Person) (unread m
 	return unread
 }
 
-// startSyncs begins to ask where it is time, and gives what to wait for.
+// startSyncs starts the due log fetches for the given people, and returns the fetches to wait for.
 func (ap *Approver) startSyncs(all []people.Person) (waits []*logSync) {
 	for _, p := range all {
 		for _, author := range p.Authors() {
@@ -114,7 +112,7 @@ func (ap *Approver) startSyncs(all []people.Person) (waits []*logSync) {
 	return waits
 }
 
-// syncLog reads an author's log, or what is new of it, and tells whether it is here.
+// syncLog fetches or refreshes author's log, and reports whether it succeeded.
 func (ap *Approver) syncLog(ctx context.Context, author ledger.AuthorID) bool {
 	if _, err := ap.deps.Ledger.Head(author); err != nil {
 		ctx, cancel := context.WithTimeout(ctx, firstSyncTimeout)
@@ -130,10 +128,10 @@ func (ap *Approver) syncLog(ctx context.Context, author ledger.AuthorID) bool {
 	return err == nil
 }
 
-// PrefetchLogs begins to read the logs of people who were just named, so that their signatures are
-// here when they are asked for.
+// PrefetchLogs starts fetching the logs of all trusted people, so that their signatures are available before a pull
+// needs them.
 func (ap *Approver) PrefetchLogs() {
 	trust := ap.People()
-	ap.deps.Catalog.SetTrustedAuthors(trust.Authors()) // no limit keeps out what they say
+	ap.deps.Catalog.SetTrustedAuthors(trust.Authors()) // exempts their logs from quotas
 	ap.startSyncs(trust.People)
 }

@@ -15,17 +15,16 @@ import (
 )
 
 const (
-	// maxUntrustedEntries bounds the entries by strangers that are looked at for a proof.
+	// maxUntrustedEntries limits the entries of untrusted authors that are examined for a proof.
 	maxUntrustedEntries = 4096
-	// maxEntriesPerLog bounds those of one log.
+	// maxEntriesPerLog limits the entries that are examined in each untrusted log.
 	maxEntriesPerLog = 16
-	// maxRoles bounds those of one key.
+	// maxRoles limits the signatures per key in a proof, one for each role.
 	maxRoles = 8
 )
 
-// ProveSigned proves who signed an image in one repository, as far as it is known here:
-// release is that by its publisher, or nil. Where there is no room for all, the people whom
-// the user trusts come first, and then authors who have a name here.
+// ProveSigned returns a proof of the locally known signatures on image d in repository. release is the publisher's
+// release entry, or nil. If not all signatures fit, trusted people come first, then aliased authors.
 func (ap *Approver) ProveSigned(ctx context.Context, repository string, d digest.Digest, release *store.EntryAt) (*ledger.Signed, error) {
 	found := &entrySet{byAuthor: map[ledger.AuthorID][]uint64{}}
 	if release != nil {
@@ -68,7 +67,7 @@ func (ap *Approver) ProveSigned(ctx context.Context, repository string, d digest
 	return p, nil
 }
 
-// entrySet are the entries that sign an image, the first log first.
+// entrySet is a set of log entries grouped by author, with the authors in insertion order.
 type entrySet struct {
 	authors  []ledger.AuthorID
 	byAuthor map[ledger.AuthorID][]uint64
@@ -83,10 +82,11 @@ func (p *entrySet) add(at store.EntryAt) {
 	}
 }
 
-// addKeyEntries adds for each role the signature of a key that counts, or else the last one that does not, for people to see why.
+// addKeyEntries adds one signature by k per role to found: a valid one, or else the last invalid one, so that readers
+// can see why it fails.
 func (ap *Approver) addKeyEntries(ctx context.Context, k people.Key, u Use, found *entrySet) error {
 	if k.Cosign != nil {
-		return nil // no log has these
+		return nil // cosign signatures are not in logs
 	}
 	last, counts := map[string]store.EntryAt{}, map[string]bool{}
 	for _, subject := range subjectsOf(k, u.digests()) {
@@ -106,7 +106,7 @@ func (ap *Approver) addKeyEntries(ctx context.Context, k people.Key, u Use, foun
 	return ctx.Err()
 }
 
-// addOtherEntries adds what this user, authors with a name here, and strangers signed.
+// addOtherEntries adds to found the signatures of the user, of aliased authors and then of untrusted authors.
 func (ap *Approver) addOtherEntries(ctx context.Context, u Use, found *entrySet) error {
 	named, err := ap.deps.Catalog.NamedAuthors()
 	if err != nil {

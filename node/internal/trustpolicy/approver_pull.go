@@ -84,7 +84,7 @@ func (ap *Approver) CheckOpen(ctx context.Context, name string, d digest.Digest)
 	return ap.checkPull(ctx, name+"@"+d.String(), u, root)
 }
 
-// document tells a manifest or an index from other blobs.
+// document returns the descriptor of blob d if it is a manifest or an index.
 func (ap *Approver) document(u Use, d digest.Digest) (root image.Descriptor, ok bool) {
 	if u.Outside != "" {
 		root, ok = ap.deps.ThirdParty.Granted(u.Outside, d)
@@ -97,7 +97,7 @@ func (ap *Approver) document(u Use, d digest.Digest) (root image.Descriptor, ok 
 	defer f.Close()
 	first := make([]byte, 1)
 	if _, err := f.Read(first); err != nil || first[0] != '{' && first[0] > ' ' {
-		return root, false // a layer: most are not read for this
+		return root, false // not JSON, so avoid reading a whole layer
 	}
 	b, err := ap.deps.Seeder.ReadBlob(d, image.MaxManifest)
 	if err != nil {
@@ -180,8 +180,8 @@ func (i *parentIndexes) containing(d digest.Digest) []digest.Digest {
 	return slices.Clone(in)
 }
 
-// indexesWith are the indexes that have a manifest in them, and came by the same name or are
-// held.
+// indexesWith returns the known indexes that contain manifest d: recently approved, pulled from the same repository,
+// or seeded.
 func (ap *Approver) indexesWith(u Use, d digest.Digest) []digest.Digest {
 	all := ap.parents.containing(d)
 	if u.Outside != "" {
@@ -202,8 +202,8 @@ func (ap *Approver) indexesWith(u Use, d digest.Digest) []digest.Digest {
 	return slices.DeleteFunc(slices.Compact(all), func(in digest.Digest) bool { return in == d })
 }
 
-// indexContains tells whether a document is an index that names another one: a layer may have the
-// bytes of a manifest, and nobody signs that with it.
+// indexContains reports whether index lists d as a manifest. Containing the blob is not enough: a layer can hold a
+// manifest's bytes, and signing the image does not approve that manifest.
 func (ap *Approver) indexContains(index, d digest.Digest) bool {
 	b, err := ap.deps.Seeder.ReadBlob(index, image.MaxManifest)
 	if err != nil {

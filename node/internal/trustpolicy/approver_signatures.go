@@ -12,7 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// localSignatures are the signatures here on an image by the people of a rule.
+// localSignatures returns the signatures on an image, from the local logs, by the people whom r accepts.
 func (ap *Approver) localSignatures(ctx context.Context, trust *people.Trust, r people.Rule, u Use) (all []people.Said) {
 	u.role = r.As
 	for _, p := range trust.PeopleOf(r) {
@@ -30,7 +30,7 @@ func (ap *Approver) localSignatures(ctx context.Context, trust *people.Trust, r 
 	return all
 }
 
-// isPublisher reports whether an image is a person's own: by its release, its repository, or its namespace in a registry.
+// isPublisher reports whether p released the image, owns its repository or owns its registry namespace.
 func (ap *Approver) isPublisher(ctx context.Context, p people.Person, u Use) bool {
 	return slices.Contains(p.Authors(), u.Publisher) || slices.ContainsFunc(u.Repositories, func(repository string) bool {
 		owner, _ := ap.deps.Catalog.Claims().NamespaceOf(ctx, repository, false)
@@ -38,7 +38,7 @@ func (ap *Approver) isPublisher(ctx context.Context, p people.Person, u Use) boo
 	})
 }
 
-// signaturesBy stops at the first signature of a person's key that counts.
+// signaturesBy returns the first valid signature on the image by p's key k or, if there is none, all invalid ones.
 func (ap *Approver) signaturesBy(p people.Person, k people.Key, u Use) (all []people.Said) {
 	if k.Author != "" && k.Author == u.Publisher {
 		return []people.Said{{Key: k.ID()}}
@@ -48,7 +48,7 @@ func (ap *Approver) signaturesBy(p people.Person, k people.Key, u Use) (all []pe
 	}
 	logs := []ledger.AuthorID{k.Author}
 	if k.OpenPGP != nil {
-		logs = append(p.Authors(), "") // her own first: then it costs nothing what strangers wrote
+		logs = append(p.Authors(), "") // p's own logs first, so that spam in other logs costs nothing
 	}
 	for _, log := range logs {
 		for _, subject := range subjectsOf(k, u.digests()) {
@@ -62,8 +62,8 @@ func (ap *Approver) signaturesBy(p people.Person, k people.Key, u Use) (all []pe
 	return all
 }
 
-// signaturesInLog reads what one log, or with "" all, have of a key on a subject, up to the first
-// signature that counts.
+// signaturesInLog returns k's signatures on subject, up to the first valid one. It searches one log, or all logs if
+// log is "".
 func (ap *Approver) signaturesInLog(log ledger.AuthorID, subject string, p people.Person, k people.Key, u Use) (all []people.Said) {
 	err := ap.deps.Store.EachAbout(subject, log, func(at store.EntryAt) bool {
 		s, ok := ap.signature(k, at, u)
@@ -81,7 +81,7 @@ func (ap *Approver) signaturesInLog(log ledger.AuthorID, subject string, p peopl
 	return all
 }
 
-// subjectsOf are those under which the store finds what a key signed.
+// subjectsOf returns the store keys under which k's signatures on digests are indexed.
 func subjectsOf(k people.Key, digests []digest.Digest) (subjects []string) {
 	for _, d := range digests {
 		if k.OpenPGP == nil {
@@ -95,7 +95,7 @@ func subjectsOf(k people.Key, digests []digest.Digest) (subjects []string) {
 	return subjects
 }
 
-// signature reads an entry as a signature by a key on the image. ok is false where it is none.
+// signature checks the log entry at the given position. ok is false unless it is a signature by k on the image in u.
 func (ap *Approver) signature(k people.Key, at store.EntryAt, u Use) (s people.Said, ok bool) {
 	s.Key = k.ID()
 	if _, forged := ap.forged.Get(forgery{at, s.Key}); forged && k.OpenPGP != nil {
@@ -114,7 +114,7 @@ func (ap *Approver) signature(k people.Key, at store.EntryAt, u Use) (s people.S
 		s.Role = signed.Role
 		if ok = err == nil && slices.Contains(u.Repositories, signed.Repository) && (len(signed.OpenPGP) > 0) == (k.OpenPGP != nil); ok && k.OpenPGP != nil {
 			if s.Fault, s.Outlived = ap.verifyOpenPGP(k, signed, at); s.Fault != nil && s.Fault.Word == openpgp.Altered {
-				ap.forged.Set(forgery{at, s.Key}, struct{}{}) // by a stranger
+				ap.forged.Set(forgery{at, s.Key}, struct{}{}) // someone else put k's id on the signature
 				return s, false
 			}
 		}
@@ -125,8 +125,8 @@ func (ap *Approver) signature(k people.Key, at store.EntryAt, u Use) (s people.S
 	return s, ok && (u.role == "" || s.Role == u.role)
 }
 
-// hasRevoked tells whether a person took an image back in a log of her own, where somebody else
-// has her OpenPGP signature on it in theirs.
+// hasRevoked returns a fault if p's own log revokes the image. It is for OpenPGP signatures by p that are stored in
+// someone else's log.
 func (ap *Approver) hasRevoked(p people.Person, at store.EntryAt, u Use) *people.Fault {
 	own := p.Authors()
 	if slices.Contains(own, at.Author) {
@@ -135,7 +135,7 @@ func (ap *Approver) hasRevoked(p people.Person, at store.EntryAt, u Use) *people
 	for _, author := range own {
 		head, err := ap.deps.Ledger.Head(author)
 		if err != nil {
-			continue // it was never read
+			continue // the log is not stored
 		}
 		for _, d := range u.digests() {
 			next := &ledger.Entry{Author: author, Index: head.Size, Statement: &ledger.Attest{Subject: d}}
@@ -154,7 +154,7 @@ func (ap *Approver) verifyOpenPGP(k people.Key, signed ledger.ImageSignature, at
 		return &people.Fault{Word: openpgp.Altered}, false
 	}
 	data := openpgp.Over(found...)
-	_, _ = data.Write(signed.Text()) // hashes take all
+	_, _ = data.Write(signed.Text()) // writing to a hash never fails
 	f, outlived := k.OpenPGP.CheckDated(found[0], data, ap.deps.Clock.Now(), ap.deps.Dates.TimeOf(at))
 	if f != nil {
 		return &people.Fault{Word: f.Word, Why: f.Why}, false
@@ -162,7 +162,7 @@ func (ap *Approver) verifyOpenPGP(k people.Key, signed ledger.ImageSignature, at
 	return nil, outlived
 }
 
-// forgery is an entry with an OpenPGP signature that a key did not make.
+// forgery identifies a log entry whose OpenPGP signature names key but fails verification.
 type forgery struct {
 	at  store.EntryAt
 	key string

@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/node/people"
 )
 
-// SignerOf tells what an author is to this node's user, and what she calls them, as [authorlog.Found] has it.
+// SignerOf returns the values of Signer and SignerName in [authorlog.Found] for author.
 func (ap *Approver) SignerOf(author ledger.AuthorID) (signer, name string) {
 	if author == "" {
 		return "", ""
@@ -28,7 +28,7 @@ func (ap *Approver) SignerOf(author ledger.AuthorID) (signer, name string) {
 	return authorlog.SignerStranger, ""
 }
 
-// TrustedSigners are this node's own author and those of the people whom its user trusts.
+// TrustedSigners returns this node's author and the authors of all trusted people.
 func (ap *Approver) TrustedSigners() []ledger.AuthorID {
 	return append([]ledger.AuthorID{ap.deps.Me.ID}, ap.People().Authors()...)
 }
@@ -56,7 +56,7 @@ func (ap *Approver) SignedBy(ctx context.Context, ref string, d digest.Digest) (
 
 // knownSigners counts the signatures on an image that this node has, whatever the rules require.
 func (ap *Approver) knownSigners(ctx context.Context, trust *people.Trust, u Use) people.Answer {
-	said, _ := ap.cosignSignatures(ctx, trust.People, u, Signatures.CachedSignatures) // the others are not known
+	said, _ := ap.cosignSignatures(ctx, trust.People, u, Signatures.CachedSignatures) // best effort
 	said = append(said, ap.localSignatures(ctx, trust, people.Rule{}, u)...)
 	a := trust.Answer(people.Rule{}, said, ap.deps.Clock.Now())
 	if _, _, listed := trust.Owner(string(ap.deps.Me.ID)); listed || u.Outside == "" {

@@ -1,39 +1,33 @@
-// Package trustpolicy says whether an image may be used here, by the user's own rules and by what became of
-// it where it ran.
+// Package trustpolicy enforces the user's signature rules on images, verifies local images, and scores images by how
+// well they have run.
 //
-// [Approver] says whether an image may be used here, by the rules of this node's user
-// (package people): whose signatures it needs, and who made them. It is asked where images
-// come in to be used, by pulls, fetches and verify. Gossip, seeding and what was pushed here
-// do not ask it, so a strict node still relays.
+// [Approver] applies the user's rules (package people), which say whose signatures an image needs. Pulls, fetches and
+// verify consult it. Gossip, seeding and local pushes do not, so a strict node still relays.
 //
-// A signature is a release, by its publisher; an endorsement or another signature in the log
-// of somebody trusted (ledger.ImageSignature); an OpenPGP signature in whoever's log; or, of
-// an image of another registry, one of cosign that this registry has. Each is for one
-// repository and one digest. A release also signs its digest in a namespace of another registry
-// that names its author.
+// A signature is any of: the publisher's release; an endorsement or ledger.ImageSignature in a trusted person's log;
+// an OpenPGP signature in any log; or a cosign signature attached to the image. Each covers one repository and one
+// digest. A release also counts as a signature on the same digest in an upstream namespace that its author has proved
+// to own.
 //
-// [Verifier] tells whether images may be used that somebody has: releases by their
-// names and links, and images wherever they are, by what their bytes hash to.
+// [Verifier] checks images that the user already has: releases by name or magnet link, and images in other places by
+// hashing their content.
 //
-// An image has many digests: docker save and docker push write two manifests for one, and
-// compress layers or not. Its config has the digests of what is in the layers. So two images
-// are one if they have one config, and the bytes are what it says.
+// One image can have many digests, because docker save and docker push write different manifests and may compress the
+// layers. The config lists the digests of the uncompressed layers. So two images are the same if they have the same
+// config and their layers match it.
 //
-// [Rater] tells how well images stand with this node's user, from 0 to 100, by what
-// became of them: on her own machines, and on those of people whom she trusts, or for whose
-// judgement these vouch. Nobody else counts, however many there are. What they say stands in
-// their logs: endorsements, reports (ledger.Report) and judgements (ledger.Judgement). The formula
-// is in package runs.
+// [Rater] computes an image's standing, a score from 0 to 100. It uses runs on the user's machines, and statements by
+// trusted people and by those whose judgement they vouch for. Nobody else counts, however many there are. The
+// statements are log entries: endorsements, ledger.Report and ledger.Judgement. The formula is in package runs.
 //
-// A standing belongs to an author's repository, so an update keeps it. What another author
-// releases, be it the same bytes, stands by itself; a repository that was given away begins anew,
-// and one whose author signed two histories has none. Images of other registries stand by their
-// repository there, HOST/REPO; who shares them says nothing by that.
+// A standing belongs to an author's repository, so new versions inherit it. Another author's release of the same bytes
+// is scored separately. A transferred repository starts over, and one whose author forked their log has no standing.
+// Upstream images are scored by HOST/REPO; sharing an image does not affect its score.
 //
-// What is kept stands in the bucket store.Standing:
+// The bucket store.Standing holds:
 //
-//	order            -> 32 random bytes: by these equal answers of a search are in an order of this node's own
-//	ran/sha256:9a6b… -> AUTHOR-ID/REPO: as whose image something ran here
-//	named/sha256:9a6b… -> HOST/REPO: the first name in another registry by which it did
-//	share            -> sharing: whether everybody is told what runs here
+//	order              -> 32 random bytes that break ties between search results
+//	ran/sha256:9a6b…   -> AUTHOR-ID/REPO that local runs of the image are credited to
+//	named/sha256:9a6b… -> HOST/REPO, the first upstream name under which the image ran
+//	share              -> reportState: whether run reports are published
 package trustpolicy

@@ -18,11 +18,12 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// RuleRegistry is the name of the reason that compares an image of another registry with the release of the author
-// whom its namespace names.
+// RuleRegistry is the rule name under which a verdict reports whether an upstream image matches the release by its
+// namespace's owner.
 const RuleRegistry = "registry"
 
-// namespaceSignature is an author's release as a signature on the same image in a namespace that names the author.
+// namespaceSignature treats a release by k's author as a signature on the same upstream image, if that author owns the
+// image's registry namespace.
 func (ap *Approver) namespaceSignature(ctx context.Context, k people.Key, u Use) (all []people.Said) {
 	if k.Author == "" || u.Outside == "" {
 		return nil
@@ -46,7 +47,8 @@ func (ap *Approver) namespaceSignature(ctx context.Context, k people.Key, u Use)
 	return all
 }
 
-// checkNamespace asks whom the namespace of an image names, if one of some people has released that image.
+// checkNamespace verifies the claims to an upstream image's namespace, if one of the given people has released the
+// image.
 func (ap *Approver) checkNamespace(ctx context.Context, all []people.Person, u Use) {
 	if u.Outside == "" {
 		return
@@ -63,7 +65,7 @@ func (ap *Approver) checkNamespace(ctx context.Context, all []people.Person, u U
 	}
 }
 
-// releasesBy are those of a digest in an author's repository, the latest first, however many strangers released it too.
+// releasesBy returns author's releases of d in repo, newest first. Other authors' releases of d cannot crowd them out.
 func (ap *Approver) releasesBy(ctx context.Context, author ledger.AuthorID, repo string, d digest.Digest) (all []index.Record, err error) {
 	places, err := ap.deps.Store.ReleasesOfDigestBy(d, author)
 	if err != nil || len(places) == 0 {
@@ -85,8 +87,8 @@ func (ap *Approver) releasesBy(ctx context.Context, author ledger.AuthorID, repo
 	return all, nil
 }
 
-// withNamespace adds to an answer whether a registry has what the author released whom its namespace names. img is the
-// image that was read, if any.
+// withNamespace extends the result v, err of verifying an upstream image: it compares the registry's image with the
+// release by the namespace's owner. img is the hashed local image, or nil.
 func (vf *Verifier) withNamespace(ctx context.Context, target string, img *Image, v Verified, err error) (Verified, error) {
 	ref, ok, _ := vf.deps.Catalog.Shares.ParseUpstreamRef(strings.TrimPrefix(target, "docker://"))
 	if !ok || err != nil && !errdefs.IsNoRelease(err) || vf.deps.Upstream == nil {
@@ -112,15 +114,16 @@ func (vf *Verifier) withNamespace(ctx context.Context, target string, img *Image
 	return vf.namespaceVerdict(ctx, ref, c, img != nil)
 }
 
-// comparison is an image of a registry beside a release.
+// comparison is the result of comparing an upstream image with a release.
 type comparison struct {
 	root    digest.Digest
-	configs []digest.Digest // of root, as far as they were needed
+	configs []digest.Digest // the readable config digests of root
 	release index.Record
 	reason  ledger.Reason
 }
 
-// compare asks the registry. docker push and publish give one image two digests, so configs are compared too.
+// compare compares ref in its registry with author's release. docker push and publish give one image two digests, so
+// it compares the configs too.
 func (vf *Verifier) compare(ctx context.Context, ref upstream.Ref, author ledger.AuthorID, repo string) (c comparison, err error) {
 	if c.root, err = vf.deps.Puller.DigestOf(ctx, ref); err != nil {
 		return c, fmt.Errorf("asking for %s: %w", ref, err)
@@ -151,7 +154,7 @@ func (vf *Verifier) compare(ctx context.Context, ref upstream.Ref, author ledger
 	return c, nil
 }
 
-// namespaceRelease finds the release of the tag, or else one of the digest.
+// namespaceRelease returns author's release of ref's tag or, failing that, of the digest root.
 func (vf *Verifier) namespaceRelease(ctx context.Context, ref upstream.Ref, author ledger.AuthorID, repo string, root digest.Digest) (index.Record, error) {
 	if ref.Tag != "" {
 		if rec, err := vf.deps.Catalog.Resolve(ctx, author, repo, ref.Tag); !errdefs.IsNotFound(err) && !errors.Is(err, ledger.ErrNotFound) {
@@ -168,7 +171,7 @@ func (vf *Verifier) namespaceRelease(ctx context.Context, ref upstream.Ref, auth
 	return all[0], nil
 }
 
-// namespaceVerdict is the verdict on the release, and by the rules for the name in the registry.
+// namespaceVerdict combines the verdict on the release, the comparison c and the user's rules for the upstream name.
 func (vf *Verifier) namespaceVerdict(ctx context.Context, ref upstream.Ref, c comparison, local bool) (Verified, error) {
 	t, err := vf.deps.Catalog.MovedTarget(c.release.Ref())
 	if err != nil {

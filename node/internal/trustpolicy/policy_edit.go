@@ -15,14 +15,14 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// TrustStatus are the people you trust, and the signatures that images need.
+// TrustStatus lists the people you trust and the signatures that images need.
 type TrustStatus struct {
 	People []TrustedPerson `json:"people"`
 	Rules  []TrustRule     `json:"rules"`
-	File   string          `json:"file"` // path of the file with all of this
+	File   string          `json:"file"` // path of the policy file
 	// Problem is why the file cannot be used as it is now; the last good version applies.
 	Problem string   `json:"problem,omitempty"`
-	Notes   []string `json:"notes,omitempty"` // what people should know after a change
+	Notes   []string `json:"notes,omitempty"` // warnings and hints
 }
 
 // TrustedPerson is a person with all of their keys.
@@ -35,13 +35,13 @@ type TrustedPerson struct {
 type TrustedKey struct {
 	ID    string   `json:"id"`              // an author id, openpgp:FINGERPRINT or cosign:SHA256
 	Names []string `json:"names,omitempty"` // the names in an OpenPGP key
-	// Fault is why its signatures do not count, for example because it expired or was revoked.
+	// Fault is why the key's signatures do not count, for example because it expired or was revoked.
 	Fault string `json:"fault,omitempty"`
 }
 
 // TrustRule says how many signatures images need.
 type TrustRule struct {
-	Images     string   `json:"images"`       // a name, or the beginning of names, with /* at its end
+	Images     string   `json:"images"`       // a repository name, or a prefix followed by /*
 	Signatures int      `json:"signatures"`   // 0: none are needed
 	Of         []string `json:"of,omitempty"` // people whose signatures count; empty: everybody in the file
 	As         string   `json:"as,omitempty"` // only signatures with this role count, and not the publisher's
@@ -50,12 +50,11 @@ type TrustRule struct {
 // TrustRequest adds keys to a person.
 type TrustRequest struct {
 	Name string `json:"name"`
-	// Keys are author ids, your names for authors, or public keys of OpenPGP or cosign as text. None:
-	// the author who has this name.
+	// Keys are author ids, aliases, or OpenPGP or cosign public keys as text. If empty, Name is used as an alias.
 	Keys []string `json:"keys,omitempty"`
 }
 
-// Trusted tells whom this node's user trusts.
+// Trusted returns the trusted people and the rules, with warnings about rules that cannot be met.
 func (ap *Approver) Trusted(context.Context) (TrustStatus, error) {
 	trust, _, err := ap.file.read()
 	if trust == nil {
@@ -73,7 +72,7 @@ func (ap *Approver) Trusted(context.Context) (TrustStatus, error) {
 	return s, nil
 }
 
-// PolicyText is the file that counts.
+// PolicyText returns the last valid text of the policy file.
 func (ap *Approver) PolicyText(context.Context) ([]byte, error) {
 	if trust, _, err := ap.file.read(); trust == nil {
 		return nil, err
@@ -108,7 +107,7 @@ func (ap *Approver) status(t *people.Trust) TrustStatus {
 	return s
 }
 
-// Trust gives a person keys, beside those that she has.
+// Trust adds keys to a trusted person, and creates the person if needed.
 func (ap *Approver) Trust(_ context.Context, req TrustRequest) (TrustStatus, error) {
 	name := strings.ToLower(typed.Word(req.Name))
 	if err := people.CheckName(name); err != nil {
@@ -135,7 +134,7 @@ func (ap *Approver) Trust(_ context.Context, req TrustRequest) (TrustStatus, err
 	return ap.updatePolicy(func(t *people.Trust) error { t.Add(name, keys...); return nil })
 }
 
-// updatePolicy changes the file, and tells what there is then.
+// updatePolicy applies change to the policy file and returns the new status.
 func (ap *Approver) updatePolicy(change func(*people.Trust) error) (TrustStatus, error) {
 	t, err := ap.file.update(change)
 	if err != nil {
@@ -144,7 +143,8 @@ func (ap *Approver) updatePolicy(change func(*people.Trust) error) (TrustStatus,
 	return ap.status(t), nil
 }
 
-// Distrust forgets a person, or some keys of hers, by their ids.
+// Distrust removes the given key ids from a person or, without keys, the whole person. It fails if a rule would become
+// impossible to meet.
 func (ap *Approver) Distrust(_ context.Context, name string, keys ...string) (TrustStatus, error) {
 	now := ap.deps.Clock.Now()
 	return ap.updatePolicy(func(t *people.Trust) error {
@@ -161,7 +161,7 @@ func (ap *Approver) Distrust(_ context.Context, name string, keys ...string) (Tr
 	})
 }
 
-// Require has images need signatures from now on.
+// Require adds or replaces a rule that requires signatures on images.
 func (ap *Approver) Require(_ context.Context, r TrustRule) (TrustStatus, error) {
 	images, err := ap.portablePattern(r.Images)
 	if err != nil {
@@ -180,12 +180,12 @@ func (ap *Approver) Require(_ context.Context, r TrustRule) (TrustStatus, error)
 	return s, err
 }
 
-// Unrequire takes the rule for some images away.
+// Unrequire removes the rule for an image pattern.
 func (ap *Approver) Unrequire(ctx context.Context, images string) (TrustStatus, error) {
 	return ap.UnrequireAs(ctx, images, "")
 }
 
-// UnrequireAs does so for the rule that asks for a role.
+// UnrequireAs removes the rule for an image pattern that requires the given role.
 func (ap *Approver) UnrequireAs(_ context.Context, images, role string) (TrustStatus, error) {
 	images, err := ap.portablePattern(images)
 	if err != nil {
@@ -194,8 +194,8 @@ func (ap *Approver) UnrequireAs(_ context.Context, images, role string) (TrustSt
 	return ap.updatePolicy(func(t *people.Trust) error { return t.ForgetAs(images, role) })
 }
 
-// portablePattern writes what a rule is for as it means the same on other machines: without this
-// node's own address, and with the id of an author whom only this node calls so.
+// portablePattern rewrites an image pattern so that it means the same on other machines. It strips this node's
+// registry host and replaces a local alias with the author id.
 func (ap *Approver) portablePattern(images string) (string, error) {
 	images = ap.file.withoutHost(images)
 	first, rest, more := strings.Cut(images, "/")
@@ -213,7 +213,7 @@ func (ap *Approver) portablePattern(images string) (string, error) {
 	return string(id) + "/" + rest, err
 }
 
-// CheckAlias refuses a name for an author that is somebody else's whom the user trusts.
+// CheckAlias returns ErrAliasTaken if name belongs to a trusted person with a different author.
 func (ap *Approver) CheckAlias(name string, author ledger.AuthorID) error {
 	trust, _, _ := ap.file.read()
 	if trust == nil {
@@ -225,7 +225,7 @@ func (ap *Approver) CheckAlias(name string, author ledger.AuthorID) error {
 	return nil
 }
 
-// Unnamed are the authors among the people who have no name here yet.
+// Unnamed returns the aliases to create for trusted people who have an author but no alias yet.
 func (ap *Approver) Unnamed() (all []authorlog.Alias) {
 	trust, _, _ := ap.file.read()
 	if trust == nil {

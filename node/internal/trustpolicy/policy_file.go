@@ -36,9 +36,9 @@ type PolicyFile struct {
 
 	mu      sync.Mutex
 	stamp   fileStamp
-	trust   *people.Trust // nil before it was read once
+	trust   *people.Trust // nil until the first successful load
 	text    []byte
-	loadErr error // why what is there now is not what counts
+	loadErr error // why the current file could not be loaded
 	version int
 }
 
@@ -55,15 +55,15 @@ func (f *PolicyFile) People() *people.Trust {
 	return &people.Trust{}
 }
 
-// fileStamp tells whether a file is another one than before.
+// fileStamp is the file metadata used to detect changes.
 type fileStamp struct {
 	exists  bool
 	size    int64
 	modTime time.Time
 }
 
-// read gives what counts now, and how often that changed; err is why the file as it is now
-// does not count. Without a file nobody is trusted and nothing asked.
+// read returns the last valid policy and its version number. err says why the current file is invalid. A missing file
+// is an empty policy.
 func (f *PolicyFile) read() (t *people.Trust, changes int, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -103,7 +103,7 @@ func (f *PolicyFile) reloadIfChanged() {
 	f.version++
 }
 
-// reportError tells once what is wrong.
+// reportError records a load error, and logs it unless it equals the previous one.
 func (f *PolicyFile) reportError(err error) {
 	if f.loadErr == nil || f.loadErr.Error() != err.Error() {
 		f.log.Error("cannot use the file of people and rules; the last good version applies", "path", f.path, "err", err)
@@ -125,8 +125,8 @@ func readFile(path string) (*people.Trust, []byte, error) {
 	return t, text, err
 }
 
-// update writes another file, if the change can be. What a person wrote into it besides
-// stays.
+// update applies change to the policy and, if the result is valid, rewrites the file. The user's comments in the file
+// are kept.
 func (f *PolicyFile) update(change func(*people.Trust) error) (*people.Trust, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -158,7 +158,7 @@ func (f *PolicyFile) update(change func(*people.Trust) error) (*people.Trust, er
 	return f.trust, nil
 }
 
-// replaceFile writes a file whole or not at all, where a link leads.
+// replaceFile atomically replaces the file at path, following symlinks.
 func replaceFile(path string, text []byte) error {
 	if real, err := filepath.EvalSymlinks(path); err == nil {
 		path = real

@@ -17,28 +17,27 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// FullName is an image or an author that a short name may mean.
+// FullName is one possible expansion of an abbreviated image name or author id.
 type FullName struct {
 	// Name is the image as search lists it, or the author's id.
 	Name     string         `json:"name"`
 	Author   string         `json:"author"`             // "" for an image of Docker Hub
-	Known    bool           `json:"known"`              // the author is you, has a name here, or is trusted
-	Standing *runs.Standing `json:"standing,omitempty"` // of the image
+	Known    bool           `json:"known"`              // the author is you, has an alias, or is trusted
+	Standing *runs.Standing `json:"standing,omitempty"` // the image's score
 }
 
-// registryTimeout is how long a person waits for a registry that may have the image, too.
+// registryTimeout limits the check whether Docker Hub has an image with the same short name.
 const registryTimeout = 8 * time.Second
 
-// maxFullNames bounds how many are told of one short name.
+// maxFullNames limits the expansions of one short name.
 const maxFullNames = 20
 
-// FullImages gives the images that a short name may mean: "hello:1", or "bafkreid…wu6y/hello:1".
-// It gives none for any other name, and none where the name is that of a Docker Hub image which
-// somebody shares. With look, Docker Hub is asked for an image that authors have as well, and
-// that comes in place of theirs: else anybody could take debian:12 away from those who fetch it.
+// FullImages expands a short image name such as "hello:1" or "bafkreid…wu6y/hello:1". It returns nothing for other
+// names, or for the name of a shared Docker Hub image. If look is set and Docker Hub has the name too, that image
+// replaces the authors' matches; otherwise anyone could hijack debian:12.
 //
-// Anybody can make an id that looks like another one when it is short. So only people may use
-// short names, at a terminal or the page, and choose where there are several.
+// Anyone can create an id whose short form equals another's. So short names are only for interactive use, where the
+// user can choose among the matches.
 func (rt *Rater) FullImages(ctx context.Context, text string, look bool) ([]FullName, error) {
 	name := rt.deps.Catalog.Normalize(text)
 	if name != image.Meant(text) { // it was named with this node's registry
@@ -62,7 +61,7 @@ func (rt *Rater) FullImages(ctx context.Context, text string, look bool) ([]Full
 	return names, err
 }
 
-// FullAuthors gives the authors that a short id may mean, and none for any other name.
+// FullAuthors returns the authors that match an abbreviated id, and nothing for any other name.
 func (rt *Rater) FullAuthors(_ context.Context, text string) ([]FullName, error) {
 	ids, err := rt.authorsLike(strings.TrimRight(typed.Word(text), "/"))
 	names := make([]FullName, 0, len(ids))
@@ -81,7 +80,7 @@ func (rt *Rater) fullName(author ledger.AuthorID, name string) (FullName, error)
 	return FullName{Name: name, Author: string(author), Known: known}, err
 }
 
-// releasedAs finds the releases that have a name without its author.
+// releasedAs returns the releases of name, REPO[:TAG], by any author.
 func (rt *Rater) releasedAs(ctx context.Context, name string, look bool) ([]FullName, error) {
 	ref, err := image.ParseRef(authorlog.SelfAuthor + "/" + name)
 	if _, is := image.BareDigest(name); is || err != nil {
@@ -100,7 +99,7 @@ func (rt *Rater) releasedAs(ctx context.Context, name string, look bool) ([]Full
 	}
 	var names []FullName
 	for _, h := range hits {
-		if h.Author == "" { // somebody shares it as another registry's
+		if h.Author == "" { // a shared upstream image
 			continue
 		}
 		ref.Author = rt.deps.Catalog.NameOf(h.Author)
@@ -117,7 +116,7 @@ func (rt *Rater) releasedAs(ctx context.Context, name string, look bool) ([]Full
 	return names, nil
 }
 
-// isAtRegistry tells whether a registry has an image, or had it the last time.
+// isAtRegistry reports whether ref exists in its registry, according to the tag cache or the registry itself.
 func (rt *Rater) isAtRegistry(ctx context.Context, ref upstream.Ref) bool {
 	if _, known := rt.deps.Puller.CachedTag(ref); known {
 		return true
@@ -128,8 +127,7 @@ func (rt *Rater) isAtRegistry(ctx context.Context, ref upstream.Ref) bool {
 	return err == nil
 }
 
-// authorsLike finds the authors known here who have a short id. There are none where it is a
-// name that this user gave to somebody.
+// authorsLike returns the known authors that match an abbreviated id. It returns none if short is an alias.
 func (rt *Rater) authorsLike(short string) (ids []ledger.AuthorID, err error) {
 	begins, ends, marked, ok := typed.ShortID(short)
 	if !ok {

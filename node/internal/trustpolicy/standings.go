@@ -25,13 +25,13 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// Journal knows what ran on this user's own machines.
+// Journal provides the history of containers that ran on the user's own machines.
 type Journal interface {
-	// OwnDays are the days on which an image ran, by the digest of its manifest or index.
+	// OwnDays returns the days on which an image ran, by its manifest or index digest.
 	OwnDays(image digest.Digest) runs.Days
-	// Ran are the days of all images that ran from a time on, and before another.
+	// Ran returns the run days of every image that ran in [from, to).
 	Ran(from, to time.Time) map[digest.Digest]runs.Days
-	// Names are the references by which containers were made last of an image.
+	// Names returns the references under which containers were last created from image.
 	Names(image digest.Digest) []string
 }
 
@@ -58,19 +58,19 @@ type Rater struct {
 	deps      RaterDeps
 	log       *slog.Logger
 	events    standingEvents
-	announced map[string]bool // what the DHT has; of meet alone
+	announced map[string]bool // records put in the DHT; used only by runDiscovery
 	followed  watchedAuthors
-	reportMu  sync.Mutex // one round of reports at a time
-	scoreMu   sync.Mutex // one weighing at a time
+	reportMu  sync.Mutex // serializes publishReports
+	scoreMu   sync.Mutex // serializes Rescore
 	byAuthor  map[ledger.AuthorID]*statements
 	scores    atomic.Pointer[scoreTable]
 }
 
-// standingEvents wake those who wait for them.
+// standingEvents are the channels that wake the Rater's goroutines.
 type standingEvents struct {
-	changed      chan struct{} // somebody who counts said something
-	ownStatement chan struct{} // this author did
-	newAuthor    chan struct{} // somebody counts of whom nothing was read
+	changed      chan struct{} // a watched author has a new entry
+	ownStatement chan struct{} // this node's log has a new entry
+	newAuthor    chan struct{} // the trust circle gained an author whose log is missing
 	requested    chan metainfo.Infohash
 }
 
@@ -86,7 +86,7 @@ func NewRater(deps RaterDeps, log *slog.Logger) *Rater {
 	}
 	x.scores.Store(&scoreTable{})
 	secret, err := x.tieBreakSecret()
-	if err != nil { // as on a full disk
+	if err != nil { // for example, on a full disk
 		log.Warn("cannot read standings; equal search results are sorted by name", "err", err)
 		return x
 	}
@@ -94,7 +94,7 @@ func NewRater(deps RaterDeps, log *slog.Logger) *Rater {
 	return x
 }
 
-// tieBreakSecret is the secret by which equal answers are ordered, made at the first start.
+// tieBreakSecret returns the random seed that orders equally ranked search results. It creates the seed on first use.
 func (rt *Rater) tieBreakSecret() (secret []byte, err error) {
 	err = rt.deps.Store.Standing().View(func(txn kv.Txn) error {
 		secret, err = txn.Get("order")
@@ -112,15 +112,15 @@ func (rt *Rater) tieBreakSecret() (secret []byte, err error) {
 }
 
 const (
-	// trustPollInterval is how often it is looked whether the user trusts others than before.
+	// trustPollInterval is how often Run checks whether the trusted people have changed.
 	trustPollInterval = 5 * time.Second
-	// rescoreInterval is how often all is weighed anew: reports grow old, and judgements end.
+	// rescoreInterval is how often all scores are recomputed, because reports and judgements expire.
 	rescoreInterval = time.Hour
-	// rescoreDebounce is how long others may go on to speak before all is weighed.
+	// rescoreDebounce delays rescoring, so that a burst of entries causes only one run.
 	rescoreDebounce = 200 * time.Millisecond
 )
 
-// Run keeps the index up to how images stand, until ctx ends.
+// Run keeps the standings in the search index up to date until ctx is done.
 func (rt *Rater) Run(ctx context.Context) {
 	look := time.NewTicker(trustPollInterval)
 	defer look.Stop()
@@ -156,18 +156,18 @@ func (rt *Rater) Run(ctx context.Context) {
 	}
 }
 
-// watchedAuthors are the authors whose word changes how something stands.
+// watchedAuthors tracks the authors whose log entries can change a standing.
 type watchedAuthors struct {
 	mu    sync.Mutex
-	dirty map[ledger.AuthorID]bool // true: what they say is to be read again
-	stale bool                     // one of them is
-	// remote are entries of authors whose logs are not here.
+	dirty map[ledger.AuthorID]bool // true if the author's statements must be reloaded
+	stale bool                     // the scores must be recomputed
+	// remote holds entries from the DHT, for authors whose logs are not stored.
 	remote map[ledger.AuthorID][]*ledger.Entry
 	// awaited are images that ran here and that nobody shares yet, as HOST/REPO@DIGEST.
 	awaited map[string]bool
 }
 
-// OnEntries is told of new entries.
+// OnEntries schedules rescoring if the new log entries can change a standing.
 func (rt *Rater) OnEntries(entries []*ledger.Entry) {
 	rt.followed.mu.Lock()
 	defer rt.followed.mu.Unlock()
@@ -194,7 +194,7 @@ func signal(c chan struct{}) {
 	}
 }
 
-// begin heeds an author from now on, and tells whether what it says has to be read again.
+// begin watches author and clears its dirty flag. It reports whether the author's statements must be reloaded.
 func (h *watchedAuthors) begin(author ledger.AuthorID) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -203,7 +203,7 @@ func (h *watchedAuthors) begin(author ledger.AuthorID) bool {
 	return stale || !known
 }
 
-// watch has it noticed when an author says something.
+// watch makes future entries by author trigger rescoring.
 func (h *watchedAuthors) watch(author ledger.AuthorID) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -212,7 +212,7 @@ func (h *watchedAuthors) watch(author ledger.AuthorID) {
 	}
 }
 
-// isFresh tells whether nothing was said since all was weighed.
+// isFresh reports whether no relevant entry has arrived since the last rescoring.
 func (h *watchedAuthors) isFresh() bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -225,14 +225,14 @@ func (h *watchedAuthors) setStale(stale bool) {
 	h.stale = stale
 }
 
-// Of is how a repository stands, as it was weighed last, and how all of its author's do; nil where
-// nobody who counts says anything.
+// Of returns the last computed standing of a repository, and that of all its author's images. Either is nil if nobody
+// in the trust circle has rated it.
 func (rt *Rater) Of(author ledger.AuthorID, repo string) (image, all *runs.Standing) {
 	t := rt.scores.Load()
 	return t.repos[index.Repo{Author: author, Name: repo}], t.authors[author]
 }
 
-// RescoreIfStale weighs anew where people said something since, or others are trusted.
+// RescoreIfStale calls Rescore if relevant entries have arrived or the trusted people have changed.
 func (rt *Rater) RescoreIfStale() error {
 	if rt.followed.isFresh() && rt.scores.Load().matches(rt.deps.People()) {
 		return nil
@@ -240,9 +240,10 @@ func (rt *Rater) RescoreIfStale() error {
 	return rt.Rescore()
 }
 
-// Circle are the authors whose word counts, in order: the user, the people whom he trusts, and those whose judgement they recommend.
+// Circle returns the trust circle, sorted by id: the authors of the user, of trusted people, and of those whose
+// judgement they vouch for.
 func (rt *Rater) Circle() []ledger.AuthorID {
-	_ = rt.RescoreIfStale() // else the last ones count, and Run says why
+	_ = rt.RescoreIfStale() // on error, use the previous circle; Run logs it
 	return rt.scores.Load().circle
 }
 

@@ -18,31 +18,31 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// What an author says of an image stands in the DHT under the image's infohash and the author's
-// id, where nobody else can write: see peers.OpinionKey. So it is found while the author's node is
-// away, however many strangers speak of the image, and by who knows a link and whom she trusts.
+// An author's opinion of an image is stored in the DHT under the infohash and the author's id, where nobody else can
+// write (see peers.OpinionKey). Anyone with the magnet link and the author's id can find it while the author is
+// offline, however many others have rated the image.
 
 const (
-	// logSyncInterval is how often the logs are looked for of those who count and are unread.
+	// logSyncInterval is how often the missing logs of the trust circle are requested.
 	logSyncInterval = time.Minute
-	// maxQueriedAuthors bounds those whose word on one image is asked for, whom the user heeds most first.
+	// maxQueriedAuthors limits the authors whose opinions of one image are looked up, highest weight first.
 	maxQueriedAuthors = 64
-	// maxAnnounced bounds the images on which the DHT has this author's word: the newest.
+	// maxAnnounced limits the opinions that this node puts in the DHT. The newest are chosen.
 	maxAnnounced       = 200
 	maxParallelQueries = 8
 	// maxRecentQueries bounds the images whose last query time is cached.
 	maxRecentQueries = 1000
 )
 
-// RequestOpinions begins to ask for what people say of an image who count.
+// RequestOpinions starts a background DHT lookup of the trust circle's opinions of an image.
 func (rt *Rater) RequestOpinions(ih metainfo.Infohash) {
 	select {
 	case rt.events.requested <- ih:
-	default: // many are looked for already
+	default: // the queue is full
 	}
 }
 
-// runDiscovery announces what this author says, and finds what others do, until ctx ends.
+// runDiscovery announces this author's opinions and fetches those of the trust circle, until ctx is done.
 func (rt *Rater) runDiscovery(ctx context.Context) {
 	bring := time.NewTicker(logSyncInterval)
 	defer bring.Stop()
@@ -71,7 +71,7 @@ func (rt *Rater) runDiscovery(ctx context.Context) {
 	}
 }
 
-// unsyncedAuthors are the authors of those who count of whose logs nothing is here.
+// unsyncedAuthors returns the authors in the trust circle whose logs are not stored.
 func (rt *Rater) unsyncedAuthors() (all []ledger.AuthorID) {
 	for _, p := range rt.scores.Load().people {
 		for _, id := range p.Authors {
@@ -83,12 +83,12 @@ func (rt *Rater) unsyncedAuthors() (all []ledger.AuthorID) {
 	return all[:min(len(all), maxQueriedAuthors)]
 }
 
-// syncLogs has the logs come here of those who count.
+// syncLogs fetches the missing logs of the trust circle.
 func (rt *Rater) syncLogs(ctx context.Context) {
 	forEachParallel(rt.unsyncedAuthors(), func(author ledger.AuthorID) { rt.deps.Syncer.FetchLog(ctx, author) })
 }
 
-// queryOpinions reads in the DHT what those say of an image of whose logs nothing is here.
+// queryOpinions looks up opinions of an image in the DHT, for authors in the trust circle whose logs are not stored.
 func (rt *Rater) queryOpinions(ctx context.Context, ih metainfo.Infohash) {
 	ctx, cancel := context.WithTimeout(ctx, peers.AnnounceWait)
 	defer cancel()
@@ -121,10 +121,10 @@ func forEachParallel(authors []ledger.AuthorID, f func(ledger.AuthorID)) {
 	}
 }
 
-// maxLearned bounds what is remembered of an author whose log is not here.
+// maxLearned limits the DHT entries that are cached for an author whose log is not stored.
 const maxLearned = 64
 
-// addRemote remembers an entry of a log that is not here.
+// addRemote caches an entry from the DHT whose log is not stored.
 func (h *watchedAuthors) addRemote(e *ledger.Entry) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -141,8 +141,8 @@ func (h *watchedAuthors) remoteEntries(author ledger.AuthorID) []*ledger.Entry {
 	return slices.Clone(h.remote[author])
 }
 
-// announce puts into the DHT what this author said last of each image, and where its log is. It
-// reports whether all of it is there, which p2p repeats from then on.
+// announce puts this author's latest opinion of each image, and a provider record for its log, in the DHT. It reports
+// whether all puts succeeded. Package p2p republishes them from then on.
 func (rt *Rater) announce(ctx context.Context) bool {
 	var places []store.EntryAt
 	if err := rt.deps.Store.EachAbout(store.Judged, rt.deps.Me.ID, func(at store.EntryAt) bool {
@@ -179,7 +179,7 @@ func (rt *Rater) announce(ctx context.Context) bool {
 	return all
 }
 
-// announceOnce does what was not done yet.
+// announceOnce calls f unless it has already succeeded for the key what, and reports whether it has now.
 func (rt *Rater) announceOnce(what string, f func() error) bool {
 	if !rt.announced[what] {
 		err := f()
@@ -190,8 +190,8 @@ func (rt *Rater) announceOnce(what string, f func() error) bool {
 	return rt.announced[what]
 }
 
-// opinionKeys are where the DHT has what an entry of this author's says of an image: one for each
-// torrent under which others know it. None: it is about no image that somebody released or shares.
+// opinionKeys returns the DHT keys for this author's entry e, one per torrent of the rated image. It returns none
+// unless e rates a released or shared image.
 func (rt *Rater) opinionKeys(e *ledger.Entry) (keys []string) {
 	var repo index.Repo
 	var image digest.Digest
@@ -217,11 +217,11 @@ func (rt *Rater) opinionKeys(e *ledger.Entry) (keys []string) {
 	return keys
 }
 
-// maxTorrents bounds the torrents of one shared image under which an opinion is told: the whole, and
-// single platforms.
+// maxTorrents limits the torrents of a shared image (all platforms, single platforms) under which an opinion is
+// announced.
 const maxTorrents = 4
 
-// torrents are the infohashes of an image in a repository: one of a release.
+// torrents returns the infohashes of image in repo. A release has just one.
 func (rt *Rater) torrents(repo index.Repo, image digest.Digest) ([]string, error) {
 	if repo.Author == "" {
 		return rt.deps.Catalog.Shares.Torrents(repo.Name, image, maxTorrents)

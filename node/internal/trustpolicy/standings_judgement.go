@@ -20,12 +20,13 @@ import (
 
 // JudgementRequest asks to trust another author's judgement of images.
 type JudgementRequest struct {
-	Author string    `json:"author"` // petname or author id
-	Until  time.Time `json:"until"`  // a time in the past ends this
+	Author string    `json:"author"` // alias or author id
+	Until  time.Time `json:"until"`  // expiry; a time in the past withdraws the trust
 	authorlog.Way
 }
 
-// TrustJudgement says in this author's log that another one judges images well, as the last word on it.
+// TrustJudgement signs a statement that this author trusts another's judgement of images. It replaces any earlier one
+// about that author.
 func (rt *Rater) TrustJudgement(ctx context.Context, req JudgementRequest) (authorlog.Appended, error) {
 	author, err := rt.deps.Catalog.ResolveAuthor(req.Author)
 	if errors.Is(err, errdefs.ErrNoAlias) {
@@ -47,7 +48,8 @@ func (rt *Rater) TrustJudgement(ctx context.Context, req JudgementRequest) (auth
 	return rt.deps.Signer.AppendStatement(ctx, st, req.Way, func() (uint64, bool, error) { return rt.isLatestJudgement(st) })
 }
 
-// isLatestJudgement tells whether this author's last word on somebody's judgement is a statement.
+// isLatestJudgement reports whether st equals this author's latest judgement entry about the same author, and returns
+// that entry's index.
 func (rt *Rater) isLatestJudgement(st *ledger.Attest) (entry uint64, is bool, err error) {
 	err = rt.eachOwnStatement(func(at uint64, a *ledger.Attest) bool {
 		if a.PredicateType != st.PredicateType || a.Subject != st.Subject {
@@ -59,8 +61,8 @@ func (rt *Rater) isLatestJudgement(st *ledger.Attest) (entry uint64, is bool, er
 	return entry, is, err
 }
 
-// eachOwnStatement gives what this author attests of images and people that still counts, the newest first,
-// until f returns false.
+// eachOwnStatement calls f for this author's valid attestations that rate images or people, newest first, until f
+// returns false.
 func (rt *Rater) eachOwnStatement(f func(at uint64, a *ledger.Attest) bool) error {
 	var places []store.EntryAt
 	if err := rt.deps.Store.EachAbout(store.Judged, rt.deps.Me.ID, func(at store.EntryAt) bool {
@@ -84,20 +86,20 @@ func (rt *Rater) eachOwnStatement(f func(at uint64, a *ledger.Attest) bool) erro
 // Standings are the people whose judgement counts for you, and the standing of an author's images, or
 // of a repository in another registry.
 type Standings struct {
-	People []Counted      `json:"people"`           // those who count most come first
+	People []Counted      `json:"people"`           // highest weight first
 	Author *runs.Standing `json:"author,omitempty"` // standing of everything by the requested author
 	// Repositories are the author's repositories, best first, or the requested one in another
 	// registry.
 	Repositories []RepositoryStanding `json:"repositories,omitempty"`
 }
 
-// Counted is a person whose judgement counts.
+// Counted is a person whose reports and endorsements contribute to your standings.
 type Counted struct {
 	Who       string   `json:"who"`    // your name for them
 	Weight    float64  `json:"weight"` // from 0 to 1
 	VouchedBy []string `json:"vouched_by,omitempty"`
-	Authors   []string `json:"authors"`          // ids of the authors by which they sign; none: they have no author
-	Unread    bool     `json:"unread,omitempty"` // nothing that they signed is here yet
+	Authors   []string `json:"authors"`          // the person's author ids, if any
+	Unread    bool     `json:"unread,omitempty"` // none of the person's logs is on this node yet
 }
 
 // RepositoryStanding is the standing of a repository: an author's, or HOST/REPO.
@@ -106,8 +108,8 @@ type RepositoryStanding struct {
 	runs.Standing
 }
 
-// Standings tells who counts and, with an author's name, how that one's images stand, or with
-// HOST/REPO, how those do.
+// Standings lists the trust circle. If of is an author or HOST/REPO, it adds the standings of that author's images or
+// of that repository.
 func (rt *Rater) Standings(_ context.Context, of string) (Standings, error) {
 	if err := rt.RescoreIfStale(); err != nil {
 		return Standings{}, err
@@ -121,7 +123,7 @@ func (rt *Rater) Standings(_ context.Context, of string) (Standings, error) {
 	if err != nil {
 		ref, ok, merr := rt.deps.Catalog.Shares.ParseUpstreamRef(of)
 		stands := t.repos[index.Repo{Name: ref.Name()}]
-		if merr != nil || !ok || stands == nil && !strings.Contains(of, "/") { // one word is rather an author's name
+		if merr != nil || !ok || stands == nil && !strings.Contains(of, "/") { // a single word is more likely a mistyped author
 			return s, err
 		}
 		if stands != nil {
@@ -141,7 +143,7 @@ func (rt *Rater) Standings(_ context.Context, of string) (Standings, error) {
 	return s, nil
 }
 
-// countedPeople lists who counts.
+// countedPeople lists the trust circle, highest weight first.
 func (w *scoring) countedPeople() []Counted {
 	all := []Counted{}
 	for who, weight := range w.circle.weightsFor("") {
@@ -158,7 +160,7 @@ func (w *scoring) countedPeople() []Counted {
 		all = append(all, c)
 	}
 	for _, p := range w.trusted.People {
-		if len(p.Authors()) == 0 { // an OpenPGP key signs images, and has no log to say in how they ran
+		if len(p.Authors()) == 0 { // without a log, a person cannot publish run reports
 			all = append(all, Counted{Who: p.Name, Authors: []string{}})
 		}
 	}

@@ -19,22 +19,21 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// MaxReports bounds the images on which this author reports in four weeks: those that ran on the
-// most days.
+// MaxReports limits the run reports per four-week period. The images that ran on the most days are chosen.
 const MaxReports = 50
 
-// reportCheckInterval is how often it is looked whether four weeks are over.
+// reportCheckInterval is how often the node checks whether a reporting period has ended.
 const reportCheckInterval = time.Hour
 
-// RanReport is everything that becomes public about one image.
+// RanReport is a run report: everything that is published about the use of one image.
 type RanReport struct {
 	Author  string    `json:"author"`  // author of the release; "" for a shared image of another registry
 	Repo    string    `json:"repo"`    // HOST/REPO if there is no author
-	Release uint64    `json:"release"` // entry in that author's log
+	Release uint64    `json:"release"` // index of the release in its author's log
 	Digest  string    `json:"digest"`
-	From    time.Time `json:"from"`            // the first day of four weeks
-	Days    int       `json:"days"`            // approximate number of days on which it ran
-	Bad     int       `json:"bad"`             // number of those days on which it ended badly
+	From    time.Time `json:"from"`            // first day of the four-week period
+	Days    int       `json:"days"`            // approximate number of days on which the image ran
+	Bad     int       `json:"bad"`             // approximate number of days with a failed run
 	Entry   uint64    `json:"entry,omitempty"` // entry in this author's log, once it is signed
 }
 
@@ -42,18 +41,18 @@ type RanReport struct {
 type Reports struct {
 	On      bool        `json:"on"`      // new reports are published every four weeks
 	Next    time.Time   `json:"next"`    // end of the current four weeks
-	Reports []RanReport `json:"reports"` // those of the last four complete weeks
+	Reports []RanReport `json:"reports"` // reports for the last completed period
 }
 
-// ReportsRequest has reports signed every four weeks, or no more.
+// ReportsRequest turns the publishing of run reports, every four weeks, on or off.
 type ReportsRequest struct {
 	On bool `json:"on"`
 }
 
-// reportState is the record "share" of the bucket.
+// reportState is the publishing state of run reports, stored under the key "share".
 type reportState struct {
 	On         bool      `json:"on"`
-	LastPeriod time.Time `json:"told,omitzero"` // the four weeks on which all is signed begin here
+	LastPeriod time.Time `json:"told,omitzero"` // start of the last fully reported period
 }
 
 func (rt *Rater) loadReportState() (s reportState, err error) {
@@ -75,7 +74,7 @@ func (rt *Rater) saveReportState(s reportState) error {
 	return rt.deps.Store.Standing().Update(func(txn kv.Txn) error { return txn.Set("share", b) })
 }
 
-// Reports tells what would become public now, and signs nothing.
+// Reports previews the run reports for the last completed period, without signing them.
 func (rt *Rater) Reports(context.Context) (Reports, error) {
 	s, err := rt.loadReportState()
 	if err != nil {
@@ -93,7 +92,7 @@ func toRanReport(r *ledger.Report) RanReport {
 	return RanReport{Author: string(r.Author), Repo: r.Repo, Release: r.Release, Digest: r.Digest.String(), From: r.From, Days: r.Days, Bad: r.Bad}
 }
 
-// ShareReports begins to sign reports, with those of the last four weeks, or ends it.
+// ShareReports turns run reports on or off. Turning them on publishes the reports for the last completed period.
 func (rt *Rater) ShareReports(ctx context.Context, req ReportsRequest) (Reports, error) {
 	if !req.On {
 		if err := rt.saveReportState(reportState{}); err != nil {
@@ -119,7 +118,7 @@ func (rt *Rater) ShareReports(ctx context.Context, req ReportsRequest) (Reports,
 	return r, err
 }
 
-// publishReports signs what is due.
+// publishReports signs the reports for the last completed period, if reporting is on and they are not signed yet.
 func (rt *Rater) publishReports(ctx context.Context) ([]RanReport, error) {
 	rt.reportMu.Lock()
 	defer rt.reportMu.Unlock()
@@ -149,7 +148,7 @@ func (rt *Rater) publishReports(ctx context.Context) ([]RanReport, error) {
 	return signed, rt.saveReportState(reportState{On: true, LastPeriod: last})
 }
 
-// runReports signs every four weeks, until ctx ends.
+// runReports publishes run reports every four weeks until ctx is done.
 func (rt *Rater) runReports(ctx context.Context) {
 	for ctx.Err() == nil {
 		if signed, err := rt.publishReports(ctx); err != nil && ctx.Err() == nil {
@@ -164,7 +163,7 @@ func (rt *Rater) runReports(ctx context.Context) {
 	}
 }
 
-// findDuplicate tells where this author says the same already.
+// findDuplicate returns the index of a valid entry in this author's log that equals st.
 func (rt *Rater) findDuplicate(st *ledger.Attest) (entry uint64, is bool, err error) {
 	err = rt.eachOwnStatement(func(at uint64, a *ledger.Attest) bool {
 		if a.PredicateType == st.PredicateType && a.Subject == st.Subject && bytes.Equal(a.Predicate, st.Predicate) {
@@ -175,13 +174,13 @@ func (rt *Rater) findDuplicate(st *ledger.Attest) (entry uint64, is bool, err er
 	return entry, is, err
 }
 
-// lastPeriodStart is the first day of the last four weeks that are over.
+// lastPeriodStart returns the first day of the last completed four-week period.
 func lastPeriodStart(now time.Time) time.Time {
 	return ledger.ReportFrom(now).AddDate(0, 0, -ledger.ReportDays)
 }
 
-// reports are on the images that ran here in the last four weeks that are over, and that others
-// released or somebody shares; nothing else is known to everybody.
+// reports builds the run reports for the last completed period. They cover only public images: those that others have
+// released or that someone shares.
 func (rt *Rater) reports() (all []*ledger.Report, err error) {
 	if rt.deps.Journal == nil {
 		return nil, nil
@@ -208,16 +207,16 @@ func (rt *Rater) report(image digest.Digest, days runs.Days, from time.Time) (*l
 		return nil, err
 	}
 	if by, err := rt.releasers(image); err != nil || repo.Author == rt.deps.Me.ID || repo.Author == "" && slices.Contains(by, rt.deps.Me.ID) {
-		return nil, err // this author's own
+		return nil, err // no reports on the user's own images
 	}
 	r := &ledger.Report{Author: repo.Author, Repo: repo.Name, Release: release, Digest: image, From: from, Days: roundDays(days.Clean + days.Bad), Bad: roundDays(days.Bad)}
 	if _, err := r.Attest(); errors.Is(err, ledger.ErrBadEntry) {
-		return nil, nil // as of a journal that counted more days than there were
+		return nil, nil // for example, more days than the period has
 	}
 	return r, nil
 }
 
-// roundDays tells of days no more than whether they were a few, or how many weeks.
+// roundDays rounds a positive number of days to 1, 3 or whole weeks, so that reports do not reveal exact usage.
 func roundDays(days int) int {
 	if days <= 0 {
 		return 0

@@ -20,22 +20,22 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// selfName is what this user is called.
+// selfName is the user's name in the trust circle.
 const selfName = authorlog.SelfAuthor
 
-// reportTTL is how long a report counts.
+// reportTTL is how long a run report contributes to standings.
 const reportTTL = 13 * ledger.ReportDays * 24 * time.Hour
 
-// scoreTable is how all images stand of which somebody says something who counts.
+// scoreTable is a snapshot of the standings of all images that the trust circle has rated.
 type scoreTable struct {
-	fingerprint string // whom the user trusted
+	fingerprint string // trustFingerprint at the time of scoring
 	people      []Counted
-	circle      []ledger.AuthorID // all authors whose word counts, in order
+	circle      []ledger.AuthorID // the trust circle's authors, sorted
 	repos       map[index.Repo]*runs.Standing
 	authors     map[ledger.AuthorID]*runs.Standing
 }
 
-// matches tells whether the user trusts the same people as then.
+// matches reports whether t was computed for the same trusted people.
 func (t *scoreTable) matches(trusted *people.Trust) bool {
 	return t.fingerprint == trustFingerprint(trusted)
 }
@@ -48,7 +48,7 @@ func trustFingerprint(trusted *people.Trust) string {
 	return b.String() + "."
 }
 
-// Rescore weighs what people say now, and has the index rank by it.
+// Rescore recomputes all standings and updates the ranking in the search index.
 func (rt *Rater) Rescore() (err error) {
 	rt.scoreMu.Lock()
 	defer rt.scoreMu.Unlock()
@@ -78,7 +78,7 @@ func (rt *Rater) Rescore() (err error) {
 	return rt.deps.Index.Stand(ranks)
 }
 
-// scoring is one of them.
+// scoring holds the working state of one Rescore.
 type scoring struct {
 	standings  *Rater
 	circle     *trustCircle
@@ -87,10 +87,10 @@ type scoring struct {
 	ownerships map[index.Repo]ownership
 }
 
-// ownership is whether an author has a repository, and since when.
+// ownership says whether an author currently owns a repository, and since which log entry.
 type ownership struct {
 	valid bool
-	since uint64 // entry by which it came back from another author; what was before does not count
+	since uint64 // entry that accepted a transfer; earlier releases do not count
 }
 
 func (w *scoring) ownershipOf(repo index.Repo) (ownership, error) {
@@ -98,9 +98,9 @@ func (w *scoring) ownershipOf(repo index.Repo) (ownership, error) {
 		return c, nil
 	}
 	if repo.Author == "" {
-		return ownership{valid: true}, nil // nobody's: no log can give it away
+		return ownership{valid: true}, nil // an upstream repository cannot be transferred
 	}
-	w.standings.followed.watch(repo.Author) // it may give the repository away
+	w.standings.followed.watch(repo.Author) // to notice a later transfer
 	o, err := w.standings.deps.Ledger.Ownership(repo.Author, repo.Name)
 	if err != nil {
 		return ownership{}, err
@@ -138,13 +138,14 @@ func (w *scoring) readAll() error {
 	return w.readJournal()
 }
 
-// read takes what somebody says of the images of others.
+// read adds the reports and endorsements in s, made by the person who, to the scoring. People cannot rate their own
+// images.
 func (w *scoring) read(who string, author ledger.AuthorID, s *statements) error {
 	oldest, now := ledger.ReportFrom(w.standings.deps.Clock.Now().Add(-reportTTL)), w.standings.deps.Clock.Now()
 	for _, r := range s.ran {
 		repo := index.Repo{Author: r.Author, Name: r.Repo}
 		if w.circle.owner[r.Author] == who || r.From.Before(oldest) || r.From.After(now) || author == w.standings.deps.Me.ID && w.standings.deps.Journal != nil {
-			continue // of one's own image, too old, or known better
+			continue // self-rating, out of date, or covered by the local journal
 		}
 		c, err := w.ownershipFor(who, repo, r.Digest)
 		if err != nil {
@@ -160,7 +161,7 @@ func (w *scoring) read(who string, author ledger.AuthorID, s *statements) error 
 			continue
 		}
 		if by, _, _ := w.trusted.Owner(e.by); e.by != "" && by != who {
-			continue // somebody else's signature, of which this author only tells
+			continue // this log only carries someone else's signature
 		}
 		c, err := w.ownershipFor(who, e.repo, e.image)
 		if err != nil {
@@ -177,8 +178,8 @@ func (w *scoring) read(who string, author ledger.AuthorID, s *statements) error 
 	return nil
 }
 
-// ownershipFor is the claim to a repository for somebody's word on one of its images, which counts for
-// nothing in another registry if the image is her own.
+// ownershipFor is ownershipOf for one person's rating of image. For an upstream image the result is valid unless it is
+// a self-rating.
 func (w *scoring) ownershipFor(who string, repo index.Repo, image digest.Digest) (ownership, error) {
 	if repo.Author == "" {
 		own, err := w.isOwn(who, image)
@@ -187,7 +188,7 @@ func (w *scoring) ownershipFor(who string, repo index.Repo, image digest.Digest)
 	return w.ownershipOf(repo)
 }
 
-// releasedSince tells whether an author released an image after an entry; 0: it does not matter.
+// releasedSince reports whether repo's author released image after entry since. It is always true if since is 0.
 func (w *scoring) releasedSince(repo index.Repo, image digest.Digest, since uint64) (bool, error) {
 	if since == 0 {
 		return true, nil
@@ -196,7 +197,7 @@ func (w *scoring) releasedSince(repo index.Repo, image digest.Digest, since uint
 	return slices.ContainsFunc(places, func(at store.ReleaseAt) bool { return at.Author == repo.Author && at.Index > since }), err
 }
 
-// readJournal takes what became of images on this user's own machines: her own ones too.
+// readJournal adds the runs on the user's machines to the scoring, including runs of the user's own images.
 func (w *scoring) readJournal() error {
 	if w.standings.deps.Journal == nil {
 		return nil
@@ -220,10 +221,10 @@ func (w *scoring) readJournal() error {
 	return nil
 }
 
-// ranAs finds as whose image something ran here, and the entry of its last release there. What ran
-// by its name in another registry, and is shared as that, is of there. Others can release the same
-// bytes: whom this user trusts goes first, and else whoever was the only one when that was asked
-// first. None: nobody can say.
+// ranAs returns the repository that local runs of image are credited to, and the index of its last release there. If
+// the image ran under an upstream name and is shared under that name, that name wins. Otherwise, since anyone can
+// release the same bytes, a trusted author wins, or else the author who was the sole publisher when first checked.
+// repo is zero if it is ambiguous.
 func (rt *Rater) ranAs(image digest.Digest) (repo index.Repo, release uint64, err error) {
 	if repo, err = rt.ranAsThirdParty(image); err != nil || repo.Name != "" {
 		return repo, 0, err
@@ -236,7 +237,7 @@ func (rt *Rater) ranAs(image digest.Digest) (repo index.Repo, release uint64, er
 	for _, at := range places {
 		e, why, err := rt.deps.Catalog.EntryAt(store.EntryAt(at))
 		if err != nil || why != "" || e.Release == nil {
-			continue // of a history that was given up, or taken back
+			continue // revoked, or part of an abandoned history
 		}
 		r := index.Repo{Author: at.Author, Name: e.Release.Repo}
 		all[r] = max(all[r], at.Index)
@@ -267,7 +268,7 @@ func (rt *Rater) ranAs(image digest.Digest) (repo index.Repo, release uint64, er
 	return repo, all[repo], nil
 }
 
-// loadAttribution is as whose image something ran, or kv.ErrNotFound.
+// loadAttribution returns the saved repository that an image's runs are credited to, or kv.ErrNotFound.
 func (rt *Rater) loadAttribution(key string) (value string, err error) {
 	err = rt.deps.Store.Standing().View(func(txn kv.Txn) error {
 		b, err := txn.Get(key)
@@ -279,7 +280,7 @@ func (rt *Rater) loadAttribution(key string) (value string, err error) {
 
 func (rt *Rater) saveAttribution(key, value string) {
 	if err := rt.deps.Store.Standing().Update(func(txn kv.Txn) error { return txn.Set(key, []byte(value)) }); err != nil {
-		rt.log.Debug("as whose image something ran is not noted", "key", key, "err", err) // as on a full disk
+		rt.log.Debug("as whose image something ran is not noted", "key", key, "err", err) // for example, on a full disk
 	}
 }
 
@@ -290,7 +291,7 @@ func ignore(err, known error) error {
 	return err
 }
 
-// table sums up.
+// table aggregates the collected ratings into standings per repository and per author.
 func (w *scoring) table() *scoreTable {
 	t := &scoreTable{repos: map[index.Repo]*runs.Standing{}, authors: map[ledger.AuthorID]*runs.Standing{}}
 	whole := map[ledger.AuthorID]map[string]*runs.Voice{}
@@ -299,7 +300,7 @@ func (w *scoring) table() *scoreTable {
 			t.repos[repo] = s
 		}
 		if repo.Author == "" {
-			continue // registries have no author whose images are one thing
+			continue // upstream images have no author standing
 		}
 		if whole[repo.Author] == nil {
 			whole[repo.Author] = map[string]*runs.Voice{}
@@ -321,13 +322,13 @@ func (w *scoring) table() *scoreTable {
 	return t
 }
 
-// sum is how something of an author stands by what people say of it.
+// sum computes a standing from people's ratings of images that author published.
 func (w *scoring) sum(author ledger.AuthorID, voices map[string]*runs.Voice) *runs.Standing {
 	publisher := w.circle.owner[author]
 	weights := w.circle.weightsFor(publisher)
 	s := &runs.Standing{}
 	var all []runs.Voice
-	for _, who := range slices.Sorted(maps.Keys(voices)) { // in order, for sums of fractions differ by it
+	for _, who := range slices.Sorted(maps.Keys(voices)) { // sorted, because floating-point sums depend on the order
 		v := *voices[who]
 		if v.Weight = weights[who]; v.Weight == 0 {
 			continue
@@ -344,8 +345,8 @@ func (w *scoring) sum(author ledger.AuthorID, voices map[string]*runs.Voice) *ru
 	return s
 }
 
-// weightsFor is how much everybody counts for an image of somebody, whose own vouches do not: those
-// are words on her own images by another mouth.
+// weightsFor returns each person's weight for rating publisher's images. The publisher's own vouches are ignored,
+// since they would allow self-rating by proxy.
 func (c *trustCircle) weightsFor(publisher string) map[string]float64 {
 	if !slices.Contains(c.named, publisher) {
 		publisher = ""
@@ -359,7 +360,7 @@ func (c *trustCircle) weightsFor(publisher string) map[string]float64 {
 	return c.weights[publisher]
 }
 
-// vouchersOf are those who vouch for somebody's judgement.
+// vouchersOf returns the trusted people, other than publisher, who vouch for the judgement of the person who.
 func (c *trustCircle) vouchersOf(who, publisher string) (all []string) {
 	for _, by := range c.named {
 		if by != publisher && slices.Contains(c.vouches[by], who) {

@@ -14,12 +14,10 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// Images of other registries have no author. Their repository is HOST/REPO, by its one name, and
-// sharing them says nothing of what they are worth.
+// Upstream images have no author. They are scored by their canonical HOST/REPO, and sharing one is not a rating.
 
-// ranAsThirdParty finds the repository of another registry as whose image something ran here, if it is
-// shared as that. The first name by which it ran counts: one that gives the same bytes later, as a
-// lookalike does, inherits nothing.
+// ranAsThirdParty returns the upstream repository under whose name image d ran, if someone shares d there. Only the
+// first such name counts, so a lookalike that later serves the same bytes inherits nothing.
 func (rt *Rater) ranAsThirdParty(d digest.Digest) (repo index.Repo, err error) {
 	key := "named/" + string(d)
 	name, err := rt.loadAttribution(key)
@@ -32,7 +30,7 @@ func (rt *Rater) ranAsThirdParty(d digest.Digest) (repo index.Repo, err error) {
 	if err != nil || name == "" {
 		return repo, err
 	}
-	rt.followed.await(name, d, true) // before it is asked: who shares it meanwhile is not missed
+	rt.followed.await(name, d, true) // before the lookup, so that no concurrent share is missed
 	shared, err := rt.deps.Catalog.Shares.Torrents(name, d, 1)
 	if err != nil || len(shared) == 0 {
 		return repo, err
@@ -41,8 +39,7 @@ func (rt *Rater) ranAsThirdParty(d digest.Digest) (repo index.Repo, err error) {
 	return index.Repo{Name: name}, nil
 }
 
-// thirdPartyName is the repository by whose name containers were made of an image; "" where it is
-// none of another registry.
+// thirdPartyName returns the upstream repository under whose name containers were created from image d, or "".
 func (rt *Rater) thirdPartyName(d digest.Digest) string {
 	for _, ran := range rt.deps.Journal.Names(d) {
 		name := rt.deps.Catalog.Normalize(ran)
@@ -56,7 +53,7 @@ func (rt *Rater) thirdPartyName(d digest.Digest) string {
 	return ""
 }
 
-// await has it noticed when somebody shares an image that ran here as one of a repository.
+// await sets whether a new share of image d in repo triggers rescoring.
 func (h *watchedAuthors) await(repo string, d digest.Digest, wanted bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -67,14 +64,14 @@ func (h *watchedAuthors) await(repo string, d digest.Digest, wanted bool) {
 	}
 }
 
-// isAwaited tells whether an image ran here and nobody shared it; the caller holds h.mu.
+// isAwaited reports whether s shares an image that ran locally and was not shared before. The caller must hold h.mu.
 func (h *watchedAuthors) isAwaited(s *ledger.Share) bool {
 	at := s.Registry + "/" + s.Repo + "@"
 	return h.awaited[at+string(s.Root().Digest)] || h.awaited[at+string(s.Image.Digest)]
 }
 
-// isOwn tells whether somebody's word on an image of another registry is one on an own image, as
-// that is what she released too, or somebody for whom she alone vouches speaks for her.
+// isOwn reports whether a person's rating of upstream image d is a self-rating: the person also released d, or is in
+// the trust circle only through someone who did.
 func (w *scoring) isOwn(who string, d digest.Digest) (bool, error) {
 	publishers, err := w.standings.releasers(d)
 	return slices.ContainsFunc(publishers, func(author ledger.AuthorID) bool {

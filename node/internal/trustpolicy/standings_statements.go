@@ -19,13 +19,13 @@ import (
 )
 
 const (
-	// maxStatements bounds what is heeded of one author: the newest.
+	// maxStatements limits the statements that are read per author. The newest are used.
 	maxStatements = 4096
-	// maxVouched bounds for how many an author vouches who are heeded: the newest.
+	// maxVouched limits how many authors one author can add to the trust circle. The newest vouches are used.
 	maxVouched = 100
 )
 
-// statements are what an author says that counts.
+// statements holds an author's valid run reports, endorsements and judgements.
 type statements struct {
 	ran      []*ledger.Report
 	endorsed []endorsement
@@ -38,14 +38,14 @@ type endorsement struct {
 	by    string // the OpenPGP key that signed, if one did: "openpgp:" and its fingerprint
 }
 
-// statementsOf reads what an author says, unless that is known.
+// statementsOf returns author's statements, from the cache if they have not changed.
 func (rt *Rater) statementsOf(author ledger.AuthorID) (*statements, error) {
 	if stale := rt.followed.begin(author); !stale && rt.byAuthor[author] != nil {
 		return rt.byAuthor[author], nil
 	}
 	s := &statements{}
 	rt.byAuthor[author] = s
-	if rt.deps.Validator.IsFrozen(author) { // of two histories neither counts
+	if rt.deps.Validator.IsFrozen(author) { // a forked log does not count
 		return s, nil
 	}
 	if _, err := rt.deps.Ledger.Head(author); err != nil {
@@ -66,7 +66,7 @@ func (rt *Rater) statementsOf(author ledger.AuthorID) (*statements, error) {
 	for _, at := range places[max(len(places)-maxStatements, 0):] {
 		e, why, err := rt.deps.Catalog.EntryAt(at)
 		if errdefs.IsNotFound(err) || errors.Is(err, ledger.ErrNotFound) || err == nil && why != "" {
-			continue // it was of a history that was given up, or is taken back
+			continue // revoked, or part of an abandoned history
 		}
 		if err != nil {
 			delete(rt.byAuthor, author)
@@ -78,7 +78,7 @@ func (rt *Rater) statementsOf(author ledger.AuthorID) (*statements, error) {
 	return s, nil
 }
 
-// add takes a statement; later ones come later.
+// add records st if it affects standings. Call it in log order.
 func (s *statements) add(st ledger.Statement) {
 	switch st := st.(type) {
 	case *ledger.Endorse:
@@ -94,9 +94,9 @@ func (s *statements) add(st ledger.Statement) {
 	}
 }
 
-// addSignature takes a signature on an image, which may be by an OpenPGP key.
+// addSignature records an image signature, possibly by an OpenPGP key, as an endorsement.
 func (s *statements) addSignature(signed ledger.ImageSignature) {
-	e := endorsement{repo: index.Repo{Name: signed.Repository}, image: signed.Digest} // in another registry
+	e := endorsement{repo: index.Repo{Name: signed.Repository}, image: signed.Digest} // upstream, unless the name starts with an author id
 	author, repo, _ := strings.Cut(signed.Repository, "/")
 	if id, err := ledger.ParseAuthorID(author); err == nil {
 		e.repo = index.Repo{Author: id, Name: repo}
@@ -111,7 +111,7 @@ func (s *statements) addSignature(signed ledger.ImageSignature) {
 	s.endorsed = append(s.endorsed, e)
 }
 
-// keepLatest leaves the last word on each thing.
+// keepLatest drops the reports and judgements that later ones supersede.
 func (s *statements) keepLatest() {
 	s.ran = lastByKey(s.ran, func(r *ledger.Report) string {
 		return fmt.Sprint(r.Repository(), "@", r.Digest, " ", r.From.Unix())
@@ -119,7 +119,7 @@ func (s *statements) keepLatest() {
 	s.vouches = lastByKey(s.vouches, func(j *ledger.Judgement) string { return string(j.Of) })
 }
 
-// lastByKey keeps the last of those with one key.
+// lastByKey returns the last element of all for each key, in reverse order.
 func lastByKey[T any](all []T, key func(T) string) []T {
 	seen := map[string]bool{}
 	out := make([]T, 0, len(all))
@@ -132,7 +132,7 @@ func lastByKey[T any](all []T, key func(T) string) []T {
 	return out // the newest first
 }
 
-// vouched are those for whose judgement the author vouches now.
+// vouched returns the authors whose judgement this author currently trusts.
 func (s *statements) vouched(now time.Time) (all []ledger.AuthorID) {
 	for _, j := range s.vouches {
 		if j.Until.After(now) && len(all) < maxVouched {
@@ -142,14 +142,14 @@ func (s *statements) vouched(now time.Time) (all []ledger.AuthorID) {
 	return all
 }
 
-// trustCircle is who counts for this user, by what she calls them: herself and the people whom she
-// trusts by their names, and those for whom these vouch by their author ids.
+// trustCircle is the set of people whose ratings count. The user and trusted people are keyed by name, and the authors
+// they vouch for by id.
 type trustCircle struct {
 	named   []string
-	authors map[string][]ledger.AuthorID // by which each of them speaks
+	authors map[string][]ledger.AuthorID // each person's author ids
 	owner   map[ledger.AuthorID]string
 	vouches map[string][]string
-	weights map[string]map[string]float64 // by whose vouches are left out
+	weights map[string]map[string]float64 // cache for weightsFor, by publisher
 }
 
 func (rt *Rater) buildCircle(trusted *people.Trust) (*trustCircle, error) {

@@ -16,25 +16,25 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// Image is an image somewhere, after its bytes were hashed.
+// Image is the result of hashing an image in the Docker Engine, an archive or a registry.
 type Image struct {
-	ID      digest.Digest   // in the Docker Engine; "": it is elsewhere
+	ID      digest.Digest   // Docker Engine image id; "" for other sources
 	Names   []string        // as docker images shows them
-	Origins []string        // REPO@DIGEST: where Docker has it from, or pushed it to
-	Root    digest.Digest   // of the manifest or index; "": its bytes could not be read
-	Configs []digest.Digest // of its platforms
-	// Altered is why its bytes are not what its config and manifest say.
+	Origins []string        // REPO@DIGEST that Docker pulled from or pushed to
+	Root    digest.Digest   // manifest or index digest; "" if unreadable
+	Configs []digest.Digest // config digest of each platform
+	// Altered is set if the image's content does not match its config and manifest.
 	Altered error
-	// Unread is why its bytes could not be read.
+	// Unread is set if the image could not be read.
 	Unread error
 }
 
-// Reader hashes images where they are, and keeps nothing of them.
+// Reader hashes images in place, without importing them.
 type Reader interface {
 	// Read hashes one image; source is as for publish.
 	Read(ctx context.Context, source string, insecure bool, report func(item string, done, total int64)) (Image, error)
-	// ReadEngine hashes what the Docker Engine has, and gives each image once, as soon as
-	// it is known. Calls of found do not overlap.
+	// ReadEngine hashes all images in the Docker Engine, and calls found once for each as soon as it is done. Calls of
+	// found do not overlap.
 	ReadEngine(ctx context.Context, report func(done, total int64), found func(Image)) error
 }
 

@@ -18,8 +18,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
-// equivalentDigests are the digests that an image has, as far as is known here. Its config is what makes
-// them one: who signed a manifest, signed the config in it.
+// equivalentDigests returns img's digest and those of the known manifests and indexes with the same config. A
+// signature on any of them covers the config, and so img.
 func (vf *Verifier) equivalentDigests(ctx context.Context, img Image) []digest.Digest {
 	all := []digest.Digest{img.Root}
 	add := func(d digest.Digest) {
@@ -29,7 +29,7 @@ func (vf *Verifier) equivalentDigests(ctx context.Context, img Image) []digest.D
 	}
 	for _, origin := range img.Origins {
 		_, d, _ := strings.Cut(origin, "@")
-		// Docker compared it as it pulled. What is here of it is better than its word.
+		// Docker verified this digest during the pull. Accept it unless the local manifest contradicts it.
 		if configs, err := vf.configs(ctx, digest.Digest(d), vf.localDocument); err != nil || intersects(configs, img.Configs) {
 			add(digest.Digest(d))
 		}
@@ -53,17 +53,17 @@ func intersects(a, b []digest.Digest) bool {
 	return slices.ContainsFunc(a, func(d digest.Digest) bool { return slices.Contains(b, d) })
 }
 
-// maxManifests bounds the documents of an image that are read for their configs.
+// maxManifests limits the manifests and indexes that are read to find an image's configs.
 const maxManifests = 1000
 
-// manifestGetter gives a manifest or an index.
+// manifestGetter returns the bytes of a manifest or index.
 type manifestGetter func(context.Context, digest.Digest) ([]byte, error)
 
 func (vf *Verifier) localDocument(_ context.Context, d digest.Digest) ([]byte, error) {
 	return vf.deps.Seeder.ReadBlob(d, image.MaxManifest)
 }
 
-// configs are those of all platforms of an image.
+// configs returns the config digests of all available platforms of the image root.
 func (vf *Verifier) configs(ctx context.Context, root digest.Digest, get manifestGetter) (all []digest.Digest, err error) {
 	todo := []digest.Digest{root}
 	for n := 0; n < len(todo); n++ {
@@ -93,10 +93,10 @@ func (vf *Verifier) configs(ctx context.Context, root digest.Digest, get manifes
 	return all, nil
 }
 
-// documentTimeout bounds the asking for the documents of a release that is not here.
+// documentTimeout limits the download of a release's manifests.
 const documentTimeout = 5 * time.Second
 
-// releaseConfigs are the configs of a release. Its documents come from who has them.
+// releaseConfigs returns the config digests of a release. It downloads the manifests if they are not stored locally.
 func (vf *Verifier) releaseConfigs(ctx context.Context, rec index.Record) ([]digest.Digest, error) {
 	if configs, err := vf.configs(ctx, rec.Digest, vf.localDocument); err == nil && len(configs) > 0 {
 		return configs, nil
@@ -119,21 +119,21 @@ func (vf *Verifier) releaseConfigs(ctx context.Context, rec index.Record) ([]dig
 	})
 }
 
-// imageLocation is the repository that a name means.
+// imageLocation is the repository and tag that a Docker image name resolves to.
 type imageLocation struct {
-	author         ledger.AuthorID // "": it is in another registry
+	author         ledger.AuthorID // "" for an upstream image
 	repo           string
 	tag            string
 	full           string // HOST/REPO:TAG in another registry
-	viaOwnRegistry bool   // it has this node's registry before it: the author's and nobody else's
-	isOrigin       bool   // this very image was loaded from there
+	viaOwnRegistry bool   // the name starts with this node's registry, so it is unambiguous
+	isOrigin       bool   // dockchain loaded this exact image from the repository
 }
 
-// target names a place of an author.
+// target returns AUTHOR-ID/REPO.
 func (p imageLocation) target() string { return string(p.author) + "/" + p.repo }
 
-// parseLocation reads a name as docker images shows it. ok is false for what was pushed to this
-// node under no author's name.
+// parseLocation resolves a name as shown by docker images. ok is false for an image that was pushed to this node
+// without an author prefix.
 func (vf *Verifier) parseLocation(name string, loaded func(string) (imageLocation, bool)) (p imageLocation, ok bool) {
 	if p, ok := loaded(name); ok {
 		return p, true
@@ -156,7 +156,7 @@ func (vf *Verifier) parseLocation(name string, loaded func(string) (imageLocatio
 	return p, !own || vf.deps.Puller.IsThirdParty(rest)
 }
 
-// qualifyName writes a name with its registry, as Docker reads it.
+// qualifyName adds Docker's default registry and namespace to name if they are missing.
 func qualifyName(name string) string {
 	first, _, more := strings.Cut(name, "/")
 	switch {

@@ -14,27 +14,26 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// States of an image. Of the names that it has, the worst counts.
+// Verification states of an image. An image with several names gets the worst of their states.
 const (
-	// Unknown: no known author has released or signed it whom this user trusts.
+	// Unknown means that no trusted author has released or signed the image.
 	Unknown = "unknown"
-	// Trusted: it is accepted, and a rule or somebody trusted stands behind it.
+	// Trusted means that the image is accepted, and meets a rule or is signed by a trusted person.
 	Trusted = "trusted"
-	// Unread: its bytes could not be read.
+	// Unread means that the image could not be read.
 	Unread = "unread"
-	// Refused: it was taken back, or a rule is not met.
+	// Refused means that the image was revoked or does not meet a rule.
 	Refused = "refused"
-	// Altered: its bytes are not what its config and manifest say, or not what its name
-	// was released as.
+	// Altered means that the content does not match the image's config and manifest, or the release of the same name.
 	Altered = "altered"
 )
 
-// statesBySeverity are in the order of what is worse.
+// statesBySeverity lists the states from least to most severe.
 var statesBySeverity = []string{Unknown, Trusted, Unread, Refused, Altered}
 
 const nobody = "no known author has released or signed it"
 
-// finding is what was found out about an image, under one name or all.
+// finding is the verification result for an image, under one of its names or overall.
 type finding struct {
 	state  string
 	reason string
@@ -48,7 +47,7 @@ func (f finding) worse(than finding) bool {
 	return slices.Index(statesBySeverity, f.state) > slices.Index(statesBySeverity, than.state)
 }
 
-// alteredFinding is a finding whose verdict is against the image, for its bytes.
+// alteredFinding returns a finding that rejects an image because its content does not match.
 func alteredFinding(name, why string) finding {
 	f := finding{state: Altered, reason: why}
 	f.Ref = name
@@ -63,7 +62,7 @@ func sentence(s string) string {
 	return strings.ToUpper(s[:1]) + strings.TrimSuffix(s[1:], ".") + "."
 }
 
-// evaluate finds out by what releases and signatures an image is known, and what they say.
+// evaluate checks img against the releases and signatures for each of its names, and returns the worst finding.
 func (vf *Verifier) evaluate(ctx context.Context, img Image) (finding, error) {
 	name := img.displayName()
 	switch {
@@ -93,7 +92,7 @@ func (vf *Verifier) evaluate(ctx context.Context, img Image) (finding, error) {
 	return out, nil
 }
 
-// displayName is one name for an image.
+// displayName returns the image's first name, or else its id or digest.
 func (img Image) displayName() string {
 	switch {
 	case len(img.Names) > 0:
@@ -107,7 +106,7 @@ func (img Image) displayName() string {
 func (vf *Verifier) checkName(ctx context.Context, img Image, name string, same []digest.Digest) (finding, error) {
 	p, ok := vf.parseLocation(name, func(name string) (imageLocation, bool) {
 		repo, id, ok := images.Loaded(vf.deps.Store.Storage(), name)
-		if !ok || img.ID == "" { // names in archives are of other machines
+		if !ok || img.ID == "" { // names in an archive may come from another machine
 			return imageLocation{}, false
 		}
 		_, tag, _ := strings.Cut(name[strings.LastIndexByte(name, '/')+1:], ":")
@@ -122,7 +121,7 @@ func (vf *Verifier) checkName(ctx context.Context, img Image, name string, same 
 	return vf.checkAuthorName(ctx, img, name, p, same)
 }
 
-// checkRegistryName asks the rules for the name that an image has in another registry.
+// checkRegistryName applies the user's rules to img under the upstream name full.
 func (vf *Verifier) checkRegistryName(ctx context.Context, img Image, name, full string, same []digest.Digest) (finding, error) {
 	f := finding{state: Unknown, reason: nobody}
 	why, ok, err := vf.deps.Approver.CheckLocal(ctx, full, same)
@@ -184,7 +183,7 @@ func (vf *Verifier) checkAuthorName(ctx context.Context, img Image, name string,
 	return alteredFinding(name, fmt.Sprintf("%s was released as other bytes", vf.deps.Catalog.RefOf(now[0].Author, now[0].Repo, now[0].Tag))), nil
 }
 
-// isFrom tells whether Docker pulled the image by a name, or pushed it there.
+// isFrom reports whether Docker pulled the image from, or pushed it to, the repository of name.
 func (img Image) isFrom(name string) bool {
 	repo := name[:strings.LastIndexByte(name, ':')+1]
 	return slices.ContainsFunc(img.Origins, func(origin string) bool {
@@ -193,7 +192,8 @@ func (img Image) isFrom(name string) bool {
 	})
 }
 
-// releaseOf finds the release of a place that has one of the digests, best under its tag.
+// releaseOf returns a release in p's repository that has one of the digests in same. It prefers p's tag, then
+// unrevoked releases.
 func (vf *Verifier) releaseOf(ctx context.Context, p imageLocation, same []digest.Digest) (rec index.Record, found bool, err error) {
 	for _, d := range same {
 		t, err := vf.deps.Catalog.MovedTarget(p.target() + "@" + d.String())
@@ -214,7 +214,7 @@ func (vf *Verifier) releaseOf(ctx context.Context, p imageLocation, same []diges
 	return rec, found, nil
 }
 
-// checkRelease gives the verdict on an image that is one that was released.
+// checkRelease returns the finding for an image that matches the release rec.
 func (vf *Verifier) checkRelease(ctx context.Context, rec index.Record, same []digest.Digest) (finding, error) {
 	f := finding{}
 	t, err := vf.deps.Catalog.MovedTarget(rec.Ref())
@@ -250,7 +250,7 @@ func (vf *Verifier) checkRelease(ctx context.Context, rec index.Record, same []d
 	return f, err
 }
 
-// failedReasons are the reasons against an image.
+// failedReasons joins the texts of the failed checks in v.
 func failedReasons(v ledger.Verdict) string {
 	var all []string
 	for _, r := range v.Reasons {
@@ -261,8 +261,8 @@ func failedReasons(v ledger.Verdict) string {
 	return strings.Join(all, " ")
 }
 
-// findTrustedRelease finds a release of an image under any name: by this user, or by somebody trusted.
-// What strangers released says nothing for it, and their taking it back nothing against it.
+// findTrustedRelease looks for a release of the image, under any name, by the user or a trusted person. An untrusted
+// author's release does not make the image trusted, nor does that author's revocation make it refused.
 func (vf *Verifier) findTrustedRelease(ctx context.Context, same []digest.Digest) (finding, error) {
 	out := finding{state: Unknown, reason: nobody}
 	var stranger *store.ReleaseAt

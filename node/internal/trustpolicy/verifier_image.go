@@ -21,14 +21,12 @@ import (
 type VerifyRequest struct {
 	Target   string `json:"target"`             // a release by its name or link, or an image as in a PublishRequest
 	Insecure bool   `json:"insecure,omitempty"` // allows plain HTTP and unverified TLS for a docker:// target
-	// Quick trusts that the bytes of a release on this node are still those that were checked when
-	// they arrived, and does not hash them again.
+	// Quick skips rehashing a release that is stored on this node, and relies on the check made at download.
 	Quick bool `json:"quick,omitempty"`
 }
 
-// VerifyImage tells whether an image may be used. A name is a release's if one is known, and else
-// an image's that the Docker Engine has. Whoever shares an image of another registry neither
-// signed nor released it.
+// VerifyImage checks whether an image may be used. A name resolves to a known release, or else to an image in the
+// Docker Engine. Sharing an upstream image counts as neither signing nor releasing it.
 func (vf *Verifier) VerifyImage(ctx context.Context, req VerifyRequest, report func(transfers.Progress)) (Verified, error) {
 	v, img, err := vf.verify(ctx, req, report)
 	if !req.Quick && ctx.Err() == nil {
@@ -60,7 +58,7 @@ func (img Image) copyName(source string) string {
 	return ""
 }
 
-// verify also gives the image, if one was read.
+// verify checks req.Target as a release, or else hashes it as an image. It also returns the hashed image, if any.
 func (vf *Verifier) verify(ctx context.Context, req VerifyRequest, report func(transfers.Progress)) (v Verified, _ *Image, err error) {
 	report = transfers.Reporter(report)
 	var unreleased error
@@ -80,7 +78,7 @@ func (vf *Verifier) verify(ctx context.Context, req VerifyRequest, report func(t
 	d, isDigest := image.MeantDigest(req.Target)
 	switch {
 	case err != nil && isDigest && (errdefs.IsNotFound(err) || errors.Is(err, errdefs.ErrNoEngine)):
-		img = Image{Root: d} // of a release whose bytes are somewhere else
+		img = Image{Root: d} // no local content: check the digest alone
 	case err != nil && unreleased != nil && (!errors.Is(unreleased, errdefs.ErrBadRequest) || strings.Contains(req.Target, "/")):
 		return Verified{}, nil, unreleased
 	case err != nil:
@@ -101,7 +99,7 @@ func (vf *Verifier) verify(ctx context.Context, req VerifyRequest, report func(t
 	return f.Verified, &img, nil
 }
 
-// IsSource tells whether a target says itself where the image is.
+// IsSource reports whether target starts with a transport, such as docker-daemon: or oci:.
 func IsSource(target string) bool {
 	kind, _, ok := strings.Cut(target, ":")
 	switch kind {
@@ -111,31 +109,31 @@ func IsSource(target string) bool {
 	return false
 }
 
-// isTag knows docker:24 and oci:latest for what they are: an image of that name.
+// isTag reports whether target is a tag of the image named docker, such as docker:24, rather than a docker:// source.
 func isTag(target string) bool {
 	kind, rest, _ := strings.Cut(target, ":")
 	return kind == "docker" && !strings.HasPrefix(rest, "//")
 }
 
-// Checked is an image in the Docker Engine, with what this node knows about it.
+// Checked is the verification result for one image in the Docker Engine.
 type Checked struct {
 	ID     digest.Digest `json:"id"`
 	Names  []string      `json:"names"` // as shown by docker images; none: the image is dangling
 	State  string        `json:"state"` // trusted, refused, unknown, altered or unread
 	Why    string        `json:"why"`
-	Ref    string        `json:"ref,omitempty"`    // the release that it is, if it is one
-	Author string        `json:"author,omitempty"` // author of that release
+	Ref    string        `json:"ref,omitempty"`    // the matching release, if any
+	Author string        `json:"author,omitempty"` // author of the matching release
 }
 
-// CheckedAll are all images in a Docker Engine.
+// CheckedAll lists the verification results for all images in the Docker Engine.
 type CheckedAll struct {
 	Images []Checked `json:"images"`
 }
 
-// maxParallelVerifies is how many images are judged while others are hashed.
+// maxParallelVerifies limits the images that are evaluated concurrently while hashing continues.
 const maxParallelVerifies = 8
 
-// VerifyAll tells of all images that the Docker Engine has.
+// VerifyAll verifies every image in the Docker Engine, and returns the results worst first.
 func (vf *Verifier) VerifyAll(ctx context.Context, report func(transfers.Progress)) (CheckedAll, error) {
 	report = transfers.Reporter(report)
 	if vf.deps.ImageReader == nil {

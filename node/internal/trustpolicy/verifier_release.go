@@ -16,22 +16,22 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// Verified is the answer to "may this content be accepted here?".
+// Verified is the result of verifying one image.
 type Verified struct {
 	Ref    string           `json:"ref"`
 	Digest string           `json:"digest,omitempty"`
 	Author string           `json:"author,omitempty"`
-	Names  []authorlog.Name `json:"names,omitempty"` // the domains and accounts that name the author
+	Names  []authorlog.Name `json:"names,omitempty"` // the author's verified domains and accounts
 	Magnet string           `json:"magnet,omitempty"`
 	Local  bool             `json:"local"` // the bytes are on this node, and were hashed again
 	// Copy says whose bytes were checked: "node", "docker", or the file or registry that the request named. It is
 	// left out if only signatures were checked.
 	Copy string `json:"copy,omitempty"`
-	// Foreign is the number of layers that no node has, because their maker allows nobody else to
-	// distribute them. They are not checked. 0 if the image is not on this node.
+	// Foreign is the number of non-distributable layers, which no node stores or checks. It is 0 if the image is not
+	// on this node.
 	Foreign int              `json:"foreign,omitempty"`
 	Verdict ledger.Verdict   `json:"verdict"`
-	Moved   []authorlog.Move `json:"moved,omitempty"` // how the name came to its present author
+	Moved   []authorlog.Move `json:"moved,omitempty"` // transfers of the repository to its current owner
 	// Shared describes an image of another registry, and who shares it. It does not affect the
 	// verdict.
 	Shared *authorlog.Shared `json:"shared,omitempty"`
@@ -44,9 +44,8 @@ const (
 	copyDocker = "docker"
 )
 
-// VerifyRelease asks for the verdict on a release that this node knows. Where its
-// content is here, every byte is hashed again, unless it is to be quick. A verdict
-// against it is an answer, not an error.
+// VerifyRelease verifies a known release. Locally stored content is hashed again unless req.Quick is set. A rejection
+// is reported in the result, not as an error.
 func (vf *Verifier) VerifyRelease(ctx context.Context, req VerifyRequest, report func(transfers.Progress)) (Verified, error) {
 	t, err := vf.deps.Catalog.MovedTarget(req.Target)
 	if err != nil {
@@ -109,7 +108,7 @@ func (vf *Verifier) verifyRecord(ctx context.Context, t authorlog.Target, rec in
 	return v, err
 }
 
-// describe tells of a release what needs no proof.
+// describe returns a Verified with rec's metadata and no verdict yet.
 func (vf *Verifier) describe(t authorlog.Target, rec index.Record) Verified {
 	v := Verified{Ref: vf.deps.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag), Digest: rec.Digest.String(), Author: string(rec.Author), Moved: t.Moved}
 	v.Names = vf.deps.Catalog.Claims().NamesOf(rec.Author)
@@ -120,13 +119,13 @@ func (vf *Verifier) describe(t authorlog.Target, rec index.Record) Verified {
 	return v
 }
 
-// add has a reason count for the verdict.
+// add appends a reason to the verdict. A failed reason makes it a rejection.
 func (v *Verified) add(why ledger.Reason) {
 	v.Verdict.Reasons = append(v.Verdict.Reasons, why)
 	v.Verdict.Accepted = v.Verdict.Accepted && why.OK
 }
 
-// hashContent hashes every blob of a held image again, and derives its torrent if all of it is here.
+// hashContent rehashes every blob of a local image. If all platforms are stored, it also recomputes the infohash.
 func (vf *Verifier) hashContent(ctx context.Context, hold *images.LocalImage, root digest.Digest, report func(transfers.Progress)) *ledger.Content {
 	done := int64(0)
 	for i, b := range hold.Map.Blobs {

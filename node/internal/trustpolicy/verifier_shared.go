@@ -13,8 +13,8 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// withSharers adds to an answer who shares the image, which is neither a signature nor a
-// release. Nobody's sharing makes an image known that is not.
+// withSharers adds the image's sharers to the result v, err. A share is neither a signature nor a release, so shares
+// alone never make an unknown image pass.
 func (vf *Verifier) withSharers(ctx context.Context, target string, same []digest.Digest, v Verified, err error) (Verified, error) {
 	if err != nil && !errdefs.IsNoRelease(err) {
 		return v, err
@@ -33,8 +33,8 @@ func (vf *Verifier) withSharers(ctx context.Context, target string, same []diges
 	return Verified{}, fmt.Errorf("%w: %s; %s, which says only what the tag was", errdefs.ErrNotFound, nobody, countSharers(v.Shared, same))
 }
 
-// checkSignatures tells what signatures and the user's rules say of an image that is shared, and need not be
-// here. ok is false where they say nothing.
+// checkSignatures applies the user's rules to a shared image, which need not be stored locally. ok is false if no rule
+// matches and no trusted person signed it.
 func (vf *Verifier) checkSignatures(ctx context.Context, name string, k *authorlog.KnownImage) (v Verified, ok bool) {
 	ref, err := upstream.ParseRef(name)
 	if err != nil || len(k.Said) == 0 {
@@ -55,7 +55,7 @@ func (vf *Verifier) checkSignatures(ctx context.Context, name string, k *authorl
 	return f.Verified, true
 }
 
-// countSharers counts those who share an image, and those of them who mean the one that is here.
+// countSharers describes how many people share an image, and how many of them report one of the digests in same.
 func countSharers(s *authorlog.Shared, same []digest.Digest) string {
 	text := fmt.Sprintf("%d people share it", s.People)
 	if s.People == 1 {

@@ -9,9 +9,9 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// MayName says why an author should not have a name, as an ErrAliasTaken: repositories
-// that were pushed here, or images of another registry, could not be pulled any more. A
-// name that an author has already hides nothing more.
+// MayName checks whether an alias may be assigned to an author. It returns ErrAliasTaken if the alias would shadow
+// pushed repositories or an upstream registry. A name that already refers to an author is allowed, because it shadows
+// nothing new.
 func (r *Registry) MayName(_ context.Context, a authorlog.Alias) error {
 	if a.Force || !authorRegexp().MatchString(a.Name) {
 		return nil
@@ -39,7 +39,7 @@ func (r *Registry) MayName(_ context.Context, a authorlog.Alias) error {
 // maxNamesShown is how many repositories a message names.
 const maxNamesShown = 3
 
-// describeAlias says which author a petname means.
+// describeAlias returns a phrase for error messages that says which author the alias name refers to.
 func (r *Registry) describeAlias(ctx context.Context, name string) string {
 	if r.lists != nil {
 		aliases, err := r.lists.Aliases(ctx)

@@ -14,17 +14,17 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// maxReplaced bounds the older documents that one takes the place of.
+// maxReplaced limits the older attachments that one call of Attach deletes.
 const maxReplaced = 100
 
-// Attach puts a document beside an image in a repository of this node's author, "me/app", as
-// a push by oras attach would, and releases it. It takes the place of those of its type.
+// Attach stores content as a referrer of subject, like oras attach, and releases it. name must be a repository of this
+// node's author, such as "me/app". Older referrers of the same artifact type are deleted.
 func (r *Registry) Attach(ctx context.Context, name string, subject image.Descriptor, artifactType string, content []byte) (digest.Digest, error) {
 	repo, err := r.parseRepository(name)
 	if err != nil || repo.owner != ownMine {
 		return "", fmt.Errorf("%w: you cannot attach anything to the images of %s here", errdefs.ErrNotYours, name)
 	}
-	defer r.Blobs.Lease()() // until the repositories say what needs them
+	defer r.Blobs.Lease()() // protects the blobs until the repository references them
 	adopted := map[digest.Digest]int64{}
 	put := func(mediaType string, b []byte) (ocispec.Descriptor, error) {
 		d := ocispec.Descriptor{MediaType: mediaType, Digest: digest.FromBytes(b), Size: int64(len(b))}
@@ -35,7 +35,7 @@ func (r *Registry) Attach(ctx context.Context, name string, subject image.Descri
 	if err != nil {
 		return "", err
 	}
-	layer.Annotations = map[string]string{ocispec.AnnotationTitle: "image.proof"} // as which oras pull writes it
+	layer.Annotations = map[string]string{ocispec.AnnotationTitle: "image.proof"} // the file name for oras pull
 	config, err := put(ocispec.MediaTypeEmptyJSON, ocispec.DescriptorEmptyJSON.Data)
 	if err != nil {
 		return "", err
@@ -70,7 +70,7 @@ func (r *Registry) Attach(ctx context.Context, name string, subject image.Descri
 	return manifest.Digest, r.Referrers.PublishReferrers(ctx, repo.name, subject.Digest)
 }
 
-// replaceAttachments deletes all documents of a type beside an image but one.
+// replaceAttachments deletes subject's referrers of the given artifact type, except the one with digest by.
 func (r *Registry) replaceAttachments(name string, subject digest.Digest, artifactType string, by digest.Digest) error {
 	old, _, err := r.repositories.referrers(name, subject, "", maxReplaced, artifactType)
 	for _, m := range old {

@@ -10,32 +10,30 @@ import (
 // maxBatch bounds the changes that share a transaction.
 const maxBatch = 64
 
-// batcher lets changes that come at the same time share one transaction, for it
-// is the sync that takes the time. There is no goroutine of its own: the first to
-// come writes, and those who come while it writes form the next batch, which one
-// of them writes.
+// batcher implements group commit: concurrent changes share one transaction, because the sync dominates the cost. It
+// has no goroutine. The first caller writes, and callers that arrive meanwhile form the next batch, which one of them
+// writes.
 type batcher struct {
 	bucket kv.Bucket
 
 	mu      sync.Mutex
 	waiting []*change
-	busy    bool // somebody writes
+	busy    bool // a batch is being written
 }
 
-// change is one of a batch on its way.
+// change is a pending write in a batch.
 type change struct {
 	do    func(kv.Txn) error
-	frees bool // it makes room, and works on a full disk
+	frees bool // frees space, so it must work on a full disk
 	err   error
-	wake  chan bool // true: it is written, or failed with err; false: you write the next batch
+	wake  chan bool // true: finished, see err; false: the receiver must write the next batch
 }
 
-// update returns when what do wrote is durable. A do that returns an error must
-// not have written anything before: others share its transaction. It may be called
-// twice.
+// update runs do in a shared transaction, and returns once the result is durable. do may be called twice. If it
+// returns an error it must not have written anything, because the transaction is still committed.
 func (b *batcher) update(do func(kv.Txn) error) error { return b.run(&change{do: do}) }
 
-// free is update for what makes room, which works on a full disk too.
+// free is like update, for changes that free space. It also works on a full disk.
 func (b *batcher) free(do func(kv.Txn) error) error { return b.run(&change{do: do, frees: true}) }
 
 func (b *batcher) run(c *change) error {
@@ -51,9 +49,9 @@ func (b *batcher) run(c *change) error {
 	return c.err
 }
 
-// lead writes one batch, which c is the first of, and hands over.
+// lead writes the batch that starts with c, and then wakes the leader of the next batch.
 func (b *batcher) lead(c *change) {
-	runtime.Gosched() // those the last batch woke come along, instead of waiting for a batch of one
+	runtime.Gosched() // let the callers that the last batch woke join this one
 	b.mu.Lock()
 	n := min(len(b.waiting), maxBatch)
 	batch := append([]*change(nil), b.waiting[:n]...)
@@ -76,8 +74,8 @@ func (b *batcher) lead(c *change) {
 	b.busy = false
 }
 
-// write writes a batch and sets the err of each. When the whole does not go, as
-// when it is too big for one transaction or the disk is full, each goes by itself.
+// write commits a batch and sets each change's err. If the commit fails, for example because the batch is too big or
+// the disk is full, it retries each change separately.
 func (b *batcher) write(batch []*change) {
 	failed := b.bucket.Update(func(tx kv.Txn) error {
 		for _, c := range batch {

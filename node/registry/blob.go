@@ -15,7 +15,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/views"
 )
 
-// getBlob answers the bytes of a blob, or ranges of them.
+// getBlob handles GET and HEAD requests for a blob, including range requests.
 func (r *Registry) getBlob(x *requestState) (err error) {
 	d, err := parseDigest(x.last)
 	if err != nil {
@@ -30,7 +30,7 @@ func (r *Registry) getBlob(x *requestState) (err error) {
 	if err != nil {
 		return err
 	}
-	defer close() // it was only read
+	defer close() // read-only
 	patience.watch(c)
 	size, err := c.Seek(0, io.SeekEnd)
 	if err != nil {
@@ -57,7 +57,7 @@ func (r *Registry) getBlob(x *requestState) (err error) {
 			r.log.Warn("sending a blob was cut off", "digest", d, "name", x.repo.name, "err", err)
 		}
 		if h.Get("Content-Encoding") != "" {
-			panic(http.ErrAbortHandler) // its length is not told, so only a broken connection says that this is not all
+			panic(http.ErrAbortHandler) // without Content-Length, only an abort signals truncation
 		}
 	}
 	if x.w.status < http.StatusBadRequest {
@@ -66,20 +66,20 @@ func (r *Registry) getBlob(x *requestState) (err error) {
 	return nil
 }
 
-// isSizeProbe tells of who asks for the size of something that nobody need bring for that.
+// isSizeProbe reports whether req is a HEAD that can be answered without starting to download c.
 func isSizeProbe(req *http.Request, c io.ReadSeeker) bool {
 	rests, ok := c.(interface{ Rests() bool })
 	return ok && rests.Rests() && req.Method == http.MethodHead
 }
 
-// sendBlob answers with what the client wants of a blob. The error is that of reading.
+// sendBlob writes the requested range of c to the client, compressed if that helps. It returns only read errors.
 func (r *Registry) sendBlob(x *requestState, c io.ReadSeeker, size int64, p *idleTimer) error {
 	f, ok := c.(*os.File)
 	if ok {
 		if how := r.encoder.selectCoding(x.req, f, size, r.Now()); how != nil {
 			return r.sendEncoded(x, f, size, how)
 		}
-		// The system sends it.
+		// Passing the *os.File allows sendfile.
 		http.ServeContent(x.w, x.req, "", time.Time{}, f)
 		return nil
 	}
@@ -88,7 +88,7 @@ func (r *Registry) sendBlob(x *requestState, c io.ReadSeeker, size int64, p *idl
 	return w.err
 }
 
-// watchedReader remembers why reading ended, and waits for each byte with patience.
+// watchedReader applies an idle timeout to each read, and remembers the read error, which http.ServeContent discards.
 type watchedReader struct {
 	io.ReadSeeker
 	idle *idleTimer
@@ -107,21 +107,23 @@ func (w *watchedReader) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// countServed has it counted what the client gets from now on of what was not pushed here.
+// countServed starts counting the bytes of a response with pulled (not pushed) content. The flag says whether the
+// content was already cached.
 func (r *Registry) countServed(x *requestState, here bool) {
 	if r.counter != nil {
 		x.w.count = r.counter.Gives(x.repo.name, here)
 	}
 }
 
-// isDamaged checks a blob before a client is told that it need not push it.
+// isDamaged reports whether stored blob d fails its digest check. Call it before telling a client that it need not
+// push d.
 func (r *Registry) isDamaged(x *requestState, d digest.Digest) bool {
 	x.w.clearDeadlines()
 	return errors.Is(r.Blobs.CheckCached(x.req.Context(), d, nil), blobs.ErrDigestMismatch)
 }
 
-// findBlob opens what is linked to the repository, and where that is not all there
-// is, what lies beyond.
+// findBlob opens blob d from the pushed repository, or else from a released or upstream image of that name. It also
+// returns a function that closes the blob.
 func (r *Registry) findBlob(x *requestState, d digest.Digest) (io.ReadSeeker, func() error, error) {
 	repo := x.repo
 	if repo.writable() {
@@ -129,7 +131,7 @@ func (r *Registry) findBlob(x *requestState, d digest.Digest) (io.ReadSeeker, fu
 		if err != nil {
 			return nil, nil, err
 		}
-		if ok && x.req.Method == http.MethodGet { // a HEAD may be of a push of another image
+		if ok && x.req.Method == http.MethodGet { // a HEAD may be part of pushing another image
 			if err := r.refuseBlocked(repo, d); err != nil {
 				return nil, nil, err
 			}
@@ -138,7 +140,7 @@ func (r *Registry) findBlob(x *requestState, d digest.Digest) (io.ReadSeeker, fu
 			return nil, nil, noBlob(d.String())
 		}
 		if ok {
-			if _, err := r.Blobs.Use(d); err != nil { // so that who found it finds it when its manifest comes
+			if _, err := r.Blobs.Use(d); err != nil { // keeps the blob until the client pushes its manifest
 				return nil, nil, err
 			}
 			f, err := r.Blobs.Open(d)

@@ -22,39 +22,38 @@ import (
 	"github.com/dockchains/dockchain/p2p/press"
 )
 
-// Layers lie here as the tar files that they are. Who says that it decodes what comes encoded
-// (RFC 9110, 8.4: containerd does, and all clients whose HTTP is Go's) gets them compressed on
-// their way from another machine, and has the same bytes in the end. An answer may have parts
-// that are not compressed, where the link is quicker than that.
+// Layers may be stored as uncompressed tar files. They are compressed in transit for remote clients that accept a
+// content coding (RFC 9110, 8.4), as containerd and all clients built on Go's net/http do. The client ends up with the
+// same bytes. Blocks are sent uncompressed while the link is faster than the compressor.
 
 const (
-	// minEncodedSize is how long a blob is that is worth it.
+	// minEncodedSize is the size of the smallest blob that is worth compressing.
 	minEncodedSize = 64 << 10
-	// encodedBlock is how much is compressed at one time, plainBlock how much goes as it is: few
-	// of these tell how quick a link is.
+	// encodedBlock is the block size for compression. plainBlock is the size of uncompressed blocks, small enough that
+	// a few writes reveal the link's speed.
 	encodedBlock = 256 << 10
 	plainBlock   = 64 << 10
-	// maxConcurrentEncodes bounds the answers that have memory for compressing. That takes one core in all, so more
-	// would only wait.
+	// maxConcurrentEncodes limits the responses that hold compression buffers. All compression shares one core, so
+	// more would only wait.
 	maxConcurrentEncodes = 32
-	// gunzipRate is how many bytes a second clients unpack of gzip, about: over a quicker link they
-	// are better off without.
+	// gunzipRate is roughly how many bytes per second clients can gunzip. On a faster link, gzip would slow them down.
 	gunzipRate = 100 << 20
 )
 
-// A coding is a way to send a blob. All answers in one take one core for compressing.
+// A coding is an HTTP content coding for blobs. All responses with the same coding share one compressor, and so one
+// core.
 type coding struct {
 	name        string
 	compressor  *press.Press
-	maxLinkRate float64 // no link that is quicker is worth it, in bytes a second; 0: the press tells
-	head        []byte  // begins an answer
-	// plain appends a block as it is.
+	maxLinkRate float64 // bytes per second above which not to compress; 0: the compressor decides
+	head        []byte  // the stream's header
+	// plain appends block to b, framed but uncompressed.
 	plain func(b, block []byte) []byte
-	// tail ends an answer, whose content has that CRC-32 and length.
+	// tail appends the stream's trailer, given the content's CRC-32 and length.
 	tail func(b []byte, sum uint32, n int64) []byte
 }
 
-// newCodings are those that are known here, the better one first.
+// newCodings returns the supported content codings in order of preference.
 func newCodings() ([]*coding, error) {
 	z, err := press.Zstd(encodedBlock)
 	if err != nil {
@@ -72,15 +71,15 @@ func newCodings() ([]*coding, error) {
 	}, nil
 }
 
-// plainFrame appends a frame of zstd (RFC 8878) whose blocks are raw.
+// plainFrame appends block to b as a zstd frame of raw blocks (RFC 8878).
 func plainFrame(b, block []byte) []byte {
 	const most = 128 << 10
-	b = append(b, 0x28, 0xb5, 0x2f, 0xfd, 0xa0) // one segment, whose length has four bytes
+	b = append(b, 0x28, 0xb5, 0x2f, 0xfd, 0xa0) // single segment, 4-byte content size
 	b = binary.LittleEndian.AppendUint32(b, uint32(len(block)))
 	for part := range slices.Chunk(block, most) {
 		header := uint32(len(part)) << 3
 		if block = block[len(part):]; len(block) == 0 {
-			header |= 1 // the last one
+			header |= 1 // Last_Block
 		}
 		b = append(b, byte(header), byte(header>>8), byte(header>>16))
 		b = append(b, part...)
@@ -88,11 +87,12 @@ func plainFrame(b, block []byte) []byte {
 	return b
 }
 
-// appendDeflated appends a block that refers to nothing before it, and ends where a byte does.
+// appendDeflated appends block to b as deflate data that has no back-references to earlier blocks and ends on a byte
+// boundary.
 func appendDeflated(w *flate.Writer, b, block []byte) []byte {
 	to := appender(b)
 	w.Reset(&to)
-	_, _ = w.Write(block) // an appender takes all
+	_, _ = w.Write(block) // appender never fails
 	_ = w.Flush()
 	return to
 }
@@ -104,7 +104,7 @@ func (a *appender) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// appendStored appends a block in the parts that deflate has for what is not compressed (RFC 1951).
+// appendStored appends block to b as uncompressed deflate blocks (RFC 1951).
 func appendStored(b, block []byte) []byte {
 	for part := range slices.Chunk(block, 1<<16-1) {
 		n := uint16(len(part))
@@ -114,17 +114,17 @@ func appendStored(b, block []byte) []byte {
 	return b
 }
 
-// endGzip appends an empty last part, and what gzip has after it (RFC 1952).
+// endGzip appends an empty final deflate block and the gzip trailer (RFC 1952).
 func endGzip(b []byte, sum uint32, n int64) []byte {
 	b = binary.LittleEndian.AppendUint32(append(b, 1, 0, 0, 0xff, 0xff), sum)
 	return binary.LittleEndian.AppendUint32(b, uint32(n))
 }
 
-// encoder has the codings, and what came of them.
+// encoder holds the content codings, compression statistics, and the measured link speeds of clients.
 type encoder struct {
 	codings []*coding
-	saved   atomic.Int64 // bytes that blobs were shorter by
-	active  atomic.Int32 // answers that may be compressed
+	saved   atomic.Int64 // bytes saved by compression
+	active  atomic.Int32 // responses that want compression buffers
 
 	links *cache.LRU[netip.Addr, linkSpeed]
 }
@@ -133,20 +133,20 @@ func newEncoder(codings []*coding) *encoder {
 	return &encoder{codings: codings, links: cache.New[netip.Addr, linkSpeed](maxHosts)}
 }
 
-// linkSpeed is how quick the link to a client was at the end of the last answer.
+// linkSpeed records whether a client's link was too fast for compression during the last response.
 type linkSpeed struct {
 	fast bool
 	at   time.Time
 }
 
-// fastLinkTTL is for how long a client whose link was quick gets blobs as they are.
+// fastLinkTTL is how long a client on a fast link is sent uncompressed blobs before its link is measured again.
 const fastLinkTTL = 10 * time.Minute
 
-// Saved is how many bytes blobs were shorter by on their way to clients.
+// Saved returns the number of bytes that compressing blobs in transit has saved.
 func (r *Registry) Saved() int64 { return r.encoder.saved.Load() }
 
-// selectCoding tells how the client gets a blob of a file; nil: as it is. What is asked for in part
-// is never encoded, nor is what comes compressed. Who sends HEAD wants to know the length.
+// selectCoding returns the content coding for sending f, or nil to send it unchanged. It never encodes ranges, already
+// compressed blobs, or HEAD responses, which must report the real length.
 func (e *encoder) selectCoding(req *http.Request, f *os.File, size int64, now time.Time) *coding {
 	if req.Method == http.MethodHead {
 		return nil
@@ -170,7 +170,8 @@ func (e *encoder) selectCoding(req *http.Request, f *os.File, size int64, now ti
 	return c
 }
 
-// codingOf is the coding that a client likes best, the first one of several.
+// codingOf returns the coding with the highest weight in an Accept-Encoding header, or nil. Ties go to the earlier
+// coding.
 func codingOf(codings []*coding, header []string) (best *coding) {
 	most := 0.0
 	for _, c := range codings {
@@ -182,7 +183,7 @@ func codingOf(codings []*coding, header []string) (best *coding) {
 			q := 1.0
 			if weighted {
 				weight, _ = strings.CutPrefix(strings.ToLower(strings.TrimSpace(weight)), "q=")
-				q, _ = strconv.ParseFloat(weight, 64) // 0: not wanted
+				q, _ = strconv.ParseFloat(weight, 64) // an invalid weight is 0: not accepted
 			}
 			if q > most {
 				most, best = q, c
@@ -192,13 +193,13 @@ func codingOf(codings []*coding, header []string) (best *coding) {
 	return best
 }
 
-// clientOf is the address that a request came from; not valid where it has none.
+// clientOf returns the request's remote IP address, or the zero Addr if it has none.
 func clientOf(req *http.Request) netip.Addr {
 	at, _ := netip.ParseAddrPort(req.RemoteAddr)
 	return at.Addr().Unmap().WithZone("")
 }
 
-// isLocalAddr tells whether an address is one of this machine.
+// isLocalAddr reports whether a belongs to this machine. It returns true when in doubt.
 func isLocalAddr(a netip.Addr) bool {
 	if !a.IsValid() || a.IsLoopback() {
 		return true
@@ -215,7 +216,7 @@ func (e *encoder) linkTo(a netip.Addr, now time.Time) (link linkSpeed, known boo
 	return link, known && now.Sub(link.at).Abs() < fastLinkTTL
 }
 
-// buffers are for a block, and for what becomes of it.
+// buffers holds the input and output buffers for encoding one block, and their pool.
 type buffers struct {
 	in, out []byte
 	of      *sync.Pool
@@ -227,15 +228,15 @@ func buffersFor(block int) *sync.Pool {
 	return p
 }
 
-// encodedBuffers are for blocks that may be compressed, and plainBuffers for the others.
+// encodedBuffers and plainBuffers pool the buffers for compressed and uncompressed blocks.
 var encodedBuffers, plainBuffers = buffersFor(encodedBlock), buffersFor(plainBlock)
 
-// sendEncoded answers with a blob. The error is that of reading: the client is to see that
-// something lacks then.
+// sendEncoded sends f with content coding c. It returns only read errors, after which the caller must abort the
+// response so that the client notices the truncation.
 func (r *Registry) sendEncoded(x *requestState, f *os.File, size int64, c *coding) error {
 	h := x.w.Header()
 	h.Set("Content-Encoding", c.name)
-	h.Set("ETag", "W/"+h.Get("ETag")) // these are not the bytes that ranges are of
+	h.Set("ETag", "W/"+h.Get("ETag")) // weak, because ranges refer to the unencoded bytes
 	x.w.WriteHeader(http.StatusOK)
 	client := clientOf(x.req)
 	last, known := r.encoder.linkTo(client, r.Now())
@@ -255,7 +256,7 @@ func (r *Registry) sendEncoded(x *requestState, f *os.File, size int64, c *codin
 				buf.of.Put(buf)
 				buf = more
 			}
-			defer r.encoder.active.Add(-1) // this is once: it keeps the memory
+			defer r.encoder.active.Add(-1) // deferred at most once; the buffer is held to the end
 		}
 		block := buf.in[:min(left, a.step())]
 		if _, err := io.ReadFull(f, block); err != nil {
@@ -282,15 +283,15 @@ func (r *Registry) sendEncoded(x *requestState, f *os.File, size int64, c *codin
 	return nil
 }
 
-// encodedResponse is a blob on its way.
+// encodedResponse is the adaptive compression state of one blob response.
 type encodedResponse struct {
 	*coding
 	link    press.Link
 	density press.Density
-	isPlain bool // there was no memory left for compressing it
+	isPlain bool // no compression buffer was available
 }
 
-// step is how much is sent next.
+// step returns the size of the next block.
 func (a *encodedResponse) step() int64 {
 	if a.link.Quick || a.isPlain {
 		return plainBlock
@@ -298,7 +299,7 @@ func (a *encodedResponse) step() int64 {
 	return encodedBlock
 }
 
-// encode appends a block, compressed where that pays.
+// encode appends block to b, compressed if that speeds up the transfer.
 func (a *encodedResponse) encode(b, block []byte) []byte {
 	if a.link.Quick || a.isPlain {
 		a.compressor.Rests()

@@ -17,9 +17,8 @@ import (
 	"github.com/dockchains/dockchain/internal/retry"
 )
 
-// awaitFirstByte waits for the first byte that is asked for: until it is here, the answer can
-// still be a refusal, and the client can go on to another host. After that it only can be
-// cut.
+// awaitFirstByte waits until the byte at offset from is readable. Until the header is sent, the response can still be
+// an error, which lets the client try another host. Afterwards it can only be aborted.
 func awaitFirstByte(ctx context.Context, c io.ReadSeeker, from int64) error {
 	if _, err := c.Seek(from, io.SeekStart); err != nil {
 		return err
@@ -36,11 +35,12 @@ func awaitFirstByte(ctx context.Context, c io.ReadSeeker, from int64) error {
 	return err
 }
 
-// headerTimeout is how long a client waits for the head of an answer while something comes that it
-// may not see yet: containerd gives up after 30 seconds.
+// headerTimeout is how long the response header is delayed while only unverified data is arriving. containerd gives up
+// after 30 seconds.
 const headerTimeout = 20 * time.Second
 
-// isArrivingUnverified waits for the first byte, and tells whether it is better to begin without one.
+// isArrivingUnverified waits up to headerTimeout for c to become readable. It reports whether only unverified data has
+// arrived by then, in which case the header should be sent anyway.
 func isArrivingUnverified(ctx context.Context, c io.ReadSeeker) bool {
 	u, ok := c.(unverifiedBlob)
 	if !ok {
@@ -51,8 +51,8 @@ func isArrivingUnverified(ctx context.Context, c io.ReadSeeker) bool {
 	return errors.Is(u.Await(ctx), context.DeadlineExceeded) && u.Unseen() > 0
 }
 
-// rangeStart is the first byte that a Range header asks for, as far as it reads:
-// http.ServeContent judges it.
+// rangeStart returns the first offset in a Range header, or 0 if it is malformed. http.ServeContent does the
+// validation.
 func rangeStart(header string, size int64) int64 {
 	first, _, _ := strings.Cut(strings.TrimPrefix(header, "bytes="), ",")
 	from, to, _ := strings.Cut(strings.TrimSpace(first), "-")
@@ -70,15 +70,17 @@ func rangeStart(header string, size int64) int64 {
 	return n
 }
 
-// rangeReaders are the clients that read a blob in several parts. containerd 2 asks for many at
-// once, from one host: where the first answer was good, an error in place of a later one
-// ends the pull, and a cut makes it begin at that byte with any host, if no part after it
-// was cut before (core/remotes/docker/fetcher.go, httpreadseeker.go).
+// rangeReaders tracks clients that download a blob with concurrent range requests, so that failures are reported in a
+// way that they recover from.
+//
+// containerd 2 requests many ranges from one host. After the first response has succeeded, an error status for a later
+// range fails the pull. An aborted response instead makes it resume at that offset with any host, provided that no
+// later range was aborted first (core/remotes/docker/fetcher.go, httpreadseeker.go).
 type rangeReaders struct {
 	mu      sync.Mutex
-	last    *cache.LRU[readerKey, time.Time] // when a good answer began, if none was cut since
-	aborted *cache.LRU[readerKey, time.Time] // when one was cut
-	waiting map[readerKey][]int64            // the first bytes of those that did not begin yet
+	last    *cache.LRU[readerKey, time.Time] // start of the last successful response, unless one was aborted since
+	aborted *cache.LRU[readerKey, time.Time] // when a response was last aborted
+	waiting map[readerKey][]int64            // start offsets of the ranges that wait for data
 }
 
 func newRangeReaders() *rangeReaders {
@@ -89,14 +91,14 @@ func newRangeReaders() *rangeReaders {
 	}
 }
 
-// readerKey is a client of a blob.
+// readerKey identifies a client's download of a blob.
 type readerKey struct {
 	host string
 	blob digest.Digest
 }
 
 const (
-	// rangeReaderTTL is how long after a good answer another belongs to it.
+	// rangeReaderTTL is how long a client's requests for the same blob count as one download.
 	rangeReaderTTL = time.Minute
 	maxReaders     = 4096
 )
@@ -109,7 +111,7 @@ func newReaderKey(remote string, d digest.Digest) readerKey {
 	return readerKey{host, d}
 }
 
-// isReading tells whether a client is at a blob, and was not cut.
+// isReading reports whether the client recently began to receive the blob, and no response was aborted since.
 func (p *rangeReaders) isReading(who readerKey, now time.Time) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -117,16 +119,16 @@ func (p *rangeReaders) isReading(who readerKey, now time.Time) bool {
 	return ok && now.Sub(at) < rangeReaderTTL
 }
 
-// begin waits for the first byte that a client asks for. Nil with nothing there: it is to
-// be cut.
+// begin waits for the first byte of a requested range. If that fails while the client is reading other ranges, it
+// returns nil, so that the response is started and then aborted.
 func (p *rangeReaders) begin(ctx context.Context, who readerKey, c io.ReadSeeker, from int64, now time.Time, pat *idleTimer) error {
 	if pat != nil && p.wasAborted(who, now) {
-		return errBroken // what is here of it would lead docker to the same byte, again and again
+		return errBroken // or docker would retry forever, and fail at the same offset
 	}
 	reading := from > 0 && p.isReading(who, now)
 	leave := func(context.Context, error) {}
 	if reading {
-		pat.restart(2) // the part before it is to be cut first
+		pat.restart(2) // the preceding range must be aborted first
 		leave = p.wait(who, from)
 	}
 	err := awaitFirstByte(ctx, c, from)
@@ -147,11 +149,11 @@ func (p *rangeReaders) recordStart(who readerKey, now time.Time) {
 	p.last.Set(who, now)
 }
 
-// abortSpacing is how long after a part the next one is cut.
+// abortSpacing is the delay between aborting consecutive ranges of a blob.
 const abortSpacing = 200 * time.Millisecond
 
-// wait notes a part that is waited for. Leave is called with what came of that, and after
-// an error returns when it is this part's turn to be cut, or the client went away.
+// wait registers a range that waits for data. Call leave with the result. After an error, leave delays so that ranges
+// are aborted in order of offset, unless the client disconnects.
 func (p *rangeReaders) wait(who readerKey, from int64) (leave func(ctx context.Context, err error)) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -169,7 +171,7 @@ func (p *rangeReaders) wait(who readerKey, from int64) (leave func(ctx context.C
 	}
 }
 
-// countUpTo counts the parts up to one, itself among them.
+// countUpTo returns the number of the client's waiting ranges that start at or before from.
 func (p *rangeReaders) countUpTo(who readerKey, from int64) (n int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -17,14 +17,14 @@ var _ blockChecker = (*pull.Service)(nil)
 // A blockChecker is a puller or Exchange that knows what the user has blocked. It checks pulled images itself, so the
 // registry only asks it about pushed ones.
 type blockChecker interface {
-	// BlockOf finds the block of an author's repository, or of an image, or nil.
+	// BlockOf returns the user's block on an author's repository or on image d, or nil.
 	BlockOf(name string, d digest.Digest) *authorlog.Block
-	// BlockOfPart finds that of an image that has a file, or nil.
+	// BlockOfPart returns the user's block on an image that contains blob d, or nil.
 	BlockOfPart(d digest.Digest) *authorlog.Block
 }
 
-// refuseBlocked is the refusal of a pushed manifest or blob, or nil. A part of a blocked image is given if another
-// image in the repository has it too.
+// refuseBlocked returns an error if a pushed manifest or blob is blocked. A blob of a blocked image is still served if
+// an unblocked image in the repository contains it.
 func (r *Registry) refuseBlocked(repo repository, d digest.Digest) error {
 	blocks, ok := r.Pulls.(blockChecker)
 	if !ok {
@@ -43,7 +43,7 @@ func (r *Registry) refuseBlocked(repo repository, d digest.Digest) error {
 	return b.Refusal(repo.requested)
 }
 
-// inUnblockedImage reports whether a pushed image has a file, and is not blocked.
+// inUnblockedImage reports whether an unblocked image in the pushed repository contains blob d.
 func (r *Registry) inUnblockedImage(blocks blockChecker, name string, d digest.Digest, depth int) bool {
 	var all []digest.Digest
 	err := r.Bucket.View(func(tx kv.Txn) error {
@@ -63,7 +63,7 @@ func (r *Registry) inUnblockedImage(blocks blockChecker, name string, d digest.D
 	return false
 }
 
-// referencesBlob reports whether a document that is here lists a file.
+// referencesBlob reports whether a stored manifest or index references blob d.
 func (r *Registry) referencesBlob(document, d digest.Digest) bool {
 	size, err := r.Blobs.Stat(document)
 	if err != nil || size > image.MaxManifest {

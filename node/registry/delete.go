@@ -12,8 +12,8 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// deleteManifest deletes a tag, or a manifest with all its tags. A release of this
-// node's author stays in the ledger, but is not seen here any more.
+// deleteManifest deletes a tag, or a manifest with all its tags. A release by this node's author stays in the ledger,
+// but this registry no longer serves it.
 func (r *Registry) deleteManifest(x *requestState) error {
 	ref, err := parseReference(x.last)
 	if err != nil {
@@ -34,7 +34,7 @@ func (r *Registry) deleteManifest(x *requestState) error {
 	if err != nil {
 		return err
 	}
-	if !ok && !mine { // another was faster
+	if !ok && !mine { // a concurrent request deleted it
 		return noManifest(ref.String())
 	}
 	r.observe(x, e)
@@ -42,8 +42,8 @@ func (r *Registry) deleteManifest(x *requestState) error {
 	return nil
 }
 
-// untagReleases deletes the tags under which this node's author released an image: who
-// deletes an image by its digest, as skopeo does, means its tags too.
+// untagReleases hides the tags under which this node's author released image d. Clients that delete by digest, as
+// skopeo does, expect the tags to disappear too.
 func (r *Registry) untagReleases(x *requestState, d digest.Digest) error {
 	if r.lists == nil || x.repo.owner != ownMine {
 		return nil
@@ -66,8 +66,8 @@ func (r *Registry) untagReleases(x *requestState, d digest.Digest) error {
 	return err
 }
 
-// Released has a release seen under its name, REPO:TAG of this node's author, although
-// another one was deleted there before.
+// Released clears the tombstones for name (REPO:TAG of this node's author) and image d, so that a new release is
+// served even if that tag was deleted earlier.
 func (r *Registry) Released(name string, d digest.Digest) error {
 	name, tag, ok := strings.Cut(name, ":")
 	if !ok {
@@ -79,7 +79,7 @@ func (r *Registry) Released(name string, d digest.Digest) error {
 	})
 }
 
-// deleteBlob takes a blob out of a repository. Others keep it.
+// deleteBlob unlinks a blob from one repository. Other repositories are not affected.
 func (r *Registry) deleteBlob(x *requestState) error {
 	d, err := parseDigest(x.last)
 	if err != nil {

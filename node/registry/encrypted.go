@@ -10,7 +10,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// refuseEncrypted tells Docker what it would find out late and say badly: it cannot decrypt layers. Other clients can.
+// refuseEncrypted returns a helpful error if Docker requests an image with encrypted layers. Docker cannot decrypt
+// them, and would fail later with an obscure message. Other clients can.
 func refuseEncrypted(x *requestState, mediaType string, manifest []byte) error {
 	const suffix = "+encrypted"
 	if !strings.HasPrefix(x.req.UserAgent(), "docker/") || !bytes.Contains(manifest, []byte("encrypted")) {

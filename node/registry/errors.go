@@ -15,13 +15,13 @@ import (
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
-// Error is a refusal in the words of the specification.
+// Error is an error response as defined by the OCI distribution specification.
 type Error struct {
 	Status  int
 	Code    string
 	Message string
 
-	verdict bool // the user's own rules refuse it
+	verdict bool // rejected by verification or the user's trust rules
 }
 
 func (e *Error) Error() string { return e.Message }
@@ -48,7 +48,7 @@ func noRepo(name string) *Error {
 	return newError(http.StatusNotFound, "NAME_UNKNOWN", "no repository here: "+name)
 }
 
-// errorMappings are of errors from below, in the order of asking.
+// errorMappings maps internal errors to HTTP statuses and OCI error codes. The first match wins.
 var errorMappings = []struct {
 	err    error
 	status int
@@ -66,7 +66,7 @@ var errorMappings = []struct {
 	{blobs.ErrBadDigest, http.StatusBadRequest, "DIGEST_INVALID"},
 	{blobs.ErrSizeMismatch, http.StatusBadRequest, "SIZE_INVALID"},
 	{blobs.ErrNotFound, http.StatusNotFound, "BLOB_UNKNOWN"},
-	// 4xx: clients show what it says, and do not try again and again.
+	// With a 4xx status, clients show the message instead of retrying.
 	{blobs.ErrQuota, http.StatusForbidden, "DENIED"},
 	{errdefs.ErrStorageQuota, http.StatusForbidden, "DENIED"},
 	{blobs.ErrNoSpace, http.StatusInsufficientStorage, "UNKNOWN"},
@@ -88,8 +88,7 @@ var errorMappings = []struct {
 	{errdefs.ErrBadRequest, http.StatusBadRequest, "NAME_INVALID"},
 }
 
-// toRegistryError puts an error into the specification's words, in this one place; nil
-// is a fault of ours.
+// toRegistryError converts err to an OCI error. It returns nil for unexpected errors, which are internal faults.
 func toRegistryError(err error) *Error {
 	var e *Error
 	if errors.As(err, &e) {
@@ -109,11 +108,11 @@ func isVerdict(sentinel error) bool {
 	return sentinel == errdefs.ErrRejected || sentinel == errdefs.ErrChangedHands || sentinel == errdefs.ErrUnproven
 }
 
-// writeError answers with an error. A client that went away is none of ours.
+// writeError sends err as an OCI error response. It logs internal errors, but not client disconnects.
 func (r *Registry) writeError(x *requestState, err error) {
 	e := toRegistryError(err)
 	if e == nil {
-		e = toRegistryError(context.Cause(x.req.Context())) // why it was given up
+		e = toRegistryError(context.Cause(x.req.Context())) // why the request was cancelled
 	}
 	if e == nil {
 		e = newError(http.StatusInternalServerError, "UNKNOWN", "the node could not answer; its log says why")

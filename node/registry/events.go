@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/views"
 )
 
-// event is what a handler knows about what was done.
+// event describes a completed pull, push, mount or delete, for the Observer.
 type event struct {
 	action     string
 	tag        string
@@ -21,8 +21,7 @@ type event struct {
 	references []image.Descriptor
 }
 
-// observe tells the observer: one event for each manifest or blob, as the
-// distribution project does.
+// observe sends e to the Observer. Like CNCF Distribution, the registry emits one event per manifest or blob.
 func (r *Registry) observe(x *requestState, e event) {
 	if r.Observer == nil {
 		return
@@ -40,9 +39,8 @@ func (r *Registry) observe(x *requestState, e event) {
 	})
 }
 
-// contentURL is where a client finds a manifest or a blob again: at the host that it used,
-// with the scheme that the guard of the door found out or the connection has. Where the
-// client's names are those of another registry, they stay so.
+// contentURL returns the URL of the manifest or blob in e. It uses the request's host, and the scheme that middleware
+// set or else that of the connection. For a mirror client, it keeps the repository name that the client used.
 func contentURL(x *requestState, e event) string {
 	if e.digest == "" || e.action == views.ActionDelete || x.req.Host == "" {
 		return ""

@@ -17,29 +17,27 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// Keeper tells the collector of files (package exchange) what the repositories need. It
-// has records and files alone, so that it can be there before a Registry is.
+// Keeper tells the garbage collector (package retention) which blobs the pushed repositories need. It depends only on
+// the database and the blob store, so it can be created before the Registry.
 type Keeper struct {
 	repositories *repoStore
 	blobs        *blobs.Store
 }
 
-// NewKeeper reads the repositories in a bucket.
+// NewKeeper returns a Keeper for the repositories stored in bucket.
 func NewKeeper(bucket kv.Bucket, b *blobs.Store) *Keeper {
 	return &Keeper{repositories: newRepoStore(bucket, time.Now), blobs: b}
 }
 
-// maxUnlink is how many links go in one transaction.
+// maxUnlink limits the links or manifests deleted in one transaction.
 const maxUnlink = 500
 
-// Needs tells need what they need: all manifests, tagged or not unless the sweep
-// says otherwise, and what is linked to a repository because a manifest there refers to
-// it, or because it came lately and its manifest may be on its way. Everything else is
-// taken away and told to gone; in a dry run it is only told.
+// Needs calls need for each blob that the repositories require: all manifests (including untagged ones, unless
+// s.Untagged is set), the blobs they reference, and recent uploads whose manifest may still arrive. It removes all
+// other links and reports them to gone. A dry run only reports them.
 //
-// A client that looked for a blob and found it may count on it: that is what
-// blobs.Store.Use is asked for on the way of every request. A push of a manifest and
-// what is taken away here are in order, because both are transactions.
+// A client that found a blob can rely on it, because every request calls blobs.Store.Use. Removal cannot race with a
+// manifest push, because both are transactions.
 func (k *Keeper) Needs(ctx context.Context, s retention.Sweep, need func(digest.Digest), gone func(retention.CollectedItem)) error {
 	repos, err := k.repositoryNames()
 	if err != nil {
@@ -95,7 +93,7 @@ func (k *Keeper) needsOf(name string, s retention.Sweep, need func(digest.Digest
 			}
 			need(d)
 			if err := k.addReferences(d, referred); err != nil {
-				whole = false // what it refers to is not known: no link goes
+				whole = false // its references are unknown, so keep all links
 			}
 		}
 		for key, value := range tx.Each(linkKey(name, ""), "") {
@@ -121,7 +119,7 @@ func (k *Keeper) needsOf(name string, s retention.Sweep, need func(digest.Digest
 	return nil
 }
 
-// unlink takes links away that nobody came to rely on meanwhile.
+// unlink removes the links to ds, except those that were used or renewed meanwhile.
 func (k *Keeper) unlink(name string, ds []digest.Digest, s retention.Sweep, need func(digest.Digest), gone func(retention.CollectedItem)) error {
 	going := ds
 	if !s.DryRun {
@@ -161,7 +159,7 @@ func (k *Keeper) unlink(name string, ds []digest.Digest, s retention.Sweep, need
 	return nil
 }
 
-// addReferences adds what a manifest refers to.
+// addReferences adds the digests that manifest d references to referred.
 func (k *Keeper) addReferences(d digest.Digest, referred map[digest.Digest]bool) error {
 	size, err := k.blobs.Stat(d)
 	if err == nil && size > image.MaxManifest {
@@ -190,7 +188,7 @@ func encodeLink(size int64, at time.Time) []byte {
 	return strconv.AppendInt(append(strconv.AppendInt(nil, size, 10), ' '), at.Unix(), 10)
 }
 
-// parseLink reads it; an older program did not say when.
+// parseLink decodes a value from encodeLink. The time is zero for links that older versions wrote.
 func parseLink(b []byte) (size int64, at time.Time, err error) {
 	first, second, dated := strings.Cut(string(b), " ")
 	if size, err = strconv.ParseInt(first, 10, 64); err != nil || !dated {

@@ -14,15 +14,14 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// cosignTags end the tags by which cosign finds signatures, attestations and SBOMs of an
-// image: "sha256-<hex>.sig".
+// cosignTags are the suffixes of cosign's tags for an image's signatures, attestations and SBOMs, as in
+// "sha256-<hex>.sig".
 var cosignTags = []string{".sig", ".att", ".sbom"}
 
-// maxAttached bounds what is read of a subject's referrers; the newest count.
+// maxAttached limits the referrers that Attached returns. The newest are kept.
 const maxAttached = 1000
 
-// Attached gives what was pushed to a repository and refers to a digest, for the image to
-// be published with it.
+// Attached returns the pushed referrers and cosign tags of subject, so that they can be published with the image.
 func (k *Keeper) Attached(name string, subject digest.Digest) (a images.Attached, err error) {
 	var referrers []manifestInfo
 	err = k.repositories.bucket.View(func(tx kv.Txn) error {
@@ -68,7 +67,7 @@ func (k *Keeper) Attached(name string, subject digest.Digest) (a images.Attached
 	return a, nil
 }
 
-// tagged gives the manifest under a tag, if there is one.
+// tagged returns the manifest that a tag points to, or the zero value if the tag does not exist.
 func tagged(tx kv.Txn, name, tag string) (t images.Tagged, err error) {
 	var rec tagRecord
 	var m manifestRecord
@@ -82,7 +81,7 @@ func tagged(tx kv.Txn, name, tag string) (t images.Tagged, err error) {
 	return images.Tagged{Tag: tag, Root: image.Descriptor{MediaType: m.MediaType, Digest: rec.Digest, Size: m.Size}}, nil
 }
 
-// Left are those of a list whose manifests were not deleted from a repository.
+// Left returns the manifests in list that were not deleted from the named repository.
 func (k *Keeper) Left(name string, list []image.Descriptor) ([]image.Descriptor, error) {
 	return k.repositories.remaining(name, list)
 }
@@ -103,7 +102,7 @@ func (s *repoStore) remaining(name string, list []image.Descriptor) (left []imag
 	return left, err
 }
 
-// describeManifest is how an index of referrers lists a manifest: with its annotations.
+// describeManifest returns the descriptor of m for a referrers index, including the manifest's annotations.
 func describeManifest(b *blobs.Store, m manifestInfo) (image.Descriptor, error) {
 	d := image.Descriptor{MediaType: m.MediaType, Digest: m.digest, Size: m.Size, ArtifactType: m.ArtifactType}
 	text, err := readDocument(m, func() (io.ReadCloser, error) { return b.Open(m.digest) })

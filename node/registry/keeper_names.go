@@ -6,7 +6,7 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// DigestOf is what was pushed to a repository, "me/app", under a tag, or "".
+// DigestOf returns the digest that was pushed under a tag of a repository such as "me/app", or "".
 func (k *Keeper) DigestOf(name, tag string) (digest.Digest, error) {
 	m, ok, _, err := k.repositories.manifest(name, reference{tag: tag})
 	if err != nil || !ok {
@@ -15,7 +15,7 @@ func (k *Keeper) DigestOf(name, tag string) (digest.Digest, error) {
 	return m.digest, nil
 }
 
-// NamesOf are the repositories to which a manifest was pushed.
+// NamesOf returns the repositories to which manifest d was pushed.
 func (k *Keeper) NamesOf(d digest.Digest) ([]string, error) {
 	all, err := k.repositoryNames()
 	if err != nil {

@@ -13,10 +13,9 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// collectUntagged takes those manifests of a repository away that no tag leads to, as when it
-// moved on: neither by itself nor by an index, nor as what refers to a manifest that
-// stays (a signature, an SBOM). What came or was used lately stays, and what is pinned or
-// released, with all it leads to. It gives what goes.
+// collectUntagged removes a repository's unreachable manifests and returns their digests. A manifest is kept if it is
+// tagged, recently pushed or used, pinned or released. So are the children and referrers (such as signatures and
+// SBOMs) of kept manifests.
 func (k *Keeper) collectUntagged(name string, s retention.Sweep) (map[digest.Digest]bool, error) {
 	gone := map[digest.Digest]bool{}
 	l := manifestGraph{k: k, name: name, sweep: s, children: map[digest.Digest][]digest.Digest{}}
@@ -55,16 +54,16 @@ func (k *Keeper) collectUntagged(name string, s retention.Sweep) (map[digest.Dig
 	return gone, nil
 }
 
-// manifestGraph is what leads to what in a repository.
+// manifestGraph computes which manifests of a repository are reachable, for garbage collection.
 type manifestGraph struct {
 	k        *Keeper
 	name     string
 	sweep    retention.Sweep
-	children map[digest.Digest][]digest.Digest // manifests in indexes, which never change
+	children map[digest.Digest][]digest.Digest // cache of each index's manifests, which are immutable
 }
 
-// unreachable are the manifests that nothing leads to: none where one that stays cannot be
-// read, for it may lead to any.
+// unreachable returns the manifests that can be collected. It returns none if a kept manifest is unreadable, because
+// that could reference any of them.
 func (l *manifestGraph) unreachable(tx kv.Txn) (out []manifestInfo, err error) {
 	all := map[digest.Digest]manifestRecord{}
 	referrers := map[digest.Digest][]digest.Digest{}
@@ -97,7 +96,7 @@ func (l *manifestGraph) unreachable(tx kv.Txn) (out []manifestInfo, err error) {
 		next = next[:len(next)-1]
 		m, here := all[d]
 		if !here {
-			continue // or it was here, and stays
+			continue // missing, or already visited
 		}
 		delete(all, d)
 		in, err := l.childrenOf(manifestInfo{m, d})
@@ -112,7 +111,7 @@ func (l *manifestGraph) unreachable(tx kv.Txn) (out []manifestInfo, err error) {
 	return out, nil
 }
 
-// childrenOf are the manifests in an index.
+// childrenOf returns the digests of the manifests that index m lists.
 func (l *manifestGraph) childrenOf(m manifestInfo) ([]digest.Digest, error) {
 	if in, known := l.children[m.digest]; known {
 		return in, nil

@@ -10,13 +10,13 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// Starter mounts the layers of an image for podman on this machine, before that gets the manifest.
+// Starter enables lazy pulls: it mounts an image's layers for a local podman before podman receives the manifest.
 type Starter interface {
-	// Prepare fails only if the client must not get the manifest now.
+	// Prepare mounts the layers if it can. It returns an error only if the manifest must not be served now.
 	Prepare(ctx context.Context, name string, manifest image.Descriptor) error
 }
 
-// prepareLazyPull asks the Starter if the client is podman, buildah or CRI-O on this machine.
+// prepareLazyPull calls the Starter if the client is podman, buildah or CRI-O on this machine.
 func (r *Registry) prepareLazyPull(x *requestState, manifest image.Descriptor) error {
 	from, err := netip.ParseAddrPort(x.req.RemoteAddr)
 	isHere := err == nil && from.Addr().Unmap().IsLoopback()

@@ -16,14 +16,13 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// page is what a client wants of a list.
+// page holds the pagination parameters of a list request.
 type page struct {
 	n    int
 	last string
 }
 
-// parsePage reads n and last. Whatever n says, an answer has no more than most
-// entries (CVE-2023-2253).
+// parsePage parses the n and last parameters. It caps n at the given maximum (CVE-2023-2253).
 func parsePage(q url.Values, most int) (page, error) {
 	p := page{n: most, last: q.Get("last")}
 	if len(p.last) > maxName {
@@ -38,37 +37,35 @@ func parsePage(q url.Values, most int) (page, error) {
 			return p, newError(http.StatusBadRequest, "PAGINATION_NUMBER_INVALID", "n is not a number")
 		}
 	}
-	if n, err := strconv.Atoi(text); err == nil && n < most { // more digits than fit are more than most
+	if n, err := strconv.Atoi(text); err == nil && n < most { // on overflow, keep the maximum
 		p.n = n
 	}
 	return p, nil
 }
 
-// Lists knows the names that were not pushed here. All of its lists are in ascending
-// order of bytes, begin after a name ("": with the first), and have up to limit entries.
+// Lists enumerates released and upstream content, as opposed to pushed content. Paged results are in byte order, start
+// after the given name ("" for the beginning), and have at most limit entries.
 type Lists interface {
-	// Tags are those of an author's repository, AUTHOR/REPO, under which there is
-	// something to pull; ErrNotFound where there is no such repository.
+	// Tags returns the pullable tags of an author's repository (AUTHOR/REPO), or ErrNotFound if the repository does
+	// not exist.
 	Tags(ctx context.Context, name, after string, limit int) ([]string, error)
-	// TagsOf are those of an author's repository that stand for an image.
+	// TagsOf returns the tags of an author's repository that point to image d.
 	TagsOf(ctx context.Context, name string, d digest.Digest) ([]string, error)
-	// Repositories are those that this node's author released, as "me/app".
+	// Repositories returns the repositories that this node's author released, named like "me/app".
 	Repositories(ctx context.Context, after string, limit int) ([]string, error)
-	// UpstreamTags is a page of the tags of HOST/REPO as that registry gives it; the
-	// query says which, and next is that of the next one.
+	// UpstreamTags returns the page of HOST/REPO's tags that query selects, and the query for the next page.
 	UpstreamTags(ctx context.Context, name string, query url.Values) (tags []string, next url.Values, err error)
-	// Aliases are the names that this user gave authors.
+	// Aliases returns the user's local names for authors.
 	Aliases(ctx context.Context) ([]authorlog.Alias, error)
 }
 
-// tagList is the answer about tags. Its list is never null.
+// tagList is the response body of tags/list. Tags is never null.
 type tagList struct {
 	Name string   `json:"name"`
 	Tags []string `json:"tags"`
 }
 
-// listTags answers the tags of a repository in ascending order of bytes, those of another
-// registry as it gives them.
+// listTags handles tags/list. Tags are in byte order, except that an upstream registry's order is kept.
 func (r *Registry) listTags(x *requestState) error {
 	if x.repo.owner == ownUpstream && r.lists != nil {
 		return r.listUpstream(x)
@@ -89,7 +86,7 @@ func (r *Registry) listTags(x *requestState) error {
 	return writeJSON(x, "application/json", tagList{x.repo.requested, tags})
 }
 
-// cut makes a page of a list that has one entry more if there is another page.
+// cut returns the first p.n entries of list, and reports whether there are more.
 func (p page) cut(list []string) (entries []string, more bool) {
 	if len(list) > p.n {
 		return list[:p.n], true
@@ -97,7 +94,7 @@ func (p page) cut(list []string) (entries []string, more bool) {
 	return append([]string{}, list...), false
 }
 
-// tagsOf are the tags of a page and the one after.
+// tagsOf returns the tags for page p, and one extra tag if another page follows.
 func (r *Registry) tagsOf(x *requestState, p page) ([]string, error) {
 	if !x.repo.writable() {
 		if r.lists == nil {
@@ -124,7 +121,7 @@ func (r *Registry) tagsOf(x *requestState, p page) ([]string, error) {
 	return union(p.last, p.n+1, r.repositories.listAfter(tagKey(x.repo.name, "")), released, r.repositories.listAfter(tombstoneKey(x.repo.name, tombstoneTag, "")))
 }
 
-// listUpstream answers what another registry does.
+// listUpstream proxies a tags/list request to the upstream registry.
 func (r *Registry) listUpstream(x *requestState) error {
 	query := x.req.URL.Query()
 	ns := query.Get("ns")
@@ -145,8 +142,7 @@ func (r *Registry) listUpstream(x *requestState) error {
 	return writeJSON(x, "application/json", tagList{x.repo.requested, append([]string{}, tags...)})
 }
 
-// listRepositories answers the repositories of this node that can be pulled: what was
-// pushed here, and what its author released.
+// listRepositories handles /v2/_catalog. It lists pushed repositories and those that this node's author released.
 func (r *Registry) listRepositories(x *requestState) error {
 	p, err := parsePage(x.req.URL.Query(), r.Page)
 	if err != nil {
@@ -170,7 +166,7 @@ func (r *Registry) listRepositories(x *requestState) error {
 	return writeJSON(x, "application/json", map[string][]string{"repositories": names})
 }
 
-// withoutHidden leaves out what was pushed under a word that means an author now.
+// withoutHidden removes the pushed repositories whose first component is now shadowed by an author's alias.
 func (r *Registry) withoutHidden(x *requestState, names []string) ([]string, error) {
 	if r.lists == nil {
 		return names, nil
@@ -189,13 +185,12 @@ func (r *Registry) withoutHidden(x *requestState, names []string) ([]string, err
 	}), nil
 }
 
-// sortedLister gives up to limit entries of a list after the given one, in ascending order of
-// bytes; fewer are the last ones.
+// A sortedLister returns up to limit entries that follow after, in byte order. Fewer entries mean the end of the list.
 type sortedLister func(after string, limit int) ([]string, error)
 
 func emptyLister(string, int) ([]string, error) { return nil, nil }
 
-// union is what one list has, or another one that lacks what is gone.
+// union returns up to limit sorted names that follow after and are in pushed, or in released but not in gone.
 func union(after string, limit int, pushed, released, gone sortedLister) ([]string, error) {
 	var out []string
 	for len(out) < limit {
@@ -212,7 +207,7 @@ func union(after string, limit int, pushed, released, gone sortedLister) ([]stri
 		if err != nil {
 			return nil, err
 		}
-		upTo := "" // beyond it some list may have more
+		upTo := "" // the lists are complete only up to this name
 		for _, list := range [][]string{also, all, lacks} {
 			if last := len(list) - 1; len(list) == want && (upTo == "" || list[last] < upTo) {
 				upTo = list[last]
@@ -236,7 +231,7 @@ func union(after string, limit int, pushed, released, gone sortedLister) ([]stri
 	return out[:min(len(out), limit)], nil
 }
 
-// link names the next page, if there is one (RFC 8288).
+// link sets the Link header for the next page, if there is one (RFC 8288).
 func link(x *requestState, p page, list []string, more bool) {
 	if !more || len(list) == 0 {
 		return

@@ -18,7 +18,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/views"
 )
 
-// getManifest answers a document by tag or digest.
+// getManifest handles GET and HEAD requests for a manifest or index, by tag or digest.
 func (r *Registry) getManifest(x *requestState) error {
 	ref, err := parseReference(x.last)
 	if err != nil {
@@ -50,13 +50,13 @@ func (r *Registry) getManifest(x *requestState) error {
 	return nil
 }
 
-// setDigest says what content an answer is about.
+// setDigest sets the Docker-Content-Digest and ETag headers to d.
 func setDigest(h http.Header, d digest.Digest) {
 	h.Set("Docker-Content-Digest", d.String())
 	h.Set("ETag", strconv.Quote(d.String()))
 }
 
-// etagMatches tells whether a client has this content already.
+// etagMatches reports whether the request's If-None-Match header contains d.
 func etagMatches(req *http.Request, d digest.Digest) bool {
 	for _, tag := range strings.Split(req.Header.Get("If-None-Match"), ",") {
 		if strings.Trim(strings.TrimPrefix(strings.TrimSpace(tag), "W/"), `"`) == d.String() {
@@ -66,14 +66,14 @@ func etagMatches(req *http.Request, d digest.Digest) bool {
 	return false
 }
 
-// opener opens the bytes of what was found.
+// An opener opens a manifest's content.
 type opener func() (io.ReadCloser, error)
 
 func (r *Registry) opener(d digest.Digest) opener {
 	return func() (io.ReadCloser, error) { return r.Blobs.Open(d) }
 }
 
-// findManifest looks in the repositories, and where that is not all there is, beyond it.
+// findManifest looks ref up in the pushed repository, or else among the released or upstream images of that name.
 func (r *Registry) findManifest(x *requestState, ref reference) (manifestInfo, opener, error) {
 	repo := x.repo
 	if repo.writable() {
@@ -169,22 +169,22 @@ func (r *Registry) pull(x *requestState, ref reference) (manifestInfo, error) {
 	return manifestInfo{manifestRecord{MediaType: got.Root.MediaType, Size: got.Root.Size}, got.Root.Digest}, nil
 }
 
-// releasedLocally tells whether this node's own ledger knows a reference: nobody else
-// needs to be asked about that.
+// releasedLocally reports whether the local ledger has a release for target. Peers need not be queried about this
+// node's own releases.
 func (r *Registry) releasedLocally(x *requestState, target string, ref reference) (bool, error) {
 	here, err := r.Exchange.Released(x.req.Context(), target)
 	if here || err != nil || ref.tag != "" {
 		return here, err
 	}
-	c, err := r.openPulled(x.req.Context(), x.repo.name, ref.digest) // inside of one
+	c, err := r.openPulled(x.req.Context(), x.repo.name, ref.digest) // the digest may be a child of a released index
 	if err != nil {
 		return false, nil //nolint:nilerr // then it is not known
 	}
 	return true, c.Close()
 }
 
-// sendDocument reads a document whole and verifies it before it is sent: clients
-// do not all check what they get by a tag.
+// sendDocument verifies a manifest's digest before sending it, because not all clients verify a manifest requested by
+// tag.
 func (r *Registry) sendDocument(x *requestState, m manifestInfo, open opener) error {
 	if m.Size > image.MaxManifest {
 		return fmt.Errorf("document %s: %w", m.digest, image.ErrTooLarge)
@@ -195,14 +195,14 @@ func (r *Registry) sendDocument(x *requestState, m manifestInfo, open opener) er
 	defer r.documents.Release(m.Size)
 	b, err := readDocument(m, open)
 	if err != nil {
-		_ = r.Blobs.Check(x.req.Context(), m.digest) // sets a damaged file aside for the next request
+		_ = r.Blobs.Check(x.req.Context(), m.digest) // quarantines a damaged file, so the next request recovers
 		return err
 	}
 	if err := refuseEncrypted(x, m.MediaType, b); err != nil {
 		return err
 	}
 	x.w.WriteHeader(http.StatusOK)
-	_, _ = x.w.Write(b) // a client that went away is no error of ours
+	_, _ = x.w.Write(b) // ignore clients that disconnected
 	return nil
 }
 

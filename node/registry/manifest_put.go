@@ -16,11 +16,10 @@ import (
 	"github.com/dockchains/dockchain/node/internal/views"
 )
 
-// maxTags is how many ?tag= a push may have.
+// maxTags limits the ?tag= parameters in one manifest push.
 const maxTags = 100
 
-// putManifest takes a document, under a tag, or under its digest and any tags that
-// the query names.
+// putManifest handles the push of a manifest or index, by tag, or by digest with optional ?tag= parameters.
 func (r *Registry) putManifest(x *requestState) error {
 	ref, err := parseReference(x.last)
 	if err != nil {
@@ -48,7 +47,7 @@ func (r *Registry) putManifest(x *requestState) error {
 	if p.adopted, err = r.adopt(x, doc); err != nil {
 		return err
 	}
-	defer r.Blobs.Lease()() // until the repositories say what needs them
+	defer r.Blobs.Lease()() // protects the blobs until the repository references them
 	if err := r.touchReferences(doc); err != nil {
 		return err
 	}
@@ -68,8 +67,8 @@ func (r *Registry) putManifest(x *requestState) error {
 	return nil
 }
 
-// touchReferences has what a manifest refers to stay where it is, which is told before the repositories
-// is asked whether it is there.
+// touchReferences marks the blobs that doc references as used, so that they cannot be collected before the push
+// commits. It fails if one is missing.
 func (r *Registry) touchReferences(doc *image.Document) error {
 	for _, d := range references(doc) {
 		if image.IsForeign(d.MediaType) {
@@ -86,7 +85,8 @@ func (r *Registry) touchReferences(doc *image.Document) error {
 	return nil
 }
 
-// adopt finds what a manifest refers to in this node's releases.
+// adopt returns the sizes of the blobs that doc references and that exist only in this node's releases, so that the
+// push can link them.
 func (r *Registry) adopt(x *requestState, doc *image.Document) (map[digest.Digest]int64, error) {
 	if x.repo.owner != ownMine {
 		return nil, nil
@@ -102,7 +102,7 @@ func (r *Registry) adopt(x *requestState, doc *image.Document) (map[digest.Diges
 		}
 		c, err := r.openPulled(x.req.Context(), x.repo.name, d.Digest)
 		if err != nil {
-			continue // then it is not one of them
+			continue // not part of a release
 		}
 		if transfers.CompleteFile(c) != nil {
 			found[d.Digest] = c.Size()
@@ -114,7 +114,7 @@ func (r *Registry) adopt(x *requestState, doc *image.Document) (map[digest.Diges
 	return found, nil
 }
 
-// writePushResponse says what has become of a document.
+// writePushResponse sends the 201 response for a pushed manifest.
 func (r *Registry) writePushResponse(x *requestState, ref reference, p push) {
 	h := x.w.Header()
 	h.Set("Location", "/v2/"+x.repo.requested+"/manifests/"+p.digest.String())
@@ -130,7 +130,7 @@ func (r *Registry) writePushResponse(x *requestState, ref reference, p push) {
 	writeCreated(x)
 }
 
-// observePush tells of one event for every name that the document got.
+// observePush emits one push event per tag, or a single event for an untagged manifest.
 func (r *Registry) observePush(x *requestState, p push) {
 	e := event{action: views.ActionPush, mediaType: p.document.MediaType, digest: p.digest, size: p.size, references: references(p.document)}
 	if len(p.tags) == 0 {
@@ -142,13 +142,13 @@ func (r *Registry) observePush(x *requestState, p push) {
 	}
 }
 
-// writeCreated is an answer without a body.
+// writeCreated sends 201 Created with an empty body.
 func writeCreated(x *requestState) {
 	x.w.Header().Set("Content-Length", "0")
 	x.w.WriteHeader(http.StatusCreated)
 }
 
-// tagsToPut are the tags that a push sets.
+// tagsToPut returns the validated tags that a manifest push sets.
 func tagsToPut(x *requestState, ref reference) ([]string, error) {
 	if ref.tag != "" {
 		return []string{ref.tag}, nil
@@ -165,7 +165,8 @@ func tagsToPut(x *requestState, ref reference) ([]string, error) {
 	return tags, nil
 }
 
-// readManifest reads the body when there is memory for it.
+// readManifest waits for space in the manifest memory budget, and reads the request body. Call release to return the
+// space.
 func (r *Registry) readManifest(x *requestState) (b []byte, release func(), err error) {
 	size := x.req.ContentLength
 	if size > image.MaxManifest {
@@ -192,7 +193,7 @@ func tooLarge() *Error {
 	return newError(http.StatusRequestEntityTooLarge, "SIZE_INVALID", fmt.Sprintf("a manifest has at most %d bytes", image.MaxManifest))
 }
 
-// digestOf is that of a body, which must be the one it was sent under.
+// digestOf returns the digest of b. It fails if want is set and does not match.
 func digestOf(b []byte, want digest.Digest) (digest.Digest, error) {
 	if want == "" {
 		return digest.FromBytes(b), nil
@@ -203,7 +204,7 @@ func digestOf(b []byte, want digest.Digest) (digest.Digest, error) {
 	return want, nil
 }
 
-// declaredType is the Content-Type, of which parameters do not count.
+// declaredType returns the request's Content-Type without parameters.
 func declaredType(req *http.Request) string {
 	text := req.Header.Get("Content-Type")
 	if t, _, err := mime.ParseMediaType(text); err == nil {

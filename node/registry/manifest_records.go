@@ -19,13 +19,13 @@ type push struct {
 	size     int64
 	document *image.Document
 	tags     []string
-	// adopted are blobs of this node's releases that the manifest refers to: clients
-	// see them under the name, and do not push them again.
+	// adopted has the sizes of referenced blobs that come from this node's releases. Clients find them under the
+	// repository's name, and so do not push them.
 	adopted map[digest.Digest]int64
 }
 
-// put checks that what a manifest refers to is in its repository, and makes its
-// records. Queued says that it is to be published.
+// put checks that the repository has all blobs that a manifest references, and records the manifest. queued reports
+// whether it was queued for publishing.
 func (s *repoStore) put(p push) (queued bool, err error) {
 	err = s.writes.update(func(tx kv.Txn) error {
 		queued = false
@@ -73,14 +73,14 @@ func (s *repoStore) writeTags(tx kv.Txn, p push, queued bool) error {
 		if queued {
 			errs = append(errs, save(tx, pendingKey(p.name, tag), pendingRecord{Digest: p.digest, Since: s.now().UTC()}))
 		} else {
-			errs = append(errs, tx.Delete(pendingKey(p.name, tag))) // the tag is no longer what waits there
+			errs = append(errs, tx.Delete(pendingKey(p.name, tag))) // the tag has moved, so cancel any queued publish
 		}
 	}
 	return errors.Join(errs...)
 }
 
-// artifactType is what referrers are filtered by: that of the document, else of a
-// manifest's config.
+// artifactType returns the type by which referrers are filtered: the manifest's artifactType, or else its config's
+// media type.
 func artifactType(doc *image.Document) string {
 	if doc.ArtifactType == "" && doc.Config != nil {
 		return doc.Config.MediaType
@@ -88,9 +88,8 @@ func artifactType(doc *image.Document) string {
 	return doc.ArtifactType
 }
 
-// checkReferences wants everything in the repository that a manifest refers to,
-// but for its subject and for layers that may not be distributed. Their urls are
-// nothing to us (CVE-2020-15157).
+// checkReferences checks that the repository has everything that a manifest references, except its subject and
+// non-distributable layers. The URLs of such layers are never fetched (CVE-2020-15157).
 func (s *repoStore) checkReferences(tx kv.Txn, p push) error {
 	for _, d := range references(p.document) {
 		if image.IsForeign(d.MediaType) {
@@ -120,7 +119,7 @@ func (s *repoStore) checkReferences(tx kv.Txn, p push) error {
 	return nil
 }
 
-// references are the descriptors in a document.
+// references returns the descriptors of doc's config, layers and child manifests.
 func references(doc *image.Document) []image.Descriptor {
 	var all []image.Descriptor
 	if doc.Config != nil {
@@ -129,7 +128,7 @@ func references(doc *image.Document) []image.Descriptor {
 	return append(append(all, doc.Layers...), doc.Manifests...)
 }
 
-// untag deletes a tag. With a tombstone it stays away.
+// untag deletes a tag and reports whether it existed. A tombstone also hides any release with that tag.
 func (s *repoStore) untag(name, tag string, tombstone bool) (ok bool, err error) {
 	err = s.writes.free(func(tx kv.Txn) error {
 		if ok, err = has(tx, tagKey(name, tag)); err != nil || !ok && !tombstone {
@@ -147,8 +146,8 @@ func (s *repoStore) untag(name, tag string, tombstone bool) (ok bool, err error)
 // maxUntag is how many tags are deleted in one transaction.
 const maxUntag = 500
 
-// remove deletes a manifest with the tags that mean it. Tags go first, should they
-// be too many for one transaction: the manifest goes with the last of them.
+// remove deletes a manifest and the tags that point to it. If the tags need several transactions, the last one deletes
+// the manifest.
 func (s *repoStore) remove(name string, d digest.Digest, tombstone bool) (ok bool, err error) {
 	for more := true; more; {
 		err = s.writes.free(func(tx kv.Txn) error {
@@ -191,8 +190,7 @@ func (s *repoStore) removeRecord(tx kv.Txn, name string, d digest.Digest, m mani
 	return errors.Join(errs...)
 }
 
-// tagsOf are those of a repository that mean a manifest, as many as go into one
-// transaction.
+// tagsOf returns up to maxUntag of the tags that point to manifest d, and reports whether there are more.
 func tagsOf(tx kv.Txn, name string, d digest.Digest) (tags []string, more bool, err error) {
 	prefix := tagKey(name, "")
 	for tag := range tx.Each(prefix, "") {

@@ -11,27 +11,26 @@ import (
 	"github.com/dockchains/dockchain/internal/cache"
 )
 
-// isMirrorClient tells whether a client has this node as a mirror, and goes on to the registry
-// itself where it is refused: with ?ns=, or by a listener of its own. Podman's names,
-// HOST/REPO, are also those of people who ask this node for itself. Where setup --strict
-// wrote the configuration, containerd says that it asks nobody else.
+// isMirrorClient reports whether the client uses this node as a mirror, and so can fall back to the upstream registry.
+// Such clients send ?ns= or use a mirror listener. Podman cannot be recognized, because its HOST/REPO names look like
+// direct pulls. After "setup --strict", containerd sends Dockchain-Only to say that it has no fallback.
 func (ex *requestState) isMirrorClient() bool {
 	return (ex.ns != "" || ex.host != "") && ex.req.Header.Get("Dockchain-Only") == ""
 }
 
-// notFoundCodes are the codes for what is not here.
+// notFoundCodes maps endpoints to their OCI error codes for 404.
 var notFoundCodes = map[string]string{"manifests": "MANIFEST_UNKNOWN", "blobs": "BLOB_UNKNOWN"}
 
-// fallbackError makes a refusal one with which clients go on to the registry at once, and
-// tell what that one says. That is 404:
+// fallbackError converts e to 404 for mirror clients, so that they fall back to the upstream registry at once and
+// report its error. Other statuses cause delays:
 //
-//   - containerd asks the next host after any error, but tries 408 and 429 six times, and
-//     in the end tells the first error that was no 404 (remotes/docker/resolver.go);
-//   - docker goes on with the registry after any error, but waits 75 seconds after one of
-//     5xx for a layer (distribution/errors.go, retryOnError).
+//   - containerd tries the next host after any error, but tries 408 and 429 six times, and finally reports the first
+//     error that was not 404 (remotes/docker/resolver.go).
+//   - docker falls back after any error, but waits 75 seconds after a 5xx for a layer (distribution/errors.go,
+//     retryOnError).
 //
-// That a registry cannot be reached stays 502 for manifests: it is not to read as if there
-// was no such image. What the user's own rules refuse stays refused, with the reason.
+// For manifests, an unreachable registry stays 502, so that it does not look like a missing image. Rejections by the
+// user's rules keep their status and reason.
 func (ex *requestState) fallbackError(e *Error) *Error {
 	verb, _, _, _ := parsePath(ex.req.URL.Path)
 	code := notFoundCodes[verb]
@@ -44,8 +43,8 @@ func (ex *requestState) fallbackError(e *Error) *Error {
 	return newError(http.StatusNotFound, code, "not from this node: "+e.Message)
 }
 
-// retryAfter is how many seconds a client waits that was told 429. Podman waits as long
-// five times, and only then goes on from a manifest to the registry itself.
+// retryAfter returns the Retry-After seconds for a 429 response. It is 0 for upstream manifests, because podman waits
+// that long five times before it falls back to the registry.
 func (ex *requestState) retryAfter() string {
 	if verb, _, _, _ := parsePath(ex.req.URL.Path); verb == "manifests" && ex.repo.owner == ownUpstream {
 		return "0"
@@ -53,10 +52,10 @@ func (ex *requestState) retryAfter() string {
 	return "5"
 }
 
-// errSlow sends a client on to the registry itself.
+// errSlow makes a mirror client fall back to the upstream registry after a timeout.
 var errSlow = newError(http.StatusGatewayTimeout, "UNKNOWN", "the registry did not answer this node in time")
 
-// errBroken sends a client on that got a part of a blob and was cut.
+// errBroken makes a mirror client fall back to the upstream registry after its download of a blob was aborted.
 var errBroken = newError(http.StatusBadGateway, "UNKNOWN", "the registry broke off the transfer a moment ago")
 
 // slowHosts tracks registries that timed out recently.
@@ -74,7 +73,8 @@ func newSlowHosts() *slowHosts {
 }
 
 const (
-	// slowHostTTL is how long clients wait less for such a registry: a pull has many requests.
+	// slowHostTTL is how long a shorter timeout applies to a registry that timed out, so that a pull's many requests
+	// do not each wait in full.
 	slowHostTTL = time.Minute
 	maxHosts    = 1000
 )
@@ -86,7 +86,7 @@ func (s *slowHosts) isSlow(host string, now time.Time) bool {
 	return ok && now.Sub(at) < slowHostTTL
 }
 
-// recordTimeout notes that a request waited in vain, unless others got something meanwhile.
+// recordTimeout marks host as slow, unless other requests received data from it during the wait.
 func (s *slowHosts) recordTimeout(host string, now time.Time, waited time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -102,8 +102,8 @@ func (s *slowHosts) recordProgress(host string, now time.Time) {
 	s.lastByte.Set(host, now)
 }
 
-// idleTimer is how long the client of a mirror waits for the next byte, before it is sent
-// on or cut, for it can ask elsewhere. Nil: it has nobody else.
+// idleTimer cancels a mirror client's request when no data arrives, so that the client falls back to the upstream
+// registry. A nil timer, for clients without a fallback, does nothing.
 type idleTimer struct {
 	r     *Registry
 	host  string
@@ -111,19 +111,18 @@ type idleTimer struct {
 	timer *time.Timer
 
 	mu       sync.Mutex
-	content  unverifiedBlob // nil: nothing is known of what is on its way
-	received int64          // of it, when it was looked at last
+	content  unverifiedBlob // nil if the blob does not report unverified data
+	received int64          // content.Unseen at the last check
 }
 
-// unverifiedBlob is a blob of which something comes that clients may not see yet, as nobody vouches
-// for it.
+// unverifiedBlob is a downloading blob that may hold data back from clients until it is verified.
 type unverifiedBlob interface {
 	Unseen() int64
 	// Await waits until something can be read.
 	Await(ctx context.Context) error
 }
 
-// watch has the patience last as long as something comes.
+// watch keeps the timer from firing while c is receiving unverified data.
 func (p *idleTimer) watch(c io.ReadSeeker) {
 	if p != nil {
 		p.mu.Lock()
@@ -132,7 +131,7 @@ func (p *idleTimer) watch(c io.ReadSeeker) {
 	}
 }
 
-// grew reports whether something came since it was looked at last.
+// grew reports whether more unverified data has arrived since the last call.
 func (p *idleTimer) grew() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -144,7 +143,7 @@ func (p *idleTimer) grew() bool {
 	return p.received > before
 }
 
-// newIdleTimer begins to wait for what a request asks for.
+// newIdleTimer starts the idle timer for a request. It returns nil unless the client uses this node as a mirror.
 func (r *Registry) newIdleTimer(x *requestState) *idleTimer {
 	if !x.isMirrorClient() {
 		return nil
@@ -171,14 +170,14 @@ func (r *Registry) newIdleTimer(x *requestState) *idleTimer {
 	return p
 }
 
-// restart begins anew to wait, several times as long as usual.
+// restart resets the timer to the given multiple of Config.First.
 func (p *idleTimer) restart(times time.Duration) {
 	if p != nil {
 		p.timer.Reset(times * p.first)
 	}
 }
 
-// onData says that something is here.
+// onData stops the timer and records that the upstream registry delivered data.
 func (p *idleTimer) onData() {
 	if p != nil {
 		p.timer.Stop()
@@ -186,7 +185,7 @@ func (p *idleTimer) onData() {
 	}
 }
 
-// stop ends all waiting. The request's context goes on.
+// stop stops the timer without cancelling the request.
 func (p *idleTimer) stop() {
 	if p != nil {
 		p.timer.Stop()

@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 )
 
-// One grammar each, anchored; RE2 runs in linear time whatever comes.
+// These patterns are anchored, and RE2 matches untrusted input in linear time.
 var (
 	nameRegexp   = lazyregexp.New(`^[a-z0-9]+((\.|_|__|-+)[a-z0-9]+)*(/[a-z0-9]+((\.|_|__|-+)[a-z0-9]+)*)*$`)
 	authorRegexp = lazyregexp.New(`^[a-z0-9][a-z0-9._-]{0,63}$`)
@@ -19,33 +19,33 @@ var (
 	tagRegexp    = lazyregexp.New(`^[a-zA-Z0-9_][a-zA-Z0-9._-]{0,127}$`)
 )
 
-const maxName = 255 // as clients limit it
+const maxName = 255 // bytes; the limit that clients enforce
 
-// owner says what a name means.
+// owner classifies a repository by whom its name belongs to.
 type owner int
 
 const (
 	ownLocal    owner = iota // a plain repository of this node
-	ownMine                  // of this node's author
-	ownAuthor                // of another author
-	ownUpstream              // of a third-party registry
+	ownMine                  // a repository of this node's author
+	ownAuthor                // a repository of another author
+	ownUpstream              // a repository in a third-party registry
 )
 
-// repository is what a request is about.
+// repository is the parsed repository name of a request.
 type repository struct {
-	name      string // as it is kept: "me/app", whatever the client called me
-	requested string // as the client called it
+	name      string // canonical name; this node's author is always "me"
+	requested string // the name as the client wrote it
 	owner     owner
-	// released hides what was pushed here and not published.
+	// released restricts the request to published images, hiding those that were only pushed.
 	released bool
 }
 
-// writable says whether clients may push here.
+// writable reports whether clients may push to the repository.
 func (r repository) writable() bool {
 	return !r.released && (r.owner == ownLocal || r.owner == ownMine)
 }
 
-// parseRepository finds out what a name means.
+// parseRepository validates a repository name and determines its owner.
 func (r *Registry) parseRepository(name string) (repository, error) {
 	repo := repository{name: r.withoutPrefix(name), requested: name}
 	if name = repo.name; len(repo.requested) > maxName {
@@ -86,7 +86,7 @@ func (r *Registry) parseRepository(name string) (repository, error) {
 	return repo, nil
 }
 
-// isHost tells, as docker does, a registry from the first word of a name.
+// isHost reports whether a name's first component is a registry host, by Docker's rule.
 func isHost(first string) bool { return strings.ContainsAny(first, ".:") || first == "localhost" }
 
 // reference is a tag or a digest.
@@ -102,7 +102,7 @@ func (ref reference) String() string {
 	return ref.digest.String()
 }
 
-// parseReference reads what stands after /manifests/.
+// parseReference parses the tag or digest that follows /manifests/ in a path.
 func parseReference(s string) (reference, error) {
 	if strings.Contains(s, ":") {
 		d, err := parseDigest(s)
@@ -118,7 +118,7 @@ func checkTag(s string) error {
 	return nil
 }
 
-// parseDigest reads a digest before it can become a path (CVE-2024-3727).
+// parseDigest validates a digest, so that it is safe to use in a file path (CVE-2024-3727).
 func parseDigest(s string) (digest.Digest, error) {
 	d := digest.Digest(s)
 	if err := image.CheckDigest(d); err != nil {

@@ -10,11 +10,11 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// failedHeadTTL is how long after a HEAD its GET comes.
+// failedHeadTTL is how long a timed-out HEAD's error is reused for the GET that follows it.
 const failedHeadTTL = 5 * time.Second
 
-// failedHeads are HEADs that waited as long as they may, and nobody had the image. Docker sends a
-// GET after each, which need not wait as long again. A person who tries again is a new HEAD.
+// failedHeads caches manifest HEAD requests that timed out searching for an image. Docker follows each with a GET,
+// which can then fail at once. A user's retry starts with a new HEAD, and so searches again.
 type failedHeads struct {
 	mu   sync.Mutex
 	last *cache.LRU[string, failedHead] // by user agent and URI
@@ -29,7 +29,7 @@ type failedHead struct {
 	err error
 }
 
-// lookup gives the error of the HEAD that a request comes after, or nil.
+// lookup returns the error of the failed HEAD that preceded this GET, or nil. It consumes the entry.
 func (v *failedHeads) lookup(req *http.Request, now time.Time) error {
 	v.mu.Lock()
 	defer v.mu.Unlock()

@@ -10,7 +10,8 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// routeToNetwork hands a request to the further network whose name its repository begins with, and reports whether it did.
+// routeToNetwork forwards a request to a secondary network's registry if the repository name starts with that
+// network's name. It reports whether it handled the request.
 func (r *Registry) routeToNetwork(x *requestState, w http.ResponseWriter) bool {
 	_, name, _, ok := parsePath(x.req.URL.Path)
 	if !ok || r.Further == nil || x.host != "" || x.ns != "" {
@@ -27,7 +28,8 @@ func (r *Registry) routeToNetwork(x *requestState, w http.ResponseWriter) bool {
 	return h != nil || err != nil
 }
 
-// setPrivateHeader keeps other nodes that read from this registry from giving their neighbours anything of it.
+// setPrivateHeader marks the responses of a private network's registry, so that nodes that mirror it do not share its
+// content with their neighbours.
 func (r *Registry) setPrivateHeader(w http.ResponseWriter) {
 	if r.Prefix != "" {
 		w.Header().Set(upstream.PrivateHeader, "true")
@@ -44,7 +46,7 @@ func (r *Registry) setAudienceWarning(w http.ResponseWriter) {
 	w.Header().Add("Warning", fmt.Sprintf("299 - %q", "this push will be published to "+audience))
 }
 
-// withoutPrefix is a name without that of this registry's network.
+// withoutPrefix strips the name of this registry's network from the start of a repository name.
 func (r *Registry) withoutPrefix(name string) string {
 	if network, rest, ok := strings.Cut(name, "/"); ok && network == r.Prefix && network != "" {
 		return rest
@@ -52,8 +54,7 @@ func (r *Registry) withoutPrefix(name string) string {
 	return name
 }
 
-// MayNameNetwork says why a further network cannot have a name: repositories that were pushed here could not be pulled
-// any more.
+// MayNameNetwork returns an error if a secondary network with this name would shadow pushed repositories.
 func (r *Registry) MayNameNetwork(_ context.Context, name string) error {
 	pushed, err := r.repositories.listAfter(repoKey(name))("", r.Page)
 	for _, rest := range pushed {

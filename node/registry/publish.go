@@ -18,25 +18,25 @@ type pendingRecord struct {
 	Digest digest.Digest `json:"digest"`
 	Since  time.Time     `json:"since"`
 	Tries  int           `json:"tries,omitempty"`
-	Next   time.Time     `json:"next,omitzero"` // not before
+	Next   time.Time     `json:"next,omitzero"` // time of the next attempt
 	Error  string        `json:"error,omitempty"`
 }
 
-// Pauses between attempts to publish double from the first to the longest.
+// The delay between attempts to publish doubles from minBackoff to maxBackoff.
 const (
 	minBackoff = 2 * time.Second
 	maxBackoff = time.Hour
 )
 
-// wake has the queue looked at.
+// wake signals that the publish queue has new entries.
 func (r *Registry) wake() {
 	select {
 	case r.queued <- struct{}{}:
-	default: // it will be
+	default: // a wake-up is already pending
 	}
 }
 
-// publishQueued publishes what waits, one after the other, until ctx ends.
+// publishQueued publishes queued pushes one at a time, until ctx ends.
 func (r *Registry) publishQueued(ctx context.Context) {
 	for ctx.Err() == nil {
 		pause, err := r.publishDue(ctx)
@@ -54,8 +54,7 @@ func (r *Registry) publishQueued(ctx context.Context) {
 	}
 }
 
-// publishDue publishes everything whose time has come, and tells how long there
-// is until more is.
+// publishDue publishes the queued pushes that are due, and returns the time until the next is due.
 func (r *Registry) publishDue(ctx context.Context) (time.Duration, error) {
 	waiting, err := r.repositories.pending("")
 	if err != nil {
@@ -88,7 +87,7 @@ func (r *Registry) publishDue(ctx context.Context) (time.Duration, error) {
 	return pause, nil
 }
 
-// publish publishes a tag, or what refers to a subject that is published.
+// publish publishes one queue entry: a tag, or the referrers of an already published image.
 func (r *Registry) publish(ctx context.Context, p pendingPublish) error {
 	name, subject, isReferrer := strings.Cut(p.ref, ":@")
 	if !isReferrer {
@@ -106,7 +105,7 @@ func backoff(tries int) time.Duration {
 	return retry.Jitter(retry.Backoff{Min: minBackoff, Max: maxBackoff}.Delay(tries-1), 0.75, 1)
 }
 
-// clip bounds what is kept of an error.
+// clip truncates an error message to 500 bytes for storage.
 func clip(s string) string {
 	if len(s) > 500 {
 		return strings.ToValidUTF8(s[:500], "") + "…"
@@ -114,14 +113,14 @@ func clip(s string) string {
 	return s
 }
 
-// pendingPublish is a pending record with its place.
+// pendingPublish is a pendingRecord with its database key.
 type pendingPublish struct {
 	pendingRecord
 	key string
 	ref string // name:tag, or name:@digest of a subject
 }
 
-// pending lists what waits to be published, of one repository if it is named.
+// pending returns the publish queue of the named repository, or of all repositories if name is "".
 func (s *repoStore) pending(name string) (all []pendingPublish, err error) {
 	prefix := "pending/"
 	if name != "" {
@@ -143,8 +142,8 @@ func (s *repoStore) pending(name string) (all []pendingPublish, err error) {
 	return all, nil
 }
 
-// finishPublish takes what was published off the queue, or notes the attempt, unless
-// something else was pushed there meanwhile.
+// finishPublish removes w from the queue if done is set, and otherwise saves the failed attempt. It does nothing if a
+// newer push has replaced w.
 func (s *repoStore) finishPublish(w pendingPublish, done bool) error {
 	return s.writes.update(func(tx kv.Txn) error {
 		var now pendingRecord

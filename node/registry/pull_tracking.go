@@ -7,16 +7,16 @@ import (
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
-// newRequestState is a request that begins, by which the list of pulls knows its client.
+// newRequestState returns the state for a new request, with a context that identifies the client for pull tracking.
 func (r *Registry) newRequestState(w http.ResponseWriter, req *http.Request, host, ns string) *requestState {
 	ctx, client := transfers.WithClient(req.Context(), req.UserAgent(), req.RemoteAddr)
 	return &requestState{w: newStallWriter(w, r.Stall), req: req.WithContext(ctx), client: client, host: host, ns: ns}
 }
 
-// trackRead counts what the client gets of a blob of so many bytes.
+// trackRead starts counting the bytes sent of a blob with the given size.
 func (x *requestState) trackRead(size int64) {
 	x.size = size
-	if count := x.w.count; count != nil { // else it was pushed here
+	if count := x.w.count; count != nil { // nil for pushed blobs
 		x.w.count = func(n int64) {
 			x.sent += n
 			count(n)
@@ -24,7 +24,7 @@ func (x *requestState) trackRead(size int64) {
 	}
 }
 
-// finishRead has it noted whether the client got all that it asked for of a blob.
+// finishRead tells pull tracking whether the client received all requested bytes of a blob.
 func (x *requestState) finishRead(err error) {
 	whole := err == nil
 	if x.w.status == http.StatusOK || x.w.status == http.StatusPartialContent {
@@ -33,7 +33,7 @@ func (x *requestState) finishRead(err error) {
 	x.client.Finish(whole, err)
 }
 
-// contentLength is how many bytes of a blob an answer has.
+// contentLength returns the number of blob bytes that the response should deliver.
 func (x *requestState) contentLength() int64 {
 	n, err := strconv.ParseInt(x.w.Header().Get("Content-Length"), 10, 64)
 	if err != nil {

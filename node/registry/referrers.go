@@ -17,34 +17,32 @@ import (
 	"github.com/dockchains/dockchain/node/internal/mirror"
 )
 
-// Referrers are the roads of what refers to images: signatures, SBOMs, attestations.
+// Referrers lists and publishes the OCI referrers of images, such as signatures, SBOMs and attestations.
 type Referrers interface {
-	// Referrers lists those of a name that were not pushed here, or gives
-	// errdefs.ErrNotFound where nobody can tell.
+	// Referrers returns the released or upstream referrers of an image. It returns errdefs.ErrNotFound if no source is
+	// available.
 	Referrers(ctx context.Context, req mirror.ReferrersRequest) ([]image.Descriptor, error)
-	// PublishReferrers releases those that were pushed to a repository of this node's
-	// author, if their subject is released.
+	// PublishReferrers releases the referrers that were pushed to a repository of this node's author, if their subject
+	// is released.
 	PublishReferrers(ctx context.Context, name string, subject digest.Digest) error
 }
 
-// Bounds of one answer about referrers; there is a next page
-// (CVE-2023-33957).
+// Limits for one page of referrers (CVE-2023-33957).
 const (
 	maxReferrers      = 256
 	maxReferrersBytes = image.MaxManifest
 )
 
-// referrersIndex is the answer. Its list is never null.
+// referrersIndex is the response body of the referrers API. Manifests is never null.
 type referrersIndex struct {
 	SchemaVersion int                `json:"schemaVersion"`
 	MediaType     string             `json:"mediaType"`
 	Manifests     []image.Descriptor `json:"manifests"`
 }
 
-// listReferrers answers the manifests of a repository whose subject is a digest, which
-// need not be here: what was pushed, and what its author published or another registry
-// tells. What nobody refers to has an empty list; where nobody can tell it is 404, on
-// which clients look for the tag image.ReferrersTag.
+// listReferrers handles the referrers API. It merges pushed referrers with those that the author released or the
+// upstream registry lists. The subject need not be stored, and a subject without referrers gets an empty list. If no
+// source is available it responds 404, so that clients fall back to the tag image.ReferrersTag.
 func (r *Registry) listReferrers(x *requestState) error {
 	subject, err := parseDigest(x.last)
 	if err != nil {
@@ -78,7 +76,7 @@ func (r *Registry) listReferrers(x *requestState) error {
 	return writeJSON(x, ocispec.MediaTypeImageIndex, referrersIndex{SchemaVersion: 2, MediaType: ocispec.MediaTypeImageIndex, Manifests: list})
 }
 
-// pushedReferrers are a page of those that were pushed here, by digest.
+// pushedReferrers returns a page of subject's pushed referrers, sorted by digest, and reports whether more follow.
 func (r *Registry) pushedReferrers(x *requestState, subject digest.Digest, p page, filter string) ([]image.Descriptor, bool, error) {
 	all, more, err := r.repositories.referrers(x.repo.name, subject, p.last, p.n, filter)
 	if err != nil {
@@ -91,7 +89,7 @@ func (r *Registry) pushedReferrers(x *requestState, subject digest.Digest, p pag
 	return list, more, err
 }
 
-// otherReferrers are those that were not pushed here, or whose push is gone.
+// otherReferrers returns subject's released or upstream referrers, without those that were deleted from this registry.
 func (r *Registry) otherReferrers(x *requestState, subject digest.Digest, filter string) ([]image.Descriptor, error) {
 	mine := x.repo.owner == ownMine
 	if r.Referrers == nil {
@@ -115,8 +113,8 @@ func (r *Registry) otherReferrers(x *requestState, subject digest.Digest, filter
 	return list, nil
 }
 
-// mergePage adds others to a page of what was pushed, which has the order of digests as
-// soon as there is more than one page. Whatever comes whole has its own order.
+// mergePage merges others into a page of pushed referrers, and reports whether more pages follow. Paged results are
+// sorted by digest. A list that fits on one page keeps its order.
 func mergePage(p page, pushed []image.Descriptor, more bool, others []image.Descriptor) ([]image.Descriptor, bool) {
 	known := map[digest.Digest]bool{}
 	for _, d := range pushed {
@@ -132,7 +130,7 @@ func mergePage(p page, pushed []image.Descriptor, more bool, others []image.Desc
 	if p.last == "" && !more && len(list) <= p.n {
 		return list, false
 	}
-	end := digest.Digest("~") // after all digests
+	end := digest.Digest("~") // sorts after all digests
 	if more && len(pushed) > 0 {
 		end = pushed[len(pushed)-1].Digest
 	}
@@ -144,8 +142,8 @@ func mergePage(p page, pushed []image.Descriptor, more bool, others []image.Desc
 	return list, more
 }
 
-// describe gives the descriptors of manifests, with their annotations, until the answer is
-// full, and says which was the last.
+// describe returns the descriptors of the manifests, with their annotations, up to maxReferrersBytes. last is the last
+// digest included.
 func (r *Registry) describe(x *requestState, all []manifestInfo) (list []image.Descriptor, last digest.Digest, err error) {
 	list = []image.Descriptor{}
 	room := int64(maxReferrersBytes)

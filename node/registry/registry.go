@@ -18,80 +18,79 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// Exchange is what the registry needs of the roads. One that is [Lists] too has the names
-// listed that were not pushed here.
+// Exchange is the registry's interface to the rest of the node, for pulling and publishing. If it also implements
+// [Lists], listings include released and upstream content.
 type Exchange interface {
-	// OwnerOf tells whose names with this first component are.
+	// OwnerOf returns who owns the repository names that start with the given component.
 	OwnerOf(first string) (authorlog.Owner, error)
-	// Released tells whether this node's ledger has a release of a reference.
+	// Released reports whether the local ledger has a release for ref.
 	Released(ctx context.Context, ref string) (bool, error)
 	Publish(ctx context.Context, req images.PublishRequest, report func(transfers.Progress)) (images.Published, error)
-	// Pull gives the root of a reference that was not pushed here.
+	// Pull resolves a released or upstream reference to its manifest or index.
 	Pull(ctx context.Context, req transfers.PullRequest) (transfers.Pulled, error)
 	// OpenContent opens a blob of an image that was pulled by this name.
 	OpenContent(ctx context.Context, name string, d digest.Digest) (transfers.Content, error)
 }
 
-// Counter is an Exchange that counts what clients get by a name that was not pushed here. Here
-// says that it had not to be waited for.
+// Counter is an optional interface of Exchange that counts the bytes served of released and upstream images. Gives
+// returns the counting function for one response. here means that the content was already cached.
 type Counter interface {
 	Gives(name string, here bool) (count func(n int64))
 }
 
-// Observer is told what clients did. Of a push, mount and delete it returns when
-// the event is durable; of a pull at once.
+// Observer receives registry events. For a push, mount or delete, Observe returns once the event is durable. For a
+// pull it returns at once.
 type Observer interface {
 	Observe(ctx context.Context, e views.RegistryEvent)
 }
 
-// Guests may have what other registries give to anybody.
+// Guests identifies clients that may not use this node's registry logins, and restricts them to public upstream
+// images.
 type Guests interface {
 	IsGuest(req *http.Request) bool
-	// AdmitGuest is nil for a tag or digest of HOST/REPO that anybody may have. Its lists, for which
-	// reference is "", are asked for with the context that it gives.
+	// AdmitGuest returns an error unless reference, a tag or digest of HOST/REPO, is public. For tag and referrer
+	// lists, reference is "". The request must be served with the returned context.
 	AdmitGuest(ctx context.Context, name, reference string) (context.Context, error)
 }
 
-// Config is what the registry stands on and what it allows.
+// Config holds a Registry's dependencies and limits.
 type Config struct {
 	Blobs    *blobs.Store
 	Bucket   kv.Bucket
 	Exchange Exchange
 	// Pulls is the node's pull service. Other programs leave it nil, and pulls then go through Exchange.
 	Pulls puller
-	// Referrers is asked what refers to images beside what was pushed here; nil: nobody.
+	// Referrers supplies released and upstream referrers. If it is nil, only pushed referrers are listed.
 	Referrers Referrers
-	Observer  Observer // nil: nobody
-	// Guests are clients that other registries give nothing by this node's logins; nil: nobody is one.
+	Observer  Observer // may be nil
+	// Guests decides which clients may not use this node's registry logins. If it is nil, all clients may.
 	Guests Guests
-	// Starter lets podman on this machine start images early; nil: nobody does.
+	// Starter enables lazy pulls for podman on this machine. It may be nil.
 	Starter Starter
-	// IsOwn tells whether a host, as names of images begin with, is this registry; nil: those
-	// that clients reach it by.
+	// IsOwn reports whether the host in an image name refers to this registry. If it is nil, only the request's own
+	// host does.
 	IsOwn func(host string) bool
 	Log   *slog.Logger
-	// Prefix is the name of the private network that this registry belongs to. It may stand before every name.
+	// Prefix is the name of the private network that this registry belongs to. Clients may prepend it to any
+	// repository name.
 	Prefix string
-	// Further finds the registry of another network on this node; nil and no error: there is none of that name.
+	// Further returns the registry of a secondary network on this node, or nil and no error if no network has that
+	// name.
 	Further func(network string) (http.Handler, error)
 
-	// Uploads bound what is not finished.
+	// Uploads limits unfinished blob uploads.
 	Uploads blobs.UploadLimits
-	// Requests is how many are served at once, but for /v2/; more are answered 429.
-	// Default 1024.
+	// Requests limits concurrent requests, apart from /v2/. Further requests get 429. Default 1024.
 	Requests int
 	// Manifests is how many bytes of manifests are held in memory at once; requests
 	// wait for their turn. Default 64 MiB.
 	Manifests int64
-	// Page is the most entries of a list in one answer, whatever n says. Default
-	// 1000.
+	// Page is the maximum number of entries in a list response, regardless of the n parameter. Default 1000.
 	Page int
-	// Stall is how long a client may take for 64 KiB it sends, or 512 KiB it takes.
-	// Default a minute.
+	// Stall is the time that a client has to send each 64 KiB, or to receive each 512 KiB. Default: one minute.
 	Stall time.Duration
-	// First is how long a client that has this node as a mirror of a registry waits for
-	// the first byte of a manifest or blob, before it is sent on to the registry itself.
-	// Default 15 s.
+	// First is how long a mirror client waits for the first byte of a manifest or blob, before it is made to fall back
+	// to the upstream registry. Default 15 s.
 	First time.Duration
 	// Now is the clock. Default time.Now.
 	Now func() time.Time
@@ -137,16 +136,16 @@ type Registry struct {
 	lists        Lists // nil: only what was pushed is listed
 	counter      Counter
 	uploads      *blobs.Uploads
-	requests     chan struct{}       // a token each while it is served
+	requests     chan struct{}       // semaphore for concurrent requests
 	documents    *semaphore.Weighted // bytes of manifests in memory
-	queued       chan struct{}       // something is to be published
+	queued       chan struct{}       // wakes the publish queue
 	rangeReaders *rangeReaders
 	slowHosts    *slowHosts
 	failedHeads  *failedHeads
 	encoder      *encoder
 }
 
-// New takes over the repositories and the uploads under way.
+// New returns a Registry with the repositories and unfinished uploads found in cfg's stores.
 func New(cfg Config) (*Registry, error) {
 	cfg = cfg.withDefaults()
 	uploads, err := cfg.Blobs.Uploads(cfg.Uploads)
@@ -176,11 +175,10 @@ func New(cfg Config) (*Registry, error) {
 	}, nil
 }
 
-// expireInterval is how often uploads are looked through that nobody goes on with.
+// expireInterval is how often abandoned uploads are removed.
 const expireInterval = 10 * time.Minute
 
-// Run publishes what was pushed where that is wanted, and gives up old uploads,
-// until ctx ends.
+// Run processes the publish-on-push queue and removes abandoned uploads, until ctx ends.
 func (r *Registry) Run(ctx context.Context) error {
 	tick := time.NewTicker(expireInterval)
 	defer tick.Stop()
@@ -204,11 +202,11 @@ func (r *Registry) Run(ctx context.Context) error {
 	}
 }
 
-// Handler serves /v2/ without guards: put api.GuardClients before it.
+// Handler returns the handler for /v2/. It has no access control: wrap it with api.GuardClients.
 func (r *Registry) Handler() http.Handler { return r.handler("") }
 
-// Mirror serves /v2/ to clients that mean the names of one third-party registry,
-// "docker.io", and do not say so.
+// Mirror returns a /v2/ handler that treats all names as repositories of one upstream registry, such as "docker.io".
+// It is for clients that do not send ?ns=.
 func (r *Registry) Mirror(host string) http.Handler { return r.handler(host) }
 
 func (r *Registry) handler(host string) http.Handler {

@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// remoteEndpoints is all that machines without a node may ask, by what a path names and the method. Beside it there
-// is GET /v2/, by which clients recognise a registry.
+// remoteEndpoints lists the handlers available to other machines, by endpoint and method. They may also GET /v2/,
+// which clients use to detect a registry.
 var remoteEndpoints = map[string]map[string]func(*Registry, *requestState) error{
 	"manifests": readMethods((*Registry).getManifest),
 	"blobs":     readMethods((*Registry).getBlob),
@@ -18,16 +18,16 @@ func readMethods(do func(*Registry, *requestState) error) map[string]func(*Regis
 	return map[string]func(*Registry, *requestState) error{http.MethodGet: do, http.MethodHead: do}
 }
 
-// remoteHandler answers machines without a node.
+// remoteHandler is the read-only registry for other machines that do not run a node.
 type remoteHandler struct {
 	*Registry
-	host     string // of whose names clients mean all; "": none
+	host     string // the mirrored registry, or ""
 	guests   Guests
-	requests chan struct{} // of their own, so that this machine's clients never wait for them
+	requests chan struct{} // a separate limit, so that local clients are never starved
 }
 
-// Served serves /v2/ to clients that log in nowhere, on other machines: they read what authors published and
-// what guests admits of other registries. What was only pushed here, they do not see. host is as for Mirror.
+// Served returns a read-only /v2/ handler for unauthenticated clients on other machines. They can pull published
+// images and the upstream images that guests admits, but not images that were only pushed. host is as for Mirror.
 func (r *Registry) Served(host string, guests Guests) http.Handler {
 	requests := make(chan struct{}, r.Requests)
 	return r.withPushRedirects(&remoteHandler{r, host, guests, requests}, requests)
@@ -62,14 +62,14 @@ func (s *remoteHandler) handle(x *requestState) (err error) {
 	verb, name, last, ok := parsePath(x.req.URL.Path)
 	do, isGiven := remoteEndpoints[verb][x.req.Method]
 	if !ok || !isGiven {
-		x.ns, x.host = "", "" // nobody is to try the same elsewhere
+		x.ns, x.host = "", "" // keep the 403 instead of the mirror fallback's 404
 		return newError(http.StatusForbidden, "DENIED", "other machines can only pull from this node")
 	}
 	x.last = last
 	if x.repo, err = s.repositoryOf(x, verb, name); err != nil {
 		return err
 	}
-	if s.Prefix != "" && x.repo.owner != ownUpstream { // they are no members
+	if s.Prefix != "" && x.repo.owner != ownUpstream { // remote clients are not members of the private network
 		return noRepo(x.repo.requested)
 	}
 	switch x.repo.owner {

@@ -29,7 +29,7 @@ func (r *Registry) Repos(ctx context.Context) ([]views.Repository, error) {
 	return all, err
 }
 
-// Repo describes one with its tags, or gives errdefs.ErrNotFound.
+// Repo returns a pushed repository with its tags, or errdefs.ErrNotFound.
 func (r *Registry) Repo(_ context.Context, name string) (repo views.Repository, err error) {
 	parsed, err := r.localName(name)
 	if err != nil {
@@ -42,7 +42,7 @@ func (r *Registry) Repo(_ context.Context, name string) (repo views.Repository, 
 	return repo, err
 }
 
-// SetRepo changes settings. A repository that is not there yet is made.
+// SetRepo changes a repository's settings, creating the repository if necessary.
 func (r *Registry) SetRepo(ctx context.Context, name string, set views.RepositorySettings) (views.Repository, error) {
 	parsed, err := r.localName(name)
 	if err != nil {
@@ -67,8 +67,8 @@ func (r *Registry) SetRepo(ctx context.Context, name string, set views.Repositor
 	return r.Repo(ctx, name)
 }
 
-// RemoveRepo forgets everything that was pushed to a repository, and what
-// was deleted of it. Releases stay, and are seen again.
+// RemoveRepo deletes a repository's pushed content and its tombstones. Releases are kept, and any that a tombstone hid
+// become visible again.
 func (r *Registry) RemoveRepo(ctx context.Context, name string) error {
 	parsed, err := r.localName(name)
 	if err != nil {
@@ -84,7 +84,7 @@ func (r *Registry) RemoveRepo(ctx context.Context, name string) error {
 	return r.repositories.clear(ctx, parsed.name)
 }
 
-// localName is that of a repository that can be pushed to.
+// localName parses name, and fails unless it is a repository that clients can push to.
 func (r *Registry) localName(name string) (repository, error) {
 	parsed, err := r.parseRepository(name)
 	if refused := toRegistryError(err); refused != nil {
@@ -139,11 +139,11 @@ func (s *repoStore) describeTag(tx kv.Txn, name, tag string) (views.RepositoryTa
 	return t, err
 }
 
-// clearBatchSize is how many records go in one transaction.
+// clearBatchSize limits the records deleted in one transaction.
 const clearBatchSize = 500
 
-// clear forgets a repository. Its record goes last, so that what a crash leaves
-// can be cleared again.
+// clear deletes all records of a repository. It deletes the repository's own record last, so that it can be repeated
+// after a crash.
 func (s *repoStore) clear(ctx context.Context, name string) error {
 	for _, prefix := range []string{"tag/", "pending/", "referrer/", "manifest/", "link/", "gone/"} {
 		for more := true; more; {

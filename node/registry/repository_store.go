@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// repoStore are what was pushed here; the package comment has its keys.
+// repoStore stores the pushed repositories. The package comment describes its keys.
 type repoStore struct {
 	bucket kv.Bucket
 	writes *batcher
@@ -22,7 +22,7 @@ func newRepoStore(bucket kv.Bucket, now func() time.Time) *repoStore {
 	return &repoStore{bucket: bucket, writes: &batcher{bucket: bucket}, now: now}
 }
 
-// Records of it.
+// The JSON values that a repoStore saves for repositories, tags and manifests.
 type (
 	repoRecord struct {
 		Created       time.Time `json:"created"`
@@ -91,13 +91,13 @@ func has(tx kv.Txn, key string) (bool, error) {
 	return err == nil, err
 }
 
-// manifestInfo is a manifest under a name.
+// manifestInfo is a manifestRecord with its digest.
 type manifestInfo struct {
 	manifestRecord
 	digest digest.Digest
 }
 
-// manifest looks a reference up. Gone says that it was deleted here.
+// manifest looks up ref in a repository. gone reports whether a tombstone marks it as deleted.
 func (s *repoStore) manifest(name string, ref reference) (m manifestInfo, ok, gone bool, err error) {
 	err = s.bucket.View(func(tx kv.Txn) error {
 		m.digest = ref.digest
@@ -121,7 +121,8 @@ func (s *repoStore) manifest(name string, ref reference) (m manifestInfo, ok, go
 	return m, ok, gone, err
 }
 
-// linked tells whether a blob may be read under a name, and its size in bytes.
+// linked reports whether blob d is linked to the repository, and returns its size. gone reports whether a tombstone
+// marks it as deleted.
 func (s *repoStore) linked(name string, d digest.Digest) (size int64, ok, gone bool, err error) {
 	err = s.bucket.View(func(tx kv.Txn) error {
 		if size, ok, err = linkOf(tx, name, d); ok || err != nil {
@@ -145,7 +146,7 @@ func linkOf(tx kv.Txn, name string, d digest.Digest) (int64, bool, error) {
 	return size, err == nil, err
 }
 
-// link lets a blob be read under a name.
+// link adds blob d to the named repository, so that clients can read it there.
 func (s *repoStore) link(name string, d digest.Digest, size int64) error {
 	return s.writes.update(func(tx kv.Txn) error { return s.addLink(tx, name, d, size) })
 }
@@ -165,7 +166,7 @@ func (s *repoStore) addLink(tx kv.Txn, name string, d digest.Digest, size int64)
 
 func (s *repoStore) existsTx(tx kv.Txn, name string) (bool, error) { return has(tx, repoKey(name)) }
 
-// ensureRepo makes a repository that is not known yet.
+// ensureRepo creates a repository's record, unless known says that it exists.
 func (s *repoStore) ensureRepo(tx kv.Txn, name string, known bool) error {
 	if known {
 		return nil
@@ -173,8 +174,8 @@ func (s *repoStore) ensureRepo(tx kv.Txn, name string, known bool) error {
 	return save(tx, repoKey(name), repoRecord{Created: s.now().UTC()})
 }
 
-// mount links a blob that another repository has, or any if from is empty. The
-// answer says which.
+// mount links blob d from the repository from, or from any repository if from is empty. It returns the source
+// repository, or "" if none has the blob.
 func (s *repoStore) mount(name, from string, d digest.Digest) (source string, size int64, err error) {
 	err = s.writes.update(func(tx kv.Txn) error {
 		source, size = "", 0
@@ -193,7 +194,7 @@ func (s *repoStore) mount(name, from string, d digest.Digest) (source string, si
 	return source, size, err
 }
 
-// mountSources are the repositories that a blob may be mounted from.
+// mountSources returns the repositories from which blob d may be mounted.
 func (s *repoStore) mountSources(tx kv.Txn, from string, d digest.Digest) []string {
 	if from != "" {
 		return []string{from}
@@ -204,7 +205,7 @@ func (s *repoStore) mountSources(tx kv.Txn, from string, d digest.Digest) []stri
 	return nil
 }
 
-// unlink takes a blob out of a repository. With a tombstone it stays away.
+// unlink removes a blob from a repository. A tombstone also hides the same blob in the repository's releases.
 func (s *repoStore) unlink(name string, d digest.Digest, tombstone bool) (ok bool, err error) {
 	err = s.writes.free(func(tx kv.Txn) error {
 		if ok, err = has(tx, linkKey(name, d)); err != nil || !ok && !tombstone {
@@ -223,7 +224,7 @@ func (s *repoStore) addTombstone(tx kv.Txn, name, kind, what string) error {
 	return tx.Set(tombstoneKey(name, kind, what), s.now().UTC().AppendFormat(nil, time.RFC3339))
 }
 
-// exists tells whether there is a repository.
+// exists reports whether the named repository exists.
 func (s *repoStore) exists(name string) (ok bool, err error) {
 	err = s.bucket.View(func(tx kv.Txn) error {
 		ok, err = s.existsTx(tx, name)
@@ -232,12 +233,12 @@ func (s *repoStore) exists(name string) (ok bool, err error) {
 	return ok, err
 }
 
-// listAfter lists the names below a prefix.
+// listAfter returns a sortedLister for the keys under prefix.
 func (s *repoStore) listAfter(prefix string) sortedLister {
 	return func(last string, limit int) (names []string, err error) {
 		from := ""
 		if last != "" {
-			from = last + "\x00" // the least that is greater
+			from = last + "\x00" // the smallest key after last
 		}
 		err = s.bucket.View(func(tx kv.Txn) error {
 			for name := range kv.Keys(tx, prefix, from) {
@@ -252,8 +253,7 @@ func (s *repoStore) listAfter(prefix string) sortedLister {
 	}
 }
 
-// referrers are a page of the manifests that refer to a subject, of one artifact
-// type if that is given.
+// referrers returns up to n manifests that refer to subject and sort after last, optionally filtered by artifact type.
 func (s *repoStore) referrers(name string, subject digest.Digest, last string, n int, artifactType string) (all []manifestInfo, more bool, err error) {
 	from := ""
 	if last != "" {

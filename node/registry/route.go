@@ -10,21 +10,21 @@ import (
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
-// requestState is a request with what is known about it.
+// requestState is an HTTP request with its response writer, parsed path and download counters.
 type requestState struct {
 	w    *stallWriter
 	req  *http.Request
 	repo repository
 	last string // the last part of the path: a reference, digest or upload id
-	host string // of whose names a client means all, without saying so
+	host string // the registry that this listener mirrors, or ""
 	ns   string // the other registry that the client named with ?ns=
 
 	client *transfers.Client
-	size   int64 // of the blob that the client reads
-	sent   int64 // of it
+	size   int64 // size of the requested blob
+	sent   int64 // blob bytes sent so far
 }
 
-// endpoint is what a path names.
+// endpoint maps HTTP methods to handlers for one kind of path.
 type endpoint struct {
 	methods map[string]func(*Registry, *requestState) error
 }
@@ -57,11 +57,11 @@ var endpoints = map[string]endpoint{
 	}},
 }
 
-// readEndpoints are the endpoints that ?ns= makes those of another registry.
+// readEndpoints are the endpoints for which ?ns= selects an upstream registry.
 var readEndpoints = []string{"manifests", "blobs", "tags", "referrers"}
 
-// parsePath takes a path apart: names may contain slashes, so the verb is sought
-// from the right.
+// parsePath splits a /v2/ path into endpoint, repository name and last segment. It parses from the right, because
+// names may contain slashes.
 func parsePath(path string) (verb, name, last string, ok bool) {
 	path, ok = strings.CutPrefix(path, "/v2/")
 	if !ok {
@@ -115,8 +115,8 @@ func (r *Registry) serve(w http.ResponseWriter, req *http.Request, host string) 
 	}
 }
 
-// ping says that this is a registry, whatever the network does, and whose: dockchain doctor
-// tells a node by it from another registry in its place.
+// ping handles /v2/ without using the network. Its Server header lets dockchain doctor distinguish a node from another
+// registry on the same port.
 func (r *Registry) ping(x *requestState) {
 	if x.req.Method != http.MethodGet && x.req.Method != http.MethodHead {
 		r.writeError(x, notAllowed(x.w, endpoints["catalog"]))
@@ -156,7 +156,7 @@ func (r *Registry) route(x *requestState) (err error) {
 	return do(r, x)
 }
 
-// admit lets guests have of other registries what these give to anybody.
+// admit checks that a guest's request to an upstream registry is for public content. Other requests always pass.
 func (r *Registry) admit(x *requestState, verb string) error {
 	if x.repo.owner != ownUpstream || r.Guests == nil || !r.Guests.IsGuest(x.req) {
 		return nil
@@ -184,7 +184,7 @@ func notAllowed(w http.ResponseWriter, e endpoint) *Error {
 	return newError(http.StatusMethodNotAllowed, "UNSUPPORTED", "this method is not for this path")
 }
 
-// denied says why nobody can push here.
+// denied returns the error for a write to a read-only repository.
 func (r *Registry) denied(x *requestState) *Error {
 	first, _, _ := strings.Cut(r.withoutPrefix(x.repo.requested), "/")
 	why := r.describeAlias(x.req.Context(), first) + ": push to me/NAME, and publish it with dockchain publish me/NAME"
@@ -194,8 +194,8 @@ func (r *Registry) denied(x *requestState) *Error {
 	return newError(http.StatusForbidden, "DENIED", why)
 }
 
-// namespaceOf is the registry that a client names with ?ns=, as containerd does: "" where it names none,
-// and own where it means this one, by whichever of its names.
+// namespaceOf returns the upstream registry in the ?ns= parameter, which containerd sends. If the parameter names this
+// registry itself, ns is "" and own is true.
 func (r *Registry) namespaceOf(req *http.Request) (ns string, own bool) {
 	ns = req.URL.Query().Get("ns")
 	if ns != "" && (ns == req.Host || isSameListener(ns, req.Host) || r.IsOwn != nil && r.IsOwn(ns)) {
@@ -204,8 +204,8 @@ func (r *Registry) namespaceOf(req *http.Request) (ns string, own bool) {
 	return ns, false
 }
 
-// isSameListener tells whether two hosts are names of this machine with the same port: a container's may be
-// published by another one than the node listens on.
+// isSameListener reports whether a and b are both loopback hosts with the same port. It does not use the node's
+// listening port, because a container may publish a different one.
 func isSameListener(a, b string) bool {
 	port := func(hostport string) string {
 		host, port, err := net.SplitHostPort(strings.ToLower(hostport))
@@ -217,8 +217,8 @@ func isSameListener(a, b string) bool {
 	return port(a) != "" && port(a) == port(b)
 }
 
-// repositoryOf is what the name means to this client: of the registry that it
-// names with ?ns=, or that this listener stands for.
+// repositoryOf resolves a request's repository name, taking into account ?ns= and the registry that the listener
+// mirrors.
 func (r *Registry) repositoryOf(x *requestState, verb, name string) (repository, error) {
 	host := x.host
 	if ns := x.ns; ns != "" && slices.Contains(readEndpoints, verb) {
@@ -231,7 +231,7 @@ func (r *Registry) repositoryOf(x *requestState, verb, name string) (repository,
 	if host == "" {
 		return r.parseRepository(name)
 	}
-	name = strings.TrimPrefix(name, host+"/") // with override_path a client says it twice
+	name = strings.TrimPrefix(name, host+"/") // with override_path, the host is also in the path
 	if !nameRegexp().MatchString(name) || len(host)+1+len(name) > maxName {
 		return repository{}, badName("a name is lower-case words joined by . _ - or /")
 	}
@@ -239,5 +239,5 @@ func (r *Registry) repositoryOf(x *requestState, verb, name string) (repository,
 	return repository{name: name, requested: name, owner: ownUpstream}, nil
 }
 
-// errClient marks what the client did not send or did not take.
+// errClient marks errors caused by a client that stopped sending or receiving.
 var errClient = errors.New("client ended early")

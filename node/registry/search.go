@@ -15,7 +15,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// Searcher is the catalogue, as docker search needs it.
+// Searcher searches the image catalogue for docker search.
 type Searcher interface {
 	Search(ctx context.Context, req authorlog.SearchRequest) ([]authorlog.Found, int, error)
 }
@@ -28,19 +28,18 @@ const (
 	maxResults     = 100
 )
 
-// SearchHandler serves the part of Docker's first registry API that docker search
-// asks, which has no other way to search a registry:
+// SearchHandler serves the search endpoints of Docker's v1 registry API, the only API that docker search uses:
 //
 //	docker search localhost:5000/debian
 //
 //	GET /v1/_ping                    {"standalone":true}
 //	GET /v1/search?q=debian&n=25     {"query":"debian","num_results":1,"results":[
-//	                                   {"name":"alice/debian","description":"…","star_count":2,"is_official":false,"is_automated":false}]}
+//	                                   {"name":"alice/debian","description":"…","star_count":2,
+//	                                    "is_official":false,"is_automated":false}]}
 //
-// A result is a repository of the catalogue, by its author's petname or id, or one of another
-// registry, docker.io/library/debian, whose images are pulled through this node. The
-// client prints what it gets, so nothing that moves a terminal's cursor is told.
-// stars gives the stars of a repository by that name; nil is none.
+// Each result is an author's repository, named by alias or id, or an upstream repository that can be pulled through
+// this node, such as docker.io/library/debian. Control characters are removed, because the client prints results
+// verbatim. stars returns a repository's star count, and may be nil.
 func SearchHandler(x Searcher, stars func(ctx context.Context, name string) int, log *slog.Logger) http.Handler {
 	if stars == nil {
 		stars = func(context.Context, string) int { return 0 }
@@ -85,7 +84,7 @@ func (s *search) search(w http.ResponseWriter, req *http.Request) {
 		writeSearchResponse(w, http.StatusBadRequest, map[string]string{"error": "the term is too long"})
 		return
 	}
-	// Several tags are one repository.
+	// Request the maximum, because several tags collapse into one repository.
 	found, _, err := s.x.Search(req.Context(), authorlog.SearchRequest{Query: term, Limit: maxResults})
 	switch {
 	case errors.Is(err, errdefs.ErrNoAlias), errors.Is(err, errdefs.ErrNotFound):
@@ -102,7 +101,7 @@ func (s *search) search(w http.ResponseWriter, req *http.Request) {
 	writeSearchResponse(w, http.StatusOK, map[string]any{"query": sanitizeLine(term), "num_results": len(results), "results": results})
 }
 
-// repositories are those of the images found, each once, the best first.
+// repositories returns up to n distinct repositories of the found images, best match first.
 func (s *search) repositories(ctx context.Context, found []authorlog.Found, n int) []searchResult {
 	results := []searchResult{}
 	seen := map[string]bool{}
@@ -133,8 +132,7 @@ func repositoryIn(ref string) string {
 	return ref
 }
 
-// sanitizeLine makes a line of a text: without control characters, marks that turn the
-// direction of writing, and broken UTF-8.
+// sanitizeLine truncates s to one line, and removes control characters, bidirectional marks and invalid UTF-8.
 func sanitizeLine(s string) string {
 	var b strings.Builder
 	n, space := 0, false

@@ -9,23 +9,22 @@ import (
 	"time"
 )
 
-// Steps in which a client must go on.
+// A client must send readStep bytes, or receive writeStep bytes, within Config.Stall.
 const (
 	readStep  = 64 << 10
 	writeStep = 512 << 10
 )
 
-// stallReader reads a body, and gives up when a step of it takes too long. What
-// goes wrong is an errClient.
+// stallReader reads a request body, and fails if any readStep bytes take too long. Read errors wrap errClient.
 type stallReader struct {
 	r     io.Reader
 	rc    *http.ResponseController
 	stall time.Duration
-	left  int // bytes of this step
+	left  int // bytes left until the deadline is extended
 }
 
-// body is the request's, to be read as long as it goes on coming. The deadline of
-// the server, which is for short requests, is lifted by it.
+// body returns a reader for the request body that times out only if the client stalls. It overrides the server's read
+// deadline, which is meant for short requests.
 func (r *Registry) body(x *requestState) *stallReader {
 	return &stallReader{r: x.req.Body, rc: http.NewResponseController(x.w.ResponseWriter), stall: r.Stall}
 }
@@ -49,15 +48,14 @@ func (p *stallReader) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// stallWriter is a ResponseWriter that gives up when a step of a long answer is not
-// taken. It leaves it to the system to send files.
+// stallWriter is a ResponseWriter that times out only if the client stops reading. It preserves sendfile support.
 type stallWriter struct {
 	http.ResponseWriter
 	rc          *http.ResponseController
 	stall       time.Duration
-	wroteHeader bool // the head has gone
+	wroteHeader bool
 	status      int
-	count       func(n int64) // what the client gets of the content; nil: nobody counts
+	count       func(n int64) // counts the content bytes sent; may be nil
 }
 
 func newStallWriter(w http.ResponseWriter, stall time.Duration) *stallWriter {
@@ -81,7 +79,7 @@ func (w *stallWriter) Write(b []byte) (int, error) {
 	return n, err
 }
 
-// send sends b, which stands for n bytes of the content.
+// send writes the encoded bytes b, and counts them as n bytes of content.
 func (w *stallWriter) send(b []byte, n int64) error {
 	w.extend()
 	_, err := w.ResponseWriter.Write(b)
@@ -97,31 +95,31 @@ func (w *stallWriter) recordSent(n int64) {
 	}
 }
 
-// extend gives the client time for another step. The server's deadline began with
-// the request, which may have been a long one.
+// extend moves the write deadline forward by the stall timeout. The server's own deadline counts from the start of the
+// request, and may have passed during a long upload.
 func (w *stallWriter) extend() {
-	_ = w.rc.SetWriteDeadline(time.Now().Add(w.stall)) // not supported by recorders
+	_ = w.rc.SetWriteDeadline(time.Now().Add(w.stall)) // unsupported by httptest recorders
 }
 
-// clearDeadlines lifts the server's deadlines, which are for short answers.
+// clearDeadlines removes the server's read and write deadlines, which are meant for short requests.
 func (w *stallWriter) clearDeadlines() {
-	_ = w.rc.SetReadDeadline(time.Time{}) // not supported by recorders
+	_ = w.rc.SetReadDeadline(time.Time{}) // unsupported by httptest recorders
 	_ = w.rc.SetWriteDeadline(time.Time{})
 }
 
-// ReadFrom sends a file in steps, and anything else as it comes, however long the
-// next byte takes.
+// ReadFrom sends a file in chunks of writeStep, each with a new deadline. It streams other readers with a flush after
+// every write, and does not limit how long they block.
 func (w *stallWriter) ReadFrom(src io.Reader) (total int64, err error) {
 	w.wroteHeader = true
 	left := int64(1) << 62
-	if lr, ok := src.(*io.LimitedReader); ok { // of a range: the system wants the file itself
+	if lr, ok := src.(*io.LimitedReader); ok { // unwrap, because sendfile needs the file
 		left = lr.N
 		src = lr.R
 		defer func() { lr.N -= total }()
 	}
 	if _, ok := src.(*os.File); !ok {
-		_ = w.rc.Flush() // the head goes out, however long the first byte takes
-		// A struct of its own, so that io.Copy does not come back here.
+		_ = w.rc.Flush() // send the header without waiting for data
+		// Hide ReadFrom, so that io.Copy does not recurse.
 		return io.Copy(struct{ io.Writer }{flushWriter{w}}, io.LimitReader(src, left))
 	}
 	for left > 0 {
@@ -138,8 +136,8 @@ func (w *stallWriter) ReadFrom(src io.Reader) (total int64, err error) {
 	return total, nil
 }
 
-// flushWriter sends at once what is written: of a blob on its way a few bytes may be all for long,
-// and a client waits for the head of the answer.
+// flushWriter flushes after every write. A downloading blob may yield only a few bytes for a long time, and the client
+// would time out if they stayed buffered.
 type flushWriter struct{ *stallWriter }
 
 func (p flushWriter) Write(b []byte) (int, error) {

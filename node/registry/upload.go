@@ -16,12 +16,12 @@ import (
 	"github.com/dockchains/dockchain/node/internal/views"
 )
 
-// uploadWait is how long a request waits for another that writes to the same
-// upload, as one does whose client has gone unnoticed.
+// uploadWait is how long a request waits for an upload that another request has locked, for example after an
+// undetected disconnect.
 const uploadWait = 10 * time.Second
 
-// beginUpload begins an upload, unless the blob comes along or is to be mounted
-// from another repository.
+// beginUpload handles POST to blobs/uploads/. It mounts a blob from another repository, accepts a monolithic upload,
+// or starts an upload session.
 func (r *Registry) beginUpload(x *requestState) error {
 	q := x.req.URL.Query()
 	if text := q.Get("mount"); text != "" {
@@ -45,8 +45,7 @@ func (r *Registry) beginUpload(x *requestState) error {
 	return nil
 }
 
-// mount answers whether another repository here has the blob, which then may be
-// read in this one too.
+// mount tries to link a blob from another local repository. It reports whether it succeeded and sent the response.
 func (r *Registry) mount(x *requestState, text, from string) (bool, error) {
 	d, err := parseDigest(text)
 	if err != nil {
@@ -58,7 +57,7 @@ func (r *Registry) mount(x *requestState, text, from string) (bool, error) {
 			return false, err
 		}
 		if !repo.writable() {
-			return false, nil // what others have is not ours to hand on
+			return false, nil // only pushed repositories can be mount sources
 		}
 		from = repo.name
 	}
@@ -81,7 +80,7 @@ func (r *Registry) mount(x *requestState, text, from string) (bool, error) {
 	return true, nil
 }
 
-// monolithicUpload takes a blob in one request.
+// monolithicUpload receives a whole blob in a single POST request.
 func (r *Registry) monolithicUpload(x *requestState, text string) error {
 	d, err := parseDigest(text)
 	if err != nil {
@@ -100,7 +99,7 @@ func (r *Registry) monolithicUpload(x *requestState, text string) error {
 	return err
 }
 
-// uploadStatus tells how far an upload has come.
+// uploadStatus responds with the number of bytes that an upload has received.
 func (r *Registry) uploadStatus(x *requestState) error {
 	size, err := r.uploads.Size(x.repo.name, x.last)
 	if err != nil {
@@ -111,7 +110,7 @@ func (r *Registry) uploadStatus(x *requestState) error {
 	return nil
 }
 
-// patchUpload takes the next piece of a blob.
+// patchUpload appends a chunk to an upload.
 func (r *Registry) patchUpload(x *requestState) error {
 	from, err := r.chunkOffset(x)
 	if err != nil {
@@ -126,7 +125,7 @@ func (r *Registry) patchUpload(x *requestState) error {
 	return nil
 }
 
-// putUpload takes the last piece, if there is one, and ends the upload.
+// putUpload appends the final chunk, if any, and completes the upload.
 func (r *Registry) putUpload(x *requestState) error {
 	d, err := parseDigest(x.req.URL.Query().Get("digest"))
 	if err != nil {
@@ -158,7 +157,7 @@ func (r *Registry) finishUpload(x *requestState, id string, from int64, d digest
 	if _, err := r.append(x, id, from); err != nil {
 		return err
 	}
-	defer r.Blobs.Lease()() // until it is linked
+	defer r.Blobs.Lease()() // protects the blob until it is linked
 	size, err := r.uploads.Commit(x.req.Context(), x.repo.name, id, d)
 	if err != nil {
 		return err
@@ -171,9 +170,10 @@ func (r *Registry) finishUpload(x *requestState, id string, from int64, d digest
 	return nil
 }
 
-// append writes the body to an upload. The client may go on where it was cut.
+// append writes the request body to an upload, and returns the upload's size. After an interruption, the client can
+// resume at that offset.
 func (r *Registry) append(x *requestState, id string, from int64) (int64, error) {
-	if n := x.req.ContentLength; n > 0 { // who asks before sending is told in time
+	if n := x.req.ContentLength; n > 0 { // clients that send Expect: 100-continue are refused early
 		if err := r.Blobs.Fits(x.req.Context(), n); err != nil {
 			r.drainBody(x)
 			if gone := r.uploads.Cancel(x.repo.name, id); !errors.Is(gone, blobs.ErrNoUpload) {
@@ -191,20 +191,20 @@ func (r *Registry) append(x *requestState, id string, from int64) (int64, error)
 	return size, err
 }
 
-// maxDrain is how many bytes are read of a body that is refused.
+// maxDrain limits the bytes read and discarded from a rejected request body.
 const maxDrain = 64 << 20
 
-// drainBody reads what a client is sending of a blob that there is no room for: many see the
-// answer only when they have sent all, and a broken connection before.
+// drainBody discards the body of an upload that was rejected for lack of space. Many clients read the response only
+// after sending everything, and would otherwise see a broken connection.
 func (r *Registry) drainBody(x *requestState) {
 	if x.req.ContentLength > maxDrain || x.req.Header.Get("Expect") != "" {
 		return
 	}
-	_, _ = io.CopyN(io.Discard, r.body(x), maxDrain) // it is refused whatever comes
+	_, _ = io.CopyN(io.Discard, r.body(x), maxDrain) // the request fails anyway
 }
 
-// offset says, after a piece that does not belong where the upload is, where it
-// goes on.
+// offset converts a blobs.OffsetError into a 416 response that tells the client where to resume. It returns other
+// errors unchanged.
 func (r *Registry) offset(x *requestState, err error) error {
 	var e *blobs.OffsetError
 	if !errors.As(err, &e) {
@@ -214,7 +214,7 @@ func (r *Registry) offset(x *requestState, err error) error {
 	return newError(http.StatusRequestedRangeNotSatisfiable, "BLOB_UPLOAD_INVALID", fmt.Sprintf("the upload continues at byte %d", e.Size))
 }
 
-// chunkOffset is where the body belongs by its Content-Range, or -1.
+// chunkOffset returns the start offset in the Content-Range header, or -1 if the header is absent.
 func (r *Registry) chunkOffset(x *requestState) (int64, error) {
 	text := x.req.Header.Get("Content-Range")
 	if text == "" {
@@ -232,8 +232,7 @@ func (r *Registry) chunkOffset(x *requestState) (int64, error) {
 
 var contentRangeRegexp = lazyregexp.New(`^(?:bytes )?([0-9]{1,18})-([0-9]{1,18})(?:/(?:[0-9]{1,18}|\*))?$`)
 
-// parseContentRange reads "0-1023" as the specification has it, and "bytes
-// 0-1023/2048" as HTTP does.
+// parseContentRange parses both the OCI form "0-1023" and the HTTP form "bytes 0-1023/2048".
 func parseContentRange(s string) (first, last int64, err error) {
 	m := contentRangeRegexp().FindStringSubmatch(s)
 	if m == nil {
@@ -247,7 +246,7 @@ func parseContentRange(s string) (first, last int64, err error) {
 	return first, last, nil
 }
 
-// parseAlgorithm is that of the digest which an upload is to have.
+// parseAlgorithm parses an upload's digest-algorithm parameter. The default is SHA-256.
 func parseAlgorithm(s string) (digest.Algorithm, error) {
 	switch a := digest.Algorithm(s); a {
 	case "":
@@ -258,8 +257,8 @@ func parseAlgorithm(s string) (digest.Algorithm, error) {
 	return "", badDigest("digest-algorithm must be sha256 or sha512")
 }
 
-// writeUploadStatus says where an upload goes on. Of an empty one that is 0-0, as
-// clients are used to.
+// writeUploadStatus sets the headers with an upload's location and received range. An empty upload has the range 0-0,
+// as clients expect.
 func writeUploadStatus(x *requestState, id string, size int64) {
 	h := x.w.Header()
 	h.Set("Location", "/v2/"+x.repo.requested+"/blobs/uploads/"+id)
@@ -268,7 +267,7 @@ func writeUploadStatus(x *requestState, id string, size int64) {
 	h.Set("Content-Length", "0")
 }
 
-// writeBlobCreated says where a blob is now.
+// writeBlobCreated sends 201 Created with the blob's location and digest.
 func writeBlobCreated(x *requestState, d digest.Digest) {
 	x.w.Header().Set("Location", "/v2/"+x.repo.requested+"/blobs/"+d.String())
 	setDigest(x.w.Header(), d)

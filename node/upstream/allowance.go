@@ -14,19 +14,19 @@ import (
 	"github.com/dockchains/dockchain/internal/cache"
 )
 
-// Allowance is how many pulls a registry still grants. Docker Hub says so with each manifest
+// Allowance is the remaining pull quota at a registry. Docker Hub reports it in the headers of each manifest response
 // (https://docs.docker.com/docker-hub/usage/pulls/):
 //
 //	ratelimit-limit: 100;w=21600
 //	ratelimit-remaining: 76;w=21600
 type Allowance struct {
-	Registry         string // as names of images have it: docker.io
+	Registry         string // the host as in image names, such as docker.io
 	Limit, Remaining int
-	Window           time.Duration // in which there are so many; 0: it is not known
-	Checked          time.Time     // when the registry said so
+	Window           time.Duration // the period that Limit applies to; 0 if unknown
+	Checked          time.Time     // when the registry reported these numbers
 }
 
-// allowances are those of registries, with this node's logins and without.
+// allowances tracks each registry's pull quota, separately for anonymous requests and those with this node's logins.
 type allowances struct {
 	mu    sync.Mutex
 	byKey *cache.LRU[allowanceKey, Allowance]
@@ -40,7 +40,7 @@ type allowanceKey struct {
 // maxAllowances bounds the registries remembered.
 const maxAllowances = 64
 
-// record reads what an answer says. A refusal says that there is nothing left.
+// record updates a quota from the response headers. A rate limit error sets the remaining pulls to 0.
 func (a *allowances) record(by allowanceKey, res *http.Response, err error, now time.Time) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -62,7 +62,7 @@ func (a *allowances) record(by allowanceKey, res *http.Response, err error, now 
 	a.byKey.Set(by, Allowance{by.registry, limit, left, window, now})
 }
 
-// parseRateHeader reads "76;w=21600".
+// parseRateHeader parses a count and a window in seconds, such as "76;w=21600".
 func parseRateHeader(s string) (n int, window time.Duration, ok bool) {
 	const most = 1 << 30
 	count, rest, _ := strings.Cut(s, ";")
@@ -78,8 +78,8 @@ func parseRateHeader(s string) (n int, window time.Duration, ok bool) {
 	return n, window, true
 }
 
-// Allowances are what registries said last, as long as that holds. Where one grants different
-// numbers with a login and without, the smaller one counts.
+// Allowances returns the unexpired pull quotas that registries last reported. If a registry's anonymous and
+// authenticated quotas differ, it returns the lower.
 func (c *Client) Allowances() []Allowance {
 	now := c.cfg.Now()
 	c.allowances.mu.Lock()

@@ -7,16 +7,15 @@ import (
 	"github.com/dockchains/dockchain/node/internal/login"
 )
 
-// Logins gives what docker login, podman login and their like left for a repository of
-// a registry, host[:port].
+// Logins returns a function that looks up the credentials that docker login, podman login and similar tools saved for
+// a registry (host[:port]) and repository.
 func Logins() func(host, repo string) ([]login.Secret, error) { return new(login.Reader).Lookup }
 
-// DockerCredentials gives the user and password that docker login left for a
-// registry, in its config.json or a credential helper. The user of an identity token
-// is "<token>".
+// DockerCredentials returns the user and password that docker login saved for a registry, in config.json or a
+// credential helper. For an identity token, the user is "<token>".
 func DockerCredentials(host string) (user, password string) {
 	if host == "" {
-		return "", "" // not Docker Hub
+		return "", "" // do not default to Docker Hub
 	}
 	left, _ := Logins()(host, "")
 	switch {
@@ -28,8 +27,8 @@ func DockerCredentials(host string) (user, password string) {
 	return left[0].User, left[0].Password
 }
 
-// tokenError tells what a token server says as if the registry said it. Only one that refuses a
-// login denies anything: others are out of order.
+// tokenError converts a token server's error to the equivalent registry error. Only a rejected login means ErrDenied.
+// Other failures, including 404, mean that the server is unavailable.
 func (s *hostClient) tokenError(err error) error {
 	var te *login.TokenError
 	if !errors.As(err, &te) {

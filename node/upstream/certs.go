@@ -12,7 +12,7 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// certDirs are where docker, podman and containerd keep certificates for registries.
+// certDirs returns the directories in which docker, podman and containerd keep certificates for registries.
 func certDirs() []string {
 	dirs := []string{"/etc/docker/certs.d", "/etc/containers/certs.d", "/etc/containerd/certs.d"}
 	if home, err := os.UserHomeDir(); err == nil {
@@ -21,16 +21,16 @@ func certDirs() []string {
 	return dirs
 }
 
-// tlsConfigs read what there is for a registry, in DIR/HOST[:PORT]: *.crt are
-// authorities besides the system's, NAME.cert and NAME.key show who this node is. The
-// second is for others that the registry leads to, who are not shown that.
+// tlsConfigs loads a registry's certificates from DIR/HOST[:PORT]. *.crt files are additional CAs, and NAME.cert with
+// NAME.key is a client certificate. own is for the registry. others omits the client certificates, and is for redirect
+// targets and token servers.
 func tlsConfigs(dirs []string, host string) (own, others *tls.Config, err error) {
 	own = &tls.Config{}
 	var errs []error
 	for _, dir := range dirs {
 		for _, name := range []string{host, strings.TrimSuffix(host, ":443"), host + ":443"} {
 			dir := filepath.Join(dir, name)
-			entries, _ := os.ReadDir(dir) // there is none, or it is not for this user
+			entries, _ := os.ReadDir(dir) // ignore missing or unreadable directories
 			for _, e := range entries {
 				errs = append(errs, addCert(own, filepath.Join(dir, e.Name())))
 			}
@@ -70,13 +70,13 @@ func addCert(c *tls.Config, path string) error {
 	return nil
 }
 
-// withCertHint tells what to do about a certificate that does not hold, or none at all.
+// withCertHint adds advice to err if the registry has an untrusted certificate or does not use TLS.
 func (s *hostClient) withCertHint(err error) error {
 	var ce *tls.CertificateVerificationError
 	var clear tls.RecordHeaderError
 	switch {
 	case errors.As(err, &ce):
-		s.c.drop(s) // what is put there counts the next time
+		s.c.drop(s) // the next request reloads the certificate directories
 		err = fmt.Errorf("%w; put the certificate of its authority into /etc/docker/certs.d/%s/ca.crt", err, s.host)
 	case errors.As(err, &clear):
 		err = fmt.Errorf("%w: it does not use TLS; to allow that, add insecure = [%q] to [upstream], or publish with --insecure", err, s.host)

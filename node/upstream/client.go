@@ -1,20 +1,20 @@
-// Package upstream asks third-party registries for manifests and blobs, on behalf of
-// clients that pull their images through this node. It speaks the pull side of the
-// OCI distribution specification (https://github.com/opencontainers/distribution-spec,
-// v1.1) and Docker's token authentication
+// Package upstream is a client for third-party OCI registries. It downloads manifests and blobs for clients that pull
+// through this node. It implements the pull side of the OCI distribution specification
+// (https://github.com/opencontainers/distribution-spec, v1.1) and Docker's token authentication
 // (https://distribution.github.io/distribution/spec/auth/token/):
 //
-//	HEAD /v2/<repo>/manifests/<tag>      what a tag means; registries do not count it
+//	HEAD /v2/<repo>/manifests/<tag>      resolves a tag; does not count against rate limits
 //	GET  /v2/<repo>/manifests/<ref>
 //	GET  /v2/<repo>/blobs/<digest>       Range: bytes=<from>-<to>
 //
-// A registry is asked over HTTPS. On loopback, and where Config.Insecure has it, any
-// certificate will do, and after that plain HTTP. It cannot lead this node anywhere: what it redirects to must be as far away as itself
-// (a public one never leads to loopback, link-local or private addresses), each host
-// is shown what belongs to it alone, and a token server is held to the same rules
-// (CVE-2020-15157). Answers are bounded; a registry that falls silent is left.
+// Requests use HTTPS. For registries on loopback or in Config.Insecure, the client accepts any certificate and falls
+// back to plain HTTP.
 //
-// Nothing here is trusted: whoever asks compares digests.
+// A registry cannot redirect the node to a more private network than its own: a public registry cannot redirect to
+// loopback, link-local or private addresses. Each host receives only its own credentials. The same rules apply to
+// token servers (CVE-2020-15157). Responses are limited in size, and stalled connections time out.
+//
+// Registries are not trusted: callers must verify the digests of blobs.
 package upstream
 
 import (
@@ -41,62 +41,59 @@ import (
 	"github.com/dockchains/dockchain/p2p/reach"
 )
 
-// What a registry can answer that a person can act on.
+// Registry errors that a user can act on.
 var (
-	// ErrNotFound: it has no such image.
+	// ErrNotFound means that the registry has no such image.
 	ErrNotFound = errors.New("the registry has no such image")
-	// ErrDenied: it wants other credentials, or leads somewhere it may not.
+	// ErrDenied means that the registry requires other credentials, or redirected to a forbidden address.
 	ErrDenied = login.ErrDenied
-	// ErrRateLimited: it was asked too often. RateError says until when.
+	// ErrRateLimited means that the registry's rate limit is exhausted. A RateError says until when.
 	ErrRateLimited = errors.New("the registry has a rate limit")
-	// ErrUnreachable: it does not answer, or not as a registry.
+	// ErrUnreachable means that the registry did not respond, or sent an invalid response.
 	ErrUnreachable = errors.New("the registry cannot be reached")
 )
 
-// Config is how registries are asked. The zero value is the default.
+// Config configures a Client. The zero value uses the defaults.
 type Config struct {
-	// Insecure are registries, host[:port], or networks, 10.0.0.0/8, that may have any
-	// certificate or none at all. Those on loopback may anyway.
+	// Insecure lists the registries (host[:port]) or networks (10.0.0.0/8) that may use any certificate or plain HTTP.
+	// Registries on loopback always may.
 	Insecure []string
-	// Instead names what is asked in place of registries, host[:port]: a mirror of one's
-	// own, [scheme://]host[:port][/path], whose path stands before the repository. What
-	// it says is held against digests only.
+	// Instead maps registries (host[:port]) to mirrors to use in their place, as [scheme://]host[:port][/path]. The
+	// path is prepended to repository names. A mirror's responses are checked only against their digests.
 	Instead map[string]string
-	// Logins gives what there is for a repository of a registry, host[:port], the
-	// likeliest first; others that it leads to have their own. Nil, and Credentials too:
-	// everything is read anonymously.
+	// Logins returns the credentials for a registry (host[:port]) and repository, best match first. Redirect targets
+	// are looked up separately. If Logins and Credentials are both nil, all requests are anonymous.
 	Logins func(host, repo string) ([]login.Secret, error)
-	// Credentials is Logins for who has one user and password for a registry. The user
-	// "<token>" stands before an identity token.
+	// Credentials is a simpler alternative to Logins, with one user and password per registry. The user "<token>"
+	// marks the password as an identity token.
 	Credentials func(host string) (user, password string)
-	// CertDirs hold certificates as /etc/docker/certs.d does. Default: those of docker,
+	// CertDirs are certificate directories with the layout of /etc/docker/certs.d. Default: the directories of docker,
 	// podman and containerd.
 	CertDirs []string
-	// UserAgent introduces this node.
+	// UserAgent is the User-Agent header of requests.
 	UserAgent string
-	// PerHost and InAll bound the transfers of blobs under way at once. Default 6
-	// and 24.
+	// PerHost and InAll limit concurrent blob downloads, per registry and in total. The defaults are 6 and 24.
 	PerHost, InAll int
-	// BytesPerSecond bounds all of them together. Default 0: no limit.
+	// BytesPerSecond limits the combined rate of blob downloads. Default 0: no limit.
 	BytesPerSecond int64
-	// Stall is how long a registry may be silent. Default 30 s.
+	// Stall is the idle timeout for responses. Default 30 s.
 	Stall time.Duration
 	// Now is the clock. Default time.Now.
 	Now func() time.Time
-	// Transport carries the requests. Default: one that goes no nearer than the
-	// registry is.
+	// Transport overrides the HTTP transport. The default refuses to connect to networks that are more private than
+	// the registry's.
 	Transport http.RoundTripper
 }
 
-// Stats count what was asked since the start.
+// Stats counts a Client's traffic since it was created.
 type Stats struct {
-	Requests    uint64 // HTTP requests, those for tokens included
-	Transfers   uint64 // of blobs, begun
-	Bytes       uint64 // of blobs
-	RateLimited uint64 // answers
+	Requests    uint64 // HTTP requests, including token requests
+	Transfers   uint64 // blob downloads started
+	Bytes       uint64 // blob bytes downloaded
+	RateLimited uint64 // 429 responses received
 }
 
-// Client asks registries. It is safe for concurrent use.
+// Client downloads from upstream registries. It is safe for concurrent use.
 type Client struct {
 	cfg Config
 	*sharedState
@@ -105,20 +102,20 @@ type Client struct {
 	hosts        *cache.LRU[endpoint, *hostClient]
 	visibility   visibilityCache
 	privateAddrs *cache.LRU[string, privateAddrResult] // by host
-	// anonymous shows no certificates of this node's.
+	// anonymous is set for the Client that sends no logins or client certificates.
 	anonymous bool
-	// distance is that of addresses, and pause waits; tests have others.
+	// distance classifies addresses and pause sleeps. Tests replace both.
 	distance func(netip.AddrPort) reach.Distance
 	pause    func(context.Context, time.Duration) bool
 }
 
-// sharedState is what clients share that ask for one node.
+// sharedState holds the limits and counters that all Clients of a node share.
 type sharedState struct {
 	slots chan struct{}
-	limit *rate.Limiter // nil: none
+	limit *rate.Limiter // nil if the bandwidth is unlimited
 
 	allowances allowances
-	private    sync.Map // by privateKey
+	private    sync.Map // repositories of private networks, by privateKey
 
 	requests, transfers, bytes, rateLimited atomic.Uint64
 }
@@ -126,7 +123,7 @@ type sharedState struct {
 // maxHosts bounds the registries remembered.
 const maxHosts = 256
 
-// New makes a client.
+// New returns a Client with the given configuration.
 func New(cfg Config) *Client {
 	if cfg.PerHost <= 0 {
 		cfg.PerHost = 6
@@ -175,9 +172,8 @@ func (c *Client) withConfig(cfg Config) *Client {
 
 func distanceOf(ap netip.AddrPort) reach.Distance { return reach.Of(ap.Addr()) }
 
-// Insecurely is a client to which one more registry, host[:port], is insecure, and which
-// reads anonymously if it is to. They share their counters and limits; each is closed by
-// itself.
+// Insecurely returns a Client that also treats host (host[:port]) as insecure, and optionally sends no logins. It
+// shares c's counters and limits, but must be closed separately.
 func (c *Client) Insecurely(host string, anonymously bool) *Client {
 	cfg := c.cfg
 	if anonymously {
@@ -187,7 +183,7 @@ func (c *Client) Insecurely(host string, anonymously bool) *Client {
 	return c.withConfig(cfg)
 }
 
-// Stats gives the counters.
+// Stats returns the client's traffic counters.
 func (c *Client) Stats() Stats {
 	return Stats{c.requests.Load(), c.transfers.Load(), c.bytes.Load(), c.rateLimited.Load()}
 }
@@ -234,8 +230,8 @@ var acceptedTypes = []string{
 
 var acceptAll = http.Header{"Accept": {strings.Join(acceptedTypes, ", ") + ", */*"}}
 
-// Head asks what a tag or digest means. The digest is what the registry says; some do
-// not say it, and some refuse the question: then it is "", and Manifest tells.
+// Head resolves ref with a HEAD request, and returns the unverified digest that the registry reports. If the registry
+// omits the digest or responds with an error status, Head returns "" and no error, and the caller should use Manifest.
 func (c *Client) Head(ctx context.Context, ref Ref) (digest.Digest, error) {
 	res, err := c.do(ctx, http.MethodHead, ref, "manifests", ref.reference(), acceptAll)
 	var said *statusError
@@ -253,8 +249,8 @@ func (c *Client) Head(ctx context.Context, ref Ref) (digest.Digest, error) {
 	return d, nil
 }
 
-// Manifest gets the document that a tag or digest means. Its digest is that of the
-// bytes; where one was asked for, it is that one.
+// Manifest downloads the manifest or index for ref. It computes the digest from the content, and checks it against
+// ref.Digest if that is set.
 func (c *Client) Manifest(ctx context.Context, ref Ref) (image.Descriptor, []byte, error) {
 	res, err := c.do(ctx, http.MethodGet, ref, "manifests", ref.reference(), acceptAll)
 	if err != nil {
@@ -285,7 +281,7 @@ func (c *Client) Manifest(ctx context.Context, ref Ref) (image.Descriptor, []byt
 	}
 	mediaType := typeOf(res)
 	if !slices.Contains(acceptedTypes, mediaType) {
-		mediaType = "" // some say octet-stream; then the bytes decide
+		mediaType = "" // some registries send octet-stream; detect the type from the content
 	}
 	doc, err := image.Parse(mediaType, b)
 	if err != nil {
@@ -295,13 +291,13 @@ func (c *Client) Manifest(ctx context.Context, ref Ref) (image.Descriptor, []byt
 	return d, b, nil
 }
 
-// typeOf is a media type without parameters, as charset.
+// typeOf returns the response's media type in lower case, without parameters such as charset.
 func typeOf(res *http.Response) string {
 	mediaType, _, _ := strings.Cut(res.Header.Get("Content-Type"), ";")
 	return strings.ToLower(strings.TrimSpace(mediaType))
 }
 
-// webPage tells of who answers everything with a page.
+// webPage returns an error if the response is HTML, as from a captive portal or a server that is not a registry.
 func webPage(res *http.Response) error {
 	if typeOf(res) != "text/html" {
 		return nil
@@ -309,8 +305,8 @@ func webPage(res *http.Response) error {
 	return fmt.Errorf("%w: %s answers with a web page: it is not a registry, or this network requires a login in a browser first", ErrUnreachable, res.Request.URL.Host)
 }
 
-// Blob opens the bytes [from, to) of a blob. Reading may end early, with any error;
-// then the rest can be asked for. It counts as a transfer until it is closed.
+// Blob opens the range [from, to) of a blob. If reading fails, the caller can request the rest. The reader occupies a
+// download slot until it is closed.
 func (c *Client) Blob(ctx context.Context, ref Ref, d digest.Digest, from, to int64) (io.ReadCloser, error) {
 	p, _, err := c.endpointOf(ref)
 	if err != nil {
@@ -338,7 +334,7 @@ func (c *Client) Blob(ctx context.Context, ref Ref, d digest.Digest, from, to in
 	return b, nil
 }
 
-// requestBlob asks for a part, and for the whole where a registry has no parts.
+// requestBlob requests a range of a blob, or the whole blob if the registry rejects range requests.
 func (c *Client) requestBlob(ctx context.Context, ref Ref, d digest.Digest, from, to int64) (*http.Response, error) {
 	part := http.Header{"Range": {fmt.Sprintf("bytes=%d-%d", from, to-1)}}
 	res, err := c.do(ctx, http.MethodGet, ref, "blobs", d.String(), part)
@@ -367,7 +363,7 @@ func acquireSlot(ctx context.Context, slots chan struct{}) error {
 	}
 }
 
-// blobBody is a part of a blob on its way.
+// blobBody reads a range of a blob from a response, applying the bandwidth limit.
 type blobBody struct {
 	io.ReadCloser
 	ctx     context.Context
@@ -376,7 +372,7 @@ type blobBody struct {
 	release func()
 }
 
-// seekTo checks that what comes begins at a byte, or skips to it.
+// seekTo checks that the response starts at offset from, or discards bytes up to that offset.
 func (b *blobBody) seekTo(res *http.Response, from int64) error {
 	if err := webPage(res); err != nil {
 		return err
@@ -387,14 +383,14 @@ func (b *blobBody) seekTo(res *http.Response, from int64) error {
 			return fmt.Errorf("%w: it sent another part of a blob than requested", ErrUnreachable)
 		}
 		return nil
-	case http.StatusOK: // it knows no ranges
+	case http.StatusOK: // the registry ignored the Range header
 		_, err := io.CopyN(io.Discard, b.ReadCloser, from)
 		return err
 	}
 	return fmt.Errorf("%w: it answers %s when asked for a blob", ErrUnreachable, res.Status)
 }
 
-// rangeStart reads the first byte's place out of "bytes 5-9/10".
+// rangeStart returns the start offset in a Content-Range value such as "bytes 5-9/10".
 func rangeStart(s string) (int64, bool) {
 	rest, ok := strings.CutPrefix(s, "bytes ")
 	first, _, dash := strings.Cut(rest, "-")

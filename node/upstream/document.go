@@ -12,8 +12,8 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// Document reads a small blob whole, of at most max bytes. It does not wait for layers that
-// are on their way, as Blob does.
+// Document downloads and verifies a small blob of at most max bytes. Unlike Blob, it does not queue behind running
+// layer downloads.
 func (c *Client) Document(ctx context.Context, ref Ref, d digest.Digest, max int64) ([]byte, error) {
 	for tries := 1; ; tries++ {
 		b, err := c.document(ctx, ref, d, max)

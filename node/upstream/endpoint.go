@@ -12,30 +12,30 @@ import (
 	"github.com/dockchains/dockchain/node/internal/login"
 )
 
-// endpoint is where the images of a name are asked for:
+// endpoint is the location of a registry's or mirror's API:
 //
 //	SCHEME://HOST/BASE/v2/PREFIX/REPO/manifests/TAG
 type endpoint struct {
-	scheme string // "": as the host has it
+	scheme string // "" to detect the scheme
 	host   string // host[:port]
-	base   string // with a slash before it, or ""
-	prefix string // with a slash after it, or ""
+	base   string // empty, or with a leading slash
+	prefix string // empty, or with a trailing slash
 }
 
 var (
 	baseRegexp = lazyregexp.New(`^[A-Za-z0-9_~-][A-Za-z0-9._~-]*(/[A-Za-z0-9_~-][A-Za-z0-9._~-]*)*$`)
-	// artifactory is its repository path method
+	// artifactory matches URL paths of JFrog Artifactory's "repository path" method
 	// (https://jfrog.com/help/r/jfrog-artifactory-documentation/get-started-with-docker).
 	artifactory = lazyregexp.New(`^((?:[^/]+/)*api/docker/[^/]+)(?:/(.*))?$`)
 )
 
-// parseEndpoint reads what is asked in place of a registry: [SCHEME://]HOST[:PORT][/PATH].
-// The path stands before the repository, as mirrors for several registries have it:
+// parseEndpoint parses a mirror's address: [SCHEME://]HOST[:PORT][/PATH]. The path is prepended to repository names,
+// as mirrors of several registries require:
 //
 //	harbor.example/hub                              Harbor, a proxy cache project
 //	ID.dkr.ecr.eu-west-1.amazonaws.com/docker-hub   Amazon ECR, a pull through cache rule
 //	company.jfrog.io/docker-remote                  Artifactory, a remote repository
-//	https://harbor.example/v2/hub                   the same, as hosts.toml of containerd has it
+//	https://harbor.example/v2/hub                   Harbor, in the form of containerd's hosts.toml
 func parseEndpoint(s string) (endpoint, error) {
 	bad := func(why string) (endpoint, error) { return endpoint{}, fmt.Errorf("%.300q: %s", s, why) }
 	scheme, rest, ok := strings.Cut(strings.TrimSpace(s), "://")
@@ -74,8 +74,7 @@ func parseEndpoint(s string) (endpoint, error) {
 	return p, nil
 }
 
-// registryName reads the name of a registry as people write it: https://index.docker.io/v1/
-// is docker.io.
+// registryName normalizes a registry name from the user. For example, https://index.docker.io/v1/ becomes docker.io.
 func registryName(s string) (string, error) {
 	name := strings.ToLower(strings.TrimSpace(s))
 	if _, after, ok := strings.Cut(name, "://"); ok {
@@ -94,8 +93,8 @@ func registryName(s string) (string, error) {
 	return host, nil
 }
 
-// Validate tells what in Instead and Insecure cannot work. The node itself, host:port,
-// has what registries have by asking them: it cannot stand for one.
+// Validate checks Instead and Insecure. node lists the node's own listeners as host:port. They cannot be mirrors,
+// because the node would query itself in a loop.
 func (c Config) Validate(node ...string) error {
 	var errs []error
 	for name, value := range c.Instead {
@@ -121,8 +120,8 @@ func (c Config) Validate(node ...string) error {
 	return errors.Join(errs...)
 }
 
-// isAt tells whether a place is a registry of other registries' names that listens at
-// host:port. Other names of it are its own.
+// isAt reports whether p points to the pull-through cache of the local listener (host:port). A prefix that names the
+// listener's own repositories does not count.
 func (p endpoint) isAt(listener string) bool {
 	first, _, _ := strings.Cut(p.prefix, "/")
 	_, port, err := net.SplitHostPort(listener)
@@ -130,10 +129,10 @@ func (p endpoint) isAt(listener string) bool {
 	return err == nil && askedErr == nil && port == asked && isLoopback(p.host) && (first == "" || IsHost(first))
 }
 
-// parseNet reads a network, as Docker's insecure-registries has it: 10.0.0.0/8.
+// parseNet parses a CIDR range such as 10.0.0.0/8, as in Docker's insecure-registries.
 func parseNet(s string) (netip.Prefix, error) { return netip.ParsePrefix(strings.TrimSpace(s)) }
 
-// endpointOf is where a name is asked for, and whether that is in place of its registry.
+// endpointOf returns the endpoint for ref, and reports whether it is a configured mirror.
 func (c *Client) endpointOf(ref Ref) (p endpoint, mirrored bool, err error) {
 	host := ref.Host
 	if ref.isHub() {
@@ -148,8 +147,7 @@ func (c *Client) endpointOf(ref Ref) (p endpoint, mirrored bool, err error) {
 	return endpoint{host: ref.apiHost()}, false, nil
 }
 
-// isInsecure tells whether a registry may be asked over plain HTTP, and whatever
-// certificate it has.
+// isInsecure reports whether host may use plain HTTP or an unverified certificate.
 func (c *Client) isInsecure(host string) bool {
 	if isLoopback(host) {
 		return true
@@ -164,7 +162,8 @@ func (c *Client) isInsecure(host string) bool {
 	})
 }
 
-// credentials are what a registry, and others that it leads to, want to be shown.
+// credentials returns the Authorizer for requests to a registry and its redirect targets. plain allows credentials to
+// be sent to host over HTTP.
 func (c *Client) credentials(host string, plain bool) *login.Authorizer {
 	cfg := login.Config{Registry: host, AllowHTTP: func(h string) bool { return plain && h == host || c.isInsecure(h) }, Now: c.cfg.Now, Secrets: c.cfg.Logins}
 	if c.cfg.Credentials != nil {
@@ -178,7 +177,8 @@ func (c *Client) credentials(host string, plain bool) *login.Authorizer {
 	return login.New(cfg)
 }
 
-// IsNamed reports whether a host is a registry without asking it: Docker Hub, or one that the settings name.
+// IsNamed reports whether host is known to be a registry without contacting it: it is Docker Hub, on loopback, or
+// named in the configuration.
 func (c *Client) IsNamed(host string) bool {
 	ref := Ref{Host: host}
 	_, mirrored, _ := c.endpointOf(ref)

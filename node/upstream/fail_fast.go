@@ -8,19 +8,19 @@ import (
 
 type failFastKey struct{}
 
-// Promptly has the first word of a registry count: no limit is waited out, and one who
-// stumbles is not asked again. It is for who has another answer, if an old one.
+// Promptly returns a context whose requests fail fast: they neither retry nor wait for rate limits. It is for callers
+// that have a stale result to fall back on.
 func Promptly(ctx context.Context) context.Context {
 	return context.WithValue(ctx, failFastKey{}, true)
 }
 
 func isFailFast(ctx context.Context) bool { return ctx.Value(failFastKey{}) != nil }
 
-// IsAway reports whether nobody answered: the connection was refused, or led nowhere, or
-// nothing came of it. Who answers with an error is there.
+// IsAway reports whether err means that the registry did not respond at all, because connecting failed or the request
+// timed out. An error response does not count.
 func IsAway(err error) bool {
 	if errors.Is(err, ErrDenied) {
-		return false // it is this node that does not go there
+		return false // this node refused to connect
 	}
 	var unknown *net.DNSError
 	if errors.As(err, &unknown) && unknown.IsNotFound {

@@ -19,22 +19,22 @@ import (
 
 const dialTimeout = 10 * time.Second
 
-// hostClient is one registry, as far as it is known.
+// hostClient holds the transports, credentials and rate limits for one registry host.
 type hostClient struct {
 	c      *Client
-	scheme string // the only one, or ""
-	host   string // host[:port] that is asked
-	// direct goes to the registry, foreign to where it leads, and lax to those of them that
-	// may have any certificate.
+	scheme string // fixed scheme, or "" to detect it
+	host   string // host[:port] of the API
+	// direct connects to the registry, redirected to its redirect targets, and insecure to the targets that may have
+	// any certificate.
 	direct, redirected, insecure *http.Transport
-	certErr                      error // what of its certificates does not read
+	certErr                      error // error from loading the certificate files
 	transfers                    chan struct{}
 	keys                         *login.Authorizer
 	origin                       reach.Origin
 	limits                       rateLimits
 
 	mu         sync.Mutex
-	lastScheme string // the scheme that it answered last
+	lastScheme string // the scheme that last worked
 }
 
 func newHostClient(c *Client, scheme, host string) *hostClient {
@@ -54,7 +54,7 @@ func newHostClient(c *Client, scheme, host string) *hostClient {
 	own.InsecureSkipVerify = c.isInsecure(host)
 	s.direct, s.redirected, s.insecure = s.transport(s.recordOrigin, own), s.transport(s.checkDial, others), s.transport(s.checkDial, &tls.Config{InsecureSkipVerify: true})
 	if c.isInsecure(host) {
-		s.direct.TLSHandshakeTimeout = 3 * time.Second // it may be waiting for plain HTTP
+		s.direct.TLSHandshakeTimeout = 3 * time.Second // a plain HTTP server may never answer the handshake
 	}
 	return s
 }
@@ -77,7 +77,7 @@ func (s *hostClient) transport(check dialControl, certs *tls.Config) *http.Trans
 		IdleConnTimeout:        30 * time.Second,
 		TLSHandshakeTimeout:    dialTimeout,
 		ResponseHeaderTimeout:  s.c.cfg.Stall,
-		DisableCompression:     true, // layers are what they are
+		DisableCompression:     true, // blobs must arrive byte for byte
 		MaxResponseHeaderBytes: 64 << 10,
 		DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
 			conn, err := d.DialContext(ctx, network, address)
@@ -89,7 +89,7 @@ func (s *hostClient) transport(check dialControl, certs *tls.Config) *http.Trans
 	}
 }
 
-// idleTimeoutConn fails when the other side falls silent.
+// idleTimeoutConn is a net.Conn whose reads time out if no data arrives for stall.
 type idleTimeoutConn struct {
 	net.Conn
 	stall time.Duration
@@ -102,8 +102,8 @@ func (c *idleTimeoutConn) Read(p []byte) (int, error) {
 	return c.Conn.Read(p)
 }
 
-// recordOrigin notes where the registry is. Its name may not come to mean something nearer
-// (DNS rebinding), and nothing is ever asked of link-local addresses.
+// recordOrigin is a dial hook that records how private the registry's address is. It rejects link-local addresses, and
+// any address more private than earlier ones (DNS rebinding).
 func (s *hostClient) recordOrigin(_ context.Context, _, address string, _ syscall.RawConn) error {
 	ap, err := netip.ParseAddrPort(address)
 	if err != nil {
@@ -116,7 +116,7 @@ func (s *hostClient) recordOrigin(_ context.Context, _, address string, _ syscal
 	return s.denyUnless(ap, s.origin.Found(d))
 }
 
-// checkDial refuses to connect nearer than the registry is.
+// checkDial is a dial hook that rejects addresses in a more private network than the registry's.
 func (s *hostClient) checkDial(_ context.Context, _, address string, _ syscall.RawConn) error {
 	ap, err := netip.ParseAddrPort(address)
 	if err != nil {
@@ -136,7 +136,7 @@ func (s *hostClient) denyUnless(ap netip.AddrPort, allowed bool) error {
 	return fmt.Errorf("%w: %s leads to %s, which is in a more private network", ErrDenied, s.host, ap)
 }
 
-// discard lets the connection be used again where little is left of an answer.
+// discard drains up to 4 KiB of a response and closes it, so that the connection can be reused.
 func discard(res *http.Response) {
 	if res == nil {
 		return

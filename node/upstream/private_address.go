@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	// resolveTimeout bounds the question where a registry is.
+	// resolveTimeout limits the DNS lookup of a registry.
 	resolveTimeout = 3 * time.Second
-	// privateAddrTTL is how long the answer counts.
+	// privateAddrTTL is how long IsInner caches its result for a host.
 	privateAddrTTL = 10 * time.Minute
 )
 
@@ -23,8 +23,8 @@ type privateAddrResult struct {
 	until   time.Time
 }
 
-// IsInner reports whether a registry stands where only some can ask it: on this machine, in a private
-// network, or behind a VPN. What it gives without a login is not for everybody who is near.
+// IsInner reports whether ref's registry has a non-public address: on this machine, on an intranet, or behind a VPN.
+// Its images are not public, even if they need no login.
 func (c *Client) IsInner(ctx context.Context, ref Ref) bool {
 	p, _, err := c.endpointOf(ref)
 	if err != nil {
@@ -40,9 +40,8 @@ func (c *Client) IsInner(ctx context.Context, ref Ref) bool {
 	return a.private
 }
 
-// IsFor reports whether clients on other machines can be expected to reach a registry without this one: it
-// is on the internet, or in a private network of which near has the addresses. A mirror that this user has
-// in place of a registry is for everybody.
+// IsFor reports whether clients on other machines could presumably reach ref's registry themselves: each of its
+// addresses is public or satisfies near. It is always true for a registry with a configured mirror.
 func (c *Client) IsFor(ctx context.Context, ref Ref, near func(netip.Addr) bool) bool {
 	p, mirrored, err := c.endpointOf(ref)
 	if err != nil || mirrored || !c.IsInner(ctx, ref) {
@@ -61,8 +60,8 @@ func (c *Client) IsFor(ctx context.Context, ref Ref, near func(netip.Addr) bool)
 	return err == nil && len(all) > 0 && !slices.ContainsFunc(all, isFar)
 }
 
-// HasInnerName reports whether a name begins with a registry of which the name alone says that only some
-// can ask it: HOST[:PORT]/REPO.
+// HasInnerName reports whether name (HOST[:PORT]/REPO) starts with a private IP address or an intranet host name. It
+// does no DNS lookup.
 func HasInnerName(name string) bool {
 	first, _, ok := strings.Cut(name, "/")
 	if !ok || !IsHost(first) {
@@ -83,13 +82,13 @@ func isPrivateHost(ctx context.Context, host string) bool {
 	defer cancel()
 	all, err := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
 	if err != nil {
-		return hasPrivateName(host) // a proxy finds it
+		return hasPrivateName(host) // a proxy may resolve it, so judge by the name
 	}
 	return slices.ContainsFunc(all, func(a netip.Addr) bool { return reach.Of(a) != reach.Public })
 }
 
-// hasPrivateName knows names that mean nothing on the internet (RFC 6761, RFC 6762, RFC 8375), and those
-// that companies use for such.
+// hasPrivateName reports whether host is a special-use name (RFC 6761, RFC 6762, RFC 8375), or has a suffix that is
+// common on intranets.
 func hasPrivateName(host string) bool {
 	host = strings.ToLower(strings.TrimSuffix(host, "."))
 	last := host[strings.LastIndexByte(host, '.')+1:]

@@ -6,18 +6,20 @@ import (
 	"strings"
 )
 
-// PrivateHeader is in every answer of the registry of a private network. That registry may want no login, and yet gives
-// nothing to everybody.
+// PrivateHeader is set on every response from the registry of a private dockchain network. It marks the content as
+// private, even if the registry requires no login.
 const PrivateHeader = "Dockchain-Private"
 
-// privateKey is the registry with the first word of a name: one registry may serve several networks.
+// privateKey returns ref's host and first path component. That identifies a network, because one registry may serve
+// several.
 func privateKey(ref Ref) string {
 	host, path, _ := strings.Cut(ref.Repository(), "/")
 	first, _, _ := strings.Cut(path, "/")
 	return host + "/" + first
 }
 
-// checkPrivateHeader remembers that an answer is from a private network, and keeps it from those who ask without a login.
+// checkPrivateHeader records whether a response has PrivateHeader. For the anonymous Client, it turns such a response
+// into ErrDenied.
 func (c *Client) checkPrivateHeader(ref Ref, res *http.Response, err error) (*http.Response, error) {
 	if err != nil || res.Header.Get(PrivateHeader) == "" {
 		return res, err
@@ -30,7 +32,7 @@ func (c *Client) checkPrivateHeader(ref Ref, res *http.Response, err error) (*ht
 	return nil, fmt.Errorf("%w: %s belongs to a private network", ErrDenied, ref.Repository())
 }
 
-// IsPrivate reports whether a registry has said since the start that a repository belongs to a private network.
+// IsPrivate reports whether any response so far has marked ref's repository as part of a private network.
 func (c *Client) IsPrivate(ref Ref) bool {
 	_, is := c.private.Load(privateKey(ref))
 	return is

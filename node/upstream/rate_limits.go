@@ -15,16 +15,17 @@ import (
 )
 
 const (
-	// maxWait bounds how long a registry may forbid to be asked.
+	// maxWait caps a registry's Retry-After delay.
 	maxWait = 6 * time.Hour
-	// maxInlineWait is how long a limit is waited out, as clients wait for an answer.
+	// maxInlineWait is the longest rate limit delay that a request waits out instead of failing, because clients are
+	// waiting too.
 	maxInlineWait = 10 * time.Second
 )
 
-// RateError is an ErrRateLimited, or, where the registry is Busy, an ErrUnreachable.
+// RateError means that a registry asked to retry later. It wraps ErrRateLimited, or ErrUnreachable if Busy is set.
 type RateError struct {
-	Until time.Time // it wants to be left alone
-	Busy  bool      // with everybody: it does not limit who asks
+	Until time.Time // when requests may resume
+	Busy  bool      // the registry is overloaded (503), not limiting this client
 }
 
 func (e *RateError) Error() string {
@@ -38,8 +39,8 @@ func (e *RateError) Unwrap() error {
 	return ErrRateLimited
 }
 
-// limitKey is what registries limit by itself. Docker Hub counts GETs of manifests, and
-// neither HEAD nor layers; others limit a repository.
+// limitKey is the scope of a rate limit: a kind of request and a repository. Docker Hub counts manifest GETs, but not
+// HEADs or layers. Other registries limit each repository.
 type limitKey struct{ kind, repo string }
 
 // rateLimits holds the rate limits that a registry has imposed.
@@ -50,10 +51,10 @@ type rateLimits struct {
 
 type rateLimit struct {
 	RateError
-	logins []login.Secret // that there were; new ones may be let ask more
+	logins []login.Secret // logins at the time; new logins may have a higher limit
 }
 
-// maxLimits bounds what is remembered.
+// maxLimits is the number of rate limits remembered per registry.
 const maxLimits = 1000
 
 func (l *rateLimits) record(about limitKey, x rateLimit) {
@@ -62,8 +63,8 @@ func (l *rateLimits) record(about limitKey, x rateLimit) {
 	l.byKey.Set(about, x)
 }
 
-// find gives the limit that holds for a subject. Where two repositories are limited,
-// all are.
+// find returns the active rate limit for a key. If two repositories are limited for the same kind of request, it
+// assumes that all are.
 func (l *rateLimits) find(about limitKey, now time.Time) (rateLimit, bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -84,7 +85,7 @@ func (l *rateLimits) find(about limitKey, now time.Time) (rateLimit, bool) {
 	return first, n > 1
 }
 
-// clear lets a subject be asked again, and all others of its kind.
+// clear removes the rate limits for the key's kind of request, in all repositories.
 func (l *rateLimits) clear(about limitKey) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -95,7 +96,7 @@ func (l *rateLimits) clear(about limitKey) {
 	}
 }
 
-// parseRateLimit reads an answer that says to come again later.
+// parseRateLimit reports whether res is a 429, or a 503 with Retry-After, and returns when to retry.
 func parseRateLimit(res *http.Response, now time.Time) (RateError, bool) {
 	busy := res.StatusCode == http.StatusServiceUnavailable && res.Header.Get("Retry-After") != ""
 	if res.StatusCode != http.StatusTooManyRequests && !busy {
@@ -103,19 +104,18 @@ func parseRateLimit(res *http.Response, now time.Time) (RateError, bool) {
 	}
 	after := res.Header.Get("Retry-After")
 	if after == "" {
-		after = res.Header.Get("X-Retry-After") // Docker Hub's, in unix time
+		after = res.Header.Get("X-Retry-After") // Docker Hub sends this, as a Unix time
 	}
-	there := now // by its clock
+	there := now // the current time on the registry's clock
 	if t, err := http.ParseTime(res.Header.Get("Date")); err == nil {
 		there = t
 	}
 	return RateError{Until: now.Add(retryAfter(after, there)), Busy: busy}, true
 }
 
-// retryAfter reads seconds, a date or unix time. Where it says nothing, a minute is
-// waited.
+// retryAfter parses a Retry-After value given as seconds, a date or a Unix time. It defaults to one minute.
 func retryAfter(s string, now time.Time) time.Duration {
-	const unix = 1_000_000_000 // seconds: more would be thirty years
+	const unix = 1_000_000_000 // larger values (over 30 years) are Unix times
 	s = strings.TrimSpace(s)
 	wait := time.Minute
 	if n, err := strconv.ParseFloat(s, 64); err == nil && n >= 0 && n < unix*1e4 {
@@ -133,7 +133,7 @@ func retryAfter(s string, now time.Time) time.Duration {
 	return min(max(wait, time.Second), maxWait)
 }
 
-// awaitRateLimit waits until a subject may be asked, if that is soon.
+// awaitRateLimit waits for the request's rate limit to end. It returns a RateError if the limit lasts beyond deadline.
 func (v *request) awaitRateLimit(deadline time.Time) error {
 	s := v.hostClient
 	for {

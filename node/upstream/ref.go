@@ -14,14 +14,14 @@ import (
 	"github.com/dockchains/dockchain/node/internal/login"
 )
 
-// ErrBadReference is a name of no image in a registry.
+// ErrBadReference means that a string is not a valid reference to an image in a registry.
 var ErrBadReference = errors.New("not an image in a registry")
 
 // Ref is an image in a registry, or, without tag and digest, a repository.
 type Ref struct {
 	Host   string // host[:port], in lower case
 	Repo   string
-	Tag    string // not with Digest
+	Tag    string // empty if Digest is set
 	Digest digest.Digest
 }
 
@@ -31,13 +31,12 @@ var (
 	tagRegexp  = lazyregexp.New(`^[a-zA-Z0-9_][a-zA-Z0-9._-]{0,127}$`)
 )
 
-// IsHost tells whether the first component of a name is a registry: it has a dot or
-// a port, or is localhost.
+// IsHost reports whether the first component of a name is a registry host: it has a dot or a port, or is localhost.
 func IsHost(component string) bool {
 	return component == "localhost" || strings.ContainsAny(component, ".:")
 }
 
-// ParseRef reads HOST[:PORT]/REPO[:TAG][@DIGEST]. With both, the digest counts.
+// ParseRef parses HOST[:PORT]/REPO[:TAG][@DIGEST]. If both a tag and a digest are given, it drops the tag.
 func ParseRef(s string) (Ref, error) {
 	bad := func(why string) (Ref, error) { return Ref{}, fmt.Errorf("%w: %.300q: %s", ErrBadReference, s, why) }
 	if len(s) > 600 {
@@ -68,11 +67,11 @@ func ParseRef(s string) (Ref, error) {
 	return r, nil
 }
 
-// Name is HOST/REPO.
+// Name returns HOST/REPO.
 func (r Ref) Name() string { return r.Host + "/" + r.Repo }
 
-// Repository is the one name of a repository, however it was written: Docker Hub's hosts
-// are docker.io, its own images are in library/, and 443 is the port of a registry without one.
+// Repository returns the canonical HOST/REPO: Docker Hub's hosts become docker.io, its official images get the
+// library/ prefix, and port 443 is dropped.
 func (r Ref) Repository() string {
 	if r.isHub() {
 		return "docker.io/" + r.path()
@@ -80,7 +79,7 @@ func (r Ref) Repository() string {
 	return strings.TrimSuffix(r.Host, ":443") + "/" + r.Repo
 }
 
-// String is the reference as ParseRef reads it.
+// String returns the reference in the format that ParseRef accepts.
 func (r Ref) String() string {
 	switch {
 	case r.Digest != "":
@@ -101,7 +100,7 @@ func (r Ref) reference() string {
 	return r.Tag
 }
 
-// apiHost is the host that answers for a registry: Docker Hub's is not the one in names.
+// apiHost returns the host of the registry's API. For Docker Hub it differs from the host in image names.
 func (r Ref) apiHost() string {
 	if r.isHub() {
 		return "registry-1.docker.io"
@@ -113,10 +112,10 @@ func (r Ref) isHub() bool {
 	return login.DockerName(strings.TrimSuffix(r.Host, ":443")) == "index.docker.io"
 }
 
-// hubLibrary is where Docker Hub has its own images.
+// hubLibrary is the namespace of Docker Hub's official images.
 const hubLibrary = "library/"
 
-// path is the repository as the registry knows it: Docker Hub's own are in library/.
+// path returns the repository for API requests. It adds library/ for Docker Hub's official images.
 func (r Ref) path() string {
 	if r.isHub() && !strings.Contains(r.Repo, "/") {
 		return hubLibrary + r.Repo
@@ -124,12 +123,12 @@ func (r Ref) path() string {
 	return r.Repo
 }
 
-// isLoopback tells whether a host[:port] names this machine.
+// isLoopback reports whether host[:port] is localhost or a loopback address.
 func isLoopback(host string) bool {
 	host = bareHost(host)
 	ip, err := netip.ParseAddr(host)
 	return host == "localhost" || err == nil && ip.IsLoopback()
 }
 
-// bareHost is a host without its port, and without the brackets of IPv6.
+// bareHost returns host without its port and IPv6 brackets.
 func bareHost(host string) string { return (&url.URL{Host: host}).Hostname() }

@@ -16,18 +16,18 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// Bounds of a list of referrers, which comes in pages, of some registries in small ones.
+// Limits for a paged list of referrers. The page limit is high because some registries send small pages.
 const (
 	maxReferrerPages = 1000
 	maxReferrers     = image.MaxChildren
 )
 
-// noReferrersStatuses are the answers of registries that have no such list.
+// noReferrersStatuses are the statuses that registries without a referrers API respond with.
 var noReferrersStatuses = []int{http.StatusBadRequest, http.StatusMethodNotAllowed, http.StatusNotAcceptable, http.StatusNotImplemented}
 
-// Referrers lists the manifests that refer to ref's digest, in the registry's order; with
-// an artifactType, those of that type alone. ErrNotFound is also the answer of a registry
-// that has no such list: clients look for the tag image.ReferrersTag then.
+// Referrers lists the manifests that refer to ref's digest, in the registry's order, optionally filtered by
+// artifactType. It also returns ErrNotFound if the registry has no referrers API. Clients then fall back to the tag
+// image.ReferrersTag.
 func (c *Client) Referrers(ctx context.Context, ref Ref, artifactType string) ([]image.Descriptor, error) {
 	list := []image.Descriptor{}
 	for page, err := range c.ReferrerPages(ctx, ref, artifactType) {
@@ -39,7 +39,7 @@ func (c *Client) Referrers(ctx context.Context, ref Ref, artifactType string) ([
 	return list, nil
 }
 
-// ReferrerPages gives the same page by page, as they come. An error is the last.
+// ReferrerPages is like Referrers, but yields each page as it arrives. An error ends the sequence.
 func (c *Client) ReferrerPages(ctx context.Context, ref Ref, artifactType string) iter.Seq2[[]image.Descriptor, error] {
 	return func(yield func([]image.Descriptor, error) bool) {
 		query := url.Values{}
@@ -80,7 +80,7 @@ func (c *Client) referrersPage(ctx context.Context, ref Ref, query url.Values, a
 	}
 	defer discard(res)
 	if t := typeOf(res); t != ocispec.MediaTypeImageIndex {
-		return nil, nil, fmt.Errorf("%w, or no list of referrers: it answers with %.100q", ErrNotFound, t) // some have a page for people
+		return nil, nil, fmt.Errorf("%w, or no list of referrers: it answers with %.100q", ErrNotFound, t) // some registries send HTML
 	}
 	b, err := io.ReadAll(io.LimitReader(res.Body, image.MaxManifest+1))
 	if err != nil {

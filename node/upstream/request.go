@@ -20,25 +20,25 @@ import (
 
 const (
 	maxRedirects = 5
-	// maxTries is how often a registry is asked for a manifest that stumbles over it.
+	// maxTries limits the attempts to download a manifest or small blob after transient errors.
 	maxTries = 3
 )
 
-// request is one question to a registry.
+// request is one logical registry request, including its retries and redirects.
 type request struct {
 	*hostClient
 	ctx      context.Context
 	method   string
-	path     string // of the URL, with its query
+	path     string // URL path and query
 	header   http.Header
-	scope    string // of tokens
+	scope    string // bearer token scope
 	limitKey limitKey
-	// byDigest says that a digest is asked for: then it does not matter who answers.
+	// byDigest is set for content-addressed requests, whose responses can be verified regardless of their source.
 	byDigest bool
 }
 
-// do makes a request of the registry that answers for a name. Mirrors may have Docker
-// Hub's own images without its library/.
+// do sends a request to ref's registry or its mirror. If a mirror lacks an official Docker Hub image, it retries
+// without the library/ prefix.
 func (c *Client) do(ctx context.Context, method string, ref Ref, kind, what string, header http.Header) (*http.Response, error) {
 	if ctx.Value(anonymousKey{}) != nil && !c.anonymous {
 		c = c.anonymousClient()
@@ -60,8 +60,7 @@ func (c *Client) do(ctx context.Context, method string, ref Ref, kind, what stri
 	return c.checkPrivateHeader(ref, res, err)
 }
 
-// doAt makes a request at a place, with whatever it wants to be shown, and goes where it
-// leads.
+// doAt sends a request to endpoint p. It authenticates, follows redirects, and converts error statuses to errors.
 func (c *Client) doAt(ctx context.Context, p endpoint, repo, method, kind, what string, header http.Header) (*http.Response, error) {
 	repo = p.prefix + repo
 	v := &request{
@@ -91,8 +90,8 @@ func unreachable(ctx context.Context, err error) error {
 	return fmt.Errorf("%w: %w", ErrUnreachable, err)
 }
 
-// doWithRetry asks until the registry says something that counts: a short limit is waited
-// out, and one who stumbles is asked again, unless that is to be had Promptly.
+// doWithRetry sends the request, waiting out short rate limits and retrying transient errors, unless the context comes
+// from Promptly.
 func (v *request) doWithRetry() (*http.Response, error) {
 	deadline := v.c.cfg.Now().Add(maxInlineWait)
 	if isFailFast(v.ctx) {
@@ -129,8 +128,8 @@ func (v *request) doWithRetry() (*http.Response, error) {
 	}
 }
 
-// isRetryable tells whether the same question may have an answer the next time. Layers are
-// asked for again by who reads them, from where they broke off.
+// isRetryable reports whether a manifest GET failed transiently. Blob requests are not retried here, because callers
+// resume them at the last offset.
 func (v *request) isRetryable(res *http.Response, err error) bool {
 	if v.method != http.MethodGet || !strings.HasSuffix(v.limitKey.kind, "manifests") || v.ctx.Err() != nil {
 		return false
@@ -151,8 +150,8 @@ func (v *request) url(scheme string) *url.URL {
 	return &url.URL{Scheme: scheme, Host: v.host, Path: path, RawQuery: query}
 }
 
-// schemes are what the registry may be asked over, the likeliest first. As docker,
-// podman and containerd do, TLS comes first on this machine too.
+// schemes returns the URL schemes to try, most likely first. Like docker, podman and containerd, it starts with HTTPS
+// even on loopback.
 func (s *hostClient) schemes() []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -173,7 +172,8 @@ func (s *hostClient) setScheme(scheme string) {
 	s.lastScheme = scheme
 }
 
-// trySchemes asks over one scheme, and over another where the first is not understood.
+// trySchemes sends the request with the preferred scheme, and falls back to the other if the server does not seem to
+// support the first.
 func (v *request) trySchemes() (*http.Response, error) {
 	schemes := v.schemes()
 	res, err := v.send(schemes[0])
@@ -184,7 +184,7 @@ func (v *request) trySchemes() (*http.Response, error) {
 		return res, err
 	}
 	other, otherErr := v.send(schemes[1])
-	var spoken tls.RecordHeaderError // somebody is there, who has no TLS
+	var spoken tls.RecordHeaderError // the server responded, but not with TLS
 	if !errors.As(err, &spoken) && v.isWrongScheme(schemes[1], other, otherErr) {
 		discard(other)
 		return res, err
@@ -196,7 +196,7 @@ func (v *request) trySchemes() (*http.Response, error) {
 	return other, otherErr
 }
 
-// isWrongScheme tells whether an answer may come from a server that speaks the other scheme.
+// isWrongScheme reports whether a result suggests that the server expects HTTP instead of HTTPS, or the reverse.
 func (v *request) isWrongScheme(scheme string, res *http.Response, err error) bool {
 	switch {
 	case v.ctx.Err() != nil, errors.Is(err, ErrDenied):
@@ -204,13 +204,12 @@ func (v *request) isWrongScheme(scheme string, res *http.Response, err error) bo
 	case err != nil:
 		var te *login.TokenError
 		_, port, _ := net.SplitHostPort(v.host)
-		return !errors.As(err, &te) && (!isDial(err) || port == "") // 80 and 443 are two servers
+		return !errors.As(err, &te) && (!isDial(err) || port == "") // without an explicit port, the other scheme dials another port
 	}
 	return scheme == "http" && res.StatusCode == http.StatusBadRequest
 }
 
-// send makes a request and follows redirects. Each host on the way is shown what
-// belongs to it, and nothing else.
+// send sends the request and follows redirects. Each host receives only its own credentials.
 func (v *request) send(scheme string) (*http.Response, error) {
 	u := v.url(scheme)
 	for range maxRedirects {
@@ -247,7 +246,7 @@ func (v *request) send(scheme string) (*http.Response, error) {
 func (v *request) roundTrip(scheme string, req *http.Request) (*http.Response, error) {
 	v.c.requests.Add(1)
 	u := req.URL
-	// What has a digest may come from anybody, so also from storage without TLS.
+	// Content requested by digest is verified, so it may come from a storage backend without TLS.
 	clear := u.Scheme == "http" && (scheme == "http" || v.byDigest && req.Header.Get("Authorization") == "")
 	switch {
 	case v.c.cfg.Transport != nil:
@@ -274,7 +273,7 @@ func (v *request) roundTrip(scheme string, req *http.Request) (*http.Response, e
 	return v.redirected.RoundTrip(req)
 }
 
-// errorFromResponse is what an answer says that is none.
+// errorFromResponse converts an error status to one of this package's errors. It returns nil for success.
 func errorFromResponse(res *http.Response) error {
 	switch code := res.StatusCode; {
 	case code < http.StatusMultipleChoices:
@@ -291,7 +290,7 @@ func errorFromResponse(res *http.Response) error {
 	return &statusError{res.StatusCode, fmt.Errorf("%w: it answers %s", ErrUnreachable, res.Status)}
 }
 
-// statusError is what a registry itself said.
+// statusError is an error with the HTTP status that the registry or its token server sent.
 type statusError struct {
 	code int
 	err  error

@@ -10,12 +10,12 @@ import (
 	"strings"
 )
 
-// maxTags bounds an answer in bytes. Some registries give all that they know of each
-// image with its tags.
+// maxTags limits the size of a tag list response, in bytes. It is large because some registries include each image's
+// metadata.
 const maxTags = 32 << 20
 
-// Tags gets a page of the tags of a repository. The query says which, as the registry
-// wants it: n and last, or what next was before. An empty next is that of the last page.
+// Tags returns a page of a repository's tags. query has the n and last parameters, or is the previous call's next.
+// next is empty on the last page.
 func (c *Client) Tags(ctx context.Context, ref Ref, query url.Values) (tags []string, next url.Values, err error) {
 	what := "list"
 	if len(query) > 0 {
@@ -45,8 +45,7 @@ func (c *Client) Tags(ctx context.Context, ref Ref, query url.Values) (tags []st
 	return list.Tags, nextPage(res.Header.Values("Link")), nil
 }
 
-// nextPage reads the query of the next page out of Link headers (RFC 8288). Where the
-// link leads otherwise is not followed.
+// nextPage returns the query of the rel="next" link in Link headers (RFC 8288). It ignores the link's host and path.
 func nextPage(links []string) url.Values {
 	for rest := strings.Join(links, ", "); ; {
 		_, after, ok := strings.Cut(rest, "<")
@@ -67,7 +66,7 @@ func nextPage(links []string) url.Values {
 	}
 }
 
-// isNext finds rel="next" among the parameters of a link.
+// isNext reports whether a link's parameters include rel="next".
 func isNext(params string) bool {
 	for _, p := range strings.FieldsFunc(params, func(r rune) bool { return r == ';' || r == ',' }) {
 		name, value, _ := strings.Cut(p, "=")

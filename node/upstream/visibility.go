@@ -14,41 +14,41 @@ import (
 )
 
 const (
-	// visibilityTTL is how long it counts what a registry gives to anybody.
+	// visibilityTTL is how long IsOpen caches whether a repository is public.
 	visibilityTTL = time.Hour
-	// unknownVisibilityTTL is how long it is not asked again that could not tell.
+	// unknownVisibilityTTL is how long IsOpen caches a failed check.
 	unknownVisibilityTTL = 15 * time.Second
-	// visibilityTimeout bounds the question.
+	// visibilityTimeout limits the anonymous request that IsOpen sends.
 	visibilityTimeout = 15 * time.Second
-	// maxVisibilityEntries bounds the answers remembered.
+	// maxVisibilityEntries limits the cached results of IsOpen.
 	maxVisibilityEntries = 4000
 )
 
 type anonymousKey struct{}
 
-// Anonymously has registries asked without logins and certificates.
+// Anonymously returns a context whose requests use no logins or client certificates.
 func Anonymously(ctx context.Context) context.Context {
 	return context.WithValue(ctx, anonymousKey{}, true)
 }
 
-// visibilityCache is what registries give to anybody, as far as they were asked. Passwords are shown
-// for public images too, so that only who asks without one can tell.
+// visibilityCache caches which repositories are public. Normal requests send credentials even for public images, so
+// finding out takes a separate anonymous request.
 type visibilityCache struct {
 	entries *cache.LRU[string, visibilityEntry]
 
 	mu        sync.Mutex
-	anonymous *Client // has no logins; nil: nobody was asked yet
+	anonymous *Client // a Client without credentials, created on first use
 }
 
 type visibilityEntry struct {
 	public bool
-	err    error // nil: it is known
+	err    error // set if the check was inconclusive
 	until  time.Time
 }
 
-// IsOpen reports whether a registry gives a manifest to anybody, and with it the repository. It
-// is asked without what docker login left, at most once an hour. An error says that it cannot
-// tell now, or, ErrNotFound, that it does not say so of this manifest.
+// IsOpen reports whether ref's manifest, and by extension its repository, is readable without a login. It caches the
+// result for an hour. ErrNotFound means that this manifest is not visible anonymously. Any other error means that the
+// check failed.
 func (c *Client) IsOpen(ctx context.Context, ref Ref) (bool, error) {
 	now := c.cfg.Now()
 	for _, about := range []string{ref.Repository(), ref.String()} {
@@ -64,7 +64,7 @@ func (c *Client) IsOpen(ctx context.Context, ref Ref) (bool, error) {
 	}
 	about, a := ref.Repository(), visibilityEntry{public: err == nil, until: now.Add(visibilityTTL)}
 	switch {
-	case errors.Is(err, ErrNotFound): // it says nothing of other images there
+	case errors.Is(err, ErrNotFound): // applies to this image, not to the repository
 		about, a.err = ref.String(), err
 	case err != nil && !errors.Is(err, ErrDenied):
 		a.err, a.until = fmt.Errorf("asking without a login: %w", err), now.Add(unknownVisibilityTTL)
@@ -73,8 +73,8 @@ func (c *Client) IsOpen(ctx context.Context, ref Ref) (bool, error) {
 	return a.public, a.err
 }
 
-// HasLogin reports whether a registry may be shown who asks for a repository. What it gives
-// without that it gives to anybody.
+// HasLogin reports whether requests for ref may be authenticated, by a login or a client certificate. If not, anything
+// that the registry serves is available anonymously.
 func (c *Client) HasLogin(ref Ref) bool {
 	p, _, err := c.endpointOf(ref)
 	if err != nil || c.IsPrivate(ref) {
@@ -85,8 +85,8 @@ func (c *Client) HasLogin(ref Ref) bool {
 	return len(logins) > 0 || err != nil || len(s.direct.TLSClientConfig.Certificates) > 0
 }
 
-// canRead asks for a manifest. Docker Hub counts what is asked by GET, and some registries
-// know nothing else.
+// canRead checks access to a manifest. It uses HEAD, because Docker Hub counts GETs, and falls back to GET if the
+// registry does not support HEAD.
 func (c *Client) canRead(ctx context.Context, ref Ref) error {
 	res, err := c.do(ctx, http.MethodHead, ref, "manifests", ref.reference(), acceptAll)
 	if refusesHead(err) {
@@ -108,7 +108,7 @@ func refusesHead(err error) bool {
 	return said.code < http.StatusInternalServerError || said.code == http.StatusNotImplemented
 }
 
-// anonymousClient is a client without logins and certificates of its own.
+// anonymousClient returns a variant of c without logins or client certificates, creating it on first use.
 func (c *Client) anonymousClient() *Client {
 	c.visibility.mu.Lock()
 	defer c.visibility.mu.Unlock()
@@ -126,7 +126,7 @@ func (o *visibilityCache) close() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.anonymous != nil {
-		_ = o.anonymous.Close() // it has idle connections only
+		_ = o.anonymous.Close() // only closes idle connections
 	}
 }
 

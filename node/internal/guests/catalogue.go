@@ -17,20 +17,20 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// catalogue has the releases in one log by repository, so that no request reads a whole log. Whether a release is
-// given, it does not know.
+// catalogue indexes the releases in one author's log by repository, so that requests need not read the whole log. It
+// does not decide whether a release may be served.
 type catalogue struct {
 	mu    sync.RWMutex
-	head  ledger.Head // as far as the log was read
-	last  []byte      // its last entry then
+	head  ledger.Head // the log head at the last update
+	last  []byte      // the log's last entry at that update
 	repos map[string]*repoReleases
-	names []string // of these, in ascending order
+	names []string // the keys of repos, sorted
 }
 
-// repoReleases only grows. The mutex of its catalogue guards it.
+// repoReleases indexes the releases of one repository. It is append-only, and guarded by catalogue.mu.
 type repoReleases struct {
 	all        []*release // in the order of the log
-	about      string     // of the last one, in lower case
+	about      string     // title and description of the newest release, in lower case
 	tags       map[string]*release
 	byInfohash map[metainfo.Infohash][]*release
 	byDigest   map[digest.Digest][]*release
@@ -45,10 +45,10 @@ type release struct {
 	created    time.Time
 
 	mu       sync.Mutex
-	verdicts map[bool]cachedVerdict // by whether it was asked for by its tag
+	verdicts map[bool]cachedVerdict // keyed by whether the request was by tag
 }
 
-// catalogueOf reads what is new in an author's log.
+// catalogueOf returns an author's catalogue, updated with any new log entries.
 func (s *VisibleImages) catalogueOf(ctx context.Context, author ledger.AuthorID) (*catalogue, error) {
 	head, err := s.deps.Ledger.Head(author)
 	if errdefs.IsNotFound(err) {
@@ -69,7 +69,7 @@ func (s *VisibleImages) catalogueOf(ctx context.Context, author ledger.AuthorID)
 	if isCurrent {
 		return c, nil
 	}
-	return c, c.update(context.WithoutCancel(ctx), s.deps.Ledger, author) // the next guest needs it too
+	return c, c.update(context.WithoutCancel(ctx), s.deps.Ledger, author) // finish even if this guest disconnects
 }
 
 func (c *catalogue) update(ctx context.Context, l *ledger.Ledger, author ledger.AuthorID) error {
@@ -80,7 +80,7 @@ func (c *catalogue) update(ctx context.Context, l *ledger.Ledger, author ledger.
 		return err
 	}
 	from := c.head.Size
-	if !bytes.Equal(c.last, leafBefore(l, author, from)) || c.last == nil { // the author gave that history up
+	if !bytes.Equal(c.last, leafBefore(l, author, from)) || c.last == nil { // first read, or the log's history was replaced
 		from, c.repos = 0, map[string]*repoReleases{}
 	}
 	c.last = nil

@@ -21,10 +21,10 @@ import (
 	"github.com/dockchains/dockchain/internal/retry"
 )
 
-// certSource has that of the door.
+// certSource provides the guest server's TLS certificate.
 type certSource interface {
 	run(ctx context.Context)
-	// current is the one that guests are shown, or why there is none.
+	// current returns the certificate in use, or an error that explains why there is none.
 	current() (*tls.Certificate, error)
 	getCertificate(*tls.ClientHelloInfo) (*tls.Certificate, error)
 }
@@ -58,8 +58,8 @@ func (fileCerts) run(context.Context)                                           
 func (f fileCerts) current() (*tls.Certificate, error)                            { return f() }
 func (f fileCerts) getCertificate(*tls.ClientHelloInfo) (*tls.Certificate, error) { return f() }
 
-// acmeCerts gets a certificate by ACME with TLS-ALPN-01 (RFC 8555, 8737), and renews it. Only run orders one: if
-// handshakes did, strangers could use up the few failures that an authority allows in an hour.
+// acmeCerts obtains and renews a certificate by ACME with TLS-ALPN-01 (RFC 8555, 8737). Only run places orders. If
+// handshakes did, anyone could exhaust the CA's hourly limit of failed validations.
 type acmeCerts struct {
 	server  *Server
 	manager *autocert.Manager
@@ -95,7 +95,7 @@ func (a *acmeCerts) run(ctx context.Context) {
 	}
 }
 
-// get asks as a client of today would, so that there is one certificate for all.
+// get requests the certificate as a modern, ECDSA-capable client would, so that all clients share one certificate.
 func (a *acmeCerts) get() (*tls.Certificate, error) {
 	return a.manager.GetCertificate(&tls.ClientHelloInfo{ServerName: a.server.host, CipherSuites: []uint16{tls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256}})
 }
@@ -117,7 +117,7 @@ func (a *acmeCerts) getCertificate(hello *tls.ClientHelloInfo) (*tls.Certificate
 	return a.current()
 }
 
-// RoundTrip implements http.RoundTripper, until the node ends.
+// RoundTrip implements http.RoundTripper for the ACME client. It cancels requests when the node stops.
 func (a *acmeCerts) RoundTrip(req *http.Request) (*http.Response, error) {
 	ctx, cancel := context.WithCancel(a.ctx)
 	context.AfterFunc(req.Context(), cancel)
@@ -128,8 +128,8 @@ func (a *acmeCerts) RoundTrip(req *http.Request) (*http.Response, error) {
 	return res, a.addOrderLocation(res)
 }
 
-// addOrderLocation repeats the URL of an order in later answers about it. The library needs it to wait for a certificate that
-// is not issued at once, and RFC 8555 does not ask authorities to send it again.
+// addOrderLocation adds an order's URL as the Location header to later responses about that order. Package acme needs
+// it to poll for a delayed certificate, but RFC 8555 does not require CAs to repeat it.
 func (a *acmeCerts) addOrderLocation(res *http.Response) error {
 	defer res.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(res.Body, 1<<20))

@@ -18,37 +18,39 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// Config says who guests are, what they see, and what they may cost.
+// Config configures the guest server: its address, the images that it exposes, and its limits.
 type Config struct {
-	// Name is the host, perhaps with a port, by which guests know this node. Default: there is no door.
+	// Name is the public host name of this node, with an optional port. If it is empty, the guest server is off.
 	Name string
-	// Listen is the host:port of the door. Without Cert and ACME it is plain HTTP, for a proxy. Default: the port of Name,
-	// or 443, on all addresses.
+	// Listen is the host:port to listen on. If it is set without Cert or ACME, the server speaks plain HTTP, for use
+	// behind a proxy. Default: the port of Name, or 443, on all addresses.
 	Listen string
-	// Proxies are the addresses or ranges whose X-Forwarded-For is believed by a plain listener, beside loopback.
+	// Proxies are the addresses or ranges, besides loopback, whose X-Forwarded-For header a plain HTTP listener
+	// trusts.
 	Proxies []string
-	// Cert and Key are PEM files. Default: the node gets a certificate from the authority whose directory is at the URL in
-	// ACME. Default: Let's Encrypt.
+	// Cert and Key are PEM files. Without them, the node obtains a certificate from the ACME directory at the URL in
+	// ACME, by default Let's Encrypt.
 	Cert, Key, ACME string
-	// Show are images of others that guests get too: AUTHOR/REPO or HOST/REPO, or the beginning of one and "*".
+	// Show lists other people's repositories that guests may also pull: AUTHOR/REPO, HOST/REPO, or a prefix followed
+	// by "*".
 	Show []string
-	// Contact is where images can be reported: an e-mail address or a URL. Show needs it.
+	// Contact is an e-mail address or URL for abuse reports. It is required with Show.
 	Contact string
-	// Htpasswd is a file of users, NAME:HASH by line, with bcrypt. Default: nobody needs a password.
+	// Htpasswd is a file with one NAME:HASH line per user, hashed with bcrypt. By default no password is needed.
 	Htpasswd string
-	// Traffic is how many bytes guests get in a day, UTC. Default 10 GB; negative: no limit.
+	// Traffic is the total number of bytes served to guests per UTC day. Default 10 GB; negative: no limit.
 	Traffic int64
-	// Pulls is how many an address gets in an hour. Default 100; negative: no limit.
+	// Pulls is the number of pulls allowed per address and hour. Default 100; negative: no limit.
 	Pulls int
-	// Patience is how long a request waits for its turn, and a third of the time that a guest has to take a part of an
-	// answer. Default 20 s.
+	// Patience is how long a request may wait for a free slot. The write timeout for each chunk of a response is three
+	// times as long. Default 20 s.
 	Patience time.Duration
 }
 
 const (
 	defaultTraffic = 10e9
 	defaultPulls   = 100
-	// maxRequestsPerAddress and maxRequests bound the requests that are answered at once. Further ones wait for their turn.
+	// maxRequestsPerAddress and maxRequests limit concurrent requests. Further requests wait for a free slot.
 	maxRequestsPerAddress, maxRequests = 8, 256
 )
 
@@ -58,7 +60,7 @@ var (
 	tagRegexp  = lazyregexp.New(`^[a-zA-Z0-9_][a-zA-Z0-9._-]{0,127}$`)
 )
 
-// settings are a Config that was checked, with its defaults.
+// settings is a validated Config with defaults applied.
 type settings struct {
 	Config
 	host      string // Name without its port
@@ -68,7 +70,7 @@ type settings struct {
 	contact   string // a URL
 }
 
-// Validate reports everything that is wrong at once.
+// Validate checks the configuration and returns all problems in one error.
 func (c Config) Validate() error {
 	_, err := c.parse()
 	return err
@@ -139,7 +141,7 @@ func (s *settings) checkCertificate() error {
 	return nil
 }
 
-// parseHost reads a name as people copy it, also from the address bar.
+// parseHost parses HOST[:PORT]. It also accepts an https URL pasted from a browser.
 func parseHost(text string) (host, port string, err error) {
 	name := strings.TrimSuffix(strings.TrimPrefix(strings.ToLower(typed.Word(text)), "https://"), "/")
 	host, port, hasPort := strings.Cut(name, ":")
@@ -165,7 +167,7 @@ func parseContact(text string) (string, error) {
 	return "mailto:" + a.Address, nil
 }
 
-// pattern is a repository of somebody else, or with isPrefix all whose names begin so.
+// pattern is a parsed entry of Config.Show. It matches one repository or, if isPrefix is set, all with that prefix.
 type pattern struct {
 	first, rest string // an author or a registry, and what follows the slash
 	isPrefix    bool

@@ -12,50 +12,53 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// Images is all that the door sees of the node. Names are those that guests use.
+// Images is the guest server's only view of the node. Its methods take repository names as guests write them.
 type Images interface {
-	// List has the newest image of up to n repositories after a name, in the order of their names. Each has all the words
-	// in its name or description.
+	// List returns the newest image of up to n repositories whose names sort after the given name, in order. Each
+	// repository has all the words in its name or description.
 	List(ctx context.Context, words []string, after string, n int) ([]Image, error)
-	// Repository finds one, or gives errHidden.
+	// Repository returns the named repository, or errHidden if guests may not see it.
 	Repository(ctx context.Context, name string) (Repository, error)
-	// Open opens a file of an image that a Repository gave.
+	// Open opens a blob of an image that a Repository returned.
 	Open(d digest.Digest) (*os.File, error)
-	// About has what a page says of an image beside its documents.
+	// About returns the README and signers for an image's page.
 	About(img Image) (About, error)
 }
 
-// Repository is the images under one name. Those that guests do not see are errHidden, or a *blockedError.
+// Repository gives access to the images under one name. Images that guests may not see result in errHidden or a
+// *blockedError.
 type Repository interface {
 	ByTag(ctx context.Context, tag string) (Image, error)
-	// ByBlob finds an image that has a file.
+	// ByBlob returns a visible image that contains blob d.
 	ByBlob(ctx context.Context, d digest.Digest) (Image, error)
-	// Tags are up to n after one, in ascending order.
+	// Tags returns up to n tags that sort after the given tag, in ascending order.
 	Tags(ctx context.Context, after string, n int) []string
-	// Newest are up to n images with tags, without signatures and the like. If there is none, the error says why.
+	// Newest returns up to n tagged images, newest first, without signatures or other attachments. If there are none,
+	// the error says why.
 	Newest(ctx context.Context, n int) ([]Image, error)
 }
 
-// Image is one that guests see.
+// Image is an image that is visible to guests.
 type Image struct {
 	Name, Tag string
 	Root      image.Descriptor
-	About     string          // in a line
-	Created   time.Time       // as its author says; of another registry's, when its tag was last seen there
-	Author    ledger.AuthorID // "": it is from another registry
+	About     string          // one-line description
+	Created   time.Time       // from the release; for an upstream image, when its tag was last resolved
+	Author    ledger.AuthorID // "" for an upstream image
 	IsOwn     bool
-	Magnet    string // without addresses
-	Repo      string // in its author's log
+	Magnet    string // magnet link without peer addresses
+	Repo      string // the repository's name in the author's log
 	Local     string // the name of its repository on this node
 }
 
-// About is more of an image.
+// About holds the README and signers shown on an image's page.
 type About struct {
 	Readme  string
 	Signers []Signer // its author first
 }
 
-// Signer has signed an image. Names are those that everybody can check: never the owner's own for somebody.
+// Signer is an author who signed an image. Names has only publicly verifiable names, never the node owner's private
+// aliases.
 type Signer struct {
 	ID, Role string
 	Names    []string
@@ -63,12 +66,12 @@ type Signer struct {
 
 var errHidden = errors.New("not found")
 
-// blockedError stands for an image that guests would see.
+// blockedError means that an image would be visible to guests, but the node's owner has blocked it.
 type blockedError struct{ reason string }
 
 func (e *blockedError) Error() string { return "the owner of this node has blocked it: " + e.reason }
 
-// mostSpecificError chooses between the reasons why two images are not given.
+// mostSpecificError returns a, unless it is nil or the generic errHidden, in which case it returns b.
 func mostSpecificError(a, b error) error {
 	if a == nil || errors.Is(a, errHidden) {
 		return b

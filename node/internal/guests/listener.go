@@ -19,11 +19,11 @@ import (
 const (
 	// maxConns and maxConnsPerAddress bound connections, most of which are idle, or wait.
 	maxConns, maxConnsPerAddress = 4 * maxRequests, 16 * maxRequestsPerAddress
-	// maintenanceInterval is how often the count of the day is saved, and a taken port is tried again.
+	// maintenanceInterval is how often the daily usage is saved, and a failed listen is retried.
 	maintenanceInterval = 5 * time.Second
 )
 
-// listen opens the listener unless it is open, and gives it; nil: it cannot.
+// listen returns the listener, opening it if necessary. It returns nil on failure.
 func (d *Server) listen() net.Listener {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -49,15 +49,15 @@ func (d *Server) explainListenError(err error) error {
 	return err
 }
 
-// Run answers guests until ctx ends. Nothing that happens here ends the node.
+// Run serves guests until ctx ends. Its failures never stop the node.
 func (d *Server) Run(ctx context.Context) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
-	// Not HTTP/2: the system could not send files itself, and long answers would share their deadlines.
+	// No HTTP/2: it would rule out sendfile, and long responses would share their deadlines.
 	s := &http.Server{
 		Handler: d, ReadHeaderTimeout: d.Patience / 2, ReadTimeout: d.Patience / 2, IdleTimeout: d.Patience, MaxHeaderBytes: 16 << 10,
 		BaseContext: func(net.Listener) context.Context { return ctx }, ConnContext: withConn, DisableGeneralOptionsHandler: true,
-		ErrorLog: log.New(io.Discard, "", 0), // it would have addresses
+		ErrorLog: log.New(io.Discard, "", 0), // the log would contain guests' addresses
 	}
 	defer s.Close()
 	tick := time.NewTicker(min(maintenanceInterval, d.Patience))
@@ -66,7 +66,7 @@ func (d *Server) Run(ctx context.Context) {
 		if ln := d.listen(); ln != nil && !serves {
 			serves = true
 			d.log.Info("guests can pull", "name", d.Name, "listen", ln.Addr())
-			wg.Go(func() { _ = s.Serve(d.wrapTLS(&limitListener{ln, d})) }) // it ends when it is closed
+			wg.Go(func() { _ = s.Serve(d.wrapTLS(&limitListener{ln, d})) }) // returns when s is closed
 			if d.tls != nil {
 				wg.Go(func() { d.tls.run(ctx) })
 			}
@@ -103,8 +103,8 @@ func (l *limitListener) Accept() (net.Conn, error) {
 	}
 }
 
-// connTracker are the open ones. Where there are too many, the one goes that has rested longest: so connections that
-// never send a request keep nobody out.
+// connTracker tracks open connections. At the limit it closes the longest idle connection, so that clients that never
+// send a request cannot lock others out.
 type connTracker struct {
 	mu   sync.Mutex
 	open map[*trackedConn]bool // whether a request on it is being answered
@@ -114,7 +114,7 @@ type trackedConn struct {
 	*net.TCPConn
 	tracker   *connTracker
 	from      netip.Prefix
-	idleSince time.Time // it has rested; guarded by the mutex of all
+	idleSince time.Time // guarded by tracker.mu
 }
 
 func (c *trackedConn) Close() error {
@@ -167,7 +167,7 @@ func withConn(ctx context.Context, c net.Conn) context.Context {
 	return context.WithValue(ctx, connKey{}, c)
 }
 
-// markActive keeps the connection of a request open until rest is called.
+// markActive protects the request's connection from being closed as idle, until the returned function is called.
 func (all *connTracker) markActive(ctx context.Context) (rest func()) {
 	c, _ := ctx.Value(connKey{}).(*trackedConn)
 	set := func(works bool) {

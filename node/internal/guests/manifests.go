@@ -15,7 +15,8 @@ type blobOpener interface {
 	Open(d digest.Digest) (*os.File, error)
 }
 
-// loadSmall reads a manifest or a config, and verifies it: not all clients check what they get by a tag.
+// loadSmall reads a manifest or config and verifies its digest, because not all clients verify a manifest requested by
+// tag.
 func loadSmall(from blobOpener, d digest.Digest) ([]byte, error) {
 	f, err := from.Open(d)
 	if err != nil {
@@ -39,7 +40,7 @@ func loadSmall(from blobOpener, d digest.Digest) ([]byte, error) {
 	return b, nil
 }
 
-// loadDocument gives errHidden for a file that is no manifest or index.
+// loadDocument reads and parses a manifest or index. It returns errHidden for any other blob.
 func loadDocument(from blobOpener, d digest.Digest) (*image.Document, []byte, error) {
 	b, err := loadSmall(from, d)
 	if err != nil {
@@ -52,7 +53,7 @@ func loadDocument(from blobOpener, d digest.Digest) (*image.Document, []byte, er
 	return doc, b, nil
 }
 
-// childDescriptors are the files that a document lists, but for layers that only their vendor gives.
+// childDescriptors returns the blobs that doc references, except non-distributable layers.
 func childDescriptors(doc *image.Document) []image.Descriptor {
 	all := slices.DeleteFunc(slices.Concat(doc.Manifests, doc.Layers), func(d image.Descriptor) bool { return image.IsForeign(d.MediaType) })
 	if doc.Config != nil {
@@ -64,7 +65,7 @@ func childDescriptors(doc *image.Document) []image.Descriptor {
 // maxPlatforms bounds the manifests of an index that are looked at.
 const maxPlatforms = 64
 
-// completeManifests are up to n of an image whose files are all on this disk, without attestations.
+// completeManifests returns up to n manifests of an image whose blobs are all stored. It skips attestations.
 func completeManifests(from blobOpener, root image.Descriptor, n int) (whole []*image.Document) {
 	for next, looked := []image.Descriptor{root}, 0; len(next) > 0 && len(whole) < n && looked <= maxPlatforms; next, looked = next[1:], looked+1 {
 		doc, _, err := loadDocument(from, next[0].Digest)

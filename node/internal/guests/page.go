@@ -31,13 +31,13 @@ const (
 	tagsPerPage = 50
 )
 
-// page is what the templates show. They escape all of it.
+// page is the data for the HTML templates, which escape it.
 type page struct {
 	Host, URL          string
 	Title, Description string
 	NoIndex            bool
 	Contact            string
-	Text               string // of a refusal
+	Text               string // the message on an error page
 	Query, Next        string
 	Rows               []row
 
@@ -78,7 +78,7 @@ func (d *Server) handleFrontPage(q *request) error {
 	return d.render(q, http.StatusOK, "front", p)
 }
 
-// handleImagePage is at every name that docker pull takes: /app, /app:1.0, /app@sha256:….
+// handleImagePage serves an image's page under every name that docker pull accepts: /app, /app:1.0, /app@sha256:….
 func (d *Server) handleImagePage(q *request) error {
 	q.name, q.lastSegment, _ = strings.Cut(strings.TrimSuffix(q.name, "/"), "@")
 	if i := strings.LastIndexByte(q.name, ':'); i > strings.LastIndexByte(q.name, '/') {
@@ -122,7 +122,7 @@ func (d *Server) describe(img Image, byTag bool) (page, error) {
 	if p.Description = cmp.Or(p.About, "A container image: docker pull "+name); byTag {
 		p.Pull = name + ":" + img.Tag
 	} else {
-		p.Tag = "" // it may have moved on
+		p.Tag = "" // the tag may now point to another image
 	}
 	for i, m := range completeManifests(d.images, img.Root, maxPlatforms) {
 		var config ocispec.Image
@@ -162,7 +162,7 @@ func (d *Server) handleStyle(q *request) error {
 	return q.send(http.StatusOK, "text/css; charset=utf-8", b)
 }
 
-// oneLine shortens a stranger's text, and leaves out what moves a cursor or turns the direction of writing.
+// oneLine truncates untrusted text to one line, and removes control and bidirectional formatting characters.
 func oneLine(text string, most int) string {
 	line := []rune(strings.Join(strings.FieldsFunc(text, func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) }), " "))
 	if len(line) > most {

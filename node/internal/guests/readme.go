@@ -8,8 +8,8 @@ import (
 	"github.com/dockchains/dockchain/node/markdown"
 )
 
-// toHTML writes the tree of a README. All markup comes from here: texts and links are escaped, and package markdown lets
-// only harmless schemes through.
+// toHTML renders a parsed README. The result is safe: it generates all markup itself, escapes text and links, and
+// package markdown allows only harmless URL schemes.
 func toHTML(nodes []markdown.Node, isOwn bool) template.HTML {
 	w := readmeWriter{rel: "nofollow ugc noopener"}
 	if isOwn {
@@ -24,7 +24,7 @@ type readmeWriter struct {
 	rel string
 }
 
-// nodes writes some. cell is the element of the cells among them.
+// nodes renders a list of nodes. cell is the HTML element for table cells, "td" or "th".
 func (w *readmeWriter) nodes(all []markdown.Node, cell string) {
 	for _, n := range all {
 		element, attributes := w.elementOf(n, cell)
@@ -46,7 +46,7 @@ func (w *readmeWriter) nodes(all []markdown.Node, cell string) {
 
 func (w *readmeWriter) elementOf(n markdown.Node, cell string) (element, attributes string) {
 	switch n.Kind {
-	case markdown.Heading: // below the page's own
+	case markdown.Heading: // one level below the page's heading
 		return fmt.Sprint("h", min(max(n.Level, 1)+1, 6)), ""
 	case markdown.List:
 		if n.Ordered {

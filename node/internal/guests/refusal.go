@@ -14,7 +14,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// httpError is an answer that docker prints, and that a browser shows.
+// httpError is an error response whose text is shown to the guest, by docker or a browser.
 type httpError struct {
 	status     int
 	code, text string
@@ -29,13 +29,14 @@ func tooManyRequests(wait time.Duration, format string, args ...any) *httpError 
 
 func formatWait(wait time.Duration) string { return units.Duration(max(wait, time.Second)) }
 
-// overBudget says when pulls go on, and who has the image now.
+// overBudget returns the error for an exhausted daily traffic limit. It says when pulls resume and where else to get
+// img.
 func (d *Server) overBudget(img Image) *httpError {
 	wait := d.traffic.untilTomorrow()
 	return tooManyRequests(wait, "this node gives guests %s a day, and too little of that is left; it goes on at 00:00 UTC, in %s%s", units.Bytes(d.Traffic), formatWait(wait), alternativeHint(img))
 }
 
-// alternativeHint ends a refusal with another way to get an image.
+// alternativeHint returns a suffix for error messages that suggests another way to get img, or "".
 func alternativeHint(img Image) string {
 	switch {
 	case img.Magnet != "":
@@ -46,16 +47,17 @@ func alternativeHint(img Image) string {
 	return ""
 }
 
-// alternativeHintFor does so for a request that has had no turn, and so has not shown a password.
+// alternativeHintFor returns the alternativeHint for a request that is not yet authenticated. It returns "" if the
+// server requires a password.
 func (d *Server) alternativeHintFor(q *request) string {
 	if d.IsUser != nil || q.lastSegment == "" {
 		return ""
 	}
-	img, _, _ := d.find(q) // else there is no other way either
+	img, _, _ := d.find(q) // an unknown image gets no hint
 	return alternativeHint(img)
 }
 
-// writeError tells guests nothing of the node: what is hidden looks like what does not exist.
+// writeError sends an error response without internal details. Hidden images look like images that do not exist.
 func (d *Server) writeError(q *request, err error) {
 	var r *httpError
 	var blocked *blockedError

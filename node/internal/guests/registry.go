@@ -18,13 +18,13 @@ import (
 	"github.com/dockchains/dockchain/node/internal/views"
 )
 
-// The parts of the OCI distribution specification that only read.
+// This file implements the read-only endpoints of the OCI distribution specification.
 
 func (d *Server) handlePing(q *request) error {
 	return q.send(http.StatusOK, "application/json", []byte("{}"))
 }
 
-// find gives the image of a request for a tag or a digest, and the file that it wants.
+// find resolves the tag or digest in a request to a visible image and the digest of the requested blob.
 func (d *Server) find(q *request) (img Image, file digest.Digest, err error) {
 	repo, err := d.repository(q)
 	if err != nil {
@@ -41,7 +41,8 @@ func (d *Server) find(q *request) (img Image, file digest.Digest, err error) {
 	return img, file, err
 }
 
-// missingBlobError says of a file of a shown image that it is not on the disk.
+// missingBlobError turns a not-found error for a visible image's blob into a 404 with an explanation. It returns other
+// errors unchanged.
 func missingBlobError(q *request, img Image, err error) error {
 	if !errdefs.IsNotFound(err) {
 		return err
@@ -72,7 +73,8 @@ func (d *Server) handleManifest(q *request) error {
 	return q.send(http.StatusOK, doc.MediaType, b)
 }
 
-// countPull counts the requests of one pull once: for the tag, for the index, and for the manifest of a platform.
+// countPull counts a manifest request against the guest's pull limit. The requests for a tag, its index and a
+// platform's manifest count as one pull.
 func (d *Server) countPull(q *request, img Image, file digest.Digest) error {
 	tag := q.lastSegment
 	if file.String() == tag {
@@ -89,7 +91,7 @@ func (d *Server) countPull(q *request, img Image, file digest.Digest) error {
 	return nil
 }
 
-// observe counts for the statistics, without anything that the guest sent.
+// observe reports a pull event for the statistics. The event has no identifying data from the guest.
 func (d *Server) observe(q *request, img Image, e views.RegistryEvent) {
 	e.Action, e.Repository, e.Actor, e.Method, e.Addr, e.Time = views.ActionPull, img.Local, "guests", http.MethodGet, q.from.alias, d.now()
 	e.URL = d.url("v2/" + img.Name + "/" + strings.TrimSuffix(strings.TrimPrefix(q.URL.Path, "/v2/"+q.name+"/"), q.lastSegment) + e.Digest.String())
@@ -131,8 +133,8 @@ func (d *Server) handleBlob(q *request) error {
 	return nil
 }
 
-// handleReferrers are in the index that publish released beside the image. For those of other registries, clients go on to
-// look for tags.
+// handleReferrers lists referrers from the index that publish released with the image. For upstream images, clients
+// fall back to the tag schema.
 func (d *Server) handleReferrers(q *request) error {
 	subject := digest.Digest(q.lastSegment)
 	repo, err := d.repository(q)
@@ -173,7 +175,7 @@ func (q *request) pageSize(usual int) int {
 	return min(n, maxList)
 }
 
-// paginate makes a page of a list that has one entry more if another page follows.
+// paginate returns the first n entries of list. If there are more, it sets the Link header for the next page.
 func (q *request) paginate(list []string, n int) []string {
 	if len(list) > n && n > 0 {
 		q.w.Header().Set("Link", "<"+q.URL.Path+"?"+url.Values{"n": {strconv.Itoa(n)}, "last": {list[n-1]}}.Encode()+`>; rel="next"`)
@@ -206,7 +208,7 @@ func (d *Server) handleCatalog(q *request) error {
 	return q.sendJSON(http.StatusOK, "application/json", map[string]any{"repositories": q.paginate(names, n)})
 }
 
-// handleSearchPing and search are what docker search asks.
+// handleSearchPing answers the /v1/_ping request that docker search sends before it searches.
 func (d *Server) handleSearchPing(q *request) error {
 	q.w.Header().Set("X-Docker-Registry-Standalone", "true")
 	return q.send(http.StatusOK, "application/json", []byte(`{"standalone":true}`))
@@ -225,7 +227,7 @@ func (d *Server) handleSearch(q *request) error {
 	return q.sendJSON(http.StatusOK, "application/json", map[string]any{"query": oneLine(strings.Join(words, " "), 160), "num_results": len(results), "results": results})
 }
 
-// searchTerms are those of a search.
+// searchTerms returns up to eight lower-case words from the q parameter.
 func (q *request) searchTerms() []string {
 	words := strings.Fields(strings.ToLower(q.URL.Query().Get("q")))
 	return words[:min(len(words), 8)]
@@ -244,7 +246,7 @@ func (q *request) send(status int, mediaType string, b []byte) error {
 	q.w.Header().Set("Content-Length", strconv.Itoa(len(b)))
 	q.w.WriteHeader(status)
 	if q.Method != http.MethodHead {
-		_, _ = q.w.Write(b) // a guest who went away is no error
+		_, _ = q.w.Write(b) // ignore guests that disconnected
 	}
 	return nil
 }

@@ -14,14 +14,15 @@ import (
 	"github.com/dockchains/dockchain/node/internal/mirror"
 )
 
-// pulledCache are those of other registries, as they were a moment ago. Reading them takes a twentieth of the time at most.
+// pulledCache briefly caches the exposed upstream repositories. Its lifetime is 20 times the duration of a reload, so
+// reloading takes at most 5% of the time.
 type pulledCache struct {
 	mu      sync.Mutex
 	repos   map[string]*pulledRepo
-	expires time.Time // until then
+	expires time.Time
 }
 
-// pulledRepo is a repository of another registry, with the images that it gave without a login.
+// pulledRepo is an upstream repository, with its cached images that need no login.
 type pulledRepo struct {
 	*VisibleImages
 	name   string
@@ -70,7 +71,7 @@ func (s *VisibleImages) listPulled(ctx context.Context, p pattern, words []strin
 	repos, err := s.pulledRepos()
 	for _, name := range slices.Sorted(maps.Keys(repos)) {
 		if repo, ok := strings.CutPrefix(name, p.first+"/"); ok && len(found) < n && name > after && p.matches(repo) && matchesAllWords(words, name, "") {
-			newest, _ := repos[name].Newest(ctx, 1) // else it is not listed
+			newest, _ := repos[name].Newest(ctx, 1) // repositories without a visible image are omitted
 			found = append(found, newest...)
 		}
 	}
@@ -106,7 +107,7 @@ func (p *pulledRepo) visibleImage(img mirror.PublicImage, file digest.Digest) (I
 	return Image{Name: p.name, Tag: img.Tag, Root: img.Root, Created: img.Checked, Local: p.name}, nil
 }
 
-// ByTag implements Repository. Somebody may only have looked at the tag: then its layers are not here.
+// ByTag implements Repository. It hides tags that were only resolved, and whose layers are not stored.
 func (p *pulledRepo) ByTag(_ context.Context, tag string) (Image, error) {
 	i := slices.IndexFunc(p.images, func(img mirror.PublicImage) bool { return img.Tag == tag })
 	if i < 0 {

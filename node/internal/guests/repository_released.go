@@ -23,7 +23,7 @@ type releasedRepo struct {
 	catalogue  *catalogue
 	releases   *repoReleases
 	author     ledger.AuthorID
-	repo, name string // in the log, and for guests
+	repo, name string // the name in the author's log, and the name that guests use
 }
 
 func (s *VisibleImages) releasedRepository(ctx context.Context, author ledger.AuthorID, repo, name string) (Repository, error) {
@@ -39,7 +39,7 @@ func (s *VisibleImages) releasedRepository(ctx context.Context, author ledger.Au
 	return &releasedRepo{s, c, c.repos[repo], author, repo, name}, nil
 }
 
-// listReleased is List for one author, whose repositories have a prefix for guests.
+// listReleased implements List for one author. Guests see that author's repository names with prefix prepended.
 func (s *VisibleImages) listReleased(ctx context.Context, author ledger.AuthorID, prefix string, p pattern, words []string, after string, n int) (found []Image, err error) {
 	c, err := s.catalogueOf(ctx, author)
 	if err != nil {
@@ -58,14 +58,14 @@ func (s *VisibleImages) listReleased(ctx context.Context, author ledger.AuthorID
 		fits := releases != nil && p.matches(repo) && matchesAllWords(words, prefix+repo, releases.about)
 		c.mu.RUnlock()
 		if fits {
-			newest, _ := (&releasedRepo{s, c, releases, author, repo, prefix + repo}).Newest(ctx, 1) // else it is not listed
+			newest, _ := (&releasedRepo{s, c, releases, author, repo, prefix + repo}).Newest(ctx, 1) // repositories without a visible image are omitted
 			found = append(found, newest...)
 		}
 	}
 	return found, ctx.Err()
 }
 
-// all are the releases so far, which do not change.
+// all returns an immutable snapshot of the repository's releases, in log order.
 func (r *releasedRepo) all() []*release {
 	r.catalogue.mu.RLock()
 	defer r.catalogue.mu.RUnlock()
@@ -116,12 +116,12 @@ func (r *releasedRepo) ByBlob(ctx context.Context, d digest.Digest) (Image, erro
 	for _, infohash := range held {
 		with = append(with, r.releases.byInfohash[infohash]...)
 	}
-	with = append(with, r.releases.byDigest[d]...) // these come first; they need not be here to be blocked
+	with = append(with, r.releases.byDigest[d]...) // tried first, so that blocks apply to images that are not stored
 	r.catalogue.mu.RUnlock()
 	why := errHidden
 	for _, one := range slices.Backward(with) {
 		img, err := r.visibleImage(ctx, one, false)
-		if b := r.deps.Blocks.Of(d.String()); err == nil && b != nil { // one platform of it
+		if b := r.deps.Blocks.Of(d.String()); err == nil && b != nil { // d itself is blocked, such as a single platform
 			return Image{}, &blockedError{b.Reason}
 		} else if err == nil {
 			return img, nil
@@ -141,7 +141,7 @@ func (r *releasedRepo) Tags(ctx context.Context, after string, n int) (tags []st
 		if len(tags) == n || ctx.Err() != nil {
 			break
 		}
-		if tag <= after || image.IsBesideTag(tag) && !strings.Contains(tag, ".") { // lists of referrers
+		if tag <= after || image.IsBesideTag(tag) && !strings.Contains(tag, ".") { // skip referrers fallback tags
 			continue
 		}
 		if _, err := r.ByTag(ctx, tag); err == nil {
@@ -179,7 +179,7 @@ func (r *releasedRepo) Newest(ctx context.Context, n int) (found []Image, why er
 	return nil, why
 }
 
-// visibleImage is the image of a release that is accepted, and on this disk.
+// visibleImage returns the Image for a release, if it is stored, accepted and not blocked.
 func (r *releasedRepo) visibleImage(ctx context.Context, one *release, byTag bool) (Image, error) {
 	if b := r.deps.Blocks.Of(one.root.Digest.String(), one.infohash.String(), string(r.author)+"/"+r.repo, string(r.author)); b != nil {
 		return Image{}, &blockedError{b.Reason}
@@ -198,7 +198,8 @@ func (r *releasedRepo) visibleImage(ctx context.Context, one *release, byTag boo
 	}, nil
 }
 
-// cachedVerdict counts until the judge hears something new, and for a while: cosignatures grow old.
+// cachedVerdict is a release's cached validation result. It expires when the validator's epoch changes, or after
+// verdictTTL because cosignatures age.
 type cachedVerdict struct {
 	accepted bool
 	epoch    int

@@ -10,26 +10,27 @@ import (
 )
 
 const (
-	// chunkSize is sent at once, and a guest must take it in three times the door's patience.
+	// chunkSize is the maximum size of one write. A guest must read it within three times Config.Patience.
 	chunkSize = 512 << 10
-	// headerBytes stands for the header of an answer in the count of the day.
+	// headerBytes is the estimated size of a response header, charged to the daily traffic limit.
 	headerBytes = 512
-	// recheckInterval is how often a long answer looks whether its image is still shown.
+	// recheckInterval is how often a long download checks that its image is still visible.
 	recheckInterval = time.Second
 )
 
 var errAborted = errors.New("the answer may not go on")
 
-// meteredWriter counts what a guest gets, holds it to the limits, and leaves it to the system to send files.
+// meteredWriter is a ResponseWriter that counts bytes and enforces the traffic limits, while still allowing sendfile.
 type meteredWriter struct {
 	http.ResponseWriter
 	ctx    context.Context //nolint:containedctx // of its request
 	server *Server
 	rc     *http.ResponseController
-	status int // 0: the head has not gone
+	status int // 0 until the header is sent
 	sent   int64
 
-	// Of a blob: whether an answer of some size may begin, and whether it may go on.
+	// For blobs, mayStart reports whether a response of the given size may begin, and mayContinue whether it may go
+	// on.
 	mayStart    func(size int64) bool
 	mayContinue func() bool
 }
@@ -38,7 +39,8 @@ func newMeteredWriter(ctx context.Context, w http.ResponseWriter, d *Server) *me
 	return &meteredWriter{ResponseWriter: w, ctx: ctx, server: d, rc: http.NewResponseController(w)}
 }
 
-// WriteHeader sends nothing where the answer is not admitted, so that a refusal can take its place.
+// WriteHeader sends the header. If mayStart rejects the response, it sends nothing, so that an error can be sent
+// instead.
 func (w *meteredWriter) WriteHeader(status int) {
 	size, _ := strconv.ParseInt(w.Header().Get("Content-Length"), 10, 64)
 	if status < http.StatusMultipleChoices && w.mayStart != nil && !w.mayStart(size) {
@@ -66,10 +68,10 @@ func (w *meteredWriter) count(n int64) {
 }
 
 func (w *meteredWriter) extendDeadline() {
-	_ = w.rc.SetWriteDeadline(time.Now().Add(3 * w.server.Patience)) // recorders have none
+	_ = w.rc.SetWriteDeadline(time.Now().Add(3 * w.server.Patience)) // unsupported by httptest recorders
 }
 
-// ReadFrom sends a file in steps. http.ServeContent limits it to its range.
+// ReadFrom sends a file in rate-limited chunks. src must be the *io.LimitedReader that http.ServeContent passes.
 func (w *meteredWriter) ReadFrom(src io.Reader) (total int64, err error) {
 	file, ok := src.(*io.LimitedReader)
 	if !ok || w.status == 0 {

@@ -21,20 +21,22 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// Environment is what the door needs of the node beside its images.
+// Environment holds what the Server needs from the node, apart from images.
 type Environment struct {
-	// Dir keeps the account at the authority and its certificates.
+	// Dir is the directory for the ACME account and certificates.
 	Dir string
-	// Certificate is that of Config.Cert, and IsUser checks a login of Config.Htpasswd. Without these they are nil.
+	// Certificate returns the certificate from Config.Cert. IsUser checks a login against Config.Htpasswd. Each is nil
+	// if its setting is empty.
 	Certificate func() (*tls.Certificate, error)
 	IsUser      func(ctx context.Context, name, password string) bool
-	// Rate is how many bytes a second guests get together, 0 for no limit, and whether they get no layers now.
+	// Rate returns the combined limit for all guests in bytes per second (0 for none), and whether blob downloads are
+	// paused.
 	Rate func() (bytes int64, paused bool)
-	// Observe counts for the statistics.
+	// Observe records a pull event for the statistics.
 	Observe func(context.Context, views.RegistryEvent)
 }
 
-// Server answers guests.
+// Server is the HTTP server for guests: a read-only registry and its web pages.
 type Server struct {
 	settings
 	Environment
@@ -51,9 +53,9 @@ type Server struct {
 
 	mu        sync.Mutex
 	listener  net.Listener // nil while it cannot be opened
-	listenErr error        // why not
+	listenErr error        // why the listener could not be opened
 
-	requests [600]atomic.Int64 // by status
+	requests [600]atomic.Int64 // request counts by HTTP status
 }
 
 // New returns a listening Server. A port that is in use is not an error: Run retries, and Status reports it.
@@ -77,16 +79,16 @@ func newDoor(s settings, around Environment, images Images, author ledger.Author
 	return d
 }
 
-// route is a path of the door. All take GET and HEAD, and nothing else.
+// route is an endpoint of the Server. All routes accept only GET and HEAD.
 type route struct {
-	// Pattern has NAME for a repository, which may have slashes, and * for the last part.
+	// In pattern, NAME matches a repository name, which may contain slashes, and * matches the last path segment.
 	pattern string
 	handler func(*Server, *request) error
-	cost    int  // of what an address may ask
-	noAuth  bool // also without the password
+	cost    int  // tokens charged to the address's request rate limit
+	noAuth  bool // no password is required
 }
 
-// routes are tried in this order.
+// routes returns the Server's routes in matching order.
 func routes() []route {
 	return []route{
 		{"/v2/", (*Server).handlePing, 1, false},
@@ -105,7 +107,7 @@ func routes() []route {
 	}
 }
 
-// match takes a path apart.
+// match reports whether path matches the route, and returns the values of NAME and *.
 func (r route) match(path string) (name, last string, ok bool) {
 	before, after, hasName := strings.Cut(r.pattern, "NAME")
 	if !hasName {
@@ -122,7 +124,7 @@ func (r route) match(path string) (name, last string, ok bool) {
 	return name, last, ok
 }
 
-// request is one with what is known about it.
+// request is a guest's HTTP request, with its response writer, visitor and path parameters.
 type request struct {
 	*http.Request
 	w                 *meteredWriter
@@ -130,7 +132,7 @@ type request struct {
 	name, lastSegment string
 }
 
-// isAPI reports whether an answer is for a client of registries, and not for a browser.
+// isAPI reports whether the request is for the registry API rather than for a web page.
 func (q *request) isAPI() bool {
 	return strings.HasPrefix(q.URL.Path, "/v2/") || strings.HasPrefix(q.URL.Path, "/v1/")
 }
@@ -140,7 +142,7 @@ const contentSecurityPolicy = "default-src 'none'; style-src 'self'; form-action
 // ServeHTTP implements http.Handler.
 func (d *Server) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	q := &request{Request: req, w: newMeteredWriter(req.Context(), w, d), from: d.visitors.get(d.clientAddr(req))}
-	defer func() { // the server's own report would have the guest's address
+	defer func() { // net/http's panic log would include the guest's address
 		if fault := recover(); fault != nil {
 			d.log.Error("a request of a guest met a defect", "panic", fault, "stack", string(debug.Stack()))
 			panic(http.ErrAbortHandler)
@@ -150,7 +152,7 @@ func (d *Server) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	h.Set("Content-Security-Policy", contentSecurityPolicy)
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("Referrer-Policy", "no-referrer")
-	h.Set("Cache-Control", "private, no-cache") // a proxy's copy would outlive a block
+	h.Set("Cache-Control", "private, no-cache") // a proxy's cached copy would outlive a block
 	if q.isAPI() {
 		h.Set("Docker-Distribution-Api-Version", "registry/2.0")
 		h.Set("Dockchain-Author", string(d.author))
@@ -201,11 +203,11 @@ func (d *Server) handle(q *request) error {
 	return r.handler(d, q)
 }
 
-// maxURI has room for the longest name with a digest, and a search.
+// maxURI limits the request URI, in bytes. It fits the longest name with a digest, or a search query.
 const maxURI = 1024
 
-// acquireSlot waits for a place among the requests that are answered. Clients ask for all layers of an image at once, and
-// would give up the whole pull if some were refused.
+// acquireSlot waits for a per-address and a global request slot. It queues instead of rejecting, because clients
+// request all layers at once and abort the pull if any request fails.
 func (d *Server) acquireSlot(q *request) (leave func(), err error) {
 	ctx, cancel := context.WithTimeout(q.Context(), d.Patience)
 	defer cancel()
@@ -224,7 +226,8 @@ func (d *Server) acquireSlot(q *request) (leave func(), err error) {
 	return func() { rest(); <-d.slots; <-q.from.slots }, nil
 }
 
-// clientAddr believes a proxy about the last address that it names, which is the one that it saw itself.
+// clientAddr returns the guest's IP address. Behind a trusted proxy, it uses the last X-Forwarded-For entry, which the
+// proxy added itself.
 func (d *Server) clientAddr(req *http.Request) netip.Addr {
 	peer, _ := netip.ParseAddrPort(req.RemoteAddr)
 	named := req.Header.Values("X-Forwarded-For")
@@ -247,7 +250,7 @@ func (d *Server) isProxy(a netip.Addr) bool {
 	return d.plainHTTP && (a.IsLoopback() || slices.ContainsFunc(d.proxies, func(p netip.Prefix) bool { return p.Contains(a) }))
 }
 
-// repository finds the one that a request names.
+// repository validates the request's repository name and looks it up.
 func (d *Server) repository(q *request) (Repository, error) {
 	if len(q.name) > 255 || !nameRegexp().MatchString(q.name) {
 		return nil, errHidden
@@ -263,7 +266,7 @@ func (d *Server) handleRobots(q *request) error {
 	return q.send(http.StatusOK, "text/plain; charset=utf-8", []byte("User-agent: *\nDisallow: /v1/\nDisallow: /v2/\n"))
 }
 
-// Close closes the listener, and saves the count of the day.
+// Close closes the listener and saves the daily usage.
 func (d *Server) Close() error {
 	d.traffic.save()
 	d.mu.Lock()

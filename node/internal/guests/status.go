@@ -8,7 +8,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/views"
 )
 
-// Status says how the door is. Without one it is nil.
+// Status returns the server's address, today's usage and any problem. It returns nil for a nil Server.
 func (d *Server) Status() *views.Guests {
 	if d == nil {
 		return nil
@@ -44,7 +44,8 @@ func (d *Server) checkCertificate() (until time.Time, err error) {
 	return until, err
 }
 
-// Links say how guests get a release of this node's author. Without a door they are nil.
+// Links returns the pull reference and page URL under which guests find a release of this node's author. It returns
+// nil for a nil Server.
 func (d *Server) Links(repo, tag string) *images.ForGuests {
 	if d == nil {
 		return nil
@@ -54,13 +55,13 @@ func (d *Server) Links(repo, tag string) *images.ForGuests {
 
 func (d *Server) url(path string) string { return "https://" + d.Name + "/" + path }
 
-// Sent is the bytes that guests got since the start, and the requests that are being answered.
+// Sent returns the bytes served to guests since startup, and the number of requests in progress.
 func (d *Server) Sent() (bytes int64, requests int) {
 	_, bytes = d.traffic.counts()
 	return bytes, len(d.slots)
 }
 
-// Requests counts those since the start, by their status.
+// Requests returns the number of requests since startup, by HTTP status.
 func (d *Server) Requests() map[int]int64 {
 	all := map[int]int64{200: 0}
 	for status := range d.requests {

@@ -16,10 +16,11 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// dayKey -> day, in the bucket store.Storage: a restart gives guests no new day.
+// dayKey is the key of the dailyUsage in the bucket store.Storage. It is saved so that a restart does not reset the
+// daily limit.
 const dayKey = "guests/day"
 
-// dailyUsage is what guests have had on one.
+// dailyUsage counts the bytes and pulls of all guests on one day.
 type dailyUsage struct {
 	Began time.Time `json:"began"` // 00:00 UTC
 	Bytes int64     `json:"bytes"`
@@ -27,26 +28,27 @@ type dailyUsage struct {
 }
 
 const (
-	// ownerBusyRate is the rate of all guests while the owner's registry answers somebody, and for ownerLinger after that.
+	// ownerBusyRate caps the guests' combined rate, in bytes per second, while the node's own registry handles a
+	// request and for ownerLinger afterwards.
 	ownerBusyRate = 16 << 20
 	ownerLinger   = 100 * time.Millisecond
 	minChunkSize  = 16 << 10
 )
 
-// trafficLimiter holds all guests together to the bytes of a day, and to a rate.
+// trafficLimiter enforces the daily byte limit and the rate limit that all guests share.
 type trafficLimiter struct {
-	limit  int64 // negative: none
+	limit  int64 // bytes per day; negative for no limit
 	bucket kv.Bucket
 	now    func() time.Time
 	log    *slog.Logger
 
 	mu           sync.Mutex
 	today, saved dailyUsage
-	total        int64 // since the start
+	total        int64 // bytes since startup
 
 	limiter       *rate.Limiter
-	ownerRequests atomic.Int64              // requests at the owner's registry
-	ownerUntil    atomic.Pointer[time.Time] // after the last one
+	ownerRequests atomic.Int64              // requests in progress at the node's own registry
+	ownerUntil    atomic.Pointer[time.Time] // when throttling ends after the last such request
 }
 
 func newTraffic(limit int64, kept kv.Bucket, now func() time.Time, log *slog.Logger) *trafficLimiter {
@@ -66,8 +68,8 @@ func newTraffic(limit int64, kept kv.Bucket, now func() time.Time, log *slog.Log
 	return t
 }
 
-// current begins a new day where one has come. A clock that steps back over midnight begins none, but a day that is far
-// ahead was a mistake. The caller holds mu.
+// current returns today's usage, resetting it on a new UTC day. A clock that steps back across midnight does not reset
+// it. A saved date more than a day ahead is corrected. The caller holds mu.
 func (t *trafficLimiter) current() *dailyUsage {
 	began := t.now().UTC().Truncate(24 * time.Hour)
 	switch {
@@ -106,7 +108,8 @@ func (t *trafficLimiter) remaining() int64 {
 	return t.limit - today.Bytes
 }
 
-// hasBudget reports whether so much of an image fits. The last hundredth is for pages and for refusals with links.
+// hasBudget reports whether bytes of image data fit in today's limit. The last 1% is reserved for pages and error
+// messages.
 func (t *trafficLimiter) hasBudget(bytes int64) bool { return bytes <= t.remaining()-t.limit/100 }
 
 func (t *trafficLimiter) untilTomorrow() time.Duration {
@@ -131,7 +134,8 @@ func (t *trafficLimiter) save() {
 	}
 }
 
-// await waits until some bytes may be sent, and says how many: fewer at a low rate, so that each guest has turns.
+// await waits for the rate limiter and returns how many of the wanted bytes may be sent. At low rates it grants fewer,
+// so that guests share the bandwidth fairly.
 func (t *trafficLimiter) await(ctx context.Context, perSecond, wanted int64) (int64, error) {
 	if t.ownerRequests.Load() > 0 || time.Now().Before(*t.ownerUntil.Load()) {
 		if perSecond == 0 || perSecond > ownerBusyRate {
@@ -146,7 +150,8 @@ func (t *trafficLimiter) await(ctx context.Context, perSecond, wanted int64) (in
 	return wanted, t.limiter.WaitN(ctx, int(wanted))
 }
 
-// PrioritizeOwner has guests make way while the owner's registry answers. Without a door it changes nothing.
+// PrioritizeOwner wraps the node's own registry so that guests are throttled while it handles requests. A nil Server
+// returns registry unchanged.
 func (d *Server) PrioritizeOwner(registry http.Handler) http.Handler {
 	if d == nil {
 		return registry

@@ -39,7 +39,7 @@ type Deps struct {
 	Puller    *mirror.Puller
 }
 
-// VisibleImages are the images on this disk that the owner shows.
+// VisibleImages implements [Images] with the local images that the node's owner exposes to guests.
 type VisibleImages struct {
 	deps     Deps
 	patterns []pattern
@@ -49,7 +49,7 @@ type VisibleImages struct {
 	pulled  pulledCache
 }
 
-// Repository implements Images. The owner's repositories come first: she may have one that is called bob/app.
+// Repository implements Images. The owner's repositories take precedence, even with a name such as bob/app.
 func (s *VisibleImages) Repository(ctx context.Context, name string) (Repository, error) {
 	first, rest, _ := strings.Cut(name, "/")
 	repo, err := s.releasedRepository(ctx, s.deps.Me.ID, name, name)
@@ -70,7 +70,7 @@ func (s *VisibleImages) Repository(ctx context.Context, name string) (Repository
 	return nil, errHidden
 }
 
-// authorOf finds whom a pattern names now; "" for a registry, or a name that means nobody.
+// authorOf returns the author that a pattern currently refers to, or "" for a registry or an unknown name.
 func (s *VisibleImages) authorOf(p pattern) ledger.AuthorID {
 	author, _ := s.deps.Catalog.ResolveAuthor(p.first)
 	return author
@@ -106,7 +106,7 @@ func (s *VisibleImages) List(ctx context.Context, words []string, after string, 
 	return all[:min(n, len(all))], nil
 }
 
-// matchesAllWords reports whether each word is in one of two texts in lower case.
+// matchesAllWords reports whether each word occurs in name or about. All arguments must be in lower case.
 func matchesAllWords(words []string, name, about string) bool {
 	return !slices.ContainsFunc(words, func(w string) bool { return !strings.Contains(name, w) && !strings.Contains(about, w) })
 }
@@ -117,10 +117,10 @@ func (s *VisibleImages) Open(d digest.Digest) (*os.File, error) {
 	return s.deps.Blobs.Open(d)
 }
 
-// maxSigners bounds those on a page.
+// maxSigners limits the signers shown on an image's page.
 const maxSigners = 20
 
-// About implements Images. Anybody can endorse an image, so only those count whom the owner trusts.
+// About implements Images. It lists only endorsers whom the owner trusts, because anyone can endorse an image.
 func (s *VisibleImages) About(img Image) (a About, err error) {
 	if img.Author == "" {
 		return a, nil

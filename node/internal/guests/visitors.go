@@ -15,20 +15,22 @@ import (
 const (
 	// visitorTTL is how long an address stays in memory after its last request.
 	visitorTTL = time.Hour
-	// maxVisitors bounds the addresses. All further ones share the limits of one.
+	// maxVisitors limits the tracked addresses. All further addresses share a single set of limits.
 	maxVisitors = 65_536
 
-	// An address may ask so much at once, and then so much a second. Pages and wrong passwords count as several requests.
+	// requestBurst and requestsPerSecond configure each address's token bucket. Pages and wrong passwords cost several
+	// tokens.
 	requestBurst, requestsPerSecond = 2000, 20
 	pageCost, passwordCost          = 10, 100
 
-	// pullWindow is how long requests for the same image belong together.
+	// pullWindow is how long manifest requests for the same image count as one pull.
 	pullWindow = time.Minute
 )
 
-// visitors are the addresses of the last hour. Their times are monotonic, so a clock that jumps changes no limit.
+// visitors tracks the limits of the addresses seen in the last hour. It uses monotonic time, so clock jumps have no
+// effect.
 type visitors struct {
-	pulls int // an hour; negative: no limit
+	pulls int // pulls allowed per hour; negative for no limit
 
 	mu       sync.Mutex
 	all      map[netip.Prefix]*visitor
@@ -49,7 +51,7 @@ type visitor struct {
 	lastSeen time.Time // guarded by the mutex of visitors
 
 	mu     sync.Mutex
-	pulls  []time.Time // of the last hour, the oldest first
+	pulls  []time.Time // times of the last hour's pulls, oldest first
 	recent []recentPull
 }
 
@@ -69,7 +71,8 @@ func (v *visitors) newVisitor() *visitor {
 	return &visitor{alias: "guest-" + strings.ToLower(rand.Text()[:10]), slots: make(chan struct{}, maxRequestsPerAddress), limiter: rate.NewLimiter(requestsPerSecond, requestBurst), limit: v.pulls}
 }
 
-// subnetOf is what counts as one address: with IPv6 everybody has a whole network.
+// subnetOf returns the prefix that counts as one guest: an IPv4 address, or an IPv6 /64, because IPv6 users have a
+// whole subnet.
 func subnetOf(a netip.Addr) netip.Prefix {
 	a = a.Unmap()
 	p, _ := a.Prefix(min(a.BitLen(), 64))
@@ -102,7 +105,8 @@ func (v *visitors) prune() {
 	}
 }
 
-// allowRequest counts a request, or says how long it has to wait.
+// allowRequest charges cost to the visitor's rate limit. It returns 0 if the request is allowed, or else the time to
+// wait.
 func (v *visitor) allowRequest(cost int) (wait time.Duration) {
 	if v.limiter.AllowN(time.Now(), cost) {
 		return 0
@@ -110,8 +114,8 @@ func (v *visitor) allowRequest(cost int) (wait time.Duration) {
 	return time.Duration(cost) * time.Second / requestsPerSecond
 }
 
-// allowPull hears of a request for a manifest. It reports whether that begins a pull, and of which tag; or how long it has
-// to wait. A HEAD begins none, but may name the tag of the next.
+// allowPull records a manifest request, and reports whether it begins a new pull and for which tag. If the hourly
+// limit is reached, it returns the time to wait. A HEAD begins no pull, but supplies the tag for the following GET.
 func (v *visitor) allowPull(p pullKey, isRoot, isHead bool) (begins bool, tag string, wait time.Duration) {
 	v.mu.Lock()
 	defer v.mu.Unlock()

@@ -1,75 +1,69 @@
-// Package mirror has the images of other registries: what their tags mean, who near by has their
-// layers, who signed them, and which ones people share.
+// Package mirror implements the pull-through cache for upstream registries. It resolves tags, exchanges blobs with
+// nearby nodes, finds signatures, and shares selected images with the network.
 //
-// [Site] has neighbours give each other what registries give to anybody: nodes on the
-// local network, and members of one site wherever they are. What one of them wants, it asks
-// the others for first; of those who want it at the same moment one asks the registry, and the
-// others take it from there while it arrives.
+// [Site] exchanges public blobs with neighbours. A neighbour is a node on the local network, or a member of the same
+// site (a group of nodes with a shared secret) on any network. A node queries its neighbours before the registry. If
+// several nodes want a blob at once, one downloads it from the registry and streams it to the others as it arrives.
 //
-// Neighbours ask each other by direct requests,
+// Neighbours query each other with direct requests:
 //
-//	seek  {"digest":"sha256:…","at":0}    have you this blob, or are you bringing it?
-//	      {"state":"whole"}               here; or "coming", "asking", "no"
+//	seek  {"digest":"sha256:…","at":0}    do you have this blob, or are you downloading it?
+//	      {"state":"whole"}               stored; or "coming", "asking", "no"
 //
-// and take bytes by streams of their own (package swarm, OpenBeside), on which the taker says
-// one line, hears one, and then gets the bytes as they arrive:
+// Blobs travel on separate streams (OpenBeside in package swarm). The downloader sends one line, reads one line, and
+// then receives the bytes:
 //
 //	{"digest":"sha256:…","from":0,"sent":false}
 //	{"size":3145728,"by":"","ask":null}   the bytes follow
-//	{"size":0,"by":"","ask":["12D3K…"]}   not from here: ask these
+//	{"size":0,"by":"","ask":["12D3K…"]}   redirect to these peers
 //
-// At most four take a blob from one node at a time. It sends others to these, who give what
-// they have got so far; else nobody is asked who only follows, so that there are no circles.
+// A node serves a blob to at most four downloaders at a time. It redirects others to those four, which relay what they
+// have received so far. A relaying node is contacted only after a redirect, which prevents cycles.
 //
-// Nothing is believed: whoever takes a blob compares its digest. Who passes on what is not
-// proven yet says by whom it came, so that who gave wrong bytes is left alone, and not all who
-// passed them on in good faith.
+// Every downloader verifies the blob's digest. A node that relays unverified bytes names their source, so that corrupt
+// data is blamed on the source and not on honest relays.
 //
-// [HolderFinder] finds who has a blob of an image that somebody released or shares, and gets it
-// from them where it is small. It asks peers, so only for what is public: what one pulls is nobody's
-// business.
+// [HolderFinder] finds the peers that have a blob of a released or shared image, and downloads small blobs from them.
+// Its queries reveal what the user pulls, so it is used only for public images.
 //
-// [Tags] knows what tags mean in other registries.
+// [Tags] resolves the tags of upstream registries.
 //
-// What a registry says within a second counts, also that a tag moved or is gone. Else the
-// newest answer serves that this node had, or a member of its site, marked as old. The
-// question goes on meanwhile, and the next pull has its answer. Where nobody has one, the
-// registry is waited for.
+// A response that the registry sends within a second is authoritative, even if the tag has moved or is gone. Otherwise
+// the pull gets the newest result cached by this node or a site member, marked as stale. The request continues in the
+// background for the benefit of the next pull. Without a cached result, the pull waits for the registry.
 //
-// A registry that does not answer is away: no pull waits for it, until it answers again. Of the
-// members of a site a hash picks one who goes on asking it; the others ask that one, and the
-// registry when it has an answer.
+// A registry that does not respond is marked unreachable, and pulls do not wait for it until it recovers. A hash
+// selects one site member to keep probing it. The others poll that member, and return to the registry once the member
+// has a response.
 //
-// Members ask each other by direct requests,
+// Members query each other with direct requests:
 //
-//	tag  {"ref":"quay.io/org/app:1.0"}             your last answer for this tag?
-//	     {"ref":"quay.io/org/app:1.0","ask":true}  the same, and ask the registry if you can
-//	     {"root":DESCRIPTOR,"age":5000}            what it said, and how many milliseconds ago
-//	     {"root":null,"age":0}                     none
+//	tag  {"ref":"quay.io/org/app:1.0"}             what is your cached result for this tag?
+//	     {"ref":"quay.io/org/app:1.0","ask":true}  the same, but try the registry too
+//	     {"root":DESCRIPTOR,"age":5000}            the result, and its age in milliseconds
+//	     {"root":null,"age":0}                     no result
 //
-// as clocks differ. Nobody else is asked or answered: who is merely on the same local network
-// and holds up the registry would choose what runs. Only of repositories that the registry
-// gives to anybody anything is told.
+// Responses carry an age instead of a time because clocks differ. Only members exchange tags: otherwise anyone on the
+// local network who can delay the registry could choose which image runs. Only tags of public repositories are
+// revealed.
 //
-// People who share images say in their logs what tags were (ledger.Share). Where this node's user
-// wants it, their word counts too while a registry is away, if all whom she trusts say the same
-// and it is newer than what was known here.
+// Authors who share an image record the tag's digest in their logs (ledger.Share). If the user opts in, these records
+// resolve tags while a registry is unreachable, provided that all trusted authors agree and the record is newer than
+// the cached result.
 //
-// [Puller] brings images of other registries: their layers from peers first, the
-// rest from the registry, once however many ask.
+// [Puller] downloads upstream images. It tries peers first for layers, gets the rest from the registry, and merges
+// concurrent downloads of a blob.
 //
-// [Sharer] gives images of other registries to everybody, one by one and because this
-// node's user wants it: it brings one whole, says in the author's log what the tag was on that
-// day (ledger.Share), and seeds it. Nothing else that is pulled becomes public. It also finds
-// for a name which image to fetch of those that others share.
+// [Sharer] makes an upstream image public at the user's request: it downloads the image, records the tag's digest on
+// that day in the author's log (ledger.Share), and seeds it. No other pulled image becomes public. Sharer also
+// resolves names to images that others share.
 //
-// What this node shares now stands in the bucket store.Sharing:
+// The bucket store.Sharing lists the images that this node currently shares:
 //
-//	docker.io/library/postgres:17 linux/amd64 -> record: one platform of it
-//	docker.io/library/postgres:17 *           -> the same: all of what the tag is
+//	docker.io/library/postgres:17 linux/amd64 -> shareRecord for one platform
+//	docker.io/library/postgres:17 *           -> shareRecord for all platforms
 //
-// What it said once stands in its log, for good.
+// The log entries of past shares are permanent.
 //
-// [SignatureFinder] finds out who signed images of other registries, where cosign and its
-// like leave signatures there.
+// [SignatureFinder] finds the signatures that cosign and similar tools store in upstream registries.
 package mirror

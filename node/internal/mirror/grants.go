@@ -39,7 +39,7 @@ type Grants struct {
 // A grant is a blob that may be read under a name.
 type grant struct {
 	desc   image.Descriptor
-	direct bool // it was pulled, or a document that was pulled lists it
+	direct bool // the blob was pulled itself, or a pulled manifest or index lists it
 }
 
 // NewGrants returns a Grants. It loads the images of a name when they are first needed.
@@ -53,26 +53,24 @@ func (g *Grants) Granted(name string, d digest.Digest) (image.Descriptor, bool) 
 	return want.desc, ok
 }
 
-// isDirect reports whether d was pulled as name, or is listed in a document that was.
+// isDirect reports whether d was itself pulled under name, or is listed directly in a manifest or index that was.
 func (g *Grants) isDirect(name string, d digest.Digest) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.forName(name)[d].direct
 }
 
-// maxGrants bounds the blobs remembered; beyond it all are forgotten, and read from
-// the documents here again.
+// maxGrants limits the number of cached grants. Above it, the cache is cleared and rebuilt from stored manifests.
 const maxGrants = 200_000
 
-// Invalidate has the grants read anew.
+// Invalidate clears the cache, so that grants are reloaded from the store.
 func (g *Grants) Invalidate() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.names, g.size = nil, 0
 }
 
-// add lets an image be read under a name, as far as its documents are here, and
-// remembers it.
+// add records that an image was pulled under name, and grants access to the blobs that its stored manifests list.
 func (g *Grants) add(name string, root image.Descriptor) error {
 	g.deps.Seeder.Touch(root.Digest)
 	if err := g.recordImage(name, root); err != nil {
@@ -83,7 +81,7 @@ func (g *Grants) add(name string, root image.Descriptor) error {
 	return g.walk(g.forName(name), root, 0)
 }
 
-// forName gives the grants of a name. The caller holds mu.
+// forName returns the grants for name, loading them if necessary. The caller holds mu.
 func (g *Grants) forName(name string) map[digest.Digest]grant {
 	if g.names == nil || g.size > maxGrants {
 		g.names, g.size = map[string]map[digest.Digest]grant{}, 0
@@ -101,7 +99,7 @@ func (g *Grants) forName(name string) map[digest.Digest]grant {
 	return m
 }
 
-// walk adds what a document lists, and what the documents here below it do.
+// walk adds d to m. If d is a stored manifest or index, walk also adds its children, recursively.
 func (g *Grants) walk(m map[digest.Digest]grant, d image.Descriptor, depth int) error {
 	if _, known := m[d.Digest]; !known {
 		g.size++
@@ -112,7 +110,7 @@ func (g *Grants) walk(m map[digest.Digest]grant, d image.Descriptor, depth int) 
 	}
 	b, err := g.deps.Seeder.ReadBlob(d.Digest, image.MaxManifest)
 	if err != nil && !hasBlob(g.deps.Blobs, d) {
-		return nil // it was damaged, and is downloaded again when it is opened
+		return nil // the blob was damaged; opening it downloads it again
 	}
 	if err != nil {
 		return err
@@ -139,7 +137,7 @@ func (g *Grants) walk(m map[digest.Digest]grant, d image.Descriptor, depth int) 
 	return nil
 }
 
-// recordImage notes that an image was pulled under a name.
+// recordImage records in the store that an image was pulled under name.
 func (g *Grants) recordImage(name string, root image.Descriptor) error {
 	root = image.Descriptor{MediaType: root.MediaType, Digest: root.Digest, Size: root.Size}
 	return g.deps.Store.Upstream().Update(func(tx kv.Txn) error {

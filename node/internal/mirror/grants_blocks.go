@@ -13,7 +13,8 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// Images of other registries have no release, and so no verdict that includes blocks. They are checked here.
+// Blocks are normally enforced when a release is verified. Upstream images have no release, so this file enforces
+// blocks for them.
 
 // BlockOf returns the block that forbids serving blob d as name (HOST/REPO), or nil. A blob of a blocked image is
 // still served if another image of that name contains it.

@@ -14,15 +14,15 @@ import (
 )
 
 const (
-	// maxImages bounds the torrents by whose key the holders of one blob are looked for.
+	// maxImages limits the image torrents whose peers are searched for one blob.
 	maxImages = 4
-	// holderSearchTimeout bounds that, and holderResponseTimeout the wait for one of them.
+	// holderSearchTimeout limits the search for peers that have a blob. holderResponseTimeout limits each request.
 	holderSearchTimeout   = 20 * time.Second
 	holderResponseTimeout = 5 * time.Second
 )
 
-// Images are the torrents of what somebody released or shares, by the digest of an image or of an
-// index that it is in: those first that people speak of whom this user trusts.
+// Images returns up to maxImages infohashes of released or shared images with the given manifest or index digests.
+// Among shares, those of trusted authors come first.
 func (h *HolderFinder) Images(roots ...digest.Digest) (images []metainfo.Infohash) {
 	add := func(infohash string) {
 		if ih, err := metainfo.ParseInfohash(infohash); err == nil && len(images) < maxImages && !slices.Contains(images, ih) {

@@ -17,17 +17,17 @@ import (
 	"github.com/dockchains/dockchain/reputation"
 )
 
-// LayerTorrent is a torrent of a blob, and who has it.
+// LayerTorrent describes a blob's torrent and the peers that seed it.
 type LayerTorrent struct {
 	Infohash metainfo.Infohash
-	Info     []byte // nil: peers have to give it
-	Trusted  bool   // this node derived it, or had it from content that matched
+	Info     []byte // info dictionary; nil if it must be fetched from peers
+	Trusted  bool   // this node derived the torrent, or verified its content
 	Peers    []peer.ID
 }
 
-// Layer looks for a layer torrent for a short while: here, and among those whom
-// the DHT says to have the blob. Torrents that gave other content are passed over. Who is slow to
-// say anything is not waited for when others have it.
+// Layer searches for a layer's torrent and its seeders for at most budget. It checks the local store, connected peers
+// and DHT providers, and skips the torrents in wrong, which had corrupt content. After the first response, it waits
+// only briefly for slower peers.
 func (h *HolderFinder) Layer(ctx context.Context, want image.Descriptor, budget time.Duration, wrong []metainfo.Infohash) (LayerTorrent, error) {
 	var f LayerTorrent
 	if t, err := h.deps.Seeder.KnownLayer(want.Digest); err == nil && t.Size == want.Size {
@@ -94,7 +94,7 @@ func (h *HolderFinder) Layer(ctx context.Context, want image.Descriptor, budget 
 	}
 }
 
-// maxSources is how many holders of a layer are enough to begin.
+// maxSources is the number of seeders at which the search for a layer stops.
 const maxSources = 8
 
 func (f LayerTorrent) requirePeers() error {
@@ -132,8 +132,8 @@ func decodeLayerResponse(b []byte) (metainfo.Infohash, int64, error) {
 	return ih, a.Size, nil
 }
 
-// HandleLayer tells the torrent of a blob that an accepted release covers. Nodes count by the first
-// document of an image who holds it, so that of one that is here in part is not told.
+// HandleLayer responds to a peer with the torrent of a blob that belongs to an accepted release. It withholds the root
+// manifest of a partially stored image, because nodes query the root to count an image's complete copies.
 func (h *HolderFinder) HandleLayer(ctx context.Context, _ peer.ID, req []byte) ([]byte, error) {
 	var q LayerRequest
 	if err := peers.DecodeStrict(req, &q); err != nil {
@@ -152,7 +152,7 @@ func (h *HolderFinder) HandleLayer(ctx context.Context, _ peer.ID, req []byte) (
 	return peers.Encode(layerResponse{Infohash: t.Infohash, Size: t.Size}), nil
 }
 
-// layerResponse tells the torrent of a blob.
+// layerResponse is the response to a LayerRequest. It identifies the blob's torrent.
 type layerResponse struct {
 	Infohash string `json:"infohash"`
 	Size     int64  `json:"size"`

@@ -28,54 +28,54 @@ import (
 )
 
 const (
-	// maxLayers bounds the blobs of third-party images under way at once.
+	// maxLayers limits concurrent downloads of upstream blobs.
 	maxLayers = 128
-	// upstreamTries is how often in a row a registry may break off without a byte.
+	// upstreamTries limits consecutive registry requests that fail without delivering a byte.
 	upstreamTries = 4
 )
 
-// upstreamStats are for metrics.
+// upstreamStats holds the live counters for UpstreamStats.
 type upstreamStats struct{ bytes, stale atomic.Int64 }
 
-// UpstreamStats count what came from third-party registries since the start.
+// UpstreamStats counts the use of upstream registries since the node started.
 type UpstreamStats struct {
-	Bytes int64 // of manifests and blobs
-	Stale int64 // answers given that were old, because the registry could not be asked
+	Bytes int64 // manifest and blob bytes downloaded
+	Stale int64 // stale tags served because the registry was unavailable
 }
 
-// UpstreamStats are for metrics.
+// UpstreamStats returns the upstream traffic counters, for metrics.
 func (p *Puller) UpstreamStats() UpstreamStats {
 	return UpstreamStats{Bytes: p.upstreamStats.bytes.Load(), Stale: p.upstreamStats.stale.Load()}
 }
 
-// layerDownload is a blob of an image in another registry on its way here: from the swarm as
-// far as that goes, and the rest from the registry.
+// layerDownload is a running download of an upstream blob. It gets as much as possible from the swarm, and the rest
+// from neighbours or the registry.
 type layerDownload struct {
 	puller       *Puller
-	ref          upstream.Ref // with the digest
+	ref          upstream.Ref // includes the blob's digest
 	desc         image.Descriptor
-	pull         *transfers.TrackedPull // that began it; nil: it is not on the list
+	pull         *transfers.TrackedPull // the pull that started the download; nil if untracked
 	partial      *transfers.PartialBlob
-	resumedBytes int64 // bytes that a transfer before this one brought from the registry
+	resumedBytes int64 // bytes kept from an interrupted download
 
-	// background is set as long as no client wants it: others go first.
+	// background is set while no client waits for the blob. The download then yields to client pulls.
 	background atomic.Bool
 
 	lan         neighbourState
-	badTorrents []metainfo.Infohash     // torrents that gave other content
-	load        *transfers.PullTransfer // for the list of pulls
+	badTorrents []metainfo.Infohash     // torrents whose content did not match the digest
+	load        *transfers.PullTransfer // reports progress to the list of pulls
 	sourceReason
 }
 
-// neighbourState are those of a layer.
+// neighbourState tracks what neighbours contributed to a layer download.
 type neighbourState struct {
 	want       *Want
-	sources    []peer.ID        // who gave a part of it
-	unverified bool             // some of what is here came from them
-	slow       *NeighbourReader // one that gives little
+	sources    []peer.ID        // neighbours that sent part of the layer
+	unverified bool             // the partial file has unverified bytes from neighbours
+	slow       *NeighbourReader // a slow neighbour to race against the registry
 }
 
-// sourceReason tells why the bytes of a layer came from where they did.
+// sourceReason collects the user-facing explanation of why a download used the sources it did.
 type sourceReason struct {
 	mu  sync.Mutex
 	why string
@@ -89,7 +89,7 @@ func (l *layerDownload) run(ctx context.Context) (err error) {
 	}
 	defer func() {
 		failed := err
-		if ctx.Err() == nil && isLocalError(err) { // its clients get it all the same
+		if ctx.Err() == nil && isLocalError(err) { // clients still get the blob by pass-through
 			l.setReason("not kept: " + err.Error())
 			failed = nil
 		}
@@ -102,7 +102,7 @@ func (l *layerDownload) run(ctx context.Context) (err error) {
 	return nil
 }
 
-// downloadOnce brings the blob, unless somebody else did.
+// downloadOnce locks the digest and downloads the blob if it is missing.
 func (l *layerDownload) downloadOnce(ctx context.Context) error {
 	x := l.puller
 	unlock, err := x.deps.Transfers.BlobLock.Lock(ctx, l.desc.Digest.String())
@@ -145,7 +145,7 @@ func (l *sourceReason) setReason(why string) {
 	l.why = why
 }
 
-// download gets the blob into the store.
+// download fetches the blob from the swarm, neighbours or the registry, and stores it.
 func (l *layerDownload) download(ctx context.Context, stall *transfers.Stall) error {
 	if l.desc.Size == 0 {
 		return l.puller.deps.Blobs.Put(ctx, l.desc.Digest, 0, bytes.NewReader(nil))
@@ -160,15 +160,14 @@ func (l *layerDownload) download(ctx context.Context, stall *transfers.Stall) er
 	}
 	err = l.fromRegistry(ctx, have, stall)
 	if err != nil && isUpstreamError(err) && ctx.Err() == nil {
-		// Then it may be worth looking for somebody for longer.
+		// With the registry failing, a longer search for peers is worthwhile.
 		l.setReason("the registry failed: " + err.Error())
 		if l.retrySwarm(ctx, stall) == nil {
 			return nil
 		}
 	}
 	for tries := 1; (len(have) > 0 || l.resumedBytes > 0 || len(l.lan.sources) > 0) && errors.Is(err, blobs.ErrDigestMismatch); tries++ {
-		// Some peer gave what it should not have, or the disk did not keep what came
-		// before. The registry has all of it.
+		// A peer sent corrupt data, or the resumed data was damaged on disk. Download the blob again.
 		l.setReason("earlier data was wrong and is fetched again")
 		l.lan.want.OnCorrupt()
 		if aerr := l.restart(len(l.lan.sources) > 0 && (tries > 1 || l.resumedBytes == 0)); aerr != nil {
@@ -187,11 +186,11 @@ func (l *layerDownload) download(ctx context.Context, stall *transfers.Stall) er
 	return err
 }
 
-// fallbackBudget is how long somebody is looked for when the registry failed.
+// fallbackBudget is how long to search for peers when the registry has failed.
 const fallbackBudget = 5 * time.Second
 
-// retrySwarm looks again and again for somebody who has it, as long as that brings something and, of
-// those who give what is wrong, for a few times.
+// retrySwarm repeats the swarm download as long as it makes progress. After corrupt content, it retries up to
+// maxCorruptAttempts times.
 func (l *layerDownload) retrySwarm(ctx context.Context, stall *transfers.Stall) error {
 	had := int64(-1)
 	for tries := 0; ; tries++ {
@@ -206,14 +205,13 @@ func (l *layerDownload) retrySwarm(ctx context.Context, stall *transfers.Stall) 
 	}
 }
 
-// isUpstreamError reports whether a registry is at fault, and not this node.
+// isUpstreamError reports whether err was caused by a registry rather than by this node.
 func isUpstreamError(err error) bool {
 	return errors.Is(err, errdefs.ErrUpstream) || errors.Is(err, errdefs.ErrUpstreamDenied) || errors.Is(err, errdefs.ErrUpstreamLimited) || errors.Is(err, errdefs.ErrNotFound)
 }
 
-// fromSwarm tries to get the blob through its layer torrent. Otherwise it tells what
-// of it is in the partial file. Small blobs are asked for only where the registry does not give
-// them.
+// fromSwarm tries to download the blob through its layer torrent. On failure it returns the ranges that reached the
+// partial file. It requests small blobs from peers only if the registry is unavailable.
 func (l *layerDownload) fromSwarm(ctx context.Context, stall *transfers.Stall, budget time.Duration, alone bool) ([]swarm.Extent, error) {
 	x := l.puller
 	if x.deps.Swarm == nil || x.deps.Net == nil {
@@ -251,7 +249,7 @@ func (l *layerDownload) fromSwarm(ctx context.Context, stall *transfers.Stall, b
 		},
 	}
 	if found.Trusted {
-		job.Content = l.partial.VerifiedWriter() // else nobody vouches for the pieces before the digest does
+		job.Content = l.partial.VerifiedWriter() // pieces of an untrusted torrent must wait for the digest check
 	}
 	stall.PauseWhile(x.deps.Pause.Active)
 	sent := l.load.StartPhase(transfers.PhasePeers)
@@ -294,8 +292,8 @@ func bytesOf(have []swarm.Extent) (n int64) {
 	return n
 }
 
-// holdIfReleased holds the images of a name that are here whole by now and that
-// somebody released, so that they are given to others too.
+// holdIfReleased starts seeding the images pulled under name that contain blob d, if they are now complete and an
+// author has released them.
 func (p *Puller) holdIfReleased(ctx context.Context, name string, d digest.Digest) {
 	if p.deps.Net == nil {
 		return

@@ -21,12 +21,12 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm"
 )
 
-// A file that only the registry filled, in order, is as long as what came of it:
-// whoever asks for the blob later, also after the node was killed, goes on from there.
-// One that peers wrote to is as long as the blob, and they know what is in it.
+// A partial file that was written sequentially is as long as the data received, so a later download can resume at its
+// end, even after a crash. A partial file written by the swarm has the blob's full size, and only the swarm can
+// determine which pieces are valid.
 
-// fromRegistry gets what is missing from the registry, by ranges, each from the byte
-// where the one before stopped.
+// fromRegistry downloads the ranges that are not in have from neighbours or the registry, and stores the blob. An
+// interrupted request resumes at the next missing byte.
 func (l *layerDownload) fromRegistry(ctx context.Context, have []swarm.Extent, stall *transfers.Stall) error {
 	f, err := os.OpenFile(l.puller.deps.Blobs.Partial(l.desc.Digest), os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
@@ -52,7 +52,7 @@ func (l *layerDownload) fromRegistry(ctx context.Context, have []swarm.Extent, s
 		return err
 	}
 	if len(have) == 0 {
-		if err = also.compare(); err == nil { // else what clients saw of the file stays
+		if err = also.compare(); err == nil { // on a mismatch, keep the file: clients have read part of it
 			err = l.puller.deps.Blobs.AdoptHashed(l.desc.Digest, l.desc.Size, l.desc.Digest)
 		}
 	} else {
@@ -65,8 +65,8 @@ func (l *layerDownload) fromRegistry(ctx context.Context, have []swarm.Extent, s
 	return err
 }
 
-// sequentialWriter takes the bytes of a layer that comes from its first one on. Clients read what came
-// from whom they asked for it, so up to the first byte that a neighbour gave.
+// sequentialWriter hashes a layer that is downloaded in order from its start, and publishes the progress. Clients may
+// read bytes from the registry at once, but must wait at the first unverified byte from a neighbour.
 type sequentialWriter struct {
 	l        *layerDownload
 	digester digest.Digester
@@ -92,7 +92,8 @@ func (o *sequentialWriter) compare() error {
 	return nil
 }
 
-// fillAll gets what is missing. Clients that wait see proven parts meanwhile.
+// fillAll downloads the missing ranges into f. During a sequential download, it releases verified prefixes to waiting
+// clients.
 func (l *layerDownload) fillAll(ctx context.Context, f *os.File, missing []swarm.Extent, also *sequentialWriter, stall *transfers.Stall) (err error) {
 	if also != nil {
 		var end func() error
@@ -107,8 +108,8 @@ func (l *layerDownload) fillAll(ctx context.Context, f *os.File, missing []swarm
 	return err
 }
 
-// resume reads what a transfer that was left brought from the registry, and tells how
-// many bytes that is. What peers left, who are away now, gives way.
+// resume hashes the data that an interrupted sequential download left in f, and returns its length. It discards data
+// left by a swarm download.
 func (l *layerDownload) resume(ctx context.Context, f *os.File, also *sequentialWriter, stall *transfers.Stall) (int64, error) {
 	info, err := f.Stat()
 	if err != nil {
@@ -117,7 +118,7 @@ func (l *layerDownload) resume(ctx context.Context, f *os.File, also *sequential
 	size := info.Size()
 	if size >= l.desc.Size {
 		if shown, _, _ := l.partial.State(); shown > 0 {
-			return 0, nil // somebody reads it
+			return 0, nil // a client is reading the file, so do not truncate it
 		}
 		if err := f.Truncate(0); err != nil {
 			return 0, fmt.Errorf("emptying partial download: %w", err)
@@ -150,8 +151,8 @@ func (l *layerDownload) resume(ctx context.Context, f *os.File, also *sequential
 	}
 }
 
-// fill gets one range, however often the registry breaks off. One that refuses parts is
-// asked for all of it in the end.
+// fill downloads one range into f, resuming after interruptions. If range requests keep failing, it requests the whole
+// blob.
 func (l *layerDownload) fill(ctx context.Context, f *os.File, gap swarm.Extent, also *sequentialWriter, stall *transfers.Stall) error {
 	whole := false
 	for tries := 0; ; {
@@ -172,7 +173,7 @@ func (l *layerDownload) fill(ctx context.Context, f *os.File, gap swarm.Extent, 
 		}
 		if errors.Is(err, errNeighbour) {
 			l.setReason("a neighbour stopped sending")
-			continue // those who are left, or the registry, go on
+			continue // try another neighbour or the registry
 		}
 		if n > 0 {
 			tries = 0
@@ -190,7 +191,7 @@ func (l *layerDownload) fill(ctx context.Context, f *os.File, gap swarm.Extent, 
 	}
 }
 
-// attemptCost is how many tries one counts for that ended so: silence takes long.
+// attemptCost returns how many tries a failure counts as. Timeouts count extra because they take long.
 func attemptCost(err error) int {
 	var late net.Error
 	if errors.Is(err, errRegistryStalled) || errors.As(err, &late) && late.Timeout() {
@@ -199,24 +200,24 @@ func attemptCost(err error) int {
 	return 1
 }
 
-// errRegistryStalled: a registry gave nothing more of what it had begun to give.
+// errRegistryStalled means that a registry stopped sending in the middle of a response.
 var errRegistryStalled = fmt.Errorf("%w: it stopped answering", upstream.ErrUnreachable)
 
-// errNeighbour: it was no registry that broke off.
+// errNeighbour marks a read error that came from a neighbour rather than from the registry.
 var errNeighbour = errors.New("a neighbour sends no more")
 
-// fillOnce gets what it can of a range at one place.
+// fillOnce downloads as much of gap as a single source delivers, and returns the number of bytes written.
 func (l *layerDownload) fillOnce(ctx context.Context, f *os.File, gap swarm.Extent, also *sequentialWriter, stall *transfers.Stall, whole bool) (done int64, err error) {
 	ctx, leave := context.WithCancelCause(ctx)
 	defer leave(nil)
-	stall.Stop() // it may have to wait for its turn, and has limits of its own
+	stall.Stop() // open may wait in a queue, and has its own timeouts
 	body, neighbour, from, err := l.open(ctx, gap, also != nil, whole)
 	stall.Progressed()
 	if err != nil {
 		return 0, err
 	}
 	defer body.Close()
-	patience := l.puller.deps.Transfers.PullConfig.Patience / 2 // so that the rest can be asked for before all is given up
+	patience := l.puller.deps.Transfers.PullConfig.Patience / 2 // leaves time to retry before the download times out
 	silence := time.AfterFunc(patience, func() { leave(errRegistryStalled) })
 	defer silence.Stop()
 	sending, last := transfers.PhaseRegistry, time.Now()
@@ -238,8 +239,8 @@ func (l *layerDownload) fillOnce(ctx context.Context, f *os.File, gap swarm.Exte
 	return done, err
 }
 
-// backgroundReadDelay is the time between two reads for what no client wants, while clients take something else. It
-// leaves 1.3 MB/s, which no neighbour takes for silence.
+// backgroundReadDelay is the pause between reads of a background download while client pulls are active. It allows 1.3
+// MB/s, enough that neighbours do not consider the transfer stalled.
 const backgroundReadDelay = 50 * time.Millisecond
 
 func (l *layerDownload) yieldToClients() {
@@ -248,16 +249,16 @@ func (l *layerDownload) yieldToClients() {
 	}
 }
 
-// rangeCopy is what is known of bytes that are written to the partial file.
+// rangeCopy holds the parameters for copying a response body into the partial file.
 type rangeCopy struct {
 	gap        swarm.Extent
-	from       int64 // where they begin; those before the gap are left out
+	from       int64 // blob offset of the body; bytes before gap are not written
 	tee        *sequentialWriter
-	neighbour  peer.ID // who gives them; "" is the registry
-	onProgress func()  // is called when something came
+	neighbour  peer.ID // the sender; "" for the registry
+	onProgress func()  // called whenever data arrives
 }
 
-// copyRange writes what comes, and tells how much of the gap that was.
+// copyRange writes body to f, and returns how many bytes of p.gap it filled.
 func (l *layerDownload) copyRange(f *os.File, body io.Reader, p rangeCopy) (done int64, err error) {
 	buf := make([]byte, 64<<10)
 	for at := p.from; at < p.gap.To; {
@@ -298,9 +299,9 @@ func (l *layerDownload) copyRange(f *os.File, body io.Reader, p rangeCopy) (done
 	return done, nil
 }
 
-// open opens what is missing of the layer, at a neighbour or, where none has it, at the
-// registry, and tells where that begins: the registry is asked too for a little that neighbours
-// gave before, which is compared, or for all where it has no parts.
+// open requests gap from a neighbour or, failing that, from the registry. from is the blob offset at which body
+// starts. A registry request may start before the gap, to verify a short range that neighbours sent. If whole is set,
+// it starts at 0.
 func (l *layerDownload) open(ctx context.Context, gap swarm.Extent, inOrder, whole bool) (body io.ReadCloser, neighbour peer.ID, from int64, err error) {
 	if inOrder && !whole {
 		waited := l.load.StartPhase(transfers.PhaseIdle)
@@ -322,7 +323,7 @@ func (l *layerDownload) open(ctx context.Context, gap swarm.Extent, inOrder, who
 	return body, "", from, err
 }
 
-// recordReceived notes bytes before they are written, and whose they are.
+// recordReceived counts n received bytes and records their source; "" means the registry. Call it before writing them.
 func (l *layerDownload) recordReceived(n int, neighbour peer.ID) error {
 	if neighbour == "" {
 		l.load.AddBytes(transfers.Sources{Upstream: int64(n)})

@@ -14,34 +14,35 @@ import (
 )
 
 const (
-	// prefixDelay is how long a client gets nothing, while neighbours give a layer, before the
-	// registry is asked for a small part to show. Clients give up after 15 to 30 seconds.
+	// prefixDelay is how long a client may go without data during a download from neighbours, before a small range is
+	// verified against the registry and released. Clients give up after 15 to 30 seconds.
 	prefixDelay = 8 * time.Second
-	// prefixSize is that part, and prefixStep what is shown of it at once.
+	// prefixSize is the number of bytes verified per registry request. They are released to clients prefixStep at a
+	// time.
 	prefixSize = 16 << 10
 	prefixStep = 1 << 10
-	// prefixStepInterval is the time between two steps, and proofWithin bounds the question.
+	// prefixStepInterval is the pause between releases of verified bytes. prefixTimeout limits the registry request.
 	prefixStepInterval = 4 * time.Second
 	prefixTimeout      = 10 * time.Second
 )
 
-// errPrefixMismatch: the registry has other bytes than a neighbour sent.
+// errPrefixMismatch means that bytes from a neighbour differ from the registry's.
 var errPrefixMismatch = fmt.Errorf("%w: the registry has other bytes than a neighbour sent", blobs.ErrDigestMismatch)
 
-// A prefixVerifier shows clients that wait the first bytes of a layer that neighbours give, of which
-// else nothing is seen before the digest of the whole matched. The registry vouches for them.
-// Where it is away, the clients just wait.
+// A prefixVerifier keeps clients from timing out while a layer arrives from neighbours. Such data is normally withheld
+// until the whole digest matches. The verifier compares the first bytes with the registry's and releases them slowly.
+// If the registry is unreachable, clients just wait.
 type prefixVerifier struct {
 	l        *layerDownload
 	f        *os.File
-	verified int64 // up to there the registry has the same
+	verified int64 // the file matches the registry up to this offset
 
-	visible int64     // when it was looked at last
-	since   time.Time // then it changed
+	visible int64     // bytes visible to clients at the last poll
+	since   time.Time // when visible last changed
 }
 
-// startPrefixVerifier has clients see proven parts until end is called. The context ends when a neighbour
-// gave something else than the registry has, and end tells it.
+// startPrefixVerifier runs a prefixVerifier until end is called. If a neighbour's data differs from the registry's,
+// the returned context is cancelled and end returns errPrefixMismatch.
 func (l *layerDownload) startPrefixVerifier(ctx context.Context, f *os.File) (_ context.Context, end func() error) {
 	ctx, cancel := context.WithCancel(ctx)
 	ended := make(chan error, 1)
@@ -56,7 +57,7 @@ func (l *layerDownload) startPrefixVerifier(ctx context.Context, f *os.File) (_ 
 	}
 }
 
-// run looks until the context ends, or tells that a neighbour gave something else.
+// run polls every second until ctx ends. It returns errPrefixMismatch if a neighbour sent corrupt data.
 func (p *prefixVerifier) run(ctx context.Context) error {
 	look := time.NewTicker(time.Second)
 	defer look.Stop()
@@ -71,7 +72,7 @@ func (p *prefixVerifier) run(ctx context.Context) error {
 		case errors.Is(err, errPrefixMismatch):
 			return err
 		case err != nil && ctx.Err() == nil:
-			p.since = time.Now() // it is asked later
+			p.since = time.Now() // retry later
 			p.l.puller.log.Debug("registry does not vouch for what neighbours give", "digest", p.l.desc.Digest, "err", err)
 		}
 	}
@@ -94,7 +95,7 @@ func (p *prefixVerifier) poll(ctx context.Context) error {
 		here, _, _ := arr.Written()
 		to := min(shown+prefixSize, p.l.desc.Size)
 		if here < to {
-			return nil // nobody has more
+			return nil // not enough data has arrived yet
 		}
 		if err := p.verifyRange(ctx, shown, to); err != nil {
 			return err
@@ -105,7 +106,7 @@ func (p *prefixVerifier) poll(ctx context.Context) error {
 	return nil
 }
 
-// verifyRange compares a part with what the registry has there.
+// verifyRange compares a range of the partial file with the same range from the registry.
 func (p *prefixVerifier) verifyRange(ctx context.Context, from, to int64) error {
 	ctx, cancel := context.WithTimeout(ctx, prefixTimeout)
 	defer cancel()
@@ -128,8 +129,8 @@ func (p *prefixVerifier) verifyRange(ctx context.Context, from, to int64) error 
 	return nil
 }
 
-// compare compares what the registry gives with what neighbours gave before. At the end of that
-// it is as good as the registry's.
+// compare checks bytes from the registry (theirs) against the bytes that neighbours wrote to f at the given offset.
+// Once the whole overlap matches, it marks the neighbours' data as verified.
 func (l *layerDownload) compare(f *os.File, theirs []byte, at int64, p rangeCopy) error {
 	if !l.lan.unverified || p.neighbour != "" || p.tee == nil || p.from >= p.gap.From {
 		return nil
@@ -148,8 +149,8 @@ func (l *layerDownload) compare(f *os.File, theirs []byte, at int64, p rangeCopy
 	return nil
 }
 
-// restart gives up what came of the layer, but may keep what clients have seen, so that they
-// read on. The file is another one: neighbours may still read the old one.
+// restart discards the partial download. If keep is set, it preserves the prefix that clients have seen, so that they
+// can continue reading. It replaces the file, because neighbours may still be reading the old one.
 func (l *layerDownload) restart(keep bool) error {
 	path := l.puller.deps.Blobs.Partial(l.desc.Digest)
 	shown, _, _ := l.partial.State()
@@ -161,7 +162,7 @@ func (l *layerDownload) restart(keep bool) error {
 	if err != nil {
 		return fmt.Errorf("opening partial download: %w", err)
 	}
-	defer old.Close() // it was only read
+	defer old.Close() // read-only
 	if err := os.Remove(path); err != nil {
 		return fmt.Errorf("removing partial download: %w", err)
 	}

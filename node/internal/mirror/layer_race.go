@@ -12,20 +12,20 @@ import (
 )
 
 const (
-	// slowRate is how little a neighbour gives, in bytes a second, before the registry is
-	// asked for a part to see whether it gives more.
+	// slowRate is the rate, in bytes per second, below which a neighbour is raced against the registry.
 	slowRate = 512 << 10
-	// raceSize is that part. It is needed anyway.
+	// raceSize is the number of bytes requested to measure the registry's speed. They count towards the download.
 	raceSize = 512 << 10
-	// raceCooldown is how long a registry is not tried again that gave no more: twenty nodes that
-	// wait for a slow one would make it slower.
+	// raceCooldown is how long a registry is not raced again after losing to a neighbour. Twenty nodes probing a slow
+	// registry would only make it slower.
 	raceCooldown = time.Minute
 )
 
-// errNeighbourSlow: a neighbour gives so little that the registry may give more.
+// errNeighbourSlow means that a neighbour is so slow that the registry may be faster.
 var errNeighbourSlow = errors.New("a neighbour is slow")
 
-// isTooSlow reports whether it is worth trying what the registry gives, when so much is missing.
+// isTooSlow reports whether body comes from a slow neighbour and enough bytes are missing to justify trying the
+// registry. If so, it remembers the neighbour for race.
 func (l *layerDownload) isTooSlow(body io.Reader, missing int64) bool {
 	part, ok := body.(*NeighbourReader)
 	if !ok || part.Rate() == 0 || part.Rate() >= slowRate || missing < 2*raceSize || l.puller.slowHosts.Active(l.ref.Host, time.Now()) {
@@ -35,8 +35,8 @@ func (l *layerDownload) isTooSlow(body io.Reader, missing int64) bool {
 	return true
 }
 
-// race gets the next part from the registry, and tells how much came. A neighbour that gives
-// less than half as much in the time is left alone.
+// race downloads the next raceSize bytes from the registry, and returns how many arrived. If the registry is at least
+// twice as fast as the slow neighbour, the neighbour is marked as slow and avoided.
 func (l *layerDownload) race(ctx context.Context, f *os.File, gap swarm.Extent, also *sequentialWriter, stall *transfers.Stall) int64 {
 	slow := l.lan.slow
 	l.lan.slow = nil
@@ -47,8 +47,8 @@ func (l *layerDownload) race(ctx context.Context, f *os.File, gap swarm.Extent, 
 	n := int64(0)
 	body, err := l.puller.requestBlob(ctx, l.ref, l.desc.Digest, gap.From, gap.To)
 	if err == nil {
-		n, _ = l.copyRange(f, body, rangeCopy{gap: gap, from: gap.From, tee: also, onProgress: stall.Progressed}) // what is wrong shows in n
-		_ = body.Close()                                                                                          // it was only read
+		n, _ = l.copyRange(f, body, rangeCopy{gap: gap, from: gap.From, tee: also, onProgress: stall.Progressed}) // a short count signals failure
+		_ = body.Close()                                                                                          // read-only
 	}
 	if n == gap.To-gap.From {
 		l.setReason("the registry is faster than a slow neighbour")

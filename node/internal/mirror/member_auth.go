@@ -13,25 +13,25 @@ import (
 	"github.com/dockchains/dockchain/node/internal/peers"
 )
 
-// memberProofTimeout is how long a peer may take to answer a proof.
+// memberProofTimeout limits a site membership handshake with a peer.
 const memberProofTimeout = 10 * time.Second
 
-// errNotMember: a peer that does not know the secret, or does not say so.
+// errNotMember means that a peer did not prove that it knows the site's secret.
 var errNotMember = errors.New("it is not a member of the site")
 
-// Connected shows to a peer that may be a member that this node is one. Others are told
-// nothing.
+// Connected queues a membership handshake with a newly connected peer, if the peer is on the local network, configured
+// by the user, or a former member. Other peers learn nothing about the site.
 func (s *Site) Connected(p peer.ID) {
 	if s.members.site == "" || s.deps.SiteNetwork == nil || !s.mayLearnSiteName(p) && !s.members.isKnown(p) {
 		return
 	}
 	select {
 	case s.members.pending <- p:
-	default: // it is found again
+	default: // queue full; discovery will find the peer again
 	}
 }
 
-// Run keeps the members of the site together, until ctx ends.
+// Run discovers site members and performs handshakes with them until ctx ends.
 func (s *Site) Run(ctx context.Context) {
 	if s.members.site == "" || s.deps.SiteNetwork == nil {
 		return
@@ -42,14 +42,14 @@ func (s *Site) Run(ctx context.Context) {
 	for {
 		select {
 		case p := <-s.members.pending:
-			wg.Go(func() { s.handshakeWithRetry(ctx, p) }) // by itself: who holds back holds up nobody
+			wg.Go(func() { s.handshakeWithRetry(ctx, p) }) // concurrent, so that a slow peer blocks no others
 		case <-ctx.Done():
 			return
 		}
 	}
 }
 
-// handshakeWithRetry proves to a peer that just came, some times if it is busy.
+// handshakeWithRetry performs the membership handshake with a new peer, retrying a few times on errors.
 func (s *Site) handshakeWithRetry(ctx context.Context, p peer.ID) {
 	for pause := time.Second; pause < time.Minute; pause *= 4 {
 		err := s.handshake(ctx, p)
@@ -71,12 +71,12 @@ func (s *Site) Disconnected(p peer.ID) {
 	}
 }
 
-// mayLearnSiteName tells who learns the name of the site, to be told when the secrets differ.
+// mayLearnSiteName reports whether p may be sent the site's name, which lets it warn about mismatched secrets.
 func (s *Site) mayLearnSiteName(p peer.ID) bool {
 	return s.deps.SiteNetwork.IsNear(p) || s.deps.SiteNetwork.IsNamed(p)
 }
 
-// handshake shows to a peer that this node is a member, and has it show the same.
+// handshake exchanges proofs of site membership with p, and adds p to the members if its proof is valid.
 func (s *Site) handshake(ctx context.Context, p peer.ID) error {
 	ctx, cancel := context.WithTimeout(ctx, memberProofTimeout)
 	defer cancel()

@@ -13,29 +13,29 @@ import (
 	"github.com/dockchains/dockchain/internal/retry"
 )
 
-// Members find each other by a record in the DHT, under a key that only they can make.
+// Members find each other through DHT provider records, under a key derived from the site's secret.
 const (
-	// minDiscoveryInterval is the pause before the next look for members while there is none. It grows
-	// up to maxDiscoveryInterval.
+	// minDiscoveryInterval is the initial pause between searches for members. The pause grows to maxDiscoveryInterval,
+	// and is reset when the last member leaves.
 	minDiscoveryInterval = 2 * time.Second
 	maxDiscoveryInterval = 5 * time.Minute
-	// discoveryTimeout bounds one look, with the proofs to those found.
+	// discoveryTimeout limits one search for members, including the handshakes.
 	discoveryTimeout = time.Minute
-	// targetMembers is with how many a node looks for no more: in a large site each knows
-	// some, at random.
+	// targetMembers is the number of connected members at which discovery stops. In a large site, each node knows a
+	// random subset.
 	targetMembers = 64
-	// maxDiscovered bounds those taken from one look, maxParallelHandshakes those proved to at a time.
+	// maxDiscovered limits the results of one DHT search. maxParallelHandshakes limits concurrent handshakes.
 	maxDiscovered, maxParallelHandshakes = 512, 16
-	// maxRedials is how many lost members are sought in each look. Where the network fell
-	// apart, one of them brings the halves together.
+	// maxRedials is how many disconnected members are redialled per discovery round. After a network partition, one
+	// successful redial reconnects the halves.
 	maxRedials    = 8
 	lostMemberTTL = 24 * time.Hour
-	// minPeerBackoff is how long one is left alone that was not reached, then twice as long, up
-	// to maxPeerBackoff: records of who is gone stay in the DHT for two days.
+	// minPeerBackoff is the first delay before retrying an unreachable peer. The delay doubles up to maxPeerBackoff,
+	// because records of departed peers stay in the DHT for two days.
 	minPeerBackoff, maxPeerBackoff = 4 * time.Second, time.Hour
 )
 
-// peerBackoff is how often a peer was not found to be a member, and when to try again.
+// peerBackoff records how many handshakes with a peer failed, and when to try again.
 type peerBackoff struct {
 	attempts int
 	until    time.Time
@@ -53,7 +53,8 @@ func (v peerBackoff) next(err error, wasMember bool) peerBackoff {
 	return peerBackoff{v.attempts + 1, time.Now().Add(retry.Jitter(pause, 0.75, 1))}
 }
 
-// runDiscovery looks for members until ctx ends, often while this node is alone.
+// runDiscovery searches for site members until ctx ends. It searches most often after startup and after the last
+// member disconnects.
 func (s *Site) runDiscovery(ctx context.Context) {
 	go func() {
 		if err := s.deps.Net.Provide(ctx, s.members.key.dhtKey[:]); err != nil {
@@ -121,7 +122,7 @@ func (s *Site) discoverOnce(ctx context.Context, failed *cache.LRU[peer.ID, peer
 	}
 }
 
-// lostMembers gives some members that left, and has the network remember how they were reached.
+// lostMembers returns up to maxRedials disconnected members, and restores their addresses so that they can be dialled.
 func (s *Site) lostMembers() (out []peer.ID) {
 	for p, card := range s.members.lostSince(time.Now().Add(-lostMemberTTL)) {
 		if len(out) == maxRedials {

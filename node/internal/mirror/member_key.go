@@ -11,17 +11,17 @@ import (
 	"golang.org/x/crypto/scrypt"
 )
 
-// How much work one guess at a secret is: scrypt's N, r and p, some tens of milliseconds.
+// These scrypt parameters make each guess at a site's secret cost tens of milliseconds.
 const scryptN, scryptR, scryptP = 1 << 14, 8, 1
 
-// siteKey is what members make of the site's secret. Connections are authenticated, so a
-// proof is good that names both ends: nobody else can use it, and it needs no nonce.
+// siteKey holds the keys derived from the site's secret. A membership proof names both peers and connections are
+// authenticated, so no third party can replay it and it needs no nonce.
 type siteKey struct {
-	proofKey [32]byte // makes proofs
-	dhtKey   [32]byte // is where members find each other in the DHT
+	proofKey [32]byte // HMAC key for membership proofs
+	dhtKey   [32]byte // DHT key under which members announce themselves
 }
 
-// newSiteKey makes it of the secret, the site's name and the network's.
+// newSiteKey derives a siteKey from the secret, the site's name and the network's name.
 func newSiteKey(secret []byte, site, network string) (k siteKey, err error) {
 	salt := fmt.Appendf(nil, "dockchain site 1\n%q\n%q\n", network, site)
 	b, err := scrypt.Key(secret, salt, scryptN, scryptR, scryptP, len(k.proofKey)+len(k.dhtKey))
@@ -32,13 +32,13 @@ func newSiteKey(secret []byte, site, network string) (k siteKey, err error) {
 	return k, nil
 }
 
-// dummySiteKey is for nodes without a secret, so that they do with a proof what others do.
+// dummySiteKey returns a random key, so that nodes without a secret process proofs the same way as members.
 func dummySiteKey() (k siteKey, err error) {
 	_, err = rand.Read(k.proofKey[:])
 	return k, err
 }
 
-// proof shows to one peer that another knows the secret.
+// proof returns the HMAC with which peer by proves to peer to that it knows the site's secret.
 func (k *siteKey) proof(by, to peer.ID) []byte {
 	mac := hmac.New(sha256.New, k.proofKey[:])
 	for _, part := range []string{"dockchain site proof 1", string(by), string(to)} {

@@ -11,33 +11,33 @@ import (
 	"github.com/dockchains/dockchain/node/internal/peers"
 )
 
-// memberSet are the peers that proved that they know the site's secret. Only they are believed
-// what tags mean, and they are neighbours wherever they are.
+// memberSet tracks the peers that proved knowledge of the site's secret. Only members are trusted to resolve tags, and
+// they count as neighbours even outside the local network.
 type memberSet struct {
-	site    string // its name; "": this node has no secret
+	site    string // the site's name; "" if this node has no secret
 	since   time.Time
 	key     siteKey
-	pending chan peer.ID // who is yet to be shown that this node is one
-	// emptied has one when the last member left.
+	pending chan peer.ID // peers waiting for a handshake
+	// emptied is signalled when the last member disconnects.
 	emptied chan struct{}
 
 	mu        sync.Mutex
-	connected map[peer.ID]bool // connected now
-	// known are those who proved it since this node began. They are asked again when they
-	// come back, and sought while they are away.
+	connected map[peer.ID]bool // currently connected members
+	// known holds the peers that have proved membership since this node started. They are redialled while
+	// disconnected, and get a new handshake when they reconnect.
 	known *cache.LRU[peer.ID, memberHistory]
-	// mismatched are connected, and say the name of the site with another secret.
+	// mismatched holds connected peers that use the same site name with a different secret.
 	mismatched map[peer.ID]bool
-	names      *cache.LRU[peer.ID, string] // host names
+	names      *cache.LRU[peer.ID, string] // the peers' host names
 }
 
-// memberHistory is when a member left, and how it was reached until then.
+// memberHistory records when a member disconnected, and its last known addresses.
 type memberHistory struct {
 	peerRecord []byte
-	left       time.Time // zero: it is here
+	left       time.Time // zero while the member is connected
 }
 
-// maxKnownPeers bounds the peers remembered of each kind.
+// maxKnownPeers limits the size of each of the site's peer tables.
 const maxKnownPeers = 4096
 
 // newMemberSet returns an empty set with the key derived from the site's secret.
@@ -74,7 +74,7 @@ func (m *memberSet) add(p peer.ID) {
 	m.known.Set(p, memberHistory{})
 }
 
-// remove ends the membership of a peer, whose card tells how it was reached.
+// remove marks p as disconnected, and saves the peer record that the callback returns for redialling.
 func (m *memberSet) remove(p peer.ID, card func(peer.ID) []byte) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -87,7 +87,7 @@ func (m *memberSet) remove(p peer.ID, card func(peer.ID) []byte) {
 	if len(m.connected) == 0 {
 		select {
 		case m.emptied <- struct{}{}:
-		default: // it is known
+		default: // already signalled
 		}
 	}
 }
@@ -105,7 +105,7 @@ func (m *memberSet) count() int {
 	return len(m.connected)
 }
 
-// lostSince gives members that left after a time, with their cards, and forgets the others.
+// lostSince returns the peer records of members that disconnected after t. It forgets members that left earlier.
 func (m *memberSet) lostSince(t time.Time) map[peer.ID][]byte {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -122,7 +122,7 @@ func (m *memberSet) lostSince(t time.Time) map[peer.ID][]byte {
 	return out
 }
 
-// recordMismatch notes a peer whose secret is another, and tells whether it is the first.
+// recordMismatch records that p has a different site secret, and reports whether p is the first such peer.
 func (m *memberSet) recordMismatch(p peer.ID) (first bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -133,14 +133,14 @@ func (m *memberSet) recordMismatch(p peer.ID) (first bool) {
 	return first
 }
 
-// IsMember reports whether a connected peer is one.
+// IsMember reports whether p is connected and has proved that it belongs to this node's site.
 func (s *Site) IsMember(p peer.ID) bool {
 	s.members.mu.Lock()
 	defer s.members.mu.Unlock()
 	return s.members.connected[p]
 }
 
-// Members are those who are connected and can be asked now.
+// Members returns the connected site members that can currently be queried.
 func (s *Site) Members() (out []peer.ID) {
 	for _, p := range s.neighbours() {
 		if s.IsMember(p) {
@@ -150,8 +150,8 @@ func (s *Site) Members() (out []peer.ID) {
 	return out
 }
 
-// HandleProof checks the proof of a peer, and gives it that of this node if it is good. Who
-// has none learns nothing.
+// HandleProof verifies a peer's proof of site membership and, if it is valid, responds with this node's proof. A peer
+// without a valid proof learns nothing.
 func (s *Site) HandleProof(_ context.Context, from peer.ID, req []byte) ([]byte, error) {
 	q, err := decodeProofRequest(req)
 	if err != nil {

@@ -9,20 +9,20 @@ import (
 	"github.com/dockchains/dockchain/node/internal/peers"
 )
 
-// proofRequest shows that the asker is a member. Site is the name of the site, "" where the
-// one who is asked is not to learn it.
+// proofRequest carries the sender's proof of site membership. Site is the site's name, or "" if the recipient must not
+// learn it.
 type proofRequest struct {
 	Proof []byte `json:"proof"`
 	Site  string `json:"site"`
 }
 
-// proofResponse has the proof of who was asked, if it found that of the asker good; else
-// nothing, as from nodes that are of no site.
+// proofResponse carries the responder's proof of site membership. Proof is empty if the request's proof was invalid or
+// the responder belongs to no site.
 type proofResponse struct {
 	Proof []byte `json:"proof"`
 }
 
-// MaxProofResponse bounds such an answer, in bytes.
+// MaxProofResponse is the maximum size of a membership handshake response, in bytes.
 const MaxProofResponse = 128
 
 func decodeProofRequest(b []byte) (q proofRequest, err error) {

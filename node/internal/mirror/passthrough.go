@@ -17,19 +17,19 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm"
 )
 
-// isLocalError reports whether a blob cannot be kept here, for lack of room or another trouble
-// of this node, while its registry may well give it.
+// isLocalError reports whether a download failed because of a problem on this node, such as a full disk. The registry
+// may still be able to serve the blob.
 func isLocalError(err error) bool {
 	return err != nil && !isUpstreamError(err) && !errors.Is(err, errdefs.ErrTimeout) && !errors.Is(err, errdefs.ErrOffline) &&
 		!errors.Is(err, context.Canceled) && !errors.Is(err, swarm.ErrWrongContent)
 }
 
-// fallbackReader reads a blob that is being brought here. When that ends because of a trouble
-// of this node, the client gets the rest from the registry all the same.
+// fallbackReader reads a blob while it is downloaded into the store. If the download fails because of a local error,
+// the reader streams the rest directly from the registry.
 type fallbackReader struct {
 	transfers.Content
 	ctx             context.Context
-	openPassthrough func(off int64) *passthroughReader // nil: it is that one already
+	openPassthrough func(off int64) *passthroughReader // nil once the reader has switched to pass-through
 }
 
 // Await waits until something can be read.
@@ -40,7 +40,7 @@ func (k *fallbackReader) Await(ctx context.Context) error {
 	return nil
 }
 
-// Unseen is how much is here that the client may not see yet.
+// Unseen returns the number of downloaded bytes that are withheld from the client until they are verified.
 func (k *fallbackReader) Unseen() int64 {
 	if c, ok := k.Content.(interface{ Unseen() int64 }); ok {
 		return c.Unseen()
@@ -48,7 +48,8 @@ func (k *fallbackReader) Unseen() int64 {
 	return 0
 }
 
-// Skip goes to the end of what is here, where it is being kept.
+// Skip advances past the available data and returns the number of bytes skipped. In pass-through mode, it reads and
+// discards the rest of the blob.
 func (k *fallbackReader) Skip() (int64, error) {
 	if c, ok := k.Content.(interface{ Skip() (int64, error) }); ok {
 		return c.Skip()
@@ -75,22 +76,22 @@ func (k *fallbackReader) Read(b []byte) (int, error) {
 	return k.Content.Read(b)
 }
 
-// passthroughReader is a blob of another registry that is read for one client, and not kept.
+// passthroughReader streams a blob from an upstream registry to one client, without storing it.
 type passthroughReader struct {
 	ctx    context.Context
 	puller *Puller
-	ref    upstream.Ref // with the digest
+	ref    upstream.Ref // includes the blob's digest
 	desc   image.Descriptor
 	off    int64
-	pull   *transfers.TrackedPull // nil: it is not on the list
+	pull   *transfers.TrackedPull // nil if the pull is untracked
 
 	body       io.ReadCloser
-	onBodyDone func()        // notes that body ended
-	r          *bufio.Reader // of body
-	bodyOffset int64         // of r
+	onBodyDone func()        // ends the pull's registry phase
+	r          *bufio.Reader // buffers body
+	bodyOffset int64         // blob offset of the next byte in r
 
-	hash   hash.Hash // of the first bytes
-	hashed int64     // how many
+	hash   hash.Hash // hash of the blob's prefix read so far
+	hashed int64     // number of bytes hashed
 }
 
 func (p *Puller) openPassthrough(ctx context.Context, ref upstream.Ref, want image.Descriptor, off int64, pull *transfers.TrackedPull) *passthroughReader {
@@ -135,7 +136,7 @@ func (u *passthroughReader) Read(b []byte) (int, error) {
 		if err == nil {
 			continue
 		}
-		_ = u.Close() // it is asked for anew
+		_ = u.Close() // the next try sends a new request
 		if tries >= upstreamTries || u.ctx.Err() != nil || isPermanent(err) {
 			return 0, errdefs.UpstreamError(err)
 		}
@@ -147,7 +148,7 @@ func (u *passthroughReader) Read(b []byte) (int, error) {
 
 func (u *passthroughReader) readOnce(b []byte) (int, error) {
 	if u.body != nil && u.bodyOffset == u.off+1 && u.r.UnreadByte() == nil {
-		u.bodyOffset-- // a look at the first byte costs no request
+		u.bodyOffset-- // avoids a new request after a one-byte peek
 	}
 	if u.body != nil && u.bodyOffset != u.off {
 		_ = u.Close()
@@ -165,12 +166,12 @@ func (u *passthroughReader) readOnce(b []byte) (int, error) {
 	return u.r.Read(b)
 }
 
-// account counts and hashes what was read. Who reads all of it from the first byte does not
-// get the end of what is wrong.
+// account counts and hashes the bytes just read. If they complete the blob and the digest does not match, it returns
+// an error, so that a client reading from the start never receives a complete corrupt blob.
 func (u *passthroughReader) account(b []byte) (int, error) {
 	n := int64(len(b))
 	if u.off <= u.hashed && u.off+n > u.hashed {
-		_, _ = u.hash.Write(b[u.hashed-u.off:]) // hashes take all
+		_, _ = u.hash.Write(b[u.hashed-u.off:]) // hash writes never fail
 		u.hashed = u.off + n
 		if u.hashed == u.desc.Size && fmt.Sprintf("%x", u.hash.Sum(nil)) != u.desc.Digest.Encoded() {
 			return 0, fmt.Errorf("%w: %w", errdefs.ErrUpstream, swarm.ErrWrongContent)
@@ -187,7 +188,7 @@ func (u *passthroughReader) account(b []byte) (int, error) {
 	return int(n), nil
 }
 
-// isPermanent reports whether a registry would say the same again.
+// isPermanent reports whether retrying a registry request would give the same error.
 func isPermanent(err error) bool {
 	return errors.Is(err, upstream.ErrNotFound) || errors.Is(err, upstream.ErrDenied) || errors.Is(err, upstream.ErrRateLimited)
 }

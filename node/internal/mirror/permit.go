@@ -13,41 +13,40 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// Images behind a login, as the members of a site give them to each other:
+// permitKey is the key prefix of permits, which let site members exchange images that require a login.
 //
-// A member that wants a layer asks the registry for the manifest around it, with its own login, and
-// for a byte of the layer. That the registry gives both is its permit. It shows the permit to all
-// members, with the manifest. They then give it what the manifest names, as far as they have it from
-// the same registry themselves.
+// A member that wants a layer uses its own login to request the layer's manifest and one byte of the layer. If the
+// registry serves both, the member has a permit. It sends the permit and the manifest to all members. They then serve
+// it the manifest's blobs, if they got them from the same registry.
 //
-// While the registry cannot be asked, a permit serves that is not older than [Config.LoginValid],
-// unless a refusal has withdrawn it.
-// Permits stand in the bucket store.Upstream:
+// While the registry is unreachable, a permit stays valid for [Config.LoginValid], unless a refusal has withdrawn it.
+// Permits are stored in the bucket store.Upstream:
 //
-//	permit/HOST/REPO@sha256:…   -> when the registry gave this document to this node's login
+//	permit/HOST/REPO@sha256:…   -> when the registry served this manifest or index to this node's login
 const permitKey = "permit/"
 
 const (
-	// permitTTL is how long a permit counts without another question.
+	// permitTTL is how long a permit is used before access is checked with the registry again.
 	permitTTL = 10 * time.Second
-	// permitTimeout bounds that question, and byteProbeTimeout the one for a byte.
+	// permitTimeout limits the access check for a manifest. byteProbeTimeout limits the one-byte request for a layer.
 	permitTimeout    = 5 * time.Second
 	byteProbeTimeout = 2 * time.Second
-	// maxPermitRequests bounds the manifests around one layer that a registry is asked for.
+	// maxPermitRequests limits how many of the manifests that contain a layer are checked with the registry.
 	maxPermitRequests = 3
-	// maxPermits bounds those kept.
+	// maxPermits limits the cached layer access checks, and the permits deleted in one pruning pass.
 	maxPermits = 10_000
-	// visibilityWait is how long a pull waits to hear whether everybody may have something.
+	// visibilityWait is how long a pull waits to learn whether an image is public.
 	visibilityWait = time.Second
 )
 
-// permit says that a registry gave a document to this node's own login.
+// A permit records when a registry served a manifest or index to this node's login.
 type permit struct {
 	root digest.Digest
 	at   time.Time
 }
 
-// loginVisibility is the openness of a repository for which this node has a login.
+// loginVisibility returns the Visibility for a repository for which this node has a login. Unless the image proves to
+// be public, it presents a permit to site members before they are queried.
 func (p *Puller) loginVisibility(ref upstream.Ref) *Visibility {
 	o := NewVisibility()
 	o.host = hostOf(ref)
@@ -68,16 +67,17 @@ func (p *Puller) loginVisibility(ref upstream.Ref) *Visibility {
 	return o
 }
 
-// needsLogin reports whether this node has a login for a registry, and is in a site that may share what it gives.
+// needsLogin reports whether permits apply to ref: this node has a login for the registry and a site secret.
 func (p *Puller) needsLogin(ref upstream.Ref) bool {
 	u, ok := p.deps.Upstream.(visibilityUpstream)
 	return ok && p.deps.Site.HasSecret() && u.HasLogin(ref)
 }
 
-// presentPermit has members know that this node may have a blob, if its registry says so.
+// presentPermit checks that the registry lets this node read a blob, and sends the resulting permit to members. It
+// reports whether there was a permit.
 func (p *Puller) presentPermit(ctx context.Context, ref upstream.Ref, q blobAccess, members []peer.ID) bool {
 	if q.isDocument && !q.upstreamDown {
-		return false // the registry answers by giving it
+		return false // checking access costs as much as downloading the manifest
 	}
 	got, err := p.permitFor(ctx, ref, q)
 	if err == nil && !q.upstreamDown {
@@ -91,7 +91,7 @@ func (p *Puller) presentPermit(ctx context.Context, ref upstream.Ref, q blobAcce
 		return false
 	}
 	shown := permitMessage{Name: ref.Name(), Digest: got.root, Age: p.permitAge(got).Milliseconds()}
-	if doc, err := p.deps.Seeder.ReadBlob(got.root, maxPermitDocument); err == nil { // else members may have it
+	if doc, err := p.deps.Seeder.ReadBlob(got.root, maxPermitDocument); err == nil { // otherwise members may have their own copy
 		shown.Document = doc
 	}
 	p.deps.Site.sendPermit(ctx, shown, members)
@@ -100,7 +100,7 @@ func (p *Puller) presentPermit(ctx context.Context, ref upstream.Ref, q blobAcce
 
 var errNoPermit = errors.New("the registry did not give the image to this node's login of late")
 
-// permitFor finds a permit for a blob: a new one, or while the registry cannot be asked one that is old.
+// permitFor returns a fresh permit for a blob. If the registry is unreachable, it accepts an older permit.
 func (p *Puller) permitFor(ctx context.Context, ref upstream.Ref, q blobAccess) (permit, error) {
 	around, away := p.candidatePermits(ref, q), q.upstreamDown
 	if len(around) == 0 {
@@ -136,8 +136,9 @@ func (p *Puller) permitFor(ctx context.Context, ref upstream.Ref, q blobAccess) 
 	return permit{}, errNoPermit
 }
 
-// candidatePermits are the manifests around a layer, or a document itself, with the time when the registry
-// gave each to this node's login, or an index that it is in: the newest first.
+// candidatePermits returns a permit for each manifest that contains the layer in q, or for q's blob itself if that is
+// a manifest or index, newest first. Each has the time at which the registry last served the manifest, or a parent
+// index, to this node's login.
 func (p *Puller) candidatePermits(ref upstream.Ref, q blobAccess) (all []permit) {
 	kept := p.storedPermits(ref)
 	add := func(root digest.Digest) {
@@ -160,7 +161,8 @@ func (p *Puller) candidatePermits(ref upstream.Ref, q blobAccess) (all []permit)
 	return all
 }
 
-// permitAge is how old a permit is. One from the future is none: the clock went back.
+// permitAge returns the age of a permit. A permit dated in the future counts as expired, because the clock was set
+// back.
 func (p *Puller) permitAge(a permit) time.Duration {
 	age := p.deps.Clock.Now().Sub(a.at)
 	if age < -time.Minute {
@@ -169,18 +171,18 @@ func (p *Puller) permitAge(a permit) time.Duration {
 	return max(age, 0)
 }
 
-// checkDocumentAccess finds out whether a registry gives a document to this node's login now.
+// checkDocumentAccess checks that the registry currently serves a manifest or index to this node's login.
 func (p *Puller) checkDocumentAccess(ctx context.Context, ref upstream.Ref) error {
 	ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), permitTimeout)
 	defer cancel()
 	d, err := p.deps.Upstream.Head(ctx, ref)
-	if err == nil && d == "" { // it says nothing, also where it refuses
+	if err == nil && d == "" { // HEAD was inconclusive, which may hide a refusal
 		_, _, err = p.deps.Upstream.Manifest(ctx, ref)
 	}
 	return err
 }
 
-// checkLayerAccess finds out whether a registry gives a layer too, for each permit once.
+// checkLayerAccess requests one byte to check that the registry serves a layer. Success is cached per permit.
 func (p *Puller) checkLayerAccess(ctx context.Context, ref upstream.Ref, blob image.Descriptor, a permit) error {
 	key := ref.Name() + "@" + a.root.String() + " " + blob.Digest.String() + " " + a.at.String()
 	if _, known := p.probedLayers.Get(key); known && !p.isWithdrawn(ref, blob.Digest) || blob.Size == 0 {
@@ -193,9 +195,9 @@ func (p *Puller) checkLayerAccess(ctx context.Context, ref upstream.Ref, blob im
 		return err
 	}
 	if err != nil {
-		return context.Cause(ctx) // it gave the manifest, and has too much to do
+		return context.Cause(ctx) // the registry served the manifest, so assume that it is just busy
 	}
-	_ = body.Close() // it was only to be had
+	_ = body.Close() // only access mattered
 	p.probedLayers.Set(key, struct{}{})
 	return nil
 }

@@ -18,28 +18,28 @@ import (
 )
 
 const (
-	// MaxPermitResponse bounds the answers to direct requests, in bytes.
+	// MaxPermitResponse is the maximum size of the response to a permit message, in bytes.
 	MaxPermitResponse = 64
-	// maxPermitDocument bounds the document in one, so that a request has room for it.
+	// maxPermitDocument is the size of the largest manifest that fits in a permit message, in bytes.
 	maxPermitDocument = 45_000
-	// peerPermitTTL is how long a member's permit counts here before it has to show it again.
+	// peerPermitTTL is how long this node honours a member's permit before the member must send it again.
 	peerPermitTTL = 10 * time.Minute
-	// permitResendInterval is when a member hears of a permit again.
+	// permitResendInterval is the minimum time before the same permit is sent to a member again.
 	permitResendInterval = time.Minute
-	// maxPermitsPerPeer bounds the permits of one member.
+	// maxPermitsPerPeer limits the permits remembered for each member.
 	maxPermitsPerPeer = 256
 )
 
-// permitMessage is what a member says of its permit. Members of several releases understand each other:
-// fields that one of them does not know are passed over.
+// permitMessage tells a site member that the registry lets the sender read an image. Unknown fields are ignored, for
+// compatibility between versions.
 type permitMessage struct {
 	Name     string        `json:"name"`               // HOST/REPO
-	Digest   digest.Digest `json:"digest"`             // of the document
-	Document []byte        `json:"document,omitempty"` // where it is short
-	Age      int64         `json:"age"`                // milliseconds since the registry gave it
+	Digest   digest.Digest `json:"digest"`             // digest of the manifest or index
+	Document []byte        `json:"document,omitempty"` // the manifest or index, if it is small enough
+	Age      int64         `json:"age"`                // milliseconds since the registry granted access
 }
 
-// peerPermit opens the blobs that a document names, as far as they came from the same registry.
+// A peerPermit lets a member download the blobs of a manifest or index, if this node got them from the same registry.
 type peerPermit struct {
 	host  string
 	root  digest.Digest
@@ -66,7 +66,7 @@ func decodePermitMessage(b []byte) (q permitMessage, ref upstream.Ref, named []d
 	return q, ref, named, err
 }
 
-// blobsIn are those that a manifest or an index names.
+// blobsIn returns the digests that the manifest or index b references.
 func blobsIn(b []byte) (all []digest.Digest, err error) {
 	doc, err := image.Parse("", b)
 	if err != nil {
@@ -81,7 +81,7 @@ func blobsIn(b []byte) (all []digest.Digest, err error) {
 	return all, nil
 }
 
-// sendPermit tells members of a permit who did not hear of it lately, and waits until they have.
+// sendPermit sends a permit to the members that have not received it recently, and waits for their responses.
 func (s *Site) sendPermit(ctx context.Context, a permitMessage, members []peer.ID) {
 	question := peers.Encode(a)
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.AnswerWithin)
@@ -102,19 +102,19 @@ func (s *Site) sendPermit(ctx context.Context, a permitMessage, members []peer.I
 	wg.Wait()
 }
 
-// HandlePermit hears of a member's permit.
+// HandlePermit receives a site member's permit, which lets the member download the blobs of a private image.
 func (s *Site) HandlePermit(_ context.Context, from peer.ID, req []byte) ([]byte, error) {
 	q, ref, named, err := decodePermitMessage(req)
 	if err != nil {
 		return nil, err
 	}
-	left := max(s.cfg.LoginValid, permitResendInterval) - time.Duration(q.Age)*time.Millisecond // a new one counts always
+	left := max(s.cfg.LoginValid, permitResendInterval) - time.Duration(q.Age)*time.Millisecond // a fresh permit is always valid
 	if !s.HasSecret() || !s.IsMember(from) || left <= 0 {
 		return nil, errdefs.ErrNotFound
 	}
 	if len(q.Document) == 0 {
 		if b, err := s.deps.Seeder.ReadBlob(q.Digest, image.MaxManifest); err == nil {
-			named, _ = blobsIn(b) // what is none names nothing
+			named, _ = blobsIn(b) // an invalid manifest lists no blobs
 		}
 	}
 	a := peerPermit{host: hostOf(ref), root: q.Digest, blobs: map[digest.Digest]bool{q.Digest: true}, until: time.Now().Add(min(left, peerPermitTTL))}
@@ -125,7 +125,7 @@ func (s *Site) HandlePermit(_ context.Context, from peer.ID, req []byte) ([]byte
 	return peers.Encode(struct{}{}), nil
 }
 
-// addPermit notes the permit of a member, in the place of an older one for the same document.
+// addPermit records a member's permit, replacing any older permit for the same manifest and registry.
 func (b *privateBlobs) addPermit(p peer.ID, a peerPermit) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -140,7 +140,7 @@ func (b *privateBlobs) addPermit(p peer.ID, a peerPermit) {
 	b.peerPermits[p] = append(all, a)
 }
 
-// removePeer forgets the permits of a member that is connected no more.
+// removePeer forgets the permits exchanged with a disconnected member.
 func (b *privateBlobs) removePeer(p peer.ID) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -148,7 +148,7 @@ func (b *privateBlobs) removePeer(p peer.ID) {
 	delete(b.sentPermits, p)
 }
 
-// markSent reports whether a member is to be told of a permit, and counts it as told.
+// markSent reports whether the permit with the given key is due to be sent to p, and if so records it as sent.
 func (b *privateBlobs) markSent(p peer.ID, key string) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -170,8 +170,8 @@ func (b *privateBlobs) unmarkSent(p peer.ID, key string) {
 	delete(b.sentPermits[p], key)
 }
 
-// hasPermit reports whether a member showed a permit for a blob that a registry gave to this node's login, or
-// is giving.
+// hasPermit reports whether member p has a valid permit for blob d. The permit must be for a registry from which this
+// node got the blob, or for the given host, from which it is downloading the blob now.
 func (s *Site) hasPermit(p peer.ID, d digest.Digest, coming string) bool {
 	if !s.HasSecret() || !s.IsMember(p) {
 		return false

@@ -15,12 +15,13 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// A refusal overrides permits. Deleting them is not enough: the next request for the manifest would earn a new one,
-// and members remember those that they were shown. The bucket store.Upstream has the time of each refusal:
+// A refusal by the registry overrides permits. Deleting the permits is not enough: the next manifest request would
+// earn a new one, and members remember the permits they received. The bucket store.Upstream has the time of each
+// refusal:
 //
-//	refused/HOST/REPO@sha256:…    withdraws the images with this blob, until the registry gives it
-//	refused/HOST/REPO@blobs       withdraws the repository, until the registry gives any blob
-//	refused/HOST/REPO@manifests   withdraws the repository, until the registry gives any manifest
+//	refused/HOST/REPO@sha256:…    withdraws the images with this blob, until the registry serves it
+//	refused/HOST/REPO@blobs       withdraws the repository, until the registry serves any blob
+//	refused/HOST/REPO@manifests   withdraws the repository, until the registry serves any manifest
 const (
 	refusalKey   = "refused/"
 	allBlobs     = "blobs"

@@ -12,7 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// storedPermits are those of a repository, by document.
+// storedPermits returns the times of the saved permits for ref's repository, keyed by manifest or index digest.
 func (p *Puller) storedPermits(ref upstream.Ref) map[digest.Digest]time.Time {
 	all := map[digest.Digest]time.Time{}
 	err := p.deps.Store.Upstream().View(func(tx kv.Txn) error {
@@ -33,7 +33,7 @@ func permitPrefix(ref upstream.Ref) string { return permitKey + ref.Repository()
 
 func decodePermit(b []byte) (time.Time, error) { return time.Parse(time.RFC3339Nano, string(b)) }
 
-// setPermit writes down that a registry gave a document.
+// setPermit saves a permit, and clears any repository-wide refusal of manifests.
 func setPermit(tx kv.Txn, ref upstream.Ref, a permit) error {
 	if err := tx.Delete(refusalPrefix(ref) + allManifests); err != nil {
 		return err
@@ -41,7 +41,7 @@ func setPermit(tx kv.Txn, ref upstream.Ref, a permit) error {
 	return tx.Set(permitPrefix(ref)+a.root.String(), []byte(a.at.UTC().Format(time.RFC3339Nano)))
 }
 
-// recordAccess notes what a registry said when it was asked for a document with this node's login.
+// recordAccess saves or revokes permits according to the result of a manifest request made with this node's login.
 func (p *Puller) recordAccess(ref upstream.Ref, said error) {
 	var err error
 	switch {
@@ -64,7 +64,8 @@ func (p *Puller) savePermit(ref upstream.Ref, a permit) error {
 	return nil
 }
 
-// revokePermit forgets a permit that a registry took back, or with "" all of a repository.
+// revokePermit deletes the permit for root. If root is "", it deletes all permits for the repository and records a
+// refusal.
 func (p *Puller) revokePermit(ref upstream.Ref, root digest.Digest) error {
 	return p.deps.Store.Upstream().Update(func(tx kv.Txn) error { return dropPermits(tx, ref, root, p.deps.Clock.Now()) })
 }
@@ -82,7 +83,7 @@ func dropPermits(tx kv.Txn, ref upstream.Ref, root digest.Digest, now time.Time)
 	return errors.Join(tx.Err(), setRefusal(tx, ref, allManifests, now))
 }
 
-// prunePermits forgets those that count no more.
+// prunePermits deletes expired permits and refusals.
 func (p *Puller) prunePermits() {
 	err := p.deps.Store.Upstream().Update(func(tx kv.Txn) error {
 		gone := p.expiredRefusals(tx)

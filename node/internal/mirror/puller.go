@@ -48,13 +48,13 @@ type Puller struct {
 	tags             *Tags
 	log              *slog.Logger
 	layers           *transfers.Tasks[*layerDownload]
-	slowHosts        transfers.Cooldown // registries that gave less than slow neighbours
-	stalledHosts     transfers.Cooldown // registries that gave nothing where others did
+	slowHosts        transfers.Cooldown // registries that lost a race against a slow neighbour
+	stalledHosts     transfers.Cooldown // registries that failed to respond before peers did
 	available        availabilityCache
 	heads            headCache
 	probes           visibilityProbes
 	upstreamStats    upstreamStats
-	visibilityChecks *transfers.Tasks[*Visibility] // registries what they give to anybody
+	visibilityChecks *transfers.Tasks[*Visibility] // running checks of whether an image is public
 	probedLayers     *cache.LRU[string, struct{}]  // layers that passed checkLayerAccess, per permit
 }
 

@@ -22,14 +22,13 @@ import (
 )
 
 const (
-	// ensureTimeout is how long the blobs of an image are looked for before a client is
-	// told of it.
+	// ensureTimeout limits the check that an image's blobs are available before its manifest is served.
 	ensureTimeout = 15 * time.Second
-	// availabilityTTL is how long that counts for whoever asks by digest: a pull gets an index
-	// by its tag, and then the manifest of a platform.
+	// availabilityTTL is how long a successful availability check is reused for requests by digest. A pull requests an
+	// index by tag, and then a platform's manifest by digest.
 	availabilityTTL    = time.Minute
 	maxAvailableImages = 1000
-	maxProbes          = 6 // of layers at once
+	maxProbes          = 6 // concurrent layer probes
 )
 
 // availabilityCache records the images whose blobs were recently found to be available.
@@ -44,13 +43,12 @@ func (a *availabilityCache) has(d digest.Digest, now time.Time) bool {
 
 func (a *availabilityCache) add(d digest.Digest, now time.Time) { a.at.Set(d, now) }
 
-// ensureBlobs finds out whether the blobs of an image can be had, before its manifest is given
-// to a client that takes all of an image from one host: podman, skopeo and buildah choose
-// among mirrors by the manifest, and never again (containers/image,
-// docker/docker_image_src.go, newImageSource).
+// ensureBlobs checks that an image's blobs are available, before its manifest is served to a client that pulls
+// everything from one host. podman, skopeo and buildah pick the first mirror that has the manifest and never fall back
+// afterwards (containers/image, docker/docker_image_src.go, newImageSource).
 //
-// Of an index it is the image for this machine: clients on others find that the registry
-// gives blobs.
+// For an index, it checks the image for this machine's platform. For clients on other platforms, this at least shows
+// that the registry serves blobs.
 func (p *Puller) ensureBlobs(ctx context.Context, ref upstream.Ref, got transfers.Pulled) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, ensureTimeout, errdefs.ErrTimeout)
 	defer cancel()
@@ -91,7 +89,7 @@ func (p *Puller) ensureBlobs(ctx context.Context, ref upstream.Ref, got transfer
 			if away && !shared && !p.neighboursHave(ctx, ref, *doc.Config) {
 				return fmt.Errorf("%w: %s is not here", errdefs.ErrUpstream, doc.Config.Digest)
 			}
-			_, err := get(ctx, *doc.Config) // it is wanted next
+			_, err := get(ctx, *doc.Config) // the client needs the config next anyway
 			return err
 		})
 	}
@@ -99,12 +97,12 @@ func (p *Puller) ensureBlobs(ctx context.Context, ref upstream.Ref, got transfer
 	for _, l := range doc.Layers {
 		if !image.IsForeign(l.MediaType) && !p.HasBlob(l) && (away || asked == 0) {
 			g.Go(func() error { return p.probeLayer(ctx, name, l, away) })
-			asked++ // a registry gives all layers or none; neighbours may have some
+			asked++ // a registry serves all layers or none; neighbours may have only some
 		}
 	}
 	err = g.Wait()
 	if errors.Is(err, errdefs.ErrTimeout) && p.upstreamStats.bytes.Load() > before {
-		return nil // others had their turn: registries give blobs
+		return nil // the probe was queued behind downloads that made progress
 	}
 	if err != nil {
 		return fmt.Errorf("looking for its layers: %w", err)
@@ -113,10 +111,11 @@ func (p *Puller) ensureBlobs(ctx context.Context, ref upstream.Ref, got transfer
 	return nil
 }
 
-// readUpstream reads a document or configuration whole.
+// readUpstream returns the content of a small upstream blob, such as a manifest or config. It returns nil for blobs
+// larger than image.MaxManifest.
 func (p *Puller) readUpstream(ctx context.Context, name string, d image.Descriptor) ([]byte, error) {
 	if d.Size > image.MaxManifest {
-		return nil, nil // some keep much in a configuration
+		return nil, nil // some images have very large configs
 	}
 	c, err := p.OpenUpstream(ctx, name, d.Digest)
 	if err != nil {
@@ -126,14 +125,14 @@ func (p *Puller) readUpstream(ctx context.Context, name string, d image.Descript
 	return io.ReadAll(c)
 }
 
-// neighboursHave reports whether neighbours give what a registry gives to anybody.
+// neighboursHave reports whether neighbours may be queried for blob d and one of them has it.
 func (p *Puller) neighboursHave(ctx context.Context, ref upstream.Ref, d image.Descriptor) bool {
 	isDocument := image.IsManifest(d.MediaType) || image.IsIndex(d.MediaType)
 	return p.checkVisibility(ref).mayQueryBlob(ctx, blobAccess{d, isDocument, false}) && p.deps.Site.NeighbourHas(ctx, d.Digest)
 }
 
-// probeLayer asks neighbours for a layer, then the registry for a byte of it, and where it
-// refuses looks for a peer who has it.
+// probeLayer checks that a layer is available. It queries neighbours, then requests one byte from the registry, and
+// finally searches the swarm.
 func (p *Puller) probeLayer(ctx context.Context, name string, l image.Descriptor, away bool) error {
 	ref, err := upstream.ParseRef(name + "@" + l.Digest.String())
 	if err != nil {
@@ -155,7 +154,7 @@ func (p *Puller) probeLayer(ctx context.Context, name string, l image.Descriptor
 	}
 	if p.deps.Net != nil && p.deps.Swarm != nil && !p.deps.Pause.Active() && len(p.publicImagesWith(name, l.Digest)) > 0 {
 		if l.Size < images.MinProvidedBlobSize {
-			_, err := p.readUpstream(ctx, name, l) // which is no more than to look for it
+			_, err := p.readUpstream(ctx, name, l) // downloading costs no more than searching
 			return err
 		}
 		budget := p.deps.Transfers.PullConfig.SwarmBudget
@@ -169,7 +168,7 @@ func (p *Puller) probeLayer(ctx context.Context, name string, l image.Descriptor
 	return fmt.Errorf("%s: %w", l.Digest, errdefs.UpstreamError(err))
 }
 
-// resumeOffset is the one from which the registry would be asked for a layer.
+// resumeOffset returns the offset at which a download of layer l would resume.
 func (p *Puller) resumeOffset(l image.Descriptor) int64 {
 	info, err := os.Stat(p.deps.Blobs.Partial(l.Digest))
 	if err != nil || info.Size() >= l.Size {

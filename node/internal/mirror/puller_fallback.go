@@ -16,12 +16,11 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// registryCooldown is how long a registry is not asked first that said nothing while others gave.
+// registryCooldown is how long a registry counts as unreachable after peers served a manifest and it did not respond.
 const registryCooldown = 30 * time.Second
 
-// publicImagesWith are the images that somebody released or shares, and that have a blob in them which
-// was pulled by a name. Only of these others than neighbours are asked for it: what one pulls is
-// nobody's business.
+// publicImagesWith returns the infohashes of released or shared images that contain blob d, which was pulled under
+// name. For privacy, peers other than neighbours are queried only for blobs of such images.
 func (p *Puller) publicImagesWith(name string, d digest.Digest) []metainfo.Infohash {
 	roots := append([]digest.Digest{d}, p.deps.Grants.IndexesWith(name, d)...)
 	for _, m := range p.deps.Grants.ManifestsWith(name, d) {
@@ -31,7 +30,7 @@ func (p *Puller) publicImagesWith(name string, d digest.Digest) []metainfo.Infoh
 	return p.deps.HolderFinder.Images(slices.Compact(roots)...)
 }
 
-// fromHolders gets a small blob from those who have a public image that it is in.
+// fromHolders downloads a small blob from peers that seed one of the given images.
 func (p *Puller) fromHolders(ctx context.Context, name string, d digest.Digest, images []metainfo.Infohash) ([]byte, error) {
 	b, err := p.deps.HolderFinder.Blob(ctx, d, images)
 	if err == nil {
@@ -40,16 +39,17 @@ func (p *Puller) fromHolders(ctx context.Context, name string, d digest.Digest, 
 	return b, err
 }
 
-// hedgeDelay is how long a registry is waited for alone, where others have the same document.
+// hedgeDelay is how long to wait for the registry before also requesting a manifest from peers.
 const hedgeDelay = time.Second
 
-// blobAbsent reports whether a registry is known not to answer.
+// isUnreachable reports whether ref's registry is known to be unresponsive.
 func (p *Puller) isUnreachable(ref upstream.Ref) bool {
 	return p.tags.IsUnreachable(ref) || p.stalledHosts.Active(ref.Host, time.Now())
 }
 
-// fetchDocumentHedged asks the registry for a document, and where it does not answer soon or does not give it,
-// those who have a public image that it is in. What comes first counts: it has its digest.
+// fetchDocumentHedged requests a manifest or index from the registry. If the registry is slow or fails, it also
+// queries the seeders of public images that contain it. The first success wins, which is safe because the digest is
+// verified.
 func (p *Puller) fetchDocumentHedged(ctx context.Context, ref upstream.Ref) (d image.Descriptor, b []byte, err error) {
 	var images []metainfo.Infohash
 	if ref.Digest != "" && p.deps.Net != nil {
@@ -119,7 +119,8 @@ func describeDocument(d digest.Digest, b []byte) (image.Descriptor, error) {
 	return image.Descriptor{MediaType: doc.MediaType, Digest: d, Size: int64(len(b))}, nil
 }
 
-// fromUpstream counts what a registry gave, or says why it gives nothing.
+// fromUpstream records the result of a manifest request in the permits and statistics. It returns err as an upstream
+// error.
 func (p *Puller) fromUpstream(ref upstream.Ref, b []byte, err error) error {
 	if ref.Digest != "" && p.needsLogin(ref) {
 		p.recordAccess(ref, err)
@@ -132,7 +133,8 @@ func (p *Puller) fromUpstream(ref upstream.Ref, b []byte, err error) error {
 	return nil
 }
 
-// fromHolders gets a small blob from holders of a public image, as its registry does not give it.
+// fromHolders downloads a small blob from the seeders of the given images and stores it. It is the fallback when the
+// registry fails.
 func (l *layerDownload) fromHolders(ctx context.Context, images []metainfo.Infohash) error {
 	b, err := l.puller.fromHolders(ctx, l.ref.Name(), l.desc.Digest, images)
 	if err != nil {

@@ -14,9 +14,9 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// AdmitGuest lets a client that may not use this node's logins have what a registry gives to anybody:
-// of a repository, HOST/REPO, a tag or digest, or with "" its lists. Those are to be asked for with the
-// context that it gives.
+// AdmitGuest checks that a guest, a client that may not use this node's logins, is requesting public content. name is
+// HOST/REPO. reference is a tag, a digest, or "" for tag and referrer lists. The caller must serve the request with
+// the returned context.
 func (p *Puller) AdmitGuest(ctx context.Context, name, reference string) (context.Context, error) {
 	if reference == "" {
 		return upstream.Anonymously(ctx), nil
@@ -38,12 +38,12 @@ func (p *Puller) AdmitGuest(ctx context.Context, name, reference string) (contex
 		return ctx, errdefs.ErrOffline
 	}
 	if !isTag {
-		if with := p.deps.Grants.ManifestsWith(ref.Name(), d); len(with) > 0 { // it is a layer
+		if with := p.deps.Grants.ManifestsWith(ref.Name(), d); len(with) > 0 { // d is a layer, so check its manifest
 			ref.Digest = with[0].Digest
 		}
 	}
 	open, err := u.IsOpen(ctx, ref)
-	if !isTag && errors.Is(err, upstream.ErrNotFound) { // it may be a layer of a manifest that the client skipped
+	if !isTag && errors.Is(err, upstream.ErrNotFound) { // d may be a layer of a manifest that the client skipped
 		isPublic := func(index digest.Digest) bool { return p.wasImagePublic(ref.Name(), index) }
 		if manifest, ok := p.discoverBlob(ctx, ref.Name(), d, isPublic); ok {
 			ref.Digest = manifest
@@ -54,7 +54,7 @@ func (p *Puller) AdmitGuest(ctx context.Context, name, reference string) (contex
 	case open && err == nil:
 		return ctx, nil
 	case err != nil && isTag && !isRefusal(err) && p.wasTagPublic(ref):
-		return withPublicOnly(ctx), nil // the last answer serves while the registry is away
+		return withPublicOnly(ctx), nil // serve the cached tag while the registry is unreachable
 	case err != nil:
 		return ctx, errdefs.UpstreamError(err)
 	}
@@ -62,8 +62,7 @@ func (p *Puller) AdmitGuest(ctx context.Context, name, reference string) (contex
 		errdefs.ErrUpstreamDenied, ref.Host, ref)
 }
 
-// isKnownPublic reports whether the registry said of an image that is here, or of one around a layer, that
-// anybody may have it.
+// isKnownPublic reports whether image d, or a pulled image that contains blob d, is recorded as needing no login.
 func (p *Puller) isKnownPublic(name string, d digest.Digest) bool {
 	open := false
 	err := p.deps.Store.Upstream().View(func(tx kv.Txn) error {
@@ -86,13 +85,13 @@ func (p *Puller) isKnownPublic(name string, d digest.Digest) bool {
 
 type publicOnlyKey struct{}
 
-// withPublicOnly has a pull give nothing but an image that its registry gave anybody: the registry may be back
-// by then, and would answer the login of this node's owner.
+// withPublicOnly returns a context that restricts a pull to images known to be public. Without it, a registry that
+// recovers during a guest's pull could return a private image to the node owner's login.
 func withPublicOnly(ctx context.Context) context.Context {
 	return context.WithValue(ctx, publicOnlyKey{}, true)
 }
 
-// hasPermit refuses what withPublicOnly leaves out.
+// checkPublicOnly returns an error if ctx comes from withPublicOnly and image d is not known to be public.
 func (p *Puller) checkPublicOnly(ctx context.Context, name string, d digest.Digest) error {
 	if ctx.Value(publicOnlyKey{}) == nil || p.wasImagePublic(name, d) {
 		return nil
@@ -100,13 +99,13 @@ func (p *Puller) checkPublicOnly(ctx context.Context, name string, d digest.Dige
 	return fmt.Errorf("%w: it is not known whether %s gives this image to anybody; try again in a minute", errdefs.ErrUpstreamDenied, name)
 }
 
-// wasTagPublic reports whether a registry gave anybody the image that a tag stood for, when it last answered.
+// wasTagPublic reports whether the image that a tag last resolved to was available without a login.
 func (p *Puller) wasTagPublic(ref upstream.Ref) bool {
 	last, ok := p.tags.Cached(ref)
 	return ok && p.wasImagePublic(ref.Name(), last.Root.Digest)
 }
 
-// wasImagePublic reports whether a registry gave an image that was pulled here to anybody.
+// wasImagePublic reports whether the pulled image d was available from its registry without a login.
 func (p *Puller) wasImagePublic(name string, d digest.Digest) bool {
 	b := []byte{}
 	err := p.deps.Store.Upstream().View(func(tx kv.Txn) (err error) {

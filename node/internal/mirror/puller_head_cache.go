@@ -15,11 +15,11 @@ const (
 	maxCachedHeads = 256
 )
 
-// headCache are the answers to HEADs by tag. Clients look first and take the document then, by the tag or
-// by the digest that they were told.
+// headCache caches the results of HEAD requests for tags. Clients send a HEAD first, and then GET the manifest by tag
+// or by the returned digest.
 type headCache struct {
 	mu  sync.Mutex
-	all []headEntry // the newest last
+	all []headEntry // oldest first
 }
 
 type headEntry struct {
@@ -37,8 +37,8 @@ func (l *headCache) add(req transfers.PullRequest, ref upstream.Ref, got transfe
 	l.all = l.all[max(0, len(l.all)-maxCachedHeads):]
 }
 
-// take gives what the registry said when the same client asked by HEAD, over the same connection, and
-// forgets it: the next pull asks anew.
+// take returns the result of a recent HEAD for ref from the same client and connection. It removes the entry, so that
+// the next pull resolves the tag again.
 func (l *headCache) take(req transfers.PullRequest, ref upstream.Ref) (got transfers.Pulled, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -51,7 +51,7 @@ func (l *headCache) take(req transfers.PullRequest, ref upstream.Ref) (got trans
 	return got, false
 }
 
-// find gives the HEAD by which a client knows the digest that it asks for now.
+// find returns the recent HEAD from which the client learned the digest in ref.
 func (l *headCache) find(req transfers.PullRequest, ref upstream.Ref) (was headEntry, ok bool) {
 	if ref.Digest == "" {
 		return was, false

@@ -15,11 +15,11 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// digestLookupTimeout bounds the time for which a person waits for a registry.
+// digestLookupTimeout limits how long DigestOf waits for a registry.
 const digestLookupTimeout = 20 * time.Second
 
-// DigestOf asks a registry what a name means now, as a pull does. For a pull an old answer is
-// better than none; but here somebody is about to sign it.
+// DigestOf resolves ref to its current digest in the registry. Unlike a pull, it never falls back to a stale result,
+// because the user may be about to sign the digest.
 func (p *Puller) DigestOf(ctx context.Context, ref upstream.Ref) (digest.Digest, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, digestLookupTimeout, fmt.Errorf("%w: the registry does not answer", errdefs.ErrUpstream))
 	defer cancel()
@@ -38,7 +38,7 @@ func (p *Puller) DigestOf(ctx context.Context, ref upstream.Ref) (digest.Digest,
 	return "", wrapTimeout(ctx, err)
 }
 
-// wrapTimeout says that a registry took too long, where that is why.
+// wrapTimeout replaces a non-nil err with the cause of ctx if ctx has ended.
 func wrapTimeout(ctx context.Context, err error) error {
 	if err != nil && ctx.Err() != nil {
 		return context.Cause(ctx)
@@ -46,7 +46,7 @@ func wrapTimeout(ctx context.Context, err error) error {
 	return err
 }
 
-// NamesOf are the names, HOST/REPO, by which an image was pulled.
+// NamesOf returns the names (HOST/REPO) under which image d was pulled.
 func (p *Puller) NamesOf(d digest.Digest) (names []string, err error) {
 	err = p.deps.Store.Upstream().View(func(tx kv.Txn) error {
 		for key := range tx.Each(ImageKey, "") {

@@ -18,12 +18,10 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// maxCorruptAttempts is how often neighbours may give something else than a blob before its registry
-// alone is asked.
+// maxCorruptAttempts is how often neighbours may send a corrupt blob before only the registry is used.
 const maxCorruptAttempts = 3
 
-// documentFromNeighbours gets a manifest or an index by its digest. Nil says that the registry
-// is to be asked.
+// documentFromNeighbours downloads and verifies the manifest or index d. It returns nil if no neighbour delivers it.
 func documentFromNeighbours(ctx context.Context, want *Want, d digest.Digest) []byte {
 	for range maxCorruptAttempts {
 		part := want.OpenFromNeighbour(ctx, 0)
@@ -31,7 +29,7 @@ func documentFromNeighbours(ctx context.Context, want *Want, d digest.Digest) []
 			return nil
 		}
 		b, err := io.ReadAll(io.LimitReader(part, image.MaxManifest+1))
-		_ = part.Close() // it was only read
+		_ = part.Close() // read-only
 		if err == nil && int64(len(b)) == part.Size && d.Algorithm().FromBytes(b) == d {
 			want.OnReceived()
 			want.OnVerified()
@@ -44,8 +42,7 @@ func documentFromNeighbours(ctx context.Context, want *Want, d digest.Digest) []
 	return nil
 }
 
-// fetchDocument brings a manifest or an index, once for all who ask for it by its digest at the
-// same moment.
+// fetchDocument downloads and stores a manifest or index. Concurrent requests for the same digest share one download.
 func (p *Puller) fetchDocument(ctx context.Context, ref upstream.Ref) (image.Descriptor, error) {
 	if ref.Digest == "" {
 		return p.downloadDocument(ctx, ref)
@@ -55,7 +52,7 @@ func (p *Puller) fetchDocument(ctx context.Context, ref upstream.Ref) (image.Des
 	if err != nil {
 		return image.Descriptor{}, err
 	}
-	if _, now := p.deps.Blobs.Stat(ref.Digest); before != nil && now == nil { // it came meanwhile
+	if _, now := p.deps.Blobs.Stat(ref.Digest); before != nil && now == nil { // another request downloaded it meanwhile
 		unlock()
 		return p.Document(ctx, ref)
 	}
@@ -63,8 +60,8 @@ func (p *Puller) fetchDocument(ctx context.Context, ref upstream.Ref) (image.Des
 	return p.downloadDocument(ctx, ref)
 }
 
-// downloadDocument brings it from neighbours where its digest is known, or else from the registry,
-// or from whoever has it of what somebody shares or released.
+// downloadDocument downloads and stores a manifest or index. For a digest it tries neighbours, the registry, and the
+// seeders of released or shared images. For a tag it uses only the registry.
 func (p *Puller) downloadDocument(ctx context.Context, ref upstream.Ref) (image.Descriptor, error) {
 	if ref.Digest != "" {
 		want := p.deps.Site.Want(image.Descriptor{Digest: ref.Digest}, p.checkVisibility(ref), nil)
@@ -93,7 +90,7 @@ func (p *Puller) downloadDocument(ctx context.Context, ref upstream.Ref) (image.
 	return d, p.storeDocument(ctx, d, b)
 }
 
-// tryNeighbourDocument brings a document from neighbours. ok is false where they do not give it.
+// tryNeighbourDocument downloads a manifest or index from neighbours and stores it. ok is false if none delivers it.
 func (p *Puller) tryNeighbourDocument(ctx context.Context, ref upstream.Ref, want *Want) (d image.Descriptor, ok bool, err error) {
 	b := documentFromNeighbours(ctx, want, ref.Digest)
 	if b == nil {
@@ -110,8 +107,8 @@ func (p *Puller) storeDocument(ctx context.Context, d image.Descriptor, b []byte
 	return errdefs.SpaceError(p.deps.Blobs.Put(ctx, d.Digest, d.Size, bytes.NewReader(b)))
 }
 
-// unverifiedKey begins the records of partial downloads that neighbours gave a part of. Clients
-// see nothing of them before the digest of the whole matched.
+// unverifiedKey is the key prefix that marks partial downloads with data from neighbours. Clients cannot read that
+// data until the blob's digest has been verified.
 const unverifiedKey = "unproven/"
 
 func (p *Puller) isUnverified(d digest.Digest) bool {
@@ -135,7 +132,8 @@ func (p *Puller) setUnverified(d digest.Digest, is bool) error {
 	return nil
 }
 
-// recordNeighbour notes who gave a part of a layer, before it is written.
+// recordNeighbour records that p sent part of the layer, and marks the download as unverified. Call it before writing
+// the data.
 func (l *layerDownload) recordNeighbour(p peer.ID) error {
 	if !slices.Contains(l.lan.sources, p) {
 		l.lan.sources = append(l.lan.sources, p)
@@ -147,7 +145,7 @@ func (l *layerDownload) recordNeighbour(p peer.ID) error {
 	return l.puller.setUnverified(l.desc.Digest, true)
 }
 
-// clearUnverified forgets whose bytes they were: the layer is here whole, or begins anew.
+// clearUnverified clears the unverified mark and the list of senders, after the data was verified or discarded.
 func (l *layerDownload) clearUnverified() {
 	if !l.lan.unverified {
 		return

@@ -13,16 +13,17 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// PublicImage was pulled here from a registry that gives it without a login.
+// PublicImage is a pulled image that its registry serves without a login.
 type PublicImage struct {
-	Repository string // however it was written
-	Name       string // as it was
-	Tag        string // "": it has none here
+	Repository string // normalized HOST/REPO
+	Name       string // HOST/REPO as it was pulled
+	Tag        string // "" for the entry without a tag
 	Root       image.Descriptor
-	Checked    time.Time // when the registry last named it for the tag
+	Checked    time.Time // when the registry last confirmed the tag
 }
 
-// PublicImages lists those of some repositories, each of their tags once, the newest first. It asks nobody.
+// PublicImages lists the cached public images of the repositories that satisfy wanted, newest first, with each tag
+// once. It makes no network requests.
 func (p *Puller) PublicImages(wanted func(repository string) bool) (all []PublicImage, err error) {
 	err = p.deps.Store.Upstream().View(func(tx kv.Txn) error {
 		var name, repository string

@@ -7,8 +7,7 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// What is kept of third-party registries, in the bucket store.Upstream, beside what tags
-// mean ([Tags]):
+// Besides tags (see [Tags]), the bucket store.Upstream holds these records:
 //
 //	image/quay.io/org/app@sha256:…           -> {"root":DESCRIPTOR,"checked":TIME}: pulled under this name
 //	pull/00000000000000000042                -> PullRecord
@@ -19,12 +18,12 @@ const (
 	maxImagesPerName = 64
 )
 
-// CachedTag is what the registry said last of a tag.
+// CachedTag returns the last known result of resolving ref's tag.
 func (p *Puller) CachedTag(ref upstream.Ref) (TagRecord, bool) {
 	return p.tags.Cached(ref)
 }
 
-// Document brings a manifest or an index here, unless it is.
+// Document returns the descriptor of a manifest or index, downloading it unless it is already stored.
 func (p *Puller) Document(ctx context.Context, ref upstream.Ref) (image.Descriptor, error) {
 	if ref.Digest != "" {
 		if b, err := p.deps.Seeder.ReadBlob(ref.Digest, image.MaxManifest); err == nil {

@@ -15,13 +15,13 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// ReferrersRequest asks what refers to a digest: signatures, SBOMs, attestations.
+// ReferrersRequest is a query for the OCI referrers of a digest, such as signatures, SBOMs and attestations.
 type ReferrersRequest struct {
 	Name         string // AUTHOR/REPO or HOST/REPO
 	Subject      digest.Digest
-	ArtifactType string // only of this type; empty: of any
+	ArtifactType string // filter; empty matches any type
 	Client       string // User-Agent
-	Peek         bool   // nobody reads them yet
+	Peek         bool   // only list the referrers; the client is not pulling them yet
 }
 
 // referrersLister is an [Upstream] that lists referrers.
@@ -29,11 +29,12 @@ type referrersLister interface {
 	Referrers(ctx context.Context, ref upstream.Ref, artifactType string) ([]image.Descriptor, error)
 }
 
-// Referrers lists what refers to a digest under a name, beside what was pushed here. An
-// author's are in the release that publish made of them (package images), which is
-// verified and fetched as any other; those of another registry it tells itself. Where
-// nobody can tell it is errdefs.ErrNotFound, on which clients look for tags; an author
-// whose log is here, and has no such release, has none.
+// Referrers lists the referrers of a digest, apart from those pushed to the local registry. For an upstream name it
+// queries the registry. For an author's name it reads the release that publish made of the referrers (package images),
+// which is verified and fetched like any other.
+//
+// If no source is available it returns errdefs.ErrNotFound, so that clients fall back to the tag schema. If the
+// author's log is stored and has no such release, the list is empty.
 func (p *Puller) Referrers(ctx context.Context, req ReferrersRequest) ([]image.Descriptor, error) {
 	if p.IsThirdParty(req.Name) {
 		return p.upstreamReferrers(ctx, req)
@@ -46,7 +47,7 @@ func (p *Puller) Referrers(ctx context.Context, req ReferrersRequest) ([]image.D
 	}
 }
 
-// releasedReferrers are those of the list that the author has now.
+// releasedReferrers returns the referrers in the author's current referrers index for req.Subject.
 func (p *Puller) releasedReferrers(ctx context.Context, req ReferrersRequest) ([]image.Descriptor, error) {
 	target := req.Name + ":" + image.ReferrersTag(req.Subject)
 	t, err := p.deps.Catalog.ParseTarget(target)
@@ -76,7 +77,7 @@ func (p *Puller) releasedReferrers(ctx context.Context, req ReferrersRequest) ([
 	return filterByArtifactType(list, req.ArtifactType), nil
 }
 
-// isKnownMissing reports whether the log of a target's author is here and has no such release.
+// isKnownMissing reports whether the log of t's author is stored locally and has no release for t.
 func (p *Puller) isKnownMissing(ctx context.Context, t authorlog.Target) (bool, error) {
 	if _, err := p.deps.Ledger.Head(t.Author); err != nil {
 		return false, nil //nolint:nilerr // it is not here

@@ -16,15 +16,15 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// Upstream is what the roads need of third-party registries.
+// Upstream is a client for third-party registries.
 type Upstream interface {
 	Head(ctx context.Context, ref upstream.Ref) (digest.Digest, error)
 	Manifest(ctx context.Context, ref upstream.Ref) (image.Descriptor, []byte, error)
 	Blob(ctx context.Context, ref upstream.Ref, d digest.Digest, from, to int64) (io.ReadCloser, error)
 }
 
-// IsThirdParty reports whether a name is one in another registry: its first component
-// has a dot or a port, and names no author.
+// IsThirdParty reports whether name belongs to an upstream registry: its first component has a dot or a port, and is
+// not an author's name.
 func (p *Puller) IsThirdParty(name string) bool {
 	first, _, ok := strings.Cut(name, "/")
 	if !ok || !upstream.IsHost(first) || strings.HasPrefix(strings.ToLower(name), "magnet:") {
@@ -34,8 +34,8 @@ func (p *Puller) IsThirdParty(name string) bool {
 	return owner == authorlog.OwnerNone
 }
 
-// pullUpstream finds out what a name in another registry means. Its documents and
-// layers are brought when they are opened.
+// pullUpstream resolves an upstream reference to its root manifest or index. The other blobs are downloaded when they
+// are opened.
 func (p *Puller) pullUpstream(ctx context.Context, req transfers.PullRequest) (transfers.Pulled, error) {
 	ref, err := upstream.ParseRef(req.Target)
 	if err != nil {
@@ -50,7 +50,7 @@ func (p *Puller) pullUpstream(ctx context.Context, req transfers.PullRequest) (t
 	if ref.Digest != "" {
 		got, err := p.pullByDigest(ctx, ref)
 		if was, ok := p.heads.find(req, ref); ok && err == nil {
-			got = was.got // that may be an old answer, and who sees the pull is to know it
+			got = was.got // keeps the HEAD's stale mark visible in the pull list
 		}
 		return got, err
 	}
@@ -101,8 +101,7 @@ func (p *Puller) pullByDigest(ctx context.Context, ref upstream.Ref) (transfers.
 // HasBlob reports whether a blob is stored with the expected size, and marks it as used.
 func (p *Puller) HasBlob(d image.Descriptor) bool { return hasBlob(p.deps.Blobs, d) }
 
-// OpenUpstream opens a blob of an image that was pulled by a name, and begins to
-// bring it if it is not here.
+// OpenUpstream opens blob d of an image that was pulled under name. It starts a download if the blob is missing.
 func (p *Puller) OpenUpstream(ctx context.Context, name string, d digest.Digest) (transfers.Content, error) {
 	if err := p.deps.Grants.checkBlocked(name, d); err != nil {
 		return nil, err

@@ -6,13 +6,13 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// failingHosts are registries that answer, but only with errors. They are asked at each pull, as nobody waits for
-// them; an older image serves meanwhile, as for those that are away. The caller holds the lock.
+// failingHosts tracks registries that respond, but only with errors. They fail fast, so every pull still tries them
+// before falling back to a stale tag. Access requires unreachableHosts.mu.
 type failingHosts map[string]*hostFailure // by host
 
 type hostFailure struct {
 	since, last time.Time
-	staleServed int // older answers that served
+	staleServed int // number of stale tags served
 }
 
 // recordFailure notes that a registry answered a pull with an error.
@@ -22,7 +22,8 @@ func (ts *Tags) recordFailure(ref upstream.Ref) {
 	ts.unreachable.failureOf(hostOf(ref))
 }
 
-// failureOf finds what is noted of a registry that fails. It is nil where too many do. The caller holds mu.
+// failureOf returns the failure record for host, creating or refreshing it. It returns nil if the table is full. The
+// caller holds mu.
 func (s *unreachableHosts) failureOf(host string) *hostFailure {
 	now := time.Now()
 	for host, f := range s.failing {
@@ -44,14 +45,14 @@ func (s *unreachableHosts) failureOf(host string) *hostFailure {
 	return f
 }
 
-// recordSuccess notes that a registry answered a pull.
+// recordSuccess clears the failure record of ref's registry.
 func (ts *Tags) recordSuccess(ref upstream.Ref) {
 	ts.unreachable.mu.Lock()
 	defer ts.unreachable.mu.Unlock()
 	delete(ts.unreachable.failing, hostOf(ref))
 }
 
-// list appends those that failed lately, by the clock of the user.
+// list appends the registries that failed recently to the slice. Their times are relative to now, the node's clock.
 func (h failingHosts) list(to []UnreachableRegistry, now time.Time) []UnreachableRegistry {
 	for host, f := range h {
 		if time.Since(f.last) <= unreachableIdleTTL {

@@ -48,7 +48,7 @@ func NewSharer(deps SharerDeps, log *slog.Logger) *Sharer {
 	return &Sharer{deps: deps, log: log}
 }
 
-// visibilitySource is a registry client that knows what anybody gets.
+// visibilitySource is a registry client that can check whether an image is available without a login.
 type visibilitySource interface {
 	IsOpen(ctx context.Context, ref upstream.Ref) (bool, error)
 }

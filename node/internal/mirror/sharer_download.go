@@ -16,11 +16,10 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// maxParallelLayers bounds the layers that are brought at the same time.
+// maxParallelLayers limits the concurrent layer downloads for one image.
 const maxParallelLayers = 4
 
-// imageDownload is an image of another registry on its way here, as clients of this node's registry
-// get it: from whoever has it.
+// imageDownload downloads an upstream image through the Puller, from the same sources as a client's pull.
 type imageDownload struct {
 	sharer *Sharer
 	ref    upstream.Ref
@@ -63,7 +62,7 @@ func (b *imageDownload) downloadAll(ctx context.Context, img *image.Image) error
 	return g.Wait()
 }
 
-// downloadBlob brings a blob, and tells how many bytes of it came.
+// downloadBlob downloads blob d if it is missing, and reports each increment of bytes to the callback.
 func (b *imageDownload) downloadBlob(ctx context.Context, d image.Descriptor, came func(int64)) error {
 	if b.sharer.deps.Puller.HasBlob(d) {
 		came(d.Size)
@@ -86,7 +85,8 @@ func (b *imageDownload) downloadBlob(ctx context.Context, d image.Descriptor, ca
 	return fmt.Errorf("%w: %s was fetched, but not saved", errdefs.ErrBroken, d.Digest)
 }
 
-// awaitBlob waits for all of a blob, and tells how much of it came. It reads only what is not kept.
+// awaitBlob waits until c is complete, and reports each increment of bytes to the callback. It skips over stored data
+// instead of reading it.
 func awaitBlob(c transfers.Content, came func(int64)) error {
 	s, ok := c.(interface{ Skip() (int64, error) })
 	if !ok {
@@ -107,7 +107,7 @@ func awaitBlob(c transfers.Content, came func(int64)) error {
 	}
 }
 
-// progressWriter is told what was written.
+// progressWriter is an io.Writer that discards data and calls the function with the size of each write.
 type progressWriter func(int64)
 
 func (c progressWriter) Write(b []byte) (int, error) {

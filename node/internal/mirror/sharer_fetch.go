@@ -24,15 +24,14 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// sharedTagTimeout is how long a registry may take to say what a tag is, where others can tell what it
-// was.
+// sharedTagTimeout is how long to wait for a registry to resolve a tag before falling back to the sharers' records.
 const sharedTagTimeout = 8 * time.Second
 
-// maxTagStatements bounds the statements that are looked at for what a tag is.
+// maxTagStatements limits the share statements examined for one image.
 const maxTagStatements = 1000
 
-// Where people share different parts of what a tag is, as one platform and all, so many are tried,
-// and each is given up after so long without a byte while there is another.
+// An image may be shared in several variants, such as one platform or all. At most maxSharersTried variants are tried.
+// If there are several, each is abandoned after sharerAttemptTimeout without data.
 const (
 	maxSharersTried      = 3
 	sharerAttemptTimeout = 10 * time.Second
@@ -42,7 +41,7 @@ const (
 type SharedName struct {
 	ref     upstream.Ref
 	sharers []authorlog.Sharer
-	more    int // sharers that are not listed
+	more    int // number of sharers omitted from the list
 }
 
 // Lookup reports whether target names an image of another registry, and finds who shares it. A name without a host
@@ -86,8 +85,8 @@ func (s *Sharer) FetchShared(
 	return s.FetchUpstream(ctx, ref, root, req, approve, report)
 }
 
-// resolve tells which image a name means: the one that the registry says, as long as it answers;
-// else the one on which all agree whom this user trusts. answers tells whether it did.
+// resolve returns the digest for ref. It uses the registry's result or, if the registry is unavailable, the digest on
+// which all trusted sharers agree. The boolean result reports whether the registry is available.
 func (s *Sharer) resolve(ctx context.Context, ref upstream.Ref, sharers []authorlog.Sharer, more int) (root digest.Digest, answers bool, err error) {
 	if ref.Digest != "" {
 		return ref.Digest, s.deps.Upstream != nil, nil
@@ -125,8 +124,8 @@ func (s *Sharer) resolve(ctx context.Context, ref upstream.Ref, sharers []author
 	return agreed, false, nil
 }
 
-// fromSharers fetches what a tag is as the first of these that comes: whoever shares the smallest
-// may be away. answers tells whether the registry can be asked after them.
+// fromSharers tries the shared variants of an image in order until one does not time out, because the sharers of the
+// smallest may be offline. The boolean argument says whether the caller can fall back to the registry.
 func (s *Sharer) fromSharers(ctx context.Context, shared []authorlog.Target, answers bool, req images.FetchRequest, approve images.Approve, report func(transfers.Progress)) (got images.Fetched, err error) {
 	if len(shared) > 1 {
 		soon := req
@@ -146,7 +145,7 @@ func (s *Sharer) fromSharers(ctx context.Context, shared []authorlog.Target, ans
 	return s.deps.Fetcher.FetchTarget(ctx, shared[0], req, approve, report)
 }
 
-// findShared finds what people share of what a tag is that has a platform, the smallest first.
+// findShared returns the shared variants of image root that include platform, smallest first.
 func (s *Sharer) findShared(ref upstream.Ref, root digest.Digest, platform string) (t []authorlog.Target, err error) {
 	want := "linux/" + runtime.GOARCH
 	if platform != "" {
@@ -181,7 +180,7 @@ func (s *Sharer) findShared(ref upstream.Ref, root digest.Digest, platform strin
 	default:
 		return t, fmt.Errorf("%w: nobody known to this node shares %s as %s", errdefs.ErrNotFound, ref, root)
 	}
-	// Who says it of that very tag is heard before who says it of another one.
+	// Prefer trusted sharers, then those who shared the image under the requested tag.
 	slices.SortStableFunc(all, func(a, b authorlog.Sharer) int {
 		return cmp.Or(authorlog.TrueFirst(a.Trusted, b.Trusted), authorlog.TrueFirst(a.Tag == ref.Tag, b.Tag == ref.Tag))
 	})
@@ -264,7 +263,7 @@ func (s *Sharer) FetchUpstream(
 	return got, err
 }
 
-// checkLocal sets the damaged blobs of an image aside.
+// checkLocal verifies the stored blobs of an image and quarantines damaged ones.
 func (s *Sharer) checkLocal(ctx context.Context, img *image.Image) error {
 	for _, blob := range img.Blobs {
 		if err := s.deps.Blobs.CheckCached(ctx, blob.Digest, nil); err != nil && s.deps.Puller.HasBlob(blob.Descriptor) {

@@ -11,11 +11,11 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// scansPerInterval is how often in the time between two questions about a tag it is looked which are due.
+// scansPerInterval is how often per polling interval Run looks for followed tags that are due.
 const scansPerInterval = 12
 
-// Run shares, until ctx ends, what followed tags become, and ends that what they were is given
-// when its time is over. It looks soon after the start, and not at the same moment as others.
+// Run polls followed tags, shares their new images, and stops seeding expired ones, until ctx ends. The first scan
+// runs soon after startup. Scans are jittered so that nodes do not poll at once.
 func (s *Sharer) Run(ctx context.Context) {
 	every := s.deps.Transfers.PullConfig.Follow
 	for retry.Sleep(ctx, every/scansPerInterval/2+rand.N(every/scansPerInterval+1)) {
@@ -34,7 +34,7 @@ func (s *Sharer) Run(ctx context.Context) {
 	}
 }
 
-// poll asks what a tag is now, by HEAD, and shares that if it is new.
+// poll checks a followed tag with a HEAD request, shares its image if it has changed, and saves the outcome.
 func (s *Sharer) poll(ctx context.Context, e shareEntry) {
 	unlock, err := s.nameLocks.Lock(ctx, e.name)
 	if err != nil {
@@ -46,7 +46,7 @@ func (s *Sharer) poll(ctx context.Context, e shareEntry) {
 		err = s.pollLocked(ctx, e)
 	}
 	if ctx.Err() != nil || !known {
-		return // the node stops, or it is not shared any more
+		return // the node is stopping, or the tag is no longer shared
 	}
 	if now, _, ferr := s.find(e.name, e.platform); ferr == nil {
 		e = now
@@ -61,7 +61,7 @@ func (s *Sharer) poll(ctx context.Context, e shareEntry) {
 	}
 }
 
-// pollLocked does so. The caller holds the name.
+// pollLocked shares the tag's current image if it has changed. The caller holds the lock for e.name.
 func (s *Sharer) pollLocked(ctx context.Context, e shareEntry) error {
 	ref, err := upstream.ParseRef(e.name)
 	if err != nil {
@@ -87,7 +87,7 @@ func (s *Sharer) pollLocked(ctx context.Context, e shareEntry) error {
 	return err
 }
 
-// expireOld lets go of what a tag was long ago.
+// expireOld stops seeding the previous images of a tag once their retention period has ended.
 func (s *Sharer) expireOld(ctx context.Context, e shareEntry) error {
 	now := s.deps.Clock.Now()
 	isOver := func(g seededImage) bool { return now.After(g.Until) }

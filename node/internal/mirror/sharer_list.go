@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// Shares tells what this node shares, by name.
+// Shares returns the images that this node shares, sorted by name.
 func (s *Sharer) Shares(context.Context) ([]Shared, error) {
 	all, err := s.records("")
 	if err != nil {
@@ -20,7 +20,7 @@ func (s *Sharer) Shares(context.Context) ([]Shared, error) {
 	for _, e := range all {
 		share, err := s.describe(e)
 		if errdefs.IsNotFound(err) {
-			continue // it was never signed, or is taken back
+			continue // the share was never signed, or was revoked
 		}
 		if err != nil {
 			return nil, err
@@ -30,7 +30,8 @@ func (s *Sharer) Shares(context.Context) ([]Shared, error) {
 	return out, nil
 }
 
-// describe tells what the log says of a record.
+// describe builds a Shared from e and its entry in the author's log. It returns errdefs.ErrNotFound if there is no
+// entry.
 func (s *Sharer) describe(e shareEntry) (Shared, error) {
 	places, err := s.deps.Store.Shares(e.Current.Infohash, s.deps.Me.ID, 16)
 	if err != nil {
@@ -39,7 +40,7 @@ func (s *Sharer) describe(e shareEntry) (Shared, error) {
 	for _, at := range places {
 		said, err := s.deps.Catalog.Shares.At(at, e.name)
 		if errdefs.IsNotFound(err) {
-			continue // by another name, or taken back
+			continue // shared under another name, or revoked
 		}
 		if err != nil {
 			return Shared{}, err
@@ -64,8 +65,7 @@ func (s *Sharer) describe(e shareEntry) (Shared, error) {
 	return Shared{}, fmt.Errorf("%w: your log does not say that you share %s", errdefs.ErrNotFound, e.name)
 }
 
-// Unshare ends that an image is given to others, and that its tag is followed. What was signed
-// stays in the log.
+// Unshare stops seeding a shared image and following its tag. Signed entries stay in the log.
 func (s *Sharer) Unshare(ctx context.Context, name string) error {
 	ref, err := s.parseTag(name)
 	if err != nil {

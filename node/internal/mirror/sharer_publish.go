@@ -18,15 +18,15 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// taggedImage is what a tag is, and what is shared of it.
+// taggedImage holds the root that a tag points to, and the image selected from it for sharing.
 type taggedImage struct {
 	root     image.Descriptor
 	img      *image.Image
 	platform string
 }
 
-// publish signs what the tag is, and holds and announces the image; or proposes to sign that, and
-// keeps the image until it is signed.
+// publish signs a share statement for t, then seeds and announces the image. If co-signers are needed, it creates a
+// proposal instead and retains the image until the proposal is signed.
 func (s *Sharer) publish(ctx context.Context, b imageDownload, t taggedImage, req ShareRequest) (out Shared, err error) {
 	d, err := s.deps.Seeder.DeriveTorrents(ctx, t.img, nil, func(done, total int64) {
 		b.report(transfers.Progress{Step: "hash", Item: t.img.Root.Digest.String(), Done: done, Total: total})
@@ -42,7 +42,7 @@ func (s *Sharer) publish(ctx context.Context, b imageDownload, t taggedImage, re
 		return out, fmt.Errorf("storing the torrent map: %w", err)
 	}
 	share := s.statement(b.ref, t.root, t.img, d, mapDigest)
-	// Before it is signed: what a crash leaves is held at the next start, if it was signed.
+	// Save the record before signing, so that after a crash the next start seeds the image if it was signed.
 	err = s.updateRecord(shareEntry{name: share.Name(), platform: t.platform, shareRecord: shareRecord{Follow: req.Follow, Current: seededImage{Infohash: share.Infohash, Root: t.root.Digest}}})
 	if err == nil && req.Propose {
 		err = s.deps.Publisher.RetainProposed(t.root.Digest, mapDigest)
@@ -75,8 +75,8 @@ func (s *Sharer) publish(ctx context.Context, b imageDownload, t taggedImage, re
 	return out, err
 }
 
-// OnSigned gives an image whose sharing others had to sign, now that they have. It is told of each
-// entry that was proposed.
+// OnSigned is called with the log index of each proposal that co-signers have completed. If the entry is a share,
+// OnSigned seeds and announces the image.
 func (s *Sharer) OnSigned(ctx context.Context, index uint64) error {
 	p, err := s.deps.Ledger.Prove(ctx, s.deps.Me.ID, index)
 	if err != nil {
@@ -109,7 +109,7 @@ func (s *Sharer) OnSigned(ctx context.Context, index uint64) error {
 	return nil
 }
 
-// statement is what the log will say.
+// statement builds the share statement for the author's log.
 func (s *Sharer) statement(ref upstream.Ref, root image.Descriptor, img *image.Image, d *images.DerivedTorrents, mapDigest digest.Digest) *ledger.Share {
 	label := func(key string) string { return authorlog.FirstNonEmpty(img.Annotations[key], img.Labels[key]) }
 	r := ledger.Release{

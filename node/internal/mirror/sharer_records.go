@@ -16,24 +16,24 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// allPlatforms is in the place of a platform where a tag is shared whole.
+// allPlatforms replaces the platform in a record's key if all platforms of a tag are shared.
 const allPlatforms = "*"
 
-// shareRecord is what is shared under a name.
+// shareRecord is the stored state of a shared tag.
 type shareRecord struct {
-	Follow   bool          `json:"follow,omitempty"` // and what the tag becomes
+	Follow   bool          `json:"follow,omitempty"` // also share the tag's future images
 	Added    time.Time     `json:"added"`
-	Checked  time.Time     `json:"checked,omitzero"` // when the registry told last what the tag is
-	Failed   string        `json:"failed,omitempty"` // why what it became is not shared
+	Checked  time.Time     `json:"checked,omitzero"` // when the tag was last polled
+	Failed   string        `json:"failed,omitempty"` // why the last poll or update failed
 	Current  seededImage   `json:"now"`
-	Previous []seededImage `json:"before,omitempty"` // what the tag was, given for a while yet
+	Previous []seededImage `json:"before,omitempty"` // earlier images of the tag that are still seeded
 }
 
 // seededImage is an image that is seeded for a name.
 type seededImage struct {
 	Infohash string        `json:"infohash"`
-	Root     digest.Digest `json:"root"`           // what the tag was
-	Until    time.Time     `json:"until,omitzero"` // of what it was before
+	Root     digest.Digest `json:"root"`           // the digest that the tag pointed to
+	Until    time.Time     `json:"until,omitzero"` // when seeding ends; set only for previous images
 }
 
 func decodeShareRecord(b []byte) (r shareRecord, err error) {
@@ -59,7 +59,7 @@ type shareEntry struct {
 
 func (e shareEntry) key() string { return e.name + " " + e.platform }
 
-// records are those of a name, or with "" all.
+// records returns the share records for name, or all records if name is "".
 func (s *Sharer) records(name string) (all []shareEntry, err error) {
 	prefix := ""
 	if name != "" {
@@ -106,13 +106,14 @@ func (s *Sharer) find(name, platform string) (shareEntry, bool, error) {
 	return e, err == nil, err
 }
 
-// IsShared tells whether an image is what a shared tag is now: then it stays.
+// IsShared reports whether an image is the current image of a shared tag, and so must not be evicted. It returns true
+// if the records cannot be read.
 func (s *Sharer) IsShared(infohash string) bool {
 	all, err := s.records("")
 	return err != nil || slices.ContainsFunc(all, func(e shareEntry) bool { return e.Current.Infohash == infohash })
 }
 
-// SharedAs are the names, HOST/REPO:TAG, under which an image is shared now.
+// SharedAs returns the names (HOST/REPO:TAG) under which an image is currently shared.
 func (s *Sharer) SharedAs(infohash string) (names []string, err error) {
 	all, err := s.records("")
 	for _, e := range all {
@@ -123,8 +124,8 @@ func (s *Sharer) SharedAs(infohash string) (names []string, err error) {
 	return names, err
 }
 
-// stopSeeding ends that images are given, but for what is shared by another name, what this author
-// released, and what is pinned.
+// stopSeeding stops seeding the listed images, unless they are shared under another name, released by this node's
+// author, or pinned.
 func (s *Sharer) stopSeeding(ctx context.Context, list []seededImage) error {
 	all, err := s.records("")
 	if err != nil {
@@ -158,8 +159,8 @@ func (s *Sharer) stopSeeding(ctx context.Context, list []seededImage) error {
 	return nil
 }
 
-// HoldShared holds what is shared and here but not held: a crash came in between. What was not
-// signed before one is not shared.
+// HoldShared resumes seeding shared images that are stored but not registered with the Seeder, as after a crash. It
+// skips shares that were never signed.
 func (s *Sharer) HoldShared(ctx context.Context) error {
 	all, err := s.records("")
 	if err != nil {
@@ -172,7 +173,7 @@ func (s *Sharer) HoldShared(ctx context.Context) error {
 				return err
 			}
 			if len(places) == 0 {
-				continue // the next look at the tag signs it, or whoever shares it again
+				continue // unsigned; the next poll or Share call signs it
 			}
 			said, err := s.deps.Catalog.Shares.At(places[0], g.Infohash)
 			if err != nil {

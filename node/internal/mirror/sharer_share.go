@@ -22,12 +22,12 @@ import (
 type ShareRequest struct {
 	Name   string `json:"name"`             // HOST/REPO[:TAG], or a name as in Docker: postgres:17
 	Follow bool   `json:"follow,omitempty"` // also shares later images of the tag
-	// Platform is the only platform to share, os/arch[/variant]. "": that of the node's machine.
+	// Platform is the only platform to share, as os/arch[/variant]. The default is the node's platform.
 	Platform     string `json:"platform,omitempty"`
 	AllPlatforms bool   `json:"all_platforms,omitempty"` // shares all platforms
-	// FromPrivate shares all layers, also those known only from another, private network.
+	// FromPrivate allows sharing layers that are known only from another, private network.
 	FromPrivate bool `json:"from_private,omitempty"`
-	// PrivateLayers allows only these such layers: their digests, separated by commas.
+	// PrivateLayers allows sharing only the listed layers from a private network, as comma-separated digests.
 	PrivateLayers string `json:"private_layers,omitempty"`
 	authorlog.Way
 }
@@ -35,38 +35,37 @@ type ShareRequest struct {
 // Shared is an image of another registry that this node shares.
 type Shared struct {
 	Name     string    `json:"name"`               // HOST/REPO:TAG
-	Digest   string    `json:"digest"`             // the image that the tag was
-	Platform string    `json:"platform,omitempty"` // the platform that is shared; "": all of them
-	Since    time.Time `json:"since"`              // the day since which your author says so
+	Digest   string    `json:"digest"`             // the digest that the tag pointed to
+	Platform string    `json:"platform,omitempty"` // the shared platform; empty for all platforms
+	Since    time.Time `json:"since"`              // the day on which you shared this image
 	Magnet   string    `json:"magnet"`
 	Size     int64     `json:"size"`
-	Entry    uint64    `json:"entry"` // entry in your author's log
+	Entry    uint64    `json:"entry"` // index of the entry in your log
 	Follow   bool      `json:"follow,omitempty"`
 	Came
 	State
 }
 
-// Came is what came of asking for an image to be shared.
+// Came is the outcome of a request to share an image.
 type Came struct {
-	Existed bool `json:"existed,omitempty"` // the log already said so
-	// Foreign is the number of layers left out, because their maker allows nobody else to distribute
-	// them.
+	Existed bool `json:"existed,omitempty"` // the log already had this entry
+	// Foreign is the number of non-distributable layers that were left out.
 	Foreign  int    `json:"foreign,omitempty"`
-	Proposal string `json:"proposal,omitempty"` // made for others to sign, instead of an entry
+	Proposal string `json:"proposal,omitempty"` // the proposal created for co-signers instead of an entry
 }
 
-// State is how the sharing goes on.
+// State is the current status of a shared image.
 type State struct {
-	Given   bool      `json:"given"`            // others can get it from this node now
-	Checked time.Time `json:"checked,omitzero"` // when the registry last said what a followed tag is
-	Failed  string    `json:"failed,omitempty"` // why the present image of a followed tag is not shared
+	Given   bool      `json:"given"`            // this node is seeding the image
+	Checked time.Time `json:"checked,omitzero"` // when the followed tag was last checked
+	Failed  string    `json:"failed,omitempty"` // why the followed tag's current image could not be shared
 }
 
-// oldDigestTTL is how long what a tag was is given after it moved.
+// oldDigestTTL is how long a shared tag's previous image is seeded after the tag has moved.
 const oldDigestTTL = 30 * 24 * time.Hour
 
-// Share brings an image, says in this author's log what its tag is today, and gives it to
-// everybody from then on. When it returns without error that is durable.
+// Share downloads an upstream image, records the tag's current digest in the author's log, and seeds the image to
+// everyone. The share is durable once Share returns without error.
 func (s *Sharer) Share(ctx context.Context, req ShareRequest, report func(transfers.Progress)) (Shared, error) {
 	ref, err := s.parseTag(req.Name)
 	if err != nil {
@@ -80,9 +79,9 @@ func (s *Sharer) Share(ctx context.Context, req ShareRequest, report func(transf
 	return s.share(ctx, ref, req, transfers.Reporter(report))
 }
 
-// share does so while nobody else changes what is shared under the name.
+// share implements Share. The caller holds the lock for ref's name.
 func (s *Sharer) share(ctx context.Context, ref upstream.Ref, req ShareRequest, report func(transfers.Progress)) (Shared, error) {
-	defer s.deps.Blobs.Lease()() // what comes stays until it is held
+	defer s.deps.Blobs.Lease()() // protects downloaded blobs from eviction until they are seeded
 	report(transfers.Progress{Step: "find", Item: ref.String()})
 	root, err := s.queryTag(ctx, ref)
 	if err != nil {
@@ -103,7 +102,7 @@ func (s *Sharer) share(ctx context.Context, ref upstream.Ref, req ShareRequest, 
 		return Shared{}, err
 	}
 	u, ok := s.deps.Upstream.(visibilityUpstream)
-	isWorldwide := ok && !u.IsInner(ctx, ref) // so its layers are known from there
+	isWorldwide := ok && !u.IsInner(ctx, ref) // layers from a public registry cannot leak
 	if !isWorldwide {
 		if err := s.deps.Seeder.CheckLeak(ctx, t.img.Root.Digest, req.FromPrivate, req.PrivateLayers); err != nil {
 			return Shared{}, err
@@ -112,7 +111,7 @@ func (s *Sharer) share(ctx context.Context, ref upstream.Ref, req ShareRequest, 
 	return s.publish(ctx, b, t, req)
 }
 
-// parseTag reads the name of a tag in another registry.
+// parseTag parses a reference to a tag in an upstream registry.
 func (s *Sharer) parseTag(name string) (upstream.Ref, error) {
 	ref, ok, err := s.deps.Catalog.Shares.ParseUpstreamRef(name)
 	switch {
@@ -126,13 +125,13 @@ func (s *Sharer) parseTag(name string) (upstream.Ref, error) {
 	return ref, nil
 }
 
-// queryTag asks the registry what a tag is, and whether it gives that to anybody.
+// queryTag resolves a tag in its registry. It returns errdefs.ErrNotOpen if the image requires a login.
 func (s *Sharer) queryTag(ctx context.Context, ref upstream.Ref) (root image.Descriptor, err error) {
 	if s.deps.Net == nil {
 		return root, errdefs.ErrOffline
 	}
 	ref.Digest, err = s.deps.Puller.DigestOf(ctx, ref)
-	if errors.Is(err, errdefs.ErrUpstreamDenied) { // Docker Hub says the same of names that it does not know
+	if errors.Is(err, errdefs.ErrUpstreamDenied) { // Docker Hub also denies access to unknown names
 		return root, fmt.Errorf("%w, or does not exist: %v", errdefs.ErrNotOpen, err) //nolint:errorlint // a login would not help
 	}
 	if err != nil {
@@ -153,7 +152,8 @@ func (s *Sharer) queryTag(ctx context.Context, ref upstream.Ref) (root image.Des
 	return s.deps.Puller.Document(ctx, ref)
 }
 
-// updateRecord replaces the record of a name. What the tag was before is given for a while yet.
+// updateRecord saves e as the record of its tag. If the image has changed, the previous image stays seeded for
+// oldDigestTTL.
 func (s *Sharer) updateRecord(e shareEntry) error {
 	now := s.deps.Clock.Now().UTC()
 	old, known, err := s.find(e.name, e.platform)
@@ -172,7 +172,7 @@ func (s *Sharer) updateRecord(e shareEntry) error {
 	return s.put(e)
 }
 
-// selectImage finds out what is to be shared of what a tag is, and reads its documents.
+// selectImage selects the platforms of root that req asks for, and reads their manifests.
 func (b *imageDownload) selectImage(ctx context.Context, root image.Descriptor, req ShareRequest) (taggedImage, error) {
 	t := taggedImage{root: root, platform: allPlatforms}
 	one := root
@@ -189,7 +189,7 @@ func (b *imageDownload) selectImage(ctx context.Context, root image.Descriptor, 
 		if one, err = image.Select(ctx, root, want, b.read); err != nil {
 			return t, err
 		}
-		if one.Digest != root.Digest && b.sharer.deps.Seeder.CheckIndexContains(root.Digest, one.Digest) != nil { // it is in an index in the index
+		if one.Digest != root.Digest && b.sharer.deps.Seeder.CheckIndexContains(root.Digest, one.Digest) != nil { // the manifest is in a nested index
 			one, t.platform = root, allPlatforms
 		}
 	}

@@ -20,31 +20,30 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// Who signed images of third-party registries is kept in the bucket store.Upstream, as JSON
-// in gzip:
+// Signatures of upstream images are cached in the bucket store.Upstream, as gzipped JSON:
 //
 //	signed/quay.io/org/app@sha256:…   -> {"checked":TIME,"from":{"sha256:…":[SIGNATURE,…]}}
 const (
 	signatureKey = "signed/"
 	// maxSignatureRecords bounds the images whose signatures are remembered.
 	maxSignatureRecords    = 2000
-	maxSignatureRecordSize = 1 << 20 // bytes of one; a transaction has room for two
+	maxSignatureRecordSize = 1 << 20 // in bytes; two records fit in a transaction
 )
 
-// signatureRecord is who signed an image, by the manifests that tell it.
+// signatureRecord holds an image's signatures, keyed by the manifest that contains them.
 type signatureRecord struct {
-	Checked    time.Time                            `json:"checked"` // zero: the registry did not say all
+	Checked    time.Time                            `json:"checked"` // zero if the registry's response was incomplete
 	ByManifest map[digest.Digest][]cosign.Signature `json:"from"`
-	// Public: the registry gives the image to anybody, so that neighbours may know it too.
+	// Public is set if the image needs no login, so that its signatures may be sent to neighbours.
 	Public bool `json:"open,omitempty"`
-	size   int  // of their documents, in bytes, as they are found
+	size   int  // bytes of signature data found so far
 }
 
 func newSignatureRecord() signatureRecord {
 	return signatureRecord{ByManifest: map[digest.Digest][]cosign.Signature{}}
 }
 
-// all are the signatures, each once.
+// all returns the record's signatures, sorted and without duplicates.
 func (a signatureRecord) all() []cosign.Signature {
 	all, seen := []cosign.Signature{}, map[string]bool{}
 	for _, more := range a.ByManifest {
@@ -59,7 +58,8 @@ func (a signatureRecord) all() []cosign.Signature {
 	return all
 }
 
-// loadRecord is what the registry said last; what does not read is asked for again.
+// loadRecord returns the cached signatures of ref. A missing or corrupt record is returned as empty, so that the
+// registry is queried again.
 func (s *SignatureFinder) loadRecord(ref upstream.Ref) signatureRecord {
 	a := newSignatureRecord()
 	err := s.deps.Store.Upstream().View(func(tx kv.Txn) error {
@@ -75,7 +75,7 @@ func (s *SignatureFinder) loadRecord(ref upstream.Ref) signatureRecord {
 	return a
 }
 
-// decodeSignatureRecord reads a record of who signed an image.
+// decodeSignatureRecord decodes and validates a gzipped JSON signatureRecord.
 func decodeSignatureRecord(b []byte) (signatureRecord, error) {
 	a := newSignatureRecord()
 	z, err := gzip.NewReader(bytes.NewReader(b))
@@ -100,7 +100,7 @@ func decodeSignatureRecord(b []byte) (signatureRecord, error) {
 	return a, nil
 }
 
-// mergeRecord keeps an answer. One that is not whole is added to the last one.
+// mergeRecord saves the search result a. An incomplete result is first merged with last, the previous record.
 func (s *SignatureFinder) mergeRecord(ref upstream.Ref, last, a signatureRecord) {
 	if a.Checked.IsZero() {
 		a = signatureRecord{Checked: last.Checked, ByManifest: maps.Clone(a.ByManifest), Public: last.Public}
@@ -133,8 +133,8 @@ func (s *SignatureFinder) putRecord(ref upstream.Ref, a signatureRecord) error {
 	})
 }
 
-// evictSignatureRecords forgets a part of too many records. Which does not matter: the registries
-// are asked again.
+// evictSignatureRecords deletes every 16th record if the cache is full. The choice is arbitrary, because signatures
+// can be downloaded again.
 func evictSignatureRecords(tx kv.Txn) error {
 	var all []string
 	for key := range kv.Keys(tx, signatureKey, "") {

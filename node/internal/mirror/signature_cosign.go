@@ -14,22 +14,20 @@ import (
 )
 
 const (
-	// signatureIdleTimeout is how long a registry may say nothing before whoever asks is told
-	// what is known without it.
+	// signatureIdleTimeout is how long a registry may stay silent before callers get the signatures known so far.
 	signatureIdleTimeout = 4 * time.Second
-	// signatureCooldown is how long it is left alone then.
+	// signatureCooldown is how long a registry is not queried for signatures after a timeout.
 	signatureCooldown = time.Minute
-	// signatureTTL is how long signatures that were found count, for one pull asks several times. That
-	// there are none never does: somebody may be signing.
+	// signatureTTL is how long found signatures are reused, because one pull looks them up several times. It does not
+	// apply to empty results: someone may be signing the image right now.
 	signatureTTL = 2 * time.Second
 	maxSearches  = 64
-	maxDocuments = 6 // read at once
+	maxDocuments = 6 // concurrent reads of signature documents
 )
 
-// CosignSignatures are those that a registry has of an image in it, of both forms. The
-// repository is its one name, quay.io/org/app. What the registry said last counts for a
-// while, and for as long as it cannot be asked. An error tells that there may be others:
-// with it come those that were found nevertheless.
+// CosignSignatures returns the signatures that a registry has for image d, in both of cosign's formats. repository is
+// the normalized name, such as quay.io/org/app. A cached result is used while it is fresh or the registry is
+// unreachable. An error means that the returned list may be incomplete.
 func (s *SignatureFinder) CosignSignatures(ctx context.Context, repository string, d digest.Digest) ([]cosign.Signature, error) {
 	ref, err := upstream.ParseRef(repository + "@" + d.String())
 	if err != nil {
@@ -72,8 +70,8 @@ func (s *SignatureFinder) CachedSignatures(
 	return s.loadRecord(ref).all(), nil
 }
 
-// searchSignatures asks the registry, once for all who want to know, and gives what was found
-// when it falls silent.
+// searchSignatures queries the registry for signatures. Concurrent callers share one search. If the registry stalls,
+// it returns the signatures found so far, with an error.
 func (s *SignatureFinder) searchSignatures(ctx context.Context, ref upstream.Ref, last signatureRecord) (signatureRecord, error) {
 	registry := s.deps.Registry
 	if registry == nil {

@@ -12,10 +12,10 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// Neighbours give each other what registries give to anybody.
+// Neighbours is the part of [Site] that a SignatureFinder uses to exchange signatures with nearby nodes.
 type Neighbours interface {
 	IsNeighbour(p peer.ID) bool
-	// Broadcast gives what they answer in time.
+	// Broadcast sends a request to all neighbours and returns the responses that arrive in time.
 	Broadcast(ctx context.Context, op string, question []byte) [][]byte
 }
 
@@ -48,8 +48,8 @@ func NewSignatureFinder(deps SignatureFinderDeps, log *slog.Logger) *SignatureFi
 	}
 }
 
-// StaleCount counts the answers that were old, because a registry could not be asked.
+// StaleCount returns how often cached signatures were used because a registry was unavailable.
 func (s *SignatureFinder) StaleCount() int64 { return s.stale.Load() }
 
-// Stop ends the asking.
+// Stop cancels all running signature searches.
 func (s *SignatureFinder) Stop() { s.searches.StopAll() }

@@ -17,10 +17,10 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// MaxSignaturesResponse bounds what a neighbour tells of who signed an image, in bytes.
+// MaxSignaturesResponse is the maximum size of a neighbour's list of signatures, in bytes.
 const MaxSignaturesResponse = 256 << 10
 
-// signaturesRequest asks a neighbour who signed an image, by its digest.
+// signaturesRequest asks a neighbour for the signatures of an image.
 type signaturesRequest struct {
 	Digest digest.Digest `json:"digest"`
 }
@@ -29,13 +29,13 @@ type signaturesResponse struct {
 	Signatures []cosign.Signature `json:"signatures"`
 }
 
-// signatureVisibility is a Registry that knows what it gives to anybody.
+// signatureVisibility is a Registry that can check whether an image is available without a login.
 type signatureVisibility interface {
 	HasLogin(ref upstream.Ref) bool
 	IsOpen(ctx context.Context, ref upstream.Ref) (bool, error)
 }
 
-// isPublic reports whether anybody may know what a registry says of an image.
+// isPublic reports whether the image ref is available without a login, so that its signatures may be disclosed.
 func isPublic(ctx context.Context, r Registry, ref upstream.Ref) bool {
 	u, ok := r.(signatureVisibility)
 	if !ok {
@@ -48,8 +48,8 @@ func isPublic(ctx context.Context, r Registry, ref upstream.Ref) bool {
 	return open && err == nil
 }
 
-// queryNeighbours adds the signatures that neighbours know of, for a registry that is away. They
-// prove themselves; that somebody knows of none means nothing.
+// queryNeighbours adds the signatures that neighbours have to found, as a fallback for an unreachable registry.
+// Neighbours need not be trusted, because signatures are verified later. An empty response proves nothing.
 func (s *SignatureFinder) queryNeighbours(ctx context.Context, ref upstream.Ref, last, found signatureRecord) {
 	if s.deps.Site == nil {
 		return
@@ -62,8 +62,7 @@ func (s *SignatureFinder) queryNeighbours(ctx context.Context, ref upstream.Ref,
 			continue
 		}
 		for _, one := range all {
-			// Under a name that no manifest of the registry can have, which would be
-			// taken for read.
+			// Use a key that cannot be a real manifest's digest, or a later search would skip that manifest as cached.
 			from := digest.FromString("told by a neighbour\n" + string(one.Signature) + string(one.Payload))
 			if heard.ByManifest[from] == nil {
 				heard.ByManifest[from] = []cosign.Signature{one}
@@ -74,12 +73,12 @@ func (s *SignatureFinder) queryNeighbours(ctx context.Context, ref upstream.Ref,
 	for from, all := range heard.ByManifest {
 		found.ByManifest[from] = all
 	}
-	if size > 0 && size <= MaxSignaturesResponse { // else somebody tells too much
+	if size > 0 && size <= MaxSignaturesResponse { // do not cache a flood of signatures
 		s.mergeRecord(ref, last, signatureRecord{ByManifest: found.ByManifest})
 	}
 }
 
-// decodeSignaturesResponse reads what a neighbour knows of who signed an image.
+// decodeSignaturesResponse decodes a neighbour's list of signatures, and checks that each refers to image d.
 func decodeSignaturesResponse(b []byte, d digest.Digest) ([]cosign.Signature, error) {
 	var a signaturesResponse
 	if len(b) > MaxSignaturesResponse {
@@ -96,7 +95,7 @@ func decodeSignaturesResponse(b []byte, d digest.Digest) ([]cosign.Signature, er
 	return a.Signatures, nil
 }
 
-// HandleSignatures tells a neighbour who signed an image, as far as registries tell that to anybody.
+// HandleSignatures responds to a neighbour with the cached signatures of a public image.
 func (s *SignatureFinder) HandleSignatures(_ context.Context, from peer.ID, req []byte) ([]byte, error) {
 	var q signaturesRequest
 	if err := peers.DecodeStrict(req, &q); err != nil {
@@ -123,7 +122,7 @@ func (s *SignatureFinder) HandleSignatures(_ context.Context, from peer.ID, req 
 	return peers.Encode(a), nil
 }
 
-// publicSignatures is what open repositories say of an image, whatever it is called there.
+// publicSignatures returns the cached signatures of image d from all public repositories.
 func (s *SignatureFinder) publicSignatures(d digest.Digest) (signatureRecord, error) {
 	all := newSignatureRecord()
 	err := s.deps.Store.Upstream().View(func(tx kv.Txn) error {

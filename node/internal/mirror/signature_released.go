@@ -116,7 +116,7 @@ type signatureWalk struct {
 	get    func(d digest.Digest, limit int64) ([]byte, error)
 	budget int // bytes left to read
 	found  []cosign.Signature
-	err    error // the last one
+	err    error // the most recent error
 }
 
 // visit collects the signatures in a manifest, or returns the entries of an index.
@@ -127,7 +127,7 @@ func (w *signatureWalk) visit(mediaType string, d digest.Digest) []image.Descrip
 	}
 	for _, l := range doc.Layers {
 		if limit := documentLimit(l); l.Size <= limit {
-			more, _ := signaturesIn(l, w.blob(l.Digest, limit)) // a malformed signature is none
+			more, _ := signaturesIn(l, w.blob(l.Digest, limit)) // malformed signatures are ignored
 			w.found = append(w.found, more...)
 		}
 	}

@@ -20,7 +20,7 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// Registry is what is asked of a registry.
+// Registry is the registry client that a SignatureFinder uses.
 type Registry interface {
 	Head(ctx context.Context, ref upstream.Ref) (digest.Digest, error)
 	Manifest(ctx context.Context, ref upstream.Ref) (image.Descriptor, []byte, error)
@@ -28,29 +28,29 @@ type Registry interface {
 	Document(ctx context.Context, ref upstream.Ref, d digest.Digest, max int64) ([]byte, error)
 }
 
-// maxSignatureBytes bounds the documents of the signatures of one image, in bytes.
+// maxSignatureBytes limits the total size of one image's signature data, in bytes.
 const maxSignatureBytes = 32 << 20
 
 var errSignaturesTooLarge = fmt.Errorf("%w: the signatures of an image have more than %d bytes", errdefs.ErrUpstream, maxSignatureBytes)
 
-// signatureSearch asks a registry for the signatures of an image, where cosign and others leave them:
+// signatureSearch queries a registry for an image's signatures, in the places where cosign and others store them:
 //
-//	GET /v2/org/app/manifests/sha256-….sig    the old form
-//	GET /v2/org/app/referrers/sha256:…        the new one
-//	GET /v2/org/app/manifests/sha256-…        the same, in registries without such lists
+//	GET /v2/org/app/manifests/sha256-….sig    cosign's legacy tag
+//	GET /v2/org/app/referrers/sha256:…        the referrers API
+//	GET /v2/org/app/manifests/sha256-…        the fallback tag, for registries without that API
 type signatureSearch struct {
 	finder   *SignatureFinder
 	registry Registry
-	ref      upstream.Ref // with the digest
+	ref      upstream.Ref // includes the image's digest
 	last     signatureRecord
 
-	lastResponse atomic.Int64 // when the registry said something last, in nanoseconds since 1970
+	lastResponse atomic.Int64 // time of the registry's last response, in Unix nanoseconds
 	slots        chan struct{}
 	wg           sync.WaitGroup
 
 	mu    sync.Mutex
 	found signatureRecord
-	err   error // the first
+	err   error // the first error
 }
 
 func newSignatureSearch(x *SignatureFinder, registry Registry, ref upstream.Ref, last signatureRecord) *signatureSearch {
@@ -70,7 +70,7 @@ func (s *signatureSearch) snapshot() signatureRecord {
 	return signatureRecord{Checked: s.found.Checked, ByManifest: maps.Clone(s.found.ByManifest)}
 }
 
-// run finds what there is, and keeps it: after a failure the next search goes on from it.
+// run searches for signatures and caches them. It also caches partial results, so that the next search can resume.
 func (s *signatureSearch) run(ctx context.Context) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -101,7 +101,7 @@ func (s *signatureSearch) run(ctx context.Context) error {
 	return s.err
 }
 
-// request makes a request, one of a few at a time.
+// request calls the function, limiting concurrent registry requests to maxDocuments.
 func (s *signatureSearch) request(ctx context.Context, request func() error) error {
 	select {
 	case s.slots <- struct{}{}:
@@ -113,7 +113,7 @@ func (s *signatureSearch) request(ctx context.Context, request func() error) err
 	return request()
 }
 
-// recordError notes why something was not found out.
+// recordError saves the search's first error. It ignores missing or invalid content.
 func (s *signatureSearch) recordError(err error) {
 	if err == nil || isMissing(err) {
 		return
@@ -125,8 +125,8 @@ func (s *signatureSearch) recordError(err error) {
 	}
 }
 
-// readLegacyTag reads the manifest with the signatures of the old form. Registries do not count
-// questions by HEAD.
+// readLegacyTag reads the signatures under cosign's legacy .sig tag. It revalidates cached signatures with HEAD, which
+// does not count against rate limits.
 func (s *signatureSearch) readLegacyTag(ctx context.Context) {
 	ref := s.ref
 	ref.Digest, ref.Tag = "", image.ReferrersTag(s.ref.Digest)+".sig"
@@ -140,7 +140,7 @@ func (s *signatureSearch) readLegacyTag(ctx context.Context) {
 	s.readManifest(ctx, ref)
 }
 
-// readReferrers reads what the registry lists as referring to the image.
+// readReferrers reads the signatures that the registry's referrers API lists.
 func (s *signatureSearch) readReferrers(ctx context.Context) {
 	for page, err := range s.registry.ReferrerPages(ctx, s.ref, "") {
 		s.touch()
@@ -149,7 +149,8 @@ func (s *signatureSearch) readReferrers(ctx context.Context) {
 	}
 }
 
-// readReferrersTag reads the list that clients keep where the registry has none.
+// readReferrersTag reads the signatures under the fallback tag, which clients maintain if the registry has no
+// referrers API.
 func (s *signatureSearch) readReferrersTag(ctx context.Context) {
 	ref := s.ref
 	ref.Digest, ref.Tag = "", image.ReferrersTag(s.ref.Digest)
@@ -166,7 +167,7 @@ func (s *signatureSearch) readReferrersTag(ctx context.Context) {
 	}
 }
 
-// readCandidates reads those of a list that may be signatures.
+// readCandidates starts reading the referrers in list that may be signatures.
 func (s *signatureSearch) readCandidates(ctx context.Context, list []image.Descriptor) {
 	for _, d := range list {
 		if image.IsManifest(d.MediaType) && cosign.MayBe(d.ArtifactType, d.Annotations) && !s.reuseCached(d.Digest) {
@@ -177,7 +178,8 @@ func (s *signatureSearch) readCandidates(ctx context.Context, list []image.Descr
 	}
 }
 
-// reuseCached tells whether it is known what a manifest has, and notes that the registry has it still.
+// reuseCached reports whether the signatures in manifest d are already known, and carries them over from the previous
+// search if so.
 func (s *signatureSearch) reuseCached(d digest.Digest) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -205,7 +207,7 @@ func (s *signatureSearch) readManifest(ctx context.Context, ref upstream.Ref) {
 	}
 	doc, err := image.Parse(d.MediaType, b)
 	if err != nil || doc.Kind != image.KindManifest {
-		return // it is in nobody's way
+		return // ignore anything that is not a valid manifest
 	}
 	of, err := s.readPayloads(ctx, doc.Layers)
 	if err != nil {
@@ -234,8 +236,8 @@ func (s *signatureSearch) readManifest(ctx context.Context, ref upstream.Ref) {
 	s.found.ByManifest[d.Digest] = all
 }
 
-// readPayloads reads the blobs of layers that may be signatures, each once: payloads are often
-// the same. What the registry does not have as it should be is left out.
+// readPayloads downloads the layers that may be signatures. It reads each digest once, because payloads are often
+// identical, and skips missing or invalid blobs.
 func (s *signatureSearch) readPayloads(ctx context.Context, layers []image.Descriptor) (map[digest.Digest][]byte, error) {
 	of := map[digest.Digest][]byte{}
 	for _, all := range s.last.ByManifest {
@@ -269,7 +271,8 @@ func (s *signatureSearch) readPayloads(ctx context.Context, layers []image.Descr
 	return of, g.Wait()
 }
 
-// documentLimit bounds the document of a layer; -1: it is no signature of a key.
+// documentLimit returns the maximum size of a signature layer, or -1 if l is neither a bundle nor a key-based
+// signature.
 func documentLimit(l image.Descriptor) int64 {
 	switch {
 	case cosign.IsBundle(l.MediaType):
@@ -294,8 +297,8 @@ func signaturesIn(l image.Descriptor, b []byte) ([]cosign.Signature, error) {
 	return []cosign.Signature{one}, nil
 }
 
-// isMissing tells of what a registry lists and does not have, or not as it should be: that
-// hinders nobody from seeing the rest.
+// isMissing reports whether err means missing, invalid or oversized content. Such errors do not fail a signature
+// search.
 func isMissing(err error) bool {
 	return errors.Is(err, upstream.ErrNotFound) || errors.Is(err, image.ErrBadManifest) || errors.Is(err, image.ErrTooLarge)
 }

@@ -18,23 +18,23 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// SiteNetwork is what the network tells of neighbours.
+// SiteNetwork is the part of the p2p network that a Site uses to identify and reach neighbours.
 type SiteNetwork interface {
 	// IsNear reports whether a connected peer is on this machine or its local network.
 	IsNear(p peer.ID) bool
-	// IsNamed reports whether the user of this node named the peer to join by.
+	// IsNamed reports whether the user configured p as a bootstrap peer.
 	IsNamed(p peer.ID) bool
-	// Favour keeps the connections to a peer before those to others.
+	// Favour gives the connections to p priority when connections are pruned.
 	Favour(p peer.ID)
-	// Card tells how a peer can be reached, as it signed it, and Meet has that remembered
-	// for some minutes.
+	// Card returns p's signed peer record, which has its addresses. Meet adds such a record to the address book for a
+	// few minutes.
 	Card(p peer.ID) []byte
 	Meet(p peer.ID, card []byte) error
-	// OpenStream opens a stream, which Give takes at the other end.
+	// OpenStream opens a stream to p, which handles it with [Site.ServeStream].
 	OpenStream(ctx context.Context, p peer.ID) (net.Conn, error)
 }
 
-// sameHostChecker is what an Around also tells where it knows which peers run on this machine.
+// sameHostChecker is an optional interface of SiteNetwork that reports whether a peer runs on this machine.
 type sameHostChecker interface{ IsHere(p peer.ID) bool }
 
 // SiteDeps are the dependencies of [Site].
@@ -65,7 +65,7 @@ type Site struct {
 
 	mu      sync.Mutex
 	wants   map[digest.Digest]*Want
-	uploads map[digest.Digest]map[peer.ID]int // who takes what from here, by streams
+	uploads map[digest.Digest]map[peer.ID]int // number of open upload streams, by blob and peer
 }
 
 // NewSite returns a Site. It reads the site secret, but contacts no peer.
@@ -82,24 +82,25 @@ func NewSite(cfg Config, deps SiteDeps, log *slog.Logger) (_ *Site, err error) {
 	return s, err
 }
 
-// isEnabled reports whether this node has to do with neighbours now.
+// isEnabled reports whether the exchange with neighbours is turned on, online and not paused.
 func (s *Site) isEnabled() bool {
 	return !s.cfg.Off && s.deps.SiteNetwork != nil && s.deps.Net != nil && !s.deps.Pause.Active()
 }
 
-// IsNeighbour reports whether a connected peer is one.
+// IsNeighbour reports whether connected peer p is on the local network or a site member. It is false while the
+// exchange with neighbours is disabled.
 func (s *Site) IsNeighbour(p peer.ID) bool {
 	return s.isEnabled() && (s.deps.SiteNetwork.IsNear(p) || s.IsMember(p))
 }
 
-// isOnIntranet reports whether a neighbour can be expected to reach the registries in private networks that
-// this node reaches: who is merely on the same local network may be a guest in it.
+// isOnIntranet reports whether p is assumed to have access to the same intranet registries as this node. That holds
+// for site members and peers on this machine. Other peers on the local network may be visitors.
 func (s *Site) isOnIntranet(p peer.ID) bool {
 	local, ok := s.deps.SiteNetwork.(sameHostChecker)
 	return s.IsMember(p) || ok && local.IsHere(p)
 }
 
-// neighbours are those who can be asked now.
+// neighbours returns the connected neighbours that are not in a cooldown.
 func (s *Site) neighbours() (out []peer.ID) {
 	if !s.isEnabled() {
 		return nil
@@ -113,7 +114,7 @@ func (s *Site) neighbours() (out []peer.ID) {
 	return out
 }
 
-// HasNeighbours reports whether anybody can be asked now.
+// HasNeighbours reports whether any neighbour can currently be queried.
 func (s *Site) HasNeighbours() bool { return len(s.neighbours()) > 0 }
 
 // maxNeighboursQueried bounds the neighbours asked for one blob.

@@ -7,7 +7,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 )
 
-// Broadcast asks all neighbours the same, and gives what they answer in time.
+// Broadcast sends a request to all neighbours and returns the responses that arrive in time.
 func (s *Site) Broadcast(ctx context.Context, op string, question []byte) (answers [][]byte) {
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.AnswerWithin)
 	defer cancel()

@@ -13,34 +13,33 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// Config is with whom a node shares. The zero value is the default: with the local network.
+// Config controls with which nodes a node exchanges cached blobs. The zero value means the local network.
 type Config struct {
-	// Off shares with nobody.
+	// Off disables the exchange with neighbours.
 	Off bool
-	// Name is that of a site, 1-64 characters, whose members are neighbours wherever they
-	// are; capitals count for nothing. "off", "no" and "false" are Off. Default: none.
+	// Name is the site's name: 1-64 characters, case-insensitive. A site's members are neighbours on any network.
+	// "off", "no" and "false" mean Off. Default: no site.
 	Name string
-	// SecretFile has what all members of the site know, and nobody else: a text of 16
-	// characters to 4 KiB. Required with Name, except in a private network.
+	// SecretFile is the file with the secret that the site's members share: text of 16 characters to 4 KiB. It is
+	// required with Name, except in a private network.
 	SecretFile string
-	// NetworkSecret stands for SecretFile in a private network. The node sets it.
+	// NetworkSecret is the private network's secret, used if SecretFile is empty. The node sets it.
 	NetworkSecret string
-	// Machine is what members call this machine. Default: they know its peer ID.
+	// Machine is the name under which site members see this machine. Default: its peer ID.
 	Machine string
-	// AnswerWithin is how long neighbours are waited for, and three times that, at least
-	// 3 s, where one gives nothing of what it has. Default 1 s: with less, busy machines would each ask the registry.
+	// AnswerWithin is the timeout for neighbours' responses. A stalled download times out after three times as long,
+	// and at least 3 s. Default 1 s: with less, busy machines would each go to the registry.
 	AnswerWithin time.Duration
-	// LoginValid is how long members give this node layers of an image behind a login while its registry
-	// cannot be asked, and this node them: since the registry gave the image last. Default 24 h, at most a
-	// year; below 0: never.
+	// LoginValid is how long after the last successful access members keep exchanging an image that requires a login,
+	// while its registry is unreachable. Default 24 h, at most a year. A negative value disables this.
 	LoginValid time.Duration
-	// NoPreheat has members unable to have this node fetch images.
+	// NoPreheat rejects members' requests to prefetch images.
 	NoPreheat bool
 }
 
 const (
 	defaultLoginValid = 24 * time.Hour
-	// MaxLoginValid is the most for Config.LoginValid.
+	// MaxLoginValid is the maximum of Config.LoginValid.
 	MaxLoginValid = 366 * 24 * time.Hour
 )
 
@@ -50,7 +49,7 @@ const (
 	maxSecret = 4 << 10
 )
 
-// normalized gives Off and Name as they were meant, and the default.
+// normalized returns c with defaults applied, Name in canonical form, and names such as "off" converted to Off.
 func (c Config) normalized() Config {
 	if c.AnswerWithin <= 0 {
 		c.AnswerWithin = time.Second
@@ -71,7 +70,7 @@ func (c Config) normalized() Config {
 	return c
 }
 
-// Validate tells what is wrong, but for what is in the file.
+// Validate checks the configuration. It does not read SecretFile.
 func (c Config) Validate() error {
 	c = c.normalized()
 	switch n := utf8.RuneCountInString(c.Name); {
@@ -87,8 +86,8 @@ func (c Config) Validate() error {
 	return nil
 }
 
-// readSecret gives the text in the file, without what editors leave around it. Who may read
-// the file is not judged: Kubernetes mounts secrets for all.
+// readSecret reads the site secret from a file and trims surrounding whitespace. It does not check the file's
+// permissions, because Kubernetes mounts secrets world-readable.
 func readSecret(name string) ([]byte, error) {
 	text, err := typed.ReadFile(name, maxSecret)
 	if err != nil {

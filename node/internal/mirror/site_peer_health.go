@@ -10,16 +10,16 @@ import (
 )
 
 const (
-	// neighbourCooldown is how long a neighbour is not asked who did not answer, or gave nothing. When
-	// it asks for something itself, it is back.
+	// neighbourCooldown is how long a neighbour is skipped after it timed out or sent no data. A request from the
+	// neighbour ends the cooldown.
 	neighbourCooldown = 30 * time.Second
-	// corruptCooldown is how long nothing is taken from one that gave wrong bytes. It may have been
-	// deceived itself, so that is all.
+	// corruptCooldown is how long a neighbour is skipped after it sent corrupt data. There is no further penalty,
+	// because the neighbour may have been deceived itself.
 	corruptCooldown = time.Hour
-	// accusedCooldown is that for one that others say wrong bytes came from, or that gave a part
-	// of what was wrong: who lies about that keeps nobody out for long.
+	// accusedCooldown is how long a neighbour is skipped if a relay named it as the source of corrupt data, or if it
+	// sent only part of a corrupt blob. It is short to limit the effect of false accusations.
 	accusedCooldown = 10 * time.Minute
-	// unsupportedCooldown is how long one is left alone that does not know these questions.
+	// unsupportedCooldown is how long a neighbour is skipped after an invalid response to a seek request.
 	unsupportedCooldown = 10 * time.Minute
 
 	maxPeerHealthEntries = 4096
@@ -30,8 +30,8 @@ type peerHealth struct {
 	mu           sync.Mutex // makes changes to several states atomic
 	unresponsive *expiries
 	corrupt      *expiries
-	suspect      *expiries // will be blamed for the next wrong bytes
-	verified     *expiries // may send unencrypted
+	suspect      *expiries // peers that will be blamed if they send corrupt data again
+	verified     *expiries // peers that sent valid data and may use plaintext streams
 }
 
 func newPeerHealth() *peerHealth {

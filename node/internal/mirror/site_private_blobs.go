@@ -13,18 +13,19 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// What registries gave to this node's logins is kept in the bucket store.Upstream, without values:
+// loginKey is the key prefix for blobs that this node downloaded with a login. The keys are in the bucket
+// store.Upstream and have no values:
 //
 //	login/HOST sha256:…
 const loginKey = "login/"
 
-// privateBlobs are the blobs that registries gave to this node's logins, and who may have them from here.
+// privateBlobs tracks the blobs that were downloaded with a login, and the permits that give members access to them.
 type privateBlobs struct {
 	mu          sync.Mutex
-	hosts       map[digest.Digest][]string // the registries that gave a blob
-	dirty       map[privateBlob]bool       // what is not written down yet; false: it is gone
+	hosts       map[digest.Digest][]string // the registries that served each blob
+	dirty       map[privateBlob]bool       // unsaved changes: true if added, false if removed
 	peerPermits map[peer.ID][]peerPermit
-	sentPermits map[peer.ID]map[string]time.Time // who heard of this node's permits
+	sentPermits map[peer.ID]map[string]time.Time // when each of this node's permits was sent to each member
 }
 
 // lazyInit makes the maps. The caller holds mu.
@@ -37,13 +38,13 @@ func (b *privateBlobs) lazyInit() {
 	}
 }
 
-// loginVisibility is a blob at a registry.
+// privateBlob identifies a blob that requires a login, and the registry that served it.
 type privateBlob struct {
 	host string
 	blob digest.Digest
 }
 
-// markPrivate notes that a registry gave a blob to a login of this node.
+// markPrivate records that host served blob d to this node's login.
 func (s *Site) markPrivate(host string, d digest.Digest) {
 	if !s.HasSecret() || host == "" {
 		return
@@ -59,15 +60,15 @@ func (s *Site) markPrivate(host string, d digest.Digest) {
 	b.dirty[privateBlob{host, d}] = true
 }
 
-// isPrivate reports whether a registry is known to have given a blob to a login of this node.
+// isPrivate reports whether host is known to have served blob d to this node's login.
 func (s *Site) isPrivate(host string, d digest.Digest) bool {
 	s.private.mu.Lock()
 	defer s.private.mu.Unlock()
 	return slices.Contains(s.private.hosts[d], host)
 }
 
-// ensurePrivateCapacity makes room where too many blobs are remembered: those go that are not here any more. The
-// caller holds mu.
+// ensurePrivateCapacity reports whether another private blob can be recorded. If the table is full, it first forgets
+// blobs that are no longer stored. The caller holds s.private.mu.
 func (s *Site) ensurePrivateCapacity() bool {
 	if len(s.private.hosts) < maxShared {
 		return true
@@ -88,7 +89,7 @@ func (s *Site) prunePrivate() {
 	}
 }
 
-// loadPrivate reads what was written down.
+// loadPrivate loads the list of private blobs from the store.
 func (s *Site) loadPrivate() error {
 	b := &s.private
 	b.mu.Lock()
@@ -106,13 +107,13 @@ func (s *Site) loadPrivate() error {
 	return err
 }
 
-// savePrivate writes down what is new. What a crash loses is found out again when it is pulled.
+// savePrivate saves changes to the list of private blobs. Entries lost in a crash are restored by the next pull.
 func (s *Site) savePrivate() {
 	s.private.mu.Lock()
 	news := s.private.dirty
 	s.private.dirty = nil
 	s.private.mu.Unlock()
-	const atOnce = 10_000 // a transaction has room for so many
+	const atOnce = 10_000 // keys that fit in one transaction
 	for some := range slices.Chunk(slices.Collect(maps.Keys(news)), atOnce) {
 		err := s.deps.Store.Upstream().Update(func(tx kv.Txn) error {
 			for _, k := range some {

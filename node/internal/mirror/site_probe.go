@@ -8,10 +8,10 @@ import (
 	"github.com/dockchains/dockchain/node/internal/peers"
 )
 
-// probeOffset is the At of who wants to know of a blob, and claims nothing.
+// probeOffset is the seekRequest.Offset of a node that only checks for a blob, and is not about to download it.
 const probeOffset = -1
 
-// NeighbourHas reports whether a neighbour has a blob, or brings it.
+// NeighbourHas reports whether a neighbour has blob d or is downloading it.
 func (s *Site) NeighbourHas(ctx context.Context, d digest.Digest) bool {
 	around := s.neighbours()
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.AnswerWithin)

@@ -12,27 +12,27 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// What registries gave to anybody is kept in the bucket store.Upstream, without values:
+// Blobs that need no login are listed in the bucket store.Upstream, as keys without values:
 //
-//	open/sha256:…    to anybody
-//	inner/sha256:…   to anybody who can reach it, and it is in a private network
+//	open/sha256:…    from a public registry
+//	inner/sha256:…   from an intranet registry
 const (
 	publicBlobKey   = "open/"
 	intranetBlobKey = "inner/"
 )
 
-// maxShared bounds the blobs remembered as open to neighbours.
+// maxShared limits the number of blobs recorded as available to neighbours.
 const maxShared = 200_000
 
-// sharedBlobs are the blobs that a registry gives to anybody.
+// sharedBlobs tracks the blobs that need no login, and so may be served to neighbours.
 type sharedBlobs struct {
 	mu     sync.Mutex
 	all    map[digest.Digest]Audience // AudiencePublic or AudienceIntranet
-	dirty  map[digest.Digest]Audience // what is not written down yet; AudienceUnknown: it is shared no more
-	served map[digest.Digest]struct{} // to neighbours, since Given
+	dirty  map[digest.Digest]Audience // unsaved changes; AudienceUnknown means removed
+	served map[digest.Digest]struct{} // blobs served to neighbours since the last DrainServed
 }
 
-// lock is mu.Lock. The zero value is ready for use.
+// lock locks mu and initializes the maps on first use.
 func (sh *sharedBlobs) lock() {
 	sh.mu.Lock()
 	if sh.all == nil {
@@ -40,17 +40,17 @@ func (sh *sharedBlobs) lock() {
 	}
 }
 
-// Share lets neighbours have blobs, whenever they are here whole.
+// Share allows all neighbours to download the given blobs once they are stored.
 func (s *Site) Share(blobs ...digest.Digest) { s.shareAs(AudiencePublic, blobs...) }
 
-// ShareWithMembers lets members of the site have them.
+// ShareWithMembers allows site members, and peers on this machine, to download the given blobs.
 func (s *Site) ShareWithMembers(blobs ...digest.Digest) { s.shareAs(AudienceIntranet, blobs...) }
 
-// Unshare does not any more.
+// Unshare withdraws neighbours' access to the given blobs.
 func (s *Site) Unshare(blobs ...digest.Digest) { s.share(AudienceUnknown, blobs) }
 
-// shareAs lets neighbours have blobs if a registry gives them to anybody, or those inside its network.
-// What one registry gives to all stays so.
+// shareAs makes blobs available to an audience, if that is AudiencePublic or AudienceIntranet. A public blob is never
+// downgraded.
 func (s *Site) shareAs(to Audience, blobs ...digest.Digest) {
 	if to == AudiencePublic || to == AudienceIntranet {
 		s.share(to, blobs)
@@ -81,7 +81,7 @@ func (s *Site) share(to Audience, blobs []digest.Digest) {
 	}
 }
 
-// pruneShared forgets what is not here any more. The caller holds mu.
+// pruneShared forgets shared blobs that are no longer stored. The caller holds s.shared.mu.
 func (s *Site) pruneShared() {
 	for d := range s.shared.all {
 		if _, err := s.deps.Blobs.Stat(d); err != nil {
@@ -91,7 +91,7 @@ func (s *Site) pruneShared() {
 	}
 }
 
-// LoadShared reads what was written down.
+// LoadShared loads the lists of shared and private blobs from the store.
 func (s *Site) LoadShared() error {
 	sh := &s.shared
 	sh.lock()
@@ -109,14 +109,15 @@ func (s *Site) LoadShared() error {
 	return errors.Join(err, s.loadPrivate())
 }
 
-// SaveShared writes down what is new. What a crash loses is shared again when it is pulled.
+// SaveShared saves changes to the lists of shared and private blobs. Entries lost in a crash are restored by the next
+// pull.
 func (s *Site) SaveShared() {
 	s.savePrivate()
 	s.shared.lock()
 	news := maps.Clone(s.shared.dirty)
 	clear(s.shared.dirty)
 	s.shared.mu.Unlock()
-	const atOnce = 10_000 // a transaction has room for so many
+	const atOnce = 10_000 // blobs that fit in one transaction
 	for some := range slices.Chunk(slices.Collect(maps.Keys(news)), atOnce) {
 		err := s.deps.Store.Upstream().Update(func(tx kv.Txn) error {
 			for _, d := range some {
@@ -138,8 +139,8 @@ func (s *Site) SaveShared() {
 	}
 }
 
-// canServe reports whether a neighbour may have a blob that is here whole, and how long it is. It
-// stays for who asks for it next.
+// canServe reports whether blob d is stored and p may download it, and returns its size. It marks the blob as used, so
+// that it is not collected before the download.
 func (s *Site) canServe(d digest.Digest, p peer.ID) (size int64, ok bool) {
 	s.shared.lock()
 	to := s.shared.all[d]
@@ -159,14 +160,14 @@ func (s *Site) IsShared(d digest.Digest) bool {
 	return is
 }
 
-// recordServed notes that a neighbour takes a blob.
+// recordServed records that a neighbour is downloading blob d.
 func (s *Site) recordServed(d digest.Digest) {
 	s.shared.lock()
 	defer s.shared.mu.Unlock()
 	s.shared.served[d] = struct{}{}
 }
 
-// DrainServed are the blobs that neighbours took since it was asked last.
+// DrainServed returns the blobs served to neighbours since the previous call.
 func (s *Site) DrainServed() map[digest.Digest]struct{} {
 	s.shared.lock()
 	defer s.shared.mu.Unlock()

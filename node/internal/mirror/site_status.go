@@ -8,19 +8,19 @@ import (
 	"github.com/dockchains/dockchain/node/internal/peers"
 )
 
-// Status describes the nodes with which a running node shares what registries sent.
+// Status describes the neighbours with which a running node exchanges cached images.
 type Status struct {
-	Off        bool   `json:"off,omitempty"`  // nothing is shared
-	Name       string `json:"name,omitempty"` // name of the site; none: the local network
+	Off        bool   `json:"off,omitempty"`  // the exchange with neighbours is disabled
+	Name       string `json:"name,omitempty"` // the site's name; empty if only the local network is used
 	Neighbours int    `json:"neighbours"`     // number of connected neighbours
-	// Members is the number of those that proved the site's secret, on the local network or elsewhere.
+	// Members is the number of neighbours, on any network, that proved that they know the site's secret.
 	Members int      `json:"members"`
 	Differ  []string `json:"differ,omitempty"` // connected peers with the same site name and another secret
 	// Since is when the node began to look for members.
 	Since *time.Time `json:"since,omitempty"`
 }
 
-// Status tells who is there now.
+// Status returns the site's name and the current numbers of neighbours and members.
 func (s *Site) Status() Status {
 	out := Status{Off: s.cfg.Off, Name: s.members.site}
 	if s.cfg.Off || s.deps.Net == nil || s.deps.SiteNetwork == nil {
@@ -52,13 +52,13 @@ func (m *memberSet) mismatchedPeers() []string {
 	return peers.PeerStrings(ids)
 }
 
-// What a connected peer is to this node.
+// Values of peers.PeerStatus.Site: a connected peer's relation to this node.
 const (
 	roleMember    = "member"
 	roleNeighbour = "neighbour"
 )
 
-// AnnotatePeers notes in a list of peers who is a neighbour, and who a member of the site.
+// AnnotatePeers sets the Site field of the peers in list that are neighbours or site members.
 func (s *Site) AnnotatePeers(list []peers.PeerStatus) {
 	if s.cfg.Off || s.deps.SiteNetwork == nil {
 		return

@@ -17,24 +17,25 @@ import (
 )
 
 const (
-	// headerTimeout bounds the first line of a stream.
+	// headerTimeout limits the wait for a stream's request line.
 	headerTimeout = 10 * time.Second
-	// uploadIdleTimeout is how long a taker may take nothing of what is here.
+	// uploadIdleTimeout is how long a downloader may stop reading before the upload is aborted.
 	uploadIdleTimeout = 30 * time.Second
-	// sendChunkSize is sent at once.
+	// sendChunkSize is the maximum number of bytes per write.
 	sendChunkSize = 1 << 20
-	// minSendSize is how much of what is coming is sent at once. Less waits until flushDelay
-	// after the last: small packets would wake this node and all after it all the time.
+	// minSendSize is how many bytes of a running download are batched before they are relayed. Smaller amounts wait
+	// until flushDelay after the previous send, because small packets would constantly wake every node in the relay
+	// chain.
 	minSendSize = 256 << 10
 	flushDelay  = 100 * time.Millisecond
 )
 
-// fileSender sends a part of a file without copying it, where the system can.
+// fileSender is a connection that can send a range of a file with zero-copy I/O, if the system supports it.
 type fileSender interface {
 	SendFile(head []byte, f *os.File, off, n int64) error
 }
 
-// ServeStream serves a stream that a neighbour opened to take a blob, and closes it.
+// ServeStream handles a stream that a neighbour opened to download a blob, and closes it.
 func (s *Site) ServeStream(ctx context.Context, to peer.ID, c net.Conn) {
 	defer c.Close()
 	if err := c.SetReadDeadline(time.Now().Add(headerTimeout)); err != nil {
@@ -51,7 +52,7 @@ func (s *Site) ServeStream(ctx context.Context, to peer.ID, c net.Conn) {
 	s.health.markResponsive(to)
 	ctx, left := context.WithCancel(ctx)
 	defer left()
-	go func() { // a taker says nothing more: it leaves
+	go func() { // the downloader sends nothing more, so this detects a disconnect
 		_ = c.SetReadDeadline(time.Time{})
 		_, _ = io.Copy(io.Discard, c)
 		left()
@@ -60,7 +61,7 @@ func (s *Site) ServeStream(ctx context.Context, to peer.ID, c net.Conn) {
 		s.log.Debug("blob is not given to a neighbour", "peer", to, "digest", q.Digest, "err", err)
 		return
 	}
-	select { // closing drops what is on its way
+	select { // let the peer close first, or data in flight would be lost
 	case <-ctx.Done():
 	case <-time.After(uploadIdleTimeout):
 	}
@@ -110,8 +111,8 @@ func writeDownloadResponse(c net.Conn, a downloadResponse) error {
 	return err
 }
 
-// acquireUploadSlot takes one of the places for takers of a blob. Where there is none, it names those who
-// have them.
+// acquireUploadSlot reserves one of the maxDownloaders slots for blob d, and returns a function that releases it. If
+// all slots are in use, it returns their holders instead.
 func (s *Site) acquireUploadSlot(d digest.Digest, p peer.ID) (leave func(), others []peer.ID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -139,7 +140,8 @@ func (s *Site) acquireUploadSlot(d digest.Digest, p peer.ID) (leave func(), othe
 	}, nil
 }
 
-// findSource finds what there is of a blob for a taker, or who else to ask.
+// findSource returns the stored or partial blob that q requests. If this node cannot serve it, the source is nil and
+// any returned peers are redirect targets.
 func (s *Site) findSource(ctx context.Context, to peer.ID, q downloadRequest) (*uploadSource, []peer.ID) {
 	if size, ok := s.canServe(q.Digest, to); ok {
 		return &uploadSource{s: s, digest: q.Digest, size: size}, nil
@@ -174,18 +176,18 @@ func (s *Site) findSource(ctx context.Context, to peer.ID, q downloadRequest) (*
 	}
 }
 
-// A uploadSource is a blob that is here, or comes.
+// An uploadSource is a blob being sent to a neighbour. The blob is either stored or still downloading.
 type uploadSource struct {
 	s          *Site
 	digest     digest.Digest
 	size       int64
-	want       *Want // nil: it is whole
-	generation int   // of the partial blob
+	want       *Want // nil if the blob is complete
+	generation int   // the partial blob's generation when f was opened
 	f          *os.File
-	lastSend   time.Time // something, last
+	lastSend   time.Time // when data was last sent
 }
 
-// origin is whom the bytes are passed on from, as long as nobody proved them.
+// origin returns the ID of the peer whose unverified data this node is relaying, or "".
 func (src *uploadSource) origin() string {
 	if src.want == nil {
 		return ""
@@ -198,7 +200,7 @@ func (src *uploadSource) origin() string {
 
 var errStopped = errors.New("it is no longer fetched here")
 
-// await waits until there is more than so much of it, and tells how much.
+// await waits until more than off bytes are available or the blob is complete, and returns the available length.
 func (src *uploadSource) await(ctx context.Context, off int64) (int64, error) {
 	if src.want == nil {
 		return src.size, src.open(src.s.deps.Blobs.Open)
@@ -213,7 +215,7 @@ func (src *uploadSource) await(ctx context.Context, off int64) (int64, error) {
 		}
 		switch {
 		case src.f != nil && turn != src.generation:
-			if src.want.partial.WasFull(src.generation) { // it was wrong, and who takes it finds that out
+			if src.want.partial.WasFull(src.generation) { // the data was corrupt; let the downloader detect that
 				return src.size, nil
 			}
 			return 0, errStopped
@@ -243,7 +245,7 @@ func (src *uploadSource) open(open func(digest.Digest) (*os.File, error)) (err e
 	return err
 }
 
-// openPartial opens the partial file, or the blob that it has become.
+// openPartial opens the partial file of d, or the stored blob if the download has finished.
 func (src *uploadSource) openPartial(d digest.Digest) (*os.File, error) {
 	f, err := os.Open(src.s.deps.Blobs.Partial(d))
 	if err != nil {
@@ -254,11 +256,11 @@ func (src *uploadSource) openPartial(d digest.Digest) (*os.File, error) {
 
 func (src *uploadSource) close() {
 	if src.f != nil {
-		_ = src.f.Close() // it was only read
+		_ = src.f.Close() // read-only
 	}
 }
 
-// send sends what is here from one byte up to another.
+// send writes the blob's bytes [from, to) to c.
 func (src *uploadSource) send(c net.Conn, from, to int64) error {
 	defer func() { src.lastSend = time.Now() }()
 	for from < to {

@@ -18,53 +18,52 @@ import (
 )
 
 const (
-	// viewTimeout is how long members are waited for.
+	// viewTimeout is how long to wait for members' status, pulls or statistics.
 	viewTimeout = 2 * time.Second
-	// absentMemberTTL is how long a member that left is named among those who do not answer.
+	// absentMemberTTL is how long a disconnected member is still listed as not responding.
 	absentMemberTTL = time.Hour
-	// maxViewMembers bounds the members that are asked.
+	// maxViewMembers limits the members queried for a site-wide report.
 	maxViewMembers = 512
 )
 
 // Member is a node of the site.
 type Member struct {
-	Peer string `json:"peer"`           // its peer ID
-	Name string `json:"name,omitempty"` // of its machine, as it says
+	Peer string `json:"peer"`           // the node's peer ID
+	Name string `json:"name,omitempty"` // the machine name that the node reports
 }
 
 // MemberStatus describes a member of the site.
 type MemberStatus struct {
 	Member
-	Silent  bool                   `json:"silent,omitempty"` // it did not answer within two seconds
+	Silent  bool                   `json:"silent,omitempty"` // the member did not respond within two seconds
 	Version string                 `json:"version,omitempty"`
 	Started time.Time              `json:"started,omitzero"`
 	Peers   int                    `json:"peers"`           // number of connected peers
 	Images  int                    `json:"images"`          // number of images held and seeded
-	Bytes   int64                  `json:"bytes"`           // bytes of all blobs
-	Today   *transfers.PullFigures `json:"today,omitempty"` // what its clients have pulled since midnight UTC
-	// RateLimits are what registries still let it pull.
+	Bytes   int64                  `json:"bytes"`           // total size of stored blobs
+	Today   *transfers.PullFigures `json:"today,omitempty"` // pull statistics since midnight UTC
+	// RateLimits are the member's remaining pull quotas at registries.
 	RateLimits []RateLimit `json:"rate_limits,omitempty"`
 }
 
-// RateLimit is how much a registry lets a machine or user pull.
+// RateLimit is a registry's pull quota for a machine or user.
 type RateLimit struct {
 	Registry  string    `json:"registry"`
-	Limit     int       `json:"limit"`     // pulls within the window
-	Remaining int       `json:"remaining"` // pulls left when the registry last said so
+	Limit     int       `json:"limit"`     // pulls allowed per window
+	Remaining int       `json:"remaining"` // pulls left, as last reported by the registry
 	Window    int       `json:"window_seconds,omitzero"`
-	Checked   time.Time `json:"checked"` // when the registry said so
+	Checked   time.Time `json:"checked"` // when the registry reported these numbers
 }
 
-// errNoSite: nobody else can be asked.
+// errNoSite means that members cannot be queried, because the node is offline or has no site secret.
 var errNoSite = fmt.Errorf("%w: this node is not running, or is in no site with a secret: dockchain run --site NAME --site-secret FILE", errdefs.ErrBadRequest)
 
-// SitePulls lists what clients pulled through the members of the site, the newest first, and who did
-// not answer.
+// SitePulls returns the pulls of all site members, newest first, and the members that did not respond.
 func (s *Site) SitePulls(ctx context.Context, req transfers.PullsRequest) (all []transfers.PullRecord, silent []Member, err error) {
 	if !s.HasSecret() {
 		return nil, nil, errNoSite
 	}
-	req.After, req.Limit = 0, min(cmp.Or(req.Limit, defaultPullLimit), transfers.MaxPulls) // members number their pulls each by itself
+	req.After, req.Limit = 0, min(cmp.Or(req.Limit, defaultPullLimit), transfers.MaxPulls) // pull IDs are per member
 	own, err := s.deps.Transfers.Pulls(ctx, req)
 	if err != nil {
 		return nil, nil, err
@@ -82,8 +81,7 @@ func (s *Site) SitePulls(ctx context.Context, req transfers.PullsRequest) (all [
 	return all[:min(len(all), req.Limit)], silent, err
 }
 
-// SiteFigures sums up what clients pulled through the members of the site, and tells who did not
-// answer.
+// SiteFigures returns the pull statistics summed over all site members, and the members that did not respond.
 func (s *Site) SiteFigures(ctx context.Context, req transfers.FiguresRequest) (all []transfers.RegistryFigures, silent []Member, err error) {
 	if all, err = s.deps.Transfers.Savings.Savings(ctx, req); err != nil {
 		return nil, nil, err
@@ -113,8 +111,8 @@ func (s *Site) SiteMembers(ctx context.Context) ([]MemberStatus, error) {
 	return append([]MemberStatus{s.myStatus(ctx)}, all...), nil
 }
 
-// shortNames are how members are called where there is little room: like their machines, with the end of
-// the peer ID where several have the same name. They are by peer ID.
+// shortNames maps the members' peer IDs to display names. A display name is the machine name, followed by the end of
+// the peer ID if the name is not unique.
 func shortNames(said []viewResponse) map[string]string {
 	named, short := map[string]int{}, map[string]string{}
 	for _, a := range said {
@@ -146,13 +144,13 @@ func (s *Site) myStatus(ctx context.Context) MemberStatus {
 	return m
 }
 
-// HasSecret reports whether this node is in a site whose members know each other.
+// HasSecret reports whether this node is online and belongs to a site with a shared secret.
 func (s *Site) HasSecret() bool {
 	return !s.cfg.Off && s.deps.Net != nil && s.deps.SiteNetwork != nil && s.members.site != ""
 }
 
-// queryMembers asks all members at once. Those that say nothing in time, or nothing that makes sense,
-// are silent.
+// queryMembers sends q to all members concurrently. It returns the valid responses, and the members that timed out or
+// sent an invalid response.
 func (s *Site) queryMembers(ctx context.Context, q viewRequest) (said []viewResponse, silent []Member, err error) {
 	if !s.HasSecret() {
 		return nil, nil, errNoSite
@@ -181,7 +179,7 @@ func (s *Site) queryMembers(ctx context.Context, q viewRequest) (said []viewResp
 
 var errAbsent = errors.New("it is not connected")
 
-// QueryMember asks a member of the site something.
+// QueryMember sends a request to p. It fails if p is not a connected site member.
 func (s *Site) QueryMember(ctx context.Context, p peer.ID, op string, question []byte) ([]byte, error) {
 	if !s.IsMember(p) {
 		return nil, errAbsent
@@ -189,7 +187,7 @@ func (s *Site) QueryMember(ctx context.Context, p peer.ID, op string, question [
 	return s.deps.Net.Request(ctx, p, op, question)
 }
 
-// AcceptsPreheats reports whether members may have this node fetch images.
+// AcceptsPreheats reports whether members may ask this node to prefetch images.
 func (s *Site) AcceptsPreheats() bool { return !s.cfg.NoPreheat }
 
 func (s *Site) queryView(ctx context.Context, p peer.ID, q viewRequest) (a viewResponse, err error) {
@@ -205,7 +203,7 @@ func (s *Site) queryView(ctx context.Context, p peer.ID, q viewRequest) (a viewR
 	return a, nil
 }
 
-// HandleView tells a member of the site what this node did.
+// HandleView responds to a site member with this node's pulls, statistics or status.
 func (s *Site) HandleView(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
 	q, err := decodeViewRequest(req)
 	if err != nil {
@@ -229,14 +227,14 @@ func (s *Site) HandleView(ctx context.Context, from peer.ID, req []byte) ([]byte
 		return nil, err
 	}
 	b := peers.Encode(a)
-	for len(b) > MaxViewResponse && len(a.Pulls) > 0 { // the newest come first
+	for len(b) > MaxViewResponse && len(a.Pulls) > 0 { // drop the older half until the response fits
 		a.Pulls = a.Pulls[:len(a.Pulls)/2]
 		b = peers.Encode(a)
 	}
 	return b, nil
 }
 
-// expected are the members that are connected, and those that left after a time.
+// expected returns the members that should respond: those connected, and those that disconnected after the given time.
 func (m *memberSet) expected(after time.Time) []peer.ID {
 	m.mu.Lock()
 	defer m.mu.Unlock()

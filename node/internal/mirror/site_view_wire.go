@@ -15,7 +15,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
-// What members ask each other for.
+// Values of viewRequest.Kind.
 const (
 	viewPulls  = "pulls"
 	viewStats  = "registries"
@@ -23,33 +23,33 @@ const (
 )
 
 const (
-	// MaxViewResponse bounds the answers to direct requests, in bytes.
+	// MaxViewResponse is the maximum size of a member's report of its pulls, statistics or status, in bytes.
 	MaxViewResponse = 512 << 10
-	// maxStatsRows bounds the rows about registries in one answer.
+	// maxStatsRows limits the rows of registry statistics in one response.
 	maxStatsRows = 1500
-	maxLimits    = 16 // registries with a rate limit
+	maxLimits    = 16 // rate limits per response
 	maxHostname  = 64 // bytes of a machine's name
 	maxText      = 1000
-	// defaultPullLimit is how many pulls are listed where nobody says how many.
+	// defaultPullLimit is the number of pulls listed if the request sets no limit.
 	defaultPullLimit = 20
 )
 
-// viewRequest asks a member what it did. Members of several releases understand each other: fields
-// that one of them does not know are passed over.
+// viewRequest asks a site member for its pulls, statistics or status. Unknown fields are ignored, for compatibility
+// between versions.
 type viewRequest struct {
 	Kind  string `json:"of"`
-	Limit int    `json:"limit,omitempty"` // of pulls
-	From  string `json:"from,omitempty"`  // days of figures
+	Limit int    `json:"limit,omitempty"` // maximum number of pulls
+	From  string `json:"from,omitempty"`  // From and To are the date range for statistics
 	To    string `json:"to,omitempty"`
 	Daily bool   `json:"daily,omitempty"`
 }
 
 type viewResponse struct {
-	Name   string                      `json:"name,omitempty"` // of the machine
+	Name   string                      `json:"name,omitempty"` // the machine's name
 	Status *MemberStatus               `json:"status,omitempty"`
 	Pulls  []transfers.PullRecord      `json:"pulls,omitempty"`
 	Stats  []transfers.RegistryFigures `json:"registries,omitempty"`
-	Member Member                      `json:"-"` // who says so
+	Member Member                      `json:"-"` // the sender; set by the receiver
 }
 
 func decodeViewRequest(b []byte) (q viewRequest, err error) {
@@ -62,8 +62,8 @@ func decodeViewRequest(b []byte) (q viewRequest, err error) {
 	return q, nil
 }
 
-// decodeViewResponse reads the answer of a member. Its texts are without control characters and of bounded
-// length, and its figures can be added up.
+// decodeViewResponse decodes and validates a member's response to q. It truncates strings, removes control characters,
+// and rejects numbers that are negative or could overflow when summed.
 func decodeViewResponse(b []byte, q viewRequest) (a viewResponse, err error) {
 	bad := func(what string) (viewResponse, error) {
 		return viewResponse{}, fmt.Errorf("%w: a member says %s", errdefs.ErrMalformed, what)
@@ -137,7 +137,7 @@ func validStats(f transfers.PullFigures) bool {
 	return validAmounts(f.Pulls, f.Asked, f.FromPeers, f.FromNeighbours, f.FromUpstream, f.FromDisk, f.Saved)
 }
 
-// validAmounts reports whether numbers are none below zero, and small enough to be added up.
+// validAmounts reports whether all numbers are non-negative and small enough to sum without overflow.
 func validAmounts(all ...int64) bool {
 	for _, n := range all {
 		if n < 0 || n > 1<<50 {
@@ -147,7 +147,7 @@ func validAmounts(all ...int64) bool {
 	return true
 }
 
-// validSeconds does the same with seconds.
+// validSeconds reports whether all durations are non-negative and small enough to sum.
 func validSeconds(all ...float64) bool {
 	for _, s := range all {
 		if !(s >= 0 && s < 1e9) {
@@ -157,7 +157,7 @@ func validSeconds(all ...float64) bool {
 	return true
 }
 
-// cleanText makes one line of what somebody else says, of so many bytes at most.
+// cleanText removes unprintable characters from untrusted text, and truncates it to the given number of bytes.
 func cleanText(s string, most int) string {
 	s = strings.Map(func(r rune) rune {
 		if r == utf8.RuneError || !unicode.IsPrint(r) {

@@ -14,16 +14,16 @@ import (
 	"github.com/dockchains/dockchain/node/internal/peers"
 )
 
-// What a node has of a blob.
+// Values of seekResponse.State: the state of a blob on the responding node.
 const (
-	blobComplete    = "whole"  // it is here
-	blobDownloading = "coming" // it is being brought from its registry
-	blobSeeking     = "asking" // its neighbours are being asked
+	blobComplete    = "whole"  // stored
+	blobDownloading = "coming" // being downloaded from the registry
+	blobSeeking     = "asking" // the node is querying its own neighbours for it
 	blobAbsent      = "no"
 )
 
-// seekRequest asks for a blob. At is how much of it the asker has: of those who ask at the
-// same moment, who has most goes on; -1 is of who does not want it yet.
+// seekRequest asks a neighbour whether it has a blob. Offset is how many bytes the sender already has, or probeOffset
+// if it is only checking. Among concurrent seekers, the node with the largest Offset downloads from the registry.
 type seekRequest struct {
 	Digest digest.Digest `json:"digest"`
 	Offset int64         `json:"at"`
@@ -57,41 +57,41 @@ func decodeSeekResponse(b []byte) (seekResponse, error) {
 	return a, fmt.Errorf("%w: a state that there is not", errdefs.ErrMalformed)
 }
 
-// downloadRequest begins a stream.
+// downloadRequest is the first line of a download stream. It requests a blob from offset From.
 type downloadRequest struct {
 	Digest digest.Digest `json:"digest"`
 	From   int64         `json:"from"`
-	// Redirected says that the one who brings the blob sent the taker here.
+	// Redirected is set if another neighbour redirected the downloader to this node.
 	Redirected bool `json:"sent"`
 }
 
-// downloadResponse is what comes before the bytes. Size is that of the whole blob, 0 where it is not
-// to be had here.
+// downloadResponse is the line that precedes a blob's bytes on a stream. Size is the size of the whole blob, or 0 if
+// the responder cannot serve it.
 type downloadResponse struct {
 	Size      int64    `json:"size"`
-	Origin    string   `json:"by"`  // the peer that the bytes are passed on from; "" where they are proven, or the registry's
-	Redirects []string `json:"ask"` // peers who may have it
+	Origin    string   `json:"by"`  // source peer of relayed bytes; "" if verified or from the registry
+	Redirects []string `json:"ask"` // other peers to try
 }
 
-// downloadHeader is a downloadResponse that was read.
+// downloadHeader is a parsed and validated downloadResponse.
 type downloadHeader struct {
 	size      int64
 	origin    peer.ID
 	redirects []peer.ID
 }
 
-// MaxSiteResponse bounds the answers to direct requests, in bytes.
+// MaxSiteResponse is the maximum size of a neighbour's response to a direct request, in bytes.
 const MaxSiteResponse = 64 << 10
 
 const (
 	maxLine = 4096 // bytes
-	// maxDownloaders is how many take a blob from one node at a time.
+	// maxDownloaders is how many peers may download a blob from one node at a time.
 	maxDownloaders = 4
 )
 
 var errLongLine = errors.New("a line without an end")
 
-// readLine reads up to the end of a line, and no further where r is a bufio.Reader.
+// readLine returns the next line without its newline. It fails on lines longer than maxLine.
 func readLine(r *bufio.Reader) ([]byte, error) {
 	for n := 1; n <= maxLine; n++ {
 		b, err := r.Peek(n)

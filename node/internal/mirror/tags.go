@@ -19,28 +19,28 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// Registries say what tags mean.
+// Registries is a registry client that resolves tags to digests.
 type Registries interface {
 	Head(ctx context.Context, ref upstream.Ref) (digest.Digest, error)
 }
 
-// Documents brings what they mean.
+// Documents downloads the manifests and indexes that tags resolve to.
 type Documents interface {
-	// Document brings a manifest or an index here: by digest from wherever it is, by tag
-	// from its registry.
+	// Document downloads and stores a manifest or index: from any source for a digest, and from the registry for a
+	// tag.
 	Document(ctx context.Context, ref upstream.Ref) (image.Descriptor, error)
 }
 
-// TrustedTagLookup tells what the people whom this user trusts say a tag was, HOST/REPO:TAG: nil where none
-// does, or they do not agree. Said is who says what, "" if nobody speaks of it.
+// TrustedTagLookup returns the image on which all trusted authors who share a tag (HOST/REPO:TAG) agree, or nil if
+// there are none or they disagree. The string describes each sharer's claim, and is "" if nobody shares the tag.
 type TrustedTagLookup func(tag string) (agreed *TagRecord, said string)
 
-// Members are the neighbours. Its members are believed what tags mean.
+// Members is the part of [Site] that Tags uses. Site members are trusted to resolve tags.
 type Members interface {
 	HasNeighbours() bool
 	IsMember(p peer.ID) bool
-	Members() []peer.ID                    // who can be asked now
-	ShareWithMembers(all ...digest.Digest) // with who can be expected to reach its registry
+	Members() []peer.ID                    // returns the members that can be queried now
+	ShareWithMembers(all ...digest.Digest) // lets members download these blobs
 }
 
 // TagsDeps are the dependencies of [Tags].
@@ -60,19 +60,19 @@ type TagsDeps struct {
 // registry is slow or unreachable.
 type Tags struct {
 	deps TagsDeps
-	// Trusted are those whom this user trusts.
+	// Trusted resolves a tag from the share statements of trusted authors.
 	Trusted TrustedTagLookup
 
-	pullConfig  transfers.PullConfig // filled
+	pullConfig  transfers.PullConfig // with defaults applied
 	log         *slog.Logger
 	queries     *transfers.Tasks[*tagQuery]
 	queue       queryQueue
-	recent      transfers.KeyedMutex // followed tags that are being asked for
+	recent      transfers.KeyedMutex // serializes the polling of each followed tag
 	refusals    refusals
 	unreachable unreachableHosts
 }
 
-// maxQueries bounds those under way at once.
+// maxQueries limits concurrent tag queries to registries.
 const maxQueries = 512
 
 // newTags returns a Tags that caches its results in deps.Records.

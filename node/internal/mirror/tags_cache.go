@@ -13,26 +13,26 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// TagKey begins the records of tags in the bucket store.Upstream:
+// TagKey is the key prefix of cached tags in the bucket store.Upstream:
 //
-//	tag/quay.io/org/app:1.0  -> {"root":DESCRIPTOR,"checked":TIME}: the last good answer
+//	tag/quay.io/org/app:1.0  -> {"root":DESCRIPTOR,"checked":TIME}: the last successful resolution
 const TagKey = "tag/"
 
 // maxCachedTags bounds the tags remembered.
 const maxCachedTags = 10_000
 
-// TagRecord is what a registry said.
+// TagRecord is the result of resolving a tag: the manifest or index, and when it was confirmed.
 type TagRecord struct {
 	Root    image.Descriptor `json:"root"`
 	Checked time.Time        `json:"checked"`
-	// FromMember is the member of the site who had it, a peer ID; "": this node.
+	// FromMember is the peer ID of the site member that supplied the record, or "" if this node queried the registry.
 	FromMember string `json:"whose,omitempty"`
-	// By are people who say so, where it is no answer of the registry. It is never kept: they may
-	// take it back.
+	// By lists the trusted authors who supplied the record, if it is not from the registry. Such records are never
+	// stored, because the authors may revoke their statements.
 	By []string `json:"-"`
 }
 
-// DecodeTagRecord reads a record.
+// DecodeTagRecord decodes and validates a JSON TagRecord.
 func DecodeTagRecord(b []byte) (TagRecord, error) {
 	var a TagRecord
 	if err := json.Unmarshal(b, &a); err != nil {
@@ -41,7 +41,7 @@ func DecodeTagRecord(b []byte) (TagRecord, error) {
 	return a, image.CheckDescriptor(a.Root)
 }
 
-// canonicalTag is the one name of a tag, however it was written.
+// canonicalTag returns ref as a normalized HOST/REPO:TAG.
 func canonicalTag(ref upstream.Ref) string {
 	tag := ref.Tag
 	if tag == "" {
@@ -50,12 +50,12 @@ func canonicalTag(ref upstream.Ref) string {
 	return ref.Repository() + ":" + tag
 }
 
-// Cached is the last answer for a tag.
+// Cached returns the last known result of resolving ref's tag.
 func (ts *Tags) Cached(ref upstream.Ref) (a TagRecord, ok bool) {
 	err := ts.deps.Records.View(func(tx kv.Txn) error {
 		b, err := tx.Get(TagKey + canonicalTag(ref))
 		if errors.Is(err, kv.ErrNotFound) {
-			b, err = tx.Get(TagKey + ref.String()) // as earlier releases kept it
+			b, err = tx.Get(TagKey + ref.String()) // the key that earlier releases used
 		}
 		if err == nil {
 			a, err = DecodeTagRecord(b)
@@ -80,7 +80,8 @@ func (ts *Tags) save(ref upstream.Ref, a TagRecord) error {
 	return nil
 }
 
-// recordRefusal keeps that a registry refuses a tag, or drops the answer for one that is gone.
+// recordRefusal records that the registry denied access to a tag. If isGone is set, it deletes the cached tag and its
+// permit instead.
 func (ts *Tags) recordRefusal(ref upstream.Ref, isGone bool) error {
 	last, known := ts.Cached(ref)
 	return ts.deps.Records.Update(func(tx kv.Txn) error {
@@ -102,7 +103,7 @@ func (ts *Tags) needsLogin(ref upstream.Ref) bool {
 	return ok && r.HasLogin(ref)
 }
 
-// PutRecord stores an answer, and of too many below a prefix forgets the oldest.
+// PutRecord stores a under prefix+key. If that would exceed max records under prefix, it deletes the oldest.
 func PutRecord(tx kv.Txn, prefix, key string, a TagRecord, max int) error {
 	b, err := json.Marshal(a)
 	if err != nil {
@@ -131,7 +132,7 @@ func PutRecord(tx kv.Txn, prefix, key string, a TagRecord, max int) error {
 	return tx.Set(prefix+key, b)
 }
 
-// TagKeysOf are the records of tags that mean an image under a name, HOST/REPO.
+// TagKeysOf returns the keys of the cached tags of name (HOST/REPO) that point to image d.
 func TagKeysOf(tx kv.Txn, name string, d digest.Digest) (keys []string) {
 	names := []string{name}
 	if ref, err := upstream.ParseRef(name); err == nil && ref.Repository() != name {

@@ -14,8 +14,8 @@ type tagLister interface {
 	Tags(ctx context.Context, ref upstream.Ref, query url.Values) (tags []string, next url.Values, err error)
 }
 
-// List asks another registry for a page of the tags of a repository, HOST/REPO, and
-// tells the query of the next one, which is empty where there is none.
+// List returns a page of the tags of an upstream repository (HOST/REPO), and the query for the next page, which is
+// empty after the last.
 func (ts *Tags) List(ctx context.Context, name string, query url.Values) (tags []string, next url.Values, err error) {
 	ref, err := upstream.ParseRef(name)
 	if err != nil {

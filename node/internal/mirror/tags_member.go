@@ -18,24 +18,26 @@ import (
 )
 
 const (
-	// memberTimeout is how long members are waited for, and memberShortTimeout where an answer is here.
+	// memberTimeout is how long to wait for members to resolve a tag. memberShortTimeout applies if the tag is cached
+	// locally.
 	memberTimeout      = time.Second
 	memberShortTimeout = 300 * time.Millisecond
-	// delegatedQueryTimeout is how long a member has this node ask the registry before it answers.
+	// delegatedQueryTimeout is how long this node waits for the registry when it refreshes a tag for a member.
 	delegatedQueryTimeout = 200 * time.Millisecond
-	// cachedVisibilityTimeout is enough to tell what is known of a repository.
+	// cachedVisibilityTimeout limits a check of whether a repository is public. It is just long enough for a cached
+	// result.
 	cachedVisibilityTimeout = 100 * time.Millisecond
-	// memberCooldown is how long a member is passed over that said nothing.
+	// memberCooldown is how long a member is skipped after a tag request to it timed out.
 	memberCooldown = 30 * time.Second
 )
 
-// visibilityRegistry are Registries that know what they give to anybody.
+// visibilityRegistry is a registry client that can check whether an image is available without a login.
 type visibilityRegistry interface {
 	HasLogin(ref upstream.Ref) bool
 	IsOpen(ctx context.Context, ref upstream.Ref) (bool, error)
 }
 
-// isPublic reports whether members may hear of a repository: its registry gives it to anybody.
+// isPublic reports whether ref's repository needs no login, so that its tags may be revealed to members.
 func (ts *Tags) isPublic(ctx context.Context, ref upstream.Ref) bool {
 	r, ok := ts.deps.Registries.(visibilityRegistry)
 	if !ok {
@@ -48,9 +50,8 @@ func (ts *Tags) isPublic(ctx context.Context, ref upstream.Ref) bool {
 	return open && err == nil
 }
 
-// mayQuery reports whether members may be asked about a repository: its registry is not known to
-// keep it from anybody. While that does not answer it cannot say, and members tell only what is
-// open.
+// mayQueryMembers reports whether members may be asked about ref: its repository must not be known to be private.
+// Unknown visibility, as during an outage, is acceptable because members reveal only public tags.
 func (ts *Tags) mayQueryMembers(ctx context.Context, ref upstream.Ref) bool {
 	r, ok := ts.deps.Registries.(visibilityRegistry)
 	if !ok || !r.HasLogin(ref) {
@@ -62,8 +63,8 @@ func (ts *Tags) mayQueryMembers(ctx context.Context, ref upstream.Ref) bool {
 	return open || err != nil && !errors.Is(err, upstream.ErrNotFound)
 }
 
-// rankedMembers are those who can be asked, in the order in which it is for them to ask a registry,
-// and this node among them.
+// rankedMembers returns the responsive members and this node, in a hash order on which all members agree. The first is
+// responsible for querying host.
 func (ts *Tags) rankedMembers(host string) []peer.ID {
 	if ts.deps.Net == nil {
 		return nil
@@ -78,8 +79,8 @@ func (ts *Tags) rankedMembers(host string) []peer.ID {
 	return all
 }
 
-// queryMembers asks all members of the site for their last answer for a tag, and the first of
-// them to ask the registry.
+// queryMembers collects the members' cached records for a tag, and asks the leader to refresh its record from the
+// registry. known means that this node has a cached record, which shortens the timeout.
 func (ts *Tags) queryMembers(ctx context.Context, ref upstream.Ref, known bool) (all []TagRecord) {
 	within := memberTimeout
 	if known {
@@ -96,7 +97,7 @@ func (ts *Tags) queryMembers(ctx context.Context, ref upstream.Ref, known bool) 
 		go func() {
 			a := TagRecord{}
 			if p != ts.deps.Net.ID() {
-				a, _ = ts.queryMember(ctx, p, ref, i == 0) // who has none says nothing that counts
+				a, _ = ts.queryMember(ctx, p, ref, i == 0) // empty records are dropped below
 			}
 			answers <- a
 		}()
@@ -109,8 +110,8 @@ func (ts *Tags) queryMembers(ctx context.Context, ref upstream.Ref, known bool) 
 	return all
 }
 
-// queryMember asks one member, who may have no answer. Who says nothing is passed over for a
-// while.
+// queryMember returns member p's record for a tag; its Root is empty if p has none. A member that times out is skipped
+// for memberCooldown.
 func (ts *Tags) queryMember(ctx context.Context, p peer.ID, ref upstream.Ref, ask bool) (TagRecord, error) {
 	b, err := ts.deps.Net.Request(ctx, p, peers.OpTag, peers.Encode(tagRequest{Ref: canonicalTag(ref), Refresh: ask}))
 	if errors.Is(err, context.DeadlineExceeded) {
@@ -123,8 +124,8 @@ func (ts *Tags) queryMember(ctx context.Context, p peer.ID, ref upstream.Ref, as
 	return TagRecord{Root: root, Checked: ts.deps.Clock.Now().Add(-age).UTC(), FromMember: p.String()}, err
 }
 
-// shouldProbe reports whether it is for this node to ask a registry that is away: no member goes
-// before it, or that one has an answer by now.
+// shouldProbe reports whether this node should probe an unreachable registry: either no responsive member ranks above
+// it, or that member has reached the registry since the outage began.
 func (ts *Tags) shouldProbe(ctx context.Context, a *outage) bool {
 	for _, p := range ts.rankedMembers(hostOf(a.ref)) {
 		if p == ts.deps.Net.ID() {
@@ -140,12 +141,12 @@ func (ts *Tags) shouldProbe(ctx context.Context, a *outage) bool {
 	return true
 }
 
-// isSinceOutage reports whether a registry said something since it was found to be away.
+// isSinceOutage reports whether checked is after the start of the outage.
 func (ts *Tags) isSinceOutage(checked time.Time, a *outage) bool {
 	return ts.deps.Clock.Now().Sub(checked) < time.Since(a.since)
 }
 
-// HandleTag tells a member of the site the last answer for a tag.
+// HandleTag responds to a site member with this node's cached record for a tag.
 func (ts *Tags) HandleTag(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
 	ref, ask, err := decodeTagRequest(req)
 	if err != nil {
@@ -169,7 +170,8 @@ func (ts *Tags) HandleTag(ctx context.Context, from peer.ID, req []byte) ([]byte
 	return peers.Encode(tagResponse{Root: &root, Age: age.Milliseconds()}), nil
 }
 
-// queryForMember asks a registry on behalf of a member. One that is away is being asked.
+// queryForMember refreshes a tag on behalf of a member. It skips unreachable registries, which are already being
+// probed.
 func (ts *Tags) queryForMember(ctx context.Context, ref upstream.Ref) {
 	if _, isAway := ts.unreachable.touch(ref); isAway {
 		return
@@ -181,5 +183,5 @@ func (ts *Tags) queryForMember(ctx context.Context, ref upstream.Ref) {
 	defer leave()
 	ctx, cancel := context.WithTimeout(ctx, delegatedQueryTimeout)
 	defer cancel()
-	_, _ = awaitQuery(ctx, q) // what came of it is kept
+	_, _ = awaitQuery(ctx, q) // the query caches its own result
 }

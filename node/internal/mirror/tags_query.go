@@ -17,44 +17,45 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// tagQuery is what a registry is asked, once for all who came before it was sent: to who comes
-// later its answer may be old.
+// tagQuery is one registry request for a tag. It is shared by all callers that arrive before it is sent. Later callers
+// need a new query, because the tag may have moved meanwhile.
 type tagQuery struct {
 	ref  upstream.Ref
-	prev *queryTask // was sent before this one; nil: none, or it ended
+	prev *queryTask // the preceding query, if it was still running
 	sent chan struct{}
-	// Read after sent is closed:
-	at      time.Time  // when it was
-	byTag   *queryTask // asks for the document itself, and not for its digest: this one, or one before it
+	// These fields may be read after sent is closed:
+	at      time.Time  // when the query was sent
+	byTag   *queryTask // the query, this or an earlier one, that uses GET by tag instead of HEAD
 	last    TagRecord
-	hasLast bool // last is here
+	hasLast bool // last is valid and its manifest is stored
 
-	failFast   bool          // its first word counts, as an old answer can serve
-	busy       chan struct{} // closed when that was none that counts, and it is asked on
-	noFallback atomic.Bool   // no old answer could serve when it was sent: one that is here now is as new as its own
+	failFast   bool          // do not retry, because a stale result may be available
+	busy       chan struct{} // closed when the query switches to waiting and retrying
+	noFallback atomic.Bool   // no stale result existed when sent, so any found later is in fact fresh
 	root       image.Descriptor
 }
 
 type queryTask = transfers.Task[*tagQuery]
 
-// coalesceWindow is the time between two questions for a tag while the first is on its way.
+// coalesceWindow is the minimum time between two queries for a tag while the first is in flight.
 const coalesceWindow = 100 * time.Millisecond
 
-// queryQueue are the newest questions for each tag.
+// queryQueue tracks the newest query for each tag.
 type queryQueue struct {
 	mu    sync.Mutex
-	n     uint64 // of all
+	n     uint64 // number of queries started
 	byTag map[string]*querySlot
 }
 
 type querySlot struct {
-	key            string // in Tags.questions
+	key            string // key in Tags.queries
 	task           *queryTask
 	next           *querySlot
 	sent, answered bool
 }
 
-// startQuery begins to ask the registry, or joins those who are about to. It goes on when all have left.
+// startQuery starts a registry query for a tag, or joins one that has not been sent yet. The query continues after all
+// callers have called leave.
 func (ts *Tags) startQuery(ref upstream.Ref) (q *queryTask, leave func(), err error) {
 	if ts.deps.Registries == nil {
 		return nil, nil, errdefs.ErrOffline
@@ -80,7 +81,7 @@ func (ts *Tags) startQuery(ref upstream.Ref) (q *queryTask, leave func(), err er
 	return ts.queries.Join(now.key, nil, nil)
 }
 
-// add has a question be the newest for a tag. The caller holds mu.
+// add makes t the newest query for the named tag. The caller holds mu.
 func (s *queryQueue) add(name string, t *querySlot) {
 	if s.byTag == nil {
 		s.byTag = map[string]*querySlot{}
@@ -91,15 +92,15 @@ func (s *queryQueue) add(name string, t *querySlot) {
 	s.byTag[name] = t
 }
 
-// markSent lets nobody join a question any more, as it is sent now.
+// markSent marks a query as sent, so that no more callers join it.
 func (s *queryQueue) markSent(t *querySlot) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	t.sent = true
 }
 
-// markAnswered notes that a question was answered, and tells whether a newer one was before it: its answer
-// counts for who asked, and for nobody else.
+// markAnswered marks a query as answered, and reports whether a newer query was answered first. In that case its
+// result is valid for its own callers, but must not be cached.
 func (s *queryQueue) markAnswered(t *querySlot) (overtaken bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -110,7 +111,7 @@ func (s *queryQueue) markAnswered(t *querySlot) (overtaken bool) {
 	return overtaken
 }
 
-// remove forgets a question, unless there is a newer one.
+// remove forgets query t, unless a newer query has replaced it.
 func (s *queryQueue) remove(name string, t *querySlot) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -148,12 +149,13 @@ func (ts *Tags) runQuery(ctx context.Context, t *querySlot, q *tagQuery) (err er
 	return ts.recordResult(ctx, t, q, err)
 }
 
-// coalesce waits for others who want to know the same, where an earlier question was sent a moment ago.
+// coalesce delays q so that more callers can join it. It waits until the preceding query finishes or coalesceWindow
+// has passed.
 func (ts *Tags) coalesce(ctx context.Context, q *tagQuery) {
 	if q.prev == nil {
 		return
 	}
-	<-q.prev.Value.sent // or nobody could have come after it
+	<-q.prev.Value.sent // brief: q exists only because prev was marked as sent
 	others := time.NewTimer(coalesceWindow - time.Since(q.prev.Value.at))
 	defer others.Stop()
 	select {
@@ -163,13 +165,13 @@ func (ts *Tags) coalesce(ctx context.Context, q *tagQuery) {
 	}
 }
 
-// isBusy reports whether a registry that is there may say more if it gets the time.
+// isBusy reports whether err comes from a reachable registry and may go away with retries.
 func isBusy(ctx context.Context, err error) bool {
 	return err != nil && ctx.Err() == nil && !isRefusal(err) && !upstream.IsAway(err) && !errors.Is(err, errdefs.ErrNoSpace)
 }
 
-// queryOnce asks by HEAD first, which registries do not count, and for the document only if it is
-// not here and nobody is bringing it.
+// queryOnce resolves the tag and sets q.root. It normally starts with HEAD, which does not count against rate limits,
+// and downloads the manifest only if it is neither stored nor being downloaded.
 func (ts *Tags) queryOnce(ctx context.Context, t *querySlot, q *tagQuery) (err error) {
 	ref := q.ref
 	if q.byTag != t.task {
@@ -181,9 +183,9 @@ func (ts *Tags) queryOnce(ctx context.Context, t *querySlot, q *tagQuery) (err e
 			q.root = q.last.Root
 			return nil
 		}
-		if ref.Digest = d; d != "" && q.byTag != nil { // else the registry does not tell
+		if ref.Digest = d; d != "" && q.byTag != nil { // d is empty if HEAD was inconclusive
 			waiting, cancel := context.WithTimeout(ctx, ts.pullConfig.Soon)
-			_, _ = awaitQuery(waiting, q.byTag) // it may have brought this very one
+			_, _ = awaitQuery(waiting, q.byTag) // that query may be downloading the same manifest
 			cancel()
 		}
 	}
@@ -199,7 +201,7 @@ func (ts *Tags) head(ctx context.Context, q *tagQuery) (digest.Digest, error) {
 	return ts.deps.Registries.Head(ctx, q.ref)
 }
 
-// recordResult keeps what a registry said, or that it says nothing.
+// recordResult updates the tag cache and the registry's health from the result of a query.
 func (ts *Tags) recordResult(ctx context.Context, t *querySlot, q *tagQuery, err error) error {
 	switch {
 	case err == nil:
@@ -220,7 +222,7 @@ func (ts *Tags) recordResult(ctx context.Context, t *querySlot, q *tagQuery, err
 		if isGone := errors.Is(err, upstream.ErrNotFound); isGone || ts.needsLogin(q.ref) {
 			err = errors.Join(err, ts.recordRefusal(q.ref, isGone))
 		}
-	case errors.Is(ctx.Err(), context.Canceled): // nobody waits, or the node stops
+	case errors.Is(ctx.Err(), context.Canceled): // all callers left, or the node is stopping
 	case upstream.IsAway(err):
 		if ctx.Err() != nil {
 			err = errdefs.UpstreamError(fmt.Errorf("%w: %s does not answer", upstream.ErrUnreachable, q.ref.Host))

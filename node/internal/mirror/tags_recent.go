@@ -18,24 +18,24 @@ import (
 const (
 	// recentTimeout is how long a registry may take to answer for a followed tag.
 	recentTimeout = 20 * time.Second
-	// maxRetryAfter bounds how long a member can have this node wait for a registry.
+	// maxRetryAfter caps the rate limit delay that a member can report to this node.
 	maxRetryAfter = 24 * time.Hour
 )
 
-// recentRequest asks the member whose turn it is what a tag is. Fields may be added.
+// recentRequest asks the site's leader for a recent resolution of a tag. Unknown fields are ignored.
 type recentRequest struct {
 	Ref string `json:"ref"`
-	Age int64  `json:"age"` // milliseconds: an answer that is younger will do
+	Age int64  `json:"age"` // maximum age of the result, in milliseconds
 }
 
 type recentResponse struct {
-	Root       *image.Descriptor `json:"root"`              // null: the registry limits requests
+	Root       *image.Descriptor `json:"root"`              // null if the registry is rate limiting
 	Age        int64             `json:"age"`               // milliseconds
-	RetryAfter int64             `json:"limited,omitempty"` // milliseconds until it may be asked again
+	RetryAfter int64             `json:"limited,omitempty"` // milliseconds until the rate limit ends
 }
 
-// Recent is what a tag was less than some time ago, and its document is here. Within a site, one member asks
-// the registry for all. A registry that limits requests gives an [upstream.RateError].
+// Recent returns a resolution of ref that is younger than age, and ensures that its manifest is stored. In a site, one
+// member queries the registry for all. A rate limit results in an [upstream.RateError].
 func (ts *Tags) Recent(ctx context.Context, ref upstream.Ref, age time.Duration) (TagRecord, error) {
 	if last, ok := ts.cachedWithin(ref, age); ok {
 		return last, nil
@@ -56,7 +56,8 @@ func (ts *Tags) cachedWithin(ref upstream.Ref, age time.Duration) (TagRecord, bo
 	return last, ok && since >= 0 && since < age && ts.hasDocument(last.Root)
 }
 
-// recentFromRegistry asks the registry, once for all who want to know at the same time.
+// recentFromRegistry queries the registry unless the cached record is younger than age. Concurrent callers share the
+// result.
 func (ts *Tags) recentFromRegistry(ctx context.Context, ref upstream.Ref, age time.Duration) (TagRecord, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, recentTimeout, fmt.Errorf("%w: %s does not answer", errdefs.ErrUpstream, ref.Host))
 	defer cancel()
@@ -88,7 +89,7 @@ func (ts *Tags) recentFromMember(ctx context.Context, p peer.ID, ref upstream.Re
 	}
 	a := TagRecord{Root: *said.Root, Checked: ts.deps.Clock.Now().Add(-time.Duration(said.Age) * time.Millisecond).UTC(), FromMember: p.String()}
 	if last, ok := ts.Cached(ref); ok && last.Checked.After(a.Checked) && !last.Checked.After(ts.deps.Clock.Now()) {
-		return last, nil // a client pulled it since
+		return last, nil // a local pull has a newer result
 	}
 	if a.Root, err = ts.fetchDocument(ctx, ref, a); err != nil {
 		return a, err
@@ -122,7 +123,7 @@ func decodeRecentRequest(b []byte) (ref upstream.Ref, age time.Duration, err err
 	return ref, time.Duration(q.Age) * time.Millisecond, nil
 }
 
-// HandleRecent tells a member of the site what a tag is, and asks the registry if its last answer is too old.
+// HandleRecent resolves a tag for a site member. It queries the registry if the cached record is too old.
 func (ts *Tags) HandleRecent(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
 	ref, age, err := decodeRecentRequest(req)
 	if err != nil {
@@ -136,7 +137,7 @@ func (ts *Tags) HandleRecent(ctx context.Context, from peer.ID, req []byte) ([]b
 		return peers.Encode(recentResponse{RetryAfter: max(1, limit.Until.Sub(ts.deps.Clock.Now()).Milliseconds())}), nil
 	}
 	if err != nil {
-		return nil, errdefs.ErrNotFound // the member's own way to the registry may be better
+		return nil, errdefs.ErrNotFound // the member may be able to reach the registry itself
 	}
 	ts.deps.Site.ShareWithMembers(a.Root.Digest)
 	root := image.Descriptor{MediaType: a.Root.MediaType, Digest: a.Root.Digest, Size: a.Root.Size}

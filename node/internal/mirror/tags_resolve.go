@@ -12,8 +12,8 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// Resolve tells what a tag means: what its registry says now. Only where that cannot be asked, the
-// newest answer serves that there is, marked as old.
+// Resolve resolves a tag with its registry. If the registry is unavailable, it returns the newest known result, marked
+// as stale.
 func (ts *Tags) Resolve(ctx context.Context, ref upstream.Ref) (transfers.Pulled, error) {
 	got, err := ts.resolve(ctx, ref)
 	return got, ts.withSharersHint(ctx, ref, err)
@@ -50,7 +50,7 @@ func (ts *Tags) resolve(ctx context.Context, ref upstream.Ref) (transfers.Pulled
 	return transfers.Pulled{Root: root}, err
 }
 
-// ResolveUpstream tells what the registry itself says of a tag.
+// ResolveUpstream resolves a tag with its registry, and never falls back to a stale result.
 func (ts *Tags) ResolveUpstream(ctx context.Context, ref upstream.Ref) (image.Descriptor, error) {
 	if last, ok := ts.fresh(ref); ok {
 		return last.Root, nil
@@ -72,7 +72,8 @@ func awaitQuery(ctx context.Context, q *queryTask) (image.Descriptor, error) {
 	}
 }
 
-// isDefinitive waits for a registry, but no longer than it may take.
+// awaitResponse waits a limited time for q. It returns false if q has no definitive result, so that the caller should
+// try a stale result.
 func (ts *Tags) awaitResponse(ctx context.Context, q *queryTask, within time.Duration) bool {
 	late := time.NewTimer(within)
 	defer late.Stop()
@@ -81,13 +82,13 @@ func (ts *Tags) awaitResponse(ctx context.Context, q *queryTask, within time.Dur
 	case <-q.Value.busy:
 	case <-late.C:
 	case <-ctx.Done():
-		return true // nobody waits
+		return true // the caller has given up, so skip the fallback
 	}
 	return isDefinitive(q)
 }
 
-// isDefinitive reports whether a registry said what counts: also that there is no such image,
-// or that it refuses it. Trouble of this node is none of the registry's.
+// isDefinitive reports whether q finished with a result that rules out a stale fallback: success, not found, access
+// denied, or a full local disk.
 func isDefinitive(q *queryTask) bool {
 	return q.IsDone() && (q.Err == nil || isRefusal(q.Err) || errors.Is(q.Err, errdefs.ErrNoSpace))
 }
@@ -96,21 +97,22 @@ func isRefusal(err error) bool {
 	return errors.Is(err, upstream.ErrNotFound) || errors.Is(err, upstream.ErrDenied)
 }
 
-// fresh is what the registry said a moment ago, where the user wants that to count.
+// fresh returns the cached record for ref, if this node got it from the registry within the configured
+// PullConfig.Fresh.
 func (ts *Tags) fresh(ref upstream.Ref) (TagRecord, bool) {
 	last, ok := ts.Cached(ref)
 	age := ts.deps.Clock.Now().Sub(last.Checked)
 	return last, ok && last.FromMember == "" && age >= 0 && age < ts.pullConfig.Fresh && ts.hasDocument(last.Root)
 }
 
-// succeeded reports whether a document is here.
+// hasDocument reports whether the manifest or index d is stored.
 func (ts *Tags) hasDocument(d image.Descriptor) bool {
 	size, err := ts.deps.Blobs.Use(d.Digest)
 	return err == nil && size == d.Size
 }
 
-// resolveStale is the newest answer of this node, of members of the site and, if they count, of people,
-// unless the registry took it back since.
+// resolveStale returns the newest record for a tag from the local cache, site members and, if enabled, trusted
+// authors. It ignores records from before the registry last refused the tag.
 func (ts *Tags) resolveStale(ctx context.Context, ref upstream.Ref) (transfers.Pulled, bool) {
 	last, known := ts.Cached(ref)
 	all := ts.queryMembers(ctx, ref, known && ts.hasDocument(last.Root))
@@ -144,15 +146,15 @@ func (ts *Tags) resolveStale(ctx context.Context, ref upstream.Ref) (transfers.P
 	return transfers.Pulled{}, false
 }
 
-// neighbourDocumentTimeout bounds the time for a document that neighbours have, and sharedDocumentTimeout for one that
-// somebody shares anywhere.
+// neighbourDocumentTimeout limits the download of a stale tag's manifest from neighbours. sharedDocumentTimeout
+// applies if it comes from sharers anywhere in the network.
 const (
 	neighbourDocumentTimeout = 3 * time.Second
 	sharedDocumentTimeout    = 10 * time.Second
 )
 
-// fetchDocument gets the document of an old answer. What others say of it but its digest does not
-// count.
+// fetchDocument ensures that the manifest of record a is stored, and returns its descriptor. If the record came from
+// another node, only its digest is trusted.
 func (ts *Tags) fetchDocument(ctx context.Context, ref upstream.Ref, a TagRecord) (image.Descriptor, error) {
 	within := neighbourDocumentTimeout
 	switch {

@@ -10,8 +10,8 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// fallBackToTrusted is what the people say whom this user trusts, if she wants them to; else who says
-// what.
+// fallBackToTrusted returns the record on which trusted authors agree, or else a description of the sharers' claims.
+// It returns nothing unless PullConfig.TrustPeople is set.
 func (ts *Tags) fallBackToTrusted(ref upstream.Ref) (agreed *TagRecord, said string) {
 	if !ts.pullConfig.TrustPeople {
 		return nil, ""
@@ -27,7 +27,7 @@ func (ts *Tags) hasTrustedRecord(ref upstream.Ref) bool {
 	return agreed != nil
 }
 
-// trustedRecord tells what a tag was by the word of those whom this user trusts.
+// trustedRecord resolves a tag from the share statements of trusted authors. It is the default TrustedTagLookup.
 func (ts *Tags) trustedRecord(tag string) (*TagRecord, string) {
 	ref, err := upstream.ParseRef(tag)
 	if err != nil {
@@ -44,8 +44,8 @@ func (ts *Tags) trustedRecord(tag string) (*TagRecord, string) {
 	return &TagRecord{Root: root, Checked: agreed.Since, By: agreed.Who}, said
 }
 
-// withSharersHint adds to the trouble with a registry that cannot be asked who says what the tag was:
-// people can then ask for a digest.
+// withSharersHint extends an error about an unavailable registry with the digests that sharers recorded for the tag,
+// so that the user can pull by digest.
 func (ts *Tags) withSharersHint(ctx context.Context, ref upstream.Ref, err error) error {
 	if err == nil || ctx.Err() != nil || isRefusal(err) || errors.Is(err, errdefs.ErrNoSpace) || errors.Is(err, errdefs.ErrNotFound) {
 		return err

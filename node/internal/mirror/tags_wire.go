@@ -10,21 +10,20 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// MaxTagResponse bounds the answers to direct requests, in bytes.
+// MaxTagResponse is the maximum size of a member's response to a tag request, in bytes.
 const MaxTagResponse = 4 << 10
 
-// maxAge is older than any answer.
+// maxAge is the largest age that is accepted in tag requests and responses.
 const maxAge = 10 * 365 * 24 * time.Hour
 
-// tagRequest asks a member for its last answer. Ask has it ask the registry first, as far as
-// that takes no time.
+// tagRequest asks a member for its cached record of a tag. With Refresh, the member first tries the registry briefly.
 type tagRequest struct {
-	Ref     string `json:"ref"` // with the tag
+	Ref     string `json:"ref"` // HOST/REPO:TAG
 	Refresh bool   `json:"ask,omitempty"`
 }
 
 type tagResponse struct {
-	Root *image.Descriptor `json:"root"` // null: there is none
+	Root *image.Descriptor `json:"root"` // null if the tag is not cached
 	Age  int64             `json:"age"`  // in milliseconds
 }
 
@@ -40,7 +39,7 @@ func decodeTagRequest(b []byte) (ref upstream.Ref, ask bool, err error) {
 	return ref, q.Refresh, nil
 }
 
-// decodeTagResponse gives an empty descriptor where there is no answer.
+// decodeTagResponse decodes a tagResponse. root is empty if the member has no record of the tag.
 func decodeTagResponse(b []byte) (root image.Descriptor, age time.Duration, err error) {
 	var a tagResponse
 	if err := peers.DecodeStrict(b, &a); err != nil {

@@ -14,43 +14,43 @@ import (
 )
 
 const (
-	// unreachableIdleTTL is how long a registry is asked on from which nobody pulls any more. After
-	// that the next pull finds out how it is.
+	// unreachableIdleTTL is how long an unreachable registry is probed after the last pull from it. Then the outage is
+	// forgotten, and the next pull tests the registry again.
 	unreachableIdleTTL = 10 * time.Minute
-	// roundsPerOwnProbe is how often a node asks the registry itself although it is for another member
-	// to do it, whose way there may be broken.
+	// roundsPerOwnProbe makes a node probe the registry itself every this many rounds, in case the leader's route to
+	// the registry is broken.
 	roundsPerOwnProbe = 4
-	// maxUnreachable bounds the registries remembered as away.
+	// maxUnreachable limits the registries tracked as unreachable.
 	maxUnreachable = 128
-	// recoveryTimeout is how long a pull waits for a registry that is away, for it may be back. One that
-	// refuses the connection costs no time at all.
+	// recoveryTimeout is how long a pull waits for an unreachable registry, in case it has recovered. A refused
+	// connection ends the wait at once.
 	recoveryTimeout = 300 * time.Millisecond
-	// recentSuccessTTL is how long a registry gets more time for an answer after it gave one.
+	// recentSuccessTTL is how long a registry gets a doubled timeout after it has responded.
 	recentSuccessTTL = 10 * time.Minute
 )
 
-// unreachableHosts are the registries that do not answer.
+// unreachableHosts is a circuit breaker that tracks registries that do not respond.
 type unreachableHosts struct {
 	ctx  context.Context
 	stop context.CancelFunc
 
 	mu          sync.Mutex
-	byHost      map[string]*outage            // by host
+	byHost      map[string]*outage
 	lastSuccess *cache.LRU[string, time.Time] // by host
 	failing     failingHosts
 	running     sync.WaitGroup
 
-	memberCooldown transfers.Cooldown // of the site, who say nothing either
+	memberCooldown transfers.Cooldown // site members that timed out recently
 }
 
-// outage is one of them.
+// outage is the state of one unreachable registry.
 type outage struct {
-	ref         upstream.Ref // what it is asked
+	ref         upstream.Ref // the tag used for probes
 	since       time.Time
-	err         error     // why; nil: it said nothing so far
-	lastFailure time.Time // the last time
-	lastWanted  time.Time // by a client, the last time
-	staleServed int       // older answers that served meanwhile
+	err         error     // the last error; nil if the registry has only been slow
+	lastFailure time.Time // when err occurred
+	lastWanted  time.Time // when a client last needed the registry
+	staleServed int       // number of stale tags served during the outage
 	stop        context.CancelFunc
 }
 
@@ -59,7 +59,7 @@ func hostOf(ref upstream.Ref) string {
 	return host
 }
 
-// touch tells whether a registry is away from which somebody pulls.
+// touch returns the outage of ref's registry, if any, and records that a client still needs the registry.
 func (s *unreachableHosts) touch(ref upstream.Ref) (outage, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -71,15 +71,14 @@ func (s *unreachableHosts) touch(ref upstream.Ref) (outage, bool) {
 	return *a, true
 }
 
-// UnreachableRegistry is a registry from which somebody pulls, and which does not answer, or only with
-// errors.
+// UnreachableRegistry is a recently used registry that does not respond, or returns only errors.
 type UnreachableRegistry struct {
 	Host  string    `json:"host"`
 	Since time.Time `json:"since"`
-	Old   int       `json:"old_answers"` // number of pulls that got an older image since then
+	Old   int       `json:"old_answers"` // number of pulls served from a stale tag during the outage
 }
 
-// Unreachable lists them.
+// Unreachable returns the registries that are currently unreachable or failing, sorted by host.
 func (ts *Tags) Unreachable() (all []UnreachableRegistry) {
 	s := &ts.unreachable
 	s.mu.Lock()
@@ -92,25 +91,25 @@ func (ts *Tags) Unreachable() (all []UnreachableRegistry) {
 	return all
 }
 
-// countStale counts an older answer.
+// countStale records that a stale tag was served for ref's registry.
 func (s *unreachableHosts) countStale(ref upstream.Ref) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if a := s.byHost[hostOf(ref)]; a != nil {
 		a.staleServed++
-	} else if f := s.failureOf(hostOf(ref)); f != nil { // it answered, or its question is about to end
+	} else if f := s.failureOf(hostOf(ref)); f != nil { // it returned an error, or the query is about to fail
 		f.staleServed++
 	}
 }
 
-// IsUnreachable reports whether a registry does not answer these days.
+// IsUnreachable reports whether ref's registry is currently marked as unreachable.
 func (ts *Tags) IsUnreachable(ref upstream.Ref) bool {
 	_, is := ts.unreachable.touch(ref)
 	return is
 }
 
-// timeout is how long a registry may be silent before it counts as away: twice as long as others if
-// it answered lately.
+// timeout returns how long ref's registry may stay silent before it counts as unreachable: the given default, doubled
+// if it responded recently.
 func (s *unreachableHosts) timeout(ref upstream.Ref, usually time.Duration) time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -120,8 +119,8 @@ func (s *unreachableHosts) timeout(ref upstream.Ref, usually time.Duration) time
 	return usually
 }
 
-// markUnreachable notes that a registry does not answer what it was asked then, and has it asked until it
-// does. Without an error it may only be slow. If it answered others since, it is there.
+// markUnreachable records that a request sent at the given time got no response, and starts probing the registry. A
+// nil err means that the registry may just be slow. It does nothing if the registry has responded since then.
 func (ts *Tags) markUnreachable(ref upstream.Ref, asked time.Time, err error) {
 	s, host, now := &ts.unreachable, hostOf(ref), time.Now()
 	s.mu.Lock()
@@ -151,7 +150,7 @@ func (ts *Tags) markUnreachable(ref upstream.Ref, asked time.Time, err error) {
 	}
 }
 
-// markReachable notes that a registry answers.
+// markReachable records that ref's registry responded, which ends any outage.
 func (ts *Tags) markReachable(ref upstream.Ref) {
 	ts.unreachable.mu.Lock()
 	defer ts.unreachable.mu.Unlock()
@@ -159,7 +158,7 @@ func (ts *Tags) markReachable(ref upstream.Ref) {
 	ts.unreachable.lastSuccess.Set(hostOf(ref), time.Now())
 }
 
-// remove forgets an absence. The caller holds mu.
+// remove ends the outage of host and stops its probes. The caller holds mu.
 func (s *unreachableHosts) remove(host string) {
 	if a := s.byHost[host]; a != nil {
 		a.stop()
@@ -174,7 +173,7 @@ func (s *unreachableHosts) stopAll() {
 	s.running.Wait()
 }
 
-// isWanted reports whether somebody pulled from a registry of late. Else it is forgotten.
+// isWanted reports whether a client needed the registry within unreachableIdleTTL. If not, it forgets the outage.
 func (s *unreachableHosts) isWanted(a *outage) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -187,7 +186,8 @@ func (s *unreachableHosts) isWanted(a *outage) bool {
 	return false
 }
 
-// probeUntilReachable asks for a registry until it answers, which ends ctx.
+// probeUntilReachable probes a registry with backoff until it responds, which cancels ctx, or until no client needs
+// it.
 func (ts *Tags) probeUntilReachable(ctx context.Context, a *outage) {
 	backoff := retry.Backoff{Min: ts.pullConfig.Away, Max: ts.pullConfig.AwayMost}
 	pause := backoff.Min
@@ -199,12 +199,12 @@ func (ts *Tags) probeUntilReachable(ctx context.Context, a *outage) {
 	}
 }
 
-// probe asks a registry, and waits for what comes of it.
+// probe queries the registry for ref and waits for the query to finish.
 func (ts *Tags) probe(ctx context.Context, ref upstream.Ref) {
 	q, leave, err := ts.startQuery(ref)
 	if err != nil {
 		return
 	}
 	defer leave()
-	_, _ = awaitQuery(ctx, q) // it is noted by who asked
+	_, _ = awaitQuery(ctx, q) // the query records its own result
 }

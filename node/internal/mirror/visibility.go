@@ -8,28 +8,29 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// Audience is to whom a registry gives something.
+// Audience describes who can download an image from its registry.
 type Audience int
 
-// To whom it does.
+// Values of Audience.
 const (
-	AudienceUnknown Audience = iota // nobody can tell now
+	AudienceUnknown Audience = iota // not determined
 	AudiencePublic
-	AudienceIntranet      // to anybody who can reach it, and that is not everybody
-	AudienceAuthenticated // who log in
+	AudienceIntranet      // no login needed, but the registry is on an intranet
+	AudienceAuthenticated // a login is required
 )
 
-// Visibility tells to whom a registry gives something, as soon as that is known: pulls do not wait
-// for it.
+// Visibility is the eventual result of checking a repository's Audience. The check runs in the background, so that
+// pulls do not wait for it.
 type Visibility struct {
 	resolved chan struct{}
 
-	// Where this node has a login for the registry, they tell that registry, and whether neighbours may be
-	// asked for something of it that everybody may not have.
+	// host and authorize are set only if this node has a login for the registry. host is the registry. authorize
+	// reports whether neighbours may be queried for a blob that may require the login.
 	host      string
 	authorize func(context.Context, blobAccess) bool
 
-	// isPrivate reports whether the registry has turned out to be that of a private network; nil: it cannot.
+	// isPrivate reports whether the registry has identified itself as part of a private dockchain network. It may be
+	// nil.
 	isPrivate func() bool
 
 	mu        sync.Mutex
@@ -37,24 +38,25 @@ type Visibility struct {
 	callbacks []func(Audience)
 }
 
-// blobAccess is whether a blob may be had. A document comes from its registry, as long as that answers.
+// blobAccess describes a blob whose access is to be checked. Private manifests and indexes come from neighbours only
+// if the registry is down.
 type blobAccess struct {
 	blob         image.Descriptor
 	isDocument   bool
-	upstreamDown bool // the registry was found to be
+	upstreamDown bool // the registry is known to be unreachable
 }
 
 // NewVisibility returns a Visibility that is not yet resolved.
 func NewVisibility() *Visibility { return &Visibility{resolved: make(chan struct{})} }
 
-// KnownVisibility is an Openness that is known.
+// KnownVisibility returns a Visibility that is already resolved to g.
 func KnownVisibility(g Audience) *Visibility {
 	o := NewVisibility()
 	o.Resolve(g)
 	return o
 }
 
-// Resolve says it, once.
+// Resolve sets the audience and runs the waiting callbacks. It must be called only once.
 func (o *Visibility) Resolve(g Audience) {
 	o.mu.Lock()
 	o.audience = g
@@ -67,15 +69,15 @@ func (o *Visibility) Resolve(g Audience) {
 	}
 }
 
-// current is what is known.
+// current returns the audience without waiting. It is AudienceUnknown before Resolve.
 func (o *Visibility) current() Audience {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.unlessPrivate(o.audience)
 }
 
-// unlessPrivate gives nothing of a private network. Its registry says so before the first byte, and that may be after
-// Settle.
+// unlessPrivate returns g, or AudienceUnknown if the registry belongs to a private network, whose content must not be
+// shared. The registry reveals that in its response headers, possibly after Resolve.
 func (o *Visibility) unlessPrivate(g Audience) Audience {
 	if o.isPrivateNetwork() {
 		return AudienceUnknown
@@ -85,13 +87,13 @@ func (o *Visibility) unlessPrivate(g Audience) Audience {
 
 func (o *Visibility) isPrivateNetwork() bool { return o.isPrivate != nil && o.isPrivate() }
 
-// MayQuery reports whether neighbours are asked for it: also where nobody can tell now, for that
-// gives nothing away but a hash.
+// MayQuery reports whether neighbours may be queried for the repository's blobs. An unknown audience allows it,
+// because a query reveals only a digest.
 func (o *Visibility) MayQuery() bool {
 	return o.current() != AudienceAuthenticated && !o.isPrivateNetwork()
 }
 
-// mayQueryBlob reports whether neighbours are asked for a blob.
+// mayQueryBlob reports whether neighbours may be queried for a blob. It presents a permit to them if necessary.
 func (o *Visibility) mayQueryBlob(ctx context.Context, q blobAccess) bool {
 	if o.authorize == nil || o.isPrivateNetwork() {
 		return o.MayQuery()
@@ -99,7 +101,7 @@ func (o *Visibility) mayQueryBlob(ctx context.Context, q blobAccess) bool {
 	return o.authorize(ctx, q)
 }
 
-// wait is what is known after a moment.
+// wait waits a limited time for Resolve, and returns the current audience.
 func (o *Visibility) wait(ctx context.Context, within time.Duration) Audience {
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
@@ -110,14 +112,14 @@ func (o *Visibility) wait(ctx context.Context, within time.Duration) Audience {
 	return o.current()
 }
 
-// isPublic tells whether a neighbour may have it, or one from inside the network of its registry. It
-// waits a moment for what is about to be known.
+// allows reports whether the content may be served to a neighbour. inside says whether the neighbour is on the
+// registry's intranet. It waits a limited time for Resolve.
 func (o *Visibility) allows(ctx context.Context, within time.Duration, inside bool) bool {
 	given := o.wait(ctx, within)
 	return given == AudiencePublic || given == AudienceIntranet && inside
 }
 
-// whenKnown does something once it is known to whom a registry gives.
+// whenKnown calls f with the audience once it is resolved, or immediately if it already is.
 func (o *Visibility) whenKnown(f func(Audience)) {
 	o.mu.Lock()
 	known := false

@@ -22,26 +22,27 @@ import (
 )
 
 const (
-	// maxVisibilityChecks bounds the registries asked at once what they give to anybody.
+	// maxVisibilityChecks limits concurrent checks of whether an image is public.
 	maxVisibilityChecks = 32
-	// visibilityCheckTimeout is how long one may take.
+	// visibilityCheckTimeout limits one check of whether an image is public.
 	visibilityCheckTimeout = 30 * time.Second
-	// visibilityScanInterval is how often it is looked for images that neighbours may have too.
+	// visibilityScanInterval is how often Run checks the pulled images whose visibility is unknown.
 	visibilityScanInterval = time.Minute
-	// visibilityCheckInterval keeps a registry from being asked about all of its repositories at once.
+	// visibilityCheckInterval is the pause between background visibility checks, to avoid bursts of registry requests.
 	visibilityCheckInterval = time.Second
-	// renewAfter is how old a record may be of what neighbours use.
+	// renewAfter is the age at which an image's record is refreshed when neighbours download the image.
 	renewAfter = time.Hour
 )
 
-// visibilityUpstream is an Upstream that knows what a registry gives to anybody.
+// visibilityUpstream is an Upstream that can check whether an image is available without a login.
 type visibilityUpstream interface {
 	HasLogin(ref upstream.Ref) bool
 	IsOpen(ctx context.Context, ref upstream.Ref) (bool, error)
 	IsInner(ctx context.Context, ref upstream.Ref) bool
 }
 
-// anonymousAudience is what it means that a registry wants no login.
+// anonymousAudience returns the audience of an image that needs no login: intranet or public, depending on the
+// registry's address.
 func anonymousAudience(ctx context.Context, u visibilityUpstream, ref upstream.Ref) Audience {
 	if u.IsInner(ctx, ref) {
 		return AudienceIntranet
@@ -49,8 +50,8 @@ func anonymousAudience(ctx context.Context, u visibilityUpstream, ref upstream.R
 	return AudiencePublic
 }
 
-// checkVisibility finds out, beside a pull, whether a registry gives a document or a layer to anybody,
-// so that neighbours may have it from here.
+// checkVisibility starts a background check of whether ref is available without a login, which decides whether it may
+// be served to neighbours.
 func (p *Puller) checkVisibility(ref upstream.Ref) *Visibility {
 	u, ok := p.deps.Upstream.(visibilityUpstream)
 	if !ok {
@@ -72,7 +73,7 @@ func (p *Puller) checkVisibility(ref upstream.Ref) *Visibility {
 			t.Value.Resolve(anonymousAudience(ctx, u, ref))
 			return nil
 		}
-		if with := p.deps.Grants.ManifestsWith(ref.Name(), ref.Digest); len(with) > 0 { // it is a layer
+		if with := p.deps.Grants.ManifestsWith(ref.Name(), ref.Digest); len(with) > 0 { // a layer: check its manifest
 			ref.Digest = with[0].Digest
 		}
 		given, err := p.pulled().checkPublic(ctx, u, ref)
@@ -86,11 +87,11 @@ func (p *Puller) checkVisibility(ref upstream.Ref) *Visibility {
 	return task.Value
 }
 
-// pulledImage is the record of one, below ImageKey.
+// pulledImage is the stored record of a pulled image, under ImageKey.
 type pulledImage struct {
 	Root    image.Descriptor `json:"root"`
 	Checked time.Time        `json:"checked"`
-	// Public tells whether its registry gives it to anybody. Nil: it was not asked.
+	// Public says whether the image is available without a login. It is nil if that was not checked.
 	Public *bool `json:"open,omitempty"`
 }
 
@@ -101,8 +102,8 @@ func decodePulled(b []byte) (a pulledImage, err error) {
 	return a, image.CheckDescriptor(a.Root)
 }
 
-// isPublic reports whether neighbours may have an image: its registry said so, or gave it without
-// a login.
+// isPublic reports whether an image may be served to neighbours: a check found it public, or it was pulled without a
+// login.
 func (pl pulledStore) isPublic(a pulledImage) bool {
 	if a.Public != nil {
 		return *a.Public
@@ -130,7 +131,7 @@ func (p *Puller) pulled() pulledStore {
 	}
 }
 
-// checkPublic asks a registry without a login, and notes what that means for the images here.
+// checkPublic requests ref without a login, and records the resulting audience for the repository's pulled images.
 func (pl pulledStore) checkPublic(ctx context.Context, u visibilityUpstream, ref upstream.Ref) (Audience, error) {
 	open, err := u.IsOpen(ctx, ref)
 	switch {
@@ -146,8 +147,8 @@ func (pl pulledStore) checkPublic(ctx context.Context, u visibilityUpstream, ref
 	return AudienceAuthenticated, pl.setPublic(ref.Name(), "", AudienceAuthenticated)
 }
 
-// setPublic notes whether a registry gives the images of a name to anybody, or one of them, and
-// lets neighbours have what is here of them, or no more.
+// setPublic records the audience of the images pulled under name, or just of image only if that is set. It then shares
+// or unshares their blobs accordingly.
 func (pl pulledStore) setPublic(name string, only digest.Digest, to Audience) error {
 	open := to != AudienceAuthenticated
 	news := map[string]pulledImage{}
@@ -171,7 +172,7 @@ func (pl pulledStore) setPublic(name string, only digest.Digest, to Audience) er
 	return nil
 }
 
-// setImages writes records, but for those that gave way meanwhile.
+// setImages updates image records by key, skipping those that were deleted meanwhile.
 func setImages(tx kv.Txn, images map[string]pulledImage) error {
 	for key, a := range images {
 		if _, err := tx.Get(key); errors.Is(err, kv.ErrNotFound) {
@@ -188,9 +189,9 @@ func setImages(tx kv.Txn, images map[string]pulledImage) error {
 	return nil
 }
 
-// reshare lets neighbours have what is here of some images that are open now, but for what is
-// also in others that are not: it may have come from there. Of images that are open no more,
-// what is in others that are stays shared.
+// reshare shares or unshares the blobs of images whose audience has changed. It does not share a blob that a private
+// image also contains, because it may have come from that image. It does not unshare a blob that a public image still
+// contains.
 func (pl pulledStore) reshare(images map[string]pulledImage, to Audience) {
 	open := to != AudienceAuthenticated
 	except := map[digest.Digest]bool{}
@@ -211,7 +212,7 @@ func (pl pulledStore) reshare(images map[string]pulledImage, to Audience) {
 	}
 }
 
-// eachImage tells the images that were pulled from other registries, with their names.
+// eachImage calls the function with the name and record of each image pulled from an upstream registry.
 func (pl pulledStore) eachImage(tell func(name string, a pulledImage)) {
 	type named struct {
 		name string
@@ -235,8 +236,8 @@ func (pl pulledStore) eachImage(tell func(name string, a pulledImage)) {
 	}
 }
 
-// blobsOf are a document and what it lists. The manifests of an index that were pulled are
-// images by themselves.
+// blobsOf returns the digests of root, its config and its layers. It omits an index's manifests, which have their own
+// records once they are pulled.
 func (pl pulledStore) blobsOf(root image.Descriptor) []digest.Digest {
 	b, err := pl.seeder.ReadBlob(root.Digest, image.MaxManifest)
 	if err != nil {
@@ -256,8 +257,8 @@ func (pl pulledStore) blobsOf(root image.Descriptor) []digest.Digest {
 	return all
 }
 
-// Run finds out, until ctx ends, whether neighbours may have images that nobody told of yet:
-// earlier versions pulled them, or their registry could not be asked.
+// Run periodically saves the list of shared blobs, prunes permits, and checks images of unknown visibility, until ctx
+// ends. Such images were pulled by earlier versions or during a registry outage.
 func (p *Puller) Run(ctx context.Context) {
 	for retry.Sleep(ctx, visibilityScanInterval) {
 		p.deps.Site.SaveShared()
@@ -289,8 +290,8 @@ func (pl pulledStore) checkUnknown(ctx context.Context, u visibilityUpstream) {
 	}
 }
 
-// TouchServed has the images count as used that neighbours took something of: theirs may be the
-// only use of the last copy on a site.
+// TouchServed marks images as used if neighbours downloaded any of their blobs. Otherwise a site's last copy could be
+// evicted while only neighbours use it.
 func (p *Puller) TouchServed() {
 	given := p.deps.Site.DrainServed()
 	if len(given) == 0 {
@@ -308,7 +309,7 @@ func (p *Puller) TouchServed() {
 	})
 }
 
-// touch has an image count as pulled now: of too many of one name the oldest are forgotten.
+// touch sets an image's record to the current time, because the oldest records of a name are evicted first.
 func (pl pulledStore) touch(name string, a pulledImage) {
 	a.Checked = pl.clock.Now().UTC()
 	key := ImageKey + name + "@" + a.Root.Digest.String()

@@ -17,16 +17,16 @@ import (
 )
 
 const (
-	// probeBytes are asked of a registry to find out whether it has a layer.
+	// probeBytes is the number of bytes requested to confirm that a registry has a layer.
 	probeBytes = 32 << 10
-	// visibilityProbeTTL is how long it is not asked again.
+	// visibilityProbeTTL is the minimum time between probes for the same blob.
 	visibilityProbeTTL  = time.Hour
 	maxVisibilityProbes = 10_000
 )
 
-// visibilityProbes are blobs of images of other registries that came here by another way, as by a push of
-// something built on them. Neighbours get them once their registry proved that it gives them to
-// anybody: it may list what it never had, for somebody who would like to have it from here.
+// visibilityProbes rate-limits the probes for upstream blobs that arrived by another route, such as a push of a
+// derived image. Such a blob is shared only after the registry proves that it serves it anonymously. Otherwise an
+// attacker could list a private blob in a public manifest to obtain it from this node.
 type visibilityProbes struct {
 	mu        sync.Mutex                    // makes tryBegin atomic
 	lastProbe *cache.LRU[string, time.Time] // by name and digest
@@ -42,15 +42,16 @@ func (e *visibilityProbes) tryBegin(ref string, now time.Time) bool {
 	return true
 }
 
-// probeVisibility finds out, beside a pull, whether neighbours may have blobs that are here. Those that came by
-// this pull are left out: its registry has them, and they are shared once it is known to be open.
+// probeVisibility checks in the background whether already stored blobs may be served to neighbours. It skips blobs
+// that are being downloaded: the registry evidently has them, and they are shared once the repository proves public.
 func (p *Puller) probeVisibility(name string, blobs ...image.Descriptor) {
 	if p.deps.Upstream == nil {
 		return
 	}
 	for _, d := range blobs {
 		ref, err := upstream.ParseRef(name + "@" + d.Digest.String())
-		// A transfer may end meanwhile. It makes a blob be here, then shared, and then no longer wanted.
+		// The order of these checks matters: a finishing download stores the blob, shares it, and then removes its
+		// Want.
 		if err != nil || d.Size == 0 || !p.HasBlob(d) || p.deps.Site.findWant(d.Digest) != nil {
 			continue
 		}
@@ -84,10 +85,11 @@ func (p *Puller) probeVisibility(name string, blobs ...image.Descriptor) {
 
 var errProbeMismatch = errors.New("the registry sent other bytes")
 
-// probeUpstreamBlob asks a registry for some bytes of a blob, which nobody can guess, or for a document.
+// probeUpstreamBlob checks that the registry really has blob d, by comparing a random range with the local copy. It
+// downloads a manifest or index in full.
 func (p *Puller) probeUpstreamBlob(ctx context.Context, ref upstream.Ref, d image.Descriptor) error {
 	if image.IsManifest(d.MediaType) || image.IsIndex(d.MediaType) {
-		_, _, err := p.deps.Upstream.Manifest(ctx, ref) // it compares the digest
+		_, _, err := p.deps.Upstream.Manifest(ctx, ref) // Manifest verifies the digest
 		return err
 	}
 	f, err := p.deps.Blobs.Open(d.Digest)
@@ -115,7 +117,8 @@ func (p *Puller) probeUpstreamBlob(ctx context.Context, ref upstream.Ref, d imag
 	return nil
 }
 
-// localBlobsOf are a document and what it lists, but for an index: of that each image is pulled by itself.
+// localBlobsOf returns root and, if it is a stored manifest, its config and layers. It omits an index's manifests,
+// which are pulled separately.
 func (p *Puller) localBlobsOf(root image.Descriptor) []image.Descriptor {
 	if !image.IsManifest(root.MediaType) || !p.HasBlob(root) {
 		return []image.Descriptor{root}

@@ -15,41 +15,40 @@ import (
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
-// A Want is a blob that clients of this node want, and that is not here yet. Neighbours who
-// want it too are told how far it is.
+// A Want represents a missing blob that this node is trying to download. It coordinates with neighbours that want the
+// same blob, so that only one of them uses the registry.
 type Want struct {
 	site       *Site
-	blob       image.Descriptor       // its size is 0 where it is not known
-	visibility *Visibility            // who may have it from here
-	partial    *transfers.PartialBlob // nil: it is read whole before it is kept
+	blob       image.Descriptor       // Size is 0 if unknown
+	visibility *Visibility            // decides to whom the blob may be served
+	partial    *transfers.PartialBlob // nil for manifests, which are buffered in memory
 
-	failures     int                      // neighbours in a row that gave nothing; only who asks looks at it
-	upstreamDown bool                     // the registry does not answer; the same
-	corruptPeers []peer.ID                // who gave wrong bytes of it for certain; the same
-	misled       []peer.ID                // who named one of them; the same
-	sources      map[peer.ID]contribution // since the blob began, or began anew; the same
+	failures     int                      // consecutive stalled neighbours; only the downloader uses this group
+	upstreamDown bool                     // the registry is unreachable
+	corruptPeers []peer.ID                // peers that definitely sent corrupt data
+	misled       []peer.ID                // peers that redirected to one of corruptPeers
+	sources      map[peer.ID]contribution // senders since the download started or restarted
 
 	mu sync.Mutex
 	wantStatus
-	origin      peer.ID          // whom unproven bytes are said to come from
-	failedPeers map[peer.ID]bool // neighbours who did not have what they offered
-	changed     chan struct{}    // closed and replaced when the claim changes
+	origin      peer.ID          // the claimed source of the unverified data
+	failedPeers map[peer.ID]bool // neighbours that offered the blob but did not deliver
+	changed     chan struct{}    // closed and replaced on each status change
 }
 
-// wantStatus is what neighbours are told of a blob that is wanted.
+// wantStatus is the state of a Want, as reported to neighbours.
 type wantStatus struct {
-	state        string  // blobSeeking, blobDownloading, or blobAbsent while it is taken from a neighbour
-	from         peer.ID // that neighbour
+	state        string  // blobSeeking, blobDownloading, or blobAbsent while a neighbour sends it
+	from         peer.ID // the neighbour that is sending the blob
 	ended        bool
-	failed       bool    // what is here of it came by another way, and is not this registry's to give
-	offset       int64   // how much was here when the asking began
-	leader       peer.ID // a neighbour who asks too, and goes first
+	failed       bool    // the download failed, so any stored copy is not from this registry
+	offset       int64   // bytes already downloaded when the seek began
+	leader       peer.ID // a concurrent seeker that has priority over this node
 	leaderOffset int64
 }
 
-// Want says that clients of this node want a blob, until End. Open tells to whom the registry
-// gives it: neighbours get what it gives to anybody. The partial blob, which may be nil, is
-// what they get of it meanwhile.
+// Want registers that this node is downloading blob, until [Want.End] is called. open decides which neighbours may
+// receive the blob. part, which may be nil, is relayed to them during the download.
 func (s *Site) Want(blob image.Descriptor, open *Visibility, part *transfers.PartialBlob) *Want {
 	w := &Want{site: s, blob: blob, visibility: open, partial: part, wantStatus: wantStatus{state: blobAbsent}, changed: make(chan struct{})}
 	s.mu.Lock()
@@ -60,8 +59,8 @@ func (s *Site) Want(blob image.Descriptor, open *Visibility, part *transfers.Par
 	return w
 }
 
-// End ends it. What is here whole by then, neighbours can have from now on; those who ask before
-// it is known whether everybody may have it wait for that, and do not ask the registry too.
+// End finishes the Want. If the blob was stored, it becomes available to neighbours once its visibility is known.
+// Until then the Want stays registered, so that neighbours wait instead of going to the registry.
 func (w *Want) End() {
 	w.update(func() { w.ended = true })
 	forget := func() {
@@ -81,10 +80,10 @@ func (w *Want) End() {
 	})
 }
 
-// Fail says, before End, that the blob did not come.
+// Fail marks the download as failed. Call it before End.
 func (w *Want) Fail() { w.update(func() { w.failed = true }) }
 
-// succeeded reports whether it ended, and brought the blob.
+// succeeded reports whether the download ended without failure and the blob is stored.
 func (w *Want) succeeded() bool {
 	w.mu.Lock()
 	came := w.ended && !w.failed
@@ -93,7 +92,7 @@ func (w *Want) succeeded() bool {
 	return came && err == nil
 }
 
-// onStored notes that the blob is here, and to whom its registry gives it.
+// onStored records the audience of the newly stored blob, which decides who may download it.
 func (w *Want) onStored(to Audience) {
 	w.site.shareAs(to, w.blob.Digest)
 	if to == AudienceAuthenticated {
@@ -101,17 +100,18 @@ func (w *Want) onStored(to Audience) {
 	}
 }
 
-// mayServe reports whether a neighbour may have what comes of the blob.
+// mayServe reports whether the running download may be relayed to neighbour p.
 func (w *Want) mayServe(ctx context.Context, p peer.ID) bool {
 	return w.site.hasPermit(p, w.blob.Digest, w.visibility.host) || w.visibility.allows(ctx, w.site.cfg.AnswerWithin/2, w.site.isOnIntranet(p))
 }
 
-// isServable reports whether it ended, and is here for neighbours.
+// isServable reports whether the download has succeeded, and if so records the blob's audience so that it can be
+// served.
 func (w *Want) isServable() bool {
 	if !w.succeeded() {
 		return false
 	}
-	w.onStored(w.visibility.current()) // who asked has found that out
+	w.onStored(w.visibility.current()) // the caller has already waited for the visibility check
 	return true
 }
 
@@ -121,7 +121,7 @@ func (s *Site) findWant(d digest.Digest) *Want {
 	return s.wants[d]
 }
 
-// update changes what neighbours are told, and wakes those who wait for that.
+// update runs f under mu, and wakes the goroutines that wait for a status change.
 func (w *Want) update(f func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -130,17 +130,18 @@ func (w *Want) update(f func()) {
 	w.changed = make(chan struct{})
 }
 
-// beginSeek begins to ask neighbours for what is missing from a byte on.
+// beginSeek marks this node as querying its neighbours for the blob from offset at.
 func (w *Want) beginSeek(at int64) {
 	w.update(func() { w.wantStatus = wantStatus{state: blobSeeking, offset: at} })
 }
 
-// setSource notes from whom the blob is taken, and who is said to have given it to that one.
+// setSource records that the blob is being downloaded from p. If p is relaying, by is its claimed source.
 func (w *Want) setSource(p, by peer.ID) {
 	w.update(func() { w.state, w.from, w.origin = blobAbsent, p, cmp.Or(by, p) })
 }
 
-// claimDownload has this node ask the registry, unless a neighbour who asks too goes first.
+// claimDownload returns the concurrent seeker that has priority. If there is none, it marks this node as downloading
+// from the registry and returns "".
 func (w *Want) claimDownload() (first peer.ID) {
 	w.update(func() {
 		if first = w.leader; first == "" {
@@ -150,7 +151,8 @@ func (w *Want) claimDownload() (first peer.ID) {
 	return first
 }
 
-// onPeerSeek is told that a neighbour asks too, and gives what it is to be told.
+// onPeerSeek handles neighbour p seeking the same blob from offset at. It makes p the leader if p has priority, and
+// returns this node's state.
 func (w *Want) onPeerSeek(p peer.ID, at int64) seekResponse {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -164,8 +166,8 @@ func (w *Want) onPeerSeek(p peer.ID, at int64) seekResponse {
 	return seekResponse{State: w.state, Offset: w.offset}
 }
 
-// hasPriority reports whether, of two who ask at the same moment, it is the first who goes on:
-// who has more of the blob, else whom a hash picks.
+// hasPriority reports whether p, rather than other, should download the blob from the registry. The peer with more
+// bytes wins, and a hash breaks ties.
 func (w *Want) hasPriority(p peer.ID, at int64, other peer.ID, otherAt int64) bool {
 	if at != otherAt {
 		return at > otherAt
@@ -173,7 +175,7 @@ func (w *Want) hasPriority(p peer.ID, at int64, other peer.ID, otherAt int64) bo
 	return comparePeers(w.blob.Digest, p, other) < 0
 }
 
-// comparePeers orders peers for a blob, so that another one is first for each.
+// comparePeers orders peers by a hash of their ID and d, so that different blobs get different leaders.
 func comparePeers(d digest.Digest, a, b peer.ID) int {
 	of := func(p peer.ID) [sha256.Size]byte { return sha256.Sum256([]byte(string(p) + string(d))) }
 	x, y := of(a), of(b)

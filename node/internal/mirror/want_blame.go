@@ -7,14 +7,13 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 )
 
-// contribution is how a neighbour gave a part of a blob.
+// contribution describes how a neighbour sent part of a blob, for assigning blame if the blob is corrupt.
 type contribution struct {
-	origin peer.ID  // whom it had that from, as it says; "" where it vouched for it
-	conn   net.Conn // the last one
+	origin peer.ID  // the neighbour's claimed source; "" if it vouches for the data
+	conn   net.Conn // the most recent connection
 }
 
-// plaintextConn is a connection that may come to be without a cipher: see package p2p, "Plain
-// streams".
+// plaintextConn is a connection that can switch to unencrypted transfer. See "Plain streams" in package p2p.
 type plaintextConn interface {
 	Trust()
 	Doubt() bool
@@ -26,7 +25,7 @@ func trustConn(c net.Conn) {
 	}
 }
 
-// recordSource notes who gives.
+// recordSource records the neighbour behind p as a sender of the blob.
 func (w *Want) recordSource(p *NeighbourReader) {
 	if w.sources == nil {
 		w.sources = map[peer.ID]contribution{}
@@ -34,17 +33,17 @@ func (w *Want) recordSource(p *NeighbourReader) {
 	w.sources[p.Peer] = contribution{origin: p.origin, conn: p.conn}
 }
 
-// relayOrigin is whom bytes came from that nobody proved yet.
+// relayOrigin returns the peer from which the unverified data originates, or "".
 func (w *Want) relayOrigin() peer.ID {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.origin
 }
 
-// OnReceived notes that a neighbour gave something.
+// OnReceived resets the failure count after a neighbour has sent data.
 func (w *Want) OnReceived() { w.failures = 0 }
 
-// OnVerified notes that the blob is proven, with all that neighbours gave of it.
+// OnVerified records that the data from neighbours proved valid, and marks its senders as verified.
 func (w *Want) OnVerified() {
 	for p := range w.sources {
 		w.site.health.markVerified(p)
@@ -52,14 +51,13 @@ func (w *Want) OnVerified() {
 	w.resetSources()
 }
 
-// OnCorrupt notes that what neighbours gave of the blob was something else. Who gave it alone and
-// vouched for it is left out for long. Who passed it on, or gave a part, may have done so in
-// good faith: once.
+// OnCorrupt assigns blame after data from neighbours proved corrupt. A sole sender that vouched for the data gets a
+// long cooldown. A relay, or one of several senders, may be innocent, and gets the long cooldown only the second time.
 func (w *Want) OnCorrupt() {
 	health := w.site.health
 	for p, g := range w.sources {
 		if d, ok := g.conn.(plaintextConn); ok && d.Doubt() {
-			continue // it may have been done on the way: the next bytes come encrypted
+			continue // plaintext may have been altered in transit; the retry is encrypted
 		}
 		switch {
 		case len(w.sources) == 1 && g.origin == "" || health.isSuspect(p):
@@ -76,16 +74,16 @@ func (w *Want) OnCorrupt() {
 	w.resetSources()
 }
 
-// resetSources has the blob begin with no bytes of neighbours.
+// resetSources forgets which neighbours sent data for the blob.
 func (w *Want) resetSources() {
 	w.sources = nil
 	w.update(func() { w.origin = "" })
 }
 
-// SkipNeighbours has neighbours asked no more.
+// SkipNeighbours makes the rest of the download bypass neighbours.
 func (w *Want) SkipNeighbours() { w.failures = maxNeighbourFailures }
 
-// candidates are the neighbours to ask for the blob.
+// candidates returns the neighbours to query for the blob.
 func (w *Want) candidates() []peer.ID {
 	all := w.site.neighbours()
 	if w.visibility.current() == AudienceAuthenticated {
@@ -96,8 +94,8 @@ func (w *Want) candidates() []peer.ID {
 	return slices.DeleteFunc(all, func(p peer.ID) bool { return w.failedPeers[p] })
 }
 
-// isMisled reports, once for each neighbour, whether it names somebody who gave wrong bytes here. It will
-// find that out too, and may then be the one who asks the registry.
+// isMisled reports whether p redirected to a peer that sent this node corrupt data. It is true at most once per
+// neighbour. p deserves another try: it will detect the corruption too, and may then download from the registry.
 func (w *Want) isMisled(p peer.ID, names []peer.ID) bool {
 	if slices.Contains(w.misled, p) || !slices.ContainsFunc(names, func(named peer.ID) bool { return slices.Contains(w.corruptPeers, named) }) {
 		return false
@@ -106,8 +104,7 @@ func (w *Want) isMisled(p peer.ID, names []peer.ID) bool {
 	return true
 }
 
-// markFailed leaves neighbours out that said they had the blob, or would bring it, and neither gave
-// it nor knew who does.
+// markFailed excludes neighbours that offered the blob, but neither sent it nor redirected to a working source.
 func (w *Want) markFailed(from []peer.ID) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

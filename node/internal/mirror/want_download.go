@@ -17,31 +17,31 @@ import (
 )
 
 const (
-	// minIdleTimeout is how long a neighbour may give nothing: a registry takes its time for the
-	// first byte, and with less several nodes would ask it.
+	// minIdleTimeout is the minimum time to wait for data from a neighbour. The neighbour may be waiting for the
+	// registry's first byte, and a shorter timeout would send several nodes to the registry.
 	minIdleTimeout = 3 * time.Second
-	// relayGrace is how much longer one may who passes on what another gives: it waits for
-	// that one as long itself, and then finds somebody else.
+	// relayGrace is the extra idle time for a relaying neighbour, which needs it to time out its own source and find
+	// another.
 	relayGrace = time.Second
-	// minProgressBytes is what comes in that time from one who does not hold back.
+	// minProgressBytes is how much a neighbour must send per idle timeout to not count as stalled.
 	minProgressBytes = 64 << 10
-	// maxTried bounds the neighbours tried at one time, as each sends the taker on.
+	// maxTried limits the neighbours tried in one round, including redirects.
 	maxTried = 16
 )
 
-// idleTimeout is how long a neighbour may give nothing: longer where answers are waited for longer.
+// idleTimeout returns how long a download from a neighbour may stall. It scales with Config.AnswerWithin.
 func (s *Site) idleTimeout() time.Duration { return max(minIdleTimeout, 3*s.cfg.AnswerWithin) }
 
-// errNeighbourStalled: a neighbour gives what it promised too slowly, or not at all.
+// errNeighbourStalled means that a neighbour is sending a blob too slowly, or not at all.
 var errNeighbourStalled = errors.New("a neighbour sends nothing")
 
-// NeighbourReader is a blob from a byte on, as it comes from a neighbour. Nobody vouches for its bytes
-// before the digest of the whole does.
+// NeighbourReader streams a blob from a neighbour, starting at some offset. The data is untrusted until the whole
+// blob's digest has been verified.
 type NeighbourReader struct {
 	Peer peer.ID
-	Size int64 // of the whole blob
+	Size int64 // size of the whole blob
 
-	origin    peer.ID // whom Peer had it from, as that one says; "" where it vouches for it
+	origin    peer.ID // Peer's claimed source; "" if Peer vouches for the data
 	want      *Want
 	conn      net.Conn
 	r         *bufio.Reader
@@ -50,18 +50,19 @@ type NeighbourReader struct {
 	rateMeter
 }
 
-// rateMeter is how fast a neighbour gives.
+// rateMeter measures the download rate from a neighbour.
 type rateMeter struct {
-	received int64         // in all
-	waited   time.Duration // for the next minProgressBytes bytes
-	due      int64         // of got, when these are here
+	received int64         // total bytes
+	waited   time.Duration // time spent waiting for the next minProgressBytes
+	due      int64         // value of received at which waited is reset
 
-	sampleTime  time.Time // then a rate was taken
-	sampleBytes int64     // of got
-	rate        int64     // in the time before, bytes a second; 0: it is not known yet
+	sampleTime  time.Time // when rate was last computed
+	sampleBytes int64     // value of received at sampleTime
+	rate        int64     // bytes per second in the last interval; 0 if unknown
 }
 
-// measure takes the rate over as long a time as a neighbour may be silent: a shorter pause does not make it slow.
+// measure updates the rate once the interval over has passed. Callers pass the idle timeout, so that a shorter pause
+// does not make a neighbour look slow.
 func (p *rateMeter) measure(now time.Time, over time.Duration) {
 	if took := now.Sub(p.sampleTime); took >= over {
 		p.rate = max(1, int64(float64(p.received-p.sampleBytes)/took.Seconds()))
@@ -69,15 +70,16 @@ func (p *rateMeter) measure(now time.Time, over time.Duration) {
 	}
 }
 
-// Rate is how many bytes a second come, 0 before that is known.
+// Rate returns the download rate in bytes per second, or 0 if it is not known yet.
 func (p *NeighbourReader) Rate() int64 { return p.rate }
 
-// MarkSlow leaves the neighbour alone for a while: the registry gives more.
+// MarkSlow puts the neighbour in a cooldown, because the registry is faster.
 func (p *NeighbourReader) MarkSlow() { p.want.site.health.skipFor(p.Peer, neighbourCooldown) }
 
-// openFirst tries neighbours, and whom they send it to, until one gives the blob.
+// openFirst tries the given neighbours, following redirects, until one serves the blob from offset at. It returns nil
+// if none does.
 func (w *Want) openFirst(ctx context.Context, from []peer.ID, at int64) *NeighbourReader {
-	sent := len(from) // those from there on were named by others
+	sent := len(from) // peers from this index on are redirect targets
 	vain := slices.Clone(from)
 	for i := 0; i < len(from) && i < maxTried; i++ {
 		part, ask, err := w.openFrom(ctx, from[i], at, i >= sent)
@@ -106,8 +108,8 @@ func (w *Want) openFirst(ctx context.Context, from []peer.ID, at int64) *Neighbo
 	return nil
 }
 
-// mayQuery reports whether one whom a neighbour names may be asked: it does not know who gave
-// nothing here, or wrong bytes.
+// mayQuery reports whether a redirect to p should be followed. The redirecting neighbour cannot know which peers have
+// stalled or sent corrupt data to this node.
 func (w *Want) mayQuery(p peer.ID) bool {
 	return p != w.site.deps.Net.ID() && w.site.IsNeighbour(p) && !w.site.health.isUnresponsive(p, time.Now()) && !slices.Contains(w.corruptPeers, p)
 }
@@ -117,13 +119,14 @@ func isTimeout(err error) bool {
 	return errors.Is(err, errNeighbourStalled) || errors.As(err, &late) && late.Timeout()
 }
 
-// markStalled leaves a neighbour alone who gave nothing.
+// markStalled puts a neighbour that sent no data in a cooldown, and counts the failure.
 func (w *Want) markStalled(p peer.ID) {
 	w.site.health.skipFor(p, neighbourCooldown)
 	w.failures++
 }
 
-// openFrom asks one neighbour for the bytes from one on. It answers when it has some of them.
+// openFrom requests the blob from p, starting at offset at. It returns a reader or redirect targets. p responds only
+// once it has data to send.
 func (w *Want) openFrom(ctx context.Context, p peer.ID, at int64, sent bool) (part *NeighbourReader, ask []peer.ID, err error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, w.site.idleTimeout(), errNeighbourStalled)
 	defer cancel()
@@ -143,11 +146,11 @@ func (w *Want) openFrom(ctx context.Context, p peer.ID, at int64, sent bool) (pa
 	if err == nil && got.size != 0 {
 		return &NeighbourReader{Peer: p, Size: got.size, origin: got.origin, want: w, conn: c, r: r, remaining: got.size - at, rateMeter: rateMeter{due: minProgressBytes, sampleTime: time.Now()}}, nil, nil
 	}
-	_ = c.Close() // it says no more
+	_ = c.Close() // nothing follows the header
 	return nil, got.redirects, err
 }
 
-// request says what is wanted, and hears how long it is, or whom else to ask.
+// request sends q and reads the response header, which has the blob's size or redirect targets.
 func (w *Want) request(c net.Conn, r *bufio.Reader, q downloadRequest) (downloadHeader, error) {
 	if _, err := c.Write(append(peers.Encode(q), '\n')); err != nil {
 		return downloadHeader{}, err
@@ -163,7 +166,7 @@ func (w *Want) request(c net.Conn, r *bufio.Reader, q downloadRequest) (download
 	return got, err
 }
 
-// Read gives the next bytes as they come. It fails where the neighbour holds back.
+// Read reads the next bytes of the blob. It fails if the neighbour stalls.
 func (p *NeighbourReader) Read(b []byte) (int, error) {
 	if p.remaining <= 0 {
 		return 0, io.EOF
@@ -187,7 +190,7 @@ func (p *NeighbourReader) Read(b []byte) (int, error) {
 	}
 	if n > 0 {
 		p.measure(time.Now(), p.want.site.idleTimeout())
-		return n, nil // what is wrong comes again
+		return n, nil // any error recurs on the next Read
 	}
 	switch {
 	case isTimeout(err):
@@ -202,5 +205,5 @@ func (p *NeighbourReader) Read(b []byte) (int, error) {
 	return 0, err
 }
 
-// Close ends the taking.
+// Close closes the stream to the neighbour.
 func (p *NeighbourReader) Close() error { return p.conn.Close() }

@@ -11,15 +11,14 @@ import (
 )
 
 const (
-	// maxNeighbourFailures is how many neighbours in a row may give nothing before the registry is asked
-	// whatever the others say.
+	// maxNeighbourFailures is how many neighbours in a row may stall before the download falls back to the registry.
 	maxNeighbourFailures = 2
-	// maxRounds bounds how often all are asked for one part of a blob.
+	// maxRounds limits how often OpenFromNeighbour queries all neighbours.
 	maxRounds = 8
 )
 
-// OpenFromNeighbour finds a neighbour who gives the blob from a byte on. Nil says that it is for this node
-// to ask the registry, and that neighbours who want the blob too are told so.
+// OpenFromNeighbour returns a reader for the blob from offset at. If it returns nil, the caller must download from the
+// registry, and neighbours that want the blob are told that this node is doing so.
 func (w *Want) OpenFromNeighbour(ctx context.Context, at int64) *NeighbourReader {
 	for range maxRounds {
 		w.beginSeek(at)
@@ -43,13 +42,14 @@ func (w *Want) OpenFromNeighbour(ctx context.Context, at int64) *NeighbourReader
 	return nil
 }
 
-// seekResult is what a neighbour answered.
+// seekResult is a neighbour's response to a seek request.
 type seekResult struct {
 	peer peer.ID
 	seekResponse
 }
 
-// seek asks all neighbours at once, and gives those to take the blob from, the best first.
+// seek queries the given neighbours concurrently. It returns the first that has the blob, or else all that are
+// downloading it, in random order.
 func (w *Want) seek(ctx context.Context, around []peer.ID, at int64) []peer.ID {
 	ctx, cancel := context.WithTimeout(ctx, w.site.cfg.AnswerWithin)
 	defer cancel()
@@ -74,7 +74,7 @@ func (w *Want) seek(ctx context.Context, around []peer.ID, at int64) []peer.ID {
 	return coming
 }
 
-// querySeek asks one neighbour. Who does not answer in time is not asked for a while.
+// querySeek sends a seek request to p. A timeout or an invalid response puts p in a cooldown.
 func (s *Site) querySeek(ctx context.Context, p peer.ID, question []byte) seekResponse {
 	b, err := s.deps.Net.Request(ctx, p, peers.OpSeek, question)
 	if err == nil {
@@ -90,7 +90,7 @@ func (s *Site) querySeek(ctx context.Context, p peer.ID, question []byte) seekRe
 	return seekResponse{State: blobAbsent}
 }
 
-// HandleSeek tells a neighbour what is here of a blob.
+// HandleSeek responds to a neighbour with this node's state for a blob: stored, downloading, seeking or absent.
 func (s *Site) HandleSeek(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
 	q, err := decodeSeekRequest(req)
 	if err != nil {

@@ -28,16 +28,16 @@ import (
 // partialGrace is how long an abandoned download is kept.
 const partialGrace = 7 * 24 * time.Hour
 
-// CollectRequest asks to remove what nobody needs.
+// CollectRequest holds the options for a garbage collection.
 type CollectRequest struct {
 	DryRun bool `json:"dry_run,omitempty"` // removes nothing, and lists what would be removed
-	// Grace is how long unneeded files stay, in nanoseconds. Nil: as configured.
+	// Grace is how long unused files are kept, in nanoseconds. The default is the configured grace period.
 	Grace *time.Duration `json:"grace,omitempty"`
-	// Untagged also removes manifests of the local registry that no tag leads to and that are older
-	// than the grace period. False: as configured.
+	// Untagged also removes manifests of the local registry that no tag references and that are older than the grace
+	// period. If false, the configured setting applies.
 	Untagged bool `json:"untagged,omitempty"`
-	// To also removes images that may go, until only this many bytes are used. Nil: as the quota
-	// requires.
+	// To evicts unprotected images until at most this many bytes are used. By default, images are evicted only as the
+	// quota requires.
 	To *int64 `json:"to,omitempty"`
 }
 
@@ -45,17 +45,17 @@ type CollectRequest struct {
 type Collected struct {
 	DryRun  bool            `json:"dry_run,omitempty"`
 	Items   []CollectedItem `json:"items"`
-	Freed   int64           `json:"freed"`   // bytes of files
+	Freed   int64           `json:"freed"`   // bytes freed
 	Used    int64           `json:"used"`    // bytes used afterwards
-	Quota   int64           `json:"quota"`   // 0: none
-	Images  int             `json:"images"`  // number of images removed to make room
+	Quota   int64           `json:"quota"`   // in bytes; 0 if there is no quota
+	Images  int             `json:"images"`  // number of evicted images
 	Files   int             `json:"files"`   // number of removed files
-	Recent  int64           `json:"recent"`  // bytes that nothing needs, but that arrived too recently to be removed
-	Seconds float64         `json:"seconds"` // how long it took
+	Recent  int64           `json:"recent"`  // unused bytes that are still within the grace period
+	Seconds float64         `json:"seconds"` // duration of the collection
 }
 
-// CollectedItem is one thing that was removed. The bytes of an image are those that nothing else
-// needs; its files are listed again with theirs.
+// CollectedItem is an item that garbage collection removed. An image's bytes exclude files that are still in use. Its
+// deleted files are also listed separately.
 type CollectedItem struct {
 	Kind   string `json:"kind"` // image, file, download, upload, link, manifest
 	Name   string `json:"name,omitempty"`
@@ -70,7 +70,7 @@ type collection struct {
 	req       CollectRequest
 	began     time.Time
 	grace     time.Duration
-	wantBytes int64 // bytes wanted at once; 0: nobody waits
+	wantBytes int64 // bytes that a blocked writer needs; 0 if none is waiting
 	res       Collected
 }
 
@@ -130,7 +130,7 @@ func (c *collection) add(i CollectedItem) { c.res.Items = append(c.res.Items, i)
 
 func (c *collection) run(ctx context.Context, report func(transfers.Progress)) error {
 	report(transfers.Progress{Step: "look"})
-	// What is relied on now stays, also when it is no longer by the time the files go.
+	// Keep the files that are leased now, even if the lease ends before the sweep.
 	began := c.gc.deps.Blobs.Cutoff(c.began)
 	before := c.gc.deps.Blobs.Cutoff(c.cutoff(c.grace))
 	sweep := Sweep{Before: before, DryRun: c.req.DryRun, Untagged: c.req.Untagged || c.gc.deps.PinState.Cfg.Untagged}
@@ -140,7 +140,7 @@ func (c *collection) run(ctx context.Context, report func(transfers.Progress)) e
 	}
 	c.dropStale(s)
 	target, pressed := c.target()
-	if pressed { // what fetches left behind goes before images do
+	if pressed { // delete leftover files before evicting images
 		before = began
 	}
 	if err := c.evictTo(ctx, s, before, target, pressed); err != nil {
@@ -171,7 +171,7 @@ func (c *collection) run(ctx context.Context, report func(transfers.Progress)) e
 		left = before
 	}
 	err = errors.Join(err, c.gc.deps.Blobs.CollectPartials(left, c.req.DryRun, file("download", "it was abandoned")))
-	if pressed || c.req.Grace != nil { // else they stay for as long as the registry has it
+	if pressed || c.req.Grace != nil { // otherwise the registry expires uploads itself
 		upload := file("upload", "it was abandoned")
 		gone := func(_ string, size int64) { upload("", size) }
 		err = errors.Join(err, c.gc.deps.Blobs.CollectUploads(c.uploadCutoff(before), c.req.DryRun, gone))
@@ -224,7 +224,7 @@ func (c *collection) target() (bytes int64, pressed bool) {
 func (c *collection) dropStale(s *liveSet) {
 	for _, rec := range s.stale {
 		if !c.gc.deps.Blobs.IsIdle(rec.Root.Digest, c.began) {
-			continue // it is just being held
+			continue // the image is being added right now
 		}
 		c.add(CollectedItem{Kind: "image", Digest: rec.Root.Digest.String(), Why: "it is incomplete"})
 		if c.req.DryRun {
@@ -254,7 +254,7 @@ func (gc *Collector) pruneTorrents(needed map[digest.Digest]bool, idleSince time
 			continue
 		}
 		if _, err := gc.deps.Blobs.Stat(t.Digest); err == nil {
-			continue // it is to be collected another time
+			continue // the blob still exists; leave it to a later collection
 		}
 		going = append(going, t)
 		if gc.deps.Net != nil && t.Kind == store.LayerTorrent {

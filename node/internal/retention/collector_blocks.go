@@ -21,11 +21,11 @@ import (
 
 const (
 	maxReason = 500 // characters
-	// maxParts keeps the record of a block within one transaction.
+	// maxParts limits the files listed in a block, so that its record fits in one transaction.
 	maxParts = 16_000
 )
 
-// BlockRequest takes something down.
+// BlockRequest asks the node to stop serving and fetching an image, a repository or an author's images.
 type BlockRequest struct {
 	// Target is an image (a name with a tag, a digest or a magnet link), a repository or an author.
 	Target string `json:"target"`
@@ -176,7 +176,7 @@ func (gc *Collector) resolveImageBlock(ctx context.Context, text string) (r auth
 	}
 	root, err := gc.resolveBlockRoot(ctx, text)
 	if root == "" {
-		if r.ID != "" { // a link that nobody here has heard of
+		if r.ID != "" { // an unknown magnet link is blocked by its infohash
 			err = nil
 		}
 		return r, err
@@ -202,7 +202,7 @@ func (gc *Collector) resolveBlockRoot(ctx context.Context, text string) (digest.
 	switch {
 	case err != nil:
 		return "", err
-	case len(c.pulled) > 0: // the whole index, also where one platform of it is shared
+	case len(c.pulled) > 0: // block the whole index, even if only one platform is shared
 		return c.pulled[0].root, nil
 	case !c.isEmpty():
 		return c.root(), nil

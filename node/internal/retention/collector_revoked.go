@@ -15,7 +15,7 @@ import (
 type RevokedImage struct {
 	Ref    string `json:"ref"`
 	Digest string `json:"digest"`
-	Reason string `json:"reason"` // written as the end of a sentence
+	Reason string `json:"reason"` // why it was revoked, as a sentence fragment
 }
 
 // maxRevoked bounds the result of [Collector.Revoked].
@@ -25,7 +25,7 @@ const maxRevoked = 100
 type revokedCache struct {
 	mu      sync.Mutex
 	all     []RevokedImage
-	expires time.Time // until then
+	expires time.Time
 }
 
 // Revoked returns up to maxRevoked local images that their authors revoked, sorted by name.

@@ -23,15 +23,15 @@ const (
 	minSponsors = 2
 )
 
-// candidate is an image that could be held.
+// candidate is a shared image that could be stored in donated space.
 type candidate struct {
 	infohash  metainfo.Infohash
 	size      int64
-	trusted   []ledger.AuthorID // who share it
+	trusted   []ledger.AuthorID // trusted authors who share the image
 	untrusted []ledger.AuthorID
 	holders   int
-	subnets   []string // their networks
-	orderKey  []byte   // in an order that is another one on each node
+	subnets   []string // the holders' subnets
+	orderKey  []byte   // tie-breaker that differs between nodes
 }
 
 // chooseCandidates returns the images to add to held, and the donation record for each. It prefers the rarest, and

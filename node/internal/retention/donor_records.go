@@ -17,8 +17,8 @@ const donationKey = "spare/"
 type donation struct {
 	Size     int64             `json:"size"`
 	At       time.Time         `json:"at"`
-	Sponsors []ledger.AuthorID `json:"by"`             // whose word brought it here
-	Subnets  []string          `json:"from,omitempty"` // networks of those who had it; none where somebody is trusted
+	Sponsors []ledger.AuthorID `json:"by"`             // the sharers whose quotas are charged
+	Subnets  []string          `json:"from,omitempty"` // the holders' subnets that are charged; empty if a sharer is trusted
 }
 
 func decodeDonation(b []byte) (r donation, err error) {

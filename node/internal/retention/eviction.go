@@ -77,9 +77,9 @@ func (c *collection) evictionReason(u *storedImage) string {
 
 // evictionPlan computes how much space the eviction of images would free.
 type evictionPlan struct {
-	sizes    map[digest.Digest]int64 // of the files that are here
-	refCount map[digest.Digest]int   // how many need them
-	used     int64                   // bytes, as far as is decided
+	sizes    map[digest.Digest]int64 // sizes of the stored files
+	refCount map[digest.Digest]int   // number of references to each file
+	used     int64                   // disk usage after the planned evictions
 	frees    map[*storedImage]int64
 }
 
@@ -205,7 +205,7 @@ func (gc *Collector) evictLocal(ctx context.Context, u *storedImage, settled tim
 		return errInUse
 	}
 	if err := gc.deps.Seeder.DeleteRecord(hold); err != nil {
-		gc.deps.Inventory.Add(ih, hold) // it is here as before
+		gc.deps.Inventory.Add(ih, hold) // undo RemoveIdle
 		return err
 	}
 	gc.deps.Pinner.ForgetReplica(ih)

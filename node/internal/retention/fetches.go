@@ -43,9 +43,9 @@ type Fetches struct {
 	wg   sync.WaitGroup
 
 	mu     sync.Mutex
-	runCtx context.Context // nil while nothing is fetched
-	list   []*fetchEntry   // in the order in which they were asked for
-	next   uint64          // order of the next one
+	runCtx context.Context // nil unless Run is running
+	list   []*fetchEntry   // in request order
+	next   uint64          // sequence number of the next entry
 }
 
 // NewFetches returns the queue saved in deps.Records.
@@ -99,6 +99,6 @@ func (f *Fetches) Connected() {
 func (f *Fetches) wakeUp() {
 	select {
 	case f.wake <- struct{}{}:
-	default: // it is about to look
+	default: // a wake-up is already pending
 	}
 }

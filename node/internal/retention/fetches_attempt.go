@@ -45,7 +45,7 @@ func (f *Fetches) schedule() time.Duration {
 	if len(waiting) > 0 && f.deps.Pause.Active() {
 		return min(wait, pausePollInterval)
 	}
-	slices.SortStableFunc(waiting, func(a, b *fetchEntry) int { // what was never tried comes first
+	slices.SortStableFunc(waiting, func(a, b *fetchEntry) int { // first attempts come before retries
 		return cmp.Or(cmp.Compare(a.priority(), b.priority()), a.due.Compare(b.due))
 	})
 	for _, e := range waiting {
@@ -54,7 +54,7 @@ func (f *Fetches) schedule() time.Duration {
 			continue
 		}
 		if busy >= maxActiveFetches || all >= maxRunningFetches || !e.lastAttempt.IsZero() && all >= maxActiveFetches {
-			break // the end of another one begins it
+			break // schedule runs again when an attempt ends
 		}
 		all, busy = all+1, busy+1
 		f.start(e, now)
@@ -75,7 +75,7 @@ func (e *fetchEntry) priority() int {
 func (f *Fetches) start(e *fetchEntry, now time.Time) {
 	ctx, stop := context.WithCancel(f.runCtx)
 	e.stop, e.lastProgress, e.sum = stop, now, transfers.ProgressSum{}
-	if e.lastAttempt.IsZero() { // else it waits until something comes
+	if e.lastAttempt.IsZero() { // a retry stays Waiting until data arrives
 		e.State = Running
 	}
 	f.wg.Go(func() {
@@ -96,7 +96,7 @@ func (f *Fetches) setRelease(e *fetchEntry, found *transfers.Found) {
 		return
 	}
 	if e.Digest != found.Digest.String() {
-		e.Done = 0 // the tag has another image by now
+		e.Done = 0 // the tag has moved to another image
 	}
 	e.Ref, e.Digest, e.Total = found.Ref, found.Digest.String(), found.Size
 	if err := f.save(e); err != nil {
@@ -113,7 +113,7 @@ func (f *Fetches) progress(e *fetchEntry, p transfers.Progress) {
 	}
 	if p.Step != "fetch" {
 		if p.Done > 0 {
-			e.lastProgress = time.Now() // it is at its end
+			e.lastProgress = time.Now() // steps after the download also count as progress
 		}
 		return
 	}
@@ -134,13 +134,13 @@ func (f *Fetches) finishAttempt(e *fetchEntry, got images.Fetched, err error, st
 	e.stop, e.Rate, e.Peers = nil, 0, 0
 	e.lastAttempt = time.Now()
 	if !slices.Contains(f.list, e) {
-		return // somebody took it off
+		return // the fetch was removed from the queue
 	}
 	switch {
 	case err == nil:
 		e.State, e.Why, e.Code, e.Ended = Done, "", "", f.deps.Clock.Now().UTC()
 		e.Ref, e.Digest, e.Total, e.Done = got.Ref, got.Digest, got.Size, got.Size
-	case stopped: // the node stops
+	case stopped: // the node is stopping
 	case f.isTransient(err):
 		e.State = Waiting
 		e.Why, e.Code = explain(err)
@@ -171,14 +171,14 @@ func (f *Fetches) fail(e *fetchEntry, err error) {
 func (f *Fetches) isTransient(err error) bool {
 	alone := len(f.deps.Net.Connected()) == 0
 	var rejected *errdefs.RejectedError
-	if errors.As(err, &rejected) { // by a wrong clock, cosignatures are too old or in the future
+	if errors.As(err, &rejected) { // a wrong clock makes cosignatures look expired or future-dated
 		return (alone || f.deps.Clock.IsOff()) && authorlog.LacksWitnesses(rejected.Verdict)
 	}
 	if isNoSpace(err) {
 		return true
 	}
 	if errors.Is(err, errdefs.ErrNotFound) {
-		return alone // others may know more
+		return alone // retry until there are peers to query
 	}
 	for _, final := range []error{
 		errdefs.ErrBadRequest, errdefs.ErrNoAlias, errdefs.ErrUnknownHash, errdefs.ErrUpstreamDenied,

@@ -43,16 +43,16 @@ type Record struct {
 	Ended   time.Time `json:"ended,omitzero"`
 }
 
-// Outcome is what has become of a fetch.
+// Outcome is the state of a background fetch, and the reason for it.
 type Outcome struct {
 	// State is waiting, running, done or failed. A waiting fetch is retried automatically.
 	State   string          `json:"state"`
-	Why     string          `json:"why"`               // why it is waiting or failed, for people
+	Why     string          `json:"why"`               // human-readable reason for waiting or failing
 	Code    string          `json:"code,omitempty"`    // error code of the API
-	Verdict *ledger.Verdict `json:"verdict,omitempty"` // the verdict that refused the image, if that is why
+	Verdict *ledger.Verdict `json:"verdict,omitempty"` // set if the image failed verification
 }
 
-// Amount is how much of an image is here.
+// Amount is the download progress of a background fetch.
 type Amount struct {
 	Done  int64   `json:"done"`  // bytes on this node
 	Total int64   `json:"total"` // bytes; 0 until the size is known
@@ -69,14 +69,14 @@ type Request struct {
 type fetchEntry struct {
 	Record
 	order uint64
-	key   string // of the target, however it is written
+	key   string // canonical form of the target
 
-	stop         context.CancelFunc    // nil: nothing goes on
-	due          time.Time             // for the next attempt
-	lastAttempt  time.Time             // when the last one ended; zero: there was none
-	backoff      time.Duration         // after the next attempt
-	lastProgress time.Time             // when something came, or the attempt began
-	sum          transfers.ProgressSum // of the attempt
+	stop         context.CancelFunc    // cancels the running attempt; nil if there is none
+	due          time.Time             // time of the next attempt
+	lastAttempt  time.Time             // when the last attempt ended; zero before the first
+	backoff      time.Duration         // current delay between attempts
+	lastProgress time.Time             // when data last arrived, or the attempt began
+	sum          transfers.ProgressSum // progress of the current attempt
 }
 
 func (e *fetchEntry) ended() bool { return e.State == Done || e.State == Failed }
@@ -134,7 +134,7 @@ func (f *Fetches) AskFetch(_ context.Context, req Request) (Record, error) {
 	}
 	f.list = append(f.list, e)
 	f.schedule()
-	f.wakeUp() // for its next pause
+	f.wakeUp() // so that Run resets its timer
 	return f.recordOf(e), nil
 }
 
@@ -187,7 +187,7 @@ func (f *Fetches) recordOf(e *fetchEntry) Record {
 // StopFetch cancels and removes the fetch with the given id or target. Its partial downloads are kept for a while, for
 // a later fetch.
 func (f *Fetches) StopFetch(_ context.Context, which string) error {
-	key, _ := f.keyOf(which) // of a text that is no target, itself
+	key, _ := f.keyOf(which) // an invalid target is its own key
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	i := slices.IndexFunc(f.list, func(e *fetchEntry) bool { return e.ID == which })

@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// fetchKey begins the records of the list in the bucket store.Storage.
+// fetchKey is the key prefix of queued fetches in the bucket store.Storage.
 const fetchKey = "fetching/"
 
 // storedFetch is the database record of a fetch.
@@ -42,7 +42,7 @@ func (f *Fetches) load() error {
 				continue
 			}
 			e := &fetchEntry{Record: k.Record, order: k.Order, due: time.Now()}
-			e.key, _ = f.keyOf(e.Target) // a name that nobody has any more fails later
+			e.key, _ = f.keyOf(e.Target) // a name that no longer resolves fails in the attempt
 			if !e.ended() {
 				e.State, e.Why, e.Code, e.Rate, e.Peers = Waiting, "", "", 0, 0
 			}

@@ -18,17 +18,17 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// Kinds of what fills the disk. The first six are of images.
+// Categories of disk usage. The first six are kinds of images.
 const (
-	KindPublished  = "published"  // by this node's author
-	KindPinned     = "pinned"     // also if it is of another kind
-	KindFetched    = "fetched"    // by the user
-	KindLent       = "lent"       // kept for others
-	KindSpare      = "spare"      // shared by others, and held for everybody while there is room
+	KindPublished  = "published"  // published by this node's author
+	KindPinned     = "pinned"     // pinned; takes precedence over other kinds
+	KindFetched    = "fetched"    // fetched by the user
+	KindLent       = "lent"       // replicas stored for peers
+	KindSpare      = "spare"      // shared images in donated space
 	KindRegistry   = "registry"   // pulled from another registry
-	KindPushed     = "pushed"     // to the local registry, and nowhere else
-	KindUnfinished = "unfinished" // on its way here
-	KindUnneeded   = "unneeded"   // nothing needs it, and it goes by itself
+	KindPushed     = "pushed"     // only pushed to the local registry
+	KindUnfinished = "unfinished" // still being transferred
+	KindUnneeded   = "unneeded"   // unused, and due for garbage collection
 	KindDatabase   = "database"   // records, logs and the index
 )
 
@@ -43,10 +43,10 @@ const (
 	cacheTTLFactor = 4
 )
 
-// ImagesRequest asks for a part of the images that are here.
+// ImagesRequest selects a page of the local images.
 type ImagesRequest struct {
-	Kind          string // "": all
-	Limit, Offset int    // Limit 0: 100, at most 1000
+	Kind          string // "" for all kinds
+	Limit, Offset int    // Limit defaults to 100 and is at most 1000
 }
 
 // ImageHere is an image on this node.
@@ -60,20 +60,20 @@ type ImageHere struct {
 	Kind      string    `json:"kind"`
 	Pinned    bool      `json:"pinned,omitempty"`
 	Used      time.Time `json:"used"`                // when it was last used
-	Holders   *int      `json:"holders,omitempty"`   // number of other nodes that have it; nil: not counted
+	Holders   *int      `json:"holders,omitempty"`   // number of other nodes that have the image, if counted
 	Platforms []string  `json:"platforms,omitempty"` // the platforms on this node, os/arch[/variant]
 	Partial   bool      `json:"partial,omitempty"`   // the image has other platforms too
 	Revoked   string    `json:"revoked,omitempty"`   // why its author revoked it
 }
 
-// KindHere is how much of one kind there is. Files that several images share count once.
+// KindHere is the disk usage of one kind of content. Files that several images share count once.
 type KindHere struct {
 	Kind   string `json:"kind"`
 	Images int    `json:"images"`
 	Bytes  int64  `json:"bytes"`
 }
 
-// ImagesHere are the largest images, and the sums of all.
+// ImagesHere is a page of local images, largest first, with the disk usage of each kind.
 type ImagesHere struct {
 	Total  int         `json:"total"` // number of images of the requested kind
 	Bytes  int64       `json:"bytes"` // bytes of these images; without a kind, of the whole data directory
@@ -81,7 +81,7 @@ type ImagesHere struct {
 	Images []ImageHere `json:"images"`
 }
 
-// Add counts what the files of images do not have.
+// Add adds bytes to the usage of kind and to the total. Use it for data other than image files.
 func (h *ImagesHere) Add(kind string, bytes int64) {
 	if bytes <= 0 {
 		return
@@ -95,7 +95,7 @@ func (h *ImagesHere) Add(kind string, bytes int64) {
 	h.Kinds[i].Bytes += bytes
 }
 
-// inventory is the images that are here, the largest first, and the sums of their kinds.
+// inventory holds the local images, largest first, and the disk usage of each kind.
 type inventory struct {
 	images []*storedImage
 	sums   ImagesHere
@@ -105,7 +105,7 @@ type inventory struct {
 type inventoryCache struct {
 	mu      sync.Mutex
 	value   *inventory
-	expires time.Time // until then
+	expires time.Time
 }
 
 // invalidate empties the cache.
@@ -230,7 +230,7 @@ func (u *storedImage) kind() string {
 	return KindFetched
 }
 
-// Images lists the images that are here, the largest first, and what else the blob store has.
+// Images returns a page of the local images, largest first, and the blob store's usage by kind.
 func (gc *Collector) Images(ctx context.Context, req ImagesRequest) (ImagesHere, error) {
 	if req.Kind != "" && !slices.Contains(imageKinds(), req.Kind) {
 		return ImagesHere{}, fmt.Errorf("%w: the kind of an image must be one of %s, not %.100q",
@@ -269,7 +269,7 @@ func (gc *Collector) describeImage(ctx context.Context, u *storedImage) ImageHer
 	if u.counted {
 		i.Holders = &u.holders
 	}
-	signed := u.size // of all platforms
+	signed := u.size // the release's size, with all platforms
 	if u.part != nil {
 		i.Platforms, i.Partial, signed = u.part.Platforms, true, u.part.FullMap.Size
 	}
@@ -304,8 +304,8 @@ func (gc *Collector) describeImage(ctx context.Context, u *storedImage) ImageHer
 	return i
 }
 
-// sortOwnFirst puts releases first whose names the user chose or asked for, and of these the user's own. Earlier
-// releases of this program did not record such names.
+// sortOwnFirst sorts releases so that names that the user published or requested come first. Ties go to the user's own
+// releases, because earlier versions did not record such names.
 func (gc *Collector) sortOwnFirst(all []index.Record) []index.Record {
 	rank := func(r index.Record) (rank int) {
 		if gc.deps.Seeder.LookupName(string(r.Author)+"/"+r.Repo+":"+r.Tag) != r.Infohash {

@@ -30,22 +30,22 @@ const (
 	donatedImage  = "held for everybody in --share-room"
 )
 
-// storedImage is an image that is here, with its files.
+// storedImage is a local image and its files, as seen by the garbage collector.
 type storedImage struct {
 	root     digest.Digest
-	infohash string   // "" for one of another registry that nobody released
-	names    []string // under which it was pulled from another registry
-	name     string   // for people
+	infohash string   // "" for an upstream image without a release
+	names    []string // upstream names under which it was pulled
+	name     string   // display name
 	size     int64
 	files    []digest.Digest
 	reason   string
-	lastUsed time.Time              // last
+	lastUsed time.Time
 	refused  bool                   // none of its releases is accepted any more
-	part     *images.PlatformSubset // nil: all of it is here
+	part     *images.PlatformSubset // nil if all platforms are stored
 	holderInfo
 }
 
-// holderInfo are the nodes that are known to have an image too.
+// holderInfo is the number of other nodes that have an image, and whether they were counted.
 type holderInfo struct {
 	holders int
 	counted bool
@@ -58,12 +58,12 @@ func (u *storedImage) isProtected() bool {
 
 // liveSet is the result of the mark phase: the files in use, grouped by what uses them.
 type liveSet struct {
-	registry map[digest.Digest]bool // by the local registry
-	loose    map[digest.Digest]bool // by pins that are no units, and by proposals
-	mounted  []digest.Digest        // those of loose that podman has from here
+	registry map[digest.Digest]bool // files that the local registry uses
+	loose    map[digest.Digest]bool // files kept by pins, proposals or mounts, apart from images
+	mounted  []digest.Digest        // the files in loose that podman has mounted
 	images   []*storedImage
-	stale    []store.Held // records of images that are not here whole
-	brief    bool         // nobody asks for names, and whether images are still accepted
+	stale    []store.Held // records of incomplete images
+	brief    bool         // skip looking up names and validating releases
 }
 
 func newLiveSet() *liveSet {
@@ -227,8 +227,8 @@ func (gc *Collector) retentionReason(ih metainfo.Infohash, root digest.Digest) (
 	return fetchedImage, nil
 }
 
-// isRevoked reports whether the newest release of an image was revoked. What is refused
-// for another reason, as for want of witnesses, may be accepted later.
+// isRevoked reports whether the newest release of an image was revoked. Other rejections, such as missing witnesses,
+// do not count, because they may be temporary.
 func (gc *Collector) isRevoked(ctx context.Context, ih metainfo.Infohash) bool {
 	var e *errdefs.RejectedError
 	return errors.As(gc.deps.Validator.Rejection(ctx, ih), &e) &&
@@ -258,7 +258,7 @@ func (gc *Collector) markUpstreamImages(s *liveSet) error {
 		for key, b := range tx.Each(mirror.ImageKey, "") {
 			a, err := mirror.DecodeTagRecord(b)
 			if err != nil {
-				continue // nothing can be read by it either
+				continue // a corrupt record gives access to no blobs
 			}
 			name, _, _ := strings.Cut(key, "@")
 			u := byRoot[a.Root.Digest]

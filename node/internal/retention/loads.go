@@ -18,8 +18,8 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// loadKey + the key of something followed -> loadRecord. It is apart from the follow's own record, which
-// earlier releases read strictly. The queue is derived from both, so it survives a restart.
+// loadKey is the key prefix of loadRecords, followed by the key of the follow. They are separate from followRecord,
+// because earlier releases reject unknown fields there. The load queue is derived from both, so it survives a restart.
 const loadKey = "load/"
 
 const (
@@ -27,7 +27,8 @@ const (
 	minLoadInterval = 15 * time.Minute
 	// A load that failed starts again after minLoadBackoff, and then after twice as long each time.
 	minLoadBackoff, maxLoadBackoff = time.Minute, time.Hour
-	// maxReplaced bounds the old images of one name that wait for their containers to go.
+	// maxReplaced limits the superseded images per name that await removal from Docker because containers still use
+	// them.
 	maxReplaced = 50
 )
 
@@ -43,43 +44,43 @@ const (
 	LoadNoEngine  = "no engine"
 )
 
-// InDocker is how far the newest release of a followed image is in Docker.
+// InDocker is the status of loading a followed image's newest release into Docker.
 type InDocker struct {
 	// State is waiting, unpacking, loaded, removed (by the user, from Docker), refused (by the user's rules),
 	// no room, or failed.
 	State   string    `json:"state"`
-	Name    string    `json:"name,omitempty"`    // in Docker, of the release that was loaded last
-	Digest  string    `json:"digest,omitempty"`  // of that release
+	Name    string    `json:"name,omitempty"`    // Docker name of the last loaded release
+	Digest  string    `json:"digest,omitempty"`  // digest of the last loaded release
 	Since   time.Time `json:"since,omitzero"`    // when it was loaded
-	Next    time.Time `json:"next,omitzero"`     // when the newest release is loaded, or tried again
+	Next    time.Time `json:"next,omitzero"`     // time of the next load attempt
 	Why     string    `json:"why,omitempty"`     // why it is not loaded
-	Missing int64     `json:"missing,omitempty"` // bytes that Docker's disk lacks
+	Missing int64     `json:"missing,omitempty"` // additional bytes needed on Docker's disk
 }
 
-// LoadProblem is why no image can be loaded into Docker.
+// LoadProblem explains why no image can be loaded into Docker.
 type LoadProblem struct {
 	Why string `json:"why"`
-	Fix string `json:"fix"` // a command, or what to do
+	Fix string `json:"fix"` // a command or an instruction
 }
 
 // Loaded is an image that a loader put into Docker.
 type Loaded struct {
 	Name string `json:"name"` // localhost:5000/alice/app:1.0
-	ID   string `json:"id"`   // Docker's
+	ID   string `json:"id"`   // Docker's image ID
 }
 
-// loadRecord is what became of the loads of something followed.
+// loadRecord is the saved state of loading a followed name into Docker.
 type loadRecord struct {
 	Loaded   Loaded        `json:"loaded,omitzero"`
 	Digest   digest.Digest `json:"digest,omitempty"`
 	At       time.Time     `json:"at,omitzero"`
-	Ours     bool          `json:"ours,omitempty"`     // Docker did not have it before
-	Replaced []Loaded      `json:"replaced,omitempty"` // ours, and still in Docker
-	Forced   bool          `json:"again,omitempty"`    // the user asked for it: it waits for no pause
+	Ours     bool          `json:"ours,omitempty"`     // the loader added the image, and so may remove it
+	Replaced []Loaded      `json:"replaced,omitempty"` // older images that the loader added and has yet to remove
+	Forced   bool          `json:"again,omitempty"`    // requested by the user, so minLoadInterval does not apply
 	Failure  loadFailure   `json:"setback,omitzero"`
 
-	removed bool // from Docker, as the loader saw last
-	revoked bool // the loaded release, as of the last markRevoked
+	removed bool // the loader last reported the image missing from Docker
+	revoked bool // the loaded release is revoked; set by markRevoked
 }
 
 // loadFailure is why a release was not loaded.
@@ -138,17 +139,17 @@ type LoadsDeps struct {
 type Loads struct {
 	deps       LoadsDeps
 	log        *slog.Logger
-	dispatchMu sync.Mutex // one loader at a time gets a job
+	dispatchMu sync.Mutex // serializes nextJob
 
 	mu             sync.Mutex
-	records        map[string]loadRecord // by the key of what is followed
-	changed        chan struct{}         // closed when any of the following has
-	job            *runningJob           // nil: none
+	records        map[string]loadRecord // by follow key
+	changed        chan struct{}         // closed and replaced when the state changes
+	job            *runningJob           // nil if no job is running
 	waitingLoaders int                   // loaders that wait for a job
-	loaderSeen     time.Time             // when a loader was here last
-	probeWanted    bool                  // somebody wants to know whether Docker answers
-	lastProbe      time.Time             // when the last job began that has ended
-	problem        *LoadProblem          // nil: Docker answered
+	loaderSeen     time.Time             // time of the last contact with a loader
+	probeWanted    bool                  // a check of Docker's availability was requested
+	lastProbe      time.Time             // start time of the last finished job
+	problem        *LoadProblem          // nil if Docker responded
 }
 
 // NewLoads returns a Loads with the state saved in deps.Records.
@@ -166,7 +167,7 @@ func NewLoads(deps LoadsDeps, log *slog.Logger) (*Loads, error) {
 				log.Warn("cannot read what was loaded into Docker; it is loaded again", "name", key, "err", err)
 				rec = loadRecord{}
 			}
-			if _, followed := deps.PinState.Pins.followed(key); followed { // an earlier release may have ended that
+			if _, followed := deps.PinState.Pins.followed(key); followed { // an older version may have unfollowed it
 				l.records[key] = rec
 			}
 		}

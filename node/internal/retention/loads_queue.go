@@ -20,15 +20,17 @@ import (
 )
 
 const (
-	// LoadReportInterval is how often a loader says that it is still unpacking.
+	// LoadReportInterval is how often a loader sends a heartbeat while Docker unpacks an image.
 	LoadReportInterval = 2 * time.Second
-	// loaderHeartbeatTimeout is how long it may say nothing before its load counts as failed.
+	// loaderHeartbeatTimeout is how long a loader may go without reporting before its job counts as failed.
 	loaderHeartbeatTimeout = 30 * time.Second
-	// loaderReconnectTimeout is how soon a loader that runs asks for its next job, also after the node restarted.
+	// loaderReconnectTimeout is the time within which a running loader polls for its next job, even after a node
+	// restart.
 	loaderReconnectTimeout = 2 * time.Second
 	// jobPollTimeout is how long a loader waits for a job before it asks again.
 	jobPollTimeout = 25 * time.Second
-	// engineRetryInterval is how soon a Docker that did not answer is tried again, while an image waits for it.
+	// engineRetryInterval is the delay between attempts to reach an unresponsive Docker daemon while a load is
+	// pending.
 	engineRetryInterval = 5 * time.Second
 )
 
@@ -38,38 +40,38 @@ type Loader struct {
 	Registry string `json:"registry"`
 }
 
-// LoadJob is the next task of a loader. Without a name, it only looks whether Docker answers.
+// LoadJob is a task for a loader. A job without a name only checks whether Docker responds.
 type LoadJob struct {
-	ID       string      `json:"id"`                 // "": there is nothing to do; ask again
+	ID       string      `json:"id"`                 // empty if there is no job yet; poll again
 	Name     string      `json:"name,omitempty"`     // the image to pull: localhost:5000/alice/app:1.0
-	Digest   string      `json:"digest,omitempty"`   // what that name is now
-	Password string      `json:"password,omitempty"` // for the node's registry, if that has users
-	Layers   []LoadLayer `json:"layers,omitempty"`   // from the lowest on; none: the size is unknown
+	Digest   string      `json:"digest,omitempty"`   // the digest that the name currently resolves to
+	Password string      `json:"password,omitempty"` // for the node's registry, if it requires a login
+	Layers   []LoadLayer `json:"layers,omitempty"`   // base layer first; empty if the sizes are unknown
 	Remove   []Loaded    `json:"remove,omitempty"`   // old releases to remove afterwards, unless something uses them
 	Check    []Loaded    `json:"check,omitempty"`    // images that Docker should still have
 }
 
-// LoadReport is how far a loader is with a job.
+// LoadReport is a loader's report of a job's progress or result.
 type LoadReport struct {
-	ID      string   `json:"id"`                // of the job
+	ID      string   `json:"id"`                // the job's ID
 	State   string   `json:"state"`             // unpacking; or, at the end, loaded, no room, failed or no engine
 	Image   string   `json:"image,omitempty"`   // Docker's id of the image
 	Digest  string   `json:"digest,omitempty"`  // the digest that Docker pulled
 	Had     bool     `json:"had,omitempty"`     // Docker had the image before
-	Gone    []Loaded `json:"gone,omitempty"`    // those of the job's remove and check that Docker no longer has
-	Missing int64    `json:"missing,omitempty"` // bytes that Docker's disk lacks
+	Gone    []Loaded `json:"gone,omitempty"`    // images from the job's remove and check lists that Docker no longer has
+	Missing int64    `json:"missing,omitempty"` // additional bytes needed on Docker's disk
 	Why     string   `json:"why,omitempty"`
-	Fix     string   `json:"fix,omitempty"` // a command that makes Docker answer
+	Fix     string   `json:"fix,omitempty"` // a command that makes Docker available
 }
 
 type runningJob struct {
 	LoadJob
-	key                  string // of what is followed; "": it only looks
+	key                  string // follow key; "" for a job that only checks Docker
 	assigned, lastReport time.Time
-	began                bool // Docker answered, and pulls
+	began                bool // Docker has started the pull
 }
 
-// NextLoad waits for a job. After some seconds without one, it gives an empty job.
+// NextLoad waits for the loader's next job. It returns an empty job after jobPollTimeout.
 func (l *Loads) NextLoad(ctx context.Context, by Loader) (LoadJob, error) {
 	if l.deps.IsRegistry == nil || !l.deps.IsRegistry(by.Registry) {
 		return LoadJob{}, l.checkRegistry(by)
@@ -115,7 +117,7 @@ func (l *Loads) checkRegistry(by Loader) error {
 	return fmt.Errorf("%w: %s", errdefs.ErrBadRequest, p.Why)
 }
 
-// addWaiter counts a loader that waits.
+// addWaiter counts a loader as waiting for a job until done is called.
 func (l *Loads) addWaiter() (done func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -127,7 +129,8 @@ func (l *Loads) addWaiter() (done func()) {
 	}
 }
 
-// nextJob begins the next job. waits says that one may become due as time passes.
+// nextJob starts the next job, or returns an empty job. waits reports whether a job may become due later without a
+// notification.
 func (l *Loads) nextJob(ctx context.Context, by Loader) (job LoadJob, waits bool) {
 	l.dispatchMu.Lock()
 	defer l.dispatchMu.Unlock()
@@ -173,7 +176,8 @@ func (l *Loads) due() (keys []string, waits bool) {
 	return keys, waits
 }
 
-// prepare names the newest release, if the user's rules allow it. The name is empty while a newer one is coming.
+// prepare builds the job that loads the newest release of a follow, if the user's rules allow it. job.Name is empty
+// while an even newer release is being fetched.
 func (l *Loads) prepare(ctx context.Context, by Loader, key string) (job LoadJob, err error) {
 	f, _ := l.deps.PinState.Pins.followed(key)
 	job.Digest = f.Digest.String()
@@ -201,19 +205,20 @@ func (l *Loads) prepare(ctx context.Context, by Loader, key string) (job LoadJob
 	return job, nil
 }
 
-// refuse notes that a release may not be loaded. Signatures can still come, so it is looked at again.
+// refuse records that the user's rules reject a release. It is retried later, because signatures may still arrive.
 func (l *Loads) refuse(key string, d digest.Digest, why error) {
 	s := loadFailure{Digest: d, State: LoadRefused, Backoff: minLoadBackoff}
 	s.Reason, _ = explain(why)
 	if isThirdPartyKey(key) {
-		s.Backoff = l.deps.PinState.Cfg.FollowEvery // its registry is asked for them
+		s.Backoff = l.deps.PinState.Cfg.FollowEvery // each retry queries the registry for signatures
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.recordFailure(key, s)
 }
 
-// startJob hands out a job. Without a key, it does so only if somebody wants Docker looked at.
+// startJob makes job the running job and returns it, or returns an empty job if it cannot start. An empty key starts a
+// check of Docker, if one was requested.
 func (l *Loads) startJob(key string, job LoadJob) LoadJob {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -302,13 +307,13 @@ func (l *Loads) recordFailure(key string, s loadFailure) {
 	}
 	s.At = l.deps.Clock.Now().UTC()
 	rec.Failure = s
-	l.records[key] = rec // the pause holds even if the disk is full
+	l.records[key] = rec // the backoff applies even if saving fails
 	if err := l.put(key, rec); err != nil {
 		l.log.Warn("cannot save why an image was not loaded", "name", key, "err", err)
 	}
 }
 
-// recordLoaded notes what Docker has now. The caller holds mu.
+// recordLoaded saves the result of a successful job. The caller holds mu.
 func (l *Loads) recordLoaded(job *runningJob, r LoadReport) error {
 	for key, rec := range l.records {
 		if slices.Contains(job.Check, rec.Loaded) {
@@ -335,6 +340,6 @@ func (l *Loads) recordLoaded(job *runningJob, r LoadReport) error {
 	rec.Replaced = ours[max(0, len(ours)-maxReplaced):]
 	l.log.Info("a followed image was loaded into Docker",
 		"name", job.Name, "digest", rec.Digest, "elapsed", time.Since(job.assigned))
-	l.records[job.key] = rec // it is not loaded again even if the disk is full
+	l.records[job.key] = rec // prevents a second load even if saving fails
 	return l.put(job.key, rec)
 }

@@ -18,7 +18,7 @@ import (
 type LoadLayer struct {
 	DiffID   string `json:"diff_id"`
 	Size     int64  `json:"size"`     // bytes of the file that Docker pulls
-	Unpacked int64  `json:"unpacked"` // bytes of its tar; an estimate if the file does not say
+	Unpacked int64  `json:"unpacked"` // uncompressed size in bytes; may be an estimate
 }
 
 // defaultUnpackRatio is about how much larger a layer becomes when it is unpacked.
@@ -50,7 +50,7 @@ func (l *Loads) layersOf(ctx context.Context, root digest.Digest) ([]LoadLayer, 
 		return nil, fmt.Errorf("reading the configuration of the image: %w", err)
 	}
 	if len(config.RootFS.DiffIDs) != len(doc.Layers) {
-		return nil, nil // Docker will say what is wrong with it
+		return nil, nil // let Docker report the invalid image
 	}
 	all := make([]LoadLayer, len(doc.Layers))
 	for i, d := range doc.Layers {
@@ -59,13 +59,13 @@ func (l *Loads) layersOf(ctx context.Context, root digest.Digest) ([]LoadLayer, 
 			return nil, err
 		}
 		all[i] = LoadLayer{config.RootFS.DiffIDs[i], d.Size, unpackedSize(f, d.Size)}
-		_ = f.Close() // it was only read
+		_ = f.Close() // read-only
 	}
 	return all, nil
 }
 
-// unpackedSize tells the size of a layer's tar without inflating it, which would cost as much as the load. A gzip
-// file ends with that size modulo 4 GiB (RFC 1952), but in a file of several members only for the last one.
+// unpackedSize estimates a layer's uncompressed size without decompressing it, which would cost as much as the load. A
+// gzip file ends with that size modulo 4 GiB (RFC 1952), but in a multi-member file this covers only the last member.
 func unpackedSize(f io.ReaderAt, size int64) int64 {
 	var head, tail [4]byte
 	if _, err := f.ReadAt(head[:], 0); err != nil {

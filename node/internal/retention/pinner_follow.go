@@ -22,15 +22,15 @@ import (
 // pinned. Its key is AUTHOR-ID/REPO[:TAG], or HOST/REPO:TAG for a tag of another registry.
 type followRecord struct {
 	Added  time.Time     `json:"added"`
-	Digest digest.Digest `json:"digest,omitempty"` // that is pinned
+	Digest digest.Digest `json:"digest,omitempty"` // the currently pinned image
 
-	// Only tags of other registries have these.
-	Checked    time.Time     `json:"checked,omitzero"`  // the last answer of the registry
-	Asked      time.Time     `json:"asked,omitzero"`    // from when the next question counts
-	RetryAfter time.Duration `json:"limited,omitempty"` // how long the registry wants to be left alone from then on
-	Failed     string        `json:"failed,omitempty"`  // why the newest is not pinned
+	// The following fields are used only for tags of upstream registries.
+	Checked    time.Time     `json:"checked,omitzero"`  // when the registry last resolved the tag
+	Asked      time.Time     `json:"asked,omitzero"`    // start of the current polling interval
+	RetryAfter time.Duration `json:"limited,omitempty"` // rate limit delay, counted from Asked
+	Failed     string        `json:"failed,omitempty"`  // why the newest image is not pinned
 
-	failed    string // the same for an author's
+	failed    string // like Failed, for an author's repository; not saved
 	platforms platforms
 }
 
@@ -138,14 +138,14 @@ func (pn *Pinner) pinFollowedRepo(
 	if err == nil {
 		err = pn.follow(key, wanted)
 	}
-	if err == nil && req.Load { // also if this first fetch breaks off
+	if err == nil && req.Load { // enable now, in case the first fetch is interrupted
 		err = pn.deps.Loads.enable(key)
 	}
 	if err != nil {
 		return pinRecord{}, err
 	}
 	rec, err := pn.pinNewest(ctx, key, req, true, report)
-	if errors.Is(err, errdefs.ErrNotFound) { // it is pinned when there is one
+	if errors.Is(err, errdefs.ErrNotFound) { // a later release will be pinned when it appears
 		return pinRecord{}, nil
 	}
 	return rec, err
@@ -155,7 +155,7 @@ func (pn *Pinner) pinFollowedRepo(
 func (pn *Pinner) checkReleased(ctx context.Context, key, typed string) error {
 	author, rest, _ := strings.Cut(key, "/")
 	repo, tag, tagged := strings.Cut(rest, ":")
-	is := func() (bool, error) { // by the log: the index may not have read it yet
+	is := func() (bool, error) { // use the log, because the index may lag
 		if tagged {
 			_, err := pn.deps.Ledger.Tagged(ledger.AuthorID(author), repo, tag)
 			if errdefs.IsNotFound(err) || errors.Is(err, ledger.ErrNotFound) {
@@ -183,7 +183,7 @@ func (pn *Pinner) checkReleased(ctx context.Context, key, typed string) error {
 	return pn.deps.Catalog.NotFoundError(t)
 }
 
-// follow begins to follow something, or adds platforms to it.
+// follow saves a follow for key, or adds platforms to an existing follow.
 func (pn *Pinner) follow(key string, wanted platforms) error {
 	p := &pn.deps.PinState.Pins
 	p.mu.Lock()
@@ -212,7 +212,7 @@ func (pn *Pinner) updateFollow(key string, change func(*followRecord)) error {
 		return errNotFollowed
 	}
 	change(&f)
-	p.follows[key] = f // a registry is not asked again at once because the disk is full
+	p.follows[key] = f // keeps the polling interval even if saving fails
 	return pn.putFollow(key, f)
 }
 
@@ -288,7 +288,7 @@ func (pn *Pinner) pinNewest(
 	if known && f.Digest == r.Digest && have.platforms.cover(f.platforms) {
 		return have, nil
 	}
-	if !asked && pn.deps.Seeder.IsRemoved(r.Infohash) { // after the look at its pin, which a removal takes later
+	if !asked && pn.deps.Seeder.IsRemoved(r.Infohash) { // checked after the pin, because Remove marks first and then unpins
 		return rec, nil
 	}
 	release := pn.deps.Blobs.Lease()
@@ -312,11 +312,11 @@ func (pn *Pinner) movePin(key string, rec pinRecord) (pinRecord, error) {
 	if err != nil {
 		return rec, err
 	}
-	if rec.Infohash != "" && pn.deps.Seeder.IsRemoved(rec.Infohash) { // since it came
+	if rec.Infohash != "" && pn.deps.Seeder.IsRemoved(rec.Infohash) { // removed since the fetch
 		return rec, errors.Join(fmt.Errorf("%w: it was removed", errdefs.ErrNotFound), pn.dropPin(rec.Digest))
 	}
 	err = pn.updateFollow(key, func(f *followRecord) { f.Digest = rec.Digest })
-	if errors.Is(err, errNotFollowed) { // since it began to come
+	if errors.Is(err, errNotFollowed) { // unfollowed during the fetch
 		return rec, errors.Join(err, pn.dropFollowPins(key, ""))
 	}
 	if err == nil {
@@ -327,8 +327,8 @@ func (pn *Pinner) movePin(key string, rec pinRecord) (pinRecord, error) {
 	return rec, err
 }
 
-// dropFollowPins removes the pins of a followed name, except that of but. An image that is also the newest of another
-// followed name stays pinned for that name.
+// dropFollowPins removes the pins of a followed name, except for the given digest. An image that is also the newest of
+// another followed name stays pinned for that name.
 func (pn *Pinner) dropFollowPins(key string, but digest.Digest) error {
 	follows := pn.deps.PinState.Pins.allFollowed()
 	for _, old := range pn.deps.PinState.Pins.List() {
@@ -383,7 +383,7 @@ func (pn *Pinner) SyncFollowed(ctx context.Context) {
 		}
 		unlock, ok := pn.deps.PinState.Pins.fetchLocks.TryLock(key)
 		if !ok {
-			continue // the user's request does it. A second fetch might end after he has removed the image
+			continue // a user's request is fetching it; a second fetch could undo a later removal
 		}
 		_, err := pn.pinNewest(ctx, key, PinRequest{}, false, nil)
 		if unlock(); err != nil && !errors.Is(err, errdefs.ErrNotFound) {

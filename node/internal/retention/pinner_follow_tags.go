@@ -20,11 +20,11 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// followTagKey begins the records of followed tags of other registries. They are apart from those of authors,
-// which earlier releases read strictly.
+// followTagKey is the key prefix for followed upstream tags. They are separate from followed authors' repositories,
+// because earlier releases reject unknown fields in those records.
 const followTagKey = "followtag/"
 
-// isThirdPartyKey reports whether the key of something followed is a tag of another registry, HOST/REPO:TAG.
+// isThirdPartyKey reports whether a follow key names a tag in an upstream registry (HOST/REPO:TAG).
 func isThirdPartyKey(key string) bool {
 	host, _, _ := strings.Cut(key, "/")
 	return upstream.IsHost(host)
@@ -142,7 +142,7 @@ func (pn *Pinner) measure(ctx context.Context, rec pinRecord) (size int64, whole
 	return size, whole
 }
 
-// manifestFor finds the manifest of a platform among the documents that are here.
+// manifestFor returns the digest of image root's manifest for platform, using only stored blobs.
 func manifestFor(ctx context.Context, seeder blobReader, root digest.Digest, platform string) (digest.Digest, error) {
 	read := func(_ context.Context, d image.Descriptor) ([]byte, error) {
 		return seeder.ReadBlob(d.Digest, image.MaxManifest)
@@ -197,7 +197,7 @@ func (p *pinList) tagsDue(now time.Time, every time.Duration) (keys []string) {
 	return keys
 }
 
-// hasElapsed reports whether a pause has passed. After a clock was set back, it has.
+// hasElapsed reports whether pause has passed since began. It is also true if the clock was set back.
 func hasElapsed(began time.Time, pause time.Duration, now time.Time) bool {
 	since := now.Sub(began)
 	return since >= pause || since < -time.Minute
@@ -219,7 +219,7 @@ func (pn *Pinner) checkTag(ctx context.Context, key string) (checked time.Time, 
 	}
 	if f.Digest == now.Root.Digest {
 		rec, pinned := pn.deps.PinState.Pins.pin(f.Digest)
-		if _, whole := pn.measure(ctx, rec); whole || !pinned { // one that the user removed stays so
+		if _, whole := pn.measure(ctx, rec); whole || !pinned { // do not restore an image that the user removed
 			return now.Checked, nil
 		}
 	}
@@ -231,8 +231,8 @@ func (pn *Pinner) checkTag(ctx context.Context, key string) (checked time.Time, 
 	return now.Checked, err
 }
 
-// recordCheck saves how a check ended. The next one counts from the registry's answer, whoever had it: so all
-// members of a site ask at the same time, and one request serves them.
+// recordCheck saves the result of polling a tag. The next interval starts when the registry responded, even if it
+// responded to another site member. So all members poll at the same time, and one registry request serves them.
 func (pn *Pinner) recordCheck(key string, checked time.Time, failed error) error {
 	return pn.updateFollow(key, func(f *followRecord) {
 		f.Asked, f.RetryAfter, f.Failed = checked, 0, ""

@@ -24,43 +24,44 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// maxPins bounds the pins of a node, and what it follows.
+// maxPins limits the number of pins, and separately the number of follows.
 const maxPins = 10_000
 
 // PinRequest asks to keep an image, regardless of the quota.
 type PinRequest struct {
-	// Target is a magnet link, a reference, or the digest of an image that is here.
+	// Target is a magnet link, a reference, or the digest of a local image.
 	Target string `json:"target"`
-	// Follow keeps the newest release of a repository pinned, "alice/app", or of one of its tags,
-	// "alice/app:1", or the image that a tag of another registry is, "quay.io/org/app:1".
+	// Follow keeps the newest image pinned. The target is a repository ("alice/app"), one of its tags ("alice/app:1"),
+	// or a tag in another registry ("quay.io/org/app:1").
 	Follow bool `json:"follow,omitempty"`
-	// Load has Docker pull each new release of what is followed.
+	// Load makes Docker pull each new release of the followed name.
 	Load    bool          `json:"load,omitempty"`
 	NoFetch bool          `json:"no_fetch,omitempty"` // pins the image only if all of it is on this node
 	Timeout time.Duration `json:"timeout,omitempty"`  // as in a FetchRequest
-	// Platform pins only this platform of an author's image, os/arch[/variant]. "": all of them. Pins
-	// of several platforms add up.
+	// Platform pins only this platform of an author's image, as os/arch[/variant]. The default is all platforms. Pins
+	// for several platforms accumulate.
 	Platform string `json:"platform,omitempty"`
 }
 
 // Pin is a pinned image.
 type Pin struct {
-	Digest   string    `json:"digest"` // digest of its root document
+	Digest   string    `json:"digest"` // digest of the manifest or index
 	Ref      string    `json:"ref,omitempty"`
 	Infohash string    `json:"infohash,omitempty"` // "" if nobody released it
 	Magnet   string    `json:"magnet,omitempty"`
 	Size     int64     `json:"size"`
 	Added    time.Time `json:"added"`
-	Follows  string    `json:"follows,omitempty"` // the followed name because of which it is pinned
-	Whole    bool      `json:"whole"`             // everything that is pinned of it is on this node
+	Follows  string    `json:"follows,omitempty"` // the followed name that created this pin
+	Whole    bool      `json:"whole"`             // all pinned platforms are complete on this node
 	// Platforms are the pinned platforms, if not all of them are: "linux/amd64,linux/arm64".
 	Platforms string `json:"platforms,omitempty"`
-	// Holders is the number of nodes that had it at the last count, with this one; nil: not counted.
+	// Holders is the number of nodes that had the image at the last count, including this node. It is absent before
+	// the first count.
 	Holders *int      `json:"holders,omitempty"`
 	Counted time.Time `json:"counted,omitzero"`
-	// Docker says whether Docker has it, if it is followed and loaded.
+	// Docker is the load status, if the image is followed and loaded into Docker.
 	Docker *InDocker `json:"docker,omitempty"`
-	// Loader is why it cannot be loaded, in the answer to a request that asked for that.
+	// Loader explains why the image cannot be loaded. It is set only in the response to a request with load.
 	Loader *LoadProblem `json:"loader,omitempty"`
 }
 
@@ -68,9 +69,9 @@ type Pin struct {
 type Followed struct {
 	Name   string    `json:"name"` // AUTHOR/REPO[:TAG] or HOST/REPO:TAG
 	Added  time.Time `json:"added"`
-	Digest string    `json:"digest,omitempty"` // the image that is pinned for it
+	Digest string    `json:"digest,omitempty"` // the currently pinned image
 	Error  string    `json:"error,omitempty"`  // why the newest release is not pinned
-	// Checked is when its registry last said what the tag is, if it is in another registry.
+	// Checked is when the tag was last resolved. It is set only for tags in other registries.
 	Checked time.Time `json:"checked,omitzero"`
 	Docker  *InDocker `json:"docker,omitempty"` // if its releases are loaded into Docker
 }
@@ -83,8 +84,7 @@ type Pins struct {
 	Loader *LoadProblem `json:"loader,omitempty"`
 }
 
-// Pin keeps an image, which is fetched if it is not here. It is durable when Pin
-// returns.
+// Pin protects an image from eviction, fetching it first if necessary. The pin is durable when Pin returns.
 func (pn *Pinner) Pin(ctx context.Context, req PinRequest, report func(transfers.Progress)) (Pin, error) {
 	if req.Follow {
 		return pn.pinFollowed(ctx, req, report)
@@ -93,7 +93,7 @@ func (pn *Pinner) Pin(ctx context.Context, req PinRequest, report func(transfers
 		return Pin{}, fmt.Errorf("%w: only followed images are loaded; to load an image once, fetch it",
 			errdefs.ErrBadRequest)
 	}
-	release := pn.deps.Blobs.Lease() // so that it does not go between its coming and its pin
+	release := pn.deps.Blobs.Lease() // prevents eviction between the fetch and the pin
 	defer release()
 	rec, err := pn.findPin(ctx, req, report)
 	if err == nil {
@@ -134,7 +134,7 @@ func (pn *Pinner) findPin(ctx context.Context, req PinRequest, report func(trans
 	return pn.pinFetched(ctx, rec, req, report)
 }
 
-// pinFetched fetches what is to be pinned.
+// pinFetched fetches req.Target and fills in rec from the result.
 func (pn *Pinner) pinFetched(
 	ctx context.Context, rec pinRecord, req PinRequest, report func(transfers.Progress),
 ) (pinRecord, error) {
@@ -153,7 +153,7 @@ func (pn *Pinner) pinFetched(
 	return rec, err
 }
 
-// pinLocal finds a release that is held.
+// pinLocal fills in rec from a locally stored release of t, without fetching anything.
 func (pn *Pinner) pinLocal(ctx context.Context, rec pinRecord, t authorlog.Target) (pinRecord, error) {
 	t, err := pn.deps.Catalog.FollowMoves(t)
 	if err != nil {
@@ -178,8 +178,8 @@ func (pn *Pinner) pinLocal(ctx context.Context, rec pinRecord, t authorlog.Targe
 	return rec, fmt.Errorf("%w: %s is incomplete here", errdefs.ErrNotFound, t.Text)
 }
 
-// pinDigest pins what is here under a digest: an image that is held, one that was
-// pushed or pulled from another registry, or else one that somebody released.
+// pinDigest fills in rec for digest d. It prefers a released image, which it may fetch, and otherwise uses a local
+// image that was pushed or pulled from another registry.
 func (pn *Pinner) pinDigest(
 	ctx context.Context, rec pinRecord, d digest.Digest, req PinRequest, report func(transfers.Progress),
 ) (pinRecord, error) {
@@ -228,8 +228,8 @@ func (pn *Pinner) pinDigest(
 	return rec, err
 }
 
-// pinUpstream pins an image of another registry: what clients pulled of it, and pull
-// from now on, as only they know which platforms they want.
+// pinUpstream fills in rec for an upstream image without downloading its layers. The pin covers the platforms that
+// clients have pulled or pull later, because only they know which they need.
 func (pn *Pinner) pinUpstream(ctx context.Context, rec pinRecord, req PinRequest) (pinRecord, error) {
 	ref, err := upstream.ParseRef(req.Target)
 	if err != nil {
@@ -313,7 +313,7 @@ func (pn *Pinner) pinMatcher(target string) (func(pinRecord) bool, error) {
 			return nil, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 		}
 		last, ok := pn.deps.Puller.CachedTag(ref)
-		shared, _, _ := pn.deps.Shares.ParseUpstreamRef(target) // it parses
+		shared, _, _ := pn.deps.Shares.ParseUpstreamRef(target) // target was parsed above
 		return func(p pinRecord) bool {
 			return ok && p.Digest == last.Root.Digest || p.Digest == ref.Digest ||
 				p.Author == "" && p.Name == shared.String()
@@ -380,14 +380,14 @@ func (pn *Pinner) describePin(rec pinRecord) Pin {
 		return p
 	}
 	if repo, tag, ok := strings.Cut(rec.Name, ":"); rec.Author == "" {
-		p.Ref = rec.Name // in another registry
+		p.Ref = rec.Name // a shared upstream image
 	} else if ok {
 		p.Ref = pn.deps.Catalog.RefOf(rec.Author, repo, tag)
 	}
 	p.Whole = pn.hasPlatforms(context.Background(), ih, rec.platforms)
 	size := rec.Size
 	if rec.platforms != nil {
-		size = 0 // of all of it, which is not known here
+		size = 0 // the full image's size is unknown
 	}
 	p.Magnet = pn.deps.Seeder.LinkTo(ih, rec.Author, rec.Name, size).String()
 	c, known := pn.deps.PinState.counts.Get(ih)

@@ -33,11 +33,11 @@ const (
 
 type replicaState struct {
 	mu          sync.Mutex
-	busy        bool                        // somebody asks, or is given
-	sizes       map[metainfo.Infohash]int64 // bytes
+	busy        bool                        // a replica request or download is in progress
+	sizes       map[metainfo.Infohash]int64 // size of each replica in bytes
 	lastRequest *cache.LRU[peer.ID, time.Time]
-	wg          sync.WaitGroup  // added to under mu, while ctx lasts
-	ctx         context.Context // of Run; nil: not running
+	wg          sync.WaitGroup  // Add is called under mu, and only while ctx is live
+	ctx         context.Context // the context of Run; nil if it is not running
 }
 
 // loadReplicas reads the saved replicas.
@@ -198,7 +198,7 @@ func (pn *Pinner) acceptReplicas(ctx context.Context) {
 	l.mu.Unlock()
 	<-ctx.Done()
 	l.mu.Lock()
-	l.ctx = nil // whoever asks from here on is refused
+	l.ctx = nil // refuses further requests
 	l.mu.Unlock()
 	l.wg.Wait()
 }

@@ -22,19 +22,19 @@ import (
 )
 
 const (
-	// maxCounted bounds the holders of an image that are asked.
+	// maxCounted limits the connected peers, and the DHT providers, that are queried to count an image's holders.
 	maxCounted = 32
-	// countTimeout bounds the count of one image.
+	// countTimeout limits the time spent counting one image's holders.
 	countTimeout = 15 * time.Second
 	// scarceSpeedup is how many times more often under-replicated images are checked.
 	scarceSpeedup = 5
 )
 
-// holderCount is how many others answered that they hold an image.
+// holderCount is the result of counting the other nodes that have an image.
 type holderCount struct {
 	others int
 	At     time.Time
-	rank   int // of this node among all who hold it
+	rank   int // this node's position among the holders, by holderOrderKey
 	Peers  []peer.ID
 }
 
@@ -119,7 +119,7 @@ func holderOrderKey(ih metainfo.Infohash, p peer.ID) [sha256.Size]byte {
 func (pn *Pinner) MaintainPin(ctx context.Context, rec pinRecord, tries map[metainfo.Infohash]int) (soon bool) {
 	ih, err := metainfo.ParseInfohash(rec.Infohash)
 	if err != nil || !pn.deps.PinState.IsPinned(rec.Digest) {
-		return false // of another registry, where nobody can be asked for it; or unpinned meanwhile
+		return false // an upstream image without a torrent, or unpinned meanwhile
 	}
 	if err := pn.fetchMissing(ctx, ih, rec); err != nil {
 		pn.log.Warn("a pinned image is incomplete here", "infohash", ih, "err", err)
@@ -141,7 +141,7 @@ func (pn *Pinner) MaintainPin(ctx context.Context, rec pinRecord, tries map[meta
 	}
 	pn.deps.Swarm.Keep(ih, true)
 	pn.deps.Seeder.Announce(ctx, ih, hold.Map, pn.deps.Seeder.OwnRelease(ctx, ih))
-	if tries[ih] > n.rank { // those before this one had their turn
+	if tries[ih] > n.rank { // higher-ranked holders have had their rounds to request replicas
 		pn.requestReplicas(ctx, ih, rec, want-n.others-1)
 	}
 	return true
@@ -196,7 +196,7 @@ type keepRequest struct {
 	Author   string `json:"author"`
 }
 
-// keepResponse says that the image will be held; New, that it was not before.
+// keepResponse confirms that a peer will keep an image. New is set if it did not have the image before.
 type keepResponse struct {
 	New bool `json:"new"`
 }
@@ -207,7 +207,7 @@ func decodeKeepResponse(b []byte) (bool, error) {
 	return a.New, err
 }
 
-// errReplicaRefused: this node does not keep what others ask for, or no more of it.
+// errReplicaRefused means that this node does not store replicas for peers, or has no space left for them.
 var errReplicaRefused = fmt.Errorf("%w: this node lends no space, or no more of it", errdefs.ErrNotFound)
 
 var errTooBusy = errors.New("enough is being fetched for others")

@@ -90,7 +90,7 @@ func (pn *Pinner) findLocalShared(
 		}
 		hold, held := pn.deps.Inventory.Use(ih, pn.deps.Clock.Now())
 		if !held && !s.Trusted {
-			continue // a stranger's word on what is not here
+			continue // ignore untrusted claims about images that are not stored
 		}
 		if root != "" && root != s.Root().Digest {
 			return rec, false

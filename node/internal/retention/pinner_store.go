@@ -51,19 +51,19 @@ func (p pinRecord) target() string {
 	}
 	m := metainfo.Magnet{Infohash: ih, Name: p.Name, Size: p.Size, Author: string(p.Author)}
 	if len(p.platforms) > 0 {
-		m.Size = 0 // of all platforms, which is not known here
+		m.Size = 0 // the full image's size is unknown
 	}
 	return m.String()
 }
 
 // pinList is the in-memory copy of the saved pins and follows.
 type pinList struct {
-	fetchLocks transfers.KeyedMutex // by what is followed, while its newest release is fetched
+	fetchLocks transfers.KeyedMutex // by follow key; held while the newest release is fetched
 
 	mu      sync.Mutex
 	byRoot  map[digest.Digest]pinRecord
 	follows map[string]followRecord // by AUTHOR-ID/REPO[:TAG] or HOST/REPO:TAG
-	Changed chan struct{}           // somebody should look after them
+	Changed chan struct{}           // wakes the replication loop
 }
 
 // List returns all pins, oldest first.
@@ -87,7 +87,7 @@ func (p *pinList) followed(key string) (followRecord, bool) {
 	return f, ok
 }
 
-// allFollowed is a copy of what is followed.
+// allFollowed returns a copy of the follows, by key.
 func (p *pinList) allFollowed() map[string]followRecord {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -97,7 +97,7 @@ func (p *pinList) allFollowed() map[string]followRecord {
 func (p *pinList) wake() {
 	select {
 	case p.Changed <- struct{}{}:
-	default: // it will be
+	default: // a wake-up is already pending
 	}
 }
 
@@ -155,11 +155,11 @@ func (pn *Pinner) putPin(rec pinRecord) (pinRecord, error) {
 	if old, known := p.byRoot[rec.Digest]; known {
 		rec.Added = old.Added
 		if rec.platforms != nil && old.platforms == nil {
-			rec.Size = old.Size // all of it stays pinned
+			rec.Size = old.Size // all platforms stay pinned
 		}
 		rec.platforms = rec.platforms.with(old.platforms)
 		if rec.Follows != "" && old.Follows == "" {
-			rec.Follows = "" // somebody wants it by itself too
+			rec.Follows = "" // the user also pinned it explicitly
 		}
 	} else if len(p.byRoot) >= maxPins {
 		return rec, fmt.Errorf("%w: at most %d images can be pinned", errdefs.ErrBadRequest, maxPins)

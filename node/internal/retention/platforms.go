@@ -13,17 +13,17 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// platforms are those for which an image is kept; none: all of it is.
+// platforms lists the pinned platforms of an image. Nil means all platforms.
 type platforms []string
 
-// platformsKey + the key of a pin, or of what is followed -> its platforms, separated by commas. They
-// are apart from these, which earlier releases read strictly: there all of the image is kept.
+// platformsKey is the key prefix for the comma-separated platforms of a pin or follow. They are stored separately
+// because earlier releases reject unknown fields. Those releases keep all platforms.
 const platformsKey = "platforms/"
 
 var errOnlyAuthors = fmt.Errorf("%w: only an author's image can be pinned for one platform; "+
 	"for an image in another registry, the node keeps the platforms that were pulled", errdefs.ErrBadRequest)
 
-// parsePlatforms reads what somebody typed; nothing is all of them.
+// parsePlatforms parses one platform typed by the user. Empty input returns nil, which means all platforms.
 func parsePlatforms(typedIn string) (platforms, error) {
 	name := typed.Word(typedIn)
 	if name == "" {
@@ -36,7 +36,7 @@ func parsePlatforms(typedIn string) (platforms, error) {
 	return platforms{image.FormatPlatform(p)}, nil
 }
 
-// with adds others. Who keeps all of an image has these too.
+// with returns the union of p and others. It is nil (all platforms) if either is.
 func (p platforms) with(others platforms) platforms {
 	if p == nil || others == nil {
 		return nil
@@ -50,7 +50,7 @@ func (p platforms) cover(others platforms) bool {
 	return p == nil || others != nil && len(p.with(others)) == len(p)
 }
 
-// each is what is to be fetched, one after the other; "" is all of the image.
+// each returns the platforms to fetch in turn. For nil it returns a single "", which means the whole image.
 func (p platforms) each() []string {
 	if p == nil {
 		return []string{""}
@@ -67,7 +67,8 @@ func (p platforms) write(tx kv.Txn, of string) error {
 	return tx.Set(platformsKey+of, []byte(p.String()))
 }
 
-// readPlatforms is nil, for all of the image, also where a record does not read.
+// readPlatforms returns the platforms saved for a pin or follow. A missing or invalid record returns nil, which means
+// all platforms.
 func readPlatforms(tx kv.Txn, of string) (all platforms) {
 	b, err := tx.Get(platformsKey + of)
 	if err != nil {
@@ -83,7 +84,7 @@ func readPlatforms(tx kv.Txn, of string) (all platforms) {
 	return all
 }
 
-// hasPlatforms reports whether an image is here for some platforms, or whole where none are named.
+// hasPlatforms reports whether the wanted platforms of an image are stored. Nil requires the whole image.
 func (pn *Pinner) hasPlatforms(ctx context.Context, ih metainfo.Infohash, wanted platforms) bool {
 	if _, whole := pn.deps.Inventory.Complete(ih); whole || wanted == nil {
 		return whole

@@ -49,7 +49,7 @@ type Preheater struct {
 	slots chan struct{}
 
 	mu      sync.Mutex
-	waiters map[string]*preheatWaiter // by what was asked
+	waiters map[string]*preheatWaiter // by requester, command ID and image
 }
 
 // NewPreheater returns an idle Preheater. Call [Preheater.Stop] to end its fetches.
@@ -157,7 +157,7 @@ func failedPreheat(err error) preheatResponse {
 	return a
 }
 
-// fetch fetches an image when it is its turn, as far as the user's rules and the quota allow it.
+// fetch waits for a free slot and fetches the image, subject to the user's rules and the quota.
 func (h *Preheater) fetch(ctx context.Context, q preheatQuery, pt *preheatTask) error {
 	select {
 	case h.slots <- struct{}{}:
@@ -202,7 +202,7 @@ func (pt *preheatTask) response(t *transfers.Task[*preheatTask]) preheatResponse
 	case !t.IsDone():
 		return preheatResponse{State: Running, Done: pt.done, Total: pt.total}
 	case transfers.IsStopping(t.Err):
-		return preheatResponse{State: Waiting} // until it is back
+		return preheatResponse{State: Waiting} // the requester retries after this node restarts
 	case t.Err != nil:
 		return failedPreheat(t.Err)
 	}

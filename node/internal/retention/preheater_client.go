@@ -21,23 +21,22 @@ import (
 )
 
 const (
-	// preheatPollInterval is how often members are asked how far they are, and preheatTimeout how long one may take
-	// to say it.
+	// preheatPollInterval is how often members are polled for progress. preheatTimeout limits each poll.
 	preheatPollInterval = 500 * time.Millisecond
 	preheatTimeout      = 5 * time.Second
-	// memberIdleTimeout is how long a member may say nothing.
+	// memberIdleTimeout is how long a member may fail to respond before its preheat counts as failed.
 	memberIdleTimeout = 15 * time.Second
 	// maxPreheated bounds the images of one request.
 	maxPreheated = 100
 )
 
-// PreheatRequest has members of the site fetch images before anybody pulls them.
+// PreheatRequest asks site members to fetch images before clients pull them.
 type PreheatRequest struct {
-	// Images are names as for a fetch.
+	// Images are references or magnet links, as for a fetch.
 	Images []string `json:"images"`
 	// Site asks all members of the site, this node included.
 	Site bool `json:"site,omitempty"`
-	// Members are the ones to ask otherwise: names of machines, or peer IDs.
+	// Members selects individual members instead, by machine name or peer ID.
 	Members []string `json:"members,omitempty"`
 	// Platform is the only platform to fetch, os/arch[/variant]. Default: that of each member.
 	Platform string `json:"platform,omitempty"`
@@ -45,19 +44,19 @@ type PreheatRequest struct {
 	Load bool `json:"load,omitempty"`
 }
 
-// Preheated is what became of one image on one member.
+// Preheated is the result of prefetching one image on one member.
 type Preheated struct {
 	mirror.Member
 	Image   string  `json:"image"`
 	State   string  `json:"state"`            // done, failed
-	Digest  string  `json:"digest,omitempty"` // of the image for the member's platform
+	Digest  string  `json:"digest,omitempty"` // digest of the image for the member's platform
 	Size    int64   `json:"size"`             // bytes
 	Seconds float64 `json:"seconds"`
-	Code    string  `json:"code,omitempty"` // of the error
+	Code    string  `json:"code,omitempty"` // error code
 	Why     string  `json:"why,omitempty"`
 }
 
-// Preheat returns when each member has the images, or cannot get them.
+// Preheat asks site members to fetch images, and waits until each has succeeded or failed.
 func (h *Preheater) Preheat(
 	ctx context.Context, req PreheatRequest, report func(transfers.Progress),
 ) ([]Preheated, error) {
@@ -108,7 +107,7 @@ func (h *Preheater) Preheat(
 	return out, context.Cause(ctx)
 }
 
-// chooseMembers finds members by the names of their machines, or their peer IDs. Without names, all.
+// chooseMembers selects members by machine name or peer ID. It returns all members if names is empty.
 func chooseMembers(all []mirror.MemberStatus, names []string) (chosen []mirror.MemberStatus, err error) {
 	if len(names) == 0 {
 		return all, nil
@@ -142,7 +141,7 @@ func (h *Preheater) preheatMember(ctx context.Context, p *Preheated, q preheatQu
 			stop, cancel := context.WithTimeout(context.WithoutCancel(ctx), preheatPollInterval)
 			defer cancel()
 			q.Stop = true
-			_, _ = h.query(stop, p.Peer, q) // else it ends by itself
+			_, _ = h.query(stop, p.Peer, q) // best effort: an unpolled fetch times out
 			p.State, p.Why = Failed, "stopped"
 			return
 		case err != nil && time.Since(heard) > memberIdleTimeout:
@@ -162,7 +161,7 @@ func (h *Preheater) preheatMember(ctx context.Context, p *Preheated, q preheatQu
 	}
 }
 
-// query asks a member, or this node itself.
+// query sends q to a member, or handles it locally if the member is this node.
 func (h *Preheater) query(ctx context.Context, member string, q preheatQuery) (preheatResponse, error) {
 	if member == h.deps.Net.ID().String() {
 		return h.startOrPoll(member, q), nil

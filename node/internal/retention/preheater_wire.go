@@ -14,17 +14,16 @@ import (
 )
 
 const (
-	// MaxPreheatResponse bounds the answers to direct requests, in bytes.
+	// MaxPreheatResponse is the maximum size of a member's response to a preheat query, in bytes.
 	MaxPreheatResponse = 16 << 10
-	// maxPreheatText bounds a text in one.
+	// maxPreheatText limits each string in a preheat response, in bytes.
 	maxPreheatText = 1000
 )
 
-// preheatQuery has a member fetch an image, and tell how far it is. Whoever hears of the id for the first
-// time begins. Members of several releases understand each other: fields that one of them does not know are
-// passed over.
+// preheatQuery asks a member to fetch an image and report its progress. The first query with a given ID starts the
+// fetch. Unknown fields are ignored, for compatibility between versions.
 type preheatQuery struct {
-	ID       string `json:"id"`    // of the command
+	ID       string `json:"id"`    // identifies the preheat command
 	Image    string `json:"image"` // as FetchRequest.Target
 	Platform string `json:"platform,omitempty"`
 	Load     bool   `json:"load,omitempty"`

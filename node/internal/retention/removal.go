@@ -16,10 +16,10 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// RemoveRequest asks for an image to go from this disk.
+// RemoveRequest asks to delete an image from this node.
 type RemoveRequest struct {
 	Image string // a name, digest or magnet link
-	// Yes removes it although the user published, shares or pinned it.
+	// Yes confirms the removal of an image that the user published, shares or pinned.
 	Yes bool
 }
 
@@ -27,10 +27,10 @@ type RemoveRequest struct {
 type Removed struct {
 	Ref    string   `json:"ref"`             // its name, or its digest
 	Names  []string `json:"names,omitempty"` // other names that were removed with it
-	Digest string   `json:"digest"`          // digest of its root document
+	Digest string   `json:"digest"`          // digest of the manifest or index
 	Freed  int64    `json:"freed"`           // bytes of files that nothing else needs
 	Left   []string `json:"left,omitempty"`  // names that the image still has on this node
-	Notes  []string `json:"notes,omitempty"` // surprising consequences, in sentences
+	Notes  []string `json:"notes,omitempty"` // side effects that the user should know about
 }
 
 // Remove deletes an image and stops seeding it. Files that are still in use stay. After a crash, the same request or a
@@ -58,7 +58,7 @@ func (gc *Collector) Remove(ctx context.Context, req RemoveRequest) (Removed, er
 	if why := r.keepReason(); why != "" && !req.Yes {
 		return Removed{}, fmt.Errorf("%w: %s", errdefs.ErrKept, why)
 	}
-	out, err := r.run(context.WithoutCancel(ctx)) // half of it helps nobody
+	out, err := r.run(context.WithoutCancel(ctx)) // do not stop halfway
 	gc.disk.listed.invalidate()
 	gc.log.Info("image removed", "digest", r.digest, "freed", out.Freed, "err", err)
 	return out, errdefs.SpaceError(err)
@@ -140,7 +140,7 @@ func (r *removal) stopSeeding(ctx context.Context) error {
 			err = r.gc.deps.Seeder.Unregister(ctx, ih)
 		}
 		if err == nil {
-			err = r.gc.deps.Store.DeleteHeld(rec.Infohash) // of one that is not here whole, too
+			err = r.gc.deps.Store.DeleteHeld(rec.Infohash) // also covers incomplete images
 		}
 		if err != nil {
 			return err
@@ -185,7 +185,7 @@ func (r *removal) free(before time.Time, had, has map[digest.Digest]bool) (freed
 		if !had[d] || has[d] {
 			return true
 		}
-		size, _ := r.gc.deps.Blobs.Stat(d) // of one that is gone, 0
+		size, _ := r.gc.deps.Blobs.Stat(d) // 0 if the blob is gone
 		later += size
 		return false
 	}, func(_ digest.Digest, size int64) {
@@ -222,7 +222,7 @@ func (gc *Collector) namesOf(ctx context.Context, rec store.Held) (names []strin
 	if len(names) > 0 {
 		return names
 	}
-	sharers, _, _ := gc.deps.Shares.Of(rec.Infohash) // without them its digest is its name
+	sharers, _, _ := gc.deps.Shares.Of(rec.Infohash) // on error, fall back to the digest
 	for _, s := range sharers {
 		names = append(names, s.Name())
 	}

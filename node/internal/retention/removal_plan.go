@@ -18,11 +18,11 @@ type removal struct {
 	gc *Collector
 	selection
 	digest      digest.Digest
-	removed     []store.Held  // of those chosen, that have no other name
-	children    []pulledImage // platforms that clients asked for by digest, of what goes
-	names       []string      // that go
-	seederNames []string      // of these, as images.Seeder remembers them
-	otherNames  []string      // of the same image, that stay
+	removed     []store.Held  // selected images that have no other name
+	children    []pulledImage // platform manifests of the removed indexes
+	names       []string      // the names to remove
+	seederNames []string      // the names to remove, as images.Seeder stores them
+	otherNames  []string      // the image's remaining names
 
 	published, shared, followed []string
 	pinned                      []digest.Digest

@@ -20,21 +20,22 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// A person names an image as images lists it. Names work as in Docker: one that the user gave or
-// asked for goes by itself, and the image goes with the last. What else logs call it does not count.
+// Users refer to an image as "dockchain images" lists it. Removal works as in Docker: each name that the user
+// published or requested is removed individually, and the image is deleted with its last name. Other names in authors'
+// logs do not keep it.
 
-// selection is what a name, digest or link means on this disk.
+// selection is the set of local images that a name, digest or magnet link refers to.
 type selection struct {
-	name    string                 // as images has it; "" where a digest or link was given
-	matches func(name string) bool // tells that name among those that images.Seeder remembers
+	name    string                 // display name; "" for a digest or link
+	matches func(name string) bool // matches name among the names that images.Seeder stores
 	local   []store.Held
 	pulled  []pulledImage
 }
 
 func (c selection) isEmpty() bool { return len(c.local)+len(c.pulled) == 0 }
 
-// root is the first document of the image; of an index that was pulled and of one platform of it that
-// is shared, that of the second.
+// root returns the digest of the selected image. If both a pulled index and a shared platform of it are selected, it
+// returns the platform's digest.
 func (c selection) root() digest.Digest {
 	if len(c.local) > 0 {
 		return c.local[0].Root.Digest
@@ -46,11 +47,11 @@ func (c selection) root() digest.Digest {
 type pulledImage struct {
 	name      string // HOST/REPO
 	root      digest.Digest
-	tags      []string // HOST/REPO:TAG, that mean it and are chosen
-	otherTags []string // and that are not
+	tags      []string // the image's selected tags, as HOST/REPO:TAG
+	otherTags []string // the image's unselected tags
 }
 
-// names are those that are chosen.
+// names returns the selected tags, or NAME@DIGEST if the image has no tags.
 func (p pulledImage) names() []string {
 	if len(p.tags)+len(p.otherTags) == 0 {
 		return []string{p.name + "@" + p.root.String()}
@@ -58,7 +59,7 @@ func (p pulledImage) names() []string {
 	return p.tags
 }
 
-// withAllTags has all of its tags chosen.
+// withAllTags returns a copy of p with all its tags selected.
 func (p pulledImage) withAllTags() pulledImage {
 	p.tags, p.otherTags = slices.Concat(p.tags, p.otherTags), nil
 	return p
@@ -131,7 +132,7 @@ func (gc *Collector) find(ctx context.Context, text string) (c selection, err er
 	}
 	t, err := gc.deps.Catalog.MovedTarget(text)
 	if err != nil {
-		if outside && refErr == nil { // as postgres:17, which is no author's
+		if outside && refErr == nil { // a name like postgres:17 has no author
 			return c, nil
 		}
 		return c, err
@@ -185,7 +186,7 @@ func (gc *Collector) filterLocal(is func(store.Held) bool) ([]store.Held, error)
 func (gc *Collector) pulledImages() (all []pulledImage, err error) {
 	err = gc.deps.Upstream.View(func(tx kv.Txn) error {
 		for key, b := range tx.Each(mirror.ImageKey, "") {
-			if a, err := mirror.DecodeTagRecord(b); err == nil { // else nothing can be read by it either
+			if a, err := mirror.DecodeTagRecord(b); err == nil { // skip corrupt records
 				name, _, _ := strings.Cut(key, "@")
 				all = append(all, pulledImage{name: name, root: a.Root.Digest})
 			}
@@ -200,7 +201,7 @@ func (gc *Collector) pulledImages() (all []pulledImage, err error) {
 	return all, err
 }
 
-// byThirdPartyName finds what was pulled from another registry by a name, and what others share by it.
+// byThirdPartyName selects the local images that were pulled or shared under the upstream reference ref.
 func (gc *Collector) byThirdPartyName(ref upstream.Ref) (c selection, err error) {
 	all, err := gc.pulledImages()
 	if err != nil {
@@ -232,13 +233,13 @@ func (gc *Collector) byThirdPartyName(ref upstream.Ref) (c selection, err error)
 	return c, err
 }
 
-// hasTag reports whether HOST/REPO:TAG has a tag; "" is the default one.
+// hasTag reports whether the reference name has the given tag. An empty tag means the default tag.
 func hasTag(name, tag string) bool {
 	ref, err := upstream.ParseRef(name)
 	return err == nil && ref.Tag == authorlog.FirstNonEmpty(tag, image.DefaultTag)
 }
 
-// isSharedAs reports whether an image that nobody released is shared by a name.
+// isSharedAs reports whether an image has no release, and someone shares it as ref.
 func (gc *Collector) isSharedAs(rec store.Held, ref upstream.Ref) bool {
 	if places, err := gc.deps.Store.ReleasesOf(rec.Infohash); err != nil || len(places) > 0 {
 		return false
@@ -255,7 +256,7 @@ func (gc *Collector) isSharedAs(rec store.Held, ref upstream.Ref) bool {
 	})
 }
 
-// localByName finds the image that the user has by a name.
+// localByName returns the local image that is recorded under name.
 func (gc *Collector) localByName(name string) ([]store.Held, error) {
 	infohash := gc.deps.Seeder.LookupName(name)
 	return gc.filterLocal(func(rec store.Held) bool { return rec.Infohash == infohash })
@@ -287,7 +288,7 @@ func (gc *Collector) byRelease(ctx context.Context, t authorlog.Target) ([]store
 	return newest(before), err
 }
 
-// newest is the image that came last.
+// newest returns a slice with only the most recently added image.
 func newest(all []store.Held) []store.Held {
 	if len(all) < 2 {
 		return all

@@ -14,40 +14,37 @@ const (
 	replicaKey = "lent/"
 )
 
-// StorageConfig says what a node keeps on its disk.
+// StorageConfig controls a node's disk quota, garbage collection and replication.
 type StorageConfig struct {
-	// Quota is how many bytes all content files may have together. Images that were
-	// fetched, are not pinned and are not this node's own make room for others.
-	// Default 0: no limit.
+	// Quota is the maximum total size of all blobs, in bytes. To stay within it, the node evicts images that it has
+	// neither pinned nor published. Default 0: no limit.
 	Quota int64
-	// KeepFree is how many bytes of the disk are left to others. Default the lesser
-	// of 1 GB and a twentieth of the disk; below 0: none.
+	// KeepFree is how many bytes to leave free on the disk. Default: 1 GB or 5% of the disk, whichever is less. A
+	// negative value reserves nothing.
 	KeepFree int64
-	// Every is how often what nobody needs is collected. Default an hour; below 0:
-	// never by itself.
+	// Every is the interval between garbage collections. Default: one hour. A negative value disables automatic
+	// collection.
 	Every time.Duration
-	// Grace is how long that stays which nothing needs: layers whose manifest is yet
-	// to be pushed. Default a day.
+	// Grace is how long unreferenced files are kept, such as layers whose manifest has yet to be pushed. Default: one
+	// day.
 	Grace time.Duration
-	// Untagged also collects manifests of the local registry that no tag leads to any
-	// more, after the grace. Default: they stay until they are deleted.
+	// Untagged also collects the local registry's manifests that no tag references, after Grace. By default they stay
+	// until they are deleted.
 	Untagged bool
-	// Settle is how long an image stays after it was used, whatever the quota says.
-	// Default a minute.
+	// Settle is how long an image is safe from eviction after it was used. Default: one minute.
 	Settle time.Duration
-	// KeepSeeders is how many nodes should hold each pinned image, this one among
-	// them. Default 0: it is not looked after.
+	// KeepSeeders is how many nodes, including this one, should have each pinned image. Default 0: no replication.
 	KeepSeeders int
-	// CheckEvery is how often the holders of pinned images are counted, and images
-	// with too few five times as often. Default ten minutes.
+	// CheckEvery is how often the nodes that have each pinned image are counted. Under-replicated images are checked
+	// five times as often. Default: ten minutes.
 	CheckEvery time.Duration
-	// FollowEvery is how often other registries are asked what a followed tag is. Default 15 minutes.
+	// FollowEvery is how often followed tags in other registries are polled. Default: 15 minutes.
 	FollowEvery time.Duration
-	// Lend is how many bytes may be taken by images that other nodes ask to be
-	// kept, because too few hold them. Default 0: none.
+	// Lend is the space, in bytes, for replicas of under-replicated images that peers ask this node to keep. Default
+	// 0: none.
 	Lend int64
-	// ShareRoom is how many bytes may be taken by images of other registries that others share
-	// and few hold ([Donor]). Default 0: none.
+	// ShareRoom is the space, in bytes, donated to rare upstream images that others share (see [Donor]). Default 0:
+	// none.
 	ShareRoom int64
 }
 
@@ -67,11 +64,11 @@ func (c StorageConfig) withDefaults() StorageConfig {
 	return c
 }
 
-// Limits are those of the files, on a disk of a size.
+// Limits returns the blob store's limits for a disk of the given size in bytes.
 func (c StorageConfig) Limits(disk int64) blobs.Limits {
 	l := blobs.Limits{Quota: max(c.Quota, 0), KeepFree: max(c.KeepFree, 0)}
 	if c.KeepFree == 0 && disk > 0 {
-		const records = 5 << 20 // without which nothing that came could be written down
+		const records = 5 << 20 // space that the database needs to record downloads
 		l.KeepFree = min(1e9, max(disk/20, min(records, disk/8)))
 	}
 	return l

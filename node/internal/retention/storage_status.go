@@ -11,18 +11,18 @@ import (
 	"github.com/dockchains/dockchain/node/blobs"
 )
 
-// Shelf is the local registry, as far as files are needed there; see
+// Shelf is the local registry's part in garbage collection: it reports the files it needs and drops the rest. See
 // registry.Keeper.
 type Shelf interface {
 	Needs(ctx context.Context, s Sweep, need func(digest.Digest), gone func(CollectedItem)) error
 }
 
-// A Sweep says what the local registry gives up.
+// A Sweep holds the options for collecting garbage in the local registry.
 type Sweep struct {
-	Before   time.Time // what came or was used since then stays
-	DryRun   bool      // nothing goes, and it is told what would
-	Untagged bool      // also manifests that no tag leads to
-	// Stays tells of an image that is pinned or released by this node.
+	Before   time.Time // keep everything added or used after this time
+	DryRun   bool      // only report what would be removed
+	Untagged bool      // also remove manifests that no tag references
+	// Stays reports whether an image must be kept because this node pinned or released it.
 	Stays func(root digest.Digest) bool
 }
 
@@ -40,29 +40,29 @@ type StorageStatus struct {
 	Pins      []Pin     `json:"pins,omitempty"`
 	Runs      int64     `json:"gc_runs"`
 	Collected int64     `json:"gc_bytes"`   // bytes of removed files
-	Evicted   int64     `json:"gc_evicted"` // images removed to make room
-	Refused   int64     `json:"refused"`    // what did not fit
+	Evicted   int64     `json:"gc_evicted"` // number of evicted images
+	Refused   int64     `json:"refused"`    // number of writes refused for lack of space
 	Last      time.Time `json:"gc_last,omitzero"`
 }
 
-// SpareRoom is the disk space for images that others share, which this node holds for everybody.
+// SpareRoom is the usage of the disk space donated to images that others share.
 type SpareRoom struct {
 	Images int   `json:"images"`
 	Bytes  int64 `json:"bytes"`
-	Size   int64 `json:"size"` // the most that they may use
+	Size   int64 `json:"size"` // donated space in bytes
 }
 
-// diskState is what is known of the disk.
+// diskState holds the Collector's lock, counters and caches.
 type diskState struct {
 	collecting chan struct{} // holds a token while something is collected or removed
 
 	runs, collected, evicted, refused atomic.Int64
 
 	mu              sync.Mutex
-	lastRun         time.Time // of a run
+	lastRun         time.Time // when the last collection ended
 	reclaimFailedAt time.Time // when reclaim last freed too little
 
-	reclaimFailedBytes int64 // bytes that were wanted then
+	reclaimFailedBytes int64 // bytes that the failed reclaim needed
 	listed             inventoryCache
 
 	revoked revokedCache
@@ -80,7 +80,7 @@ func (st *diskState) lock(ctx context.Context) (done func(), err error) {
 	}
 }
 
-// StorageStatus tells of the disk.
+// StorageStatus returns the disk usage, the pins and the garbage collection counters.
 func (gc *Collector) StorageStatus(ctx context.Context) (*StorageStatus, error) {
 	u := gc.deps.Blobs.Usage()
 	pins, err := gc.deps.Pinner.Pins(ctx)
@@ -110,15 +110,15 @@ func (gc *Collector) StorageStatus(ctx context.Context) (*StorageStatus, error) 
 	return s, nil
 }
 
-// StorageFigures are for metrics.
+// StorageFigures holds the disk usage and garbage collection counters, for metrics.
 type StorageFigures struct {
 	blobs.Usage
-	Pinned, Scarce                    int // images; with fewer holders than they should have
+	Pinned, Scarce                    int // numbers of pinned images and of under-replicated pins
 	Lent                              int64
 	Runs, Collected, Evicted, Refused int64
 }
 
-// StorageStats are for metrics.
+// StorageStats returns the disk usage and garbage collection counters, for metrics.
 func (gc *Collector) StorageStats() StorageFigures {
 	st := gc.disk
 	pinned, scarce := gc.deps.Pinner.PinStats()

@@ -14,7 +14,7 @@ const (
 	burstPause = 500 * time.Millisecond
 	// minReadCost is charged for a short read, because small files cost seeks.
 	minReadCost = 32 << 10
-	// quietPeriod bridges the gaps between a client's requests.
+	// quietPeriod is how long clients still count as active after a request, to cover the gaps between requests.
 	quietPeriod = 500 * time.Millisecond
 )
 

@@ -45,7 +45,7 @@ type Repair func(context.Context) error
 type Deps struct {
 	Blobs   *blobs.Store
 	Records kv.Bucket
-	// Withdraw stops offering a blob that was set aside, and returns how to get it again.
+	// Withdraw stops offering a quarantined blob, and returns a function that downloads it again.
 	Withdraw func(digest.Digest) Repair
 	// FailPulls marks the pulls that received a blob since the given time as failed.
 	FailPulls func(d digest.Digest, since time.Time)
@@ -60,7 +60,7 @@ type Scrubber struct {
 	repairs         chan pendingRepair
 	clients         activity
 	requests        *cache.LRU[request, struct{}]
-	firstSent       *cache.LRU[digest.Digest, time.Time] // since the blob was last found intact
+	firstSent       *cache.LRU[digest.Digest, time.Time] // when each blob was first served since its last successful check
 }
 
 type request struct {
@@ -116,7 +116,7 @@ func (s *Scrubber) Sending(d digest.Digest, client string) (done func()) {
 // CheckLater schedules a slow check of a blob.
 func (s *Scrubber) CheckLater(d digest.Digest) { s.served.add(d) }
 
-// Damaged withdraws a blob that was set aside, and schedules its repair.
+// Damaged withdraws a quarantined blob and schedules its repair.
 func (s *Scrubber) Damaged(d digest.Digest) {
 	s.log.Warn("a damaged blob was set aside and will be fetched again", "digest", d)
 	if since, ok := s.firstSent.Get(d); ok {

@@ -65,7 +65,7 @@ read it alone, but enough of them can disclose it later, without you.`,
 	f.StringVar(&o.mediaType, "media-type", "application/json", "`type`: media type of the file, with --by-digest")
 	f.StringSliceVar(&o.readers, "for", nil, "`people`: seal it, so that only they and you can read it")
 	f.StringSliceVar(&o.trustees.Trustees, "trustees", nil, "`people`: seal it, so that they can disclose it together; at most 7")
-	f.IntVar(&o.trustees.Need, "need", 0, "`number`: how many trustees it takes (default: more than half)")
+	f.IntVar(&o.trustees.Need, "need", 0, "`number`: trustees needed to disclose it (default: more than half)")
 	cmd.MarkFlagsMutuallyExclusive("by-digest", "for")
 	cmd.MarkFlagsMutuallyExclusive("by-digest", "trustees")
 	return cmd

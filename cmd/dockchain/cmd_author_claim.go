@@ -26,8 +26,8 @@ func newAuthorClaimCommand(g *global) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "claim [NAME]",
 		Short: "Claim a domain or an account as your name",
-		Long: `Claim a name that people know. You prove it where only its owner can write, and every node checks
-that by itself:
+		Long: `Claim a name that people know. You publish a proof where only the name's owner can write, and
+every node verifies it:
 
   alice.example      a line in https://alice.example/.well-known/dockchain
   github.com/alice   the same in the file dockchain of the repository alice/alice
@@ -63,7 +63,7 @@ lists your claims. You can have eight.`,
 	}
 	o.addFlag(cmd)
 	f := cmd.Flags()
-	f.BoolVar(&o.end, "end", false, "give the name up")
+	f.BoolVar(&o.end, "end", false, "withdraw the claim")
 	f.BoolVar(&o.print, "print", false, "only write the image for a namespace to standard output, as an OCI archive")
 	f.BoolVar(&o.noWait, "no-wait", false, "do not wait for the proof")
 	cmd.MarkFlagsMutuallyExclusive("end", "print")
@@ -106,7 +106,7 @@ func runClaim(ctx context.Context, g *global, o claimOptions, name string) error
 			g.ui.note("waiting: %s", told)
 		}
 		if !retry.Sleep(ctx, claimPollInterval) {
-			g.ui.note("the claim stays, and a running node keeps checking it; to see how it stands: dockchain author claim")
+			g.ui.note("the claim stays, and a running node keeps checking it; to see its status: dockchain author claim")
 			return ctx.Err()
 		}
 		if res, err = recheckClaim(ctx, g, req); err != nil {

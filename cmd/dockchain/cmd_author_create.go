@@ -35,7 +35,7 @@ func (o *workOptions) addFlags(cmd *cobra.Command) {
 }
 
 // errQuotaUnreachable means that --quota exceeds what any proof of work can earn.
-var errQuotaUnreachable = errors.New("no amount of work gives that much room")
+var errQuotaUnreachable = errors.New("no proof of work earns a quota that large")
 
 // workBits returns the proof-of-work bits requested with --work or --quota, or 0 for the default.
 func (o *workOptions) workBits() (int, error) {

@@ -49,7 +49,7 @@ revoked, unless the log is frozen or you add --void-from.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if asked, err := s.enabled(cmd); asked || err != nil {
 				if err == nil && voidFrom == 0 {
-					err = &usageError{err: errors.New("--void-from ENTRY is missing: the first entry to take back"), command: cmd.CommandPath()}
+					err = &usageError{err: errors.New("--void-from ENTRY is missing: the first entry to revoke"), command: cmd.CommandPath()}
 				}
 				if err == nil && signAgain != "" {
 					err = &usageError{err: errors.New("a proposal cannot --sign-again"), command: cmd.CommandPath()}
@@ -68,9 +68,9 @@ revoked, unless the log is frozen or you add --void-from.`,
 		},
 	}
 	s.addFlags(cmd)
-	cmd.Flags().Uint64Var(&voidFrom, "void-from", 0, "the first `entry` to take back")
+	cmd.Flags().Uint64Var(&voidFrom, "void-from", 0, "the first `entry` to revoke")
 	cmd.Flags().BoolVar(&req.WithoutMissing, "without-missing", false, "continue without entries that others have seen and nobody returns")
-	cmd.Flags().BoolVar(&req.Alone, "alone", false, "leave a running copy of this data directory behind")
+	cmd.Flags().BoolVar(&req.Alone, "alone", false, "lock out a running copy of this data directory")
 	cmd.Flags().StringVar(&signAgain, "sign-again", "",
 		"protective `entries` to sign again: all, none, or numbers such as 4,7 (default: ask, or all)")
 	return cmd

@@ -15,9 +15,9 @@ func newBlockCommand(g *global) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "block [IMAGE|REPOSITORY|AUTHOR]...",
 		Short: "Take images down on this node, for good",
-		Long: `Take an image, a repository or all images of an author down on this node. The node gives them
-to nobody, stops announcing them, and does not fetch them again. Layers that other images have too
-stay available for these. Without an argument, the command lists all blocks.
+		Long: `Take an image, a repository or all images of an author down on this node. The node stops
+serving and announcing them, and does not fetch them again. Layers shared with other images stay
+available for those images. Without an argument, the command lists all blocks.
 
 A name with a tag means the image that has the tag now, under all of its names. A name without a
 tag means the whole repository. A block applies to all networks of the node.
@@ -69,8 +69,8 @@ func runBlock(ctx context.Context, g *global, reason string, targets []string) e
 func newUnblockCommand(g *global) *cobra.Command {
 	return &cobra.Command{
 		Use:     "unblock IMAGE|REPOSITORY|AUTHOR...",
-		Short:   "End a block",
-		Long:    "End a block, as dockchain block lists it. The node gives the images again that are still on its disk.",
+		Short:   "Remove a block",
+		Long:    "Remove a block that dockchain block lists. The node serves the images again if they are still on disk.",
 		Example: "  dockchain unblock alice/app:1.0",
 		Args:    cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -32,7 +32,7 @@ func newDiffCommand(g *global) *cobra.Command {
 		Long: `Compare two images, file by file, and how they start. Each is a release, a magnet link, a name in
 another registry, or anything that dockchain publish takes. The answer is one of these:
 
-  same               they have one digest (exit code 0)
+  same               their digests are equal (exit code 0)
   same files         only times and packing differ (0)
   same but for logs  only logs and caches of package managers differ (3)
   different          anything else differs (12)

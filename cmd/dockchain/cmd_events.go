@@ -46,7 +46,7 @@ func newStoredEventsCommand(g *global, kind, short string) *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().IntVar(&limit, "limit", 50, "`number`: most events to list, oldest first; 0 for all")
+	cmd.Flags().IntVar(&limit, "limit", 50, "`number`: maximum events to list, oldest first; 0 for all")
 	return cmd
 }
 

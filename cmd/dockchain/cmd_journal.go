@@ -56,7 +56,7 @@ Ctrl-C.`,
 	f.StringVar(&o.container, "container", "", "`container`: name, or beginning of the id")
 	f.StringVar(&o.since, "since", "", "`time`: earliest entry, such as yesterday or 24h")
 	f.StringVar(&o.until, "until", "", "`time`: latest entry")
-	f.IntVarP(&o.number, "number", "n", o.number, "`number`: most entries to show, newest last")
+	f.IntVarP(&o.number, "number", "n", o.number, "`number`: maximum entries to show, newest last")
 	f.BoolVar(&o.all, "all", false, "include other hosts whose journals are copied here (dockchain run --journal-copy)")
 	f.BoolVarP(&o.follow, "follow", "f", false, "keep printing new entries")
 	cmd.AddCommand(newJournalVerifyCommand(g), newJournalProveCommand(g), newJournalShareCommand(g))

@@ -16,7 +16,7 @@ func runProveRange(ctx context.Context, g *global, host string, o journalOptions
 	return g.withData(ctx, func(c *api.Client) error {
 		res, err := c.ProveStretch(ctx, api.StretchRequest{Host: host, Since: times.Since, Until: times.Until})
 		if err != nil {
-			return fmt.Errorf("proving a stretch of the journal: %w", withListHint("dockchain journal --all", err))
+			return fmt.Errorf("proving a range of the journal: %w", withListHint("dockchain journal --all", err))
 		}
 		for _, s := range res.Missing {
 			g.ui.note("missing: nothing is known here of %s", s)
@@ -82,7 +82,7 @@ func rangeKeys(ctx context.Context, g *global, all []api.ProvedStretch) (keys ap
 		return err
 	})
 	if err != nil {
-		why = "they are sealed, and your keys are not at hand: " + oneLine(err.Error())
+		why = "they are sealed, and your keys are not available: " + oneLine(err.Error())
 	}
 	return keys, why
 }

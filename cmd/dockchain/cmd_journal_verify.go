@@ -185,7 +185,7 @@ func newJournalProveCommand(g *global) *cobra.Command {
 	o, host := journalOptions{number: 1}, ""
 	cmd := &cobra.Command{
 		Use:   "prove [ENTRY]",
-		Short: "Print a proof of a journal entry, or of a stretch",
+		Short: "Print a proof of a journal entry or a time range",
 		Long: `Print a proof that the journal had this entry when witnesses saw it. ENTRY is its number. The
 proof shows no other entry, and needs no node: dockchain journal verify FILE checks it. For other
 tools it is a C2SP tlog-proof, with the entry in its extra data.
@@ -217,8 +217,8 @@ takes them from the copy of another machine's journal. The command says which ho
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&o.since, "since", "", "`time`: beginning of the stretch, as for dockchain journal")
-	f.StringVar(&o.until, "until", "", "`time`: its end (default: now)")
+	f.StringVar(&o.since, "since", "", "`time`: start of the range, as for dockchain journal")
+	f.StringVar(&o.until, "until", "", "`time`: end of the range (default: now)")
 	f.StringVar(&host, "host", "", "`author`: machine whose journal is copied here (default: this one)")
 	return cmd
 }

@@ -20,11 +20,11 @@ func newJudgementCommand(g *global) *cobra.Command {
 		Long: `Recommend an author as a judge of images, until a date. Anyone who trusts you (dockchain trust)
 then gives a little weight to what that author says about images: all authors that you recommend
 share half a vote. AUTHOR is a short name, a name from dockchain trust, or an author id. Your
-latest word on an author counts.
+latest statement about an author applies.
 
 The recommendation is a signed entry in your public log. Unlike dockchain vouch, it does not make
 nodes keep more of the author's log. It lets nobody sign for you. dockchain standing lists whose
-word counts for you.`,
+opinions count for you.`,
 		Example: `  dockchain judgement bob
   dockchain judgement bob --days 30
   dockchain judgement bob --end`,

@@ -49,7 +49,7 @@ func newLedgerLogCommand(g *global) *cobra.Command {
 		},
 	}
 	cmd.Flags().Uint64Var(&from, "from", 0, "begin with this `entry`")
-	cmd.Flags().IntVar(&req.Limit, "limit", 25, "`number`: most entries to list, up to 100")
+	cmd.Flags().IntVar(&req.Limit, "limit", 25, "`number`: maximum entries to list, up to 100")
 	return cmd
 }
 

@@ -71,8 +71,8 @@ the flags of dockchain run. Only the file has the table [limits] and any number 
 
 func (o *limitsOptions) addFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.StringVar(&o.upload, "upload", "", "`bytes`: most bytes per second sent to peers")
-	f.StringVar(&o.download, "download", "", "`bytes`: most bytes per second received from peers")
+	f.StringVar(&o.upload, "upload", "", "`bytes`: maximum bytes per second sent to peers")
+	f.StringVar(&o.download, "download", "", "`bytes`: maximum bytes per second received from peers")
 	f.StringArrayVar(&o.classes, "class", nil, "`CLASS=UP[:DOWN]`: rates for a class of peers; repeatable")
 	f.StringVar(&o.lan, "lan", "", "`free|limited`: whether the rates apply on the local network")
 	f.Var(&o.pause, "pause", "`time`: pause all traffic with peers, without a value until --resume")

@@ -33,7 +33,7 @@ fail until it runs again.`,
 	f.StringVar(&cfg.Socket, "socket", "", "`file`: the node's socket (default: the one that other commands use)")
 	f.StringVar(&cfg.Dir, "dir", cfg.Dir, "`directory`: where the layers are mounted")
 	f.StringVar(&cfg.Podman, "graphroot", cfg.Podman, "`directory`: podman's own storage")
-	f.DurationVar(&cfg.Grace, "grace", cfg.Grace, "`time`: how long a layer stays that podman does not use")
+	f.DurationVar(&cfg.Grace, "grace", cfg.Grace, "`time`: how long to keep a layer that podman does not use")
 	f.DurationVar(&cfg.ReadTimeout, "timeout", cfg.ReadTimeout, "`time`: how long a read waits for a node that is not running")
 	return cmd
 }

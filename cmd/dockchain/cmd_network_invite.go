@@ -28,12 +28,12 @@ func newNetworkInviteCommand(g *global) *cobra.Command {
 that member. It is printed only once, and works on any number of machines.
 
 All members know the newcomer's images as NAME/REPO:TAG. With --read-only, the member can fetch and
-give, but not publish; use that for CI runners and clusters. With --expires, the membership ends by
-itself; invite the same name again to go on. The name of a removed member who released images
+seed, but not publish; use that for CI runners and clusters. With --expires, the membership ends by
+itself; invite the same name again to renew. The name of a removed member who released images
 is not given to a publisher again, so that the names of these images keep their meaning.
 
 The invitation has up to three addresses of this node. If others reach it by another address, or
-should begin at a node that is always on, name that with --at.`,
+should first contact a node that is always on, name that with --at.`,
 		Example: `  dockchain network invite bob
   dockchain network invite ci --read-only --expires 90d > ci.invitation
   dockchain network invite carol --network acme --at hub.acme.example:4747`,
@@ -50,7 +50,7 @@ should begin at a node that is always on, name that with --at.`,
 	f := cmd.Flags()
 	f.BoolVar(&o.req.ReadOnly, "read-only", false, "the member cannot publish")
 	f.Var((*durationValue)(&o.expires), "expires", "`time`: how long the membership lasts, such as 90d (default: until you remove it)")
-	f.StringArrayVar(&o.req.At, "at", nil, "`multiaddr`: member's node to begin at, or HOST:PORT; up to three, instead of this node")
+	f.StringArrayVar(&o.req.At, "at", nil, "`multiaddr`: member's node to contact first, or HOST:PORT; up to three, instead of this node")
 	return cmd
 }
 
@@ -117,7 +117,7 @@ func (g *global) foundedNetwork(ctx context.Context, c *api.Client) (string, err
 	}
 	switch len(names) {
 	case 0:
-		return "", &usageError{err: errors.New("this node is in no private network; found one with dockchain network create NAME"), command: "dockchain network"}
+		return "", &usageError{err: errors.New("this node is in no private network; create one with dockchain network create NAME"), command: "dockchain network"}
 	case 1:
 		return names[0], nil
 	}

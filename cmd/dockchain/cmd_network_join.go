@@ -24,12 +24,12 @@ func newNetworkCreateCommand(g *global) *cobra.Command {
 	var member string
 	cmd := &cobra.Command{
 		Use:   "create NAME",
-		Short: "Found a private network",
-		Long: `Found a private network. This node takes part at once, and only its author can invite and remove
+		Short: "Create a private network",
+		Long: `Create a private network. This node joins it at once, and only its author can invite and remove
 members. Back it up: without its keys, the list of members can never change again.
 
-In a new data directory, the network is the node's first and only one. Otherwise it is a further
-one, with an author and a port for peers of its own.`,
+In a new data directory, the network is the node's first and only one. Otherwise it is an
+additional network, with its own author and peer port.`,
 		Example: `  dockchain network create acme
   dockchain network create acme --name alice`,
 		Args: cobra.ExactArgs(1),
@@ -72,13 +72,13 @@ func newNetworkJoinCommand(g *global) *cobra.Command {
 	var as string
 	cmd := &cobra.Command{
 		Use:   "join [FILE]",
-		Short: "Join a private network by an invitation",
+		Short: "Join a private network with an invitation",
 		Long: `Join a private network. The command reads the invitation from FILE, a pipe, DOCKCHAIN_INVITATION
 or the terminal. Text around it and line breaks in it do no harm. Do not give the line as an
 argument, because other users of this machine can see arguments.
 
-In a new data directory, the network is the node's first and only one. Otherwise it is a further
-one. A new invitation to a network that the node is in replaces the earlier one.`,
+In a new data directory, the network is the node's first and only one. Otherwise it is an
+additional network. A new invitation to a network that the node is in replaces the earlier one.`,
 		Example: `  dockchain network join
   dockchain network join invitation.txt
   dockchain network join invitation.txt --as acme-lab`,
@@ -106,7 +106,7 @@ func (g *global) printJoined(ctx context.Context, n api.Joined) error {
 		return err
 	}
 	if !n.Met {
-		g.ui.note("No member has answered yet. A running node keeps trying; to see how it stands: %s", g.commandLine("network"))
+		g.ui.note("No member has answered yet. A running node keeps trying; to see the status: %s", g.commandLine("network"))
 	} else if len(n.Listens) > 0 && n.State != "member" {
 		g.ui.note("%s", doctor.Membership(n.Network))
 	}
@@ -203,9 +203,9 @@ func newNetworkLeaveCommand(g *global) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "leave NAME",
 		Short: "Leave a private network",
-		Long: `Leave a private network: this node speaks to its members no more. With --keep, the images that it
-has stay, and you can still pull them. With --remove, they go; of a further network, your author's
-keys go too. Without either, the command asks.
+		Long: `Leave a private network: this node stops connecting to its members. With --keep, you can still pull
+the images on this disk. --remove deletes them, and also your author's keys unless this is the
+node's first network. Without either, the command asks.
 
 Your invitation stays valid until the founder removes you, and you can join with it again.`,
 		Example: `  dockchain network leave acme --keep
@@ -216,7 +216,7 @@ Your invitation stays valid until the founder removes you, and you can join with
 			if !keep && !req.Remove {
 				tty, err := os.OpenFile("/dev/tty", os.O_RDWR, 0)
 				if err != nil {
-					return &usageError{err: errors.New("say what becomes of its images: --keep or --remove"), command: cmd.CommandPath()}
+					return &usageError{err: errors.New("choose what to do with its images: --keep or --remove"), command: cmd.CommandPath()}
 				}
 				defer tty.Close()
 				req.Remove = promptYesNo(tty, "Also remove the images of "+sanitize(req.Name)+" from this machine?")

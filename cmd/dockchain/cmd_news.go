@@ -23,7 +23,7 @@ func newNewsCommand(g *global) *cobra.Command {
 		Use:   "news",
 		Short: "Show news of the images that you have",
 		Long: `Show news of the images that you have: releases that their authors revoked, authors whose log is
-frozen, newer versions, and tags that are another image now. Each line ends with the command that helps.
+frozen, newer versions, and tags that now point to another image. Each line suggests a command.
 
 This is about images that run here (if the node was started with --watch-docker), are in the local
 Docker, are pinned, or were fetched or pulled in the last 30 days. --mute leaves a repository out.

@@ -34,7 +34,7 @@ With --follow, TARGET is AUTHOR/REPO, AUTHOR/REPO:TAG, or a tag of another regis
 its newest release pinned, and unpins the previous one. It checks other registries every 15 minutes.
 
 With --load too, Docker pulls each new release from the node in the background, so that your own
-docker pull has nothing left to do. dockchain pin ls shows how far that is. Run the same command again
+docker pull has nothing left to do. dockchain pin ls shows the progress. Run the same command again
 to load the newest release at once.
 
 With --platform, the node keeps an author's image for one platform only, and with --follow its new

@@ -70,7 +70,7 @@ release, and before every one if the node has a private network. --yes skips the
 func (o *publishOptions) addFlags(cmd *cobra.Command) {
 	o.addFlag(cmd)
 	f := cmd.Flags()
-	f.StringVar(&o.as, "as", "", "`me/NAME:TAG`: name of the image (default: after SOURCE)")
+	f.StringVar(&o.as, "as", "", "`me/NAME:TAG`: name of the image (default: derived from SOURCE)")
 	f.StringVar(&o.title, "title", "", "`text`: title, for search")
 	f.StringVar(&o.description, "description", "", "`text`: description, for search")
 	f.StringArrayVar(&o.labels, "label", nil, "`key=value`: label, for search; repeatable")

@@ -40,7 +40,7 @@ With --follow the command prints each pull as it ends, until you press Ctrl-C.`,
 		RunE: func(cmd *cobra.Command, _ []string) error { return runPulls(cmd.Context(), g, o) },
 	}
 	f := cmd.Flags()
-	f.IntVarP(&o.number, "number", "n", o.number, "`number`: most pulls to list")
+	f.IntVarP(&o.number, "number", "n", o.number, "`number`: maximum pulls to list")
 	f.BoolVar(&o.follow, "follow", false, "keep printing pulls as they end")
 	f.BoolVar(&o.site, "site", false, "list pulls through all members of the site")
 	cmd.MarkFlagsMutuallyExclusive("follow", "site")

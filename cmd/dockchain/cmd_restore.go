@@ -142,7 +142,7 @@ func (g *global) installConfig() (string, error) {
 	usual, homeErr := g.dataHome()
 	c, err := decodeConfig(string(b))
 	if homeErr != nil || g.home != usual || g.file.path != "" || to == "" || err != nil || c.Home != nil && g.expandPath(*c.Home) != g.home {
-		return from, nil //nolint:nilerr // of a file that this program does not read
+		return from, nil //nolint:nilerr // an unusable file stays in the data directory
 	}
 	if _, err := os.Lstat(to); !errors.Is(err, fs.ErrNotExist) {
 		return from, err

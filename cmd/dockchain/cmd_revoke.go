@@ -37,7 +37,7 @@ NAME/REPO:TAG or NAME/REPO@DIGEST. Then --last-valid is an entry of that member'
 	cmd.AddCommand(newRevokeKeyCommand(g))
 	p.addFlag(cmd)
 	cmd.Flags().StringVar(&req.Reason, "reason", "", "`text`: public reason, on one line")
-	cmd.Flags().Uint64Var(&req.LastValid, "last-valid", 0, "releases up to this `entry` of your log stay good")
+	cmd.Flags().Uint64Var(&req.LastValid, "last-valid", 0, "releases up to this `entry` of your log stay valid")
 	return cmd
 }
 
@@ -65,7 +65,7 @@ Your only key cannot be revoked; replace it with dockchain author rotate or reco
 	}
 	p.addFlag(cmd)
 	cmd.Flags().StringVar(&req.Reason, "reason", "", "`text`: public reason, on one line")
-	cmd.Flags().Uint64Var(&req.LastValid, "last-valid", 0, "what the key signed up to this `entry` of your log stays good")
+	cmd.Flags().Uint64Var(&req.LastValid, "last-valid", 0, "what the key signed up to this `entry` of your log stays valid")
 	return cmd
 }
 

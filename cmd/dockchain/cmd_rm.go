@@ -21,12 +21,12 @@ func newRemoveCommand(g *global) *cobra.Command {
 		Use:     "rm IMAGE...",
 		Aliases: []string{"rmi"},
 		Short:   "Remove images from this disk",
-		Long: `Remove images from this disk, and stop giving them to others. Files that other images
+		Long: `Remove images from this disk, and stop serving them to others. Files that other images
 need stay. Images in Docker stay too: docker rmi removes those.
 
 IMAGE is a name or a digest, as dockchain images lists them, or a magnet link. If you published,
-shared, fetched or pulled an image by several names, it loses the one you give, and goes with the
-last, as with docker rmi. A digest or link removes it under all names.
+shared, fetched or pulled an image by several names, it loses the name you give, and is deleted with
+its last name, as with docker rmi. A digest or link removes it under all names.
 
 If you published, shared or pinned an image, the command asks first on a terminal. Scripts need
 --yes. Your log keeps the release, so the name stays known, but others can no longer get the

@@ -33,7 +33,7 @@ rotate leaves it alone. It is the file author/reader.key in the data directory, 
 		},
 	}
 	p.addFlag(cmd)
-	cmd.Flags().BoolVar(&req.Replace, "replace", false, "announce another key because yours is lost; what was sealed for the old one stays shut")
+	cmd.Flags().BoolVar(&req.Replace, "replace", false, "replace a lost key; documents sealed for the old key stay unreadable")
 	return cmd
 }
 
@@ -77,7 +77,7 @@ AUTHOR and ENTRY say where it is in a log, as dockchain show lists it. Reading l
 			})
 		},
 	}
-	cmd.Flags().StringVar(&file, "sealed", "", "`file`: save the document as it is, for the program age; this needs no key")
+	cmd.Flags().StringVar(&file, "sealed", "", "`file`: save the document still encrypted, in age format; this needs no key")
 	return cmd
 }
 
@@ -96,10 +96,10 @@ func newDiscloseCommand(g *global) *cobra.Command {
 		Long: `Let more people read a sealed document, or some days of a sealed copy of a journal. This cannot be
 taken back, so the command asks first. Your log records what you disclosed, and to whom.
 
-A reader hands over the key. A trustee hands over a part of it, and it opens when enough trustees
-have done so for the same person.
+A reader hands over the key. A trustee hands over a share of it, and the document opens when enough
+trustees have done so for the same person.
 
-A journal has a key for each day (UTC). You disclose every day that the stretch touches, from
+A journal has a key for each day (UTC). You disclose every day that the range touches, from
 its first minute to its last. Times have the forms that dockchain journal accepts.`,
 		Example: `  dockchain disclose me 7 --to carol
   dockchain disclose dave 7 --to all --yes
@@ -122,8 +122,8 @@ its first minute to its last. Times have the forms that dockchain journal accept
 	f := cmd.Flags()
 	f.StringSliceVar(&o.to, "to", nil, "`people`: who can read it from now on, by name or author id; all is everybody")
 	f.StringVar(&o.journal, "journal", "", "`host`: disclose days of this author's journal instead of a document")
-	f.StringVar(&o.since, "since", "", "`time`: beginning of the stretch, with --journal")
-	f.StringVar(&o.until, "until", "", "`time`: its end (default: now)")
+	f.StringVar(&o.since, "since", "", "`time`: start of the range, with --journal")
+	f.StringVar(&o.until, "until", "", "`time`: end of the range (default: now)")
 	f.BoolVar(&o.yes, "yes", false, "skip the question")
 	return cmd
 }

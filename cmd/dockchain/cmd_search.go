@@ -47,7 +47,7 @@ Without a query, all images are listed. To fetch an image, use its name, or its 
 	f := cmd.Flags()
 	f.StringVar(&o.platform, "platform", "", "`os/arch[/variant]`: platform of the images")
 	f.StringVar(&o.author, "author", "", "`author`: me, a short name or an id")
-	f.IntVar(&o.limit, "limit", 25, "`number`: most images to list, up to 100")
+	f.IntVar(&o.limit, "limit", 25, "`number`: maximum images to list, up to 100")
 	f.IntVar(&o.offset, "offset", 0, "`number`: images to skip")
 	return cmd
 }

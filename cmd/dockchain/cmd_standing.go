@@ -14,7 +14,7 @@ func newStandingCommand(g *global) *cobra.Command {
 	return &cobra.Command{
 		Use:   "standing [AUTHOR|HOST/REPO]",
 		Short: "Show how people you trust rate an author's images",
-		Long: `Show how images are rated by the people whose word counts for you, and list these people. AUTHOR
+		Long: `Show how images are rated by the people whose opinions count for you, and list these people. AUTHOR
 lists the images of an author, and HOST/REPO those of another registry.
 
 A standing is a number from 0 to 100. It is based on how an image ran on your own machines, on
@@ -23,7 +23,7 @@ those of people you trust (dockchain trust), and on those of authors that they r
 and four give 80. A bad day weighs three times as much as a clean one.
 
 If several images match a search equally well, those with the higher standing come first.
-dockchain show lists each person's part.`,
+dockchain show lists each person's contribution.`,
 		Example: `  dockchain standing
   dockchain standing alice
   dockchain standing docker.io/library/postgres`,

@@ -44,9 +44,9 @@ firstpushed lastpushed firstpulled lastpulled numpulls numpushs numstars actors.
 	f := cmd.Flags()
 	f.StringVar(&o.req.Sort, "sort", "pulls", "`column`: pulls, pushes, stars, name, last_pull or last_push")
 	f.StringVar(&o.req.Order, "order", "", "`asc|desc`: direction (default: asc for names, else desc)")
-	f.IntVar(&o.req.Limit, "limit", 50, "`number`: most repositories to list; 0 for all")
-	f.StringVar(&o.req.Last, "after", "", "`repository`: start of the list, not included")
-	f.StringVar(&o.req.Query, "match", "", "`text`: part of the names to list")
+	f.IntVar(&o.req.Limit, "limit", 50, "`number`: maximum repositories to list; 0 for all")
+	f.StringVar(&o.req.Last, "after", "", "`repository`: start the list after this repository")
+	f.StringVar(&o.req.Query, "match", "", "`text`: list only names that contain this text")
 	f.BoolVar(&o.drec, "drec", false, "print JSON with the field names of DREC (docker registry event collector)")
 	cmd.AddCommand(newStatsRegistriesCommand(g), newStarCommand(g, true), newStarCommand(g, false))
 	return cmd

@@ -93,7 +93,7 @@ func (s *screen) show(v view) error {
 	}
 	width, height, err := s.terminal.GetTermSize()
 	if err != nil {
-		return fmt.Errorf("writing the answer: %w", err)
+		return fmt.Errorf("writing the output: %w", err)
 	}
 	s.u.stopSpinner()
 	var b bytes.Buffer
@@ -101,7 +101,7 @@ func (s *screen) show(v view) error {
 	frame, lines := redrawFrame(b.String(), width, height, s.shown)
 	s.shown = lines
 	if _, err := io.WriteString(s.u.out, frame); err != nil {
-		return fmt.Errorf("writing the answer: %w", err)
+		return fmt.Errorf("writing the output: %w", err)
 	}
 	return nil
 }

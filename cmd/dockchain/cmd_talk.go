@@ -23,22 +23,22 @@ func newTalkCommand(g *global) *cobra.Command {
 	var o talkOptions
 	cmd := &cobra.Command{
 		Use:   "talk [AUTHOR/REPO|THREAD] [TEXT...]",
-		Short: "Ask the people behind an image, and answer",
-		Long: `Ask the people behind an image, and answer. Without arguments, the command lists what waits for
-you. With a repository or a thread, it shows what was said. With a text too, it writes. TEXT is
+		Short: "Ask and answer questions about an image",
+		Long: `Ask and answer questions about an image. Without arguments, the command lists your inbox. With a
+repository or a thread, it shows the messages. With a text too, it posts a message. TEXT is
 Markdown of up to 16 KiB; - is standard input.
 
-An answer publishes a question. Until the image's author has answered, only she and people who
-trust you see your text. That does not make it a secret. Report holes and claims of rights with
---private: such a text goes to her node alone, and into no log.
+An answer publishes a question. Until the image's author has answered, only the author and people
+who trust you see your text, but it is not secret. Report vulnerabilities and copyright claims with
+--private: the text goes only to the author's node, and into no log.
 
 The author's answer publishes what the person who began the thread wrote. To publish somebody
-else's text too, she answers it by its own id. Times are those that writers claim.`,
+else's text too, the author answers it by its own id. Times are as claimed by the writers.`,
 		Example: `  dockchain talk alice/app "It does not start on arm64"
   dockchain talk
   dockchain talk k3f9q2 "Fixed in 1.2"
   dockchain talk alice/app
-  dockchain talk alice/app --private "There is a hole in it. Write to bob@example.org"
+  dockchain talk alice/app --private "I found a vulnerability. Write to bob@example.org"
   dockchain talk k3f9q2 --take-back
   dockchain talk me/app --elsewhere https://github.com/alice/app/issues
   dockchain talk --follow -o jsonl`,
@@ -49,11 +49,11 @@ else's text too, she answers it by its own id. Times are those that writers clai
 	f := cmd.Flags()
 	f.BoolVar(&o.say.Private, "private", false, "send the text to the image's author alone")
 	f.BoolVar(&o.takeBack, "take-back", false, "delete your texts in this thread, on every node that hears of it")
-	f.BoolVar(&o.reply.Close, "close", false, "end a thread about your image")
-	f.BoolVar(&o.reply.Hide, "hide", false, "take a thread about your image from the public")
+	f.BoolVar(&o.reply.Close, "close", false, "close a thread about your image")
+	f.BoolVar(&o.reply.Hide, "hide", false, "hide a thread about your image from the public")
 	f.StringVar(&o.say.Elsewhere, "elsewhere", "", "`URL`: send people with questions about your repository there")
-	f.BoolVar(&o.say.Off, "off", false, "take no questions about your repository")
-	f.BoolVar(&o.say.On, "on", false, "take them here again")
+	f.BoolVar(&o.say.Off, "off", false, "turn off questions about your repository")
+	f.BoolVar(&o.say.On, "on", false, "turn questions about your repository back on")
 	f.StringVar(&o.say.Mute, "mute", "", "`author`: delete this person's texts here, and fetch no more")
 	f.StringVar(&o.say.Unmute, "unmute", "", "`author`: show this person's texts again")
 	f.BoolVarP(&o.follow, "follow", "f", false, "keep printing questions and answers for you as they come")
@@ -156,7 +156,7 @@ func (o talkOptions) confirm(ctx context.Context, g *global, c *api.Client, name
 	if text == "" || inbox.HasSpoken {
 		return g.askAudience(a, o.mode())
 	}
-	g.ui.note("%s can read your text once it is answered, and your author id stands beside it.", a.subject())
+	g.ui.note("%s can read your text once it is answered, and your author id is shown with it.", a.subject())
 	g.ui.note("You can take it back, but copies may remain.")
 	return confirm("Send it?", "nothing was sent", "dockchain talk")
 }

@@ -43,7 +43,7 @@ is a part of a name, or a digest.`,
 		},
 	}
 	cmd.Flags().BoolVar(&req.Worst, "worst", false, "start with the images that had the most bad days")
-	cmd.Flags().IntVar(&req.Limit, "limit", 20, "`number`: most images to list; 0 for all")
+	cmd.Flags().IntVar(&req.Limit, "limit", 20, "`number`: maximum images to list; 0 for all")
 	return cmd
 }
 

@@ -156,12 +156,12 @@ func newTrustRequireCommand(g *global) *cobra.Command {
 		Use:   "require NUMBER IMAGES",
 		Short: "Require signatures for images",
 		Long: `Require signatures for images, by NUMBER of the people named with --of, or of all people you
-trust. IMAGES is a name, or a beginning with /* for all names below it. The longest match decides,
+trust. IMAGES is a name, or a prefix with /* for all names below it. The longest match decides,
 and 0 requires no signatures. debian means docker.io/library/debian, and alice/* all images of an
 author. The publisher of an image counts as one who signed it.
 
-With --as, only signatures with that role count, and none of the publisher. Such a rule holds
-beside those without a role, or with another one.
+With --as, only signatures with that role count, and none of the publisher. Such a rule applies
+in addition to those without a role, or with another one.
 
 Rules bind only clients that have no other source than the node (dockchain setup --strict). The
 command names the installed clients that have one.`,

@@ -19,7 +19,7 @@ func newVouchCommand(g *global) *cobra.Command {
 		Short: "Vouch for an author, so that nodes keep more of their log",
 		Long: `Vouch for an author until a date. Nodes keep more of an author's log for each person who vouches,
 if their users gave that person a short name. AUTHOR is a short name (dockchain alias) or an
-author id. Your latest word on an author counts, so you can extend a vouch or end it.`,
+author id. Your latest statement about an author applies, so you can extend a vouch or end it.`,
 		Example: `  dockchain vouch alice
   dockchain vouch alice --days 30
   dockchain vouch alice --end`,

@@ -52,8 +52,8 @@ func newWitnessShowCommand(g *global) *cobra.Command {
 }
 
 func addCosignedFlags(cmd *cobra.Command, req *api.CosignedRequest) {
-	cmd.Flags().StringVar(&req.After, "after", "", "`origin`: start of the list, not included")
-	cmd.Flags().IntVar(&req.Limit, "limit", 100, "`logs`: most logs to list, up to 1000")
+	cmd.Flags().StringVar(&req.After, "after", "", "`origin`: start the list after this log")
+	cmd.Flags().IntVar(&req.Limit, "limit", 100, "`logs`: maximum logs to list, up to 1000")
 }
 
 // withWitness gets the node's witness status and passes it to show.

@@ -17,17 +17,17 @@ type journalConfig struct {
 
 // journalEndpointConfig is one [[journal.endpoints]].
 type journalEndpointConfig struct {
-	Name      string              `toml:"name" example:"siem" about:"it keeps its place in the journal under this name; needed"`
-	URL       string              `toml:"url" example:"https://siem.example/hook" about:"where they are posted; redirects are not followed; needed"`
+	Name      string              `toml:"name" example:"siem" about:"name under which its position in the journal is saved; required"`
+	URL       string              `toml:"url" example:"https://siem.example/hook" about:"URL to post to; redirects are not followed; required"`
 	Format    string              `toml:"format" value:"cloudevents" about:"cloudevents, or otlp for OpenTelemetry logs"`
 	FromStart bool                `toml:"from_start" value:"false" about:"begin with the oldest entry, not with the next one"`
 	TokenFile string              `toml:"token_file" example:"/srv/siem.token" about:"file with the bearer token to send"`
 	Headers   map[string][]string `toml:"headers" example:"{ X-From = [\"dockchain\"] }" about:"headers to send"`
-	CAFile    string              `toml:"ca_file" example:"/srv/ca.pem" about:"PEM file of authorities, in place of the system's"`
-	Timeout   fileDuration        `toml:"timeout" value:"10s" about:"longest time for one request"`
+	CAFile    string              `toml:"ca_file" example:"/srv/ca.pem" about:"PEM file of CA certificates, instead of the system's"`
+	Timeout   fileDuration        `toml:"timeout" value:"10s" about:"timeout for one request"`
 	Backoff   fileDuration        `toml:"backoff" value:"1s" about:"pause after a failure, doubled each time up to 5m"`
-	Threshold int                 `toml:"threshold" value:"10" about:"failures in a row from which on it is doubled"`
-	Disabled  bool                `toml:"disabled" value:"false" about:"send nothing; it keeps its place"`
+	Threshold int                 `toml:"threshold" value:"10" about:"failures in a row before the pause starts to double"`
+	Disabled  bool                `toml:"disabled" value:"false" about:"send nothing, but keep the position"`
 }
 
 // endpoints converts the configured endpoints for the node, reading their token and CA files.
@@ -55,9 +55,9 @@ func (c journalConfig) endpoints() ([]node.JournalEndpoint, error) {
 
 // journalEndpointsHelp returns the section of "dockchain help notifications" about [[journal.endpoints]].
 func journalEndpointsHelp() string {
-	return `What happens on this machine (dockchain run --watch-docker) can be told, too, as it is written
-into the journal: as CloudEvents, or as logs of OpenTelemetry, signed with the key of this node's
-author (RFC 9421). An endpoint that is away gets everything later, and nothing is given up.
+	return `The node can also send journal entries (dockchain run --watch-docker) as they are written, as
+CloudEvents or OpenTelemetry logs, signed with your author's key (RFC 9421). An endpoint that is
+down gets everything later; no entry is dropped.
 
 ` + configTableHelp("[[journal.endpoints]]", journalEndpointConfig{}) + `
 `

@@ -12,38 +12,38 @@ import (
 
 // notificationsConfig is the table [notifications] of the configuration file.
 type notificationsConfig struct {
-	IDs          int               `toml:"ids" value:"1000000" about:"events remembered, so that one that comes twice counts once"`
-	IDAge        fileDuration      `toml:"id_age" value:"720h" about:"how long they are remembered"`
+	IDs          int               `toml:"ids" value:"1000000" about:"event ids remembered, to detect duplicates"`
+	IDAge        fileDuration      `toml:"id_age" value:"720h" about:"how long event ids are remembered"`
 	Repositories int               `toml:"repositories" value:"100000" about:"repositories with statistics"`
-	Days         int               `toml:"days" value:"730" about:"days counted of each repository"`
-	Tags         int               `toml:"tags" value:"1000" about:"tags counted of each repository"`
-	Actors       int               `toml:"actors" value:"1000" about:"actors counted of each repository"`
-	Clients      int               `toml:"clients" value:"10000" about:"clients whose requests are put together to one pull"`
-	Quarantine   int               `toml:"quarantine" value:"1000" about:"events kept that could not be understood"`
-	Outbox       int               `toml:"outbox" value:"100000" about:"events that wait for one endpoint; the oldest give way"`
-	DeadLetters  int               `toml:"dead_letters" value:"1000" about:"events kept of one endpoint that were given up"`
+	Days         int               `toml:"days" value:"730" about:"days tracked per repository"`
+	Tags         int               `toml:"tags" value:"1000" about:"tags tracked per repository"`
+	Actors       int               `toml:"actors" value:"1000" about:"actors tracked per repository"`
+	Clients      int               `toml:"clients" value:"10000" about:"clients tracked, to group their requests into pulls"`
+	Quarantine   int               `toml:"quarantine" value:"1000" about:"unrecognized events to keep"`
+	Outbox       int               `toml:"outbox" value:"100000" about:"queued events per endpoint; the oldest are dropped"`
+	DeadLetters  int               `toml:"dead_letters" value:"1000" about:"undeliverable events to keep per endpoint"`
 	Endpoints    []endpointsConfig `toml:"endpoints"`
 }
 
 // endpointsConfig is one [[notifications.endpoints]].
 type endpointsConfig struct {
-	Name              string              `toml:"name" example:"ci" about:"its events wait under this name; needed"`
-	URL               string              `toml:"url" example:"https://ci.example/hook" about:"where they are posted; redirects are not followed; needed"`
+	Name              string              `toml:"name" example:"ci" about:"name of the endpoint's queue; required"`
+	URL               string              `toml:"url" example:"https://ci.example/hook" about:"URL to post to; redirects are not followed; required"`
 	TokenFile         string              `toml:"token_file" example:"/srv/ci.token" about:"file with the bearer token to send"`
 	Headers           map[string][]string `toml:"headers" example:"{ X-From = [\"dockchain\"] }" about:"headers to send"`
-	CAFile            string              `toml:"ca_file" example:"/srv/ca.pem" about:"PEM file of authorities, in place of the system's"`
+	CAFile            string              `toml:"ca_file" example:"/srv/ca.pem" about:"PEM file of CA certificates, instead of the system's"`
 	Version           string              `toml:"version" value:"v2" about:"content type: v2, or v1 for old receivers"`
-	Timeout           fileDuration        `toml:"timeout" value:"5s" about:"longest time for one request"`
+	Timeout           fileDuration        `toml:"timeout" value:"5s" about:"timeout for one request"`
 	Backoff           fileDuration        `toml:"backoff" value:"1s" about:"pause after a failure, doubled each time up to 5m"`
-	Threshold         int                 `toml:"threshold" value:"10" about:"failures in a row from which on it is doubled"`
-	Attempts          int                 `toml:"attempts" value:"100" about:"refusals of one event before it is given up"`
-	MaxAge            fileDuration        `toml:"max_age" value:"168h" about:"age at which an event that cannot be delivered is given up"`
-	IncludeReferences bool                `toml:"include_references" value:"false" about:"also tell the layers of a manifest"`
-	Disabled          bool                `toml:"disabled" value:"false" about:"send nothing; its events wait"`
+	Threshold         int                 `toml:"threshold" value:"10" about:"failures in a row before the pause starts to double"`
+	Attempts          int                 `toml:"attempts" value:"100" about:"rejections of an event before delivery stops"`
+	MaxAge            fileDuration        `toml:"max_age" value:"168h" about:"age of an event at which delivery stops"`
+	IncludeReferences bool                `toml:"include_references" value:"false" about:"include the layers of a manifest"`
+	Disabled          bool                `toml:"disabled" value:"false" about:"send nothing, but keep events queued"`
 	Ignore            struct {
 		MediaTypes []string `toml:"media_types"`
 		Actions    []string `toml:"actions"`
-	} `toml:"ignore" example:"{ actions = [\"pull\"] }" about:"events not to tell, by actions and media_types"`
+	} `toml:"ignore" example:"{ actions = [\"pull\"] }" about:"events to skip, by actions and media_types"`
 }
 
 // config converts the table to a node.NotifyConfig, reading the endpoints' token and CA files.
@@ -114,10 +114,10 @@ configuration file. Only name and url are required:
 
 ` + configTableHelp("[[notifications.endpoints]]", endpointsConfig{}) + `
 Events wait on the disk until an endpoint has them, and are sent in order, at least
-once: an event that comes twice has the same id. What is remembered is limited:
+once: an event that comes twice has the same id. These limits apply:
 
 ` + configTableHelp("[notifications]", notificationsConfig{}) + `
-` + journalEndpointsHelp() + newsEndpointsHelp() + `/metrics tells what came and what waits: dockchain_events_total,
+` + journalEndpointsHelp() + newsEndpointsHelp() + `/metrics counts received and queued events: dockchain_events_total,
 dockchain_notifications_* and dockchain_journal_endpoint_*.`,
 	}
 }

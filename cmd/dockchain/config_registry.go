@@ -11,28 +11,28 @@ import (
 
 // registryConfig is the table [door] of the configuration file: resource limits for clients of the local registry.
 type registryConfig struct {
-	Uploads       int          `toml:"uploads" value:"1024" about:"pushed blobs under way at once"`
-	UploadBytes   int64        `toml:"upload_bytes" value:"274877906944" about:"bytes of all of them together"`
-	UploadIdle    fileDuration `toml:"upload_idle" value:"24h" about:"time without a byte after which one is given up"`
-	Requests      int          `toml:"requests" value:"1024" about:"requests served at once; more are answered 429"`
+	Uploads       int          `toml:"uploads" value:"1024" about:"maximum concurrent blob uploads"`
+	UploadBytes   int64        `toml:"upload_bytes" value:"274877906944" about:"maximum total bytes of unfinished uploads"`
+	UploadIdle    fileDuration `toml:"upload_idle" value:"24h" about:"idle time after which an upload is discarded"`
+	Requests      int          `toml:"requests" value:"1024" about:"maximum concurrent requests; more get status 429"`
 	ManifestBytes int64        `toml:"manifest_bytes" value:"67108864" about:"bytes of manifests held in memory at once"`
-	Page          int          `toml:"page" value:"1000" about:"most entries of a list in one answer"`
-	Stall         fileDuration `toml:"stall" value:"1m" about:"longest time that a client may take for the next piece"`
+	Page          int          `toml:"page" value:"1000" about:"maximum list entries per response"`
+	Stall         fileDuration `toml:"stall" value:"1m" about:"idle timeout for a client during a transfer"`
 	Patience      fileDuration `toml:"patience" value:"30s" about:"longest time without progress before a pull gives up"`
 }
 
 // upstreamConfig is the table [upstream] of the configuration file: settings for pulling from upstream registries.
 type upstreamConfig struct {
-	Insecure       []string          `toml:"insecure" value:"[]" about:"without TLS or a valid certificate, as \"hub.example:5000\"; loopback too"`
-	Instead        map[string]string `toml:"instead" value:"{}" about:"your mirrors of registries, as { \"docker.io\" = \"hub.example/proxy\" }"`
-	Login          *bool             `toml:"login" value:"true" about:"log in as docker login or podman login did"`
-	PerHost        int               `toml:"per_host" value:"6" about:"transfers at once from one registry"`
-	Transfers      int               `toml:"transfers" value:"24" about:"transfers at once from all"`
-	BytesPerSecond int64             `toml:"bytes_per_second" value:"0" about:"most bytes a second from all; 0: no limit"`
-	Stall          fileDuration      `toml:"stall" value:"30s" about:"longest time that a registry may be silent"`
-	Fresh          fileDuration      `toml:"fresh" value:"0s" about:"time for which its answer to a tag counts; 0: each pull asks"`
+	Insecure       []string          `toml:"insecure" value:"[]" about:"registries without valid TLS, besides loopback, such as \"hub.example:5000\""`
+	Instead        map[string]string `toml:"instead" value:"{}" about:"mirrors to use instead, such as { \"docker.io\" = \"hub.example/proxy\" }"`
+	Login          *bool             `toml:"login" value:"true" about:"use the credentials of docker login or podman login"`
+	PerHost        int               `toml:"per_host" value:"6" about:"concurrent downloads per registry"`
+	Transfers      int               `toml:"transfers" value:"24" about:"concurrent downloads in total"`
+	BytesPerSecond int64             `toml:"bytes_per_second" value:"0" about:"total download rate limit; 0 for none"`
+	Stall          fileDuration      `toml:"stall" value:"30s" about:"idle timeout for a registry"`
+	Fresh          fileDuration      `toml:"fresh" value:"0s" about:"how long a tag lookup is cached; 0 checks on every pull"`
 	SwarmBudget    fileDuration      `toml:"swarm_budget" value:"200ms" about:"time to find a peer who has a layer, before the registry is asked"`
-	SwarmPatience  fileDuration      `toml:"swarm_patience" value:"5s" about:"time that peers may bring nothing, before the registry is asked too"`
+	SwarmPatience  fileDuration      `toml:"swarm_patience" value:"5s" about:"time without data from peers, before the registry is asked too"`
 }
 
 // applyRegistry copies the [door] and [upstream] settings into n. Omitted keys keep their defaults.

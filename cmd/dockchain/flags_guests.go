@@ -18,13 +18,13 @@ func addGuestFlags(cmd *cobra.Command, c *node.GuestsConfig) {
 	f.StringArrayVar(&c.Show, "guests-show", nil, "`repository`: images of others on this disk that guests get too, such as 'bob/*'; repeatable")
 	f.StringVar(&c.Contact, "guests-contact", "", "`contact`: e-mail address or URL for reports about images; needed with --guests-show")
 	f.StringVar(&c.Htpasswd, "guests-htpasswd", "", "`file`: users who may be guests, written by htpasswd -B (default: everybody)")
-	f.Var(limitOrOff{&c.Traffic}, "guests-traffic", "`size`: most bytes that guests get in a day, or off (default 10GB)")
-	f.Var(countOrOff{&c.Pulls}, "guests-pulls", "`number`: most pulls of one address in an hour, or off (default 100)")
+	f.Var(limitOrOff{&c.Traffic}, "guests-traffic", "`size`: maximum traffic to guests per day, or off (default 10GB)")
+	f.Var(countOrOff{&c.Pulls}, "guests-pulls", "`number`: maximum pulls per IP address and hour, or off (default 100)")
 	f.StringVar(&c.Listen, "guests-listen", "", "`address`: listener for a proxy, in plain HTTP unless --guests-cert or --guests-acme is given (default: port 443, with TLS)")
-	f.StringArrayVar(&c.Proxies, "guests-proxy", nil, "`range`: proxy on another address than loopback, whose X-Forwarded-For is believed; repeatable")
+	f.StringArrayVar(&c.Proxies, "guests-proxy", nil, "`range`: proxy whose X-Forwarded-For is trusted, besides loopback; repeatable")
 	f.StringVar(&c.ACME, "guests-acme", "", "`URL`: ACME directory of the certificate authority, whose terms you accept (default: Let's Encrypt)")
 	f.StringVar(&c.Cert, "guests-cert", "", "`file`: certificate for guests, PEM (default: the node gets one itself)")
-	f.StringVar(&c.Key, "guests-key", "", "`file`: key of that certificate, PEM")
+	f.StringVar(&c.Key, "guests-key", "", "`file`: private key for --guests-cert, PEM")
 }
 
 // limitOrOff is a size flag. It stores -1, meaning no limit, for "off" or 0.

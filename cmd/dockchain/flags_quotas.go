@@ -32,12 +32,12 @@ func quotaFlags(q *node.Quota) []quotaFlag {
 		{"limit-peer-evidence", rateValue{&q.PeerEvidence}, "`RATE:BURST`: unproven evidence from one peer"},
 		{"limit-subjects", (*countValue)(&q.MaxSubjects), "`number`: peers, and authors, whose rates are tracked"},
 		{"limit-work", (*countValue)(&q.WorkBits), "`bits`: minimum proof of work of an author without vouches, -1 for none"},
-		{"limit-room", quotaValue{&q.Base.Entries, &q.Base.Bytes}, "`ENTRIES:BYTES`: log size of an author with that work; each extra bit doubles it"},
+		{"limit-room", quotaValue{&q.Base.Entries, &q.Base.Bytes}, "`ENTRIES:BYTES`: log size of an author with the minimum work; each extra bit doubles it"},
 		{"limit-vouch-room", quotaValue{&q.PerVouch.Entries, &q.PerVouch.Bytes}, "`ENTRIES:BYTES`: additional log size for each vouch of a trusted author"},
-		{"limit-vouches", (*countValue)(&q.MaxVouches), "`number`: most vouches that count for one author"},
+		{"limit-vouches", (*countValue)(&q.MaxVouches), "`number`: maximum vouches that count for one author"},
 		{"limit-max-room", quotaValue{&q.Max.Entries, &q.Max.Bytes}, "`ENTRIES:BYTES`: maximum log size of one author"},
 		{"limit-total", quotaValue{&q.Total.Authors, &q.Total.Bytes}, "`AUTHORS:BYTES`: maximum for the logs of all other authors"},
-		{"limit-unused", (*durationValue)(&q.Unused), "`time`: until an unused log may be replaced by an equal one"},
+		{"limit-unused", (*durationValue)(&q.Unused), "`time`: idle time after which a log may be evicted for one of equal rank"},
 	}
 }
 
@@ -258,7 +258,7 @@ func newQuotasTopic() *cobra.Command {
 dockchain run, a key of the configuration file (limit_total), and an environment variable
 (DOCKCHAIN_LIMIT_TOTAL).
 ` + text.String() + `
-A rate is so many per second in the long run, and so many at once. Numbers can have a unit: kB,
+RATE is the average per second, and BURST the maximum at once. Numbers can have a unit: kB,
 MB, GB (of 1000) or KiB, MiB, GiB (of 1024).
 
 No limit applies to your own author and to authors with a short name (dockchain alias add). Only
@@ -266,7 +266,7 @@ vouches of these authors count, and they add up for the author they are for. Log
 from, or asked for recently, are never removed to make room for others. Of the other logs, those
 with the fewest vouches, the least work and the longest time without use go first. They make room
 only for logs with more vouches or work, unless they were unused for --limit-unused. Logs with
-evidence against their authors stay as long as they use less than half of the places.
+evidence against their authors stay as long as they use less than half of the author slots.
 
 dockchain status --all shows how much is stored and what was rejected. So do the metrics
 dockchain_quota_limit, dockchain_quota_refused_total and dockchain_ledger_bytes.`,

@@ -16,8 +16,8 @@ import (
 // addRateFlags adds the flags of run that limit the traffic with peers.
 func addRateFlags(cmd *cobra.Command, c *node.Config) {
 	f, l := cmd.Flags(), &c.Bandwidth.Limits
-	f.Var(&byteRate{&l.Upload}, "upload-limit", "`rate`: most bytes per second sent to peers, such as 5MB (default no limit)")
-	f.Var(&byteRate{&l.Download}, "download-limit", "`rate`: most bytes per second received from peers (default no limit)")
+	f.Var(&byteRate{&l.Upload}, "upload-limit", "`rate`: maximum bytes per second sent to peers, such as 5MB (default no limit)")
+	f.Var(&byteRate{&l.Download}, "download-limit", "`rate`: maximum bytes per second received from peers (default no limit)")
 	f.Var(&classRates{limits: l, guests: &c.Bandwidth.Guests}, "class-limit", "`CLASS=UP[:DOWN]`: limits for a class of peers (dockchain limits --help); repeatable")
 	f.BoolVar(&l.LimitLAN, "lan-limited", false, "apply --upload-limit and --download-limit on the local network")
 }
@@ -111,22 +111,22 @@ func (v *classRates) Replace(list []string) error {
 
 // limitsConfig is the table [limits] of the configuration file.
 type limitsConfig struct {
-	LoopbackLAN           bool           `toml:"loopback_lan" value:"false" about:"take peers on this machine for the local network"`
-	Connections           int            `toml:"connections" value:"768" about:"BitTorrent connections in all; two thirds of them may come in"`
-	ConnectionsPerTorrent int            `toml:"connections_per_torrent" value:"50" about:"BitTorrent connections of one torrent"`
+	LoopbackLAN           bool           `toml:"loopback_lan" value:"false" about:"treat peers on this machine as the local network"`
+	Connections           int            `toml:"connections" value:"768" about:"total BitTorrent connections; two thirds may be inbound"`
+	ConnectionsPerTorrent int            `toml:"connections_per_torrent" value:"50" about:"BitTorrent connections per torrent"`
 	Peers                 int            `toml:"peers" value:"192" about:"nodes connected at once"`
-	RequestMemory         string         `toml:"request_memory" value:"768MiB" about:"read for peers and not sent yet; at least 256KiB a connection"`
+	RequestMemory         string         `toml:"request_memory" value:"768MiB" about:"memory for data queued for peers; at least 256KiB per connection"`
 	Schedule              []windowConfig `toml:"schedule"`
 }
 
 // windowConfig is one [[limits.schedule]].
 type windowConfig struct {
-	From     string   `toml:"from" example:"08:00" about:"local time"`
-	To       string   `toml:"to" example:"18:00" about:"local time, of the next day where it is earlier"`
-	Days     string   `toml:"days" example:"mon-fri" about:"days that it holds; left out: every day"`
-	Upload   string   `toml:"upload" example:"1MB" about:"as upload_limit; left out: as it is"`
-	Download string   `toml:"download" example:"10MB" about:"as download_limit"`
-	Class    []string `toml:"class" example:"[\"client=100kB\"]" about:"as class_limit"`
+	From     string   `toml:"from" example:"08:00" about:"start, in local time"`
+	To       string   `toml:"to" example:"18:00" about:"end, in local time; on the next day if before the start"`
+	Days     string   `toml:"days" example:"mon-fri" about:"days on which it applies; every day if omitted"`
+	Upload   string   `toml:"upload" example:"1MB" about:"overrides upload_limit; unchanged if omitted"`
+	Download string   `toml:"download" example:"10MB" about:"overrides download_limit"`
+	Class    []string `toml:"class" example:"[\"client=100kB\"]" about:"overrides class_limit"`
 	Pause    bool     `toml:"pause" value:"false" about:"true stops all traffic with peers"`
 }
 

@@ -82,7 +82,7 @@ func storageKey(key string) string {
 
 func addStorageFlags(cmd *cobra.Command, s *node.Storage) {
 	f := cmd.Flags()
-	f.Var((*spaceLimit)(&s.Quota), "storage-quota", "`size`: most disk space for images, such as 50GB (default no limit)")
+	f.Var((*spaceLimit)(&s.Quota), "storage-quota", "`size`: maximum disk space for images, such as 50GB (default no limit)")
 	f.Var((*keepFree)(&s.KeepFree), "keep-free", "`size`: disk space to leave free, 0 for none (default 1GB, or 5% of a small disk)")
 	f.Var((*durationOrOff)(&s.Every), "gc-every", "`time`: interval between removals of unneeded files, or off (default 1h)")
 	f.Var((*durationValue)(&s.Grace), "gc-grace", "`time`: minimum age of unneeded files (default 24h)")

@@ -16,7 +16,7 @@ import (
 func addDateFlags(cmd *cobra.Command, c *node.DatesConfig) {
 	f := cmd.Flags()
 	f.StringArrayVar(&c.Services, "timestamp", nil, "`service`: URL of a timestamp authority, or bitcoin; it proves that your entries were made not later than some time; repeatable")
-	f.StringArrayVar(&c.Calendars, "bitcoin-calendar", nil, "`URL`: OpenTimestamps calendar, instead of the usual public ones; repeatable")
+	f.StringArrayVar(&c.Calendars, "bitcoin-calendar", nil, "`URL`: OpenTimestamps calendar, instead of the default public ones; repeatable")
 	f.StringVar(&c.Server, "bitcoin-server", "", "`URL`: Esplora server for the headers of Bitcoin's blocks (default: two public ones)")
 	addDateTrustFlags(cmd, &c.Roots, &c.Headers)
 }
@@ -24,7 +24,7 @@ func addDateFlags(cmd *cobra.Command, c *node.DatesConfig) {
 // addDateTrustFlags registers the flags that select the trusted timestamp CAs and Bitcoin block headers.
 func addDateTrustFlags(cmd *cobra.Command, roots, headers *string) {
 	cmd.Flags().StringVar(roots, "timestamp-ca", "", "`file`: additional roots of timestamp authorities, PEM")
-	cmd.Flags().StringVar(headers, "bitcoin-headers", "", "`file`: headers of Bitcoin's blocks, 80 bytes each; only these blocks then give dates")
+	cmd.Flags().StringVar(headers, "bitcoin-headers", "", "`file`: headers of Bitcoin's blocks, 80 bytes each; only timestamps in these blocks then count")
 }
 
 // datesConfig holds the configuration keys for the timestamping flags.

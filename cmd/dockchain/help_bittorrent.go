@@ -25,7 +25,7 @@ Clients and nodes find each other through the addresses in the link, and through
 
   --mainline-dht      BitTorrent's DHT. It is on in new data directories of the public network,
                       unless the node listens only on loopback; --mainline-dht=false turns it off.
-                      --mainline-bootstrap HOST:PORT replaces the usual first nodes
+                      --mainline-bootstrap HOST:PORT replaces the default bootstrap nodes
   --tracker URL       a tracker. Its URL is added to links, unless it has a query or a path other
                       than /announce, which may be your passkey
   --local-discovery   multicast on the local network (BEP 14)

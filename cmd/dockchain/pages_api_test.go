@@ -41,7 +41,7 @@ func apiPage(t *testing.T) string {
 		for _, r := range g.Routes {
 			rows = append(rows, p.route(r))
 		}
-		p.table([]string{"Route", "What it does", "Takes", "Answers"}, rows)
+		p.table([]string{"Route", "Description", "Request", "Response"}, rows)
 		p.describeNext()
 	}
 	return p.text()
@@ -221,11 +221,11 @@ func jsonName(f reflect.StructField) (name string, optional bool) {
 // meanings are those of fields whose comments speak of what only the source has.
 func meanings() map[string]string {
 	return map[string]string{
-		"StatsPage.Next":       "`last` for the next page, where there is one",
-		"KeptEventsPage.Next":  "`after` for the next page, where there is one",
-		"PolicyWitness.Answer": "`" + api.AnswerCosigned + "`, `" + api.AnswerRefused + "` or `" + api.AnswerNone + "`; left out: it was not asked",
-		"KeyChange.Holders":    "the other keys, as the files NAME.pub of dockchain author key have them",
-		"LedgerProof.Proof":    "what dockchain ledger verify reads",
+		"StatsPage.Next":       "`last` value for the next page, if there is one",
+		"KeptEventsPage.Next":  "`after` value for the next page, if there is one",
+		"PolicyWitness.Answer": "`" + api.AnswerCosigned + "`, `" + api.AnswerRefused + "` or `" + api.AnswerNone + "`; omitted if the witness was not contacted",
+		"KeyChange.Holders":    "the other holders' public keys, from the NAME.pub files of dockchain author key",
+		"LedgerProof.Proof":    "the proof, as input for dockchain ledger verify",
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 func commandsPage(t *testing.T) string {
 	p := newPage(t, "commands.md")
 	p.add("# Commands",
-		"`dockchain run` is a node; the other commands ask the one that runs. `dockchain COMMAND --help` tells the same as this page.")
+		"`dockchain run` starts a node; the other commands talk to it. `dockchain COMMAND --help` shows the same text as this page.")
 	for _, l := range commandSections(p.root) {
 		var links []string
 		for _, r := range l.rows {
@@ -32,7 +32,7 @@ func commandsPage(t *testing.T) string {
 		}
 		p.WriteString("- " + l.title + ": " + strings.Join(links, ", ") + "\n")
 	}
-	p.WriteString("- All of them: [global flags](#global-flags), [exit codes](#exit-codes), [output](#output)\n\n")
+	p.WriteString("- All commands: [global flags](#global-flags), [exit codes](#exit-codes), [output](#output)\n\n")
 
 	for _, l := range commandSections(p.root) {
 		p.add("## " + l.title)
@@ -47,7 +47,7 @@ func commandsPage(t *testing.T) string {
 		}
 	}
 
-	p.add("## Global flags", "Every command has these. [configuration.md](configuration.md) tells what else sets them.")
+	p.add("## Global flags", "Every command has these flags. [configuration.md](configuration.md) lists other ways to set them.")
 	p.flags(globalFlags(p.root).rows)
 	topic := func(title, name string) string {
 		c, _, err := p.root.Find([]string{name})
@@ -96,7 +96,7 @@ func (p *page) command(c *cobra.Command, level string) {
 	} else if len(lists) > 1 { // run: the rest is in the configuration's page
 		p.add("Most people need only these:")
 		p.flags(lists[0].rows)
-		p.add("The others are told in [configuration.md](configuration.md), as keys of the file:")
+		p.add("The other flags are described in [configuration.md](configuration.md), as keys of the file:")
 		var rows [][]string
 		for _, l := range lists[1:] {
 			var names []string
@@ -105,7 +105,7 @@ func (p *page) command(c *cobra.Command, level string) {
 			}
 			rows = append(rows, []string{"[" + l.title + "](configuration.md" + anchor(l.title) + ")", strings.Join(names, " ")})
 		}
-		p.table([]string{"About", "Flags"}, rows)
+		p.table([]string{"Topic", "Flags"}, rows)
 	}
 	if c.Name() == "completion" { // whose help is for each shell
 		p.add(fenced("console", "$ source <(dockchain completion bash)     # or zsh, fish, powershell"))

@@ -19,11 +19,11 @@ func configurationPage(t *testing.T) string {
 		t.Fatal(err)
 	}
 	p.add("# Configuration",
-		"A node needs no configuration. What is set in several places counts in this order: the flag, the environment variable, the\n"+
+		"A node needs no configuration. Precedence, highest first: the flag, the environment variable, the\n"+
 			"file, the default.",
 		"The file is `~/.config/dockchain/config.toml` (`$XDG_CONFIG_HOME/dockchain/config.toml`), or the one that `--config` or\n"+
-			"`DOCKCHAIN_CONFIG` names. It is TOML, and a key that nobody knows is an error. [`dockchain run`](commands.md#dockchain-run)\n"+
-			"reads it when it starts. A whole one, which works as it stands:",
+			"`DOCKCHAIN_CONFIG` names. It is TOML, and unknown keys are errors. [`dockchain run`](commands.md#dockchain-run)\n"+
+			"reads it when it starts. A complete example:",
 		fenced("toml", string(example)),
 		"If the default file cannot be read, commands print a warning and continue without it. A file that you name must be\n"+
 			"readable.",
@@ -41,13 +41,13 @@ func configurationPage(t *testing.T) string {
 	p.add("Keys: " + strings.Join(links, " · "))
 
 	p.add("## Values")
-	p.table([]string{"Value", "Spelling"}, [][]string{
-		{"address", "`\"127.0.0.1:5000\"`; port 0 takes any free one, and `\"\"` turns a listener off"},
-		{"multiaddr", "`\"/ip4/192.0.2.7/tcp/4747\"`; that of another node ends in `/p2p/ID`"},
-		{"size, rate", "bytes, or bytes a second: `\"50GB\"`, `\"1.5MB\"` (of 1000), `\"64MiB\"` (of 1024)"},
+	p.table([]string{"Value", "Syntax"}, [][]string{
+		{"address", "`\"127.0.0.1:5000\"`; port 0 picks a free port, and `\"\"` turns a listener off"},
+		{"multiaddr", "`\"/ip4/192.0.2.7/tcp/4747\"`; another node's address ends in `/p2p/ID`"},
+		{"size, rate", "bytes, or bytes per second: `\"50GB\"`, `\"1.5MB\"` (base 1000), `\"64MiB\"` (base 1024)"},
 		{"time", "`\"90s\"`, `\"1h30m\"`"},
-		{"`RATE:BURST`", "`\"200:10000\"`: 200 a second in the long run, and 10,000 at once"},
-		{"list of …", "`[\"one\", \"two\"]`; in the environment `one,two`; as a flag once for each"},
+		{"`RATE:BURST`", "`\"200:10000\"`: 200 per second on average, and up to 10,000 at once"},
+		{"list of …", "`[\"one\", \"two\"]`; in the environment `one,two`; on the command line, repeat the flag"},
 	})
 	for _, g := range flagKeys() {
 		p.add("## " + g.title)
@@ -57,7 +57,7 @@ func configurationPage(t *testing.T) string {
 		}
 		p.table([]string{"Key", "Flag, environment", "Value", "Default", "Meaning"}, rows)
 		if g.title == "Limits on others" {
-			_, rest, ok := strings.Cut(newQuotasTopic().Long, "A rate is so many")
+			_, rest, ok := strings.Cut(newQuotasTopic().Long, "RATE is the average")
 			if !ok {
 				t.Fatal("the topic on quotas has changed")
 			}
@@ -75,7 +75,7 @@ func configurationPage(t *testing.T) string {
 			}
 			kind := k.kind
 			if k.example != "" {
-				kind += ", as " + code(k.example)
+				kind += ", such as " + code(k.example)
 			}
 			rows = append(rows, []string{code(k.name), kind, value, p.marked(k.description)})
 		}
@@ -124,14 +124,14 @@ type fileTable struct {
 // fileTables are those that only the file has.
 func fileTables() []fileTable {
 	return []fileTable{
-		{"[limits]", "Limits on what peers may open.", limitsConfig{}},
-		{"[[limits.schedule]]", "Limits at some hours. There may be several, of which the first one that holds counts.", windowConfig{}},
-		{"[door]", "Limits on what clients of the registry may take.", registryConfig{}},
-		{"[upstream]", "How other registries are asked.", upstreamConfig{}},
-		{"[notifications]", "How much is remembered of what registries tell.", notificationsConfig{}},
-		{"[[notifications.endpoints]]", "Who is told what the node's own registry does. There may be 16.", endpointsConfig{}},
-		{"[[journal.endpoints]]", "Who is told what happens on this machine, as the journal has it. There may be 16.", journalEndpointConfig{}},
-		{"[[news.endpoints]]", "Services that get news of your images. There may be 16. The format can also be `text`: a plain line for each item.", journalEndpointConfig{}},
+		{"[limits]", "Limits on peer connections and their memory.", limitsConfig{}},
+		{"[[limits.schedule]]", "Bandwidth limits by time of day. The first matching schedule applies.", windowConfig{}},
+		{"[door]", "Resource limits for clients of the node's registry.", registryConfig{}},
+		{"[upstream]", "Settings for pulling from other registries.", upstreamConfig{}},
+		{"[notifications]", "Limits on stored registry notifications and their statistics.", notificationsConfig{}},
+		{"[[notifications.endpoints]]", "Up to 16 webhooks for events of the node's own registry.", endpointsConfig{}},
+		{"[[journal.endpoints]]", "Up to 16 services that receive this machine's journal entries.", journalEndpointConfig{}},
+		{"[[news.endpoints]]", "Up to 16 services that receive news of your images. The format can also be `text`: a plain line for each item.", journalEndpointConfig{}},
 	}
 }
 

@@ -33,7 +33,7 @@ func TestPages(t *testing.T) {
 				t.Error(err)
 			}
 			if d := cmp.Diff(string(got), want); d != "" {
-				t.Errorf("docs/%s is old: write it anew with go generate ./cmd/dockchain\n%s", name, d)
+				t.Errorf("docs/%s is outdated: regenerate it with go generate ./cmd/dockchain\n%s", name, d)
 			}
 		})
 	}

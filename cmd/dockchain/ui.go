@@ -100,7 +100,7 @@ func (u *ui) print(v view) error {
 		u.writeTable(&b, v)
 	}
 	if _, err := u.out.Write(b.Bytes()); err != nil {
-		return fmt.Errorf("writing the answer: %w", err)
+		return fmt.Errorf("writing the output: %w", err)
 	}
 	if v.emptyHint != "" && len(v.rows) == 0 && u.isTable() {
 		u.note("%s", v.emptyHint)
@@ -114,7 +114,7 @@ func writeJSON(b *bytes.Buffer, v any, indent string) error {
 	e.SetEscapeHTML(false) // magnet links have &
 	e.SetIndent("", indent)
 	if err := e.Encode(v); err != nil {
-		return fmt.Errorf("encoding the answer: %w", err)
+		return fmt.Errorf("encoding the output: %w", err)
 	}
 	// The encoder passes through some runes that move a terminal's cursor. Escaping them is safe, because they can
 	// only occur inside strings.

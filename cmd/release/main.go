@@ -42,8 +42,8 @@ func run(ctx context.Context, args []string) error {
 	flags.StringVar(&o.out, "out", "dist", "`folder` for the result")
 	only := flags.String("only", "tar,deb,rpm", "`kinds` to make")
 	arch := flags.String("arch", "amd64,arm64,arm", "`architectures` to make them for")
-	flags.StringVar(&o.program, "program", "", "`file` to pack, rather than to build one; for one architecture of Linux")
-	flags.StringVar(&o.version, "version", "", "`version`, as v1.2.3 (default: the tag of this commit, else its time and name)")
+	flags.StringVar(&o.program, "program", "", "prebuilt `file` to package instead of building; for one Linux architecture")
+	flags.StringVar(&o.version, "version", "", "`version`, as v1.2.3 (default: the tag of this commit, else a pseudo-version)")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}

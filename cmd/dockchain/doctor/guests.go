@@ -31,9 +31,9 @@ func checkGuests(ctx context.Context, p *Patient) (lines []Line) {
 	case g.Problem != "":
 		return append(lines, fail("guests", "guests cannot pull from "+g.Name, g.Problem, "docs/guests.md describes ports, certificates and proxies")...)
 	case g.BehindProxy:
-		return append(lines, ok("guests", "the door waits for its proxy at "+g.Listen+"; "+GuestsToday(g))...)
+		return append(lines, ok("guests", "the node listens for its proxy at "+g.Listen+"; "+GuestsToday(g))...)
 	case until.Sub(p.Now()) < renewBefore:
-		return append(lines, warn("guests", "the certificate ends on "+until.Format(time.DateOnly), "it has not been renewed", "renew the file of --guests-cert, or open port 443 to the internet")...)
+		return append(lines, warn("guests", "the certificate expires on "+until.Format(time.DateOnly), "it has not been renewed", "renew the file of --guests-cert, or open port 443 to the internet")...)
 	default:
 		return append(lines, ok("guests", "the certificate is valid until "+until.Format(time.DateOnly)+"; "+GuestsToday(g))...)
 	}

@@ -44,7 +44,7 @@ func checkMembers(ctx context.Context, p *Patient) (lines []Line) {
 		case n.State == "waiting":
 			lines = append(lines, warn("members", text, "no member has answered, or those who did have an older list", "start the node, and check that it can reach the addresses in the invitation")...)
 		case n.State == "broken":
-			lines = append(lines, warn("members", text, "its data is in "+n.Location, "mend the cause, and run dockchain network")...)
+			lines = append(lines, warn("members", text, "its data is in "+n.Location, "fix the cause, and run dockchain network")...)
 		default:
 			lines = append(lines, warn("members", text, "only the founder decides who is in", "ask for a new invitation, and run dockchain network join")...)
 		}

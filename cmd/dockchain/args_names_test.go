@@ -37,7 +37,7 @@ func TestShortNames(t *testing.T) {
 	}
 }
 
-// The commands of the table are there, and the short form of an id is one that people can type.
+// Every command in nameArgs exists, and abbreviated ids are valid input.
 func TestTakeShortNames(t *testing.T) {
 	t.Parallel()
 	newRootCommand(&global{ui: &ui{}}) // panics for one that is not

@@ -91,7 +91,7 @@ func TestCheckStream(t *testing.T) {
 	}
 }
 
-// A file whose name could be that of an image is told of where there is no such image.
+// If a missing image has the name of a local file, the error suggests that file.
 func TestFileCalledLikeAnImage(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := errors.Join(os.Mkdir("img", 0o700), os.WriteFile("img/app.zip", []byte("PK"), 0o600)); err != nil {

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// On a node with a private network, every command asks before it writes to the public log.
-// The node listens on loopback, and looks for nobody.
+// On a node with a private network, every command prompts before it writes to the public log. The test node listens on
+// loopback, with peer discovery off.
 func TestThreatAccidentalPublish(t *testing.T) {
 	t.Parallel()
 	s := newSeat(t, publicNetwork, "DOCKCHAIN_CHECK_NAMES=false")

@@ -36,8 +36,8 @@ func TestCommandsTakeTurns(t *testing.T) {
 	}
 }
 
-// A node starts as soon as a command that has the data directory open, as one that a
-// monitor calls each minute, is done with it. It does not wait for another node.
+// A starting node waits for a command, such as a monitoring check, to release the data directory. It does not wait for
+// another node.
 func TestNodeWaitsForACommand(t *testing.T) {
 	t.Parallel()
 	cfg := node.DefaultConfig()

@@ -56,8 +56,7 @@ func cluster(t *testing.T) (containers []container, config string) {
 	}
 }
 
-// What the DaemonSet starts is what this program takes. Whether Kubernetes takes the
-// DaemonSet is told by testnet/kubernetes.
+// The DaemonSet's command lines are valid. testnet/kubernetes checks that Kubernetes accepts the DaemonSet.
 func TestClusterCommands(t *testing.T) {
 	t.Parallel()
 	containers, config := cluster(t)

@@ -70,8 +70,8 @@ func (a at) sayAll() map[string]string {
 	return all
 }
 
-// What a release wrote is backed up while a node runs, and restored whole. Whatever cannot
-// be restored changes nothing.
+// Data of a released version can be backed up from a running node and fully restored. A failed restore changes
+// nothing.
 func TestBackup(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -121,7 +121,7 @@ func TestBackup(t *testing.T) {
 	}
 }
 
-// As cron does it, without a node, a terminal and a file that is there; with images.
+// A backup with images works as a cron job would run it, without a node or a terminal.
 func TestBackupWithoutNode(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -20,7 +20,7 @@ func TestAllJournalsView(t *testing.T) {
 	}
 }
 
-// What comes stands below one header, and nothing is printed where nothing came.
+// Followed entries share one header, and an empty batch prints nothing.
 func TestFollowedHosts(t *testing.T) {
 	t.Parallel()
 	var out, errs bytes.Buffer

@@ -13,7 +13,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// Whoever follows a journal goes on when the node was restarted, and hears of other errors.
+// Following a journal survives a node restart, but reports other errors.
 func TestFollowsAfterRestart(t *testing.T) {
 	t.Parallel()
 	dir, err := os.MkdirTemp("", "f") // short: a socket lies in it

@@ -9,8 +9,8 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// A journal that only witnesses remember is an error until a week after it was noticed, and after
-// they saw it last: what is written here may be made up.
+// A lost journal is an error for a week after it was noticed and after witnesses last saw it. The local time alone
+// could be forged.
 func TestJudgeLostJournal(t *testing.T) {
 	t.Parallel()
 	now := time.Date(2026, 12, 21, 12, 0, 0, 0, time.UTC)

@@ -41,7 +41,6 @@ func TestLoadOfWhatCannotBe(t *testing.T) {
 	}
 }
 
-// What people see, line by line.
 func TestLoadedView(t *testing.T) {
 	t.Parallel()
 	var out, said strings.Builder

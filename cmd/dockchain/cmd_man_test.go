@@ -7,8 +7,7 @@ import (
 	"testing"
 )
 
-// Every command and topic has a page, which names its flags; the same program writes the
-// same pages.
+// Every command and topic has a man page that lists its flags, and the pages are reproducible.
 func TestManualPages(t *testing.T) {
 	t.Parallel()
 	var pages [2]map[string]string

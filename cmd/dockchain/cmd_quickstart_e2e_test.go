@@ -18,7 +18,7 @@ func TestQuickstartWithDocker(t *testing.T) {
 	checkQuickstart(t, true)
 }
 
-// A dynamic program's image holds its loader and everything that this needs.
+// The image of a dynamically linked program contains its loader and all libraries.
 func TestSharedFiles(t *testing.T) {
 	t.Parallel()
 	loader, libraries, err := sharedLibraries(testenv.Program(t, "dash"))

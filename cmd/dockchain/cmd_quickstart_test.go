@@ -55,7 +55,6 @@ func TestScriptHasNoSharedFiles(t *testing.T) {
 	}
 }
 
-// The same program gives the same image.
 func TestBuildLayoutIsReproducible(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

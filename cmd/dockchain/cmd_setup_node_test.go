@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// Clients get the address of a node as they reach it, and a name that its certificate has.
+// Setup gives clients a dialable address for the node, and a host name from its certificate.
 func TestAddressesForSetup(t *testing.T) {
 	t.Parallel()
 	for addr, want := range map[string]string{"0.0.0.0:5000": "127.0.0.1:5000", "[::]:5001": "127.0.0.1:5001", "192.0.2.7:5000": "192.0.2.7:5000", "hub.example:443": "hub.example:443"} {

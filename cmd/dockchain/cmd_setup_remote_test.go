@@ -20,7 +20,7 @@ func TestRemoteAddress(t *testing.T) {
 	}
 }
 
-// Only a node that serves this machine is written into the files of clients.
+// Setup accepts a remote node only if it serves this machine.
 func TestAnswers(t *testing.T) {
 	t.Parallel()
 	says := func(status int, server string) http.Handler {

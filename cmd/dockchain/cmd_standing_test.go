@@ -22,7 +22,7 @@ func TestStandingColumn(t *testing.T) {
 	}
 }
 
-// One of another registry tells each person's part, as it has no author.
+// An upstream repository has no author, so its standing lists each person's contribution instead.
 func TestStandingElsewhere(t *testing.T) {
 	t.Parallel()
 	s := api.Standings{Repositories: []api.RepositoryStanding{{Ref: "docker.io/library/postgres", Standing: api.Standing{Score: 33, People: 1, Said: []api.RanSaid{{Who: "ann", Weight: 1, Endorsed: true}}}}}}
@@ -32,7 +32,7 @@ func TestStandingElsewhere(t *testing.T) {
 	}
 }
 
-// What is told of images of other registries has their name, and no entry of a release.
+// Usage reports for upstream images show the image name and no release entry.
 func TestReportedElsewhere(t *testing.T) {
 	t.Parallel()
 	v := reportsView(api.Reports{Reports: []api.RanReport{{Repo: "docker.io/library/postgres", Days: 7}, {Author: "bafk", Repo: "nginx", Release: 3}}})

@@ -74,7 +74,7 @@ disabled = true
 	}
 }
 
-// The example in the help is one.
+// The example in the help topic is a valid configuration.
 func TestNotificationsTopic(t *testing.T) {
 	t.Parallel()
 	var example []string

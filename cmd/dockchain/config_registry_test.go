@@ -12,7 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node"
 )
 
-// The table in the help is the one that is read, and changes nothing.
+// The tables in the help topic parse, and show the default values.
 func TestRegistryTopic(t *testing.T) {
 	t.Parallel()
 	_, text, ok := strings.Cut(newRegistryTopic().Long, "  [door]\n")

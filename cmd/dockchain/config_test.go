@@ -120,7 +120,7 @@ func TestBadConfiguration(t *testing.T) {
 	}
 }
 
-// TestConfigurationAsMeant: what can be meant in one way is read so.
+// Unambiguous variants of keys and values are accepted.
 func TestConfigurationAsMeant(t *testing.T) {
 	t.Parallel()
 	upload := func(o *runOptions) any { return o.node.Bandwidth.Limits.Upload }
@@ -195,7 +195,7 @@ headers = { X-From = "a, b" }
 	}
 }
 
-// TestConfigurationNotes: what was read in another way than it is written is told.
+// Values that were converted to another type produce a note.
 func TestConfigurationNotes(t *testing.T) {
 	t.Parallel()
 	c, err := decodeConfig("network = \"x\"\nlan_limited = \"yes\"\nregistry_host = \"hub.example\"\nupload_limit = 5000000\n[storage]\nkeep_seeders = 3\n[limits.schedule]\nfrom = \"08:00\"\n")

@@ -11,8 +11,7 @@ import (
 	"testing"
 )
 
-// Data of a newer format is refused by every command that opens it, with the way
-// back, and not a byte of it changes.
+// Every command refuses data in a newer format, explains how to roll back, and leaves the data unchanged.
 func TestNewerDataIsLeftAlone(t *testing.T) {
 	t.Parallel()
 	home := filepath.Join(t.TempDir(), "home")

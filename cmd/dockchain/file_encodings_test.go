@@ -50,8 +50,8 @@ func inUTF16(s string, order binary.AppendByteOrder) string {
 	return string(b)
 }
 
-// TestFilesAsSaved: a file that a person gives says the same whatever saved it. A new kind
-// of file is a new row.
+// User-supplied files are read the same way regardless of the editor's encoding and line endings. Add a row for each
+// new kind of file.
 func TestFilesAsSaved(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -7,7 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// What is meant is the same wherever it comes from.
+// Values are normalized the same way in flags, the environment and the configuration file.
 func TestFlagsAreReadAsMeant(t *testing.T) {
 	t.Parallel()
 	const id = "12D3KooWGVoz2gua6GDFAkVFz6njFucdfzjvNf7G2YQnpaRSG9Zc"

@@ -29,8 +29,7 @@ func TestMeantPath(t *testing.T) {
 	}
 }
 
-// A home that the shell left a ~ in is the one below the home directory, whether it comes as
-// a flag, from the environment or from the file.
+// A ~ in the data directory is expanded in the flag, the environment and the configuration file.
 func TestHomeWithTilde(t *testing.T) {
 	home := t.TempDir()
 	t.Chdir(home)

@@ -61,7 +61,7 @@ func TestBadLimits(t *testing.T) {
 	}
 }
 
-// FuzzLimit reads what it writes back as the same.
+// FuzzLimit checks that quota values round-trip through formatting and parsing.
 func FuzzLimit(f *testing.F) {
 	for _, s := range []string{"2:1000", "1MiB:32MiB", "0.1:5", "1.5GB:1kB", "1e3:5"} {
 		f.Add(s)

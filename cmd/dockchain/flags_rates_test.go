@@ -101,7 +101,7 @@ func TestBadRates(t *testing.T) {
 	}
 }
 
-// The table in the help is the one that is read, and means what it says.
+// The [limits] example in the help parses to the documented values.
 func TestLimitsHelpParses(t *testing.T) {
 	t.Parallel()
 	_, text, ok := strings.Cut(newLimitsCommand(&global{}).Long, "  [limits]\n")
@@ -164,7 +164,7 @@ func requestOf(t *testing.T, line string) (api.LimitsRequest, bool, error) {
 	return o.request()
 }
 
-// Each frame of --watch takes the place of the one before.
+// Each frame of --watch overwrites the previous one.
 func TestFramesFit(t *testing.T) {
 	t.Parallel()
 	frame, n := redrawFrame("one\ntwo, which is long\nthree\n", 10, 24, 0)
@@ -177,7 +177,7 @@ func TestFramesFit(t *testing.T) {
 	}
 }
 
-// FuzzRate reads what it writes back as the same.
+// FuzzRate checks that rates round-trip through formatting and parsing.
 func FuzzRate(f *testing.F) {
 	f.Add("5MB", "client=1MB:2MB", "08:00", "mon-fri")
 	f.Add("0", "lan=0", "24:00", "sat")

@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/node"
 )
 
-// What is kept on the disk is told by flags, the environment and the file.
+// Storage settings are read from flags, the environment and the configuration file.
 func TestStorageIsResolved(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "c.toml")

@@ -9,8 +9,7 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// Every flag of dockchain run and every command has one heading, so that none comes
-// to stand at the end of a long list.
+// Every command and every flag of dockchain run is under exactly one help heading.
 func TestEverythingHasAHeading(t *testing.T) {
 	t.Parallel()
 	p := newPage(t, "")
@@ -83,7 +82,7 @@ func TestHelpFits(t *testing.T) {
 	}
 }
 
-// In lists of commands each has one line.
+// Each command's summary fits on one line of the command list.
 func TestShortTextsAreShort(t *testing.T) {
 	t.Parallel()
 	var walk func(*cobra.Command)
@@ -114,7 +113,7 @@ func TestReflow(t *testing.T) {
 	}
 }
 
-// Broken command lines are still those of a shell.
+// Wrapped command lines remain valid shell.
 func TestReflowCommands(t *testing.T) {
 	t.Parallel()
 	got := reflowCommands("  fetch 'a b c' --load\n  run --home x \\\n    --api y", 20)

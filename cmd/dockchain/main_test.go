@@ -45,8 +45,8 @@ func TestExitCodes(t *testing.T) {
 	}
 }
 
-// Every sentinel that a person can meet has a next step. The exchange's are read
-// out of its source, so that a new one cannot be forgotten.
+// Every user-facing sentinel error has a hint. The node's sentinels are read from its source, so that new ones are
+// covered.
 func TestEverySentinelHasAHint(t *testing.T) {
 	t.Parallel()
 	known := map[string]error{

@@ -27,8 +27,7 @@ var (
 	subcommand = regexp.MustCompile(`^[a-z][a-z-]*$`)
 )
 
-// TestManual reads the pages as their readers do: links lead somewhere, and the
-// program has every command and flag that is shown.
+// TestManual checks that links in the docs resolve, and that every command and flag shown exists.
 func TestManual(t *testing.T) {
 	t.Parallel()
 	pages, err := filepath.Glob("../../docs/*.md")
@@ -46,7 +45,7 @@ func TestManual(t *testing.T) {
 	}
 }
 
-// TestManualFaults shows that the checks of TestManual find what they are for.
+// TestManualFaults checks that TestManual's checks detect broken input.
 func TestManualFaults(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct{ text, want string }{

@@ -135,7 +135,7 @@ func fileTables() []fileTable {
 	}
 }
 
-// The example of the manual is what dockchain run accepts.
+// dockchain run accepts the manual's example configuration.
 func TestExampleConfiguration(t *testing.T) {
 	t.Parallel()
 	g, o, err := resolved(t, nil, "--config", exampleConfig, "--home", filepath.Join(t.TempDir(), "home"))
@@ -150,7 +150,7 @@ func TestExampleConfiguration(t *testing.T) {
 	}
 }
 
-// The page has every key of the file, with its meaning and how a value looks.
+// configuration.md documents every key with a description and a sample value.
 func TestEveryKeyIsExplained(t *testing.T) {
 	t.Parallel()
 	told := map[string]bool{}

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// The pages of the manual that this program writes say what it does now.
+// The generated pages in docs/ are up to date.
 func TestPages(t *testing.T) {
 	t.Parallel()
 	for name, write := range map[string]func(*testing.T) string{

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// The commands that the node's page tells people to run are there.
+// The commands that the web UI suggests exist.
 func TestPagesOfTheNode(t *testing.T) {
 	t.Parallel()
 	modules, err := filepath.Glob("../../node/web/page/*.js")

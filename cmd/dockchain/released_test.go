@@ -154,8 +154,7 @@ func addFreshOutput(t *testing.T, documents map[string][]byte, paths *strings.Re
 	run("stop") // with a running node it would wait for the end of this process
 }
 
-// What -o json prints has every field that it had, with the same type: of answers with
-// everything in them, and of those that a node gives.
+// -o json keeps every released field and its type, both for fully populated values and for a real node's responses.
 func TestReleasedOutput(t *testing.T) {
 	t.Parallel()
 	documents := map[string][]byte{}

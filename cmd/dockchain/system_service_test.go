@@ -16,8 +16,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// TestServiceIsAsked: commands ask the service where their user has no data, and nobody
-// named a data directory.
+// Commands use the system service if the user has no data directory and names none.
 func TestServiceIsAsked(t *testing.T) {
 	t.Setenv("HOME", "") // the home of whoever runs the test may have data
 	dir := t.TempDir()
@@ -58,8 +57,7 @@ func TestServiceIsAsked(t *testing.T) {
 	}
 }
 
-// TestSystemdIsTold: that the node serves, and that it ends; and by the exit code, whether
-// to start it again.
+// The node notifies systemd of readiness and shutdown, and its exit code indicates whether a restart would help.
 func TestSystemdIsTold(t *testing.T) {
 	t.Parallel()
 	for _, abstract := range []bool{false, true} {
@@ -135,8 +133,8 @@ func TestSystemdIsTold(t *testing.T) {
 	}
 }
 
-// Beside the service's node a second one begins only where somebody names its data directory, and who
-// has one that does not run hears of the service.
+// While the service runs, a second node needs an explicit data directory. A user whose own node is stopped gets a hint
+// about the service.
 func TestBesideTheService(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// TestBadDays demands that a script runs every command that people read on the page for
-// bad days: there nobody should be the first to try one.
+// TestBackupDocCommandsAreTested checks that a script runs every command in docs/backups.md, so that nobody is the
+// first to try one in an emergency.
 func TestBadDays(t *testing.T) {
 	t.Parallel()
 	const scripts = "testdata/script/"

@@ -98,7 +98,7 @@ func TestBars(t *testing.T) {
 	}
 }
 
-// An image has one line, whatever its layers do.
+// All layers of an image share one progress bar.
 func TestImageBar(t *testing.T) {
 	t.Parallel()
 	var out syncedBuilder

@@ -138,7 +138,7 @@ func tooWide(shown string, width int) (lines []string) {
 	return lines
 }
 
-// The same of answers with everything in them.
+// Views of fully populated responses fit the terminal width.
 func TestViewsFitTerminals(t *testing.T) {
 	t.Parallel()
 	for _, width := range []int{60, 80, 200} {
@@ -165,7 +165,7 @@ func TestViewsFitTerminals(t *testing.T) {
 	}
 }
 
-// What a pipe gets from the data of a release is what the released program wrote.
+// Piped output for a released version's data matches that version's output.
 func TestPipesGetWhatTheyGot(t *testing.T) {
 	t.Parallel()
 	all, err := txtar.ParseFile("testdata/pipes.txtar")

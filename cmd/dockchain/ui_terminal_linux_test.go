@@ -222,7 +222,7 @@ func slowEngine(t *testing.T, archive string, packing time.Duration) (host strin
 	return "tcp://" + s.Listener.Addr().String()
 }
 
-// What the first minutes look like, on two machines.
+// Checks the terminal output of a new user's first commands, with two nodes.
 func TestFirstMinutes(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -277,8 +277,8 @@ func TestFirstMinutes(t *testing.T) {
 	want("a link that nobody has", b.sees(t, 80, "fetch", unknown, "--timeout", "3s"), `nobody has it yet; asking 1 peer for \d s more`)
 }
 
-// The first publish asks in one line, with the size where that is known, and takes a no. The node
-// is in the public network's name alone: it listens on loopback, and looks for nobody.
+// The first publish prompts in one line, with the size if known, and can be declined. The test node only uses the
+// public network's name: it listens on loopback, with peer discovery off.
 func TestFirstPublishAsks(t *testing.T) {
 	t.Parallel()
 	s := newSeat(t, publicNetwork, "DOCKER_HOST="+slowEngine(t, "/nowhere", 0))

@@ -220,7 +220,7 @@ func TestGolden(t *testing.T) {
 	}
 }
 
-// help output tells every field of every golden document.
+// "dockchain help output" lists every field of every golden JSON document.
 func TestOutputTopicIsComplete(t *testing.T) {
 	t.Parallel()
 	sections := map[string]string{}
@@ -323,7 +323,7 @@ dockchain: hint: look for it with dockchain search; dockchain peers lists connec
 	}
 }
 
-// Escaping keeps JSON the same to a program, but for broken UTF-8.
+// Escaping does not change the decoded JSON, except for invalid UTF-8.
 func TestJSONSurvivesEscaping(t *testing.T) {
 	t.Parallel()
 	want := "a\x1b\x7f\u009b\u202e\u2028\U000e0001é漢🙂<&>\n"

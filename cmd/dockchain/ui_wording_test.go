@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// A terminal has plainer words than the tables of released versions, which TestGolden keeps.
+// Terminal output uses plainer wording than piped output, which TestGolden pins.
 func TestPlainWords(t *testing.T) {
 	t.Parallel()
 	u := newUI(nil, nil)

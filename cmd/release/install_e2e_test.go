@@ -23,13 +23,12 @@ import (
 	"github.com/dockchains/dockchain/internal/testenv"
 )
 
-// TestGoInstall does what the first line of the README says, with a module proxy of
-// files: this tree is there as a release, and the stand-in for go-utp in its place, since
-// the archive of go-utp cannot be downloaded through the proxy. The module cache is the
-// test's own, so that the stand-in stays nowhere.
+// TestGoInstall runs the README's go install command against a file-based module proxy. The proxy has this tree as a
+// release, and a stand-in for go-utp, whose archive cannot be downloaded through the proxy. A private module cache
+// keeps the stand-in from leaking.
 //
-// By default go install only prints its plan (-n), which names the packages and modules of the program. Other tests
-// compile all of them. With DOCKCHAIN_NIGHTLY=1 it builds the program.
+// By default go install only prints its plan (-n), which lists the packages and modules; other tests compile them.
+// With DOCKCHAIN_NIGHTLY=1 it builds the program.
 func TestGoInstall(t *testing.T) {
 	if testing.Short() {
 		return // it is the same program whoever starts the compiler

@@ -16,9 +16,8 @@ import (
 	"github.com/dockchains/dockchain/internal/testenv"
 )
 
-// TestPlatforms checks the types of the program for platforms that have a download, as
-// the compiler would, but without making code. Libraries are checked too: a new version of one may
-// forget a platform. It always checks linux-arm, which has 32 bits, and with DOCKCHAIN_NIGHTLY=1 all of them.
+// TestPlatforms type-checks the program for release platforms, including its dependencies, since an update may drop a
+// platform. It always checks 32-bit linux-arm, and with DOCKCHAIN_NIGHTLY=1 all platforms.
 func TestPlatforms(t *testing.T) {
 	if testing.Short() {
 		return // the race detector finds nothing in it

@@ -26,7 +26,7 @@ man) mkdir -p "$2/man1" && echo .TH DOCKCHAIN 1 > "$2/man1/dockchain.1" ;;
 esac
 `
 
-// Each file has what it should have, and the same bytes the second time, elsewhere.
+// Each artifact has the expected contents, and is identical when rebuilt in another directory.
 func TestRelease(t *testing.T) {
 	t.Parallel()
 	var first map[string][]byte

@@ -12,7 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// The advice is for what is wrong: who has no inodes left gains nothing by chown.
+// The suggested fix matches the cause: for example, no chown if the disk is out of inodes.
 func TestAdviceWhereNothingCanBeWritten(t *testing.T) {
 	t.Parallel()
 	for err, advice := range map[syscall.Errno]string{
@@ -25,7 +25,7 @@ func TestAdviceWhereNothingCanBeWritten(t *testing.T) {
 	}
 }
 
-// A file that was written while the clock was ahead is no fault of a clock that is right by now.
+// A file dated in the future is not a failure if peers confirm that the clock is now correct.
 func TestFileOfAClockThatWasAhead(t *testing.T) {
 	t.Parallel()
 	for _, peers := range []int{0, 3} {

@@ -286,7 +286,7 @@ func faults() map[string]fault {
 	}
 }
 
-// Each fault is told, with a way to mend it, and by its own check.
+// Each fault is reported by the right check, with a cause and a fix.
 func TestFaults(t *testing.T) {
 	t.Parallel()
 	for name, f := range faults() {
@@ -307,7 +307,7 @@ func TestFaults(t *testing.T) {
 	}
 }
 
-// A Docker that asks the node's registry for all registries needs no mirror of docker.io.
+// A Docker configured through hosts.toml does not need the docker.io mirror.
 func TestDockerAsksByHosts(t *testing.T) {
 	t.Parallel()
 	p, n := well(t)
@@ -321,7 +321,7 @@ func TestDockerAsksByHosts(t *testing.T) {
 	}
 }
 
-// A registry that listens everywhere is asked by a name that is its own.
+// A registry on a wildcard address is probed with a Host header that it accepts.
 func TestRegistryEverywhere(t *testing.T) {
 	t.Parallel()
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -339,7 +339,7 @@ func TestRegistryEverywhere(t *testing.T) {
 	}
 }
 
-// A port that is taken is told with who has it.
+// A busy port is reported with the process that owns it.
 func TestHolder(t *testing.T) {
 	t.Parallel()
 	ln, err := net.Listen("tcp", "127.0.0.1:0")

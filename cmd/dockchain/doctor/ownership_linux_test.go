@@ -8,7 +8,7 @@ import (
 	"github.com/dockchains/dockchain/internal/testenv"
 )
 
-// What a node left that somebody ran with sudo is found wherever it is.
+// Files left by a node run with sudo are detected anywhere in the data directory.
 func TestNotYours(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()

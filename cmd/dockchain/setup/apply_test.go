@@ -8,7 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// What was written before an error is taken back, and the setup before goes on to hold.
+// A write error rolls back the files already written, and keeps the previous setup in effect.
 func TestErrorInTheMiddle(t *testing.T) {
 	t.Parallel()
 	for _, again := range []bool{false, true} {
@@ -37,7 +37,7 @@ func TestErrorInTheMiddle(t *testing.T) {
 	}
 }
 
-// A second setup that is cut off after any of its steps is undone with the first.
+// If a second setup is interrupted after any step, undo reverts both setups.
 func TestUndoOfHalfASecond(t *testing.T) {
 	t.Parallel()
 	for client, file := range map[string]string{"docker": daemonJSON, "containerd": mainConfig} {

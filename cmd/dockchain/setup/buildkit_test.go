@@ -10,7 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// Builders ask the node first, and whom they asked before after that; undone, the file is as it was.
+// The node becomes BuildKit's first mirror, before the existing ones. Undo restores the file.
 func TestBuildkit(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
@@ -65,7 +65,7 @@ func TestBuildkitRefuses(t *testing.T) {
 	}
 }
 
-// A node on another machine speaks plain HTTP to those that it serves.
+// A remote node that runs with --serve is configured with plain HTTP.
 func TestNodeElsewhere(t *testing.T) {
 	t.Parallel()
 	root := lay(t, nil)

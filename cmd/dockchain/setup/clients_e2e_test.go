@@ -13,7 +13,7 @@ import (
 	"github.com/dockchains/dockchain/internal/testenv/sandbox"
 )
 
-// containerd itself reads what is written, however the file looked.
+// The real containerd accepts the edited file, whatever its original layout.
 func TestContainerdReadsIt(t *testing.T) {
 	t.Parallel()
 	if !sandbox.Enter(t) {

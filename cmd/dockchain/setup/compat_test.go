@@ -7,7 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// What earlier releases wrote is undone, below a relative root too, which they could not.
+// Setups by earlier releases can be undone, including those with a relative root, which these releases could not undo.
 func TestUndoOfEarlierReleases(t *testing.T) {
 	t.Parallel()
 	const dir = "etc/dockchain/setup/"

@@ -17,8 +17,7 @@ const (
 	v3         = `plugins.'io.containerd.cri.v1.images'`
 )
 
-// The setting gets into config.toml however that is written, and out again after others
-// have edited the file.
+// config_path can be added to any layout of config.toml, and removed after later edits.
 func TestConfigPathFits(t *testing.T) {
 	t.Parallel()
 	for name, text := range map[string]string{
@@ -103,7 +102,7 @@ func TestImports(t *testing.T) {
 	}
 }
 
-// What containerd's plugin would not load with is not written, nor anything else.
+// Nothing is written if the change would keep the CRI plugin from loading.
 func TestContainerdWouldFail(t *testing.T) {
 	t.Parallel()
 	for name, text := range map[string]string{
@@ -148,8 +147,8 @@ func TestContainerdWithItsOwnFile(t *testing.T) {
 	}
 }
 
-// containerd 2.1.0 to 2.3.4 reads no hosts.toml where config_path names several folders. One is
-// written, what the others say for a registry goes on to hold, and all comes back.
+// containerd 2.1.0 to 2.3.4 ignores hosts.toml if config_path lists several directories. Setup keeps one and migrates
+// the others' settings; undo restores everything.
 func TestSeveralFolders(t *testing.T) {
 	t.Parallel()
 	const both = "'/etc/containerd/certs.d:/etc/docker/certs.d'"

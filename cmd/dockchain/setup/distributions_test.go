@@ -10,7 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// k3s asks the node first, and then whom it asked before.
+// The node becomes the first k3s endpoint, before the existing ones.
 func TestRegistriesYAML(t *testing.T) {
 	t.Parallel()
 	const file, ours = "etc/rancher/k3s/registries.yaml", "http://127.0.0.1:5000"
@@ -74,7 +74,7 @@ func TestRegistriesYAML(t *testing.T) {
 	}
 }
 
-// Lines end as YAML has it, whatever editors and converters did to a file.
+// registries.yaml is edited correctly with every line ending that YAML allows.
 func TestRegistriesYAMLAsSaved(t *testing.T) {
 	t.Parallel()
 	const ours = "http://127.0.0.1:5000"

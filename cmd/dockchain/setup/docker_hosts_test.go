@@ -19,8 +19,8 @@ const (
 	dockerQuay     = "etc/docker/certs.d/quay.io/hosts.toml"
 )
 
-// A Docker with containerd's store asks the node for all registries, and goes on to ask whom it
-// asked: its settings do not count for a registry whose hosts.toml has a mirror.
+// With the containerd image store, Docker uses the node for all registries. Its existing mirrors are copied into
+// hosts.toml, which overrides daemon.json.
 func TestDockerForAllRegistries(t *testing.T) {
 	t.Parallel()
 	const ours = "http://127.0.0.1:5000"
@@ -97,7 +97,7 @@ func TestDockerForAllRegistries(t *testing.T) {
 	}
 }
 
-// Who changes the store sets up again: what counted for the other one goes.
+// Repeating the setup after switching image stores removes the old store's settings.
 func TestDockerChangesItsStore(t *testing.T) {
 	t.Parallel()
 	root := lay(t, map[string]string{daemonJSON: "{}"})
@@ -118,8 +118,7 @@ func TestDockerChangesItsStore(t *testing.T) {
 	}
 }
 
-// With --strict nothing but the node is asked, pushes go where they went, and undone is what
-// was there.
+// With --strict the node is the only source, pushes keep their destination, and undo restores the files.
 func TestDockerStrict(t *testing.T) {
 	t.Parallel()
 	root := lay(t, map[string]string{
@@ -164,7 +163,7 @@ func TestDockerStrict(t *testing.T) {
 	}
 }
 
-// Where the Engine does not answer, its settings and its disk tell which store it will have.
+// For a stopped Engine, the image store is predicted from its settings and data root.
 func TestStoreOfDocker(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -195,7 +194,7 @@ func TestStoreOfDocker(t *testing.T) {
 	}
 }
 
-// An Engine that answers knows best.
+// The store reported by a running Engine overrides the prediction.
 func TestEngineTellsItsStore(t *testing.T) {
 	t.Parallel()
 	socket := filepath.Join(t.TempDir(), "docker.sock")

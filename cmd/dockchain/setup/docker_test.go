@@ -11,7 +11,7 @@ import (
 
 const daemonJSON = "etc/docker/daemon.json"
 
-// dockerd does not start with a setting that is a flag too, wherever the flag is from.
+// Conflicts between daemon.json and dockerd's flags are detected for every source of flags.
 func TestFlagsOfDockerd(t *testing.T) {
 	t.Parallel()
 	const exec = "[Service]\nExecStart=/usr/bin/dockerd -H fd:// "
@@ -47,7 +47,7 @@ func TestFlagsOfDockerd(t *testing.T) {
 	}
 }
 
-// The files of other installations are changed where these read them.
+// Setup edits the right files for non-default Docker installations.
 func TestWhereDockerReads(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {

@@ -14,7 +14,7 @@ func around(home string) Surroundings {
 	return Surroundings{UID: 1000, User: User{Home: home, Config: filepath.Join(home, ".config")}, Runtime: "/run/user/1000"}
 }
 
-// The Engine that docker uses decides whose daemon.json is written, if any here.
+// The Engine that the docker CLI uses determines which daemon.json is written, if any.
 func TestEngineOfDocker(t *testing.T) {
 	t.Parallel()
 	for host, want := range map[string]string{
@@ -48,7 +48,7 @@ func TestEngineOfDocker(t *testing.T) {
 	}
 }
 
-// On a Mac and in WSL the usual socket is a link to that of a virtual machine.
+// On macOS and WSL, the default socket is a symlink to a VM's socket.
 func TestUsualSocketOfDesktop(t *testing.T) {
 	t.Parallel()
 	home := lay(t, map[string]string{".orbstack/run/docker.sock": ""})
@@ -63,8 +63,7 @@ func TestUsualSocketOfDesktop(t *testing.T) {
 	}
 }
 
-// Who runs clients without root has them read files of their own, and undoes that
-// without root.
+// Rootless clients are set up in per-user files, and undo needs no root.
 func TestOwnFiles(t *testing.T) {
 	t.Parallel()
 	for client, files := range map[string][]string{

@@ -9,8 +9,7 @@ import (
 	"testing"
 )
 
-// Whatever daemon.json says, it says the same with the mirror in it, and is what it
-// was once that is taken out.
+// Adding the mirror preserves all other settings of daemon.json, and removing it restores the file.
 func FuzzDaemonJSON(f *testing.F) {
 	for _, c := range found["docker"] {
 		f.Add([]byte(c["etc/docker/daemon.json"]))
@@ -46,7 +45,7 @@ func FuzzDaemonJSON(f *testing.F) {
 	})
 }
 
-// Whatever a TOML file says, it still says with a block of ours in it.
+// Inserting a marked block preserves all settings of a TOML file.
 func FuzzTOML(f *testing.F) {
 	for _, client := range []string{"containerd", "podman"} {
 		for _, files := range found[client] {
@@ -88,8 +87,7 @@ func FuzzRecord(f *testing.F) {
 	})
 }
 
-// Whatever registries.yaml says, the node comes before the endpoints that it has, and
-// nothing else changes.
+// The node becomes the first endpoint in any registries.yaml, and nothing else changes.
 func FuzzRegistriesYAML(f *testing.F) {
 	f.Add([]byte("mirrors:\n  docker.io:\n    endpoint:\n      - https://m.example\n"))
 	f.Add([]byte("# a\r\r\nmirrors:\r\r\n  docker.io:\r\r\n    endpoint:\r\r\n      - https://m.example\r\r\n"))
@@ -109,8 +107,7 @@ func FuzzRegistriesYAML(f *testing.F) {
 	})
 }
 
-// Whatever policy.json says, nothing comes past the node afterwards, and it is what it was
-// once ours is taken out.
+// After the edit, policy.json lets nothing bypass the node. Removing the edit restores it.
 func FuzzPolicy(f *testing.F) {
 	for _, text := range policies {
 		f.Add([]byte(text))

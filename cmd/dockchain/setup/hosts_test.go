@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// What held for a registry goes on to hold, with the node asked first.
+// A registry's existing settings stay in effect after the node is added as first host.
 func TestHostsGoOn(t *testing.T) {
 	t.Parallel()
 	const certs, ours = "etc/containerd/certs.d/", "http://127.0.0.1:5000"

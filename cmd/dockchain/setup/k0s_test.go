@@ -8,7 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// k0s gets a file of its configuration's version, or is asked where it reads already.
+// k0s gets a drop-in with the matching version, unless it already has a config_path.
 func TestK0s(t *testing.T) {
 	t.Parallel()
 	const managed = k0sManagedMarker + "\n# placeholder\n"

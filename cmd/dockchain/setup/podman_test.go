@@ -8,7 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// A registry that others have settings for keeps them: ours would take their place.
+// Registries with existing podman settings are skipped, because the drop-in would replace them.
 func TestPodmanKeepsSettings(t *testing.T) {
 	t.Parallel()
 	for name, text := range map[string]string{
@@ -30,8 +30,8 @@ func TestPodmanKeepsSettings(t *testing.T) {
 	}
 }
 
-// Podman 6 reads a user's files where XDG_CONFIG_HOME says, earlier ones in ~/.config: both get
-// the same, and what distributions ship is heeded.
+// Per-user files are written for both Podman 6 (XDG_CONFIG_HOME) and earlier versions (~/.config), and distribution
+// defaults are respected.
 func TestPodmanOfAllVersions(t *testing.T) {
 	t.Parallel()
 	root := lay(t, map[string]string{

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// A setup is undone without its record too, as far as the files tell.
+// Without its undo record, a setup is reverted using the markers in the files.
 func TestUndoWithoutRecord(t *testing.T) {
 	t.Parallel()
 	for client, files := range map[string]map[string]string{
@@ -39,7 +39,7 @@ func TestUndoWithoutRecord(t *testing.T) {
 	}
 }
 
-// Programs that write config.toml anew keep its settings and drop its comments.
+// Undo works after another tool has rewritten config.toml without comments.
 func TestUndoWithoutComments(t *testing.T) {
 	t.Parallel()
 	root := lay(t, map[string]string{mainConfig: "version = 2\n[" + v2 + ".registry]\nconfig_path = ''\n"})

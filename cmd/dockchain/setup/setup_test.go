@@ -114,8 +114,7 @@ var found = map[string][]map[string]string{
 	},
 }
 
-// Whatever was there is there again, byte for byte, and setting up twice is setting
-// up once.
+// Undo restores every file byte for byte, and setup is idempotent.
 func TestUndoLeavesWhatWasThere(t *testing.T) {
 	t.Parallel()
 	for client, cases := range found {
@@ -146,7 +145,7 @@ func TestUndoLeavesWhatWasThere(t *testing.T) {
 	}
 }
 
-// What somebody writes into the files afterwards stays.
+// Undo preserves edits made after the setup.
 func TestUndoAfterEdits(t *testing.T) {
 	t.Parallel()
 	const cri = "etc/containerd/config.toml"
@@ -220,7 +219,7 @@ func TestUnreadableFilesAreLeftAlone(t *testing.T) {
 	}
 }
 
-// Files that Windows saved are read, and come back as they were.
+// Files saved by Windows editors can be edited, and undo restores them exactly.
 func TestFilesOfWindows(t *testing.T) {
 	t.Parallel()
 	const mark = "\ufeff"
@@ -254,7 +253,7 @@ func TestFilesOfWindows(t *testing.T) {
 	}
 }
 
-// Other choices take the place of the ones before.
+// A setup with different options replaces the previous one.
 func TestSettingUpAnew(t *testing.T) {
 	t.Parallel()
 	root := lay(t, nil)
@@ -328,7 +327,7 @@ func TestLinksAndModesStay(t *testing.T) {
 	}
 }
 
-// A link that leads to no file yet stays one too.
+// A dangling symlink stays a symlink.
 func TestLinkToNothing(t *testing.T) {
 	t.Parallel()
 	root := lay(t, map[string]string{"shared/x": "", "etc/docker/x": ""})

@@ -25,8 +25,7 @@ var policies = []string{
 	"{\r\n\t\"default\": [{\"type\": \"insecureAcceptAnything\"}],\r\n\t\"transports\": {}\r\n}",
 }
 
-// From a plain setup to a strict one and back: each is as if there had been no other, and
-// undone is what was there, byte for byte.
+// Switching between plain and strict setups leaves no residue, and undo restores the files byte for byte.
 func TestStrictAndBack(t *testing.T) {
 	t.Parallel()
 	cases := map[string][]map[string]string{"containerd": found["containerd"], "podman": found["podman"]}
@@ -67,7 +66,7 @@ func TestStrictAndBack(t *testing.T) {
 	}
 }
 
-// What others write meanwhile stays, and what was set aside counts again.
+// Undo of a strict setup keeps later edits, and restores the commented-out lines.
 func TestStrictUndoneAfterEdits(t *testing.T) {
 	t.Parallel()
 	const hosts, pol = "etc/containerd/certs.d/quay.io/hosts.toml", "etc/containers/policy.json"
@@ -90,7 +89,7 @@ func TestStrictUndoneAfterEdits(t *testing.T) {
 	}
 }
 
-// A folder for a registry would hide _default, so none is left without the node.
+// Every per-registry directory gets a strict hosts.toml, because it would shadow _default.
 func TestStrictLeavesNoFolder(t *testing.T) {
 	t.Parallel()
 	root := lay(t, map[string]string{"etc/containerd/certs.d/registry.lan/ca.crt": "x"})
@@ -116,7 +115,7 @@ func TestStrictLeavesNoFolder(t *testing.T) {
 	}
 }
 
-// What podman would get from elsewhere is refused.
+// policy.json rejects images that would bypass the node.
 func TestStrictPolicy(t *testing.T) {
 	t.Parallel()
 	root := lay(t, map[string]string{
@@ -156,7 +155,7 @@ func TestStrictPolicy(t *testing.T) {
 	}
 }
 
-// What a distribution's policy asks of images is asked further on, where the machine has none.
+// Without a policy in /etc, the requirements of the distribution's policy are kept.
 func TestStrictKeepsShippedPolicy(t *testing.T) {
 	t.Parallel()
 	root := lay(t, map[string]string{"usr/share/containers/policy.json": `{"default":[{"type":"insecureAcceptAnything"}],"transports":{"docker":{"quay.io":[{"type":"signedBy","keyType":"GPGKeys","keyPath":"/k"}],"docker.io":[{"type":"reject"}]}}}`})
@@ -176,7 +175,7 @@ func TestStrictKeepsShippedPolicy(t *testing.T) {
 	}
 }
 
-// A user without a policy gets the machine's, with what is asked there.
+// A new per-user policy inherits the system-wide requirements.
 func TestStrictForUser(t *testing.T) {
 	t.Parallel()
 	root := lay(t, map[string]string{"etc/containers/policy.json": policies[1], "home/x": ""})

@@ -21,7 +21,7 @@ func program(t *testing.T, word string) func(string) (string, error) {
 	return func(string) (string, error) { return path, nil }
 }
 
-// What the client's program does not take is not written, nor anything else.
+// Nothing is written if the client's own program rejects a file.
 func TestProgramSaysNo(t *testing.T) {
 	t.Parallel()
 	for client, file := range map[string]string{"docker": daemonJSON, "containerd": mainConfig} {

@@ -48,8 +48,7 @@ func await(t *testing.T, path string, want bool) {
 	}
 }
 
-// hosts.toml lead to the node while it answers, and are as they were else. What counts only
-// after containerd was started again stays.
+// hosts.toml files point to the node only while it responds. Settings that need a containerd restart stay in place.
 func TestWatch(t *testing.T) {
 	t.Parallel()
 	for name, files := range map[string]map[string]string{
@@ -119,8 +118,7 @@ func nobodysAddress() string {
 	return strings.TrimPrefix(node.URL, "http://")
 }
 
-// Whoever comes after a Watcher that was killed takes out what that one wrote, also without
-// its record, and nothing else.
+// A new Watcher removes exactly what a killed Watcher left, even without its undo record.
 func TestWatchAfterAKill(t *testing.T) {
 	t.Parallel()
 	own := "server = \"https://quay.io\"\n"
@@ -157,7 +155,7 @@ func TestWatchStrict(t *testing.T) {
 	await(t, all, true)
 }
 
-// Who cannot write the files is told so, and not left waiting.
+// A Watcher without write permission fails instead of retrying.
 func TestWatchWithoutRights(t *testing.T) {
 	t.Parallel()
 	node := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))

@@ -36,7 +36,7 @@ func written(t *testing.T, dir string, content string) v1.Hash {
 	return digest
 }
 
-// TestSameBytes: who has the source can tell whether an image is made of it.
+// The image is reproducible, so that anyone can verify it against the source.
 func TestSameBytes(t *testing.T) {
 	t.Parallel()
 	one, two := t.TempDir(), filepath.Join(t.TempDir(), "new")

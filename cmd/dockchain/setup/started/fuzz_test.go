@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// A command line is read from units and files of settings without a way to fail.
+// Parsing flags from units and environment files never panics.
 func FuzzFlags(f *testing.F) {
 	f.Add([]byte("[Service]\nExecStart=/usr/bin/dockerd -H fd:// '--registry-mirror=x y' $OPTIONS\n"))
 	f.Fuzz(func(t *testing.T, text []byte) {

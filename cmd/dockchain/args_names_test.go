@@ -38,7 +38,7 @@ func TestShortNames(t *testing.T) {
 }
 
 // Every command in nameArgs exists, and abbreviated ids are valid input.
-func TestTakeShortNames(t *testing.T) {
+func TestAcceptShortNames(t *testing.T) {
 	t.Parallel()
 	newRootCommand(&global{ui: &ui{}}) // panics for one that is not
 	const id = "bafkreihdwdcefgh4dqkjv67uzcmw7ojee6xedzdetojuzjevtenxquvyku"

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestNameAfter(t *testing.T) {
+func TestRefFromSource(t *testing.T) {
 	t.Parallel()
 	for source, want := range map[string]string{
 		"debian:12":                                         "me/debian:12",
@@ -92,7 +92,7 @@ func TestCheckStream(t *testing.T) {
 }
 
 // If a missing image has the name of a local file, the error suggests that file.
-func TestFileCalledLikeAnImage(t *testing.T) {
+func TestFileHint(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := errors.Join(os.Mkdir("img", 0o700), os.WriteFile("img/app.zip", []byte("PK"), 0o600)); err != nil {
 		t.Fatal(err)

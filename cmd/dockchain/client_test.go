@@ -10,7 +10,7 @@ import (
 )
 
 // A command waits for another that has the data directory open.
-func TestCommandsTakeTurns(t *testing.T) {
+func TestCommandsWaitForLock(t *testing.T) {
 	t.Parallel()
 	cfg := node.DefaultConfig()
 	cfg.Home = t.TempDir()

@@ -157,7 +157,7 @@ func TestBackupWithoutNode(t *testing.T) {
 // usersWork is what the program has before TestMain takes less.
 var usersWork = scryptWorkFactor
 
-func TestBackupsAreHardToOpen(t *testing.T) {
+func TestBackupWorkFactor(t *testing.T) {
 	t.Parallel()
 	if usersWork < 18 {
 		t.Errorf("backups are sealed with work %d, want 18 at the least", usersWork)

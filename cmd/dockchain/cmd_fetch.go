@@ -89,9 +89,9 @@ func runFetch(ctx context.Context, g *global, o fetchOptions, target string) err
 	}
 	var res api.Fetched
 	fetch := func(c *api.Client) (err error) {
-		asks, enough := peerSearchMessage(ctx, c, target, o.timeout)
-		defer enough()
-		show, stop := g.ui.progressWithWait(asks)
+		waiting, stopPolling := peerSearchMessage(ctx, c, target, o.timeout)
+		defer stopPolling()
+		show, stop := g.ui.progressWithWait(waiting)
 		defer stop()
 		res, err = c.Fetch(ctx, req, show)
 		return err
@@ -104,11 +104,11 @@ func runFetch(ctx context.Context, g *global, o fetchOptions, target string) err
 			return err
 		}
 		req.Target = target
-		told := !own && g.warnNoPeers(ctx, c, target)
+		warned := !own && g.warnNoPeers(ctx, c, target)
 		err := withFiles(ctx, c, req.Export, true, func(c *api.Client) error {
 			return withEngine(ctx, c, req.Load, fetch)
 		})
-		if err != nil && !told {
+		if err != nil && !warned {
 			err = g.wrapNoPeers(ctx, c, target, err)
 		}
 		if err != nil {

@@ -36,7 +36,7 @@ func TestLacksNode(t *testing.T) {
 	}
 }
 
-func TestOnFreePorts(t *testing.T) {
+func TestWithFreePorts(t *testing.T) {
 	t.Parallel()
 	cfg := withFreePorts(node.Config{
 		Peer:       []string{"/ip4/0.0.0.0/tcp/4747", "/ip6/::/udp/4747/quic-v1"},

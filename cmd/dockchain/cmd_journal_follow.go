@@ -38,7 +38,7 @@ const (
 	reconnectInterval = 500 * time.Millisecond
 	// shutdownPolls is the number of reconnectIntervals for which a node that is shutting down may still respond after
 	// it aborted a request.
-	shutdownTimeout = 4
+	shutdownPolls = 4
 )
 
 // retryAfterRestart calls ask. If ask fails because the node is restarting, it waits for the node and retries.
@@ -59,7 +59,7 @@ func (g *global) retryAfterRestart(ctx context.Context, c *api.Client, ask func(
 				unnoticed = false
 				break
 			}
-			if gone == nil && n == shutdownTimeout {
+			if gone == nil && n == shutdownPolls {
 				// The node never appeared to be down, but a restart can fit between two polls. Retry once after an
 				// EOF.
 				if unnoticed || !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {

@@ -11,7 +11,7 @@ import (
 
 // A lost journal is an error for a week after it was noticed and after witnesses last saw it. The local time alone
 // could be forged.
-func TestJudgeLostJournal(t *testing.T) {
+func TestLostJournalIsError(t *testing.T) {
 	t.Parallel()
 	now := time.Date(2026, 12, 21, 12, 0, 0, 0, time.UTC)
 	long := now.Add(-30 * 24 * time.Hour)

@@ -20,7 +20,7 @@ func loaded(t *testing.T, home string, env map[string]string, args ...string) (c
 	return code, out.String(), err.String()
 }
 
-func TestLoadOfWhatCannotBe(t *testing.T) {
+func TestLoadInvalidInput(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	for _, c := range []struct {

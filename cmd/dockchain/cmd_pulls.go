@@ -92,7 +92,7 @@ func followPulls(ctx context.Context, g *global, c *api.Client) error {
 	if len(latest) > 0 {
 		after = latest[0].ID
 	}
-	told := map[uint64]bool{}
+	printed := map[uint64]bool{}
 	tick := time.NewTicker(pullsPollInterval)
 	defer tick.Stop()
 	for {
@@ -103,14 +103,14 @@ func followPulls(ctx context.Context, g *global, c *api.Client) error {
 		slices.Reverse(list)
 		var ended []api.PullRecord
 		for _, r := range list {
-			if r.State != api.PullRunning && !told[r.ID] && g.ui.now().Sub(lastByteTime(r)) > time.Second {
-				told[r.ID] = true
+			if r.State != api.PullRunning && !printed[r.ID] && g.ui.now().Sub(lastByteTime(r)) > time.Second {
+				printed[r.ID] = true
 				ended = append(ended, r)
 			}
 		}
-		for len(list) > 0 && told[list[0].ID] { // advance the cursor past printed pulls
+		for len(list) > 0 && printed[list[0].ID] { // advance the cursor past printed pulls
 			after = list[0].ID
-			delete(told, after)
+			delete(printed, after)
 			list = list[1:]
 		}
 		if len(ended) > 0 {

@@ -68,11 +68,11 @@ func runQuickstart(ctx context.Context, g *global, o quickstartOptions) (err err
 		}
 		err = errors.Join(err, os.RemoveAll(base))
 	}()
-	story, cancel := context.WithTimeoutCause(ctx, quickstartTimeout, errors.New("quickstart took too long"))
+	demoCtx, cancel := context.WithTimeoutCause(ctx, quickstartTimeout, errors.New("quickstart took too long"))
 	defer cancel()
-	if err := q.run(story); err != nil {
-		if story.Err() != nil && ctx.Err() == nil {
-			err = errors.Join(context.Cause(story), err)
+	if err := q.run(demoCtx); err != nil {
+		if demoCtx.Err() != nil && ctx.Err() == nil {
+			err = errors.Join(context.Cause(demoCtx), err)
 		}
 		return err
 	}

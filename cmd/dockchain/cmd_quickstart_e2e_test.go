@@ -19,7 +19,7 @@ func TestQuickstartWithDocker(t *testing.T) {
 }
 
 // The image of a dynamically linked program contains its loader and all libraries.
-func TestSharedFiles(t *testing.T) {
+func TestSharedLibraries(t *testing.T) {
 	t.Parallel()
 	loader, libraries, err := sharedLibraries(testenv.Program(t, "dash"))
 	if err != nil {

@@ -28,7 +28,7 @@ const libraryDir = "/lib/dockchain"
 // buildLayout writes an OCI layout with one FROM scratch image that has program at /dockchain, and returns a
 // description of it. A dynamically linked program (as go run builds when it finds a C compiler) gets an extra layer
 // with its loader and libraries.
-func buildLayout(ctx context.Context, dir, program, version string) (told string, err error) {
+func buildLayout(ctx context.Context, dir, program, version string) (description string, err error) {
 	if err := os.MkdirAll(filepath.Join(dir, "blobs", "sha256"), 0o700); err != nil {
 		return "", err
 	}
@@ -38,14 +38,14 @@ func buildLayout(ctx context.Context, dir, program, version string) (told string
 		return "", fmt.Errorf("finding the libraries of %s: %w", program, err)
 	}
 	var env []string
-	told = "static binary, one layer"
+	description = "static binary, one layer"
 	if loader != "" {
 		files := map[string]string{strings.TrimPrefix(loader, "/"): loader}
 		for name, path := range libraries {
 			files[strings.TrimPrefix(libraryDir, "/")+"/"+name] = path
 		}
 		env = append(env, "LD_LIBRARY_PATH="+libraryDir)
-		told = fmt.Sprintf("binary and the %s it is linked with, two layers", plural(len(files), "shared file"))
+		description = fmt.Sprintf("binary and the %s it is linked with, two layers", plural(len(files), "shared file"))
 		if err := b.addLayer(ctx, files, "shared libraries"); err != nil {
 			return "", err
 		}
@@ -53,7 +53,7 @@ func buildLayout(ctx context.Context, dir, program, version string) (told string
 	if err := b.addLayer(ctx, map[string]string{"dockchain": program}, "dockchain "+version); err != nil {
 		return "", err
 	}
-	return told, b.finish(env, version)
+	return description, b.finish(env, version)
 }
 
 type layoutBuilder struct {

@@ -95,11 +95,11 @@ func (l *localNodes) homes() []string {
 }
 
 // poll evaluates a condition every 50 ms until it is true, it returns an error, or ctx ends.
-func poll(ctx context.Context, so func() (bool, error)) error {
+func poll(ctx context.Context, cond func() (bool, error)) error {
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
 	for {
-		if ok, err := so(); ok || err != nil {
+		if ok, err := cond(); ok || err != nil {
 			return err
 		}
 		select {

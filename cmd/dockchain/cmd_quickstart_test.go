@@ -46,7 +46,7 @@ func checkQuickstart(t *testing.T, docker bool) {
 	}
 }
 
-func TestScriptHasNoSharedFiles(t *testing.T) {
+func TestScriptHasNoSharedLibraries(t *testing.T) {
 	t.Parallel()
 	text := filepath.Join(t.TempDir(), "script")
 	writeFile(t, text, "#!/bin/sh\n")

@@ -283,8 +283,8 @@ func (o *runOptions) configure(g *global) error {
 
 // serveAndNotify runs n. Once the API responds, it reports readiness through readyFile, the ready pipe, systemd and
 // stdout.
-func serveAndNotify(told context.Context, g *global, n *node.Node, readyFile string, ready *os.File) error {
-	running, ended := context.WithCancel(told)
+func serveAndNotify(parent context.Context, g *global, n *node.Node, readyFile string, ready *os.File) error {
+	running, ended := context.WithCancel(parent)
 	tasks, ctx := errgroup.WithContext(running)
 	tasks.Go(func() error {
 		defer ended() // also unblocks the readiness wait below
@@ -292,7 +292,7 @@ func serveAndNotify(told context.Context, g *global, n *node.Node, readyFile str
 	})
 	tasks.Go(func() error {
 		if err := waitForSocket(ctx, n.Addresses().Socket); err != nil {
-			return told.Err()
+			return parent.Err()
 		}
 		if err := writeReadyFile(readyFile, n.Addresses()); err != nil {
 			return err

@@ -21,7 +21,7 @@ func TestRemoteAddress(t *testing.T) {
 }
 
 // Setup accepts a remote node only if it serves this machine.
-func TestAnswers(t *testing.T) {
+func TestProbeRemote(t *testing.T) {
 	t.Parallel()
 	says := func(status int, server string) http.Handler {
 		return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {

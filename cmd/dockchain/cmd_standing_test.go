@@ -23,7 +23,7 @@ func TestStandingColumn(t *testing.T) {
 }
 
 // An upstream repository has no author, so its standing lists each person's contribution instead.
-func TestStandingElsewhere(t *testing.T) {
+func TestUpstreamStanding(t *testing.T) {
 	t.Parallel()
 	s := api.Standings{Repositories: []api.RepositoryStanding{{Ref: "docker.io/library/postgres", Standing: api.Standing{Score: 33, People: 1, Said: []api.RanSaid{{Who: "ann", Weight: 1, Endorsed: true}}}}}}
 	v := authorStandingView(newUI(t.Output(), t.Output()), s, "postgres")
@@ -33,7 +33,7 @@ func TestStandingElsewhere(t *testing.T) {
 }
 
 // Usage reports for upstream images show the image name and no release entry.
-func TestReportedElsewhere(t *testing.T) {
+func TestUpstreamReports(t *testing.T) {
 	t.Parallel()
 	v := reportsView(api.Reports{Reports: []api.RanReport{{Repo: "docker.io/library/postgres", Days: 7}, {Author: "bafk", Repo: "nginx", Release: 3}}})
 	if v.rows[0][0] != "docker.io/library/postgres" || v.rows[0][2] != "-" || v.rows[1][0] != "bafk/nginx" || v.rows[1][2] != "entry 3" {

@@ -33,7 +33,7 @@ func TestRegistryTopic(t *testing.T) {
 	}
 }
 
-func TestDoorConfig(t *testing.T) {
+func TestRegistryConfig(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "c.toml")
 	writeFile(t, file, "[door]\nuploads = 3\nstall = \"5s\"\n[upstream]\ninsecure = [\"reg.example:5000\"]\nlogin = false\nfresh = \"-1s\"\n")

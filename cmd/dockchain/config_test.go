@@ -121,7 +121,7 @@ func TestBadConfiguration(t *testing.T) {
 }
 
 // Unambiguous variants of keys and values are accepted.
-func TestConfigurationAsMeant(t *testing.T) {
+func TestLenientConfiguration(t *testing.T) {
 	t.Parallel()
 	upload := func(o *runOptions) any { return o.node.Bandwidth.Limits.Upload }
 	quota := func(o *runOptions) any { return o.node.Storage.Quota }

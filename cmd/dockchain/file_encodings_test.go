@@ -52,7 +52,7 @@ func inUTF16(s string, order binary.AppendByteOrder) string {
 
 // User-supplied files are read the same way regardless of the editor's encoding and line endings. Add a row for each
 // new kind of file.
-func TestFilesAsSaved(t *testing.T) {
+func TestFileEncodings(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	cert, key := certificateOf(t)

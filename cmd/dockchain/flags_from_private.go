@@ -25,7 +25,7 @@ func (v *fromPrivateFlag) addTo(f *pflag.FlagSet) {
 func (*fromPrivateFlag) Type() string { return "bool" }
 
 // selfNormalizing keeps normalizeFlags from parsing the value as a boolean.
-func (*fromPrivateFlag) asMeant() {}
+func (*fromPrivateFlag) selfNormalizing() {}
 
 func (v *fromPrivateFlag) String() string { return strings.Join(v.layers, ",") }
 

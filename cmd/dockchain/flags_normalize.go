@@ -24,7 +24,7 @@ func normalizeFlags(cmd *cobra.Command) {
 	for _, flags := range []*pflag.FlagSet{cmd.PersistentFlags(), cmd.Flags()} {
 		flags.VisitAll(func(f *pflag.Flag) {
 			read := normalizerFor(f)
-			if _, done := f.Value.(interface{ asMeant() }); done || read == nil {
+			if _, done := f.Value.(interface{ selfNormalizing() }); done || read == nil {
 				return
 			}
 			if list, ok := f.Value.(listValue); ok {
@@ -147,7 +147,7 @@ type normalizedValue struct {
 	normalize normalizer
 }
 
-func (*normalizedValue) asMeant() {}
+func (*normalizedValue) selfNormalizing() {}
 
 func (v *normalizedValue) Set(s string) error {
 	all, err := v.normalize(s)
@@ -171,7 +171,7 @@ type normalizedList struct {
 	normalize normalizer
 }
 
-func (*normalizedList) asMeant() {}
+func (*normalizedList) selfNormalizing() {}
 
 func (v *normalizedList) Set(s string) error {
 	all, err := v.normalize(s)

@@ -8,7 +8,7 @@ import (
 )
 
 // Values are normalized the same way in flags, the environment and the configuration file.
-func TestFlagsAreReadAsMeant(t *testing.T) {
+func TestFlagsAreNormalized(t *testing.T) {
 	t.Parallel()
 	const id = "12D3KooWGVoz2gua6GDFAkVFz6njFucdfzjvNf7G2YQnpaRSG9Zc"
 	_, o, err := resolved(t, map[string]string{

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestMeantPath(t *testing.T) {
+func TestExpandPath(t *testing.T) {
 	dir := t.TempDir()
 	t.Chdir(dir)
 	if err := os.MkdirAll(filepath.Join("~", "old"), 0o700); err != nil {

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestTimeOf(t *testing.T) {
+func TestParseTime(t *testing.T) {
 	t.Parallel()
 	berlin := time.FixedZone("", 3600)
 	now := time.Date(2026, 12, 22, 15, 30, 0, 0, berlin)

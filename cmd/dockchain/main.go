@@ -56,8 +56,8 @@ func execute(ctx context.Context, args []string, ui *ui, env func(string) (strin
 			ui.note("dockchain: %s", more)
 		}
 	}
-	var lasting permanentError
-	if (!g.started && cmd.Name() == "run" || errors.As(err, &lasting)) && g.isService() {
+	var permanent permanentError
+	if (!g.started && cmd.Name() == "run" || errors.As(err, &permanent)) && g.isService() {
 		return exitPermanent
 	}
 	return exitCode(err)

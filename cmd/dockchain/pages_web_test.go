@@ -9,7 +9,7 @@ import (
 )
 
 // The commands that the web UI suggests exist.
-func TestPagesOfTheNode(t *testing.T) {
+func TestWebUICommandsExist(t *testing.T) {
 	t.Parallel()
 	modules, err := filepath.Glob("../../node/web/page/*.js")
 	if err != nil {

@@ -45,12 +45,12 @@ func readDocument(stdin io.Reader, name string) (string, error) {
 		return "", err
 	}
 	defer in.Close()
-	const most = 2*maxReadmeSize + 2 // allow for UTF-16 with a byte order mark
-	b, err := io.ReadAll(io.LimitReader(in, most+1))
+	const maxBytes = 2*maxReadmeSize + 2 // allow for UTF-16 with a byte order mark
+	b, err := io.ReadAll(io.LimitReader(in, maxBytes+1))
 	if err != nil {
 		return "", err
 	}
-	if len(b) > most {
+	if len(b) > maxBytes {
 		return "", errReadmeTooLarge
 	}
 	text, err := typed.Document(b)

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestBoundedLog(t *testing.T) {
+func TestRotatingLog(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "node.log")
 	if err := os.WriteFile(path, []byte("before\n"), 0o600); err != nil {

@@ -58,7 +58,7 @@ func TestServiceIsAsked(t *testing.T) {
 }
 
 // The node notifies systemd of readiness and shutdown, and its exit code indicates whether a restart would help.
-func TestSystemdIsTold(t *testing.T) {
+func TestSystemdNotify(t *testing.T) {
 	t.Parallel()
 	for _, abstract := range []bool{false, true} {
 		socket := filepath.Join(t.TempDir(), "notify")
@@ -184,7 +184,7 @@ func TestBesideTheService(t *testing.T) {
 	}
 }
 
-func TestOfService(t *testing.T) {
+func TestServiceError(t *testing.T) {
 	t.Parallel()
 	for want, err := range map[int]error{4: syscall.EACCES, 11: fmt.Errorf("%w: x", api.ErrNotRunning)} {
 		if err := serviceError(err); exitCode(err) != want || !strings.Contains(hint(err), "dockchain run") {

@@ -29,13 +29,13 @@ func runeWidth(r rune) int {
 }
 
 // truncateWidth truncates s with an ellipsis to fit the given number of terminal columns.
-func truncateWidth(s string, most int) string {
-	if displayWidth(s) <= most {
+func truncateWidth(s string, maxWidth int) string {
+	if displayWidth(s) <= maxWidth {
 		return s
 	}
 	n := 0
 	for i, r := range s {
-		if n += runeWidth(r); n > most-1 {
+		if n += runeWidth(r); n > maxWidth-1 {
 			return s[:i] + "…"
 		}
 	}

@@ -47,7 +47,7 @@ func (g *global) noteNoPeers(ctx context.Context, c *api.Client) error {
 
 // warnNoPeers prints noPeersHint before a fetch by name that would wait for peers. It reports whether it printed
 // anything.
-func (g *global) warnNoPeers(ctx context.Context, c *api.Client, target string) (told bool) {
+func (g *global) warnNoPeers(ctx context.Context, c *api.Client, target string) (warned bool) {
 	if strings.HasPrefix(strings.ToLower(target), "magnet:") { // a magnet link can carry peer addresses
 		return false
 	}

@@ -166,7 +166,7 @@ func TestViewsFitTerminals(t *testing.T) {
 }
 
 // Piped output for a released version's data matches that version's output.
-func TestPipesGetWhatTheyGot(t *testing.T) {
+func TestPipedOutputIsUnchanged(t *testing.T) {
 	t.Parallel()
 	all, err := txtar.ParseFile("testdata/pipes.txtar")
 	if err != nil {

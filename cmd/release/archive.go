@@ -14,7 +14,7 @@ import (
 
 // writeArchive writes a .tar.gz with one top-level directory, named after file. It contains the binary, man pages and
 // completions, and the LICENSE and README.md from root.
-func writeArchive(file, root, program string, papers []docFile, at time.Time) error {
+func writeArchive(file, root, program string, docs []docFile, at time.Time) error {
 	folder := strings.TrimSuffix(filepath.Base(file), ".tar.gz") + "/"
 	return create(file, func(w io.Writer) error {
 		compressed, err := gzip.NewWriterLevel(w, gzip.BestCompression) // no name or time in the header: reproducible
@@ -44,7 +44,7 @@ func writeArchive(file, root, program string, papers []docFile, at time.Time) er
 				return err
 			}
 		}
-		for _, p := range papers {
+		for _, p := range docs {
 			if err := add(p.name, 0o644, p.content); err != nil {
 				return err
 			}

@@ -25,13 +25,13 @@ func writeDocFiles(ctx context.Context, program, dir string) ([]docFile, error) 
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return nil, err
 	}
-	var papers []docFile
+	var docs []docFile
 	for _, c := range completions {
 		script, err := output(exec.CommandContext(ctx, program, "completion", c.shell))
 		if err != nil {
 			return nil, err
 		}
-		papers = append(papers, docFile{c.name, []byte(script)})
+		docs = append(docs, docFile{c.name, []byte(script)})
 	}
 	if _, err := output(exec.CommandContext(ctx, program, "man", dir)); err != nil {
 		return nil, err
@@ -46,7 +46,7 @@ func writeDocFiles(ctx context.Context, program, dir string) ([]docFile, error) 
 		if err != nil {
 			return nil, err
 		}
-		papers = append(papers, docFile{"man/" + filepath.Base(filepath.Dir(page)) + "/" + filepath.Base(page), content})
+		docs = append(docs, docFile{"man/" + filepath.Base(filepath.Dir(page)) + "/" + filepath.Base(page), content})
 	}
-	return papers, nil
+	return docs, nil
 }

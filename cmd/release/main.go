@@ -96,7 +96,7 @@ func (o options) make(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	papers, err := writeDocFiles(ctx, own, filepath.Join(work, "papers"))
+	docs, err := writeDocFiles(ctx, own, filepath.Join(work, "papers"))
 	if err != nil && o.program == "" {
 		return err
 	} else if err != nil { // an old prebuilt binary may lack these commands
@@ -125,9 +125,9 @@ func (o options) make(ctx context.Context) error {
 			name := fmt.Sprintf("dockchain_%s_%s_%s.%s", strings.TrimPrefix(o.version, "v"), p.os, p.name(), kind)
 			if kind == "tar" {
 				name += ".gz"
-				err = writeArchive(filepath.Join(o.out, name), root, program, papers, o.time)
+				err = writeArchive(filepath.Join(o.out, name), root, program, docs, o.time)
 			} else {
-				err = k.pack(ctx, filepath.Join(o.out, name), program, papers, p)
+				err = k.pack(ctx, filepath.Join(o.out, name), program, docs, p)
 			}
 			if err != nil {
 				return fmt.Errorf("making %s: %w", name, err)

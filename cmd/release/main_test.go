@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestOrders(t *testing.T) {
+func TestOptions(t *testing.T) {
 	t.Parallel()
 	for line, want := range map[string]string{
 		"-only zip":             "-only zip: want one or more of tar,deb,rpm",

@@ -50,14 +50,14 @@ type packager struct {
 }
 
 // pack builds a .deb or .rpm package, depending on the extension of file.
-func (k packager) pack(ctx context.Context, file, program string, papers []docFile, p platform) error {
+func (k packager) pack(ctx context.Context, file, program string, docs []docFile, p platform) error {
 	kind := strings.TrimPrefix(filepath.Ext(file), ".")
 	share, err := os.MkdirTemp("", "dockchain-share-")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(share)
-	if err := stageDocFiles(share, papers, completionDirs[kind], k.time); err != nil {
+	if err := stageDocFiles(share, docs, completionDirs[kind], k.time); err != nil {
 		return err
 	}
 	if program, err = filepath.EvalSymlinks(program); err != nil { // nfpm would pack the link
@@ -81,8 +81,8 @@ func (k packager) pack(ctx context.Context, file, program string, papers []docFi
 
 // stageDocFiles lays out completions and gzipped man pages in share as they will be installed below /usr/share. It
 // uses fixed modes and times for reproducibility.
-func stageDocFiles(share string, papers []docFile, homes map[string]string, at time.Time) error {
-	for _, p := range papers {
+func stageDocFiles(share string, docs []docFile, homes map[string]string, at time.Time) error {
+	for _, p := range docs {
 		name, content := homes[p.name], p.content
 		if name == "" {
 			var b bytes.Buffer

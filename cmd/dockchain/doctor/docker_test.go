@@ -15,7 +15,7 @@ type engineOn struct {
 
 func (e engineOn) Machine(context.Context) (engine.Machine, error) { return e.machine, nil }
 
-func TestInflaterTip(t *testing.T) {
+func TestDecompressorTip(t *testing.T) {
 	t.Parallel()
 	for what, tt := range map[string]struct {
 		change func(m *engine.Machine, unpigz *bool)

@@ -117,7 +117,7 @@ func write(t *testing.T, path, text string, mode os.FileMode) {
 	}
 }
 
-func TestWell(t *testing.T) {
+func TestHealthyNode(t *testing.T) {
 	t.Parallel()
 	p, _ := well(t)
 	lines := Examine(t.Context(), p)
@@ -322,7 +322,7 @@ func TestDockerAsksByHosts(t *testing.T) {
 }
 
 // A registry on a wildcard address is probed with a Host header that it accepts.
-func TestRegistryEverywhere(t *testing.T) {
+func TestRegistryOnWildcardAddress(t *testing.T) {
 	t.Parallel()
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Docker-Distribution-Api-Version", "registry/2.0")
@@ -340,7 +340,7 @@ func TestRegistryEverywhere(t *testing.T) {
 }
 
 // A busy port is reported with the process that owns it.
-func TestHolder(t *testing.T) {
+func TestPortOwner(t *testing.T) {
 	t.Parallel()
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -38,7 +38,7 @@ func TestErrorInTheMiddle(t *testing.T) {
 }
 
 // If a second setup is interrupted after any step, undo reverts both setups.
-func TestUndoOfHalfASecond(t *testing.T) {
+func TestUndoInterruptedSecondSetup(t *testing.T) {
 	t.Parallel()
 	for client, file := range map[string]string{"docker": daemonJSON, "containerd": mainConfig} {
 		for done := range 5 {

@@ -66,7 +66,7 @@ func TestBuildkitRefuses(t *testing.T) {
 }
 
 // A remote node that runs with --serve is configured with plain HTTP.
-func TestNodeElsewhere(t *testing.T) {
+func TestRemoteNode(t *testing.T) {
 	t.Parallel()
 	root := lay(t, nil)
 	o := options(root)

@@ -64,7 +64,7 @@ func TestUsualSocketOfDesktop(t *testing.T) {
 }
 
 // Rootless clients are set up in per-user files, and undo needs no root.
-func TestOwnFiles(t *testing.T) {
+func TestRootlessFiles(t *testing.T) {
 	t.Parallel()
 	for client, files := range map[string][]string{
 		"docker":     {".config/docker/daemon.json"},

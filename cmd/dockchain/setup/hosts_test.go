@@ -10,7 +10,7 @@ import (
 )
 
 // A registry's existing settings stay in effect after the node is added as first host.
-func TestHostsGoOn(t *testing.T) {
+func TestHostsKeepSettings(t *testing.T) {
 	t.Parallel()
 	const certs, ours = "etc/containerd/certs.d/", "http://127.0.0.1:5000"
 	company := "server = 'https://all.corp'\nca = 'corp.pem'\n[host.'https://b.corp']\noverride_path = true\nclient = [['/c.cert', 'c.key']]\n[host.'https://b.corp'.header]\nx-team = 'a'\n[host.'https://a.corp']\n"

@@ -254,7 +254,7 @@ func TestFilesOfWindows(t *testing.T) {
 }
 
 // A setup with different options replaces the previous one.
-func TestSettingUpAnew(t *testing.T) {
+func TestSetupReplacesPrevious(t *testing.T) {
 	t.Parallel()
 	root := lay(t, nil)
 	before := tree(t, root)
@@ -328,7 +328,7 @@ func TestLinksAndModesStay(t *testing.T) {
 }
 
 // A dangling symlink stays a symlink.
-func TestLinkToNothing(t *testing.T) {
+func TestDanglingSymlink(t *testing.T) {
 	t.Parallel()
 	root := lay(t, map[string]string{"shared/x": "", "etc/docker/x": ""})
 	if err := os.Symlink("../../shared/daemon.json", filepath.Join(root, daemonJSON)); err != nil {
@@ -363,7 +363,7 @@ func TestAddressesAreChecked(t *testing.T) {
 }
 
 // A setup that was cut off between the record and the files can be undone.
-func TestUndoOfHalf(t *testing.T) {
+func TestUndoInterruptedSetup(t *testing.T) {
 	t.Parallel()
 	root := lay(t, map[string]string{"etc/docker/daemon.json": `{"mtu": 1}`})
 	before := tree(t, root)

@@ -22,7 +22,7 @@ func program(t *testing.T, word string) func(string) (string, error) {
 }
 
 // Nothing is written if the client's own program rejects a file.
-func TestProgramSaysNo(t *testing.T) {
+func TestValidatorRejects(t *testing.T) {
 	t.Parallel()
 	for client, file := range map[string]string{"docker": daemonJSON, "containerd": mainConfig} {
 		root := lay(t, map[string]string{file: "\n"})

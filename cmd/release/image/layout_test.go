@@ -37,7 +37,7 @@ func written(t *testing.T, dir string, content string) v1.Hash {
 }
 
 // The image is reproducible, so that anyone can verify it against the source.
-func TestSameBytes(t *testing.T) {
+func TestImageIsReproducible(t *testing.T) {
 	t.Parallel()
 	one, two := t.TempDir(), filepath.Join(t.TempDir(), "new")
 	first := written(t, one, "program for ")

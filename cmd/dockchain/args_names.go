@@ -50,7 +50,8 @@ const (
 // image for endorse and attest. fetch expands its argument itself, once it has a node.
 func nameArgs() map[string][]nameKind {
 	return map[string][]nameKind{
-		"show": {bareImage}, "rm": {bareImage}, "verify": {shortImage}, "pin": {bareFetched}, "preheat": {bareFetched}, "unpin": {bareImage}, "fetches stop": {bareImage},
+		"show": {bareImage}, "rm": {bareImage}, "verify": {shortImage}, "pin": {bareFetched},
+		"preheat": {bareFetched}, "unpin": {bareImage}, "fetches stop": {bareImage},
 		"endorse": {shortImage}, "attest": {shortImage}, "revoke": {shortImage}, "accept": {shortImage},
 		"ledger prove": {bareImage}, "ledger log": {shortAuthor}, "ledger show": {shortAuthor, plainName}, "ledger export": {shortAuthor, plainName},
 		"witness check": {shortEither}, "author show": {shortAuthor}, "standing": {shortAuthor}, "vouch": {shortAuthor}, "judgement": {shortAuthor},

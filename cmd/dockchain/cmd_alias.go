@@ -125,7 +125,12 @@ func aliasView(a api.Alias) view {
 }
 
 func aliasesView(aliases []api.Alias) view {
-	v := view{value: aliases, list: anyList(aliases), header: []string{"NAME", "AUTHOR"}, emptyHint: "no author has a short name yet; to add one: dockchain alias add NAME AUTHOR-ID"}
+	v := view{
+		value:     aliases,
+		list:      anyList(aliases),
+		header:    []string{"NAME", "AUTHOR"},
+		emptyHint: "no author has a short name yet; to add one: dockchain alias add NAME AUTHOR-ID",
+	}
 	for _, a := range aliases {
 		v.names = append(v.names, a.Name)
 		v.rows = append(v.rows, []string{a.Name, a.Author})

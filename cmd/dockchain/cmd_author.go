@@ -33,7 +33,9 @@ and add them with dockchain ledger append.`,
   dockchain author claim alice.example
   dockchain author rotate
   dockchain author recover --void-from 12`,
-	}, newAuthorCreateCommand(g), newAuthorShowCommand(g), newAuthorClaimCommand(g), newReaderKeyCommand(g), newAuthorKeyCommand(g), newAuthorSignCommand(g), newAuthorRotateCommand(g), newAuthorRecoverCommand(g), newAuthorRetireCommand(g))
+	}, newAuthorCreateCommand(g), newAuthorShowCommand(g), newAuthorClaimCommand(g), newReaderKeyCommand(g),
+		newAuthorKeyCommand(g), newAuthorSignCommand(g), newAuthorRotateCommand(g), newAuthorRecoverCommand(g),
+		newAuthorRetireCommand(g))
 }
 
 func newAuthorShowCommand(g *global) *cobra.Command {
@@ -174,7 +176,13 @@ func runAuthor(ctx context.Context, g *global, what string, do func(context.Cont
 	return runAuthorAs(ctx, g, what, authorView, do)
 }
 
-func runAuthorAs(ctx context.Context, g *global, what string, show func(api.AuthorStatus) view, do func(context.Context, *api.Client) (api.AuthorStatus, error)) error {
+func runAuthorAs(
+	ctx context.Context,
+	g *global,
+	what string,
+	show func(api.AuthorStatus) view,
+	do func(context.Context, *api.Client) (api.AuthorStatus, error),
+) error {
 	return g.withData(ctx, func(c *api.Client) error {
 		res, err := do(ctx, c)
 		if err != nil {

@@ -157,7 +157,12 @@ func runClaims(ctx context.Context, g *global) error {
 		if err != nil {
 			return fmt.Errorf("listing your claims: %w", err)
 		}
-		v := view{value: all, list: anyList(all), header: []string{"NAME", "NAMES YOU", "CHECKED"}, emptyHint: "you claim no name; to claim one: dockchain author claim DOMAIN"}
+		v := view{
+			value:     all,
+			list:      anyList(all),
+			header:    []string{"NAME", "NAMES YOU", "CHECKED"},
+			emptyHint: "you claim no name; to claim one: dockchain author claim DOMAIN",
+		}
 		for _, claim := range all {
 			checked := "not yet"
 			if !claim.Checked.IsZero() {

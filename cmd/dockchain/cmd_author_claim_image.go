@@ -38,7 +38,10 @@ func proveNamespace(ctx context.Context, g *global, o claimOptions, namespace st
 	}
 	pushed, err := push.Image(ctx, place, img, "dockchain/"+version())
 	if push.IsDenied(err) {
-		return &nameError{fmt.Errorf("pushing %s: %w", place, err), "log in with docker login as somebody who may push there, or write the image to a file with --print"}
+		return &nameError{
+			fmt.Errorf("pushing %s: %w", place, err),
+			"log in with docker login as somebody who may push there, or write the image to a file with --print",
+		}
 	}
 	if err != nil {
 		return fmt.Errorf("pushing %s: %w", place, err)

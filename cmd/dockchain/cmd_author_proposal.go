@@ -154,7 +154,8 @@ func nextSignature(s node.SignedProposal) string {
 	case lacks == 1:
 		return "the entry has enough signatures: dockchain ledger append FILE signs the checkpoint with the author's key, and adds it to the log"
 	default:
-		return fmt.Sprintf("the entry has enough signatures; the checkpoint still needs %d: run dockchain author sign FILE --key KEY again, with keys that have not signed it", lacks)
+		return fmt.Sprintf("the entry has enough signatures; the checkpoint still needs %d: "+
+			"run dockchain author sign FILE --key KEY again, with keys that have not signed it", lacks)
 	}
 }
 
@@ -229,7 +230,10 @@ func (s *multisigFlags) enabled(cmd *cobra.Command) (bool, error) {
 		return true, &usageError{err: errors.New("others must sign this: write a proposal for them with --propose FILE"), command: cmd.CommandPath()}
 	}
 	if s.threshold < 1 || s.threshold > len(s.pubs)+1 {
-		return true, &usageError{err: fmt.Errorf("--threshold %d: must be from 1 to %d, the number of keys", s.threshold, len(s.pubs)+1), command: cmd.CommandPath()}
+		return true, &usageError{
+			err:     fmt.Errorf("--threshold %d: must be from 1 to %d, the number of keys", s.threshold, len(s.pubs)+1),
+			command: cmd.CommandPath(),
+		}
 	}
 	return asked, nil
 }

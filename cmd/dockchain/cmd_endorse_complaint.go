@@ -9,7 +9,9 @@ import (
 
 // complaintRegexp matches endorsement comments that sound like complaints. A match only triggers a warning and a
 // confirmation prompt.
-var complaintRegexp = lazyregexp.New(`(?i)\b(doe?s ?n[o'’]?t|don['’]t|not (start|work|run|safe|trust)\w*|can ?no?['’]?t|won['’]t|broken|crash\w*|fail(s|ed|ing)?|bug(s|gy)?|malware|virus|vulnerab\w+|insecure|unsafe|useless|terrible)\b`)
+var complaintRegexp = lazyregexp.New(`(?i)\b(doe?s ?n[o'’]?t|don['’]t|not (start|work|run|safe|trust)\w*|` +
+	`can ?no?['’]?t|won['’]t|broken|crash\w*|fail(s|ed|ing)?|bug(s|gy)?|` +
+	`malware|virus|vulnerab\w+|insecure|unsafe|useless|terrible)\b`)
 
 // confirmEndorsement asks for confirmation if comment sounds like a complaint, because an endorsement vouches for the
 // image whatever its comment says. Without a terminal it only warns.

@@ -54,7 +54,11 @@ arrived are kept for a while, so a later fetch can use them.`,
 // detachFetch starts a background fetch on the node and returns without waiting for it.
 func (o *fetchOptions) detachFetch(ctx context.Context, g *global, target string) error {
 	if o.load || o.loadAs != "" || o.export != "" || o.platform != "" {
-		return &usageError{err: fmt.Errorf("--detach only downloads the image and cannot be combined with --load, --load-as, --export or --platform; run dockchain fetch again with them when the image is here"), command: "dockchain fetch"}
+		return &usageError{
+			err: fmt.Errorf("--detach only downloads the image and cannot be combined with --load, --load-as, " +
+				"--export or --platform; run dockchain fetch again with them when the image is here"),
+			command: "dockchain fetch",
+		}
 	}
 	return g.withNode(ctx, func(c *api.Client) error {
 		full, err := g.expandName(ctx, c, bareFetched, target)
@@ -94,7 +98,10 @@ func fetchesView(u *ui, list []api.FetchRecord) view {
 			rate = units.Bytes(int64(r.Rate)) + "/s"
 		}
 		v.names = append(v.names, name)
-		v.rows = append(v.rows, []string{u.truncateForPipe(name, 60), r.State, units.Bytes(r.Done), size, rate, formatTimestamp(r.Started), r.ID, orDash(r.Why)})
+		v.rows = append(v.rows, []string{
+			u.truncateForPipe(name, 60), r.State, units.Bytes(r.Done), size, rate, formatTimestamp(r.Started), r.ID,
+			orDash(r.Why),
+		})
 	}
 	return v
 }

@@ -102,7 +102,8 @@ func collectedView(u *ui, c api.Collected) view {
 	if c.DryRun {
 		did, used = "would free", "used then"
 	}
-	line := fmt.Sprintf("%s %s in %s; %s %s; %s are %s", did, units.Bytes(c.Freed), plural(c.Files, "file"), plural(c.Images, "image"), evictionText(u), units.Bytes(c.Used), used)
+	line := fmt.Sprintf("%s %s in %s; %s %s; %s are %s", did, units.Bytes(c.Freed), plural(c.Files, "file"),
+		plural(c.Images, "image"), evictionText(u), units.Bytes(c.Used), used)
 	if c.Quota > 0 {
 		line += " of " + units.Bytes(c.Quota)
 	}

@@ -53,7 +53,8 @@ func followAllJournals(ctx context.Context, g *global, c *api.Client, req api.Jo
 // noteSealed prints on stderr how many encrypted entries of each host could not be shown, and why.
 func noteSealed(u *ui, page api.HostEntries) {
 	for _, s := range page.Sealed {
-		u.note("not shown: %s of %s, from %s to %s: %s", formatEntryCount(s.Entries), s.Host, formatTimestamp(s.Since), formatTimestamp(s.Until), oneLine(s.Why))
+		u.note("not shown: %s of %s, from %s to %s: %s", formatEntryCount(s.Entries), s.Host,
+			formatTimestamp(s.Since), formatTimestamp(s.Until), oneLine(s.Why))
 	}
 }
 

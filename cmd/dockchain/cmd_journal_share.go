@@ -103,7 +103,12 @@ func printReportsNotice(u *ui, r api.Reports, who string) {
 
 // reportsView lists the usage reports that "journal share" publishes.
 func reportsView(r api.Reports) view {
-	v := view{value: r, header: []string{"IMAGE", "DIGEST", "RELEASE", "FOUR WEEKS FROM", "DAYS", "BAD"}, emptyHint: "nothing to publish: in the last full four weeks, you ran no image that somebody else released or shares in this network"}
+	v := view{
+		value:  r,
+		header: []string{"IMAGE", "DIGEST", "RELEASE", "FOUR WEEKS FROM", "DAYS", "BAD"},
+		emptyHint: "nothing to publish: in the last full four weeks, " +
+			"you ran no image that somebody else released or shares in this network",
+	}
 	for _, one := range r.Reports {
 		name, release := reportedName(one), "-"
 		if one.Author != "" {

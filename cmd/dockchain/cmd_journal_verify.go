@@ -108,7 +108,8 @@ func journalCheckError(c api.JournalCheck, now time.Time) error {
 	}
 	if c.Dates != nil && c.Dates.Changed != nil {
 		d := *c.Dates.Changed
-		wrong = append(wrong, fmt.Sprintf("the date of %s is gone: before %s, %s dated others than those here", formatRange(d), formatTimestamp(d.Before), d.By))
+		wrong = append(wrong, fmt.Sprintf("the date of %s is gone: before %s, %s dated others than those here",
+			formatRange(d), formatTimestamp(d.Before), d.By))
 	}
 	switch {
 	case len(wrong) > 0:
@@ -151,7 +152,9 @@ func journalCheckView(c api.JournalCheck) view {
 		}
 	}
 	if b := c.Before; b != nil && b.Restored {
-		v.lines = append(v.lines, fmt.Sprintf("this node was restored from a backup: journal %d went before this one, with %s that witnesses had cosigned", b.Journal, formatEntryCount(b.Cosigned)))
+		v.lines = append(v.lines, fmt.Sprintf("this node was restored from a backup: "+
+			"journal %d went before this one, with %s that witnesses had cosigned", b.Journal,
+			formatEntryCount(b.Cosigned)))
 	} else if b != nil {
 		v.lines = append(v.lines, missingJournal(b.Journal, b.Cosigned))
 	}

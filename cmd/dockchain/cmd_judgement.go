@@ -37,7 +37,8 @@ opinions count for you.`,
 			if end {
 				until = time.Now().UTC()
 			}
-			return g.appendOrPropose(cmd.Context(), p, "trusting the judgement of "+shorten(args[0], 80), func(ctx context.Context, c *api.Client) (api.Said, error) {
+			what := "trusting the judgement of " + shorten(args[0], 80)
+			return g.appendOrPropose(cmd.Context(), p, what, func(ctx context.Context, c *api.Client) (api.Said, error) {
 				return c.TrustJudgement(ctx, api.JudgementRequest{Author: args[0], Until: until, Way: p.mode()})
 			})
 		},

@@ -92,7 +92,10 @@ func classifyImageError(ctx context.Context, err error) error {
 	if err == nil || ctx.Err() != nil {
 		return err
 	}
-	for _, other := range []error{transport.ErrNoSuchImage, transport.ErrSeveral, transport.ErrBadArchive, transport.ErrIncomplete, transport.ErrUnreadable, fs.ErrNotExist} {
+	for _, other := range []error{
+		transport.ErrNoSuchImage, transport.ErrSeveral, transport.ErrBadArchive, transport.ErrIncomplete,
+		transport.ErrUnreadable, fs.ErrNotExist,
+	} {
 		if errors.Is(err, other) {
 			return err
 		}

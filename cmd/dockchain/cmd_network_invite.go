@@ -117,7 +117,10 @@ func (g *global) foundedNetwork(ctx context.Context, c *api.Client) (string, err
 	}
 	switch len(names) {
 	case 0:
-		return "", &usageError{err: errors.New("this node is in no private network; create one with dockchain network create NAME"), command: "dockchain network"}
+		return "", &usageError{
+			err:     errors.New("this node is in no private network; create one with dockchain network create NAME"),
+			command: "dockchain network",
+		}
 	case 1:
 		return names[0], nil
 	}

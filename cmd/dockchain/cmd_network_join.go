@@ -41,7 +41,11 @@ additional network, with its own author and peer port.`,
 			if err != nil {
 				return fmt.Errorf("creating the network %s: %w", args[0], err)
 			}
-			if err := g.ui.print(view{value: n, names: []string{n.Name}, lines: []string{"founded " + n.Name + "; its members know you as " + n.Member}}); err != nil {
+			if err := g.ui.print(view{
+				value: n,
+				names: []string{n.Name},
+				lines: []string{"founded " + n.Name + "; its members know you as " + n.Member},
+			}); err != nil {
 				return err
 			}
 			g.ui.note("Without this node's keys nobody can be invited or removed. To back them up: %s", g.commandLine("backup --network "+n.Name+" FILE"))
@@ -123,7 +127,8 @@ func (g *global) printRunHint(n api.Joined) {
 }
 
 // errSecretInArgs means that an invitation was passed as a command-line argument.
-var errSecretInArgs = errors.New("an invitation is a secret, and other users of this machine can see arguments; give it in a file, a pipe or DOCKCHAIN_INVITATION")
+var errSecretInArgs = errors.New("an invitation is a secret, and other users of this machine can see arguments; " +
+	"give it in a file, a pipe or DOCKCHAIN_INVITATION")
 
 // rejectSecretInArgs returns an error if args contain an invitation. It runs before parsing, so that no error message
 // can echo the secret.

@@ -157,7 +157,12 @@ func newsStatusLine(c *api.NewsCounts) string {
 		return plural(n, "image") + " that you run " + verb + " revoked: dockchain " + command
 	}
 	var parts []string
-	for _, k := range []struct{ kind, text string }{{api.NewsRevoked, "revoked"}, {api.NewsFrozen, "by frozen authors"}, {api.NewsNewer, "with a newer version"}, {api.NewsMoved, "rebuilt"}} {
+	for _, k := range []struct{ kind, text string }{
+		{api.NewsRevoked, "revoked"},
+		{api.NewsFrozen, "by frozen authors"},
+		{api.NewsNewer, "with a newer version"},
+		{api.NewsMoved, "rebuilt"},
+	} {
 		if n := c.Kinds[k.kind]; n > 0 {
 			parts = append(parts, fmt.Sprintf("%d %s", n, k.text))
 		}

@@ -109,7 +109,14 @@ func runPin(ctx context.Context, g *global, o pinOptions, targets []string) erro
 		var pinned []api.Pin
 		err := g.forEach(targets, "pinning", func(target string) error {
 			show, stop := g.ui.progress()
-			p, err := c.Pin(ctx, api.PinRequest{Target: target, Follow: o.follow, Load: o.load, NoFetch: o.noFetch, Timeout: o.timeout, Platform: o.platform}, show)
+			p, err := c.Pin(ctx, api.PinRequest{
+				Target:   target,
+				Follow:   o.follow,
+				Load:     o.load,
+				NoFetch:  o.noFetch,
+				Timeout:  o.timeout,
+				Platform: o.platform,
+			}, show)
 			stop()
 			if err == nil {
 				pinned = append(pinned, p)

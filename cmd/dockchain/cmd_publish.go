@@ -115,7 +115,13 @@ func runPublish(ctx context.Context, g *global, o publishOptions, stdin io.Reade
 			return fmt.Errorf("publishing %s: %w%s", source, err, withFileHint(source))
 		}
 		if res.Proposal != "" {
-			return g.saveProposal(o.proposeFlag, api.Said{Type: "release", What: res.Ref + " is " + res.Digest, Author: res.Author, Entry: res.Entry, Proposal: res.Proposal})
+			return g.saveProposal(o.proposeFlag, api.Said{
+				Type:     "release",
+				What:     res.Ref + " is " + res.Digest,
+				Author:   res.Author,
+				Entry:    res.Entry,
+				Proposal: res.Proposal,
+			})
 		}
 		if g.network != "" && api.NetworkOfLink(res.Magnet) != "" {
 			res.Ref = g.network + "/" + res.Ref

@@ -134,8 +134,10 @@ func lastByteTime(r api.PullRecord) time.Time {
 func pullsView(u *ui, list []api.PullRecord) view {
 	v := view{
 		value: list, list: anyList(list), shortIDs: true,
-		header:    []string{"WHEN", "IMAGE", "STATE", "PEERS", "NEIGHBOURS", "REGISTRY", "DISK", u.reword("TOOK", "SECONDS"), "CLIENT", "WHY"},
-		emptyHint: "no pulls through the registry yet; try docker pull ADDRESS/AUTHOR/REPO:TAG, with the registry's address from dockchain status. To send Docker's other pulls through the node, use dockchain setup docker",
+		header: []string{"WHEN", "IMAGE", "STATE", "PEERS", "NEIGHBOURS", "REGISTRY", "DISK", u.reword("TOOK", "SECONDS"), "CLIENT", "WHY"},
+		emptyHint: "no pulls through the registry yet; try docker pull ADDRESS/AUTHOR/REPO:TAG, " +
+			"with the registry's address from dockchain status. " +
+			"To send Docker's other pulls through the node, use dockchain setup docker",
 	}
 	site := slices.ContainsFunc(list, func(r api.PullRecord) bool { return r.Member != "" })
 	if site {
@@ -148,7 +150,8 @@ func pullsView(u *ui, list []api.PullRecord) view {
 		}
 		v.names = append(v.names, r.Name)
 		v.rows = append(v.rows, []string{
-			formatTimestamp(r.Started), r.Name, r.State, units.Bytes(r.FromPeers), units.Bytes(r.FromNeighbours), units.Bytes(r.FromUpstream), units.Bytes(r.FromDisk),
+			formatTimestamp(r.Started), r.Name, r.State, units.Bytes(r.FromPeers), units.Bytes(r.FromNeighbours),
+			units.Bytes(r.FromUpstream), units.Bytes(r.FromDisk),
 			took, u.truncateForPipe(orDash(r.Client), 24), orDash(r.Why),
 		})
 		if site {

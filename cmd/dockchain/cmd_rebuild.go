@@ -90,7 +90,8 @@ func (g *global) compareRebuilt(ctx context.Context, req *api.EndorseRequest, re
 		case d.Answer == api.Different:
 			return fmt.Errorf("%w, so nothing was signed", errDifferent)
 		case len(d.OnlyFrom) > 0:
-			return fmt.Errorf("%w: a signature counts for all platforms, and %s was not rebuilt; nothing was signed", errDifferent, strings.Join(d.OnlyFrom, ", "))
+			return fmt.Errorf("%w: a signature counts for all platforms, and %s was not rebuilt; nothing was signed",
+				errDifferent, strings.Join(d.OnlyFrom, ", "))
 		case d.SameStored:
 			return &nameError{
 				fmt.Errorf("%w: %s is the image itself, not a rebuild; nothing was signed",

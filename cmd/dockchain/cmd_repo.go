@@ -127,7 +127,13 @@ func runRepoRemove(ctx context.Context, g *global, names []string) error {
 }
 
 func reposView(all []api.Repository) view {
-	v := view{value: all, list: anyList(all), header: []string{"NAME", "TAGS", "PUBLISHES", "WAITING"}, emptyHint: "no repositories yet; to push an image: docker push ADDRESS/me/REPO:TAG, with the registry's address from dockchain status"}
+	v := view{
+		value:  all,
+		list:   anyList(all),
+		header: []string{"NAME", "TAGS", "PUBLISHES", "WAITING"},
+		emptyHint: "no repositories yet; to push an image: docker push ADDRESS/me/REPO:TAG, " +
+			"with the registry's address from dockchain status",
+	}
 	for _, r := range all {
 		publishes := "by hand"
 		if r.PublishOnPush {

@@ -180,7 +180,8 @@ func restoredView(u *ui, r restoreResult) view {
 		v.lines = append(v.lines, "The configuration file is "+r.Settings+".")
 	}
 	if r.Asks {
-		v.lines = append(v.lines, u.reword("Start the node now. It signs nothing until other nodes have confirmed how long your log is; dockchain status shows this.",
+		v.lines = append(v.lines, u.reword("Start the node now. "+
+			"It signs nothing until other nodes have confirmed how long your log is; dockchain status shows this.",
 			"Nothing is signed until others have said how long your log is: start the node, and dockchain status tells."))
 	}
 	return v

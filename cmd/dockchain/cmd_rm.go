@@ -85,7 +85,11 @@ func explainNotRemoved(ctx context.Context, c *api.Client, target string, err er
 		repo, tag = target[:at], target[at+1:]
 	}
 	if r, rerr := c.Repo(ctx, repo); rerr == nil && slices.ContainsFunc(r.Tags, func(t api.RepositoryTag) bool { return t.Tag == tag }) {
-		return &notListedError{fmt.Errorf("%w among the images: it is only in the local registry; to remove that repository, use dockchain repo rm %s", api.ErrNotFound, r.Name), "dockchain repo show " + r.Name}
+		return &notListedError{
+			fmt.Errorf("%w among the images: it is only in the local registry; "+
+				"to remove that repository, use dockchain repo rm %s", api.ErrNotFound, r.Name),
+			"dockchain repo show " + r.Name,
+		}
 	}
 	return withListHint("dockchain images", err)
 }

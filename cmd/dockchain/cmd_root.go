@@ -83,12 +83,24 @@ them from anyone who has them. Every image is verified before it is accepted.`,
 	root.AddCommand(
 		newRunCommand(g), newStopCommand(g), newQuickstartCommand(g), newPublishCommand(g), newFetchCommand(g), newSearchCommand(g),
 		newVerifyCommand(g), newShowCommand(g), newAliasCommand(g), newTrustCommand(g), newStatusCommand(g), newPeersCommand(g), newNetworkCommand(g),
-		newIndexCommand(g), newLedgerCommand(g), newAuthorCommand(g), newRevokeCommand(g), newEndorseCommand(g), newAttestCommand(g), newVouchCommand(g), newJudgementCommand(g), newStandingCommand(g), newTransferCommand(g), newAcceptCommand(g), newWitnessCommand(g), newSetupCommand(g), newDoctorCommand(g), newVersionCommand(g), newManCommand(g), newAllTopic(), newExitCodesTopic(), newEnvironmentTopic(), newQuotasTopic(), newOutputTopic(),
-		newLimitsCommand(g), newStatsCommand(g), newEventsCommand(g), newPullsCommand(g), newNewsCommand(g), newFetchesCommand(g), newPreheatCommand(g), newImagesCommand(g), newRemoveCommand(g), newTalkCommand(g), newOpenCommand(g), newDiscloseCommand(g), newBlockCommand(g), newDiffCommand(g), newRebuildCommand(g), newUnblockCommand(g), newRepoCommand(g), newNotificationsTopic(), newRegistryTopic(), newBitTorrentTopic(),
-		newWebCommand(g), newTopCommand(g), newJournalCommand(g), newShareCommand(g), newUnshareCommand(g), newPinCommand(g), newUnpinCommand(g), newLoaderCommand(g), newMountsCommand(g), newGCCommand(g), newLoadCommand(g), newSaveCommand(g), newBackupCommand(g), newRestoreCommand(g),
+		newIndexCommand(g), newLedgerCommand(g), newAuthorCommand(g), newRevokeCommand(g), newEndorseCommand(g),
+		newAttestCommand(g), newVouchCommand(g), newJudgementCommand(g), newStandingCommand(g),
+		newTransferCommand(g), newAcceptCommand(g), newWitnessCommand(g), newSetupCommand(g),
+		newDoctorCommand(g), newVersionCommand(g), newManCommand(g), newAllTopic(), newExitCodesTopic(),
+		newEnvironmentTopic(), newQuotasTopic(), newOutputTopic(),
+		newLimitsCommand(g), newStatsCommand(g), newEventsCommand(g), newPullsCommand(g), newNewsCommand(g),
+		newFetchesCommand(g), newPreheatCommand(g), newImagesCommand(g), newRemoveCommand(g), newTalkCommand(g),
+		newOpenCommand(g), newDiscloseCommand(g), newBlockCommand(g), newDiffCommand(g), newRebuildCommand(g),
+		newUnblockCommand(g), newRepoCommand(g), newNotificationsTopic(), newRegistryTopic(), newBitTorrentTopic(),
+		newWebCommand(g), newTopCommand(g), newJournalCommand(g), newShareCommand(g), newUnshareCommand(g),
+		newPinCommand(g), newUnpinCommand(g), newLoaderCommand(g), newMountsCommand(g), newGCCommand(g),
+		newLoadCommand(g), newSaveCommand(g), newBackupCommand(g), newRestoreCommand(g),
 	)
 	for _, c := range root.Commands() {
-		if c.Name() != "publish" && c.Name() != "attest" && c.Name() != "load" && c.Name() != "save" && c.Name() != "man" && c.Name() != "backup" && c.Name() != "restore" && c.ValidArgs == nil && c.ValidArgsFunction == nil {
+		// Only commands whose argument may be a path complete file names.
+		if c.Name() != "publish" && c.Name() != "attest" && c.Name() != "load" && c.Name() != "save" &&
+			c.Name() != "man" && c.Name() != "backup" && c.Name() != "restore" && c.ValidArgs == nil &&
+			c.ValidArgsFunction == nil {
 			c.ValidArgsFunction = cobra.NoFileCompletions
 		}
 	}

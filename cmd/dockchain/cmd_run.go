@@ -91,7 +91,8 @@ func (o *runOptions) addFlags(cmd *cobra.Command) {
 	f.StringVar(&c.Invitation, "invitation", "", "`file`: invitation to a private network (dockchain network --help)")
 	f.StringVar(&c.Site.Name, "site", "", "`name`: site whose members share images pulled from registries, or off (default: the local network)")
 	f.StringVar(&c.Site.SecretFile, "site-secret", "", "`file`: secret shared by the members of --site")
-	f.Var((*durationOrNever)(&c.Site.LoginValid), "login-valid", "`time`: how long site members share a private image while its registry is down; 0 for never (default 24h)")
+	f.Var((*durationOrNever)(&c.Site.LoginValid), "login-valid",
+		"`time`: how long site members share a private image while its registry is down; 0 for never (default 24h)")
 	f.IntVar(&c.Early.Holders, "early-holders", 2, "`number`: nodes that must have an image before podman starts it early")
 	f.BoolVar(&o.loader, "loader", true, "load followed images into Docker; false leaves that to dockchain loader")
 	f.BoolVar(&o.preheat, "accept-preheat", true, "fetch images that members of the site ask for with dockchain preheat")
@@ -100,7 +101,8 @@ func (o *runOptions) addFlags(cmd *cobra.Command) {
 	f.StringVar(&c.API, "api", c.API, "`address`: JSON API and metrics")
 	f.StringVar(&c.Metrics, "metrics", "", "`address`: metrics-only listener, readable by anyone who reaches it, such as 0.0.0.0:4781")
 	f.StringVar(&c.GroupSocket, "group-socket", "", "`file`: socket for commands of other users in the directory's group, who then sign as you")
-	f.BoolVar(&c.OnlyThisMachine, "only-this-machine", false, "restrict registry, mirror and API to this machine, for containers whose ports are published on 127.0.0.1 only")
+	f.BoolVar(&c.OnlyThisMachine, "only-this-machine", false,
+		"restrict registry, mirror and API to this machine, for containers whose ports are published on 127.0.0.1 only")
 	f.StringArrayVar(&c.Peer, "peer", c.Peer, "`multiaddr`: listener for other nodes; repeatable")
 	f.StringVar(&c.BitTorrent, "bittorrent", c.BitTorrent, "`address`: listener for ordinary BitTorrent clients")
 
@@ -108,7 +110,8 @@ func (o *runOptions) addFlags(cmd *cobra.Command) {
 	f.BoolVar(&o.relay, "relay", true, "relay limited traffic for nodes behind NAT")
 	f.BoolVar(&c.PortMapping, "port-mapping", c.PortMapping, "open the ports of --peer and --bittorrent on the router, by UPnP or NAT-PMP")
 	f.BoolVar(&c.MDNS, "mdns", c.MDNS, "find nodes on the local network")
-	f.Var(findPeersValue{c}, "find-peers", "find nodes through BitTorrent's DHT when there are no peers; this reveals that your address runs a node (default: in open networks)")
+	f.Var(findPeersValue{c}, "find-peers", "find nodes through BitTorrent's DHT when there are no peers; "+
+		"this reveals that your address runs a node (default: in open networks)")
 	f.Lookup("find-peers").NoOptDefVal = "true"
 	f.BoolVar(&c.EncryptLAN, "encrypt-lan", false, "also encrypt traffic on the local network, at two thirds of the speed")
 
@@ -127,7 +130,9 @@ func (o *runOptions) addFlags(cmd *cobra.Command) {
 	f.StringVar(&c.RegistryKey, "registry-key", "", "`file`: private key for --registry-cert, PEM")
 	f.StringVar(&c.RegistryHtpasswd, "registry-htpasswd", "", "`file`: users of registry and mirror, written by htpasswd -B")
 	f.StringVar(&c.RegistryReaders, "registry-readers", "", "`file`: users who may only pull, written by htpasswd -B")
-	f.StringVar(&c.LoginsFor, "logins-for", "", "`all|none|USER,…`: clients that may pull private images with your logins at other registries (default none if clients log in here, else all)")
+	f.StringVar(&c.LoginsFor, "logins-for", "", "`all|none|USER,…`: "+
+		"clients that may pull private images with your logins at other registries (default none if clients log in "+
+		"here, else all)")
 	f.StringArrayVar(&c.RegistryHosts, "registry-host", nil, "`name`: additional host name of the registry; repeatable")
 	f.StringVar(&c.APICert, "api-cert", "", "`file`: certificate of the API, PEM")
 	f.StringVar(&c.APIKey, "api-key", "", "`file`: private key for --api-cert, PEM")
@@ -137,7 +142,8 @@ func (o *runOptions) addFlags(cmd *cobra.Command) {
 	f.StringVar(&c.EventsKey, "events-key", "", "`file`: private key for --events-cert, PEM")
 	f.StringVar(&c.EventsTokenFile, "events-token-file", "", "`file`: bearer token that registries send to --events (default: the API token)")
 
-	f.BoolVar(&c.WatchDocker, "watch-docker", false, "record in the journal what Docker or podman does with containers and images, without labels, environment or arguments")
+	f.BoolVar(&c.WatchDocker, "watch-docker", false, "record in the journal what Docker or podman does with "+
+		"containers and images, without labels, environment or arguments")
 
 	o.addWitnessFlags(cmd)
 	f.IntVar(&c.WorkBits, "work", 0, "`bits`: proof of work when your author is created (default 18)")
@@ -147,12 +153,16 @@ func (o *runOptions) addFlags(cmd *cobra.Command) {
 	addQuotaFlags(cmd, &c.Quota)
 	addStorageFlags(cmd, &c.Storage)
 	f.Var((*durationValue)(&c.Journal.Keep), "journal-keep", "`time`: how long journal entries are kept (default 400 days)")
-	f.StringSliceVar(&c.JournalTrustees, "journal-trustees", nil, "`people`: seal the copies of the journal, so that only these people together can disclose them")
+	f.StringSliceVar(&c.JournalTrustees, "journal-trustees", nil,
+		"`people`: seal the copies of the journal, so that only these people together can disclose them")
 	f.IntVar(&c.JournalNeed, "journal-need", 0, "`number`: trustees needed to disclose the journal (default: more than half)")
 	f.StringArrayVar(&c.JournalCopy, "journal-copy", nil, "`peer`: node that keeps a copy of this machine's journal, by peer id or multiaddr; repeatable")
-	f.StringArrayVar(&c.JournalCopiesOf, "journal-copies-of", nil, "`author`: author whose journal is accepted here, besides people you trust or gave a short name; repeatable")
+	f.StringArrayVar(&c.JournalCopiesOf, "journal-copies-of", nil,
+		"`author`: author whose journal is accepted here, besides people you trust or gave a short name; repeatable")
 	f.Var((*byteCount)(&c.Journal.Size), "journal-size", "`size`: maximum disk space for the journal (default 1GB)")
-	f.Var((*offlineTags)(&c.Pull.TrustPeople), "offline-tags", "`known|trusted`: source of another registry's tags while it is offline: this node and its site, or also people you trust (default known)")
+	f.Var((*offlineTags)(&c.Pull.TrustPeople), "offline-tags",
+		"`known|trusted`: source of another registry's tags while it is offline: "+
+			"this node and its site, or also people you trust (default known)")
 	f.StringVar(&o.readyFile, "ready-file", "", "`file`: written when the node is ready, with its addresses as JSON")
 	f.BoolVarP(&o.detach, "detach", "d", false, "run in the background, and return when the node is ready; stop it with dockchain stop")
 	f.TextVar(&o.logLevel, "log-level", &o.logLevel, "`debug|info|warn|error`: lowest level that is logged")

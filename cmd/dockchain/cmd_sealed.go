@@ -40,7 +40,11 @@ rotate leaves it alone. It is the file author/reader.key in the data directory, 
 func parseEntryNumber(cmd *cobra.Command, text string) (uint64, error) {
 	n, err := strconv.ParseUint(typed.Word(text), 10, 63)
 	if err != nil {
-		return 0, &usageError{err: fmt.Errorf("%s: want the number of an entry, which dockchain show and dockchain ledger log list", text), command: cmd.CommandPath()}
+		return 0, &usageError{
+			err: fmt.Errorf("%s: want the number of an entry, which dockchain show and dockchain ledger log list",
+				text),
+			command: cmd.CommandPath(),
+		}
 	}
 	return n, nil
 }

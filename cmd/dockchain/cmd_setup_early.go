@@ -55,7 +55,8 @@ func setupEarly(ctx context.Context, g *global, o *setupOptions, notes []string)
 		}
 		p.Next = "nothing: the service dockchain-mounts is running"
 	} else if o.Root == "/" {
-		p.Next = "systemd is not running; start this as root at each boot, before podman: " + strings.Join(e.Command, " ") + " --graphroot " + e.Storage.GraphRoot
+		p.Next = "systemd is not running; start this as root at each boot, before podman: " +
+			strings.Join(e.Command, " ") + " --graphroot " + e.Storage.GraphRoot
 	}
 	return g.ui.print(setupView(p, false))
 }

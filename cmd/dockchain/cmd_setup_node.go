@@ -28,7 +28,8 @@ func (o *setupOptions) queryNode(ctx context.Context, g *global, given func(flag
 	s, ok := g.statusForSetup(ctx)
 	if !ok {
 		if !given("registry") {
-			notes = append(notes, fmt.Sprintf("no node is running, so its registry's address is assumed to be %s; if it is another, use --registry", o.Registry))
+			notes = append(notes, fmt.Sprintf("no node is running, so its registry's address is assumed to be %s; "+
+				"if it is another, use --registry", o.Registry))
 		}
 		return notes
 	}

@@ -69,7 +69,12 @@ func countedView(s api.Standings) view {
 }
 
 func authorStandingView(u *ui, s api.Standings, author string) view {
-	v := view{value: s, shortIDs: true, header: []string{"IMAGE", "STANDING"}, emptyHint: "nobody whose opinion counts has said anything about the images of " + shorten(author, 80)}
+	v := view{
+		value:     s,
+		shortIDs:  true,
+		header:    []string{"IMAGE", "STANDING"},
+		emptyHint: "nobody whose opinion counts has said anything about the images of " + shorten(author, 80),
+	}
 	for _, r := range s.Repositories {
 		v.names = append(v.names, r.Ref)
 		v.rows = append(v.rows, []string{r.Ref, r.Standing.String()})

@@ -119,7 +119,12 @@ func allStats(ctx context.Context, c *api.Client, o statsOptions) ([]api.Reposit
 }
 
 func statsView(list []api.RepositoryStats, drec bool) view {
-	v := view{value: list, list: anyList(list), header: []string{"REPOSITORY", "PULLS", "PUSHES", "STARS", "LAST PULL", "LAST PUSH", "ACTORS"}, emptyHint: "no pulls, pushes or stars yet"}
+	v := view{
+		value:     list,
+		list:      anyList(list),
+		header:    []string{"REPOSITORY", "PULLS", "PUSHES", "STARS", "LAST PULL", "LAST PUSH", "ACTORS"},
+		emptyHint: "no pulls, pushes or stars yet",
+	}
 	if drec {
 		old := make([]api.DRECStats, len(list))
 		for i, r := range list {
@@ -130,7 +135,8 @@ func statsView(list []api.RepositoryStats, drec bool) view {
 	for _, r := range list {
 		v.names = append(v.names, r.Name)
 		v.rows = append(v.rows, []string{
-			r.Name, formatCount(r.Pulls), formatCount(r.Pushes), formatCount(r.Stars), formatTimestamp(r.LastPull), formatTimestamp(r.LastPush), strconv.Itoa(r.Actors),
+			r.Name, formatCount(r.Pulls), formatCount(r.Pushes), formatCount(r.Stars), formatTimestamp(r.LastPull),
+			formatTimestamp(r.LastPush), strconv.Itoa(r.Actors),
 		})
 	}
 	return v

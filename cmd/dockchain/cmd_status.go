@@ -93,7 +93,8 @@ func indexProgress(s api.Status) string {
 }
 
 // noImagesHint is printed when the node knows no images.
-const noImagesHint = "this node knows no images yet; to publish one of yours: dockchain publish IMAGE --as me/NAME:TAG; to get one by its magnet link: dockchain fetch 'LINK'"
+const noImagesHint = "this node knows no images yet; to publish one of yours: " +
+	"dockchain publish IMAGE --as me/NAME:TAG; to get one by its magnet link: dockchain fetch 'LINK'"
 
 func statusView(u *ui, s api.Status) view {
 	v := view{value: s, names: []string{s.Peer}}

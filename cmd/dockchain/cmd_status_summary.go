@@ -55,7 +55,10 @@ func statusSummaryView(u *ui, s api.Status) view {
 	if s.Site != nil && len(s.Site.Differ) > 0 {
 		add("site", siteSummary(s.Site))
 	}
-	addJournalEndpoints(add, u, api.Status{JournalEndpoints: slices.DeleteFunc(slices.Clone(s.JournalEndpoints), func(e api.JournalEndpoint) bool { return e.Error == "" })})
+	addJournalEndpoints(add, u, api.Status{
+		JournalEndpoints: slices.DeleteFunc(slices.Clone(s.JournalEndpoints),
+			func(e api.JournalEndpoint) bool { return e.Error == "" }),
+	})
 	addJournalCopies(add, u, api.Status{
 		JournalCopiedTo: slices.DeleteFunc(slices.Clone(s.JournalCopiedTo), func(t api.JournalCopiedTo) bool { return t.Error == "" }),
 		JournalCopies:   slices.DeleteFunc(slices.Clone(s.JournalCopies), func(c api.JournalCopy) bool { return !c.Silent && c.Wrong == "" }),

@@ -225,7 +225,11 @@ func followTalk(ctx context.Context, g *global, c *api.Client) error {
 				}
 				printed[text.ID] = true
 				lines := append([]string{th.ID[:shortThreadIDLen] + "  " + th.About}, quoteLines(th, text)...)
-				if err := g.ui.print(view{value: talkEvent{th.ID, th.About, th.Private, text}, names: []string{th.ID[:shortThreadIDLen]}, lines: lines}); err != nil {
+				if err := g.ui.print(view{
+					value: talkEvent{th.ID, th.About, th.Private, text},
+					names: []string{th.ID[:shortThreadIDLen]},
+					lines: lines,
+				}); err != nil {
 					return err
 				}
 			}

@@ -59,7 +59,13 @@ func inboxView(u *ui, list api.Threads) view {
 			text = th.Texts[i]
 		}
 		v.names = append(v.names, th.ID[:shortThreadIDLen])
-		v.rows = append(v.rows, []string{th.ID[:shortThreadIDLen], th.About, text.Name, u.age(text.At), shorten(cmp.Or(oneLine(text.Text), notArrivedText), 60) + inBrackets(threadNotes(th))})
+		v.rows = append(v.rows, []string{
+			th.ID[:shortThreadIDLen],
+			th.About,
+			text.Name,
+			u.age(text.At),
+			shorten(cmp.Or(oneLine(text.Text), notArrivedText), 60) + inBrackets(threadNotes(th)),
+		})
 	}
 	if len(list.Muted) > 0 {
 		v.lines = append(v.lines, "muted: "+strings.Join(list.Muted, ", "))

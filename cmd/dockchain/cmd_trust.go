@@ -109,7 +109,8 @@ func rejectKeyURI(arg string) error {
 	case strings.EqualFold(scheme, "http"), strings.EqualFold(scheme, "https"):
 		return fmt.Errorf("%w: it is a web address; download the file, compare it with what its owner says, and name the file", people.ErrBadKey)
 	}
-	return fmt.Errorf("%w: it says where the key is; write it to a file with cosign public-key --key %s > cosign.pub, and name that file", people.ErrBadKey, shorten(arg, 80))
+	return fmt.Errorf("%w: it says where the key is; write it to a file with cosign public-key --key %s > "+
+		"cosign.pub, and name that file", people.ErrBadKey, shorten(arg, 80))
 }
 
 // maxKeyBatchBytes is the size at which "trust add" splits keys into another API request.
@@ -179,7 +180,8 @@ command names the installed clients that have one.`,
 			for _, names := range of {
 				r.Of = append(r.Of, typed.List(strings.ToLower(names))...)
 			}
-			return runTrust(cmd.Context(), g, "requiring signatures for "+shorten(args[1], 80), func(c *api.Client, ctx context.Context) (api.TrustStatus, error) {
+			doing := "requiring signatures for " + shorten(args[1], 80)
+			return runTrust(cmd.Context(), g, doing, func(c *api.Client, ctx context.Context) (api.TrustStatus, error) {
 				s, err := c.Require(ctx, r)
 				if err == nil && n > 0 && slices.ContainsFunc(s.Rules, doctor.CanBypass) {
 					for _, b := range g.bypasses(ctx, c) {
@@ -231,7 +233,12 @@ func runTrust(ctx context.Context, g *global, doing string, do func(*api.Client,
 }
 
 func trustView(s api.TrustStatus) view {
-	v := view{value: s, header: []string{"WHO", "KEY", "STATE", "NAMES"}, emptyHint: "you trust nobody yet, and images need no signatures; to trust somebody: dockchain trust add NAME KEY"}
+	v := view{
+		value:  s,
+		header: []string{"WHO", "KEY", "STATE", "NAMES"},
+		emptyHint: "you trust nobody yet, and images need no signatures; to trust somebody: " +
+			"dockchain trust add NAME KEY",
+	}
 	if len(s.Rules) > 0 {
 		v.emptyHint = "you trust nobody yet; to trust somebody: dockchain trust add NAME KEY"
 	}

@@ -108,7 +108,9 @@ func writeRedirect(url string) (_ string, err error) {
 		}
 	}
 	at := html.EscapeString(url)
-	_, err = fmt.Fprintf(f, "<!doctype html>\n<meta charset=\"utf-8\">\n<meta http-equiv=\"refresh\" content=\"0;url=%s\">\n<title>dockchain</title>\n<a href=\"%s\">Open the page</a>\n", at, at)
+	_, err = fmt.Fprintf(f, "<!doctype html>\n<meta charset=\"utf-8\">\n"+
+		"<meta http-equiv=\"refresh\" content=\"0;url=%s\">\n"+
+		"<title>dockchain</title>\n<a href=\"%s\">Open the page</a>\n", at, at)
 	if err = errors.Join(err, f.Close()); err != nil {
 		return "", errors.Join(err, os.Remove(f.Name()))
 	}

@@ -31,7 +31,13 @@ To see more than --limit logs, continue with --after and the origin from the las
 }
 
 func cosignedView(logs []api.Cosigned) view {
-	v := view{value: logs, list: anyList(logs), header: []string{"AUTHOR", "SIZE", "TIME", "ORIGIN"}, emptyHint: "no cosigned logs yet; to have this node as a witness, others add the output of dockchain witness key to their policy"}
+	v := view{
+		value:  logs,
+		list:   anyList(logs),
+		header: []string{"AUTHOR", "SIZE", "TIME", "ORIGIN"},
+		emptyHint: "no cosigned logs yet; to have this node as a witness, " +
+			"others add the output of dockchain witness key to their policy",
+	}
 	for _, c := range logs {
 		v.names = append(v.names, oneLine(c.Origin))
 		v.rows = append(v.rows, []string{orDash(oneLine(c.Author)), strconv.FormatUint(c.Size, 10), c.Time.UTC().Format(time.RFC3339), oneLine(c.Origin)})

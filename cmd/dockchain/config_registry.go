@@ -44,7 +44,8 @@ func (c fileConfig) applyRegistry(n *node.Config) error {
 		"door: requests": int64(d.Requests), "door: manifest_bytes": d.ManifestBytes, "door: page": int64(d.Page),
 		"door: stall": int64(d.Stall.Duration), "door: patience": int64(d.Patience.Duration),
 		"upstream: per_host": int64(u.PerHost), "upstream: transfers": int64(u.Transfers), "upstream: bytes_per_second": u.BytesPerSecond,
-		"upstream: stall": int64(u.Stall.Duration), "upstream: swarm_budget": int64(u.SwarmBudget.Duration), "upstream: swarm_patience": int64(u.SwarmPatience.Duration),
+		"upstream: stall": int64(u.Stall.Duration), "upstream: swarm_budget": int64(u.SwarmBudget.Duration),
+		"upstream: swarm_patience": int64(u.SwarmPatience.Duration),
 	} {
 		if v < 0 {
 			errs = append(errs, fmt.Errorf("%s: %d is below 0", key, v))

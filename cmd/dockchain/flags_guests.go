@@ -20,7 +20,8 @@ func addGuestFlags(cmd *cobra.Command, c *node.GuestsConfig) {
 	f.StringVar(&c.Htpasswd, "guests-htpasswd", "", "`file`: users who may be guests, written by htpasswd -B (default: everybody)")
 	f.Var(limitOrOff{&c.Traffic}, "guests-traffic", "`size`: maximum traffic to guests per day, or off (default 10GB)")
 	f.Var(countOrOff{&c.Pulls}, "guests-pulls", "`number`: maximum pulls per IP address and hour, or off (default 100)")
-	f.StringVar(&c.Listen, "guests-listen", "", "`address`: listener for a proxy, in plain HTTP unless --guests-cert or --guests-acme is given (default: port 443, with TLS)")
+	f.StringVar(&c.Listen, "guests-listen", "", "`address`: listener for a proxy, "+
+		"in plain HTTP unless --guests-cert or --guests-acme is given (default: port 443, with TLS)")
 	f.StringArrayVar(&c.Proxies, "guests-proxy", nil, "`range`: proxy whose X-Forwarded-For is trusted, besides loopback; repeatable")
 	f.StringVar(&c.ACME, "guests-acme", "", "`URL`: ACME directory of the certificate authority, whose terms you accept (default: Let's Encrypt)")
 	f.StringVar(&c.Cert, "guests-cert", "", "`file`: certificate for guests, PEM (default: the node gets one itself)")

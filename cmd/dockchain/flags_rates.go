@@ -18,7 +18,8 @@ func addRateFlags(cmd *cobra.Command, c *node.Config) {
 	f, l := cmd.Flags(), &c.Bandwidth.Limits
 	f.Var(&byteRate{&l.Upload}, "upload-limit", "`rate`: maximum bytes per second sent to peers, such as 5MB (default no limit)")
 	f.Var(&byteRate{&l.Download}, "download-limit", "`rate`: maximum bytes per second received from peers (default no limit)")
-	f.Var(&classRates{limits: l, guests: &c.Bandwidth.Guests}, "class-limit", "`CLASS=UP[:DOWN]`: limits for a class of peers (dockchain limits --help); repeatable")
+	f.Var(&classRates{limits: l, guests: &c.Bandwidth.Guests}, "class-limit",
+		"`CLASS=UP[:DOWN]`: limits for a class of peers (dockchain limits --help); repeatable")
 	f.BoolVar(&l.LimitLAN, "lan-limited", false, "apply --upload-limit and --download-limit on the local network")
 }
 

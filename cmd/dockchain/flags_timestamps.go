@@ -15,7 +15,8 @@ import (
 // addDateFlags registers the flags that configure timestamping of the log and the journal.
 func addDateFlags(cmd *cobra.Command, c *node.DatesConfig) {
 	f := cmd.Flags()
-	f.StringArrayVar(&c.Services, "timestamp", nil, "`service`: URL of a timestamp authority, or bitcoin; it proves that your entries were made not later than some time; repeatable")
+	f.StringArrayVar(&c.Services, "timestamp", nil, "`service`: URL of a timestamp authority, or bitcoin; "+
+		"it proves that your entries were made not later than some time; repeatable")
 	f.StringArrayVar(&c.Calendars, "bitcoin-calendar", nil, "`URL`: OpenTimestamps calendar, instead of the default public ones; repeatable")
 	f.StringVar(&c.Server, "bitcoin-server", "", "`URL`: Esplora server for the headers of Bitcoin's blocks (default: two public ones)")
 	addDateTrustFlags(cmd, &c.Roots, &c.Headers)

@@ -22,7 +22,8 @@ func newHeading(title, names string) heading { return heading{title, strings.Fie
 func commandHeadings() []heading {
 	return []heading{
 		newHeading("Start here", "quickstart run web publish search fetch verify status doctor"),
-		newHeading("Images and repositories", "images rm block unblock fetches preheat show diff rebuild standing load save share unshare pin unpin repo pulls news stats events journal setup"),
+		newHeading("Images and repositories", "images rm block unblock fetches preheat show diff rebuild standing "+
+			"load save share unshare pin unpin repo pulls news stats events journal setup"),
 		newHeading("Authors", "trust alias author revoke endorse attest talk open disclose vouch judgement transfer accept"),
 		newHeading("Logs and witnesses", "ledger witness"),
 		newHeading("The node", "stop top peers network limits gc index backup restore loader mounts"),
@@ -37,8 +38,11 @@ func runHeadings() []heading {
 		newHeading("Start here", "bootstrap network registry mirror api peer bittorrent storage-quota upload-limit download-limit"),
 		newHeading("Network", "invitation find-peers site site-secret login-valid accept-preheat reach relay port-mapping mdns encrypt-lan"),
 		newHeading("BitTorrent", "mainline-dht mainline-listen mainline-bootstrap tracker local-discovery web-seed local-links"),
-		newHeading("Registry and API for other machines", "serve serve-public registry-cert registry-key registry-htpasswd registry-readers logins-for registry-host api-cert api-key metrics"),
-		newHeading("People without a node", "guests guests-show guests-contact guests-htpasswd guests-traffic guests-pulls guests-listen guests-proxy guests-acme guests-cert guests-key"),
+		newHeading("Registry and API for other machines",
+			"serve serve-public registry-cert registry-key registry-htpasswd registry-readers logins-for "+
+				"registry-host api-cert api-key metrics"),
+		newHeading("People without a node", "guests guests-show guests-contact guests-htpasswd guests-traffic "+
+			"guests-pulls guests-listen guests-proxy guests-acme guests-cert guests-key"),
 		newHeading("In a container", "only-this-machine"),
 		newHeading("Other users of this machine", "group-socket"),
 		newHeading("Notifications of other registries", "events events-cert events-key events-token-file"),
@@ -105,7 +109,8 @@ func shortHelp(root *cobra.Command, width int) string {
 	var b strings.Builder
 	b.WriteString(reflow(root.Long, width) + "\n")
 	writeSections(&b, []helpSection{l}, width)
-	b.WriteString("\n" + reflow("dockchain COMMAND --help  explains a command\ndockchain help all        lists every command, and topics to read", width) + "\n")
+	b.WriteString("\n" + reflow("dockchain COMMAND --help  explains a command\ndockchain help all        lists "+
+		"every command, and topics to read", width) + "\n")
 	return b.String()
 }
 

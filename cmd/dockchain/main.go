@@ -94,7 +94,8 @@ func exitCode(err error) int {
 		return 2
 	case is(errPartial), is(errUnwitnessedJournal), is(errOnlyLogs):
 		return 3
-	case is(errBadProof), is(errImageMismatch), is(errNoAttachedProof), is(api.ErrNoProof), is(errNoQuorum), is(errBadImages), is(errChangedJournal), is(api.ErrBadJournalProof):
+	case is(errBadProof), is(errImageMismatch), is(errNoAttachedProof), is(api.ErrNoProof), is(errNoQuorum),
+		is(errBadImages), is(errChangedJournal), is(api.ErrBadJournalProof):
 		return 12
 	case is(archive.ErrTooFew), is(backup.ErrDamaged), is(errDifferent):
 		return 12

@@ -73,7 +73,11 @@ func runReadme(ctx context.Context, g *global, target string) error {
 			return g.ui.print(view{value: res, names: []string{res.Digest}, text: res.Text})
 		}
 		if s, serr := c.Show(ctx, target); errors.Is(err, api.ErrNotFound) && serr == nil && s.Readme == nil {
-			err = &noPeersError{err, "dockchain show " + s.Ref + " shows what is known about the image; its author can add a README with dockchain publish --readme FILE"}
+			err = &noPeersError{
+				err,
+				"dockchain show " + s.Ref + " shows what is known about the image; " +
+					"its author can add a README with dockchain publish --readme FILE",
+			}
 		} else {
 			err = g.wrapNoPeers(ctx, c, target, err)
 		}

@@ -144,7 +144,8 @@ func (u *ui) writeTable(b *bytes.Buffer, v view) {
 		return
 	}
 	if u.isTTY() && v.text == "" {
-		b.WriteString(u.writeTTYWrapped(v.ttyHeader, tableWidth(u.out)) + u.writeFitted(v, tableWidth(u.out), u.useColour(u.out)) + u.writeTTYLines(v.ttyFooter))
+		b.WriteString(u.writeTTYWrapped(v.ttyHeader, tableWidth(u.out)) +
+			u.writeFitted(v, tableWidth(u.out), u.useColour(u.out)) + u.writeTTYLines(v.ttyFooter))
 		return
 	}
 	if v.text != "" || !u.useColour(u.out) {

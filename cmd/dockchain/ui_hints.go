@@ -19,10 +19,14 @@ import (
 // hint returns the suggested next step for err, or "" if there is none.
 func hint(err error) string {
 	if errors.Is(err, node.ErrExposed) && inContainer() {
-		return "if its port is published only on this machine, as by docker run -p 127.0.0.1:5000:5000, add --only-this-machine; for other machines, create a certificate and a file of users (htpasswd -Bc users NAME)"
+		return "if its port is published only on this machine, as by docker run -p 127.0.0.1:5000:5000, " +
+			"add --only-this-machine; for other machines, create a certificate and a file of users (htpasswd -Bc " +
+			"users NAME)"
 	}
 	if errors.Is(err, api.ErrNoEngine) && inContainer() {
-		return "a container cannot reach Docker: on the host, push an image to this node with docker push localhost:5000/me/NAME:TAG, then dockchain publish me/NAME:TAG; to load one, use docker pull"
+		return "a container cannot reach Docker: on the host, " +
+			"push an image to this node with docker push localhost:5000/me/NAME:TAG, " +
+			"then dockchain publish me/NAME:TAG; to load one, use docker pull"
 	}
 	if errors.Is(err, node.ErrExposed) {
 		return "listen on 127.0.0.1, or make a certificate and a file of users (htpasswd -Bc users NAME); dockchain run --help has an example"
@@ -52,7 +56,9 @@ func hint(err error) string {
 	}
 	var newer *node.NewerDataError
 	if errors.As(err, &newer) && newer.Copy != "" {
-		return fmt.Sprintf("run the newer program that wrote it, or go back to the copy of the data from before the update: mv %[1]s %[1]s-newer && mv %[2]s %[1]s; nothing was changed", newer.Dir, newer.Copy)
+		return fmt.Sprintf("run the newer program that wrote it, "+
+			"or go back to the copy of the data from before the update: mv %[1]s %[1]s-newer && mv %[2]s %[1]s; "+
+			"nothing was changed", newer.Dir, newer.Copy)
 	}
 	for _, h := range hints() {
 		if errors.Is(err, h.err) {
@@ -93,20 +99,26 @@ type errorHint struct {
 func hints() []errorHint {
 	return []errorHint{
 		{errNotInGroup, "add yourself to it with sudo usermod -aG dockchain $USER, and log in again; or start a node of your own with dockchain run"},
-		{errServiceStopped, "start it with sudo systemctl start dockchain; journalctl -u dockchain shows why it stopped. Or start a node of your own with dockchain run"},
+		{errServiceStopped, "start it with sudo systemctl start dockchain; " +
+			"journalctl -u dockchain shows why it stopped. Or start a node of your own with dockchain run"},
 		{errForeignDataDir, "a node needs no root: run the same command without sudo, as the owner of the data (ls -ld shows who)"},
 		{errRootNode, "without sudo the same command asks your own node; start one with dockchain run, also without sudo"},
 		{errMountNotWritable, "the folder must belong to the container's user, by default 65534: sudo chown -R 65534:65534 FOLDER"},
-		{errDataDirOwner, "if it was yours before you ran dockchain with sudo, run sudo chown -R $(id -u) on it, and use no sudo from then on; otherwise choose another directory with --home DIR"},
+		{errDataDirOwner, "if it was yours before you ran dockchain with sudo, run sudo chown -R $(id -u) on it, " +
+			"and use no sudo from then on; otherwise choose another directory with --home DIR"},
 		{typed.ErrEncrypted, "remove the passphrase with openssl pkey -in KEY -out PLAIN-KEY, and keep that file private (chmod 600)"},
 		{typed.ErrNotText, "save the file as plain text in UTF-8"},
 		{setup.ErrNotAllowed, "run it as root: sudo dockchain setup …; --print shows what it would write"},
 		{setup.ErrUnreadable, "fix that file, or add by hand what dockchain setup … --print --root /nowhere shows; nothing was changed"},
 		{setup.ErrWouldFail, "do what it says, and run the setup again"},
 		{setup.ErrElsewhere, "DOCKER_HOST=unix:///var/run/docker.sock dockchain setup docker --print shows what to add to that Engine's daemon.json"},
-		{errNoNode, "dockchain run --serve 10.0.0.0/8 on the node's machine lets all machines of that range pull; without --node, setup uses a node on this machine"},
+		{errNoNode, "dockchain run --serve 10.0.0.0/8 on the node's machine lets all machines of that range pull; " +
+			"without --node, setup uses a node on this machine"},
 		{setup.ErrBuildersAskOthers, "run it without --strict: builders then ask the node first"},
-		{setup.ErrNotHeld, "docker pull localhost:5000/docker.io/library/debian follows your rules; dockchain setup docker still makes the node a mirror. For --strict, \"features\": {\"containerd-snapshotter\": true} in daemon.json changes the store, which hides the images of the other one"},
+		{setup.ErrNotHeld, "docker pull localhost:5000/docker.io/library/debian follows your rules; " +
+			"dockchain setup docker still makes the node a mirror. For --strict, \"features\": " +
+			"{\"containerd-snapshotter\": true} in daemon.json changes the store, " +
+			"which hides the images of the other one"},
 		{setup.ErrOtherDriver, "nothing was changed; dockchain setup podman, without --early, works with every driver"},
 		{mounts.ErrCannot, "nothing was changed; dockchain setup podman, without --early, works everywhere"},
 		{mounts.ErrInUse, "remove these with sudo podman rm and sudo podman rmi, and run the same command again; nothing was changed"},
@@ -128,14 +140,18 @@ func hints() []errorHint {
 		{errReadmeTooLarge, "shorten it, and link to the rest; pictures are left out anyway. Nothing was signed"},
 		{errPredicateTooLarge, "refer to the file by its digest with --by-digest"},
 		{api.ErrNoProof, "use the complete output of dockchain ledger prove TARGET; send it as an attachment, not in the text of a mail"},
-		{errImageMismatch, "this proof does not cover it. Older versions of docker save write another manifest; dockchain fetch --export and skopeo copy keep the signed one"},
+		{errImageMismatch, "this proof does not cover it. Older versions of docker save write another manifest; " +
+			"dockchain fetch --export and skopeo copy keep the signed one"},
 		{errNoAttachedProof, "name the file with the proof first: dockchain ledger verify FILE IMAGE; oras cp -r copies proofs together with an image"},
 		{errBadProof, "do not rely on it; anyone who runs a node can create a new one with dockchain ledger prove TARGET"},
-		{errChangedJournal, "somebody with root access changed it or restored an old copy: examine this machine from another one. To start a new journal, which refers to this one, stop the node and move the directory journal out of its data"},
+		{errChangedJournal, "somebody with root access changed it or restored an old copy: " +
+			"examine this machine from another one. To start a new journal, which refers to this one, " +
+			"stop the node and move the directory journal out of its data"},
 		{errUnwitnessedJournal, "name witnesses, which are other nodes, with dockchain run --witness-policy FILE; see dockchain witness --help"},
 		{errNoJournal, "start a separate node, whose author has one key: dockchain run --home DIR --watch-docker"},
 		{api.ErrBadJournalProof, "use the complete output of dockchain journal prove"},
-		{errNoQuorum, "check that its witnesses can be reached (dockchain witness policy), and try again; until they have seen it, others may be shown a different log"},
+		{errNoQuorum, "check that its witnesses can be reached (dockchain witness policy), and try again; " +
+			"until they have seen it, others may be shown a different log"},
 		{node.ErrBadKey, "--key takes the NAME.key of dockchain author key, --key-of the NAME.pub"},
 		{node.ErrProposed, "have the others run dockchain author sign FILE, then run dockchain ledger append FILE"},
 		{api.ErrBadCertificate, "give --registry-cert the certificate with its chain, and --registry-key its key, both PEM"},
@@ -162,7 +178,9 @@ func hints() []errorHint {
 		{errOnlyLogs, "package managers write the time into these; to get the same files, remove them in the step that installs packages"},
 		{errPartial, "the lines above show what was left out"},
 		{syscall.EROFS, doctor.ReadOnlyFix},
-		{syscall.EADDRINUSE, "dockchain doctor shows which program uses the port, and the flag for another one; a second node gets free ports with --registry 127.0.0.1:0 --api 127.0.0.1:0 --bittorrent 127.0.0.1:0 --peer /ip4/0.0.0.0/tcp/0"},
+		{syscall.EADDRINUSE, "dockchain doctor shows which program uses the port, and the flag for another one; " +
+			"a second node gets free ports with --registry 127.0.0.1:0 --api 127.0.0.1:0 --bittorrent 127.0.0.1:0 " +
+			"--peer /ip4/0.0.0.0/tcp/0"},
 	}
 }
 

@@ -16,14 +16,17 @@ import (
 // the same keys (CopyFix). "dockchain status" prints them too.
 const (
 	ThawFix = "run dockchain author recover on the one machine that should continue; others with these keys need nothing, they follow by themselves"
-	CopyFix = "run dockchain author rotate on the machine that should continue, and the other can no longer sign; or stop the other one. To publish from two machines, give each its own data directory: dockchain author key --help"
+	CopyFix = "run dockchain author rotate on the machine that should continue, and the other can no longer sign; " +
+		"or stop the other one. To publish from two machines, give each its own data directory: " +
+		"dockchain author key --help"
 )
 
 // Suggested fixes after a restore from backup: for the restored node (RestoredFix), and for the original node if it is
 // still running (BackupFix).
 const (
-	RestoredFix = "leave the node running: it asks others by itself (dockchain peers shows them); if nobody else has your log, use dockchain restore --nobody-else"
-	BackupFix   = "if it should replace this node, stop this one; if not, run dockchain author rotate here, and it can never sign"
+	RestoredFix = "leave the node running: it asks others by itself (dockchain peers shows them); " +
+		"if nobody else has your log, use dockchain restore --nobody-else"
+	BackupFix = "if it should replace this node, stop this one; if not, run dockchain author rotate here, and it can never sign"
 )
 
 // ReplacedFix is the suggested fix for a node whose keys were rotated by a clone on another machine.
@@ -63,7 +66,9 @@ func authorLine(p *Patient, a api.AuthorStatus) []Line {
 	const frozen = "the log of your author is frozen: nobody accepts new entries from it"
 	switch {
 	case a.Frozen != "" && a.Thaws && missing != nil:
-		return fail("author", frozen, a.Frozen+" were signed with your keys, probably because two copies of the data directory were used", "put "+next+" back, because the repair needs this key; then "+ThawFix)
+		return fail("author", frozen, a.Frozen+" were signed with your keys, "+
+			"probably because two copies of the data directory were used",
+			"put "+next+" back, because the repair needs this key; then "+ThawFix)
 	case a.Frozen != "" && a.Thaws:
 		return fail("author", frozen, a.Frozen+" were signed with your keys, probably because two copies of the data directory were used", ThawFix)
 	case a.Frozen != "":
@@ -71,11 +76,13 @@ func authorLine(p *Patient, a api.AuthorStatus) []Line {
 	case a.Retired:
 		return warn("author", "your author is retired", "its log says so", newAuthorFix)
 	case !a.CanSign && a.Threshold == 1 && missing == nil && errors.Is(lost, fs.ErrNotExist):
-		return fail("author", "the key that signs for your author is lost", signing+" does not exist", "put it back, or continue with the next key: dockchain author rotate")
+		return fail("author", "the key that signs for your author is lost", signing+" does not exist",
+			"put it back, or continue with the next key: dockchain author rotate")
 	case !a.CanSign && a.Threshold == 1:
 		return fail("author", KeysReplaced, "the keys were changed on another machine, which has a copy of this data directory", ReplacedFix+"; "+newAuthorFix)
 	case !a.CanSign:
-		return warn("author", "the keys here are not enough to sign for your author", fmt.Sprintf("%d of %d keys must sign together", a.Threshold, len(a.Keys)), "dockchain author sign --help")
+		return warn("author", "the keys here are not enough to sign for your author",
+			fmt.Sprintf("%d of %d keys must sign together", a.Threshold, len(a.Keys)), "dockchain author sign --help")
 	case a.QuotaWarning != "":
 		return warn("author", "the log of your author is getting too long", a.QuotaWarning,
 			"ask your users to run dockchain alias add, or move to a new author: dockchain transfer --help")
@@ -103,7 +110,8 @@ func copyLines(copies []api.Copy) []Line {
 		case c.Peer != "":
 			lines = append(lines, warn("copies", "another node runs with a backup of your keys, but does not sign yet", cause, BackupFix)...)
 		default:
-			lines = append(lines, warn("copies", "another node has the same peer id, so peers confuse the two", cause, "stop it, remove peer.key from its data directory, and start it again")...)
+			lines = append(lines, warn("copies", "another node has the same peer id, so peers confuse the two",
+				cause, "stop it, remove peer.key from its data directory, and start it again")...)
 		}
 	}
 	return lines

@@ -23,12 +23,15 @@ func checkClients(ctx context.Context, p *Patient) []Line {
 		d := net.Dialer{Timeout: probeTimeout}
 		conn, err := d.DialContext(ctx, "tcp", c.Node)
 		if err != nil {
-			lines = append(lines, warn("setup", c.Name+" asks a node before the registry, but that node does not answer", err.Error(), p.startHint()+"; or: "+c.Undo)...)
+			lines = append(lines, warn("setup", c.Name+" asks a node before the registry, "+
+				"but that node does not answer", err.Error(), p.startHint()+"; or: "+c.Undo)...)
 			continue
 		}
 		_ = conn.Close()
 		if other := describeNonNode(ctx, p, c.Node); other != "" {
-			lines = append(lines, warn("setup", c.Name+" asks "+c.Node+" for images, but the program there is not a node", other, strings.TrimSuffix(c.Undo, " --undo")+" sets it up again with the right address; or: "+c.Undo)...)
+			lines = append(lines, warn("setup", c.Name+" asks "+c.Node+
+				" for images, but the program there is not a node", other,
+				strings.TrimSuffix(c.Undo, " --undo")+" sets it up again with the right address; or: "+c.Undo)...)
 			continue
 		}
 		if rule != "" && c.Only != "" {

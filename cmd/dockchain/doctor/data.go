@@ -29,7 +29,8 @@ const (
 )
 
 // ReadOnlyFix is the suggested fix for a data directory on a read-only file system.
-const ReadOnlyFix = "check with sudo dmesg whether the disk has errors: if so, save its data first; if not, use sudo mount -o remount,rw. In a container, put the data on a volume"
+const ReadOnlyFix = "check with sudo dmesg whether the disk has errors: if so, save its data first; " +
+	"if not, use sudo mount -o remount,rw. In a container, put the data on a volume"
 
 // checkData checks that the data directory exists and is writable.
 func checkData(_ context.Context, p *Patient) []Line {
@@ -68,7 +69,9 @@ func notWritableLines(home string, err error) []Line {
 	case errors.Is(err, syscall.EROFS):
 		return readOnly(err)
 	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
-		return fail("data", "the disk of the data directory accepts no more files", err.Error(), fmt.Sprintf("df %s and df -i %[1]s show what is used up, and quota shows your own limit; ", home)+freeSpaceFix)
+		return fail("data", "the disk of the data directory accepts no more files", err.Error(),
+			fmt.Sprintf("df %s and df -i %[1]s show what is used up, and quota shows your own limit; ", home)+
+				freeSpaceFix)
 	case errors.Is(err, fs.ErrPermission):
 		return fail("data", what, err.Error(), fmt.Sprintf("chown -R $(id -u) %s; chmod u+rwx %[1]s", home))
 	}
@@ -79,7 +82,8 @@ func readOnly(err error) []Line {
 	return fail("data", "the file system of the data directory is read-only", err.Error(), ReadOnlyFix)
 }
 
-const freeSpaceFix = "free disk space: dockchain gc removes unneeded files, and more after dockchain repo rm or dockchain unpin; or move the directory and choose it with --home DIR"
+const freeSpaceFix = "free disk space: dockchain gc removes unneeded files, " +
+	"and more after dockchain repo rm or dockchain unpin; or move the directory and choose it with --home DIR"
 
 func checkDisk(_ context.Context, p *Patient) []Line {
 	dir := p.Home
@@ -107,7 +111,8 @@ func checkDisk(_ context.Context, p *Patient) []Line {
 func checkStore(ctx context.Context, p *Patient) []Line {
 	switch {
 	case errors.Is(p.OpenErr, node.ErrLocked):
-		return fail("store", "another process uses the data directory, but does not answer", p.OpenErr.Error(), "end that process, and start the node again: dockchain run")
+		return fail("store", "another process uses the data directory, but does not answer", p.OpenErr.Error(),
+			"end that process, and start the node again: dockchain run")
 	case errors.Is(p.OpenErr, api.ErrBadPolicy):
 		return nil // reported by checkWitnesses
 	case errors.Is(p.OpenErr, syscall.EROFS), errors.Is(p.OpenErr, syscall.ENOSPC):
@@ -122,7 +127,8 @@ func checkStore(ctx context.Context, p *Patient) []Line {
 		return ownershipLine("store", NotYours(p.Home))
 	case p.OpenErr != nil:
 		return fail("store", "cannot open the database", p.OpenErr.Error(),
-			"restore a backup of "+p.Home+"; if your keys never changed, author/ is enough: the node gets the rest of your log from others before it signs. Without a backup, "+newAuthorFix)
+			"restore a backup of "+p.Home+"; if your keys never changed, author/ is enough: "+
+				"the node gets the rest of your log from others before it signs. Without a backup, "+newAuthorFix)
 	case p.Node == nil:
 		return nil // no database yet
 	}
@@ -133,7 +139,9 @@ func checkStore(ctx context.Context, p *Patient) []Line {
 	if err != nil {
 		return fail("store", "cannot read the database", err.Error(), "check the node's log, and restart it: dockchain run")
 	}
-	return ok("store", plural(int(s.Entries), "one record of ", "%d records of ")+plural(s.Authors, "one author, ", "%d authors, ")+plural(s.Releases, "one image", "%d images")+" in the catalogue")
+	return ok("store", plural(int(s.Entries), "one record of ", "%d records of ")+
+		plural(s.Authors, "one author, ", "%d authors, ")+plural(s.Releases, "one image", "%d images")+
+		" in the catalogue")
 }
 
 // checkBlobs verifies the digests of a random sample of p.Samples blobs.
@@ -166,7 +174,8 @@ func checkBlobs(ctx context.Context, p *Patient) []Line {
 			break
 		}
 		if err != nil && !errors.Is(err, fs.ErrNotExist) { // the blob may have just been garbage-collected
-			lines = append(lines, fail("blobs", "a file of an image is damaged", err.Error(), fmt.Sprintf("rm -f %s; dockchain fetch its image again", path))...)
+			lines = append(lines, fail("blobs", "a file of an image is damaged", err.Error(),
+				fmt.Sprintf("rm -f %s; dockchain fetch its image again", path))...)
 		}
 	}
 	if lines != nil {
@@ -222,7 +231,8 @@ func checkKeys(_ context.Context, p *Patient) []Line {
 			return err
 		}
 		if info.Mode().Perm()&0o077 != 0 {
-			lines = append(lines, fail("keys", "other users can read a secret", fmt.Sprintf("%s has mode %04o", path, info.Mode().Perm()), "chmod 600 "+path)...)
+			lines = append(lines, fail("keys", "other users can read a secret",
+				fmt.Sprintf("%s has mode %04o", path, info.Mode().Perm()), "chmod 600 "+path)...)
 		}
 		return nil
 	}
@@ -289,7 +299,8 @@ func checkClock(ctx context.Context, p *Patient) []Line {
 	// If peers confirm the current time, a file dated in the future only means that the clock used to be ahead.
 	isRight := c.Peers > 0 && seconds(c.Ahead).Abs() <= clockSkewWarn && c.Now.Sub(p.Now()).Abs() <= clockSkewWarn
 	if path, when := newestFile(p.Home); when.Sub(p.Now()) > clockSkewWarn && !isRight {
-		return fail("clock", "the clock was set back", fmt.Sprintf("%s was written at %s, which is in the future", path, when.Format(time.RFC3339)), setClockFix)
+		return fail("clock", "the clock was set back",
+			fmt.Sprintf("%s was written at %s, which is in the future", path, when.Format(time.RFC3339)), setClockFix)
 	}
 	if p.Node == nil || !p.Running {
 		return nil

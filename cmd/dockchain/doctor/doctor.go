@@ -103,7 +103,8 @@ type Patient struct {
 func Examine(ctx context.Context, p *Patient) []Line {
 	var lines []Line
 	for _, check := range []func(context.Context, *Patient) []Line{
-		checkConfig, checkData, checkDisk, checkStore, checkBlobs, checkRevoked, checkKeys, checkAuthor, checkNames, checkGuests, checkDates, checkReaders, checkMembers, checkWitnesses,
+		checkConfig, checkData, checkDisk, checkStore, checkBlobs, checkRevoked, checkKeys, checkAuthor, checkNames,
+		checkGuests, checkDates, checkReaders, checkMembers, checkWitnesses,
 		checkPorts, checkRegistry, checkPeers, checkSite, checkRateLimits, checkClock, checkDocker, checkLoads, checkMounts, checkClients,
 	} {
 		lines = append(lines, check(ctx, p)...)

@@ -33,7 +33,8 @@ func checkGuests(ctx context.Context, p *Patient) (lines []Line) {
 	case g.BehindProxy:
 		return append(lines, ok("guests", "the node listens for its proxy at "+g.Listen+"; "+GuestsToday(g))...)
 	case until.Sub(p.Now()) < renewBefore:
-		return append(lines, warn("guests", "the certificate expires on "+until.Format(time.DateOnly), "it has not been renewed", "renew the file of --guests-cert, or open port 443 to the internet")...)
+		return append(lines, warn("guests", "the certificate expires on "+until.Format(time.DateOnly),
+			"it has not been renewed", "renew the file of --guests-cert, or open port 443 to the internet")...)
 	default:
 		return append(lines, ok("guests", "the certificate is valid until "+until.Format(time.DateOnly)+"; "+GuestsToday(g))...)
 	}

@@ -42,7 +42,9 @@ func checkMembers(ctx context.Context, p *Patient) (lines []Line) {
 		case n.State == "left" || n.State == "member" && (n.Until.IsZero() || time.Until(n.Until) > expiryWarning):
 			lines = append(lines, ok("members", text)...)
 		case n.State == "waiting":
-			lines = append(lines, warn("members", text, "no member has answered, or those who did have an older list", "start the node, and check that it can reach the addresses in the invitation")...)
+			lines = append(lines, warn("members", text,
+				"no member has answered, or those who did have an older list",
+				"start the node, and check that it can reach the addresses in the invitation")...)
 		case n.State == "broken":
 			lines = append(lines, warn("members", text, "its data is in "+n.Location, "fix the cause, and run dockchain network")...)
 		default:

@@ -22,9 +22,11 @@ func checkNames(ctx context.Context, p *Patient) (lines []Line) {
 	for _, c := range own {
 		switch {
 		case !c.Holds:
-			lines = append(lines, warn("names", c.Name+" does not name you", c.Problem, "then run dockchain author claim "+c.Name+"; or give the name up with --end")...)
+			lines = append(lines, warn("names", c.Name+" does not name you", c.Problem,
+				"then run dockchain author claim "+c.Name+"; or give the name up with --end")...)
 		case c.Problem != "":
-			lines = append(lines, warn("names", c.Name+" cannot be checked, and nodes drop such a name after 30 days", c.Problem, "then run dockchain author claim "+c.Name)...)
+			lines = append(lines, warn("names", c.Name+" cannot be checked, "+
+				"and nodes drop such a name after 30 days", c.Problem, "then run dockchain author claim "+c.Name)...)
 		default:
 			hold = append(hold, c.Name)
 		}

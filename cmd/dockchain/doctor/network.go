@@ -42,11 +42,15 @@ func checkPorts(_ context.Context, p *Patient) []Line {
 		}
 		switch {
 		case errors.Is(err, syscall.EADDRINUSE):
-			lines = append(lines, fail("ports", fmt.Sprintf("the %s cannot listen on %s", who, addr), "it is in use by "+portOwner(addr), fmt.Sprintf("stop that program, or: dockchain run --%s %s:0", name, addr[:strings.LastIndex(addr, ":")]))...)
+			lines = append(lines, fail("ports", fmt.Sprintf("the %s cannot listen on %s", who, addr),
+				"it is in use by "+portOwner(addr), fmt.Sprintf("stop that program, or: dockchain run --%s %s:0",
+					name, addr[:strings.LastIndex(addr, ":")]))...)
 		case errors.Is(err, fs.ErrPermission):
-			lines = append(lines, fail("ports", fmt.Sprintf("the %s is not permitted to listen on %s", who, addr), err.Error(), fmt.Sprintf("use a port from 1024 up: dockchain run --%s HOST:PORT", name))...)
+			lines = append(lines, fail("ports", fmt.Sprintf("the %s is not permitted to listen on %s", who, addr),
+				err.Error(), fmt.Sprintf("use a port from 1024 up: dockchain run --%s HOST:PORT", name))...)
 		case err != nil:
-			lines = append(lines, fail("ports", fmt.Sprintf("the %s cannot listen on %s", who, addr), err.Error(), fmt.Sprintf("dockchain run --%s 127.0.0.1:0", name))...)
+			lines = append(lines, fail("ports", fmt.Sprintf("the %s cannot listen on %s", who, addr), err.Error(),
+				fmt.Sprintf("dockchain run --%s 127.0.0.1:0", name))...)
 		}
 	}
 	if lines != nil {
@@ -147,7 +151,10 @@ func checkPeers(ctx context.Context, p *Patient) []Line {
 		}
 	}
 	if connected == 0 {
-		return warn("peers", "not connected to any peer", "no node was found on the local network or through BitTorrent's DHT (--find-peers), and no --bootstrap address answers", "dockchain run --bootstrap MULTIADDR; on the other node, dockchain status --all shows its address")
+		return warn("peers", "not connected to any peer",
+			"no node was found on the local network or through BitTorrent's DHT (--find-peers), "+
+				"and no --bootstrap address answers",
+			"dockchain run --bootstrap MULTIADDR; on the other node, dockchain status --all shows its address")
 	}
 	text := plural(connected, "connected to one peer", "connected to %d peers")
 	if s.Joined != "" {
@@ -159,7 +166,8 @@ func checkPeers(ctx context.Context, p *Patient) []Line {
 	case inbound > 0:
 		return append(lines, ok("reach", plural(inbound, "one peer connected to this node", "%d peers connected to this node"))...)
 	case len(public) == 0:
-		return append(lines, warn("reach", "this node cannot be reached from outside", "it has no public address, and no peer has connected to it yet: a router or firewall is in between",
+		return append(lines, warn("reach", "this node cannot be reached from outside",
+			"it has no public address, and no peer has connected to it yet: a router or firewall is in between",
 			"forward TCP and UDP port 4747 and TCP port 4748 to this machine, or turn UPnP on")...)
 	}
 	return append(lines, warn("reach", "no peer has connected to this node yet", "others see its address as "+public[0]+", which a firewall may block",
@@ -243,14 +251,17 @@ func checkMirror(ctx context.Context, p *Patient, e Engine) []Line {
 	rule := describeRule(ctx, p, func(host string) bool { return host == "docker.io" })
 	switch {
 	case ours && !p.Running:
-		return warn("mirror", "docker asks a node before docker.io, but that node is not running", addr, p.startHint()+"; or: sudo dockchain setup docker --undo")
+		return warn("mirror", "docker asks a node before docker.io, but that node is not running", addr,
+			p.startHint()+"; or: sudo dockchain setup docker --undo")
 	case ours && rule != "":
-		return warn("mirror", "docker gets images from docker.io that this node refuses", rule+"; with its classic image store, Docker cannot be set to prevent this",
+		return warn("mirror", "docker gets images from docker.io that this node refuses",
+			rule+"; with its classic image store, Docker cannot be set to prevent this",
 			"docker pull "+registryName(ctx, p)+"/docker.io/library/debian follows your rules")
 	case ours:
 		return ok("mirror", "docker asks this node for docker.io's images")
 	case addr != "" && !slices.ContainsFunc(p.Clients, func(c Client) bool { return c.Name == "docker" && !sameLocalAddress(c.Node, addr) }):
-		return warn("mirror", "docker does not ask this node for docker.io's images", "registry-mirrors of the Docker Engine does not have "+addr, "sudo dockchain setup docker --mirror "+addr)
+		return warn("mirror", "docker does not ask this node for docker.io's images",
+			"registry-mirrors of the Docker Engine does not have "+addr, "sudo dockchain setup docker --mirror "+addr)
 	}
 	return nil
 }

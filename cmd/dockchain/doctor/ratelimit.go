@@ -30,7 +30,9 @@ func checkRateLimits(ctx context.Context, p *Patient) (lines []Line) {
 		if l.Window > 0 {
 			cause += " in the last " + units.Duration(time.Duration(l.Window)*time.Second)
 		}
-		lines = append(lines, warn("rate limit", left, cause, "log in, which allows more: docker login; machines with the same --site and --site-secret pull each image once")...)
+		lines = append(lines, warn("rate limit", left, cause,
+			"log in, which allows more: docker login; machines with the same --site and --site-secret pull each "+
+				"image once")...)
 	}
 	return lines
 }

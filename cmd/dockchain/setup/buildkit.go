@@ -106,7 +106,8 @@ func setTOMLValue(text []byte, value any, path ...string) ([]byte, error) {
 		after = insertBlock(after, len(after), formatHeading(table)+line)
 	}
 	if is, err := parseTOML(after); err != nil || !reflect.DeepEqual(is, withValue(doc, value, path...)) {
-		return nil, fmt.Errorf("%w: cannot insert %s: write it below %s by hand", ErrUnreadable, strings.TrimSpace(line), strings.TrimSpace(formatHeading(table)))
+		return nil, fmt.Errorf("%w: cannot insert %s: write it below %s by hand", ErrUnreadable,
+			strings.TrimSpace(line), strings.TrimSpace(formatHeading(table)))
 	}
 	return after, nil
 }

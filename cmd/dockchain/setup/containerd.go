@@ -11,7 +11,10 @@ func planContainerd(p *Plan, o Options, old record) error {
 	if o.User != nil {
 		p.Next = "nothing: nerdctl reads hosts.toml at each pull"
 		p.note("nerdctl before 2.0 pulls from a separate network, where 127.0.0.1 is not this machine")
-		return hostDirs{read: []string{filepath.Join(o.User.Config, "containerd", "certs.d")}, extra: []string{filepath.Join(o.User.Config, "docker", "certs.d")}}.editAll(p, o, old)
+		return hostDirs{
+			read:  []string{filepath.Join(o.User.Config, "containerd", "certs.d")},
+			extra: []string{filepath.Join(o.User.Config, "docker", "certs.d")},
+		}.editAll(p, o, old)
 	}
 	if others, err := planDistributions(p, o, old); err != nil || others && !hasContainerd(o.Root) {
 		return err

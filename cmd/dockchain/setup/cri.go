@@ -213,7 +213,9 @@ func planCRIIn(main string, p *Plan, o Options, old record) (criCerts, error) {
 		p.note("containerd 2.1.0 to 2.3.4 reads none of several folders in config_path, so %s now names only %s", main, dirs)
 	}
 	if path, setting := c.conflictingSetting(); setting != "" && len(files) > 0 {
-		return usual, fmt.Errorf("%s: %w: it has %s, which containerd's CRI plugin does not accept together with config_path: write it into %s/HOST/hosts.toml instead, then set up again", path, ErrWouldFail, setting, dirs)
+		return usual, fmt.Errorf("%s: %w: it has %s, which containerd's CRI plugin does not accept together with "+
+			"config_path: write it into %s/HOST/hosts.toml instead, then set up again", path, ErrWouldFail, setting,
+			dirs)
 	} else if setting != "" {
 		p.note("%s has %s, which containerd does not accept together with config_path", path, setting)
 	}

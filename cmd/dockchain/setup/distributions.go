@@ -20,9 +20,14 @@ type distribution struct {
 }
 
 var distributions = []distribution{
-	{name: "k3s", markerDirs: []string{"etc/rancher/k3s", "var/lib/rancher/k3s"}, file: "etc/rancher/k3s/registries.yaml", templates: "var/lib/rancher/k3s/agent/etc/containerd", nextStep: "systemctl restart k3s (on agents k3s-agent)"},
-	{name: "rke2", markerDirs: []string{"etc/rancher/rke2", "var/lib/rancher/rke2"}, file: "etc/rancher/rke2/registries.yaml", templates: "var/lib/rancher/rke2/agent/etc/containerd", nextStep: "systemctl restart rke2-server (on agents rke2-agent)"},
-	{name: "microk8s", markerDirs: []string{"var/snap/microk8s/current/args"}, certs: "var/snap/microk8s/current/args/certs.d", nextStep: "microk8s reads hosts.toml at each pull"},
+	{name: "k3s", markerDirs: []string{"etc/rancher/k3s", "var/lib/rancher/k3s"},
+		file: "etc/rancher/k3s/registries.yaml", templates: "var/lib/rancher/k3s/agent/etc/containerd",
+		nextStep: "systemctl restart k3s (on agents k3s-agent)"},
+	{name: "rke2", markerDirs: []string{"etc/rancher/rke2", "var/lib/rancher/rke2"},
+		file: "etc/rancher/rke2/registries.yaml", templates: "var/lib/rancher/rke2/agent/etc/containerd",
+		nextStep: "systemctl restart rke2-server (on agents rke2-agent)"},
+	{name: "microk8s", markerDirs: []string{"var/snap/microk8s/current/args"},
+		certs: "var/snap/microk8s/current/args/certs.d", nextStep: "microk8s reads hosts.toml at each pull"},
 	{name: "k0s", markerDirs: []string{"etc/k0s", "var/lib/k0s"}, certs: k0sCerts, findCertsDir: k0sCertsDir, nextStep: "k0s reads hosts.toml at each pull"},
 }
 
@@ -58,7 +63,8 @@ func planDistributions(p *Plan, o Options, old record) (bool, error) {
 			return true, err
 		}
 		if len(left) > 0 {
-			p.note("%s: the settings of %s were not changed: add the endpoint %q to them by hand", filepath.Join(o.Root, d.file), strings.Join(left, ", "), o.url(o.Registry))
+			p.note("%s: the settings of %s were not changed: add the endpoint %q to them by hand",
+				filepath.Join(o.Root, d.file), strings.Join(left, ", "), o.url(o.Registry))
 		}
 		templates, _ := filepath.Glob(filepath.Join(o.Root, d.templates, "config*.toml.tmpl"))
 		for _, t := range templates {
@@ -83,7 +89,8 @@ func (d distribution) hostsDir(p *Plan, o Options, old record) (string, error) {
 	config := filepath.Join(o.Root, d.templates, "config.toml")
 	c, err := openCRI(config, o.Root, old)
 	if err == nil && c.configPath() == "" {
-		p.note("%s has no config_path, so this %s reads no hosts.toml: update it (to 1.26.13, 1.27.10, 1.28.6, 1.29.1 or later), or set up without --watch", config, d.name)
+		p.note("%s has no config_path, so this %s reads no hosts.toml: "+
+			"update it (to 1.26.13, 1.27.10, 1.28.6, 1.29.1 or later), or set up without --watch", config, d.name)
 	}
 	return c.configPath(), err
 }

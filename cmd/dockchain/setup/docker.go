@@ -29,7 +29,9 @@ func planDocker(p *Plan, o Options, old record) error {
 		version = says.ServerVersion
 	}
 	if o.User != nil && !versionAtLeast(version, 29, 5) {
-		p.note("rootless Docker before 29.5 has a separate network, where 127.0.0.1 is not this machine: set DOCKERD_ROOTLESS_ROOTLESSKIT_DISABLE_HOST_LOOPBACK=false in its unit, and use --registry 10.0.2.2:5000 --mirror 10.0.2.2:5005")
+		p.note("rootless Docker before 29.5 has a separate network, where 127.0.0.1 is not this machine: " +
+			"set DOCKERD_ROOTLESS_ROOTLESSKIT_DISABLE_HOST_LOOPBACK=false in its unit, " +
+			"and use --registry 10.0.2.2:5000 --mirror 10.0.2.2:5005")
 	}
 	var then []string
 	for _, d := range all {
@@ -64,7 +66,9 @@ func (d dockerd) planMirror(p *Plan, o Options, old record) error {
 	if o.Plain {
 		p.note("this Docker has mirrors only for docker.io; with its containerd image store, it has them for all registries")
 	} else {
-		p.note("for other registries, use docker pull %s/quay.io/ORG/APP:TAG: this Docker has mirrors only for docker.io; with its containerd image store, it has them for all", o.Registry)
+		p.note("for other registries, use docker pull %s/quay.io/ORG/APP:TAG: "+
+			"this Docker has mirrors only for docker.io; with its containerd image store, it has them for all",
+			o.Registry)
 		p.note("the node must run with --mirror %s", o.Mirror)
 	}
 	return p.editDaemon(d.daemon, mirrorsEditor{urls: []string{o.url(o.Mirror)}}, d.flags, old)
@@ -101,9 +105,12 @@ func checkFlags(all started.Flags, path string, text []byte, url string) error {
 			switch {
 			case !f.Sets(key):
 			case key == mirrorsKey:
-				return fmt.Errorf("%s: %w: dockerd gets --%s from %s, and does not start if %s is also set here: add --registry-mirror=%s there, or move that flag's value here", path, ErrWouldFail, f.Name, f.From, key, url)
+				return fmt.Errorf("%s: %w: dockerd gets --%s from %s, and does not start if %s is also set here: "+
+					"add --registry-mirror=%s there, or move that flag's value here", path, ErrWouldFail, f.Name,
+					f.From, key, url)
 			case f.Sure:
-				return fmt.Errorf("%s: %w: it has %q, which dockerd also gets as --%s from %s, so dockerd will not start again: remove one of the two", path, ErrWouldFail, key, f.Name, f.From)
+				return fmt.Errorf("%s: %w: it has %q, which dockerd also gets as --%s from %s, "+
+					"so dockerd will not start again: remove one of the two", path, ErrWouldFail, key, f.Name, f.From)
 			}
 		}
 	}

@@ -100,7 +100,8 @@ func (s Surroundings) rootless(host, from, root string) (bool, error) {
 	if isLocalHost(u.Hostname()) {
 		return false, nil
 	}
-	return false, fmt.Errorf("%w: %s names %s: run dockchain setup docker on that machine, or here with DOCKER_HOST=unix:///var/run/docker.sock for the Engine of this one", ErrElsewhere, from, host)
+	return false, fmt.Errorf("%w: %s names %s: run dockchain setup docker on that machine, "+
+		"or here with DOCKER_HOST=unix:///var/run/docker.sock for the Engine of this one", ErrElsewhere, from, host)
 }
 
 // desktop describes a product, such as Docker Desktop, that runs the Engine in a virtual machine.
@@ -151,7 +152,8 @@ func (s Surroundings) ownSocket(path, from, root string) (bool, error) {
 		return false, nil
 	}
 	if root == "/" && uid != strconv.Itoa(s.UID) {
-		return false, fmt.Errorf("%w: %s names %s, the rootless Docker of user %s: run dockchain setup docker as that user, without sudo", ErrElsewhere, from, path, uid)
+		return false, fmt.Errorf("%w: %s names %s, the rootless Docker of user %s: "+
+			"run dockchain setup docker as that user, without sudo", ErrElsewhere, from, path, uid)
 	}
 	return true, nil
 }

@@ -219,7 +219,8 @@ func (d hostDirs) migrate(p *Plan, before []string, old record) error {
 			from, dir := filepath.Join(root, e.Name()), filepath.Join(d.read[0], e.Name())
 			path := filepath.Join(dir, hostsTOML)
 			ours, err := old.onlyOurs(dir)
-			if info, statErr := os.Stat(from); statErr != nil || !info.IsDir() || err == nil && !ours || slices.ContainsFunc(p.Files, func(f File) bool { return f.Path == path }) {
+			if info, statErr := os.Stat(from); statErr != nil || !info.IsDir() || err == nil && !ours ||
+				slices.ContainsFunc(p.Files, func(f File) bool { return f.Path == path }) {
 				continue
 			}
 			h, err := loadHostsConfig(from, true, old)

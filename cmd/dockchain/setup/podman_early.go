@@ -70,7 +70,8 @@ func StorageOf(root string, said Storage) (Storage, error) {
 	}
 	set := func(key string) string { s, _ := lookup(doc, "storage", key).(string); return s }
 	return Storage{
-		cmp.Or(said.Driver, set("driver"), "overlay"), cmp.Or(said.GraphRoot, set("graphroot"), DefaultGraphRoot), cmp.Or(said.RunRoot, set("runroot"), "/run/containers/storage"),
+		cmp.Or(said.Driver, set("driver"), "overlay"), cmp.Or(said.GraphRoot, set("graphroot"), DefaultGraphRoot),
+		cmp.Or(said.RunRoot, set("runroot"), "/run/containers/storage"),
 	}, nil
 }
 

@@ -45,7 +45,11 @@ func candidateGlobs(client string, o Options) []string {
 	switch client {
 	case "docker":
 		var files []string
-		for _, dir := range []string{filepath.Join(etc, "docker"), filepath.Join(o.Root, "var/snap/docker/current/config"), filepath.Join(o.Root, "var/snap/docker/current/etc/docker")} {
+		for _, dir := range []string{
+			filepath.Join(etc, "docker"),
+			filepath.Join(o.Root, "var/snap/docker/current/config"),
+			filepath.Join(o.Root, "var/snap/docker/current/etc/docker"),
+		} {
 			files = append(files, filepath.Join(dir, "daemon.json"), filepath.Join(dir, "certs.d", "*", hostsTOML))
 		}
 		return files
@@ -61,7 +65,11 @@ func candidateGlobs(client string, o Options) []string {
 	if client == "buildkit" {
 		return []string{buildkitPath(o)}
 	}
-	files := []string{filepath.Join(etc, "containerd", "config.toml"), filepath.Join(etc, "containerd", "conf.d", "*.toml"), filepath.Join(etc, "containerd", "certs.d", "*", hostsTOML)}
+	files := []string{
+		filepath.Join(etc, "containerd", "config.toml"),
+		filepath.Join(etc, "containerd", "conf.d", "*.toml"),
+		filepath.Join(etc, "containerd", "certs.d", "*", hostsTOML),
+	}
 	if o.User == nil {
 		files = append(files, filepath.Join(o.Root, k0sConfig), filepath.Join(o.Root, k0sFolder, "*.toml"))
 		for _, d := range distributions {

@@ -52,7 +52,9 @@ func Stands(o Options) []Standing {
 			} else if m, ok := editorFor(w).(mirrorsEditor); ok && hasMember(text, mirrorsKey) {
 				s.Node = hostOf(m.urls[0])
 			}
-			s.Plain = s.Node != "" && !IsLocal(s.Node) && (bytes.Contains(text, []byte("http://"+s.Node)) || client == "podman" && bytes.Contains(text, []byte("insecure = true")))
+			s.Plain = s.Node != "" && !IsLocal(s.Node) &&
+				(bytes.Contains(text, []byte("http://"+s.Node)) ||
+					client == "podman" && bytes.Contains(text, []byte("insecure = true")))
 		}
 		if s.Strict {
 			if err := old.checkStrict(s.Node); err != nil {

@@ -152,7 +152,8 @@ func (d distribution) planStrict(p *Plan, o Options, old record) error {
 	if err := p.override(filepath.Join(o.Root, d.file), lines, validateYAML, old); err != nil {
 		return err
 	}
-	p.note("%s before the releases of January 2024 (1.26.13, 1.27.10, 1.28.6, 1.29.1) ignores disable-default-registry-endpoint, and falls back to the registries themselves", d.name)
+	p.note("%s before the releases of January 2024 (1.26.13, 1.27.10, 1.28.6, "+
+		"1.29.1) ignores disable-default-registry-endpoint, and falls back to the registries themselves", d.name)
 	path := filepath.Join(o.Root, filepath.Dir(d.file), "config.yaml.d", "50-dockchain.yaml")
 	return p.edit(path, overrideEditor{"disable-default-registry-endpoint: true\n", validateYAML}, old)
 }

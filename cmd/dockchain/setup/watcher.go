@@ -180,6 +180,7 @@ func (p *Plan) editCRI(path string, k configPathEditor, o Options, old record) e
 		return fmt.Errorf("%s: %w", dir, err)
 	}
 	p.Files = p.Files[:len(p.Files)-1]
-	p.note("containerd ignores hosts.toml until %s has %s below %s; then restart containerd", path, k.line(), formatHeading(k.table)[:len(formatHeading(k.table))-1])
+	p.note("containerd ignores hosts.toml until %s has %s below %s; then restart containerd", path, k.line(),
+		formatHeading(k.table)[:len(formatHeading(k.table))-1])
 	return nil
 }

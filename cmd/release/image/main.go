@@ -36,7 +36,8 @@ func run(ctx context.Context, args []string) error {
 	out := flags.String("out", "image", "`directory` of the layout; an existing layout is replaced")
 	version := flags.String("version", "", "version that the labels name (default: that of the program)")
 	given := map[string]string{}
-	flags.Func("program", "`OS/ARCH=FILE`: a program that is already built, such as linux/amd64=dockchain; repeatable. Without this flag, all are built", func(s string) error {
+	flags.Func("program", "`OS/ARCH=FILE`: a program that is already built, such as linux/amd64=dockchain; "+
+		"repeatable. Without this flag, all are built", func(s string) error {
 		platform, file, ok := strings.Cut(s, "=")
 		if !ok || file == "" {
 			return fmt.Errorf("want OS/ARCH=FILE")
@@ -104,7 +105,8 @@ func build(ctx context.Context, dir string) (map[string]string, error) {
 	for i, p := range platforms {
 		fmt.Fprintf(os.Stderr, "building for %s, %d of %d: the first time this takes minutes\n", platformName(p), i+1, len(platforms))
 		file := filepath.Join(dir, p.Architecture)
-		cmd := exec.CommandContext(ctx, "go", "build", "-trimpath", "-buildvcs=auto", "-ldflags=-s -w", "-o", file, "github.com/dockchains/dockchain/cmd/dockchain")
+		cmd := exec.CommandContext(ctx, "go", "build", "-trimpath", "-buildvcs=auto", "-ldflags=-s -w", "-o", file,
+			"github.com/dockchains/dockchain/cmd/dockchain")
 		cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS="+p.OS, "GOARCH="+p.Architecture, "GOARM="+strings.TrimPrefix(p.Variant, "v"))
 		cmd.Stdout, cmd.Stderr = os.Stderr, os.Stderr
 		if err := cmd.Run(); err != nil {

@@ -25,7 +25,10 @@ type Flags []Flag
 type Load func(path string) ([]byte, error)
 
 // longNames maps single-letter flags to their long names.
-var longNames = map[string]string{"H": "host", "D": "debug", "l": "log-level", "s": "storage-driver", "p": "pidfile", "b": "bridge", "G": "group", "c": "config"}
+var longNames = map[string]string{
+	"H": "host", "D": "debug", "l": "log-level", "s": "storage-driver", "p": "pidfile", "b": "bridge", "G": "group",
+	"c": "config",
+}
 
 // Sets reports whether f sets the same option as the given daemon.json key.
 func (f Flag) Sets(key string) bool {

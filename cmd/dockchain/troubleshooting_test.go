@@ -8,7 +8,7 @@ import (
 
 // TestBackupDocCommandsAreTested checks that a script runs every command in docs/backups.md, so that nobody is the
 // first to try one in an emergency.
-func TestBadDays(t *testing.T) {
+func TestBackupDocCommandsAreTested(t *testing.T) {
 	t.Parallel()
 	const scripts = "testdata/script/"
 	var tried []string

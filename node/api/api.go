@@ -1,35 +1,31 @@
-// Package api is the node's JSON API: its handlers, the guards in front of
-// them, and the Go client that the commands use.
+// Package api implements the node's JSON API: its handlers, the access-control middleware, and the Go client that the
+// commands use.
 //
-// It is served on a unix socket (<home>/api.sock, mode 0600, no token needed)
-// and on a loopback TCP address, where everything but /healthz, /readyz and
-// /metrics needs the token of <home>/api.token:
+// The API is served on a unix socket (<home>/api.sock, mode 0600, no token needed) and on a loopback TCP address. Over
+// TCP, all routes but /healthz, /readyz, /metrics and the other public ones (see [GuardTCP]) need the token in
+// <home>/api.token:
 //
 //	curl --unix-socket ~/.local/share/dockchain/api.sock 'http://localhost/api/v1/search?q=debian'
 //	curl -H "Authorization: Bearer $(cat ~/.local/share/dockchain/api.token)" http://127.0.0.1:4780/api/v1/status
 //
-// [Routes] tells of all routes, and docs/http-api.md of them and of the fields of their
-// documents. Statistics come in the field names of the docker registry event collector
-// with ?format=drec, or for who accepts application/vnd.dockchain.stats.drec+json.
-// Registries post their notifications to /events (package notify), with the token.
-// Logs are public, and so is asking a witness to cosign one: below /ledger/ (C2SP
-// tlog-tiles, package tiles) and /witness/ (C2SP tlog-witness, package witness) no token
-// is needed.
+// [Routes] lists all routes; docs/http-api.md also describes their JSON fields. Statistics use the field names of the
+// docker registry event collector if the request has ?format=drec or accepts
+// application/vnd.dockchain.stats.drec+json. Registries post their notifications to /events (package notify), with the
+// token. No token is needed to read logs below /ledger/ (C2SP tlog-tiles, package tiles) or to request a cosignature
+// below /witness/ (C2SP tlog-witness, package witness).
 //
-// A stream is application/x-ndjson: any number of progress lines, of which only
-// the newest of each step and item is kept where the reader is slow, and then
-// one line with the result or the error:
+// A streaming response is application/x-ndjson: any number of progress lines, then one line with the result or the
+// error. A slow reader gets only the newest progress line of each step and item:
 //
 //	{"progress":{"step":"fetch","item":"sha256:…","done":262144,"total":1048576,"rate":5242880,"peers":2}}
 //	{"result":{"ref":"alice/app:1.0","digest":"sha256:…",…}}
 //
-// An error is {"error":{"code":C,"message":M}} with the HTTP status that fits,
-// also as the last line of a stream that had begun. A refusal by verification
-// carries "ref" and "verdict". The client turns codes back into the sentinels
-// of this package, so errors.Is and errors.As work across the wire.
+// An error is {"error":{"code":C,"message":M}}, sent with a matching HTTP status or as the last line of a stream. A
+// failed verification adds "ref" and "verdict". The client turns codes back into the sentinels of this package, so
+// errors.Is and errors.As work across the wire.
 //
-// Requests are strict: a body is one JSON object of at most 1 MiB, declared as
-// application/json, without unknown fields.
+// Requests are parsed strictly: a body is one JSON object of at most 1 MiB, declared as application/json, without
+// unknown fields.
 package api
 
 import (
@@ -47,7 +43,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/views"
 )
 
-// The wire types are those of the exchange.
+// Request and response types, aliased from the node's internal packages.
 type (
 	PublishRequest  = images.PublishRequest
 	Published       = images.Published
@@ -109,8 +105,8 @@ type (
 	Verdict         = ledger.Verdict
 )
 
-// Backend is what the API serves: the roads of an exchange. Progress functions
-// may be called from several goroutines and must not block.
+// Backend is the set of node operations that the API exposes. Progress functions may be called from several goroutines
+// and must not block.
 type Backend interface {
 	Publish(context.Context, PublishRequest, func(Progress)) (Published, error)
 	Fetch(context.Context, FetchRequest, func(Progress)) (Fetched, error)
@@ -148,7 +144,7 @@ type Backend interface {
 	storageBackend
 }
 
-// Bodies that are not types of the exchange.
+// Request and response bodies that only this package uses.
 type (
 	searchResponse struct {
 		Total   int     `json:"total"`
@@ -164,10 +160,10 @@ type (
 		Version string `json:"version"`
 	}
 	aliasRequest struct {
-		// Author is an id, or a name that the author claims. It may be empty if the short name is such a domain.
+		// Author is an author's id, or a name that the author claims. It may be empty if the alias itself is a claimed
+		// domain.
 		Author string `json:"author"`
-		// Force gives the name although repositories were pushed under it, or it is
-		// that of a registry.
+		// Force sets the alias even if repositories were pushed under that name, or a registry has that name.
 		Force bool `json:"force,omitempty"`
 	}
 	connectRequest struct {

@@ -22,8 +22,8 @@ func (s *server) recoverKeys(w http.ResponseWriter, r *http.Request) {
 	})
 }
 
-// Restored takes the user's word that nobody else has the log of restored data. A [Client]
-// is one.
+// Restored lets the user confirm, after restoring a backup, that no other node has a copy of the author's log.
+// [Client] implements it.
 type Restored interface {
 	NobodyElse(context.Context) (AuthorStatus, error)
 }
@@ -43,42 +43,43 @@ func (s *server) retire(w http.ResponseWriter, r *http.Request) {
 
 func (s *server) revoke(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.backend.Revoke) }
 
-// Author tells who speaks for an author.
+// Author returns an author's keys and the state of the author's log.
 func (c *Client) Author(ctx context.Context, name string) (AuthorStatus, error) {
 	var res AuthorStatus
 	err := c.call(ctx, http.MethodGet, "author?"+url.Values{"author": {name}}.Encode(), nil, &res)
 	return res, err
 }
 
-// RotateKeys makes the next key of the node's author the one that signs.
+// RotateKeys replaces the signing key of the node's author with the next key.
 func (c *Client) RotateKeys(ctx context.Context) (AuthorStatus, error) {
 	var res AuthorStatus
 	err := c.call(ctx, http.MethodPost, "author/rotate", emptyRequest{}, &res)
 	return res, err
 }
 
-// RecoverKeys does that and takes entries back.
+// RecoverKeys rotates the author's keys and revokes log entries, after a key theft or a fork.
 func (c *Client) RecoverKeys(ctx context.Context, req RecoverRequest) (Recovered, error) {
 	var res Recovered
 	err := c.call(ctx, http.MethodPost, "author/recover", req, &res)
 	return res, err
 }
 
-// NobodyElse has restored data sign without asking others.
+// NobodyElse confirms that no other node has the author's log, so that a restored node may sign without first checking
+// peers for newer entries.
 func (c *Client) NobodyElse(ctx context.Context) (AuthorStatus, error) {
 	var res AuthorStatus
 	err := c.call(ctx, http.MethodPost, "author/restored", emptyRequest{}, &res)
 	return res, err
 }
 
-// RetireAuthor ends the log of the node's author, for good.
+// RetireAuthor permanently closes the log of the node's author.
 func (c *Client) RetireAuthor(ctx context.Context) (AuthorStatus, error) {
 	var res AuthorStatus
 	err := c.call(ctx, http.MethodPost, "author/retire", emptyRequest{}, &res)
 	return res, err
 }
 
-// Revoke takes back what the node's author released.
+// Revoke revokes a release or a key of the node's author.
 func (c *Client) Revoke(ctx context.Context, req RevokeRequest) (Revoked, error) {
 	var res Revoked
 	err := c.call(ctx, http.MethodPost, "revoke", req, &res)

@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// Backups writes what a backup has, as package node/backup reads it.
+// Backups writes a backup of the node, in the format that package node/backup reads.
 type Backups interface {
 	Backup(ctx context.Context, w io.Writer, images bool) error
 }
@@ -41,13 +41,13 @@ func (s *server) backup(w http.ResponseWriter, r *http.Request) {
 	if err := s.Backups.Backup(r.Context(), to, images); err != nil {
 		if to.begun {
 			s.Log.Warn("a backup was not completed", "err", err)
-			return // who reads it was told in it
+			return // the archive itself reports the error to the reader
 		}
 		writeError(w, err)
 	}
 }
 
-// deadlineWriter writes for as long as the reader reads.
+// deadlineWriter extends the write deadline before each write, so only a stalled reader times out.
 type deadlineWriter struct {
 	w     io.Writer
 	rc    *http.ResponseController
@@ -56,20 +56,20 @@ type deadlineWriter struct {
 
 func (p *deadlineWriter) Write(b []byte) (int, error) {
 	p.begun = true
-	_ = p.rc.SetWriteDeadline(time.Now().Add(writeTimeout)) // in process there is none
+	_ = p.rc.SetWriteDeadline(time.Now().Add(writeTimeout)) // unsupported for in-process requests
 	return p.w.Write(b)
 }
 
 type connKey struct{}
 
-// withConn lets handlers see by which connection a request came.
+// withConn stores a request's connection in its context.
 func withConn(ctx context.Context, c net.Conn) context.Context {
 	return context.WithValue(ctx, connKey{}, c)
 }
 
-// authorizeKeyAccess lets those have the node's private keys who can read them anyway: this
-// process, its user and root. Others may have been given the socket to use the node, and a
-// token is for programs and pages.
+// authorizeKeyAccess returns ErrKeysAsked unless the caller could read the node's private keys anyway: this process,
+// its user or root. Access to the socket or a token is not enough, because other users, programs and web pages may
+// have those.
 func authorizeKeyAccess(ctx context.Context) error {
 	switch c := ctx.Value(connKey{}).(type) {
 	case nil:
@@ -86,8 +86,8 @@ func authorizeKeyAccess(ctx context.Context) error {
 	return ErrKeysAsked
 }
 
-// Backup gives what a backup has, with images if asked; the caller closes it. Its end tells
-// whether it is whole.
+// Backup streams a backup of the node, optionally with its images. The caller must close the stream. The end of the
+// archive shows whether the backup is complete.
 func (c *Client) Backup(ctx context.Context, images bool) (io.ReadCloser, error) {
 	res, err := c.do(ctx, http.MethodGet, "backup?images="+strconv.FormatBool(images), nil)
 	if errors.Is(err, ErrBadRequest) {

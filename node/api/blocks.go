@@ -9,13 +9,13 @@ import (
 	"github.com/dockchains/dockchain/node/internal/retention"
 )
 
-// What a node neither gives nor fetches.
+// Types for the blocklist: content that the node neither serves nor fetches.
 type (
 	Block        = authorlog.Block
 	BlockRequest = retention.BlockRequest
 )
 
-// Blocks takes images, repositories and authors down. A [Client] is one.
+// Blocks manages the blocklist of images, repositories and authors. [Client] implements it.
 type Blocks interface {
 	Blocks(context.Context) ([]Block, error)
 	Block(context.Context, BlockRequest) (Block, error)
@@ -44,21 +44,21 @@ func (s *server) blocksRoutes(mux *router) {
 
 var _ Blocks = (*Client)(nil)
 
-// Blocks lists what is blocked, the newest first.
+// Blocks returns the blocklist, newest first.
 func (c *Client) Blocks(ctx context.Context) ([]Block, error) {
 	var res blocksResponse
 	err := c.call(ctx, http.MethodGet, "blocks", nil, &res)
 	return res.Blocks, err
 }
 
-// Block has the node neither give nor fetch an image, a repository, or the images of an author.
+// Block stops the node from serving or fetching an image, a repository, or an author's images.
 func (c *Client) Block(ctx context.Context, req BlockRequest) (Block, error) {
 	var res Block
 	err := c.call(ctx, http.MethodPut, "blocks", req, &res)
 	return res, err
 }
 
-// Unblock ends a block.
+// Unblock removes target from the blocklist.
 func (c *Client) Unblock(ctx context.Context, target string) (Block, error) {
 	var res Block
 	err := c.call(ctx, http.MethodDelete, "blocks?"+url.Values{"target": {target}}.Encode(), nil, &res)

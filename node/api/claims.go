@@ -8,7 +8,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/claims"
 )
 
-// The names that authors claim.
+// Types for name claims, which link an author to a domain or an account.
 type (
 	Name         = authorlog.Name
 	ClaimRequest = claims.ClaimRequest
@@ -17,7 +17,7 @@ type (
 	ChangedName  = claims.ChangedName
 )
 
-// Claims are the names that the node's author claims. A [Client] is one.
+// Claims manages the names, such as domains, that the node's author claims. [Client] implements it.
 type Claims interface {
 	Claims(context.Context) ([]OwnClaim, error)
 	Claim(context.Context, ClaimRequest) (Claimed, error)
@@ -55,14 +55,14 @@ func (c *Client) Claims(ctx context.Context) ([]OwnClaim, error) {
 	return res.Claims, err
 }
 
-// Claim claims a name, unless the log says so already, and asks its host.
+// Claim records a name claim in the author's log, unless it is already there, and checks the proof at the name's host.
 func (c *Client) Claim(ctx context.Context, req ClaimRequest) (Claimed, error) {
 	var res Claimed
 	err := c.call(ctx, http.MethodPost, "author/claims", req, &res)
 	return res, err
 }
 
-// EndClaim gives a name up.
+// EndClaim withdraws the author's claim to a name.
 func (c *Client) EndClaim(ctx context.Context, req ClaimRequest) (Said, error) {
 	var res Said
 	path, err := namePath(req.Name)

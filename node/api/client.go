@@ -16,23 +16,22 @@ import (
 	"syscall"
 )
 
-// maxResponseSize bounds one document or line of an answer, in bytes.
+// maxResponseSize limits a response document or stream line, in bytes.
 const maxResponseSize = 64 << 20
 
-// Client speaks the API. It is a Backend, so whatever works on an exchange
-// works on a node in another process.
+// Client is an API client. It implements Backend, so the same code can drive a node in this process or in another.
 type Client struct {
 	base    string
 	token   string
-	engine  string // the id of the Docker Engine that it lends; empty: none
-	files   string // that of its files
-	network string // that requests are for; empty: the first
+	engine  string // id under which the client proxies its Docker Engine; empty: none
+	files   string // id under which the client passes files; empty: none
+	network string // network that requests apply to; empty: the primary network
 	http    *http.Client
 }
 
 var _ Backend = (*Client)(nil)
 
-// NewSocketClient speaks over a node's unix socket. Nothing is dialled yet.
+// NewSocketClient returns a client for a node's unix socket. It connects on first use.
 func NewSocketClient(path string) *Client {
 	t := &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return dialSocket(ctx, path)
@@ -40,18 +39,18 @@ func NewSocketClient(path string) *Client {
 	return newClient("http://localhost", "", t)
 }
 
-// NewTCPClient speaks to host:port with the token of <home>/api.token.
+// NewTCPClient returns a client for the API at host:port. The token is in <home>/api.token.
 func NewTCPClient(addr, token string) *Client {
 	return newClient("http://"+addr, token, &http.Transport{})
 }
 
-// NewLocalClient speaks to a handler of this process.
+// NewLocalClient returns a client that calls h in process.
 func NewLocalClient(h http.Handler) *Client {
 	return newClient("http://localhost", "", inProcessTransport{h})
 }
 
-// newClient follows no redirect: a node has none, and http.Client would take the token
-// and the request along to another port.
+// newClient returns a client that does not follow redirects. A node sends none, and http.Client would resend the token
+// and the request to another port.
 func newClient(base, token string, rt http.RoundTripper) *Client {
 	return &Client{base: base, token: token, http: &http.Client{
 		Transport:     rt,
@@ -89,14 +88,14 @@ func (c *Client) Fetch(ctx context.Context, req FetchRequest, progress func(Prog
 	return res, err
 }
 
-// RebuildIndex folds the catalogue anew and gives the number of ledger entries read.
+// RebuildIndex rebuilds the search index and returns the number of ledger entries read.
 func (c *Client) RebuildIndex(ctx context.Context, progress func(Progress)) (int, error) {
 	var res rebuildResponse
 	err := c.stream(ctx, "index/rebuild", rebuildRequest{}, progress, &res)
 	return res.Entries, err
 }
 
-// Search gives a page of hits and the number of all.
+// Search returns a page of results and the total number of matches.
 func (c *Client) Search(ctx context.Context, req SearchRequest) ([]Found, int, error) {
 	q := url.Values{"q": {req.Query}}
 	for name, value := range map[string]string{"platform": req.Platform, "author": req.Author, "signer": req.Signer} {
@@ -131,14 +130,14 @@ func (c *Client) Show(ctx context.Context, target string) (Shown, error) {
 	return res, err
 }
 
-// Aliases lists the petnames.
+// Aliases lists the local short names for authors.
 func (c *Client) Aliases(ctx context.Context) ([]Alias, error) {
 	var res aliasesResponse
 	err := c.call(ctx, http.MethodGet, "aliases", nil, &res)
 	return res.Aliases, err
 }
 
-// SetAlias gives an author a petname.
+// SetAlias sets a local short name for an author.
 func (c *Client) SetAlias(ctx context.Context, a Alias) error {
 	if a.Name == "" {
 		return fmt.Errorf("%w: the name is empty", ErrBadRequest)
@@ -146,7 +145,7 @@ func (c *Client) SetAlias(ctx context.Context, a Alias) error {
 	return c.call(ctx, http.MethodPut, "aliases/"+url.PathEscape(a.Name), aliasRequest{a.Author, a.Force}, nil)
 }
 
-// RemoveAlias forgets a petname.
+// RemoveAlias deletes an author's local short name.
 func (c *Client) RemoveAlias(ctx context.Context, name string) error {
 	if name == "" {
 		return fmt.Errorf("%w: the name is empty", ErrBadRequest)
@@ -166,21 +165,21 @@ func (c *Client) Connect(ctx context.Context, multiaddr string) error {
 	return c.call(ctx, http.MethodPost, "connect", connectRequest{multiaddr}, nil)
 }
 
-// Status is the node at a glance.
+// Status returns a summary of the node's state.
 func (c *Client) Status(ctx context.Context) (Status, error) {
 	var res Status
 	err := c.call(ctx, http.MethodGet, "status", nil, &res)
 	return res, err
 }
 
-// Version is that of the node, which may differ from the command's.
+// Version returns the node's version, which may differ from the client's.
 func (c *Client) Version(ctx context.Context) (string, error) {
 	var res versionResponse
 	err := c.call(ctx, http.MethodGet, "version", nil, &res)
 	return res.Version, err
 }
 
-// do sends a request and gives an answer that is no error.
+// do sends a request and returns the response. A status of 300 or above becomes an error.
 func (c *Client) do(ctx context.Context, method, path string, body any) (*http.Response, error) {
 	var reader io.Reader
 	if body != nil {
@@ -220,11 +219,11 @@ func (c *Client) do(ctx context.Context, method, path string, body any) (*http.R
 	return res, nil
 }
 
-// dialError tells a node that is not there from other failures.
+// dialError wraps a transport error, in ErrNotRunning if nothing is listening.
 func dialError(err error) error {
 	var u *url.Error
 	if errors.As(err, &u) {
-		err = u.Err // without the method and address, which nobody chose
+		err = u.Err // drop the method and URL, which mean nothing to the user
 	}
 	switch {
 	case errors.Is(err, syscall.ENOENT), errors.Is(err, syscall.ECONNREFUSED), errors.Is(err, syscall.ENOTDIR):
@@ -263,7 +262,7 @@ func (c *Client) call(ctx context.Context, method, path string, body, into any) 
 	return nil
 }
 
-// stream reads progress lines until the last line.
+// stream posts body to a streaming route, passes progress lines to progress, and decodes the final result into into.
 func (c *Client) stream(ctx context.Context, path string, body any, progress func(Progress), into any) error {
 	res, err := c.do(ctx, http.MethodPost, path, body)
 	if err != nil {
@@ -291,7 +290,7 @@ func (c *Client) stream(ctx context.Context, path string, body any, progress fun
 	return truncatedError(ctx, lines.Err())
 }
 
-// truncatedError is the error of an answer that ended before its end.
+// truncatedError returns the error for a response that was cut short.
 func truncatedError(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return ctx.Err()

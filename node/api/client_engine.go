@@ -12,13 +12,13 @@ import (
 	"time"
 )
 
-// A client lends the node its Docker Engine: the one that the docker command uses where the
-// client runs, with its certificates, keys and rights. The node learns no address and dials
-// nothing. It asks for connections, and the client makes them:
+// A client can proxy its Docker Engine to the node. This is the Engine that the client's docker command would use,
+// with the client's certificates, keys and permissions. The node learns no address and dials nothing; the client opens
+// each connection on demand:
 //
 //	POST /api/v1/engine/ID          waits until the node needs a connection
 //	HTTP/1.1 101 Switching Protocols
-//	…the node speaks the Docker Engine's HTTP API, and the client carries the bytes
+//	…the node speaks the Docker Engine's HTTP API, and the client relays the bytes
 //
 // A request that may use the Engine names it in the header Dockchain-Engine: ID.
 const (
@@ -26,14 +26,15 @@ const (
 	engineHeader = "Dockchain-Engine"
 )
 
-// clientConnTimeout is how long the node waits for a connection that a client promised.
+// clientConnTimeout is how long the node waits for a client to open a connection to its Docker Engine or files.
 const clientConnTimeout = 30 * time.Second
 
-// errNoClientConn: the client promised an Engine or files, and brings no connection to them.
+// errNoClientConn means that a request named the client's Engine or files, but the client opened no connection to
+// them.
 var errNoClientConn = errors.New("the command does not provide the Docker Engine or files that it promised")
 
-// clientEngines are the Engines of requests under way, and the files, by the ids that clients
-// chose.
+// clientEngines tracks the Docker Engines and files that clients provide for requests in flight, keyed by
+// client-chosen id.
 type clientEngines struct {
 	mu   sync.Mutex
 	byID map[string]*clientEngine
@@ -44,14 +45,14 @@ type clientEngine struct {
 	requests chan connRequest
 }
 
-// connRequest is where a connection goes, until nobody waits for it any more.
+// connRequest asks a client for a connection, to be sent on to before ctx is done.
 type connRequest struct {
 	ctx context.Context
 	to  chan net.Conn
 }
 
-// acquire finds an Engine, or begins it: the request that names it may come before the client's
-// offer.
+// acquire returns the entry for id and a function that releases it. It creates a missing entry, because a request may
+// arrive before the client offers a connection.
 func (l *clientEngines) acquire(id string) (e *clientEngine, done func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -91,7 +92,8 @@ func (e *clientEngine) dial(ctx context.Context) (net.Conn, error) {
 	}
 }
 
-// handleConnOffer is the client's offer of one connection.
+// handleConnOffer holds a client's request until the node needs a connection, then hijacks the connection and hands it
+// to the waiting dial.
 func (s *server) handleConnOffer(w http.ResponseWriter, r *http.Request) {
 	e, done := s.engines.acquire(r.PathValue("id"))
 	defer done()
@@ -127,7 +129,8 @@ func (s *server) handleConnOffer(w http.ResponseWriter, r *http.Request) {
 
 type engineKey struct{}
 
-// withClientResources gives a request the Engine and the files that it names, until done.
+// withClientResources attaches the client's Engine and files, as named in r's headers, to r's context. Call done to
+// release them.
 func (s *server) withClientResources(r *http.Request) (_ *http.Request, done func()) {
 	ctx, done := r.Context(), func() {}
 	for header, key := range map[string]any{engineHeader: engineKey{}, filesHeader: filesKey{}} {
@@ -142,8 +145,8 @@ func (s *server) withClientResources(r *http.Request) (_ *http.Request, done fun
 	return r.WithContext(ctx), done
 }
 
-// LentEngine dials the Docker Engine that a client lends with the request of this context,
-// if it does.
+// LentEngine returns a dialer for the Docker Engine that the client proxies for the request in ctx. ok is false if
+// there is none.
 func LentEngine(ctx context.Context) (dial func(context.Context) (net.Conn, error), ok bool) {
 	e, ok := ctx.Value(engineKey{}).(*clientEngine)
 	if !ok {
@@ -152,12 +155,11 @@ func LentEngine(ctx context.Context) (dial func(context.Context) (net.Conn, erro
 	return e.dial, true
 }
 
-// Lending is a client whose requests may use a Docker Engine that dial connects to, instead
-// of the one that the node would find, until stop. A node of an earlier version takes no
-// notice of it.
+// Lending returns a client whose requests make the node use the Docker Engine that dial connects to, instead of the
+// node's own. The Engine is proxied until stop is called. Older nodes ignore it.
 func (c *Client) Lending(ctx context.Context, dial func(context.Context) (net.Conn, error)) (_ *Client, stop func()) {
 	if _, ok := c.http.Transport.(inProcessTransport); ok {
-		return c, func() {} // it is the same Engine, and nothing to be carried over
+		return c, func() {} // same process, same Engine: no proxy needed
 	}
 	lending := *c
 	lending.engine = rand.Text()
@@ -175,7 +177,7 @@ func (c *Client) Lending(ctx context.Context, dial func(context.Context) (net.Co
 	return &lending, func() { cancel(); all.Wait() }
 }
 
-// offerEngine waits until the node needs a connection.
+// offerEngine waits until the node needs the client's Docker Engine, and returns the upgraded connection to the node.
 func (c *Client) offerEngine(ctx context.Context) (io.ReadWriteCloser, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, c.base+"/api/v1/"+enginePath+c.engine, nil)
 	if err != nil {
@@ -198,12 +200,12 @@ func (c *Client) offerEngine(ctx context.Context) (io.ReadWriteCloser, error) {
 	return node, nil
 }
 
-// proxyConn takes bytes to the Engine and back until one side has ended.
+// proxyConn copies bytes between the node and the Docker Engine until either side closes.
 func proxyConn(ctx context.Context, node io.ReadWriteCloser, dial func(context.Context) (net.Conn, error)) {
 	defer node.Close()
 	engine, err := dial(ctx)
 	if err != nil {
-		return // the node sees the end, and whoever dials knows why
+		return // the node sees EOF; dial's owner has the error
 	}
 	defer engine.Close()
 	over := make(chan struct{}, 2)

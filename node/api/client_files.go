@@ -12,10 +12,9 @@ import (
 	"sync"
 )
 
-// Files are lent as the Docker Engine is, see client_engine.go: a request names them in the header
-// Dockchain-Files: ID, and the node asks for connections at POST /api/v1/files/ID. Over these
-// it speaks the protocol of package lent, which hands over open files, and that only a unix
-// socket can do.
+// A client provides files to the node in the same way as its Docker Engine (see client_engine.go). A request sets the
+// header Dockchain-Files: ID, and the client offers connections at POST /api/v1/files/ID. These carry the protocol of
+// package lent, which passes file descriptors and so needs a unix socket.
 const (
 	filesPath   = "files/"
 	filesHeader = "Dockchain-Files"
@@ -23,7 +22,8 @@ const (
 
 type filesKey struct{}
 
-// LentFiles dials whoever lends its files with the request of this context, if it does.
+// LentFiles returns a dialer for the client that passes open files for the request in ctx. ok is false if there is
+// none.
 func LentFiles(ctx context.Context) (dial func(context.Context) (net.Conn, error), ok bool) {
 	e, ok := ctx.Value(filesKey{}).(*clientEngine)
 	if !ok {
@@ -32,18 +32,18 @@ func LentFiles(ctx context.Context) (dial func(context.Context) (net.Conn, error
 	return e.dial, true
 }
 
-// FilesConn is the client's end of a connection over which it lends files.
+// FilesConn is the client's end of a connection that passes file descriptors to the node.
 type FilesConn struct {
 	*net.UnixConn
-	read *bufio.Reader // what came behind the headers is in it
+	read *bufio.Reader // may hold bytes buffered after the HTTP headers
 }
 
-// Read reads what the node asks.
+// Read reads the node's requests, including any bytes already buffered.
 func (c *FilesConn) Read(b []byte) (int, error) { return c.read.Read(b) }
 
-// LendingFiles is a client whose requests may use files that serve hands over, until stop,
-// which waits for serve. Where no file can be handed over, as over TCP, the node opens them
-// by their paths, and so does one of an earlier version.
+// LendingFiles returns a client whose requests let the node use the open files that serve passes to it. stop ends this
+// and waits for serve to return. If descriptors cannot be passed (over TCP, or to an older node), the node opens the
+// files by path.
 func (c *Client) LendingFiles(ctx context.Context, serve func(context.Context, *FilesConn)) (_ *Client, stop func()) {
 	t, ok := c.http.Transport.(*http.Transport)
 	if !ok || t.DialContext == nil {
@@ -65,8 +65,8 @@ func (c *Client) LendingFiles(ctx context.Context, serve func(context.Context, *
 	return &lending, func() { cancel(); all.Wait() }
 }
 
-// offerFiles waits until the node needs a connection. It is made by hand, because
-// http.Client gives none over which a file could be sent.
+// offerFiles waits until the node needs the client's files, and returns the upgraded connection. It writes the request
+// by hand, because http.Client does not expose the unix connection needed to pass descriptors.
 func (c *Client) offerFiles(ctx context.Context, t *http.Transport) (_ *FilesConn, err error) {
 	conn, err := t.DialContext(ctx, "", "")
 	if err != nil {

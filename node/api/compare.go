@@ -7,7 +7,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/imagediff"
 )
 
-// Comparisons of images, and how to build one again.
+// Types for comparing and rebuilding images.
 type (
 	DiffRequest    = imagediff.DiffRequest
 	Diff           = imagediff.Diff
@@ -18,7 +18,7 @@ type (
 	Rebuild        = imagediff.Rebuild
 )
 
-// The answers of a [Diff].
+// Possible outcomes of a [Diff].
 const (
 	Same           = imagediff.Same
 	SameFiles      = imagediff.SameFiles
@@ -26,7 +26,7 @@ const (
 	Different      = imagediff.Different
 )
 
-// Comparer compares images. A [Client] is one.
+// Comparer compares images and generates rebuild scripts. [Client] implements it.
 type Comparer interface {
 	Diff(context.Context, DiffRequest, func(Progress)) (Diff, error)
 	Rebuild(context.Context, RebuildRequest, func(Progress)) (Rebuild, error)
@@ -50,7 +50,7 @@ func (s *server) compareRoutes(mux *router) {
 
 var _ Comparer = (*Client)(nil)
 
-// Diff compares two images, file by file. That they differ is an answer, not an error.
+// Diff compares two images, file by file. A difference is not an error.
 func (c *Client) Diff(ctx context.Context, req DiffRequest, progress func(Progress)) (Diff, error) {
 	var res Diff
 	err := c.stream(ctx, "diff", req, progress, &res)

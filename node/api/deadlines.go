@@ -7,12 +7,12 @@ import (
 	"time"
 )
 
-// The server's deadlines are for a request to come and for an answer to be taken, and count from the
-// beginning of the request. What lies between may take as long as it needs: to verify a journal of a
-// gigabyte takes minutes on a small machine.
+// The server's read and write deadlines count from the start of a request, but are meant to limit only reading the
+// request and writing the response. The handler in between may take any time: verifying a gigabyte of journal takes
+// minutes on a small machine.
 
-// liftReadDeadline lifts the read deadline once a request has come whole. Left there, it would end the request's
-// context.
+// liftReadDeadline clears the read deadline once the request is fully read. Otherwise the deadline would cancel the
+// request's context.
 func liftReadDeadline(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body := &deadlineBody{r.Body, http.NewResponseController(w)}
@@ -25,7 +25,7 @@ func liftReadDeadline(next http.Handler) http.Handler {
 	})
 }
 
-// deadlineBody is the body of a request, until its end.
+// deadlineBody is a request body that clears the read deadline at EOF.
 type deadlineBody struct {
 	io.ReadCloser
 	rc *http.ResponseController
@@ -39,9 +39,9 @@ func (b *deadlineBody) Read(p []byte) (int, error) {
 	return n, err
 }
 
-func (b *deadlineBody) lift() { _ = b.rc.SetReadDeadline(time.Time{}) } // in process there is none
+func (b *deadlineBody) lift() { _ = b.rc.SetReadDeadline(time.Time{}) } // unsupported in process
 
-// resetWriteDeadline has the time to take an answer begin now.
+// resetWriteDeadline gives the client writeTimeout from now to read the response.
 func resetWriteDeadline(w http.ResponseWriter) {
-	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(writeTimeout)) // in process there is none
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(writeTimeout)) // unsupported in process
 }

@@ -11,14 +11,14 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// Sentinels of the exchange, named again for those who know only the API.
+// Sentinel errors of the node, re-exported for API users.
 var (
 	ErrNotFound = errdefs.ErrNotFound
 	ErrTimeout  = errdefs.ErrTimeout
 	ErrNotYours = errdefs.ErrNotYours
-	// ErrSiteSecret: a site whose members could not know one another.
+	// ErrSiteSecret means that a site lacks a usable secret for its members to authenticate each other.
 	ErrSiteSecret = errdefs.ErrSiteSecret
-	// ErrNeedsOthers and the sentinels of proposals below: several people sign.
+	// ErrNeedsOthers means that an entry needs other people's signatures too.
 	ErrNeedsOthers  = errdefs.ErrNeedsOthers
 	ErrNotGiven     = errdefs.ErrNotGiven
 	ErrNotOpen      = errdefs.ErrNotOpen
@@ -30,10 +30,10 @@ var (
 	ErrUnproven     = errdefs.ErrUnproven
 	ErrChangedHands = errdefs.ErrChangedHands
 	ErrNoEngine     = errdefs.ErrNoEngine
-	// ErrEngineDenied: there is one, which the user may not use.
+	// ErrEngineDenied means that the user has no permission to use the Docker Engine.
 	ErrEngineDenied = errdefs.ErrEngineDenied
-	// ErrNameTaken: there the name has another image. ErrNotLoaded: it did not take this
-	// one. ErrElsewhere: layers that only their maker gives out are not here.
+	// ErrNameTaken means that the Docker Engine has a different image under the name. ErrNotLoaded means that the
+	// Engine did not accept the image. ErrElsewhere means that non-distributable layers are missing.
 	ErrNameTaken = errdefs.ErrNameTaken
 	ErrNotLoaded = errdefs.ErrNotLoaded
 	ErrElsewhere = errdefs.ErrElsewhere
@@ -50,17 +50,18 @@ var (
 	ErrReplaced  = errdefs.ErrReplaced
 	ErrRestored  = errdefs.ErrRestored
 	ErrOwnFrozen = errdefs.ErrOwnFrozen
-	// ErrUnwitnessed: nobody says how much of the log was signed already.
+	// ErrUnwitnessed means that no witness has reported how long the author's log already is.
 	ErrUnwitnessed = errdefs.ErrUnwitnessed
 	ErrOverQuota   = errdefs.ErrOverQuota
 	ErrNoPolicy    = errdefs.ErrNoPolicy
-	// ErrUpstream and the two after it: the registry behind a name does not answer.
+	// ErrUpstream, ErrUpstreamDenied and ErrUpstreamLimited mean that the upstream registry is unreachable, denies
+	// access, or is rate limiting.
 	ErrUpstream        = errdefs.ErrUpstream
 	ErrUpstreamDenied  = errdefs.ErrUpstreamDenied
 	ErrUpstreamLimited = errdefs.ErrUpstreamLimited
 )
 
-// Sentinels of the ledger, for what it refuses to say or to prove.
+// Sentinel errors for entries that the ledger refuses to append or prove.
 var (
 	ErrRevoked     = ledger.ErrRevoked
 	ErrRetired     = ledger.ErrRetired
@@ -69,9 +70,9 @@ var (
 	ErrWrongState  = ledger.ErrWrongState
 	ErrUnsigned    = ledger.ErrUnsigned
 	ErrOutdated    = ledger.ErrConflict
-	// ErrBadSignature: the keys here are not those that speak for the author.
+	// ErrBadSignature means that the signing keys are not the author's current keys.
 	ErrBadSignature = ledger.ErrBadSignature
-	// ErrBadPolicy: a policy of witnesses that cannot be read.
+	// ErrBadPolicy means that a witness policy is malformed.
 	ErrBadPolicy = policy.ErrMalformed
 )
 
@@ -79,26 +80,26 @@ var (
 var (
 	// ErrNotRunning: nothing listens on the node's socket or address.
 	ErrNotRunning = errdefs.ErrNotRunning
-	// ErrManyFetches: the node is to fetch as much as it takes on.
+	// ErrManyFetches means that the node's queue of background fetches is full.
 	ErrManyFetches = errdefs.ErrManyFetches
 	// ErrUnauthorized: the request carried no token, or a wrong one.
 	ErrUnauthorized = errdefs.ErrUnauthorized
-	// ErrRefused: a guard turned the request away (Host or Origin).
+	// ErrRefused means that the request failed an access check, such as of its Host or Origin.
 	ErrRefused = errdefs.ErrRefused
-	// ErrNotYourNode: this caller may use the node, and not stop it.
+	// ErrNotYourNode means that the caller may use the node but not stop it.
 	ErrNotYourNode = errdefs.ErrNotYourNode
-	// ErrKeysAsked: this caller gets no backup, which has the node's keys.
+	// ErrKeysAsked means that the caller may not take a backup, because backups contain private keys.
 	ErrKeysAsked = errdefs.ErrKeysAsked
 	// ErrTooLarge: the body was over 1 MiB.
 	ErrTooLarge = errdefs.ErrTooLarge
-	// ErrBroken: the node went away in the middle of its answer.
+	// ErrBroken means that the connection to the node broke during a response.
 	ErrBroken = errdefs.ErrBroken
 )
 
 const codeInternal = "internal"
 
-// Advice is what a command makes of an error: its exit code, and the next step where
-// there is one to tell. ok: the error is a known one.
+// Advice returns the exit code for err and a hint for the user, if there is one. ok reports whether err is a known
+// error.
 func Advice(err error) (exit int, hint string, ok bool) {
 	p, ok := errdefs.Lookup(err)
 	var told *Error
@@ -113,7 +114,7 @@ func Advice(err error) (exit int, hint string, ok bool) {
 type Error struct {
 	Code    string          `json:"code"`
 	Message string          `json:"message"`
-	Hint    string          `json:"hint,omitempty"` // the next step, where the code alone does not tell it
+	Hint    string          `json:"hint,omitempty"` // what to do next, if more specific than the code's default hint
 	Ref     string          `json:"ref,omitempty"`
 	Verdict *ledger.Verdict `json:"verdict,omitempty"`
 }
@@ -153,7 +154,7 @@ func wireError(err error) (*Error, int) {
 	return e, status
 }
 
-// streamLine is one line of a stream; an error answer is a line with only Error.
+// streamLine is one line of a streaming response. Plain error responses use it too, with only Error set.
 type streamLine struct {
 	Progress *Progress       `json:"progress,omitempty"`
 	Result   json.RawMessage `json:"result,omitempty"`
@@ -165,7 +166,7 @@ func writeError(w http.ResponseWriter, err error) {
 	writeJSON(w, status, streamLine{Error: e})
 }
 
-// writeJSON answers one document. A reader that went away is not our error.
+// writeJSON writes v as a JSON response. It ignores write errors, which mean that the client has disconnected.
 func writeJSON(w http.ResponseWriter, status int, v any) {
 	b, err := json.Marshal(v)
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/retention"
 )
 
-// Images that somebody asked for and does not wait for, as the exchange lists them.
+// Types for background fetches.
 type (
 	FetchRecord = retention.Record
 	FetchAsked  = retention.Request
@@ -23,7 +23,7 @@ const (
 	FetchFailed  = retention.Failed
 )
 
-// Fetches are those of a node. A [Client] is one.
+// Fetches manages a node's background fetches. [Client] implements it.
 type Fetches interface {
 	AskFetch(context.Context, FetchAsked) (FetchRecord, error)
 	Fetches(context.Context) ([]FetchRecord, error)
@@ -52,21 +52,21 @@ func (s *server) fetchesRoutes(mux *router) {
 
 var _ Fetches = (*Client)(nil)
 
-// AskFetch has the node fetch an image by itself, and answers when that is written down.
+// AskFetch queues a background fetch, and returns once the node has stored the request.
 func (c *Client) AskFetch(ctx context.Context, req FetchAsked) (FetchRecord, error) {
 	var res FetchRecord
 	err := c.call(ctx, http.MethodPost, "fetches", req, &res)
 	return res, err
 }
 
-// Fetches lists these, the newest first.
+// Fetches lists the background fetches, newest first.
 func (c *Client) Fetches(ctx context.Context) ([]FetchRecord, error) {
 	var res fetchesResponse
 	err := c.call(ctx, http.MethodGet, "fetches", nil, &res)
 	return res.Fetches, err
 }
 
-// StopFetch ends one, by its id or target, and takes it off the list.
+// StopFetch cancels the background fetch with the given id or target, and removes it from the list.
 func (c *Client) StopFetch(ctx context.Context, which string) error {
 	if which == "" {
 		return fmt.Errorf("%w: the name is empty", ErrBadRequest)

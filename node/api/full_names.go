@@ -9,10 +9,10 @@ import (
 	"github.com/dockchains/dockchain/node/internal/trustpolicy"
 )
 
-// FullName is an image or an author that a short name may mean.
+// FullName is an image or author that matches an abbreviated name.
 type FullName = trustpolicy.FullName
 
-// FullNames finds what people mean by short names. A [Client] is one.
+// FullNames expands abbreviated image and author names. [Client] implements it.
 type FullNames interface {
 	FullImages(ctx context.Context, name string, look bool) ([]FullName, error)
 	FullAuthors(ctx context.Context, name string) ([]FullName, error)
@@ -41,13 +41,13 @@ func (s *server) fullNamesRoutes(mux *router) {
 
 var _ FullNames = (*Client)(nil)
 
-// FullImages gives the images that a name without its author, or with a short id, may mean;
-// none where the name means itself. With look, Docker Hub is asked too, whose image comes first.
+// FullImages returns the images that match a name with no author or an abbreviated author id. It returns none if name
+// is already complete. If look is set, it also queries Docker Hub and lists that image first.
 func (c *Client) FullImages(ctx context.Context, name string, look bool) ([]FullName, error) {
 	return c.queryFullNames(ctx, url.Values{"ref": {name}, "look": {strconv.FormatBool(look)}})
 }
 
-// FullAuthors gives the authors that a short id may mean; none where the name means itself.
+// FullAuthors returns the authors that match an abbreviated id. It returns none if name is already complete.
 func (c *Client) FullAuthors(ctx context.Context, name string) ([]FullName, error) {
 	return c.queryFullNames(ctx, url.Values{"author": {name}})
 }

@@ -20,7 +20,7 @@ func shareWithGroup(path string, dir fs.FileInfo) error {
 	if !known || !knownToo {
 		return errors.ErrUnsupported
 	}
-	if has.Gid != wanted.Gid { // a hardened service may not even change it to what it is
+	if has.Gid != wanted.Gid { // a hardened service may be denied even a no-op chown
 		if err := os.Lchown(path, -1, int(wanted.Gid)); err != nil {
 			return err
 		}

@@ -14,30 +14,27 @@ import (
 	"time"
 )
 
-// GuardTCP stands before a handler on a TCP listener. Being on this machine is
-// no authentication: web pages and other users reach loopback too. It asks
+// GuardTCP wraps next with the access checks for a TCP listener. A loopback connection is not authentication, because
+// web pages and other users can reach loopback too. The checks are:
 //
-//   - the Host header to name this machine: localhost, a loopback address, the
-//     address that the connection came in on, a name by which containers and
-//     virtual machines know it, or one of hosts (a page that rebinds its name to
-//     127.0.0.1 sends its own name);
-//   - the request to come from no foreign page (Origin, Sec-Fetch-Site);
-//   - for everything but /healthz, /readyz, /metrics, the files of the page, the public
-//     logs below /ledger/ and /witness/ and released images below /webseed/ a bearer token:
-//     the one given here, or that of a session of the page.
+//   - Against DNS rebinding, the Host header must name this machine: localhost, a loopback address, the connection's
+//     local address, a name that containers and virtual machines use for their host, or one of hosts.
+//   - The request must not be cross-origin (Origin, Sec-Fetch-Site).
+//   - The request must carry token, or a web session token, as a bearer token. Exempt are /healthz, /readyz, /metrics,
+//     the web page's files, the public logs below /ledger/ and /witness/, and released images below /webseed/.
 //
-// With an empty token nothing but those is served.
+// If token is empty, only the exempt paths are served.
 func GuardTCP(next http.Handler, token string, hosts ...string) http.Handler {
 	return Door{Hosts: hosts}.API(next, token)
 }
 
-// GuardSocket stands before a handler on a unix socket, whose file mode says
-// who may connect.
+// GuardSocket wraps next with the Host, Origin and body size checks for a unix socket. No token is needed: the
+// socket's file mode controls access.
 func GuardSocket(next http.Handler) http.Handler {
 	return guardHost(guardOrigin(limitBody(next)), Door{}.isKnownHost, writeError)
 }
 
-// eventsPath is where registries post what they tell.
+// eventsPath is where registries post their notifications.
 const eventsPath = "/events"
 
 func limitBody(next http.Handler) http.Handler {
@@ -57,7 +54,7 @@ func limitBody(next http.Handler) http.Handler {
 
 var errNotHost = errors.New("unknown host")
 
-// rejectFunc answers a request that a guard turns away, in the words of what it asked.
+// rejectFunc writes the response for a rejected request, in the error format of the API or of the registry.
 type rejectFunc func(w http.ResponseWriter, err error)
 
 func guardHost(next http.Handler, knows func(host string) bool, refuse rejectFunc) http.Handler {
@@ -90,8 +87,8 @@ func hostAllowed(r *http.Request, knows func(host string) bool) bool {
 	return err == nil && own.Addr().Unmap() == ip.Unmap()
 }
 
-// hostGatewayNames are the names and addresses by which containers and virtual machines know the machine
-// that they run on. Their networks hand over to its loopback.
+// hostGatewayNames are the names and addresses that containers and virtual machines use for their host. Their networks
+// forward these to the host's loopback interface.
 var hostGatewayNames = []string{
 	"host.docker.internal", "gateway.docker.internal", "host.containers.internal", "host.lima.internal",
 	"host.rancher-desktop.internal", "host.orb.internal", "host.minikube.internal", "host.k3d.internal",
@@ -101,16 +98,15 @@ var hostGatewayNames = []string{
 	"192.168.127.254", // gvisor-tap-vsock
 }
 
-// isFromContainer tells whether a request is from a container or virtual machine on this machine,
-// by the name that it uses. Nobody on the internet can have such a name, but somebody on a
-// strange network can: so no browser gets in by them. Browsers alone send Accept-Language, and
-// no page can keep them from it.
+// isFromContainer reports whether host is one of hostGatewayNames and the client is not a browser. Browsers are
+// excluded because a hostile local network, though not the internet, could serve a page under such a name. They are
+// recognized by Accept-Language, which only browsers send and pages cannot suppress.
 func isFromContainer(r *http.Request, host string) bool {
 	_, browser := r.Header["Accept-Language"]
 	return !browser && slices.Contains(hostGatewayNames, host)
 }
 
-// hostOnly cuts the port and the brackets of an IPv6 address.
+// hostOnly returns the lower-case host without port, IPv6 brackets or trailing dot.
 func hostOnly(hostport string) string {
 	if host, _, err := net.SplitHostPort(hostport); err == nil {
 		hostport = host
@@ -118,8 +114,8 @@ func hostOnly(hostport string) string {
 	return strings.ToLower(strings.TrimSuffix(strings.Trim(hostport, "[]"), "."))
 }
 
-// guardOrigin refuses what foreign pages send. The standard protection lets
-// safe methods pass, so that links work; the API has no use for those either.
+// guardOrigin rejects cross-origin requests. http.CrossOriginProtection allows safe methods so that links work; below
+// /api/, these are rejected too.
 func guardOrigin(next http.Handler) http.Handler {
 	cross := http.NewCrossOriginProtection()
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

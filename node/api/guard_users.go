@@ -7,23 +7,24 @@ import (
 	"strings"
 )
 
-// LoaderUser is the name with which Docker pulls followed images from a registry that has users.
+// LoaderUser is the user name that Docker logs in with to pull followed images, if the node's registry requires a
+// login.
 const LoaderUser = "dockchain-load"
 
 type loaderKey struct{}
 
-// IsLoader reports whether a client logged in as the loader, which pulls for the node's own user.
+// IsLoader reports whether the client logged in as [LoaderUser], which pulls on behalf of the node's owner.
 func IsLoader(ctx context.Context) bool { return ctx.Value(loaderKey{}) != nil }
 
 type userKey struct{}
 
-// UserOf is the user of the registry as whom a client logged in; "" where it wants none.
+// UserOf returns the name that the registry client logged in with, or "" if the registry requires no login.
 func UserOf(ctx context.Context) string {
 	name, _ := ctx.Value(userKey{}).(string)
 	return name
 }
 
-// guardUsers asks for a user, as docker login answers. Readers may only pull.
+// guardUsers requires HTTP basic authentication (docker login) if Users or Readers is set. Readers may only pull.
 func (d Door) guardUsers(next http.Handler) http.Handler {
 	if d.Users == nil && d.Readers == nil {
 		return next
@@ -47,7 +48,7 @@ func (d Door) guardUsers(next http.Handler) http.Handler {
 	})
 }
 
-// Has tells whether name and password are those of a user; nil has none.
+// Has reports whether name and password match a user. A nil *Users has no users.
 func (u *Users) Has(ctx context.Context, name, password string) bool {
 	return u != nil && name != "" && u.check(ctx, name, password)
 }

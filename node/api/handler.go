@@ -26,29 +26,29 @@ const MaxBody = 1 << 20
 type Options struct {
 	Version string
 	Metrics http.Handler // nil: /metrics is not found
-	Checks  []Check      // of /readyz
+	Checks  []Check      // run by /readyz
 	Logs    tiles.Source // nil: /ledger/ is not found
-	Witness http.Handler // of add-checkpoint; nil: /witness/ is not found
+	Witness http.Handler // serves add-checkpoint; nil: /witness/ is not found
 	WebSeed WebSeed      // nil: /webseed/ is not found
-	Turn    Turn         // of what the web seed sends; nil: there are no limits
+	Turn    Turn         // rate-limits the web seed; nil: no limits
 	Shelf   Shelf        // nil: /api/v1/repositories is not found
-	// IsRegistry tells whether a host:port is that of the Shelf, which may stand before the
-	// names of its repositories. Nil: none does.
+	// IsRegistry reports whether a host:port is the local registry's address, which is then stripped from repository
+	// names. It may be nil.
 	IsRegistry func(host string) bool
 	Limits     Limits       // nil: the node is offline
 	Log        *slog.Logger // nil: silent
 
 	Networks Networks // nil: /api/v1/networks is not found
-	Locator  Locator  // nil: /api/v1/networks/locate is not found, and statements stay in this network
+	Locator  Locator  // nil: /api/v1/networks/locate is not found, and statements are not rerouted
 	// MemberImages may be nil: then its route is not found.
 	MemberImages MemberImages
-	// Further finds the API of the network that a request names; nil and no error: it is this one.
+	// Further returns the API handler of the named secondary network, or nil, nil for the primary network.
 	Further func(network string) (http.Handler, error)
 
-	Page   *Page  // nil: there is none
-	Looker Looker // nil: nothing is told of images but what is in the logs here
+	Page   *Page  // nil: no web page is served
+	Looker Looker // nil: images are described from the local logs only
 
-	Images     Images       // nil: verify knows releases alone
+	Images     Images       // nil: only releases can be verified
 	Trust      Trust        // nil: /api/v1/trust is not found
 	Judgements Judgements   // nil: /api/v1/standing is not found
 	Claims     Claims       // nil: /api/v1/author/claims is not found
@@ -56,12 +56,12 @@ type Options struct {
 	Sealer     Sealer       // nil: /api/v1/seal, open and disclose are not found
 	Blocks     Blocks       // nil: /api/v1/blocks is not found
 	Comparer   Comparer     // nil: /api/v1/diff and /api/v1/rebuild are not found
-	Restored   Restored     // nil: no data is restored
+	Restored   Restored     // nil: /api/v1/author/restored is not found
 	Statistics Statistics   // nil: /api/v1/stats/ is not found
 	Savings    Savings      // nil: /api/v1/stats/registries is not found
-	Site       SiteView     // nil: no members of a site can be asked
+	Site       SiteView     // nil: requests with site=true fail
 	Stock      Stock        // nil: /api/v1/images is not found
-	Remover    Remover      // nil: no image is removed
+	Remover    Remover      // nil: DELETE /api/v1/images is not found
 	FullNames  FullNames    // nil: /api/v1/names is not found
 	Fetches    Fetches      // nil: /api/v1/fetches is not found
 	Preheating Preheating   // nil: /api/v1/preheat is not found
@@ -73,20 +73,20 @@ type Options struct {
 	News       News         // nil: /api/v1/news is not found
 	Top        Top          // nil: /api/v1/top is not found
 	Backups    Backups      // nil: /api/v1/backup is not found
-	Stop       func()       // ends the node, and returns before it has; nil: /api/v1/stop is not found
-	Events     http.Handler // of registries' notifications, which bounds their bodies; nil: /events is not found
+	Stop       func()       // starts the node's shutdown without waiting; nil: /api/v1/stop is not found
+	Events     http.Handler // receives registry notifications and limits their size; nil: /events is not found
 }
 
-// Check is one condition of readiness. A failed warning is told by
-// /readyz?verbose but does not make the node unready.
+// Check is a readiness check. If Warning is set, a failure shows in /readyz?verbose but does not make the node
+// unready.
 type Check struct {
 	Name    string
 	Warning bool
 	Run     func(context.Context) error
 }
 
-// Handler serves the API of a backend, without guards: put GuardTCP or
-// GuardSocket around it before it meets a listener.
+// Handler returns the API handler for b, without access checks. Wrap it in GuardTCP or GuardSocket before serving it
+// on a listener.
 func Handler(b Backend, o Options) http.Handler {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
@@ -108,7 +108,7 @@ func (s *server) routes() http.Handler {
 	return s.routeStatements(s.routeToNetwork(s.recoverPanics(liftReadDeadline(s.router()))))
 }
 
-// router has all routes, each told of by Routes.
+// router registers all routes. Each must also be documented in Routes.
 func (s *server) router() *router {
 	mux := &router{ServeMux: http.NewServeMux()}
 	mux.HandleFunc("GET /api/v1/status", s.status)
@@ -196,8 +196,7 @@ func (s *server) router() *router {
 	return mux
 }
 
-// recoverPanics answers a defect of ours with an error instead of a cut
-// connection, and logs where it was.
+// recoverPanics turns a handler's panic into an error response, and logs the stack.
 func (s *server) recoverPanics(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		defer func() {
@@ -379,7 +378,7 @@ func (s *server) rebuild(w http.ResponseWriter, r *http.Request) {
 	})
 }
 
-// respond serves one document.
+// respond writes the result or error of get as JSON.
 func respond[T any](w http.ResponseWriter, r *http.Request, get func(context.Context) (T, error)) {
 	v, err := get(r.Context())
 	if err != nil {
@@ -389,7 +388,7 @@ func respond[T any](w http.ResponseWriter, r *http.Request, get func(context.Con
 	writeJSON(w, http.StatusOK, v)
 }
 
-// handleJSON serves the document that a strict body asks for.
+// handleJSON decodes the request body, calls do, and writes the result or error as JSON.
 func handleJSON[Req, Res any](w http.ResponseWriter, r *http.Request, do func(context.Context, Req) (Res, error)) {
 	respond(w, r, func(ctx context.Context) (res Res, err error) {
 		var req Req
@@ -400,7 +399,7 @@ func handleJSON[Req, Res any](w http.ResponseWriter, r *http.Request, do func(co
 	})
 }
 
-// respondEmpty serves the absence of one.
+// respondEmpty writes err, or 204 No Content if err is nil.
 func respondEmpty(w http.ResponseWriter, err error) {
 	if err != nil {
 		writeError(w, err)

@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/retention"
 )
 
-// The images that are here, and what else fills the disk.
+// Types for listing and removing local images, and for disk usage.
 type (
 	ImageHere     = retention.ImageHere
 	ImagesHere    = retention.ImagesHere
@@ -21,12 +21,12 @@ type (
 	RemovedImage  = retention.Removed
 )
 
-// Stock tells of them. A [Client] is one.
+// Stock lists the local images and their disk usage. [Client] implements it.
 type Stock interface {
 	Images(context.Context, ImagesRequest) (ImagesHere, error)
 }
 
-// Remover has single images go from the disk. A [Client] is one.
+// Remover removes images from the node's disk. [Client] implements it.
 type Remover interface {
 	Remove(context.Context, RemoveRequest) (RemovedImage, error)
 }
@@ -63,7 +63,7 @@ var (
 	_ Remover = (*Client)(nil)
 )
 
-// Remove has an image go from the disk.
+// Remove removes an image from the node's disk.
 func (c *Client) Remove(ctx context.Context, req RemoveRequest) (RemovedImage, error) {
 	if req.Image == "" {
 		return RemovedImage{}, fmt.Errorf("%w: the name is empty", ErrBadRequest)
@@ -77,7 +77,7 @@ func (c *Client) Remove(ctx context.Context, req RemoveRequest) (RemovedImage, e
 	return res, err
 }
 
-// Images gives a page of the images that are here, the largest first, and the sums of all.
+// Images returns a page of the local images, largest first, with totals for all of them.
 func (c *Client) Images(ctx context.Context, req ImagesRequest) (ImagesHere, error) {
 	q := url.Values{}
 	if req.Kind != "" {

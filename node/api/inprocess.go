@@ -29,7 +29,7 @@ func (t inProcessTransport) RoundTrip(req *http.Request) (*http.Response, error)
 	select {
 	case <-w.begun:
 	case <-req.Context().Done():
-		_ = reader.CloseWithError(req.Context().Err()) // the handler's next write ends
+		_ = reader.CloseWithError(req.Context().Err()) // fails the handler's next write
 		return nil, req.Context().Err()
 	}
 	return &http.Response{
@@ -39,12 +39,12 @@ func (t inProcessTransport) RoundTrip(req *http.Request) (*http.Response, error)
 	}, nil
 }
 
-// pipeWriter is the handler's side.
+// pipeWriter is an http.ResponseWriter that writes the body to a pipe.
 type pipeWriter struct {
 	header http.Header
 	pipe   *io.PipeWriter
 	once   sync.Once
-	begun  chan struct{} // closed once status and sent are there
+	begun  chan struct{} // closed once status and sent are set
 	status int
 	sent   http.Header
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/journal"
 )
 
-// What happened on the node's machine, as its journal has it.
+// Types for the journal, the tamper-evident log of events on the node's machine.
 type (
 	JournalEntry   = journal.Entry
 	JournalProved  = journal.Proved
@@ -23,7 +23,7 @@ type (
 	JournalLost    = journal.LostJournal
 )
 
-// What a witness says of a journal.
+// Results of comparing a journal with a witness's record of it.
 const (
 	JournalSame      = authorlog.JournalSame
 	JournalAhead     = authorlog.JournalAhead
@@ -32,39 +32,38 @@ const (
 	JournalNoAnswer  = authorlog.JournalNoAnswer
 )
 
-// ErrBadJournalProof: it proves no entry of a journal.
+// ErrBadJournalProof means that a journal proof is invalid.
 var ErrBadJournalProof = journal.ErrBadProof
 
 // MaxJournalProof bounds a proof in bytes.
 const MaxJournalProof = journal.MaxProof
 
-// CheckJournalProof reads what ProveJournal gave, and needs nothing else for it.
+// CheckJournalProof verifies a proof from ProveJournal offline, and returns the proven entry.
 func CheckJournalProof(b []byte) (JournalProved, error) { return journal.CheckProof(b) }
 
-// Bounds of a page of the journal.
+// Default and limits for journal requests.
 const (
 	defaultJournalPage = 100
 	maxJournalPage     = 1000
 	maxJournalWait     = time.Minute
 )
 
-// JournalRequest asks for a page of the journal: the last entries that there are, those before
-// a number, or the first from a number on.
+// JournalRequest selects a page of journal entries: the latest, those before Before, or those starting at From.
 type JournalRequest struct {
 	Image     string        // a name with a tag or without, a digest, or an id
 	Container string        // a name, or the beginning of an id
 	Since     time.Time     // zero: from the beginning
 	Until     time.Time     // zero: up to now
 	Limit     int           // default 100, at most 1,000
-	Before    uint64        // 0: of all
-	From      *uint64       // nil: the last ones
-	Wait      time.Duration // with From or Ends, for one to come; at most a minute
+	Before    uint64        // only entries before this index; 0: no limit
+	From      *uint64       // index of the first entry; nil: the latest entries
+	Wait      time.Duration // with From or Ends, how long to wait for a new entry; at most a minute
 
-	// Ends are the next of an answer of AllJournals, to go on after it; nil: the last entries.
+	// Ends is the Next cursor of an earlier AllJournals response. If nil, the latest entries are returned.
 	Ends map[string]uint64
 }
 
-// JournalPage is a part of the journal, in its order.
+// JournalPage is a page of journal entries, oldest first.
 type JournalPage struct {
 	Entries []JournalEntry `json:"entries"`
 	Next    uint64         `json:"next"` // the "from" of the next request, to continue after these entries
@@ -73,7 +72,7 @@ type JournalPage struct {
 	Refused string `json:"refused,omitempty"` // why this node keeps no journal; empty: it keeps one
 }
 
-// JournalProof is one entry with its proof.
+// JournalProof is the inclusion proof of one journal entry.
 type JournalProof struct {
 	Entry uint64 `json:"entry"`
 	Proof string `json:"proof"`
@@ -84,17 +83,17 @@ type JournalCheck struct {
 	Journal    uint64         `json:"journal,string"`
 	Entries    uint64         `json:"entries"`
 	Cosigned   uint64         `json:"cosigned"`   // number of entries that witnesses cosigned
-	CosignedBy int            `json:"by"`         // number of these witnesses
+	CosignedBy int            `json:"by"`         // number of witnesses that cosigned
 	Faults     []JournalFault `json:"faults"`     // faults in the journal itself
 	Witnesses  []JournalSeen  `json:"witnesses"`  // the answer of each witness
-	Configured bool           `json:"configured"` // there are witnesses to ask
+	Configured bool           `json:"configured"` // whether any witnesses are configured
 	Before     *JournalBefore `json:"before,omitempty"`
 	Lost       []JournalLost  `json:"lost,omitempty"`  // journals that witnesses saw and that are missing here
-	Dates      *JournalDates  `json:"dates,omitempty"` // what timestamp services prove of it
+	Dates      *JournalDates  `json:"dates,omitempty"` // times that timestamp services attest for the journal
 	Refused    string         `json:"refused,omitempty"`
 }
 
-// Journal is that of a node. A [Client] is one.
+// Journal reads, proves and verifies a node's journal. [Client] implements it.
 type Journal interface {
 	JournalEntries(context.Context, JournalRequest) (JournalPage, error)
 	ProveJournal(ctx context.Context, entry uint64) (JournalProof, error)
@@ -192,21 +191,22 @@ func (r JournalRequest) query() url.Values {
 
 var _ Journal = (*Client)(nil)
 
-// JournalEntries gives a page of the node's journal.
+// JournalEntries returns a page of the node's journal.
 func (c *Client) JournalEntries(ctx context.Context, req JournalRequest) (JournalPage, error) {
 	var res JournalPage
 	err := c.call(ctx, http.MethodGet, "journal?"+req.query().Encode(), nil, &res)
 	return res, err
 }
 
-// ProveJournal proves an entry to somebody without a node, and shows no other.
+// ProveJournal returns an inclusion proof for a journal entry. The proof can be checked without a node, and reveals no
+// other entry.
 func (c *Client) ProveJournal(ctx context.Context, entry uint64) (JournalProof, error) {
 	var res JournalProof
 	err := c.call(ctx, http.MethodGet, "journal/proof?"+url.Values{"entry": {strconv.FormatUint(entry, 10)}}.Encode(), nil, &res)
 	return res, err
 }
 
-// VerifyJournal reads all of the journal, and asks the witnesses what they saw of it.
+// VerifyJournal checks the whole journal, and compares it with the witnesses' records.
 func (c *Client) VerifyJournal(ctx context.Context) (JournalCheck, error) {
 	var res JournalCheck
 	err := c.call(ctx, http.MethodGet, "journal/verify", nil, &res)

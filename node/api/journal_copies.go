@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/views"
 )
 
-// Copies of journals: parts of Status, and entries of all of them together.
+// Types for journal replication: its status, and the merged entries of several machines.
 type (
 	JournalCopiedTo = views.JournalCopiedTo
 	JournalCopy     = views.JournalCopy
@@ -18,10 +18,10 @@ type (
 	HostEntries     = journalcopies.HostEntries
 )
 
-// AllJournals are that of a node and those that it keeps copies of. A [Client] is one.
+// AllJournals reads the node's journal together with its copies of other machines' journals. [Client] implements it.
 type AllJournals interface {
-	// AllJournals gives the last entries of all, by time, or those behind the Ends of the request,
-	// whose From and Before do not count.
+	// AllJournals returns the latest entries of all journals in time order, or the entries after the request's Ends.
+	// From and Before are ignored.
 	AllJournals(context.Context, JournalRequest) (HostEntries, error)
 }
 
@@ -51,8 +51,8 @@ func (s *server) allJournalsRoutes(mux *router) {
 	})
 }
 
-// AllJournals gives the last entries of the node's journal and of those that it keeps copies of, or
-// those behind Ends.
+// AllJournals returns the latest entries of the node's journal and its copies of other journals, or the entries after
+// req.Ends.
 func (c *Client) AllJournals(ctx context.Context, req JournalRequest) (HostEntries, error) {
 	q := req.query()
 	if req.Ends != nil {

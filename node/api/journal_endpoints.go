@@ -2,5 +2,5 @@ package api
 
 import "github.com/dockchains/dockchain/node/internal/views"
 
-// JournalEndpoint is a part of Status.
+// JournalEndpoint is the status of an endpoint that journal entries are sent to.
 type JournalEndpoint = views.JournalEndpoint

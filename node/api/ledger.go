@@ -14,7 +14,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 )
 
-// Prefixes of what everybody may ask, without a token.
+// Path prefixes of the routes that need no token.
 const (
 	ledgerPrefix  = "/ledger"
 	witnessPrefix = "/witness"
@@ -30,17 +30,16 @@ const (
 // MaxProof bounds a proof in bytes.
 const MaxProof = ledger.MaxLatest
 
-// MaxProofFile bounds a file with a proof, which may be in UTF-16.
+// MaxProofFile is the maximum size of a proof file in bytes, allowing for UTF-16.
 const MaxProofFile = authorlog.MaxProofFile
 
-// ErrNoProof: a file that is no proof, or only a part of one.
+// ErrNoProof means that a file is not a proof, or is truncated.
 var ErrNoProof = authorlog.ErrNoProof
 
-// CheckProof tells what a proof proves. It asks no node.
+// CheckProof verifies a ledger proof offline, and returns the proven statement.
 func CheckProof(proof []byte) (CheckedProof, error) { return authorlog.CheckProof(proof) }
 
-// isPublic tells paths that need no token. One that means another path than it
-// says is not among them.
+// isPublic reports whether p needs no token. Unclean paths, such as those with "..", are never public.
 func isPublic(p string) bool {
 	switch p {
 	case "/healthz", "/readyz", "/metrics", witnessPrefix + "/add-checkpoint":
@@ -52,12 +51,13 @@ func isPublic(p string) bool {
 	return isContent(p) && path.Clean(p) == p
 }
 
-// isContent reports whether a path is that of logs or images. A witness tells how long the logs are that it knows.
+// isContent reports whether path p exposes logs or images. The witness route counts, because it reveals the sizes of
+// logs.
 func isContent(p string) bool {
 	return strings.HasPrefix(p, ledgerPrefix+"/") || strings.HasPrefix(p, webSeedPrefix+"/") || p == witnessPrefix+"/add-checkpoint"
 }
 
-// publicRoutes adds the routes for other people's programs.
+// publicRoutes registers the log tile, witness and web seed routes, which third-party tools use.
 func (s *server) publicRoutes(mux *router) {
 	if s.Logs != nil {
 		mux.Handle(ledgerPrefix+"/", http.StripPrefix(ledgerPrefix, tiles.Handlers(s.Logs, func(err error) {
@@ -170,15 +170,14 @@ func (c *Client) LogEntry(ctx context.Context, author string, index uint64) (Log
 	return res, err
 }
 
-// ProveRelease proves a release to strangers.
+// ProveRelease returns a proof of a release that anyone can check without a node.
 func (c *Client) ProveRelease(ctx context.Context, target string) (LedgerProof, error) {
 	var res LedgerProof
 	err := c.call(ctx, http.MethodGet, "ledger/prove?"+url.Values{"ref": {target}}.Encode(), nil, &res)
 	return res, err
 }
 
-// ProveReleaseAs does that in a format: "dockchain" is that of ProveRelease, "tlog" a C2SP
-// tlog-proof.
+// ProveReleaseAs is ProveRelease with a choice of format: "dockchain" (the default) or "tlog" (a C2SP tlog-proof).
 func (c *Client) ProveReleaseAs(ctx context.Context, target, format string) (LedgerProof, error) {
 	var res LedgerProof
 	err := c.call(ctx, http.MethodGet, "ledger/prove?"+url.Values{"ref": {target}, "format": {format}}.Encode(), nil, &res)

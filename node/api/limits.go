@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/node/bandwidth"
 )
 
-// Wire types of the limits of traffic with peers.
+// Types for the bandwidth limits on peer traffic.
 type (
 	LimitsStatus  = bandwidth.Status
 	LimitsClass   = bandwidth.Class
@@ -19,13 +19,13 @@ type (
 )
 
 var (
-	// ErrBadLimit: a limit that cannot be held.
+	// ErrBadLimit means that a bandwidth limit is invalid.
 	ErrBadLimit = bandwidth.ErrBadLimit
-	// ErrNotKept: a limit that holds, and will not after the next start.
+	// ErrNotKept means that a limit was applied but not saved, so a restart will lose it.
 	ErrNotKept = bandwidth.ErrNotKept
 )
 
-// Activity is the current work of a node.
+// Activity is a snapshot of a node's transfers and bandwidth use.
 type Activity struct {
 	Time      time.Time    `json:"time"`
 	Peers     int          `json:"peers"` // connected over libp2p
@@ -33,14 +33,13 @@ type Activity struct {
 	Limits    LimitsStatus `json:"limits"`
 }
 
-// Limits are those of traffic with peers. A [Client] is one.
+// Limits reads and sets the bandwidth limits on peer traffic. [Client] implements it.
 type Limits interface {
 	LimitsStatus(context.Context) (LimitsStatus, error)
 	SetLimits(context.Context, LimitsRequest) (LimitsStatus, error)
 	Activity(context.Context) (Activity, error)
 }
 
-// limitsRoutes adds the routes of the limits.
 func (s *server) limitsRoutes(mux *router) {
 	if s.Limits == nil {
 		offline := func(w http.ResponseWriter, _ *http.Request) {
@@ -64,21 +63,21 @@ func (s *server) limitsRoutes(mux *router) {
 
 var _ Limits = (*Client)(nil)
 
-// LimitsStatus is which limits hold, and what passes.
+// LimitsStatus returns the current bandwidth limits and traffic.
 func (c *Client) LimitsStatus(ctx context.Context) (LimitsStatus, error) {
 	var res LimitsStatus
 	err := c.call(ctx, http.MethodGet, "limits", nil, &res)
 	return res, err
 }
 
-// SetLimits changes the limits until the node ends, or pauses and resumes traffic.
+// SetLimits changes the running node's bandwidth limits, or pauses or resumes traffic.
 func (c *Client) SetLimits(ctx context.Context, req LimitsRequest) (LimitsStatus, error) {
 	var res LimitsStatus
 	err := c.call(ctx, http.MethodPost, "limits", req, &res)
 	return res, err
 }
 
-// Activity is what the node does now.
+// Activity returns the node's current transfers and bandwidth use.
 func (c *Client) Activity(ctx context.Context) (Activity, error) {
 	var res Activity
 	err := c.call(ctx, http.MethodGet, "activity", nil, &res)

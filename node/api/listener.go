@@ -15,30 +15,26 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// Door is what stands between a TCP listener and its handler. The zero Door is for
-// loopback: the Host header must name this machine, and no page of another origin
-// gets anything. A listener that others reach needs a certificate, and users or a
-// token; package node sees to that.
+// Door configures TLS and access control for a TCP listener. The zero value suits loopback: the Host header must name
+// this machine, and cross-origin requests are rejected. A listener that other machines can reach needs a certificate,
+// and users or a token; package node enforces this.
 type Door struct {
-	// Hosts may be in the Host header beside this machine's own names and those in
-	// the certificate. A proxy through which clients come by one of them is believed
-	// when it says so (X-Forwarded-Host, X-Forwarded-Proto).
+	// Hosts are allowed in the Host header, in addition to this machine's names and those in the certificate.
+	// X-Forwarded-Host and X-Forwarded-Proto are trusted only for these hosts.
 	Hosts []string
-	// Certificate is shown to clients; nil is plain HTTP.
+	// Certificate is the TLS server certificate; nil means plain HTTP.
 	Certificate *Certificate
-	// Users may use a registry, and Readers pull from it; where both are nil, that is anybody who
-	// gets this far.
+	// Users may push to and pull from the registry; Readers may only pull. If both are nil, no login is required.
 	Users, Readers *Users
-	// LoaderPassword lets [LoaderUser] pull where there are users. "": nobody has that login.
+	// LoaderPassword is the password of [LoaderUser]. If it is empty, that login is disabled.
 	LoaderPassword string
-	// Private has the API want its token for logs and images too: they belong to a private network.
+	// Private requires the token for logs and images too, as a private network needs.
 	Private bool
-	// Only tells which clients are answered, by the address that they come from and that of
-	// ours which they came to; nil is anybody.
+	// Only reports whether to serve a connection, given its remote and local addresses. If nil, all are served.
 	Only func(client, own netip.Addr) bool
 }
 
-// guardClient refuses clients that are not among Only.
+// guardClient rejects clients for which d.Only returns false.
 func (d Door) guardClient(next http.Handler, refuse rejectFunc) http.Handler {
 	if d.Only == nil {
 		return next
@@ -57,10 +53,9 @@ func (d Door) guardClient(next http.Handler, refuse rejectFunc) http.Handler {
 	})
 }
 
-// Clients guards a handler that programs use without a token, as docker does the
-// registry. What comes from a page that is not this listener's own is refused, even
-// what only reads: a foreign page could make the node download. Refusals have the form that
-// registries give them, which clients show.
+// Clients wraps a registry handler with address, Host, Origin and login checks. Even read-only cross-origin requests
+// are rejected, because they could make the node download images. Rejections use the registry error format, so that
+// clients display them.
 func (d Door) Clients(next http.Handler) http.Handler {
 	cross := http.NewCrossOriginProtection()
 	next = d.guardUsers(next)
@@ -78,12 +73,12 @@ func (d Door) Clients(next http.Handler) http.Handler {
 	}), d.isKnownHost, refuseClient), refuseClient)
 }
 
-// API guards the JSON API, as GuardTCP.
+// API wraps the JSON API with the checks described at [GuardTCP].
 func (d Door) API(next http.Handler, token string) http.Handler {
 	return d.guardClient(guardHost(guardOrigin(guardToken(limitBody(next), token, d.Private)), d.isKnownHost, writeError), writeError)
 }
 
-// isKnownHost tells whether a host is one of the names of this listener.
+// isKnownHost reports whether host is in d.Hosts or covered by the certificate.
 func (d Door) isKnownHost(host string) bool {
 	if host == "" {
 		return false
@@ -91,12 +86,12 @@ func (d Door) isKnownHost(host string) bool {
 	return d.hasHost(host) || d.Certificate != nil && d.Certificate.coversHost(host)
 }
 
-// Listen makes a listener speak TLS, if there is a certificate.
+// Listen wraps ln in TLS if d has a certificate.
 func (d Door) Listen(ln net.Listener) net.Listener {
 	if d.Certificate == nil {
 		return ln
 	}
-	// Not HTTP/2: its one connection would share the deadlines of long answers.
+	// No HTTP/2: requests on one connection would share the deadlines of long responses.
 	return tls.NewListener(ln, &tls.Config{
 		MinVersion:     tls.VersionTLS12,
 		NextProtos:     []string{"http/1.1"},
@@ -114,18 +109,18 @@ type Certificate struct {
 
 	mu       sync.Mutex
 	cert     *tls.Certificate
-	modTimes [2]time.Time // when the files were changed that cert is from
+	modTimes [2]time.Time // modification times of the files when cert was loaded
 }
 
-// LoadCertificate reads both files.
+// LoadCertificate loads a certificate and its key from PEM files.
 func LoadCertificate(certFile, keyFile string) (*Certificate, error) {
 	c := &Certificate{certFile: certFile, keyFile: keyFile}
 	_, err := c.Current()
 	return c, err
 }
 
-// Current is the certificate in the files. While they are being replaced, and do
-// not fit each other, it is the one before.
+// Current returns the certificate, reloading it if the files changed. If they cannot be loaded, such as halfway
+// through a renewal, it returns the previous certificate.
 func (c *Certificate) Current() (*tls.Certificate, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -171,7 +166,7 @@ func modTimes(files ...string) (out [2]time.Time, err error) {
 	return out, nil
 }
 
-// URL is where browsers of this machine find a listener behind the door.
+// URL returns the URL at which a browser on this machine reaches ln.
 func (d Door) URL(ln net.Listener) string {
 	host, port, err := net.SplitHostPort(ln.Addr().String())
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/retention"
 )
 
-// Followed images that are loaded into Docker.
+// Types for loading the images of followed repositories into Docker.
 type (
 	InDocker    = retention.InDocker
 	LoadProblem = retention.LoadProblem
@@ -30,10 +30,10 @@ const (
 	LoadNoEngine  = retention.LoadNoEngine
 )
 
-// LoadReportEvery is how often a loader says that it is still unpacking.
+// LoadReportEvery is the interval at which a loader reports that it is still unpacking.
 const LoadReportEvery = retention.LoadReportInterval
 
-// Loads hands out images to load into Docker. A [Client] does it.
+// Loads is the queue of images to load into Docker. [Client] implements it.
 type Loads interface {
 	NextLoad(context.Context, Loader) (LoadJob, error)
 	ReportLoad(context.Context, LoadReport) error
@@ -56,14 +56,14 @@ func (s *server) loadsRoutes(mux *router) {
 	})
 }
 
-// NextLoad waits for a job. After some seconds without one, it gives an empty job.
+// NextLoad waits for the next image to load into Docker. It returns an empty job if the long poll times out.
 func (c *Client) NextLoad(ctx context.Context, by Loader) (LoadJob, error) {
 	var job LoadJob
 	err := c.call(ctx, http.MethodPost, "loads/next", by, &job)
 	return job, err
 }
 
-// ReportLoad says how far a job is. It fails with ErrNotFound if nobody wants the job any more.
+// ReportLoad reports a load job's progress. It returns ErrNotFound if the job was cancelled.
 func (c *Client) ReportLoad(ctx context.Context, r LoadReport) error {
 	return c.call(ctx, http.MethodPost, "loads/report", r, nil)
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/multinet"
 )
 
-// The lookup of digests and ids in all networks of a node.
+// Types for finding which of a node's networks has a digest or an id.
 type (
 	LocateRequest = multinet.LocateRequest
 	Location      = multinet.Location
@@ -43,7 +43,8 @@ func (s *server) locateRoutes(mux *router) {
 	})
 }
 
-// routeStatements sends a statement to the network of its subject, unless the request names a network.
+// routeStatements routes a request to sign a statement (endorse, revoke and so on) to the network that has the
+// statement's subject, unless the request names a network.
 func (s *server) routeStatements(next http.Handler) http.Handler {
 	if s.Locator == nil {
 		return next

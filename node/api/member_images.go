@@ -10,7 +10,7 @@ import (
 // MissingImage is a member's valid release that is not completely on this node.
 type MissingImage = members.MissingImage
 
-// MemberImages finds the images that may be lost with a member. A [Client] is one.
+// MemberImages finds the images that could be lost if a member leaves a private network. [Client] implements it.
 type MemberImages interface {
 	MissingImages(ctx context.Context, network, member string) ([]MissingImage, error)
 }

@@ -30,10 +30,10 @@ const (
 	MountReleased = lazypull.Released
 )
 
-// LayerID is what podman calls a layer on top of another one; the lowest has none below it.
+// LayerID returns podman's id for the layer diffID on top of parent. parent is empty for a base layer.
 func LayerID(parent string, diffID digest.Digest) string { return lazypull.LayerID(parent, diffID) }
 
-// Mounts tells the service that mounts layers what to do. A [Client] does it.
+// Mounts is the node's interface to the service that mounts layers for lazy pulls. [Client] implements it.
 type Mounts interface {
 	Mounts(context.Context) (MountsStatus, error)
 	SyncMounts(context.Context, MountsReport) (MountsPlan, error)
@@ -62,28 +62,28 @@ func (s *server) mountsRoutes(mux *router) {
 	})
 }
 
-// Mounts lists the layers that podman has from the node.
+// Mounts lists the layers that are mounted for podman.
 func (c *Client) Mounts(ctx context.Context) (MountsStatus, error) {
 	var res MountsStatus
 	err := c.call(ctx, http.MethodGet, "mounts", nil, &res)
 	return res, err
 }
 
-// SyncMounts reports, and waits for a new plan.
+// SyncMounts reports the state of the mounts, and waits for a new list of layers to mount.
 func (c *Client) SyncMounts(ctx context.Context, r MountsReport) (MountsPlan, error) {
 	var res MountsPlan
 	err := c.call(ctx, http.MethodPost, "mounts/sync", r, &res)
 	return res, err
 }
 
-// MountSource gives what a layer of the plan is mounted from.
+// MountSource returns the data needed to mount the layer with the given id.
 func (c *Client) MountSource(ctx context.Context, id string) (MountSource, error) {
 	var res MountSource
 	err := c.call(ctx, http.MethodGet, "mounts/"+url.PathEscape(id), nil, &res)
 	return res, err
 }
 
-// ReadPiece returns when a piece of a mounted layer is in the node's file.
+// ReadPiece blocks until a piece of a mounted layer has been downloaded to the layer's file.
 func (c *Client) ReadPiece(ctx context.Context, req PieceRequest) error {
 	return c.call(ctx, http.MethodPost, "mounts/read", req, nil)
 }

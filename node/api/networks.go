@@ -34,22 +34,22 @@ var (
 	ErrFromPrivate    = errdefs.ErrFromPrivate
 )
 
-// IsMemberName reports whether a member of a private network can have a name. Networks have such names too.
+// IsMemberName reports whether name is valid for a private network or one of its members.
 func IsMemberName(name string) bool { return ledger.CheckMemberName(name) == nil }
 
-// NetworkOfLink is the private network that a magnet link names; "" for every other text.
+// NetworkOfLink returns the private network that a magnet link names, or "" for any other input.
 func NetworkOfLink(link string) string {
 	if !metainfo.IsMagnet(link) {
 		return ""
 	}
-	m, _ := metainfo.ParseMagnet(link) // whoever uses the link says what is wrong with it
+	m, _ := metainfo.ParseMagnet(link) // parse errors are reported when the link is used
 	return m.Network
 }
 
-// NetworkRequest asks to join a private network, or without an invitation to found one.
+// NetworkRequest joins a private network, or creates one if there is no invitation.
 type NetworkRequest struct {
-	Name       string `json:"name,omitempty"`       // on this machine; default: the one in the invitation
-	Invitation string `json:"invitation,omitempty"` // a text that has the line
+	Name       string `json:"name,omitempty"`       // the network's name on this machine; default: the name in the invitation
+	Invitation string `json:"invitation,omitempty"` // any text that contains the invitation line
 	Member     string `json:"member,omitempty"`     // the founder's own name; default: "founder"
 }
 
@@ -63,17 +63,17 @@ type Joined struct {
 // LeaveRequest asks to leave a private network.
 type LeaveRequest struct {
 	Name   string
-	Remove bool // its images too
-	Force  bool // although this node founded it
+	Remove bool // also delete the network's images
+	Force  bool // leave even if this node founded the network
 }
 
 // Left is a network that the node has left.
 type Left struct {
 	Name    string `json:"name"`
-	Removed bool   `json:"removed"` // its images are gone
+	Removed bool   `json:"removed"` // the network's images were deleted
 }
 
-// Networks are those that a node takes part in. A [Client] is one.
+// Networks manages a node's networks and their members. [Client] implements it.
 type Networks interface {
 	Networks(context.Context) ([]Network, error)
 	AddNetwork(context.Context, NetworkRequest) (Joined, error)
@@ -91,10 +91,11 @@ type networkMembersResponse struct {
 	Members []NetworkMember `json:"members"`
 }
 
-// NetworkHeader names the network that a request is for. Without it that is the node's first.
+// NetworkHeader selects the network that a request applies to. The default is the node's primary network.
 const NetworkHeader = "Dockchain-Network"
 
-// routeToNetwork passes a request on to the further network that it names, unless it is about the whole process.
+// routeToNetwork dispatches a request to the secondary network named in NetworkHeader. Process-wide routes, and
+// requests without the header, go to first.
 func (s *server) routeToNetwork(first http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		route, isAPI := strings.CutPrefix(r.URL.Path, "/api/v1/")
@@ -153,14 +154,14 @@ func (s *server) networksRoutes(mux *router) {
 
 var _ Networks = (*Client)(nil)
 
-// In is a client of the same node for one of its networks; "": the first.
+// In returns a copy of c whose requests apply to the named network; "" is the primary network.
 func (c *Client) In(network string) *Client {
 	in := *c
 	in.network = network
 	return &in
 }
 
-// Networks lists the node's networks, the first one first.
+// Networks lists the node's networks, starting with the primary one.
 func (c *Client) Networks(ctx context.Context) ([]Network, error) {
 	var res networksResponse
 	err := c.call(ctx, http.MethodGet, "networks", nil, &res)
@@ -174,7 +175,7 @@ func (c *Client) AddNetwork(ctx context.Context, req NetworkRequest) (Joined, er
 	return res, err
 }
 
-// callNetwork calls networks/NAME and what follows.
+// callNetwork validates a network name and calls the route "networks/" + name + rest.
 func (c *Client) callNetwork(ctx context.Context, method, name, rest string, body, res any) error {
 	if name = members.NormalizeName(name); strings.Trim(name, ".") == "" || strings.Contains(name, "/") {
 		return members.CheckName(name)
@@ -202,14 +203,14 @@ func (c *Client) Members(ctx context.Context, network string) ([]NetworkMember, 
 	return res.Members, err
 }
 
-// Invite lets somebody into a network that the node founded.
+// Invite creates an invitation to a private network that the node founded.
 func (c *Client) Invite(ctx context.Context, network string, req InviteRequest) (Invited, error) {
 	var res Invited
 	err := c.callNetwork(ctx, http.MethodPost, network, "/members", req, &res)
 	return res, err
 }
 
-// RemoveMember puts somebody out of it.
+// RemoveMember removes a member from a private network that the node founded.
 func (c *Client) RemoveMember(ctx context.Context, network string, req RemoveMemberRequest) (Said, error) {
 	var res Said
 	path, err := namePath(req.Name)

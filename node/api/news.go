@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/news"
 )
 
-// News of the images that are on the node's machine.
+// Types for news about local images, such as revocations and newer versions.
 type (
 	NewsItem    = news.Item
 	NewsList    = news.List
@@ -30,12 +30,12 @@ const (
 // maxNewsWait bounds how long a request waits for news.
 const maxNewsWait = time.Minute
 
-// News tells what became of the images that are here. A [Client] is one.
+// News reports revocations and updates that affect local images. [Client] implements it.
 type News interface {
 	News(context.Context, NewsRequest) (NewsList, error)
-	// ReadNews notes that an item was read.
+	// ReadNews marks an item as read.
 	ReadNews(ctx context.Context, id string) error
-	// MuteNews leaves a repository out, or takes it in again.
+	// MuteNews mutes or unmutes news about a repository.
 	MuteNews(ctx context.Context, name string, on bool) error
 }
 
@@ -87,7 +87,7 @@ func newsRequest(q url.Values) (req NewsRequest, err error) {
 
 var _ News = (*Client)(nil)
 
-// News lists what became of the images on the node's machine.
+// News lists revocations and updates that affect local images.
 func (c *Client) News(ctx context.Context, req NewsRequest) (NewsList, error) {
 	q := url.Values{}
 	if !req.Since.IsZero() {
@@ -104,7 +104,7 @@ func (c *Client) News(ctx context.Context, req NewsRequest) (NewsList, error) {
 	return res, err
 }
 
-// ReadNews notes that an item was read.
+// ReadNews marks a news item as read.
 func (c *Client) ReadNews(ctx context.Context, id string) error {
 	if id == "" {
 		return fmt.Errorf("%w: the id is empty", ErrBadRequest)
@@ -112,7 +112,7 @@ func (c *Client) ReadNews(ctx context.Context, id string) error {
 	return c.call(ctx, http.MethodDelete, "news/"+url.PathEscape(id), nil, nil)
 }
 
-// MuteNews leaves a repository out of the news, or takes it in again.
+// MuteNews mutes or unmutes news about a repository.
 func (c *Client) MuteNews(ctx context.Context, name string, on bool) error {
 	path, err := namePath(name)
 	if err != nil {

@@ -20,20 +20,20 @@ import (
 	"github.com/dockchains/dockchain/node/internal/images"
 )
 
-// Whoever may use the node's socket opens its page in a browser:
+// Anyone with access to the node's socket can log in to its web page:
 //
-//	POST /api/v1/page/link      over the socket: a link with a code that works once, for a minute
-//	POST /api/v1/page/session   the page gives the code, and gets a token for its tab
+//	POST /api/v1/page/link      over the socket: returns a link with a one-time code, valid for a minute
+//	POST /api/v1/page/session   the page exchanges the code for a token for its tab
 //
-// The code stands behind the # of the link, which browsers send to nobody. There are no
-// cookies: all ports of a host share them. A session's token is a date and what the API's
-// token makes of it, so it outlives a restart of the node, and a new api.token ends them all.
+// The code is in the URL fragment, which browsers never send. Cookies are not used, because all ports of a host share
+// them. A session token is an expiry time and its HMAC under the API token. Sessions therefore survive a restart, and
+// a new api.token ends them all.
 
 // Page is the node's web page.
 type Page struct {
-	Files http.Handler  // below /, which need no token
-	Token func() string // of the API's TCP listener; "": it does not listen
-	URL   func() string // where browsers find the page
+	Files http.Handler  // serves the static files, which need no token
+	Token func() string // returns the token of the API's TCP listener; "": no listener
+	URL   func() string // returns the page's URL
 }
 
 const (
@@ -49,7 +49,7 @@ var (
 	errCodeExpired error = expiredCodeError{}
 )
 
-// expiredCodeError is ErrUnauthorized in words for people, who know of no token.
+// expiredCodeError wraps ErrUnauthorized with a message for users of the web page, who never see a token.
 type expiredCodeError struct{}
 
 func (expiredCodeError) Unwrap() error { return ErrUnauthorized }
@@ -57,14 +57,14 @@ func (expiredCodeError) Error() string {
 	return "This link was opened before, or is older than a minute. Get a new one:"
 }
 
-// PageLink is a link that opens the page once.
+// PageLink is a one-time login link for the web page.
 type PageLink struct {
 	URL     string    `json:"url"`
 	Code    string    `json:"code"` // the secret part of the link
 	Expires time.Time `json:"expires"`
 }
 
-// Bodies of these routes.
+// Request and response bodies of the login routes.
 type (
 	pageCode struct {
 		Code string `json:"code"`
@@ -100,7 +100,7 @@ func (c *pageCodes) add(now time.Time) (string, time.Time) {
 	return code, until
 }
 
-// redeem reports whether a code is good, once.
+// redeem marks code as used, and reports whether it was valid and unused.
 func (c *pageCodes) redeem(code string, now time.Time) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -117,7 +117,7 @@ func (c *pageCodes) redeem(code string, now time.Time) bool {
 	}
 }
 
-// await waits for a code to be used, as long as it is good.
+// await waits until code is redeemed or expires, and reports whether it was redeemed.
 func (c *pageCodes) await(ctx context.Context, code string) bool {
 	s, ok := c.byCode.Peek(code)
 	if !ok {
@@ -133,7 +133,7 @@ func (c *pageCodes) await(ctx context.Context, code string) bool {
 	}
 }
 
-// pageRoutes adds the page, its routes, and what it alone asks.
+// pageRoutes registers the web page's files, its login routes, and the routes that only the page uses.
 func (s *server) pageRoutes(mux *router) {
 	if s.Looker != nil {
 		mux.HandleFunc("GET /api/v1/contents", s.contents)
@@ -149,7 +149,7 @@ func (s *server) pageRoutes(mux *router) {
 	mux.HandleFunc("POST "+sessionPath, s.pageSession)
 }
 
-// pageFiles are the paths of the page, as a ServeMux has them.
+// pageFiles are the ServeMux patterns of the web page's static files.
 var pageFiles = []string{"/{$}", "/page.js", "/page.css", "/favicon.ico"}
 
 func isPageFile(path string) bool {
@@ -160,8 +160,8 @@ func isPageFile(path string) bool {
 	return false
 }
 
-// requireSocket wants a caller whom the mode of the socket let in: a token is not enough to get
-// more of them.
+// requireSocket returns an error unless the request came over the unix socket or in process. One token must not be
+// enough to obtain further tokens.
 func requireSocket(ctx context.Context) error {
 	switch ctx.Value(connKey{}).(type) {
 	case *net.UnixConn:
@@ -193,7 +193,7 @@ func (s *server) pageOpened(w http.ResponseWriter, r *http.Request) {
 		if err := requireSocket(ctx); err != nil {
 			return pageOpened{}, err
 		}
-		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(codeTTL + writeTimeout)) // in process there is none
+		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(codeTTL + writeTimeout)) // unsupported in process
 		return pageOpened{s.codes.await(ctx, c.Code)}, nil
 	})
 }
@@ -210,7 +210,7 @@ func (s *server) pageSession(w http.ResponseWriter, r *http.Request) {
 	})
 }
 
-// sessionToken is the token of a session that ends at a time.
+// sessionToken returns a web session token that expires at until.
 func sessionToken(apiToken string, until time.Time) string {
 	date := strconv.FormatInt(until.Unix(), 10)
 	m := hmac.New(sha256.New, []byte(apiToken))
@@ -218,7 +218,7 @@ func sessionToken(apiToken string, until time.Time) string {
 	return sessionPrefix + date + "." + hex.EncodeToString(m.Sum(nil))
 }
 
-// isSession reports whether a token is that of a session that goes on.
+// isSession reports whether given is a valid, unexpired web session token.
 func isSession(apiToken, given string, now time.Time) bool {
 	date, _, ok := strings.Cut(strings.TrimPrefix(given, sessionPrefix), ".")
 	seconds, err := strconv.ParseInt(date, 10, 64)
@@ -226,16 +226,16 @@ func isSession(apiToken, given string, now time.Time) bool {
 	return ok && err == nil && apiToken != "" && now.Before(until) && hmac.Equal([]byte(given), []byte(sessionToken(apiToken, until)))
 }
 
-// Contents are what an image is made of.
+// Types that describe an image's layers and configuration.
 type (
 	Contents        = images.Contents
 	ContentsRequest = images.ContentsRequest
 )
 
-// Looker knows images that are not here.
+// Looker looks up images that may not be stored locally.
 type Looker interface {
 	Contents(context.Context, ContentsRequest) (Contents, error)
-	// Look asks others for an image that the node has not heard of.
+	// Look queries peers for an image that the node does not know.
 	Look(ctx context.Context, target string) error
 }
 
@@ -246,21 +246,21 @@ func (s *server) contents(w http.ResponseWriter, r *http.Request) {
 	})
 }
 
-// PageLink makes a link that opens the node's page.
+// PageLink creates a one-time login link for the node's web page.
 func (c *Client) PageLink(ctx context.Context) (PageLink, error) {
 	var res PageLink
 	err := c.call(ctx, http.MethodPost, "page/link", nil, &res)
 	return res, err
 }
 
-// PageOpened waits until such a link was opened, for as long as it works.
+// PageOpened waits until l is opened or expires, and reports whether it was opened.
 func (c *Client) PageOpened(ctx context.Context, l PageLink) (bool, error) {
 	var res pageOpened
 	err := c.call(ctx, http.MethodPost, "page/opened", pageCode{l.Code}, &res)
 	return res.Opened, err
 }
 
-// Contents tells what an image is made of, which need not be here.
+// Contents describes an image's layers and configuration. The image need not be local.
 func (c *Client) Contents(ctx context.Context, req ContentsRequest) (Contents, error) {
 	var res Contents
 	q := url.Values{"ref": {req.Target}}

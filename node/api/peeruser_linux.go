@@ -5,7 +5,7 @@ import (
 	"syscall"
 )
 
-// userOf is who dialled a unix socket.
+// userOf returns the user id of the peer of a unix socket.
 func userOf(c *net.UnixConn) (user int, known bool, err error) {
 	raw, err := c.SyscallConn()
 	if err != nil {

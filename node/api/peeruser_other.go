@@ -4,5 +4,5 @@ package api
 
 import "net"
 
-// userOf is not known here, where the socket's mode lets in nobody else.
+// userOf reports the peer's user as unknown. On these platforms, only the socket's mode keeps other users out.
 func userOf(*net.UnixConn) (user int, known bool, err error) { return 0, false, nil }

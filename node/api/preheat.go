@@ -7,13 +7,13 @@ import (
 	"github.com/dockchains/dockchain/node/internal/retention"
 )
 
-// Images that members of a site fetch before anybody pulls them.
+// Types for preheating: prefetching images on the members of a site.
 type (
 	PreheatRequest = retention.PreheatRequest
 	Preheated      = retention.Preheated
 )
 
-// Preheating has members of the site fetch images, and returns when they have ended. A [Client] does it.
+// Preheating makes the site's members prefetch images, and waits until they finish. [Client] implements it.
 type Preheating interface {
 	Preheat(context.Context, PreheatRequest, func(Progress)) ([]Preheated, error)
 }
@@ -36,7 +36,7 @@ func (s *server) preheatRoutes(mux *router) {
 	})
 }
 
-// Preheat has members of the site fetch images, and tells what became of each.
+// Preheat makes the site's members prefetch images, and returns their results.
 func (c *Client) Preheat(ctx context.Context, req PreheatRequest, progress func(Progress)) ([]Preheated, error) {
 	var res preheatResponse
 	err := c.stream(ctx, "preheat", req, progress, &res)

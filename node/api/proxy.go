@@ -6,12 +6,11 @@ import (
 	"strings"
 )
 
-// applyForwarded gives a request as the client of a proxy in front of this listener sent it:
-// to the host that X-Forwarded-Host names, with the scheme of X-Forwarded-Proto in its URL.
-// That is believed where clients know the listener by one of Hosts, and nowhere else.
+// applyForwarded returns a copy of r with the host and scheme from X-Forwarded-Host and X-Forwarded-Proto. These
+// headers are trusted only for hosts in d.Hosts.
 func (d Door) applyForwarded(r *http.Request) *http.Request {
 	out, u := *r, *r.URL
-	out.URL, u.Scheme = &u, "" // that of a request line is the client's invention
+	out.URL, u.Scheme = &u, "" // a scheme in the request line is untrusted
 	host := r.Host
 	if said := firstForwarded(r.Header, "X-Forwarded-Host"); d.hasHost(said) {
 		host = said
@@ -32,7 +31,7 @@ func (d Door) hasHost(hostport string) bool {
 	return host != "" && slices.ContainsFunc(d.Hosts, func(h string) bool { return strings.EqualFold(hostOnly(h), host) })
 }
 
-// firstForwarded is what the outermost of several proxies said.
+// firstForwarded returns the first value of a comma-separated header, which the outermost proxy set.
 func firstForwarded(h http.Header, name string) string {
 	first, _, _ := strings.Cut(h.Get(name), ",")
 	return strings.TrimSpace(first)

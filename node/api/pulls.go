@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
-// The list of pulls, as the exchange keeps it.
+// Types for the history of pulls through the node's registry.
 type (
 	PullRecord   = transfers.PullRecord
 	PullsRequest = transfers.PullsRequest

@@ -9,15 +9,15 @@ import (
 	"github.com/dockchains/dockchain/node/markdown"
 )
 
-// Readme is the README of an image, whose author signed it.
+// Readme is an image's README, signed by the image's author.
 type Readme = images.Readme
 
-// Readmes finds them. A [Client] is one.
+// Readmes looks up the READMEs of images. [Client] implements it.
 type Readmes interface {
 	Readme(ctx context.Context, target string) (Readme, error)
 }
 
-// readmeResponse has the text as a tree too, for pages.
+// readmeResponse is a README with its parsed Markdown tree, for rendering in a web page.
 type readmeResponse struct {
 	Readme
 	Nodes []markdown.Node `json:"nodes"`

@@ -2,5 +2,5 @@ package api
 
 import "net/http"
 
-// RefuseClient turns a client of the registry away, in the form that it shows to its user.
+// RefuseClient rejects a request with err in the registry error format, which clients display.
 func RefuseClient(w http.ResponseWriter, err error) { refuseClient(w, err) }

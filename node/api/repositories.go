@@ -11,14 +11,14 @@ import (
 	"github.com/dockchains/dockchain/node/internal/views"
 )
 
-// Repositories are those of the local registry.
+// Types for the repositories of the local registry.
 type (
 	Repository         = views.Repository
 	RepositoryTag      = views.RepositoryTag
 	RepositorySettings = views.RepositorySettings
 )
 
-// Shelf is the local registry, as far as the API shows it.
+// Shelf manages the repositories of the local registry.
 type Shelf interface {
 	Repos(ctx context.Context) ([]Repository, error)
 	Repo(ctx context.Context, name string) (Repository, error)
@@ -53,7 +53,7 @@ func (s *server) repositoriesRoutes(mux *router) {
 	})
 }
 
-// repositoryName is the name in the path of a request, as it is meant.
+// repositoryName returns the normalized repository name from r's path, without the local registry's host.
 func (s *server) repositoryName(r *http.Request) string {
 	name := image.Meant(r.PathValue("name"))
 	if host, rest, ok := strings.Cut(name, "/"); ok && s.IsRegistry != nil && s.IsRegistry(host) {
@@ -69,7 +69,7 @@ func (c *Client) Repos(ctx context.Context) ([]Repository, error) {
 	return res.Repositories, err
 }
 
-// Repo describes one of the local registry, with its tags.
+// Repo describes a repository of the local registry, with its tags.
 func (c *Client) Repo(ctx context.Context, name string) (res Repository, err error) {
 	path, err := repositoryPath(name)
 	if err == nil {
@@ -78,7 +78,7 @@ func (c *Client) Repo(ctx context.Context, name string) (res Repository, err err
 	return res, err
 }
 
-// SetRepo changes settings of a repository, which need not be there yet.
+// SetRepo changes the settings of a repository, which need not exist yet.
 func (c *Client) SetRepo(ctx context.Context, name string, s RepositorySettings) (res Repository, err error) {
 	path, err := repositoryPath(name)
 	if err == nil {
@@ -87,8 +87,7 @@ func (c *Client) SetRepo(ctx context.Context, name string, s RepositorySettings)
 	return res, err
 }
 
-// RemoveRepo forgets what was pushed to a repository. What was published of
-// it stays so.
+// RemoveRepo deletes a repository from the local registry. Published images stay published.
 func (c *Client) RemoveRepo(ctx context.Context, name string) error {
 	path, err := repositoryPath(name)
 	if err == nil {

@@ -13,43 +13,43 @@ type router struct {
 	patterns []string
 }
 
-// Handle is http.ServeMux.Handle.
+// Handle registers h and records the pattern.
 func (r *router) Handle(pattern string, h http.Handler) {
 	r.patterns = append(r.patterns, pattern)
 	r.ServeMux.Handle(pattern, h)
 }
 
-// HandleFunc is http.ServeMux.HandleFunc.
+// HandleFunc registers h and records the pattern.
 func (r *router) HandleFunc(pattern string, h func(http.ResponseWriter, *http.Request)) {
 	r.Handle(pattern, http.HandlerFunc(h))
 }
 
-// Route tells people of one route.
+// Route documents one route for the API reference.
 type Route struct {
-	Pattern string // as http.ServeMux has it: "GET /api/v1/search"
-	Does    string // in a sentence
-	Query   string // its parameters, with what they say in brackets: "ref=REF author=ID"
-	Body    any    // a value of the type that it reads; nil: no body
-	Answer  any    // a value of the type that it answers; nil: 204 No Content
-	Or      any    // a value of another type that it may answer; nil: none
-	Plain   string // what it answers where that is no JSON
-	Stream  bool   // progress comes before the answer
+	Pattern string // http.ServeMux pattern: "GET /api/v1/search"
+	Does    string // description for users
+	Query   string // query parameters, with optional notes in parentheses: "ref=REF author=ID"
+	Body    any    // a value of the request type; nil: no body
+	Answer  any    // a value of the response type; nil: 204 No Content
+	Or      any    // a value of an alternative response type, or nil
+	Plain   string // description of a non-JSON response
+	Stream  bool   // progress lines precede the result
 }
 
-// RouteGroup is the routes about one thing.
+// RouteGroup is a section of related routes in the API reference.
 type RouteGroup struct {
 	Name   string
 	Routes []Route
 }
 
-// ErrorCode is a code that an answered error may have.
+// ErrorCode documents an error code of the API.
 type ErrorCode struct {
 	Code   string
-	Status int    // of HTTP
-	Means  string // in a line
+	Status int    // HTTP status
+	Means  string // one-line description
 }
 
-// ErrorCodes are all of them, for the manual.
+// ErrorCodes returns all error codes, for the API reference.
 func ErrorCodes() []ErrorCode {
 	codes := []ErrorCode{{codeInternal, http.StatusInternalServerError, "anything else; the message says what"}}
 	for _, p := range errdefs.Problems() {
@@ -60,7 +60,7 @@ func ErrorCodes() []ErrorCode {
 	return codes
 }
 
-// Routes tells of every route that the API's listener has, for the manual.
+// Routes returns the documentation of every route, for the API reference.
 func Routes() []RouteGroup {
 	return []RouteGroup{
 		{"Images", []Route{

@@ -10,14 +10,14 @@ import (
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
-// What clients pulled through the registry, and what no other registry had to give for it.
+// Types for pull statistics, including the traffic saved at upstream registries.
 type (
 	PullFigures     = transfers.PullFigures
 	RegistryFigures = transfers.RegistryFigures
 	FiguresRequest  = transfers.FiguresRequest
 )
 
-// Savings tells of it by registry and day. A [Client] is one.
+// Savings reports pull statistics by upstream registry and day. [Client] implements it.
 type Savings interface {
 	Savings(context.Context, FiguresRequest) ([]RegistryFigures, error)
 }
@@ -77,7 +77,7 @@ func savingsQuery(req FiguresRequest) url.Values {
 	return q
 }
 
-// Savings gives the figures of pulls by registry.
+// Savings returns pull statistics by upstream registry.
 func (c *Client) Savings(ctx context.Context, req FiguresRequest) ([]RegistryFigures, error) {
 	var res savingsResponse
 	err := c.call(ctx, http.MethodGet, "stats/registries?"+savingsQuery(req).Encode(), nil, &res)

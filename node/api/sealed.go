@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/node/journal"
 )
 
-// Documents and journals that only some people can read.
+// Types for sealed (encrypted) documents and journals.
 type (
 	Sealed           = authorlog.Sealed
 	Trustees         = sealing.Trustees
@@ -27,24 +27,25 @@ type (
 	JournalKeys      = journal.Keys
 )
 
-// Why something cannot be read.
+// Errors for sealed data that cannot be decrypted.
 var (
 	ErrSealed      = errdefs.ErrSealed
 	ErrNoReaderKey = errdefs.ErrNoReaderKey
 )
 
-// MaxStretch bounds the proof of a stretch, in bytes.
+// MaxStretch is the maximum size of a journal range proof, in bytes.
 const MaxStretch = journal.MaxStretch
 
-// IsStretch tells the proof of a stretch from that of one entry.
+// IsStretch reports whether b is a proof of a range of journal entries, rather than of one entry.
 func IsStretch(b []byte) bool { return journal.IsStretch(b) }
 
-// CheckStretch reads what ProveStretch gave, and needs nothing else for it. With keys from Open, it reads sealed entries too.
+// CheckStretch verifies a journal range proof from ProveStretch offline. Given keys from Open, it also decrypts sealed
+// entries.
 func CheckStretch(b []byte, keys JournalKeys) ([]ProvedStretch, error) {
 	return journal.CheckStretch(b, keys)
 }
 
-// Sealer seals, opens and discloses. A [Client] is one.
+// Sealer encrypts documents for chosen readers, decrypts them, and adds readers. [Client] implements it.
 type Sealer interface {
 	ReaderKey(context.Context, ReaderKeyRequest) (Said, error)
 	Seal(context.Context, SealRequest) (Said, error)
@@ -52,7 +53,7 @@ type Sealer interface {
 	Disclose(context.Context, DiscloseRequest) (Disclosed, error)
 }
 
-// Stretches is a Journal that proves all entries of some time. A [Client] is one.
+// Stretches is an optional interface of a Journal that proves all entries in a time range. [Client] implements it.
 type Stretches interface {
 	ProveStretch(context.Context, StretchRequest) (Stretch, error)
 }
@@ -83,19 +84,19 @@ var (
 	_ Stretches = (*Client)(nil)
 )
 
-// ReaderKey makes and announces the key with which the node's author reads sealed documents.
+// ReaderKey generates the key that the node's author decrypts sealed documents with, and publishes the public half.
 func (c *Client) ReaderKey(ctx context.Context, req ReaderKeyRequest) (res Said, err error) {
 	err = c.call(ctx, http.MethodPost, "author/reader-key", req, &res)
 	return res, err
 }
 
-// Seal attaches a statement to an image that only some people can read.
+// Seal attaches a statement to an image, encrypted for chosen readers.
 func (c *Client) Seal(ctx context.Context, req SealRequest) (res Said, err error) {
 	err = c.call(ctx, http.MethodPost, "seal", req, &res)
 	return res, err
 }
 
-// Open reads a sealed document.
+// Open decrypts a sealed document.
 func (c *Client) Open(ctx context.Context, req OpenRequest) (res Opened, err error) {
 	err = c.call(ctx, http.MethodPost, "open", req, &res)
 	return res, err
@@ -107,7 +108,7 @@ func (c *Client) Disclose(ctx context.Context, req DiscloseRequest) (res Disclos
 	return res, err
 }
 
-// ProveStretch proves all entries of some time to somebody without a node.
+// ProveStretch returns a proof of all journal entries in a time range, which can be checked without a node.
 func (c *Client) ProveStretch(ctx context.Context, req StretchRequest) (res Stretch, err error) {
 	q := JournalRequest{Since: req.Since, Until: req.Until}.query()
 	q.Set("host", req.Host)

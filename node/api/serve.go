@@ -24,13 +24,13 @@ const (
 	maxHeader     = 64 << 10
 )
 
-// Serve serves h on ln until ctx ends, then lets requests under way finish for
-// five seconds and cuts the rest. It closes ln. The end of ctx is no error.
+// Serve serves h on ln until ctx is done, then gives requests in flight up to five seconds to finish. It closes ln.
+// Cancellation of ctx is not an error.
 func Serve(ctx context.Context, ln net.Listener, h http.Handler) error {
 	return serve(ctx, ln, h, serverTimeouts{header: headerTimeout, read: readTimeout})
 }
 
-// serverTimeouts are how long a request may take to come.
+// serverTimeouts limit the time to read a request's header and the whole request.
 type serverTimeouts struct{ header, read time.Duration }
 
 func serve(ctx context.Context, ln net.Listener, h http.Handler, l serverTimeouts) error {
@@ -45,19 +45,19 @@ func serve(ctx context.Context, ln net.Listener, h http.Handler, l serverTimeout
 		MaxHeaderBytes:    maxHeader,
 		BaseContext:       func(net.Listener) context.Context { return base },
 		ConnContext:       withConn,
-		ErrorLog:          log.New(discard{}, "", 0), // peers' broken requests
+		ErrorLog:          log.New(discard{}, "", 0), // do not log malformed requests
 	}
 	drained := make(chan error, 1)
 	stop := context.AfterFunc(ctx, func() { drained <- drain(s, cancel) })
 	err := s.Serve(ln)
-	if stop() { // ctx goes on: the listener failed
+	if stop() { // ctx is not done, so the listener failed
 		_ = s.Close()
 		return fmt.Errorf("serving on %s: %w", ln.Addr(), err)
 	}
 	return <-drained
 }
 
-// drain waits for short requests, then ends the long ones by their context.
+// drain shuts s down gracefully. It lets short requests finish, then cancels the contexts of the rest.
 func drain(s *http.Server, cancel context.CancelFunc) error {
 	wait, done := context.WithTimeout(context.Background(), drainTimeout)
 	defer done()
@@ -89,15 +89,15 @@ func ListenSocket(path string) (net.Listener, error) {
 	if err != nil {
 		return nil, fmt.Errorf("listening on %s: %w", path, err)
 	}
-	ln.SetUnlinkOnClose(false) // its name may be the short one
+	ln.SetUnlinkOnClose(false) // ln may know only the temporary path from shortPath
 	if err := os.Chmod(path, 0o600); err != nil {
 		return nil, errors.Join(err, ln.Close())
 	}
 	return &socket{UnixListener: ln, path: path}, nil
 }
 
-// ListenGroupSocket listens on a unix socket that the group of its directory may open,
-// too, and nobody else. One that another process serves stays with that.
+// ListenGroupSocket is like ListenSocket, but also admits the group that owns the socket's directory. It fails if
+// another process is serving the socket.
 func ListenGroupSocket(path string) (_ net.Listener, err error) {
 	if other, err := dialSocket(context.Background(), path); err == nil {
 		return nil, errors.Join(fmt.Errorf("listening on %s: %w", path, syscall.EADDRINUSE), other.Close())
@@ -142,11 +142,11 @@ func removeSocket(path string) error {
 	return os.Remove(path)
 }
 
-// maxSocketPath is what every system's sockaddr_un takes.
+// maxSocketPath is a path length that fits in sockaddr_un on every system.
 const maxSocketPath = 100
 
-// shortPath names a socket by a path that fits into sockaddr_un: a long one is
-// reached through an open directory where the system has /proc.
+// shortPath returns an equivalent of path that fits in sockaddr_un. A long path is shortened through /proc/self/fd,
+// and stays valid until release is called.
 func shortPath(path string) (short string, release func(), err error) {
 	if len(path) <= maxSocketPath {
 		return path, func() {}, nil

@@ -15,7 +15,7 @@ type (
 	SharedImage  = mirror.Shared
 )
 
-// Shares gives images of other registries to everybody. A [Client] is one.
+// Shares seeds images from other registries to the network. [Client] implements it.
 type Shares interface {
 	Share(context.Context, ShareRequest, func(Progress)) (SharedImage, error)
 	Shares(context.Context) ([]SharedImage, error)
@@ -44,21 +44,21 @@ func (s *server) sharesRoutes(mux *router) {
 
 var _ Shares = (*Client)(nil)
 
-// Share gives an image to everybody, and has the node's author say what its tag is.
+// Share seeds an image from another registry to the network, and signs the digest that its tag points to.
 func (c *Client) Share(ctx context.Context, req ShareRequest, progress func(Progress)) (SharedImage, error) {
 	var res SharedImage
 	err := c.stream(ctx, "shares", req, progress, &res)
 	return res, err
 }
 
-// Shares lists what the node shares.
+// Shares lists the images from other registries that the node shares.
 func (c *Client) Shares(ctx context.Context) ([]SharedImage, error) {
 	var res sharesResponse
 	err := c.call(ctx, http.MethodGet, "shares", nil, &res)
 	return res.Shares, err
 }
 
-// Unshare ends that an image is given to others.
+// Unshare stops seeding a shared image.
 func (c *Client) Unshare(ctx context.Context, name string) error {
 	if name == "" {
 		return fmt.Errorf("%w: the name is empty", ErrBadRequest)

@@ -13,13 +13,13 @@ import (
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 )
 
-// ProofSignatures is the kind of a proof of who signed an image.
+// ProofSignatures is the proof kind that shows who signed an image.
 const ProofSignatures = authorlog.ProofSignatures
 
-// MaxSignaturesFile bounds a file with such a proof in bytes.
+// MaxSignaturesFile is the maximum size of a signature proof file, in bytes.
 const MaxSignaturesFile = authorlog.MaxSignaturesFile
 
-// What a proof of signatures proves, and by what it is judged.
+// Options and results of [CheckSignatures].
 type (
 	Checking          = authorlog.Checking
 	CheckedSignatures = authorlog.CheckedSignatures
@@ -28,8 +28,8 @@ type (
 	CheckedWitness    = authorlog.CheckedWitness
 )
 
-// CheckSignatures tells who signed an image, by a proof, and what the user's rules say. It
-// asks no node.
+// CheckSignatures verifies a signature proof offline. It returns the image's signers and whether they satisfy the
+// user's trust rules.
 func CheckSignatures(proof []byte, by Checking) (CheckedSignatures, error) {
 	return authorlog.CheckSignatures(proof, by)
 }
@@ -39,8 +39,8 @@ type signaturesProver interface {
 	ProveSignatures(ctx context.Context, target string) (LedgerProof, error)
 }
 
-// ProveSignatures proves to strangers who signed an image, in a format: "dockchain", or
-// "sigstore" for bundles, one a line.
+// ProveSignatures returns a proof of who signed an image, which can be checked without a node. format is "dockchain",
+// or "sigstore" for one bundle per line.
 func (c *Client) ProveSignatures(ctx context.Context, target, format string) (LedgerProof, error) {
 	var res LedgerProof
 	q := url.Values{"ref": {target}, "format": {format}, "signatures": {"true"}}
@@ -48,22 +48,22 @@ func (c *Client) ProveSignatures(ctx context.Context, target, format string) (Le
 	return res, err
 }
 
-// ProofType is the media type of a proof of signatures beside an image, and its artifact type.
+// ProofType is the media type and artifact type of a signature proof that is attached to an image.
 const ProofType = authorlog.ProofType
 
-// AttachedProof is a proof that is stored beside its image.
+// AttachedProof is a signature proof that is attached to its image as an OCI referrer.
 type AttachedProof struct {
-	Ref     string `json:"ref"`     // of the image
+	Ref     string `json:"ref"`     // reference of the image
 	Subject string `json:"subject"` // digest of the image
-	Digest  string `json:"digest"`  // of the manifest that refers to it
-	Size    int    `json:"size"`    // of the proof, in bytes
+	Digest  string `json:"digest"`  // digest of the referrer's manifest
+	Size    int    `json:"size"`    // size of the proof, in bytes
 }
 
 type attachRequest struct {
 	Ref string `json:"ref"`
 }
 
-// attacher is a Shelf that takes documents beside images of this node's author.
+// attacher is an optional interface of Shelf that attaches referrers to the images of this node's author.
 type attacher interface {
 	Attach(ctx context.Context, name string, subject image.Descriptor, artifactType string, content []byte) (digest.Digest, error)
 }
@@ -89,7 +89,8 @@ func (s *server) attachProof(w http.ResponseWriter, r *http.Request) {
 	})
 }
 
-// AttachProof proves who signed an image of this node's author, and puts the proof beside it.
+// AttachProof creates a signature proof for an image of this node's author, and attaches it to the image as a
+// referrer.
 func (c *Client) AttachProof(ctx context.Context, ref string) (AttachedProof, error) {
 	var res AttachedProof
 	err := c.call(ctx, http.MethodPost, "ledger/attach", attachRequest{ref}, &res)

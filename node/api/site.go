@@ -10,15 +10,15 @@ import (
 	"github.com/dockchains/dockchain/node/internal/mirror"
 )
 
-// What the members of a site did, and what they are.
+// Types that describe the members of a site.
 type (
 	SiteMember   = mirror.Member
 	MemberStatus = mirror.MemberStatus
 	RateLimit    = mirror.RateLimit
 )
 
-// SiteView asks all members of the site. Silent are those that did not answer within two seconds. A
-// [Client] is one.
+// SiteView aggregates data from all members of the site. The silent results list the members that did not respond
+// within two seconds. [Client] implements it.
 type SiteView interface {
 	SitePulls(context.Context, PullsRequest) (list []PullRecord, silent []SiteMember, err error)
 	SiteFigures(context.Context, FiguresRequest) (list []RegistryFigures, silent []SiteMember, err error)
@@ -51,7 +51,8 @@ func (c *Client) SitePulls(ctx context.Context, req PullsRequest) ([]PullRecord,
 	return res.Pulls, res.Silent, err
 }
 
-// SiteFigures gives the figures of pulls by registry, of all members of the site together.
+// SiteFigures returns pull statistics by upstream registry, summed over the site, and the members that did not
+// respond.
 func (c *Client) SiteFigures(ctx context.Context, req FiguresRequest) ([]RegistryFigures, []SiteMember, error) {
 	q := savingsQuery(req)
 	q.Set("site", "true")

@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// How images stand with this node's user, as the exchange has it.
+// Types for standing: the score that an image gets from the reports of people whom the user trusts.
 type (
 	Standing           = runs.Standing
 	RanSaid            = runs.Said
@@ -22,7 +22,8 @@ type (
 	ReportsRequest     = trustpolicy.ReportsRequest
 )
 
-// Judgements are whose word on images counts. A [Client] is one.
+// Judgements manages whose opinion of images the user trusts, and the node's own reports on how images ran. [Client]
+// implements it.
 type Judgements interface {
 	TrustJudgement(context.Context, JudgementRequest) (Said, error)
 	Standings(ctx context.Context, author string) (Standings, error)
@@ -46,13 +47,13 @@ func (s *server) standingRoutes(mux *router) {
 
 var _ Judgements = (*Client)(nil)
 
-// TrustJudgement says that another author judges images well.
+// TrustJudgement signs a statement that the node's author trusts another author's opinion of images.
 func (c *Client) TrustJudgement(ctx context.Context, req JudgementRequest) (Said, error) {
 	return c.postStatement(ctx, "judgement", req)
 }
 
-// Standings tells whose word on images counts and, with an author's name, how that one's images
-// stand.
+// Standings lists the people whose opinion of images the user trusts. If author is set, it also returns the scores of
+// that author's images.
 func (c *Client) Standings(ctx context.Context, author string) (Standings, error) {
 	var res Standings
 	path := "standing"
@@ -63,14 +64,15 @@ func (c *Client) Standings(ctx context.Context, author string) (Standings, error
 	return res, err
 }
 
-// Reports tells what would become public of the images that ran on the node's machine.
+// Reports previews the reports that the node would publish about the images that ran on its machine.
 func (c *Client) Reports(ctx context.Context) (Reports, error) {
 	var res Reports
 	err := c.call(ctx, http.MethodGet, "journal/reports", nil, &res)
 	return res, err
 }
 
-// ShareReports has the node tell everybody, every four weeks, what ran there, or no more.
+// ShareReports enables or disables publishing, every four weeks, reports about the images that ran on the node's
+// machine.
 func (c *Client) ShareReports(ctx context.Context, req ReportsRequest) (Reports, error) {
 	var res Reports
 	err := c.call(ctx, http.MethodPost, "journal/reports", req, &res)

@@ -23,17 +23,17 @@ func (s *server) accept(w http.ResponseWriter, r *http.Request) {
 	handleJSON(w, r, s.backend.AcceptRepository)
 }
 
-// Endorse stands by an image.
+// Endorse signs an endorsement of an image.
 func (c *Client) Endorse(ctx context.Context, req EndorseRequest) (Said, error) {
 	return c.postStatement(ctx, "endorse", req)
 }
 
-// Attest says something about an image, as an in-toto predicate.
+// Attest signs an in-toto attestation about an image.
 func (c *Client) Attest(ctx context.Context, req AttestRequest) (Said, error) {
 	return c.postStatement(ctx, "attest", req)
 }
 
-// Vouch speaks for another author.
+// Vouch signs a statement that vouches for another author.
 func (c *Client) Vouch(ctx context.Context, req VouchRequest) (Said, error) {
 	return c.postStatement(ctx, "vouch", req)
 }
@@ -43,7 +43,7 @@ func (c *Client) Transfer(ctx context.Context, req TransferRequest) (Said, error
 	return c.postStatement(ctx, "transfer", req)
 }
 
-// AcceptRepository takes over what another author gives.
+// AcceptRepository accepts a repository transfer from another author.
 func (c *Client) AcceptRepository(ctx context.Context, req AcceptRequest) (Said, error) {
 	return c.postStatement(ctx, "accept", req)
 }
@@ -53,7 +53,7 @@ func (c *Client) ProposeKeys(ctx context.Context, req KeyChange) (Said, error) {
 	return c.postStatement(ctx, "author/propose", req)
 }
 
-// AppendProposal adds what enough people signed to the log of the node's author.
+// AppendProposal appends a proposed entry that has enough signatures to the log of the node's author.
 func (c *Client) AppendProposal(ctx context.Context, proposal string) (Said, error) {
 	return c.postStatement(ctx, "ledger/append", appendRequest{proposal})
 }

@@ -25,7 +25,7 @@ type (
 	StatsActor       = views.StatsActor
 )
 
-// Statistics is what registries told of their repositories. A [Client] is one.
+// Statistics provides repository statistics collected from registry notifications. [Client] implements it.
 type Statistics interface {
 	Repositories(context.Context, StatsRequest) (StatsPage, error)
 	Repository(ctx context.Context, name string) (RepositoryDetail, error)
@@ -33,8 +33,8 @@ type Statistics interface {
 	KeptEvents(context.Context, KeptEventsRequest) (KeptEventsPage, error)
 }
 
-// DRECType is the media type of statistics in the field names of the docker
-// registry event collector, as ?format=drec gives them too.
+// DRECType is the media type for statistics with the field names of the docker registry event collector. Accepting it
+// is equivalent to ?format=drec.
 const DRECType = "application/vnd.dockchain.stats.drec+json"
 
 // DRECStats are the statistics of a repository, with the field names of the docker registry event
@@ -51,7 +51,7 @@ type DRECStats struct {
 	Actors         []string  `json:"actors"`
 }
 
-// AsDREC names the fields so.
+// AsDREC converts r to the format of the docker registry event collector.
 func AsDREC(r RepositoryStats) DRECStats {
 	return DRECStats{
 		RepositoryName: r.Name, FirstPushed: r.FirstPush, LastPushed: r.LastPush, FirstPulled: r.FirstPull, LastPulled: r.LastPull,
@@ -65,7 +65,6 @@ type drecPage struct {
 	Next         string      `json:"next,omitempty"`
 }
 
-// statsRoutes adds the routes of the statistics.
 func (s *server) statsRoutes(mux *router) {
 	if s.Statistics == nil {
 		return
@@ -114,7 +113,7 @@ func (s *server) statsRepository(w http.ResponseWriter, r *http.Request) {
 	})
 }
 
-// readStatsRequest reads the query, and which names of fields are wanted.
+// readStatsRequest parses r's query. drec reports whether the client wants the [DRECStats] format.
 func readStatsRequest(r *http.Request) (req StatsRequest, drec bool, err error) {
 	q := r.URL.Query()
 	req = StatsRequest{Sort: q.Get("sort"), Order: q.Get("order"), Last: q.Get("last"), Query: q.Get("q")}
@@ -141,7 +140,7 @@ func readStatsRequest(r *http.Request) (req StatsRequest, drec bool, err error) 
 
 var _ Statistics = (*Client)(nil)
 
-// Repositories gives a page of the statistics of repositories.
+// Repositories returns a page of repository statistics.
 func (c *Client) Repositories(ctx context.Context, req StatsRequest) (StatsPage, error) {
 	q := url.Values{}
 	for name, value := range map[string]string{"sort": req.Sort, "order": req.Order, "last": req.Last, "q": req.Query} {
@@ -160,7 +159,7 @@ func (c *Client) Repositories(ctx context.Context, req StatsRequest) (StatsPage,
 	return page, err
 }
 
-// Repository gives all that is known of one.
+// Repository returns the detailed statistics of one repository.
 func (c *Client) Repository(ctx context.Context, name string) (RepositoryDetail, error) {
 	var d RepositoryDetail
 	path, err := namePath(name)
@@ -170,7 +169,7 @@ func (c *Client) Repository(ctx context.Context, name string) (RepositoryDetail,
 	return d, err
 }
 
-// Star gives a repository the star of the node's user, or takes it back.
+// Star stars or unstars a repository for the node's user.
 func (c *Client) Star(ctx context.Context, name string, on bool) error {
 	path, err := namePath(name)
 	if err != nil {
@@ -183,8 +182,8 @@ func (c *Client) Star(ctx context.Context, name string, on bool) error {
 	return c.call(ctx, method, "stats/stars/"+path, nil, nil)
 }
 
-// namePath escapes the name of a repository for a path. The handler would take one
-// with empty components for another one.
+// namePath escapes a repository name for a URL path. It rejects empty, "." and ".." components, because path cleaning
+// would change the name.
 func namePath(name string) (string, error) {
 	for _, part := range strings.Split(name, "/") {
 		if part == "" || part == "." || part == ".." {

@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// exitWaiters are connections of those who wait until this process has ended: the system closes
-// them then, and nobody before.
+// exitWaiters keeps the connections of stop requests open. The kernel closes them when the process exits, which is the
+// signal that the clients wait for.
 type exitWaiters struct {
 	mu    sync.Mutex
 	conns []net.Conn
@@ -30,7 +30,7 @@ func (s *server) stopRoutes(mux *router) {
 	}
 }
 
-// stop ends the node for those who could end its process.
+// stop shuts the node down, if the caller is root or the node's user.
 func (s *server) stop(w http.ResponseWriter, r *http.Request) {
 	if err := authorizeKeyAccess(r.Context()); err != nil {
 		writeError(w, ErrNotYourNode)

@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/retention"
 )
 
-// What is kept on the disk and why, as the exchange has it.
+// Types for pins, garbage collection and disk usage.
 type (
 	PinRequest     = retention.PinRequest
 	Pin            = retention.Pin
@@ -22,10 +22,10 @@ type (
 	StorageStatus  = retention.StorageStatus
 )
 
-// ErrStorageQuota: what is kept leaves no room for more.
+// ErrStorageQuota means that retained images fill the storage quota.
 var ErrStorageQuota = errdefs.ErrStorageQuota
 
-// storageBackend is the part of a Backend that keeps things.
+// storageBackend is the part of Backend for pins and garbage collection.
 type storageBackend interface {
 	Pin(context.Context, PinRequest, func(Progress)) (Pin, error)
 	Unpin(ctx context.Context, target string) error
@@ -42,14 +42,14 @@ func (s *server) storageRoutes(mux *router) {
 	mux.HandleFunc("POST /api/v1/gc", func(w http.ResponseWriter, r *http.Request) { stream(s, w, r, s.backend.Collect) })
 }
 
-// Pin keeps an image, which is fetched if it is not here.
+// Pin protects an image from garbage collection, and fetches it if necessary.
 func (c *Client) Pin(ctx context.Context, req PinRequest, progress func(Progress)) (Pin, error) {
 	var res Pin
 	err := c.stream(ctx, "pins", req, progress, &res)
 	return res, err
 }
 
-// Unpin takes a pin back, or stops following a repository.
+// Unpin removes a pin, or stops following a repository.
 func (c *Client) Unpin(ctx context.Context, target string) error {
 	if target == "" {
 		return fmt.Errorf("%w: the name is empty", ErrBadRequest)
@@ -57,14 +57,14 @@ func (c *Client) Unpin(ctx context.Context, target string) error {
 	return c.call(ctx, http.MethodDelete, "pins?"+url.Values{"target": {target}}.Encode(), nil, nil)
 }
 
-// Pins lists what is pinned and followed.
+// Pins lists the pinned images and followed repositories.
 func (c *Client) Pins(ctx context.Context) (Pins, error) {
 	var res Pins
 	err := c.call(ctx, http.MethodGet, "pins", nil, &res)
 	return res, err
 }
 
-// Collect removes what nobody needs.
+// Collect runs garbage collection.
 func (c *Client) Collect(ctx context.Context, req CollectRequest, progress func(Progress)) (Collected, error) {
 	var res Collected
 	err := c.stream(ctx, "gc", req, progress, &res)

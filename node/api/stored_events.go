@@ -10,14 +10,14 @@ import (
 	"github.com/dockchains/dockchain/node/internal/views"
 )
 
-// Wire types of the events that are kept.
+// Types for stored registry notifications.
 type (
 	KeptEventsRequest = views.KeptEventsRequest
 	KeptEvent         = views.KeptEvent
 	KeptEventsPage    = views.KeptEventsPage
 )
 
-// Kinds of events that are kept.
+// Kinds of stored notifications: unrecognized and undeliverable.
 const (
 	OddEvents  = views.OddEvents
 	DeadEvents = views.DeadEvents
@@ -37,7 +37,7 @@ func (s *server) storedEvents(w http.ResponseWriter, r *http.Request) {
 	})
 }
 
-// KeptEvents gives a page of the events that were put aside or given up.
+// KeptEvents returns a page of the registry notifications that were not recognized or could not be delivered.
 func (c *Client) KeptEvents(ctx context.Context, req KeptEventsRequest) (KeptEventsPage, error) {
 	q := url.Values{}
 	if req.After != "" {

@@ -8,12 +8,11 @@ import (
 	"time"
 )
 
-// writeTimeout bounds the wait for a reader that does not read.
+// writeTimeout is how long a write to a stalled client may block.
 const writeTimeout = 30 * time.Second
 
-// stream serves a long road: its request's body, progress lines as it goes, and
-// a last line with the result or the error. An error before the first line has
-// its own HTTP status.
+// stream serves a long-running operation. It decodes the request body, writes progress lines while the operation runs,
+// and ends with the result or the error. An error before the first line is sent with its own HTTP status.
 func stream[Req, Res any](s *server, w http.ResponseWriter, r *http.Request,
 	road func(context.Context, Req, func(Progress)) (Res, error)) {
 	var req Req
@@ -34,20 +33,19 @@ func stream[Req, Res any](s *server, w http.ResponseWriter, r *http.Request,
 	l.finish(res, err)
 }
 
-// progressWriter writes a stream. Progress is kept until the next flush, the newest of
-// each step and item only, so that a slow reader never holds the road up. What
-// begins to move is told at once.
+// progressWriter writes a streaming response. Between flushes it keeps only the newest update of each step and item,
+// so a slow reader never blocks the operation. An item's first nonzero progress is flushed at once.
 type progressWriter struct {
 	w     http.ResponseWriter
 	rc    *http.ResponseController
-	begun bool // by the one goroutine that writes
+	begun bool // a line was written; used only by the writing goroutine
 
 	mu        sync.Mutex
 	queued    []Progress          // guarded by mu
-	positions map[progressKey]int // guarded by mu; places in queued
+	positions map[progressKey]int // guarded by mu; indexes into queued
 
 	active  map[progressKey]bool // guarded by mu
-	started chan struct{}        // something began to
+	started chan struct{}        // signals an item's first nonzero progress
 }
 
 type progressKey struct{ step, item string }
@@ -81,9 +79,8 @@ func (l *progressWriter) add(p Progress) {
 	l.queued = append(l.queued, p)
 }
 
-// startFlusher writes what is queued at every tick, and when something begins to move,
-// until stop, which waits for it and leaves the writer to the caller. A reader that is
-// gone cancels the road.
+// startFlusher starts a goroutine that flushes queued progress periodically and when an item starts. It calls gone if
+// a write fails. stop waits for the goroutine to exit; the caller may then write.
 func (l *progressWriter) startFlusher(every time.Duration, gone context.CancelFunc) (stop func()) {
 	quit, ended := make(chan struct{}), make(chan struct{})
 	go func() {
@@ -135,7 +132,7 @@ func (l *progressWriter) finish(res any, err error) {
 		last.Error, _ = wireError(err)
 	}
 	if l.write(last) == nil {
-		_ = l.rc.Flush() // a reader that is gone needs no answer
+		_ = l.rc.Flush() // fails only if the client has disconnected
 	}
 }
 

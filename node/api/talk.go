@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/node/markdown"
 )
 
-// Questions and answers about repositories.
+// Types for discussion threads about repositories.
 type (
 	TalkRequest  = talk.Request
 	Threads      = talk.Threads
@@ -23,13 +23,14 @@ type (
 	TalkDone     = talk.Done
 )
 
-// ErrNoQuestions says that a repository or a thread takes no text of yours now.
+// ErrNoQuestions means that a repository or thread does not currently accept the user's messages.
 var ErrNoQuestions = errdefs.ErrNoQuestions
 
-// TidyTalk makes a text fit to be sent, or says why it is not. JSON would hide bytes that are not UTF-8.
+// TidyTalk normalizes and validates a message. Call it before sending, because JSON encoding would silently replace
+// invalid UTF-8.
 func TidyTalk(text string) (string, error) { return talk.NormalizeText(text) }
 
-// Talk reads and writes them. A [Client] is one.
+// Talk reads and writes discussion threads about repositories. [Client] implements it.
 type Talk interface {
 	Threads(context.Context, TalkRequest) (Threads, error)
 	Say(context.Context, SayRequest) (TalkDone, error)
@@ -37,10 +38,10 @@ type Talk interface {
 	TakeBack(ctx context.Context, thread string, way Way) (TalkDone, error)
 }
 
-// threadsResponse has what a page needs too.
+// threadsResponse is a list of threads, optionally with parsed Markdown for a web page.
 type threadsResponse struct {
 	Threads
-	Nodes map[string][]markdown.Node `json:"nodes,omitempty"` // with nodes=true: each text as a tree, by its id
+	Nodes map[string][]markdown.Node `json:"nodes,omitempty"` // with nodes=true: each message's Markdown tree, by message id
 }
 
 func (s *server) talkRoutes(mux *router) {
@@ -86,26 +87,26 @@ func (s *server) threads(ctx context.Context, q url.Values) (out threadsResponse
 
 var _ Talk = (*Client)(nil)
 
-// Threads lists those of a repository, one of them, or the inbox.
+// Threads returns a repository's threads, a single thread, or the inbox.
 func (c *Client) Threads(ctx context.Context, req TalkRequest) (res Threads, err error) {
 	q := url.Values{"repo": {req.Repo}, "thread": {req.Thread}, "after": {strconv.FormatUint(req.After, 10)}, "wait": {req.Wait.String()}}
 	err = c.call(ctx, http.MethodGet, "talk?"+q.Encode(), nil, &res)
 	return res, err
 }
 
-// Say begins a thread, or changes what is taken here.
+// Say starts a thread, sends a private message, or changes which messages are accepted.
 func (c *Client) Say(ctx context.Context, req SayRequest) (res TalkDone, err error) {
 	err = c.call(ctx, http.MethodPost, "talk", req, &res)
 	return res, err
 }
 
-// Reply writes in a thread, or decides about it.
+// Reply posts to a thread, marks it as read, closes it or hides it.
 func (c *Client) Reply(ctx context.Context, thread string, req ReplyRequest) (res TalkDone, err error) {
 	err = c.call(ctx, http.MethodPost, "talk/"+url.PathEscape(thread), req, &res)
 	return res, err
 }
 
-// TakeBack removes your texts in a thread from every node that hears of it.
+// TakeBack retracts the user's messages in a thread. Nodes delete them when they receive the retraction.
 func (c *Client) TakeBack(ctx context.Context, thread string, way Way) (res TalkDone, err error) {
 	err = c.call(ctx, http.MethodDelete, "talk/"+url.PathEscape(thread)+"?propose="+strconv.FormatBool(way.Propose), nil, &res)
 	return res, err

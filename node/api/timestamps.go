@@ -6,7 +6,7 @@ import (
 	"github.com/dockchains/dockchain/node/journal"
 )
 
-// Dates of entries, and who gives them.
+// Types for trusted timestamps and the services that issue them.
 type (
 	Date             = authorlog.Date
 	DateTrust        = authorlog.DateTrust
@@ -15,7 +15,8 @@ type (
 	TimestampService = views.TimestampService
 )
 
-// OpenDateTrust adds to the defaults a file of roots in PEM, and one of Bitcoin's headers. Either may be "".
+// OpenDateTrust returns the default trust anchors for timestamps, extended by a PEM file of root certificates and a
+// file of Bitcoin block headers. Either path may be "".
 func OpenDateTrust(roots, headers string) (DateTrust, error) {
 	return authorlog.OpenDateTrust(roots, headers)
 }

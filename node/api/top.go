@@ -10,18 +10,18 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// How images did on the node's machine.
+// Types for statistics on how images ran on the node's machine.
 type (
 	TopRequest = tally.Request
 	RanImage   = tally.Image
 )
 
-// Top tells how images did here, by the journal. A [Client] is one.
+// Top ranks images by how well they ran on this machine, according to the journal. [Client] implements it.
 type Top interface {
 	Top(context.Context, TopRequest) (TopImages, error)
 }
 
-// TopImages are some of the images that ran here.
+// TopImages is a ranked list of the images that ran on this machine.
 type TopImages struct {
 	Images []RanImage `json:"images"`
 	Total  int        `json:"total"`
@@ -55,7 +55,7 @@ func (s *server) topRoutes(mux *router) {
 
 var _ Top = (*Client)(nil)
 
-// Top tells how images did on the node's machine.
+// Top ranks images by how well they ran on the node's machine.
 func (c *Client) Top(ctx context.Context, req TopRequest) (TopImages, error) {
 	q := url.Values{"limit": {fmt.Sprint(req.Limit)}}
 	if req.Worst {

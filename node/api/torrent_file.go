@@ -8,5 +8,5 @@ import (
 // MaxTorrentFile bounds a .torrent file for MagnetOf, in bytes.
 const MaxTorrentFile = metainfo.MaxTorrentFile
 
-// MagnetOf is the magnet link that says what a .torrent file does. It asks no node.
+// MagnetOf converts a .torrent file to a magnet link. It needs no node.
 func MagnetOf(torrent []byte) (string, error) { return images.MagnetOf(torrent) }

@@ -12,7 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/people"
 )
 
-// Whom this node's user trusts, as the exchange has it.
+// Types for the user's trust policy: trusted people and signature rules.
 type (
 	TrustStatus   = trustpolicy.TrustStatus
 	TrustedPerson = trustpolicy.TrustedPerson
@@ -21,7 +21,7 @@ type (
 	TrustRule     = trustpolicy.TrustRule
 )
 
-// Errors of people and rules.
+// Errors of the trust policy.
 var (
 	ErrBadTrustFile  = people.ErrBadFile
 	ErrBadKey        = people.ErrBadKey
@@ -31,7 +31,7 @@ var (
 	ErrBadName       = people.ErrBadName
 )
 
-// Trust knows whom the user trusts. A [Client] is one.
+// Trust manages the user's trusted people and signature rules. [Client] implements it.
 type Trust interface {
 	Trusted(context.Context) (TrustStatus, error)
 	TrustText(context.Context) ([]byte, error)
@@ -53,7 +53,7 @@ func (s *server) trustRoutes(mux *router) {
 			return
 		}
 		w.Header().Set("Content-Type", "application/toml")
-		_, _ = w.Write(text) // a client that went away is no error of ours
+		_, _ = w.Write(text) // fails only if the client has disconnected
 	})
 	mux.HandleFunc("POST /api/v1/trust/people", func(w http.ResponseWriter, r *http.Request) { handleJSON(w, r, s.Trust.Trust) })
 	mux.HandleFunc("DELETE /api/v1/trust/people/{name}", func(w http.ResponseWriter, r *http.Request) {
@@ -76,7 +76,7 @@ func (s *server) trustRoutes(mux *router) {
 	})
 }
 
-// Trusted tells whom the node's user trusts, and whose signatures images need.
+// Trusted returns the user's trusted people and signature rules.
 func (c *Client) Trusted(ctx context.Context) (TrustStatus, error) {
 	return c.trust(ctx, http.MethodGet, "trust", nil)
 }
@@ -86,7 +86,7 @@ func (c *Client) trust(ctx context.Context, method, path string, body any) (res 
 	return res, err
 }
 
-// TrustText is the file of people and rules that counts on the node.
+// TrustText returns the node's trust file (people and rules) as TOML.
 func (c *Client) TrustText(ctx context.Context) (_ []byte, err error) {
 	res, err := c.do(ctx, http.MethodGet, "trust/file", nil)
 	if err != nil {
@@ -96,12 +96,12 @@ func (c *Client) TrustText(ctx context.Context) (_ []byte, err error) {
 	return io.ReadAll(io.LimitReader(res.Body, people.MaxFile))
 }
 
-// Trust gives a person keys.
+// Trust adds keys to a trusted person.
 func (c *Client) Trust(ctx context.Context, req TrustRequest) (TrustStatus, error) {
 	return c.trust(ctx, http.MethodPost, "trust/people", req)
 }
 
-// Distrust forgets a person, or some keys of hers.
+// Distrust removes a trusted person or, if keys are given, only those keys.
 func (c *Client) Distrust(ctx context.Context, name string, keys ...string) (TrustStatus, error) {
 	path := "trust/people/" + url.PathEscape(name)
 	if len(keys) > 0 {
@@ -110,22 +110,23 @@ func (c *Client) Distrust(ctx context.Context, name string, keys ...string) (Tru
 	return c.trust(ctx, http.MethodDelete, path, nil)
 }
 
-// Require has images need signatures.
+// Require adds a rule that requires signatures on matching images.
 func (c *Client) Require(ctx context.Context, r TrustRule) (TrustStatus, error) {
 	return c.trust(ctx, http.MethodPost, "trust/rules", r)
 }
 
-// Unrequire takes the rule for some images away.
+// Unrequire removes the signature rule for an image pattern.
 func (c *Client) Unrequire(ctx context.Context, images string) (TrustStatus, error) {
 	return c.trust(ctx, http.MethodDelete, "trust/rules?"+url.Values{"images": {images}}.Encode(), nil)
 }
 
-// rulesWithRoles is a Trust whose rules can ask for a role.
+// rulesWithRoles is an optional interface of Trust for removing rules that require a signer role.
 type rulesWithRoles interface {
 	UnrequireAs(ctx context.Context, images, role string) (TrustStatus, error)
 }
 
-// UnrequireAs takes the rule for some images away that asks for a role, or with "" for none.
+// UnrequireAs removes the signature rule for an image pattern and signer role. An empty role selects the rule without
+// one.
 func (c *Client) UnrequireAs(ctx context.Context, images, role string) (TrustStatus, error) {
 	return c.trust(ctx, http.MethodDelete, "trust/rules?"+url.Values{"images": {images}, "as": {role}}.Encode(), nil)
 }

@@ -20,32 +20,32 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// ErrBadUsers: a file of users that cannot be used.
+// ErrBadUsers means that the htpasswd file is unreadable or malformed.
 var ErrBadUsers = errors.New("cannot use the file of users")
 
-// Bounds of a file of users.
+// Limits for an htpasswd file.
 const (
 	maxUsersFile = 1 << 20
 	maxUsers     = 4096
-	maxCost      = 14 // a second or so of computing for each new password
+	maxCost      = 14 // bcrypt cost; about a second per uncached login
 )
 
-// authCacheTTL is how long a password that was right is not computed again, and
-// maxAuthCache how many are remembered.
+// A successful login is cached for authCacheTTL, to avoid running bcrypt again. The cache holds up to maxAuthCache
+// logins.
 const (
 	authCacheTTL = 5 * time.Minute
 	maxAuthCache = 1024
 )
 
-// Users are names and passwords for HTTP Basic, in the format of Apache's htpasswd
-// with bcrypt, as the registry of Docker has it:
+// Users holds credentials for HTTP basic authentication. Like Docker's registry, it reads an Apache htpasswd file with
+// bcrypt hashes:
 //
 //	htpasswd -Bn alice >> users
 //
-// The file is read again when it changes.
+// The file is reloaded when it changes.
 type Users struct {
 	file  string
-	slots chan struct{} // bcrypt is slow on purpose: so many at once
+	slots chan struct{} // semaphore that limits concurrent bcrypt comparisons
 	key   []byte        // for the HMAC in authCache
 
 	// authCache maps the HMAC of a verified name, hash and password to its expiry.
@@ -57,7 +57,7 @@ type Users struct {
 	modTime   time.Time
 }
 
-// LoadUsers reads a file of users.
+// LoadUsers loads an htpasswd file.
 func LoadUsers(file string) (*Users, error) {
 	u := &Users{
 		file:      file,
@@ -74,7 +74,7 @@ func LoadUsers(file string) (*Users, error) {
 	return u, nil
 }
 
-// refresh reads the file if it has changed. A broken one changes nothing.
+// refresh reloads the file if it has changed. On error, the previous users stay in effect.
 func (u *Users) refresh() error {
 	changed, err := modTimes(u.file)
 	if err != nil {
@@ -101,7 +101,7 @@ func (u *Users) refresh() error {
 	return nil
 }
 
-// parseUsers takes lines apart: NAME:HASH, empty ones and comments.
+// parseUsers parses NAME:HASH lines, skipping blank lines and comments.
 func parseUsers(b []byte) (map[string][]byte, error) {
 	users := map[string][]byte{}
 	n := 0
@@ -133,8 +133,8 @@ func parseUsers(b []byte) (map[string][]byte, error) {
 	return users, nil
 }
 
-// dummyHashLike is what the password of an unknown user is compared with, so that it
-// takes as long as that of a known one.
+// dummyHashLike returns a random bcrypt hash with the highest cost in hashes. Unknown users are checked against it, so
+// that timing does not reveal which users exist.
 func dummyHashLike(hashes map[string][]byte) ([]byte, error) {
 	cost := bcrypt.MinCost
 	for _, h := range hashes {
@@ -147,9 +147,9 @@ func dummyHashLike(hashes map[string][]byte) ([]byte, error) {
 	return bcrypt.GenerateFromPassword([]byte(rand.Text()), cost)
 }
 
-// check tells whether name and password are those of a user.
+// check reports whether name and password match a user.
 func (u *Users) check(ctx context.Context, name, password string) bool {
-	_ = u.refresh() // those read before stay
+	_ = u.refresh() // on error, keep the previous users
 	u.mu.Lock()
 	hash, known := u.hashes[name]
 	if !known {
@@ -161,7 +161,7 @@ func (u *Users) check(ctx context.Context, name, password string) bool {
 	if known && ok && time.Now().Before(until) {
 		return true
 	}
-	if len(password) > 72 { // bcrypt looks at no more
+	if len(password) > 72 { // bcrypt ignores further bytes
 		return false
 	}
 	select {
@@ -184,7 +184,7 @@ func (u *Users) cacheKey(name string, hash []byte, password string) (out [sha256
 	return out
 }
 
-// registryError answers as registries do, so that clients show the message.
+// registryError writes an error in the registry API's format, so that clients display the message.
 func registryError(w http.ResponseWriter, status int, code, message string) {
 	h := w.Header()
 	h.Set("Docker-Distribution-Api-Version", "registry/2.0")
@@ -193,10 +193,10 @@ func registryError(w http.ResponseWriter, status int, code, message string) {
 		"errors": []map[string]any{{"code": code, "message": message, "detail": nil}},
 	})
 	w.WriteHeader(status)
-	_, _ = w.Write(body) // to a HEAD the server sends none
+	_, _ = w.Write(body) // net/http drops the body for HEAD
 }
 
-// refuseClient is the refusal of a registry.
+// refuseClient writes err as a 403 DENIED registry error.
 func refuseClient(w http.ResponseWriter, err error) {
 	message := err.Error()
 	if errors.Is(err, errNotHost) {
@@ -205,9 +205,8 @@ func refuseClient(w http.ResponseWriter, err error) {
 	registryError(w, http.StatusForbidden, "DENIED", message)
 }
 
-// loginHint says what is missing of a login. Programs without one send none, or an empty
-// user (podman, skopeo); a token stands in the place of a password, with no user or with
-// <token>.
+// loginHint explains why a login failed. Clients that are not logged in send no credentials, or an empty user (podman,
+// skopeo). Clients with a token send it as the password, with the user "" or "<token>".
 func loginHint(name, password string) string {
 	switch {
 	case name == "" && password == "":

@@ -15,7 +15,7 @@ type (
 	CheckedAll    = trustpolicy.CheckedAll
 )
 
-// Images verifies images wherever they are. A [Client] is one.
+// Images verifies images in any location, such as an archive or the Docker Engine. [Client] implements it.
 type Images interface {
 	VerifyImage(context.Context, VerifyRequest, func(Progress)) (Verified, error)
 	VerifyAll(context.Context, func(Progress)) (CheckedAll, error)
@@ -47,19 +47,19 @@ func (s *server) verifyAll(w http.ResponseWriter, r *http.Request) {
 	})
 }
 
-// Verify gives the verdict on a reference or magnet link, or on an image as Publish takes it.
+// Verify returns the verdict on target: a reference, a magnet link, or any image source that Publish accepts.
 func (c *Client) Verify(ctx context.Context, target string, progress func(Progress)) (Verified, error) {
 	return c.VerifyImage(ctx, VerifyRequest{Target: target}, progress)
 }
 
-// VerifyImage is Verify with more to say.
+// VerifyImage is like Verify, with the additional options in req.
 func (c *Client) VerifyImage(ctx context.Context, req VerifyRequest, progress func(Progress)) (Verified, error) {
 	var res Verified
 	err := c.stream(ctx, "verify", req, progress, &res)
 	return res, err
 }
 
-// VerifyAll tells of each image that the Docker Engine has whether it may be used.
+// VerifyAll checks every image in the Docker Engine against the trust policy.
 func (c *Client) VerifyAll(ctx context.Context, progress func(Progress)) (CheckedAll, error) {
 	var res CheckedAll
 	err := c.stream(ctx, "verify/all", emptyRequest{}, progress, &res)

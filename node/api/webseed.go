@@ -14,25 +14,25 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// WebSeed gives the files of image torrents (BEP 19) that this node seeds:
+// WebSeed provides the files of this node's image torrents for HTTP seeding (BEP 19):
 //
 //	GET /webseed/<alg>-<hex>/oci-layout
 //	GET /webseed/<alg>-<hex>/index.json
 //	GET /webseed/<alg>-<hex>/blobs/<alg>/<hex>
 //	GET /webseed/<alg>-<hex>.torrent
 //
-// Ranges are served. The directory is an OCI image layout; its name is the digest
-// of the image. Nothing else is given than to peers. The .torrent file names this web seed,
-// by the address that it was asked at, so that it is enough for any client.
+// Each directory is an OCI image layout, named after the image's digest. Range requests are supported. Only content
+// that peers could also download is served. The .torrent file lists this web seed under the address that the client
+// used, so the client needs nothing else.
 type WebSeed interface {
 	// OpenLayout opens a file of an image's layout.
 	OpenLayout(ctx context.Context, name, path string) (images.LayoutFile, error)
-	// TorrentFile is the .torrent file of an image.
+	// TorrentFile returns the .torrent file of an image.
 	TorrentFile(ctx context.Context, name string) ([]byte, error)
 }
 
-// Turn waits until so many bytes may be sent to a client of the web seed. Its error
-// says that nothing is given now, or why ctx ended.
+// Turn is the web seed's rate limiter. It blocks until the given number of bytes may be sent to a client. It fails if
+// uploads are currently suspended or ctx is done.
 type Turn func(ctx context.Context, to netip.Addr, bytes int) error
 
 const (
@@ -100,9 +100,8 @@ func (s *server) webSeedRoutes(mux *router) {
 	}))
 }
 
-// webSeedURL is where the client that asks finds the images of this node, by the address
-// that it asked: the guards let only those through that are this node's. A proxy before the
-// node tells by X-Forwarded-Proto that it speaks TLS. It is empty on the unix socket.
+// webSeedURL returns the web seed's base URL as r's client sees it, or "" on the unix socket. It relies on the Host
+// header, which guardHost has checked, and on X-Forwarded-Proto behind a TLS proxy.
 func webSeedURL(r *http.Request) string {
 	if local, _ := r.Context().Value(http.LocalAddrContextKey).(net.Addr); local == nil || local.Network() == "unix" {
 		return ""
@@ -123,7 +122,7 @@ func webSeedURL(r *http.Request) string {
 // maxHost bounds a host and its port in bytes: a name in the DNS has at most 253.
 const maxHost = 260
 
-// serveFile sends a file or a range of it, for as long as the client goes on taking.
+// serveFile sends f or a range of it, with no overall deadline.
 func serveFile(w http.ResponseWriter, r *http.Request, f images.LayoutFile) {
 	h := w.Header()
 	h.Set("Content-Type", "application/octet-stream")
@@ -131,12 +130,11 @@ func serveFile(w http.ResponseWriter, r *http.Request, f images.LayoutFile) {
 	if f.Digest != "" {
 		h.Set("ETag", `"`+f.Digest.String()+`"`)
 	}
-	_ = http.NewResponseController(w).SetReadDeadline(time.Time{}) // those of the server are for short answers
+	_ = http.NewResponseController(w).SetReadDeadline(time.Time{}) // the server's deadline suits only short responses
 	http.ServeContent(w, r, "", time.Time{}, f)
 }
 
-// A throttledWriter waits for the turn of each step of a long answer, and then gives the client
-// time for it.
+// throttledWriter waits for the rate limiter before each write, then extends the write deadline.
 type throttledWriter struct {
 	http.ResponseWriter
 	rc   *http.ResponseController

@@ -20,7 +20,7 @@ func (s *server) witness(w http.ResponseWriter, r *http.Request) {
 	})
 }
 
-// WitnessStatus tells of the node as a witness, and of its own witnesses.
+// WitnessStatus describes the node's work as a witness, and the witnesses of its own log.
 func (c *Client) WitnessStatus(ctx context.Context, req CosignedRequest) (WitnessStatus, error) {
 	q := url.Values{}
 	if req.After != "" {
@@ -44,22 +44,21 @@ func (s *server) explainPolicy(w http.ResponseWriter, r *http.Request) {
 	handleJSON(w, r, s.backend.ExplainPolicy)
 }
 
-// What a witness of a PolicyStatus did.
+// Possible responses of a witness in a PolicyStatus.
 const (
 	AnswerCosigned = authorlog.AnswerCosigned
 	AnswerRefused  = authorlog.AnswerRefused
 	AnswerNone     = authorlog.AnswerNone
 )
 
-// Sighting tells what witnesses have seen of an image's release, or of an
-// author's log.
+// Sighting returns the witnesses' observations of a release or of an author's log.
 func (c *Client) Sighting(ctx context.Context, target string) (Sighted, error) {
 	var res Sighted
 	err := c.call(ctx, http.MethodGet, "witness/sighting?"+url.Values{"target": {target}}.Encode(), nil, &res)
 	return res, err
 }
 
-// ExplainPolicy reads a policy of witnesses, and may ask them.
+// ExplainPolicy parses and describes a witness policy, and optionally queries its witnesses.
 func (c *Client) ExplainPolicy(ctx context.Context, req PolicyRequest) (PolicyStatus, error) {
 	var res PolicyStatus
 	err := c.call(ctx, http.MethodPost, "witness/policy", req, &res)

@@ -1,14 +1,13 @@
-// Package archive loads saved images into the Docker Engine after it counted who signed the
-// file, and saves and signs them. Signatures are detached ones of OpenPGP, in files beside the
-// archive, as gpg --detach-sign makes them:
+// Package archive saves and signs image archives, and loads them into the Docker Engine if they have enough trusted
+// signatures. Signatures are detached OpenPGP files next to the archive, as from gpg --detach-sign:
 //
 //	debian.tar
 //	debian.tar.6FD2ECE3.sig
 //	debian.tar.5FD1E0E3.asc
 //
-// They cover the bytes of the archive, before or after it was compressed, and with them the
-// names that it gives its images. An archive is read once: it is hashed while it goes to the
-// Engine, and its end, before which the Engine makes no image, when enough people signed.
+// A signature covers the archive's bytes, before or after compression, and so also its image names. The archive is
+// read once, and hashed while it streams to the Engine. The tar trailer, without which the Engine creates no image, is
+// sent only after the signatures are verified.
 package archive
 
 import (
@@ -18,14 +17,14 @@ import (
 )
 
 var (
-	// ErrNoSignature tells that a file which was named as one has no signature.
+	// ErrNoSignature means that a signature file contains no signature.
 	ErrNoSignature = openpgp.ErrNoSignature
-	// ErrTooFew tells that too few people signed whose signatures count.
+	// ErrTooFew means that too few trusted people signed the archive.
 	ErrTooFew = errors.New("too few signatures")
-	// ErrNotOne tells that a file has several archives in it, or signatures alone.
+	// ErrNotOne means that a bundle contains several archives, or only signatures.
 	ErrNotOne = errors.New("it does not contain exactly one archive")
-	// ErrNotCounted tells that nobody would count a signature that was just made.
+	// ErrNotCounted means that a newly made signature would fail verification.
 	ErrNotCounted = errors.New("the signature would not count")
-	// ErrSigned tells that signatures are there of what would be written over.
+	// ErrSigned means that saving would overwrite an archive that has signatures.
 	ErrSigned = errors.New("it is already signed, and saving it again would change it")
 )

@@ -12,7 +12,7 @@ const (
 	chunks    = 4
 )
 
-// hashingReader is a reader whose bytes are hashed meanwhile, by another processor.
+// hashingReader hashes the bytes read through it on a separate goroutine.
 type hashingReader struct {
 	r       io.Reader
 	free    chan *chunk
@@ -27,7 +27,7 @@ type hashingReader struct {
 type chunk struct {
 	b    []byte
 	n    int
-	refs atomic.Int32 // who is not done with it yet
+	refs atomic.Int32 // 2 while both the reader and the hasher need the chunk
 }
 
 func newHashingReader(r io.Reader, data *openpgp.Data) *hashingReader {
@@ -38,7 +38,7 @@ func newHashingReader(r io.Reader, data *openpgp.Data) *hashingReader {
 	go func() {
 		defer close(h.done)
 		for c := range h.full {
-			_, _ = data.Write(c.b[:c.n]) // hashes take all
+			_, _ = data.Write(c.b[:c.n]) // never fails
 			h.release(c)
 		}
 	}()
@@ -77,7 +77,7 @@ func (h *hashingReader) releaseCurrent() {
 	h.current = nil
 }
 
-// finish waits until all that was read is hashed. Nothing is read after it.
+// finish waits until everything read so far is hashed. Do not call Read afterwards.
 func (h *hashingReader) finish() {
 	if !h.ended {
 		h.ended = true

@@ -13,46 +13,46 @@ import (
 	"github.com/dockchains/dockchain/node/transport"
 )
 
-// Loading is an archive that is to be loaded, and what is asked of it.
+// Loading specifies an archive to load and the signatures that it needs.
 type Loading struct {
-	File       string    // what docker save wrote, compressed or not, also in a tar with its signatures
-	Stream     io.Reader // in place of File: nothing is found beside it
-	Signatures []string  // files, besides those that are found
+	File       string    // docker save output, optionally compressed or bundled in a tar with its signatures
+	Stream     io.Reader // replaces File; signatures are not discovered
+	Signatures []string  // signature files, in addition to those next to File
 
 	Trust   *people.Trust
-	Keyring []*openpgp.Key // are trusted as well, this once
+	Keyring []*openpgp.Key // extra keys to trust for this load
 
-	Exactly int // signatures, whatever others ask for; 0: not said
-	AtLeast int // or the number of the rule for the names in the archive, if that is larger; 0: not said
+	Exactly int // required signatures, overriding the trust rules; 0: unset
+	AtLeast int // required signatures, unless a trust rule requires more; 0: unset
 
 	Progress transport.Progress // may be nil
 }
 
-// TrustKeyring adds the keys of a file, as gpg exports or keeps them.
+// TrustKeyring adds the keys in a gpg export or keyring file to l.Keyring.
 func (l *Loading) TrustKeyring(file []byte) error {
 	keys, err := openpgp.ReadKeys(file)
 	l.Keyring = append(l.Keyring, keys...)
 	return err
 }
 
-// Loaded is what became of it, also where it was refused.
+// Loaded is the result of Load. It is also filled in if the archive had too few signatures.
 type Loaded struct {
 	Archive  string          `json:"archive"`
-	Images   []string        `json:"images"` // as the Engine tells it: names, or ids of those without
+	Images   []string        `json:"images"` // names reported by the Engine, or IDs of unnamed images
 	Required int             `json:"required"`
 	Provided int             `json:"provided"`
 	Signers  []people.Signer `json:"signers"`
 
-	Said []string `json:"-"` // by the Engine: "Loaded image: debian:12"
+	Said []string `json:"-"` // the Engine's output: "Loaded image: debian:12"
 }
 
-// Engine takes archives, and has nothing of them where writing fails.
+// Engine loads image archives. It must load nothing if write fails.
 type Engine interface {
 	LoadArchive(ctx context.Context, write func(io.Writer) error) (said []string, err error)
 }
 
-// Load loads an archive if enough people signed it. Where too few did, the error is ErrTooFew,
-// and Loaded tells who.
+// Load loads an archive if enough trusted people signed it. Otherwise it returns ErrTooFew, and the result lists the
+// signers.
 func Load(ctx context.Context, e Engine, l Loading) (Loaded, error) {
 	res := Loaded{Archive: l.File, Images: []string{}, Signers: []people.Signer{}}
 	src, err := l.open(ctx)
@@ -77,7 +77,7 @@ type source struct {
 	close func()
 }
 
-// open finds the signatures, and the archive where it lies in a parcel with them.
+// open opens the archive and collects its signatures. The file may be a bundle of both.
 func (l *Loading) open(ctx context.Context) (_ *source, err error) {
 	src := &source{Reader: l.Stream, size: -1, close: func() {}}
 	if l.Stream == nil {
@@ -127,10 +127,10 @@ func (src *source) find(ctx context.Context, f *os.File, file string) error {
 	return nil
 }
 
-// sendVerified sends the archive, and its end when enough people signed.
+// sendVerified streams the archive to w, and writes the tar trailer only if it has enough trusted signatures.
 func (l *Loading) sendVerified(ctx context.Context, src *source, w io.Writer, res *Loaded) error {
 	by := trustedSigners(l.Trust, l.Keyring)
-	var ours []*openpgp.Signature // strangers' are not worth the hashing
+	var ours []*openpgp.Signature // hash only for signatures by trusted keys
 	for _, s := range src.all {
 		for _, b := range by {
 			for _, k := range b.keys {
@@ -159,7 +159,7 @@ func (l *Loading) sendVerified(ctx context.Context, src *source, w io.Writer, re
 	if err != nil {
 		return err
 	}
-	if _, err := io.Copy(io.Discard, raw); err != nil { // what a decoder does not want is signed, too
+	if _, err := io.Copy(io.Discard, raw); err != nil { // trailing bytes are signed too
 		return fmt.Errorf("reading archive: %w", err)
 	}
 	raw.finish()

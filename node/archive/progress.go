@@ -7,7 +7,7 @@ import (
 	"github.com/dockchains/dockchain/node/transport"
 )
 
-// parseLoadedImages takes the names and ids out of what an Engine says.
+// parseLoadedImages extracts image names and IDs from the Engine's load output.
 func parseLoadedImages(said []string) []string {
 	images := []string{}
 	for _, line := range said {
@@ -20,10 +20,10 @@ func parseLoadedImages(said []string) []string {
 	return images
 }
 
-// minProgressSize is the size from which it takes time to load a file.
+// minProgressSize is the smallest file size for which progress is reported.
 const minProgressSize = 64 << 20
 
-// progressReader tells how much of a long file was read.
+// progressReader reports the progress of reading a large file.
 type progressReader struct {
 	io.Reader
 	what        string

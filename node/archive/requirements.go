@@ -13,15 +13,15 @@ import (
 	"github.com/dockchains/dockchain/node/people"
 )
 
-// trustedSigner is somebody whose signatures count.
+// trustedSigner is a person whose signatures are trusted.
 type trustedSigner struct {
 	name        string
 	keys        []*openpgp.Key
 	fromKeyring bool // by --keyring
 }
 
-// trustedSigners are the people in the file, and those of a keyring. There people are told apart
-// by their mail addresses: one who has two keys counts once.
+// trustedSigners merges the people in t with the owners of the keyring's keys. Keyring keys are grouped by email
+// address, so a person with two keys counts once.
 func trustedSigners(t *people.Trust, keyring []*openpgp.Key) (all []trustedSigner) {
 	for _, p := range t.People {
 		b := trustedSigner{name: p.Name}
@@ -36,7 +36,7 @@ func trustedSigners(t *people.Trust, keyring []*openpgp.Key) (all []trustedSigne
 	for _, k := range keyring {
 		if name, _, known := t.Owner("openpgp:" + k.Fingerprint()); known {
 			i := slices.IndexFunc(all, func(b trustedSigner) bool { return b.name == name })
-			all[i].keys, all[i].fromKeyring = append(all[i].keys, k), true // it may be renewed
+			all[i].keys, all[i].fromKeyring = append(all[i].keys, k), true // the keyring's copy may be renewed
 			continue
 		}
 		at := -1
@@ -57,7 +57,7 @@ func trustedSigners(t *people.Trust, keyring []*openpgp.Key) (all []trustedSigne
 	return all
 }
 
-// mailOf is what tells people apart in "Alice <alice@example.org>".
+// mailOf returns the lower-case address in "Alice <alice@example.org>", or the whole name if it has none.
 func mailOf(name string) string {
 	if at := strings.LastIndexByte(name, '<'); at >= 0 {
 		name = strings.TrimSuffix(name[at+1:], ">")
@@ -75,17 +75,17 @@ func firstName(k *openpgp.Key) string {
 // shortID is how people write the id of a key: its last 16 digits.
 func shortID(fingerprint string) string { return fingerprint[max(0, len(fingerprint)-16):] }
 
-// requirement is what a rule, or whoever loads, asks of an archive.
+// requirement is the number of signatures that an archive needs, and from whom.
 type requirement struct {
 	signatures int
-	signers    []string // empty: anybody who is believed
+	signers    []string // empty: any trusted signer
 }
 
-// requirements are those of an archive by its names. Where nobody asks for a number, one signature
-// is needed if there are any.
+// requirements returns the requirements for an archive with the given image names. Without a rule or an explicit
+// number, one signature is required if any signature or keyring is present.
 func (l *Loading) requirements(names []string, signatures int) (all []requirement) {
 	for _, r := range l.rules(names) {
-		if r.As != "" { // it asks for none: see checkRoles
+		if r.As != "" { // checkRoles handles rules with roles
 			continue
 		}
 		n := requirement{max(r.Signatures, l.AtLeast), r.Of}
@@ -107,7 +107,7 @@ func (l *Loading) requirements(names []string, signatures int) (all []requiremen
 	return nil
 }
 
-// rules are those that hold for an archive, by all that its names may mean.
+// rules returns the trust rules that apply to any interpretation of the image names.
 func (l *Loading) rules(names []string) (all []people.Rule) {
 	add := func(repository string) {
 		for _, r := range l.Trust.RulesFor(repository) {
@@ -127,8 +127,8 @@ func (l *Loading) rules(names []string) (all []people.Rule) {
 	return all
 }
 
-// repositories are what a name of Docker may mean: an image of a registry, as alice/app of
-// Docker Hub, one of an author who is called so here, and one that came through a node.
+// repositories returns the repositories that a Docker image name may refer to: one in a registry (alice/app on Docker
+// Hub), one by a trusted person with that name, or one pulled through a node.
 func (l *Loading) repositories(name string) (all []string) {
 	if full, err := reference.ParseDockerRef(name); err == nil {
 		if r, err := (people.Names{}).Repository(full.Name()); err == nil {
@@ -159,7 +159,7 @@ func isLoopback(host string) bool {
 	return host == "localhost" || ip != nil && ip.IsLoopback()
 }
 
-// checkRoles refuses an archive under a rule that asks for a role, which its signatures cannot have.
+// checkRoles returns an error if a matching rule requires a signer role, which archive signatures cannot carry.
 func (l *Loading) checkRoles(names []string) error {
 	for _, r := range l.rules(names) {
 		if r.As != "" && r.Signatures > 0 {

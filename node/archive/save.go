@@ -18,34 +18,33 @@ import (
 	"github.com/dockchains/dockchain/node/transport"
 )
 
-// Saving is an image that is to be saved in a file.
+// Saving specifies an image to save to a file, and the keys to sign it with.
 type Saving struct {
 	Image string // as docker save takes it: a name, or an id
 	File  string
-	Keys  []string // of the user's own gpg, that sign the file; empty: none does
+	Keys  []string // the user's gpg keys to sign with; may be empty
 
-	Signing func() // is called before gpg, which may ask something at the terminal; may be nil
+	Signing func() // called before gpg runs and possibly prompts; may be nil
 }
 
-// Saved is what became of it.
+// Saved is the result of Save.
 type Saved struct {
 	Image      string   `json:"image"`
 	Archive    string   `json:"archive"`
 	Size       int64    `json:"size"`
-	Existed    bool     `json:"existed,omitempty"` // the file had the image already, and is as it was
+	Existed    bool     `json:"existed,omitempty"` // the file already had the image, and is unchanged
 	Signatures []string `json:"signatures"`
 }
 
-// Saver is an Engine that writes images out.
+// Saver exports images from a Docker Engine.
 type Saver interface {
-	// ID is that of an image, and empty where there is none.
+	// ID returns an image's ID, or "" if the image does not exist.
 	ID(ctx context.Context, ref string) (string, error)
 	SaveArchive(ctx context.Context, ref string, w io.Writer) error
 }
 
-// Save writes an image into a file and has it signed there. A file that has the image already
-// is only signed, so that several people can sign one file: the Engine writes another one each
-// time.
+// Save writes an image to a file and signs the file. If the file already contains the image, it is only signed. This
+// lets several people sign the same bytes, since the Engine's output differs each time.
 func Save(ctx context.Context, e Saver, s Saving) (Saved, error) {
 	res := Saved{Image: s.Image, Archive: s.File, Signatures: []string{}}
 	for _, key := range s.Keys { // before anything is written
@@ -88,10 +87,10 @@ func Save(ctx context.Context, e Saver, s Saving) (Saved, error) {
 	return res, nil
 }
 
-// keyIDRegexp is the id of a key as people write it, or a fingerprint.
+// keyIDRegexp matches a hex key ID or fingerprint.
 var keyIDRegexp = lazyregexp.New(`^(?:0[xX])?([0-9a-fA-F]{8,40})!?$`)
 
-// sign writes the signature beside a file, named by the last 8 digits of the key.
+// sign writes a detached signature next to file, and returns its name, which includes the last 8 digits of the key ID.
 func sign(ctx context.Context, file, key string) (string, error) {
 	f, err := os.Open(file)
 	if err != nil {
@@ -102,7 +101,7 @@ func sign(ctx context.Context, file, key string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	// Nothing was hashed here: what is told is only whether such a signature can count.
+	// No data is hashed, so Altered is expected. This only checks that the key and algorithms are acceptable.
 	if fault := made.Key.Check(made.Signature, openpgp.Over(made.Signature), time.Now()); fault != nil && fault.Word != openpgp.Altered {
 		return "", fmt.Errorf("%w: %w", ErrNotCounted, fault)
 	}
@@ -114,7 +113,7 @@ func sign(ctx context.Context, file, key string) (string, error) {
 	return name, durable.Write(name, made.Bytes(), 0o644)
 }
 
-// containsImage tells whether the file is there and has the image.
+// containsImage reports whether s.File exists and contains s.Image.
 func containsImage(ctx context.Context, e Saver, s Saving) (bool, error) {
 	f, err := os.Open(s.File)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -130,7 +129,7 @@ func containsImage(ctx context.Context, e Saver, s Saving) (bool, error) {
 	}
 	plain, _, err := transport.Unpacked(f)
 	if err != nil {
-		return false, nil // it is something else
+		return false, nil // not an archive
 	}
 	defer plain.Close()
 	ids, err := transport.ImageIDs(ctx, plain)
@@ -140,8 +139,7 @@ func containsImage(ctx context.Context, e Saver, s Saving) (bool, error) {
 	return err == nil && slices.Contains(ids, id), nil
 }
 
-// writeAtomic makes a file that is there when it is whole. What is no file, as a pipe, is
-// written to.
+// writeAtomic creates or replaces path atomically. Special files such as pipes are written directly.
 func writeAtomic(path string, write func(io.Writer) error) error {
 	if st, err := os.Stat(path); err == nil && !st.Mode().IsRegular() {
 		f, err := os.OpenFile(path, os.O_WRONLY, 0)

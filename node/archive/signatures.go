@@ -23,8 +23,7 @@ type signatureFile struct {
 	file string
 }
 
-// signatures are those that were found, and the files that have none although they are
-// called so.
+// signatures holds an archive's signatures, and the names of signature files that could not be read.
 type signatures struct {
 	all        []signatureFile
 	unreadable []string
@@ -43,10 +42,10 @@ func (s *signatures) add(name string, b []byte) error {
 	return nil
 }
 
-// compressedSuffixes are what compressed files are called.
+// compressedSuffixes are the file name extensions of compressed archives.
 var compressedSuffixes = []string{".gz", ".zst", ".xz", ".bz2"}
 
-// unpackedName is what an archive is called before it is compressed.
+// unpackedName returns an archive's file name without the compression suffix.
 func unpackedName(name string) string {
 	for _, short := range []string{".tgz", ".tzst", ".txz", ".tbz", ".tbz2"} {
 		if base, ok := strings.CutSuffix(name, short); ok {
@@ -61,18 +60,18 @@ func unpackedName(name string) string {
 	return name
 }
 
-// isSignature tells by its name what a file is.
+// isSignature reports whether name ends in .sig or .asc.
 func isSignature(name string) bool {
 	return slices.Contains([]string{".sig", ".asc"}, strings.ToLower(path.Ext(name)))
 }
 
-// findSidecars finds the signatures that lie beside an archive: FILE.sig and FILE.*.sig, also by
-// the name that FILE had before it was compressed.
+// findSidecars reads the signatures next to an archive: FILE.sig and FILE.*.sig (or .asc), also for FILE without its
+// compression suffix.
 func findSidecars(file string) (found signatures, err error) {
 	dir, base := filepath.Split(file)
 	entries, err := os.ReadDir(filepath.Join(dir, "."))
 	if err != nil {
-		return found, nil // who may read a file may not always list what is beside it
+		return found, nil // a readable file may be in an unlistable directory
 	}
 	for _, e := range entries {
 		name := e.Name()
@@ -84,7 +83,7 @@ func findSidecars(file string) (found signatures, err error) {
 			found.unreadable = append(found.unreadable, name)
 			continue
 		}
-		_ = found.add(name, b) // what cannot be read is noted, and in nobody's way
+		_ = found.add(name, b) // add records unreadable files; they are not fatal
 	}
 	return found, nil
 }
@@ -98,7 +97,7 @@ func readFile(name string) ([]byte, error) {
 	return io.ReadAll(io.LimitReader(f, openpgp.MaxSignatures+1))
 }
 
-// addNamed reads the signatures that somebody named.
+// addNamed reads the signature files that the user listed.
 func (s *signatures) addNamed(files []string) error {
 	for _, name := range files {
 		if slices.ContainsFunc(s.all, func(one signatureFile) bool { return one.file == filepath.Base(name) }) {
@@ -115,19 +114,19 @@ func (s *signatures) addNamed(files []string) error {
 	return nil
 }
 
-// imageMarkers are names by which files in an archive of images are known, and not one with
-// archives in it. Layers are called layer.tar or by their digests.
+// imageMarkers matches file names that occur in an image archive but not in a bundle. Layers are named layer.tar or by
+// digest.
 var imageMarkers = lazyregexp.New(`^(manifest\.json|index\.json|oci-layout|repositories|VERSION|json|layer\.tar|(sha256:)?[0-9a-f]{64}(\.json|\.tar(\.gz)?)?)$`)
 
-// maxProbedFiles bounds the files that are looked at to find out what a file is.
+// maxProbedFiles limits the tar entries that isBundle inspects.
 const maxProbedFiles = 1000
 
-// isBundle tells whether a tar has archives and signatures in it, and no image itself.
+// isBundle reports whether a tar wraps an archive and its signatures, rather than being an image archive itself.
 func isBundle(tr *tar.Reader) bool {
 	for range maxProbedFiles {
 		h, err := tr.Next()
 		if err != nil {
-			return false // for the loader to say
+			return false // loading will report the error
 		}
 		base := path.Base(h.Name)
 		switch {
@@ -141,7 +140,7 @@ func isBundle(tr *tar.Reader) bool {
 	return false
 }
 
-// isAppleDouble knows what macOS writes beside each file, with that file's attributes.
+// isAppleDouble reports whether base is a macOS "._" metadata file.
 func isAppleDouble(base string) bool { return strings.HasPrefix(base, "._") }
 
 func isArchive(name string) bool { return strings.HasSuffix(unpackedName(name), ".tar") }
@@ -149,11 +148,10 @@ func isArchive(name string) bool { return strings.HasSuffix(unpackedName(name), 
 // bundle is a tar with an archive and its signatures in it.
 type bundle struct {
 	signatures
-	archive string // its name there
+	archive string // name of the archive's tar entry
 }
 
-// openBundle reads what is in a file besides the archive; ok is false for an archive of
-// images.
+// openBundle reads a bundle's signatures and finds its archive. ok is false if f is a plain image archive.
 func openBundle(ctx context.Context, f *os.File) (p bundle, ok bool, err error) {
 	tr, end, err := entries(f)
 	if err != nil {
@@ -189,7 +187,7 @@ func openBundle(ctx context.Context, f *os.File) (p bundle, ok bool, err error) 
 			if err != nil {
 				return p, true, fmt.Errorf("%w: %w", transport.ErrBadArchive, err)
 			}
-			_ = p.add(name, b) // as beside an archive
+			_ = p.add(name, b) // add records unreadable files; they are not fatal
 		case isArchive(name) && p.archive != "":
 			return p, true, fmt.Errorf("%w, but %s and %s: unpack it, and load one of them", ErrNotOne, path.Base(p.archive), name)
 		case isArchive(name):
@@ -198,7 +196,7 @@ func openBundle(ctx context.Context, f *os.File) (p bundle, ok bool, err error) 
 	}
 }
 
-// open gives the archive in the parcel.
+// open returns a reader for the bundle's archive, and a function that closes it.
 func (p bundle) open(f *os.File) (io.Reader, func(), error) {
 	tr, end, err := entries(f)
 	if err != nil {
@@ -216,7 +214,8 @@ func (p bundle) open(f *os.File) (io.Reader, func(), error) {
 	}
 }
 
-// entries lists a tar from its beginning. What is not compressed is not read, but passed over.
+// entries returns a tar reader from the start of f, and a function that closes it. For an uncompressed file, the
+// reader seeks past entries instead of reading them.
 func entries(f *os.File) (*tar.Reader, func(), error) {
 	if _, err := f.Seek(0, io.SeekStart); err != nil {
 		return nil, nil, err

@@ -11,26 +11,26 @@ import (
 	"github.com/dockchains/dockchain/node/people"
 )
 
-// Words of a [people.Signer] besides those of package people.
+// Statuses of a [people.Signer], in addition to those of package people.
 const (
-	Unknown = "unknown" // nobody here trusts the key
+	Unknown = "unknown" // the key is not trusted
 	Unread  = "unread"  // the file has no signature that can be read
 )
 
-// maxUnknownShown bounds the strangers that are named, and the files that have no signature.
+// maxUnknownShown limits how many untrusted keys and unreadable signature files are listed.
 const maxUnknownShown = 5
 
-// verification is what became of the signatures of an archive.
+// verification is the result of checking an archive's signatures.
 type verification struct {
-	good        map[string]bool          // by the name of who signed
-	fault       map[string]openpgp.Fault // of those who are not good
-	unknownKeys []string                 // of strangers
+	good        map[string]bool          // by signer name
+	fault       map[string]openpgp.Fault // failed checks, by signer name
+	unknownKeys []string                 // untrusted signing keys
 	trusted     []trustedSigner
-	noValidKey  []string // people of whose keys none signs any more
+	noValidKey  []string // people who have no valid signing key left
 }
 
-// verifySignatures checks the signatures on bytes that were hashed as they are in the file and, where
-// that is compressed, as they were before.
+// verifySignatures checks the signatures against data: the hashes of the file and, if it is compressed, of its
+// decompressed content.
 func verifySignatures(found signatures, by []trustedSigner, file string, now time.Time, data ...*openpgp.Data) verification {
 	l := verification{good: map[string]bool{}, fault: map[string]openpgp.Fault{}, trusted: by}
 	for _, s := range found.all {
@@ -45,7 +45,7 @@ func verifySignatures(found signatures, by []trustedSigner, file string, now tim
 				if f == nil {
 					l.good[b.name] = true
 				} else if before, ok := l.fault[b.name]; !ok || before.Word == openpgp.Altered {
-					l.fault[b.name] = *f // the one that says most
+					l.fault[b.name] = *f // keep the most informative fault
 				}
 			}
 		}
@@ -77,8 +77,7 @@ func check(s signatureFile, k *openpgp.Key, file string, now time.Time, data []*
 	return f
 }
 
-// count is how many signed of those whom somebody asks for. Who was named for this archive
-// alone always counts.
+// count returns how many of n's signers have a valid signature. Signers from the keyring always count.
 func (l verification) count(n requirement) (got int) {
 	for _, b := range l.trusted {
 		if l.good[b.name] && (b.fromKeyring || len(n.signers) == 0 || slices.Contains(n.signers, b.name)) {
@@ -88,7 +87,8 @@ func (l verification) count(n requirement) (got int) {
 	return got
 }
 
-// evaluate gives what is asked for and what is there, by the need that lacks most.
+// evaluate finds the requirement with the largest shortfall. It returns its required and provided signature counts,
+// and the people who did not sign.
 func (l verification) evaluate(needs []requirement) (required, provided int, missing []string) {
 	most := 0
 	for i, n := range needs {
@@ -108,8 +108,8 @@ func (l verification) evaluate(needs []requirement) (required, provided int, mis
 	return required, provided, missing
 }
 
-// signers are those that people want to see: who signed, whose signature does not count, who
-// did not, and some of the strangers.
+// signers returns the list to display: valid signers, invalid signatures, missing signers, then a few untrusted keys
+// and unreadable files.
 func (l verification) signers(missing, unread []string) []people.Signer {
 	all := []people.Signer{}
 	for _, b := range l.trusted {

@@ -1,19 +1,19 @@
 // Package backup writes and reads backups of a node's data.
 //
-// A backup is a tar archive in an age file (https://age-encryption.org/v1) that a
-// passphrase opens, so that nobody needs this program for it:
+// A backup is a tar archive, encrypted with a passphrase in the age format (https://age-encryption.org/v1). Standard
+// tools can unpack it:
 //
 //	age -d FILE | tar -x
 //
-// The archive has, in this order,
+// The archive contains, in this order:
 //
-//	backup.json          what it is: the format, which data of whom, when
+//	backup.json          metadata: format, network, author and time
 //	config.toml          the configuration file, if there was one
 //	network trust.toml api.token author/… sealed/… talk/… talk-private/…
-//	records/00001.gz …   the records of the database, as gzip files of a few MB
-//	blobs/sha256/…       files of images, if they were asked for
-//	end.json             how much it was; without it the archive was cut
+//	records/00001.gz …   database records, as gzip files of a few MB
+//	blobs/sha256/…       image blobs, if requested
+//	end.json             totals; if it is missing, the archive is truncated
 //
-// Each record is as cdbmake reads it: "+4,5:name->value" and a newline, where the numbers
-// are the bytes of name and value.
+// Records use cdbmake's input format: "+4,5:name->value" and a newline. The numbers are the lengths of the name and
+// the value in bytes.
 package backup

@@ -12,28 +12,28 @@ import (
 	secret "github.com/dockchains/dockchain/internal/passphrase"
 )
 
-// What can be wrong with a file, or with what is said about it.
+// Errors from reading a backup.
 var (
-	// ErrNoBackup: the file is something else.
+	// ErrNoBackup means that the file is not a dockchain backup.
 	ErrNoBackup = errors.New("this is not a backup of dockchain")
-	// ErrPassphrase: the file was sealed with another one.
+	// ErrPassphrase means that the passphrase is wrong.
 	ErrPassphrase = errors.New("the passphrase does not open the backup")
-	// ErrDamaged: the file was cut or changed.
+	// ErrDamaged means that the backup is truncated or modified.
 	ErrDamaged = errors.New("the backup is damaged")
 	// ErrNewer: a newer program wrote the file.
 	ErrNewer = errors.New("the backup was made by a newer version")
 )
 
-// Work makes trying one passphrase take a second. It is a logarithm, as scrypt has it.
+// Work is the scrypt work factor (log2 of N). One passphrase guess takes about a second.
 const Work = 18
 
-// Seal encrypts what is written, so that only the passphrase opens it, however it is kept: white
-// space around it does not matter. Close ends it, and leaves w open.
+// Seal returns a writer that encrypts to w with the passphrase, ignoring white space around the passphrase. Close
+// finishes the stream and leaves w open.
 func Seal(w io.Writer, passphrase string) (io.WriteCloser, error) {
 	return SealWith(w, passphrase, Work)
 }
 
-// SealWith is Seal where trying one passphrase takes so much work, as tests want less of it.
+// SealWith is like Seal with a custom scrypt work factor, for faster tests.
 func SealWith(w io.Writer, passphrase string, work int) (io.WriteCloser, error) {
 	to, err := age.NewScryptRecipient(secret.Normalize(passphrase))
 	if err != nil {
@@ -43,8 +43,8 @@ func SealWith(w io.Writer, passphrase string, work int) (io.WriteCloser, error) 
 	return age.Encrypt(w, to)
 }
 
-// Unseal gives what was sealed. The reader tells at the latest at its end when the file was
-// cut or changed, with ErrDamaged.
+// Unseal returns a reader that decrypts r. If the file is truncated or modified, the reader returns ErrDamaged,
+// possibly only at the end.
 func Unseal(r io.Reader, passphrase string) (io.Reader, error) {
 	const begins = "age-encryption.org/"
 	file := bufio.NewReaderSize(r, 64<<10)
@@ -83,7 +83,7 @@ func (u decryptReader) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// decryptError is what a file is that cannot be decrypted, unless the disk does not give it.
+// decryptError wraps err in ErrDamaged, unless it is a file I/O error.
 func decryptError(err error) error {
 	var disk *fs.PathError
 	if errors.As(err, &disk) {

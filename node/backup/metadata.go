@@ -6,44 +6,44 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// format is that of the archives which this program writes; it reads those before it, too.
+// format is the backup format version that this program writes. It also reads older versions.
 const format = 1
 
 // Names in the archive.
 const (
 	aboutName  = "backup.json"
 	endName    = "end.json"
-	failedName = "failed" // a sentence, in the place of what could not be read
+	failedName = "failed" // holds the error message if writing the backup failed
 	configName = "config.toml"
 	authorDir  = "author/"
 	recordsDir = "records/"
 	blobsDir   = "blobs/"
 )
 
-// About is the first thing in a backup.
+// About is a backup's metadata, stored as its first file.
 type About struct {
 	Format  int       `json:"format"`
-	Program string    `json:"program"` // its version
+	Program string    `json:"program"` // version of the program that wrote the backup
 	Made    time.Time `json:"made"`
 	Network string    `json:"network"`
 	Author  string    `json:"author"`
-	Data    int       `json:"data_format"` // of the records
-	Images  bool      `json:"images"`      // whether their files are in it
-	// Mainline tells that images are announced to BitTorrent's own DHT unless told otherwise.
+	Data    int       `json:"data_format"` // format version of the database records
+	Images  bool      `json:"images"`      // whether image blobs are included
+	// Mainline reports whether the node announces images to the BitTorrent Mainline DHT by default.
 	Mainline bool `json:"mainline,omitempty"`
 }
 
-// Contents is how much there is, as people count it.
+// Contents summarizes the database records in a backup, for display.
 type Contents = store.Contents
 
-// Total is the last thing in it.
+// Total counts a backup's contents. It is stored as the last file.
 type Total struct {
 	Contents
-	Files int   `json:"files"` // of images
-	Bytes int64 `json:"bytes"` // of these files
+	Files int   `json:"files"` // number of image blobs
+	Bytes int64 `json:"bytes"` // total size of the blobs
 }
 
-// Summary is what a backup says of itself.
+// Summary is a backup's metadata and totals.
 type Summary struct {
 	About
 	Total

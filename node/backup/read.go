@@ -15,10 +15,10 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// maxFile bounds each file but those of images, in bytes.
+// maxFile is the maximum size of a plain file in a backup. It does not apply to blobs.
 const maxFile = 64 << 20
 
-// Pass hands an archive on, and tells what is in it once all of it came.
+// Pass copies a backup archive from r to w, and returns its summary. It fails if the archive is incomplete.
 func Pass(w io.Writer, r io.Reader) (s Summary, err error) {
 	all := io.TeeReader(r, w)
 	files := tar.NewReader(all)
@@ -63,23 +63,23 @@ func readJSON(r io.Reader, into any) error {
 	return nil
 }
 
-// sink gets what is in a backup, in its order.
+// sink receives a backup's contents in archive order.
 type sink interface {
 	file(name string, content io.Reader) error
-	// records reads them until io.EOF.
+	// records consumes the database records by calling next until io.EOF.
 	records(format int, next func() (key string, value []byte, err error)) error
 	blob(d digest.Digest, size int64, content io.Reader) error
 }
 
-// reader takes an archive apart.
+// reader parses a backup archive.
 type reader struct {
 	tar   *tar.Reader
-	head  *tar.Header   // of the file that comes next, where it was looked at
-	part  *bufio.Reader // of records; nil: none is open
+	head  *tar.Header   // pushed-back header for next to return, or nil
+	part  *bufio.Reader // current file of records, or nil
 	total Total
 }
 
-// read gives a whole archive to its taker.
+// read passes the contents of a backup archive to the sink, and checks the totals.
 func read(r io.Reader, to sink) (s Summary, err error) {
 	a := &reader{tar: tar.NewReader(r)}
 	h, err := a.next()
@@ -113,7 +113,7 @@ func read(r io.Reader, to sink) (s Summary, err error) {
 	if s.Records != a.total.Records || s.Files != a.total.Files || s.Bytes != a.total.Bytes {
 		return s, fmt.Errorf("%w: %d records and %d files are missing", ErrDamaged, s.Records-a.total.Records, s.Files-a.total.Files)
 	}
-	_, err = io.Copy(io.Discard, r) // only its end tells that nothing was changed
+	_, err = io.Copy(io.Discard, r) // the encrypted stream is fully authenticated only at EOF
 	return s, err
 }
 
@@ -152,7 +152,7 @@ func (a *reader) dispatch(h *tar.Header, about About, to sink) error {
 	return fmt.Errorf("%w: it has an unexpected part %q", ErrDamaged, h.Name)
 }
 
-// record gives the next one of all files of records, which follow each other.
+// record returns the next database record, continuing across consecutive record files.
 func (a *reader) record() (string, []byte, error) {
 	for {
 		if a.part == nil {

@@ -14,10 +14,10 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// partSize is after how many compressed bytes a new file of records begins.
+// partSize is the compressed size at which a new record file is started.
 const partSize = 4 << 20
 
-// recordWriter puts records into files that are small enough for the memory.
+// recordWriter splits records into gzip files that are small enough to buffer in memory.
 type recordWriter struct {
 	emit func(name string, content []byte) error
 	n    int
@@ -27,7 +27,7 @@ type recordWriter struct {
 
 func (p *recordWriter) add(key string, value []byte) error {
 	if p.gzip == nil {
-		p.gzip, _ = gzip.NewWriterLevel(&p.buf, gzip.BestSpeed) // the level is a good one
+		p.gzip, _ = gzip.NewWriterLevel(&p.buf, gzip.BestSpeed) // the level is valid
 	}
 	if err := writeRecord(p.gzip, key, value); err != nil {
 		return err
@@ -38,7 +38,7 @@ func (p *recordWriter) add(key string, value []byte) error {
 	return p.flush()
 }
 
-// flush writes the file that was begun.
+// flush emits the current record file, if any.
 func (p *recordWriter) flush() error {
 	if p.gzip == nil {
 		return nil
@@ -64,7 +64,7 @@ func writeRecord(w io.Writer, key string, value []byte) error {
 	return err
 }
 
-// readRecord gives io.EOF where there are no more.
+// readRecord parses one record in cdbmake format. It returns io.EOF if there are no more.
 func readRecord(r *bufio.Reader) (key string, value []byte, err error) {
 	if _, err := r.Peek(1); err != nil {
 		return "", nil, err
@@ -101,7 +101,7 @@ func expect(r *bufio.Reader, want string) error {
 	return err
 }
 
-// readLength reads a number as it is written, and the character after it.
+// readLength reads a canonical decimal number of at most limit, terminated by end.
 func readLength(r *bufio.Reader, end byte, limit int) (int, error) {
 	const digits = 10
 	var text strings.Builder
@@ -123,7 +123,7 @@ func readLength(r *bufio.Reader, end byte, limit int) (int, error) {
 	return 0, fmt.Errorf("%w: a record of %q bytes", ErrDamaged, text.String())
 }
 
-// readBytes takes memory for what comes, not for what is said to come.
+// readBytes reads exactly n bytes. Since n is untrusted, a large buffer grows only as data arrives.
 func readBytes(r *bufio.Reader, n int) ([]byte, error) {
 	if n <= r.Size() {
 		b := make([]byte, n)
@@ -137,7 +137,7 @@ func readBytes(r *bufio.Reader, n int) ([]byte, error) {
 	return b, truncatedError(err)
 }
 
-// truncatedError is the error of reading something that ends in the middle.
+// truncatedError converts an EOF inside a record to ErrDamaged.
 func truncatedError(err error) error {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		return fmt.Errorf("%w: it ends in the middle of a record", ErrDamaged)

@@ -21,8 +21,8 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// Unpack makes a data directory out of an archive, in a directory that has nothing yet. All
-// of it is on the disk when it returns. After an error the directory is for nothing.
+// Unpack restores a backup archive into the empty directory dir, and syncs it to disk. After an error, dir is
+// unusable.
 func Unpack(ctx context.Context, r io.Reader, dir string, log *slog.Logger) (Summary, error) {
 	if err := os.Mkdir(filepath.Join(dir, authorDir), 0o700); err != nil {
 		return Summary{}, err
@@ -49,15 +49,14 @@ type dirSink struct {
 	dir    string
 	log    *slog.Logger
 	filled bool
-	blobs  *blobs.Store // nil until there are any
+	blobs  *blobs.Store // opened for the first blob
 	small  errgroup.Group
 }
 
-// Files of images are written one after the other, but for small ones: each waits for the
-// disk, and so many of them wait together.
+// Small blobs are written in parallel, so that their fsyncs overlap. Large ones are written one at a time.
 const (
 	maxParallelWrites = 16
-	smallBlobSize     = 1 << 20 // bytes, up to which a file is small
+	smallBlobSize     = 1 << 20 // largest blob that is written in parallel
 )
 
 func (d *dirSink) file(name string, content io.Reader) error {

@@ -23,16 +23,17 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// Source is what a backup is made of: a data directory that is open.
+// Source is the open data directory to back up.
 type Source struct {
-	About  About  // but for the formats and the time
+	About  About  // Write fills in Format, Data and Made
 	Home   string // the data directory
 	Config string // the configuration file; empty: none
 	Store  *store.Store
 	Blobs  *blobs.Store
 }
 
-// Write writes the archive. An error in the middle is told in it too, for who reads it.
+// Write writes a backup archive of s to w. If it fails after output has begun, it also records the error in the
+// archive.
 func Write(ctx context.Context, w io.Writer, s Source) error {
 	data, err := s.Store.DataFormat()
 	if err != nil {
@@ -70,11 +71,11 @@ func (a *archiveWriter) write() error {
 	return a.addJSON(endName, a.total)
 }
 
-// errKeysChanged: the author's files are of another moment than the records.
+// errKeysChanged means that the author's key files changed while the database snapshot was taken.
 var errKeysChanged = errors.New("the keys of the author are changing; try again")
 
-// writeRecords writes the records and, before them, the files that belong to the same
-// moment: while keys change, the next one is in a file before the log names it.
+// writeRecords writes the plain files and then a database snapshot that is consistent with them. It retries if the
+// files change, because a key rotation writes the key file before the log entry.
 func (a *archiveWriter) writeRecords() error {
 	for range 10 {
 		files, err := a.files()
@@ -107,8 +108,8 @@ func (a *archiveWriter) writeRecords() error {
 	return errKeysChanged
 }
 
-// files are those of a data directory that belong into a backup, by their names in it. The
-// keys of the peer and of the witness are of one node alone.
+// files returns the contents of the plain files to back up, by archive name. The peer and witness keys are excluded,
+// because two nodes must never share them.
 func (a *archiveWriter) files() (map[string][]byte, error) {
 	from := map[string]string{configName: a.Config}
 	for _, name := range plainFiles {
@@ -139,16 +140,16 @@ func (a *archiveWriter) files() (map[string][]byte, error) {
 	return files, nil
 }
 
-// plainFiles are files of a data directory as they are.
+// plainFiles are the top-level files of the data directory that are backed up verbatim.
 var plainFiles = []string{"network", "trust.toml", "api.token", "invitation", "called", "left"}
 
-// attachmentDirs have small documents, by the hex of their digests.
+// attachmentDirs hold small documents, named by their hex SHA-256 digests.
 var attachmentDirs = []string{"sealed/", "talk/", "talk-private/"}
 
-// restoredFile is made anew with each restoring.
+// restoredFile is a marker that each restore creates. It is not backed up.
 const restoredFile = "restored"
 
-// isFile tells names of files that are in a backup as they are.
+// isFile reports whether name is a file that backups store verbatim.
 func isFile(name string) bool {
 	if name == configName || slices.Contains(plainFiles, name) {
 		return true

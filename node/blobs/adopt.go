@@ -11,9 +11,8 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// Partial returns the file of a download in progress, which the caller makes,
-// fills in any order, and hands over with [Store.Adopt]; "" for a digest that
-// cannot name one. It survives restarts, and nothing in it is to be trusted.
+// Partial returns the path for a partial download of d, or "" if d is invalid. The caller creates the file, fills it
+// in any order, and commits it with [Store.Adopt]. The file survives restarts; its content is unverified.
 func (s *Store) Partial(d digest.Digest) string {
 	if checkDigest(d) != nil {
 		return ""
@@ -21,10 +20,9 @@ func (s *Store) Partial(d digest.Digest) string {
 	return filepath.Join(s.fetchDir(), d.Algorithm().String()+"-"+d.Encoded())
 }
 
-// Adopt makes the partial download of d a blob, after reading all of it. If it
-// is not d, it is removed, and the error is [ErrDigestMismatch]. If it is
-// shorter than size bytes, [ErrSizeMismatch], it stays to be completed. The
-// caller must have stopped writing to it. A size of -1 is unknown.
+// Adopt verifies the partial download of d and commits it as a blob. On [ErrDigestMismatch], the file is removed. A
+// file shorter than size returns [ErrSizeMismatch] and is kept for resuming. The caller must have stopped writing. A
+// size of -1 means unknown.
 func (s *Store) Adopt(ctx context.Context, d digest.Digest, size int64) error {
 	return s.adopt(ctx, d, size, func(path string) (digest.Digest, error) {
 		f, err := os.Open(path)
@@ -95,9 +93,8 @@ func (s *Store) adoptFile(path string, d digest.Digest, size int64, sum func(pat
 	return nil
 }
 
-// commitFile syncs a download or an upload and moves it into place. It is made
-// read-only last, so that one that could not be moved can still be completed; a
-// crash before that leaves a whole blob, only writable.
+// commitFile syncs a download or upload and moves it into place. It makes the file read-only last, so that a failed
+// move can be retried. A crash before that leaves a complete but writable blob.
 func (s *Store) commitFile(path string, d digest.Digest) (err error) {
 	f, err := s.files.Edit(path)
 	if err != nil {
@@ -105,8 +102,7 @@ func (s *Store) commitFile(path string, d digest.Digest) (err error) {
 	}
 	defer func() { err = errors.Join(err, noSpace(f.Close())) }()
 	if err := f.Sync(); err != nil {
-		// What the page cache holds may never reach the disk now, and the
-		// next sync would not say so.
+		// After a failed fsync, dirty pages may be lost, and a later fsync would not report it.
 		return errors.Join(fmt.Errorf("syncing: %w", noSpace(err)), s.discard(path))
 	}
 	if err := s.commit(path, d); err != nil {

@@ -11,33 +11,30 @@ import (
 )
 
 const (
-	// syncStep is how many bytes gather before they are synced.
+	// syncStep is the number of unsynced bytes that triggers a background sync.
 	syncStep = 32 << 20
-	// slowSyncStep is enough where they take longer than slowSyncAfter, so that many downloads that
-	// end at the same time do not wait for the disk then.
+	// slowSyncStep bytes trigger a sync once slowSyncAfter has passed, so that many slow downloads that finish
+	// together do not all wait for the disk.
 	slowSyncStep  = 4 << 20
 	slowSyncAfter = time.Second
 )
 
-// A syncer syncs a file while it is written, so that the sync at its end, which alone
-// promises anything, has little left to do. It is not enough to have the system begin
-// to write: the disk has a cache of its own, and emptying that of a gigabyte measured
-// as long as a fifth of its download.
+// syncer fsyncs a file in the background while it is written, so that the final fsync is quick. Merely starting
+// writeback is not enough: flushing a gigabyte from the disk's own cache was measured at a fifth of the download time.
 //
-// What a sync did not get to the disk no later one may miss, so its error counts for
-// the whole file.
+// A later fsync would not report data that an earlier one lost, so any error fails the whole file.
 type syncer struct {
 	sync func() error
 
 	mu      sync.Mutex
 	synced  int64     // bytes that were written when the last sync began
-	since   time.Time // then it began; until the first one, the first byte was written
+	since   time.Time // start of the last sync, or else time of the first write
 	running sync.WaitGroup
 	busy    bool
 	err     error
 }
 
-// advance says how many bytes are written. It does not wait.
+// advance records that n bytes have been written in total, and starts a sync if one is due. It does not block.
 func (s *syncer) advance(n int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -60,7 +57,7 @@ func (s *syncer) isDue(n int64) bool {
 	return n-s.synced >= syncStep || n-s.synced >= slowSyncStep && time.Since(s.since) >= slowSyncAfter
 }
 
-// wait waits for a sync under way, and gives the error of any.
+// wait waits for a running sync, and returns the first sync error.
 func (s *syncer) wait() error {
 	s.running.Wait()
 	s.mu.Lock()
@@ -68,23 +65,22 @@ func (s *syncer) wait() error {
 	return s.err
 }
 
-// An Ahead syncs a partial download while somebody else writes it, so that
-// [Store.AdoptHashed] is quick. Get one with [Store.Ahead].
+// Ahead syncs a partial download in the background while other code writes it, so that [Store.AdoptHashed] is quick.
+// Create one with [Store.Ahead].
 type Ahead struct {
 	s    *Store
 	path string
 
 	mu     sync.Mutex
-	file   *os.File // nil until there is enough
+	file   *os.File // nil until slowSyncStep bytes are written
 	ended  bool
 	syncer syncer
 }
 
-// Ahead is for the partial download of d, from before it is written to until after,
-// when End must be called.
+// Ahead returns a background syncer for the partial download of d. Call it before writing, and call End afterwards.
 func (s *Store) Ahead(d digest.Digest) *Ahead { return &Ahead{s: s, path: s.Partial(d)} }
 
-// Reached says how many bytes of it are written. It does not wait.
+// Reached records that n bytes of the download have been written, and may start a sync. It does not block.
 func (a *Ahead) Reached(n int64) {
 	if n < slowSyncStep {
 		return
@@ -97,15 +93,15 @@ func (a *Ahead) Reached(n int64) {
 	if a.file == nil {
 		f, err := os.OpenFile(a.path, os.O_RDWR, 0)
 		if err != nil {
-			return // whoever adopts it will tell
+			return // Adopt will report the problem
 		}
 		a.file, a.syncer.sync = f, f.Sync
 	}
 	a.syncer.advance(n)
 }
 
-// End waits for a sync under way. After an error the download is gone: what the page
-// cache holds of it may never reach the disk, and the next sync would not say so.
+// End waits for a running sync. If any sync failed, it deletes the download: dirty pages may be lost, and a later
+// fsync would not report it.
 func (a *Ahead) End() error {
 	a.mu.Lock()
 	f := a.file

@@ -28,7 +28,7 @@ type Monitor interface {
 	Sending(d digest.Digest, client string) (done func())
 	// CheckLater receives the calls of [Store.CheckLater].
 	CheckLater(d digest.Digest)
-	// Damaged is called after a blob was set aside.
+	// Damaged is called after a corrupt blob was removed from the store.
 	Damaged(d digest.Digest)
 }
 
@@ -41,7 +41,8 @@ func (noMonitor) Damaged(digest.Digest)                {}
 // SetMonitor sets the store's Monitor. Call it before the store is used concurrently.
 func (s *Store) SetMonitor(m Monitor) { s.monitor = m }
 
-// Sending tells the Monitor that a registry client receives a blob unhashed, until done is called.
+// Sending notifies the Monitor that a blob is being served to a registry client without verification. Call done when
+// the transfer ends.
 func (s *Store) Sending(d digest.Digest, client string) (done func()) {
 	s.verified.Delete(d)
 	return s.monitor.Sending(d, client)
@@ -133,19 +134,19 @@ func (s *Store) setAside(d digest.Digest, damaged *os.File) (moved bool, err err
 		s.left[d] = onDisk(info)
 	}
 	now := time.Now()
-	_ = os.Chtimes(s.Partial(d), now, now) // else it is only collected sooner
+	_ = os.Chtimes(s.Partial(d), now, now) // on failure, the file is merely collected sooner
 	return true, nil
 }
 
-// hasIntact reports whether a blob is stored with the right size and content, for a caller who brings its bytes. It
-// deletes a damaged file to make room for them.
+// hasIntact reports whether a blob is stored with the right size and content. It deletes a damaged copy, since the
+// caller is about to store the blob again.
 func (s *Store) hasIntact(ctx context.Context, d digest.Digest, size int64) bool {
 	have, err := s.Use(d)
 	if err == nil {
 		err = s.Check(ctx, d)
 	}
 	if errors.Is(err, ErrDigestMismatch) {
-		_ = s.DropPartial(d) // else it is collected later
+		_ = s.DropPartial(d) // on failure, garbage collection removes it
 	}
 	return err == nil && (size < 0 || size == have)
 }

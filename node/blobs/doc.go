@@ -1,30 +1,27 @@
-// Package blobs keeps content files, named by their digests.
+// Package blobs is a content-addressed file store.
 //
-//	DIR/blobs/sha256/<hex>       whole and verified, mode 0400
+//	DIR/blobs/sha256/<hex>           complete and verified, mode 0400
 //	DIR/blobs/sha512/<hex>
-//	DIR/staging/put/<random>     being written by Put and Ingest
-//	DIR/staging/fetch/<alg>-<hex>  being downloaded; survives a restart
+//	DIR/staging/put/<random>         being written by Put and Ingest
+//	DIR/staging/fetch/<alg>-<hex>    being downloaded; survives a restart
 //	DIR/staging/upload/<scope>-<id>  being uploaded by a client; survives a restart
 //
-// DIR/blobs has the shape of the blobs directory of an OCI image layout
+// DIR/blobs has the structure of the blobs directory of an OCI image layout
 // (https://github.com/opencontainers/image-spec, image-layout.md).
 //
-// A blob appears in one step: its bytes are written to staging while they are
-// hashed, the digest is compared, the file is synced, renamed into place, and
-// its directory synced. A crash at any point leaves either no blob or a whole
-// one, and besides at most a file in staging, which Open removes if it is a
-// torn write and keeps if it is a download. Once a call has returned without
-// an error, the blob also survives a loss of power.
+// Blobs appear atomically. The bytes are hashed while they are written to staging. If the digest matches, the file is
+// synced and renamed into place, and its directory is synced. A crash leaves either no blob or a complete one, and at
+// most a file in staging. Open removes torn writes and keeps partial downloads. Once a call has succeeded, the blob
+// survives a power failure.
 //
-// Reads are not hashed. [Store.Check] finds later damage and sets the file aside, and a
-// [Monitor] decides when to call it. Storing a blob again replaces a damaged file.
+// Reads are not hashed. [Store.Check] detects later damage and sets the file aside, and a [Monitor] decides when to
+// call it. Storing a blob again replaces a damaged file.
 //
-// What nobody needs goes by [Store.Collect]; who needs what is for its caller to say,
-// and who relies on what right now is known here ([Store.Use], [Store.Lease]). The
-// bytes of all files are bounded by [Limits].
+// [Store.Collect] garbage-collects blobs. Its caller decides which are referenced, and the store protects those in use
+// ([Store.Use], [Store.Lease]). [Limits] bounds the total size of all files.
 //
-// Only sha256 and sha512 digests in lower-case hex are names here; anything
-// else is [ErrBadDigest] before it can become a path (CVE-2024-3727).
+// Only sha256 and sha512 digests in lower-case hex are accepted. Anything else returns [ErrBadDigest] before it can
+// become a path (CVE-2024-3727).
 package blobs
 
 import (
@@ -51,7 +48,7 @@ var (
 	ErrTooManyUploads = errors.New("too many uploads under way")
 )
 
-// checkDigest accepts what may name a file.
+// checkDigest returns ErrBadDigest unless d is a valid sha256 or sha512 digest, and so a safe file name.
 func checkDigest(d digest.Digest) error {
 	if len(d) > len("sha512:")+128 {
 		return fmt.Errorf("%w: %d bytes long", ErrBadDigest, len(d))
@@ -69,7 +66,7 @@ func checkAlgorithm(a digest.Algorithm) error {
 	return nil
 }
 
-// noSpace marks a full disk, or quota, as [ErrNoSpace].
+// noSpace wraps ENOSPC and EDQUOT errors in [ErrNoSpace].
 func noSpace(err error) error {
 	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
 		return fmt.Errorf("%w: %w", ErrNoSpace, err)

@@ -10,13 +10,12 @@ import (
 	"github.com/dockchains/dockchain/internal/durable"
 )
 
-// fileSystem is every change the store makes to the disk. Tests put one in its
-// place that fails, fills up, or kills the process at a chosen change.
+// fileSystem abstracts the store's writes to disk, so that tests can inject errors, a full disk or a crash.
 type fileSystem interface {
-	Create(dir string) (file, error)              // a new file with a name of its own
-	Edit(path string) (file, error)               // an existing one
-	Begin(path string) error                      // a new, empty file of that name
-	Extend(path string, size int64) (file, error) // an existing one of that size, to be written at its end
+	Create(dir string) (file, error)              // creates a uniquely named file
+	Edit(path string) (file, error)               // opens an existing file for writing
+	Begin(path string) error                      // creates an empty file
+	Extend(path string, size int64) (file, error) // opens a file of the given size for appending
 	Rename(from, to string) error
 	Remove(path string) error
 	SyncDir(dir string) error
@@ -40,7 +39,7 @@ func (osFileSystem) Create(dir string) (file, error) {
 	return newSyncingFile(f, 0), nil
 }
 
-// An syncingFile is written from its start to its end, and synced meanwhile.
+// syncingFile is a sequentially written file that is synced in the background.
 type syncingFile struct {
 	*os.File
 	written int64
@@ -65,7 +64,7 @@ func (f *syncingFile) Sync() error {
 	return f.File.Sync()
 }
 
-// Close tells also whether something written may never reach the disk.
+// Close closes the file, and also returns any background sync error.
 func (f *syncingFile) Close() error { return errors.Join(f.syncer.wait(), f.File.Close()) }
 
 func (osFileSystem) Edit(path string) (file, error) {

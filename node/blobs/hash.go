@@ -13,28 +13,28 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// chunkSize is how much is read at once, and how soon a context is obeyed.
+// chunkSize is the read buffer size. Cancellation is checked once per chunk.
 const chunkSize = 256 << 10
 
-// Hashes wants more of the hashes of content than its digest; by them content is hashed
-// once for all who need it.
+// Hashes lets other code supply the store's hash implementation, so that one pass over a blob can compute more than
+// its digest.
 type Hashes interface {
-	// New is a hash that saw nothing yet.
+	// New returns a fresh hash for alg.
 	New(alg digest.Algorithm) stdhash.Hash
-	// Stored is told of a blob that was put or uploaded, and the hash that saw all of it.
+	// Stored is called after a blob was put or uploaded, with the hash that consumed its content.
 	Stored(d digest.Digest, h stdhash.Hash)
 }
 
-// HashBy is called before anything is stored.
+// HashBy sets the store's Hashes. Call it before storing any blob.
 func (s *Store) HashBy(h Hashes) { s.hashes = h }
 
-// digestsOnly wants no more.
+// digestsOnly is the default Hashes, which computes only the digest.
 type digestsOnly struct{}
 
 func (digestsOnly) New(alg digest.Algorithm) stdhash.Hash { return alg.Hash() }
 func (digestsOnly) Stored(digest.Digest, stdhash.Hash)    {}
 
-// hash reads r to its end.
+// hash returns the digest and size of r's content.
 func hash(ctx context.Context, alg digest.Algorithm, r io.Reader) (digest.Digest, int64, error) {
 	return hashBy(ctx, alg, alg.Hash(), r)
 }
@@ -47,7 +47,7 @@ func hashBy(ctx context.Context, alg digest.Algorithm, h stdhash.Hash, r io.Read
 	return digest.NewDigest(alg, h), n, nil
 }
 
-// contextReader ends with the error of its context.
+// contextReader is a reader that fails once ctx is done.
 type contextReader struct {
 	ctx context.Context
 	r   io.Reader
@@ -67,7 +67,7 @@ func compare(got, want digest.Digest) error {
 	return nil
 }
 
-// compareSize compares sizes in bytes; a want of -1 is any.
+// compareSize returns ErrSizeMismatch unless got equals want, or want is -1.
 func compareSize(d digest.Digest, got, want int64) error {
 	if want >= 0 && got != want {
 		return fmt.Errorf("%w: %s has %d bytes instead of %d", ErrSizeMismatch, d, got, want)

@@ -13,13 +13,12 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// blobMode of whole blobs: nobody writes to them again.
+// blobMode makes complete blobs read-only.
 const blobMode = 0o400
 
-// Put stores what r yields as the blob d, if that is what it is: otherwise
-// [ErrDigestMismatch], or [ErrSizeMismatch] without reading past size bytes.
-// A size of -1 is unknown; then the caller bounds r. When the blob is there
-// already and intact, nothing is read from r.
+// Put stores r's content as the blob d. It returns [ErrDigestMismatch] or [ErrSizeMismatch] for other content, and
+// stops reading once size is exceeded. A size of -1 means unknown; the caller must then limit r. If the blob is
+// already stored and intact, r is not read.
 func (s *Store) Put(ctx context.Context, d digest.Digest, size int64, r io.Reader) error {
 	if err := checkDigest(d); err != nil {
 		return err
@@ -28,10 +27,10 @@ func (s *Store) Put(ctx context.Context, d digest.Digest, size int64, r io.Reade
 		return s.syncName(d)
 	}
 	if size >= 0 && size < math.MaxInt64 {
-		if err := s.Fits(ctx, size); err != nil { // now, and not after room was made for half of it
+		if err := s.Fits(ctx, size); err != nil { // fail before evicting anything for a partial blob
 			return fmt.Errorf("storing blob %s: %w", d, err)
 		}
-		r = io.LimitReader(r, size+1) // one more shows that there is more
+		r = io.LimitReader(r, size+1) // the extra byte detects oversized content
 	}
 	_, _, err := s.stage(ctx, d.Algorithm(), r, func(got digest.Digest, n int64) error {
 		if err := compareSize(d, n, size); err != nil {
@@ -45,16 +44,14 @@ func (s *Store) Put(ctx context.Context, d digest.Digest, size int64, r io.Reade
 	return nil
 }
 
-// hasComplete reports whether the blob is there with the size in bytes that it
-// should have, for who relies on it then. One that is not was damaged, and a good
-// one may replace it.
+// hasComplete reports whether the blob exists with the expected size, and marks it as used. A blob of another size is
+// damaged and may be replaced.
 func (s *Store) hasComplete(d digest.Digest, size int64) bool {
 	have, err := s.Use(d)
 	return err == nil && (size < 0 || size == have)
 }
 
-// Ingest stores what r yields, whatever it is, and returns its digest and
-// size in bytes. The caller bounds r.
+// Ingest stores r's content and returns its digest and size. The caller must limit r.
 func (s *Store) Ingest(ctx context.Context, alg digest.Algorithm, r io.Reader) (digest.Digest, int64, error) {
 	if err := checkAlgorithm(alg); err != nil {
 		return "", 0, err
@@ -69,8 +66,8 @@ func (s *Store) Ingest(ctx context.Context, alg digest.Algorithm, r io.Reader) (
 	return d, n, nil
 }
 
-// stage writes a staging file while it hashes, lets check decide, and commits
-// it. Whatever fails, the file is gone; a crash leaves it for Open to remove.
+// stage hashes r into a staging file, and commits the file if check accepts it. The file is removed on error, or by
+// Open after a crash.
 func (s *Store) stage(ctx context.Context, alg digest.Algorithm, r io.Reader, check func(digest.Digest, int64) error) (digest.Digest, int64, error) {
 	f, err := s.files.Create(s.putDir())
 	if err != nil {
@@ -91,8 +88,7 @@ func (s *Store) stage(ctx context.Context, alg digest.Algorithm, r io.Reader, ch
 	return d, n, nil
 }
 
-// fill hashes what r yields, which writes it to f, and closes f: synced, if there is
-// no error.
+// fill hashes r, which must tee into f, and calls check. It closes f, after syncing it on success.
 func fill(ctx context.Context, f file, alg digest.Algorithm, h stdhash.Hash, r io.Reader, check func(digest.Digest, int64) error) (d digest.Digest, n int64, err error) {
 	defer func() { err = errors.Join(err, noSpace(f.Close())) }()
 	d, n, err = hashBy(ctx, alg, h, r)
@@ -116,8 +112,7 @@ func finish(f file) error {
 	return nil
 }
 
-// commit moves a finished file into place. A crash before the rename leaves no
-// blob, one after it a whole one.
+// commit atomically renames a finished file into place, and syncs the directory.
 func (s *Store) commit(path string, d digest.Digest) error {
 	if err := s.moveIn(path, d); err != nil {
 		return fmt.Errorf("moving into place: %w", noSpace(err))
@@ -125,8 +120,8 @@ func (s *Store) commit(path string, d digest.Digest) error {
 	return s.syncName(d)
 }
 
-// syncName makes the name of a blob durable: our own, or that of another caller
-// who has renamed but not yet synced.
+// syncName syncs the directory of blob d. This is needed even for an existing blob, which a concurrent caller may have
+// renamed but not yet synced.
 func (s *Store) syncName(d digest.Digest) error {
 	if err := s.files.SyncDir(filepath.Dir(s.Path(d))); err != nil {
 		return fmt.Errorf("syncing directory: %w", noSpace(err))

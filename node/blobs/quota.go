@@ -12,28 +12,26 @@ import (
 	"github.com/dockchains/dockchain/internal/diskspace"
 )
 
-// Limits bound what the files of a store may take.
+// Limits bounds a store's disk usage.
 type Limits struct {
-	// Quota is how many bytes all of them together may have: blobs, downloads and
-	// uploads under way. 0 is any number.
+	// Quota is the maximum total size of blobs, downloads and uploads, in bytes. 0 means unlimited.
 	Quota int64
-	// KeepFree is how many bytes of the disk are left alone. 0 is none.
+	// KeepFree is the number of bytes that must stay free on the disk.
 	KeepFree int64
 }
 
-// MakeRoom removes what can be done without, so that need more bytes fit if that
-// can be had, and returns when it has tried.
+// MakeRoom tries to free need bytes by evicting content. It returns when it is done, whether or not it succeeded.
 type MakeRoom func(ctx context.Context, need int64)
 
-// SetLimits sets the bounds, and who makes room. May be called while the store is
-// in use. What is here already stays.
+// SetLimits sets the limits and the eviction callback. It may be called while the store is in use, and evicts nothing
+// itself.
 func (s *Store) SetLimits(l Limits, room MakeRoom) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.limits, s.reclaim = l, room
 }
 
-// QuotaError says that something does not fit into the quota. It is an ErrQuota.
+// QuotaError reports that a write would exceed the quota. It matches ErrQuota.
 type QuotaError struct{ Need, Used, Quota int64 }
 
 func (e *QuotaError) Error() string {
@@ -43,21 +41,20 @@ func (e *QuotaError) Error() string {
 // Is makes errors.Is(err, ErrQuota) true.
 func (e *QuotaError) Is(target error) bool { return target == ErrQuota }
 
-// Usage is what a store takes, in bytes.
+// Usage is a store's disk usage, in bytes.
 type Usage struct {
-	Blobs int64 // how many
-	Bytes int64 // of blobs
-	// Staged are the bytes of downloads and uploads that are not whole, and what
-	// is set aside for those under way.
+	Blobs int64 // number of blobs
+	Bytes int64 // total size of the blobs
+	// Staged is the size of incomplete downloads and uploads, including the space reserved for them.
 	Staged int64
 	Limits
 	Free, Disk int64 // of the file system; 0 where that is not known
 }
 
-// Used is what counts against the quota.
+// Used returns the bytes that count against the quota.
 func (u Usage) Used() int64 { return u.Bytes + u.Staged }
 
-// Usage tells how much is taken, and how much there is.
+// Usage returns the store's disk usage, its limits and the free space.
 func (s *Store) Usage() Usage {
 	space, _ := diskspace.Of(s.dir) // zero if unknown
 	s.mu.Lock()
@@ -72,7 +69,7 @@ func (s *Store) Usage() Usage {
 	}
 }
 
-// stagedBytes is what is no blob yet. The caller holds mu.
+// stagedBytes returns the bytes used or reserved by incomplete writes. The caller holds mu.
 func (s *Store) stagedBytes() int64 {
 	n := s.putting
 	for _, size := range s.left {
@@ -87,23 +84,21 @@ func (s *Store) stagedBytes() int64 {
 	return n
 }
 
-// Want is a blob that is to be brought.
+// Want identifies a blob to reserve download space for.
 type Want struct {
 	Digest digest.Digest
 	Size   int64
 }
 
-// reservation is room for a download.
+// reservation is the space reserved for one download.
 type reservation struct {
-	size int64 // 0 once it is a blob
-	refs int   // how many
+	size int64 // 0 once the blob is complete
+	refs int   // unreleased Reserve calls
 }
 
-// Reserve sets room aside for downloads, without which they do not begin: for those
-// that are not here. Room is made if need be; if it cannot be, the error is
-// ErrQuota or ErrNoSpace. A blob that arrives takes its room over; the rest is
-// given back by release, which may be called twice. While it is reserved, what is
-// here of a download is not collected.
+// Reserve reserves space for the missing blobs among wants, and must precede their download. It evicts content if
+// needed, and returns ErrQuota or ErrNoSpace if that is not enough. A completed blob consumes its reservation. release
+// frees the rest, and is idempotent. Reserved partial downloads are not garbage-collected.
 func (s *Store) Reserve(ctx context.Context, wants []Want) (release func(), err error) {
 	missing := wants[:0:0]
 	for _, w := range wants {
@@ -128,8 +123,7 @@ func (s *Store) Reserve(ctx context.Context, wants []Want) (release func(), err 
 	}, nil
 }
 
-// withReclaim tries something for which there may be no room, once more after some was
-// made.
+// withReclaim calls try. If that fails for lack of space, it evicts content and retries once.
 func (s *Store) withReclaim(ctx context.Context, try func() error) error {
 	err := try()
 	var full *fullError
@@ -150,7 +144,7 @@ func (s *Store) withReclaim(ctx context.Context, try func() error) error {
 	return err
 }
 
-// fullError says how many bytes too few there are.
+// fullError is a space or quota error with the number of bytes missing.
 type fullError struct {
 	err       error
 	shortfall int64
@@ -158,7 +152,7 @@ type fullError struct {
 
 func (e *fullError) Error() string { return e.err.Error() }
 
-// reserve sets room aside if there is enough.
+// reserve reserves space for wants, or returns a fullError.
 func (s *Store) reserve(wants []Want) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -170,7 +164,7 @@ func (s *Store) reserve(wants []Want) error {
 		more += w.Size - s.left[w.Digest]
 		disk += w.Size - s.left[w.Digest]
 	}
-	for d, r := range s.reserved { // what is promised and not yet written
+	for d, r := range s.reserved { // reserved but not yet written
 		if info, err := os.Lstat(s.Partial(d)); err == nil {
 			disk += max(r.size-onDisk(info), 0)
 		} else {
@@ -215,8 +209,8 @@ func (s *Store) unreserve(wants []Want) {
 	}
 }
 
-// checkSpace tells whether more bytes fit, of which the disk is yet to take some. The
-// caller holds mu.
+// checkSpace returns a fullError if adding more bytes would exceed the quota, or writing disk bytes would violate
+// KeepFree. The caller holds mu.
 func (s *Store) checkSpace(more, disk int64) error {
 	if s.limits.Quota > 0 {
 		used := s.bytes + s.stagedBytes()
@@ -234,8 +228,8 @@ func (s *Store) checkSpace(more, disk int64) error {
 	return nil
 }
 
-// Fits wants room for so many bytes that are to come, and makes it if need be; the
-// error is ErrQuota or ErrNoSpace. Nothing is set aside.
+// Fits checks that n more bytes fit, evicting content if needed. It returns ErrQuota or ErrNoSpace otherwise. It
+// reserves nothing.
 func (s *Store) Fits(ctx context.Context, n int64) error {
 	return s.withReclaim(ctx, func() error {
 		s.mu.Lock()
@@ -244,14 +238,13 @@ func (s *Store) Fits(ctx context.Context, n int64) error {
 	})
 }
 
-// acquireSpace is Fits that sets the room aside, in one step with the look at what there is,
-// so that many who write at once do not all have the same last bytes. What was taken
-// is given back by untake: once it is counted otherwise, or is not to be.
+// acquireSpace is like Fits, but atomically reserves the bytes, so that concurrent writers cannot overcommit. Call
+// releaseSpace once the bytes are counted elsewhere or discarded.
 func (s *Store) acquireSpace(ctx context.Context, n int64) error {
 	return s.withReclaim(ctx, func() error { return s.tryAcquireSpace(n) })
 }
 
-// tryAcquireSpace is take where no room is made: the error is a fullError.
+// tryAcquireSpace is acquireSpace without eviction. Its error is a fullError.
 func (s *Store) tryAcquireSpace(n int64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -268,7 +261,7 @@ func (s *Store) releaseSpace(n int64) {
 	s.putting -= n
 }
 
-// putWriter takes room for what Put and Ingest write, and ends where there is none.
+// putWriter reserves space before each write of Put and Ingest, and fails if there is none.
 type putWriter struct {
 	ctx context.Context
 	s   *Store
@@ -284,5 +277,5 @@ func (w *putWriter) Write(b []byte) (int, error) {
 	return w.w.Write(b)
 }
 
-// release gives back what was taken: it is a blob now, or gone.
+// release frees w's reservation, once the file is committed or discarded.
 func (w *putWriter) release() { w.s.releaseSpace(w.n) }

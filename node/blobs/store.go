@@ -29,9 +29,8 @@ type Store struct {
 	usage
 }
 
-// Open opens the store in dir, making what is missing, and removes torn
-// writes; partial downloads stay. The caller must hold the lock of the data
-// directory: what another process is still writing is torn, too.
+// Open opens or creates the store in dir. It removes torn writes and keeps partial downloads. The caller must hold the
+// data directory's lock, or Open would remove files that another process is still writing.
 func Open(dir string) (*Store, error) {
 	return open(dir, osFileSystem{})
 }
@@ -68,8 +67,8 @@ func open(dir string, fsys fileSystem) (*Store, error) {
 	return s, nil
 }
 
-// clean removes what Put and Ingest left behind when they were cut short, and
-// downloads of blobs that are here.
+// clean removes the leftovers of interrupted Put and Ingest calls, and partial downloads of blobs that are already
+// stored.
 func (s *Store) clean() error {
 	torn, err := os.ReadDir(s.putDir())
 	if err != nil {
@@ -96,7 +95,7 @@ func (s *Store) clean() error {
 	return nil
 }
 
-// partialDigest is of what a file is a download.
+// partialDigest returns the digest in a partial download's file name.
 func partialDigest(name string) digest.Digest {
 	return digest.Digest(strings.Replace(name, "-", ":", 1))
 }
@@ -105,8 +104,8 @@ func (s *Store) putDir() string    { return filepath.Join(s.dir, "staging", "put
 func (s *Store) fetchDir() string  { return filepath.Join(s.dir, "staging", "fetch") }
 func (s *Store) uploadDir() string { return filepath.Join(s.dir, "staging", "upload") }
 
-// Path returns where a blob is, or would be; "" for a digest that cannot name
-// one. The file is read-only: its content was verified and is being served.
+// Path returns the path of a blob, which need not exist, or "" if d is invalid. Do not modify the file: it was
+// verified and is being served.
 func (s *Store) Path(d digest.Digest) string {
 	if checkDigest(d) != nil {
 		return ""
@@ -129,8 +128,7 @@ func (s *Store) Stat(d digest.Digest) (int64, error) {
 	return info.Size(), nil
 }
 
-// Open opens a blob for reading, or returns [ErrNotFound]. What is open stays
-// readable when the blob is deleted.
+// Open opens a blob for reading, or returns [ErrNotFound]. The file stays readable if the blob is deleted.
 func (s *Store) Open(d digest.Digest) (*os.File, error) {
 	if err := checkDigest(d); err != nil {
 		return nil, err
@@ -145,7 +143,7 @@ func (s *Store) Open(d digest.Digest) (*os.File, error) {
 	return f, nil
 }
 
-// Delete removes a blob, whoever relies on it, or returns [ErrNotFound].
+// Delete removes a blob even if it is in use, or returns [ErrNotFound].
 func (s *Store) Delete(d digest.Digest) error {
 	if err := checkDigest(d); err != nil {
 		return err
@@ -166,9 +164,8 @@ func (s *Store) Delete(d digest.Digest) error {
 	return nil
 }
 
-// Walk calls fn for each blob, by algorithm and digest, until it returns an
-// error, which Walk returns as it is. Blobs that come or go meanwhile may or
-// may not be seen; files that are not blobs are passed over.
+// Walk calls fn for each blob in digest order, and stops at fn's first error, which it returns unwrapped. Blobs added
+// or removed concurrently may or may not be seen. Other files are skipped.
 func (s *Store) Walk(fn func(d digest.Digest, size int64) error) error {
 	for _, alg := range algorithms {
 		entries, err := os.ReadDir(filepath.Join(s.dir, "blobs", alg.String()))

@@ -20,15 +20,13 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// UploadLimits bound what unfinished uploads may take.
+// UploadLimits bounds the resources of unfinished uploads.
 type UploadLimits struct {
-	// Sessions is how many uploads may be under way at once. One more takes the place
-	// of that to which nothing came for the longest. Default 1024.
+	// Sessions is the maximum number of open uploads. Beyond it, the longest-idle upload is evicted. Default 1024.
 	Sessions int
-	// Bytes is how many bytes all of them together may have. Default 256 GiB.
+	// Bytes is the maximum total size of open uploads. Default 256 GiB.
 	Bytes int64
-	// Idle is how long nothing may come before an upload is given up. Default a
-	// day.
+	// Idle is how long an upload may receive no data before it expires. Default one day.
 	Idle time.Duration
 	// Now is the clock. Default time.Now.
 	Now func() time.Time
@@ -50,39 +48,36 @@ func (l UploadLimits) withDefaults() UploadLimits {
 	return l
 }
 
-// Uploads are blobs that come in pieces, of which the digest is told last. The
-// bytes are hashed as they come, so that none is read again; only those of an
-// upload that is older than this process are, once.
+// Uploads manages chunked blob uploads, whose digest is known only at the end. Data is hashed as it arrives. An upload
+// that was begun before a restart is read once more.
 //
-// An upload belongs to a scope, whatever its caller means by that: under another
-// one it does not exist. Its file says by its size how far it has come, after a
-// crash too. After a loss of power less may be there, or other bytes: then the
-// digest does not match.
+// Each upload belongs to a caller-defined scope, and is invisible in other scopes. Its file's size is its offset, also
+// after a crash. A power failure may lose or corrupt data, in which case the digest does not match.
 type Uploads struct {
 	store  *Store
 	limits UploadLimits
-	tail   chan struct{} // holds a token while the rest of an upload is in memory
+	tail   chan struct{} // semaphore: only one upload may buffer in appendWhenFull
 
 	mu    sync.Mutex
 	open  map[string]*upload // by file name
-	bytes atomic.Int64       // of all that are open
+	bytes atomic.Int64       // total size of open uploads
 }
 
-// upload is one of them.
+// upload is one open upload session.
 type upload struct {
 	path string
-	lock chan struct{} // holds a token while somebody works on it
+	lock chan struct{} // mutex that can be awaited with a context
 
 	size      atomic.Int64
-	lastWrite atomic.Int64 // when something came last, in nanoseconds since 1970
+	lastWrite atomic.Int64 // Unix time in nanoseconds
 	gone      atomic.Bool  // cancelled or committed
 
-	// These belong to whoever holds the token.
+	// alg and sum are guarded by lock.
 	alg digest.Algorithm
-	sum stdhash.Hash // of all bytes; nil when it is not known
+	sum stdhash.Hash // running hash of the content; nil after a restart
 }
 
-// OffsetError says where an upload goes on. It is an ErrOffset.
+// OffsetError reports the offset at which an upload must continue. It matches ErrOffset.
 type OffsetError struct{ Size int64 }
 
 func (e *OffsetError) Error() string {
@@ -92,8 +87,7 @@ func (e *OffsetError) Error() string {
 // Is makes errors.Is(err, ErrOffset) true.
 func (e *OffsetError) Is(target error) bool { return target == ErrOffset }
 
-// Uploads takes over the uploads that are there. There may be one Uploads of a
-// store at a time.
+// Uploads returns an upload manager that resumes the uploads found on disk. A store may have only one at a time.
 func (s *Store) Uploads(limits UploadLimits) (*Uploads, error) {
 	u := &Uploads{store: s, limits: limits.withDefaults(), tail: make(chan struct{}, 1), open: map[string]*upload{}}
 	entries, err := os.ReadDir(s.uploadDir())
@@ -124,8 +118,8 @@ func (u *Uploads) newUpload(name string) *upload {
 	return up
 }
 
-// Begin makes an empty upload and returns its id, a random UUID. The algorithm is
-// that of the digest which is expected; another one costs a second reading.
+// Begin creates an empty upload and returns its id, a random UUID. alg is the expected digest algorithm; committing
+// with another one rereads the file.
 func (u *Uploads) Begin(scope string, alg digest.Algorithm) (id string, err error) {
 	if err := checkAlgorithm(alg); err != nil {
 		return "", err
@@ -144,7 +138,7 @@ func (u *Uploads) Begin(scope string, alg digest.Algorithm) (id string, err erro
 	return id, nil
 }
 
-// admit takes a place among the uploads, if need be that of one that nobody goes on with.
+// admit registers up, evicting idle uploads if the session limit is reached.
 func (u *Uploads) admit(name string, up *upload) error {
 	full := func() bool {
 		u.mu.Lock()
@@ -171,7 +165,7 @@ func (u *Uploads) admit(name string, up *upload) error {
 	return nil
 }
 
-// Size tells how many bytes of an upload are here, or [ErrNoUpload].
+// Size returns the number of bytes that an upload has received, or [ErrNoUpload].
 func (u *Uploads) Size(scope, id string) (int64, error) {
 	up, err := u.find(scope, id)
 	if err != nil {
@@ -193,7 +187,7 @@ func (u *Uploads) find(scope, id string) (*upload, error) {
 	return up, nil
 }
 
-// acquire finds an upload and waits for its turn until ctx ends.
+// acquire finds an upload and locks it, waiting until ctx is done.
 func (u *Uploads) acquire(ctx context.Context, scope, id string) (*upload, error) {
 	up, err := u.find(scope, id)
 	if err != nil {
@@ -228,14 +222,13 @@ func (u *Uploads) Cancel(scope, id string) error {
 	return nil
 }
 
-// drop removes an upload. What is still being written goes to a file without a
-// name.
+// drop removes an upload. A write in progress continues into the unlinked file.
 func (u *Uploads) drop(up *upload) error {
 	u.unregister(up)
 	return u.store.discard(up.path)
 }
 
-// unregister takes an upload off the list, once.
+// unregister removes up from the open uploads. It is idempotent.
 func (u *Uploads) unregister(up *upload) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -246,15 +239,14 @@ func (u *Uploads) unregister(up *upload) {
 	u.bytes.Add(-up.size.Load())
 }
 
-// Expire drops uploads to which nothing has come for too long, and tells how
-// many.
+// Expire removes uploads that exceeded the idle limit, and returns their number.
 func (u *Uploads) Expire() (n int, err error) {
 	err = u.collect(u.limits.Now().Add(-u.limits.Idle), false, func(string, int64) { n++ })
 	return n, err
 }
 
-// collect drops the uploads that nobody writes to and to which nothing came since before,
-// and tells gone their ids and bytes. With dry none is dropped.
+// collect removes unlocked uploads that have been idle since before, and calls gone for each. If dry is set, it only
+// calls gone.
 func (u *Uploads) collect(before time.Time, dry bool, gone func(id string, size int64)) error {
 	var old []*upload
 	u.mu.Lock()
@@ -279,7 +271,7 @@ func (u *Uploads) collect(before time.Time, dry bool, gone func(id string, size 
 	return errors.Join(errs...)
 }
 
-// Usage tells how many uploads are under way, and their bytes.
+// Usage returns the number and total size of open uploads.
 func (u *Uploads) Usage() (sessions int, bytes int64) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -298,14 +290,13 @@ func newID() string {
 	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
 }
 
-// uploadName is what the file of an upload is called: a digest of its scope, and
-// its id.
+// uploadName returns an upload's file name: a hash of its scope, followed by its id.
 func uploadName(scope, id string) string {
 	sum := sha256.Sum256([]byte(scope))
 	return hex.EncodeToString(sum[:8]) + "-" + id
 }
 
-// exists tells whether a file is there that can be an upload.
+// exists reports whether path is a regular file.
 func exists(path string) bool {
 	info, err := os.Lstat(path)
 	return err == nil && info.Mode()&fs.ModeType == 0

@@ -12,14 +12,12 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// buffers are for appending, one chunk each.
+// buffers pools the copy buffers of Append.
 var buffers = sync.Pool{New: func() any { return new([chunkSize]byte) }}
 
-// Append writes what r yields to the end of an upload, which must be at from
-// ([ErrOffset]), unless that is -1, and returns its size. What came before an
-// error stays, and the size says how much that is, but for want of room: then the
-// upload is gone. The wait for an upload that
-// somebody else writes to ends with wait.
+// Append appends r's content to an upload and returns the new size. Unless from is -1, it must equal the current size,
+// or Append returns [ErrOffset]. Data received before an error is kept and counted in the size, but running out of
+// space drops the upload. wait limits the time spent waiting for another writer of the same upload.
 func (u *Uploads) Append(ctx, wait context.Context, scope, id string, from int64, r io.Reader) (int64, error) {
 	up, err := u.acquire(wait, scope, id)
 	if err != nil {
@@ -33,7 +31,7 @@ func (u *Uploads) Append(ctx, wait context.Context, scope, id string, from int64
 		return up.size.Load(), nil
 	}
 	size := up.size.Load()
-	if errors.Is(err, ErrNoSpace) || errors.Is(err, ErrQuota) { // what came would only be in the way of others
+	if errors.Is(err, ErrNoSpace) || errors.Is(err, ErrQuota) { // free the space for other writers
 		size, err = 0, errors.Join(err, u.drop(up))
 	}
 	return size, fmt.Errorf("writing an upload: %w", err)
@@ -49,7 +47,7 @@ func (u *Uploads) append(ctx context.Context, up *upload, r io.Reader) (err erro
 	}
 	defer func() {
 		if failed := f.Close(); failed != nil {
-			// What was written may never reach the disk, and no later sync would say so.
+			// After a failed fsync, dirty pages may be lost, and a later fsync would not report it.
 			err = errors.Join(err, noSpace(failed), u.drop(up))
 		}
 	}()
@@ -82,7 +80,7 @@ func (u *Uploads) append(ctx context.Context, up *upload, r io.Reader) (err erro
 	}
 }
 
-// fillBuffer is io.ReadFull with the reader's own error.
+// fillBuffer is like io.ReadFull, but returns r's error unchanged.
 func fillBuffer(r io.Reader, buf []byte) (n int, err error) {
 	for n < len(buf) && err == nil {
 		var m int
@@ -92,13 +90,13 @@ func fillBuffer(r io.Reader, buf []byte) (n int, err error) {
 	return n, err
 }
 
-// write adds a piece, and counts and hashes as much of it as was written. Where there is
-// no room the error is a fullError.
+// write appends b to the upload, and counts and hashes the bytes written. It returns a fullError if the store has no
+// space.
 func (u *Uploads) write(up *upload, f file, b []byte) error {
 	if err := u.store.tryAcquireSpace(int64(len(b))); err != nil {
 		return err
 	}
-	defer u.store.releaseSpace(int64(len(b))) // u.bytes has it
+	defer u.store.releaseSpace(int64(len(b))) // counted in u.bytes by then
 	for u.bytes.Add(int64(len(b))) > u.limits.Bytes {
 		u.bytes.Add(-int64(len(b)))
 		if ok, err := u.evictIdle(false); err != nil {
@@ -119,8 +117,8 @@ func (u *Uploads) write(up *upload, f file, b []byte) error {
 	return err
 }
 
-// account settles what was taken for a piece: as much as was written, or nothing if
-// the upload has gone meanwhile.
+// account replaces a reservation of taken bytes with the written bytes, or with nothing if the upload was dropped
+// meanwhile.
 func (u *Uploads) account(up *upload, written, taken int64) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -132,9 +130,8 @@ func (u *Uploads) account(up *upload, written, taken int64) {
 	u.bytes.Add(written - taken)
 }
 
-// Commit makes an upload the blob d, if that is what it is; otherwise it is
-// dropped, and the error is [ErrDigestMismatch]. It returns the size in bytes. The
-// wait for its turn ends with ctx.
+// Commit stores an upload as the blob d and returns its size. If the content does not match, it drops the upload and
+// returns [ErrDigestMismatch]. It waits for a concurrent writer until ctx is done.
 func (u *Uploads) Commit(ctx context.Context, scope, id string, d digest.Digest) (int64, error) {
 	if err := checkDigest(d); err != nil {
 		return 0, err
@@ -177,7 +174,7 @@ func (u *Uploads) commit(ctx context.Context, up *upload, d digest.Digest, size 
 	return nil
 }
 
-// digest is that of all bytes of an upload: known, or by reading them.
+// digest returns the upload's digest, from the running hash if possible and otherwise by reading the file.
 func (up *upload) digest(ctx context.Context, alg digest.Algorithm) (digest.Digest, error) {
 	switch {
 	case up.size.Load() == 0:
@@ -193,8 +190,7 @@ func (up *upload) digest(ctx context.Context, alg digest.Algorithm) (digest.Dige
 	return got, errors.Join(err, f.Close())
 }
 
-// Expect says of which algorithm the digest will be of an upload that is still
-// empty.
+// Expect sets the expected digest algorithm of an upload that is still empty.
 func (u *Uploads) Expect(ctx context.Context, scope, id string, alg digest.Algorithm) error {
 	if err := checkAlgorithm(alg); err != nil {
 		return err

@@ -9,19 +9,17 @@ import (
 )
 
 const (
-	// maxTail is how many bytes of an upload are held in memory while it is not known
-	// whether the rest of it fits. One upload at a time may do so.
+	// maxTail is how many bytes of an upload are buffered in memory to find out whether the rest fits. Only one upload
+	// buffers at a time.
 	maxTail = 64 << 20
-	// minUploadIdle is how long nothing must have come for an upload that has some bytes to
-	// give way to others.
+	// minUploadIdle is how long a non-empty upload must be idle before it can be evicted.
 	minUploadIdle = time.Second
 )
 
-// appendWhenFull goes on with an upload that has no more room, from a piece that was read
-// already. A client that sends without a length does not say how much is yet to come, and
-// images that make room for an upload which fails in the end go in vain. So what comes is
-// held in memory first: if that is the rest, room is made for it; if it is not, for as
-// much again as came so far, or not at all. Read is the error of the reader, as is rerr.
+// appendWhenFull continues an upload whose next chunk, piece, did not fit. The total length may be unknown, and
+// evicting images for an upload that fails anyway would be wasteful. So it first buffers up to maxTail bytes. If that
+// reaches EOF, it frees space for the buffer. Otherwise it requires space for the buffer plus the upload's current
+// size. rerr and read are r's last error before and after the call.
 func (u *Uploads) appendWhenFull(ctx context.Context, up *upload, f file, piece []byte, r io.Reader, rerr error) (read, err error) {
 	select {
 	case u.tail <- struct{}{}:
@@ -50,7 +48,7 @@ func (u *Uploads) appendWhenFull(ctx context.Context, up *upload, f file, piece 
 	}
 	for _, piece := range pieces {
 		if err := u.write(up, f, piece); err != nil {
-			if full := (*fullError)(nil); errors.As(err, &full) { // others were faster
+			if full := (*fullError)(nil); errors.As(err, &full) { // another writer took the space
 				err = full.err
 			}
 			return rerr, err
@@ -59,8 +57,8 @@ func (u *Uploads) appendWhenFull(ctx context.Context, up *upload, f file, piece 
 	return rerr, nil
 }
 
-// evictIdle drops the upload that nobody writes to and to which nothing came for the
-// longest. Those that are empty go first, or do not count.
+// evictIdle drops the longest-idle unlocked upload, and reports whether there was one. Empty uploads are preferred if
+// empty is set, and skipped otherwise.
 func (u *Uploads) evictIdle(empty bool) (ok bool, err error) {
 	up := u.oldest(empty)
 	if up == nil {
@@ -70,12 +68,12 @@ func (u *Uploads) evictIdle(empty bool) (ok bool, err error) {
 	return true, u.drop(up)
 }
 
-// oldest finds it, and takes its turn.
+// oldest locks and returns the upload that evictIdle should drop, or nil.
 func (u *Uploads) oldest(empty bool) (oldest *upload) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	before := u.limits.Now().Add(-minUploadIdle).UnixNano()
-	goes := func(up *upload) bool { // before the oldest so far
+	goes := func(up *upload) bool { // whether to evict up rather than oldest
 		if (up.size.Load() == 0) != (oldest.size.Load() == 0) {
 			return up.size.Load() == 0
 		}

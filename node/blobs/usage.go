@@ -12,23 +12,21 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// usage is who relies on what right now, and how much there is. A blob that
-// nothing points to may still be on its way to be pointed to: a fetch has brought
-// three layers of five, a client has pushed a layer and not yet the manifest.
+// usage tracks the store's size and which blobs are in use. An unreferenced blob may be about to be referenced: a
+// fetch may have three of five layers, or a client may have pushed a layer but not yet the manifest.
 //
-// Whoever brings a blob, or finds one here and goes on with it, has relied on it at
-// that moment ([Store.Use]). Whoever goes on for long takes a lease: what was relied
-// on since the oldest lease began does not go. Both are forgotten when the process
-// ends, and so are those who relied on it; the age of the file remains.
+// Storing a blob or calling [Store.Use] marks the blob as used. Long operations take a lease: blobs used since the
+// oldest lease began are not collected. Marks and leases last only as long as the process; after a restart, only file
+// times count.
 //
-// The zero value is ready.
+// The zero value is ready to use.
 type usage struct {
 	mu       sync.Mutex // held too while a blob is renamed into place or removed
 	lastUsed map[digest.Digest]time.Time
 	leases   map[*time.Time]struct{}
 
-	blobs, bytes int64 // that are whole
-	putting      int64 // bytes that Put and Ingest have staged, and an upload is about to
+	blobs, bytes int64 // number and size of complete blobs
+	putting      int64 // bytes reserved by acquireSpace for Put, Ingest and uploads
 	left         map[digest.Digest]int64
 	reserved     map[digest.Digest]*reservation
 	limits       Limits
@@ -37,8 +35,8 @@ type usage struct {
 	uploads      *Uploads
 }
 
-// Lease keeps all blobs that are brought or found here, from now until it is
-// released, from being collected. It may be released twice.
+// Lease protects every blob that is stored or used from now on against garbage collection, until release is called.
+// release is idempotent.
 func (s *Store) Lease() (release func()) {
 	began := time.Now()
 	s.mu.Lock()
@@ -54,24 +52,22 @@ func (s *Store) Lease() (release func()) {
 	}
 }
 
-// Oldest is when the oldest lease began; now, where there is none.
+// Oldest returns the start of the oldest lease, or the current time if there is none.
 func (s *Store) Oldest() time.Time {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.cutoff(time.Now())
 }
 
-// Cutoff is the earlier of a time and the beginning of the oldest lease. Collect wants
-// it from before what is needed was read: a lease may end after that, whose holder has
-// just said what it needs.
+// Cutoff returns the earlier of before and the start of the oldest lease, for passing to Collect. Call it before
+// determining which blobs are needed: a lease holder may add a reference and release its lease in between.
 func (s *Store) Cutoff(before time.Time) time.Time {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.cutoff(before)
 }
 
-// cutoff is the earlier of a time and the beginning of the oldest lease. The caller
-// holds mu.
+// cutoff returns the earlier of before and the start of the oldest lease. The caller holds mu.
 func (s *Store) cutoff(before time.Time) time.Time {
 	for began := range s.leases {
 		if began.Before(before) {
@@ -81,7 +77,7 @@ func (s *Store) cutoff(before time.Time) time.Time {
 	return before
 }
 
-// Use is Stat for who goes on with what it finds.
+// Use is like Stat, but also marks the blob as used, which delays its garbage collection.
 func (s *Store) Use(d digest.Digest) (int64, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -92,7 +88,7 @@ func (s *Store) Use(d digest.Digest) (int64, error) {
 	return size, err
 }
 
-// touch notes that somebody relies on a blob. The caller holds mu.
+// touch marks a blob as used now. The caller holds mu.
 func (s *Store) touch(d digest.Digest) {
 	if s.lastUsed == nil {
 		s.lastUsed = map[digest.Digest]time.Time{}
@@ -100,16 +96,16 @@ func (s *Store) touch(d digest.Digest) {
 	s.lastUsed[d] = time.Now()
 }
 
-// IsIdle tells whether nobody relied on a blob since a time, or since the oldest
-// lease began. A blob that is not here is idle.
+// IsIdle reports whether a blob has been unused since the given time and since the oldest lease began. A missing blob
+// is idle.
 func (s *Store) IsIdle(d digest.Digest, since time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.isIdle(d, s.cutoff(since))
 }
 
-// isIdle goes by the file too, which may be of an earlier process. The caller holds
-// mu.
+// isIdle reports whether a blob's last use and its file's mtime are both earlier than before. The mtime covers blobs
+// from earlier runs. The caller holds mu.
 func (s *Store) isIdle(d digest.Digest, before time.Time) bool {
 	if at, known := s.lastUsed[d]; known && !at.Before(before) {
 		return false
@@ -118,8 +114,7 @@ func (s *Store) isIdle(d digest.Digest, before time.Time) bool {
 	return err != nil || info.ModTime().Before(before)
 }
 
-// moveIn renames a file into place. From before that on it counts as relied on, so
-// that nobody removes it who found nothing that needs it.
+// moveIn renames a file into place. It first marks the blob as used, so that a concurrent collection cannot remove it.
 func (s *Store) moveIn(path string, d digest.Digest) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -132,8 +127,8 @@ func (s *Store) moveOut(d digest.Digest) error {
 	return s.withAccounting(d, func() error { return s.files.Remove(s.Path(d)) })
 }
 
-// withAccounting does a change to a blob and counts what has become of it, also where the
-// change failed: it may have been done all the same. The caller holds mu.
+// withAccounting runs change, and updates the usage counters from the resulting state of d's file. It does so even on
+// error, since the change may have happened anyway. The caller holds mu.
 func (s *Store) withAccounting(d digest.Digest, change func() error) error {
 	before, was := sizeOf(s.Path(d))
 	err := change()
@@ -145,7 +140,7 @@ func (s *Store) withAccounting(d digest.Digest, change func() error) error {
 	if is {
 		s.blobs++
 		if r := s.reserved[d]; r != nil {
-			r.size = 0 // it takes its room as a blob now
+			r.size = 0 // now counted in s.bytes
 		}
 		delete(s.left, d)
 	}
@@ -155,8 +150,8 @@ func (s *Store) withAccounting(d digest.Digest, change func() error) error {
 	return err
 }
 
-// OnAdded has a function hear of each new blob before anybody can remove it. It is set before the first one comes, and
-// of the store it may call only Path.
+// OnAdded sets a callback that runs for each new blob, before the blob can be removed. Set it before storing any blob.
+// The callback must not call any Store method but Path.
 func (s *Store) OnAdded(added func(d digest.Digest, size int64)) { s.onAdded = added }
 
 // sizeOf is the size of a file, in bytes.
@@ -168,7 +163,7 @@ func sizeOf(path string) (int64, bool) {
 	return info.Size(), true
 }
 
-// scanUsage counts what is here.
+// scanUsage initializes the usage counters from the disk.
 func (s *Store) scanUsage() error {
 	s.blobs, s.bytes = 0, 0
 	if err := s.Walk(func(_ digest.Digest, size int64) error {
@@ -185,13 +180,11 @@ func (s *Store) scanUsage() error {
 	})
 }
 
-// Collect removes the blobs that are not needed, as long as nobody relied on them
-// since before (see Cutoff), or since the oldest lease began, and tells each to gone. With dry it
-// removes nothing. What cannot be removed stays for the next time, and is in the
-// error.
+// Collect removes the blobs for which needed returns false, unless they were used since before (see Cutoff) or since
+// the oldest lease began. It calls gone for each. If dry is set, it removes nothing. It continues after errors, and
+// returns them joined.
 //
-// A crash at any point leaves whole blobs only. After a loss of power some of what
-// was removed may be there again.
+// A crash leaves only complete blobs. After a power failure, removed blobs may reappear.
 func (s *Store) Collect(before time.Time, dry bool, needed func(digest.Digest) bool, gone func(d digest.Digest, size int64)) error {
 	var errs []error
 	changed := map[string]bool{}
@@ -224,7 +217,7 @@ func (s *Store) Collect(before time.Time, dry bool, needed func(digest.Digest) b
 	return errors.Join(errs...)
 }
 
-// collect removes one blob, unless somebody relies on it.
+// collect removes one blob unless it is in use, and reports whether it did.
 func (s *Store) collect(d digest.Digest, before time.Time, dry bool) (bool, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -242,10 +235,10 @@ func (s *Store) collect(d digest.Digest, before time.Time, dry bool) (bool, erro
 	return !still, noSpace(err)
 }
 
-// lastUsedTTL is how long it is remembered who relied on what, at least.
+// lastUsedTTL is the minimum time for which a blob's last use is remembered.
 const lastUsedTTL = 7 * 24 * time.Hour
 
-// pruneLastUsed bounds what is remembered.
+// pruneLastUsed deletes expired entries from lastUsed.
 func (s *Store) pruneLastUsed(before time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -257,8 +250,8 @@ func (s *Store) pruneLastUsed(before time.Time) {
 	}
 }
 
-// CollectPartials removes downloads that nobody goes on with and that nothing was
-// written to since before.
+// CollectPartials removes partial downloads that have no reservation and are unmodified since before, and calls gone
+// for each. If dry is set, it removes nothing.
 func (s *Store) CollectPartials(before time.Time, dry bool, gone func(d digest.Digest, size int64)) error {
 	var errs []error
 	changed := false
@@ -282,8 +275,8 @@ func (s *Store) CollectPartials(before time.Time, dry bool, gone func(d digest.D
 	return errors.Join(errs...)
 }
 
-// CollectUploads removes uploads that nobody writes to and to which nothing came since
-// before, and tells gone their ids and bytes. With dry it removes none.
+// CollectUploads removes uploads that have been idle since before, and calls gone for each. If dry is set, it removes
+// nothing.
 func (s *Store) CollectUploads(before time.Time, dry bool, gone func(id string, size int64)) error {
 	s.mu.Lock()
 	u := s.uploads
@@ -310,8 +303,7 @@ func (s *Store) collectPartial(d digest.Digest, info fs.FileInfo, before time.Ti
 	return true, nil
 }
 
-// DropPartial removes what is here of a download that nobody goes on with: for which
-// no room is set aside.
+// DropPartial removes the partial download of d, unless a reservation shows that it is in progress.
 func (s *Store) DropPartial(d digest.Digest) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -322,7 +314,7 @@ func (s *Store) DropPartial(d digest.Digest) error {
 	return s.discard(s.Partial(d))
 }
 
-// eachPartial goes through the downloads that are here in part.
+// eachPartial calls fn for each partial download.
 func (s *Store) eachPartial(fn func(d digest.Digest, info fs.FileInfo) error) error {
 	entries, err := os.ReadDir(s.fetchDir())
 	if err != nil {
@@ -341,8 +333,8 @@ func (s *Store) eachPartial(fn func(d digest.Digest, info fs.FileInfo) error) er
 	return nil
 }
 
-// SizeOf is what all files below a directory take on the disk, but for what skip picks.
-// Files that go meanwhile are none.
+// SizeOf returns the disk usage of the files below dir, except in directories for which skip returns true. Files
+// deleted concurrently are ignored.
 func SizeOf(dir string, skip func(path string) bool) (sum int64, err error) {
 	err = filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
 		switch {

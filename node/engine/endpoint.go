@@ -18,24 +18,22 @@ import (
 	"github.com/moby/moby/client"
 )
 
-// Place is where a Docker Engine is.
+// Place is the endpoint of a Docker Engine.
 type Place struct {
-	// Host is as DOCKER_HOST has it: "unix:///var/run/docker.sock",
-	// "tcp://10.0.0.7:2376", "ssh://me@build".
+	// Host is the address in DOCKER_HOST syntax: "unix:///var/run/docker.sock", "tcp://10.0.0.7:2376",
+	// "ssh://me@build".
 	Host string
-	// Context is the docker context that names it; empty: none does.
+	// Context is the name of the docker context that defines the endpoint, if any.
 	Context string
-	// Chosen tells that somebody chose it, by DOCKER_HOST or a context. Otherwise it is
-	// where Engines usually are.
+	// Chosen is true if the user selected the endpoint with DOCKER_HOST or a context, and false for a default socket.
 	Chosen bool
 
 	endpoint docker.Endpoint
 }
 
-// Find finds the Engine that the docker command uses here, by the same rules: DOCKER_HOST
-// with DOCKER_TLS_VERIFY and DOCKER_CERT_PATH, else the context that DOCKER_CONTEXT names,
-// else the one of "docker context use", else /var/run/docker.sock. Where that is not there,
-// it is the socket of a rootless Docker that runs for this user. Nothing is dialled.
+// Find returns the endpoint that the docker command would use, without connecting. In order of precedence: DOCKER_HOST
+// (with DOCKER_TLS_VERIFY and DOCKER_CERT_PATH), DOCKER_CONTEXT, the context from "docker context use", and
+// /var/run/docker.sock. If that socket is missing, it falls back to the user's rootless Docker.
 func Find() (Place, error) {
 	if host := strings.TrimSpace(os.Getenv("DOCKER_HOST")); host != "" {
 		return At(host)
@@ -59,8 +57,8 @@ func Find() (Place, error) {
 	return p, err
 }
 
-// FindAny is Find, and where no Docker is, the socket of podman's service: that of the machine,
-// else that of this user. Podman takes the requests that only read as Docker does.
+// FindAny is like Find, but falls back to podman's system socket and then its user socket. Podman supports Docker's
+// read-only requests.
 func FindAny() (Place, error) {
 	p, err := Find()
 	socket, local := strings.CutPrefix(p.Host, "unix://")
@@ -73,7 +71,7 @@ func FindAny() (Place, error) {
 	return p, nil
 }
 
-// firstExisting is the first of some files that exists, "" where none does.
+// firstExisting returns the first of paths that exists, or "".
 func firstExisting(paths ...string) string {
 	for _, path := range paths {
 		if _, err := os.Stat(path); err == nil {
@@ -83,7 +81,7 @@ func firstExisting(paths ...string) string {
 	return ""
 }
 
-// podmanSocket is that of the machine, which its administrator switches on.
+// podmanSocket is podman's system-wide API socket, which an administrator must enable.
 const podmanSocket = "/run/podman/podman.sock"
 
 // configDir is where the docker command has its settings.
@@ -98,8 +96,8 @@ func configDir() string {
 	return filepath.Join(home, ".docker")
 }
 
-// currentContext is that of "docker context use". What does not parse has none, as docker
-// has it.
+// currentContext returns the context selected by "docker context use". Like docker, it treats an invalid config file
+// as having none.
 func currentContext() string {
 	b, err := os.ReadFile(filepath.Join(configDir(), "config.json"))
 	if err != nil {
@@ -114,7 +112,7 @@ func currentContext() string {
 	return c.CurrentContext
 }
 
-// rootlessSocket is that of a Docker that runs for this user alone, if there is one.
+// rootlessSocket returns the socket of the user's rootless Docker, or "".
 func rootlessSocket() string {
 	socket := filepath.Join(runtimeDir(), "docker.sock")
 	if _, err := os.Stat(socket); err != nil {
@@ -123,7 +121,7 @@ func rootlessSocket() string {
 	return socket
 }
 
-// runtimeDir is where programs have their sockets that run for this user alone.
+// runtimeDir returns the user's XDG runtime directory.
 func runtimeDir() string {
 	if dir := os.Getenv("XDG_RUNTIME_DIR"); dir != "" {
 		return dir
@@ -131,7 +129,7 @@ func runtimeDir() string {
 	return filepath.Join("/run/user", strconv.Itoa(os.Getuid()))
 }
 
-// At is the place that a value of DOCKER_HOST names, with the certificates that count for it.
+// At returns the endpoint for a DOCKER_HOST value, with TLS settings from the environment.
 func At(host string) (Place, error) {
 	verify := os.Getenv("DOCKER_TLS_VERIFY") != ""
 	secure := verify || os.Getenv("DOCKER_TLS") != ""
@@ -156,13 +154,13 @@ func At(host string) (Place, error) {
 		return p, fmt.Errorf("reading the certificates for DOCKER_HOST: %w", err)
 	}
 	if tls == nil {
-		tls = &dockercontext.TLSData{} // the system's authorities
+		tls = &dockercontext.TLSData{} // use the system's root CAs
 	}
 	p.endpoint.TLSData, p.endpoint.SkipTLSVerify = tls, !verify
 	return p, nil
 }
 
-// completeHost adds what docker lets people leave out: tcp:// and the port.
+// completeHost adds docker's default scheme (tcp://) and port to host if they are missing.
 func completeHost(host string, secure bool) string {
 	if !strings.Contains(host, "://") {
 		host = "tcp://" + host
@@ -181,7 +179,7 @@ func completeHost(host string, secure bool) string {
 	return "tcp://" + net.JoinHostPort(strings.Trim(addr, "[]"), port)
 }
 
-// contextEndpoint is the place that a docker context names, with its certificates.
+// contextEndpoint returns the endpoint of the named docker context, with its certificates.
 func contextEndpoint(name string) (Place, error) {
 	p := Place{Context: name, Chosen: true}
 	contexts := store.New(filepath.Join(configDir(), "contexts"), store.NewConfig(
@@ -203,7 +201,7 @@ func contextEndpoint(name string) (Place, error) {
 	return p, nil
 }
 
-// String is for people: where it is, and who says so.
+// String returns the address and where it was configured, for messages.
 func (p Place) String() string {
 	switch {
 	case p.Context != "":
@@ -214,7 +212,7 @@ func (p Place) String() string {
 	return p.Host
 }
 
-// Open opens the Engine there and sees that it answers.
+// Open connects to the Engine at p and pings it.
 func (p Place) Open(ctx context.Context) (*Engine, error) {
 	opts, err := p.endpoint.ClientOpts()
 	if err != nil {
@@ -223,8 +221,8 @@ func (p Place) Open(ctx context.Context) (*Engine, error) {
 	return connect(ctx, " at "+p.String(), opts...)
 }
 
-// Dialer makes connections to the Engine there, over which it is spoken to as to any: TLS and ssh
-// are done with. Nothing is asked.
+// Dialer returns a function that connects to the Engine at p. The connections carry plain HTTP; TLS and ssh are
+// handled underneath. Dialer itself does not connect.
 func (p Place) Dialer() (func(context.Context) (net.Conn, error), error) {
 	opts, err := p.endpoint.ClientOpts()
 	if err != nil {
@@ -237,6 +235,5 @@ func (p Place) Dialer() (func(context.Context) (net.Conn, error), error) {
 	return api.Dialer(), nil
 }
 
-// Dial makes a connection to the Engine, over which it is spoken to as to any: TLS and
-// ssh are done with.
+// Dial opens a connection to the Engine that carries plain HTTP; TLS and ssh are handled underneath.
 func (e *Engine) Dial(ctx context.Context) (net.Conn, error) { return e.api.Dialer()(ctx) }

@@ -1,12 +1,9 @@
-// Package engine takes images out of the local Docker Engine and puts them
-// into it, over the Engine's HTTP API (https://docs.docker.com/reference/api/engine/,
-// API 1.40 and later, so Docker 19.03 and later).
+// Package engine imports images from the Docker Engine and loads images into it, using the Engine's HTTP API
+// (https://docs.docker.com/reference/api/engine/, API 1.40 and later, so Docker 19.03 and later).
 //
-// The Engine before version 29 keeps images taken apart, without their
-// manifests, and hands them out as tars of uncompressed layers (GET
-// /images/get). node/transport says how those become images with a digest
-// that is the same each time. POST /images/load takes the hybrid tar that
-// node/transport writes.
+// Before version 29, the Engine stores images unpacked and without manifests, and exports them as tars of uncompressed
+// layers (GET /images/get). Package node/transport converts these to images with a reproducible digest, and writes the
+// hybrid tar for POST /images/load.
 package engine
 
 import (
@@ -25,25 +22,24 @@ import (
 )
 
 var (
-	// ErrNoEngine tells that no Docker Engine answers, or lets us in.
+	// ErrNoEngine means that the Docker Engine is unreachable or denies access.
 	ErrNoEngine = errors.New("cannot reach the Docker Engine")
-	// ErrNotAllowed is an ErrNoEngine: there is one, and this user may not use it.
+	// ErrNotAllowed is wrapped together with ErrNoEngine if the user has no permission to use the Engine.
 	ErrNotAllowed = errors.New("this user has no permission to use Docker")
-	// ErrNoSuchImage tells that the Engine does not have the image.
+	// ErrNoSuchImage means that the Engine does not have the image.
 	ErrNoSuchImage = transport.ErrNoSuchImage
-	// ErrRefused tells that the Engine did not take an image, or could not: an
-	// artifact is nothing to run.
+	// ErrRefused means that the Engine rejected an image, or that it is an artifact that cannot be run.
 	ErrRefused = errors.New("the Docker Engine rejected the image")
-	// ErrNameTaken tells that another image has the name, and keeps it.
+	// ErrNameTaken means that the name belongs to another image, which must not be replaced.
 	ErrNameTaken = errors.New("another image has this name in the Docker Engine")
 )
 
-// Engine is a Docker Engine that answered. It is safe for concurrent use.
+// Engine is a client for a reachable Docker Engine. It is safe for concurrent use.
 type Engine struct {
 	api *client.Client
 }
 
-// Open opens the Engine that the docker command uses here, see Find.
+// Open connects to the Engine that the docker command would use; see [Find].
 func Open(ctx context.Context) (*Engine, error) {
 	p, err := Find()
 	if err != nil {
@@ -52,16 +48,16 @@ func Open(ctx context.Context) (*Engine, error) {
 	return p.Open(ctx)
 }
 
-// Over opens an Engine over connections that somebody else makes to it.
+// Over connects to an Engine through a custom dial function.
 func Over(ctx context.Context, dial func(context.Context) (net.Conn, error)) (*Engine, error) {
 	dialer := func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx) }
 	return connect(ctx, "",
 		client.WithHTTPClient(&http.Client{Transport: &http.Transport{DialContext: dialer}}),
-		client.WithHost("http://docker.example.com"), // for the Host header alone
+		client.WithHost("http://docker.example.com"), // used only for the Host header
 		client.WithDialContext(dialer))
 }
 
-// connect opens an Engine and sees that it answers. at tells people where it is.
+// connect creates a client and pings the Engine. at describes the address in error messages.
 func connect(ctx context.Context, at string, opts ...client.Opt) (_ *Engine, err error) {
 	api, err := client.New(opts...)
 	if err != nil {
@@ -76,7 +72,7 @@ func connect(ctx context.Context, at string, opts ...client.Opt) (_ *Engine, err
 		if ctx.Err() != nil {
 			return nil, context.Cause(ctx)
 		}
-		if errors.Is(err, fs.ErrPermission) || strings.Contains(err.Error(), "permission denied") { // the client tells it in words alone
+		if errors.Is(err, fs.ErrPermission) || strings.Contains(err.Error(), "permission denied") { // the client does not wrap the cause
 			return nil, fmt.Errorf("%w%s: %w: %w", ErrNoEngine, at, ErrNotAllowed, err)
 		}
 		return nil, fmt.Errorf("%w%s: %w", ErrNoEngine, at, err)
@@ -84,7 +80,7 @@ func connect(ctx context.Context, at string, opts ...client.Opt) (_ *Engine, err
 	return &Engine{api: api}, nil
 }
 
-// Close gives up the connections.
+// Close closes the connections to the Engine.
 func (e *Engine) Close() error { return e.api.Close() }
 
 // Version is the Engine's version, such as "20.10.24".
@@ -96,7 +92,7 @@ func (e *Engine) Version(ctx context.Context) (string, error) {
 	return v.Version, nil
 }
 
-// Mirrors are the registries that the Engine asks before docker.io.
+// Mirrors returns the Engine's registry mirrors for docker.io.
 func (e *Engine) Mirrors(ctx context.Context) ([]string, error) {
 	info, err := e.api.Info(ctx, client.InfoOptions{})
 	if err != nil {
@@ -108,7 +104,7 @@ func (e *Engine) Mirrors(ctx context.Context) ([]string, error) {
 	return info.Info.RegistryConfig.Mirrors, nil
 }
 
-// Has tells whether the Engine has an image, by a name or its id.
+// Has reports whether the Engine has an image with the given name or ID.
 func (e *Engine) Has(ctx context.Context, ref string) (bool, error) {
 	_, err := e.api.ImageInspect(ctx, ref)
 	if errdefs.IsNotFound(err) {
@@ -120,7 +116,7 @@ func (e *Engine) Has(ctx context.Context, ref string) (bool, error) {
 	return true, nil
 }
 
-// Remove takes a name from an image and, with the last name, the image.
+// Remove untags an image, and deletes it if ref was its last name.
 func (e *Engine) Remove(ctx context.Context, ref string) error {
 	_, err := e.api.ImageRemove(ctx, ref, client.ImageRemoveOptions{PruneChildren: true})
 	if err != nil {
@@ -129,10 +125,10 @@ func (e *Engine) Remove(ctx context.Context, ref string) error {
 	return nil
 }
 
-// imageError names the one error that a person can act on.
+// imageError converts the Engine's not-found error to ErrNoSuchImage.
 func imageError(err error) error {
 	if errdefs.IsNotFound(err) {
-		return ErrNoSuchImage // what it says repeats that twice
+		return ErrNoSuchImage // the Engine's message adds nothing
 	}
 	return err
 }

@@ -16,20 +16,20 @@ import (
 	"github.com/dockchains/dockchain/node/transport"
 )
 
-// Image is one that the Engine has.
+// Image describes an image in the Engine.
 type Image struct {
 	ID      digest.Digest
 	Names   []string // as docker images shows them; none: it is dangling
 	Origins []string // REPO@DIGEST: where it was pulled from, or pushed to
 	Size    int64    // without compression
 
-	pulled bool // containerd says so
+	pulled bool // the containerd image store records a pull
 
-	layers []digest.Digest // from the first on, without compression
-	sizes  []int64         // of layers that are not empty, from the first on
+	layers []digest.Digest // diff ids, base layer first
+	sizes  []int64         // sizes of the non-empty layers, base layer first
 }
 
-// maxConcurrentRequests is how many questions the Engine is asked at a time.
+// maxConcurrentRequests limits parallel requests to the Engine.
 const maxConcurrentRequests = 8
 
 // Image describes one image: ref is a name as the docker command takes it, or an id.
@@ -45,13 +45,12 @@ func (e *Engine) Image(ctx context.Context, ref string) (Image, error) {
 	return img, nil
 }
 
-// realNames leaves out what old Engines say for nothing.
+// realNames drops the "<none>" placeholders that old Engines return.
 func realNames(names []string) []string {
 	return slices.DeleteFunc(slices.Clone(names), func(n string) bool { return strings.HasPrefix(n, "<none>") })
 }
 
-// Images lists what docker images shows, each image once. One that is removed meanwhile is
-// left out.
+// Images lists the images that docker images shows, without duplicates. Images removed during the call are skipped.
 func (e *Engine) Images(ctx context.Context) ([]Image, error) {
 	list, err := e.api.ImageList(ctx, client.ImageListOptions{})
 	if err != nil {
@@ -68,7 +67,7 @@ func (e *Engine) Images(ctx context.Context) ([]Image, error) {
 				return nil
 			case gctx.Err() != nil:
 				return context.Cause(gctx)
-			case err != nil: // whoever asks for its bytes learns why
+			case err != nil: // exporting the image will report the error
 				img = Image{ID: digest.Digest(item.ID), Names: realNames(item.RepoTags), Origins: realNames(item.RepoDigests), Size: item.Size}
 			}
 			history, err := e.api.ImageHistory(gctx, item.ID)
@@ -91,8 +90,8 @@ func (e *Engine) Images(ctx context.Context) ([]Image, error) {
 	return slices.CompactFunc(all, func(a, b Image) bool { return a.ID == b.ID }), nil
 }
 
-// IsPulled reports whether an image came from a registry, or is in one. Where containerd stores images, all
-// have an origin, also what was built here, and only newer Engines tell one from the other.
+// IsPulled reports whether the image was pulled from or pushed to a registry. With the containerd image store, even
+// local builds have Origins, and only newer Engines report the difference.
 func (img Image) IsPulled() bool {
 	return img.pulled || slices.ContainsFunc(img.Origins, func(origin string) bool {
 		_, d, _ := strings.Cut(origin, "@")
@@ -100,8 +99,8 @@ func (img Image) IsPulled() bool {
 	})
 }
 
-// Named lists what docker images shows with nothing but names, origins and ids, which takes
-// far less than Images. It does not ask again whether those known, by ID, came from a registry.
+// Named is a much cheaper Images that omits layer information. known holds earlier IsPulled results by image ID; these
+// images are not inspected again.
 func (e *Engine) Named(ctx context.Context, known map[digest.Digest]bool) ([]Image, error) {
 	list, err := e.api.ImageList(ctx, client.ImageListOptions{})
 	if err != nil {
@@ -121,28 +120,27 @@ func (e *Engine) Named(ctx context.Context, known map[digest.Digest]bool) ([]Ima
 	return all, nil
 }
 
-// sharedBytes is how many bytes two images have in common at least, as far as is known.
+// sharedBytes returns a lower bound for the size of the layers that two images share.
 func (img Image) sharedBytes(other Image) (n int64) {
 	common := 0
 	for common < min(len(img.layers), len(other.layers)) && img.layers[common] == other.layers[common] {
 		common++
 	}
-	// Empty layers are not among the sizes, and may be any of them.
+	// sizes omits empty layers, so assume that all of them are among the shared ones.
 	for i := range min(len(img.sizes), common-(len(img.layers)-len(img.sizes))) {
 		n += img.sizes[i]
 	}
 	return n
 }
 
-// maxBatchBytes bounds the bytes that the Engine is asked for at once: before version 25 it
-// writes all of them to its disk before it gives any.
+// maxBatchBytes limits the size of one export. Before version 25, the Engine writes the whole export to disk before
+// sending it.
 const maxBatchBytes = 4 << 30
 
-// maxBatchImages bounds the images that the Engine is asked for at once.
+// maxBatchImages limits the number of images in one export.
 const maxBatchImages = 200
 
-// batches puts images together that have layers in common: the Engine gives each of these
-// once.
+// batches groups images with shared layers into exports, so that the Engine sends those layers once.
 func batches(all []Image) (out [][]Image) {
 	all = slices.Clone(all)
 	slices.SortStableFunc(all, func(a, b Image) int { return slices.Compare(a.layers, b.layers) })
@@ -161,7 +159,7 @@ func batches(all []Image) (out [][]Image) {
 	return out
 }
 
-// SizeOf is how many bytes images have together, what they share once.
+// SizeOf estimates the bytes needed to export the images, counting shared layers once per batch.
 func SizeOf(all []Image) (n int64) {
 	for _, batch := range batches(all) {
 		for i, img := range batch {
@@ -174,10 +172,9 @@ func SizeOf(all []Image) (n int64) {
 	return n
 }
 
-// Hash hashes images as the Engine gives them, and tells what each was found to be, as soon
-// as it is known. What layers several have is hashed once. Of an image that cannot be had an
-// error tells why: [IsAltered] whether for its bytes are others, ErrNoSuchImage that it was
-// removed meanwhile.
+// Hash exports and hashes the images, and calls found with each result as soon as it is known. Shared layers are
+// hashed once. The error passed to found satisfies [IsAltered] if the image is corrupt, and is ErrNoSuchImage if it
+// was removed meanwhile.
 func (e *Engine) Hash(ctx context.Context, all []Image, p transport.Progress, found func(Image, transport.Passed, error)) error {
 	var full []Image
 	for _, img := range all {
@@ -185,7 +182,7 @@ func (e *Engine) Hash(ctx context.Context, all []Image, p transport.Progress, fo
 			full = append(full, img)
 			continue
 		}
-		// There is nothing but a config to it, and Docker before 25 does not save that.
+		// The image has only a config, and Docker before 25 cannot save such images.
 		found(img, transport.Passed{Root: image.Descriptor{Digest: img.ID}, Configs: []digest.Digest{img.ID}}, nil)
 	}
 	for _, batch := range batches(full) {
@@ -196,8 +193,8 @@ func (e *Engine) Hash(ctx context.Context, all []Image, p transport.Progress, fo
 	return nil
 }
 
-// hashBatch hashes images of one archive. Where that fails the fault is looked for in
-// halves: the Engine does not say of which image it speaks.
+// hashBatch hashes the images in one export. On failure it bisects the batch, because the Engine's error does not name
+// the image.
 func (e *Engine) hashBatch(ctx context.Context, batch []Image, p transport.Progress, found func(Image, transport.Passed, error)) error {
 	err := e.hashArchive(ctx, batch, p, found)
 	if err == nil {
@@ -220,7 +217,7 @@ func (e *Engine) hashBatch(ctx context.Context, batch []Image, p transport.Progr
 	return e.hashBatch(ctx, batch[half:], p, found)
 }
 
-// hashArchive tells of no image before all of the archive passed.
+// hashArchive exports batch as one archive. It calls found only after hashing the whole archive.
 func (e *Engine) hashArchive(ctx context.Context, batch []Image, p transport.Progress, found func(Image, transport.Passed, error)) (err error) {
 	h, err := transport.NewHasher()
 	if err != nil {
@@ -249,8 +246,8 @@ func (e *Engine) hashArchive(ctx context.Context, batch []Image, p transport.Pro
 	return nil
 }
 
-// IsAltered tells whether an image could not be hashed because its bytes are not what its
-// documents say. The Engine compares files with sums of its own before it gives them.
+// IsAltered reports whether err means that an image's content does not match its digests. This includes failures of
+// the Engine's own checksums during an export.
 func IsAltered(err error) bool {
 	if err == nil || errors.Is(err, ErrNoSuchImage) {
 		return false

@@ -39,8 +39,8 @@ func (e *Engine) save(ctx context.Context, ref string, dst transport.Blobs, p tr
 	return transport.ReadStream(ctx, tar, "", dst, p)
 }
 
-// saveName is how to ask for this one image. A name without a tag would bring
-// every tag of the repository; an id brings exactly one image.
+// saveName returns the name or ID that makes docker save export exactly the image ref. A name without a tag would
+// export all tags of the repository.
 func (e *Engine) saveName(ctx context.Context, ref string) (string, error) {
 	got, err := e.api.ImageInspect(ctx, ref)
 	if err != nil {

@@ -24,30 +24,27 @@ const (
 	maxLoadMessage = 500 // bytes of an Engine's message that are passed on
 )
 
-// Loading says how an image is put into the Engine.
+// Loading holds the options for loading an image into the Engine.
 type Loading struct {
 	// Name is what docker images will show, "alice/debian:12"; it may be empty.
 	Name string
-	// Platform is the one to load; nil is the Engine's own, which the image must be for
-	// then.
+	// Platform is the platform to load. If nil, the image must support the Engine's own platform.
 	Platform *ocispec.Platform
-	// Yields tells whether another image that has the name gives it up. digests are those
-	// by which the Engine knows that image: of its config, its manifest, or where it came
-	// from. nil: every image does.
+	// Yields reports whether Name may be taken from the image that currently has it. digests are that image's ID and
+	// repository digests. If nil, the name is always taken.
 	Yields func(digests []digest.Digest) bool
 	// Progress may be nil.
 	Progress transport.Progress
 }
 
-// Load puts one platform of an image into the Engine and tells its id there.
-// name is what docker images will show, "alice/debian:12"; it may be empty.
-// A nil platform is the Engine's own, which the image must be for then.
+// Load loads one platform of an image into the Engine, and returns the image ID. name, such as "alice/debian:12", is
+// what docker images will show; it may be empty. If platform is nil, the image must support the Engine's own platform.
 func (e *Engine) Load(ctx context.Context, root image.Descriptor, name string, src transport.Source, platform *ocispec.Platform, p transport.Progress) (string, error) {
 	return e.LoadAs(ctx, root, src, Loading{Name: name, Platform: platform, Progress: p})
 }
 
-// LoadAs is Load that asks before a name changes its image. Where that image keeps it,
-// the error is ErrNameTaken, and nothing was loaded.
+// LoadAs is like Load, but consults l.Yields before taking the name from another image. If that refuses, it loads
+// nothing and returns ErrNameTaken.
 func (e *Engine) LoadAs(ctx context.Context, root image.Descriptor, src transport.Source, l Loading) (string, error) {
 	id, err := e.load(ctx, root, src, l)
 	if err != nil {
@@ -88,7 +85,8 @@ func (e *Engine) load(ctx context.Context, root image.Descriptor, src transport.
 	return "", fmt.Errorf("the Engine does not have the image after loading it: %w", ErrRefused)
 }
 
-// checkNameFree sees that the name is free, or has this image, or one that gives it up.
+// checkNameFree returns ErrNameTaken if l.Name belongs to an image that has none of the digests in same, and l.Yields
+// refuses to replace it.
 func (e *Engine) checkNameFree(ctx context.Context, l Loading, same []digest.Digest) error {
 	if l.Name == "" || l.Yields == nil {
 		return nil
@@ -112,16 +110,16 @@ func (e *Engine) checkNameFree(ctx context.Context, l Loading, same []digest.Dig
 	return fmt.Errorf("%s is %.19s: %w", l.Name, got.ID, ErrNameTaken)
 }
 
-// minUnpackCheckSize is the size from which an image that takes no room unpacked is not unpacked.
+// minUnpackCheckSize is the content size above which an unpacked size of 0 means that unpacking failed.
 const minUnpackCheckSize = 1 << 20
 
-// checkUnpacked asks whether containers can be made of an image for the Engine's own
-// platform; others are not unpacked. Only Engines with containerd's store and API 1.48
-// tell, and only there an image can be whose layers could not be unpacked.
+// checkUnpacked returns ErrRefused if the Engine stored an image but failed to unpack it. Only the Engine's own
+// platform gets unpacked. This failure occurs only with the containerd image store, and is detectable from API 1.48
+// on.
 func (e *Engine) checkUnpacked(ctx context.Context, manifest digest.Digest) error {
 	got, err := e.api.ImageInspect(ctx, manifest.String(), client.ImageInspectWithManifests(true))
 	if err != nil {
-		return nil // it does not tell
+		return nil // this Engine does not report it
 	}
 	for _, m := range got.Manifests {
 		if m.ID == manifest.String() && m.ImageData != nil && m.ImageData.Size.Unpacked == 0 && m.Size.Content > minUnpackCheckSize {
@@ -142,7 +140,7 @@ func (e *Engine) selectManifest(ctx context.Context, root image.Descriptor, plat
 	}
 	manifest, config, err = transport.Loadable(ctx, root, platform, src)
 	if errors.Is(err, image.ErrNoPlatform) {
-		// What is for no platform at all is no image of a container.
+		// Content with no platform at all is an artifact.
 		if _, _, other := transport.Loadable(ctx, root, nil, src); errors.Is(other, image.ErrNoPlatform) || errors.Is(other, transport.ErrArtifact) {
 			err = fmt.Errorf("%w: %w", transport.ErrArtifact, err)
 		}
@@ -174,8 +172,8 @@ func (e *Engine) send(ctx context.Context, manifest image.Descriptor, name strin
 	return nil
 }
 
-// errEngineDone ends the writing when the Engine wants no more of the archive;
-// it does not always read the zeros at the end.
+// errEngineDone stops the archive writer once the Engine has finished reading. The Engine does not always read the
+// trailing zeros.
 var errEngineDone = errors.New("the Docker Engine stopped reading")
 
 func (e *Engine) post(ctx context.Context, tar io.Reader) error {
@@ -183,7 +181,7 @@ func (e *Engine) post(ctx context.Context, tar io.Reader) error {
 	return err
 }
 
-// postWithOutput gives what the Engine says of the images, as "Loaded image: debian:12".
+// postWithOutput sends an archive to the Engine and returns its output lines, such as "Loaded image: debian:12".
 func (e *Engine) postWithOutput(ctx context.Context, tar io.Reader) (said []string, err error) {
 	res, err := e.api.ImageLoad(ctx, tar, client.ImageLoadWithQuiet(true))
 	if err != nil {
@@ -193,9 +191,8 @@ func (e *Engine) postWithOutput(ctx context.Context, tar io.Reader) (said []stri
 	return said, errors.Join(err, res.Close())
 }
 
-// LoadArchive puts the images of an archive into the Engine, under the names that they
-// have there, as docker load does, and gives what the Engine says of them. write writes the
-// archive, not compressed. Where it fails, the Engine has nothing of it, and the error is its.
+// LoadArchive loads the uncompressed archive that write produces, like docker load, and returns the Engine's output
+// lines. If write fails, nothing is loaded and its error is returned.
 func (e *Engine) LoadArchive(ctx context.Context, write func(io.Writer) error) (said []string, err error) {
 	pr, pw := io.Pipe()
 	written := make(chan error, 1)
@@ -215,10 +212,9 @@ func (e *Engine) LoadArchive(ctx context.Context, write func(io.Writer) error) (
 	return said, nil
 }
 
-// loadResult reads the messages that follow a status of 200. What went well is told as
-// {"stream":"Loaded image: …\n"}, and what did not as {"errorDetail":{"message":…}}; but
-// Docker with containerd's store, from 24 on, tells of layers that could not be unpacked
-// as {"stream":"Error unpacking image …\n"}, after "Loaded image".
+// loadResult parses the body of a load response with status 200, and passes each output line to tell. Success is
+// {"stream":"Loaded image: …\n"}, and failure is {"errorDetail":{"message":…}}. But Docker 24 and later with the
+// containerd image store report unpack failures as {"stream":"Error unpacking image …\n"}, after "Loaded image".
 func loadResult(r io.Reader, tell func(line string)) error {
 	dec := json.NewDecoder(io.LimitReader(r, maxLoadOutput))
 	for {

@@ -22,17 +22,17 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// pullIdleTimeout is how long an Engine may report nothing of a pull. podman is silent while it unpacks a layer.
+// pullIdleTimeout is how long a pull may go without progress messages. podman sends none while it unpacks a layer.
 const pullIdleTimeout = 30 * time.Minute
 
-// Machine is where an Engine runs.
+// Machine describes the host that an Engine runs on.
 type Machine struct {
-	Here    bool   // it is this machine, and not a virtual one or another one
+	Here    bool   // the local machine, not a VM or a remote host
 	Podman  bool   // the Engine is podman's service
 	System  string // "Debian GNU/Linux 12 (bookworm)"
 	Release string // "12"
 	Arch    string // "x86_64"
-	Root    string // the directory with its images
+	Root    string // the Engine's data directory
 }
 
 // Machine asks the Engine where it runs.
@@ -46,7 +46,7 @@ func (e *Engine) Machine(ctx context.Context) (Machine, error) {
 		return Machine{}, err
 	}
 	info := got.Info
-	host, _ := os.Hostname() // a machine without a name is not the Engine's
+	host, _ := os.Hostname() // on error, Here is false
 	return Machine{Here: host != "" && info.Name == host, Podman: podman, System: info.OperatingSystem, Release: info.OSVersion, Arch: info.Architecture, Root: info.DockerRootDir}, nil
 }
 
@@ -71,7 +71,7 @@ func (e *Engine) IDs(ctx context.Context) ([]digest.Digest, error) {
 	return all, nil
 }
 
-// Layers are the digests of the image's layers without compression, from the lowest on.
+// Layers returns the image's diff ids, base layer first.
 func (img Image) Layers() []digest.Digest { return slices.Clone(img.layers) }
 
 // Pull has the Engine pull an image from a registry on its own machine, with or without TLS. The user is empty if
@@ -106,7 +106,7 @@ func (e *Engine) Pull(ctx context.Context, name, user, password string) error {
 	return nil
 }
 
-// podmanPull uses podman's own request: it refuses Docker's for a registry without TLS.
+// podmanPull pulls through the libpod API, because podman's Docker-compatible API refuses registries without TLS.
 func (e *Engine) podmanPull(ctx context.Context, name, auth string) (io.ReadCloser, error) {
 	query := url.Values{"reference": {name}, "tlsVerify": {"false"}, "policy": {"always"}}
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://podman/v4.0.0/libpod/images/pull?"+query.Encode(), nil)
@@ -129,8 +129,8 @@ func (e *Engine) podmanPull(ctx context.Context, name, auth string) (io.ReadClos
 	return res.Body, nil
 }
 
-// pullResult reads the messages of a pull to their end. Docker's last one is {"status":"Status: …"} and podman's
-// has "images": an Engine that stops in the middle may just close the connection.
+// pullResult reads a pull's progress stream and returns its outcome. A dying Engine may just close the connection, so
+// success requires the final message: {"status":"Status: …"} from Docker, or one with "images" from podman.
 func pullResult(r io.Reader, progressed func()) error {
 	complete := false
 	for dec := json.NewDecoder(r); ; progressed() {

@@ -18,10 +18,9 @@ const (
 	removeTimeout = 30 * time.Second
 )
 
-// Run runs a container of an image that the Engine has, with args for its
-// entrypoint, and removes it. The container has no network, no capabilities
-// and nothing of the host. It tells the standard output, up to 1 MiB, and the
-// exit code; the error is for what kept it from running to its end.
+// Run runs a container from a local image, with args for its entrypoint, and removes it afterwards. The container has
+// no network, capabilities or host mounts. Run returns up to 1 MiB of standard output and the exit code. A nonzero
+// exit code is not an error.
 func (e *Engine) Run(ctx context.Context, ref string, args ...string) (stdout string, exit int, err error) {
 	stdout, exit, err = e.run(ctx, ref, args)
 	if err != nil {
@@ -53,8 +52,8 @@ func (e *Engine) run(ctx context.Context, ref string, args []string) (_ string, 
 	return out, exit, err
 }
 
-// await starts the container and waits for its end, for which it asks first,
-// lest the end comes before the question.
+// await starts the container and returns its exit code. It begins waiting before the start, so that it cannot miss a
+// quick exit.
 func (e *Engine) await(ctx context.Context, id string) (int, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -88,7 +87,7 @@ func (e *Engine) output(ctx context.Context, id string) (string, error) {
 	return out.String(), nil
 }
 
-// removeContainer also works when ctx has ended.
+// removeContainer force-removes a container, even if ctx is done.
 func (e *Engine) removeContainer(ctx context.Context, id string) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), removeTimeout)
 	defer cancel()

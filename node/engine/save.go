@@ -9,8 +9,7 @@ import (
 	"github.com/containerd/errdefs"
 )
 
-// SaveArchive writes an image as docker save does: ref is a name, or an image id. The bytes
-// are others each time.
+// SaveArchive writes an image to w like docker save. ref is a name or an image ID. The output is not reproducible.
 func (e *Engine) SaveArchive(ctx context.Context, ref string, w io.Writer) (err error) {
 	name, err := e.saveName(ctx, ref)
 	if err != nil {
@@ -27,7 +26,7 @@ func (e *Engine) SaveArchive(ctx context.Context, ref string, w io.Writer) (err 
 	return err
 }
 
-// ID is that of an image in the Engine, and empty where there is none.
+// ID returns the Engine's ID of an image, or "" if the image does not exist.
 func (e *Engine) ID(ctx context.Context, ref string) (string, error) {
 	got, err := e.api.ImageInspect(ctx, ref)
 	if errdefs.IsNotFound(err) {

@@ -6,8 +6,8 @@ import (
 	"fmt"
 )
 
-// Find tells, before anything is done for it, whether gpg knows a private key like this, be it
-// on a smartcard. It asks for no passphrase.
+// Find returns ErrNoKey unless gpg has a matching private key, possibly on a smartcard. It never prompts for a
+// passphrase.
 func Find(ctx context.Context, key string) error {
 	_, _, err := run(ctx, nil, "--batch", "--list-secret-keys", "--", key)
 	if err == nil || ctx.Err() != nil || errors.Is(err, ErrNoProgram) {

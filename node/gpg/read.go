@@ -5,11 +5,10 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// Read reads detached signatures that somebody made elsewhere, armored or not. Whose they
-// are is not known: they have no Key.
+// Read parses detached signatures, armored or binary. The results have no Key.
 func Read(file []byte) ([]*Signed, error) {
 	if text, err := typed.Saved(file); err == nil {
-		file = text // and else it is binary
+		file = text // otherwise the file is binary
 	}
 	found, err := openpgp.ReadSignatures(file)
 	all := make([]*Signed, len(found))
@@ -19,5 +18,5 @@ func Read(file []byte) ([]*Signed, error) {
 	return all, err
 }
 
-// Bytes are the signature, not armored.
+// Bytes returns the signature in binary form.
 func (s *Signed) Bytes() []byte { return s.Signature.Bytes() }

@@ -1,12 +1,10 @@
-// Package gpg has the user's own GnuPG sign, in the user's terminal: gpg asks for the
-// passphrase or the PIN by its pinentry, and a key may be on a smartcard. No private key is
-// read here.
+// Package gpg creates OpenPGP signatures by running the user's GnuPG. gpg prompts for the passphrase or PIN with its
+// own pinentry, and the key may be on a smartcard. This package never reads private keys.
 //
 //	signed, err := gpg.Sign(ctx, "6FD2ECE3", file) // gpg --detach-sign -u 6FD2ECE3
 //	fault := signed.Check(text, time.Now())
 //
-// What gpg says is read from its status lines (doc/DETAILS in its source), which are the same
-// in every language.
+// Results are parsed from gpg's status lines (doc/DETAILS in its source), which do not depend on the locale.
 package gpg
 
 import (
@@ -25,7 +23,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/openpgp"
 )
 
-// Errors of gpg. What it said itself comes with them.
+// Errors from running gpg. They are wrapped with gpg's own message.
 var (
 	ErrNoProgram = errors.New("gpg is not installed")
 	ErrNoKey     = errors.New("gpg has no private key like this")
@@ -39,7 +37,7 @@ type Signed struct {
 	Key       *openpgp.Key
 }
 
-// Sign has gpg sign data by a key that the user names as for gpg --local-user.
+// Sign runs gpg to create a detached signature of data. key is any value that gpg --local-user accepts.
 func Sign(ctx context.Context, key string, data io.Reader) (*Signed, error) {
 	if strings.HasPrefix(key, "-") || strings.TrimSpace(key) == "" {
 		return nil, fmt.Errorf("%w: %q", ErrNoKey, key)
@@ -66,14 +64,14 @@ func Sign(ctx context.Context, key string, data io.Reader) (*Signed, error) {
 	return &Signed{found[0], keys[0]}, nil
 }
 
-// Check is why nobody will count the signature on a text, or nil.
+// Check verifies the signature over text. It returns the reason for rejecting it, or nil.
 func (s *Signed) Check(text []byte, now time.Time) *openpgp.Fault {
 	data := openpgp.Over(s.Signature)
-	_, _ = data.Write(text) // hashes take all
+	_, _ = data.Write(text) // never fails
 	return s.Key.Check(s.Signature, data, now)
 }
 
-// run gives what gpg writes out.
+// run runs gpg, and returns its standard output and parsed status lines.
 func run(ctx context.Context, in io.Reader, args ...string) ([]byte, status, error) {
 	program, err := exec.LookPath("gpg")
 	if err != nil {
@@ -88,16 +86,16 @@ func run(ctx context.Context, in io.Reader, args ...string) ([]byte, status, err
 	cmd := exec.CommandContext(ctx, program, append([]string{"--no-armor", "--status-fd", "3"}, args...)...)
 	cmd.Stdin, cmd.Stdout, cmd.Stderr, cmd.ExtraFiles = in, &out, &told, []*os.File{write}
 	cmd.Env = withTerminal(os.Environ())
-	cmd.WaitDelay = time.Second // an agent that it starts may keep its files open
+	cmd.WaitDelay = time.Second // a spawned gpg-agent may keep the pipes open
 	err = cmd.Start()
-	_ = write.Close() // gpg has its own
+	_ = write.Close() // gpg has its own copy
 	if err != nil {
 		return nil, status{}, fmt.Errorf("%w: %w", ErrFailed, err)
 	}
 	lines := make(chan status, 1)
 	go func() { lines <- readStatus(read) }()
 	err = cmd.Wait()
-	_ = read.SetReadDeadline(time.Now().Add(time.Second)) // as above
+	_ = read.SetReadDeadline(time.Now().Add(time.Second)) // gpg-agent may keep this pipe open too
 	said := <-lines
 	switch {
 	case ctx.Err() != nil:
@@ -108,7 +106,7 @@ func run(ctx context.Context, in io.Reader, args ...string) ([]byte, status, err
 	return out.Bytes(), said, nil
 }
 
-// withTerminal tells pinentry the terminal, which the shells of many people do not.
+// withTerminal adds GPG_TTY to env if it is unset. pinentry needs it, and many users' shells do not set it.
 func withTerminal(env []string) []string {
 	if os.Getenv("GPG_TTY") != "" {
 		return env
@@ -122,7 +120,7 @@ func withTerminal(env []string) []string {
 	return env
 }
 
-// lastMessage are the last line that gpg wrote for people.
+// lastMessage returns the last line of gpg's standard error, or err's text if there is none.
 func lastMessage(told string, err error) string {
 	lines := strings.Split(strings.TrimSpace(told), "\n")
 	last := strings.TrimSpace(strings.TrimPrefix(lines[len(lines)-1], "gpg: "))
@@ -132,7 +130,7 @@ func lastMessage(told string, err error) string {
 	return last
 }
 
-// status is what matters of gpg's status lines.
+// status holds the relevant values from gpg's status lines.
 type status struct {
 	signer  string // fingerprint
 	noKey   bool

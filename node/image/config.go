@@ -6,15 +6,14 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 )
 
-// config is what is read of an image's config: its platform, which may be
-// zero, and what the author says of it.
+// config holds the fields of an image config that this package uses. The platform may be zero.
 type config struct {
 	platform ocispec.Platform
 	labels   map[string]string
 	created  *time.Time
 }
 
-// parseConfig reads a config as strictly as a document.
+// parseConfig parses an image config, with the same strict JSON rules as manifests.
 func parseConfig(b []byte) (c config, err error) {
 	if err := checkJSON(b); err != nil {
 		return c, err
@@ -44,8 +43,8 @@ func parseConfig(b []byte) (c config, err error) {
 	return c, run.get("Labels", &c.labels)
 }
 
-// time reads a time in RFC 3339. [time.Time] does not read JSON's escapes, and
-// .NET writes "+" as \u002B.
+// time parses the named member as an RFC 3339 time. It decodes a string first, because [time.Time] does not handle
+// JSON escapes, and .NET writes "+" as \u002B.
 func (o object) time(name string) (*time.Time, error) {
 	var s *string
 	if err := o.get(name, &s); err != nil || s == nil {

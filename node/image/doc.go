@@ -1,6 +1,6 @@
-// Package image knows what a container image is: references, manifests,
-// indexes, platforms, and the order of an image's bytes in its torrents. It
-// does no I/O of its own; documents come through a [Getter].
+// Package image parses container image references, manifests, indexes and
+// platforms, and defines the order of an image's bytes in its torrents.
+// It does no I/O of its own; documents come through a [Getter].
 //
 // # References
 //
@@ -10,7 +10,7 @@
 //	alice/tools/build
 //	bafkreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy/app@sha256:…
 //
-// The first component is an author (me, a petname, or an author id); the rest
+// The first component is an author (me, an alias, or an author id); the rest
 // follows the name grammar of the OCI distribution specification v1.1.
 //
 // # Documents
@@ -69,7 +69,7 @@ import (
 var (
 	ErrBadReference = errors.New("bad image reference")
 	ErrBadManifest  = errors.New("bad manifest")
-	ErrAmbiguous    = errors.New("ambiguous manifest") // reads in two ways; always together with ErrBadManifest
+	ErrAmbiguous    = errors.New("ambiguous manifest") // parsers could disagree; always wrapped with ErrBadManifest
 	ErrTooLarge     = errors.New("image exceeds limits")
 	ErrNoPlatform   = errors.New("no such platform")
 	ErrNotFound     = errors.New("document not found") // for Getters
@@ -77,7 +77,7 @@ var (
 	ErrLayers       = errors.New("image cannot be unpacked")
 )
 
-// Limits of what is read from anybody.
+// Limits on untrusted input.
 const (
 	MaxManifest  = 4 << 20  // bytes of one index, manifest, config or torrent map
 	MaxChildren  = 10_000   // descriptors in one index
@@ -99,8 +99,8 @@ func ambiguous(format string, args ...any) error {
 	return fmt.Errorf("%w: %w: %w", ErrBadManifest, ErrAmbiguous, fmt.Errorf(format, args...))
 }
 
-// CheckDigest reports whether d is a well-formed sha256 or sha512 digest in
-// lower case: the only ones that may name a file or go to a peer.
+// CheckDigest returns an error unless d is a well-formed, lower-case sha256 or sha512 digest. Only these may be used
+// in file names or sent to peers.
 func CheckDigest(d digest.Digest) error {
 	if len(d) > 135 {
 		return errors.New("digest too long")

@@ -11,7 +11,7 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 )
 
-// Kind tells an index from a manifest.
+// Kind distinguishes indexes from manifests.
 type Kind int
 
 // Kinds of documents.
@@ -32,10 +32,10 @@ func (k Kind) String() string {
 type Document struct {
 	Kind         Kind
 	MediaType    string
-	Config       *Descriptor  // of a manifest, never nil there
+	Config       *Descriptor  // manifests only, where it is never nil
 	Layers       []Descriptor // of a manifest
 	Manifests    []Descriptor // of an index
-	Subject      *Descriptor  // what this is an attachment of
+	Subject      *Descriptor  // the manifest that this document is attached to
 	ArtifactType string
 	Annotations  map[string]string
 }
@@ -50,12 +50,12 @@ var (
 	platformKeys = []string{"architecture", "os", "os.version", "os.features", "variant"}
 )
 
-// Parse reads a manifest or an index. A declared media type (Content-Type or
-// that of the descriptor) must be the one in the body; when it is empty, the
-// body alone decides. They are compared without parameters ("; charset=utf-8")
-// and case, and the document has the plain one. Errors wrap [ErrBadManifest], with [ErrAmbiguous] when
-// two readers could take the bytes for two different things, or are
-// [ErrTooLarge].
+// Parse parses a manifest or an index. mediaType, from a Content-Type or descriptor, must match the one in the body,
+// ignoring case and parameters such as "; charset=utf-8". If it is empty, the body decides. The result has the
+// normalized media type.
+//
+// Errors wrap [ErrBadManifest] or [ErrTooLarge]. They also wrap [ErrAmbiguous] if different parsers could interpret b
+// differently.
 func Parse(mediaType string, b []byte) (*Document, error) {
 	if len(b) > MaxManifest {
 		return nil, ErrTooLarge
@@ -98,7 +98,7 @@ func Parse(mediaType string, b []byte) (*Document, error) {
 	return doc, err
 }
 
-// identify settles what the document is, from its media types and shape.
+// identify determines a document's kind and media type from the declared type and its members.
 func identify(o object, declared string) (*Document, error) {
 	var version int
 	var body string
@@ -199,9 +199,7 @@ func parseDescriptor(raw []byte) (Descriptor, error) {
 	return d, CheckDescriptor(d)
 }
 
-// CheckDescriptor reports what makes a descriptor impossible or unsafe: media
-// type, digest, size, or embedded data that is not the blob. Errors wrap
-// [ErrBadManifest].
+// CheckDescriptor validates a descriptor's media type, digest, size and embedded data. Errors wrap [ErrBadManifest].
 func CheckDescriptor(d Descriptor) error {
 	if !isMediaType(d.MediaType) {
 		return badManifest("media type %q", clip(d.MediaType))
@@ -215,7 +213,7 @@ func CheckDescriptor(d Descriptor) error {
 	return nil
 }
 
-// checkContent checks a digest and a size, and that they can be of one blob.
+// checkContent validates a digest and a size, which must be 0 exactly for the digest of the empty blob.
 func checkContent(d digest.Digest, size int64) error {
 	if err := CheckDigest(d); err != nil {
 		return badManifest("%w", err)

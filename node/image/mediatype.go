@@ -27,7 +27,7 @@ var mediaTypeRegexp = lazyregexp.New(`^[A-Za-z0-9][A-Za-z0-9!#$&^_.+-]{0,126}/[A
 
 func isMediaType(s string) bool { return len(s) <= maxMediaType && mediaTypeRegexp().MatchString(s) }
 
-// baseMediaType is what media types are compared by: without parameters, in lower case.
+// baseMediaType returns mediaType in lower case and without parameters, for comparison.
 func baseMediaType(mediaType string) string {
 	s, _, _ := strings.Cut(mediaType, ";")
 	return strings.ToLower(strings.TrimSpace(s))
@@ -51,8 +51,7 @@ func IsIndex(mediaType string) bool {
 	return false
 }
 
-// IsLayer reports whether a media type is that of a part of a file system, as runtimes
-// unpack it.
+// IsLayer reports whether mediaType is that of a file system layer.
 func IsLayer(mediaType string) bool {
 	m := baseMediaType(mediaType)
 	return strings.HasPrefix(m, "application/vnd.oci.image.layer.") || strings.HasPrefix(m, "application/vnd.docker.image.rootfs.")
@@ -83,7 +82,7 @@ func isConfig(mediaType string) bool {
 	return false
 }
 
-// isSchema1 knows the manifests of Docker before 1.10.
+// isSchema1 reports whether mediaType is that of a schema 1 manifest, from Docker before 1.10.
 func isSchema1(mediaType string) bool {
 	return strings.HasPrefix(baseMediaType(mediaType), "application/vnd.docker.distribution.manifest.v1+")
 }

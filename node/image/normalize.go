@@ -14,17 +14,16 @@ import (
 )
 
 var (
-	// commandRegexp is what stands before a name that was copied with its command line.
+	// commandRegexp matches a command such as "docker pull " that was pasted along with an image name.
 	commandRegexp = lazyregexp.New(`^(?:[$#] ?|sudo )*(?:docker|podman|nerdctl|crictl|dockchain) (?:image )?(?:pull|run|fetch|verify|show) `)
 	schemeRegexp  = lazyregexp.New(`^(?i:https?|docker|oci)://?`)
-	// digestHexRegexp are those of a digest, as programs print them: with the algorithm or without,
-	// in capitals, or the first ones alone.
+	// digestHexRegexp matches a lower-cased digest or digest prefix, with or without the algorithm.
 	digestHexRegexp = lazyregexp.New(`^(?:(sha256|sha512)[:-])?([0-9a-f]{7,128})$`)
-	// colonDigestRegexp is a digest where a tag belongs.
+	// colonDigestRegexp matches a digest that follows ":" instead of "@".
 	colonDigestRegexp = lazyregexp.New(`:(?i:(sha256|sha512):)`)
 )
 
-// registryPages are those on which registries show an image, and the names of these.
+// registryPages maps the URLs of registries' web pages to image names.
 var registryPages = []struct {
 	address func() *regexp.Regexp
 	name    string
@@ -37,7 +36,7 @@ var registryPages = []struct {
 	{lazyregexp.New(`^(?i:(?:https?://)?gallery\.ecr\.aws)/([^/?#]+/[^?#]+?)/?(?:[?#].*)?$`), "public.ecr.aws/$1"},
 }
 
-// nameFromPageURL writes the address of such a page as the name of its image.
+// nameFromPageURL converts the URL of an image's web page to the image's name. Other input is returned unchanged.
 func nameFromPageURL(s string) string {
 	for _, page := range registryPages {
 		if name := page.address().ReplaceAllString(s, page.name); name != s {
@@ -47,15 +46,15 @@ func nameFromPageURL(s string) string {
 	return s
 }
 
-// isPageURL tells whether a text may be the address of a page.
+// isPageURL reports whether s may be the URL of a registry's web page.
 func isPageURL(s string) bool {
 	host, _, path := strings.Cut(strings.ToLower(s), "/")
 	return path && (strings.HasSuffix(host, ":") || slices.Contains([]string{"hub.docker.com", "quay.io", "github.com", "gallery.ecr.aws"}, host))
 }
 
-// Meant writes a name that somebody typed or pasted as [ParseRef] wants it, as far as there
-// is no doubt: without spaces, quotes, a scheme or docker pull before it, in lower case where
-// there is no other, with whole digests as programs write them. What is wrong stays.
+// Meant normalizes a typed or pasted image name for [ParseRef]. It strips spaces, quotes, a URL scheme or a leading
+// "docker pull", lower-cases all but the tag, and canonicalizes a full digest. It makes only unambiguous fixes, and
+// leaves other mistakes for ParseRef to report.
 func Meant(s string) string {
 	s = typed.Word(s)
 	if isPageURL(s) {
@@ -81,8 +80,7 @@ func Meant(s string) string {
 	return s + "@" + dig
 }
 
-// MeantDigest reads a whole digest as programs print it: in capitals, and without its
-// algorithm.
+// MeantDigest parses a full digest leniently: it may be in upper case or lack the algorithm.
 func MeantDigest(s string) (digest.Digest, bool) {
 	m := digestHexRegexp().FindStringSubmatch(strings.ToLower(typed.Word(s)))
 	if m == nil {
@@ -95,17 +93,17 @@ func MeantDigest(s string) (digest.Digest, bool) {
 	return d, CheckDigest(d) == nil
 }
 
-// BareDigest reads the digest of an image that somebody names by that alone, or its first digits.
+// BareDigest reports whether s is a digest or digest prefix with no image name, and returns it as "alg:hex".
 func BareDigest(s string) (begins string, ok bool) {
 	m := digestHexRegexp().FindStringSubmatch(strings.ToLower(typed.Word(s)))
-	if m == nil || m[1] == "" && len(m[2]) < 64 { // which may be a name
+	if m == nil || m[1] == "" && len(m[2]) < 64 { // a short hex string could be a name
 		return "", false
 	}
 	return cmp.Or(m[1], "sha256") + ":" + m[2], true
 }
 
-// ShortDigest takes off a name the first digits of a digest, as docker images shows them:
-// "sha256:9a6baf4a709f". Whoever knows which images there are finds the rest.
+// ShortDigest splits an abbreviated digest off a reference, as in "app@sha256:9a6baf4a709f". The caller must resolve
+// the prefix. ok is false if s has no abbreviated digest.
 func ShortDigest(s string) (name, begins string, ok bool) {
 	name, dig, pinned := strings.Cut(s, "@")
 	m := digestHexRegexp().FindStringSubmatch(strings.ToLower(dig))
@@ -115,8 +113,7 @@ func ShortDigest(s string) (name, begins string, ok bool) {
 	return name, "sha256:" + m[2], true
 }
 
-// syntaxHint says what is wrong with a name whose grammar is broken, where it is one of the
-// usual things; "" where it is not.
+// syntaxHint explains a common mistake in the invalid reference s, or returns "".
 func syntaxHint(s string) string {
 	name, _, _ := strings.Cut(s, "@")
 	switch {

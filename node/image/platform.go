@@ -14,11 +14,11 @@ const maxPlatform = 3*32 + 2
 
 var platformRegexp = lazyregexp.New(`^[a-z0-9][a-z0-9_.-]{0,31}$`)
 
-// knownArchitectures are the architectures that are known without a system before them, which is Linux then.
+// knownArchitectures may be given without an OS, which then defaults to linux.
 var knownArchitectures = []string{"386", "amd64", "arm", "arm64", "loong64", "mips64le", "ppc64le", "riscv64", "s390x"}
 
-// ParsePlatform parses os/arch[/variant], taking the usual other names of
-// architectures (x86_64, aarch64, armhf…) for what they mean. As with docker, arm64 is linux/arm64.
+// ParsePlatform parses os/arch[/variant], and normalizes architecture aliases such as x86_64, aarch64 and armhf. As in
+// Docker, arm64 means linux/arm64.
 func ParsePlatform(s string) (ocispec.Platform, error) {
 	bad := func() (ocispec.Platform, error) {
 		return ocispec.Platform{}, fmt.Errorf("%w: %q is not os/arch[/variant]", ErrNoPlatform, clip(s))
@@ -84,18 +84,18 @@ func normalize(p ocispec.Platform) ocispec.Platform {
 	return p
 }
 
-// isPlatform reports whether a stranger's platform is one to show and to keep.
+// isPlatform reports whether the untrusted platform p is well-formed, and so safe to display and store.
 func isPlatform(p ocispec.Platform) bool {
 	p = normalize(p)
 	return platformRegexp().MatchString(p.OS) && platformRegexp().MatchString(p.Architecture) &&
 		(p.Variant == "" || platformRegexp().MatchString(p.Variant))
 }
 
-// exactScore is the score of a platform that is just the one wanted.
+// exactScore is the matchScore of an exact match.
 const exactScore = 100
 
-// matchScore tells how well an image for one platform serves who wants another: 0
-// not at all, more is better. A machine runs the lower variants of its own.
+// matchScore rates how well an image for have runs on want: 0 is incompatible, and higher is better. A machine can run
+// lower variants of its architecture.
 func matchScore(have, want ocispec.Platform) int {
 	have, want = normalize(have), normalize(want)
 	if have.OS != want.OS || have.Architecture != want.Architecture {
@@ -114,7 +114,7 @@ func matchScore(have, want ocispec.Platform) int {
 	return h
 }
 
-// variantLevel orders the variants of an architecture; 0 is a variant unknown to it.
+// variantLevel returns the number of p's variant (7 for v7), or 0 if it is unrecognized.
 func variantLevel(p ocispec.Platform) int {
 	v := p.Variant
 	if v == "" {
@@ -126,8 +126,7 @@ func variantLevel(p ocispec.Platform) int {
 	return 0
 }
 
-// isAttestation recognises BuildKit's provenance and SBOM manifests, which sit
-// in an index beside the images they speak of.
+// isAttestation reports whether d is a BuildKit provenance or SBOM manifest, which an index lists next to its images.
 func isAttestation(d Descriptor) bool {
 	if d.Annotations["vnd.docker.reference.type"] == "attestation-manifest" {
 		return true

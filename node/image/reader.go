@@ -77,7 +77,7 @@ func (r *reader) open(ctx context.Context, d Descriptor) (*Document, error) {
 	return doc, nil
 }
 
-// config reads an image's config; it is zero for that of an artifact.
+// config reads an image's config. It returns the zero value for an artifact.
 func (r *reader) config(ctx context.Context, d Descriptor) (config, error) {
 	if !isConfig(d.MediaType) {
 		return config{}, nil

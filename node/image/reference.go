@@ -17,7 +17,7 @@ const (
 	maxReference = maxName + 1 + 128 + 1 + 135 // with tag and sha512 digest
 )
 
-// One grammar each, anchored; RE2 runs in linear time whatever comes.
+// Patterns for the parts of a reference. RE2 matches any input in linear time.
 var (
 	authorRegexp = lazyregexp.New(`^[a-z0-9][a-z0-9._-]{0,63}$`)
 	repoRegexp   = lazyregexp.New(`^[a-z0-9]+((\.|_|__|-+)[a-z0-9]+)*(/[a-z0-9]+((\.|_|__|-+)[a-z0-9]+)*)*$`)
@@ -26,10 +26,10 @@ var (
 
 // Ref is a parsed reference. Tag is empty only when Digest is set.
 type Ref struct {
-	Author string // me, a petname, or an author id
+	Author string // me, an alias, or an author id
 	Repo   string // may contain slashes
 	Tag    string
-	Digest digest.Digest // sha256 or sha512; what the reference must turn out to be
+	Digest digest.Digest // sha256 or sha512; if set, the image must have this digest
 }
 
 // ParseRef parses author/repo[:tag][@digest] and fills in [DefaultTag]. Its

@@ -8,8 +8,8 @@ import (
 	"github.com/dockchains/dockchain/internal/lazyregexp"
 )
 
-// ReferrersTag names the index of what refers to a digest, for clients of registries
-// that do not answer /referrers/: "sha256-<hex>", with at most 64 letters of the digest
+// ReferrersTag returns the tag of the index that lists d's referrers in registries without the referrers API:
+// "sha256-<hex>", with at most 64 hex digits
 // (https://github.com/opencontainers/distribution-spec/blob/v1.1.0/spec.md#referrers-tag-schema).
 func ReferrersTag(d digest.Digest) string {
 	alg, hex, _ := strings.Cut(d.String(), ":")
@@ -18,6 +18,5 @@ func ReferrersTag(d digest.Digest) string {
 
 var attachmentTagRegexp = lazyregexp.New(`^sha(256|512)-[0-9a-f]{64}(\.(sig|att|sbom))?$`)
 
-// IsBesideTag tells the tags of what refers to an image from those of images: an index of
-// it, and what cosign tags.
+// IsBesideTag reports whether tag is a referrers tag or a cosign tag (.sig, .att, .sbom), rather than an image's tag.
 func IsBesideTag(tag string) bool { return attachmentTagRegexp().MatchString(tag) }

@@ -10,10 +10,9 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 )
 
-// CheckLayers reports whether the images under root can be unpacked, as far as
-// documents tell: there is a layer for each diff id of the config, and a layer
-// that is not compressed has its diff id for a digest. Artifacts and
-// attestations, which nobody unpacks, are let through. Errors wrap [ErrLayers].
+// CheckLayers checks, from manifests and configs alone, that the images under root can be unpacked. Each diff id must
+// have a layer, and an uncompressed layer's digest must equal its diff id. Artifacts and attestations are skipped.
+// Mismatches wrap [ErrLayers].
 func CheckLayers(ctx context.Context, root Descriptor, get Getter) error {
 	c := layerCheck{reader: reader{get: get}, done: map[visit]bool{}}
 	if err := c.check(ctx, root, 1); err != nil {
@@ -59,8 +58,8 @@ func (c *layerCheck) check(ctx context.Context, d Descriptor, depth int) error {
 	return compareLayers(doc.Layers, diffIDs)
 }
 
-// parseDiffIDs gives the digests of the layers without compression. ok is false
-// for the config of an artifact, which has no root file system.
+// parseDiffIDs returns the digests of the uncompressed layers. ok is false for an artifact's config, which has no
+// rootfs.
 func parseDiffIDs(config []byte) (diffIDs []digest.Digest, ok bool, err error) {
 	if err := checkJSON(config); err != nil {
 		return nil, false, err
@@ -96,7 +95,7 @@ func compareLayers(layers []Descriptor, diffIDs []digest.Digest) error {
 			return fmt.Errorf("%w: its layers are in another order than in its configuration, a bug of Docker 25.0.0", ErrLayers)
 		}
 		if strings.HasPrefix(baseMediaType(l.MediaType), "application/vnd.docker.") {
-			continue // Docker unpacks it compressed as well, and containerd looks what it is
+			continue // may be compressed anyway; Docker and containerd detect that
 		}
 		return fmt.Errorf("%w: layer %d is %s, but %s in its configuration", ErrLayers, i+1, l.Digest, clip(string(diffIDs[i])))
 	}

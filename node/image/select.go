@@ -11,11 +11,10 @@ import (
 // maxPlatformsShown bounds how many platforms the error of Select names.
 const maxPlatformsShown = 16
 
-// Select finds the manifest for a platform from a root that is a manifest or
-// a (nested) index. Of several the closest variant is taken, then the first.
-// A zero platform takes the first image, whatever it is for. Manifests whose
-// descriptors already tell that they are for another platform are not read.
-// The error wraps [ErrNoPlatform] and names what there is instead.
+// Select returns the manifest for platform p under root, which is a manifest or a possibly nested index. It prefers
+// the closest variant, then the first match. A zero p selects the first image. Manifests whose descriptors name
+// another platform are not read. If nothing matches, the error wraps [ErrNoPlatform] and lists the available
+// platforms.
 func Select(ctx context.Context, root Descriptor, p ocispec.Platform, get Getter) (Descriptor, error) {
 	s := selection{
 		reader: reader{get: get},
@@ -42,8 +41,7 @@ type selection struct {
 	seen      map[candidate]bool
 }
 
-// candidate is a document as an index offers it; one that is offered again
-// the same way needs no second look.
+// candidate identifies an index entry by digest, media type and platform, so that duplicates can be skipped.
 type candidate struct {
 	visit
 	platform string
@@ -107,8 +105,7 @@ func (s *selection) rank(ctx context.Context, d Descriptor) error {
 	return nil
 }
 
-// platform tells what a manifest is for, from its descriptor or its config.
-// It is zero for an artifact, which runs nowhere.
+// platform returns a manifest's platform, from its descriptor or its config. It is zero for an artifact.
 func (s *selection) platform(ctx context.Context, d Descriptor) (ocispec.Platform, error) {
 	if d.Platform != nil {
 		return *d.Platform, nil

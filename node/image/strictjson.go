@@ -81,8 +81,8 @@ func checkKey(dec *json.Decoder, seen map[string]struct{}) error {
 	return nil
 }
 
-// openObject opens an object and refuses members that differ from a known
-// name only in case: encoding/json takes them for it, others do not.
+// openObject splits a JSON object into its members. It rejects keys that differ from a known name only in case,
+// because encoding/json would match them and other parsers would not.
 func openObject(raw []byte, known ...string) (object, error) {
 	var o object
 	if err := json.Unmarshal(raw, &o); err != nil {
@@ -98,7 +98,7 @@ func openObject(raw []byte, known ...string) (object, error) {
 	return o, nil
 }
 
-// has reports whether the member is there, if only as null.
+// has reports whether the member is present, even if it is null.
 func (o object) has(name string) bool {
 	_, ok := o[name]
 	return ok
@@ -116,7 +116,7 @@ func (o object) get(name string, v any) error {
 	return nil
 }
 
-// clip bounds what an error quotes of a stranger's text.
+// clip truncates untrusted text for use in an error message.
 func clip(s string) string {
 	if len(s) > 64 {
 		return strings.ToValidUTF8(s[:64], "") + "…"

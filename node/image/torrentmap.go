@@ -61,7 +61,7 @@ func NewTorrentMap(img *Image, infohash string, blobs map[digest.Digest]string) 
 	return m, nil
 }
 
-// Encode returns the map's one encoding.
+// Encode returns the map's canonical encoding.
 func (m TorrentMap) Encode() []byte {
 	b, err := json.Marshal(m)
 	if err != nil {
@@ -116,7 +116,7 @@ func (m TorrentMap) check() error {
 	return nil
 }
 
-// checkBlobs checks each blob, and that none is there twice, and adds them up.
+// checkBlobs validates blobs, rejects duplicates, and returns their total size.
 func checkBlobs(blobs []TorrentBlob) (total int64, err error) {
 	seen := make(map[digest.Digest]struct{}, len(blobs))
 	for _, b := range blobs {

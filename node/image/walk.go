@@ -21,20 +21,20 @@ const (
 	RoleLayer    Role = "layer"
 )
 
-// Blob is one distinct blob of an image, as it was first described; without
-// urls, which are never followed, and without embedded data.
+// Blob is one distinct blob of an image. It has the first descriptor found, without URLs (which are never followed)
+// and embedded data.
 type Blob struct {
 	Descriptor
 	Role Role
 }
 
-// Image is an image and everything in it.
+// Image lists an image's blobs, platforms and metadata, as found by [Walk].
 type Image struct {
 	Root        Descriptor         // media type (without parameters), digest and size only
 	Blobs       []Blob             // distinct, in walk order, the root first
 	Platforms   []ocispec.Platform // distinct, in walk order; without attestations
 	Labels      map[string]string  // of the first image's config
-	Annotations map[string]string  // of the first image's manifest and, before it, of the root
+	Annotations map[string]string  // of the first image's manifest, overridden by the root's
 	Created     *time.Time         // of the first image's config
 	Foreign     []Descriptor       // distinct layers that are not in Blobs, since they may not be distributed
 }
@@ -59,10 +59,9 @@ func (img *Image) Layers() int {
 	return n
 }
 
-// Walk reads an image from its root, in walk order and within the limits of
-// this package, verifying size and digest of each document. The "first image"
-// whose labels count is the first in walk order that is no attestation, so
-// that the result is a function of the image alone, not of the machine.
+// Walk reads an image from its root, within this package's limits, verifying each document's size and digest. Labels
+// come from the "first image": the first manifest in walk order that is not an attestation. The result therefore does
+// not depend on the machine.
 func Walk(ctx context.Context, root Descriptor, get Getter) (*Image, error) {
 	root = Descriptor{MediaType: baseMediaType(root.MediaType), Digest: root.Digest, Size: root.Size}
 	w := &walker{
@@ -79,8 +78,7 @@ func Walk(ctx context.Context, root Descriptor, get Getter) (*Image, error) {
 	return &w.img, nil
 }
 
-// visit is a document under the media type by which it was reached: the same
-// bytes named in two ways are read in both.
+// visit identifies a visited document. The same digest under another media type is parsed again.
 type visit struct {
 	digest    digest.Digest
 	mediaType string
@@ -97,13 +95,12 @@ type walker struct {
 	described bool
 }
 
-// walk adds the document d and what is under it. An attestation, and what is
-// under one, is part of the image but tells nothing about it.
+// walk adds the document d and its descendants. Attestations contribute blobs, but no platforms or labels.
 func (w *walker) walk(ctx context.Context, d Descriptor, depth int, attestation bool) error {
 	v := visit{d.Digest, d.MediaType}
 	if w.done[v] {
 		if IsManifest(d.MediaType) && !attestation && d.Platform != nil {
-			w.addPlatform(*d.Platform) // one manifest may serve several
+			w.addPlatform(*d.Platform) // one manifest may serve several platforms
 		}
 		return w.add(d, "") // only compares the size
 	}
@@ -155,8 +152,8 @@ func (w *walker) walkManifest(ctx context.Context, d Descriptor, doc *Document, 
 	return w.describe(ctx, d, doc)
 }
 
-// describe notes the platform of a manifest and, of the first one, the labels,
-// annotations and creation time.
+// describe records a manifest's platform. For the first manifest, it also records labels, annotations and creation
+// time.
 func (w *walker) describe(ctx context.Context, d Descriptor, doc *Document) error {
 	if w.described && d.Platform != nil {
 		w.addPlatform(*d.Platform)
@@ -186,7 +183,7 @@ func (w *walker) addPlatform(p ocispec.Platform) {
 	}
 }
 
-// inherit takes the annotations that the root does not give itself.
+// inherit adds the annotations that the root does not set.
 func (w *walker) inherit(annotations map[string]string) {
 	for k, v := range annotations {
 		if _, ok := w.img.Annotations[k]; ok {

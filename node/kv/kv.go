@@ -1,5 +1,4 @@
-// Package kv is what the services that keep records of their own know of the
-// database: an ordered map of their own, with transactions.
+// Package kv defines the transactional, ordered key-value interface through which services store their own records.
 //
 //	err := bucket.Update(func(tx kv.Txn) error {
 //		b, err := tx.Get("tag/me/app/1.0")
@@ -7,7 +6,7 @@
 //		return tx.Set("tag/me/app/1.0", b)
 //	})
 //
-// Package node/store keeps buckets in Badger, [Mem] in memory for tests.
+// Package node/store implements it on Badger, and [Mem] in memory for tests.
 package kv
 
 import (
@@ -18,25 +17,23 @@ import (
 // ErrNotFound says that a key has no value.
 var ErrNotFound = errors.New("no such key")
 
-// Txn is one transaction. It must not be used after the function that it was
-// given to has returned. Values that it returns are the caller's.
+// Txn is a transaction. It is valid only until the View or Update callback returns. The caller owns the returned
+// values.
 type Txn interface {
 	// Get returns the value of a key, or ErrNotFound.
 	Get(key string) ([]byte, error)
-	// Set and Delete are for Update alone. A transaction holds about 2 MB.
+	// Set and Delete are allowed only in Update. A transaction holds about 2 MB.
 	Set(key string, value []byte) error
 	Delete(key string) error
-	// Each goes through the keys that begin with prefix in ascending order of
-	// bytes, from the first that is not less than prefix+from. The keys it gives
-	// lack the prefix. It sees what the transaction wrote before it began; do not
-	// write while it runs. What it cannot read it skips, and Err tells.
+	// Each iterates in byte order over the keys with the given prefix, starting at prefix+from. It yields keys without
+	// the prefix. It sees the transaction's earlier writes; do not write while iterating. Unreadable values are
+	// skipped and reported by Err.
 	Each(prefix, from string) iter.Seq2[string, []byte]
-	// Err is the first error of an Each.
+	// Err returns any read error that Each encountered.
 	Err() error
 }
 
-// Keys goes through the keys as Each does, without reading their values where tx can do
-// without.
+// Keys is like tx.Each but yields only keys. It avoids reading the values if tx supports that.
 func Keys(tx Txn, prefix, from string) iter.Seq[string] {
 	if k, ok := tx.(interface {
 		Keys(prefix, from string) iter.Seq[string]
@@ -54,15 +51,15 @@ func Keys(tx Txn, prefix, from string) iter.Seq[string] {
 
 // Bucket is a map with transactions, one writer at a time.
 type Bucket interface {
-	// View reads one state of the map.
+	// View runs fn on a read-only snapshot.
 	View(fn func(Txn) error) error
-	// Update writes everything that fn wrote, durably, or nothing if it returns
-	// an error, and that error.
+	// Update runs fn and commits its writes atomically and durably. If fn fails, it writes nothing and returns fn's
+	// error.
 	Update(fn func(Txn) error) error
 }
 
-// MakeRoom is Update for what makes room, or says how much may be used: where a bucket
-// keeps some back for that, it works on a full disk too.
+// MakeRoom is like b.Update, for writes that free space or change quotas. If the bucket has reserved space, it works
+// on a full disk too.
 func MakeRoom(b Bucket, fn func(Txn) error) error {
 	if spare, ok := b.(interface {
 		MakeRoom(fn func(Txn) error) error

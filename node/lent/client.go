@@ -16,24 +16,24 @@ import (
 	"github.com/dockchains/dockchain/node/transport"
 )
 
-// errGone: the command ended, or was ended, before the node was done with its files.
+// errGone means that the command exited while the node still needed its files.
 var errGone = errors.New("the command that has the files has ended")
 
-// Disk is the files of a command, as the node sees them. Each use has a connection of its
-// own.
+// Disk is the node's side of the protocol: a transport.Disk whose files the command opens. Each call uses a new
+// connection.
 type Disk struct {
-	// Dial gives a connection on which the command serves, a *net.UnixConn.
+	// Dial connects to the command. It must return a *net.UnixConn.
 	Dial func(context.Context) (net.Conn, error)
 }
 
 var _ transport.Disk = Disk{}
 
-// clientConn is a connection, for one question at a time.
+// clientConn is the node's connection to the command. It carries one request at a time.
 type clientConn struct {
 	mu    sync.Mutex
 	conn  *net.UnixConn
 	stop  func() bool
-	cause func() error // why the node itself ended it; nil: it did not
+	cause func() error // returns the context's cancellation cause, if any
 }
 
 func (d Disk) open(ctx context.Context) (*clientConn, error) {
@@ -52,11 +52,11 @@ func (d Disk) open(ctx context.Context) (*clientConn, error) {
 
 func (a *clientConn) Close() error {
 	a.stop()
-	_ = a.conn.Close() // the command sees it, and nothing of it is kept here
+	_ = a.conn.Close() // nothing is buffered, so the error does not matter
 	return nil
 }
 
-// roundTrip gives the answer, and the file that came with it, if one did.
+// roundTrip sends q, and returns the response and the passed file, if any.
 func (a *clientConn) roundTrip(q request) (response, *os.File, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -82,7 +82,7 @@ func (a *clientConn) roundTrip(q request) (response, *os.File, error) {
 	return got, f, err
 }
 
-// connError is the error of a connection that is of no more use.
+// connError returns the cancellation cause if the node closed the connection, and otherwise wraps err in errGone.
 func (a *clientConn) connError(err error) error {
 	if over := a.cause(); over != nil {
 		return over
@@ -111,7 +111,7 @@ func (a *clientConn) read(name string) (line []byte, f *os.File, err error) {
 	return line, f, nil
 }
 
-// file is ask where a file must come.
+// file is roundTrip for a request that must return a file.
 func (a *clientConn) file(q request) (*os.File, error) {
 	_, f, err := a.roundTrip(q)
 	if err == nil && f == nil {
@@ -138,7 +138,7 @@ func (a *clientConn) write(name string, write func(io.Writer) error) error {
 	return err
 }
 
-// Split makes it a transport.Disk.
+// Split implements transport.Disk.
 func (d Disk) Split(ctx context.Context, s string) (path, name string) {
 	a, err := d.open(ctx)
 	if err != nil {
@@ -152,7 +152,7 @@ func (d Disk) Split(ctx context.Context, s string) (path, name string) {
 	return got.Path, got.Name
 }
 
-// Stat makes it a transport.Disk.
+// Stat implements transport.Disk.
 func (d Disk) Stat(ctx context.Context, path string) (fs.FileInfo, error) {
 	a, err := d.open(ctx)
 	if err != nil {
@@ -162,7 +162,7 @@ func (d Disk) Stat(ctx context.Context, path string) (fs.FileInfo, error) {
 	return a.stat(path)
 }
 
-// Open makes it a transport.Disk.
+// Open implements transport.Disk.
 func (d Disk) Open(ctx context.Context, path string) (*os.File, error) {
 	a, err := d.open(ctx)
 	if err != nil {
@@ -172,7 +172,7 @@ func (d Disk) Open(ctx context.Context, path string) (*os.File, error) {
 	return a.file(request{Do: "open", Path: path})
 }
 
-// Write makes it a transport.Disk.
+// Write implements transport.Disk.
 func (d Disk) Write(ctx context.Context, path string, write func(io.Writer) error) error {
 	a, err := d.open(ctx)
 	if err != nil {
@@ -182,7 +182,7 @@ func (d Disk) Write(ctx context.Context, path string, write func(io.Writer) erro
 	return a.write(path, write)
 }
 
-// OpenDir makes it a transport.Disk.
+// OpenDir implements transport.Disk.
 func (d Disk) OpenDir(ctx context.Context, path string, write bool) (transport.Dir, error) {
 	a, err := d.open(ctx)
 	if err != nil {
@@ -194,7 +194,7 @@ func (d Disk) OpenDir(ctx context.Context, path string, write bool) (transport.D
 	return dir{a}, nil
 }
 
-// dir is a transport.Dir.
+// dir implements transport.Dir over a connection to the command.
 type dir struct{ *clientConn }
 
 func (d dir) Stat(name string) (fs.FileInfo, error) { return d.stat(name) }
@@ -206,7 +206,7 @@ func (d dir) Names() ([]string, error) {
 	return got.Names, err
 }
 
-// Lock waits as long as the connection is open, which is as long as its context goes on.
+// Lock locks the directory. The wait is limited by the context passed to OpenDir, not by this one.
 func (d dir) Lock(context.Context) error {
 	_, _, err := d.roundTrip(request{Do: "lock"})
 	return err

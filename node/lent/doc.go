@@ -1,14 +1,12 @@
-// Package lent lets a node use files that only the command may open which asks it for
-// something: the node may be another user's, see no home directories, or live in a container.
+// Package lent passes open file descriptors from a CLI command to the node over a unix socket. The node may be unable
+// to open the user's files itself: it may run as another user, without home directories, or in a container.
 //
-// The command opens them, and hands over open descriptors (SCM_RIGHTS, see unix(7)) on the
-// node's unix socket. So the node reads and writes at the speed of the disk, the files belong
-// to the user who gave the command, and the node learns of nothing but the one file or
-// directory that the user named. No descriptor of a directory is handed over: it would lead
-// on to others.
+// The command opens each file and sends its descriptor (SCM_RIGHTS; see unix(7)). The node reads and writes at disk
+// speed, new files belong to the user, and the node can access only the file or directory that the user named.
+// Directory descriptors are never passed, because they would give access to other directories.
 //
-// The node asks and the command answers, a line of JSON each. A connection is about one file,
-// or after "dir" about one directory, and names are those below it then:
+// The node sends requests and the command responds, with one line of JSON each. A connection concerns one file or,
+// after "dir", one directory, to which later paths are relative:
 //
 //	{"do":"split","path":"/home/alice/app.tar:app:1.0"}
 //	{"path":"/home/alice/app.tar","name":"app:1.0"}
@@ -22,8 +20,8 @@
 //	{}
 //	{"do":"write","path":"index.json"}
 //	{}                                          and the descriptor
-//	{"do":"end"}                                all is written: it gets its name
+//	{"do":"end"}                                renames the finished file into place
 //	{}
 //
-// What is not ended so is removed, also when the node is gone.
+// A written file is removed unless "end" commits it, even if the node dies.
 package lent

@@ -7,7 +7,7 @@ import (
 	"os"
 )
 
-// Works tells whether this system can hand over files.
+// Works reports whether this platform can pass file descriptors.
 const Works = false
 
 func rightsTo(*os.File) ([]byte, error) { return nil, errors.ErrUnsupported }

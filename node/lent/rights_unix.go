@@ -7,12 +7,12 @@ import (
 	"syscall"
 )
 
-// Works tells whether this system can hand over files.
+// Works reports whether this platform can pass file descriptors.
 const Works = true
 
-// rightsTo is a file as it is sent.
+// rightsTo returns an SCM_RIGHTS control message for f.
 func rightsTo(f *os.File) (b []byte, err error) {
-	c, err := f.SyscallConn() // Fd would make it wait for the disk in another way
+	c, err := f.SyscallConn() // Fd would switch the file to blocking mode
 	if err != nil {
 		return nil, err
 	}
@@ -20,7 +20,7 @@ func rightsTo(f *os.File) (b []byte, err error) {
 	return b, err
 }
 
-// received is a file that was sent; nil: there is none. Of several it takes one.
+// received returns the first file in the SCM_RIGHTS messages in b, or nil. It closes any others.
 func received(b []byte, name string) *os.File {
 	all, err := syscall.ParseSocketControlMessage(b)
 	if err != nil {
@@ -43,8 +43,7 @@ func received(b []byte, name string) *os.File {
 	return f
 }
 
-// inherited is a file that this process got from whoever started it, by the number that a
-// path names.
+// inherited returns a duplicate of fd, a descriptor inherited from the parent process.
 func inherited(fd int, name string) (*os.File, error) {
 	syscall.ForkLock.RLock()
 	defer syscall.ForkLock.RUnlock()

@@ -16,27 +16,26 @@ import (
 	"github.com/dockchains/dockchain/node/transport"
 )
 
-// Place is the one file or directory that a user named, and that the node may use.
+// Place is a file or directory that the user named, and that the node may access.
 type Place struct {
 	Path  string // absolute
-	Name  string // of the image in it; may be empty
-	Write bool   // it is to be written, and else read
+	Name  string // name of an image inside Path; may be empty
+	Write bool   // the node may write to Path
 }
 
-// Conn is a command's end of a connection, a *net.UnixConn in the end.
+// Conn is the command's end of a connection to the node, backed by a *net.UnixConn.
 type Conn interface {
 	io.ReadWriteCloser
 	WriteMsgUnix(b, beside []byte, to *net.UnixAddr) (n, m int, err error)
 }
 
-// Serve answers the node until it, or ctx, has ended. Then nothing is left of files that
-// were not written whole.
+// Serve handles the node's requests for p until the connection closes or ctx is done. Incomplete files are removed.
 func (p Place) Serve(ctx context.Context, c Conn) { Places{p}.Serve(ctx, c) }
 
-// Places are several that one command names, at least one.
+// Places is a non-empty list of the files and directories that one command names.
 type Places []Place
 
-// Serve is [Place.Serve] for whichever of them the node asks about.
+// Serve is like [Place.Serve], but gives access to any of the places.
 func (all Places) Serve(ctx context.Context, c Conn) {
 	defer c.Close()
 	defer context.AfterFunc(ctx, func() { _ = c.Close() })()
@@ -69,7 +68,7 @@ type serverConn struct {
 	Place
 	conn  Conn
 	lines *bufio.Scanner
-	dir   transport.Dir // that names are below; nil: there is none yet
+	dir   transport.Dir // directory opened by a "dir" request, or nil
 }
 
 func (s *serverConn) next() (q request, err error) {
@@ -79,7 +78,7 @@ func (s *serverConn) next() (q request, err error) {
 	return q, json.Unmarshal(s.lines.Bytes(), &q)
 }
 
-// send sends an answer, and a file beside it unless that is nil.
+// send writes a response, and passes f with it unless f is nil.
 func (s *serverConn) send(a response, f *os.File) error {
 	b, err := json.Marshal(a)
 	if err != nil {
@@ -97,7 +96,7 @@ func (s *serverConn) send(a response, f *os.File) error {
 	return err
 }
 
-// handle gives an error where the connection is of no more use.
+// handle serves one request. It returns an error only if the connection must be closed.
 func (s *serverConn) handle(ctx context.Context, q request) error {
 	switch {
 	case q.Do == "split":
@@ -144,7 +143,7 @@ func (s *serverConn) handle(ctx context.Context, q request) error {
 	return errors.New("no question that is known")
 }
 
-// split takes the path apart from the name behind it, as this side did before.
+// split splits "PATH[:NAME]", reusing the Place's own path and name if they match.
 func (s *serverConn) split(text string) (path, name string) {
 	if rest, ok := strings.CutPrefix(text, s.Path); ok && strings.TrimPrefix(rest, ":") == s.Name {
 		return s.Path, s.Name
@@ -152,7 +151,7 @@ func (s *serverConn) split(text string) (path, name string) {
 	return transport.SplitPath(text)
 }
 
-// allows tells whether a question is about the place, or about the layout that it is a file of.
+// allows reports whether q is for s.Path, or reads the layout directory whose index.json or oci-layout file is s.Path.
 func (s *serverConn) allows(q request) bool {
 	dir, ok := transport.LayoutOf(s.Path)
 	return q.Path == s.Path || ok && q.Do == "dir" && !s.Write && q.Path == dir
@@ -189,7 +188,7 @@ func (s *serverConn) open(ctx context.Context, path string) (f *os.File, err err
 	return f, nil
 }
 
-// openBlocking opens what may wait for its other end, as a pipe does.
+// openBlocking calls open, which may block on a named pipe, and gives up when ctx is done.
 func openBlocking(ctx context.Context, open func() (*os.File, error)) (*os.File, error) {
 	type opened struct {
 		*os.File
@@ -204,11 +203,11 @@ func openBlocking(ctx context.Context, open func() (*os.File, error)) (*os.File,
 	case o := <-came:
 		return o.File, o.err
 	case <-ctx.Done():
-		return nil, ctx.Err() // the process ends, and the file with it
+		return nil, ctx.Err() // the file may leak, but the process is exiting
 	}
 }
 
-// errWriteAborted: the node could not write a file whole.
+// errWriteAborted means that the node did not finish writing a file.
 var errWriteAborted = errors.New("the node gave it up")
 
 func (s *serverConn) write(ctx context.Context, path string) error {
@@ -233,7 +232,7 @@ func (s *serverConn) write(ctx context.Context, path string) error {
 	return transport.OwnDisk{}.Write(ctx, path, hand)
 }
 
-// passWritable lets the node write a file, until it says that it did.
+// passWritable passes f to the node, and waits for its "end" request.
 func (s *serverConn) passWritable(f *os.File) error {
 	if err := s.send(response{}, f); err != nil {
 		return err

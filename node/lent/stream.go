@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// IsStream tells whether a path is that of a file which this process got when it was
-// started, as from a pipe or from <(…) of a shell, and its number.
+// IsStream reports whether path names an inherited file descriptor, such as /dev/stdin or a shell's <(…), and returns
+// its number.
 func IsStream(path string) (fd int, ok bool) {
 	switch path {
 	case "/dev/stdin":
@@ -27,9 +27,9 @@ func IsStream(path string) (fd int, ok bool) {
 	return 0, false
 }
 
-// readable is such a file for the node. What is none on a disk goes through a pipe of our
-// own: whoever reads the other one would have to wait for it in a way that nothing ends, and
-// it is there for others too, who want it as it is.
+// readable returns a file from which the node can read the inherited descriptor fd. Anything but a regular file is
+// copied through a new pipe: a blocking read of the original could not be interrupted, and its mode must not change
+// because other processes share it.
 func readable(fd int, name string) (*os.File, error) {
 	f, err := inherited(fd, name)
 	if err != nil || isRegular(f) {
@@ -40,14 +40,14 @@ func readable(fd int, name string) (*os.File, error) {
 		return nil, err
 	}
 	go func() {
-		_, _ = io.Copy(w, f) // the end that the node sees says enough
+		_, _ = io.Copy(w, f) // on error, the node sees truncated input
 		_ = w.Close()
 		_ = f.Close()
 	}()
 	return r, nil
 }
 
-// writable is the same for what the node writes. ended waits until all of it came out.
+// writable is like readable, for a descriptor that the node writes to. ended waits until all output has been copied.
 func writable(fd int, name string) (_ *os.File, ended func() error, err error) {
 	f, err := inherited(fd, name)
 	if err != nil || isRegular(f) {

@@ -8,15 +8,15 @@ import (
 	"time"
 )
 
-// request is what the node asks.
+// request is a message from the node to the command.
 type request struct {
 	Do     string `json:"do"`
 	Path   string `json:"path,omitempty"`
 	Write  bool   `json:"write,omitempty"`
-	Failed bool   `json:"failed,omitempty"` // of "end": the file is to go
+	Failed bool   `json:"failed,omitempty"` // with "end": discard the file
 }
 
-// response is what the command answers.
+// response is the command's reply to a request.
 type response struct {
 	Path  string      `json:"path,omitempty"`
 	Name  string      `json:"name,omitempty"`
@@ -26,10 +26,10 @@ type response struct {
 	Error *wireError  `json:"error,omitempty"`
 }
 
-// maxLine bounds both, in bytes.
+// maxLine is the maximum size of a request or response, in bytes.
 const maxLine = 1 << 20
 
-// wireError is an error, with the number that both sides know it by: they are on one machine.
+// wireError is a serialized error. It can carry a raw errno, since both sides run on the same machine.
 type wireError struct {
 	Op    string        `json:"op,omitempty"`
 	Path  string        `json:"path,omitempty"`
@@ -68,7 +68,7 @@ func (f *wireError) err() error {
 	return err
 }
 
-// fileInfo is what stat tells.
+// fileInfo implements fs.FileInfo for a "stat" response.
 type fileInfo struct {
 	name string
 	response

@@ -11,20 +11,19 @@ import (
 	"github.com/yuin/goldmark/util"
 )
 
-// The parser of goldmark takes time and memory in the square of a document's length where
-// somebody means it to: for blocks in blocks, for tables with many columns and short rows,
-// for marks that are opened and never closed. What does so is wrapped here, and takes the rest
-// of a document as text when it has done enough.
+// Crafted input can make goldmark use quadratic time and memory: nested blocks, tables with many columns and short
+// rows, or unclosed inline delimiters. The affected parsers are wrapped, and treat the rest as plain text once these
+// limits are reached.
 
 const (
-	maxBlocks = 10 // quotes and lists in each other
+	maxBlocks = 10 // nesting depth of quotes and lists
 	maxCells  = MaxNodes / 2
-	maxMarks  = 6000 // that may begin or end something within a paragraph
-	// maxScanned bounds the bytes that lie before those who look for an end or an address.
+	maxMarks  = 6000 // inline delimiters per document
+	// maxScanned limits the total bytes that inline parsers may scan for closing delimiters and URLs.
 	maxScanned = 64 << 20
 )
 
-// sourceOf is the text that is read: no more than MaxSource, in UTF-8 and without zeros.
+// sourceOf truncates document to MaxSource bytes, and removes invalid UTF-8 and NUL bytes.
 func sourceOf(document string) []byte {
 	s := strings.ToValidUTF8(document[:min(len(document), MaxSource)], "")
 	return []byte(strings.ReplaceAll(s, "\x00", ""))
@@ -52,7 +51,7 @@ func blockParsers() []util.PrioritizedValue {
 	return all
 }
 
-// depthLimitedParser opens no block too deep in others.
+// depthLimitedParser refuses to open blocks nested deeper than maxBlocks.
 type depthLimitedParser struct{ parser.BlockParser }
 
 func (s depthLimitedParser) Open(parent ast.Node, r text.Reader, pc parser.Context) (ast.Node, parser.State) {
@@ -68,7 +67,7 @@ func (s depthLimitedParser) Open(parent ast.Node, r text.Reader, pc parser.Conte
 	return s.BlockParser.Open(parent, r, pc)
 }
 
-// addUsage counts in one document what a bound is for.
+// addUsage adds more to the per-document counter with the key on, and returns the new total.
 func addUsage(pc parser.Context, on parser.ContextKey, more int) int {
 	n, _ := pc.Get(on).(int)
 	n += more
@@ -78,7 +77,8 @@ func addUsage(pc parser.Context, on parser.ContextKey, more int) int {
 
 var cellsKey, marksKey, scannedKey = parser.NewContextKey(), parser.NewContextKey(), parser.NewContextKey()
 
-// tableTransformer makes tables of at most maxCells. Each row is filled up to the columns of the head.
+// tableTransformer limits a document's tables to maxCells cells. It counts every row at full width, because goldmark
+// pads short rows.
 type tableTransformer struct{ parser.ParagraphTransformer }
 
 func (t tableTransformer) Transform(p *ast.Paragraph, r text.Reader, pc parser.Context) {
@@ -92,7 +92,7 @@ func (t tableTransformer) Transform(p *ast.Paragraph, r text.Reader, pc parser.C
 	}
 }
 
-const linkifyPriority = 999 // the priority of those who look for them, after each space
+const linkifyPriority = 999 // identifies the parser for bare URLs, which runs after every space
 
 func inlineParsers() []util.PrioritizedValue {
 	all := append(parser.DefaultInlineParsers(), util.Prioritized(extension.NewLinkifyParser(), linkifyPriority))
@@ -107,10 +107,10 @@ func inlineParsers() []util.PrioritizedValue {
 	return all
 }
 
-// boundedParser sees a mark as text when there were too many, or too much text was after them.
+// boundedParser treats inline delimiters as plain text once maxMarks or maxScanned is exceeded.
 type boundedParser struct {
 	parser.InlineParser
-	counts bool // its marks are counted
+	counts bool // calls count toward maxMarks
 }
 
 func (b boundedParser) Parse(parent ast.Node, block text.Reader, pc parser.Context) ast.Node {

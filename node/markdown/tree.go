@@ -13,17 +13,16 @@ import (
 	render "github.com/yuin/goldmark/renderer/html"
 )
 
-// Schemes are those that links may have. What else leads somewhere, by a relative path or
-// another scheme, is its text.
+// Schemes are the allowed URL schemes. Relative links and links with other schemes become plain text.
 var Schemes = []string{"http", "https", "mailto", "magnet"}
 
-// treeBuilder is made until its bounds are reached.
+// treeBuilder converts goldmark's AST to Nodes, within MaxNodes and MaxText.
 type treeBuilder struct {
 	source      []byte
-	nodes, text int // left
+	nodes, text int // remaining budget of nodes and text bytes
 }
 
-// reserve takes a node with its text and link, if there is room for it.
+// reserve deducts n from the budget, and reports whether it fit.
 func (t *treeBuilder) reserve(n Node) bool {
 	if t.nodes < 1 || t.text < len(n.Text)+len(n.Link) {
 		return false
@@ -33,7 +32,7 @@ func (t *treeBuilder) reserve(n Node) bool {
 	return true
 }
 
-// blocks are the children of a document, quote or item.
+// blocks converts the children of a container, such as a document, quote or list item.
 func (t *treeBuilder) blocks(of ast.Node, depth int) (all []Node) {
 	for c := of.FirstChild(); c != nil && t.nodes > 0; c = c.NextSibling() {
 		n, ok := t.block(c, depth)
@@ -79,7 +78,7 @@ func (t *treeBuilder) block(b ast.Node, depth int) (n Node, ok bool) {
 	return n, len(n.Children) > 0 || n.Kind == Cell || n.Kind == Item
 }
 
-// inline are the children of a paragraph, or of a node in one.
+// inline converts the children of a paragraph or of an inline node.
 func (t *treeBuilder) inline(of ast.Node, depth int) []Node {
 	var l inlineBuffer
 	t.addChildren(&l, of, depth)
@@ -87,10 +86,10 @@ func (t *treeBuilder) inline(of ast.Node, depth int) []Node {
 	return l.nodes
 }
 
-// inlineBuffer is the inside of a block or of a part of it. Texts beside each other are one.
+// inlineBuffer collects inline nodes, merging adjacent text.
 type inlineBuffer struct {
 	nodes []Node
-	text  strings.Builder // of the last node
+	text  strings.Builder // pending text, not yet in nodes
 }
 
 func (l *inlineBuffer) end() {
@@ -121,7 +120,7 @@ func (t *treeBuilder) addChildren(l *inlineBuffer, of ast.Node, depth int) {
 	}
 }
 
-// addInline adds what a node is in the tree: itself, what is in it, or nothing.
+// addInline converts an inline AST node and appends it to l. Unsupported nodes are replaced by their children.
 func (t *treeBuilder) addInline(l *inlineBuffer, in ast.Node, depth int) {
 	n := Node{}
 	switch in := in.(type) {
@@ -148,7 +147,7 @@ func (t *treeBuilder) addInline(l *inlineBuffer, in ast.Node, depth int) {
 		}
 	}
 	if n.Kind == "" || n.Kind == Link && n.Link == "" || depth >= MaxDepth || !t.reserve(n) {
-		t.addChildren(l, in, depth) // of a picture the text in its place
+		t.addChildren(l, in, depth) // for an image, this is its alt text
 		return
 	}
 	if n.Children = t.inline(in, depth+1); len(n.Children) > 0 {
@@ -157,7 +156,7 @@ func (t *treeBuilder) addInline(l *inlineBuffer, in ast.Node, depth int) {
 	}
 }
 
-// addAutoLink adds a link that stands for itself.
+// addAutoLink appends a link whose label is its own URL or email address.
 func (t *treeBuilder) addAutoLink(l *inlineBuffer, in *ast.AutoLink, depth int) {
 	label, to := string(in.Label(t.source)), string(in.URL(t.source))
 	if in.AutoLinkType == ast.AutoLinkEmail && !strings.HasPrefix(strings.ToLower(to), "mailto:") {
@@ -172,7 +171,7 @@ func (t *treeBuilder) addAutoLink(l *inlineBuffer, in *ast.AutoLink, depth int) 
 	t.reserve(n.Children[0])
 }
 
-// addText adds a text up to a line's end.
+// addText appends a text node and its trailing line break, if any.
 func (t *treeBuilder) addText(l *inlineBuffer, in *ast.Text) {
 	s := string(in.Value(t.source))
 	if !in.IsRaw() {
@@ -187,8 +186,8 @@ func (t *treeBuilder) addText(l *inlineBuffer, in *ast.Text) {
 	}
 }
 
-// unescaped is what a text means that has \* and &copy;. The writer of HTML knows, and
-// escapes in HTML's way what it writes, which is taken back.
+// unescaped resolves backslash escapes and entities, such as \* and &copy;. It uses goldmark's HTML writer, then
+// undoes the writer's HTML escaping.
 func unescaped(s string) string {
 	if !strings.ContainsAny(s, `\&`) {
 		return s
@@ -196,11 +195,11 @@ func unescaped(s string) string {
 	var b bytes.Buffer
 	w := bufio.NewWriterSize(&b, len(s)+16)
 	render.DefaultWriter.Write(w, []byte(s))
-	_ = w.Flush() // into memory
+	_ = w.Flush() // writes to memory cannot fail
 	return html.UnescapeString(b.String())
 }
 
-// code is that of a span, where line ends are spaces.
+// code returns the text of a code span, with newlines replaced by spaces.
 func (t *treeBuilder) code(in *ast.CodeSpan) string {
 	var b strings.Builder
 	for c := in.FirstChild(); c != nil; c = c.NextSibling() {
@@ -211,13 +210,13 @@ func (t *treeBuilder) code(in *ast.CodeSpan) string {
 	return strings.ReplaceAll(b.String(), "\n", " ")
 }
 
-// isBreak knows <br>, the one element that is needed, in cells of tables.
+// isBreak reports whether tag is <br>, the only supported HTML element. Table cells need it.
 func isBreak(tag []byte) bool {
 	name := strings.ToLower(strings.Trim(string(tag), "</ >"))
 	return name == "br"
 }
 
-// safeLink is a link as it may be followed, or "".
+// safeLink returns the normalized link, or "" if it is invalid, too long or has a disallowed scheme.
 func safeLink(link string) string {
 	u, err := url.Parse(strings.TrimSpace(link))
 	if err != nil || !slices.Contains(Schemes, u.Scheme) || strings.HasPrefix(u.Scheme, "http") && u.Hostname() == "" {

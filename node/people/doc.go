@@ -1,6 +1,6 @@
-// Package people reads whom this node's user trusts, and whose signatures images need:
-// trust.toml in the data directory. The file has all that it needs in it, so it can be
-// copied to other machines.
+// Package people parses, edits and evaluates trust.toml, which lists the people whom the user trusts and the
+// signatures that images need. The file is in the data directory. It is self-contained, so it can be copied to other
+// machines.
 //
 //	[[person]]
 //	name = "alice"
@@ -14,28 +14,28 @@
 //	signatures = 2
 //	of = ["alice", "bob", "carol"]
 //
-// A key is an author id, an OpenPGP key or a public key of cosign, whole. A rule is for one
-// name or, with /* at the end, for all names below it; the longest that fits decides.
-// Without of, the signature of anybody in the file counts. A person counts once.
+// A key is an author id, or a complete OpenPGP or cosign public key. A rule covers one repository or, if it ends in
+// /*, all repositories below a prefix. The longest match wins. Without "of", anyone in the file may sign. Each person
+// counts once.
 package people
 
 import "errors"
 
-// Errors of a file, and of changes to it.
+// Errors from reading or changing a trust file.
 var (
-	// ErrBadFile: the file says what cannot be. Its message names the place.
+	// ErrBadFile means that the trust file is invalid. The message gives the location.
 	ErrBadFile = errors.New("cannot read the people and rules")
-	// ErrBadKey: what was given as a key is none, or is private.
+	// ErrBadKey means that a key is malformed, or is a private key.
 	ErrBadKey = errors.New("this key cannot be used")
-	// ErrTaken: a key is somebody else's.
+	// ErrTaken means that a key already belongs to another person.
 	ErrTaken = errors.New("the key belongs to somebody else")
-	// ErrUnfulfillable: too few of the people whom a rule names have a key that counts.
+	// ErrUnfulfillable means that too few of a rule's signers have a valid key.
 	ErrUnfulfillable = errors.New("the rule cannot be fulfilled")
 	// ErrUnknown: a person or a rule that is not in the file.
 	ErrUnknown = errors.New("not in the file")
-	// ErrBadName: what names no person or no images.
+	// ErrBadName means that a person's name, an image pattern or a role is invalid.
 	ErrBadName = errors.New("this name cannot be used")
 )
 
-// MaxFile bounds a file in bytes.
+// MaxFile is the maximum size of a trust file, in bytes.
 const MaxFile = 16 << 20

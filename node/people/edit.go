@@ -8,13 +8,13 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// section is a [[person]] or a [[rule]] with what stands above it.
+// section is the text of a [[person]] or [[rule]] table, and the comments above it.
 type section struct{ above, body string }
 
 var headingRegexp = lazyregexp.New(`^\s*\[\[\s*(person|rule)\s*\]\]`)
 
-// edit changes in a text what t has otherwise, and leaves the rest. ok is false where the
-// text is written in another way than this program does.
+// edit updates the trust file text to match t, preserving unchanged sections and comments. ok is false if text is not
+// laid out as this package writes it.
 func (t *Trust) edit(text []byte) (edited []byte, ok bool) {
 	old, err := Read(text)
 	if err != nil || len(old.People)+len(old.Rules) == 0 {
@@ -42,7 +42,8 @@ func (t *Trust) edit(text []byte) (edited []byte, ok bool) {
 	return edited, err == nil && again.equal(t)
 }
 
-// sections takes a file apart. ok is false where rules stand before people.
+// sections splits a trust file into its tables. ok is false if a rule precedes a person, or a setting is outside any
+// table.
 func sections(text string) (people, rules []section, ok bool) {
 	var all []section
 	above := ""
@@ -56,7 +57,7 @@ func sections(text string) (people, rules []section, ok bool) {
 			all = append(all, section{above, line})
 			above = ""
 		case trimmed == "" || strings.HasPrefix(trimmed, "#"):
-			above += line // of what follows, unless the section goes on
+			above += line // belongs to the next section, unless this one continues
 		case len(all) == 0:
 			return nil, nil, false
 		default:
@@ -80,7 +81,8 @@ func sections(text string) (people, rules []section, ok bool) {
 	return people, rules, true
 }
 
-// merge gives the sections of now: as they stood, where they say what they said.
+// merge returns a section for each rendered table in now. Tables that are also in old keep their original text, which
+// stood has at the same index.
 func merge(stood []section, old, now []string) []section {
 	out := make([]section, 0, len(now))
 	for _, text := range now {
@@ -89,7 +91,7 @@ func merge(stood []section, old, now []string) []section {
 			continue
 		}
 		s := section{body: text}
-		for i, was := range old { // the same person or images, changed
+		for i, was := range old { // a changed table keeps the comments above it
 			if keyLine(was) == keyLine(text) {
 				s.above = stood[i].above
 			}
@@ -99,7 +101,7 @@ func merge(stood []section, old, now []string) []section {
 	return out
 }
 
-// keyLine is the line that names what a section is about.
+// keyLine returns a rendered table's first setting, which identifies the person or rule.
 func keyLine(text string) string {
 	_, rest, _ := strings.Cut(text, "\n")
 	line, _, _ := strings.Cut(rest, "\n")

@@ -2,16 +2,16 @@ package people
 
 import "strings"
 
-// A file that this program wrote says in its first line how it ends. A copy that was cut short
-// between two sections parses as well, and would take the rules after the cut away.
+// A generated trust file announces its last line in its first line, so that truncation can be detected. A copy cut
+// between two sections would otherwise parse, and silently lose rules.
 const (
 	firstLine     = `# This file is whole if its last line is "# end of trust.toml".`
 	lastLine      = `# end of trust.toml`
 	headerComment = `# Whom this node trusts, and whose signatures images need: dockchain trust --help`
 )
 
-// isTruncated tells whether the end is missing that the first line promises. What people write below the
-// end counts too.
+// isTruncated reports whether text has firstLine but no lastLine, or ends within firstLine. Content after lastLine is
+// allowed.
 func isTruncated(text string) bool {
 	begins, ends := false, false
 	for line := range strings.Lines(text) {
@@ -22,7 +22,7 @@ func isTruncated(text string) bool {
 	return begins && !ends || len(text) < len(firstLine) && strings.HasPrefix(firstLine, text)
 }
 
-// addFrame puts the first and the last line around a text, in the place of older ones.
+// addFrame surrounds text with the header lines and lastLine, removing any existing ones.
 func addFrame(text string) string {
 	whole := firstLine + "\n" + headerComment + "\n\n" + strings.Trim(stripFrame(text), "\n")
 	return strings.TrimRight(whole, "\n") + "\n\n" + lastLine + "\n"

@@ -13,22 +13,20 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// Key is one of those that a person signs with: an author id, an OpenPGP key with its
-// subkeys, or a public key of cosign.
+// Key is a person's public key: an author id, an OpenPGP key with its subkeys, or a cosign key.
 type Key struct {
 	Author  ledger.AuthorID
 	OpenPGP *openpgp.Key
 	Cosign  *cosign.Key
 }
 
-// ReadKeys reads what people give as a key: an author id, or the content of a file with
-// keys of OpenPGP, armored or not, and of cosign.
+// ReadKeys parses an author id, or a file of OpenPGP (armored or binary) and cosign public keys.
 func ReadKeys(text []byte) ([]Key, error) {
 	if id, err := ledger.ParseAuthorID(strings.ToLower(typed.Word(string(clipped(text))))); err == nil {
 		return []Key{{Author: id}}, nil
 	}
 	if saved, err := typed.Saved(text); err == nil {
-		text = bytes.ReplaceAll(saved, []byte("\u00a0"), []byte(" ")) // and else it is binary
+		text = bytes.ReplaceAll(saved, []byte("\u00a0"), []byte(" ")) // binary keys are left unchanged
 	}
 	if len(bytes.TrimSpace(text)) == 0 {
 		return nil, fmt.Errorf("%w: it is empty", ErrBadKey)
@@ -63,14 +61,14 @@ func ReadKeys(text []byte) ([]Key, error) {
 	return keys, nil
 }
 
-// clipped is as much of a text as an author id may have with what surrounds it.
+// clipped truncates text to a length that still fits an author id with surrounding spaces and quotes.
 func clipped(text []byte) []byte { return text[:min(len(text), 200)] }
 
 func privateKeyError(err error) error {
 	return fmt.Errorf("%w: it is %w, which only its owner should have; use the public key", ErrBadKey, err)
 }
 
-// ID names the key: an author id, openpgp: and a fingerprint, or cosign: and the SHA-256.
+// ID returns the key's identifier: an author id, "openpgp:" + fingerprint, or "cosign:" + SHA-256.
 func (k Key) ID() string {
 	switch {
 	case k.OpenPGP != nil:
@@ -81,7 +79,7 @@ func (k Key) ID() string {
 	return string(k.Author)
 }
 
-// names are all by which a signature may name the key.
+// names returns all IDs that a signature may use for k, including those of OpenPGP subkeys.
 func (k Key) names() []string {
 	if k.OpenPGP == nil {
 		return []string{k.ID()}
@@ -93,7 +91,7 @@ func (k Key) names() []string {
 	return all
 }
 
-// Text is the key as the file has it, without what others certified.
+// Text returns the key as stored in the trust file, without third-party certifications.
 func (k Key) Text() string {
 	switch {
 	case k.OpenPGP != nil:
@@ -104,7 +102,7 @@ func (k Key) Text() string {
 	return string(k.Author)
 }
 
-// State is why nothing counts now that the key signs, or nil.
+// State returns why k is invalid at the time now, such as expiry or revocation, or nil if it is valid.
 func (k Key) State(now time.Time) *Fault {
 	if k.OpenPGP == nil {
 		return nil
@@ -115,13 +113,13 @@ func (k Key) State(now time.Time) *Fault {
 	return nil
 }
 
-// Fault is why a signature or a key does not count.
+// Fault is the reason why a signature or key is not accepted.
 type Fault struct {
-	Word string // one of those of package openpgp
-	Why  string // the end of a sentence; may be empty
+	Word string // a status from package openpgp, such as "expired"
+	Why  string // optional detail, as a sentence fragment
 }
 
-// String is both in words: "expired since 2020-01-02", "weak, it rests on SHA-1".
+// String formats f for display: "expired since 2020-01-02", "weak, it rests on SHA-1".
 func (f Fault) String() string {
 	switch {
 	case f.Why == "":

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Change applies a change to a copy, so that one which is refused changes nothing.
+// Change applies change to a copy of t, and returns the validated copy. t is never modified.
 func (t *Trust) Change(change func(*Trust) error) (*Trust, error) {
 	next := &Trust{Rules: slices.Clone(t.Rules)}
 	for _, p := range t.People {
@@ -22,8 +22,8 @@ func (t *Trust) Change(change func(*Trust) error) (*Trust, error) {
 	return next, nil
 }
 
-// Add gives a person keys, beside those that she has. A renewed key takes the place of the
-// old one.
+// Add adds keys to the named person, creating the person if needed. A key replaces an existing one with the same ID,
+// unless that is revoked.
 func (t *Trust) Add(name string, keys ...Key) {
 	p := t.Person(name)
 	if p == nil {
@@ -35,7 +35,7 @@ func (t *Trust) Add(name string, keys ...Key) {
 		switch {
 		case i < 0:
 			p.Keys = append(p.Keys, k)
-		case !isRevoked(p.Keys[i]): // an old copy of a key does not bring it back
+		case !isRevoked(p.Keys[i]): // an old copy must not undo a revocation
 			p.Keys[i] = k
 		}
 	}
@@ -43,7 +43,8 @@ func (t *Trust) Add(name string, keys ...Key) {
 
 func isRevoked(k Key) bool { return k.OpenPGP != nil && k.OpenPGP.IsRevoked() }
 
-// Remove forgets a person, or only those of her keys whose names begin with one of ids.
+// Remove removes the named person or, if ids are given, only the matching keys. A person left without keys is removed
+// too.
 func (t *Trust) Remove(name string, ids ...string) error {
 	p := t.Person(name)
 	if p == nil {
@@ -62,20 +63,19 @@ func (t *Trust) Remove(name string, ids ...string) error {
 	return nil
 }
 
-// matchesID tells whether an id means a key, as people write it: whole, or the last digits
-// of an OpenPGP fingerprint.
+// matchesID reports whether the user-supplied id identifies k: in full, or by the last digits of an OpenPGP
+// fingerprint.
 func (k Key) matchesID(id string) bool {
 	id = strings.ReplaceAll(id, " ", "")
 	_, bare, _ := strings.Cut(k.ID(), ":")
-	if begins, cut := strings.CutSuffix(id, "…"); cut { // as a narrow table shows it
+	if begins, cut := strings.CutSuffix(id, "…"); cut { // truncated, as in a narrow table
 		return len(begins) >= len("openpgp:")+8 && strings.HasPrefix(k.ID(), begins)
 	}
 	short := strings.TrimPrefix(strings.ToUpper(id), "0X")
 	return strings.EqualFold(id, k.ID()) || bare != "" && strings.EqualFold(id, bare) || k.OpenPGP != nil && len(short) >= 8 && strings.HasSuffix(bare, short)
 }
 
-// Require adds a rule, or changes the one for the same images. Its people must have keys
-// that count now.
+// Require adds r, replacing any rule for the same images and role. Enough of its signers must have valid keys.
 func (t *Trust) Require(r Rule, now time.Time) (err error) {
 	r.Images = normalizePattern(r.Images)
 	if r.pattern, err = t.names().pattern(r.Images); err != nil {
@@ -95,10 +95,10 @@ func (t *Trust) Require(r Rule, now time.Time) (err error) {
 	return nil
 }
 
-// Forget takes the rule for some images away.
+// Forget removes the rule for an image pattern that has no role.
 func (t *Trust) Forget(images string) error { return t.ForgetAs(images, "") }
 
-// ForgetAs does so for the rule that asks for a role.
+// ForgetAs removes the rule for an image pattern and role.
 func (t *Trust) ForgetAs(images, role string) error {
 	fits, err := t.names().pattern(normalizePattern(images))
 	if err == nil {

@@ -13,16 +13,16 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// Names is how names are read that people write for images.
+// Names resolves user-written image names to canonical repository names.
 type Names struct {
-	// Author finds whom a first component means: a name, or an author id.
+	// Author resolves the first component of an image name, such as an alias, to an author id.
 	Author func(first string) (ledger.AuthorID, bool)
-	// Here tells whether a host[:port] is this node's registry. Nil: none is.
+	// Here reports whether a host[:port] is this node's registry. It may be nil.
 	Here func(host string) bool
 }
 
-// Repository is the one name of a repository, however it was written: AUTHOR-ID/app, or
-// docker.io/library/debian for debian. A tag or a digest after it does not matter.
+// Repository returns the canonical repository name, such as AUTHOR-ID/app, or docker.io/library/debian for debian. Any
+// tag or digest is ignored.
 func (n Names) Repository(name string) (string, error) {
 	name, _, _ = strings.Cut(image.Meant(name), "@")
 	if i := strings.LastIndexByte(name, ':'); i > strings.LastIndexByte(name, '/') && i > 0 {
@@ -40,7 +40,7 @@ func (n Names) Repository(name string) (string, error) {
 
 const dockerHub = "docker.io"
 
-// joinName names a repository below a root.
+// joinName joins an author id or registry with a path, adding "library/" for Docker Hub's official images.
 func joinName(root, path string) string {
 	if root == dockerHub && !strings.Contains(path, "/") {
 		path = "library/" + path
@@ -48,7 +48,7 @@ func joinName(root, path string) string {
 	return root + "/" + path
 }
 
-// split takes a name apart into whose it is, an author id or a registry, and the rest.
+// split splits name into its root, which is an author id or a registry host, and the remaining path.
 func (n Names) split(name string) (root, path string, err error) {
 	bad := func(why string) (string, string, error) {
 		return "", "", fmt.Errorf("%w: %.200q: %s", ErrBadName, name, why)
@@ -84,7 +84,7 @@ func (n Names) split(name string) (root, path string, err error) {
 	return root, rest, nil
 }
 
-// unknownAuthorHint tells what a first component could mean that nobody has.
+// unknownAuthorHint returns advice for a name whose first component is neither a known author nor a host.
 func unknownAuthorHint(first string) string {
 	return fmt.Sprintf("this node knows no author %s; Docker Hub's images are %s/%s/…, and dockchain trust add or dockchain alias add gives an author a name", first, dockerHub, first)
 }
@@ -99,13 +99,13 @@ func (n Names) author(first string) (ledger.AuthorID, bool) {
 	return n.Author(first)
 }
 
-// pattern is what a rule is for.
+// pattern matches the repositories that a rule applies to.
 type pattern struct {
-	name     string // of a repository, or what names begin with
+	name     string // a repository, or a prefix if wildcard is set
 	wildcard bool
 }
 
-// namespacePages are the pages on which registries show the images of somebody, and how these begin.
+// namespacePages maps the URLs of registries' user and organization pages to rule patterns.
 var namespacePages = []struct {
 	address func() *regexp.Regexp
 	name    string
@@ -117,7 +117,7 @@ var namespacePages = []struct {
 	{lazyregexp.New(`^github\.com/([^/?#]+)/?\?(?:.*&)?tab=packages.*$`), "ghcr.io/$1/*"},
 }
 
-// webOnlyHosts has hosts that show images, and from which none can be pulled.
+// webOnlyHosts maps websites that list images, but are not registries, to a hint.
 var webOnlyHosts = map[string]string{
 	"hub.docker.com":         "it shows Docker Hub's images, whose names begin with docker.io/",
 	"github.com":             "GitHub's images have names that begin with ghcr.io/",
@@ -125,8 +125,8 @@ var webOnlyHosts = map[string]string{
 	"console.aws.amazon.com": "use the name that you give to docker pull",
 }
 
-// normalizePattern writes what a rule is for as NAME or BEGINNING/*: also where it was copied from a page of
-// the registry, and where it ends in a slash, as folders do.
+// normalizePattern converts user input to NAME or PREFIX/*. It also accepts the URL of a registry's web page, and
+// treats a trailing slash as /*.
 func normalizePattern(text string) string {
 	text = image.Meant(text)
 	for _, g := range namespacePages {
@@ -140,7 +140,7 @@ func normalizePattern(text string) string {
 	return text
 }
 
-// Covers tells which images a rule is for, as the end of a sentence.
+// Covers describes the images that a pattern matches, as in "all tags of docker.io/library/debian".
 func Covers(images string) string {
 	images = normalizePattern(images)
 	base, below := strings.CutSuffix(images, "/*")
@@ -155,7 +155,7 @@ func Covers(images string) string {
 	return "all tags of " + images
 }
 
-// pattern reads what plainly gives; * is for all.
+// pattern parses the output of normalizePattern. "*" matches all images.
 func (n Names) pattern(text string) (pattern, error) {
 	base, below := strings.CutSuffix(text, "/*")
 	switch {
@@ -187,8 +187,8 @@ func (n Names) pattern(text string) (pattern, error) {
 	return pattern{joinName(root, path), false}, nil
 }
 
-// matches tells whether a rule covers a repository. An author's id behind an address of this machine is
-// what docker pull says of a node's own registry, which may have another port where the file is read.
+// matches reports whether p covers repository. A pattern such as localhost:PORT/AUTHOR-ID/… also matches without the
+// host: it names a node's own registry, whose port may differ between machines.
 func (p pattern) matches(repository string) bool {
 	if p.covers(p.name, repository) {
 		return true
@@ -212,7 +212,8 @@ func isLoopback(host string) bool {
 	return host == "localhost" || err == nil && ip.IsLoopback()
 }
 
-// outranks tells which of two that fit decides: the longer one, and a name before all below it.
+// outranks reports whether p takes precedence over q. The longer name wins; at equal length, an exact name beats a
+// wildcard.
 func (p pattern) outranks(q pattern) bool {
 	return len(p.name) > len(q.name) || len(p.name) == len(q.name) && !p.wildcard
 }

@@ -12,8 +12,7 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// Read reads a file, in whatever encoding an editor saved it. One that was cut short is refused:
-// it would take rules away.
+// Read parses a trust file in any common text encoding. It rejects a truncated file, which could be missing rules.
 func Read(text []byte) (*Trust, error) {
 	t, err := read(text)
 	if err != nil {
@@ -50,20 +49,19 @@ func read(text []byte) (*Trust, error) {
 	return &r.Trust, nil
 }
 
-// parser is a file of which a part was read.
+// parser holds the state for parsing a trust file.
 type parser struct {
 	Trust
 	lines tomlfile.Lines
-	at    map[string]string // by the places that settle names, the keys in the file
+	at    map[string]string // maps validate's locations to TOML key paths
 }
 
-// errorAt names the line of what cannot be.
+// errorAt prefixes err with the line number of the TOML key path.
 func (r *parser) errorAt(path string, err error) error {
 	return fmt.Errorf("%s%w", r.lines.Prefix(path), err)
 }
 
-// file reads the tables, which people also call by the plural, and write as one where there is no
-// other.
+// file parses the top-level tables. It also accepts plural names, and a single table instead of an array.
 func (r *parser) file(given map[string]any) error {
 	for _, key := range slices.Sorted(maps.Keys(given)) {
 		one, isWhat := r.person, strings.ToLower(key)
@@ -155,7 +153,7 @@ func (r *parser) rule(path string, table map[string]any) error {
 
 var errUnknownKey = errors.New("not known")
 
-// table reads the keys of one, each by its name in lower case.
+// table calls one for each key of a TOML table, in lower case. known lists the valid keys for error messages.
 func (r *parser) table(path string, table map[string]any, one func(key string, v any) error, known string) error {
 	for _, key := range slices.Sorted(maps.Keys(table)) {
 		at := tomlfile.JoinKey(path, key)
@@ -169,7 +167,7 @@ func (r *parser) table(path string, table map[string]any, one func(key string, v
 	return nil
 }
 
-// eachString gives the texts of a list, or one that stands alone.
+// eachString calls do for each element of the list v, or for v itself if it is not a list.
 func eachString(v any, do func(string) error) error {
 	list, ok := v.([]any)
 	if !ok {

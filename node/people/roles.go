@@ -20,7 +20,7 @@ func normalizeRole(text string) (string, error) {
 	return role, nil
 }
 
-// RulesFor are all rules that a repository must meet: for no role and for each role, that with the longest name.
+// RulesFor returns all rules that a repository must satisfy: the most specific one for each role, and for no role.
 func (t *Trust) RulesFor(repository string) (all []Rule) {
 	roles := []string{""}
 	for _, r := range t.Rules {
@@ -39,13 +39,14 @@ func (t *Trust) RulesFor(repository string) (all []Rule) {
 // IsSame reports whether two rules are for the same images and role.
 func (r Rule) IsSame(other Rule) bool { return r.Images == other.Images && r.As == other.As }
 
-// Owns reports whether a repository, by its one name, is of one of a person's authors.
+// Owns reports whether the canonical repository name belongs to one of p's author ids.
 func (p Person) Owns(repository string) bool {
 	author, _, _ := strings.Cut(repository, "/")
 	return slices.Contains(p.Authors(), ledger.AuthorID(author))
 }
 
-// AsPublisher stands for all that a person signed of her own image: it does not count for a rule with a role.
+// AsPublisher returns a rejected signature to use in place of p's signatures on p's own image. Publishers cannot
+// satisfy a rule with a role.
 func (p Person) AsPublisher(r Rule) Said {
 	return Said{Key: p.Keys[0].ID(), Role: r.As, Fault: &Fault{Word: Missing, Why: p.Name + " published it"}}
 }

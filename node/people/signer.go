@@ -2,7 +2,7 @@ package people
 
 import "github.com/dockchains/dockchain/ledger/openpgp"
 
-// Signer is the OpenPGP key, of the people here, that a signature says to be by, or nil.
+// Signer returns the trusted OpenPGP key that s names as its issuer, or nil. It does not verify s.
 func (t *Trust) Signer(s *openpgp.Signature) *openpgp.Key {
 	for _, p := range t.People {
 		for _, k := range p.Keys {

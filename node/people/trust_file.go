@@ -13,31 +13,31 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// Person is somebody with all keys of hers.
+// Person is a trusted signer with one or more keys.
 type Person struct {
 	Name string
 	Keys []Key
 }
 
-// Rule says how many signatures images need, and whose count.
+// Rule specifies how many signatures matching images need, and from whom.
 type Rule struct {
-	Images     string   // a name, or a beginning with /*
-	Signatures int      // 0: none is needed, whatever a shorter rule says
-	Of         []string // empty: of anybody in the file
-	As         string   // the role that they must have; "": any, or none
+	Images     string   // a repository name, or a prefix followed by /*
+	Signatures int      // 0 exempts the images from broader rules
+	Of         []string // allowed signers; empty: anyone in the file
+	As         string   // required role of the signatures; "": any or none
 
 	pattern pattern
 }
 
-// Trust is a file that was read. Its zero value trusts nobody, and asks for nothing.
+// Trust is a parsed trust file. The zero value trusts nobody and requires no signatures.
 type Trust struct {
 	People []Person
 	Rules  []Rule
 
-	owners map[string]owner // by all names of keys
+	owners map[string]owner // by key and subkey ID
 }
 
-// owner is whose a key is.
+// owner is a key and the name of the person it belongs to.
 type owner struct {
 	person string
 	key    Key
@@ -45,8 +45,8 @@ type owner struct {
 
 var nameRegexp = lazyregexp.New(`^[a-z0-9][a-z0-9._-]{0,63}$`)
 
-// CheckName says whether somebody can be called so: as authors are called with dockchain
-// alias, for a name means one author in both.
+// CheckName returns ErrBadName unless name is valid for a person. The rules are those of dockchain alias, because both
+// kinds of name refer to authors.
 func CheckName(name string) error {
 	switch _, err := ledger.ParseAuthorID(name); {
 	case !nameRegexp().MatchString(name):
@@ -57,8 +57,7 @@ func CheckName(name string) error {
 	return nil
 }
 
-// validate checks what was read or changed, and makes ready to be asked. where is the place of what
-// cannot be.
+// validate checks t, indexes its keys and parses its patterns. On error, where identifies the invalid person or rule.
 func (t *Trust) validate() (where string, err error) {
 	t.owners = map[string]owner{}
 	known := map[string]bool{}
@@ -92,7 +91,7 @@ func (t *Trust) validatePerson(p *Person, twice bool) error {
 	return t.indexKeys(p)
 }
 
-// indexKeys notes whose the keys of a person are.
+// indexKeys adds p's keys to t.owners and drops duplicates. It fails if a key belongs to another person.
 func (t *Trust) indexKeys(p *Person) error {
 	var keys []Key
 	for _, k := range p.Keys {
@@ -140,7 +139,7 @@ func (t *Trust) validateRule(i int) (err error) {
 	return nil
 }
 
-// names reads the names in the file: by its own people, for it goes to other machines.
+// names returns a resolver that knows only the file's own people, so that the file means the same on every machine.
 func (t *Trust) names() Names {
 	return Names{Author: func(first string) (ledger.AuthorID, bool) {
 		if p := t.Person(first); p != nil {
@@ -152,7 +151,7 @@ func (t *Trust) names() Names {
 	}}
 }
 
-// Person finds somebody by name; nil: nobody is called so.
+// Person returns the person with the given name, or nil.
 func (t *Trust) Person(name string) *Person {
 	for i := range t.People {
 		if t.People[i].Name == name {
@@ -162,7 +161,7 @@ func (t *Trust) Person(name string) *Person {
 	return nil
 }
 
-// Authors are the author ids among a person's keys.
+// Authors returns the author ids among p's keys.
 func (p Person) Authors() (all []ledger.AuthorID) {
 	for _, k := range p.Keys {
 		if k.Author != "" {
@@ -172,7 +171,7 @@ func (p Person) Authors() (all []ledger.AuthorID) {
 	return all
 }
 
-// Authors are those by whom the people speak.
+// Authors returns the author ids of all trusted people.
 func (t *Trust) Authors() (all []ledger.AuthorID) {
 	for _, p := range t.People {
 		all = append(all, p.Authors()...)
@@ -180,7 +179,7 @@ func (t *Trust) Authors() (all []ledger.AuthorID) {
 	return all
 }
 
-// State is why none of a person's keys counts now, or nil.
+// State returns nil if p has a valid key at the time now, and otherwise the fault of p's last key.
 func (p Person) State(now time.Time) (why *Fault) {
 	for _, k := range p.Keys {
 		if why = k.State(now); why == nil {
@@ -190,7 +189,7 @@ func (p Person) State(now time.Time) (why *Fault) {
 	return why
 }
 
-// PeopleOf are those in the file whose signatures count for a rule.
+// PeopleOf returns the people whose signatures can satisfy r.
 func (t *Trust) PeopleOf(r Rule) (all []Person) {
 	for _, p := range t.People {
 		if len(r.Of) == 0 || slices.Contains(r.Of, p.Name) {
@@ -200,7 +199,7 @@ func (t *Trust) PeopleOf(r Rule) (all []Person) {
 	return all
 }
 
-// RuleFor is the rule without a role for a repository, by its one name as [Names.Repository] gives it.
+// RuleFor returns the most specific rule without a role for a canonical repository name; see [Names.Repository].
 func (t *Trust) RuleFor(repository string) (r Rule, ok bool) { return t.ruleAs(repository, "") }
 
 func (t *Trust) ruleAs(repository, role string) (r Rule, ok bool) {
@@ -212,14 +211,13 @@ func (t *Trust) ruleAs(repository, role string) (r Rule, ok bool) {
 	return r, ok
 }
 
-// Owner is the person whose key has a name, as [Key.ID] or a subkey does, and the key.
+// Owner looks up a key by its [Key.ID] or a subkey's ID, and returns the person's name and the key.
 func (t *Trust) Owner(key string) (person string, k Key, ok bool) {
 	o, ok := t.owners[key]
 	return o.person, o.key, ok
 }
 
-// Write gives the file. What text, the present one, has besides what changed stays as it
-// is, with its comments, as far as it can.
+// Write returns t as TOML. text is the current file, whose comments and unchanged sections are preserved if possible.
 func (t *Trust) Write(text []byte) ([]byte, error) {
 	if edited, ok := t.edit(text); ok {
 		return edited, nil
@@ -231,7 +229,7 @@ func (t *Trust) Write(text []byte) ([]byte, error) {
 	return []byte(whole), nil
 }
 
-// equal tells whether two files say the same.
+// equal reports whether t and u have the same people and rules.
 func (t *Trust) equal(u *Trust) bool {
 	return slices.Equal(t.personTexts(), u.personTexts()) && slices.Equal(t.ruleTexts(), u.ruleTexts())
 }

@@ -7,40 +7,40 @@ import (
 	"time"
 )
 
-// Said is a signature that somebody looked at.
+// Said is the result of verifying one signature.
 type Said struct {
-	Key      string // by its name, as [Key.ID] or a subkey has it
-	Fault    *Fault // nil: it counts
-	Role     string // as what it was signed
-	Outlived bool   // its key has expired, and it has a date before that
+	Key      string // [Key.ID] of the signing key or subkey
+	Fault    *Fault // nil if the signature is valid
+	Role     string // role stated by the signer
+	Outlived bool   // the key has expired, but the signature is timestamped earlier
 }
 
-// BeforeExpiry is the Why of a good signature that has outlived its key.
+// BeforeExpiry is the Signer.Why of a valid signature whose key has since expired.
 const BeforeExpiry = "before the key expired"
 
-// Words of a [Signer] besides those of a [Fault].
+// Statuses of a [Signer], in addition to those of a [Fault].
 const (
 	Good    = "good"
 	Missing = "missing"
 )
 
-// Signer is what became of one person's signature.
+// Signer is the status of one person's signature.
 type Signer struct {
 	Name string `json:"name"`
 	Word string `json:"state"` // good, missing, expired, revoked, weak, altered or unfit
 	Why  string `json:"why,omitempty"`
 }
 
-// Answer is what a rule says of an image.
+// Answer is the result of checking an image's signatures against a rule.
 type Answer struct {
-	Need    int    // signatures
-	As      string // their role
+	Need    int    // required number of signatures
+	As      string // required role
 	Got     int
-	Signers []Signer // those that count first; strangers are not among them
-	Unsure  string   // why there may be more signatures; the end of a sentence
+	Signers []Signer // the rule's people, valid signers first
+	Unsure  string   // why some signatures may not have been found, as a sentence fragment
 }
 
-// Enough tells whether the image may be used.
+// Enough reports whether the image has the required number of signatures.
 func (a Answer) Enough() bool { return a.Got >= a.Need }
 
 // Answer counts signatures for a rule, each person once.
@@ -89,7 +89,7 @@ func (t *Trust) Answer(r Rule, said []Said, now time.Time) Answer {
 // maxNamesShown bounds the people that are named in a sentence.
 const maxNamesShown = 8
 
-// Text tells it in a sentence.
+// Text describes the result for users.
 func (a Answer) Text() string {
 	var good, others []string
 	for _, s := range a.Signers {
@@ -135,7 +135,7 @@ func (a Answer) Text() string {
 	return text + "."
 }
 
-// joinNames joins names as people do.
+// joinNames formats names as "a, b and c", with last as the conjunction. Long lists are shortened.
 func joinNames(names []string, last string) string {
 	if len(names) > maxNamesShown {
 		names = append(names[:maxNamesShown:maxNamesShown], fmt.Sprintf("%d more", len(names)-maxNamesShown))

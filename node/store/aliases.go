@@ -12,16 +12,15 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-const aliasPrefix = "alias/" // + petname -> aliasRecord
+const aliasPrefix = "alias/" // + alias -> aliasRecord
 
-// maxAliases bounds the petnames of a node.
+// maxAliases is the maximum number of aliases on a node.
 const maxAliases = 10_000
 
-// ErrBadAlias says that a petname is not one: see [Store.SetAlias].
+// ErrBadAlias means that an alias is invalid; see [CheckAlias].
 var ErrBadAlias = errors.New("bad petname")
 
-// Alias is a name its user chose for an author. It means something on this
-// node only.
+// Alias is a short name that the user chose for an author. It is local to this node.
 type Alias struct {
 	Name   string          `json:"name"`
 	Author ledger.AuthorID `json:"author"`
@@ -37,9 +36,8 @@ var aliasRegexp = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^[a-z0-9][a-z0-9._-]{0,63}$`)
 })
 
-// CheckAlias says whether name can be a petname: one to 64 of a-z, 0-9, ".",
-// "_" and "-", beginning with a letter or digit; neither "me", which is this
-// node's own author, nor an author id.
+// CheckAlias returns ErrBadAlias unless name is a valid alias: 1 to 64 of a-z, 0-9, ".", "_" and "-", beginning with a
+// letter or digit. Author ids and "me" (this node's author) are not allowed.
 func CheckAlias(name string) error {
 	switch _, err := ledger.ParseAuthorID(name); {
 	case !aliasRegexp().MatchString(name):
@@ -52,8 +50,8 @@ func CheckAlias(name string) error {
 	return nil
 }
 
-// SetAlias names author; a name in use moves to the new author. ErrBadAlias
-// when [CheckAlias] refuses the name.
+// SetAlias points the alias name at author, replacing any previous target. It returns ErrBadAlias if [CheckAlias]
+// rejects the name.
 func (s *Store) SetAlias(name string, author ledger.AuthorID) error {
 	if err := CheckAlias(name); err != nil {
 		return err
@@ -73,7 +71,7 @@ func (s *Store) SetAlias(name string, author ledger.AuthorID) error {
 	})
 }
 
-// Alias gives the author of a petname, or ErrNotFound.
+// Alias returns the author that an alias points to, or ErrNotFound.
 func (s *Store) Alias(name string) (ledger.AuthorID, error) {
 	var r aliasRecord
 	if err := s.get(aliasPrefix+name, &r); err != nil {
@@ -82,7 +80,7 @@ func (s *Store) Alias(name string) (ledger.AuthorID, error) {
 	return r.Author, nil
 }
 
-// Aliases lists the petnames by name.
+// Aliases returns all aliases, sorted by name.
 func (s *Store) Aliases() ([]Alias, error) {
 	all := []Alias{}
 	err := s.view(func(txn *badger.Txn) error {
@@ -98,7 +96,7 @@ func (s *Store) Aliases() ([]Alias, error) {
 	return all, err
 }
 
-// NamesOf lists the petnames of an author by name.
+// NamesOf returns an author's aliases, sorted.
 func (s *Store) NamesOf(author ledger.AuthorID) ([]string, error) {
 	all, err := s.Aliases()
 	if err != nil {
@@ -113,7 +111,7 @@ func (s *Store) NamesOf(author ledger.AuthorID) ([]string, error) {
 	return names, nil
 }
 
-// DeleteAlias forgets a petname, or gives ErrNotFound.
+// DeleteAlias deletes an alias, or returns ErrNotFound.
 func (s *Store) DeleteAlias(name string) error {
 	s.writeMu.Lock()
 	defer s.writeMu.Unlock()

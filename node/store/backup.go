@@ -11,20 +11,20 @@ import (
 	"github.com/dgraph-io/badger/v4"
 )
 
-// Bounds of a record, which Badger sets.
+// Badger's size limits for keys and values.
 const (
 	MaxKey   = 65_000 // bytes
 	MaxValue = valueLogSize
 )
 
-// excludedFromBackup tells which records a backup leaves out. What this node cosigned as a witness is
-// of one node alone: set back, it would cosign a second history. What others cosigned may
-// be old then, and is asked for anew. The format has a place of its own.
+// excludedFromBackup reports whether backups omit key. Witness state is omitted, because a witness that was rolled
+// back could cosign a conflicting history. Other witnesses' cosignatures may be stale, and are requested again. The
+// format version is stored separately.
 func excludedFromBackup(key string) bool {
 	return hasAnyPrefix(key, "meta/", witnessPrefix, cosignedPrefix)
 }
 
-// isImageRecord tells records that are for nothing without the files of images.
+// isImageRecord reports whether key's record is useless without the image files.
 func isImageRecord(key string) bool {
 	return hasAnyPrefix(key, localImagePrefix, torrentPrefix, infoPrefix, torrentOfPrefix)
 }
@@ -38,13 +38,13 @@ func hasAnyPrefix(key string, prefixes ...string) bool {
 	return false
 }
 
-// Contents is how much there is, as people count it.
+// Contents summarizes the records in a backup, for display.
 type Contents struct {
 	Logs    int `json:"logs"`
-	Entries int `json:"entries"` // of these logs
-	Names   int `json:"names"`   // that the user gave to authors
+	Entries int `json:"entries"` // entries in all logs
+	Names   int `json:"names"`   // author aliases
 	Pins    int `json:"pins"`
-	Records int `json:"records"` // all of them
+	Records int `json:"records"` // total number of records
 }
 
 func (c *Contents) count(key string, value []byte) {
@@ -60,9 +60,9 @@ func (c *Contents) count(key string, value []byte) {
 	}
 }
 
-// Copy gives the records that belong into a backup, as they are at one moment, in the
-// order of their keys: without images, not those that are about their files. The moment
-// is fixed when begin is called. Values are the caller's.
+// Copy calls yield, in key order, for each record that belongs in a backup. It reads from a snapshot, and calls begin
+// once the snapshot is taken. Unless images is set, it skips the records about image files. yield may retain the
+// values.
 func (s *Store) Copy(images bool, begin func() error, yield func(key string, value []byte) error) (Contents, error) {
 	var c Contents
 	err := s.view(func(txn *badger.Txn) error {
@@ -87,12 +87,11 @@ func (s *Store) Copy(images bool, begin func() error, yield func(key string, val
 	return c, err
 }
 
-// Format is the newest format of the data which this program writes.
+// Format returns the newest data format version that this program writes.
 func Format() int { return currentSchema().newest() }
 
-// Fill makes the database of a data directory out of the records that Copy gave, which
-// next gives until io.EOF, and which are of a format that may be older than Format. There
-// must be none yet.
+// Fill creates a database in dir from the records of [Store.Copy], calling next until it returns io.EOF. format is the
+// records' version, which may be older than [Format]. dir must not have a database yet.
 func Fill(dir string, format int, log *slog.Logger, next func() (key string, value []byte, err error)) (err error) {
 	switch {
 	case format > Format():
@@ -113,7 +112,7 @@ func Fill(dir string, format int, log *slog.Logger, next func() (key string, val
 	return nil
 }
 
-// fillBatch writes a few MiB of records, after a look whether there is room.
+// fillBatch checks the free space, then writes a few MiB of records.
 func (s *Store) fillBatch(next func() (string, []byte, error)) (more bool, err error) {
 	const some = 4 << 20
 	if err := s.disk.checkSpaceFor(some); err != nil {

@@ -11,16 +11,15 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// Rooms above that keep records of their own have a bucket each; what is in it is
-// specified there.
+// Packages that store their own records each get a bucket (a key prefix), and document its contents:
 //
-//	registry/…   node/registry: repositories, tags, links, uploads
-//	notify/…     node/notify: events, statistics, outbox
-//	upstream/…   node/exchange: answers of third-party registries, pulls
-//	bandwidth/…  node/bandwidth: limits that were set while the node ran
-//	storage/…    node/exchange: pins, what is followed, when what was used
-//	sharing/…    node/internal/mirror: images of other registries that this node shares
-//	standing/…   node/internal/trustpolicy: as whose images things ran here
+//	registry/…   local registry: repositories, tags, links, uploads
+//	notify/…     notifications: events, statistics, outbox
+//	upstream/…   cached responses of upstream registries, pulls
+//	bandwidth/…  bandwidth limits set at run time
+//	storage/…    retention: pins, followed repositories, times of last use
+//	sharing/…    node/internal/mirror: shared images from other registries
+//	standing/…   node/internal/trustpolicy: authors of the images that ran locally
 const (
 	registryPrefix = "registry/"
 	notifyPrefix   = "notify/"
@@ -31,28 +30,28 @@ const (
 	standingPrefix = "standing/"
 )
 
-// buckets have a lock each, under which a transaction reads before it writes.
+// buckets holds one mutex per bucket, which serializes its read-write transactions.
 type buckets struct{ registry, notify, upstream, storage, limits, sharing, standing sync.Mutex }
 
-// Registry is the bucket of the local registry.
+// Registry returns the bucket of the local registry.
 func (s *Store) Registry() kv.Bucket { return bucket{s, registryPrefix, &s.buckets.registry} }
 
-// Notify is the bucket of notifications and statistics.
+// Notify returns the bucket for notifications and statistics.
 func (s *Store) Notify() kv.Bucket { return bucket{s, notifyPrefix, &s.buckets.notify} }
 
-// Upstream is the bucket of what third-party registries said.
+// Upstream returns the bucket for cached responses of upstream registries.
 func (s *Store) Upstream() kv.Bucket { return bucket{s, upstreamPrefix, &s.buckets.upstream} }
 
-// Storage is the bucket of what is kept on the disk, and why.
+// Storage returns the bucket for pins and other retention records.
 func (s *Store) Storage() kv.Bucket { return bucket{s, storagePrefix, &s.buckets.storage} }
 
-// Limits is the bucket of the limits that the user set.
+// Limits returns the bucket for the user's bandwidth limits.
 func (s *Store) Limits() kv.Bucket { return bucket{s, limitsPrefix, &s.buckets.limits} }
 
-// Sharing is the bucket of what this node shares.
+// Sharing returns the bucket for shared images from other registries.
 func (s *Store) Sharing() kv.Bucket { return bucket{s, sharingPrefix, &s.buckets.sharing} }
 
-// Standing is the bucket of how images stand with this user.
+// Standing returns the bucket for the records behind image reputation scores.
 func (s *Store) Standing() kv.Bucket { return bucket{s, standingPrefix, &s.buckets.standing} }
 
 type bucket struct {
@@ -73,7 +72,7 @@ func (b bucket) Update(fn func(kv.Txn) error) error {
 	return b.s.update(func(txn *badger.Txn) error { return b.run(txn, fn) })
 }
 
-// MakeRoom is for kv.MakeRoom.
+// MakeRoom is like Update, but may use the reserved space on a full disk. See kv.MakeRoom.
 func (b bucket) MakeRoom(fn func(kv.Txn) error) error {
 	b.writing.Lock()
 	defer b.writing.Unlock()
@@ -94,7 +93,7 @@ type bucketTxn struct {
 	prefix string
 	err    error
 
-	records, values int64 // bytes written, about, in the log and beside it
+	records, values int64 // approximate bytes for the write-ahead log and the value log
 }
 
 func (t *bucketTxn) Get(key string) ([]byte, error) {
@@ -116,7 +115,7 @@ func (t *bucketTxn) Delete(key string) error {
 }
 
 func (t *bucketTxn) count(key string, value []byte) {
-	const head = 64 // of a record, more than enough
+	const head = 64 // upper bound of the per-record overhead
 	n := int64(head + len(t.prefix) + len(key))
 	t.records += n
 	if len(value) < valueThreshold {

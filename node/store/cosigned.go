@@ -10,9 +10,8 @@ import (
 
 const cosignedPrefix = "cosigned/" // + author id -> signed note
 
-// PutCosigned keeps the checkpoint of an author's log that enough witnesses
-// cosigned last, which the log may have outgrown. It is not synced: what a crash
-// takes, witnesses sign again.
+// PutCosigned stores the latest checkpoint of an author's log that a quorum of witnesses cosigned. The log may have
+// grown since. If the record is lost, the witnesses sign again.
 func (s *Store) PutCosigned(author ledger.AuthorID, signed []byte) error {
 	if _, err := ledger.ParseAuthorID(string(author)); err != nil {
 		return fmt.Errorf("keeping a cosigned checkpoint: %w", err)
@@ -23,7 +22,7 @@ func (s *Store) PutCosigned(author ledger.AuthorID, signed []byte) error {
 	return s.update(func(txn *badger.Txn) error { return txn.Set([]byte(cosignedPrefix+author), signed) })
 }
 
-// Cosigned returns what PutCosigned kept, or ErrNotFound.
+// Cosigned returns the checkpoint stored by PutCosigned, or ErrNotFound.
 func (s *Store) Cosigned(author ledger.AuthorID) (signed []byte, err error) {
 	err = s.view(func(txn *badger.Txn) error {
 		signed, err = getBytes(txn, cosignedPrefix+string(author))

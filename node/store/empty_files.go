@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 )
 
-// removeEmptyFiles removes the files of the database that have no byte. Badger makes a log or a
-// table in memory in two steps, and does not open where a kill came between them.
+// removeEmptyFiles deletes empty memtable and value log files. Badger creates these files in two steps, and cannot
+// open the database if it was killed between them.
 func removeEmptyFiles(records string) error {
 	var errs []error
 	for _, kind := range []string{"*.mem", "*.vlog"} {

@@ -17,16 +17,14 @@ import (
 	"github.com/dockchains/dockchain/internal/durable"
 )
 
-// The format of a data directory has a number, for all that lies in it but the
-// index, which is made anew from the ledgers wherever it is of another version.
-// The number is kept twice:
+// One format version covers the whole data directory, except the search index, which is rebuilt from the ledgers when
+// its own version differs. The version is stored twice:
 //
-//	format                  the file, "2\n"; where there is none the format is 1
+//	format                  a file, "2\n"; if it is missing, the format is 1
 //	records/, meta/version  {"version":1}
 //
-// The file is for older programs: they can tell from it that the data is not for
-// them without opening the records, which changes them. So whoever raises the
-// number gets the file written before anything else is.
+// The file lets older programs reject newer data without opening the database, which would modify it. An upgrade must
+// therefore write the file first.
 const (
 	currentFormat = 1
 	// privateFormat is currentFormat in a private network. Older programs would open that data as an open network.
@@ -35,14 +33,14 @@ const (
 	formatFile    = "format"
 )
 
-// recordsVersion is that of Badger's own files which this program reads.
+// recordsVersion is the version of Badger's file format that this program reads.
 const recordsVersion = 8
 
-// VersionError is the error of [Open] where the data is not for this program.
+// VersionError is returned by [Open] if the data has a newer format than this program supports.
 type VersionError struct {
-	Dir          string // of the database
-	Found, Known int    // formats: of the data, and the newest that this program knows
-	Copy         string // of the database from before the update, in a format that is known; empty: there is none
+	Dir          string // database directory
+	Found, Known int    // the data's format, and the newest supported one
+	Copy         string // path of a pre-upgrade copy in a supported format, if any
 }
 
 func (e *VersionError) Error() string {
@@ -52,7 +50,7 @@ func (e *VersionError) Error() string {
 // Is makes errors.Is(err, ErrVersion) true.
 func (e *VersionError) Is(target error) bool { return target == ErrVersion }
 
-// newerFormatError says that the data is not for this program, and where older data is.
+// newerFormatError returns a VersionError that names the newest usable pre-upgrade copy, if any.
 func newerFormatError(dir string, found, known int) error {
 	e := &VersionError{Dir: dir, Found: found, Known: known}
 	for format := known; format > 0 && e.Copy == ""; format-- {
@@ -63,8 +61,8 @@ func newerFormatError(dir string, found, known int) error {
 	return e
 }
 
-// checkFiles compares what can be told from files that are replaced at once: it
-// needs no lock.
+// checkFiles returns ErrVersion if the format file or Badger's manifest is too new. It needs no lock, because both
+// files are replaced atomically.
 func checkFiles(dir string, known int) error {
 	b, err := os.ReadFile(filepath.Join(dir, formatFile))
 	switch {
@@ -90,8 +88,8 @@ func checkFiles(dir string, known int) error {
 	return nil
 }
 
-// versionOfRecords reads the head of Badger's manifest: "Bdgr", two bytes for its
-// users and two for the version. 0: there is none.
+// versionOfRecords returns the version in Badger's manifest, or 0 if there is none. The manifest begins with "Bdgr",
+// two application-defined bytes and two version bytes.
 func versionOfRecords(records string) (int, error) {
 	f, err := os.Open(filepath.Join(records, badger.ManifestFilename))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -103,13 +101,13 @@ func versionOfRecords(records string) (int, error) {
 	defer f.Close()
 	var head [8]byte
 	if _, err := io.ReadFull(f, head[:]); err != nil || string(head[:4]) != "Bdgr" {
-		return 0, nil // Badger says what is wrong with it
+		return 0, nil // Badger will report the damage
 	}
 	return int(binary.BigEndian.Uint16(head[6:])), nil
 }
 
-// checkRecords reads the version out of the records without changing them. After a
-// crash that cannot be done: then only claim tells.
+// checkRecords opens the database read-only, and fails if its format is newer than known. After a crash, a read-only
+// open is impossible, and the check is left to migrate.
 func checkRecords(dir string, known int) error {
 	o := badgerOptions(filepath.Join(dir, "records"), slog.New(slog.DiscardHandler)).
 		WithReadOnly(true).WithBlockCacheSize(1 << 20).WithIndexCacheSize(0)
@@ -128,7 +126,7 @@ func checkRecords(dir string, known int) error {
 	return nil
 }
 
-// format is 0 where the records are new.
+// format returns the stored format version, or 0 for a new database.
 func (s *Store) format() (int, error) {
 	var v versionRecord
 	if err := s.get(versionKey, &v); err != nil && !errors.Is(err, ErrNotFound) {
@@ -144,7 +142,7 @@ type versionRecord struct {
 // MarkPrivate gives the data the format of a private network, which programs without private networks refuse.
 func (s *Store) MarkPrivate() error { return s.setFormat(privateFormat) }
 
-// DataFormat is the format of this data.
+// DataFormat returns the format version of the data directory.
 func (s *Store) DataFormat() (int, error) { return s.format() }
 
 // IsPrivate reports whether the data belongs to a private network.
@@ -153,7 +151,7 @@ func (s *Store) IsPrivate() (bool, error) {
 	return found == privateFormat, err
 }
 
-// setFormat makes the data directory one of this format, unless it is already.
+// setFormat raises the recorded format version to format. It fails if the data is newer.
 func (s *Store) setFormat(format int) error {
 	found, err := s.format()
 	switch {
@@ -172,7 +170,7 @@ func (s *Store) setFormat(format int) error {
 	return s.update(func(txn *badger.Txn) error { return putJSON(txn, versionKey, versionRecord{format}) })
 }
 
-// writeFormat puts the whole file there at once.
+// writeFormat atomically replaces the format file.
 func writeFormat(dir string, format int) error {
 	f, err := os.CreateTemp(dir, formatFile+"-*")
 	if err != nil {

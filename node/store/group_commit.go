@@ -5,24 +5,22 @@ import (
 	"sync"
 )
 
-// groupCommitter lets calls that come at the same time share one write, for it is the
-// sync that takes the time. As in committer, there is no goroutine of its own:
-// the first to come writes, and those who come while it writes form the next
-// group, which one of them writes.
+// groupCommitter batches concurrent calls into one write, to amortize the fsync. Like committer, it has no goroutine:
+// the first caller writes, and callers that arrive meanwhile form the next group, which one of them writes.
 type groupCommitter[T any] struct {
-	write func(group []*T) // sets what became of each
+	write func(group []*T) // writes a group and stores each result in its element
 
 	mu      sync.Mutex
-	idle    sync.Cond // on mu: signalled when busy falls
+	idle    sync.Cond // on mu; signalled when busy becomes false
 	waiting []*call[T]
-	busy    bool // somebody writes
+	busy    bool // a group is being written
 	closed  bool
 }
 
-// call is one of a group on its way.
+// call is a pending call of groupCommitter.do.
 type call[T any] struct {
 	value *T
-	wake  chan bool // true: it is written; false: you write the next group
+	wake  chan bool // true: written; false: this caller must write the next group
 }
 
 func newGroupCommitter[T any](write func(group []*T)) *groupCommitter[T] {
@@ -49,9 +47,9 @@ func (g *groupCommitter[T]) do(v *T) error {
 	return nil
 }
 
-// lead writes one group, which c is the first of, and hands over.
+// lead writes the group that starts with c, then wakes the next group's leader.
 func (g *groupCommitter[T]) lead(c *call[T]) {
-	runtime.Gosched() // those the last group woke come along, instead of waiting for a group of one
+	runtime.Gosched() // let the previous group's callers join this one
 	g.mu.Lock()
 	n := min(len(g.waiting), maxGroup)
 	group := append([]*call[T](nil), g.waiting[:n]...)

@@ -12,33 +12,32 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// A log is made of records of which only those count that its head covers:
-// leaves under its size, hashes under tlog.StoredHashCount(size). Replacing
-// the head is what commits; whatever a crash left beyond it is written over by
-// the next commit.
+// Key prefixes of the logs. Only records that a log's head covers are valid: leaves below its size, and hashes below
+// tlog.StoredHashCount(size). Writing the head is the commit point. The next commit overwrites anything that a crash
+// left beyond the head.
 const (
 	headPrefix = "ledger/head/" // + author -> size (8 bytes, big-endian), root (32 bytes), checkpoint
 	leafPrefix = "ledger/leaf/" // + author + "/" + index (8 bytes, big-endian) -> the leaf, raw
 	hashPrefix = "ledger/hash/" // + author + "/" + number (8 bytes, big-endian) -> 32 bytes
 
-	// The author's state is replaced in the transaction of the head. Changes
-	// that are too many for that are written to redo before, and count once
-	// apply, written with the head, says so; then they are moved to item.
+	// An author's state is updated in the same transaction as the head. Changes that do not fit are first written
+	// under redoPrefix. They take effect when the applyPrefix marker is written with the head, and are later moved to
+	// itemPrefix.
 	itemPrefix  = "ledger/item/"  // + author + "/" + key of the state -> value
-	redoPrefix  = "ledger/redo/"  // + author + "/" + key of the state -> 1 and the value, or 0: gone
+	redoPrefix  = "ledger/redo/"  // + author + "/" + key of the state -> 1 and the value, or 0 for a deletion
 	applyPrefix = "ledger/apply/" // + author -> empty
-	faultPrefix = "ledger/fault/" // + author -> kind, newline, entries that stand, newline, evidence
+	faultPrefix = "ledger/fault/" // + author -> kind, newline, number of valid entries, newline, evidence
 
-	// What was replaced at its end is noted for good, for whoever folded the log
-	// into something. What is too much for one transaction is written to swap before,
-	// and moved while there is no head but that in swapping.
+	// replacedPrefix permanently marks a log whose tail was replaced, so that derived data can be rebuilt. A
+	// replacement too large for one transaction is first written under swapPrefix. While it is moved into place, the
+	// log has no head, and the new head waits under swappingPrefix.
 	replacedPrefix = "ledger/replaced/" // + author -> empty
-	swapPrefix     = "ledger/swap/"     // + author + "/leaf/" or "/hash/" + number -> as above
-	swappingPrefix = "ledger/swapping/" // + author -> as the head
+	swapPrefix     = "ledger/swap/"     // + author + "/leaf/" or "/hash/" + number -> leaf or hash
+	swappingPrefix = "ledger/swapping/" // + author -> new head, encoded as under headPrefix
 
-	// Leaves and hashes beyond the head, up to this size, are staged.
+	// stagePrefix records how far the staged (uncommitted) leaves and hashes extend beyond the head.
 	stagePrefix  = "ledger/stage/"  // + author -> size, bytes (8 bytes each, big-endian)
-	targetPrefix = "ledger/target/" // + author -> the proved entry that they were verified against
+	targetPrefix = "ledger/target/" // + author -> the proved entry that staged entries were verified against
 )
 
 // Ledgers is the ledger.Store of a Store.
@@ -46,7 +45,7 @@ type Ledgers struct{ s *Store }
 
 var _ ledger.Store = Ledgers{}
 
-// Ledgers gives the logs of all authors.
+// Ledgers returns the storage for all authors' logs.
 func (s *Store) Ledgers() Ledgers { return Ledgers{s} }
 
 // Head implements ledger.Store.
@@ -85,7 +84,7 @@ func decodeHead(author ledger.AuthorID, b []byte) (ledger.Head, error) {
 	return h, nil
 }
 
-// size is the number of committed entries; 0 of an unknown author.
+// size returns the number of committed entries, or 0 for an unknown author.
 func size(txn *badger.Txn, author ledger.AuthorID) (uint64, error) {
 	h, err := head(txn, author)
 	if errors.Is(err, ledger.ErrUnknownAuthor) {
@@ -99,7 +98,7 @@ func (l Ledgers) Leaves(author ledger.AuthorID, from, to uint64) ([][]byte, erro
 	return l.leaves(author, from, to, size)
 }
 
-// extent is how many entries of a log there are, in one sense or another.
+// extent returns a log's length, either without staged entries (size) or with them (stagedSize).
 type extent func(*badger.Txn, ledger.AuthorID) (uint64, error)
 
 func (l Ledgers) leaves(author ledger.AuthorID, from, to uint64, extent extent) ([][]byte, error) {
@@ -202,5 +201,5 @@ func (l Ledgers) Commit(ctx context.Context, author ledger.AuthorID, first uint6
 	return nil
 }
 
-// indexKey is the last part of a key, ordered like n.
+// indexKey encodes n as a key suffix that sorts numerically.
 func indexKey(n uint64) string { return string(binary.BigEndian.AppendUint64(nil, n)) }

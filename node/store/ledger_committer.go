@@ -16,23 +16,22 @@ import (
 // maxGroup bounds the commits that share a transaction.
 const maxGroup = 512
 
-// committer lets commits that come at the same time share one synced
-// transaction, for it is the sync that takes the time.
+// committer batches concurrent ledger commits into one transaction, to amortize the fsync.
 //
-// There is no goroutine of its own: the first to come writes, and those who
-// come while it writes form the next group, which one of them writes.
+// It has no goroutine: the first caller writes, and callers that arrive meanwhile form the next group, which one of
+// them writes.
 type committer struct {
 	store *Store
-	sizes sizeCache // as the last commits left their logs
+	sizes sizeCache // log sizes after recent commits
 
 	mu      sync.Mutex
-	idle    sync.Cond // on mu: signalled when busy falls
+	idle    sync.Cond // on mu; signalled when busy becomes false
 	waiting []*commit
-	busy    bool // somebody writes
+	busy    bool // a group is being written
 	closed  bool
 }
 
-// commit is one call of Commit on its way.
+// commit is a pending call of Ledgers.Commit.
 type commit struct {
 	ctx    context.Context
 	author ledger.AuthorID
@@ -44,7 +43,7 @@ type commit struct {
 	head    ledger.Head
 
 	err  error
-	wake chan bool // true: it is written, or failed with err; false: you write the next group
+	wake chan bool // true: finished, see err; false: this caller must write the next group
 }
 
 func newCommitter(s *Store) *committer {
@@ -53,8 +52,8 @@ func newCommitter(s *Store) *committer {
 	return c
 }
 
-// commit returns when r is durable. Once its group is being written, the end
-// of ctx does not shorten the wait: the answer must be true.
+// commit returns when r is durable. Once r's group is being written, it ignores the cancellation of ctx, so that the
+// result is accurate.
 func (c *committer) commit(ctx context.Context, r *commit) error {
 	r.ctx, r.wake = ctx, make(chan bool, 1)
 	c.mu.Lock()
@@ -73,12 +72,12 @@ func (c *committer) commit(ctx context.Context, r *commit) error {
 	return r.err
 }
 
-// lead writes one group, which r is the first of, and hands over.
+// lead writes the group that starts with r, then wakes the next group's leader.
 func (c *committer) lead(r *commit) {
 	c.mu.Lock()
 	if len(c.waiting) < maxGroup/2 {
 		c.mu.Unlock()
-		runtime.Gosched() // those the last group woke come along, instead of waiting for a group of one
+		runtime.Gosched() // let the previous group's callers join this one
 		c.mu.Lock()
 	}
 	n := min(len(c.waiting), maxGroup)
@@ -113,11 +112,10 @@ func (c *committer) close() {
 	}
 }
 
-// write writes a group and sets the err of each.
+// write writes a group of commits and sets the err of each.
 //
-// A group that is too big for one transaction spills into several. Heads and
-// what changes in states are in the last one, so what an earlier one left behind
-// after a crash counts for nothing.
+// A large group is split over several transactions. Heads and state changes are written last, so a crash leaves no
+// partial commit visible.
 func (c *committer) write(group []*commit) {
 	defer c.store.acquire()()
 	g := newGroupWrite(c.store.db)
@@ -143,17 +141,17 @@ func (c *committer) write(group []*commit) {
 	}
 }
 
-// groupWrite is a group being written.
+// groupWrite holds the state for writing one group of commits.
 type groupWrite struct {
 	db           *badger.DB
 	txn          *badger.Txn
-	used         int // bytes and records of txn, about
+	used         int // approximate bytes in txn; count is its number of records
 	count        int
-	heads        map[ledger.AuthorID]ledger.Head // what this group commits to
+	heads        map[ledger.AuthorID]ledger.Head // new heads
 	changes      map[ledger.AuthorID]map[string][]byte
-	adoptsStaged map[ledger.AuthorID]bool // of whom this group takes over what is staged
-	spilled      map[ledger.AuthorID]bool // of whom changes are to be moved by the next commit
-	sizes        *sizeCache               // nil: nothing is known
+	adoptsStaged map[ledger.AuthorID]bool // authors whose staged entries this group commits
+	spilled      map[ledger.AuthorID]bool // authors whose state changes went to redoPrefix
+	sizes        *sizeCache               // may be nil
 }
 
 func newGroupWrite(db *badger.DB) *groupWrite {
@@ -188,7 +186,7 @@ func (g *groupWrite) write(group []*commit) error {
 	return g.finish()
 }
 
-// admit checks that r may be applied after those of the group before it.
+// admit checks that r continues its log, including earlier commits in the group.
 func (g *groupWrite) admit(r *commit) error {
 	if err := r.ctx.Err(); err != nil {
 		return err
@@ -206,7 +204,7 @@ func (g *groupWrite) admit(r *commit) error {
 			return err
 		}
 	}
-	if have == 0 { // what a failed Forget left would be taken for the new log's
+	if have == 0 { // leftovers of a failed Forget must not become part of a new log
 		left, err := exists(g.txn, forgetPrefix+string(r.author))
 		if err != nil {
 			return err
@@ -221,16 +219,15 @@ func (g *groupWrite) admit(r *commit) error {
 	return g.admitStaged(r, have)
 }
 
-// matchesCachedSize tells whether r continues its log as it is known to be, before
-// anything of this group is added to it.
+// matchesCachedSize reports whether r is its author's first commit in this group and starts at the cached log size.
 func (g *groupWrite) matchesCachedSize(r *commit) bool {
 	return g.heads[r.author].Size == 0 && g.sizes != nil && g.sizes.matches(r.author, r.first)
 }
 
-// admitStaged is admit as far as it is about what is staged beyond the entries
-// that there are.
+// admitStaged checks that r starts after either the have committed entries or the staged ones. It marks staged entries
+// as adopted, or drops them if r overwrites them.
 func (g *groupWrite) admitStaged(r *commit, have uint64) error {
-	if g.heads[r.author].Size > 0 { // nothing is, any more
+	if g.heads[r.author].Size > 0 { // an earlier commit in the group has dealt with staged entries
 		if have != r.first {
 			return conflict(have, r.first)
 		}
@@ -250,7 +247,7 @@ func (g *groupWrite) admitStaged(r *commit, have uint64) error {
 	if staged.Size == 0 || len(r.leaves) == 0 {
 		return nil
 	}
-	if err := g.unstage(r.author); err != nil { // it must not count while it is written over
+	if err := g.unstage(r.author); err != nil { // invalidate staged entries before overwriting them
 		return err
 	}
 	return g.flush()
@@ -279,9 +276,8 @@ func (g *groupWrite) recordsUnder(r *commit, leaves, hashes string) error {
 	return nil
 }
 
-// What a transaction may hold before a head and the changes that belong to it:
-// they need up to maxDirectBytes more and their keys, and Badger takes 2.5 MB (15 %
-// of a memtable) and 25,000 records.
+// A transaction above these limits is flushed before a head and its state changes are added. Those need up to
+// maxDirectBytes plus keys, and Badger allows 2.5 MB (15% of a memtable) and 25,000 records per transaction.
 const (
 	txnFlushBytes   = 5 << 18
 	txnFlushRecords = 8192
@@ -296,8 +292,7 @@ func (g *groupWrite) finish() error {
 	return g.txn.Commit()
 }
 
-// finishAuthor writes the head of an author and what changes with it, in one
-// transaction.
+// finishAuthor writes an author's head and state changes in one transaction.
 func (g *groupWrite) finishAuthor(author ledger.AuthorID) error {
 	changes := g.changes[author]
 	spill := len(changes) > maxDirect || changesSize(changes) > maxDirectBytes
@@ -331,7 +326,7 @@ func (g *groupWrite) finishAuthor(author ledger.AuthorID) error {
 	return nil
 }
 
-// set writes one record, into a further transaction when this one is full.
+// set writes one record, starting a new transaction if the current one is full.
 func (g *groupWrite) set(key string, value []byte) error {
 	return g.do(len(key)+len(value), func() error { return g.txn.Set([]byte(key), value) })
 }

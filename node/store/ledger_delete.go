@@ -9,11 +9,11 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// forgetPrefix + author -> empty: the log was given up, and what is left of it has
-// still to go. Nothing of the author is added before that is done.
+// forgetPrefix + author -> empty marks a log whose deletion is unfinished. Commits for the author fail while the
+// marker exists.
 const forgetPrefix = "ledger/forget/"
 
-// logPrefixes are the prefixes of what is left of a log without its head.
+// logPrefixes returns the key prefixes of a log's records that remain after forgetHead.
 func logPrefixes(author ledger.AuthorID) []string {
 	var out []string
 	for _, p := range []string{leafPrefix, hashPrefix, itemPrefix, redoPrefix, swapPrefix} {
@@ -22,8 +22,8 @@ func logPrefixes(author ledger.AuthorID) []string {
 	return out
 }
 
-// Forget implements ledger.Store. The head goes first, with a note of what that
-// leaves behind; a crash after it is made up for by the next Open.
+// Forget implements ledger.Store. It first replaces the head with a deletion marker, so that the next Open can finish
+// the deletion after a crash.
 func (l Ledgers) Forget(ctx context.Context, author ledger.AuthorID) error {
 	if err := ctx.Err(); err != nil {
 		return err
@@ -39,7 +39,7 @@ func (l Ledgers) Forget(ctx context.Context, author ledger.AuthorID) error {
 	return nil
 }
 
-// forgetHead makes a log unknown, and notes what that leaves behind.
+// forgetHead deletes a log's head and metadata, and marks its other records for deletion.
 func (s *Store) forgetHead(author ledger.AuthorID) error {
 	return s.delete(func(txn *badger.Txn) error {
 		there, err := exists(txn, headPrefix+string(author))
@@ -62,8 +62,7 @@ func (s *Store) forgetHead(author ledger.AuthorID) error {
 	})
 }
 
-// delete writes one transaction of a few hundred records, also where there is no room: it
-// makes some.
+// delete runs a transaction that deletes up to a few hundred records. It works on a full disk, by using the reserve.
 func (s *Store) delete(fn func(*badger.Txn) error) error {
 	const atMost = 256 << 10
 	s.writeMu.Lock()
@@ -71,8 +70,8 @@ func (s *Store) delete(fn func(*badger.Txn) error) error {
 	return s.updateWithReserve(func(txn *badger.Txn) (int64, int64, error) { return atMost, 0, fn(txn) })
 }
 
-// updateWithReserve writes one transaction with what is kept for that on a full disk. Its function
-// tells how many bytes of records and of values that Badger keeps apart it writes.
+// updateWithReserve runs a transaction that may use the reserved space on a full disk. fn returns how many bytes it
+// writes to Badger's write-ahead log (records) and value log (values).
 func (s *Store) updateWithReserve(fn func(*badger.Txn) (records, values int64, err error)) error {
 	defer s.acquire()()
 	if s.closed {
@@ -92,7 +91,7 @@ func (s *Store) updateWithReserve(fn func(*badger.Txn) (records, values int64, e
 	return txn.Commit()
 }
 
-// finishForgetting deletes what is left of a log, and then the note of that.
+// finishForgetting deletes a log's remaining records, then its deletion marker.
 func (s *Store) finishForgetting(author ledger.AuthorID) error {
 	defer s.acquire()()
 	if s.closed {
@@ -119,7 +118,7 @@ func (s *Store) finishForgetting(author ledger.AuthorID) error {
 	return s.db.Update(func(txn *badger.Txn) error { return txn.Delete([]byte(forgetPrefix + string(author))) })
 }
 
-// finishForgetAll does so for every log that a crash left half deleted.
+// finishForgetAll completes all log deletions that a crash interrupted.
 func (s *Store) finishForgetAll() error {
 	var authors []ledger.AuthorID
 	err := s.view(func(txn *badger.Txn) error {

@@ -8,8 +8,8 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// Frozen returns up to limit authors after the given one ("": from the first)
-// against whom a fault is kept, in ascending order.
+// Frozen returns up to limit authors with a recorded fault, in ascending order, starting after the given author (""
+// for the first).
 func (s *Store) Frozen(after ledger.AuthorID, limit int) ([]ledger.AuthorID, error) {
 	var authors []ledger.AuthorID
 	err := s.view(func(txn *badger.Txn) error {

@@ -11,11 +11,9 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// Replace implements ledger.Store. What fits into one transaction is replaced by
-// one. More is written beside the log first; then one transaction makes the author
-// unknown and says what is to be moved, so that nobody sees a mixture of two logs,
-// and the last one names the new head. A crash before the first leaves the log as it
-// was, one after it is made up for by the next Open.
+// Replace implements ledger.Store. A small replacement is a single transaction. A large one is first written under
+// swapPrefix. The head is then removed while the records move into place, so readers never see a mix of two logs. A
+// crash before the removal leaves the old log; after it, the next Open finishes the replacement.
 func (l Ledgers) Replace(ctx context.Context, author ledger.AuthorID, was ledger.Head, first uint64, leaves [][]byte, hashes []tlog.Hash, changes []ledger.Item, head ledger.Head) error {
 	g, end, err := l.beginExclusive(ctx, author)
 	if err != nil {
@@ -63,7 +61,7 @@ func (g *groupWrite) replace(r *commit, was ledger.Head) error {
 	return g.finish()
 }
 
-// isLarge tells whether a replacement is too much for one transaction.
+// isLarge reports whether a replacement exceeds one transaction.
 func (g *groupWrite) isLarge(r *commit, changed map[string][]byte) bool {
 	bytes := changesSize(changed)
 	for _, leaf := range r.leaves {
@@ -74,9 +72,9 @@ func (g *groupWrite) isLarge(r *commit, changed map[string][]byte) bool {
 	return bytes > txnFlushBytes || count > txnFlushRecords || len(changed) > maxDirect || changesSize(changed) > maxDirectBytes
 }
 
-// swap is replace for what is too much for one transaction.
+// swap performs a replacement that exceeds one transaction.
 func (g *groupWrite) swap(r *commit, changed map[string][]byte) error {
-	if err := g.clear(swapPrefix + string(r.author) + "/"); err != nil { // what a crash left
+	if err := g.clear(swapPrefix + string(r.author) + "/"); err != nil { // leftovers of a crash
 		return err
 	}
 	if err := g.spill(r.author, changed); err != nil {
@@ -97,8 +95,8 @@ func (g *groupWrite) swap(r *commit, changed map[string][]byte) error {
 	return g.finishSwap(r.author)
 }
 
-// finishSwap moves to its place what swap wrote beside a log. A crash anywhere in
-// it is made up for by doing it again.
+// finishSwap moves the records under swapPrefix into the log, and installs the new head. It is safe to repeat after a
+// crash.
 func (g *groupWrite) finishSwap(author ledger.AuthorID) error {
 	beside := swapPrefix + string(author) + "/"
 	for from, to := range map[string]string{beside + "leaf/": leafPrefix + string(author) + "/", beside + "hash/": hashPrefix + string(author) + "/"} {
@@ -139,8 +137,8 @@ func (g *groupWrite) finishSwap(author ledger.AuthorID) error {
 	return g.flush()
 }
 
-// resumeSwap finishes a replacement that failed on the way, for want of room, and
-// returns the size of the log then; 0 where there is none.
+// resumeSwap finishes a replacement that was interrupted by a full disk, and returns the log's new size. It returns 0
+// if none is pending.
 func (g *groupWrite) resumeSwap(author ledger.AuthorID) (uint64, error) {
 	if there, err := exists(g.txn, swappingPrefix+string(author)); err != nil || !there {
 		return 0, err
@@ -151,8 +149,7 @@ func (g *groupWrite) resumeSwap(author ledger.AuthorID) (uint64, error) {
 	return size(g.txn, author)
 }
 
-// finishSwaps does so for every log that a crash left half replaced, and removes
-// what was written beside others.
+// finishSwaps completes all log replacements that a crash interrupted, and deletes orphaned swap records.
 func (s *Store) finishSwaps() error {
 	g := newGroupWrite(s.db)
 	defer func() { g.txn.Discard() }()
@@ -171,8 +168,8 @@ func (s *Store) finishSwaps() error {
 	return g.flush()
 }
 
-// Refolded lists the authors whose logs did not only grow here: parts of them
-// were replaced, or stand no more.
+// Refolded lists the authors whose logs were partly replaced or have a fault, so that data derived from them must be
+// rebuilt.
 func (s *Store) Refolded() ([]ledger.AuthorID, error) {
 	seen := map[ledger.AuthorID]bool{}
 	var out []ledger.AuthorID

@@ -16,7 +16,7 @@ type sizeCache struct {
 
 func newSizeCache() sizeCache { return sizeCache{cache.New[ledger.AuthorID, uint64](maxCachedSizes)} }
 
-// matches reports whether a log is known to be settled at a size.
+// matches reports whether the cache has the given size for author's log.
 func (s *sizeCache) matches(author ledger.AuthorID, size uint64) bool {
 	known, ok := s.sizes.Peek(author)
 	return ok && known == size

@@ -12,9 +12,8 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// What is staged lies where it will lie when the head covers it, so that taking
-// it over writes nothing again. A commit that does not take it over writes over
-// some of it; the rest counts for nothing, like all that a crash left there.
+// Staged entries are stored under their final keys, so committing them rewrites nothing. A commit that does not adopt
+// them overwrites some. The rest are ignored, like any records beyond the head.
 
 func encodeStage(st ledger.Stage) []byte {
 	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, st.Size), uint64(st.Bytes))
@@ -32,7 +31,7 @@ func readStage(txn *badger.Txn, author ledger.AuthorID) (ledger.Stage, error) {
 	return ledger.Stage{Size: binary.BigEndian.Uint64(b), Bytes: int64(binary.BigEndian.Uint64(b[8:]))}, nil
 }
 
-// stagedSize is how far a log reaches with what is staged.
+// stagedSize returns a log's size including staged entries.
 func stagedSize(txn *badger.Txn, author ledger.AuthorID) (uint64, error) {
 	st, err := readStage(txn, author)
 	if errors.Is(err, ErrNotFound) {
@@ -41,7 +40,8 @@ func stagedSize(txn *badger.Txn, author ledger.AuthorID) (uint64, error) {
 	return st.Size, err
 }
 
-// beginExclusive begins a write to an author's log beside which there is no other; end ends it.
+// beginExclusive starts a write to an author's log that bypasses the committer. The caller must be the log's only
+// writer, and must call end.
 func (l Ledgers) beginExclusive(ctx context.Context, author ledger.AuthorID) (g *groupWrite, end func(), err error) {
 	if err := ctx.Err(); err != nil {
 		return nil, nil, err
@@ -59,7 +59,7 @@ func (l Ledgers) beginExclusive(ctx context.Context, author ledger.AuthorID) (g 
 	return g, func() { g.txn.Discard(); release() }, nil
 }
 
-// Stage implements ledger.Stager. A crash in it leaves what was staged before.
+// Stage implements ledger.Stager. A crash during the call leaves the previously staged entries.
 func (l Ledgers) Stage(ctx context.Context, author ledger.AuthorID, first uint64, leaves [][]byte, hashes []tlog.Hash, st ledger.Stage) error {
 	g, end, err := l.beginExclusive(ctx, author)
 	if err != nil {
@@ -84,7 +84,7 @@ func (g *groupWrite) stage(author ledger.AuthorID, first uint64, leaves [][]byte
 	if first != have && (first != staged.Size || staged.Size == 0) {
 		return conflict(have, first)
 	}
-	if first == have && staged.Size > 0 { // what is written over must not count meanwhile
+	if first == have && staged.Size > 0 { // invalidate staged entries before overwriting them
 		if err := g.unstage(author); err != nil {
 			return err
 		}

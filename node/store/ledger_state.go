@@ -95,7 +95,7 @@ func (l Ledgers) StatesAfter(author ledger.AuthorID, prefix, after string, limit
 		}
 		from := after
 		if after != "" {
-			from += "\x00" // the least that is greater
+			from += "\x00" // the smallest greater key
 		}
 		for key, item := range each(txn, itemPrefix+string(author)+"/"+prefix, from, false) {
 			if len(out) == limit {
@@ -112,7 +112,7 @@ func (l Ledgers) StatesAfter(author ledger.AuthorID, prefix, after string, limit
 	if err != nil {
 		return nil, fmt.Errorf("reading state of %s: %w", author, err)
 	}
-	if pending { // what a crash left is put together first
+	if pending { // States merges in the pending redo records
 		all, err := l.States(author)
 		return ledger.ItemsAfter(all, prefix, after, limit), err
 	}
@@ -126,7 +126,7 @@ func encodeChange(value []byte) []byte {
 	return append([]byte{1}, value...)
 }
 
-// decodeChange gives nil for a key that is gone.
+// decodeChange returns the value in a redo record, or nil for a deletion.
 func decodeChange(b []byte) ([]byte, error) {
 	switch {
 	case len(b) == 1 && b[0] == 0:
@@ -138,7 +138,7 @@ func decodeChange(b []byte) ([]byte, error) {
 	}
 }
 
-// Changes beyond these, in records and in bytes, are spilled.
+// Limits on the state changes written in the head's transaction, in records and bytes. Larger sets go through spill.
 const (
 	maxDirect      = 4096
 	maxDirectBytes = 512 << 10
@@ -152,11 +152,11 @@ func changesSize(changes map[string][]byte) int {
 	return n
 }
 
-// spill writes changes that are too many for the transaction of the head. They
-// do not count before the head says so.
+// spill writes state changes under redoPrefix, if they do not fit in the head's transaction. They take effect when the
+// head is committed.
 func (g *groupWrite) spill(author ledger.AuthorID, changes map[string][]byte) error {
 	prefix := redoPrefix + string(author) + "/"
-	if err := g.clear(prefix); err != nil { // what a crash left
+	if err := g.clear(prefix); err != nil { // leftovers of a crash
 		return err
 	}
 	for key, value := range changes {
@@ -167,8 +167,7 @@ func (g *groupWrite) spill(author ledger.AuthorID, changes map[string][]byte) er
 	return nil
 }
 
-// redo moves the spilled changes of an author to where they belong. A crash
-// anywhere in it is made up for by doing it again.
+// redo moves an author's pending state changes from redoPrefix to itemPrefix. It is safe to repeat after a crash.
 func (g *groupWrite) redo(author ledger.AuthorID) error {
 	pending, err := exists(g.txn, applyPrefix+string(author))
 	if err != nil || !pending {
@@ -192,7 +191,7 @@ func (g *groupWrite) redo(author ledger.AuthorID) error {
 			return err
 		}
 	}
-	// All of it is there before the note that it has to be is gone.
+	// The changes must be durable before the marker is deleted.
 	if err := g.flush(); err != nil {
 		return err
 	}
@@ -213,7 +212,7 @@ func (g *groupWrite) change(author ledger.AuthorID, key string, value []byte) er
 	return g.set(key, value)
 }
 
-// keys are those under a prefix, without it.
+// keys returns the keys under prefix, with the prefix removed.
 func (g *groupWrite) keys(prefix string) ([]string, error) {
 	if err := g.flush(); err != nil { // so that an iterator sees everything, and is the only one
 		return nil, err

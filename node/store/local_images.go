@@ -11,12 +11,12 @@ import (
 
 const localImagePrefix = "held/" // + infohash -> Held
 
-// Held is an image that is here whole and that some accepted release covers:
-// the stock of what this node seeds. Names are the ledger's business.
+// Held records a complete local image that an accepted release covers. The node seeds these images. Their names are in
+// the ledger.
 type Held struct {
 	Infohash string             `json:"infohash"` // of the image torrent
-	Root     ocispec.Descriptor `json:"root"`     // its first document
-	Map      digest.Digest      `json:"map"`      // of its torrent map
+	Root     ocispec.Descriptor `json:"root"`     // top-level index or manifest
+	Map      digest.Digest      `json:"map"`      // digest of the torrent map
 	Size     int64              `json:"size"`     // of the layout in bytes
 	Added    time.Time          `json:"added"`
 }
@@ -33,7 +33,7 @@ func (h Held) validate() error {
 	return nil
 }
 
-// PutHeld adds an image to the stock, or replaces its record.
+// PutHeld adds or replaces the record of a local image.
 func (s *Store) PutHeld(h Held) error {
 	if err := h.validate(); err != nil {
 		return fmt.Errorf("storing image %s: %w", h.Infohash, err)
@@ -41,12 +41,12 @@ func (s *Store) PutHeld(h Held) error {
 	return s.update(func(txn *badger.Txn) error { return putJSON(txn, localImagePrefix+h.Infohash, h) })
 }
 
-// DeleteHeld removes an image from the stock. One that is not there is no error.
+// DeleteHeld deletes the record of a local image, if it exists.
 func (s *Store) DeleteHeld(infohash string) error {
 	return s.delete(func(txn *badger.Txn) error { return txn.Delete([]byte(localImagePrefix + infohash)) })
 }
 
-// AllHeld lists the stock by infohash.
+// AllHeld returns the records of all local images, sorted by infohash.
 func (s *Store) AllHeld() ([]Held, error) {
 	var all []Held
 	err := s.view(func(txn *badger.Txn) error {

@@ -2,10 +2,10 @@
 
 package store
 
-// dirLock is nothing of its own here: Badger locks its directory itself.
+// dirLock is a no-op on this platform, where Badger's own directory lock is used.
 type dirLock struct{}
 
-// locks says that Badger's own lock is what keeps other processes out.
+// locks is false because lockDir does not exclude other processes on this platform.
 const locks = false
 
 func lockDir(string) (*dirLock, error) { return &dirLock{}, nil }

@@ -20,7 +20,7 @@ type dirLock struct {
 	signed bool
 }
 
-// locks says that lockDir keeps other processes out.
+// locks is true because lockDir excludes other processes on this platform.
 const locks = true
 
 func lockDir(dir string) (*dirLock, error) {
@@ -38,8 +38,7 @@ func lockDir(dir string) (*dirLock, error) {
 	return &dirLock{f: f}, nil
 }
 
-// sign writes the pid for those who find the directory locked. Until then nothing
-// was written.
+// sign writes this process's pid to the lock file, for LockedError. Taking the lock alone writes nothing.
 func (l *dirLock) sign() error {
 	l.signed = true
 	if err := l.f.Truncate(0); err != nil {

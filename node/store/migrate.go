@@ -13,38 +13,38 @@ import (
 	"github.com/dockchains/dockchain/internal/durable"
 )
 
-// schema is the format that a program writes, and how data gets there from older ones.
+// schema describes the data format that a program writes, and the migrations from older formats.
 type schema struct {
 	format     int
-	compatible int         // a format that is opened as it is
-	migrations []migration // in the order of their formats
+	compatible int         // another format that opens without migration
+	migrations []migration // oldest first
 }
 
-// currentSchema is the layout of this program. No data has had to be converted so far.
+// currentSchema returns this program's schema, which has no migrations.
 func currentSchema() schema { return schema{format: currentFormat, compatible: privateFormat} }
 
-// newest is the highest format that is opened.
+// newest returns the highest supported format.
 func (l schema) newest() int { return max(l.format, l.compatible) }
 
-// migration takes the records of one format to another.
+// migration converts the records from one format to another.
 //
-// Before the first one, db/ is copied to backup-format-N beside it. A step begins with a
-// transaction that says so, from which on every older program refuses the data; what was
-// cut short is done again from its beginning at the next Open.
+// Before the first migration, db/ is copied to the sibling directory backup-format-N. Each migration begins by
+// recording the new format, so that older programs refuse the data. An interrupted migration restarts at the next
+// Open.
 type migration struct {
 	from, to int
-	// do changes the records. It may meet some that it changed already.
+	// do converts the records. It must be idempotent.
 	do func(*Store) error
 }
 
-// migratingKey is there while records are on their way to the format in versionKey.
+// migratingKey exists while a migration to the format in versionKey is unfinished.
 const migratingKey = "meta/migrating"
 
 type migratingRecord struct {
 	From int `json:"from"`
 }
 
-// migrate brings the records to the format of a program.
+// migrate converts the records to l's format.
 func (s *Store) migrate(l schema) error {
 	found, err := s.format()
 	if err != nil {
@@ -83,7 +83,7 @@ func (s *Store) migrate(l schema) error {
 	return nil
 }
 
-// applyMigration does one migration.
+// applyMigration records m's target format, runs m, and clears migratingKey.
 func (s *Store) applyMigration(m migration) error {
 	if err := writeFormat(s.disk.dir, m.to); err != nil {
 		return err
@@ -100,33 +100,33 @@ func (s *Store) applyMigration(m migration) error {
 	return s.update(func(txn *badger.Txn) error { return txn.Delete([]byte(migratingKey)) })
 }
 
-// backupPath is where the copy of a database is from before it left a format.
+// backupPath returns the path of the database copy made before migrating from format.
 func backupPath(dir string, format int) string {
 	return filepath.Join(filepath.Dir(dir), fmt.Sprintf("backup-format-%d", format))
 }
 
-// rollbackMarkerFile is in each copy: who finds it in a database in use knows that somebody
-// went back to it.
+// rollbackMarkerFile is created in each pre-upgrade copy. Its presence in the live database means that the user rolled
+// back to that copy.
 const rollbackMarkerFile = "put-back"
 
-// backupDB copies the database as it is, which nobody else has open. It takes copies of
-// the files and no links: Badger empties a table before it removes it.
+// backupDB closes the database, copies it to backupPath and reopens it. Hard links would not work, because Badger
+// truncates a table before deleting it.
 func (s *Store) backupDB(format int) error {
 	size, err := dirUsage(s.disk.records())
 	if err != nil {
 		return err
 	}
-	if err := s.disk.checkSpaceFor(2 * size); err != nil { // the copy, and everything written anew
+	if err := s.disk.checkSpaceFor(2 * size); err != nil { // for the copy and the rewritten records
 		return err
 	}
-	if err := s.db.Close(); err != nil { // what lies there now is whole
+	if err := s.db.Close(); err != nil { // makes the files consistent
 		return err
 	}
 	to := backupPath(s.disk.dir, format)
 	part := to + ".part"
-	err = errors.Join(os.RemoveAll(part), copyDatabase(s.disk.dir, part)) // of an earlier try
+	err = errors.Join(os.RemoveAll(part), copyDatabase(s.disk.dir, part)) // part may remain from an earlier attempt
 	if err == nil {
-		err = os.RemoveAll(to) // of an earlier update, after which somebody went back
+		err = os.RemoveAll(to) // may remain from an upgrade that was rolled back
 	}
 	if err == nil {
 		err = os.Rename(part, to)
@@ -181,8 +181,8 @@ func copyFile(from, to string) error {
 	return errors.Join(err, out.Sync(), out.Close())
 }
 
-// PutBack tells once whether the database is the copy from before an update, which
-// somebody went back to: by calling heard, until that gives no error.
+// PutBack calls heard if the user has rolled the database back to a pre-upgrade copy. Once heard succeeds, later calls
+// do nothing.
 func (s *Store) PutBack(heard func() error) error {
 	file := filepath.Join(s.disk.dir, rollbackMarkerFile)
 	if _, err := os.Lstat(file); errors.Is(err, fs.ErrNotExist) {

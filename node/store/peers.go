@@ -12,22 +12,22 @@ import (
 
 const peerPrefix = "peer/" // + peer id -> peerRecord
 
-// Bounds of what is kept of peers seen before.
+// Limits for the stored list of known peers.
 const (
 	maxPeers     = 1000
 	maxPeerAddrs = 16
 	maxAddr      = 256 // bytes
 
-	// lastSeenGranularity is how old the time may be when a peer was last seen: some come and
-	// go all day.
+	// lastSeenGranularity is how stale a peer's last-seen time may get. It saves writes for peers that reconnect
+	// often.
 	lastSeenGranularity = time.Hour
 )
 
-// Peer is a peer this node was connected to, and where.
+// Peer is a previously connected peer and its addresses.
 type Peer struct {
 	ID    string    `json:"id"`
 	Addrs []string  `json:"addrs"` // multiaddrs, best first; at most 16
-	Seen  time.Time `json:"seen"`  // last, to the hour
+	Seen  time.Time `json:"seen"`  // last seen, accurate to an hour
 }
 
 type peerRecord struct {
@@ -35,9 +35,8 @@ type peerRecord struct {
 	Seen  time.Time `json:"seen"`
 }
 
-// SavePeers adds peers to those seen before, or brings them up to date, and
-// forgets the ones not seen for longest beyond 1,000; atomic. Ids and
-// addresses out of bounds are left out: they are what others told.
+// SavePeers atomically adds or updates known peers, and keeps the 1,000 most recently seen. Invalid or oversized ids
+// and addresses are skipped, because they come from the network.
 func (s *Store) SavePeers(peers ...Peer) error {
 	s.writeMu.Lock()
 	defer s.writeMu.Unlock()
@@ -55,7 +54,7 @@ func (s *Store) SavePeers(peers ...Peer) error {
 			p, ok := p.bounded()
 			old := merged[p.ID]
 			later := p.Seen.Sub(old.Seen)
-			if later < -lastSeenGranularity { // it was seen while the clock was ahead
+			if later < -lastSeenGranularity { // old.Seen was recorded while the clock was ahead
 				later = 0
 			}
 			if ok && later >= 0 && (later > lastSeenGranularity || p.Seen.Before(old.Seen) || !slices.Equal(p.Addrs, old.Addrs)) {
@@ -66,7 +65,7 @@ func (s *Store) SavePeers(peers ...Peer) error {
 	})
 }
 
-// writePeers stores the fresh ones of the first maxPeers and drops the others.
+// writePeers writes those of the first maxPeers peers that are marked in fresh, and deletes all peers beyond maxPeers.
 func writePeers(txn *badger.Txn, peers []Peer, fresh map[string]bool) error {
 	var errs []error
 	for i, p := range peers {
@@ -80,7 +79,7 @@ func writePeers(txn *badger.Txn, peers []Peer, fresh map[string]bool) error {
 	return errors.Join(errs...)
 }
 
-// bounded gives p with the addresses that can be kept.
+// bounded returns p without invalid, duplicate or excess addresses, and reports whether it can be stored.
 func (p Peer) bounded() (Peer, bool) {
 	var addrs []string
 	for _, a := range p.Addrs {

@@ -14,28 +14,26 @@ import (
 	"github.com/dgraph-io/badger/v4"
 )
 
-// Badger writes every version of a record anew, and finds out which of them are stale
-// when it merges tables. It does so after 80 MB of keys, which with large values are
-// gigabytes, and months. So the database is put in order here whenever it has grown.
+// Badger appends every version of a record, and finds stale ones only when it compacts tables. It compacts after 80 MB
+// of keys, which with large values can mean gigabytes and months. The store therefore forces a compaction whenever the
+// database has grown enough.
 
 const (
-	// compactMinGrowth is the growth in bytes from which on the database is put in order, and
-	// compactGrowthDivisor the same as a part of what it has.
+	// The database is compacted once it has grown by both compactMinGrowth bytes and 1/compactGrowthDivisor of its
+	// size.
 	compactMinGrowth     = 4 << 20
 	compactGrowthDivisor = 4
-	// gcDiscardRatio is the part of a value log that must be stale for the rest to be
-	// written anew.
+	// gcDiscardRatio is the fraction of a value log that must be stale before it is rewritten.
 	gcDiscardRatio = 0.3
-	// compactInterval is how often the size is looked at.
+	// compactInterval is how often the database size is checked.
 	compactInterval = 10 * time.Minute
-	// idleWaitTimeout is how long a moment is waited for when nobody reads or writes.
+	// idleWaitTimeout is how long reopen waits for the database to become idle.
 	idleWaitTimeout = 10 * time.Second
 )
 
-// Run gives back the room of what was replaced and deleted, and keeps some for a full
-// disk, until ctx ends.
+// Run periodically compacts the database and refills the disk reserve, until ctx is done.
 func (s *Store) Run(ctx context.Context) error {
-	next := time.NewTimer(time.Minute) // what another version left is put in order soon
+	next := time.NewTimer(time.Minute) // compact soon after start: another version may have left garbage
 	defer next.Stop()
 	look := time.NewTicker(time.Second)
 	defer look.Stop()
@@ -59,19 +57,19 @@ func (s *Store) Run(ctx context.Context) error {
 	}
 }
 
-// refillReserve has the room grow again that is kept for a full disk.
+// refillReserve regrows the space reserved for a full disk, and logs any failure.
 func (s *Store) refillReserve() {
 	if err := s.disk.refill(); err != nil {
 		s.log.Warn("cannot reserve room for a full disk", "err", err)
 	}
 }
 
-// Reclaim does what Run does every ten minutes.
+// Reclaim compacts the database if it has grown enough. Run does this every ten minutes.
 func (s *Store) Reclaim(ctx context.Context) error { return s.reclaim(ctx) }
 
-// reclaim puts the database in order if it has grown by enough.
+// reclaim compacts the database if it has grown enough.
 func (s *Store) reclaim(ctx context.Context) error {
-	if s.db.IsClosed() { // the last time it could not be opened again
+	if s.db.IsClosed() { // the previous reopen failed
 		if err := s.reopen(ctx); err != nil {
 			return err
 		}
@@ -84,12 +82,12 @@ func (s *Store) reclaim(ctx context.Context) error {
 	if err != nil || size-s.compactedSize < max(compactMinGrowth, s.compactedSize/compactGrowthDivisor) {
 		return err
 	}
-	// Tables are there twice while they are merged, and then a part of one value log.
+	// Compaction needs space for a second copy of the tables, and for part of one value log.
 	if err := s.disk.checkSpaceFor(min(size, s.disk.tableBytes()+valueLogSize)); err != nil {
 		return err
 	}
 	if s.compactedSize > 0 || slices.ContainsFunc(s.db.Tables(), func(t badger.TableInfo) bool { return t.Level == 0 }) {
-		if err := s.reopen(ctx); err != nil { // else it was opened just now, and closed in order before
+		if err := s.reopen(ctx); err != nil { // unnecessary if just opened after a clean shutdown
 			return err
 		}
 	}
@@ -105,19 +103,19 @@ func (s *Store) reclaim(ctx context.Context) error {
 			return fmt.Errorf("rewriting a value log: %w", err)
 		}
 	}
-	debug.FreeOSMemory() // of the tables that were in memory; the runtime would keep it for long
+	debug.FreeOSMemory() // the runtime would hold on to the old memtables for a long time
 	s.compactedSize, err = dirUsage(records)
 	s.log.Debug("database is put in order", "size", s.compactedSize, "was", size)
 	return err
 }
 
-// reopen closes and opens the database between two calls, by which Badger merges the
-// newest tables, that in memory too, and ends the value log that it writes to: it does not
-// look for what is stale in those. Who calls meanwhile waits for some tenths of a second.
+// reopen closes and reopens the database while it is idle. This makes Badger compact its memtable and newest tables
+// and start a new value log; otherwise it never collects their stale data. Concurrent calls block for a few tenths of
+// a second.
 func (s *Store) reopen(ctx context.Context) error {
-	for until := time.Now().Add(idleWaitTimeout); !s.useMu.TryLock(); { // Lock would hold up whoever comes after a long reader
+	for until := time.Now().Add(idleWaitTimeout); !s.useMu.TryLock(); { // Lock would block new readers behind a slow one
 		if time.Now().After(until) || ctx.Err() != nil {
-			return nil // another time
+			return nil // try again at the next compaction
 		}
 		time.Sleep(time.Millisecond)
 	}
@@ -126,7 +124,7 @@ func (s *Store) reopen(ctx context.Context) error {
 		return ErrClosed
 	}
 	if !s.db.IsClosed() || s.closing != nil {
-		if err := s.disk.checkWritable(); err != nil { // it would neither close nor open
+		if err := s.disk.checkWritable(); err != nil { // Badger could neither close nor open
 			return err
 		}
 		if err := s.closeDB(); s.closing != nil {
@@ -144,8 +142,7 @@ func (s *Store) reopen(ctx context.Context) error {
 	return nil
 }
 
-// openRecords opens the database. Where there is little room no tables are merged until
-// it is put in order.
+// openRecords opens Badger. If disk space is low, background compaction is disabled until the next reopen.
 func (s *Store) openRecords() (*badger.DB, error) {
 	if err := removeEmptyFiles(s.disk.records()); err != nil {
 		return nil, fmt.Errorf("opening records: %w", err)
@@ -161,7 +158,7 @@ func (s *Store) openRecords() (*badger.DB, error) {
 	return db, nil
 }
 
-// dirUsage is how much of the disk the files in a directory take up.
+// dirUsage returns the disk usage of the files in dir, in bytes.
 func dirUsage(dir string) (int64, error) {
 	files, err := os.ReadDir(dir)
 	if err != nil {

@@ -22,7 +22,7 @@ func putJSON(txn *badger.Txn, key string, v any) error {
 	return txn.Set([]byte(key), b)
 }
 
-// getJSON reads the value of key into v; ErrNotFound, ErrCorrupt.
+// getJSON decodes the value of key into v. It may return ErrNotFound or ErrCorrupt.
 func getJSON(txn *badger.Txn, key string, v any) error {
 	item, err := txn.Get([]byte(key))
 	if errors.Is(err, badger.ErrKeyNotFound) {
@@ -63,9 +63,8 @@ func (s *Store) get(key string, v any) error {
 	return s.view(func(txn *badger.Txn) error { return getJSON(txn, key, v) })
 }
 
-// each goes through the keys under prefix in order, from the first key not
-// less than from; the rest is the key without prefix. The item is good until
-// the next step.
+// each iterates in order over the keys under prefix, starting at prefix+from. It yields keys without the prefix. An
+// item is valid only until the next iteration. If values is set, values are prefetched.
 func each(txn *badger.Txn, prefix, from string, values bool) iter.Seq2[string, *badger.Item] {
 	return func(yield func(string, *badger.Item) bool) {
 		it := txn.NewIterator(badger.IteratorOptions{
@@ -80,7 +79,7 @@ func each(txn *badger.Txn, prefix, from string, values bool) iter.Seq2[string, *
 	}
 }
 
-// exists says whether key has a value.
+// exists reports whether key has a value.
 func exists(txn *badger.Txn, key string) (bool, error) {
 	_, err := txn.Get([]byte(key))
 	if errors.Is(err, badger.ErrKeyNotFound) {
@@ -89,8 +88,7 @@ func exists(txn *badger.Txn, key string) (bool, error) {
 	return err == nil, err
 }
 
-// isPlainText says that s is valid text without spaces and control characters, at
-// most n bytes long.
+// isPlainText reports whether s is valid UTF-8 of at most n bytes, without spaces or control characters.
 func isPlainText(s string, n int) bool {
 	if len(s) > n || !utf8.ValidString(s) {
 		return false

@@ -11,22 +11,22 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// releasePrefix + infohash or digest + "/" + author + "/" + index in 16 hex
-// digits; no value. Unlike the catalogue it remembers releases that a later one
-// of the same tag has superseded: magnet links and digests do not expire.
+// releasePrefix begins the keys of the release index: prefix + infohash or digest + "/" + author + "/" + index in 16
+// hex digits, with no value. Unlike the search index, it keeps superseded releases of a tag, because magnet links and
+// digests do not expire.
 const releasePrefix = "release-of/"
 
-// maxReleases bounds the answers of ReleasesOf.
+// maxReleases limits the number of results of ReleasesOf.
 const maxReleases = 1000
 
-// ReleaseAt is the place of a release in the network's ledger.
+// ReleaseAt identifies a release by its author and log index.
 type ReleaseAt struct {
 	Author ledger.AuthorID
 	Index  uint64
 }
 
-// NoteReleases remembers under which infohash and digest the releases among
-// these entries stand, and the shares apart from them. It may be told the same again.
+// NoteReleases indexes the releases among entries by infohash and digest, and adds shares to their own index. It is
+// idempotent.
 func (s *Store) NoteReleases(entries ...*ledger.Entry) error {
 	if s.disk.checkSpace() != nil {
 		var keys [][]byte
@@ -54,7 +54,7 @@ func (s *Store) NoteReleases(entries ...*ledger.Entry) error {
 	return batch.Flush()
 }
 
-// releaseKeys are those that an entry stands under; none if it releases and shares nothing.
+// releaseKeys returns the index keys of a release or share entry, or nil for other entries.
 func releaseKeys(e *ledger.Entry) (keys [][]byte) {
 	if e.Release == nil {
 		return shareKeys(e)
@@ -65,23 +65,21 @@ func releaseKeys(e *ledger.Entry) (keys [][]byte) {
 	return keys
 }
 
-// ReleasesOf finds the releases of an image torrent, ordered by author, the
-// latest of each author first; none is no error.
+// ReleasesOf returns the releases of an image torrent, if any, sorted by author and then newest first.
 func (s *Store) ReleasesOf(infohash string) ([]ReleaseAt, error) { return s.releasesOf(infohash, "") }
 
-// ReleasesOfDigest finds the releases of an image by its root digest, in the
-// same order.
+// ReleasesOfDigest is like ReleasesOf, but looks up the image by its root digest.
 func (s *Store) ReleasesOfDigest(d digest.Digest) ([]ReleaseAt, error) {
 	return s.releasesOf(d.String(), "")
 }
 
-// ReleasesOfDigestBy finds those of one author.
+// ReleasesOfDigestBy is like ReleasesOfDigest, for a single author.
 func (s *Store) ReleasesOfDigestBy(d digest.Digest, author ledger.AuthorID) ([]ReleaseAt, error) {
 	return s.releasesOf(d.String(), string(author)+"/")
 }
 
-// DigestsFrom finds the images with releases whose digests begin so, "sha256:9a6baf4a709f":
-// at most 100, in their order.
+// DigestsFrom returns up to 100 sorted digests of released images that have the given prefix, such as
+// "sha256:9a6baf4a709f".
 func (s *Store) DigestsFrom(begins string) ([]digest.Digest, error) {
 	var all []digest.Digest
 	err := s.view(func(txn *badger.Txn) error {
@@ -102,7 +100,7 @@ func (s *Store) DigestsFrom(begins string) ([]digest.Digest, error) {
 func (s *Store) releasesOf(key, by string) ([]ReleaseAt, error) {
 	var all []ReleaseAt
 	err := s.view(func(txn *badger.Txn) error {
-		start := 0 // of the present author's
+		start := 0 // index of the current author's first result
 		for rest := range each(txn, releasePrefix+key+"/"+by, "", false) {
 			author, hex, _ := strings.Cut(by+rest, "/")
 			n, err := strconv.ParseUint(hex, 16, 64)

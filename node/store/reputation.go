@@ -11,8 +11,8 @@ import (
 
 const reputationPrefix = "reputation/" // + kind + "/" + id -> the subject's record, as package reputation writes it
 
-// SaveReputation stores changes and deletes what was forgotten. Not atomic: a
-// crash in between loses some of the changes, each of which stands alone.
+// SaveReputation stores the changed records, and deletes those whose Record is nil. It is not atomic: a crash may lose
+// some changes, which are independent of each other.
 func (s *Store) SaveReputation(changes []reputation.Change) error {
 	if err := s.disk.checkSpace(); err != nil {
 		return fmt.Errorf("storing reputation: %w", err)
@@ -41,8 +41,8 @@ func (s *Store) SaveReputation(changes []reputation.Change) error {
 	return nil
 }
 
-// LoadReputation puts everything stored into book. Records that the book
-// refuses are dropped from the store: they are observations, not evidence.
+// LoadReputation loads all stored records into book. Records that book rejects are deleted; they are only local
+// observations, so no evidence is lost.
 func (s *Store) LoadReputation(book *reputation.Book) error {
 	var refused []reputation.Change
 	err := s.view(func(txn *badger.Txn) error {

@@ -14,29 +14,27 @@ import (
 	"github.com/dockchains/dockchain/internal/diskspace"
 )
 
-// A diskReserve keeps room for what makes room. On a full one nothing can be deleted without
-// it: that takes records too, and so does opening the database. A file named "reserve"
-// in the data directory holds it, of a sixteenth of a small disk and of 32 MiB at most:
-// blocks are set aside for it, and nothing is written. It becomes smaller when room is
-// needed, and grows again as soon as there is some.
+// diskReserve sets disk space aside, so that a node on a full disk can still open its database and delete data, both
+// of which need writes. The space is a preallocated file named "reserve", of 1/16 of the disk and at most 32 MiB. The
+// file shrinks when space is needed, and regrows as soon as possible.
 //
-// Badger writes through mapped files, where a block that cannot be had is no error but a
-// signal that ends the process. So blocks are there before it writes.
+// Badger writes through mmap, where a full disk raises a fatal signal instead of an error. Blocks are therefore
+// allocated before Badger writes.
 type diskReserve struct {
 	dir   string
-	tight bool       // when it was opened
-	mu    sync.Mutex // held while some of the reserve is given up for a write
+	tight bool       // space was low when the database was opened
+	mu    sync.Mutex // held while a write uses the reserve
 }
 
 const (
 	maxReserve = 32 << 20
-	// minFreeBytes is how many bytes must be free for a write that does not make room.
+	// minFreeBytes is the free space required for an ordinary write, which may not use the reserve.
 	minFreeBytes = 4 << 20
-	// ampleFreeBytes is how many bytes are free where nobody looks how full the logs are.
+	// ampleFreeBytes is the free space above which the detailed space checks are skipped.
 	ampleFreeBytes = 2*memTableSize + maxReserve
-	// openBytes is what it takes to open a node, beside what Badger is yet to move.
+	// openBytes is the space needed to start a node, in addition to Badger's unflushed data.
 	openBytes = 512 << 10
-	// slackBytes is for records of others that were on their way when a small write began.
+	// slackBytes is a margin for concurrent writes that are already in flight.
 	slackBytes = 64 << 10
 )
 
@@ -49,17 +47,17 @@ func (d *diskReserve) freeBytes() (free int64, known bool) {
 	return int64(space.Free), err == nil
 }
 
-// checkSpace is an ENOSPC when the disk is as good as full, for all but what makes room.
+// checkSpace returns ENOSPC if the disk is too full for an ordinary write.
 func (d *diskReserve) checkSpace() error { return d.checkSpaceFor(0) }
 
-// checkSpaceFor is room for a write of many bytes.
+// checkSpaceFor is like checkSpace, for a write of size bytes.
 func (d *diskReserve) checkSpaceFor(size int64) error {
 	free, known := d.freeBytes()
 	if !known || free >= ampleFreeBytes+size {
-		return nil // where it is not known the write will tell
+		return nil // if free space is unknown, let the write itself fail
 	}
 	need := minFreeBytes + size
-	if unmoved, _ := d.unflushed(); unmoved > d.size() { // what Badger moves needs as much once more
+	if unmoved, _ := d.unflushed(); unmoved > d.size() { // flushing writes this data a second time
 		need += unmoved - d.size()
 	}
 	if free < need {
@@ -77,14 +75,13 @@ func (d *diskReserve) size() int64 {
 	return info.Size()
 }
 
-// unflushed is how many bytes are in the logs that Badger is yet to make tables of, and how
-// many of these logs there are.
+// unflushed returns the total size and number of the write-ahead logs that Badger has not yet flushed to tables.
 func (d *diskReserve) unflushed() (bytes int64, logs int) {
 	files, _ := filepath.Glob(filepath.Join(d.records(), "*.mem")) // the pattern is well-formed
 	for _, file := range files {
 		f, err := os.Open(file)
 		if err != nil {
-			continue // it was moved just now
+			continue // just flushed
 		}
 		if n, err := written(f); err == nil {
 			bytes += n
@@ -94,7 +91,7 @@ func (d *diskReserve) unflushed() (bytes int64, logs int) {
 	return bytes, len(files)
 }
 
-// tableBytes is how many bytes they have.
+// tableBytes returns the total size of Badger's SST files.
 func (d *diskReserve) tableBytes() (bytes int64) {
 	files, _ := filepath.Glob(filepath.Join(d.records(), "*.sst"))
 	for _, file := range files {
@@ -105,12 +102,11 @@ func (d *diskReserve) tableBytes() (bytes int64) {
 	return bytes
 }
 
-// release makes the reserve smaller until so many bytes are free, if that will do, and an
-// ENOSPC if it will not.
+// release shrinks the reserve until need bytes are free. It returns ENOSPC if the reserve is too small.
 func (d *diskReserve) release(need int64) error {
 	free, known := d.freeBytes()
 	if kept := d.size(); known && free < need && kept > 0 {
-		const block = 64 << 10 // nothing less is given back
+		const block = 64 << 10 // margin, since space is freed in whole blocks
 		if err := os.Truncate(d.path(), max(kept-(need-free)-block, 0)); err != nil {
 			return fmt.Errorf("giving up reserved room: %w", err)
 		}
@@ -122,7 +118,7 @@ func (d *diskReserve) release(need int64) error {
 	return nil
 }
 
-// releaseForOpen gives up what opening takes.
+// releaseForOpen frees enough of the reserve to open the database.
 func (d *diskReserve) releaseForOpen() error {
 	if d.tight = d.isTight(); !d.tight {
 		return nil
@@ -131,16 +127,15 @@ func (d *diskReserve) releaseForOpen() error {
 	return d.release(openBytes + unmoved)
 }
 
-// isTight tells whether there may be no room for making tables out of others, which takes
-// as much as they have.
+// isTight reports whether free space may be too low for a compaction, which needs a second copy of the tables.
 func (d *diskReserve) isTight() bool {
 	free, known := d.freeBytes()
 	unmoved, _ := d.unflushed()
 	return known && free < minFreeBytes+2*unmoved+d.tableBytes()
 }
 
-// releaseForClose gives up what closing takes: what is in the logs is moved to tables, and these are
-// merged with others.
+// releaseForClose frees enough of the reserve to close the database, which flushes the write-ahead logs and compacts
+// tables.
 func (d *diskReserve) releaseForClose() error {
 	free, known := d.freeBytes()
 	if !known || free >= ampleFreeBytes {
@@ -150,8 +145,8 @@ func (d *diskReserve) releaseForClose() error {
 	return d.release(2*unmoved + d.tableBytes() + slackBytes)
 }
 
-// refill has the reserve grow to its size, or to what can be had, unless Badger is about
-// to need the room.
+// refill grows the reserve as far toward its full size as possible, unless Badger is about to need the space for a
+// flush.
 func (d *diskReserve) refill() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -162,8 +157,8 @@ func (d *diskReserve) refill() error {
 	return d.grow()
 }
 
-// preallocManifest has Badger's list of its tables keep blocks for what is appended to it. A line
-// that is written in part, and then followed by others, would make all of it unreadable.
+// preallocManifest preallocates blocks for appends to Badger's manifest. A partly written record followed by others
+// would make the whole manifest unreadable.
 func (d *diskReserve) preallocManifest() {
 	const enough = 64 << 10
 	f, err := os.OpenFile(filepath.Join(d.records(), badger.ManifestFilename), os.O_RDWR, 0)
@@ -172,11 +167,11 @@ func (d *diskReserve) preallocManifest() {
 	}
 	defer f.Close()
 	if info, err := f.Stat(); err == nil {
-		_ = allocateBehind(f, info.Size(), enough) // where that cannot be done it is as with any other file
+		_ = allocateBehind(f, info.Size(), enough) // best effort
 	}
 }
 
-// grow is refill for who holds mu.
+// grow extends the reserve file as far toward its full size as possible. The caller holds mu.
 func (d *diskReserve) grow() error {
 	space, err := diskspace.Of(d.dir)
 	kept, want := d.size(), min(int64(space.Size)/16, maxReserve)
@@ -187,7 +182,7 @@ func (d *diskReserve) grow() error {
 	if err != nil {
 		return fmt.Errorf("reserving room: %w", err)
 	}
-	for step := want - kept; step >= 4<<10 && kept < want && err == nil; { // the largest part that can be had, and so on
+	for step := want - kept; step >= 4<<10 && kept < want && err == nil; { // halve the step whenever the disk is full
 		step = min(step, want-kept)
 		switch err = allocate(f, kept, step); {
 		case err == nil:
@@ -203,9 +198,8 @@ func (d *diskReserve) grow() error {
 	return nil
 }
 
-// ensureSpace sees to it that a write of so many bytes of records, and of values that are kept
-// apart, has room, if need be that of the reserve, until end is called. In between no
-// other write is lent any.
+// ensureSpace secures space for records bytes in the write-ahead log and values bytes in the value log, shrinking the
+// reserve if necessary. No other write can use the reserve until end is called.
 func (d *diskReserve) ensureSpace(records, values int64) (end func(), err error) {
 	free, known := d.freeBytes()
 	if !known || free >= ampleFreeBytes {
@@ -213,7 +207,7 @@ func (d *diskReserve) ensureSpace(records, values int64) (end func(), err error)
 	}
 	d.mu.Lock()
 	end = func() {
-		_ = d.grow() // the next minute does it otherwise
+		_ = d.grow() // Run retries every minute
 		d.mu.Unlock()
 	}
 	if unmoved, _ := d.unflushed(); unmoved+records+slackBytes > memTableSize { // this write may begin a new log
@@ -228,7 +222,7 @@ func (d *diskReserve) ensureSpace(records, values int64) (end func(), err error)
 	return end, nil
 }
 
-// preallocLog has the newest log of a kind take the blocks for what is written to it next.
+// preallocLog preallocates the next n bytes of the newest log file that matches the glob kind.
 func (d *diskReserve) preallocLog(kind string, n int64) error {
 	files, _ := filepath.Glob(filepath.Join(d.records(), kind))
 	if n == 0 || len(files) == 0 {
@@ -245,13 +239,13 @@ func (d *diskReserve) preallocLog(kind string, n int64) error {
 			return err
 		}
 	}
-	if err != nil && !errors.Is(err, syscall.ENOSPC) { // this file system takes blocks when they are written, and no sooner
+	if err != nil && !errors.Is(err, syscall.ENOSPC) { // the file system does not support preallocation
 		return d.release(n)
 	}
 	return err
 }
 
-// fill writes what no file system makes smaller.
+// fill writes n random bytes at offset from, so that the file system cannot compress them.
 func fill(f *os.File, from, n int64) error {
 	b := make([]byte, 64<<10)
 	for ; n > 0; n -= int64(len(b)) {

@@ -6,11 +6,10 @@ import (
 	"syscall"
 )
 
-// seekHole finds the first byte behind what is written; see lseek(2).
+// seekHole is SEEK_HOLE; see lseek(2).
 const seekHole = 4
 
-// allocate sets blocks aside for a part of a file, which then is at least so long. Where
-// the file system cannot, they are written.
+// allocate preallocates n bytes at offset from, extending f if needed. Without fallocate support, it writes the bytes.
 func allocate(f *os.File, from, n int64) error {
 	err := syscall.Fallocate(int(f.Fd()), 0, from, n)
 	if err == syscall.EOPNOTSUPP || err == syscall.ENOSYS { //nolint:errorlint // a bare number
@@ -19,13 +18,13 @@ func allocate(f *os.File, from, n int64) error {
 	return err
 }
 
-// written is how many bytes of a file there are before the zeros at its end, up to a block.
+// written returns the length of f without its trailing zeros, accurate to one block.
 func written(f *os.File) (int64, error) {
 	end, err := syscall.Seek(int(f.Fd()), 0, seekHole)
 	if err != nil {
 		return 0, err
 	}
-	for b := make([]byte, 4<<10); end > 0; end -= int64(len(b)) { // blocks that were set aside can look written
+	for b := make([]byte, 4<<10); end > 0; end -= int64(len(b)) { // SEEK_HOLE may count preallocated blocks as data
 		b = b[:min(end, int64(len(b)))]
 		if _, err := f.ReadAt(b, end-int64(len(b))); err != nil {
 			return 0, err
@@ -37,7 +36,7 @@ func written(f *os.File) (int64, error) {
 	return end, nil
 }
 
-// extend sets blocks aside behind what is written of a file.
+// extend preallocates up to n bytes after the written part of the sparse file f.
 func extend(f *os.File, n int64) error {
 	end, err := written(f)
 	if err != nil {
@@ -50,10 +49,10 @@ func extend(f *os.File, n int64) error {
 	return syscall.Fallocate(int(f.Fd()), 0, end, min(n, info.Size()-end))
 }
 
-// keepSize leaves the size of a file as it is; see fallocate(2).
+// keepSize is FALLOC_FL_KEEP_SIZE; see fallocate(2).
 const keepSize = 1
 
-// allocateBehind sets blocks aside for what is appended to a file.
+// allocateBehind preallocates n bytes past the end of f, without changing its size.
 func allocateBehind(f *os.File, size, n int64) error {
 	return syscall.Fallocate(int(f.Fd()), keepSize, size, n)
 }

@@ -11,15 +11,15 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// sharePrefix + subject + "/" + author + "/" + what the entry's index lacks to the largest
-// number, in 16 hex digits, so that the newest comes first; no value. The subjects of a share
-// are the name HOST/REPO:TAG, the infohash, and the digests of the image and of what the tag was.
+// sharePrefix begins the keys of the share index: prefix + subject + "/" + author + "/" + (MaxUint64 - index) in 16
+// hex digits, so that the newest sorts first. There is no value. A share's subjects are its name HOST/REPO:TAG, its
+// infohash, the image's digest, and the digest of the index that the tag pointed to.
 const sharePrefix = "share-of/"
 
-// maxSharers bounds the answers of Shares.
+// maxSharers limits the number of authors that Shares returns.
 const maxSharers = 1000
 
-// shareKeys are those that an entry stands under; none if it shares nothing.
+// shareKeys returns the index keys of a share entry, or nil for other entries.
 func shareKeys(e *ledger.Entry) (keys [][]byte) {
 	s := e.Share
 	if s == nil {
@@ -35,10 +35,9 @@ func shareKeys(e *ledger.Entry) (keys [][]byte) {
 	return keys
 }
 
-// Shares finds what authors said who share an image of another registry: by its name
-// HOST/REPO:TAG, its infohash, its digest, or that of the index it is in. There are at most
-// ofEach, the newest first, of one author or, with "", of each of up to 1,000 authors in their
-// order; none is no error.
+// Shares returns the log entries, if any, that share an image from another registry. of is the image's name
+// HOST/REPO:TAG, infohash or digest, or the digest of its index. It returns at most ofEach entries per author, newest
+// first. If by is "", it covers up to 1,000 authors in sorted order.
 func (s *Store) Shares(of string, by ledger.AuthorID, ofEach int) ([]EntryAt, error) {
 	prefix, from := sharePrefix+of+"/", ""
 	if by != "" {
@@ -48,7 +47,7 @@ func (s *Store) Shares(of string, by ledger.AuthorID, ofEach int) ([]EntryAt, er
 	err := s.view(func(txn *badger.Txn) error {
 		it := txn.NewIterator(badger.IteratorOptions{Prefix: []byte(prefix + from)})
 		defer it.Close()
-		authors, start := 0, 0 // start: of the present author's
+		authors, start := 0, 0 // start indexes the current author's first result
 		for it.Rewind(); it.Valid(); {
 			key := string(it.Item().Key()[len(prefix):])
 			author, hex, _ := strings.Cut(key, "/")
@@ -67,15 +66,15 @@ func (s *Store) Shares(of string, by ledger.AuthorID, ofEach int) ([]EntryAt, er
 				it.Next()
 				continue
 			}
-			it.Seek([]byte(prefix + author + "0")) // after all with a slash there
+			it.Seek([]byte(prefix + author + "0")) // skip to the next author: "0" follows "/"
 		}
 		return nil
 	})
 	return all, err
 }
 
-// SharedImages tells each image of another registry that somebody shares, by its infohash, with up
-// to ofEach of the authors who do, in their order.
+// SharedImages calls tell for each shared image from another registry, with its infohash and up to ofEach of the
+// authors who share it, sorted.
 func (s *Store) SharedImages(ofEach int, tell func(infohash string, by []ledger.AuthorID)) error {
 	return s.view(func(txn *badger.Txn) error {
 		it := txn.NewIterator(badger.IteratorOptions{Prefix: []byte(sharePrefix)})
@@ -85,7 +84,7 @@ func (s *Store) SharedImages(ofEach int, tell func(infohash string, by []ledger.
 			of, rest, _ := strings.Cut(string(it.Item().Key()[len(sharePrefix):]), "/")
 			author, _, one := strings.Cut(rest, "/")
 			if len(of) != infohashLen || !one || strings.Contains(of, ":") || strings.Count(rest, "/") > 1 {
-				continue // by its name or digest
+				continue // keyed by name or digest
 			}
 			if of != infohash {
 				if infohash != "" {

@@ -7,19 +7,18 @@ import (
 	"time"
 )
 
-// Badger ends by writing what is in memory into a new file, and where it cannot make one it tries again
-// for ever: on a disk whose inodes are used up, or that can only be read. All of it is in its logs, too, so
-// nothing is lost by leaving it there for the next start.
+// On Close, Badger flushes its memtable to a new file. If it cannot create the file (no inodes, read-only disk), it
+// retries forever. The data is also in the write-ahead log, so giving up loses nothing.
 
 const (
-	// diskCheckInterval is how often it is looked whether the disk takes files while the database is closed.
+	// diskCheckInterval is how often closeDB checks that the disk is writable.
 	diskCheckInterval = 500 * time.Millisecond
-	// maxFailedDiskChecks is how often it must have taken none before nobody waits any more.
+	// maxFailedDiskChecks is the number of failed checks after which closeDB stops waiting.
 	maxFailedDiskChecks = 4
 )
 
-// closeDB closes the database. An error that is the disk's leaves it closing, and the next call goes on
-// waiting. Under use.
+// closeDB closes Badger. If the disk is not writable, it returns an error while the close continues in the background,
+// and the next call resumes waiting. The caller holds useMu.
 func (s *Store) closeDB() error {
 	if s.closing == nil {
 		ending, db := make(chan error, 1), s.db
@@ -43,7 +42,7 @@ func (s *Store) closeDB() error {
 	}
 }
 
-// checkWritable is an error where no file can be made and written to.
+// checkWritable returns an error if a file cannot be created and written in the directory.
 func (d *diskReserve) checkWritable() error {
 	f, err := os.CreateTemp(d.dir, ".room-*")
 	if err != nil {

@@ -1,24 +1,21 @@
-// Package store is the one database of a node: ledgers, petnames, torrents,
-// images, peers and reputation, in Badger v4.
+// Package store is the node's Badger v4 database of ledgers, aliases, torrents, images, peers and reputation.
 //
-// Its directory holds
+// Its directory contains:
 //
-//	lock        held while a node (or a command that needs none) has the directory open; the pid inside is advisory
-//	format      the number of its format; where there is none it is 1
+//	lock        held while a node or an offline command has the directory open; the pid inside is advisory
+//	format      the format version; 1 if the file is missing
 //	records/    Badger's own files
-//	put-back    there while this is the copy from before an update, see migration
-//	reserve     room for what makes room on a full disk, see disk
+//	put-back    marks a pre-upgrade copy of the database; see migration
+//	reserve     space set aside for deletions on a full disk; see diskReserve
 //
-// Every owner has one file in this package and one key prefix, written at its
-// top. Keys are readable, values are JSON unless said otherwise:
+// Each kind of record has its own source file, with its key prefix at the top. Keys are readable text, and values are
+// JSON unless noted otherwise:
 //
 //	alias/alice                       -> {"author":"bafkrei…"}
 //	torrent/32ba7b976f9e753b…         -> {"digest":"sha256:…","kind":"layer","size":1048576}
 //
-// Writes are synced before they return: what was acknowledged survives a crash
-// of the machine, not only of the process. Each exported call writes one
-// Badger transaction where it says "atomic". Readers of a damaged record get
-// [ErrCorrupt].
+// Writes are synced before they return, so they survive a crash of the machine. Methods documented as atomic use a
+// single Badger transaction. Reading a damaged record returns [ErrCorrupt].
 package store
 
 import (
@@ -32,7 +29,7 @@ import (
 	"github.com/dgraph-io/badger/v4/options"
 )
 
-// What can go wrong, besides the disk.
+// Errors of the store, other than I/O errors.
 var (
 	// ErrNotFound says that there is no such record.
 	ErrNotFound = errors.New("not found")
@@ -53,7 +50,7 @@ var (
 // LockedError is the error of [Open] when another process has the directory.
 type LockedError struct {
 	Dir string
-	PID int // of the process that holds it; 0 when it did not say
+	PID int // process that holds the lock; 0 if unknown
 }
 
 func (e *LockedError) Error() string {
@@ -71,27 +68,26 @@ type Store struct {
 	disk diskReserve
 	log  *slog.Logger
 	lock *dirLock
-	db   *badger.DB // reopen makes another one of it, while nobody holds it
+	db   *badger.DB // replaced by reopen, under useMu
 
-	commits   *committer            // of ledgers
-	witnessed *groupCommitter[swap] // what this node cosigns
+	commits   *committer            // batches ledger commits
+	witnessed *groupCommitter[swap] // batches updates of witness state
 
-	useMu   sync.RWMutex // read-locked by hold, so that Close takes nothing from under a reader
-	closed  bool         // under use
-	closing chan error   // under use; nil unless the database is being closed, see shut
+	useMu   sync.RWMutex // read-locked by acquire, so that db is not closed while in use
+	closed  bool         // guarded by useMu
+	closing chan error   // guarded by useMu; non-nil while closeDB's close is pending
 
-	compactedSize int64 // bytes of the database when it was last put in order; of Run alone
+	compactedSize int64 // database size in bytes after the last compaction; used only by reclaim
 
 	buckets buckets
-	writeMu sync.Mutex // held by calls that read before they write, so that two of them do not cross
+	writeMu sync.Mutex // serializes read-modify-write operations
 }
 
-// Open opens the database of a data directory, making it where there is none.
-// Where the data is of a newer format it gives a [*VersionError] and changes nothing;
-// data of an older one is brought to that of this program, see migration.
+// Open opens or creates the database in dir, and migrates older formats. If the format is too new, it returns a
+// [*VersionError] and changes nothing.
 func Open(dir string, log *slog.Logger) (*Store, error) { return openAs(dir, log, currentSchema()) }
 
-// openAs is Open for a program with these formats.
+// openAs is Open with an explicit schema.
 func openAs(dir string, log *slog.Logger, l schema) (_ *Store, err error) {
 	if err := checkFiles(dir, l.newest()); err != nil {
 		return nil, err
@@ -108,7 +104,7 @@ func openAs(dir string, log *slog.Logger, l schema) (_ *Store, err error) {
 	if s.lock, err = lockDir(dir); err != nil {
 		return nil, err
 	}
-	if err := s.disk.releaseForOpen(); err != nil { // reading takes room too, in some file systems
+	if err := s.disk.releaseForOpen(); err != nil { // on some file systems, even reading needs free space
 		return nil, fmt.Errorf("opening records: %w", err)
 	}
 	if err := checkRecords(dir, l.newest()); err != nil {
@@ -139,7 +135,7 @@ func openAs(dir string, log *slog.Logger, l schema) (_ *Store, err error) {
 	return s, nil
 }
 
-// update writes one transaction, if there is room for it.
+// update runs a read-write transaction, unless the disk is nearly full.
 func (s *Store) update(fn func(*badger.Txn) error) error {
 	if err := s.disk.checkSpace(); err != nil {
 		return err
@@ -160,8 +156,7 @@ func (s *Store) view(fn func(*badger.Txn) error) error {
 	return s.db.View(fn)
 }
 
-// acquire keeps the database open until the function it returns is called. It must
-// not be called again meanwhile: Close waits.
+// acquire keeps the database open until release is called. Calls must not nest, or a concurrent Close would deadlock.
 func (s *Store) acquire() (release func()) {
 	s.useMu.RLock()
 	return s.useMu.RUnlock
@@ -169,8 +164,8 @@ func (s *Store) acquire() (release func()) {
 
 const (
 	memTableSize   = 16 << 20
-	valueThreshold = 1 << 10  // bytes of values that are kept apart
-	valueLogSize   = 64 << 20 // bytes, about, of the logs that these are in
+	valueThreshold = 1 << 10  // values of at least this size go to the value log
+	valueLogSize   = 64 << 20 // approximate size of a value log file
 )
 
 // badgerOptions keep an idle node small: Badger's own defaults reserve 64 MiB
@@ -179,22 +174,21 @@ func badgerOptions(dir string, log *slog.Logger) badger.Options {
 	return badger.DefaultOptions(dir).
 		WithSyncWrites(true).
 		WithValueThreshold(valueThreshold). // entries are written once, into the value log, and not again with every compaction
-		WithDetectConflicts(false).         // Store.writing and the committer order what reads before it writes
+		WithDetectConflicts(false).         // writeMu and the committer serialize read-modify-write
 		WithMemTableSize(memTableSize).
 		WithNumMemtables(2).
 		WithNumCompactors(2).
-		WithCompactL0OnClose(true). // which finds out what is stale, see reclaim
+		WithCompactL0OnClose(true). // lets Badger find stale values; see reclaim
 		WithValueLogFileSize(valueLogSize).
 		WithBlockCacheSize(32 << 20).
 		WithIndexCacheSize(16 << 20).
 		WithCompression(options.Snappy).
 		WithMetricsEnabled(false).
-		WithBypassLockGuard(locks). // its lock outlives it where a child is being forked, see dirLock.release
+		WithBypassLockGuard(locks). // a forked child could keep Badger's lock; see dirLock.release
 		WithLogger(badgerLog{log})
 }
 
-// Close undoes Open. It waits for what is being read and written; whatever comes
-// later gets ErrClosed.
+// Close waits for operations in progress and closes the database. Later operations return ErrClosed.
 func (s *Store) Close() error {
 	var errs []error
 	if s.commits != nil {
@@ -203,7 +197,7 @@ func (s *Store) Close() error {
 	if s.witnessed != nil {
 		s.witnessed.close()
 	}
-	s.useMu.Lock() // waits for those who read
+	s.useMu.Lock() // waits for readers
 	defer s.useMu.Unlock()
 	if s.db != nil && !s.closed {
 		errs = append(errs, s.closeRecords())
@@ -216,7 +210,8 @@ func (s *Store) Close() error {
 	return errors.Join(errs...)
 }
 
-// closeRecords leaves the logs to the next Open where there is no room for moving them.
+// closeRecords closes Badger. If the disk is full or not writable, it leaves the write-ahead logs for the next Open to
+// replay.
 func (s *Store) closeRecords() error {
 	err := s.disk.releaseForClose()
 	if err == nil {
@@ -236,7 +231,7 @@ func (s *Store) closeRecords() error {
 	return s.disk.refill()
 }
 
-// badgerLog passes Badger's messages on. They hold nothing of peers.
+// badgerLog forwards Badger's log messages to slog. They contain no data from peers.
 type badgerLog struct{ log *slog.Logger }
 
 func (l badgerLog) Errorf(f string, a ...any) { l.log.Error("badger", "message", fmt.Sprintf(f, a...)) }

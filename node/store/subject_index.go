@@ -12,37 +12,37 @@ import (
 	"github.com/dockchains/dockchain/ledger/openpgp"
 )
 
-// subjectPrefix + digest, author, [SignedBy] or [Judged] + "/" + author + "/" + index in 16 hex digits;
-// no value: who endorsed or attested content, and who vouched for an author.
+// subjectPrefix begins the keys that index endorsements, attestations and vouches: prefix + subject + "/" + author +
+// "/" + index in 16 hex digits, with no value. The subject is a digest, an author, [SignedBy] or [Judged].
 const subjectPrefix = "about/"
 
-// maxSubjectEntries bounds the answers of About.
+// maxSubjectEntries limits the number of results of About.
 const maxSubjectEntries = 1000
 
-// Judged is the subject under which [Store.EachAbout] finds what an author says that images or
-// people are worth: endorsements, signatures on images, reports and judgements.
+// Judged is the subject under which [Store.EachAbout] finds all entries that rate images or people: endorsements,
+// image signatures, reports and judgements.
 const Judged = "judged"
 
-// EntryAt is the place of an entry in the network's ledger.
+// EntryAt identifies a ledger entry by its author and log index.
 type EntryAt struct {
 	Author ledger.AuthorID
 	Index  uint64
 }
 
-// SignedBy is the subject under which [Store.EachAbout] finds the OpenPGP signatures on a
-// digest that say to be by a key, in whoever's log they are.
+// SignedBy returns the subject under which [Store.EachAbout] finds OpenPGP signatures on d, in any log, that claim to
+// be by the given key.
 func SignedBy(fingerprint string, d digest.Digest) string {
 	return "openpgp:" + fingerprint + "@" + string(d)
 }
 
-// subjectOf is what a statement by somebody else than its subject is about.
+// subjectOf returns the subjects under which an endorsement, attestation or vouch is indexed.
 func subjectOf(e *ledger.Entry) (subjects []string) {
 	switch s := e.Statement.(type) {
 	case *ledger.Endorse:
 		return []string{string(s.Digest), Judged}
 	case *ledger.Attest:
 		if e.Share != nil {
-			return nil // it says nothing of the image: see Shares
+			return nil // shares have their own index; see Shares
 		}
 		if s.PredicateType == ledger.ReportPredicate || s.PredicateType == ledger.JudgementPredicate {
 			return []string{Judged}
@@ -65,8 +65,7 @@ func subjectOf(e *ledger.Entry) (subjects []string) {
 	return nil
 }
 
-// NoteAbout remembers what the endorsements, attestations and vouches among these
-// entries are about. It may be told the same again.
+// NoteAbout indexes the endorsements, attestations and vouches among entries by subject. It is idempotent.
 func (s *Store) NoteAbout(entries ...*ledger.Entry) error {
 	var keys [][]byte
 	for _, e := range entries {
@@ -97,8 +96,8 @@ func (s *Store) NoteAbout(entries ...*ledger.Entry) error {
 	return batch.Flush()
 }
 
-// putMissing writes those of these keys that are not there yet, on a full disk too: they
-// are of entries that are in the ledger, and a node that starts is told all of them again.
+// putMissing writes the index keys that do not exist yet. It must work on a full disk, because the node indexes its
+// ledger entries again at startup.
 func (s *Store) putMissing(keys [][]byte) error {
 	return s.updateWithReserve(func(txn *badger.Txn) (records, _ int64, err error) {
 		for _, key := range keys {
@@ -112,16 +111,15 @@ func (s *Store) putMissing(keys [][]byte) error {
 			if err := txn.Set(key, nil); err != nil {
 				return 0, 0, err
 			}
-			records += int64(len(key)) + 64 // the head of a record
+			records += int64(len(key)) + 64 // per-record overhead
 		}
 		return records, 0, nil
 	})
 }
 
-// About finds the endorsements and attestations of a digest, or the vouches for an
-// author, made by one author or, with "", by all: ordered by who made them and then
-// as they were made, at most 1,000 and at most 16, the newest, of each author; none
-// is no error.
+// About returns the endorsements and attestations of a digest, or the vouches for an author. If by is not "", only
+// that author's entries are returned. Results are sorted by author and index, and limited to each author's newest 16
+// and to 1,000 in total.
 func (s *Store) About(subject string, by ledger.AuthorID) ([]EntryAt, error) {
 	const ofEach = 16
 	prefix := subjectPrefix + subject + "/"
@@ -130,7 +128,7 @@ func (s *Store) About(subject string, by ledger.AuthorID) ([]EntryAt, error) {
 	}
 	var all []EntryAt
 	err := s.view(func(txn *badger.Txn) error {
-		start := 0 // of the present author's
+		start := 0 // index of the current author's first result
 		for rest := range each(txn, prefix, "", false) {
 			key := strings.TrimPrefix(prefix+rest, subjectPrefix+subject+"/")
 			author, hex, _ := strings.Cut(key, "/")
@@ -155,8 +153,7 @@ func (s *Store) About(subject string, by ledger.AuthorID) ([]EntryAt, error) {
 	return all, err
 }
 
-// EachAbout gives all of them on a subject, by one author or, with "", by all, however many
-// there are, until yield returns false.
+// EachAbout is like About without the limits. It calls yield for each entry until yield returns false.
 func (s *Store) EachAbout(subject string, by ledger.AuthorID, yield func(EntryAt) bool) error {
 	prefix, from := subjectPrefix+subject+"/", ""
 	if by != "" {

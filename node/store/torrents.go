@@ -27,7 +27,7 @@ const (
 // maxInfo bounds an info dictionary in bytes.
 const maxInfo = 16 << 20
 
-// Torrent is a torrent this node can seed, or knew how to.
+// Torrent is the metadata of a torrent that this node seeds or once seeded.
 type Torrent struct {
 	Infohash string        // 40 lower-case hex characters
 	Info     []byte        // the bencoded info dictionary whose SHA-1 is Infohash
@@ -42,8 +42,8 @@ type torrentRecord struct {
 	Size   int64         `json:"size"`
 }
 
-// PutTorrent stores t, replacing one of the same infohash; atomic. The caller
-// vouches that Info hashes to Infohash.
+// PutTorrent atomically stores t, replacing any torrent with the same infohash. The caller must ensure that Info
+// hashes to Infohash.
 func (s *Store) PutTorrent(t Torrent) error {
 	if err := t.validate(); err != nil {
 		return fmt.Errorf("storing torrent %s: %w", t.Infohash, err)
@@ -82,7 +82,7 @@ func torrentOf(k TorrentKind, d digest.Digest) string {
 	return torrentOfPrefix + string(k) + "/" + d.String()
 }
 
-// Torrent gives the torrent of an infohash, or ErrNotFound.
+// Torrent returns the torrent with the given infohash, or ErrNotFound.
 func (s *Store) Torrent(infohash string) (Torrent, error) {
 	var t Torrent
 	err := s.view(func(txn *badger.Txn) (err error) {
@@ -95,7 +95,7 @@ func (s *Store) Torrent(infohash string) (Torrent, error) {
 	return t, nil
 }
 
-// TorrentOf gives the torrent of a blob, or of an image, or ErrNotFound.
+// TorrentOf returns the torrent of a blob or an image, or ErrNotFound.
 func (s *Store) TorrentOf(kind TorrentKind, d digest.Digest) (Torrent, error) {
 	var t Torrent
 	err := s.view(func(txn *badger.Txn) error {
@@ -140,9 +140,9 @@ func (s *Store) AllTorrents() ([]Torrent, error) {
 	return all, err
 }
 
-// DeleteTorrents forgets torrents, each as a whole. What is not there is no error.
+// DeleteTorrents deletes torrents, each atomically. Missing torrents are ignored.
 func (s *Store) DeleteTorrents(ts ...Torrent) error {
-	const step = 256 // in one transaction
+	const step = 256 // torrents per transaction
 	for ; len(ts) > 0; ts = ts[min(step, len(ts)):] {
 		err := s.delete(func(txn *badger.Txn) error {
 			for _, t := range ts[:min(step, len(ts))] {

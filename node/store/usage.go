@@ -10,16 +10,16 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// usagePrefix + author -> Usage. What a crash loses is measured again.
+// usagePrefix + author -> Usage. Records lost in a crash are recomputed.
 const usagePrefix = "usage/"
 
-// Usage is how much of an author's log was measured, and who wants it.
+// Usage records the measured size of an author's log, and when the log was last used.
 type Usage struct {
-	Entries  int64     `json:"entries"` // from the first on
-	Bytes    int64     `json:"bytes"`   // of these
+	Entries  int64     `json:"entries"` // number of leading entries measured
+	Bytes    int64     `json:"bytes"`   // total size of the measured entries
 	WorkBits int       `json:"work_bits"`
-	Since    time.Time `json:"since"` // when the log came
-	Used     time.Time `json:"used"`  // when somebody here last asked for it; zero: never
+	Since    time.Time `json:"since"` // when the log was first stored
+	Used     time.Time `json:"used"`  // last local use; zero: never
 	Fetched  bool      `json:"fetched,omitempty"`
 }
 
@@ -30,7 +30,7 @@ func (u Usage) validate() error {
 	return nil
 }
 
-// SaveUsage replaces these records. Not atomic: each stands alone.
+// SaveUsage stores the given usage records. It is not atomic, since the records are independent.
 func (s *Store) SaveUsage(all map[ledger.AuthorID]Usage) error {
 	if err := s.disk.checkSpace(); err != nil {
 		return fmt.Errorf("storing usage: %w", err)
@@ -59,7 +59,7 @@ func (s *Store) SaveUsage(all map[ledger.AuthorID]Usage) error {
 	return nil
 }
 
-// LoadUsage gives all records. Damaged ones are left out: they are measurements.
+// LoadUsage returns all usage records. It skips damaged ones, which can be recomputed.
 func (s *Store) LoadUsage() (map[ledger.AuthorID]Usage, error) {
 	all := map[ledger.AuthorID]Usage{}
 	err := s.view(func(txn *badger.Txn) error {

@@ -17,7 +17,7 @@ const (
 	maxOrigin = 1024 // bytes
 )
 
-// Witness is what this node has cosigned.
+// Witness stores the latest checkpoint that this node cosigned for each log.
 type Witness struct{ s *Store }
 
 var _ witness.Store = Witness{}
@@ -25,7 +25,7 @@ var _ witness.Store = Witness{}
 // Witness returns the records of this node as a witness.
 func (s *Store) Witness() Witness { return Witness{s} }
 
-// swap is one call of Swap on its way.
+// swap is a pending call of Witness.Swap.
 type swap struct {
 	ctx       context.Context
 	key       string
@@ -80,7 +80,7 @@ func (w Witness) Swap(ctx context.Context, origin string, old, next witness.Reco
 func (w Witness) Records(ctx context.Context, after string, limit int) ([]witness.Latest, error) {
 	from := after
 	if after != "" {
-		from += "\x00" // no origin has one
+		from += "\x00" // origins contain no NUL
 	}
 	var all []witness.Latest
 	err := w.s.view(func(txn *badger.Txn) error {
@@ -103,12 +103,10 @@ func (w Witness) Records(ctx context.Context, after string, limit int) ([]witnes
 	return all, err
 }
 
-// maxSwapped bounds the bytes of a transaction of swaps, well below what Badger
-// takes.
+// maxSwapped limits the bytes that writeSwaps puts in one transaction, well below Badger's limit.
 const maxSwapped = 1 << 20
 
-// writeSwaps writes a group and sets the err of each. Nobody else writes these
-// keys meanwhile.
+// writeSwaps applies a group of witness record updates and sets the err of each. It is the only writer of these keys.
 func writeSwaps(update func(func(*badger.Txn) error) error, group []*swap) {
 	for len(group) > 0 {
 		n := 0
@@ -131,7 +129,7 @@ func writeSwaps(update func(func(*badger.Txn) error) error, group []*swap) {
 	}
 }
 
-// apply compares with what is there, in this transaction or before it.
+// apply writes r.next if the current value in txn equals r.old, and returns witness.ErrConflict otherwise.
 func (r *swap) apply(txn *badger.Txn) error {
 	if err := r.ctx.Err(); err != nil {
 		return err

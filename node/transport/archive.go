@@ -45,7 +45,7 @@ func parseArchive(b []byte) ([]archiveItem, error) {
 	return items, nil
 }
 
-// clean checks the item's paths and gives them the spelling of a tarTree.
+// clean validates the item's paths and normalizes them with cleanName.
 func (it *archiveItem) clean() (err error) {
 	if len(it.Layers) > maxArchiveLayers {
 		return fmt.Errorf("%d layers: %w", len(it.Layers), image.ErrTooLarge)
@@ -61,8 +61,8 @@ func (it *archiveItem) clean() (err error) {
 	return nil
 }
 
-// configDigest is the digest that the config's path promises, "" for none:
-// <hex>.json, sha256:<hex> or blobs/sha256/<hex>.
+// configDigest returns the digest in the config's path (<hex>.json, sha256:<hex> or blobs/sha256/<hex>), or "" if
+// there is none.
 func (it *archiveItem) configDigest() digest.Digest {
 	if d, ok := blobName(it.Config); ok {
 		return d
@@ -84,8 +84,8 @@ type rootFS struct {
 	} `json:"rootfs"`
 }
 
-// hasRootFS tells whether a config says anything of layers. One of a container does, also
-// where it has none.
+// hasRootFS reports whether config has a rootfs field, as every container image does, even without layers. Invalid
+// JSON counts as true.
 func hasRootFS(config []byte) bool {
 	var c struct {
 		RootFS json.RawMessage `json:"rootfs"`
@@ -110,8 +110,7 @@ func parseDiffIDs(config []byte) ([]digest.Digest, error) {
 	return c.RootFS.DiffIDs, nil
 }
 
-// describes tells whether an image of a layout is the one of the item: it has
-// its config, for one of its platforms.
+// describes reports whether the item's config is the config of one of img's platforms.
 func (it *archiveItem) describes(img *image.Image, t tree) (bool, error) {
 	b, err := readFile(t, it.Config)
 	if err != nil {

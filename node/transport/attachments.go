@@ -16,11 +16,10 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// Attached is what a source has beside a manifest and is not in it: signatures, SBOMs,
-// attestations.
+// Attached lists the artifacts attached to a manifest: signatures, SBOMs and attestations.
 type Attached struct {
-	Referrers []image.Descriptor          // as an index lists them
-	Tagged    map[string]image.Descriptor // by the tags at which cosign looks
+	Referrers []image.Descriptor          // as listed in a referrers index
+	Tagged    map[string]image.Descriptor // keyed by cosign tag
 }
 
 func (b Attached) all() []image.Descriptor {
@@ -31,29 +30,29 @@ func (b Attached) all() []image.Descriptor {
 	return all
 }
 
-// Attach takes what refers to a manifest of an image that is read, and is in the store by
-// then. What refers to that has a turn of its own.
+// Attach is called with the attachments of the manifest subject, once they are in the blob store. Attachments of
+// attachments get separate calls.
 type Attach func(subject digest.Digest, b Attached)
 
-// cosignTags end the tags of what cosign signed, attested and listed.
+// cosignTags are cosign's tag suffixes for signatures, attestations and SBOMs.
 var cosignTags = []string{".sig", ".att", ".sbom"}
 
 const (
-	// maxAttached bounds what refers to an image, in all.
+	// maxAttached limits an image's total number of attachments.
 	maxAttached = 10_000
-	// attachJobs is how many questions are asked at once.
+	// attachJobs is the number of concurrent requests for attachments.
 	attachJobs = 6
 )
 
-// attachmentSource is a source that is asked what it has beside manifests.
+// attachmentSource is a registry or layout that can list and read a manifest's attachments.
 type attachmentSource interface {
 	attachments(ctx context.Context, subject digest.Digest) (Attached, error)
-	// walk lists the blobs of what it has, and open reads them.
+	// walk lists an attachment's blobs, and open reads them.
 	walk(ctx context.Context, d image.Descriptor) (*image.Image, error)
 	open(ctx context.Context, d image.Descriptor) (io.ReadCloser, error)
 }
 
-// attachAll copies what refers to an image, to what refers to it, and so on.
+// attachAll recursively copies the attachments of img's manifests to dst.
 func attachAll(ctx context.Context, src attachmentSource, img *image.Image, dst Blobs, m *meter, attach Attach) error {
 	seen, n := map[digest.Digest]bool{}, 0
 	for next := documentsOf(img); len(next) > 0; {
@@ -91,8 +90,8 @@ func attachAll(ctx context.Context, src attachmentSource, img *image.Image, dst 
 	return nil
 }
 
-// copyEach stores manifests with all that is in them, and gives their documents. What a source
-// lists and does not have whole is left out.
+// copyEach copies the given manifests and their blobs to dst, and returns the digests of all manifests and indexes
+// copied. It skips incomplete ones.
 func copyEach(ctx context.Context, src attachmentSource, all []image.Descriptor, dst Blobs, m *meter) (documents []digest.Digest, err error) {
 	var mu sync.Mutex
 	err = forEachParallel(ctx, all, func(ctx context.Context, i int) error {
@@ -124,7 +123,7 @@ func forEachParallel[T any](ctx context.Context, all []T, do func(ctx context.Co
 	return g.Wait()
 }
 
-// isAbsent tells of what is listed and not there, or not as it should be.
+// isAbsent reports whether err means that content is missing or invalid.
 func isAbsent(err error) bool {
 	for _, known := range []error{upstream.ErrNotFound, image.ErrNotFound, image.ErrBadManifest, image.ErrTooLarge, fs.ErrNotExist, ErrCorrupt} {
 		if errors.Is(err, known) {
@@ -143,8 +142,7 @@ func documentsOf(img *image.Image) (all []digest.Digest) {
 	return all
 }
 
-// attachments asks the registry for its list, looks for the one that clients keep where it has
-// none, and for the tags of cosign.
+// attachments queries the referrers API, falling back to the referrers tag, and looks up cosign's tags.
 func (r *remoteRepo) attachments(ctx context.Context, subject digest.Digest) (Attached, error) {
 	b := Attached{Tagged: map[string]image.Descriptor{}}
 	tag := image.ReferrersTag(subject)
@@ -167,7 +165,7 @@ func (r *remoteRepo) attachments(ctx context.Context, subject digest.Digest) (At
 	return b, err
 }
 
-// tagged gives the manifest under a tag, or nothing.
+// tagged returns the descriptor that tag points to, or a zero descriptor if the tag is missing or access is denied.
 func (r *remoteRepo) tagged(ctx context.Context, tag string) (image.Descriptor, error) {
 	d, b, err := r.manifest(ctx, upstream.Ref{Host: r.ref.Host, Repo: r.ref.Repo, Tag: tag})
 	if isAbsent(err) || errors.Is(err, upstream.ErrDenied) {

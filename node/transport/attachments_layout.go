@@ -11,8 +11,8 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// layoutAttachments finds what a layout has beside its images: manifests with a subject, as oras
-// writes them, and what cosign save or a tag of cosign names.
+// layoutAttachments finds attachments in an OCI layout: manifests with a subject (as oras writes them), entries of
+// cosign save, and cosign tags.
 type layoutAttachments struct {
 	tree
 	root      digest.Digest // of the image
@@ -20,14 +20,14 @@ type layoutAttachments struct {
 	bySubject map[digest.Digest][]image.Descriptor // by subject
 }
 
-// cosignKinds are the ends of tags by the kinds that cosign save notes.
+// cosignKinds maps the "kind" annotations of cosign save to tag suffixes.
 var cosignKinds = map[string]string{
 	"dev.cosignproject.cosign/sigs": ".sig",
 	"dev.cosignproject.cosign/atts": ".att",
 }
 
-// isAttachment knows entries of a layout that belong to an image in it: oras lists them by their
-// type and without a name.
+// isAttachment reports whether an index.json entry is an attachment rather than an image. oras lists attachments with
+// an artifact type and no name.
 func isAttachment(d image.Descriptor) bool {
 	switch name := d.Annotations[ocispec.AnnotationRefName]; {
 	case cosignKinds[d.Annotations["kind"]] != "", image.IsBesideTag(name):
@@ -38,8 +38,8 @@ func isAttachment(d image.Descriptor) bool {
 	return true
 }
 
-// withoutChildren leaves out what an index in the layout has as its parts, and nobody gave a name:
-// oras lists those too. Where one is, another takes its place, so that places still count.
+// withoutChildren returns all with each unnamed child of a listed index replaced by that index. oras lists such
+// children in index.json. Replacing rather than removing them keeps positions valid.
 func withoutChildren(ctx context.Context, t tree, all []image.Descriptor) []image.Descriptor {
 	part := map[digest.Digest]image.Descriptor{}
 	for _, d := range all {
@@ -48,7 +48,7 @@ func withoutChildren(ctx context.Context, t tree, all []image.Descriptor) []imag
 		}
 		b, err := treeGetter(t)(ctx, d)
 		if err != nil {
-			continue // whoever chooses it is told
+			continue // reported if this index is selected
 		}
 		if doc, err := image.Parse(d.MediaType, b); err == nil {
 			for _, child := range doc.Manifests {
@@ -120,8 +120,8 @@ func (l *layoutAttachments) open(_ context.Context, d image.Descriptor) (io.Read
 	return l.tree.open(blobPath(d.Digest))
 }
 
-// AttachLayout gives what a layout has beside an image that was read from it by ReadLayout or
-// ReadArchive. What can be read only once has nothing.
+// AttachLayout copies the attachments of root, an image read from path by ReadLayout or ReadArchive, and calls attach
+// for them. It does nothing if path cannot be read twice, such as a pipe.
 func AttachLayout(ctx context.Context, path string, root image.Descriptor, dst Blobs, attach Attach) error {
 	fi, err := DiskOf(ctx).Stat(ctx, path)
 	if err != nil || !fi.IsDir() && !fi.Mode().IsRegular() {

@@ -14,45 +14,42 @@ import (
 )
 
 var (
-	// ErrBadArchive tells that a tar or layout is not an image, or is one that
-	// no honest tool writes.
+	// ErrBadArchive means that a tar or layout is not an image, or is malformed or malicious.
 	ErrBadArchive = errors.New("not a valid image archive")
-	// ErrAmbiguous tells that two readers could take a source for two images.
+	// ErrAmbiguous means that different tools could read different images from a source.
 	ErrAmbiguous = errors.New("image archive can be read in two ways")
-	// ErrNoSuchImage tells that a source does not have the image asked for.
+	// ErrNoSuchImage means that a source lacks the requested image.
 	ErrNoSuchImage = errors.New("no such image")
-	// ErrSeveral tells that a source has several images and none was named.
+	// ErrSeveral means that a source has several images and none was named.
 	ErrSeveral = errors.New("source contains several images")
-	// ErrIncomplete tells that a source lacks files of the image it describes.
+	// ErrIncomplete means that a source lacks some of the image's files.
 	ErrIncomplete = errors.New("image is incomplete")
-	// ErrCorrupt tells that content does not have the digest it is named by.
+	// ErrCorrupt means that content does not match its digest.
 	ErrCorrupt = errors.New("content does not match its digest")
-	// ErrArtifact tells that an image is nothing that can be run.
+	// ErrArtifact means that the content is an OCI artifact, not a runnable image.
 	ErrArtifact = errors.New("not a container image")
-	// ErrElsewhere tells that layers of an image are given out by their maker alone, as
-	// those of Windows are, and are not here.
+	// ErrElsewhere means that non-distributable layers, such as Windows base layers, are missing.
 	ErrElsewhere = errors.New("only its vendor distributes it, and it is not here")
-	// ErrUnreadable tells that whoever opens a source may not read it.
+	// ErrUnreadable means that permission to read a source was denied.
 	ErrUnreadable = errors.New("it cannot be read")
-	// ErrDenied tells that a registry wants other credentials.
+	// ErrDenied means that a registry denied access with the given credentials.
 	ErrDenied = errors.New("registry denied access")
 )
 
-// Source is the part of the blob store that writers read from.
+// Source is the read-only view of the blob store that images are exported from.
 type Source interface {
 	Open(d digest.Digest) (*os.File, error)
 	Stat(d digest.Digest) (int64, error)
 }
 
-// Arriving is a Source of an image that is still on its way. Its documents and
-// configs are here.
+// Arriving is a Source for an image whose layers are still downloading. Its manifests and configs are already stored.
 type Arriving interface {
 	Source
-	// Arrive opens a blob, to be read while it arrives. Not all of its bytes come
-	// if it is not what its digest says.
+	// Arrive opens a blob for reading while it downloads. If the blob does not match its digest, reading fails before
+	// the end.
 	Arrive(d digest.Digest) (io.ReadCloser, error)
-	// Accepted waits until the image is here and found good. What is written of it
-	// is not ended before, and never if it returns an error.
+	// Accepted waits until the image is complete and verified. An export must not be finalized until Accepted returns
+	// nil.
 	Accepted() error
 }
 
@@ -63,7 +60,7 @@ type Blobs interface {
 	// Put stores the content of r, which must have digest d and, unless size
 	// is -1, that many bytes. It reads nothing when it has d already.
 	Put(ctx context.Context, d digest.Digest, size int64, r io.Reader) error
-	// Ingest stores the content of r and tells its digest and size.
+	// Ingest stores the content of r and returns its digest and size.
 	Ingest(ctx context.Context, alg digest.Algorithm, r io.Reader) (digest.Digest, int64, error)
 }
 
@@ -72,7 +69,7 @@ func blobPath(d digest.Digest) string {
 	return "blobs/" + d.Algorithm().String() + "/" + d.Encoded()
 }
 
-// Documents reads the documents of images out of the blob store.
+// Documents returns an image.Getter that reads indexes, manifests and configs from src.
 func Documents(src Source) image.Getter {
 	return func(_ context.Context, d image.Descriptor) ([]byte, error) {
 		f, err := src.Open(d.Digest)
@@ -130,7 +127,7 @@ func copyVerified(ctx context.Context, w io.Writer, src Source, d image.Descript
 	return nil
 }
 
-// openBlob opens a blob and tells its size, which is taken from d while it arrives.
+// openBlob opens a blob and returns its size. For an Arriving source, the size is taken from d.
 func openBlob(src Source, d image.Descriptor) (io.ReadCloser, int64, error) {
 	if a, ok := src.(Arriving); ok {
 		f, err := a.Arrive(d.Digest)

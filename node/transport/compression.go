@@ -17,9 +17,8 @@ import (
 )
 
 const (
-	// maxExpansion is how many times its compressed size an archive may have,
-	// once it passes freeExpansion bytes. Zeros alone compress further; who
-	// has such an image decompresses it first.
+	// maxExpansion is the maximum compression ratio of an archive, enforced beyond freeExpansion bytes of output. Only
+	// runs of zeros compress better; users must decompress such archives first.
 	maxExpansion  = 200
 	freeExpansion = 1 << 30
 	// maxWindow bounds the memory of a decoder: what zstd(1) accepts without
@@ -41,10 +40,10 @@ func (c compression) String() string {
 	return [...]string{"none", "gzip", "zstd", "xz", "bzip2"}[c]
 }
 
-// sniffLen is how many bytes sniff wants to see.
+// sniffLen is the number of bytes that sniff needs.
 const sniffLen = 10
 
-// sniff tells the compression from the first bytes.
+// sniff detects the compression format from the first bytes.
 func sniff(head []byte) compression {
 	switch {
 	case bytes.HasPrefix(head, []byte{0x1f, 0x8b}):
@@ -61,9 +60,8 @@ func sniff(head []byte) compression {
 	return uncompressed
 }
 
-// decompress undoes c. The reader fails with image.ErrTooLarge past
-// max(floor, ratio times the compressed bytes read), and with ErrBadArchive
-// where the content is not what c writes.
+// decompress returns a reader that decompresses r. The reader fails with image.ErrTooLarge beyond max(floor, ratio ×
+// compressed bytes read), and with ErrBadArchive on invalid data.
 func decompress(r io.Reader, c compression, floor, ratio int64) (io.ReadCloser, error) {
 	in := &countingReader{r: r}
 	out, err := newDecoder(in, c)
@@ -92,8 +90,7 @@ func newDecoder(in io.Reader, c compression) (io.ReadCloser, error) {
 	return io.NopCloser(in), nil
 }
 
-// countingReader counts the compressed bytes, and knows whether it was reading
-// them that failed.
+// countingReader counts the bytes read from r, and records whether r failed.
 type countingReader struct {
 	r      io.Reader
 	n      int64
@@ -107,7 +104,8 @@ func (c *countingReader) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// classifyError tells content that does not decompress from a reader that failed.
+// classifyError wraps a decompression error in ErrBadArchive or image.ErrTooLarge. Errors of the underlying reader are
+// returned unchanged.
 func (c *countingReader) classifyError(how compression, err error) error {
 	if c.failed || how == uncompressed {
 		return err
@@ -138,8 +136,8 @@ func (e *expansionLimiter) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// putUnpacked stores a layer without its compression, which docker load undoes
-// and no image may have.
+// putUnpacked decompresses and stores an xz or bzip2 layer. docker load accepts these formats, but manifests do not
+// allow them.
 func putUnpacked(ctx context.Context, r io.Reader, c compression, diffID digest.Digest, dst Blobs) (generatedDescriptor, error) {
 	plain, err := decompress(r, c, freeLayerExpansion, maxLayerExpansion)
 	if err != nil {

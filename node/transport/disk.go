@@ -13,40 +13,39 @@ import (
 	"github.com/dockchains/dockchain/internal/durable"
 )
 
-// Disk is where the paths of sources and targets lead. It is that of this process, unless
-// a context has another one, see [On].
+// Disk is the file system in which source and target paths are resolved. The default is [OwnDisk]; use [On] to
+// override it.
 type Disk interface {
 	// Split is [SplitPath].
 	Split(ctx context.Context, s string) (path, name string)
 	Stat(ctx context.Context, path string) (fs.FileInfo, error)
 	Open(ctx context.Context, path string) (*os.File, error)
-	// OpenDir opens a directory. To write into it, it is made if it is not there.
+	// OpenDir opens a directory. If write is set, a missing directory is created.
 	OpenDir(ctx context.Context, path string, write bool) (Dir, error)
-	// Write makes a file that is there when it is whole, and not before; what is not a
-	// file, as a pipe, is written to. The writer is an *os.File.
+	// Write creates or replaces a file atomically. Special files such as pipes are written directly. The writer is an
+	// *os.File.
 	Write(ctx context.Context, path string, write func(io.Writer) error) error
 }
 
-// Dir is a directory out of which no name leads, nor a link. Names have slashes.
+// Dir is a directory that neither names nor symlinks can escape. Names are slash-separated.
 type Dir interface {
 	Stat(name string) (fs.FileInfo, error)
 	Open(name string) (*os.File, error)
-	// Names are those of the files in it, or of some of very many.
+	// Names lists the directory's entries. A very long list is truncated.
 	Names() ([]string, error)
-	// Lock waits until nobody else writes into it, and keeps others out until Close.
+	// Lock waits for an exclusive write lock on the directory, and holds it until Close.
 	Lock(ctx context.Context) error
-	// Write makes a file with the directories above it, or takes the place of one when it
-	// is whole. The writer is an *os.File.
+	// Write creates or replaces a file atomically, creating parent directories. The writer is an *os.File.
 	Write(name string, write func(io.Writer) error) error
 	Close() error
 }
 
 type diskKey struct{}
 
-// On makes what is read and written with a context happen on another disk.
+// On returns a context that makes this package access files through d.
 func On(ctx context.Context, d Disk) context.Context { return context.WithValue(ctx, diskKey{}, d) }
 
-// DiskOf is the disk that a context has.
+// DiskOf returns the Disk set by [On], or OwnDisk.
 func DiskOf(ctx context.Context) Disk {
 	if d, ok := ctx.Value(diskKey{}).(Disk); ok {
 		return d
@@ -54,19 +53,19 @@ func DiskOf(ctx context.Context) Disk {
 	return OwnDisk{}
 }
 
-// OwnDisk is that of this process, with its rights.
+// OwnDisk is the local file system, accessed with this process's permissions.
 type OwnDisk struct{}
 
-// Split makes it a Disk.
+// Split implements Disk.
 func (OwnDisk) Split(_ context.Context, s string) (path, name string) { return SplitPath(s) }
 
-// Stat makes it a Disk.
+// Stat implements Disk.
 func (OwnDisk) Stat(_ context.Context, path string) (fs.FileInfo, error) { return os.Stat(path) }
 
-// Open makes it a Disk.
+// Open implements Disk.
 func (OwnDisk) Open(_ context.Context, path string) (*os.File, error) { return os.Open(path) }
 
-// OpenDir makes it a Disk.
+// OpenDir implements Disk.
 func (OwnDisk) OpenDir(_ context.Context, path string, write bool) (Dir, error) {
 	if write {
 		if err := os.MkdirAll(path, 0o755); err != nil {
@@ -80,7 +79,7 @@ func (OwnDisk) OpenDir(_ context.Context, path string, write bool) (Dir, error) 
 	return &localDir{Root: r}, nil
 }
 
-// Write makes it a Disk.
+// Write implements Disk.
 func (OwnDisk) Write(_ context.Context, path string, write func(io.Writer) error) error {
 	if st, err := os.Stat(path); err == nil && !st.Mode().IsRegular() {
 		f, err := os.OpenFile(path, os.O_WRONLY, 0)
@@ -103,13 +102,13 @@ func (OwnDisk) Write(_ context.Context, path string, write func(io.Writer) error
 	return durable.SyncDir(filepath.Dir(path))
 }
 
-// localDir is a Dir by os.Root, which follows no link that leads out.
+// localDir implements Dir with os.Root, which keeps symlinks from escaping.
 type localDir struct {
 	*os.Root
 	unlock func() error // nil: it is not locked
 }
 
-// maxNames are enough to see what a directory is.
+// maxNames limits the result of Names. It is enough to recognize a directory's format.
 const maxNames = 1000
 
 func (d *localDir) Names() ([]string, error) {
@@ -159,7 +158,7 @@ func (d *localDir) Close() error {
 	return errors.Join(err, d.Root.Close())
 }
 
-// LayoutOf is the directory of a layout that is named by its index.json or oci-layout.
+// LayoutOf returns the directory of path, and reports whether path is a layout's index.json or oci-layout file.
 func LayoutOf(path string) (dir string, ok bool) {
 	base := filepath.Base(path)
 	return filepath.Dir(path), base == indexFile || base == layoutFile

@@ -16,8 +16,8 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// generatedManifest is the manifest made for an archive that has none. Its fields
-// are all there is and in this order, or the digest of published images moves.
+// generatedManifest is the manifest generated for an archive that has none. Do not add or reorder fields: that would
+// change the digests of published images.
 type generatedManifest struct {
 	SchemaVersion int                   `json:"schemaVersion"`
 	MediaType     string                `json:"mediaType"`
@@ -108,8 +108,8 @@ func readConfig(t tree, it archiveItem) ([]byte, error) {
 	return config, nil
 }
 
-// putLayer stores a layer with the bytes it has in the archive. An uncompressed
-// one is its own diff id, which saves reading what dst has already.
+// putLayer stores a layer from the archive, unchanged unless it is xz or bzip2. An uncompressed layer's digest is its
+// diff id, so it need not be read if dst already has it.
 func putLayer(ctx context.Context, t tree, name string, diffID digest.Digest, dst Blobs, m *meter) (generatedDescriptor, error) {
 	f, err := t.open(name)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -16,12 +16,11 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// maxStored bounds the documents that a Hasher keeps.
+// maxStored limits the total bytes that a Hasher stores.
 const maxStored = 256 << 20
 
-// Hasher is a Blobs that hashes what passes and keeps nothing of it but the documents of
-// images, in a directory of its own until Close, and the first bytes of layers. Of a
-// compressed layer it also knows what is in it.
+// Hasher implements Blobs for verifying an image without storing it. It hashes every blob, and also the decompressed
+// content of layers. It keeps only JSON documents and the first bytes of layers, in a temporary directory.
 type Hasher struct {
 	dir string
 
@@ -32,11 +31,11 @@ type Hasher struct {
 
 type hashedBlob struct {
 	size      int64
-	diffID    digest.Digest // without its compression
-	diffIDErr error         // why that is not known
+	diffID    digest.Digest // digest of the decompressed content
+	diffIDErr error         // why diffID could not be computed
 }
 
-// NewHasher makes one that knows nothing yet.
+// NewHasher returns an empty Hasher, which the caller must close.
 func NewHasher() (*Hasher, error) {
 	dir, err := os.MkdirTemp("", "dockchain-verify-")
 	if err != nil {
@@ -45,7 +44,7 @@ func NewHasher() (*Hasher, error) {
 	return &Hasher{dir: dir, blobs: map[digest.Digest]hashedBlob{}}, nil
 }
 
-// Close removes what was kept.
+// Close removes the temporary directory.
 func (h *Hasher) Close() error { return os.RemoveAll(h.dir) }
 
 func (h *Hasher) get(d digest.Digest) (hashedBlob, bool) {
@@ -55,7 +54,7 @@ func (h *Hasher) get(d digest.Digest) (hashedBlob, bool) {
 	return b, ok
 }
 
-// Stat makes it a Source.
+// Stat returns the size of a blob that was hashed.
 func (h *Hasher) Stat(d digest.Digest) (int64, error) {
 	b, ok := h.get(d)
 	if !ok {
@@ -64,7 +63,7 @@ func (h *Hasher) Stat(d digest.Digest) (int64, error) {
 	return b.size, nil
 }
 
-// Open gives a document, or the first bytes of a layer, which tell how it is compressed.
+// Open returns a JSON document in full, or enough of a layer to detect its compression.
 func (h *Hasher) Open(d digest.Digest) (*os.File, error) {
 	if _, err := h.Stat(d); err != nil {
 		return nil, err
@@ -76,7 +75,7 @@ func (h *Hasher) path(d digest.Digest) string {
 	return filepath.Join(h.dir, d.Algorithm().String()+"-"+d.Encoded())
 }
 
-// Put makes it a Blobs: ErrCorrupt tells content that is not what its digest says.
+// Put implements Blobs. It returns ErrCorrupt if the content does not match d or size.
 func (h *Hasher) Put(ctx context.Context, d digest.Digest, size int64, r io.Reader) error {
 	if b, ok := h.get(d); ok && (size < 0 || size == b.size) {
 		return nil
@@ -93,7 +92,7 @@ func (h *Hasher) Put(ctx context.Context, d digest.Digest, size int64, r io.Read
 	return nil
 }
 
-// Ingest makes it a Blobs.
+// Ingest implements Blobs.
 func (h *Hasher) Ingest(ctx context.Context, alg digest.Algorithm, r io.Reader) (digest.Digest, int64, error) {
 	br := bufio.NewReaderSize(r, copyBuffer)
 	head, err := br.Peek(tarBlock)
@@ -108,7 +107,7 @@ func (h *Hasher) Ingest(ctx context.Context, alg digest.Algorithm, r io.Reader) 
 			return "", 0, err
 		}
 		n = int64(len(keep))
-		_, _ = hash.Hash().Write(keep) // hashes take all
+		_, _ = hash.Hash().Write(keep) // never fails
 	}
 	out := hashedBlob{}
 	rest, err := int64(0), error(nil)
@@ -144,18 +143,18 @@ func (h *Hasher) save(d digest.Digest, b hashedBlob, content []byte) error {
 	return nil
 }
 
-// hashBoth hashes a blob into w, and at the same time what is in it. bad tells why that could
-// not be.
+// hashBoth copies r to the hash w, while computing the digest of the decompressed content. bad is the decompression
+// error, if any.
 func hashBoth(ctx context.Context, w io.Writer, r io.Reader, c compression) (n int64, plain digest.Digest, bad, err error) {
 	pr, pw := io.Pipe()
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
 		plain, bad = hashUncompressed(ctx, pr, c)
-		_, _ = copyAll(io.Discard, pr) // the other hash goes on
+		_, _ = copyAll(io.Discard, pr) // drain the pipe, so that w gets the rest
 	}()
 	n, err = copyAll(io.MultiWriter(w, pw), r)
-	pw.CloseWithError(err) // nil is the end
+	pw.CloseWithError(err) // nil means EOF
 	<-done
 	return n, plain, bad, err
 }

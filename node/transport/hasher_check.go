@@ -13,17 +13,17 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// Passed is an image whose bytes were hashed, and are what its documents say.
+// Passed describes an image whose content matches its manifests and configs.
 type Passed struct {
 	Root image.Descriptor
-	// Configs are those of its platforms, by which the Docker Engine knows images.
+	// Configs are the config digests of all platforms, which the Docker Engine uses as image IDs.
 	Configs []digest.Digest
-	// Names that it has in its archive or layout, as docker images shows them.
+	// Names are the image's names in its archive or layout, as docker images shows them.
 	Names []string
 }
 
-// Check tells of an image that passed whether its layers are those that its configs name. An
-// error that IsAltered says that they are not.
+// Check verifies that the hashed layers of root match the diff ids in its configs. On a mismatch, the error satisfies
+// IsAltered.
 func (h *Hasher) Check(ctx context.Context, root image.Descriptor) (Passed, error) {
 	if err := image.CheckLayers(ctx, root, Documents(h)); err != nil {
 		return Passed{}, err
@@ -69,8 +69,8 @@ func (h *Hasher) check(ctx context.Context, d image.Descriptor, p *Passed, depth
 	return h.checkLayers(doc.Layers, diffIDs)
 }
 
-// checkLayers compares what layers have in them with what a config says. Those that their
-// maker alone gives out did not pass.
+// checkLayers compares the layers' decompressed digests with diffIDs. It skips layers that were not hashed, such as
+// non-distributable ones.
 func (h *Hasher) checkLayers(layers []image.Descriptor, diffIDs []digest.Digest) error {
 	if len(layers) != len(diffIDs) {
 		return fmt.Errorf("%w: %d layers, but the config names %d", ErrCorrupt, len(layers), len(diffIDs))
@@ -88,8 +88,8 @@ func (h *Hasher) checkLayers(layers []image.Descriptor, diffIDs []digest.Digest)
 	return nil
 }
 
-// IsAltered tells whether an error says that the bytes of an image are not what its
-// documents say, and not that they could not be read.
+// IsAltered reports whether err means that an image's content does not match its digests, as opposed to a read
+// failure.
 func IsAltered(err error) bool { return errors.Is(err, ErrCorrupt) || errors.Is(err, image.ErrLayers) }
 
 // Opened is an archive or a layout that is being hashed.
@@ -100,8 +100,8 @@ type Opened struct {
 	close func() error
 }
 
-// HashPath hashes the image of an archive, or of a layout directory, that refName means, as
-// [ReadArchive] and [ReadLayout] read them. Nothing of it is kept.
+// HashPath verifies the image refName in an archive or layout directory, without storing it. It accepts the same input
+// as [ReadArchive] and [ReadLayout].
 func (h *Hasher) HashPath(ctx context.Context, path, refName string, p Progress) (Passed, error) {
 	o, err := h.open(ctx, path, p)
 	if err != nil {
@@ -145,7 +145,7 @@ func (h *Hasher) openFile(ctx context.Context, path string, p Progress) (*Opened
 	return o, nil
 }
 
-// openTar reads a plain file by what the image needs of it, and others to their end.
+// openTar indexes an uncompressed regular file for random access. Any other input is hashed in full as a stream.
 func (h *Hasher) openTar(ctx context.Context, f *os.File, p Progress) (*Opened, error) {
 	info, err := f.Stat()
 	if err != nil {
@@ -169,8 +169,7 @@ func (h *Hasher) openTar(ctx context.Context, f *os.File, p Progress) (*Opened, 
 	return h.HashStream(ctx, f, p)
 }
 
-// HashStream hashes all of a tar that passes by once. Then each of its images can be asked
-// for.
+// HashStream hashes a whole tar stream in one pass. Use [Opened.Image] to check each image in it.
 func (h *Hasher) HashStream(ctx context.Context, r io.Reader, p Progress) (*Opened, error) {
 	m := &meter{report: p}
 	t, err := storeStream(ctx, r, h, m)
@@ -212,8 +211,7 @@ func (o *Opened) root(ctx context.Context, refName string) (image.Descriptor, er
 	return readTree(ctx, o, refName, o.h, o.m)
 }
 
-// names are those that an image has in the source, by both descriptions that there may be.
-// What does not parse has none.
+// names returns the image's names from both manifest.json and index.json, ignoring parse errors.
 func (o *Opened) names(p Passed) (all []string) {
 	add := func(name string) {
 		if name, err := DockerName(name); err == nil && !slices.Contains(all, name) {

@@ -9,9 +9,8 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 )
 
-// ImageIDs are the digests by which Docker knows the images of an archive that is not
-// compressed: of their configs and, where it keeps images in containerd's store, of what the
-// layout names.
+// ImageIDs returns the possible Docker IDs of the images in an uncompressed archive: the config digests and, for the
+// containerd image store, the digests in index.json.
 func ImageIDs(ctx context.Context, r io.Reader) (all []string, err error) {
 	l := &relay{tar: tar.NewWriter(io.Discard), buffer: make([]byte, copyBuffer), documents: map[string][]byte{}}
 	if err := l.copy(ctx, r); err != nil {

@@ -9,12 +9,11 @@ import (
 	"strings"
 )
 
-// maxDepth bounds the nesting of JSON that others wrote.
+// maxDepth limits the nesting of untrusted JSON.
 const maxDepth = 32
 
-// decodeJSON reads one JSON value into v. Unknown fields are let through, as
-// Docker and others add some with every release; what two readers could read
-// differently is not: a key twice (Go ignores its case), data after the value.
+// decodeJSON decodes one JSON value into v. It allows unknown fields, since Docker and others keep adding them. It
+// rejects input that parsers could disagree on: duplicate keys (ignoring case, as Go does) and trailing data.
 func decodeJSON(b []byte, v any) error {
 	dec := json.NewDecoder(bytes.NewReader(b))
 	if err := checkValue(dec, 0); err != nil {

@@ -27,14 +27,14 @@ func readLayoutTree(ctx context.Context, t tree, refName string, dst Blobs, m *m
 	return img.Root, copyImage(ctx, img, t, dst, m)
 }
 
-// readHybrid is readLayoutTree for an archive that has a manifest.json too.
-// docker load goes by that one, so it must not mean another image.
+// readHybrid is readLayoutTree for an archive that also has a manifest.json. docker load uses manifest.json, so both
+// must describe the same image.
 func readHybrid(ctx context.Context, t tree, items []archiveItem, refName string, dst Blobs, m *meter) (image.Descriptor, error) {
 	it, err := selectItem(items, refName)
 	switch {
 	case errors.Is(err, ErrSeveral):
 		if _, byName := walkLayout(ctx, t, refName); errors.Is(byName, ErrSeveral) && !tagged(items) {
-			err = byName // ctr images export names images in the layout alone
+			err = byName // ctr images export puts names only in index.json
 		}
 		return image.Descriptor{}, err
 	case err != nil: // a name that only the layout has
@@ -58,8 +58,8 @@ func tagged(items []archiveItem) bool {
 
 var errManifestConflict = fmt.Errorf("%s and %s mean different images: %w", indexFile, archiveFile, ErrAmbiguous)
 
-// readNamedHybrid copies the image that the layout alone has under a name.
-// manifest.json has it too, if under another.
+// readNamedHybrid copies an image whose name appears only in index.json. manifest.json must list the same image, under
+// any name.
 func readNamedHybrid(ctx context.Context, t tree, items []archiveItem, refName string, dst Blobs, m *meter) (image.Descriptor, error) {
 	img, err := walkLayout(ctx, t, refName)
 	if err != nil {
@@ -75,16 +75,15 @@ func readNamedHybrid(ctx context.Context, t tree, items []archiveItem, refName s
 	return image.Descriptor{}, errManifestConflict
 }
 
-// readHybridItem copies the image that manifest.json has under a name or at a
-// place. Docker leaves images without a name out of index.json: such a one gets
-// a manifest as in an archive without a layout.
+// readHybridItem copies an image selected from manifest.json by name or position. Docker omits unnamed images from
+// index.json; these get a generated manifest.
 func readHybridItem(ctx context.Context, t tree, it archiveItem, refName string, dst Blobs, m *meter) (image.Descriptor, error) {
 	all, err := readIndex(t)
 	if err != nil {
 		return image.Descriptor{}, err
 	}
 	root, err := selectRoot(all, refName)
-	named := err == nil && !isPosition(refName) // then the layout says which it is
+	named := err == nil && !isPosition(refName) // index.json identifies the image too
 	if named {
 		all = []image.Descriptor{root}
 	}
@@ -124,7 +123,7 @@ func walkLayout(ctx context.Context, t tree, refName string) (*image.Image, erro
 	return walkRoot(ctx, t, root)
 }
 
-// walkRoot lists the blobs of an image, or of the only platform that is there.
+// walkRoot lists an image's blobs. If root is an incomplete index, it falls back to the only complete platform.
 func walkRoot(ctx context.Context, t tree, root image.Descriptor) (*image.Image, error) {
 	img, err := walkPresent(ctx, t, root)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -136,7 +135,7 @@ func walkRoot(ctx context.Context, t tree, root image.Descriptor) (*image.Image,
 	return img, err
 }
 
-// readIndex reads the entry points of a layout, of the version that there is.
+// readIndex checks a layout's version, and returns the entries of its index.json.
 func readIndex(t tree) ([]image.Descriptor, error) {
 	b, err := readText(t, layoutFile)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -163,8 +162,8 @@ func readIndex(t tree) ([]image.Descriptor, error) {
 	return doc.Manifests, nil
 }
 
-// walkPresent walks the image and checks that every blob has its file, so that
-// nothing is copied of an image that is not whole.
+// walkPresent walks the image and checks that every blob's file exists, so that an incomplete image fails before
+// anything is copied.
 func walkPresent(ctx context.Context, t tree, root image.Descriptor) (*image.Image, error) {
 	img, err := image.Walk(ctx, root, treeGetter(t))
 	if err != nil {
@@ -183,9 +182,8 @@ func walkPresent(ctx context.Context, t tree, root image.Descriptor) (*image.Ima
 	return img, nil
 }
 
-// walkOnlyPlatform serves docker save of Docker 25 and later, which saves the
-// whole index of a multi-platform image of which one platform was pulled. Then
-// that platform's manifest is the image.
+// walkOnlyPlatform returns the only platform of the index root whose blobs are all present. Docker 25 and later save
+// the whole index even if only one platform was pulled.
 func walkOnlyPlatform(ctx context.Context, t tree, root image.Descriptor) (*image.Image, error) {
 	b, err := treeGetter(t)(ctx, root)
 	if err != nil {
@@ -217,22 +215,21 @@ func walkOnlyPlatform(ctx context.Context, t tree, root image.Descriptor) (*imag
 	return only, nil
 }
 
-// isAttestation knows the provenance that BuildKit files under a platform.
+// isAttestation reports whether d is a BuildKit attestation manifest.
 func isAttestation(d image.Descriptor) bool {
 	return d.Annotations["vnd.docker.reference.type"] == "attestation-manifest" ||
 		d.Platform != nil && d.Platform.OS == "unknown" && d.Platform.Architecture == "unknown"
 }
 
-// copyImage puts all blobs into dst, the root last: who finds it there finds
-// the whole image.
+// copyImage copies all blobs to dst. The root is stored last, so its presence implies a complete image.
 func copyImage(ctx context.Context, img *image.Image, t tree, dst Blobs, m *meter) error {
 	return putAll(ctx, img, m, dst, func(_ context.Context, d image.Descriptor) (io.ReadCloser, error) {
 		return t.open(blobPath(d.Digest))
 	})
 }
 
-// checkSpace asks a store that knows its room for that of a whole image, before a part of it
-// comes for which others would have to go.
+// checkSpace checks that all of img's missing blobs fit, if dst has a Fits method. This avoids evicting other images
+// for an import that cannot finish.
 func checkSpace(ctx context.Context, img *image.Image, dst Blobs) error {
 	room, ok := dst.(interface {
 		Fits(ctx context.Context, n int64) error

@@ -13,8 +13,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// layoutIndex is an index.json that an image is to be added to. What other programs
-// wrote into it stays as it is, known here or not.
+// layoutIndex is an index.json being edited. It preserves unknown fields that other programs wrote.
 type layoutIndex struct {
 	fields  map[string]json.RawMessage
 	entries []layoutEntry
@@ -26,8 +25,8 @@ type layoutEntry struct {
 	imageName
 }
 
-// openIndex reads what a layout lists so far; nil where there is no layout yet. A
-// directory that holds other things and no layout is left alone.
+// openIndex reads a layout's index.json, or returns nil if there is none yet. It fails if the directory holds
+// unrelated files instead.
 func openIndex(r Dir) (*layoutIndex, error) {
 	b, err := readFile(dirTree{r}, indexFile)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -68,8 +67,7 @@ func parseLayoutIndex(b []byte) (*layoutIndex, error) {
 	return x, nil
 }
 
-// checkOnlyPartials refuses a directory in which there is more than a write that was cut short
-// leaves behind.
+// checkOnlyPartials returns an error if r contains anything but the leftovers of an interrupted export.
 func checkOnlyPartials(r Dir) error {
 	names, err := r.Names()
 	if err != nil {
@@ -85,10 +83,9 @@ func checkOnlyPartials(r Dir) error {
 	return nil
 }
 
-// with is the index.json with an image added, in the place of one of the same name.
-// Alone it gives the bytes of the image torrent, but for the name. No two images have one
-// ref: a tag that two repositories have stays with the first, and with who chose it, and
-// the other has its whole name there.
+// with returns index.json with root added, replacing any image of the same name. For a single image, it matches the
+// image torrent's index.json apart from the name. Refs stay unique: if two repositories have the same tag, the new
+// image uses its full name as its ref. If the user chose the name, the existing image is renamed instead.
 func (l *layoutIndex) with(root image.Descriptor, n imageName, chosen bool) ([]byte, error) {
 	if l == nil {
 		return image.IndexJSON(root, n.annotations()), nil
@@ -130,14 +127,14 @@ func (l *layoutIndex) with(root image.Descriptor, n imageName, chosen bool) ([]b
 	return json.Marshal(l.fields)
 }
 
-// remove takes an image out of the list, under whatever names.
+// remove deletes all entries with digest d.
 func (l *layoutIndex) remove(d digest.Digest) {
 	if l != nil {
 		l.entries = slices.DeleteFunc(l.entries, func(e layoutEntry) bool { return e.digest == d })
 	}
 }
 
-// plain tells whether there are no fields but those that ours has.
+// plain reports whether the index has only the fields that image.IndexJSON writes.
 func (l *layoutIndex) plain() bool {
 	for name := range l.fields {
 		if !slices.Contains([]string{"schemaVersion", "mediaType", "manifests"}, name) {
@@ -147,7 +144,7 @@ func (l *layoutIndex) plain() bool {
 	return true
 }
 
-// rename gives an image its whole name for a ref that another one gets.
+// rename changes e's ref to its full name, freeing the ref for another image.
 func (e *layoutEntry) rename() error {
 	var fields map[string]json.RawMessage
 	if err := json.Unmarshal(e.raw, &fields); err != nil {

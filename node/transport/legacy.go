@@ -24,7 +24,7 @@ import (
 // directory with its own config, json, which names its parent.
 const legacyFile = "repositories"
 
-// legacyLayer is what is read of a layer's json.
+// legacyLayer holds the relevant fields of a legacy layer's json file.
 type legacyLayer struct {
 	Parent          string     `json:"parent"`
 	Created         *time.Time `json:"created"`
@@ -35,8 +35,8 @@ type legacyLayer struct {
 	} `json:"container_config"`
 }
 
-// readLegacyTree copies one image out of such a tar. Its config is made as
-// docker load made it, so that the image has the id that it has there.
+// readLegacyTree imports an image from a tar of Docker before 1.10. It generates the config as docker load did, so the
+// image ID is the same.
 func readLegacyTree(ctx context.Context, t tree, refName string, dst Blobs, m *meter) (image.Descriptor, error) {
 	top, err := selectLegacy(t, refName)
 	if err != nil {
@@ -89,7 +89,7 @@ func readLegacyLayer(t tree, dir string) (b []byte, l legacyLayer, err error) {
 	return b, l, nil
 }
 
-// selectLegacy gives the last layer of the image that ref means.
+// selectLegacy returns the id of the top layer of the image named ref.
 func selectLegacy(t tree, ref string) (string, error) {
 	b, err := readText(t, legacyFile)
 	if err != nil {
@@ -115,8 +115,8 @@ func selectLegacy(t tree, ref string) (string, error) {
 	return entries[i].id, nil
 }
 
-// legacyConfig makes the image's config out of its last layer's: without what
-// told of the layer, with the digests of all layers and their history.
+// legacyConfig builds the image config from the top layer's config. It drops layer-specific fields, and adds the diff
+// ids and history.
 func legacyConfig(ctx context.Context, t tree, last []byte, layers []string, history []ocispec.History) ([]byte, error) {
 	var c map[string]json.RawMessage
 	if err := json.Unmarshal(last, &c); err != nil {
@@ -143,7 +143,7 @@ func legacyConfig(ctx context.Context, t tree, last []byte, layers []string, his
 	return json.Marshal(c)
 }
 
-// diffIDOf hashes a layer, unless that was done when it passed by.
+// diffIDOf returns the digest of a layer file, hashing it unless it was hashed while streaming.
 func diffIDOf(ctx context.Context, t tree, name string) (digest.Digest, error) {
 	f, err := t.open(name)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -159,7 +159,7 @@ func diffIDOf(ctx context.Context, t tree, name string) (digest.Digest, error) {
 	return digest.SHA256.FromReader((&meter{}).reader(ctx, "", f.size, f))
 }
 
-// overlayTree is a tree with one file more.
+// overlayTree adds one in-memory file to a tree.
 type overlayTree struct {
 	tree
 	name    string

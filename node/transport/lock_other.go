@@ -7,7 +7,7 @@ import (
 	"os"
 )
 
-// lockLayout is nothing here: exports into one directory go one after another.
+// lockLayout is a no-op on this platform, so exports into one directory must not run concurrently.
 func lockLayout(context.Context, *os.Root) (unlock func() error, err error) {
 	return func() error { return nil }, nil
 }

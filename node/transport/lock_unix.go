@@ -15,10 +15,8 @@ import (
 // lockRetryInterval is the pause between two tries.
 const lockRetryInterval = 25 * time.Millisecond
 
-// lockLayout waits until nobody else writes into the directory. It is an flock on the
-// directory itself: no file is left behind, and the kernel lets go of it when the process
-// ends, however it ends. Where a file system has none, as some network file systems, there
-// is no lock.
+// lockLayout waits for an exclusive flock on the directory itself. This leaves no lock file, and the kernel releases
+// it when the process dies. On file systems without flock, such as some network ones, it succeeds without locking.
 func lockLayout(ctx context.Context, r *os.Root) (unlock func() error, err error) {
 	dir, err := r.Open(".")
 	if err != nil {
@@ -28,7 +26,7 @@ func lockLayout(ctx context.Context, r *os.Root) (unlock func() error, err error
 		err := syscall.Flock(int(dir.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
 		if !errors.Is(err, syscall.EWOULDBLOCK) && !errors.Is(err, syscall.EINTR) {
 			return func() error {
-				// Before it is closed: a child that is being forked has a copy.
+				// Unlock explicitly: a child being forked has a copy of the descriptor.
 				_ = syscall.Flock(int(dir.Fd()), syscall.LOCK_UN)
 				return dir.Close()
 			}, nil

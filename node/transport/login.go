@@ -10,13 +10,13 @@ import (
 	"github.com/dockchains/dockchain/node/internal/login"
 )
 
-// loginsOf asks a keychain, by the repository where it can tell them apart.
+// loginsOf adapts a keychain to upstream.Config.Logins. It looks up credentials per repository where possible.
 func loginsOf(k authn.Keychain) func(host, repo string) ([]login.Secret, error) {
 	return func(host, repo string) ([]login.Secret, error) {
 		var of authn.Resource
 		of, err := name.NewRegistry(login.DockerName(host))
 		if err != nil {
-			return nil, nil // not a name that it knows
+			return nil, nil // not a valid registry name
 		}
 		if in, err := name.NewRepository(login.DockerName(host) + "/" + repo); repo != "" && err == nil {
 			of = in

@@ -12,11 +12,11 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// refNameRegexp is that of org.opencontainers.image.ref.name
+// refNameRegexp is the grammar of org.opencontainers.image.ref.name
 // (https://github.com/opencontainers/image-spec/blob/v1.1.1/annotations.md).
 var refNameRegexp = lazyregexp.New(`^[A-Za-z0-9]+(([-._:@+]|--)[A-Za-z0-9]+)*(/[A-Za-z0-9]+(([-._:@+]|--)[A-Za-z0-9]+)*)*$`)
 
-// CheckRefName refuses what skopeo could not name: oci:DIR:NAME.
+// CheckRefName returns an error unless name is a valid NAME in skopeo's oci:DIR:NAME.
 func CheckRefName(name string) error {
 	if len(name) > 512 || !refNameRegexp().MatchString(name) {
 		return fmt.Errorf("%w %.100q: a name in a layout is letters and digits, joined by one of -._:@+/", image.ErrBadReference, name)
@@ -24,8 +24,8 @@ func CheckRefName(name string) error {
 	return nil
 }
 
-// DockerName is a name as docker images shows it, with its tag: "debian:latest" for debian
-// and for docker.io/library/debian.
+// DockerName returns name as docker images shows it, with a tag: "debian:latest" for both debian and
+// docker.io/library/debian.
 func DockerName(name string) (string, error) {
 	n, err := reference.ParseDockerRef(name)
 	if err == nil {
@@ -39,16 +39,15 @@ func DockerName(name string) (string, error) {
 	return reference.FamiliarString(n), nil
 }
 
-// IsTagOf tells whether what somebody chose as a name is the tag that the image has already:
-// 1 for tiny:1. skopeo finds it by that, and Docker would take it for a repository.
+// IsTagOf reports whether chosen is just the tag of name, such as "1" for "tiny:1". skopeo can find an image by its
+// bare tag, but Docker would treat it as a repository.
 func IsTagOf(name, chosen string) bool {
 	n := nameAsSaved(name)
 	return n.full != "" && n.ref == chosen
 }
 
-// imageName is what an image is called in an index.json, by the two annotations that
-// there are for it. skopeo, podman and buildah look at ref alone, Docker and
-// containerd at full where it is there. For app:1.0 docker save writes
+// imageName holds the two annotations that name an image in index.json. skopeo, podman and buildah use only ref;
+// Docker and containerd prefer full. For app:1.0, docker save writes:
 //
 //	org.opencontainers.image.ref.name  1.0
 //	io.containerd.image.name           docker.io/library/app:1.0
@@ -66,8 +65,8 @@ func nameAsSaved(name string) imageName {
 	return imageName{ref: name}
 }
 
-// nameAsChosen has the name as somebody chose it, which skopeo finds by just that. It is
-// one for Docker, too, if it has a tag: "1.0" alone is no repository.
+// nameAsChosen uses a user-chosen name verbatim as the ref, for skopeo. It also sets Docker's full name if name has
+// the form repository:tag.
 func nameAsChosen(name string) imageName {
 	n := imageName{ref: name}
 	if i := strings.LastIndexByte(name, ':'); i > 0 {
@@ -76,7 +75,7 @@ func nameAsChosen(name string) imageName {
 	return n
 }
 
-// nameInLayout is how an image of a layout is called.
+// nameInLayout returns the name in an index.json entry's annotations.
 func nameInLayout(annotations map[string]string) imageName {
 	n := imageName{ref: annotations[ocispec.AnnotationRefName], full: annotations[annotationName]}
 	if n.full == "" {
@@ -85,7 +84,7 @@ func nameInLayout(annotations map[string]string) imageName {
 	return n
 }
 
-// same tells whether both are the name of one image, so that one replaces the other.
+// same reports whether n and o are the same name, so that one entry would replace the other.
 func (n imageName) same(o imageName) bool {
 	if n.full != "" || o.full != "" {
 		return n.full == o.full
@@ -93,7 +92,7 @@ func (n imageName) same(o imageName) bool {
 	return n.ref == o.ref
 }
 
-// short is the name with its repository, as people write it.
+// short returns the familiar form of the name, such as "debian:12".
 func (n imageName) short() string {
 	r, err := reference.ParseDockerRef(n.full)
 	if err != nil {
@@ -102,7 +101,7 @@ func (n imageName) short() string {
 	return reference.FamiliarString(r)
 }
 
-// repoTags are the names that docker load goes by; none where it is no name for Docker.
+// repoTags returns the RepoTags for manifest.json, or nil if n is not a valid Docker name.
 func (n imageName) repoTags() []string {
 	if n.full == "" {
 		return nil

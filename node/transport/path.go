@@ -6,10 +6,8 @@ import (
 	"strings"
 )
 
-// SplitPath takes "PATH[:NAME]" apart, as skopeo writes a layout or an archive
-// and the image in it. NAME may have colons, for a port and a tag, and so may
-// PATH: the longest beginning that exists is the path. Where none exists it
-// ends at the first colon.
+// SplitPath splits skopeo's "PATH[:NAME]" syntax. Both parts may contain colons, so the path is the longest prefix
+// that exists on disk. If none exists, s is split at the first colon.
 func SplitPath(s string) (path, name string) {
 	volume := len(filepath.VolumeName(s))
 	for end := len(s); end > volume; end = strings.LastIndexByte(s[:end], ':') {

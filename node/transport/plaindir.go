@@ -14,8 +14,8 @@ import (
 // --format=docker-dir writes too.
 const versionFile = "version"
 
-// plainDir is such a directory, as the blobs of a layout: one image, its root
-// in manifest.json, other manifests in <hex>.manifest.json, the rest in <hex>.
+// plainDir presents a skopeo "dir:" directory under the blob paths of an OCI layout. The directory holds one image:
+// its root in manifest.json, other manifests in <hex>.manifest.json, and the rest in <hex>.
 type plainDir struct {
 	tree
 	root digest.Digest

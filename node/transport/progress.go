@@ -11,9 +11,8 @@ const (
 	progressStep = 1 << 20 // bytes between two reports on one item
 )
 
-// Progress is told about bytes moved. item is the digest of a blob or, where
-// that is not known yet, a path inside the source; total is -1 when unknown.
-// The last report of an item has done == total. Calls do not overlap. May be
+// Progress receives progress updates, in bytes. item is a blob's digest or, if that is not yet known, a path inside
+// the source. total is -1 if unknown. An item's last update has done == total. Calls are serialized. A Progress may be
 // nil.
 type Progress func(item string, done, total int64)
 
@@ -32,7 +31,7 @@ func (m *meter) emit(item string, done, total int64) {
 	m.report(item, done, total)
 }
 
-// reader counts what is read through it and stops when ctx ends.
+// reader wraps r to report progress, and to fail once ctx is done.
 func (m *meter) reader(ctx context.Context, item string, total int64, r io.Reader) *meterReader {
 	return &meterReader{ctx: ctx, m: m, item: item, total: total, r: r}
 }
@@ -60,7 +59,7 @@ func (r *meterReader) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// finish reports the item as done, however much of it had to be read.
+// finish reports the item as complete, even if it was not fully read.
 func (r *meterReader) finish() {
 	if r.total < 0 {
 		r.total = r.done

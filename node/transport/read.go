@@ -16,11 +16,9 @@ const (
 	archiveFile = "manifest.json"
 )
 
-// ReadLayout copies an image out of an OCI image layout directory. refName is
-// an org.opencontainers.image.ref.name, an io.containerd.image.name or a
-// digest, or skopeo's "@0" for the first; it may be empty when the layout holds
-// one image. A file in place of the directory is read as ReadArchive does, and
-// what docker save wrote may have been unpacked.
+// ReadLayout copies an image out of an OCI image layout directory. refName is an org.opencontainers.image.ref.name, an
+// io.containerd.image.name, a digest, or a position such as skopeo's "@0". It may be empty if the layout holds one
+// image. dir may also be an unpacked docker save archive, or a file as for ReadArchive.
 func ReadLayout(ctx context.Context, dir, refName string, dst Blobs, p Progress) (image.Descriptor, error) {
 	d, err := read(ctx, dir, refName, dst, p)
 	if err != nil {
@@ -29,7 +27,7 @@ func ReadLayout(ctx context.Context, dir, refName string, dst Blobs, p Progress)
 	return d, nil
 }
 
-// read takes a directory or a file for what it is.
+// read imports an image from path, which may be a directory or an archive.
 func read(ctx context.Context, path, refName string, dst Blobs, p Progress) (image.Descriptor, error) {
 	fi, err := DiskOf(ctx).Stat(ctx, path)
 	if err != nil {
@@ -44,7 +42,7 @@ func read(ctx context.Context, path, refName string, dst Blobs, p Progress) (ima
 	return readArchive(ctx, path, refName, dst, p)
 }
 
-// unreadable tells a source that may not be read from one that is broken.
+// unreadable wraps permission errors in ErrUnreadable.
 func unreadable(err error) error {
 	if errors.Is(err, fs.ErrPermission) {
 		return fmt.Errorf("%w: %w", ErrUnreadable, err)
@@ -52,7 +50,7 @@ func unreadable(err error) error {
 	return err
 }
 
-// withSourceName puts the source before the names that an error lists.
+// withSourceName prefixes the image names that a selectionError lists with source.
 func withSourceName(err error, source string) error {
 	err = unreadable(err)
 	var s *selectionError
@@ -82,12 +80,12 @@ func readDir(ctx context.Context, dir, refName string, dst Blobs, p Progress) (i
 	return readTree(ctx, t, refName, dst, m)
 }
 
-// ReadArchive copies an image out of a tar file: what docker save wrote, old
-// or new, an oci-archive or a docker-archive, also compressed with gzip, zstd, xz
-// or bzip2. refName is one of its names, a digest, or skopeo's "@0" for the
-// first; it may be empty when the archive holds one image. A plain file is read
-// by what the image needs of it; a pipe, or a file that is compressed or has
-// holes, as ReadStream does. A directory is read as ReadLayout does.
+// ReadArchive copies an image out of a tar file: any docker save output, an oci-archive or a docker-archive,
+// optionally compressed with gzip, zstd, xz or bzip2. refName is a name, a digest, or a position such as skopeo's
+// "@0". It may be empty if the archive holds one image.
+//
+// Only the needed parts of an uncompressed file are read. Pipes, compressed files and tars with sparse entries are
+// read as by ReadStream, and directories as by ReadLayout.
 func ReadArchive(ctx context.Context, path, refName string, dst Blobs, p Progress) (image.Descriptor, error) {
 	d, err := read(ctx, path, refName, dst, p)
 	if err != nil {
@@ -129,9 +127,8 @@ func readArchive(ctx context.Context, path, refName string, dst Blobs, p Progres
 	return readStream(ctx, f, refName, dst, p)
 }
 
-// ReadStream is ReadArchive for a tar that can be read only once. It needs no
-// space besides dst: blobs go there as they pass by, so that an archive of
-// several images leaves those not chosen in dst until they are collected.
+// ReadStream is ReadArchive for a tar that can be read only once. It writes blobs straight to dst and needs no
+// temporary space. Blobs of the archive's other images stay in dst until garbage collection.
 func ReadStream(ctx context.Context, r io.Reader, refName string, dst Blobs, p Progress) (image.Descriptor, error) {
 	d, err := readStream(ctx, r, refName, dst, p)
 	if err != nil {
@@ -149,8 +146,8 @@ func readStream(ctx context.Context, r io.Reader, refName string, dst Blobs, p P
 	return readTree(ctx, t.top(), refName, dst, m)
 }
 
-// readTree reads whatever description of an image the archive holds: the
-// layout where there is one, as it keeps manifests and platforms.
+// readTree detects an archive's format and imports the image. It prefers the OCI layout, which preserves manifests and
+// platforms.
 func readTree(ctx context.Context, t tree, refName string, dst Blobs, m *meter) (image.Descriptor, error) {
 	b, err := readText(t, archiveFile)
 	switch {

@@ -12,22 +12,21 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// Beside is what a layout has beside an image and refers to it: a signature, an SBOM, a proof.
+// Beside is an artifact attached to an image in a layout, such as a signature, SBOM or proof.
 type Beside struct {
 	Subject digest.Digest
-	Content []byte // its one file
+	Content []byte // the artifact's only layer
 }
 
 const (
-	// maxReferrerDocs bounds the documents that are looked through for what refers to images.
+	// maxReferrerDocs limits the manifests and indexes that are searched for referrers.
 	maxReferrerDocs = 4096
-	// maxReferrerDepth is how deep in indexes they are: clients keep lists of them under a tag.
+	// maxReferrerDepth limits the search through nested indexes, which clients use to list referrers under a tag.
 	maxReferrerDepth = 3
 )
 
-// ReadBeside reads what is of an artifact type and refers to images, of at most max bytes
-// each, out of a layout or archive as ReadLayout and ReadArchive take it. dst takes what a
-// compressed archive has.
+// ReadBeside returns the referrers of the given artifact type in a layout or archive. Each may have at most max bytes.
+// The blobs of a compressed archive are extracted to dst.
 func ReadBeside(ctx context.Context, path, artifactType string, max int64, dst Blobs) ([]Beside, error) {
 	t, done, err := openTree(ctx, path, dst)
 	if err != nil {
@@ -110,14 +109,14 @@ func (s *referrerSearch) scan(ctx context.Context, all []image.Descriptor, depth
 		}
 		b, err := s.blob(d, image.MaxManifest)
 		if errors.Is(err, fs.ErrNotExist) {
-			continue // of a platform that is not there
+			continue // a platform that was not saved
 		}
 		if err != nil {
 			return err
 		}
 		doc, err := image.Parse(d.MediaType, b)
 		if err != nil {
-			continue // what is no image is none of this
+			continue // an invalid manifest is not a referrer
 		}
 		if doc.Kind == image.KindIndex && depth > 0 {
 			if err := s.scan(ctx, doc.Manifests, depth-1); err != nil {

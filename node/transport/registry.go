@@ -23,28 +23,27 @@ import (
 
 // RegistryOptions says how to read from a registry.
 type RegistryOptions struct {
-	// Insecure allows plain HTTP and certificates that nobody vouches for, as
-	// registries on localhost may have them anyway.
+	// Insecure allows plain HTTP and unverified certificates. Registries on localhost are always allowed these.
 	Insecure bool
 	// Platform keeps only this platform of a multi-platform image; nil keeps
 	// all of them, and with them the image's digest.
 	Platform *ocispec.Platform
-	// Attach takes what the registry has beside the image; nil: it is not asked for it.
+	// Attach receives the image's referrers and cosign artifacts. If nil, they are not fetched.
 	Attach *Attach
-	// Upstream asks the registry, with logins, mirrors and limits of its own; nil
-	// makes one of the fields below.
+	// Upstream is the registry client, with its own logins, mirrors and limits. If nil, one is built from Keychain,
+	// UserAgent and Transport.
 	Upstream *upstream.Client
-	// Keychain finds credentials, for the registry and for others that it leads
-	// to; nil reads anonymously.
+	// Keychain provides credentials for the registry, and for registries that it redirects to. If nil, access is
+	// anonymous.
 	Keychain authn.Keychain
-	// UserAgent introduces us; "" says nothing.
+	// UserAgent is the optional User-Agent header.
 	UserAgent string
-	// Transport carries the requests; nil is a guarded one of our own, which
-	// never follows a public registry to loopback or private addresses.
+	// Transport sends the requests. If nil, a default is used that never follows a public registry's redirects to
+	// loopback or private addresses.
 	Transport http.RoundTripper
 }
 
-// client asks one registry. Whoever it is of closes it.
+// client returns a client for registry. done closes it, unless it is o.Upstream itself.
 func (o RegistryOptions) client(registry string) (c *upstream.Client, done func() error) {
 	switch {
 	case o.Upstream != nil && !o.Insecure:
@@ -64,9 +63,8 @@ func (o RegistryOptions) client(registry string) (c *upstream.Client, done func(
 	return c, c.Close
 }
 
-// ReadRegistry copies an image out of a registry: ref is REPO[:TAG][@DIGEST]
-// as Docker reads it, so docker.io and latest where it does not say. All
-// platforms come along, foreign layers do not.
+// ReadRegistry copies an image out of a registry. ref is REPO[:TAG][@DIGEST], with Docker's defaults docker.io and
+// latest. All platforms are copied unless o.Platform is set. Non-distributable layers are skipped.
 func ReadRegistry(ctx context.Context, ref string, o RegistryOptions, dst Blobs, p Progress) (image.Descriptor, error) {
 	d, err := readRegistry(ctx, ref, o, dst, p)
 	if err != nil {
@@ -86,7 +84,7 @@ func readRegistry(ctx context.Context, ref string, o RegistryOptions, dst Blobs,
 	root, err := r.root(ctx)
 	var clear tls.RecordHeaderError
 	if errors.As(err, &clear) && isPrivateRegistry(of.Host) {
-		r.c = c.Insecurely(of.Host, true) // no password is told in the clear unasked
+		r.c = c.Insecurely(of.Host, true) // no credentials over plain HTTP unless the user allowed it
 		defer func() { err = errors.Join(err, r.c.Close()) }()
 		root, err = r.root(ctx)
 	}
@@ -109,7 +107,7 @@ func readRegistry(ctx context.Context, ref string, o RegistryOptions, dst Blobs,
 	return img.Root, attachAll(ctx, r, img, dst, m, *o.Attach)
 }
 
-// isPrivateRegistry tells whether a registry is one of a private network, which may lack TLS.
+// isPrivateRegistry reports whether host is a local or private address, which may lack TLS.
 func isPrivateRegistry(host string) bool {
 	r, err := name.NewRegistry(host)
 	return err == nil && r.Scheme() == "http"
@@ -133,13 +131,13 @@ type remoteRepo struct {
 	c   *upstream.Client
 	ref upstream.Ref
 	mu  sync.Mutex
-	// documents holds what document read, as the walk and the copy both ask and
-	// some registries count. The walk bounds it to image.MaxDocuments.
+	// documents caches manifests and configs: both the walk and the copy read them, and some registries count
+	// requests. The walk limits it to image.MaxDocuments bytes.
 	documents map[digest.Digest][]byte
 }
 
-// root asks for the document that a tag or digest means. What comes under a
-// tag is what the registry says; all below is bound to it by digests.
+// root fetches the manifest or index of r.ref. For a tag, the registry's response is trusted; everything below it is
+// verified by digest.
 func (r *remoteRepo) root(ctx context.Context) (image.Descriptor, error) {
 	d, b, err := r.manifest(ctx, r.ref)
 	if err == nil {
@@ -148,8 +146,8 @@ func (r *remoteRepo) root(ctx context.Context) (image.Descriptor, error) {
 	return d, err
 }
 
-// maxRateLimitWait is how long a limit of the registry is waited for: a minute is usual, and
-// nobody wants to begin a large image again.
+// maxRateLimitWait is how long to wait out a registry's rate limit. Limits usually last a minute, and restarting a
+// large import is costly.
 const maxRateLimitWait = 90 * time.Second
 
 func (r *remoteRepo) manifest(ctx context.Context, ref upstream.Ref) (d image.Descriptor, b []byte, err error) {
@@ -160,7 +158,7 @@ func (r *remoteRepo) manifest(ctx context.Context, ref upstream.Ref) (d image.De
 	return d, b, err
 }
 
-// retryRateLimited asks again when the registry wants to be asked later, if that is soon.
+// retryRateLimited calls ask, and retries after rate limits that end within maxRateLimitWait.
 func (r *remoteRepo) retryRateLimited(ctx context.Context, ask func() error) error {
 	for deadline := time.Now().Add(maxRateLimitWait); ; {
 		err := ask()
@@ -209,8 +207,8 @@ func (r *remoteRepo) request(ctx context.Context, d image.Descriptor) ([]byte, e
 	return readDocument(rc, d.Size)
 }
 
-// open gives a blob of the image. Its request is made at the first read, so
-// that what the store has already costs none.
+// open returns a reader for a blob. The request is sent on the first Read, so blobs that are already stored cost no
+// request.
 func (r *remoteRepo) open(ctx context.Context, d image.Descriptor) (io.ReadCloser, error) {
 	if b := r.cachedDocument(d.Digest); b != nil {
 		return io.NopCloser(bytes.NewReader(b)), nil
@@ -222,17 +220,17 @@ func (r *remoteRepo) blob(ctx context.Context, d image.Descriptor) io.ReadCloser
 	return &blobReader{ctx: ctx, r: r, d: d}
 }
 
-// blobReader reads a blob, and goes on where the registry broke off.
+// blobReader reads a blob from a registry, resuming after interruptions.
 type blobReader struct {
 	ctx    context.Context
 	r      *remoteRepo
 	d      image.Descriptor
 	offset int64
 	tries  int
-	body   io.ReadCloser // from at on; nil: to be asked for
+	body   io.ReadCloser // positioned at offset; nil: not requested yet
 }
 
-// maxResumeAttempts is how often in a row a registry may break off without a byte.
+// maxResumeAttempts limits consecutive attempts that return no data.
 const maxResumeAttempts = 4
 
 func (b *blobReader) Read(p []byte) (int, error) {
@@ -281,7 +279,7 @@ func (b *blobReader) Close() error {
 	return part.Close()
 }
 
-// registryError puts names of ours on the answers that a person can act on.
+// registryError wraps not-found and access errors in ErrNoSuchImage and ErrDenied.
 func registryError(err error) error {
 	switch {
 	case errors.Is(err, upstream.ErrNotFound):

@@ -14,22 +14,20 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// Relayed is an archive that went to a Docker Engine, all but its end.
+// Relayed is an archive that was sent to a Docker Engine, except for the tar trailer.
 type Relayed struct {
-	// Names are all that the archive calls its images, by which Docker would, as
-	// "debian:12".
+	// Names are all image names in the archive, such as "debian:12".
 	Names []string
 
 	tar *tar.Writer
 }
 
-// End writes the end of the archive. Before it, an Engine makes no image of what it has.
+// End writes the tar trailer. The Engine creates no image until then.
 func (a *Relayed) End() error { return a.tar.Close() }
 
-// Relay copies an archive, not compressed, that passes by once, and withholds its end. The
-// files are packed anew, so that nobody finds another end in them, or other files than are
-// looked at here; what follows the end is read and not passed on. Whether the images are
-// whole is for the Engine to say.
+// Relay copies an uncompressed archive from r to w, but withholds the tar trailer until [Relayed.End]. It repacks the
+// files, so the receiver cannot see an earlier trailer or files that Relay did not see. Data after the trailer is read
+// and discarded. Checking that the images are complete is left to the Engine.
 func Relay(ctx context.Context, r io.Reader, w io.Writer) (*Relayed, error) {
 	l := &relay{tar: tar.NewWriter(w), buffer: make([]byte, copyBuffer), documents: map[string][]byte{}}
 	if err := l.copy(ctx, r); err != nil {
@@ -49,7 +47,7 @@ type relay struct {
 	holes     int64
 }
 
-// namesImages tells whether a file says what images are called.
+// namesImages reports whether name is one of the files that list an archive's image names.
 func namesImages(name string) bool {
 	return name == archiveFile || name == indexFile || name == legacyFile
 }
@@ -87,7 +85,7 @@ func (l *relay) copy(ctx context.Context, r io.Reader) error {
 	return err
 }
 
-// header writes what an Engine needs to know of a file.
+// header validates h, and writes a copy with only the fields that the Engine needs.
 func (l *relay) header(h *tar.Header) error {
 	name, err := cleanName(h.Name)
 	if err != nil {
@@ -113,7 +111,7 @@ func (l *relay) header(h *tar.Header) error {
 	return l.tar.WriteHeader(plain)
 }
 
-// copyFile copies a file, and remembers it where it names images.
+// copyFile copies a file, and keeps it in l.documents if it lists image names.
 func (l *relay) copyFile(name string, h *tar.Header, tr io.Reader) (tarEntry, error) {
 	if !namesImages(name) {
 		_, err := io.CopyBuffer(struct{ io.Writer }{l.tar}, struct{ io.Reader }{tr}, l.buffer)
@@ -128,7 +126,7 @@ func (l *relay) copyFile(name string, h *tar.Header, tr io.Reader) (tarEntry, er
 	return tarEntry{size: h.Size, content: func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(b)), nil }}, err
 }
 
-// names collects what the documents call the images.
+// names returns the sorted image names in l.documents.
 func (l *relay) names() (all []string, err error) {
 	if b, ok := l.documents[archiveFile]; ok {
 		items, err := parseArchive(b)

@@ -12,21 +12,20 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// Scratch is a blob store for whoever wants to know what an image is, and not to have it. It
-// verifies blobs as they come, and keeps the documents; of a layer there is only a file of
-// its size without content.
+// Scratch is a temporary blob store for inspecting an image without keeping it. It verifies all blobs and stores
+// manifests and configs. A large layer becomes a sparse file of the right size with only its first bytes.
 type Scratch struct{ dir string }
 
 // scratchPrefixSize is how many bytes of each blob a Scratch keeps.
 const scratchPrefixSize = image.MaxManifest * 2
 
-// NewScratch makes one. Close removes it.
+// NewScratch creates a Scratch in a temporary directory, which Close removes.
 func NewScratch() (*Scratch, error) {
 	dir, err := os.MkdirTemp("", "dockchain-*")
 	return &Scratch{dir}, err
 }
 
-// Close removes what is left.
+// Close removes the temporary directory.
 func (s *Scratch) Close() error { return os.RemoveAll(s.dir) }
 
 func (s *Scratch) path(d digest.Digest) string {
@@ -71,7 +70,7 @@ func (s *Scratch) Ingest(ctx context.Context, alg digest.Algorithm, r io.Reader)
 	if err != nil {
 		return "", 0, err
 	}
-	defer os.Remove(f.Name()) // where it did not get its name
+	defer os.Remove(f.Name()) // no effect after the rename
 	defer f.Close()
 	sum := alg.Digester()
 	n, err = copyAll(io.MultiWriter(sum.Hash(), f), io.LimitReader(r, scratchPrefixSize))

@@ -21,13 +21,12 @@ const annotationName = "io.containerd.image.name"
 // maxNamesShown bounds the names listed in an error.
 const maxNamesShown = 8
 
-// sameName compares as Docker does: debian is docker.io/library/debian:latest.
+// sameName reports whether Docker treats a and b as equal, like debian and docker.io/library/debian:latest.
 func sameName(a, b string) bool {
 	return a == b || fullName(a) != "" && fullName(a) == fullName(b)
 }
 
-// localName compares as Podman does, which files its own images under
-// localhost/.
+// localName reports whether a is b with the prefix localhost/, which Podman gives to local images.
 func localName(a, b string) bool { return sameName(a, "localhost/"+b) }
 
 // fullName is the name with registry and tag, "" when Docker would refuse it.
@@ -39,20 +38,20 @@ func fullName(s string) string {
 	return n.String()
 }
 
-// positionName is how skopeo names the image at a place, the first being @0.
+// positionName returns skopeo's name for the i-th image in a source, starting with "@0".
 func positionName(i int) string { return "@" + strconv.Itoa(i) }
 
 func isPosition(ref string) bool { return strings.HasPrefix(ref, "@") }
 
-// entry is an image of a source, as it can be chosen.
+// entry is a selectable image in a source.
 type entry struct {
-	position int      // in the source, where others may not count
-	id       string   // equal where two names mean one image
-	names    []string // the first is shown; the place, where it has none
+	position int      // index in the source, counting skipped entries too
+	id       string   // equal for entries of the same image
+	names    []string // errors show the first name, or else the position
 }
 
-// choose gives the index of the one image that ref means: by name, by place, or
-// "" for all. Of one image under several names it takes the first.
+// choose returns the index of the only image that matches ref: a name, a position, or "" for any. If that image has
+// several entries, the first is used.
 func choose(all []entry, ref string) (int, error) {
 	for _, same := range []func(a, b string) bool{sameName, localName} {
 		var found []int
@@ -80,8 +79,7 @@ func choose(all []entry, ref string) (int, error) {
 	return 0, &selectionError{err: ErrNoSuchImage, ref: ref, names: choices(all, every)}
 }
 
-// choices are names that mean one image each: where several have the same, the
-// places.
+// choices returns an unambiguous name for each entry in found. It uses the position for missing or duplicate names.
 func choices(all []entry, found []int) []string {
 	var names []string
 	for _, i := range found {
@@ -97,11 +95,11 @@ func choices(all []entry, found []int) []string {
 	return names
 }
 
-// selectionError tells the choice, in words that can be given back.
+// selectionError reports that no single image matched, and lists names that the user can pass instead.
 type selectionError struct {
 	err   error
 	ref   string
-	from  string // what stands before a name, such as "oci:/tmp/layout:"
+	from  string // prefix for each name, such as "oci:/tmp/layout:"
 	names []string
 }
 
@@ -126,7 +124,7 @@ func (e *selectionError) Error() string {
 	return e.err.Error() + ": " + text + strings.Join(has, ", ")
 }
 
-// quoteIfNeeded gives text that a person can paste, in quotes only where it must be.
+// quoteIfNeeded quotes s if it cannot be pasted into a shell as it is.
 func quoteIfNeeded(s string) string {
 	odd := func(r rune) bool { return !unicode.IsPrint(r) || strings.ContainsRune(" \"'`\\$&;<>|*?()", r) }
 	if len(s) < 1000 && !strings.ContainsFunc(s, odd) {
@@ -135,9 +133,8 @@ func quoteIfNeeded(s string) string {
 	return fmt.Sprintf("%.1000q", s)
 }
 
-// selectRoot picks the descriptor of an index.json that ref means: a name, a
-// tag, a digest, a place, or nothing when there is only one image. What
-// BuildKit says of an image is none, and neither is what refers to one.
+// selectRoot returns the index.json entry that matches ref: a name, tag, digest or position. An empty ref selects the
+// only image, ignoring attestations and referrers.
 func selectRoot(all []image.Descriptor, ref string) (image.Descriptor, error) {
 	isImage := func(d image.Descriptor) bool { return !isAttestation(d) && !isAttachment(d) }
 	onlyImages := ref == "" && slices.ContainsFunc(all, isImage)

@@ -15,13 +15,12 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// maxBuffered bounds the bytes of the small files that a stream keeps in memory:
-// configs, and legacy metadata before manifest.json tells which of them matter.
+// maxBuffered limits the total size of the small files (configs and legacy metadata) that storeStream buffers until
+// manifest.json shows which are needed.
 const maxBuffered = 64 << 20
 
-// storeStream reads a tar, compressed or not, that passes by once. Blobs and
-// layers go straight into dst; small files stay in memory. What the tar holds
-// besides the image that is then chosen stays in dst until it is collected.
+// storeStream reads a possibly compressed tar in one pass. Blobs and layers go straight to dst; small files stay in
+// memory. Blobs of images that are not selected later stay in dst until garbage collection.
 func storeStream(ctx context.Context, r io.Reader, dst Blobs, m *meter) (tarTree, error) {
 	plain, _, err := Unpacked(r)
 	if err != nil {
@@ -31,7 +30,7 @@ func storeStream(ctx context.Context, r io.Reader, dst Blobs, m *meter) (tarTree
 	s := &streamSink{dst: dst, m: m}
 	return scanTar(ctx, plain, func(name string, h *tar.Header, tr io.Reader) (tarEntry, error) {
 		if isSparse(h) {
-			// Holes have no bytes in the archive, which bound nothing then.
+			// Holes take no space in the archive, so they need their own limit.
 			if s.holes += h.Size; s.holes > freeExpansion {
 				return tarEntry{}, fmt.Errorf("sparse files of more than %d bytes: %w", freeExpansion, image.ErrTooLarge)
 			}
@@ -40,7 +39,7 @@ func storeStream(ctx context.Context, r io.Reader, dst Blobs, m *meter) (tarTree
 	})
 }
 
-// Unpacked undoes the compression of an archive, and tells whether it had any.
+// Unpacked returns a reader that decompresses an archive, and reports whether it was compressed.
 func Unpacked(r io.Reader) (plain io.ReadCloser, compressed bool, err error) {
 	br := bufio.NewReaderSize(r, copyBuffer)
 	head, err := br.Peek(magicLen)
@@ -96,7 +95,7 @@ func (s *streamSink) stored(d digest.Digest, size int64) tarEntry {
 	return tarEntry{size: size, stored: d, content: func() (io.ReadCloser, error) { return s.dst.Open(d) }}
 }
 
-// blobName tells whether name is a blob of a layout, and which.
+// blobName returns the digest in a path of the form blobs/<alg>/<hex>.
 func blobName(name string) (digest.Digest, bool) {
 	rest, ok := strings.CutPrefix(name, "blobs/")
 	if !ok {
@@ -107,7 +106,7 @@ func blobName(name string) (digest.Digest, bool) {
 	return d, ok && image.CheckDigest(d) == nil
 }
 
-// isLayerName knows the layers of docker save, skopeo and crane.
+// isLayerName reports whether name looks like a layer file of docker save, skopeo or crane.
 func isLayerName(name string) bool {
 	return strings.HasSuffix(name, ".tar") || strings.HasSuffix(name, ".tar.gz")
 }

@@ -20,7 +20,7 @@ const (
 	maxTarEntries = 100_000
 	maxTarName    = 1024
 	maxTarLinks   = 8       // hops from a link to its file
-	maxTarPadding = 1 << 20 // bytes after the end that are looked at
+	maxTarPadding = 1 << 20 // bytes inspected after the tar trailer
 	tarBlock      = 512
 )
 
@@ -31,7 +31,7 @@ type tarEntry struct {
 	size   int64
 	link   string // path of another entry, for symbolic and hard links
 	stored digest.Digest
-	// content gives the bytes; nil when a stream went by and nobody kept them.
+	// content opens the file. It is nil if the file was streamed and not kept.
 	content func() (io.ReadCloser, error)
 }
 
@@ -53,8 +53,8 @@ func (t tarTree) open(name string) (file, error) {
 	return file{}, fmt.Errorf("%s: too many links: %w", name, ErrBadArchive)
 }
 
-// top is the tree from where the image is described: an archive of a folder has
-// all of it under the folder's name.
+// top returns the tree rooted at the directory with the image's metadata, in case the archive wraps everything in a
+// folder.
 func (t tarTree) top() tree {
 	var dirs []string
 	for name := range t {
@@ -75,7 +75,7 @@ func (t tarTree) top() tree {
 	return subTree{t, dirs[0]}
 }
 
-// tarFileFunc is called for every regular file, while tr stands at its content.
+// tarFileFunc is called for every regular file, with tr positioned at its content.
 type tarFileFunc func(name string, h *tar.Header, tr io.Reader) (tarEntry, error)
 
 // scanTar reads r to its end and lists its files.
@@ -132,7 +132,7 @@ func (t tarTree) add(h *tar.Header, tr io.Reader, keep tarFileFunc) error {
 		return err
 	}
 	if old, ok := t[name]; ok {
-		// Some tools write what two images share twice.
+		// Some tools write a file twice if two images share it.
 		if same, err := sameFile(old, e); err != nil || !same {
 			return errors.Join(err, fmt.Errorf("file %q twice: %w", name, ErrAmbiguous))
 		}
@@ -142,10 +142,10 @@ func (t tarTree) add(h *tar.Header, tr io.Reader, keep tarFileFunc) error {
 	return nil
 }
 
-// notSaved is said of what no image archive has.
+// notSaved is a hint appended to errors when a tar looks like docker export output.
 const notSaved = " (an image is written by docker save; docker export writes the files of a container)"
 
-// sameFile tells whether two entries of one name say the same.
+// sameFile reports whether two entries have the same content or link target.
 func sameFile(a, b tarEntry) (bool, error) {
 	if a.size != b.size || a.link != b.link || a.stored != b.stored || (a.content == nil) != (b.content == nil) {
 		return false, nil
@@ -167,8 +167,7 @@ func sameFile(a, b tarEntry) (bool, error) {
 	return sums[0] == sums[1], nil
 }
 
-// checkLinks refuses a file below a link: who unpacks the archive writes it
-// elsewhere.
+// checkLinks rejects files whose path passes through a link, since extracting them would write to another location.
 func (t tarTree) checkLinks() error {
 	for name := range t {
 		for dir := path.Dir(name); dir != "."; dir = path.Dir(dir) {
@@ -192,9 +191,8 @@ func isSparse(h *tar.Header) bool {
 	return false
 }
 
-// cleanName gives the one spelling of a path in a tar, from the top of it, and
-// refuses those that do not stay inside. Some tools write a slash or "./"
-// first, and Docker on Windows wrote backslashes.
+// cleanName normalizes a path in a tar, and rejects paths that escape the archive. Some tools write a leading slash or
+// "./", and Docker on Windows wrote backslashes.
 func cleanName(name string) (string, error) {
 	if len(name) > maxTarName || strings.Contains(name, "\x00") {
 		return "", fmt.Errorf("file name %.80q: %w", name, ErrBadArchive)
@@ -208,9 +206,7 @@ func cleanName(name string) (string, error) {
 	return path.Clean(clean), nil
 }
 
-// checkEnd looks at what follows the end of a tar. Padding and rubbish say
-// nothing, but a second tar there would be seen by some readers and not by
-// others.
+// checkEnd rejects a second tar after the trailer, which only some tools would see. Padding and garbage are allowed.
 func checkEnd(ctx context.Context, r io.Reader) error {
 	b, err := io.ReadAll(io.LimitReader(r, maxTarPadding))
 	if ctx.Err() != nil {
@@ -219,7 +215,7 @@ func checkEnd(ctx context.Context, r io.Reader) error {
 	if errors.Is(err, image.ErrTooLarge) {
 		return err
 	}
-	// Any other error is of bytes that nobody needs.
+	// Other errors concern only trailing data, and are ignored.
 	for ; len(b) >= tarBlock; b = b[tarBlock:] {
 		if string(b[257:262]) == "ustar" {
 			return fmt.Errorf("another archive after the end of the first: %w", ErrBadArchive)
@@ -228,7 +224,7 @@ func checkEnd(ctx context.Context, r io.Reader) error {
 	return nil
 }
 
-// badTar tells a tar that does not parse from a reader that failed.
+// badTar wraps tar format errors in ErrBadArchive, and passes I/O errors through.
 func badTar(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
@@ -243,7 +239,7 @@ func badTar(ctx context.Context, err error) error {
 	return err
 }
 
-// errSparse tells that a tar can be read only from its beginning.
+// errSparse means that a tar has sparse entries, and must be read sequentially.
 var errSparse = errors.New("sparse file")
 
 // indexTar lists an uncompressed tar of size bytes for random access. It fails
@@ -254,8 +250,7 @@ func indexTar(ctx context.Context, ra io.ReaderAt, size int64) (tarTree, error) 
 		if isSparse(h) {
 			return tarEntry{}, errSparse
 		}
-		// archive/tar reads whole blocks and nothing ahead, so the section
-		// stands at the file's first byte.
+		// archive/tar does not read ahead, so sec is at the file's first byte.
 		off, err := sec.Seek(0, io.SeekCurrent)
 		if err != nil {
 			return tarEntry{}, err
@@ -266,13 +261,13 @@ func indexTar(ctx context.Context, ra io.ReaderAt, size int64) (tarTree, error) 
 	})
 }
 
-// isAppleDouble knows what macOS writes beside each file, with that file's attributes.
+// isAppleDouble reports whether name is a macOS "._" metadata file.
 func isAppleDouble(name string) bool { return strings.HasPrefix(path.Base(name), "._") }
 
-// magicLen is how many bytes checkKind wants to see.
+// magicLen is the number of bytes that checkKind needs.
 const magicLen = 64
 
-// otherFileTypes are files that are often taken for an archive, by how they begin, and what helps.
+// otherFileTypes lists file types that users often mistake for an archive, with their first bytes and a hint.
 var otherFileTypes = []struct{ begins, is string }{
 	{"PK\x03\x04", "it is a zip file: unzip it first, and use its content"},
 	{"<!doctype html", "it is a web page instead of the file: download it again from the address of the file itself"},
@@ -282,7 +277,7 @@ var otherFileTypes = []struct{ begins, is string }{
 	{"version https://git-lfs.github.com/", "it is only a pointer of Git LFS: get the file with git lfs pull"},
 }
 
-// checkKind says of files that are often taken for an archive what they are.
+// checkKind returns a helpful error if head is empty or matches one of otherFileTypes.
 func checkKind(head []byte) error {
 	if len(head) == 0 {
 		return fmt.Errorf("it is empty, so the program that wrote it probably failed: %w", ErrBadArchive)

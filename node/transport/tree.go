@@ -13,8 +13,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// tree is the files of a source by slash-separated path. A file that is not
-// there gives fs.ErrNotExist.
+// tree opens the files of a directory or archive by slash-separated path. A missing file returns fs.ErrNotExist.
 type tree interface {
 	open(name string) (file, error)
 }
@@ -23,8 +22,7 @@ type tree interface {
 type file struct {
 	io.ReadCloser
 	size int64
-	// stored is the file's digest where the blob store has it already, as
-	// after reading a stream; else "".
+	// stored is the file's digest if it is already in the blob store, such as after streaming; otherwise "".
 	stored digest.Digest
 }
 
@@ -32,12 +30,12 @@ type file struct {
 type dirTree struct{ root Dir }
 
 func (t dirTree) open(name string) (file, error) {
-	// Asked before opening: opening a pipe would wait for its writer.
+	// Stat first: opening a named pipe would block.
 	if fi, err := t.root.Stat(name); errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
 		return file{}, err
 	} else if err != nil {
-		// Bazel links to the blobs of the base image. What a link gives away may be no
-		// layer of the author's, even where its digest is right.
+		// Bazel symlinks to the base image's blobs. Following such links could publish files that are not the
+		// author's, even if their digests match.
 		return file{}, fmt.Errorf("%s leads out of the directory; use a copy made with cp -rL, which has no links: %w: %w", name, ErrBadArchive, err)
 	} else if !fi.Mode().IsRegular() {
 		return file{}, fmt.Errorf("%s is not a regular file: %w", name, ErrBadArchive)
@@ -53,7 +51,7 @@ func (t dirTree) open(name string) (file, error) {
 	return file{ReadCloser: f, size: fi.Size()}, nil
 }
 
-// subTree is a part of a tree: what is in a directory.
+// subTree is a subdirectory of a tree.
 type subTree struct {
 	tree
 	dir string
@@ -75,14 +73,13 @@ func readFile(t tree, name string) ([]byte, error) {
 	return b, nil
 }
 
-// readText reads a small file that no digest covers, so that an editor may have
-// put a byte-order mark before it.
+// readText is readFile without a leading byte-order mark, for files that have no digest and may be edited by hand.
 func readText(t tree, name string) ([]byte, error) {
 	b, err := readFile(t, name)
 	return bytes.TrimPrefix(b, []byte("\xef\xbb\xbf")), err
 }
 
-// exists tells whether the tree has the file, whatever is in it.
+// exists reports whether t has the named file.
 func exists(t tree, name string) (bool, error) {
 	f, err := t.open(name)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -94,7 +91,7 @@ func exists(t tree, name string) (bool, error) {
 	return true, f.Close()
 }
 
-// treeGetter reads the documents of a layout.
+// treeGetter returns an image.Getter for the manifests and configs of a layout.
 func treeGetter(t tree) image.Getter {
 	return func(_ context.Context, d image.Descriptor) ([]byte, error) {
 		f, err := t.open(blobPath(d.Digest))

@@ -17,36 +17,33 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// WriteArchive writes an image as a hybrid tar, see the package comment. The
-// layout part has all of the image; manifest.json, which older Dockers go by,
-// can have one platform only: the one given, which must be there; with nil
-// that of this machine or, if the image is not for it, the first. An artifact
-// that is no image for containers has no manifest.json. refName, as "app:1.0",
-// becomes the name under which docker load and others know the image; it may be empty.
+// WriteArchive writes an image as a hybrid tar; see the package comment. refName, such as "app:1.0", is the name that
+// docker load gives the image; it may be empty.
 //
-// An image of which layers are not here, see ErrElsewhere, has none either: nothing
-// is named that is not in the archive.
+// The OCI layout holds the whole image. manifest.json, which older Dockers use, describes one platform, which must
+// exist. If platform is nil, it is this machine's, or else the first. manifest.json is omitted for artifacts and for
+// images that lack non-distributable layers (see ErrElsewhere), so it never names a missing file.
 //
-// What was written when an error returns is garbage.
+// After an error, the output is unusable.
 func WriteArchive(ctx context.Context, w io.Writer, root image.Descriptor, refName string, platform *ocispec.Platform, src Source, p Progress) error {
 	return archiveAs(ctx, w, root, nameAsSaved(refName), platform, src, p, nil)
 }
 
-// WriteDockerArchive is WriteArchive for whoever asked for an archive of Docker's. Its
-// manifest.json is there also where layers are not, and then names none: docker load and
-// skopeo refuse that by the number of layers, while a list of the others could be taken for
-// an image. As an oci-archive it is what WriteArchive writes.
+// WriteDockerArchive is like WriteArchive, but always writes manifest.json. If non-distributable layers are missing,
+// it lists no layers, so that docker load and skopeo reject it; a partial list could pass for an image. The OCI layout
+// is the same as WriteArchive's.
 func WriteDockerArchive(ctx context.Context, w io.Writer, root image.Descriptor, refName string, platform *ocispec.Platform, src Source, p Progress) error {
 	return archiveAs(ctx, w, root, nameAsSaved(refName), platform, src, p, withoutLayers)
 }
 
-// WriteNamedArchive is WriteArchive with a name that somebody chose, by which skopeo
-// finds the image as oci-archive:FILE:refName.
+// WriteNamedArchive is like WriteArchive, but stores refName verbatim, so that skopeo finds the image as
+// oci-archive:FILE:refName.
 func WriteNamedArchive(ctx context.Context, w io.Writer, root image.Descriptor, refName string, platform *ocispec.Platform, src Source, p Progress) error {
 	return archiveAs(ctx, w, root, nameAsChosen(refName), platform, src, p, nil)
 }
 
-// foreignLayersFunc describes to Docker an image of which layers are elsewhere; nil: it is not told.
+// foreignLayersFunc builds the manifest.json entry for an image that lacks non-distributable layers. If the function
+// is nil, manifest.json is omitted.
 type foreignLayersFunc func(c *runnableImage, n imageName) *dockerEntry
 
 func withoutLayers(c *runnableImage, n imageName) *dockerEntry {
@@ -108,16 +105,15 @@ type dockerItem struct {
 	Layers   []string
 }
 
-// dockerEntry is what manifest.json says, and the layers that it needs besides the blobs
-// of the image.
+// dockerEntry is a manifest.json entry, with the layers that it needs in addition to the image's blobs.
 type dockerEntry struct {
 	dockerItem
 	zstdLayers []zstdLayer
 	foreign    []image.Descriptor
 }
 
-// describeForDocker makes the entry of manifest.json. It is nil for what is not an image
-// of a container; where the archive is for Docker alone, and so elsewhere is given, that is ErrArtifact.
+// describeForDocker builds the manifest.json entry for img. For an artifact it returns nil, or ErrArtifact if
+// elsewhere is set, as it is for Docker-only archives.
 func describeForDocker(ctx context.Context, img *image.Image, n imageName, platform *ocispec.Platform, src Source, elsewhere foreignLayersFunc) (*dockerEntry, error) {
 	m, err := selectPlatform(ctx, img.Root, platform, Documents(src))
 	if err != nil {
@@ -157,7 +153,7 @@ func describeForDocker(ctx context.Context, img *image.Image, n imageName, platf
 	return p, nil
 }
 
-// writeExtraLayers writes those layers.
+// writeExtraLayers writes the non-distributable and decompressed zstd layers that manifest.json refers to.
 func (p *dockerEntry) writeExtraLayers(ctx context.Context, a *archiveWriter, src Source, m *meter) error {
 	if p == nil {
 		return nil
@@ -184,9 +180,8 @@ type runnableImage struct {
 	diffIDs []digest.Digest // of the layers, in their order
 }
 
-// Loadable finds what docker load takes of an image: the manifest of the platform, chosen
-// as WriteArchive does, and its config. It is ErrArtifact for what cannot be run, and
-// ErrElsewhere where layers are not here.
+// Loadable returns the manifest and config that docker load would use, selecting the platform as WriteArchive does. It
+// returns ErrArtifact for an artifact, and ErrElsewhere if non-distributable layers are missing.
 func Loadable(ctx context.Context, root image.Descriptor, platform *ocispec.Platform, src Source) (manifest, config image.Descriptor, err error) {
 	manifest, err = selectPlatform(ctx, root, platform, Documents(src))
 	if err != nil {
@@ -199,8 +194,8 @@ func Loadable(ctx context.Context, root image.Descriptor, platform *ocispec.Plat
 	return manifest, *c.Config, nil
 }
 
-// readRunnableImage reads the manifest and config of an image that can be run. It gives them
-// also beside ErrElsewhere.
+// readRunnableImage reads a container image's manifest and diff ids. The result is also valid if the error is
+// ErrElsewhere.
 func readRunnableImage(ctx context.Context, m image.Descriptor, src Source) (*runnableImage, error) {
 	doc, err := readManifest(ctx, m, Documents(src))
 	if err != nil {
@@ -214,7 +209,7 @@ func readRunnableImage(ctx context.Context, m image.Descriptor, src Source) (*ru
 		return nil, err
 	}
 	if !hasRootFS(config) {
-		return nil, ErrArtifact // as older helm and oras made them, with {}
+		return nil, ErrArtifact // older helm and oras write the config {}
 	}
 	diffIDs, err := parseDiffIDs(config)
 	if err != nil || len(diffIDs) != len(doc.Layers) {
@@ -237,7 +232,7 @@ func selectPlatform(ctx context.Context, root image.Descriptor, platform *ocispe
 	if platform != nil {
 		return image.Select(ctx, root, *platform, get)
 	}
-	// Containers are Linux ones also where Docker runs in a virtual machine.
+	// Use linux on every OS, since Docker runs in a Linux virtual machine elsewhere.
 	d, err := image.Select(ctx, root, ocispec.Platform{OS: "linux", Architecture: runtime.GOARCH}, get)
 	if errors.Is(err, image.ErrNoPlatform) {
 		return image.Select(ctx, root, ocispec.Platform{}, get)
@@ -298,8 +293,8 @@ func (a *archiveWriter) blob(ctx context.Context, src Source, d image.Descriptor
 	return copyVerified(ctx, a.tar, src, d, m)
 }
 
-// decompressedLayer writes a zstd layer decompressed. It is decompressed twice, since the
-// size stands before the content in a tar.
+// decompressedLayer writes a zstd layer decompressed. It decompresses twice, because the tar header needs the size
+// first.
 func (a *archiveWriter) decompressedLayer(ctx context.Context, src Source, t zstdLayer) error {
 	name := blobPath(t.diffID)
 	if a.written[name] {

@@ -11,24 +11,21 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// WriteLayout writes an image as an OCI image layout directory, which is made
-// if need be. Into a layout that is there already the image is added; it takes
-// the place of one of the same refName. refName becomes the annotation
-// org.opencontainers.image.ref.name, by which skopeo finds it as oci:DIR:refName, and
-// may be empty. index.json is written last, so that what was cut short is no image;
-// nothing is synced to disk. Who writes into one directory at the same time, in this
-// process or another, waits for the one before.
+// WriteLayout adds an image to an OCI image layout directory, creating the layout if needed and replacing any image
+// with the same refName. refName may be empty. It becomes the annotation org.opencontainers.image.ref.name, so skopeo
+// finds the image as oci:DIR:refName.
+//
+// index.json is written last, so an interrupted export leaves no partial image. Concurrent writers to one directory,
+// in any process, are serialized.
 func WriteLayout(ctx context.Context, dir string, root image.Descriptor, refName string, src Source, p Progress) error {
 	return addToLayout(ctx, dir, root, nameAsChosen(refName), true, src, p)
 }
 
-// SaveLayout is WriteLayout for an image that is called name, as "alice/app:1.0", and
-// for which nobody chose another name. It is called there as docker save does it: skopeo
-// finds it as oci:DIR:TAG, or oci:DIR:NAME where another image has that tag, and Docker
-// and containerd as name.
+// SaveLayout is like WriteLayout, but records name, such as "alice/app:1.0", the way docker save does. skopeo finds
+// the image as oci:DIR:TAG, or as oci:DIR:NAME if another image has that tag. Docker and containerd find it as name.
 //
-// A directory that has the name of the image's torrent, "sha256-<hex>", is for web servers and
-// BitTorrent clients: it gets the very files of the torrent, whose index.json has no names.
+// If dir is named after the image's torrent ("sha256-<hex>"), it gets exactly the torrent's files, for web servers and
+// BitTorrent clients. Its index.json then has no names.
 func SaveLayout(ctx context.Context, dir string, root image.Descriptor, name string, src Source, p Progress) error {
 	if isTorrentDir(dir, root) {
 		name = ""
@@ -65,7 +62,7 @@ func writeLayout(ctx context.Context, dir string, root image.Descriptor, n image
 		return err
 	}
 	if isTorrentDir(dir, root) && n == (imageName{}) {
-		old.remove(root.Digest) // as an earlier export named it
+		old.remove(root.Digest) // an earlier export may have given it a name
 	}
 	for _, b := range img.Blobs {
 		if err := exportBlob(ctx, r, src, b.Descriptor, m); err != nil {
@@ -82,8 +79,7 @@ func writeLayout(ctx context.Context, dir string, root image.Descriptor, n image
 	return writeFile(r, indexFile, index)
 }
 
-// exportBlob writes one blob, unless it is there whole: what is there under
-// the name is hashed, as nobody else vouches for it.
+// exportBlob writes one blob, unless r already has it. An existing file is untrusted, so it is hashed.
 func exportBlob(ctx context.Context, r Dir, src Source, d image.Descriptor, m *meter) error {
 	name := blobPath(d.Digest)
 	same, err := hasBlob(ctx, r, name, d)
@@ -97,7 +93,7 @@ func exportBlob(ctx context.Context, r Dir, src Source, d image.Descriptor, m *m
 	return r.Write(name, func(w io.Writer) error { return copyVerified(ctx, w, src, d, m) })
 }
 
-// hasBlob tells whether the directory has blob d already.
+// hasBlob reports whether the named file in r matches d's size and digest.
 func hasBlob(ctx context.Context, r Dir, name string, d image.Descriptor) (bool, error) {
 	f, err := dirTree{r}.open(name)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -12,14 +12,13 @@ import (
 )
 
 const (
-	// maxLayerExpansion bounds what a zstd layer expands to once it passes
-	// freeLayerExpansion bytes. Layers come from strangers, but Docker expands
-	// the gzip ones (up to 1000 times) without asking either.
+	// maxLayerExpansion is the maximum compression ratio of a layer, enforced beyond freeLayerExpansion bytes of
+	// output. Layers are untrusted, but Docker also expands gzip layers up to 1000 times.
 	maxLayerExpansion  = 1000
 	freeLayerExpansion = 4 << 30
 )
 
-// isZstd tells by its media type whether a layer is compressed with zstd.
+// isZstd reports whether mediaType is that of a zstd layer.
 func isZstd(mediaType string) bool { return strings.HasSuffix(mediaType, "zstd") }
 
 // zstdLayer is a zstd layer that is also needed decompressed.
@@ -28,8 +27,7 @@ type zstdLayer struct {
 	diffID digest.Digest
 }
 
-// copy writes the decompressed layer, tells its size, and fails if it is not
-// the one that the config names.
+// copy writes the decompressed layer to w and returns its size. It fails if the content does not match diffID.
 func (t zstdLayer) copy(ctx context.Context, w io.Writer, src Source) (int64, error) {
 	n, err := t.decompress(ctx, w, src)
 	if err != nil {

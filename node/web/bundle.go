@@ -13,8 +13,8 @@ import (
 //go:embed page page.html
 var sources embed.FS
 
-// The page is written in modules, page/*.js, and sent as one script. An import names a module that
-// is beside the importing one:
+// The page's ES modules, page/*.js, are bundled into one script. These patterns match their imports and exports. An
+// import must name a module in the same directory:
 //
 //	import {make, sheet} from "./elements.js";
 var (
@@ -22,11 +22,11 @@ var (
 	exportRegexp = regexp.MustCompile(`(?m)^export `)
 )
 
-// bundleScript joins a module with all that it imports, which comes first. Modules share one scope, so no
-// two of them may have a name in common at their top level.
+// bundleScript concatenates a module and its transitive imports, dependencies first. The modules share one scope, so
+// their top-level names must be unique.
 func bundleScript(files fs.FS, module string) ([]byte, error) {
 	var out bytes.Buffer
-	out.WriteString("(() => {\n\"use strict\";\n") // in a function, names can be shortened
+	out.WriteString("(() => {\n\"use strict\";\n") // a function scope lets the minifier shorten names
 	seen := map[string]bool{}
 	var add func(name string) error
 	add = func(name string) error {

@@ -1,8 +1,7 @@
-// Package web is the node's page: three files, which use nothing but the JSON API.
+// Package web serves the node's web UI: three static files that use only the JSON API.
 //
-// Whatever strangers wrote (names, descriptions, READMEs, build steps) becomes text through
-// textContent. The policy below stops the page from making markup of a string, from running any
-// script but its own, and from contacting anybody but this node.
+// Untrusted content (names, descriptions, READMEs, build steps) is inserted with textContent. The Content Security
+// Policy stops the page from parsing strings as HTML, running other scripts, and contacting other hosts.
 package web
 
 import (
@@ -24,15 +23,15 @@ import (
 
 const contentSecurityPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'"
 
-// asset is one of the three, ready to send.
+// asset is a minified static file, ready to serve.
 type asset struct {
-	mediaType string // media type
+	mediaType string
 	plain     []byte
-	gzipped   []byte // compressed by gzip
-	etag      string // ETag
+	gzipped   []byte
+	etag      string
 }
 
-// assets makes them once, when a browser first asks: shortening takes some milliseconds.
+// assets builds the static files on first use, since minifying takes a few milliseconds.
 var assets = sync.OnceValues(func() (map[string]asset, error) {
 	m := minify.New()
 	m.AddFunc("text/html", (&html.Minifier{KeepDocumentTags: true, KeepEndTags: true, KeepQuotes: true}).Minify)
@@ -61,13 +60,13 @@ var assets = sync.OnceValues(func() (map[string]asset, error) {
 
 func compressed(text []byte) []byte {
 	var b bytes.Buffer
-	w, _ := gzip.NewWriterLevel(&b, gzip.BestCompression) // the level exists
-	_, _ = w.Write(text)                                  // into memory
+	w, _ := gzip.NewWriterLevel(&b, gzip.BestCompression) // the level is valid
+	_, _ = w.Write(text)                                  // writes to memory cannot fail
 	_ = w.Close()
 	return b.Bytes()
 }
 
-// Handler serves /, /page.js and /page.css, and no icon.
+// Handler serves /, /page.js and /page.css. Other files, such as the favicon, get 204 No Content.
 func Handler() http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		name := path.Base(r.URL.Path)
@@ -92,7 +91,7 @@ func Handler() http.Handler {
 			w.WriteHeader(http.StatusNoContent)
 			return
 		}
-		h.Set("Cache-Control", "no-cache") // browsers ask each time, and get it only after a change
+		h.Set("Cache-Control", "no-cache") // browsers revalidate with the ETag on every load
 		h.Set("ETag", f.etag)
 		h.Set("Vary", "Accept-Encoding")
 		if r.Header.Get("If-None-Match") == f.etag {

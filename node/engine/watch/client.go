@@ -14,14 +14,15 @@ import (
 	"time"
 )
 
-// errGone tells that the Engine has no such container or image (any more).
+// errGone means that the container or image does not exist, or no longer does.
 var errGone = errors.New("the Engine does not have it")
 
-// engineClient asks an Engine, by GET alone, so that a proxy that lets nothing else through will do.
+// engineClient is a minimal Docker API client. It sends only GET requests, so it works through a read-only socket
+// proxy.
 type engineClient struct {
 	http   *http.Client
 	seed   maphash.Seed
-	podman bool // it is no Docker; known once it was asked for its clock
+	podman bool // the Engine is podman; set by clock
 }
 
 func newEngineClient(dial func(context.Context) (net.Conn, error), seed maphash.Seed) *engineClient {
@@ -38,9 +39,10 @@ func newEngineClient(dial func(context.Context) (net.Conn, error), seed maphash.
 
 func (a *engineClient) close() { a.http.CloseIdleConnections() }
 
-// get asks for a path; the caller closes the answer. The Engine's clock is in its header.
+// get sends a GET request, and returns errGone for status 404. The caller must close the body. The Date header has the
+// Engine's time.
 func (a *engineClient) get(ctx context.Context, path string, query url.Values) (*http.Response, error) {
-	// The host's name is for the header alone.
+	// The host name is used only for the Host header.
 	u := url.URL{Scheme: "http", Host: "docker.example.com", Path: path, RawQuery: query.Encode()}
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, u.String(), nil)
 	if err != nil {
@@ -49,7 +51,7 @@ func (a *engineClient) get(ctx context.Context, path string, query url.Values) (
 	resp, err := a.http.Do(req)
 	if err != nil {
 		if u := (*url.Error)(nil); errors.As(err, &u) {
-			err = u.Err // its address says nothing
+			err = u.Err // drop the dummy URL
 		}
 		return nil, fmt.Errorf("asking the Engine for %s: %w", path, err)
 	}
@@ -63,7 +65,7 @@ func (a *engineClient) get(ctx context.Context, path string, query url.Values) (
 	return nil, fmt.Errorf("asking the Engine for %s: it answers %d", path, resp.StatusCode)
 }
 
-// clock asks the Engine what time it is, to the second that has begun.
+// clock returns the Engine's current time, truncated to the second.
 func (a *engineClient) clock(ctx context.Context) (time.Time, error) {
 	resp, err := a.get(ctx, "/_ping", nil)
 	if err != nil {
@@ -74,7 +76,7 @@ func (a *engineClient) clock(ctx context.Context) (time.Time, error) {
 	return dateOf(resp), nil
 }
 
-// drainBody reads the end of an answer, so that its connection serves again.
+// drainBody drains and closes a response body, so that the connection can be reused.
 func drainBody(resp *http.Response) {
 	_, _ = io.CopyN(io.Discard, resp.Body, 4<<10)
 	_ = resp.Body.Close()
@@ -87,13 +89,13 @@ func dateOf(resp *http.Response) time.Time {
 	return time.Now().Truncate(time.Second)
 }
 
-// formatTimestamp is a time as the Engine takes it in since and until, which are both inclusive.
+// formatTimestamp formats Unix nanoseconds for the Engine's since and until parameters, which are both inclusive.
 func formatTimestamp(nano int64) string {
 	nano = max(nano, 0)
 	return fmt.Sprintf("%d.%09d", nano/int64(time.Second), nano%int64(time.Second))
 }
 
-// inspect tells of a container. The error is errGone when there is none.
+// inspect returns a container's details, or errGone.
 func (a *engineClient) inspect(ctx context.Context, id string) (*inspection, error) {
 	resp, err := a.get(ctx, "/containers/"+id+"/json", nil)
 	if err != nil {
@@ -103,7 +105,7 @@ func (a *engineClient) inspect(ctx context.Context, id string) (*inspection, err
 	return readInspection(newScanner(resp.Body, maxInspection), a.seed)
 }
 
-// inspectImage tells of an image. The error is errGone when there is none.
+// inspectImage returns an image's details, or errGone.
 func (a *engineClient) inspectImage(ctx context.Context, name string) (*imageInfo, error) {
 	resp, err := a.get(ctx, "/images/"+name+"/json", nil)
 	if err != nil {
@@ -113,7 +115,7 @@ func (a *engineClient) inspectImage(ctx context.Context, name string) (*imageInf
 	return readImageInfo(newScanner(resp.Body, maxInspection))
 }
 
-// list tells of all containers, and when that was.
+// list returns all containers, and the Engine's time of the response.
 func (a *engineClient) list(ctx context.Context) ([]listedContainer, time.Time, error) {
 	resp, err := a.get(ctx, "/containers/json", url.Values{"all": {strconv.FormatBool(true)}})
 	if err != nil {

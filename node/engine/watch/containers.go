@@ -6,38 +6,39 @@ import (
 )
 
 const (
-	maxContainers = 16 << 10 // that are remembered
+	maxContainers = 16 << 10 // cached container states
 	maxImageInfos = 1 << 10
-	maxExecs      = 1 << 10 // that run at one time
+	maxExecs      = 1 << 10 // running execs that are tracked
 )
 
-// container is what is remembered of one, from what was kept of it and from inspections.
+// container is a container's cached state, built from recorded events and inspections.
 type container struct {
-	lastSeen  int64  // when it was last heard of, by the number of the event
-	name      string // now
-	imageName string // of the image that it was made of
+	lastSeen  int64  // containerCache.count at the last access
+	name      string // current name
+	imageName string // image that the container was created from
 	status    string
 	health    string
-	// Health is known as of then: what comes again after a connection was lost is older.
+	// healthAt is the time of the last health event. Older events, replayed after a reconnect, are ignored.
 	healthAt int64
 
 	killed, signalled, oom bool // since it was started
-	starting               bool // a network has been joined, as is done for a start
+	starting               bool // has joined a network, which precedes a start
 
-	// labels are those that overwrite what the Engine says, as far as that is settled.
+	// labels are the event attributes that the container's labels override. It is valid only for the attributes in
+	// knownLabels.
 	labels, knownLabels attributes
 
 	inspected      bool
-	image          string // the Engine's id of it
+	image          string // image ID
 	privileged     bool
-	interactive    bool // it has a terminal, and somebody to type there
+	interactive    bool // has a TTY and an open stdin
 	config, digest string
 	stop           int
 	probe          uint64
 }
 
-// learnLabels learns from an event which of its attributes are labels: those that the Engine does not
-// give to such an action.
+// learnLabels infers the container's labels from an event: any attribute that the Engine does not set for this action
+// must be a label.
 func (c *container) learnLabels(s *engineEvent) {
 	others := ^engineAttributes(s.action)
 	c.knownLabels |= others
@@ -69,7 +70,7 @@ func (cs *containerCache) get(id string) *container {
 	return c
 }
 
-// apply takes in what is in the journal.
+// apply updates the cached container state from a journal event.
 func (cs *containerCache) apply(e *runs.Event) {
 	if e.Kind == runs.Watch && e.Action != runs.Found || e.Kind == runs.Image || e.ID == "" {
 		return
@@ -79,7 +80,7 @@ func (cs *containerCache) apply(e *runs.Event) {
 		return
 	}
 	c := cs.get(e.ID)
-	if e.Action == runs.Destroy { // a list that is older may still have it
+	if e.Action == runs.Destroy { // keep a tombstone: an older listing may still include it
 		*c = container{lastSeen: c.lastSeen, status: gone}
 		return
 	}
@@ -95,7 +96,7 @@ func (cs *containerCache) apply(e *runs.Event) {
 		c.killed, c.signalled, c.oom, c.starting = false, false, false, false
 	case runs.Die:
 		c.status = exited
-	case runs.Stop: // podman says it before the end, and Docker after it
+	case runs.Stop: // podman sends stop before die, Docker after
 		c.killed = c.killed || c.status == running || c.status == paused
 	case runs.Pause:
 		c.status = paused
@@ -114,7 +115,7 @@ func (cs *containerCache) apply(e *runs.Event) {
 	}
 }
 
-// What a container does, as the Engine calls it; gone is one that it does not have any more.
+// Container statuses, as the Engine names them. gone means that the container was removed.
 const (
 	created = "created"
 	running = "running"
@@ -123,7 +124,7 @@ const (
 	gone    = "gone"
 )
 
-// statusOf is one of these for what other Engines and lists say.
+// statusOf maps the other Docker and podman statuses to created, running or exited.
 func statusOf(text string) string {
 	switch text {
 	case "restarting", "stopping":

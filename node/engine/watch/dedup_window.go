@@ -7,12 +7,12 @@ import (
 )
 
 const (
-	minSeen = 1 << 10 // more than Docker remembers
+	minSeen = 1 << 10 // more than Docker's event history holds
 	maxSeen = 64 << 10
 	seenTTL = 2*overlap + int64(time.Minute)
 )
 
-// eventKey tells events apart: when, what, and what was done to it.
+// eventKey identifies an event for deduplication.
 type eventKey struct {
 	at              int64
 	subject, action string
@@ -21,7 +21,7 @@ type eventKey struct {
 func keyOf(e *runs.Event) eventKey {
 	k := eventKey{e.At.UnixNano(), e.ID, e.Action}
 	switch e.Action {
-	case runs.Signal: // which of the two it is depends on what is known of the container
+	case runs.Signal: // a replay may classify the same event as Kill or Signal
 		k.action = runs.Kill
 	case runs.Pull, runs.Push: // the id is not always known
 		k.subject = e.Name
@@ -29,7 +29,7 @@ func keyOf(e *runs.Event) eventKey {
 	return k
 }
 
-// dedupWindow is the events that were kept last, as far as an Engine may tell of them again.
+// dedupWindow remembers recently recorded events, to detect duplicates when the Engine replays them.
 type dedupWindow struct {
 	has   map[eventKey]struct{}
 	order []eventKey
@@ -44,7 +44,7 @@ func (w *dedupWindow) add(k eventKey) bool {
 	}
 	for n := len(w.order); n >= maxSeen || n >= minSeen && w.order[0].at < k.at-seenTTL; n-- {
 		delete(w.has, w.order[0])
-		w.order = w.order[1:] // append moves the rest when the room ends
+		w.order = w.order[1:] // append frees the old prefix when it reallocates
 	}
 	w.has[k] = struct{}{}
 	w.order = append(w.order, k)

@@ -11,11 +11,11 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// maxLine is how many bytes an event may have, by far most of them labels.
+// maxLine is the maximum size of an event, in bytes. Labels can make events very large.
 const maxLine = 64 << 20
 
-// engineEvent is an event as the Engine tells it, without labels and arguments. What labels can
-// overwrite is kept apart from the rest, to be believed only when the container has none.
+// engineEvent is a decoded Engine event, without labels and command arguments. Attributes that a label could override
+// are in attrs, and are trusted only if the container has no such label.
 type engineEvent struct {
 	at          int64 // nanoseconds since 1970, on the Engine's clock
 	kind        string
@@ -23,24 +23,24 @@ type engineEvent struct {
 	id          string
 	name        string
 	image       string
-	program     string // file name of what an exec runs
-	command     uint64 // sum of an exec's action with its whole command line
+	program     string // base name of an exec's program
+	command     uint64 // hash of an exec's action, including its command line
 	health      string
-	containerID string // of a network's event, the container
+	containerID string // set for network events
 
 	attrs    untrustedAttrs
-	replayed bool // the Engine told it from memory, when it was asked
+	replayed bool // comes from the Engine's history, not live
 }
 
-// untrustedAttrs are attributes that the Engine sets with some actions, and that a label of the same
-// name overwrites with all.
+// untrustedAttrs are attributes that the Engine sets for some actions. A container label of the same name overrides
+// them in every event.
 type untrustedAttrs struct {
 	exit, signal string
-	exec         uint64 // sum of the exec's id; 0: there is none
+	exec         uint64 // hash of the exec ID; 0: none
 	has          attributes
 }
 
-// attributes is a set of names that an event has among its attributes.
+// attributes is a bit set of event attribute names.
 type attributes uint8
 
 const (
@@ -49,7 +49,7 @@ const (
 	execAttribute
 )
 
-// engineAttributes are the attributes that the Engine itself gives an action: with any other, they are
+// engineAttributes returns the attributes that the Engine itself sets for an action. Any others in the event are
 // labels.
 func engineAttributes(action string) attributes {
 	switch action {
@@ -67,7 +67,7 @@ func engineAttributes(action string) attributes {
 
 func (s *engineEvent) time() time.Time { return time.Unix(0, s.at).UTC() }
 
-// size is what it takes in memory, or a little more.
+// size returns an upper estimate of the event's memory use, in bytes.
 func (s *engineEvent) size() int {
 	return 320 + len(s.kind) + len(s.action) + len(s.id) + len(s.name) + len(s.image) + len(s.program) + len(s.health) +
 		len(s.containerID) + len(s.attrs.exit) + len(s.attrs.signal)
@@ -86,8 +86,8 @@ func newEventDecoder(r io.Reader, seed maphash.Seed) *eventDecoder {
 	return h
 }
 
-// decode reads the next event. After errMalformed and errTooLong it has passed over the line, and
-// can be called again; other errors are the stream's.
+// decode reads the next event. After errMalformed or errTooLong, it has skipped the line and can be called again.
+// Other errors come from the stream.
 func (h *eventDecoder) decode() (*engineEvent, error) {
 	for {
 		if err := h.fill(); err != nil {
@@ -142,7 +142,7 @@ func (h *eventDecoder) event() (*engineEvent, error) {
 	return &s, nil
 }
 
-// action reads what happened. Of a command line it keeps the program's file name and a sum.
+// action parses the Action field. Of an exec's command line, it keeps only the program's base name and a hash.
 func (h *eventDecoder) action(s *engineEvent) error {
 	h.sum.Reset()
 	var room [2 * runs.MaxText]byte
@@ -151,7 +151,7 @@ func (h *eventDecoder) action(s *engineEvent) error {
 		return err
 	}
 	action, rest, _ := strings.Cut(string(b), ": ")
-	s.action = strings.Clone(clean(action, runs.MaxText)) // without the arguments behind it
+	s.action = strings.Clone(clean(action, runs.MaxText)) // Clone drops the arguments from memory
 	switch s.action {
 	case "exec_create", "exec_start":
 		s.command, s.program = h.sum.Sum64(), programOf(rest)
@@ -210,7 +210,7 @@ func (h *eventDecoder) attribute(s *engineEvent, key string) (err error) {
 	return err
 }
 
-// exitCode is a claimed exit code.
+// exitCode parses the exitCode attribute, which a label may have overridden.
 func (c untrustedAttrs) exitCode() (int, bool) {
 	n, err := strconv.ParseUint(c.exit, 10, 32)
 	return int(n), err == nil

@@ -12,19 +12,19 @@ import (
 )
 
 const (
-	// overlap is asked for again after a connection was lost: where what the Engine remembers
-	// meets what happens, two events may change their places.
+	// overlap is how far before the last event a reconnect resumes. The Engine may reorder events where its history
+	// meets the live stream.
 	overlap = int64(3 * time.Second)
-	// reorderTolerance is how much later an event may be that comes before another.
+	// reorderTolerance is how far out of order events may arrive.
 	reorderTolerance = int64(100 * time.Millisecond)
-	// initialLookback is how far back the first reading goes.
+	// initialLookback is how much event history the first connection requests.
 	initialLookback = int64(time.Hour)
-	// clockSlack is how much earlier than the last event the Engine's clock may be, which is
-	// told in whole seconds.
+	// clockSlack is how far the Engine's clock, which is read in whole seconds, may lag the last event before it
+	// counts as set back.
 	clockSlack = int64(2 * time.Second)
 )
 
-// eventStream follows one Engine over its connections.
+// eventStream reads an Engine's events across reconnects.
 type eventStream struct {
 	*Watcher
 	last int64 // time of the last event that was read; 0: none yet
@@ -73,7 +73,7 @@ func (r *eventStream) connect(ctx context.Context) error {
 	switch {
 	case r.last == 0:
 		since = now - initialLookback
-	case r.last > now+clockSlack: // it was ahead for a while, or is behind now: what is known is passed over
+	case r.last > now+clockSlack: // the clock went back; start over and rely on deduplication
 		since, expected = now-initialLookback, 0
 		missing = &gap{r.last, now, reasonClock}
 	}
@@ -92,7 +92,7 @@ func (r *eventStream) connect(ctx context.Context) error {
 	return r.listen(newEventDecoder(resp.Body, r.seed), now)
 }
 
-// clock asks the Engine for its time, and so whether it answers.
+// clock returns the Engine's time in Unix nanoseconds, which also checks that it responds.
 func (r *eventStream) clock(ctx context.Context, a *engineClient) (int64, error) {
 	ctx, cancel := context.WithTimeout(ctx, r.cfg.Patience)
 	defer cancel()
@@ -100,8 +100,8 @@ func (r *eventStream) clock(ctx context.Context, a *engineClient) (int64, error)
 	return t.UnixNano(), err
 }
 
-// listen reads, cuts and queues, and does nothing else: an Engine whose reader stalls slows
-// down for everybody. What happened before past it tells from memory.
+// listen decodes, filters and queues events. It must do nothing slow, because a stalled reader slows the Engine for
+// all its clients. Events before past are marked as replayed.
 func (r *eventStream) listen(h *eventDecoder, past int64) error {
 	for {
 		s, err := h.decode()
@@ -117,14 +117,14 @@ func (r *eventStream) listen(h *eventDecoder, past int64) error {
 		s.replayed = s.at < past
 		if !isRelevant(s) {
 			r.stats.passed.Add(1)
-			s = &engineEvent{at: s.at} // up to where all was read
+			s = &engineEvent{at: s.at} // keep only the time, as the read position
 		}
 		r.queue.push(item{event: s})
 	}
 }
 
-// checkResume sees whether the last event of an earlier connection comes again. Where later ones come
-// instead, those between them are forgotten. Where nothing comes, see keeper.compare.
+// checkResume checks that the Engine replays the previous connection's last event. If a later event arrives first, the
+// Engine has lost history, and a gap is queued. recorder.reconcile handles the case where no event arrives.
 func (r *eventStream) checkResume(at int64) {
 	switch last := r.expected.Load(); {
 	case last == 0:
@@ -135,12 +135,12 @@ func (r *eventStream) checkResume(at int64) {
 	}
 }
 
-// isSkippable reports whether an error is of one event, and the stream goes on.
+// isSkippable reports whether err affects only one event, so that decoding can continue.
 func isSkippable(err error) bool {
 	return errors.Is(err, errMalformed) || errors.Is(err, errTooLong)
 }
 
-// isRelevant reports whether an event is kept, or helps to understand others.
+// isRelevant reports whether an event is recorded, or is needed to interpret other events.
 func isRelevant(s *engineEvent) bool {
 	switch s.kind {
 	case string(runs.Container):

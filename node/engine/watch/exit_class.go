@@ -7,17 +7,17 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// exitInfo is what is known of how a container ended.
+// exitInfo describes how a container exited.
 type exitInfo struct {
-	exit *int // nil: nobody can say
-	// stopped: a signal that is meant to end it came before. unclear: it is not known whether.
+	exit *int // exit code; nil if unknown
+	// stopped means that a stop signal preceded the exit. unclear means that this is unknown.
 	stopped, unclear bool
-	oom              bool // a process in it was killed for want of memory
+	oom              bool // one of its processes was OOM-killed
 	signalled        bool // another signal was sent through the Engine
-	interactive      bool // somebody sat at its terminal
+	interactive      bool // it had a TTY and an open stdin
 }
 
-// class is the kind of an end. What somebody wanted is neither good nor bad, whatever the code.
+// class classifies the exit. A deliberate stop is neither success nor failure, whatever the exit code.
 func (e exitInfo) class() runs.Class {
 	switch {
 	case e.stopped:
@@ -38,15 +38,15 @@ func (e exitInfo) class() runs.Class {
 		return runs.Abnormal
 	case code == 132, code == 134, code == 136, code == 139:
 		return runs.Crash
-	case e.signalled && code > 128: // that signal ended it
+	case e.signalled && code > 128: // killed by the signal that was sent
 		return runs.Stopped
-	case e.interactive: // as who leaves a shell, with the code of the last command
+	case e.interactive: // a shell exits with its last command's code
 		return runs.Stopped
 	}
 	return runs.Failed
 }
 
-// The numbers of the signals of Linux that images name in STOPSIGNAL.
+// signals maps the signal names used in STOPSIGNAL to their Linux numbers.
 var signals = map[string]int{
 	"HUP": 1, "INT": 2, "QUIT": 3, "ILL": 4, "TRAP": 5, "ABRT": 6, "IOT": 6, "BUS": 7, "FPE": 8, "KILL": 9, "USR1": 10,
 	"SEGV": 11, "USR2": 12, "PIPE": 13, "ALRM": 14, "TERM": 15, "STKFLT": 16, "CHLD": 17, "CONT": 18, "STOP": 19,
@@ -54,8 +54,7 @@ var signals = map[string]int{
 	"IO": 29, "POLL": 29, "PWR": 30, "SYS": 31, "RTMIN": 34, "RTMAX": 64,
 }
 
-// signalNumber is that of a signal as images and events have it: 15, SIGTERM, RTMIN+3. What is
-// none is 0.
+// signalNumber parses a signal such as 15, SIGTERM or RTMIN+3. It returns 0 for invalid input.
 func signalNumber(text string) int {
 	if n, err := strconv.ParseUint(text, 10, 7); err == nil {
 		return int(n)

@@ -11,12 +11,12 @@ import (
 )
 
 const (
-	maxInspection = 64 << 20 // bytes of one; environment and labels are passed over
+	maxInspection = 64 << 20 // bytes per response; environment and labels are skipped
 	maxProbe      = 64 << 10 // bytes of a health check's command
-	maxDigests    = 32       // of an image
+	maxDigests    = 32       // repository digests kept per image
 )
 
-// inspection is what GET /containers/ID/json says, as far as it is needed.
+// inspection holds the relevant fields of GET /containers/ID/json.
 type inspection struct {
 	status              string
 	running, restarting bool
@@ -27,13 +27,12 @@ type inspection struct {
 	image      string // the Engine's id of the image
 	privileged bool
 	tty, stdin bool
-	stop       int        // the signal that is meant to end it; 0: SIGTERM
-	labels     attributes // those that overwrite what the Engine says of its events
-	probe      uint64     // the sum that an exec of its health check has, see said.command
+	stop       int        // stop signal; 0: SIGTERM
+	labels     attributes // event attributes that the container's labels override
+	probe      uint64     // engineEvent.command of its health check
 }
 
-// matchesExit reports whether the state is the one that an end at that time left, and not that of
-// a later run.
+// matchesExit reports whether i shows the state after the exit at the time end, rather than a later run.
 func (i *inspection) matchesExit(end time.Time) bool {
 	return i != nil && !i.started.After(end) && (!i.running || i.restarting)
 }
@@ -77,12 +76,12 @@ func (i *inspection) state(s *scanner, key string) (err error) {
 	case "ExitCode":
 		n, err = s.number()
 		i.exit = int(n)
-	case "Error": // it may quote arguments
+	case "Error": // do not keep the text: it may quote arguments
 		text, err = s.stringValue(1)
 		i.startFailed = text != ""
 	case "StartedAt":
 		text, err = s.stringValue(maxNumber * 2)
-		i.started, _ = time.Parse(time.RFC3339Nano, text) // never, where it is no time
+		i.started, _ = time.Parse(time.RFC3339Nano, text) // zero if invalid
 	default:
 		err = s.skipValue()
 	}
@@ -132,7 +131,7 @@ func (i *inspection) config(s *scanner, seed maphash.Seed) error {
 	return err
 }
 
-// readStrings reads a list of texts of at most limit bytes together; a longer one is empty.
+// readStrings reads an array of strings. It returns nil if their total size exceeds limit.
 func readStrings(s *scanner, limit int) (texts []string, err error) {
 	err = s.list(func() error {
 		b, err := s.text(nil, limit+1, nil)
@@ -147,7 +146,7 @@ func readStrings(s *scanner, limit int) (texts []string, err error) {
 	return texts, err
 }
 
-// probeSum is the sum of what the Engine says when it runs a health check; 0: there is none.
+// probeSum returns the hash of the exec_start action that a health check produces, or 0 if there is no health check.
 func probeSum(test, shell []string, seed maphash.Seed) uint64 {
 	if len(test) < 2 {
 		return 0
@@ -166,10 +165,10 @@ func probeSum(test, shell []string, seed maphash.Seed) uint64 {
 	return maphash.String(seed, "exec_start: "+words[0]+" "+strings.Join(words[1:], " "))
 }
 
-// imageInfo is what GET /images/NAME/json says, as far as it is needed.
+// imageInfo holds the relevant fields of GET /images/NAME/json.
 type imageInfo struct {
 	id           string
-	inContainerd bool     // by containerd: the id is the digest of a manifest or index
+	inContainerd bool     // containerd image store: id is a manifest or index digest
 	digests      []string // NAME@DIGEST
 }
 
@@ -200,7 +199,7 @@ func readImageInfo(s *scanner) (*imageInfo, error) {
 	return &p, err
 }
 
-// configDigest is that of the image's configuration, "" where the Engine does not tell it.
+// configDigest returns the digest of the image's config, or "" if the Engine does not report it.
 func (p *imageInfo) configDigest() string {
 	if p.inContainerd {
 		return ""
@@ -208,7 +207,7 @@ func (p *imageInfo) configDigest() string {
 	return digestOf(p.id)
 }
 
-// manifestDigest is that of the image's manifest or index under a name, else under any.
+// manifestDigest returns the digest of the image's manifest or index, preferring the repository in name.
 func (p *imageInfo) manifestDigest(name string) string {
 	if p.inContainerd {
 		return digestOf(p.id)
@@ -233,8 +232,7 @@ func (p *imageInfo) manifestDigest(name string) string {
 	return found
 }
 
-// digestOf is a digest as it is written everywhere: podman leaves its algorithm out. What is
-// none is "".
+// digestOf returns text as a canonical digest, or "" if it is invalid. podman omits the "sha256:" prefix.
 func digestOf(text string) string {
 	if !strings.Contains(text, ":") {
 		text = "sha256:" + text

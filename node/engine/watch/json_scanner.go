@@ -13,8 +13,8 @@ import (
 
 const (
 	scanBuffer = 32 << 10
-	maxDepth   = 64 // of objects and lists in one another
-	maxNumber  = 32 // bytes of a number or a word
+	maxDepth   = 64 // nesting of objects and arrays
+	maxNumber  = 32 // bytes of a number or literal
 )
 
 var (
@@ -22,22 +22,22 @@ var (
 	errTooLong   = errors.New("this document is too long")
 )
 
-// scanner reads JSON from a stream and keeps only what it is asked for: labels of many MiB pass
-// through a buffer of 32 KiB. Its errors are errMalformed, errTooLong, and those of the stream.
+// scanner is a streaming JSON parser that keeps only the requested values, so that labels of many MiB pass through a
+// 32 KiB buffer. It returns errMalformed, errTooLong, or the reader's errors.
 type scanner struct {
 	r        io.Reader
 	buf      []byte
 	pos, end int
-	left     int64 // bytes that the document may still have
+	left     int64 // bytes until the document's size limit
 	depth    int
-	lines    bool // a document ends with its line
+	lines    bool // documents are newline-delimited
 }
 
 func newScanner(r io.Reader, limit int64) *scanner {
 	return &scanner{r: r, buf: make([]byte, scanBuffer), left: limit}
 }
 
-// fill reads on when all that was read has been used.
+// fill refills the buffer if it is empty.
 func (s *scanner) fill() error {
 	if s.pos < s.end {
 		return nil
@@ -55,7 +55,7 @@ func (s *scanner) fill() error {
 	return io.ErrNoProgress
 }
 
-// peek is the next byte, which stays.
+// peek returns the next byte without consuming it.
 func (s *scanner) peek() (byte, error) {
 	if err := s.fill(); err != nil {
 		return 0, err
@@ -71,7 +71,7 @@ func (s *scanner) skip(n int) {
 	s.left -= int64(n)
 }
 
-// next is the next byte that is no space. It stays.
+// next skips white space, and returns the next byte without consuming it.
 func (s *scanner) next() (byte, error) {
 	for {
 		c, err := s.peek()
@@ -91,7 +91,7 @@ func (s *scanner) next() (byte, error) {
 	}
 }
 
-// expect passes over a byte that must come next.
+// expect consumes the next non-space byte, which must be want.
 func (s *scanner) expect(want byte) error {
 	c, err := s.next()
 	if err == nil && c != want {
@@ -103,8 +103,8 @@ func (s *scanner) expect(want byte) error {
 	return err
 }
 
-// members goes through an object or a list, in whose place null may stand. each must use up
-// the value; of lists the key is nil. A key counts until the value is read.
+// members iterates over an object or array, treating null as empty. each must consume the value. Its key is nil for
+// arrays, and valid only until the value is read.
 func (s *scanner) members(open, end byte, each func(key []byte) error) error {
 	c, err := s.next()
 	if err != nil {
@@ -159,7 +159,7 @@ func (s *scanner) list(each func() error) error {
 	return s.members('[', ']', func([]byte) error { return each() })
 }
 
-// skipValue passes over a value of any kind.
+// skipValue skips a JSON value of any type.
 func (s *scanner) skipValue() error {
 	c, err := s.next()
 	if err != nil {
@@ -207,7 +207,7 @@ func (s *scanner) literal(dst []byte) ([]byte, error) {
 	return dst, nil
 }
 
-// number reads a whole number. Anything else there is passed over and is 0.
+// number reads an integer. Any other value is skipped and returns 0.
 func (s *scanner) number() (int64, error) {
 	c, err := s.next()
 	if err != nil {
@@ -228,7 +228,7 @@ func (s *scanner) number() (int64, error) {
 	return n, nil
 }
 
-// boolean reads true or false. Anything else there is passed over and is false.
+// boolean reads a boolean. Any other value is skipped and returns false.
 func (s *scanner) boolean() (bool, error) {
 	c, err := s.next()
 	if err != nil || c != 't' {
@@ -242,8 +242,7 @@ func (s *scanner) boolean() (bool, error) {
 	return string(w) == "true", err
 }
 
-// stringValue reads a text of at most limit bytes, in valid UTF-8; what is longer is cut. Anything
-// else there is passed over and is "".
+// stringValue reads a string, truncated to limit bytes of valid UTF-8. Any other value is skipped and returns "".
 func (s *scanner) stringValue(limit int) (string, error) {
 	c, err := s.next()
 	if err != nil {
@@ -260,7 +259,7 @@ func (s *scanner) stringValue(limit int) (string, error) {
 	return clean(string(b), limit), nil
 }
 
-// clean makes a text valid UTF-8 of at most limit bytes without half a letter at its end.
+// clean replaces invalid UTF-8 in text, and truncates it to limit bytes at a rune boundary.
 func clean(text string, limit int) string {
 	text = strings.ToValidUTF8(text, "\uFFFD")
 	if len(text) <= limit {
@@ -272,8 +271,8 @@ func clean(text string, limit int) string {
 	return text[:limit]
 }
 
-// text reads a text, appends its first bytes to dst until that has limit bytes, and gives all
-// of them to sum, where there is one.
+// text reads a string and appends it to dst, up to a total of limit bytes. If sum is not nil, it receives the whole
+// string.
 func (s *scanner) text(dst []byte, limit int, sum *maphash.Hash) ([]byte, error) {
 	if err := s.expect('"'); err != nil {
 		return nil, err
@@ -349,7 +348,7 @@ func (s *scanner) escape(dst []byte) ([]byte, error) {
 	if err != nil || !utf16.IsSurrogate(r) {
 		return utf8.AppendRune(dst, r), err
 	}
-	// Engines write such letters as they are. Half of a pair alone is none.
+	// Surrogates are rare, since Engines write raw UTF-8. An unpaired one becomes U+FFFD.
 	if c, err = s.peek(); err != nil || c != '\\' {
 		return utf8.AppendRune(dst, utf8.RuneError), err
 	}
@@ -381,7 +380,7 @@ func (s *scanner) hex() (r rune, err error) {
 	return r, nil
 }
 
-// skipLine passes over what is left of a line, however long it is.
+// skipLine skips the rest of the line, however long it is.
 func (s *scanner) skipLine() error {
 	for {
 		if err := s.fill(); err != nil {

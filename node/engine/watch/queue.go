@@ -6,15 +6,15 @@ import (
 	"time"
 )
 
-// item is what the reading hands on: one of these.
+// item is an element of the recorder's queue. Exactly one field is set.
 type item struct {
 	event  *engineEvent
 	gap    *gap
-	client *engineClient // the Engine that is listened to from now on
-	listed *listing      // of containers, which all that was read before it goes ahead of
+	client *engineClient // client for a new connection to the Engine
+	listed *listing      // container list, queued behind earlier events
 }
 
-// gap is a time of which nothing is known.
+// gap is a period whose events may have been lost.
 type gap struct {
 	since, until int64
 	reason       string
@@ -26,11 +26,11 @@ const (
 	reasonFull      = "more events came than could be saved"
 )
 
-// queue is between the reading, which never waits, and all that may have to. It is bounded in
-// bytes: what has no room becomes one gap, until half of the room is free.
+// queue decouples the event reader, which must never block, from the recorder. Its size is limited in bytes. On
+// overflow, it drops events and records one gap until it is half empty.
 type queue struct {
 	limit int
-	more  chan struct{} // has one when there is something
+	more  chan struct{} // signalled when an item is added
 
 	mu    sync.Mutex
 	items []item
@@ -63,7 +63,8 @@ func (q *queue) push(i item) {
 	}
 }
 
-// extendGap lengthens the gap at the end, or begins one. There is something before it.
+// extendGap extends the overflow gap at the end of the queue, or appends one. The queue is not empty, so no signal is
+// needed.
 func (q *queue) extendGap(at int64) {
 	if n := len(q.items); n > 0 && q.items[n-1].gap != nil && q.items[n-1].gap.reason == reasonFull {
 		q.items[n-1].gap.until = at
@@ -72,8 +73,7 @@ func (q *queue) extendGap(at int64) {
 	q.items = append(q.items, item{gap: &gap{at, at, reasonFull}})
 }
 
-// pop takes up to limit items, after waiting for the first. There are none when the wait or
-// ctx has ended.
+// pop waits for items and returns up to limit of them. It returns nil after wait, or when ctx is done.
 func (q *queue) pop(ctx context.Context, wait time.Duration, limit int) []item {
 	timer := time.NewTimer(wait)
 	defer timer.Stop()

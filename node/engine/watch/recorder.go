@@ -12,33 +12,32 @@ import (
 
 const (
 	maxBatch = 1024
-	// maxWriteBackoff is how long a journal that took nothing is left alone: meanwhile all that
-	// happens waits in memory, and a full disk may have room any time.
+	// maxWriteBackoff caps the delay between retries of a journal write. It is short because events pile up in memory,
+	// and a full disk may be freed at any time.
 	maxWriteBackoff = 5 * time.Second
-	// maxReplayed is how many events of the journal are read at the beginning.
+	// maxReplayed is the number of recent journal events that are read at startup.
 	maxReplayed = 100_000
-	// markInterval is how long nothing may be kept, while the Engine tells something, until a mark says up
-	// to where all was read.
+	// markInterval is how long only irrelevant events may arrive before the read position is written to the journal.
 	markInterval = int64(10 * time.Minute)
-	// listDelay is how long events may take that came before a list of containers.
+	// listDelay is how long a container listing is held back, so that earlier events can arrive first.
 	listDelay = time.Second
-	// gapGrace is how long after a gap an end may be due to a kill that fell into it.
+	// gapGrace is how long after a gap an exit may be due to a kill event that was lost in the gap.
 	gapGrace = int64(30 * time.Second)
 )
 
-// recorder makes events for the journal of what was read.
+// recorder converts queued Engine events to journal events and writes them.
 type recorder struct {
 	*Watcher
 	engine     *engineClient // nil: none yet
 	containers containerCache
 	imageInfos *cache.LRU[string, *imageInfo]
-	execs      *cache.LRU[uint64, string] // programs that run beside a container's own, by exec
+	execs      *cache.LRU[uint64, string] // program names of running execs, by hash of the exec ID
 	seen       dedupWindow
 
-	lastRead, lastRecorded, gapAt int64 // times on the Engine's clock: of the last event read, the last kept, the last gap's end
+	lastRead, lastRecorded, gapAt int64 // Engine times: last event read, last recorded, end of the last gap
 
 	inspections map[string]*inspection // of this batch
-	slow        bool                   // no images are inspected any more for this batch
+	slow        bool                   // an image inspection failed; skip the rest in this batch
 	out         []runs.Event           // of this batch
 	warned      bool
 }
@@ -53,8 +52,8 @@ func newRecorder(w *Watcher) *recorder {
 	}
 }
 
-// replay takes in what the journal has, and says when the last event of it was that an Engine
-// remembers too; 0: there is none. It is not ok when ctx has ended.
+// replay rebuilds the recorder's state from the journal, and returns the time of the last resume point, or 0. ok is
+// false if ctx is done.
 func (k *recorder) replay(ctx context.Context) (last int64, ok bool) {
 	backoff := retry.Backoff{Min: k.cfg.Pause, Max: maxBackoff}
 	for pause := backoff.Min; ; pause = backoff.Next(pause) {
@@ -80,11 +79,11 @@ func (k *recorder) replay(ctx context.Context) (last int64, ok bool) {
 	}
 }
 
-// isResumePoint reports whether an event is one that an Engine tells again when it is asked, or a mark of
-// the last one that it told.
+// isResumePoint reports whether the event stream can resume at e: an event from the Engine, or a mark of the read
+// position.
 func isResumePoint(e *runs.Event) bool { return e.Kind != runs.Watch || e.Action == runs.Seen }
 
-// warnOnce warns once of what goes on failing.
+// warnOnce logs only the first of consecutive failures.
 func (k *recorder) warnOnce(message string, err error) {
 	if !k.warned {
 		k.log.Warn(message+"; trying again", "err", err)
@@ -92,7 +91,7 @@ func (k *recorder) warnOnce(message string, err error) {
 	k.warned = true
 }
 
-// run keeps what is read until ctx ends, and then what was read by then, if that is soon done.
+// run records queued events until ctx is done, then drains the queue for at most cfg.Patience.
 func (k *recorder) run(ctx context.Context) {
 	for ctx.Err() == nil {
 		k.record(ctx, k.queue.pop(ctx, time.Minute, maxBatch))
@@ -111,7 +110,7 @@ func (k *recorder) run(ctx context.Context) {
 	}
 }
 
-// record does what is to be done for items, in their order, and writes to the journal.
+// record processes items in order, and writes the resulting events to the journal.
 func (k *recorder) record(ctx context.Context, items []item) {
 	k.inspections, k.slow = map[string]*inspection{}, false
 	for _, i := range k.inspectBatch(ctx, items) {
@@ -139,7 +138,7 @@ func (k *recorder) record(ctx context.Context, items []item) {
 	k.write(ctx)
 }
 
-// mark notes up to where all was read.
+// mark adds an event that records the current read position.
 func (k *recorder) mark() {
 	k.out = append(k.out, runs.Event{At: time.Unix(0, k.lastRead).UTC(), Kind: runs.Watch, Action: runs.Seen})
 }
@@ -155,7 +154,7 @@ func (k *recorder) recordGap(g *gap) {
 	k.out = append(k.out, e)
 }
 
-// emit keeps an event, unless the journal has it.
+// emit adds e to the current batch, unless it is a duplicate.
 func (k *recorder) emit(e runs.Event) {
 	if !k.seen.add(keyOf(&e)) {
 		return
@@ -164,13 +163,13 @@ func (k *recorder) emit(e runs.Event) {
 	k.out = append(k.out, e)
 }
 
-// write puts what has come together into the journal, as soon as that takes it. When ctx ends
-// before, it reports false, and nothing later may be written: the next watcher asks for all of it.
+// write appends the current batch to the journal, retrying on errors. It returns false if ctx is done. Later events
+// must then not be written ahead of the batch, because the next watcher resumes after the last one written.
 func (k *recorder) write(ctx context.Context) bool {
 	backoff := retry.Backoff{Min: k.cfg.Pause, Max: maxWriteBackoff}
 	pause, size := backoff.Min, k.journal.Size()
 	for len(k.out) > 0 {
-		// To end it halfway would leave open whether the journal has them.
+		// Cancelling an append would leave its outcome unknown.
 		err := k.journal.Append(context.WithoutCancel(ctx), k.out)
 		if err != nil {
 			k.warnOnce("cannot save what containers do", err)
@@ -196,7 +195,7 @@ func (k *recorder) write(ctx context.Context) bool {
 	return ctx.Err() == nil
 }
 
-// dropRecorded leaves out what the journal has all the same, from a number on.
+// dropRecorded removes from the batch the events that a failed append wrote anyway, at journal index from or later.
 func (k *recorder) dropRecorded(ctx context.Context, from uint64) {
 	has := map[eventKey]bool{}
 	err := k.journal.Read(ctx, from, func(_ uint64, e runs.Event) error {
@@ -204,7 +203,7 @@ func (k *recorder) dropRecorded(ctx context.Context, from uint64) {
 		return nil
 	})
 	if err != nil {
-		return // then it takes nothing, either
+		return // an unreadable journal accepts no appends either
 	}
 	k.out = slices.DeleteFunc(k.out, func(e runs.Event) bool { return has[keyOf(&e)] })
 }

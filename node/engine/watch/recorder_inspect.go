@@ -9,11 +9,11 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-const maxConcurrentInspects = 8 // inspections at one time
+const maxConcurrentInspects = 8
 
-// inspectBatch inspects the containers of which that is needed, beside one another, as an end can be
-// inspected only for a moment. Of one that has been removed meanwhile more is waited for: the
-// event of its removal shows which labels it had.
+// inspectBatch inspects the containers that items refer to, in parallel because an exited container may be removed at
+// any moment. If one is already gone, it waits briefly for more items, since the destroy event reveals its labels. It
+// returns items with these appended.
 func (k *recorder) inspectBatch(ctx context.Context, items []item) []item {
 	ctx, cancel := context.WithTimeout(ctx, k.cfg.Patience)
 	defer cancel()
@@ -41,13 +41,13 @@ func (k *recorder) inspectBatch(ctx context.Context, items []item) []item {
 	return items
 }
 
-// isExitUnknown reports whether it is not settled yet how a container ended.
+// isExitUnknown reports whether s is a die event for which neither an inspection nor the container's labels are known.
 func (k *recorder) isExitUnknown(s *engineEvent) bool {
 	return s != nil && s.kind == string(runs.Container) && s.action == runs.Die &&
 		k.containers.get(s.id).knownLabels&exitAttribute == 0 && !k.inspections[s.id].matchesExit(s.time())
 }
 
-// toInspect are the containers that these events make it needful to inspect.
+// toInspect returns the IDs of the containers that must be inspected for items.
 func (k *recorder) toInspect(items []item) (ids []string) {
 	seen := map[string]bool{}
 	for _, i := range items {
@@ -69,7 +69,7 @@ func (k *recorder) toInspect(items []item) (ids []string) {
 	return ids
 }
 
-// inspect inspects containers, and remembers what does not change while they are there.
+// inspect inspects containers in parallel, and caches their immutable properties.
 func (k *recorder) inspect(ctx context.Context, ids []string) {
 	if k.engine == nil || len(ids) == 0 {
 		return
@@ -105,7 +105,7 @@ func (k *recorder) inspect(ctx context.Context, ids []string) {
 	}
 }
 
-// imageInfo tells of an image, by the Engine's id or a name; nil: it does not say.
+// imageInfo returns the cached or freshly inspected details of an image by ID or name, or nil if they are unavailable.
 func (k *recorder) imageInfo(ctx context.Context, name string) *imageInfo {
 	if p, ok := k.imageInfos.Get(name); ok || k.engine == nil || k.slow || name == "" {
 		return p

@@ -7,18 +7,18 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-const maxList = 1 << 30 // bytes of a list of containers; labels are passed over
+const maxList = 1 << 30 // bytes of a container list; labels are skipped
 
-// listing is which containers there were at some time.
+// listing is a snapshot of the Engine's containers.
 type listing struct {
 	containers []listedContainer
 	at         time.Time
-	count      int64 // what happened after this one was not seen by the list, or may not
-	late       bool  // the Engine had time enough to tell what it remembers
+	count      int64 // containerCache.count before the request; later changes may be missing
+	late       bool  // was requeued once, to let the Engine finish replaying events
 }
 
-// listLater lists the containers, to be compared with what is known of them once all has been
-// heard that happened before.
+// listLater lists the containers now, and queues the result for reconcile after listDelay, so that earlier events are
+// processed first.
 func (k *recorder) listLater(ctx context.Context) {
 	if k.engine == nil {
 		return
@@ -34,7 +34,7 @@ func (k *recorder) listLater(ctx context.Context) {
 	time.AfterFunc(listDelay, func() { k.queue.push(item{listed: l}) })
 }
 
-// reconcile notes the containers that are not as the journal has them.
+// reconcile records the containers whose listed status differs from the journal's.
 func (k *recorder) reconcile(ctx context.Context, l *listing) {
 	if last := k.expected.Load(); last != 0 {
 		if !l.late {
@@ -42,7 +42,7 @@ func (k *recorder) reconcile(ctx context.Context, l *listing) {
 			time.AfterFunc(k.cfg.Patience, func() { k.queue.push(item{listed: l}) })
 			return
 		}
-		if k.expected.CompareAndSwap(last, 0) { // it was restarted, and nothing has happened since
+		if k.expected.CompareAndSwap(last, 0) { // the Engine restarted, and has sent no event since
 			k.recordGap(&gap{last, max(last, l.at.UnixNano()), reasonForgotten})
 		}
 	}
@@ -76,7 +76,7 @@ func (k *recorder) reconcile(ctx context.Context, l *listing) {
 	}
 }
 
-// recordFound notes containers as they were found.
+// recordFound inspects the listed containers, and emits a Found event for each.
 func (k *recorder) recordFound(ctx context.Context, part []listedContainer, at time.Time) {
 	var ids []string
 	for _, c := range part {
@@ -90,7 +90,7 @@ func (k *recorder) recordFound(ctx context.Context, part []listedContainer, at t
 		e := runs.Event{At: at, Kind: runs.Watch, Action: runs.Found, ID: f.id, Name: f.name, Image: f.image, Privileged: c.privileged, Why: f.status}
 		k.describe(ctx, c, &e)
 		if i := k.inspections[f.id]; i != nil && f.status == exited && (c.status == running || c.status == paused) && !i.running {
-			// Whether somebody wanted that, nobody has heard.
+			// The exit event was missed, so it is unknown whether the stop was deliberate.
 			e.Exit, e.Class = &i.exit, exitInfo{exit: &i.exit, unclear: true}.class()
 		}
 		k.emit(e)

@@ -6,24 +6,23 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// containerActions are those of containers that are kept, or help to understand others, as the
-// journal calls them. Podman has names of its own.
+// containerActions maps the relevant Docker and podman container actions to the journal's names.
 var containerActions = map[string]string{
 	"create": runs.Create, "start": runs.Start, "die": runs.Die, "died": runs.Die, "oom": runs.OOM, "kill": runs.Kill,
 	"stop": runs.Stop, "pause": runs.Pause, "unpause": runs.Unpause, "restart": runs.Restart, "rename": runs.Rename,
 	"destroy": runs.Destroy, "remove": runs.Destroy, "health_status": runs.Health,
 	"exec_start": runs.Exec, "exec": runs.Exec, "exec_die": runs.ExecDie, "exec_died": runs.ExecDie,
-	// Somebody changes a container, or takes files out of it or puts them in.
+	// Actions that modify a container, or copy files in or out.
 	"update": "update", "commit": "commit", "export": "export", "archive-path": "archive-path", "extract-to-dir": "extract-to-dir",
 }
 
-// imageActions are those of images.
+// imageActions maps the relevant Docker and podman image actions to the journal's names.
 var imageActions = map[string]string{
 	"pull": runs.Pull, "push": runs.Push, "tag": runs.Tag, "untag": runs.Untag, "delete": runs.Delete, "remove": runs.Delete,
 	"load": runs.Load, "loadfromarchive": runs.Load, "import": runs.Import,
 }
 
-// translate keeps what an event of the Engine tells.
+// translate converts an Engine event to a journal event and emits it, if it is worth recording.
 func (k *recorder) translate(ctx context.Context, s *engineEvent) {
 	switch s.kind {
 	case "network":
@@ -91,8 +90,8 @@ func (k *recorder) trackExec(c *container, s *engineEvent) {
 	k.execs.Set(s.attrs.exec, s.program)
 }
 
-// exitInfo is how a container ended: as an inspection says, else as the event says, where no label
-// can have changed that.
+// exitInfo determines how a container exited. The exit code comes from an inspection, or else from the event if no
+// label can have overridden it.
 func (k *recorder) exitInfo(c *container, s *engineEvent) exitInfo {
 	end := exitInfo{oom: c.oom, stopped: c.killed, signalled: c.signalled, interactive: c.interactive}
 	if (c.killed || c.signalled) && c.hasLabel(signalAttribute) {
@@ -106,14 +105,14 @@ func (k *recorder) exitInfo(c *container, s *engineEvent) exitInfo {
 	} else if n, ok := s.attrs.exitCode(); ok && !c.hasLabel(exitAttribute) {
 		end.exit = &n
 	}
-	// Podman tells of most kills, but seldom of a stop.
+	// Podman reports most kills, but rarely a stop.
 	if k.engine != nil && k.engine.podman && end.exit != nil && (*end.exit == 128+9 || *end.exit == 128+15) {
 		end.unclear = true
 	}
 	return end
 }
 
-// describe adds which image it is.
+// describe sets e's config and manifest digests from the container's image.
 func (k *recorder) describe(ctx context.Context, c *container, e *runs.Event) {
 	if c.config == "" && c.digest == "" && c.image != "" {
 		p := k.imageInfo(ctx, c.image)
@@ -127,14 +126,14 @@ func (k *recorder) describe(ctx context.Context, c *container, e *runs.Event) {
 }
 
 func (k *recorder) image(ctx context.Context, s *engineEvent) {
-	k.imageInfos.Clear() // their names and digests may be others now
+	k.imageInfos.Clear() // names and digests may have changed
 	e := runs.Event{At: s.time(), Kind: runs.Image, Action: imageActions[s.action], ID: s.id, Name: s.name}
 	switch e.Action {
 	case runs.Pull, runs.Push:
-		if s.id != "" { // Docker has the reference there, and in the name only a part of it
+		if s.id != "" { // Docker puts the full reference in the ID, and only part of it in the name
 			e.ID, e.Name = "", s.id
 		}
-		if s.replayed { // the name may be another image's by now
+		if s.replayed { // the name may point to another image by now
 			break
 		}
 		if p := k.imageInfo(ctx, e.Name); p != nil {
@@ -148,8 +147,8 @@ func (k *recorder) image(ctx context.Context, s *engineEvent) {
 	k.emit(e)
 }
 
-// network finds containers that cannot be started, of which the Engine says nothing else: they
-// join a network, and leave it again.
+// network detects failed container starts, for which the Engine has no event: the container joins a network and leaves
+// it without starting.
 func (k *recorder) network(ctx context.Context, s *engineEvent) {
 	c := k.containers.get(s.containerID)
 	joined := c.starting

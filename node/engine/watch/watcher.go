@@ -1,22 +1,20 @@
-// Package watch follows what a Docker Engine does with containers and images, and hands what is
-// worth keeping to a journal.
+// Package watch records a Docker Engine's container and image events in a journal.
 //
-// It asks by GET alone, so that a proxy will do that lets nothing else through to the Engine's
-// socket: /_ping, /events, /containers/json, /containers/ID/json and /images/NAME/json
-// (https://docs.docker.com/reference/api/engine/, Docker 20.10 and later, and podman's service).
+// It sends only GET requests, so it works through a read-only socket proxy: /_ping, /events, /containers/json,
+// /containers/ID/json and /images/NAME/json (https://docs.docker.com/reference/api/engine/, Docker 20.10 and later,
+// and podman's service).
 //
-// An event of the Engine has all labels of its container, and a label can overwrite what the
-// Engine itself says, such as the exit code:
+// An Engine event includes all of its container's labels, and a label can override the Engine's own attributes, such
+// as the exit code:
 //
 //	{"Type":"container","Action":"die","Actor":{"ID":"5748…","Attributes":{"exitCode":"0",
 //	"image":"box:1","name":"liar"}},"timeNano":1797751797037039156}
 //
-// So the truth is an inspection. Where it comes too late, as the container has been removed, the
-// event is believed if the container has no such label; otherwise nobody can say how it ended.
+// The exit code therefore comes from inspecting the container. If the container is already removed, the event is
+// trusted only if there was no such label; otherwise the exit code is unknown.
 //
-// Three things happen beside one another, lest one holds up the other: the reading, which never
-// waits (an Engine whose listener stalls slows down for all); a queue of bounded size; and the
-// keeping, which inspects, tells kinds of ends apart, and waits for the journal.
+// A bounded queue connects two goroutines. The reader never blocks, because a stalled listener slows the Engine for
+// all clients. The recorder inspects containers, classifies exits and writes to the journal.
 package watch
 
 import (
@@ -32,27 +30,26 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// Journal keeps events. It is where a new watcher finds out what an earlier one had kept.
+// Journal stores events. A new watcher reads it to resume where the previous one stopped.
 type Journal interface {
-	// Append keeps events, in their order. After an error the last ones of them are not there.
+	// Append stores events in order. After an error, some leading events may have been stored.
 	Append(ctx context.Context, events []runs.Event) error
-	// Size is the number after that of the last event.
+	// Size returns the index that the next event will get.
 	Size() uint64
-	// Read gives the events from a number on, in their order.
+	// Read calls f for each event in order, starting at index from.
 	Read(ctx context.Context, from uint64, f func(n uint64, e runs.Event) error) error
 }
 
-// Config is how an Engine is watched. The zero value is for the Engine that docker uses here.
+// Config configures a Watcher. The zero value watches the Engine that the docker command would use.
 type Config struct {
-	// Dial finds the Engine, anew for each connection that is lost, and says how to connect to
-	// it. Default: engine.FindAny.
+	// Dial locates the Engine and returns a dialer for it. It is called again for each reconnect. Default:
+	// engine.FindAny.
 	Dial func() (func(context.Context) (net.Conn, error), error)
-	// Memory bounds the events that wait to be kept, in bytes. Default 16 MiB, for some 40,000.
+	// Memory limits the size of queued events, in bytes. Default 16 MiB, about 40,000 events.
 	Memory int
-	// Patience is how long answers of the Engine are waited for. Default 5 s.
+	// Patience is the timeout for requests to the Engine. Default 5 s.
 	Patience time.Duration
-	// Pause is how long to wait before an Engine that does not answer is asked again, the first
-	// time; then twice as long, up to a minute. Default 1 s.
+	// Pause is the initial delay before reconnecting. It doubles up to a minute. Default 1 s.
 	Pause time.Duration
 }
 
@@ -85,21 +82,21 @@ type Watcher struct {
 	cfg       Config
 	journal   Journal
 	log       *slog.Logger
-	seed      maphash.Seed // of sums of what is not to be kept
+	seed      maphash.Seed // for hashing command lines and exec IDs, which are not stored
 	queue     *queue
 	listening atomic.Bool
-	expected  atomic.Int64 // time of the event that the Engine is to tell again; 0: none, or it has
+	expected  atomic.Int64 // time of the event that the Engine should replay; 0: none pending
 	stats     struct{ kept, passed, broken, gaps atomic.Int64 }
 }
 
-// New makes a watcher. Nothing is asked before Run.
+// New returns a Watcher. It does not contact the Engine until Run.
 func New(cfg Config, journal Journal, log *slog.Logger) *Watcher {
 	cfg = cfg.withDefaults()
 	return &Watcher{cfg: cfg, journal: journal, log: log, seed: maphash.MakeSeed(), queue: newQueue(cfg.Memory)}
 }
 
-// Run watches until ctx ends. An Engine that is not there, or lets nobody in, is asked again now
-// and then. Run can be called once.
+// Run records events until ctx is done. If the Engine is down or denies access, it retries with backoff. Call Run only
+// once.
 func (w *Watcher) Run(ctx context.Context) {
 	k := newRecorder(w)
 	last, ok := k.replay(ctx)
@@ -112,16 +109,16 @@ func (w *Watcher) Run(ctx context.Context) {
 	k.run(ctx)
 }
 
-// Stats are numbers since the watcher was made.
+// Stats holds a Watcher's counters since its creation.
 type Stats struct {
-	Kept      int64 // events in the journal
-	Passed    int64 // of no interest
-	Malformed int64 // not understood, or too long
-	Gaps      int64 // times of which nothing is known
-	Listening bool  // whether an Engine is listened to now
+	Kept      int64 // events written to the journal
+	Passed    int64 // irrelevant events skipped
+	Malformed int64 // invalid or oversized events
+	Gaps      int64 // periods whose events may have been lost
+	Listening bool  // whether the event stream is connected
 }
 
-// Stats tells how the watching goes.
+// Stats returns the watcher's current counters.
 func (w *Watcher) Stats() Stats {
 	s := &w.stats
 	return Stats{s.kept.Load(), s.passed.Load(), s.broken.Load(), s.gaps.Load(), w.listening.Load()}

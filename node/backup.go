@@ -15,10 +15,10 @@ import (
 // Backup writes a backup to w, in the format of package backup. The node may be running.
 func (n *Node) Backup(ctx context.Context, w io.Writer, images bool) error {
 	if err := n.shareLog(ctx); err != nil {
-		return fmt.Errorf("giving others the author's log: %w", err)
+		return fmt.Errorf("sharing the author's log with peers: %w", err)
 	}
 	if err := n.services.Talk.Prune(); err != nil {
-		n.log.Warn("the backup may contain texts that were taken back", "err", err)
+		n.log.Warn("the backup may contain withdrawn posts", "err", err)
 	}
 	_, off := os.Stat(datadir.MainlineFile(n.cfg.Home))
 	return backup.Write(ctx, w, backup.Source{

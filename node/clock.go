@@ -20,7 +20,7 @@ func (n *Node) openClock(last time.Time) (err error) {
 	}
 	n.onClose(func() error {
 		if err := n.clock.Close(); err != nil { // for example, on a full disk
-			n.log.Debug("the time is not written down", "err", err)
+			n.log.Debug("cannot save the current time", "err", err)
 		}
 		return nil
 	})

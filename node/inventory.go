@@ -19,7 +19,7 @@ func (b backend) Images(ctx context.Context, req retention.ImagesRequest) (reten
 	staging, content := filepath.Join(home, "staging"), filepath.Join(home, "blobs")
 	unfinished, err := blobs.SizeOf(staging, func(string) bool { return false })
 	if err != nil {
-		return here, fmt.Errorf("measuring what is not whole: %w", err)
+		return here, fmt.Errorf("measuring unfinished downloads: %w", err)
 	}
 	records, err := blobs.SizeOf(home, func(path string) bool { return path == staging || path == content })
 	if err != nil {

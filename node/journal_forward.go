@@ -18,7 +18,7 @@ func (n *Node) openForwarding() (err error) {
 	}
 	host, err := os.Hostname()
 	if err != nil {
-		n.log.Debug("this machine has no name", "err", err)
+		n.log.Debug("cannot get the host name", "err", err)
 	}
 	n.forwarding, err = forward.New(forward.Config{
 		Journal:   n.journal,

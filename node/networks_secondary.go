@@ -82,12 +82,12 @@ func (n *Node) openSecondaries() error {
 		n.secondaries.all[name] = &secondaryNode{}
 		if n.host != nil {
 			if _, err := n.secondaries.open(name); err != nil {
-				n.log.Error("cannot open a network; the others go on", "network", name, "err", err)
+				n.log.Error("cannot open a network; the other networks keep running", "network", name, "err", err)
 			}
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("reading the further networks: %w", err)
+		return fmt.Errorf("listing the secondary networks: %w", err)
 	}
 	return nil
 }
@@ -138,7 +138,7 @@ func (f *secondaries) open(name string) (*Node, error) {
 	}
 	if errors.Is(err, syscall.EADDRINUSE) {
 		f.primary.log.Warn("a network's port is taken, so it uses another one until the next start; "+
-			"its invitations do not lead here", "network", name, "err", err)
+			"the addresses in its invitations do not reach this node", "network", name, "err", err)
 		for i := range cfg.Peer {
 			cfg.Peer[i] = listeners.WithPort(cfg.Peer[i], 0)
 		}
@@ -212,7 +212,7 @@ func (f *secondaries) start(name string) {
 	go func() {
 		defer close(ended)
 		if err := known.node.Run(ctx); ctx.Err() == nil {
-			f.primary.log.Error("a network has stopped; the others go on", "network", name, "err", err)
+			f.primary.log.Error("a network has stopped; the other networks keep running", "network", name, "err", err)
 		}
 	}()
 }

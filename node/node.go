@@ -206,7 +206,7 @@ func (n *Node) openData() (err error) {
 		return fmt.Errorf("opening the blob store: %w", err)
 	}
 	if err := n.trackLayers(); err != nil {
-		return fmt.Errorf("noting which layers are private: %w", err)
+		return fmt.Errorf("recording which layers are private: %w", err)
 	}
 	n.ledger = ledger.New(n.store.Ledgers(), n.cfg.Network)
 	if n.index, err = openIndex(n.cfg.indexDir(), n.log); err != nil {

@@ -66,7 +66,7 @@ func (n *Node) servicesConfig() (cfg services.Config, err error) {
 		CacheDir:  n.cfg.chunksDir(),
 	}
 	if cfg.WitnessRule, err = n.cfg.witnessRule(); err != nil {
-		return cfg, fmt.Errorf("reading the policy of witnesses: %w", err)
+		return cfg, fmt.Errorf("reading the witness policy: %w", err)
 	}
 	if cfg.Dates, err = timestamps.DatesConfig(n.cfg.Dates, n.ledger, n.me.ID); err != nil {
 		return cfg, err
@@ -152,7 +152,7 @@ func (n *Node) features() (*services.Features, error) {
 func (n *Node) newsSources() news.Sources {
 	host, err := os.Hostname()
 	if err != nil {
-		n.log.Debug("this machine has no name", "err", err)
+		n.log.Debug("cannot get the host name", "err", err)
 	}
 	watching, prefix := n, ""
 	if n.primary != nil { // only the primary network watches Docker

@@ -233,7 +233,7 @@ func (n *Node) addPeerRecord(id string, card []byte) error {
 func (n *Node) knownPeers() []string {
 	peers, err := n.store.Peers()
 	if err != nil {
-		n.log.Warn("cannot read the peers that were met before", "err", err)
+		n.log.Warn("cannot read the saved peers", "err", err)
 		return nil
 	}
 	addrs := map[string][]string{}

@@ -113,12 +113,12 @@ func (c Config) checkPrivateOptions() error {
 		{"tracker", len(c.Trackers) > 0}, {"web-seed", len(c.WebSeeds) > 0},
 	} {
 		if door.asked {
-			errs = append(errs, fmt.Errorf("%w: --%s: %w, because it is open to BitTorrent clients, which are no members",
+			errs = append(errs, fmt.Errorf("%w: --%s: %w, because it is open to BitTorrent clients, which are not members",
 				errdefs.ErrBadRequest, door.flag, ErrClosedDoor))
 		}
 	}
 	if c.Guests.Name != "" {
-		errs = append(errs, fmt.Errorf("%w: --guests: %w, because guests are no members",
+		errs = append(errs, fmt.Errorf("%w: --guests: %w, because guests are not members",
 			errdefs.ErrBadRequest, ErrClosedDoor))
 	}
 	return errors.Join(errs...)

@@ -16,7 +16,7 @@ func (c Config) journalTrustees() sealing.Trustees {
 func (c Config) validateTrustees() error {
 	err := c.journalTrustees().Validate()
 	if err == nil && len(c.JournalTrustees) > 0 && len(c.JournalCopy) == 0 {
-		err = errors.New("they open copies of the journal, so name a node with --journal-copy too")
+		err = errors.New("trustees decrypt copies of the journal, so name a node with --journal-copy too")
 	}
 	if err != nil {
 		return fmt.Errorf("journal-trustees: %w", err)

@@ -23,7 +23,7 @@ func (n *Node) memberStatus(ctx context.Context) mirror.MemberStatus {
 	m := mirror.MemberStatus{Version: n.cfg.Version, RateLimits: n.rateLimits()}
 	s, err := n.services.StatusReader.Status(ctx)
 	if err != nil {
-		n.log.Debug("members do not hear all of this node", "err", err)
+		n.log.Debug("the status sent to site members is incomplete", "err", err)
 	}
 	m.Started, m.Peers, m.Images, m.Bytes, m.Today = s.Started, s.Peers, s.Images, s.Bytes, s.Today
 	return m

@@ -25,7 +25,7 @@ type cause struct {
 
 func causes() []cause {
 	return []cause{
-		{ErrOtherRegistry, "docker pull brings it through this node (dockchain help registry), and dockchain publish docker://HOST/REPO:TAG signs it as yours"},
+		{ErrOtherRegistry, "docker pull fetches it through this node (dockchain help registry), and dockchain publish docker://HOST/REPO:TAG signs it as yours"},
 		{ErrOwnName, "publish as me/NAME:TAG; other authors sign with their own nodes"},
 		{image.ErrBadReference, "an image is AUTHOR/REPO[:TAG][@DIGEST], such as me/app:1.0; dockchain search lists known images"},
 		{metainfo.ErrBadMagnet, "copy the whole link, as dockchain show prints it, and put it in quotes: 'magnet:?xt=urn:btih:…'"},

@@ -58,9 +58,9 @@ var (
 	// ErrNotMember means that a node or author is not a member of the private network.
 	ErrNotMember = errors.New("not a member")
 	// ErrReadOnlyMember means that a read-only member of a private network tried to sign a log entry.
-	ErrReadOnlyMember = errors.New("nobody would take in what this node signs")
+	ErrReadOnlyMember = errors.New("other members would not accept this node's signatures")
 	// ErrNoQuestions means that a repository or discussion thread does not accept this author's posts now.
-	ErrNoQuestions = errors.New("your text is not taken")
+	ErrNoQuestions = errors.New("your post was not accepted")
 	// ErrSealed means that a document is encrypted and this author has no key for it.
 	ErrSealed = errors.New("it is sealed")
 	// ErrNoReaderKey means that a reader of an encrypted document has no encryption key, or has lost it.
@@ -78,7 +78,7 @@ var (
 	// ErrFromPrivate means that an image to publish has a layer known only from another, private network.
 	ErrFromPrivate = errors.New("it would leave a private network")
 	// ErrUnproven means that a name, such as a domain, is not confirmed by both an author's log and the name's host.
-	ErrUnproven = errors.New("the name means no author")
+	ErrUnproven = errors.New("the name does not belong to a verified author")
 	// ErrChangedHands means that a claimed name, such as a domain, now points to a different author.
 	ErrChangedHands = errors.New("the name has changed hands")
 	// ErrNoEngine means that the Docker Engine is needed but does not respond.

@@ -222,7 +222,7 @@ func (r *ContentsReader) Discover(ctx context.Context, target string) error {
 				return err
 			}
 			if err := r.deps.Syncer.CatchUp(ctx, c.Author, p); err != nil {
-				r.log.Debug("the log of an image is not brought", "peer", p, "err", err)
+				r.log.Debug("cannot sync the log of an image's author", "peer", p, "err", err)
 			}
 		}
 		if _, _, err := r.find(ctx, target); !errdefs.IsNotFound(err) {

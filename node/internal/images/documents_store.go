@@ -147,7 +147,7 @@ func (r *Documents) addReferenced(kind *DocumentKind, isKept func(image digest.D
 	})
 	if err == nil {
 		if err := r.backUpOwn(kind, needs); err != nil {
-			r.log.Debug("a document has no copy in the database", "err", err)
+			r.log.Debug("cannot back up a document in the database", "err", err)
 		}
 	}
 	if err != nil || len(stale) == 0 {

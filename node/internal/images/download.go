@@ -91,10 +91,10 @@ func (d *download) fetchTorrentMap(ctx context.Context, c *Candidate) (image.Tor
 	}
 	m, err := d.fetcher.deps.Seeder.ReadMap(want.Digest)
 	if err == nil && (m.Infohash != c.Release.Infohash || m.Image.Digest != c.Release.Image.Digest || m.Size != c.Release.Size) {
-		err = errors.New("it belongs to another image than the release")
+		err = errors.New("it does not describe the released image")
 	}
 	if err != nil {
-		return m, "", d.fetcher.rejectContent(ctx, c, "", fmt.Errorf("the torrent map does not fit: %w", err))
+		return m, "", d.fetcher.rejectContent(ctx, c, "", fmt.Errorf("the torrent map is invalid: %w", err))
 	}
 	return m, want.Digest, nil
 }

@@ -85,7 +85,7 @@ func (d *download) fetchExternal(ctx context.Context, c *Candidate, report func(
 	// Unpacking the torrent into the store needs space for two copies.
 	unreserve, err := d.fetcher.deps.Blobs.Reserve(ctx, []blobs.Want{{Digest: d.flatKey(), Size: 2 * c.Release.Size}})
 	if err != nil {
-		d.fetcher.log.Info("no node has the image, and there is no room to fetch it from ordinary BitTorrent clients", "infohash", d.ih, "err", err)
+		d.fetcher.log.Info("no node has the image, and there is not enough disk space to fetch it from ordinary BitTorrent clients", "infohash", d.ih, "err", err)
 		return
 	}
 	defer unreserve()
@@ -109,7 +109,7 @@ func (d *download) fetchExternal(ctx context.Context, c *Candidate, report func(
 			refuse(errdefs.SpaceError(err))
 			return
 		}
-		d.fetcher.log.Debug("ordinary clients", "infohash", d.ih, "err", err)
+		d.fetcher.log.Debug("cannot download from ordinary BitTorrent clients", "infohash", d.ih, "err", err)
 		if !retry.Sleep(ctx, peers.LookupInterval) {
 			return
 		}
@@ -313,7 +313,7 @@ func (d *download) deriveMap(ctx context.Context, c *Candidate, info []byte) err
 func (d *download) loadStoredInfo() {
 	if t, err := d.fetcher.deps.Store.Torrent(d.ih.String()); err == nil {
 		if err := d.hashing.Torrent.Believe(t.Info); err != nil {
-			d.fetcher.log.Debug("image torrent in the store", "infohash", d.ih, "err", err)
+			d.fetcher.log.Debug("cannot use the stored image torrent", "infohash", d.ih, "err", err)
 		}
 	}
 }

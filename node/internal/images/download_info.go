@@ -26,7 +26,7 @@ func (d *download) fetchInfo(ctx context.Context) {
 			if err == nil {
 				return
 			}
-			d.fetcher.log.Debug("image torrent not learned", "peer", p, "err", err)
+			d.fetcher.log.Debug("cannot get the image torrent's info dictionary", "peer", p, "err", err)
 		}
 		select {
 		case <-grown:

@@ -146,7 +146,7 @@ func (f *Fetcher) firstWithBlob(ctx context.Context, all []*ledger.Release, d di
 				found = r
 				cancel()
 			}
-			return nil //nolint:nilerr // whoever has that image may be away, and another has it in it
+			return nil //nolint:nilerr // its holders may be offline, and another image may have the blob
 		})
 	}
 	_ = g.Wait()

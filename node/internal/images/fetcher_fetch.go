@@ -182,7 +182,7 @@ func (f *Fetcher) download(ctx context.Context, t authorlog.Target, c *Candidate
 	if err == nil {
 		dl.close()
 		if err := f.deps.Blobs.DropPartial(dl.flatKey()); err != nil {
-			f.log.Warn("cannot remove what came of the image torrent", "err", err)
+			f.log.Warn("cannot remove the partial download of the image torrent", "err", err)
 		}
 	}
 	return err

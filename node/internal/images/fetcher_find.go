@@ -314,7 +314,7 @@ func (f *Fetcher) evaluateRemote(ctx context.Context, t authorlog.Target, proved
 			defer f.deps.Quotas.State.MarkAwaited(behind.Author)()
 		}
 		if err := f.deps.Syncer.CatchUp(ctx, ledger.AuthorIDOf(proved.Inception), from); err != nil {
-			f.log.Debug("release without its log", "peer", from, "err", err)
+			f.log.Debug("cannot sync the log of a release", "peer", from, "err", err)
 		}
 	} else if err != nil && !errors.Is(err, ledger.ErrFork) && !errors.Is(err, ledger.ErrSuperseded) {
 		f.deps.Peers.Penalize(from, reputation.BadSignature)

@@ -38,10 +38,10 @@ func (f *Fetcher) fetchParentIndex(ctx context.Context, c *Candidate, report fun
 	}
 	index := *c.Share.Index
 	refuse := func(why error) error {
-		return f.rejectContent(ctx, c, "", fmt.Errorf("what the tag was: %w", why))
+		return f.rejectContent(ctx, c, "", fmt.Errorf("checking the tag's index: %w", why))
 	}
 	if index.Size > peers.MaxDirectBlob {
-		return refuse(fmt.Errorf("%d bytes are more than an index has", index.Size))
+		return refuse(fmt.Errorf("%d bytes is too large for an index", index.Size))
 	}
 	if size, err := f.deps.Blobs.Use(index.Digest); err != nil || size != index.Size {
 		if f.deps.Net == nil {
@@ -54,7 +54,7 @@ func (f *Fetcher) fetchParentIndex(ctx context.Context, c *Candidate, report fun
 		d := f.newDownload(ctx, ih, report)
 		defer d.close()
 		if err := d.fetchDirect(ctx, index.Digest, index.Size); err != nil {
-			return fmt.Errorf("fetching what the tag was: %w", err)
+			return fmt.Errorf("fetching the tag's index: %w", err)
 		}
 	}
 	if err := f.deps.Seeder.CheckIndexContains(index.Digest, c.Release.Image.Digest); err != nil {

@@ -342,7 +342,7 @@ func RestoreOwn(ctx context.Context, x *Seeder, r *ledger.Release) {
 	}
 	hold, _, err := x.ReadLocalImage(rec)
 	if err != nil {
-		x.log.Debug("own image is not here whole", "digest", rec.Root.Digest, "err", err)
+		x.log.Debug("own image is incomplete on the disk", "digest", rec.Root.Digest, "err", err)
 		return
 	}
 	if _, err := x.Register(ctx, hold.Map, rec.Map); err != nil {

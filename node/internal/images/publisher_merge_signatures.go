@@ -22,7 +22,7 @@ func (p *Publisher) mergeTags(ctx context.Context, have, more []Tagged) ([]Tagge
 		}
 		joined, err := p.mergeManifests(ctx, have[i].Root, t.Root)
 		if err != nil {
-			return have, fmt.Errorf("joining what is at %s: %w", t.Tag, err)
+			return have, fmt.Errorf("merging the signatures tagged %s: %w", t.Tag, err)
 		}
 		have[i].Root = joined
 	}
@@ -39,9 +39,9 @@ func (p *Publisher) mergeManifests(ctx context.Context, a, b image.Descriptor) (
 	second, serr := p.readSignatureManifest(b)
 	switch {
 	case serr != nil:
-		return a, nil //nolint:nilerr // it is no manifest of signatures
+		return a, nil //nolint:nilerr // b is not a signature manifest
 	case ferr != nil:
-		return b, nil //nolint:nilerr // likewise
+		return b, nil //nolint:nilerr // a is not a signature manifest
 	}
 	n := len(first.Layers)
 	for i, l := range second.Layers {

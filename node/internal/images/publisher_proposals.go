@@ -40,7 +40,7 @@ func (p *Publisher) appendProposalLocked(ctx context.Context, prop *ledger.Propo
 	e := said.Entry
 	out := authorlog.Appended{Type: e.Type, What: authorlog.DescribeEntry(e), Author: string(e.Author), Entry: e.Index}
 	if e.Author != p.deps.Me.ID {
-		return out, nil, fmt.Errorf("%w: the proposal is of %s", errdefs.ErrNotYours, e.Author)
+		return out, nil, fmt.Errorf("%w: the proposal belongs to %s", errdefs.ErrNotYours, e.Author)
 	}
 	if err := p.deps.Signer.EnsureReady(ctx); err != nil {
 		return out, nil, err

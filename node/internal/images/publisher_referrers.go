@@ -159,7 +159,7 @@ func (p *Publisher) attachedTo(ctx context.Context, ref image.Ref, others referr
 	for _, t := range pushed.Tags {
 		img, err := image.Walk(ctx, t.Root, p.deps.Seeder.ReadDocument)
 		if err != nil {
-			p.log.Warn("something pushed beside an image was not published with it", "tag", t.Tag, "err", err)
+			p.log.Warn("a tag attached to an image was not published with it", "tag", t.Tag, "err", err)
 			continue
 		}
 		all = append(all, attachment{Tagged: t, img: img, referrers: 1, existed: p.isReleased(ctx, ref.Repo, t)})

@@ -89,7 +89,7 @@ func NewSeeder(cfg SeederConfig, deps SeederDeps, log *slog.Logger) (*Seeder, er
 	}
 	deps.Blobs.HashBy(&x.hashes)
 	if err := x.loadInventory(); err != nil {
-		return nil, fmt.Errorf("taking stock of images: %w", err)
+		return nil, fmt.Errorf("loading the list of local images: %w", err)
 	}
 	return x, nil
 }

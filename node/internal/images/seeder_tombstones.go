@@ -57,6 +57,6 @@ func (s *Seeder) clearRemoved(infohash string) {
 	}
 	err := kv.MakeRoom(s.deps.Store.Storage(), func(tx kv.Txn) error { return tx.Delete(removedKey + infohash) })
 	if err != nil {
-		s.log.Warn("an image that came back still counts as removed", "infohash", infohash, "err", err)
+		s.log.Warn("cannot clear the removal record of an image", "infohash", infohash, "err", err)
 	}
 }

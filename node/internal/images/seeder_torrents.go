@@ -201,7 +201,7 @@ func (s *Seeder) Register(ctx context.Context, m image.TorrentMap, mapDigest dig
 	}
 	if partly && part.Subset != nil {
 		if err := s.DeleteRecord(part); err != nil { // a leftover record is ignored at startup
-			s.log.Debug("that an image was here in part is not forgotten", "infohash", ih, "err", err)
+			s.log.Debug("cannot delete the record of a partially stored image", "infohash", ih, "err", err)
 		}
 	}
 	s.clearRemoved(m.Infohash)

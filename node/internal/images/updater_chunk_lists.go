@@ -37,7 +37,7 @@ func (u *Updater) HandleChunks(ctx context.Context, _ peer.ID, req []byte) ([]by
 	}
 	l, err := u.chunkList(ctx, q.Digest)
 	if err != nil {
-		u.log.Debug("the chunks of a layer are not told", "digest", q.Digest, "err", err)
+		u.log.Debug("cannot serve the chunk list of a layer", "digest", q.Digest, "err", err)
 		return nil, errdefs.ErrNotFound
 	}
 	return l.Encode(), nil
@@ -73,10 +73,10 @@ func (u *Updater) chunkList(ctx context.Context, d digest.Digest) (chunks.List, 
 	l, err := chunks.Cut(contextReader{ctx, f})
 	if err != nil {
 		u.requeueIfCanceled(ctx, d)
-		return nil, fmt.Errorf("cutting layer %s: %w", d, err)
+		return nil, fmt.Errorf("chunking layer %s: %w", d, err)
 	}
 	if err := u.lists.put(d, l.Encode()); err != nil {
-		u.log.Debug("the chunks of a layer are not kept", "digest", d, "err", err)
+		u.log.Debug("cannot cache the chunk list of a layer", "digest", d, "err", err)
 	}
 	u.addSketch(d, l.Sketch())
 	return l, nil

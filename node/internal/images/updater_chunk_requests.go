@@ -58,7 +58,7 @@ func (u *Updater) requestChunksFrom(ctx context.Context, p peer.ID, b image.Torr
 	}
 	l, err := chunks.Decode(answer, b.Size)
 	if err != nil {
-		u.log.Debug("a peer gives a wrong list of chunks", "peer", p, "digest", b.Digest, "err", err)
+		u.log.Debug("a peer sent an invalid chunk list", "peer", p, "digest", b.Digest, "err", err)
 		u.deps.Reputation.Observe(peers.PeerSubject(p), reputation.BrokenPromise, 1)
 		return nil
 	}

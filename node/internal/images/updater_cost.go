@@ -94,7 +94,7 @@ func (u *Updater) Run(ctx context.Context) {
 			return
 		case d := <-u.chunkQueue:
 			if _, err := u.chunkList(ctx, d); err != nil {
-				u.log.Debug("a layer is not cut", "digest", d, "err", err)
+				u.log.Debug("cannot chunk a layer", "digest", d, "err", err)
 			}
 		}
 	}

@@ -65,15 +65,15 @@ func (u *Updater) Fill(ctx context.Context, l WantedLayer) (n int64, missing []c
 	f := layerFiller{updater: u, stop: stop, path: path, size: l.Blob.Size, wanted: chunks.NewWanted(list)}
 	begun, err := f.resume(ctx)
 	if err != nil { // the swarm still verifies the existing pieces
-		u.log.Debug("it is not known what a partial download lacks", "digest", l.Blob.Digest, "err", errors.Join(err, f.close()))
+		u.log.Debug("cannot scan a partial download for chunks", "digest", l.Blob.Digest, "err", errors.Join(err, f.close()))
 		return 0, nil
 	}
 	err = f.copyFromLayers(ctx, u.orderBases(old, list.Sketch()))
 	if err := errors.Join(err, f.close()); err != nil {
-		u.log.Warn("cannot copy everything that is here of a layer", "digest", l.Blob.Digest, "err", err)
+		u.log.Warn("cannot copy all local chunks of a layer", "digest", l.Blob.Digest, "err", err)
 	}
 	u.rates.recordCopy(f.copied, time.Since(began))
-	u.log.Debug("part of a layer is here", "digest", l.Blob.Digest, "size", l.Blob.Size, "here", f.copied, "elapsed", time.Since(began))
+	u.log.Debug("copied local chunks of a layer", "digest", l.Blob.Digest, "size", l.Blob.Size, "here", f.copied, "elapsed", time.Since(began))
 	if f.copied == 0 && !begun {
 		return 0, nil
 	}

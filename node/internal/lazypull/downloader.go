@@ -199,7 +199,7 @@ func (d *downloader) connect(to ...peer.ID) (some bool) {
 func (d *downloader) runPeer(p peer.ID) {
 	err := d.downloadFrom(p)
 	if err != nil && d.s.ctx.Err() == nil {
-		d.s.log.Debug("a holder does not give a piece", "peer", p, "err", err)
+		d.s.log.Debug("cannot download a piece from a peer", "peer", p, "err", err)
 	}
 	isLiar := errors.Is(err, errdefs.ErrMalformed)
 	if isLiar {

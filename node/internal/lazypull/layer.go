@@ -85,7 +85,7 @@ func decodeLayer(b []byte) (*layer, error) {
 		return nil, err
 	}
 	if l.ID != LayerID(l.Parent, l.digest()) || l.Size <= 0 {
-		return nil, errors.New("a layer under the ID of another")
+		return nil, errors.New("the layer record has a wrong ID or size")
 	}
 	return l, nil
 }
@@ -159,7 +159,7 @@ func (s *Starter) finishLayer(d digest.Digest, broken string) {
 				"image", l.Image, "digest", d, "err", broken)
 		}
 		if err := s.put(l); err != nil { // the layer is checked again after a restart
-			s.log.Warn("cannot save what became of a mounted layer", "digest", d, "err", err)
+			s.log.Warn("cannot save the state of a mounted layer", "digest", d, "err", err)
 			s.replan()
 		}
 	}

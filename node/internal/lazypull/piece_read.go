@@ -164,7 +164,7 @@ func (s *Starter) failRead(c *pendingLayer, waited time.Duration) {
 		return
 	}
 	asked := peers.PeerStrings(c.holders)
-	s.log.Error("nobody sends what a container waits for; its reads fail",
+	s.log.Error("no peer sends the data that a container needs; its reads fail",
 		"image", c.image, "digest", c.digest, "peers", asked, "elapsed", waited)
 	if c.lastError = "no node that has it can be reached"; len(asked) > 0 {
 		c.lastError = "these nodes had it, and send nothing: " + strings.Join(asked, ", ")

@@ -80,7 +80,7 @@ func (s *Starter) ServeStream(to peer.ID, c net.Conn) {
 		}
 		for part := range slices.Chunk(out, 64<<10) { // renew the deadline per chunk, for slow links
 			if _, err = c.Write(part); err != nil || c.SetDeadline(time.Now().Add(serveIdleTimeout)) != nil {
-				s.log.Debug("a taker of pieces left", "peer", to, "err", err)
+				s.log.Debug("a peer closed its piece stream", "peer", to, "err", err)
 				return
 			}
 		}

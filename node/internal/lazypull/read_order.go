@@ -132,6 +132,6 @@ func (s *Starter) saveOrder(manifest digest.Digest, order []byte) {
 		return tx.Set(orderKey+manifest.String(), order)
 	})
 	if err != nil {
-		s.log.Debug("the order of a start is not kept", "err", err)
+		s.log.Debug("cannot save a container's read order", "err", err)
 	}
 }

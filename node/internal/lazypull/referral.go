@@ -36,7 +36,7 @@ type servedPiece struct {
 // A referral is a response that redirects a piece request to another downloading peer.
 type referral struct{ to peer.ID }
 
-func (r referral) Error() string { return "it is to be asked of " + r.to.String() }
+func (r referral) Error() string { return "redirected to " + r.to.String() }
 
 // refer records a request for a piece. It returns the peer to refer the request to, or "" to serve it here.
 func (ps *pieceServer) refer(taker peer.ID, q request) peer.ID {

@@ -56,7 +56,7 @@ const responseTimeout = 5 * time.Second
 
 const maxPeerID = 64 // bytes
 
-var errNotAvailable = errors.New("no node that can be reached gives it")
+var errNotAvailable = errors.New("no reachable node serves it")
 
 type request struct {
 	kind   byte

@@ -26,7 +26,7 @@ func Track(dir, network string, store *blobs.Store, log *slog.Logger) error {
 	record := func(d digest.Digest, size int64) error { return file.Record(store.Path(d), size) }
 	store.OnAdded(func(d digest.Digest, size int64) {
 		if err := record(d, size); err != nil {
-			log.Warn("cannot note which layers are private; the next start does", "err", err)
+			log.Warn("cannot record which layers are private until the next start", "err", err)
 		}
 	})
 	return store.Walk(record)

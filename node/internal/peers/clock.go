@@ -45,7 +45,7 @@ func (t clockBaseline) drift(now time.Time) time.Duration {
 // HandleTime responds to a peer with this node's time, in Unix milliseconds.
 func (ps *Peers) HandleTime(_ context.Context, _ peer.ID, req []byte) ([]byte, error) {
 	if len(req) != 0 {
-		return nil, fmt.Errorf("%w: a question about the time is empty", errdefs.ErrMalformed)
+		return nil, fmt.Errorf("%w: a time request must be empty", errdefs.ErrMalformed)
 	}
 	return strconv.AppendInt(nil, ps.deps.Clock.Now().UnixMilli(), 10), nil
 }

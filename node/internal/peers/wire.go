@@ -161,7 +161,7 @@ func DecodeStrict(b []byte, v any) error {
 		return fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
 	if !bytes.Equal(Encode(v), b) {
-		return fmt.Errorf("%w: not the one spelling of it", errdefs.ErrMalformed)
+		return fmt.Errorf("%w: the JSON is not canonical", errdefs.ErrMalformed)
 	}
 	return nil
 }

@@ -41,10 +41,10 @@ func (s *Services) Restore(ctx context.Context) error {
 		return err
 	}
 	if err := s.Seeder.RestoreOwnReleases(ctx); err != nil {
-		return fmt.Errorf("holding own releases: %w", err)
+		return fmt.Errorf("registering own releases: %w", err)
 	}
 	if err := s.Sharer.HoldShared(ctx); err != nil {
-		return fmt.Errorf("holding what is shared: %w", err)
+		return fmt.Errorf("registering shared images: %w", err)
 	}
 	s.Catalog.SetTrustedAuthors(s.Approver.People().Authors())
 	if err := s.Catalog.ResetRewrittenLogs(); err != nil {

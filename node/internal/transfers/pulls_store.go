@@ -60,7 +60,7 @@ func DecodePull(b []byte) (PullRecord, error) {
 		return r, err
 	}
 	if r.ID == 0 {
-		return r, errors.New("a pull without a number")
+		return r, errors.New("the pull record has no ID")
 	}
 	return r, nil
 }
@@ -87,7 +87,7 @@ func (t *Transfers) flushLoop(ctx context.Context) {
 
 func (t *Transfers) flushSavings() {
 	if err := t.Savings.Flush(); err != nil {
-		t.log.Warn("cannot save yet what pulls saved", "err", err)
+		t.log.Warn("cannot save the pull statistics yet", "err", err)
 	}
 }
 

@@ -99,7 +99,7 @@ func (b *Savings) each(from, to string, fn func(statsKey, PullFigures) error) er
 			}
 			f, ferr := decodeStats(value)
 			if err != nil || ferr != nil {
-				b.log.Warn("cannot read the figures of a day", "key", key)
+				b.log.Warn("cannot read a day's pull statistics", "key", key)
 				continue
 			}
 			if err := fn(at, f); err != nil {

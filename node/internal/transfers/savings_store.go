@@ -25,7 +25,7 @@ const (
 	maxPruneBatch = 1000
 )
 
-var errBadStats = errors.New("no figures of a day")
+var errBadStats = errors.New("invalid statistics record")
 
 // decodeStats parses and validates a stored PullFigures record.
 func decodeStats(b []byte) (f PullFigures, err error) {
@@ -35,10 +35,10 @@ func decodeStats(b []byte) (f PullFigures, err error) {
 		return PullFigures{}, fmt.Errorf("%w: %w", errBadStats, err)
 	}
 	if _, err := dec.Token(); !errors.Is(err, io.EOF) {
-		return PullFigures{}, fmt.Errorf("%w: something follows", errBadStats)
+		return PullFigures{}, fmt.Errorf("%w: trailing data", errBadStats)
 	}
 	if min(f.Pulls, f.Asked, f.FromPeers, f.FromNeighbours, f.FromUpstream, f.FromDisk, f.Saved) < 0 {
-		return PullFigures{}, fmt.Errorf("%w: less than nothing", errBadStats)
+		return PullFigures{}, fmt.Errorf("%w: negative count", errBadStats)
 	}
 	return f, nil
 }
@@ -73,7 +73,7 @@ func (b *Savings) Flush() error {
 	})
 	if err != nil {
 		b.restorePending(taken)
-		return fmt.Errorf("keeping what pulls saved: %w", err)
+		return fmt.Errorf("saving the pull statistics: %w", err)
 	}
 	return nil
 }

@@ -77,17 +77,17 @@ func TestWrongIndexes(t *testing.T) {
 	const size = 4096
 	file := entry{kind: tar.TypeReg, name: "a", size: 1, offset: 512}
 	for why, index := range map[string][]byte{
-		"not the index":        indexOf(size+512, file),
-		"damaged":              indexOf(size, file)[:12],
-		"outside of the tar's": indexOf(size, entry{kind: tar.TypeReg, name: "a", size: 513, offset: size - 512}),
-		"lies outside":         indexOf(size, entry{kind: tar.TypeReg, name: "a", size: 1, offset: 100}),
-		"hard link to no file": indexOf(size, entry{kind: tar.TypeLink, name: "a", link: "b"}),
-		"link to nowhere":      indexOf(size, entry{kind: tar.TypeSymlink, name: "a"}),
-		"sparse":               indexOf(size, entry{kind: tar.TypeGNUSparse, name: "a"}),
-		"not a directory":      indexOf(size, entry{kind: tar.TypeSymlink, name: "a", link: "/"}, entry{kind: tar.TypeDir, name: "a/b"}),
-		"only root may set":    indexOf(size, entry{kind: tar.TypeDir, name: "a", xattrs: map[string]string{"trusted.overlay.redirect": "/"}}),
-		"cannot be deleted":    indexOf(size, entry{kind: tar.TypeReg, name: ".wh..."}),
-		"too long":             indexOf(size, entry{kind: tar.TypeDir, name: strings.Repeat("a", 256)}),
+		"not the index":               indexOf(size+512, file),
+		"damaged":                     indexOf(size, file)[:12],
+		"outside of the tar's":        indexOf(size, entry{kind: tar.TypeReg, name: "a", size: 513, offset: size - 512}),
+		"lies outside":                indexOf(size, entry{kind: tar.TypeReg, name: "a", size: 1, offset: 100}),
+		"target is not in this layer": indexOf(size, entry{kind: tar.TypeLink, name: "a", link: "b"}),
+		"link without a target":       indexOf(size, entry{kind: tar.TypeSymlink, name: "a"}),
+		"sparse":                      indexOf(size, entry{kind: tar.TypeGNUSparse, name: "a"}),
+		"not a directory":             indexOf(size, entry{kind: tar.TypeSymlink, name: "a", link: "/"}, entry{kind: tar.TypeDir, name: "a/b"}),
+		"only root may set":           indexOf(size, entry{kind: tar.TypeDir, name: "a", xattrs: map[string]string{"trusted.overlay.redirect": "/"}}),
+		"invalid whiteout":            indexOf(size, entry{kind: tar.TypeReg, name: ".wh..."}),
+		"too long":                    indexOf(size, entry{kind: tar.TypeDir, name: strings.Repeat("a", 256)}),
 	} {
 		if _, err := Parse(index, size); !errors.Is(err, ErrUnmountable) || !strings.Contains(err.Error(), why) {
 			t.Errorf("%s: %v", why, err)

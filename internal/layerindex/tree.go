@@ -75,13 +75,13 @@ func (t *Tree) add(e *entry) error {
 		dir.opaque = true
 		return nil
 	case deletes && (gone == "" || gone == "." || gone == ".." || strings.HasPrefix(gone, whiteout) || dir.children[gone] != nil):
-		return errors.New("deletes what cannot be deleted")
+		return errors.New("is an invalid whiteout")
 	case deletes:
 		f.base, f.deleted, f.entry = gone, true, &entry{kind: tar.TypeChar}
 	case e.kind == tar.TypeLink:
 		target := t.find(e.link)
 		if target == nil || target.kind == tar.TypeDir || target.deleted {
-			return errors.New("is a hard link to no file of this layer")
+			return errors.New("is a hard link whose target is not in this layer")
 		}
 		f.entry = target.entry
 	}
@@ -109,7 +109,7 @@ func (t *Tree) check(e *entry) error {
 		}
 	case tar.TypeSymlink:
 		if e.link == "" {
-			return errors.New("is a link to nowhere")
+			return errors.New("is a symbolic link without a target")
 		}
 	case tar.TypeDir, tar.TypeChar, tar.TypeBlock, tar.TypeFifo:
 	case tar.TypeGNUSparse:
@@ -129,14 +129,14 @@ func (t *Tree) check(e *entry) error {
 		return !isKnown || name == "" || strings.ContainsRune(key, 0)
 	})
 	if t.xattrs > maxAllXattrs || t.xattrBytes > MaxSize {
-		return errors.New("is one file with attributes too many")
+		return errors.New("exceeds the layer's limit on extended attributes")
 	}
 	return nil
 }
 
 func (t *Tree) put(dir, f *file, pathLength int) error {
 	if t.files, t.paths = t.files+1, t.paths+pathLength; t.files > maxFiles || t.paths > maxTotalPathBytes {
-		return errors.New("is one file too many")
+		return errors.New("exceeds the layer's limit on files")
 	}
 	if len(f.base) > maxName {
 		return errors.New("has a name that is too long")

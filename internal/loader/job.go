@@ -137,7 +137,7 @@ func (d *docker) spaceShortfall(ctx context.Context, layers []api.LoadLayer, ima
 	}
 	space, err := diskspace.Of(d.machine.Root)
 	if err != nil {
-		d.log.Debug("the room on Docker's disk is not known", "err", err)
+		d.log.Debug("cannot determine Docker's free disk space", "err", err)
 		return 0
 	}
 	lacking := func() int64 {

@@ -165,7 +165,7 @@ func tryMount() error {
 	}
 	got, err := os.ReadFile(filepath.Join(at, "file"))
 	if err == nil && string(got) != "ok" {
-		err = errors.New("a file has other bytes there")
+		err = errors.New("the mounted test file has the wrong content")
 	}
 	return errors.Join(err, unmount(at))
 }

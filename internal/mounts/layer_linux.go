@@ -60,7 +60,7 @@ func (s *service) prepare(ctx context.Context, l *layer) error {
 		return err
 	}
 	if digest.FromBytes(src.Index).String() != l.Index {
-		return errors.New("the node gives another index than it named")
+		return errors.New("the index from the node does not match its digest")
 	}
 	l.File, l.Partial, l.Owner, l.Whole = src.File, src.Partial, ownerOf(socket), len(src.Info) == 0
 	if err := writeEROFS(imagePath(s.Dir, l.ID), src.Index, l.Size); err != nil || l.Whole {

@@ -109,7 +109,7 @@ func (p *pieceReader) get(piece int) ([]byte, error) {
 		if asked > 0 {
 			if patience := p.timeout; time.Since(began) > patience || p.unreachable.Load() && time.Since(began) > min(patience, shortReadTimeout) {
 				p.unreachable.Store(true)
-				return nil, fmt.Errorf("the node does not give piece %d of %s", piece, p.layer.Digest)
+				return nil, fmt.Errorf("the node did not deliver piece %d of %s", piece, p.layer.Digest)
 			}
 			time.Sleep(100 * time.Millisecond)
 		}

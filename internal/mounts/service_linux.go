@@ -170,7 +170,7 @@ func (s *service) reconcile(ctx context.Context, plan api.MountsPlan) {
 	wanted, released := map[string]api.Mount{}, map[string]uint64{}
 	for _, m := range plan.Mounts {
 		if err := checkMount(m); err != nil {
-			s.log.Warn("the node asks for a layer that cannot be", "err", err)
+			s.log.Warn("the node requested an invalid layer", "err", err)
 		} else if offered, ok := s.released[m.ID]; ok && offered == m.Offered {
 			released[m.ID] = offered
 		} else if wanted[m.ID] = m; s.layers[m.ID] == nil {
@@ -214,7 +214,7 @@ func (s *service) prune() (removed bool) {
 	s.lastUsageCheck = time.Now()
 	users, err := layerUsers(s.Podman)
 	if err != nil {
-		s.log.Debug("it is not known which layers podman uses", "err", err)
+		s.log.Debug("cannot determine which layers podman uses", "err", err)
 		return false
 	}
 	needed, changed := map[string]bool{}, false

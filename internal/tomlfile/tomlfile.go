@@ -160,12 +160,12 @@ func Text(v any) (string, error) {
 		}
 		return "", fmt.Errorf("%v: want a time of day as HH:MM", v)
 	case map[string]any:
-		return "", errors.New(`want one value, as "text", and no table`)
+		return "", errors.New(`want one value, such as "text", not a table`)
 	case []any:
 		if len(v) == 1 {
 			return Text(v[0])
 		}
-		return "", errors.New("want one value, and no list")
+		return "", errors.New("want one value, not a list")
 	}
 	return fmt.Sprint(v), nil
 }

@@ -124,7 +124,7 @@ func (p *process) written() (int64, error) {
 			return strconv.ParseInt(string(bytes.TrimSpace(rest)), 10, 64)
 		}
 	}
-	return 0, errors.New("the system does not tell what a process writes")
+	return 0, errors.New("/proc/PID/io has no write_bytes")
 }
 
 // Parameters of the simulated month, in which quietPeers peers stay connected and occasionally serve pieces.

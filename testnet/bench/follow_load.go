@@ -172,7 +172,7 @@ func machineCPU() (seconds float64, err error) {
 	b, err := os.ReadFile("/proc/stat")
 	fields := strings.Fields(string(b))
 	if err != nil || len(fields) < 8 {
-		return 0, errors.Join(err, errors.New("/proc/stat does not tell the CPU time"))
+		return 0, errors.Join(err, errors.New("/proc/stat has no CPU times"))
 	}
 	for _, i := range []int{1, 2, 3, 6, 7} { // user, nice, system, irq, softirq
 		ticks, err := strconv.ParseFloat(fields[i], 64)

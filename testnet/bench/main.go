@@ -73,18 +73,18 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 	f.SetOutput(stderr)
 	f.StringVar(&pattern, "run", "", "measure only rows whose name matches this `regexp`")
 	f.StringVar(&o.output, "o", "table", "what to print: `table|json`")
-	f.BoolVar(&o.list, "list", false, "name the rows and stop")
-	f.StringVar(&o.md, "md", "", "write the table as Markdown to this `file`; one with <!-- bench --> marks keeps what is around them")
+	f.BoolVar(&o.list, "list", false, "list the row names and exit")
+	f.StringVar(&o.md, "md", "", "write the table as Markdown to this `file`; text outside <!-- bench --> markers is kept")
 	f.StringVar(&o.svg, "svg", "", "write a chart to this `file`")
 	f.StringVar(&o.dir, "dir", os.TempDir(), "temporary `directory`, on the disk to be measured")
 	f.StringVar(&o.binary, "binary", "", "dockchain `file` to measure (default: built from this module)")
 	f.IntVar(&o.rounds, "rounds", defaultRounds, "rounds of each transfer")
-	f.IntVar(&o.scale, "scale", 1, "divide the sizes of the roads' rows by this, for a quick look")
-	f.IntVar(&o.entries, "entries", 100_000, "entries of the logs that are read, a tenth as many authors")
+	f.IntVar(&o.scale, "scale", 1, "divisor of the data sizes in many rows, for a quick run")
+	f.IntVar(&o.entries, "entries", 100_000, "total log entries in the ledger workloads, ten per author")
 	if err := f.Parse(args); err != nil {
 		return o, err
 	}
-	err := fmt.Errorf("%v: no arguments are taken", f.Args())
+	err := fmt.Errorf("%v: unexpected arguments", f.Args())
 	if f.NArg() == 0 {
 		o.run, err = regexp.Compile(pattern)
 	}

@@ -170,7 +170,7 @@ func (p *process) statusBytes(field string) (int64, error) {
 			return kib << 10, err
 		}
 	}
-	return 0, fmt.Errorf("/proc/%d/status tells no %s", p.cmd.Process.Pid, field)
+	return 0, fmt.Errorf("/proc/%d/status has no %s", p.cmd.Process.Pid, field)
 }
 
 // await polls cond until it returns true or an error. It fails if p exits first.

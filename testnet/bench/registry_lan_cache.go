@@ -135,7 +135,7 @@ func (c *cacheLab) close() {
 	}
 	if c.lab != nil {
 		if err := c.lab.Close(); err != nil {
-			fmt.Fprintln(os.Stderr, "bench: taking a network away:", err)
+			fmt.Fprintln(os.Stderr, "bench: removing the simulated network:", err)
 		}
 	}
 }

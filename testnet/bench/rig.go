@@ -128,7 +128,7 @@ func measure(ctx context.Context, o options, plan []plannedRow) (_ series, err e
 	}
 	if needs(plan, "refused") {
 		if err := r.refusals(ctx, s); err != nil {
-			return nil, cause(ctx, fmt.Errorf("images taken back: %w", err))
+			return nil, cause(ctx, fmt.Errorf("revoked images: %w", err))
 		}
 	}
 	if needs(plan, "trust") {
@@ -176,7 +176,7 @@ func measure(ctx context.Context, o options, plan []plannedRow) (_ series, err e
 	}
 	if needs(plan, "roads") {
 		if err := r.transports(ctx, plan, s); err != nil {
-			return nil, cause(ctx, fmt.Errorf("roads: %w", err))
+			return nil, cause(ctx, fmt.Errorf("transports: %w", err))
 		}
 	}
 	if needs(plan, "updates") {

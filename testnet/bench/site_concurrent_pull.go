@@ -81,7 +81,7 @@ func (o *siteLab) rush(ctx context.Context, s sample, upset func(*siteHost)) (re
 	close(stop)
 	wg.Wait()
 	if upset != nil && left == nil {
-		err = errors.New("all was over before a node could be upset")
+		err = errors.New("the pulls finished before the fault was injected")
 	}
 	counted := o.gate.Counted()
 	res.copies, res.manifests = float64(counted.Blobs)/float64(s.size), counted.Manifests

@@ -180,7 +180,7 @@ func (o *siteLab) close() {
 	}
 	if o.lab != nil {
 		if err := o.lab.Close(); err != nil {
-			fmt.Fprintln(os.Stderr, "bench: taking a network away:", err)
+			fmt.Fprintln(os.Stderr, "bench: removing the simulated network:", err)
 		}
 	}
 }

@@ -55,7 +55,7 @@ func (r *rig) starts(ctx context.Context, s series) error {
 			return n.failure(err)
 		}
 		found := time.Since(began)
-		r.logf("start without an index: doors %.2f s, all found %.1f s", doors.Seconds(), found.Seconds())
+		r.logf("start without an index: ready %.2f s, all found %.1f s", doors.Seconds(), found.Seconds())
 		if round > 0 {
 			s.add("start/doors", doors.Seconds())
 			s.add("start/found", found.Seconds())

@@ -67,7 +67,7 @@ func (f *topology) close() {
 		return
 	}
 	if err := f.lab.Close(); err != nil {
-		fmt.Fprintln(os.Stderr, "bench: taking a network away:", err)
+		fmt.Fprintln(os.Stderr, "bench: removing the simulated network:", err)
 	}
 }
 

@@ -50,7 +50,7 @@ func (r *rig) transports(ctx context.Context, plan []plannedRow, s series) error
 		return nil
 	}
 	if err := netns.Supported(); err != nil {
-		return fmt.Errorf("far roads: %w: choose rows with -run", err)
+		return fmt.Errorf("WAN transports: %w: choose rows with -run", err)
 	}
 	img, err := makeImage(filepath.Join(r.dir, "far"), 1, r.scaled(farImage))
 	if err != nil {

@@ -50,7 +50,7 @@ func (r *rig) updates(ctx context.Context, plan []plannedRow, s series) error {
 		}
 		if needs(plan, "updates/"+plain) {
 			if err := asItIs.fetchedPlain(ctx, images["whole"], s); err != nil {
-				return fmt.Errorf("as it is: %w", err)
+				return fmt.Errorf("baseline build: %w", err)
 			}
 		}
 		if needs(plan, "updates/"+skopeo) {
@@ -83,7 +83,7 @@ var baselinePatches = []struct{ file, is, instead string }{
 
 // buildPlain builds a baseline dockchain without wire compression and delta transfers, and returns its path.
 func (r *rig) buildPlain(ctx context.Context) (string, error) {
-	r.logf("building a dockchain that sends bytes as they are")
+	r.logf("building a dockchain without compression and deltas")
 	list := exec.CommandContext(ctx, "go", "list", "-m", "-f", "{{.Dir}}", "github.com/dockchains/dockchain")
 	out, err := list.Output()
 	if err != nil {

@@ -316,6 +316,6 @@ func Accused(t testing.TB, err error, rule string) string {
 			return r.Text
 		}
 	}
-	t.Fatalf("the verdict holds nothing against rule %q: %+v", rule, refused.Verdict)
+	t.Fatalf("the verdict has no failure of rule %q: %+v", rule, refused.Verdict)
 	return ""
 }

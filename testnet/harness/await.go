@@ -27,7 +27,7 @@ func Await(t testing.TB, what string, cond func() bool) {
 	t.Helper()
 	AwaitNil(t, what, func() error {
 		if !cond() {
-			return fmt.Errorf("not so")
+			return fmt.Errorf("the condition is false")
 		}
 		return nil
 	})
@@ -43,7 +43,7 @@ func AwaitNil(t testing.TB, what string, try func() error) {
 			return
 		}
 		if time.Since(began) > Patience {
-			t.Fatalf("waited %s in vain for %s: %v", Patience, what, err)
+			t.Fatalf("timed out after %s waiting for %s: %v", Patience, what, err)
 		}
 		time.Sleep(min(max(minPollInterval, time.Since(began)/8), maxPollInterval))
 	}

@@ -38,21 +38,21 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	var plain bool
 	f := flag.NewFlagSet("herdsim", flag.ContinueOnError)
 	f.SetOutput(stderr)
-	f.StringVar(&nodes, "nodes", "10,30,100,300,1000,3000,10000", "play herds of these `numbers` of nodes")
+	f.StringVar(&nodes, "nodes", "10,30,100,300,1000,3000,10000", "simulate swarms with these `numbers` of nodes")
 	f.StringVar(&o.svg, "svg", "", "draw the plot into this `file`")
 	f.Int64Var(&o.Size, "size", o.Size, "`bytes` of the image")
 	f.Int64Var(&piece, "piece", 0, "`bytes` of a piece (default: dockchain's at this size)")
 	f.Int64Var(&o.Chunk, "chunk", o.Chunk, "`bytes` of a request")
 	f.Float64Var(&o.Source, "source", o.Source, "`bytes` a second that the source may send")
-	f.StringVar(&uplinks, "uplinks", "50e6", "the same of the nodes, several by turns, as 10e6,50e6,100e6")
+	f.StringVar(&uplinks, "uplinks", "50e6", "nodes' upload rates in bytes per second, such as 10e6,50e6,100e6")
 	f.DurationVar(&o.RoundTrip, "rtt", 0, "round trip `time`")
-	f.DurationVar(&o.Arrivals, "arrivals", 0, "`time` over which the nodes come")
-	f.Float64Var(&o.Frozen, "frozen", 0, "`share` of the nodes that stop for good")
+	f.DurationVar(&o.Arrivals, "arrivals", 0, "`time` over which the nodes join")
+	f.Float64Var(&o.Frozen, "frozen", 0, "`share` of the nodes that stop responding")
 	f.Float64Var(&o.Liars, "liars", 0, "`share` of the nodes that send garbage")
-	f.IntVar(&o.Depth, "depth", o.Depth, "`requests` under way by connection")
+	f.IntVar(&o.Depth, "depth", o.Depth, "`requests` in flight per connection")
 	f.BoolVar(&o.Whole, "whole", false, "serve a connection until its piece is whole")
 	f.BoolVar(&plain, "plain", false, "no super-seeding")
-	f.Uint64Var(&o.Seed, "seed", o.Seed, "`number` that chance begins with")
+	f.Uint64Var(&o.Seed, "seed", o.Seed, "`number` that seeds the random generator")
 	if err := f.Parse(args); err != nil {
 		return o, err
 	}
@@ -62,7 +62,7 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	}
 	err := errors.Join(o.readNodes(nodes), o.readUplinks(uplinks), o.Validate())
 	if f.NArg() > 0 {
-		err = errors.Join(err, fmt.Errorf("%v: no arguments are taken", f.Args()))
+		err = errors.Join(err, fmt.Errorf("%v: unexpected arguments", f.Args()))
 	}
 	if err != nil {
 		fmt.Fprintln(stderr, "herdsim:", err)

@@ -298,7 +298,7 @@ func (w *simulation) run() (Result, error) {
 func (s Scenario) Validate() error {
 	switch {
 	case s.Size < 1 || s.Piece < 1 || s.Chunk < 1 || s.Chunk > s.Piece || (s.Piece+s.Chunk-1)/s.Chunk > 63:
-		return errors.New("size, piece and chunk do not go together: at most 63 chunks are a piece")
+		return errors.New("size, piece and chunk are inconsistent: a piece has 1 to 63 chunks")
 	case (s.Size+s.Piece-1)/s.Piece > 1<<16:
 		return errors.New("more than 65536 pieces")
 	case s.Source <= 0 || s.Depth < 1 || s.RoundTrip < 0 || s.Arrivals < 0:

@@ -95,7 +95,7 @@ func open(wall func() time.Time, steady func() time.Duration, notes kv.Bucket, l
 	})
 	if errors.Is(err, kv.ErrNotFound) { // save right away, in case the power fails
 		if err := c.Close(); err != nil {
-			log.Debug("the time is not written down", "err", err)
+			log.Debug("cannot save the current time", "err", err)
 		}
 		return c, nil
 	}
@@ -112,13 +112,13 @@ func open(wall func() time.Time, steady func() time.Duration, notes kv.Bucket, l
 
 func decodeRecord(b []byte) (r record, err error) {
 	if len(b) > maxRecord {
-		return r, errors.New("a time of too many bytes")
+		return r, errors.New("the saved clock record is too large")
 	}
 	if err := json.Unmarshal(b, &r); err != nil {
 		return r, err
 	}
 	if r.Believed.IsZero() || r.Proof < 0 {
-		return r, errors.New("no time")
+		return r, errors.New("the saved clock record is invalid")
 	}
 	return r, nil
 }
@@ -207,7 +207,7 @@ func (c *Clock) Run(ctx context.Context, others func(context.Context) (time.Time
 		}
 		warned = d > minLoggedSkew
 		if err := c.Close(); err != nil {
-			c.log.Debug("the time is not written down", "err", err)
+			c.log.Debug("cannot save the current time", "err", err)
 		}
 	}
 }

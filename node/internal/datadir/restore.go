@@ -65,7 +65,7 @@ func Restore(
 		return backup.Summary{}, fmt.Errorf("making the data directory: %w", err)
 	}
 	if err := clearRestored(home); err != nil {
-		return backup.Summary{}, fmt.Errorf("removing what was restored before: %w", err)
+		return backup.Summary{}, fmt.Errorf("removing an interrupted restore: %w", err)
 	}
 	defer func() {
 		if err != nil {
@@ -90,11 +90,11 @@ func Restore(
 	}
 	if !nobodyElse {
 		if err := authorkeys.In(part).MarkRestored(); err != nil {
-			return s, fmt.Errorf("recording that it is an older copy: %w", err)
+			return s, fmt.Errorf("marking the keys as restored: %w", err)
 		}
 	}
 	if err := chownLike(home, part); err != nil {
-		return s, fmt.Errorf("giving it to the owner of %s: %w", home, err)
+		return s, fmt.Errorf("changing the files' owner to that of %s: %w", home, err)
 	}
 	return s, moveUp(part, home)
 }

@@ -155,7 +155,7 @@ func (r *reader) readEntry(h *tar.Header, content io.Reader) (e *entry, err erro
 		e.link = fmt.Sprint(h.Devmajor, ":", h.Devminor)
 	case tar.TypeDir, tar.TypeFifo:
 	default:
-		err = fmt.Errorf("entries of the type %q are unknown", e.kind)
+		err = fmt.Errorf("unknown tar entry type %q", e.kind)
 	}
 	return e, err
 }

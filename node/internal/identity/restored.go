@@ -43,7 +43,7 @@ func (r *Restored) Settle() error {
 		return nil
 	}
 	if err := r.settle(); err != nil {
-		return fmt.Errorf("noting that restored data may sign: %w", err)
+		return fmt.Errorf("allowing the restored keys to sign: %w", err)
 	}
 	r.lacks.Store(nil)
 	return nil

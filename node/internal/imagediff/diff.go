@@ -131,7 +131,7 @@ func (c *Comparer) diffPlatform(ctx context.Context, sides [2]openImage, pair [2
 			return out, err
 		}
 		if configs[i] = m.config; len(m.config.RootFS.DiffIDs) != len(m.Layers) {
-			return out, fmt.Errorf("%w: %s has %d layers, and its config %d", errdefs.ErrBadRequest, pair[i].manifest.Digest, len(m.Layers), len(m.config.RootFS.DiffIDs))
+			return out, fmt.Errorf("%w: %s has %d layers, but its config lists %d", errdefs.ErrBadRequest, pair[i].manifest.Digest, len(m.Layers), len(m.config.RootFS.DiffIDs))
 		}
 		for n, l := range m.Layers {
 			open := func(ctx context.Context) (io.ReadCloser, error) { return img.openTar(ctx, l, report) }

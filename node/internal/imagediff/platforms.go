@@ -61,7 +61,7 @@ func (img openImage) platforms(ctx context.Context) (all []platform, err error) 
 		})
 	}
 	if len(all) == 0 {
-		return nil, fmt.Errorf("%w: it has no platform, so it is no image that can run", errdefs.ErrBadRequest)
+		return nil, fmt.Errorf("%w: it has no platform, so it is not a runnable image", errdefs.ErrBadRequest)
 	}
 	return all, nil
 }

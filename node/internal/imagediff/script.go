@@ -54,7 +54,7 @@ func (r recipe) validate() error {
 		}
 	}
 	if !urlRegexp().MatchString(r.url) {
-		return fmt.Errorf("the source %.100q is not a URL of https, ssh or git without a password", r.url)
+		return fmt.Errorf("the source %.100q is not a URL that uses https, ssh or git and has no password", r.url)
 	}
 	if r.revision != "" && !revisionRegexp().MatchString(r.revision) {
 		return fmt.Errorf("%.100q is not a commit", r.revision)
@@ -115,7 +115,7 @@ func (b *build) script() (string, error) {
 		return "", err
 	}
 	if !isPrintable(b.image) || strings.HasPrefix(b.image, "-") || slices.ContainsFunc(b.platforms, func(p string) bool { return !platformRegexp().MatchString(p) }) {
-		return "", fmt.Errorf("the name %.100q or the platforms %.100q cannot stand in a script", b.image, b.platforms)
+		return "", fmt.Errorf("the name %.100q or the platforms %.100q cannot be used in a script", b.image, b.platforms)
 	}
 	b.notes = []string{"built from " + b.String()}
 	if !commitRegexp().MatchString(b.revision) {

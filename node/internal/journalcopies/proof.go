@@ -69,7 +69,7 @@ func (copier *Copier) Prove(ctx context.Context, own *journal.Journal, req Stret
 		whole.Until = copier.deps.Clock.Now()
 	}
 	if req.Since.IsZero() || !whole.Since.Before(whole.Until) {
-		return out, fmt.Errorf("%w: a stretch must have begun, and end after its beginning", errdefs.ErrBadRequest)
+		return out, fmt.Errorf("%w: the time range must start in the past and end after its start", errdefs.ErrBadRequest)
 	}
 	if host != copier.deps.Me.ID && len(copier.cfg.Keeper.Held(host)) == 0 {
 		return out, fmt.Errorf("%w: no journal of %s is copied here", errdefs.ErrNotFound, req.Host)
@@ -93,7 +93,7 @@ func (copier *Copier) Prove(ctx context.Context, own *journal.Journal, req Stret
 	case errors.Is(err, journal.ErrLongStretch), len(proof) > journal.MaxStretch:
 		return Stretch{}, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, journal.ErrLongStretch)
 	case err == nil && proof == nil:
-		says := []string{"there is no entry of that time"}
+		says := []string{"there is no entry in that time range"}
 		for _, s := range out.Missing {
 			says = append(says, "nothing is known here of "+s.String())
 		}

@@ -65,7 +65,7 @@ func decodeSealed(b []byte) (r request, signed []byte, err error) {
 	signed, body, ok := cutField(b)
 	head, rest, hasHead := cutField(body)
 	if !ok || !hasHead {
-		return r, nil, fmt.Errorf("%w: it is cut short", errdefs.ErrMalformed)
+		return r, nil, fmt.Errorf("%w: the request is truncated", errdefs.ErrMalformed)
 	}
 	if err := peers.DecodeStrict(head, &r); err != nil {
 		return r, nil, err
@@ -155,7 +155,7 @@ func (copier *Copier) unlockAll(ctx context.Context, f journal.Filter, count boo
 			}
 			one.Entries, one.Until, one.Why = one.Entries+counts[d.Day], d.Begins().AddDate(0, 0, 1), why[d.Day]
 			if one.Why == "" {
-				one.Why = "they are damaged: with the right key, they are not what the host signed"
+				one.Why = "they are damaged: the decrypted entries are not what the host signed"
 			}
 		}
 		if one.Entries > 0 {

@@ -232,7 +232,7 @@ func decodeResponse(b []byte) (has uint64, err error) {
 	case copies.Shorter:
 		return 0, errShorter
 	}
-	return 0, fmt.Errorf("%w: an unknown reason", errdefs.ErrMalformed)
+	return 0, fmt.Errorf("%w: unknown reason for the rejection", errdefs.ErrMalformed)
 }
 
 // recordResult updates the status of t after an attempt to send. It logs one warning for each run of failures.

@@ -48,7 +48,7 @@ func KeepSaved(ctx context.Context, path string, current func() Hints, log *slog
 				err = durable.Write(path, append(b, '\n'), 0o600)
 			}
 			if err != nil {
-				log.Debug("addresses for links are not written down", "err", err)
+				log.Debug("cannot save the addresses for magnet links", "err", err)
 			}
 			saved = now
 		}

@@ -42,7 +42,7 @@ func (f *RangeFilter) Guard(next http.Handler) http.Handler {
 			return
 		}
 		if isBrowser(r) {
-			api.RefuseClient(w, fmt.Errorf("%w: this node gives web pages nothing", api.ErrRefused))
+			api.RefuseClient(w, fmt.Errorf("%w: this node does not serve browsers", api.ErrRefused))
 			return
 		}
 		next.ServeHTTP(w, r)

@@ -83,7 +83,7 @@ func sendTokenRequest(req *http.Request, send Send) (*http.Response, error) {
 		req = req.Clone(req.Context())
 		req.URL = to
 	}
-	return nil, errors.New("its token server redirects in circles")
+	return nil, errors.New("its token server redirects too many times")
 }
 
 // scopes returns the scopes to request a token for: first, from the original request, and named, from the challenge.

@@ -21,7 +21,7 @@ func journalTable(read func() JournalStats) prometheus.Collector {
 	return newTable(read,
 		gauge("journal_entries", "Entries ever written to the journal.",
 			func(s JournalStats) float64 { return float64(s.Size) }),
-		gauge("journal_entries_not_cosigned", "Entries at its end that no witness has cosigned yet.",
+		gauge("journal_entries_not_cosigned", "Journal entries that no witness has cosigned yet.",
 			func(s JournalStats) float64 { return float64(s.Size - min(s.Size, s.Cosigned)) }),
 		counter("journal_gaps_total", "Times since the start that events were missed.",
 			func(s JournalStats) float64 { return float64(s.Gaps) }),
@@ -65,7 +65,7 @@ func journalEndpointsTable(read func() []forward.Stats, now func() time.Time) pr
 					emit(float64(e.Behind), e.Name)
 				}
 			}),
-		gaugeVec("journal_endpoint_behind_seconds", "Age in seconds of the oldest of these entries; 0: it has all.",
+		gaugeVec("journal_endpoint_behind_seconds", "Age of the oldest entry that an endpoint lacks; 0 if none.",
 			labels{"endpoint"}, func(endpoints []forward.Stats, emit emitFunc) {
 				for _, e := range endpoints {
 					var age time.Duration
@@ -75,14 +75,14 @@ func journalEndpointsTable(read func() []forward.Stats, now func() time.Time) pr
 					emit(age.Seconds(), e.Name)
 				}
 			}),
-		gaugeVec("journal_endpoint_status", "HTTP status of an endpoint's last answer; 0: none came.",
+		gaugeVec("journal_endpoint_status", "HTTP status of an endpoint's last response; 0 if there was none.",
 			labels{"endpoint"}, func(endpoints []forward.Stats, emit emitFunc) {
 				for _, e := range endpoints {
 					emit(float64(e.LastStatus), e.Name)
 				}
 			}),
 		counterVec("journal_endpoint_entries_total",
-			"Entries for an endpoint: delivered, and of those refused; and attempts that failed.",
+			"Entries delivered to an endpoint, delivered entries that it refused, and failed attempts.",
 			labels{"endpoint", "event"}, func(endpoints []forward.Stats, emit emitFunc) {
 				for _, e := range endpoints {
 					emit(float64(e.Delivered), e.Name, "delivered")

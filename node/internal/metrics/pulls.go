@@ -11,11 +11,11 @@ import (
 
 func pullsTable(read func() transfers.PullOutcomes) prometheus.Collector {
 	return newTable(read,
-		histogram("pull_seconds", "Seconds that pulls took that are done.",
+		histogram("pull_seconds", "Duration of successful pulls, in seconds.",
 			func(s transfers.PullOutcomes) (uint64, float64, map[float64]uint64) {
 				return s.ByState[transfers.PullDone], s.Seconds, s.Buckets
 			}),
-		counterVec("pulls_ended_total", "Pulls that are over, by state: done or failed.",
+		counterVec("pulls_ended_total", "Finished pulls, by state: done or failed.",
 			labels{"state"}, func(s transfers.PullOutcomes, emit emitFunc) {
 				emitMap(emit, s.ByState)
 			}),
@@ -31,14 +31,14 @@ func savingsTable(read func() map[string]transfers.PullFigures) prometheus.Colle
 					emit(float64(f.Pulls), registry)
 				}
 			}),
-		counterVec("pulls_asked_total", "Pulls for which the registry gave something.",
+		counterVec("pulls_asked_total", "Pulls that downloaded anything from the registry.",
 			labels{"registry"}, func(totals map[string]transfers.PullFigures, emit emitFunc) {
 				for registry, f := range totals {
 					emit(float64(f.Asked), registry)
 				}
 			}),
 		counterVec("pulled_bytes_total",
-			"Bytes for pulls: from the registry, from neighbours, from other peers, and to clients of what was here.",
+			"Bytes of pulls, by source: the registry, neighbours, other peers, or the local disk.",
 			labels{"registry", "source"}, func(totals map[string]transfers.PullFigures, emit emitFunc) {
 				for registry, f := range totals {
 					emit(float64(f.FromUpstream), registry, "registry")
@@ -58,7 +58,7 @@ func savingsTable(read func() map[string]transfers.PullFigures) prometheus.Colle
 
 func reusedBytesTable(read func() int64) prometheus.Collector {
 	return newTable(read,
-		counter("found_bytes_total", "Bytes of fetched layers that were copied from layers already here.",
+		counter("found_bytes_total", "Bytes of fetched layers that were copied from local layers.",
 			func(n int64) float64 { return float64(n) }),
 	)
 }

@@ -37,7 +37,7 @@ func guestsTable(read func() GuestStats) prometheus.Collector {
 func notificationsTable(read func() notify.Stats) prometheus.Collector {
 	return newTable(read,
 		counterVec("events_total",
-			"Events of registries: received, of those duplicates, odd ones set aside, own, dropped for lack of "+
+			"Events of registries: received, duplicate, odd (set aside), own, dropped for lack of "+
 				"room, failed.",
 			labels{"event"}, func(s notify.Stats, emit emitFunc) {
 				emit(float64(s.Received), "received")
@@ -53,14 +53,14 @@ func notificationsTable(read func() notify.Stats) prometheus.Collector {
 					emit(float64(e.Pending), e.Name)
 				}
 			}),
-		gaugeVec("notifications_status", "HTTP status of an endpoint's last answer; 0: none came.",
+		gaugeVec("notifications_status", "HTTP status of an endpoint's last response; 0 if there was none.",
 			labels{"endpoint"}, func(s notify.Stats, emit emitFunc) {
 				for _, e := range s.Endpoints {
 					emit(float64(e.LastStatus), e.Name)
 				}
 			}),
 		counterVec("notifications_events_total",
-			"Events for an endpoint: delivered, dropped for lack of room, given up; and attempts that failed.",
+			"Events for an endpoint: delivered, dropped from a full queue, or abandoned; and failed attempts.",
 			labels{"endpoint", "event"}, func(s notify.Stats, emit emitFunc) {
 				for _, e := range s.Endpoints {
 					emit(float64(e.Delivered), e.Name, "delivered")

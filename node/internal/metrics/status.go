@@ -31,7 +31,7 @@ func statusTable(status func(context.Context) (views.Status, error)) prometheus.
 			func(s views.Status) float64 { return float64(s.Authors) }),
 		gauge("ledger_entries", "Ledger entries known.",
 			func(s views.Status) float64 { return float64(s.Entries) }),
-		gauge("transfers", "Fetches under way.",
+		gauge("transfers", "Fetches in progress.",
 			func(s views.Status) float64 { return float64(len(s.Transfers)) }),
 	)
 }

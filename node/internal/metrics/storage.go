@@ -8,15 +8,15 @@ import (
 
 func storageTable(read func() retention.StorageFigures) prometheus.Collector {
 	return newTable(read,
-		gauge("storage_used_bytes", "Bytes of all content files, with those under way.",
+		gauge("storage_used_bytes", "Bytes of all content files, including partial downloads.",
 			func(s retention.StorageFigures) float64 { return float64(s.Used()) }),
-		gauge("storage_staged_bytes", "Bytes of these that are being transferred, or reserved for transfers.",
+		gauge("storage_staged_bytes", "Bytes of partial downloads and of space reserved for transfers.",
 			func(s retention.StorageFigures) float64 { return float64(s.Staged) }),
-		gauge("storage_quota_bytes", "Bytes that all content files may have; 0 for no limit.",
+		gauge("storage_quota_bytes", "Storage quota for content files, in bytes; 0 for no limit.",
 			func(s retention.StorageFigures) float64 { return float64(s.Quota) }),
 		gauge("storage_free_bytes", "Bytes free on the disk.",
 			func(s retention.StorageFigures) float64 { return float64(s.Free) }),
-		gauge("storage_keep_free_bytes", "Bytes of the disk that are left free.",
+		gauge("storage_keep_free_bytes", "Disk space that the node keeps free, in bytes.",
 			func(s retention.StorageFigures) float64 { return float64(s.KeepFree) }),
 		gauge("storage_pinned_images", "Images pinned.",
 			func(s retention.StorageFigures) float64 { return float64(s.Pinned) }),
@@ -30,7 +30,7 @@ func storageTable(read func() retention.StorageFigures) prometheus.Collector {
 			func(s retention.StorageFigures) float64 { return float64(s.Collected) }),
 		counter("gc_evicted_images_total", "Images that were removed to make room.",
 			func(s retention.StorageFigures) float64 { return float64(s.Evicted) }),
-		counter("gc_refused_total", "Times that no room could be made.",
+		counter("gc_refused_total", "Times that garbage collection could not free enough space.",
 			func(s retention.StorageFigures) float64 { return float64(s.Refused) }),
 	)
 }

@@ -41,7 +41,7 @@ func swarmTable(read func() swarm.Stats) prometheus.Collector {
 			func(s swarm.Stats) float64 { return float64(s.Sent) }),
 		counter("swarm_received_bytes_total", "Bytes of pieces received from peers.",
 			func(s swarm.Stats) float64 { return float64(s.Received) }),
-		counter("swarm_wasted_bytes_total", "Bytes of received pieces that were already here or not requested.",
+		counter("swarm_wasted_bytes_total", "Bytes of received pieces that were duplicates or not requested.",
 			func(s swarm.Stats) float64 { return float64(s.Wasted) }),
 		counter("swarm_saved_bytes_total", "Bytes saved by compression between nodes, in both directions.",
 			func(s swarm.Stats) float64 { return float64(s.Saved()) }),
@@ -59,7 +59,7 @@ func bandwidthTable(read func() bandwidth.Status) prometheus.Collector {
 					emit(float64(c.Rates.Download), "down", c.Name)
 				}
 			}),
-		gaugeVec("swarm_budget", "Limits on what may be open for peers.",
+		gaugeVec("swarm_budget", "Limits on connections, peers and request memory.",
 			labels{"of"}, func(s bandwidth.Status, emit emitFunc) {
 				emit(float64(s.Budget.Connections), "connections")
 				emit(float64(s.Budget.ConnectionsPerTorrent), "connections_per_torrent")

@@ -11,7 +11,7 @@ func mirrorTable(read func() mirror.UpstreamStats) prometheus.Collector {
 	return newTable(read,
 		counter("upstream_bytes_total", "Bytes from third-party registries.",
 			func(s mirror.UpstreamStats) float64 { return float64(s.Bytes) }),
-		counter("upstream_stale_total", "Old answers that were used because the registry did not answer.",
+		counter("upstream_stale_total", "Stale responses used because the registry did not respond.",
 			func(s mirror.UpstreamStats) float64 { return float64(s.Stale) }),
 	)
 }
@@ -46,7 +46,7 @@ func rateLimitsTable(read func() []mirror.RateLimit) prometheus.Collector {
 
 func unreachableTable(read func() []mirror.UnreachableRegistry) prometheus.Collector {
 	return newTable(read,
-		gauge("registries_away", "Registries that do not answer, and from which clients pull.",
+		gauge("registries_away", "Unreachable registries that clients pull from.",
 			func(registries []mirror.UnreachableRegistry) float64 { return float64(len(registries)) }),
 	)
 }

@@ -25,10 +25,10 @@ const batchAge = 10 * time.Millisecond
 
 func main() {
 	dir := flag.String("dir", "", "`directory` of the log")
-	writers := flag.Int("writers", 1024, "how many append at once")
-	size := flag.Int("size", 600, "of each leaf in bytes")
-	warm := flag.Duration("warm", time.Second, "what passes before entries are counted")
-	measured := flag.Duration("for", 4*time.Second, "for how long they are")
+	writers := flag.Int("writers", 1024, "number of concurrent writers")
+	size := flag.Int("size", 600, "size of each leaf in bytes")
+	warm := flag.Duration("warm", time.Second, "warm-up time before entries are counted")
+	measured := flag.Duration("for", 4*time.Second, "duration of the measurement")
 	flag.Parse()
 	perSecond, err := run(context.Background(), *dir, *writers, *size, *warm, *measured)
 	if err != nil {

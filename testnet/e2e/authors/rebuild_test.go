@@ -212,7 +212,7 @@ func TestSourcesOfImages(t *testing.T) {
 	alice.types("dockchain publish oci:"+plain.Dir+" --as me/app:0 --yes", 0)
 	alice.types("dockchain rebuild me/app:0", 10, "no source is known from provenance", "--source")
 	alice.types("dockchain rebuild me/app:0 --source https://example.org/flag --revision "+commit, 0, "says --source", "'https://example.org/flag.git#"+commit+"'")
-	alice.types("dockchain rebuild me/app:0 --source http://example.org/flag --revision "+commit, 2, "not a URL of https, ssh or git")
+	alice.types("dockchain rebuild me/app:0 --source http://example.org/flag --revision "+commit, 2, "not a URL that uses https, ssh or git")
 
 	img, mine := holding(fixture.TarLayer(t, 10, ""), types.OCIUncompressedLayer), fixture.RepoAt(t, alice.Node, "me/app").Repo
 	must(remote.Write(mine.Tag("1"), img))

@@ -10,8 +10,7 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
-// TestWebSeedGivesWhatMayBeGiven: not what was only pushed or imported, nor what its
-// author took back, and nothing outside of the image.
+// The web seed serves neither unpublished nor revoked images, nor any file outside the image.
 func TestWebSeedGivesWhatMayBeGiven(t *testing.T) {
 	t.Parallel()
 	n := testnet.New(t, 1).Start().Node(0)

@@ -35,7 +35,7 @@ func unblock(t *testing.T, n *testnet.Node, target string) {
 	}
 }
 
-// After a block no door gives a byte of an image, but for layers that another one has; also after a restore.
+// No endpoint serves a blocked image, except for layers shared with another image. This also holds after a restore.
 func TestBlockClosesEveryDoor(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 2).Configure(func(i int, cfg *node.Config) {
@@ -93,7 +93,7 @@ func TestBlockClosesEveryDoor(t *testing.T) {
 	testnet.Await(t, "the image to be seeded again", client)
 }
 
-// What is blocked is not fetched, by whatever name, link or wish of a peer.
+// A blocked image is not fetched by name, by link or at a peer's request.
 func TestBlockedIsNotFetched(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
@@ -121,7 +121,7 @@ func TestBlockedIsNotFetched(t *testing.T) {
 	}
 }
 
-// Images without a release obey a block too: those of other registries, also for neighbours, and those that were pushed.
+// Blocks also apply to pushed images and to upstream images, including when LAN peers request them.
 func TestBlockWithoutRelease(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)

@@ -15,7 +15,7 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/tool"
 )
 
-// A domain names images from its first check on, for as long as both sides say so.
+// A verified domain names an author's images for as long as both the claim and its proof exist.
 func TestDomainNamesImages(t *testing.T) {
 	t.Parallel()
 	l := fixture.NewClaimLab(t)
@@ -105,7 +105,7 @@ func TestThreatSoldDomain(t *testing.T) {
 	}
 }
 
-// A stranger claims a famous domain, one that looks like a friend's, and one with a registry.
+// An attacker gains nothing by claiming a famous domain, a look-alike of a friend's, or the domain of a registry.
 func TestThreatBorrowedName(t *testing.T) {
 	t.Parallel()
 	l := fixture.NewClaimLab(t)
@@ -140,7 +140,7 @@ func TestThreatBorrowedName(t *testing.T) {
 	}
 }
 
-// A claim is an entry like others: proposed, voided, and kept by a backup with what was checked.
+// A claim is an ordinary log entry: it can be proposed and voided, and a backup includes it with its check results.
 func TestClaimIsAnEntry(t *testing.T) {
 	t.Parallel()
 	l := fixture.NewClaimLab(t)

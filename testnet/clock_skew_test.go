@@ -9,8 +9,7 @@ import (
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
-// TestClocksOfPeers: a node whose clock is wrong learns so from its peers, and one
-// wrong peer moves nobody's.
+// A node with a wrong clock learns this from its peers, but a single wrong peer affects no one.
 func TestClocksOfPeers(t *testing.T) {
 	t.Parallel()
 	const wrong = 3 * time.Hour

@@ -11,9 +11,8 @@ import (
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
-// Nodes whose clocks are ten years back, a day ahead, stepping back and right
-// publish and fetch with one another; an author's older statement, told again, takes
-// nothing back anywhere, nor does a start with another clock.
+// Nodes interoperate whether their clocks are right, ten years behind, a day ahead or stepping back. Neither a
+// replayed older statement nor a restart with another clock rolls anything back.
 func TestThreatClockOfNodes(t *testing.T) {
 	t.Parallel()
 	const years, day = 10 * 365 * 24 * time.Hour, 24 * time.Hour

@@ -55,7 +55,7 @@ func awaitRefused(t *testing.T, n *testnet.Node, seed uint64, want error) {
 	})
 }
 
-// Copies of a data directory that are used in turn go on in one log.
+// Copies of a data directory that are used alternately extend one log without forking it.
 func TestCopiesInTurn(t *testing.T) {
 	t.Parallel()
 	hub, a, b, author := copied(t, 950)
@@ -71,8 +71,7 @@ func TestCopiesInTurn(t *testing.T) {
 	}
 }
 
-// What a copy signed is taken in before the next word also where both run and no peer can
-// tell them of each other, as an older program cannot.
+// A node syncs what its clone signed before it signs, even if both run and their peers are too old to report clones.
 func TestCopiesBesideOlderNodes(t *testing.T) {
 	t.Parallel()
 	hub, a, b, author := copied(t, 960)
@@ -91,7 +90,7 @@ func TestCopiesBesideOlderNodes(t *testing.T) {
 	fixture.AwaitSameLog(t, author, 5, a)
 }
 
-// An author whose database is lost has the log from others before it signs.
+// An author who has lost the database recovers the log from peers before signing.
 func TestLostDatabaseForksNothing(t *testing.T) {
 	t.Parallel()
 	hub, a, b, author := copied(t, 990)
@@ -117,8 +116,7 @@ func TestLostDatabaseForksNothing(t *testing.T) {
 	fixture.AwaitSameLog(t, author, 4, hub, b)
 }
 
-// Copies that run at the same time notice it before they sign, until one of them stops or
-// the user says which one goes on.
+// Clones that run at the same time detect each other and refuse to sign, until one stops or the user picks one.
 func TestCopiesAtOnce(t *testing.T) {
 	t.Parallel()
 	hub, a, b, author := copied(t, 970)
@@ -180,8 +178,8 @@ func TestCopiesAtOnce(t *testing.T) {
 	fixture.AwaitSameLog(t, author, end, hub, a, b)
 }
 
-// Copies that signed where nobody could tell them have a frozen log. The machine that is to
-// go on thaws it, and the other one can no longer sign.
+// Clones that sign in isolation fork the log, which gets frozen. The chosen machine unfreezes it, and the other can no
+// longer sign.
 func TestCopiesThatForked(t *testing.T) {
 	t.Parallel()
 	hub, a, b, author := copied(t, 980)

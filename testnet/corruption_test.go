@@ -29,7 +29,7 @@ func layerFile(t *testing.T, n *testnet.Node) (path string) {
 	return path
 }
 
-// What the disk lost or damaged of an image comes again when somebody fetches it, and no more.
+// Fetching an image again downloads only its lost or corrupt parts.
 func TestDamagedLayerIsFetchedAgain(t *testing.T) {
 	t.Parallel()
 	nodes := testnet.New(t, 2).Start().Connect()
@@ -67,8 +67,8 @@ func overwrite(path string, at int64, n int) error {
 	return errors.Join(err, f.Close())
 }
 
-// What is left of an image that a node released stays, though nobody can bring the rest, and who
-// publishes it again has it whole.
+// The intact blobs of a node's own damaged release are kept even if no peer has the rest. Publishing it again repairs
+// it.
 func TestRestOfOwnImageStays(t *testing.T) {
 	t.Parallel()
 	n := testnet.New(t, 1).Configure(func(_ int, c *node.Config) { c.Storage.Settle = time.Nanosecond }).Start().Node(0)

@@ -27,8 +27,7 @@ var trusted = map[string]string{
 	"p2p/swarm.ParseMagnet":                "hands on to metainfo",
 }
 
-// TestEveryDecoderIsFuzzed wants every function that takes bytes, text or a
-// stream apart to be reached from a fuzz target.
+// TestEveryDecoderIsFuzzed checks that every parser of bytes, text or streams is reachable from a fuzz target.
 func TestEveryDecoderIsFuzzed(t *testing.T) {
 	t.Parallel()
 	src := readSource(t, "..")

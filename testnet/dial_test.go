@@ -12,7 +12,7 @@ import (
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
-// A scenario does not fail because a handshake took too long, whether before TLS or in it.
+// The harness retries a handshake that times out, before or during TLS.
 func TestSlowHandshakeIsMadeAgain(t *testing.T) {
 	t.Parallel()
 	for name, answered := range map[string]int64{"silent": 0, "in TLS": 64} {

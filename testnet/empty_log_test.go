@@ -10,8 +10,7 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
-// A node that signs nothing leaves nothing with others, who get its author's log with the first
-// signature.
+// Peers do not store an author's log until the author has signed something.
 func TestSilentAuthorsLeaveNothing(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 1).Start()
@@ -34,8 +33,7 @@ func TestSilentAuthorsLeaveNothing(t *testing.T) {
 	fixture.AwaitSameLog(t, string(id), 2, stays, runner)
 }
 
-// Once its data was backed up, others keep the log of an author who signed nothing yet: after a
-// restore they say that there is no more of it.
+// After a backup, peers store even an empty log, so that they can confirm its length after a restore.
 func TestSilentAuthorIsRestored(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 4).Start().Connect().AwaitPeers(3)
@@ -52,7 +50,7 @@ func TestSilentAuthorIsRestored(t *testing.T) {
 	fixture.AwaitSameLog(t, id, 2, net.Nodes()...)
 }
 
-// A node whose database was lost signs again, though nobody has a log in which it said nothing.
+// A node that lost its database can sign again if its log was empty and no peer has it.
 func TestSilentAuthorLosesItsDatabase(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)

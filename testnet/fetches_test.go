@@ -13,8 +13,7 @@ import (
 
 func begun(r api.FetchRecord) bool { return r.State == api.FetchRunning && r.Done > 0 }
 
-// Whoever asked for an image may leave: it comes all the same. Asked for twice, in two
-// spellings, it is one fetch.
+// A fetch continues after its requester disconnects. Two spellings of the same image result in one fetch.
 func TestFetchOutlivesItsReader(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 2).Configure(fixture.SlowSeeder).Start().Connect().AwaitPeers(1)
@@ -53,7 +52,7 @@ func TestFetchOutlivesItsReader(t *testing.T) {
 	}
 }
 
-// What nobody has comes when somebody does.
+// A fetch without seeders completes when one appears.
 func TestFetchWaitsForSomebody(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 2).Start()
@@ -72,7 +71,7 @@ func TestFetchWaitsForSomebody(t *testing.T) {
 	}
 }
 
-// A fetch that is stopped takes nobody with it who reads the same image.
+// Stopping a fetch does not affect other readers of the same image.
 func TestFetchIsStoppedAlone(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 2).Configure(fixture.SlowSeeder).Start().Connect().AwaitPeers(1)
@@ -104,7 +103,7 @@ func TestFetchIsStoppedAlone(t *testing.T) {
 	}
 }
 
-// What is refused has its verdict, and is not tried again.
+// A rejected fetch keeps its verdict and is not retried.
 func TestFetchIsRefused(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)

@@ -11,8 +11,8 @@ import (
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
-// A hundred entries of a flood for each honest one: all the honest ones get
-// through, and of the flood no more than its peer's limits let in.
+// With a hundred spam entries for each honest one, all honest entries get through, and the spam is held to its peer's
+// limits.
 func TestThreatLedgerSpam(t *testing.T) {
 	t.Parallel()
 	const honest, authors, each = 8, 16, 50 // 800 entries of the flood
@@ -55,7 +55,7 @@ func TestThreatLedgerSpam(t *testing.T) {
 	}
 }
 
-// A peer whose entries do not verify is not heard any more, and others are.
+// A peer that gossips forged entries is ignored from then on, while other peers are not.
 func TestForgersAreGraylisted(t *testing.T) {
 	t.Parallel()
 	l := newLine(t)
@@ -71,8 +71,7 @@ func TestForgersAreGraylisted(t *testing.T) {
 	}
 }
 
-// Who vouches for itself with a thousand names gains nothing; whom somebody known
-// vouches for is let in.
+// A thousand fake identities that vouch for each other gain nothing, but a vouch from a known author admits a log.
 func TestVouchesOfThoseKnownHereCount(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 1).Start()
@@ -122,8 +121,8 @@ func TestVouchesOfThoseKnownHereCount(t *testing.T) {
 	front.AwaitSearch("idle", digestOf(t, proved))
 }
 
-// All logs together have a bound. Who has worked more takes the place of who has
-// worked less, and nobody that of an author with a name here.
+// The total size of stored logs is limited. Authors with more proof of work displace those with less, but never an
+// author with a local alias.
 func TestAllLogsAreBounded(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) {

@@ -6,8 +6,8 @@ import (
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
-// An author shows one history to the network, and puts another into the DHT,
-// where one node comes upon it: that is evidence, and all freeze the log.
+// An author gossips one history and puts a conflicting one into the DHT. Once one node finds it, all nodes freeze the
+// log.
 func TestForkedRecordConvicts(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 4).Start().Connect().AwaitPeers(3)

@@ -70,7 +70,7 @@ func TestThreatEquivocationBelowQuorum(t *testing.T) {
 	awaitFrozen(t, late, author.ID)
 }
 
-// Nothing that can be made up about an author of one history freezes its log.
+// No fabricated evidence can freeze the log of an honest author.
 func TestThreatFalseForkProofIsRefused(t *testing.T) {
 	t.Parallel()
 	l := newLine(t)

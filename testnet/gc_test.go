@@ -10,8 +10,7 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
-// What is deleted in the registry of a node goes from its disk, and what was
-// published of it stays until it is revoked.
+// Images deleted from a node's registry are garbage collected, but published ones stay until they are revoked.
 func TestCollectWhatWasDeleted(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 1).Configure(func(_ int, c *node.Config) { c.Storage.Settle = time.Nanosecond }).Start()

@@ -266,8 +266,7 @@ func TestEntriesOfAMegabyte(t *testing.T) {
 	l.hearNothing(t, release)
 }
 
-// A peer that lies about its logs in the comparison is found out, and the others
-// are heard all the same.
+// A peer that lies during log reconciliation is detected, and syncing with other peers continues.
 func TestGarbageInComparison(t *testing.T) {
 	t.Parallel()
 	l := newLine(t)

@@ -73,7 +73,7 @@ func sized(t *testing.T, seed uint64) (*testnet.Layout, digest.Digest) {
 	return l, fixture.LayerOfSize(t, l, 5000)
 }
 
-// Guests get what the owner shows and has, and make the node ask nobody.
+// Guests get only local images that the owner exposes, and cannot make the node send requests.
 func TestThreatGuestReachesFurther(t *testing.T) {
 	t.Parallel()
 	public, private, unshown := fixture.NewOrigin(t), fixture.NewOrigin(t), fixture.NewOrigin(t)
@@ -166,7 +166,7 @@ func TestThreatGuestReachesFurther(t *testing.T) {
 	door.gets("/", 200, `!href="/app"`)
 }
 
-// An image with its platforms and signatures reaches a guest, who is counted, and leaves no address behind.
+// A guest can pull an image with its platforms and signatures. The pull is counted, but the address is not stored.
 func TestGuestsAreCounted(t *testing.T) {
 	t.Parallel()
 	alice := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { forGuests(cfg) }).Start().Node(0)

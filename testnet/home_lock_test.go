@@ -7,7 +7,7 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
-// TestLockedHome wants that a second node over the same data says so.
+// A second node on the same data directory reports that it is locked.
 func TestLockedHome(t *testing.T) {
 	bin, home := fixture.Program(t), testnet.Home(t)
 	testnet.Run(t, bin, home)

@@ -95,8 +95,7 @@ func TestWrongSmallBlobs(t *testing.T) {
 	b.fetchDespite(t, "wrong piece")
 }
 
-// A holder that has the right info dict's hash to give, but answers with the
-// dict of another torrent.
+// A seeder responds with the info dict of another torrent.
 func TestInfoDictOfAnotherTorrent(t *testing.T) {
 	t.Parallel()
 	b := newBetween(t, testnet.Image{Seed: 12, Layers: []int64{2 << 20}})
@@ -118,7 +117,7 @@ func TestInfoDictOfAnotherTorrent(t *testing.T) {
 	testnet.SameLayout(t, b.layout, out)
 }
 
-// A holder that answers with garbage where it is asked for the image's info dict.
+// A seeder responds with garbage to a request for the image's info dict.
 func TestWrongImageInfo(t *testing.T) {
 	t.Parallel()
 	b := newBetween(t, testnet.Image{Seed: 18, Layers: []int64{2 << 20}})
@@ -127,8 +126,8 @@ func TestWrongImageInfo(t *testing.T) {
 	b.fetchDespite(t, "wrong piece")
 }
 
-// An author signs an image torrent whose hashes are not those of its bytes. Who
-// derives it, because no holder gives its info dict, refuses the release.
+// An author signs an image torrent with wrong piece hashes. A node that has to compute the info dict itself rejects
+// the release.
 func TestWrongHashesInImageTorrent(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 1).Start()
@@ -145,7 +144,7 @@ func TestWrongHashesInImageTorrent(t *testing.T) {
 	}
 }
 
-// The info dict of an image torrent is told to peers while the image is held.
+// A node serves the info dict of an image torrent for as long as it stores the image.
 func TestImageInfoIsTold(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
@@ -164,8 +163,7 @@ func TestImageInfoIsTold(t *testing.T) {
 	}
 }
 
-// Right pieces of a wrong blob: an author signs a torrent whose pieces all
-// verify, of bytes that are not those of the digest in the manifest.
+// An author signs a torrent whose pieces all verify, but whose content does not match the digest in the manifest.
 func TestRightPiecesOfAWrongBlob(t *testing.T) {
 	t.Parallel()
 	for name, size := range map[string]int64{"by torrent": 1 << 20, "directly": 10 << 10} {

@@ -76,8 +76,8 @@ func TestDNSRebindingCVE20185702CVE202642559(t *testing.T) {
 	}
 }
 
-// TestCrossSiteRequests: what a page of another origin sends gets nothing, and does
-// nothing: POST of an upload is a simple request, which browsers send unasked.
+// Cross-origin requests return nothing and have no effect. This matters because browsers send an upload POST without a
+// preflight.
 func TestCrossSiteRequests(t *testing.T) {
 	t.Parallel()
 	for _, l := range listeners(t) {

@@ -13,8 +13,7 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
-// The list of images has each once, the largest first, and its sums are what the data
-// directory takes, also where images share layers.
+// The image list has each image once, largest first. Its totals match the disk usage even if images share layers.
 func TestImagesHere(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
@@ -65,7 +64,7 @@ func TestImagesHere(t *testing.T) {
 	}
 }
 
-// An image that several people released is listed by one's own name for it.
+// An image that several authors have released is listed under the user's own name for it.
 func TestImagesHaveOnesOwnName(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)

@@ -154,7 +154,7 @@ func (r rule) forbidsOurs(name, ours string, test bool) string {
 	return fmt.Sprintf("%s (layer %d) imports %s (layer %d), which the table does not have", name, r.layer, ours, to.layer)
 }
 
-// TestImportRulesAreEnforced shows the checker what it must not let pass.
+// TestImportRulesAreEnforced checks that the import checker rejects violations.
 func TestImportRulesAreEnforced(t *testing.T) {
 	t.Parallel()
 	tests := map[string]struct {

@@ -22,8 +22,7 @@ func awaitFault(t *testing.T, n *testnet.Node, author ledger.AuthorID, kind stri
 	return f
 }
 
-// An author signs an entry that commits to a wrong state, and shows it to one
-// node: that is evidence which convinces strangers, and all freeze the log.
+// An entry that commits to a wrong state, shown to one node, is evidence that makes all nodes freeze the log.
 func TestWrongStateConvicts(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 4).Start().Connect().AwaitPeers(3)
@@ -74,8 +73,7 @@ func TestWrongStateConvicts(t *testing.T) {
 	}
 }
 
-// What keys sign that their author has replaced is refused everywhere, gossiped
-// or asked for, and changes nothing.
+// Entries signed with a rotated-out key are rejected, whether gossiped or requested.
 func TestReplacedKeysAreRefused(t *testing.T) {
 	t.Parallel()
 	l := newLine(t)

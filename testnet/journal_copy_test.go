@@ -70,8 +70,8 @@ func awaitCopiedTo(t *testing.T, n *testnet.Node, trouble string) {
 	})
 }
 
-// What happened on a machine whose disk is lost is known where it was copied, among what happened
-// on others. Strangers are not copied.
+// After a machine loses its disk, its events remain available in the copy of its journal, merged with those of other
+// machines. Journals of untrusted authors are not copied.
 func TestJournalOfALostMachine(t *testing.T) {
 	t.Parallel()
 	_, keeper, web, db := copying(t)
@@ -112,8 +112,7 @@ func TestJournalOfALostMachine(t *testing.T) {
 	}
 }
 
-// An old backup that is put back on a machine is noticed, and so is what follows. The copy keeps
-// what it has.
+// A journal that is rolled back to an old backup is detected, as are later entries. The copy keeps its entries.
 func TestCopiedJournalSetBack(t *testing.T) {
 	t.Parallel()
 	_, keeper, web, _ := copying(t)
@@ -141,7 +140,7 @@ func TestCopiedJournalSetBack(t *testing.T) {
 	}
 }
 
-// A copy goes on where it was after a cut.
+// Journal replication resumes after a network partition.
 func TestJournalCopyOverACut(t *testing.T) {
 	t.Parallel()
 	net, keeper, web, _ := copying(t)
@@ -157,7 +156,7 @@ func TestJournalCopyOverACut(t *testing.T) {
 	awaitCopy(t, keeper, "web", 3000, "")
 }
 
-// A peer of a release that keeps no copies is named as such, once.
+// A peer that is too old to store journal copies is reported once.
 func TestJournalCopyAtAnOldPeer(t *testing.T) {
 	t.Parallel()
 	to := ""
@@ -176,8 +175,7 @@ func TestJournalCopyAtAnOldPeer(t *testing.T) {
 	}
 }
 
-// A machine that was restored from a backup has another journal, which is copied beside the old
-// one.
+// A restored machine starts a new journal, which is copied alongside the old one.
 func TestCopiedJournalOfARestoredMachine(t *testing.T) {
 	t.Parallel()
 	_, keeper, web, _ := copying(t)
@@ -194,8 +192,7 @@ func TestCopiedJournalOfARestoredMachine(t *testing.T) {
 	}
 }
 
-// Who follows all hosts gets each entry once, also of those that join later and of journals that
-// begin anew.
+// Following all hosts yields each entry once, including from hosts that join later and from restarted journals.
 func TestAllJournalsAreFollowed(t *testing.T) {
 	t.Parallel()
 	_, keeper, web, db := copying(t)

@@ -57,8 +57,8 @@ func awaitSeen(t *testing.T, n *testnet.Node, size uint64) {
 	})
 }
 
-// The journal is cosigned by those that witness the author's log, also after keys changed and
-// after a restart, and its author's log is none the worse for it.
+// The witnesses of the author's log also cosign the journal, across key rotation and restarts, without affecting the
+// log.
 func TestJournalIsCosigned(t *testing.T) {
 	t.Parallel()
 	author, three := journaling(t)
@@ -119,7 +119,7 @@ func rewritten(r []byte) []byte {
 	return append(append(r[:4:4], leaf...), hash[:]...)
 }
 
-// Whatever root does to the files, verify tells.
+// Verification detects any tampering with the journal's files.
 func TestJournalRewritten(t *testing.T) {
 	t.Parallel()
 	author, three := journaling(t)
@@ -210,8 +210,8 @@ func TestJournalRewritten(t *testing.T) {
 	}
 }
 
-// Who deletes a journal, and all on its machine that remembers it, cannot have the witnesses forget
-// it: verify names it, and the next journal does.
+// Witnesses remember a journal even if every trace on its machine is deleted. Both verification and the next journal
+// report it.
 func TestJournalDeletedWithItsNumber(t *testing.T) {
 	t.Parallel()
 	author, three := journaling(t)
@@ -242,8 +242,8 @@ func TestJournalDeletedWithItsNumber(t *testing.T) {
 	}
 }
 
-// A host that was restored from a backup begins another journal, which names the old one and how
-// much of it witnesses had cosigned, also what they did after the backup.
+// A restored host starts a new journal that records the old one and its cosigned size, including cosignatures after
+// the backup.
 func TestRestoredJournal(t *testing.T) {
 	t.Parallel()
 	author, three := journaling(t)

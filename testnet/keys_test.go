@@ -11,9 +11,8 @@ import (
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
-// TestKeysChangeWhilePublishing rotates an author's keys between and during its
-// releases: all of them count, for everybody, under the id that the author had
-// from the start, after a restart too.
+// TestKeysChangeWhilePublishing rotates keys between and during releases. All nodes accept every release under the
+// original author id, also after a restart.
 func TestKeysChangeWhilePublishing(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 3).Start().Connect().AwaitPeers(2)
@@ -70,8 +69,7 @@ func TestKeysChangeWhilePublishing(t *testing.T) {
 	}
 }
 
-// TestRevocationReachesEverybody takes back an image that every node has heard
-// of: none of them accepts it any more, and none gives a new proof of it.
+// Once a known image is revoked, no node accepts it or issues a new proof for it.
 func TestRevocationReachesEverybody(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 4).Start().Connect().AwaitPeers(3)

@@ -19,9 +19,8 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
-// TestPausedNode pauses a node in the middle of a fetch, for longer than the fetch
-// may go without progress: it stands, goes on when traffic does, and the registry
-// serves all the while what is here. A new fetch is refused.
+// A fetch survives a pause longer than its stall timeout, and resumes afterwards. During the pause, the registry
+// serves local images and new fetches are refused.
 func TestPausedNode(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 2).Configure(func(i int, cfg *node.Config) {
@@ -87,8 +86,8 @@ func TestPausedNode(t *testing.T) {
 	testnet.SameLayout(t, layout, out)
 }
 
-// TestWebSeedIsUnderTheLimits: what the web seed gives counts as uploads to ordinary
-// clients, waits for its turn, and stops when traffic with peers does.
+// Web seed traffic counts as uploads to ordinary clients, obeys their rate limit, and stops while peer traffic is
+// paused.
 func TestWebSeedIsUnderTheLimits(t *testing.T) {
 	t.Parallel()
 	const size = 600 << 10

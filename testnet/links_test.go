@@ -10,7 +10,7 @@ import (
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
-// TestLinksAreAlike: whatever names an image names the same addresses, those of who has it.
+// All magnet links for an image list the same addresses: those of the node that has it.
 func TestLinksAreAlike(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 2).Configure(func(_ int, cfg *node.Config) {

@@ -33,8 +33,8 @@ func usersFile(t *testing.T, names ...string) string {
 	return file
 }
 
-// Users of a node's registry get private images of another one by its owner's login only if they are
-// named for that, also when the images are here already. Readers push nothing.
+// Only listed users may pull private upstream images with the node owner's login, even if the images are cached.
+// Read-only users cannot push.
 func TestGuestsOfARegistry(t *testing.T) {
 	t.Parallel()
 	private, public := fixture.NewOrigin(t), fixture.NewOrigin(t)
@@ -86,8 +86,8 @@ func TestGuestsOfARegistry(t *testing.T) {
 	}
 }
 
-// An image that anybody could have becomes private. Guests do not get its successor by the owner's login,
-// although the registry first seems to have no such image, or to be in trouble.
+// After a public image becomes private, guests cannot get its next version through the owner's login, even if the
+// registry first reports it missing or fails.
 func TestGuestsAfterItBecamePrivate(t *testing.T) {
 	t.Parallel()
 	for _, first := range []int{http.StatusNotFound, http.StatusServiceUnavailable} {

@@ -82,8 +82,8 @@ func garbage(t *testing.T) map[string][]byte {
 	}
 }
 
-// TestGarbageFrames throws garbage at every protocol from many streams at once.
-// The node stays up, forgets none of its duties, and its heap does not fill.
+// TestGarbageFrames sends garbage to every protocol on many streams at once. The node keeps working and its heap stays
+// bounded.
 func TestGarbageFrames(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 3).Start().Connect().AwaitPeers(2)
@@ -125,8 +125,7 @@ func throw(t *testing.T, h host.Host, victim *testnet.Node, proto protocol.ID, n
 	}
 }
 
-// TestGossipOfAMegabyte has a bare gossipsub peer send what is larger than any
-// message may be. It reaches nobody, and honest gossip still does.
+// An oversized message from a bare gossipsub peer reaches no node, and honest gossip still works.
 func TestGossipOfAMegabyte(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)

@@ -41,8 +41,7 @@ func TestTwentyNodes(t *testing.T) {
 	}
 }
 
-// TestFoundByTheDHTAlone has two nodes that only know peers which answer nothing
-// but the DHT: the link leads from the one to the other all the same.
+// A magnet link works between two nodes whose only peers serve nothing but the DHT.
 func TestFoundByTheDHTAlone(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 1).Start()
@@ -76,8 +75,7 @@ func TestFoundByTheDHTAlone(t *testing.T) {
 	testnet.SameLayout(t, layout, out)
 }
 
-// TestPublisherGoesAway takes the publisher away after one other node has the
-// image: a third still gets it, from that one.
+// After the publisher goes offline, a third node gets the image from a node that fetched it earlier.
 func TestPublisherGoesAway(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 4).Start().Connect().AwaitPeers(3)
@@ -100,8 +98,7 @@ func TestPublisherGoesAway(t *testing.T) {
 	last.Fetch(pub.Author + "/app:1.0")
 }
 
-// TestHolderRestarts stops both holders and starts one again: it seeds what it
-// has, under new addresses.
+// A restarted node seeds its images at its new addresses.
 func TestHolderRestarts(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
@@ -116,8 +113,7 @@ func TestHolderRestarts(t *testing.T) {
 	testnet.SameLayout(t, layout, out)
 }
 
-// TestNewsAfterACut publishes while a link is cut: when it heals, the other side
-// learns what it missed.
+// After a partition heals, a node learns of the releases that it missed.
 func TestNewsAfterACut(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
@@ -131,7 +127,7 @@ func TestNewsAfterACut(t *testing.T) {
 	b.AwaitSearch("news", pub.Digest)
 }
 
-// TestLinkToNothing ends within the time allowed, with and without peers.
+// Fetching an unknown magnet link fails within the timeout, with and without peers.
 func TestLinkToNothing(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 3).Start()
@@ -149,8 +145,7 @@ func TestLinkToNothing(t *testing.T) {
 	}
 }
 
-// TestNobodyHasIt: a fetch of a release that is known, and whose content nobody has any
-// more, ends within the time allowed.
+// Fetching a known release that nobody seeds fails within the timeout.
 func TestNobodyHasIt(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
@@ -166,8 +161,7 @@ func TestNobodyHasIt(t *testing.T) {
 	}
 }
 
-// TestHangingHolder pauses a holder in the middle of a fetch: the bytes that are
-// missing come from another one.
+// If a seeder hangs during a fetch, the missing bytes come from another.
 func TestHangingHolder(t *testing.T) {
 	t.Parallel()
 	bin := fixture.Program(t)

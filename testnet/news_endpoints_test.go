@@ -50,8 +50,7 @@ func (e *told) lines() []string {
 	return slices.Clone(e.all)
 }
 
-// TestNewsReachesEndpoints: a revoked image that runs is told to endpoints once, also after a restart, and
-// until then to one that was away.
+// Endpoints are notified exactly once of a running revoked image, across restarts. An unreachable endpoint is retried.
 func TestNewsReachesEndpoints(t *testing.T) {
 	t.Parallel()
 	plain, events := newTold(t), newTold(t)

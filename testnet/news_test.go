@@ -20,8 +20,8 @@ func namedAuthors(t *testing.T) (net *testnet.Net, alice, bob *testnet.Node) {
 	return net, alice, bob
 }
 
-// An author releases a newer version, takes the old one back, and releases it again: whoever fetched it has
-// one line about it, also when the node was off meanwhile.
+// An author releases a new version, revokes the old one and releases it again. A node that fetched it shows one news
+// item, even if it was offline meanwhile.
 func TestNewsOfFetchedImages(t *testing.T) {
 	t.Parallel()
 	_, alice, bob := namedAuthors(t)
@@ -72,8 +72,7 @@ func TestNewsOfFetchedImages(t *testing.T) {
 	}
 }
 
-// TestNewsOfMany: an author takes back all that somebody has of a repository. That is one line, until the
-// repository is muted.
+// Revoking all of a user's images from one repository produces a single news item, until the repository is muted.
 func TestNewsOfMany(t *testing.T) {
 	t.Parallel()
 	_, alice, bob := namedAuthors(t)
@@ -111,7 +110,7 @@ func TestNewsOfMany(t *testing.T) {
 	}
 }
 
-// A thief goes on with the log of an author whose image is here: that is worth a line, too.
+// A news item reports that a key thief has forked the log of a local image's author.
 func TestNewsOfFrozenAuthors(t *testing.T) {
 	t.Parallel()
 	net, alice, bob := namedAuthors(t)

@@ -14,8 +14,7 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
-// Three members of a site follow a tag. One asks the registry for all, waits as long as a 429 demands, and the
-// registry gives each layer once.
+// Three site members follow a tag. Only one polls the registry, it honours a 429, and each layer is downloaded once.
 func TestSiteFollowsTag(t *testing.T) {
 	t.Parallel()
 	o, secret := fixture.NewOrigin(t), officeSecret(t)
@@ -80,7 +79,7 @@ func TestSiteFollowsTag(t *testing.T) {
 	round(6*time.Minute, isSecond)
 }
 
-// What can go wrong when somebody follows a tag.
+// TestFollowTagMistakes covers the errors when following a tag.
 func TestFollowTagMistakes(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)

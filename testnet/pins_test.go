@@ -28,8 +28,7 @@ func pin(t *testing.T, n *testnet.Node, req exchange.PinRequest) exchange.Pin {
 	return p
 }
 
-// The publisher goes away for good, and everybody else gives the image up. Who pinned
-// it gives it on.
+// A node that pinned an image keeps seeding it after the publisher has left and all others have evicted it.
 func TestPinKeepsAnImageAvailable(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 3).Configure(fixture.WithStorage(node.Storage{})).Start().Connect().AwaitPeers(2)
@@ -65,8 +64,8 @@ func TestPinKeepsAnImageAvailable(t *testing.T) {
 	})
 }
 
-// The holders of a pinned image fall under what they should be: a node that lends its
-// room takes it on, and what the keeper itself lost it fetches again.
+// If a pinned image has too few seeders, a node that donates space fetches it. The pinning node also refetches data
+// that it has lost.
 func TestHoldersComeBack(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 4).Configure(func(i int, c *node.Config) {
@@ -127,8 +126,7 @@ func TestHoldersComeBack(t *testing.T) {
 	testnet.Await(t, "the lender to be asked again", func() bool { return fixture.Holds(t, lender, pub) })
 }
 
-// What is followed is pinned in its newest release, of whatever tag, and the one
-// before may go.
+// Following a repository pins its newest release, under any tag, and unpins the previous one.
 func TestFollowNewestRelease(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 2).Configure(fixture.WithStorage(node.Storage{})).Start().Connect().AwaitPeers(1)

@@ -11,8 +11,8 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
-// Whoever fetches one platform of an image has that one, keeps it over a restart and a collection,
-// and gives it to others while its publisher is away. The rest comes when somebody wants it.
+// A single fetched platform survives a restart and garbage collection, and is seeded while the publisher is offline.
+// Other platforms are fetched on demand.
 func TestFetchOnePlatform(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 2).Configure(fixture.WithStorage(node.Storage{})).Start().Connect().AwaitPeers(1)
@@ -58,7 +58,7 @@ func TestFetchOnePlatform(t *testing.T) {
 	fixture.WantPlatforms(t, late, layout)
 }
 
-// A look at an image by a client that asks for the size of a layer brings none either.
+// A HEAD request for a layer does not download it.
 func TestHeadOfALayerBringsNone(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
@@ -77,8 +77,7 @@ func TestHeadOfALayerBringsNone(t *testing.T) {
 	fixture.WantPlatforms(t, p.Node, layout, "riscv64")
 }
 
-// What is followed for one platform comes for that platform with each release; who pins an image
-// without naming one has all of it.
+// Following one platform fetches that platform of each release. A pin without a platform fetches all.
 func TestPinOnePlatform(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 2).Configure(fixture.WithStorage(node.Storage{CheckEvery: 500 * time.Millisecond})).Start().Connect().AwaitPeers(1)
@@ -111,7 +110,7 @@ func TestPinOnePlatform(t *testing.T) {
 	}
 }
 
-// An image that is here for one platform can be removed like any other, and does not come back.
+// An image with only one local platform can be removed, and stays removed.
 func TestRemoveOnePlatform(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)

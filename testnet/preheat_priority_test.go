@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
-// As long as a client takes an image from a node, what that fetches for others only trickles.
+// Preheating is throttled while a client pulls from the node.
 func TestPullsGoBeforePreheats(t *testing.T) {
 	t.Parallel()
 	o, m := newPreheatLab(t, 2, nil)

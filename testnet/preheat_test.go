@@ -34,8 +34,8 @@ func newPreheatLab(t *testing.T, machines int, change func(i int, cfg *node.Conf
 	return o, all
 }
 
-// All members of a site have an image when the command ends, but for those that cannot: it says why. Two such
-// commands at once cost no more.
+// When preheat returns, every site member has the image or a reported reason why not. Two concurrent preheats download
+// no more than one.
 func TestPreheat(t *testing.T) {
 	t.Parallel()
 	const small, refusing = 3, 4
@@ -79,7 +79,7 @@ func TestPreheat(t *testing.T) {
 	}
 }
 
-// Only members that were named fetch. One that leaves in the middle is named, and the others go on.
+// Only the named members preheat. A member that leaves midway is reported, and the others continue.
 func TestPreheatIsInterrupted(t *testing.T) {
 	t.Parallel()
 	o, m := newPreheatLab(t, 3, nil)

@@ -146,7 +146,7 @@ func TestThreatPrivateImageLeavesByPublishing(t *testing.T) {
 	}
 }
 
-// A public node that reads from a private node's registry gives its neighbours nothing of it.
+// A public node that mirrors a private node's registry does not share those images with LAN peers.
 func TestThreatPrivateImageLeavesByAMirror(t *testing.T) {
 	t.Parallel()
 	c := newCompany(t)
@@ -176,7 +176,7 @@ func TestThreatPrivateImageLeavesByAMirror(t *testing.T) {
 	}
 }
 
-// A further network whose port another program has taken still reaches its members.
+// A secondary network still reaches its members if another program has taken its port.
 func TestFurtherPortIsTaken(t *testing.T) {
 	t.Parallel()
 	c := newCompany(t)

@@ -19,8 +19,8 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
-// All members know an image by one name. A removal leaves what was released, and nothing that comes later is taken in,
-// not even from a member who had not heard of the removal.
+// All members know an image by the same name. A removed member's earlier releases stay, but later ones are rejected,
+// even if relayed by a member that missed the removal.
 func TestPrivateNamesAndRemoval(t *testing.T) {
 	t.Parallel()
 	c := newCompany(t)
@@ -96,8 +96,8 @@ func TestPrivateRemovalWhileImagesFlow(t *testing.T) {
 	}
 }
 
-// While the founder is away, a node whose list is a week old lets in a member that it never heard of, and learns of a
-// removal from him. The clocks are a day apart.
+// While the founder is offline, a node with a week-old member list admits a new member and learns of a removal from
+// it. Their clocks differ by a day.
 func TestPrivateOldListAndClocks(t *testing.T) {
 	t.Parallel()
 	var away atomic.Int64
@@ -163,7 +163,7 @@ func TestPrivateReadOnlyAndExpiry(t *testing.T) {
 	c.alice.Fetch("ci/tool:1")
 }
 
-// An invitation that is refused leaves an empty disk empty.
+// A rejected invitation writes nothing to an empty data directory.
 func TestPrivateRefusedInvitations(t *testing.T) {
 	t.Parallel()
 	c := newCompany(t)
@@ -203,7 +203,8 @@ func TestPrivateRefusedInvitations(t *testing.T) {
 	fixture.WantRefusal(t, "removing twice", err, api.ErrNoMember, "carol")
 }
 
-// A backup has secret and key. The data has a format that earlier programs refuse, and never opens as an open network.
+// A backup includes the network's secret and key. Earlier releases refuse the data format, so it is never opened as a
+// public network.
 func TestPrivateBackupAndFormat(t *testing.T) {
 	t.Parallel()
 	c := newCompany(t)
@@ -239,7 +240,7 @@ func TestPrivateBackupAndFormat(t *testing.T) {
 	fixture.WantRefusal(t, "opening without the invitation", err, api.ErrBadInvitation, "belongs to a private network")
 }
 
-// A site needs no secret of its own among members.
+// A site within a private network needs no separate secret.
 func TestPrivateSite(t *testing.T) {
 	t.Parallel()
 	c := newCompany(t, func(cfg *node.Config) { cfg.Site.Name = "berlin" })

@@ -17,8 +17,8 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
-// Each pull of a client is a row of its own. One that it broke off failed, though the layer goes on
-// arriving, and says what took the time.
+// Each client pull gets its own record. An aborted pull counts as failed even though the download continues, and shows
+// where the time went.
 func TestPullsAreRows(t *testing.T) {
 	t.Parallel()
 	const size = 3 << 20
@@ -77,8 +77,8 @@ func names(text string) (all []string) {
 	return all
 }
 
-// The listener for metrics serves these and nothing else, without names of images, and has every metric
-// that the dashboard and the alert rules use.
+// The metrics listener serves only metrics, without image names, and has every metric that the dashboard and alerts
+// use.
 func TestMetricsAlone(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)
@@ -146,7 +146,7 @@ func TestMetricsAlone(t *testing.T) {
 	}
 }
 
-// A member tells what went through all nodes of its site.
+// A site member reports the pulls of all nodes in its site.
 func TestSiteShowsPulls(t *testing.T) {
 	t.Parallel()
 	secret := filepath.Join(t.TempDir(), "secret")

@@ -66,9 +66,8 @@ func writeFile(t *testing.T, text string) string {
 	return path
 }
 
-// A node that requires witnesses keeps what it hears, refuses its content at
-// every door until they have seen the log, and accepts it then; what they saw
-// stays accepted while the log grows on, and after a restart.
+// A node that requires witnesses stores new entries, but refuses their images on every endpoint until the log is
+// cosigned. Cosigned releases stay accepted as the log grows and after a restart.
 func TestContentWaitsForItsWitnesses(t *testing.T) {
 	t.Parallel()
 	notary := newNotary(t)
@@ -176,8 +175,8 @@ func pull(t *testing.T, n *testnet.Node, name string) (status int, body string) 
 	return res.StatusCode, string(b)
 }
 
-// Who requires witnesses asks them itself, where the author never did: they
-// cosign whatever log they have. With fewer of them than the quorum it refuses.
+// A node that requires witnesses asks them for cosignatures itself if the author did not. It refuses the image without
+// a quorum.
 func TestReadersAskWitnesses(t *testing.T) {
 	t.Parallel()
 	path := ""
@@ -218,8 +217,8 @@ func TestReadersAskWitnesses(t *testing.T) {
 	}
 }
 
-// A magnet link that nobody's witnesses have seen is refused with the reason when
-// those who could know more were asked, however long the fetch may take.
+// An unwitnessed magnet link is refused, with the reason, as soon as all sources have been asked, regardless of the
+// fetch timeout.
 func TestUnwitnessedLinkIsRefusedSoon(t *testing.T) {
 	t.Parallel()
 	path := writeFile(t, "witness n "+newNotary(t).String()+"\nquorum n\n")
@@ -245,8 +244,8 @@ func TestUnwitnessedLinkIsRefusedSoon(t *testing.T) {
 	}
 }
 
-// Who insists on witnesses gives what it publishes as soon as they have seen it: to
-// its own docker pull, and to readers who know only the link.
+// A node that requires witnesses serves its own releases once they are cosigned, both to Docker and to peers with only
+// the link.
 func TestOwnReleasesAreGivenOnceWitnessed(t *testing.T) {
 	t.Parallel()
 	path := ""

@@ -13,8 +13,7 @@ import (
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
-// Nobody keeps the log of an author who has not worked for it, unless the user
-// of the node knows the author.
+// A node stores a log without proof of work only if its user knows the author.
 func TestAuthorWithoutWork(t *testing.T) {
 	t.Parallel()
 	l := newLine(t)
@@ -59,8 +58,8 @@ func metricsOf(t *testing.T, n *testnet.Node) string {
 	return string(b)
 }
 
-// An author gets no more room than its work has earned, whichever way it comes,
-// and others are not held up.
+// An author's log is limited to the space that its proof of work earns, however the entries arrive. Other authors are
+// unaffected.
 func TestRoomOfAnAuthor(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 2).Configure(func(_ int, cfg *node.Config) {
@@ -91,7 +90,7 @@ func TestRoomOfAnAuthor(t *testing.T) {
 	}
 }
 
-// A peer that sends more than its rate is not listened to for the rest.
+// Entries beyond a peer's rate limit are ignored.
 func TestRateOfAPeer(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) {

@@ -10,7 +10,7 @@ import (
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
-// A README comes with its image, and is given on by whoever has that.
+// A README is fetched with its image, and served by every node that has the image.
 func TestReadmeTravels(t *testing.T) {
 	t.Parallel()
 	nodes := testnet.New(t, 3).Start()
@@ -47,7 +47,7 @@ func TestReadmeTravels(t *testing.T) {
 	reads(carol, "who has it from the second")
 }
 
-// Whoever gives something else, or nothing, costs time.
+// Peers that send a wrong README, or none, only cause a delay.
 func TestReadmeFromLiars(t *testing.T) {
 	t.Parallel()
 	nodes := testnet.New(t, 2).Start().Connect()

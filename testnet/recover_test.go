@@ -23,10 +23,8 @@ func awaitStands(t *testing.T, n *testnet.Node, author ledger.AuthorID, want uin
 	})
 }
 
-// A thief of the signing key signs a second history: every node freezes the log
-// above the last entry that both have, whichever it had. The owner's next key
-// decides; every node has the owner's log then, the thief's stays dead, and what
-// is released after that reaches those who come later.
+// A thief forks the log with a stolen signing key, and every node freezes it after the last common entry. The owner's
+// next key resolves the fork: all nodes adopt the owner's history, and later releases reach new nodes.
 func TestThreatStolenSigningKey(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 5).Start().Connect().AwaitPeers(4)

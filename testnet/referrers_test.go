@@ -15,8 +15,8 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
-// TestReferrersTravel: signatures and SBOMs that were pushed beside an image, its platforms
-// and each other are seen by those who get it from its author, also those made later.
+// Signatures and SBOMs attached to an image, to its platforms or to each other reach nodes that fetch the image, even
+// if they are added later.
 func TestReferrersTravel(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
@@ -108,7 +108,7 @@ func TestReferrersTravel(t *testing.T) {
 	}
 }
 
-// TestReferrersOfStrangers: of an author who is not known nobody can tell.
+// The referrers of an unknown author's image cannot be listed.
 func TestReferrersOfStrangers(t *testing.T) {
 	t.Parallel()
 	n := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { cfg.Pull.Patience = time.Second }).Start().Node(0)

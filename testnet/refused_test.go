@@ -22,9 +22,8 @@ func refusedAtOnce(t *testing.T, n *testnet.Node, what, target string, want erro
 	}
 }
 
-// What an author takes back is refused at once, whatever it is asked for by, with the
-// reason that the author gave: where it is here and where it is not, by nodes that know the
-// author and by those that do not, and when the author is away.
+// A revoked image is refused at once with the author's reason, however it is requested. This holds whether or not the
+// node stores the image or knows the author, and while the author is offline.
 func TestRevokedIsRefusedAtOnce(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
@@ -66,7 +65,7 @@ func TestRevokedIsRefusedAtOnce(t *testing.T) {
 	refuse(holder, "author away")
 }
 
-// So is what is asked for by a digest that its author did not release.
+// A digest that the author never released is refused at once.
 func TestWrongDigestIsRefusedAtOnce(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)

@@ -19,8 +19,8 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
-// TestOwnRegistryIsCountedAndTold pushes to a node's own registry and pulls from it,
-// kills it, and wants everything counted and told to an endpoint that was away.
+// Pushes and pulls at a node's own registry are counted and delivered to a temporarily unreachable endpoint, even if
+// the node is killed.
 func TestOwnRegistryIsCountedAndTold(t *testing.T) {
 	t.Parallel()
 	type event struct {

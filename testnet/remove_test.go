@@ -64,8 +64,8 @@ func (r remover) names() (names []string) {
 	return names
 }
 
-// A fetched image goes with the files that no other needs, is given to nobody any more, and stays
-// away after a restart. One that shares a layer with it stays whole.
+// Removing a fetched image deletes its unshared blobs and stops seeding it, also after a restart. An image that shares
+// a layer stays complete.
 func TestRemoveFetched(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 3).Start().Connect().AwaitPeers(2)
@@ -105,8 +105,8 @@ func TestRemoveFetched(t *testing.T) {
 	testnet.SameLayout(t, kept, out)
 }
 
-// A name goes by itself, as docker rmi has it, and the image with the last of those that the user asked
-// for. Other tags of its author do not count.
+// As with docker rmi, removing a name only untags, and the image is deleted with the last name that the user
+// requested. The author's other tags do not keep it.
 func TestRemoveNames(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
@@ -137,8 +137,8 @@ func TestRemoveNames(t *testing.T) {
 	}
 }
 
-// What the user published goes only by a yes, is not given any more, and does not come back with the next
-// start although its files are here for another reason. To publish it again brings it back.
+// Removing the user's own release needs confirmation. It is no longer seeded, even after a restart with its blobs
+// still present, until it is published again.
 func TestRemovePublished(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
@@ -167,7 +167,7 @@ func TestRemovePublished(t *testing.T) {
 	}
 }
 
-// A followed repository does not bring back what was removed, but its next release.
+// A followed repository does not refetch a removed image, but does fetch the next release.
 func TestRemoveFollowed(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 2).Configure(fixture.WithStorage(node.Storage{CheckEvery: 100 * time.Millisecond})).Start().Connect().AwaitPeers(1)
@@ -201,7 +201,7 @@ func TestRemoveFollowed(t *testing.T) {
 	}
 }
 
-// An image of another registry goes with its last tag here, and the next pull asks that registry.
+// An upstream image is deleted with its last local tag, and the next pull goes to its registry.
 func TestRemovePulled(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)
@@ -258,7 +258,7 @@ func platformsOf(t *testing.T, l *testnet.Layout) (all []digest.Digest) {
 	return all
 }
 
-// What is on its way here, or to a client, is not removed under them.
+// An image is not removed while it is being downloaded or served.
 func TestRemoveUnderWay(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 2).Configure(fixture.SlowSeeder).Start().Connect().AwaitPeers(1)
@@ -276,7 +276,7 @@ func TestRemoveUnderWay(t *testing.T) {
 	}
 }
 
-// A pull from another registry ends before its image can go.
+// An upstream image can be removed only after its pull has ended.
 func TestRemoveWhilePulled(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)

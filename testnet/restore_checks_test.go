@@ -52,8 +52,8 @@ func signs(t *testing.T, n *testnet.Node, tag string, seed uint64) {
 	testnet.AwaitNil(t, n.String()+" to sign", func() error { return publishing(t, n, tag, seed) })
 }
 
-// Three peers that keep the log say how long it is, not all of them at once, and give what
-// the backup lacks. One of them lies.
+// A restored node learns its log's length from three peers, which respond at different times, and syncs the missing
+// entries. One peer lies.
 func TestRestoredAsksPeers(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 4)
@@ -91,8 +91,8 @@ func TestRestoredAsksPeers(t *testing.T) {
 	fixture.AwaitSameLog(t, id, 4, back, first, second)
 }
 
-// Peers who never had the log do not get it from restored data, and say nothing: it needs
-// the user's word.
+// Peers that never had the log neither receive it from a restored node nor confirm its length, so the user must
+// confirm it.
 func TestRestoredAmongStrangers(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 4)
@@ -143,8 +143,7 @@ func TestRestoredAmongStrangers(t *testing.T) {
 	fixture.AwaitSameLog(t, id, 3, net.Nodes()...)
 }
 
-// The original goes on beside a restored node, and the user says with a change of keys
-// which of the two is to stay.
+// If the original node keeps running next to a restored one, the user picks one by rotating the keys.
 func TestRestoredBesideOriginal(t *testing.T) {
 	t.Parallel()
 	for i, stays := range []string{"original", "restored"} {
@@ -192,7 +191,7 @@ func TestRestoredBesideOriginal(t *testing.T) {
 	}
 }
 
-// Copies that have a peer id each notice it before they sign, as others do.
+// Clones with different peer ids also detect each other before they sign.
 func TestCopiesWithOwnIDs(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 2)
@@ -210,7 +209,7 @@ func TestCopiesWithOwnIDs(t *testing.T) {
 	signs(t, a, "2", 1043)
 }
 
-// The witnesses of the policy say how long the log is, in the place of three peers.
+// The policy's witnesses can confirm a restored log's length instead of three peers.
 func TestRestoredAsksWitnesses(t *testing.T) {
 	t.Parallel()
 	net, witness, author, id, _ := restored(t, 1050, true)
@@ -225,7 +224,7 @@ func TestRestoredAsksWitnesses(t *testing.T) {
 	fixture.AwaitSameLog(t, id, 4, witness, author)
 }
 
-// Who lost the signing key alone goes on with the next one.
+// An author who has lost only the signing key continues with the next key.
 func TestLostSigningKey(t *testing.T) {
 	t.Parallel()
 	n := testnet.New(t, 1).Start().Node(0)

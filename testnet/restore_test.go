@@ -14,8 +14,8 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
-// An author whose data directory is an old copy has what it signed since from its
-// peers before it signs the next word: nothing forks.
+// An author with an outdated data directory syncs its newer entries from peers before signing, so the log does not
+// fork.
 func TestThreatRestoreFromBackupFork(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 3).Start().Connect().AwaitPeers(2)
@@ -82,8 +82,8 @@ func restored(t *testing.T, seed uint64, remembers bool) (net *testnet.Net, witn
 	return net, witness, author, first.Author, policy
 }
 
-// Where no peer can give what is missing, the witness says over HTTP that there
-// is more, and nothing is signed before it is here.
+// If a witness reports over HTTP that the log is longer and no peer has the entries, the node signs nothing until they
+// arrive.
 func TestWitnessStopsRestoredBackup(t *testing.T) {
 	t.Parallel()
 	net, witness, author, id, _ := restored(t, 910, false)
@@ -133,8 +133,8 @@ func TestWitnessStopsRestoredBackup(t *testing.T) {
 	fixture.AwaitSameLog(t, id, 4, net.Nodes()...)
 }
 
-// Where what is missing cannot be had at all, the key that was committed to goes on
-// without it. Whoever has the other history gives it up, the witness too.
+// If the missing entries are lost for good, the precommitted next key continues the log without them. Peers and the
+// witness discard the old history.
 func TestRestoredBackupGoesOnWithoutMissing(t *testing.T) {
 	t.Parallel()
 	net, witness, author, id, policy := restored(t, 930, false)
@@ -153,7 +153,7 @@ func TestRestoredBackupGoesOnWithoutMissing(t *testing.T) {
 	awaitCosigned(t, author, ledger.AuthorID(id), fixture.ReadPolicy(t, policy), 5)
 }
 
-// An author who wants a quorum does not sign while no witness answers.
+// An author who requires a quorum does not sign while no witness responds.
 func TestNoWitnessNoWord(t *testing.T) {
 	t.Parallel()
 	policy := ""
@@ -175,8 +175,7 @@ func TestNoWitnessNoWord(t *testing.T) {
 	author.PublishLayout("app:1", layout)
 }
 
-// An author who signed another word with an old copy, asking nobody, hears of it
-// from the witness and signs nothing more.
+// An author who forked the log by signing with an old copy learns this from the witness, and stops signing.
 func TestThreatRestoreFromBackupSignedTwice(t *testing.T) {
 	t.Parallel()
 	net, witness, author, id, policy := restored(t, 940, true)

@@ -26,9 +26,8 @@ func askBlob(t *testing.T, h *testnet.Hostile, n *testnet.Node, d digest.Digest)
 	return err
 }
 
-// An image whose author takes it back is given to nobody any more, by whoever
-// holds it: not by digest, not as a torrent, not to clients of the registry. A
-// layer that another image covers still is, and so is what is released again.
+// No node serves a revoked image by digest, as a torrent or to registry clients. Layers shared with another image are
+// still served, as is the image if it is released again.
 func TestRevokedImageIsNotGiven(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)

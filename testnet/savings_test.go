@@ -60,8 +60,8 @@ func figuresOf(t *testing.T, registry string, nodes ...*testnet.Node) (sum excha
 	return sum, nil
 }
 
-// What a registry sent to neighbours is what their statistics say, and what else their clients
-// got was saved.
+// The statistics of LAN peers match the bytes that the registry sent, and count the rest of their clients' traffic as
+// saved.
 func TestSavings(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)

@@ -13,8 +13,7 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
-// TestShareNames: one image may have several names, alone and in an index, and whoever asks for
-// one of them, by its link or by name, gets that one.
+// A shared image may have several names, on its own and in an index. Each link or name resolves to the right one.
 func TestShareNames(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)
@@ -47,8 +46,8 @@ func TestShareNames(t *testing.T) {
 	}
 }
 
-// TestShareAway: where one gives a platform of an image and another one all, it comes also when
-// either is away, and the registry with them.
+// If one node shares a platform and another the whole image, it can be fetched while the registry and either node are
+// down.
 func TestShareAway(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)

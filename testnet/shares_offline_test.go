@@ -17,8 +17,8 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
-// TestPullSharedWhileAway: what somebody shares is pulled by its digest while the registry gives
-// nothing, all of it from peers, also of an index of which one platform is shared.
+// A shared image can be pulled by digest entirely from peers while the registry is down, even if only one platform of
+// its index is shared.
 func TestPullSharedWhileAway(t *testing.T) {
 	t.Parallel()
 	for _, away := range []struct {
@@ -79,8 +79,8 @@ func TestPullSharedWhileAway(t *testing.T) {
 	}
 }
 
-// TestOfflineTags: while a registry is away, the people whom a user trusts say what a tag is, if
-// she wants it and they agree; and whoever speaks of it is told.
+// While a registry is down, trusted authors' shares resolve its tags, if the user allows it and they agree. The node
+// reports who shared the tag.
 func TestOfflineTags(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)
@@ -121,7 +121,7 @@ func TestOfflineTags(t *testing.T) {
 	}
 }
 
-// TestSharerWhoLies: who gives wrong bytes, or says nothing, costs time and never a wrong byte.
+// A sharer that sends corrupt data or stays silent causes a delay, but never wrong content.
 func TestSharerWhoLies(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)

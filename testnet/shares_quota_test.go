@@ -25,8 +25,8 @@ func spareImages(t *testing.T, n *testnet.Node) map[string]bool {
 	return out
 }
 
-// TestShareRoom: a node holds what somebody trusted shares and few have, within its room and the
-// quota; that gives way first, and goes when the room is taken away.
+// A node seeds rare images shared by trusted authors, within its donated space and quota. They are evicted first, and
+// removed when the donation ends.
 func TestShareRoom(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)

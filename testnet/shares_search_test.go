@@ -15,8 +15,8 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
-// An image that people share is one answer, whoever disagrees with whom the reader trusts; what
-// she does not trust is told beside it.
+// A shared image is one search result, based on the authors that the user trusts. Conflicting shares by others are
+// listed with it.
 func TestSharedImageIsFound(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)
@@ -53,8 +53,8 @@ func TestSharedImageIsFound(t *testing.T) {
 	}
 }
 
-// Hundreds of made-up authors who say something else of a famous name, and fill others that look
-// like it, neither hide it nor choose what is shown of it.
+// Hundreds of fake authors, with false shares of a popular name and its look-alikes, can neither hide it in search nor
+// change its result.
 func TestThreatMadeUpSharers(t *testing.T) {
 	t.Parallel()
 	const registry = "docker.io"

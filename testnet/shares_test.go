@@ -28,8 +28,8 @@ func isSaidIn(v ledger.Verdict, text string) bool {
 	return false
 }
 
-// What one shares another one gets by link and by name while the registry is gone, also after
-// both have restarted; and it is nobody's release.
+// A shared image can be fetched by link and name without its registry, also after both nodes restart. It does not
+// count as a release.
 func TestShare(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)
@@ -79,7 +79,7 @@ func TestShare(t *testing.T) {
 	}
 }
 
-// Of an image for several platforms one is shared, with what the tag was, or all.
+// A multi-platform image can be shared entirely, or as one platform together with the tag's digest.
 func TestSharePlatforms(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)
@@ -111,8 +111,8 @@ func TestSharePlatforms(t *testing.T) {
 	}
 }
 
-// A tag that moves is followed: what it was is given for a while yet. Who does not trust anybody
-// has to choose.
+// A followed share tracks a moving tag, and keeps seeding the old image for a while. A user who trusts no sharer must
+// choose a digest.
 func TestShareFollowed(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)
@@ -147,7 +147,7 @@ func TestShareFollowed(t *testing.T) {
 	}
 }
 
-// What is unshared nobody gets from here, also after a restart, and the log keeps it.
+// An unshared image is no longer served, also after a restart, but its entry stays in the log.
 func TestUnshare(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)
@@ -195,7 +195,7 @@ func TestUnshare(t *testing.T) {
 	}
 }
 
-// What a registry gives only to who logs in is not shared.
+// An image that requires a login cannot be shared.
 func TestShareClosed(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)
@@ -214,7 +214,7 @@ func TestShareClosed(t *testing.T) {
 	}
 }
 
-// Who shares an image has not signed it: rules for its repository hold, whoever trusts the sharer.
+// Sharing an image is not signing it: the repository's trust rules apply even if the sharer is trusted.
 func TestShareIsNoSignature(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)
@@ -256,8 +256,7 @@ func TestShareIsNoSignature(t *testing.T) {
 	}
 }
 
-// A client that pulls what others share gets it while its registry is away, and nobody gets it
-// from there: what one pulls stays one's own.
+// A client can pull a shared image while its registry is down. Pulling does not make the node seed the image.
 func TestPullShared(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)
@@ -286,8 +285,8 @@ func TestPullShared(t *testing.T) {
 	}
 }
 
-// As long as the registry answers it says what a tag is, and what nobody shares comes from there,
-// for whoever asked for it alone.
+// While the registry responds, it resolves tags. Images that nobody shares are downloaded from it, for the requester
+// only.
 func TestFetchFromRegistry(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)

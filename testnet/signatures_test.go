@@ -17,8 +17,7 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
-// TestSignaturesArePublished: what another registry has beside an image goes with it to those
-// who get it from its publisher, also what was signed there later and here meanwhile.
+// An image's upstream signatures are published with it, including those added later upstream or locally.
 func TestSignaturesArePublished(t *testing.T) {
 	t.Parallel()
 	s := httptest.NewServer(registry.New(registry.Logger(log.New(io.Discard, "", 0)), registry.WithReferrersSupport(true)))

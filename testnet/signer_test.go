@@ -34,8 +34,7 @@ func finds(t *testing.T, c *api.Client, req api.SearchRequest, want ...string) {
 	}
 }
 
-// A reader sees what the signer of each image is to them, and finds those of trusted people, and
-// those that are here, alone.
+// Search results show the user's relation to each signer, and can be filtered to trusted authors or local images.
 func TestSigners(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)
@@ -125,7 +124,7 @@ func daysAreTheirPulls(t *testing.T, n *testnet.Node) (sum int64) {
 	return sum
 }
 
-// What peers gave for images of authors and of other registries is in the figures of the day, once.
+// Bytes from peers, for releases and upstream images, are counted once in the daily statistics.
 func TestDaysAreTheirPulls(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)

@@ -20,7 +20,7 @@ func site(n *testnet.Net) *testnet.Net {
 	return n.AwaitPeers(len(n.Nodes()) - 1)
 }
 
-// Neighbours who want the same image at the same moment have its registry give it once.
+// LAN peers that pull the same image at once download it from the registry only once.
 func TestSiteColdStart(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)
@@ -59,8 +59,7 @@ func TestSiteColdStart(t *testing.T) {
 	}
 }
 
-// One whose disk has no room for an image hands it on to its clients all the same, and holds
-// nobody up who wants it too.
+// A node without disk space passes an image through to its clients, and does not delay LAN peers that want it too.
 func TestSiteWithFullDisk(t *testing.T) {
 	t.Parallel()
 	const size = 3 << 20

@@ -16,8 +16,8 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
-// Of what neighbours give, clients see nothing before its digest matched, but for what the
-// registry vouches for: so those that wait get the head of the answer, and stay.
+// Clients see data from LAN peers only after its digest is verified, unless the registry vouches for it. Waiting
+// clients get the response header early, so that they do not disconnect.
 func TestSiteWaitingClient(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)
@@ -50,8 +50,8 @@ func TestSiteWaitingClient(t *testing.T) {
 	}
 }
 
-// Who has wrong bytes costs its neighbours the time of a layer, and not each of them a copy
-// from the registry.
+// A LAN peer with corrupt data delays the others by one layer download, but does not make each of them download from
+// the registry.
 func TestSiteWrongBytes(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)
@@ -105,7 +105,7 @@ func spoil(t *testing.T, n *testnet.Node, d digest.Digest) {
 	}
 }
 
-// When the one that fetches for all leaves, the others go on from the byte that was reached.
+// If the node that downloads for the site leaves, the others resume at the same offset.
 func TestSiteFetcherLeaves(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)
@@ -137,7 +137,7 @@ func TestSiteFetcherLeaves(t *testing.T) {
 	}
 }
 
-// A neighbour that gives little is passed over where the registry gives more.
+// A slow LAN peer is bypassed if the registry is faster.
 func TestSiteSlowNeighbour(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)

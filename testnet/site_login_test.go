@@ -117,8 +117,8 @@ func (m *team) gets(i int, l *testnet.Layout) error {
 	return nil
 }
 
-// Of an image behind a login the registry gives one copy to all members who log in, and who does not gets
-// nothing. While the registry is away, who was given the image lately gets it from the others.
+// A private image is downloaded once for all logged-in members, and others get nothing. While the registry is down,
+// recently authorized members get it from their peers.
 func TestSiteSharesBehindLogins(t *testing.T) {
 	t.Parallel()
 	m := newTeam(t, "alice", "bob", "carol", "dave", "")
@@ -192,7 +192,7 @@ func TestSiteSharesBehindLogins(t *testing.T) {
 	}
 }
 
-// What a registry refuses to a member, in part or from now on, others do not give.
+// Site members do not serve content to a member that the registry denies it to.
 func TestSiteHeedsRefusals(t *testing.T) {
 	t.Parallel()
 	m := newTeam(t, "alice", "bob", "carol")
@@ -219,7 +219,7 @@ func TestSiteHeedsRefusals(t *testing.T) {
 	}
 }
 
-// A registry may give users different images under one tag: each gets their own.
+// If a registry resolves one tag differently for different users, each user gets their own image.
 func TestSiteKeepsUsersApart(t *testing.T) {
 	t.Parallel()
 	m := newTeam(t, "alice", "bob")

@@ -17,8 +17,8 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
-// While a registry is away, members of a site tell each other what tags meant, and give what
-// belongs to them. Who is merely near them is told nothing.
+// While a registry is down, site members exchange tag resolutions and the images' blobs. Non-members on the LAN get
+// nothing.
 func TestSiteTellsTagsWhileRegistryIsAway(t *testing.T) {
 	t.Parallel()
 	secret := filepath.Join(t.TempDir(), "secret")
@@ -91,8 +91,8 @@ func TestSiteTellsTagsWhileRegistryIsAway(t *testing.T) {
 	}
 }
 
-// A registry that is away for longer than every pause holds up no pull of what is here, and its
-// first answer ends that.
+// A registry outage longer than the maximum backoff does not delay pulls of cached images, and ends with the first
+// response.
 func TestRegistryAwayForLong(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)

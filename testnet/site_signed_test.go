@@ -8,7 +8,7 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
-// Where images need signatures and their registry is away, neighbours tell those that they know.
+// While a registry is down, LAN peers supply the signatures that the trust policy requires.
 func TestSiteTellsWhoSigned(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)

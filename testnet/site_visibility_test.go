@@ -16,8 +16,8 @@ func loggedIn(cfg *node.Config) {
 	cfg.Upstream.Credentials = func(string) (user, password string) { return "alice", "right" }
 }
 
-// What a registry gives only to who logs in no neighbour has from here, and what it gives to
-// anybody they have also when it came with a login: after a restart, and after a collection.
+// LAN peers never get private images, but do get public images that were pulled with a login, also after a restart and
+// garbage collection.
 func TestSiteGivesWhatIsOpen(t *testing.T) {
 	t.Parallel()
 	private, public := fixture.NewOrigin(t), fixture.NewOrigin(t)
@@ -69,7 +69,7 @@ func TestSiteGivesWhatIsOpen(t *testing.T) {
 	has("after a collection", images[2])
 }
 
-// A registry that names what it does not have gets nobody anything: what is here of it came from another one.
+// A registry cannot expose a blob from another registry merely by naming its digest.
 func TestSiteKeepsWhatIsOnlyNamed(t *testing.T) {
 	t.Parallel()
 	private, other := fixture.NewOrigin(t), fixture.NewOrigin(t)
@@ -95,7 +95,7 @@ func TestSiteKeepsWhatIsOnlyNamed(t *testing.T) {
 	}
 }
 
-// All start cold at once, each with a login: the registry gives about one copy, as without.
+// If all nodes pull an uncached image at once, each with a login, the registry still serves about one copy.
 func TestSiteColdStartWithLogins(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)
@@ -122,8 +122,7 @@ func TestSiteColdStartWithLogins(t *testing.T) {
 	}
 }
 
-// Who is connected and no neighbour hears nothing of what is pulled here, unless somebody is
-// known to have released it.
+// Peers outside the LAN learn nothing about a node's pulls, unless the image is a known release.
 func TestStrangersHearNothingOfPulls(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)
@@ -143,7 +142,7 @@ func TestStrangersHearNothingOfPulls(t *testing.T) {
 	}
 }
 
-// What neighbours take from here counts as used: it outlives what nobody wants.
+// Serving an image to LAN peers counts as use, so unused images are evicted first.
 func TestGivingCountsAsUse(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)

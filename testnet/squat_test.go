@@ -17,8 +17,8 @@ func recordKey(ih swarm.Infohash, a ledger.AuthorID) string {
 	return "/release/" + ih.String() + "/" + string(a)
 }
 
-// An author puts the infohash of somebody else's image on a release of its own.
-// Who fetches that link must get the image that hashes to it.
+// An author claims the infohash of someone else's image. Fetching that link must still yield the image that hashes to
+// it.
 func TestSquattedInfohash(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
@@ -50,8 +50,8 @@ func TestSquattedInfohash(t *testing.T) {
 	testnet.Accused(t, err, ledger.RuleContent)
 }
 
-// Many authors put the infohash of somebody else's image on releases of content
-// that nobody has. Who fetches that link is held up, and gets the image.
+// Many authors claim another image's infohash for content that nobody has. Fetching that link is delayed, but
+// succeeds.
 func TestSquattersWithoutContent(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)

@@ -15,8 +15,8 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
-// TestStandingByLink: a new node with somebody's trust file and one link tells the same of an
-// image as that one's node, though those who speak of it are away.
+// A new node with another user's trust file and one link computes the same standing for an image, even while the
+// reporting authors are offline.
 func TestStandingByLink(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 4).Start().Connect().AwaitPeers(3)
@@ -100,8 +100,8 @@ func ranFourWeeks(t *testing.T, n *testnet.Node, of runs.Event) {
 	}
 }
 
-// TestReportsAreShared: what a machine's journal says of images becomes a friend's word for others
-// when its user asks for that, and no name of a host or container with it.
+// On request, a node publishes reports about images from its journal for users who trust it, without host or container
+// names.
 func TestReportsAreShared(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 3).Start().Connect().AwaitPeers(2)
@@ -146,9 +146,8 @@ func TestReportsAreShared(t *testing.T) {
 	}
 }
 
-// TestStandingElsewhere: an image of another registry that a stranger shares stands by what trusted
-// people ran and signed, told to everybody as of releases; its tag moves and keeps that, also while
-// the registry is away.
+// An upstream image shared by an unknown author gets its standing from trusted users' reports and signatures, as a
+// release does. The standing survives a moved tag and a registry outage.
 func TestStandingElsewhere(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)

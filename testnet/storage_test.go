@@ -29,9 +29,8 @@ func layersOn(n *testnet.Node, l *testnet.Layout) (here int) {
 	return here
 }
 
-// A node with a quota gives images up for others, files and all, those first that
-// were unused the longest; never what it pinned or released itself. What it gave up
-// it can fetch again.
+// A node with a quota evicts the least recently used images, but never its pins or own releases. Evicted images can be
+// fetched again.
 func TestQuotaMakesRoom(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 2).Configure(fixture.WithStorage(node.Storage{Quota: 4_000_000})).Start().Connect().AwaitPeers(1)
@@ -90,8 +89,7 @@ func TestQuotaMakesRoom(t *testing.T) {
 	})
 }
 
-// Images of other registries give way like any that were fetched, and come back; what
-// is pinned of them stays.
+// Upstream images are evicted and refetched like any others, unless they are pinned.
 func TestThirdPartyImagesGiveWay(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)
@@ -122,8 +120,8 @@ func TestThirdPartyImagesGiveWay(t *testing.T) {
 	}
 }
 
-// Images whose tag has moved on go when that is asked for, but for those that somebody
-// pinned or that this node released: these are pulled by their digest all the same.
+// Untagged images are removed on request, except for pinned images and the node's own releases, which stay available
+// by digest.
 func TestUntaggedImagesGo(t *testing.T) {
 	t.Parallel()
 	n := testnet.New(t, 1).Start().Node(0)

@@ -18,8 +18,7 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
-// Clients read a layer while the rest of it is not here, from any place, and the
-// image is given to nobody before it is here whole.
+// Clients can read a layer at any offset while it downloads, but the image is not seeded until it is complete.
 func TestPullIsStreamed(t *testing.T) {
 	t.Parallel()
 	const size, dammed = 8 << 20, 6 << 20
@@ -101,8 +100,7 @@ func TestPullIsStreamed(t *testing.T) {
 	testnet.WholeBlobs(t, b.victim.Home())
 }
 
-// A layer whose pieces verify, and whose bytes are not those of its digest, is cut
-// before its end, and what came of it is gone.
+// If a layer's pieces verify but its digest does not, the stream is aborted before the end and the data is deleted.
 func TestStreamOfAWrongBlobIsCut(t *testing.T) {
 	t.Parallel()
 	const size = 1 << 20
@@ -142,7 +140,7 @@ func TestStreamOfAWrongBlobIsCut(t *testing.T) {
 	}
 }
 
-// A layer that stops arriving ends with a reason, and goes on where it stopped.
+// A stalled layer stream fails with a reason, and later resumes at the same offset.
 func TestStalledStream(t *testing.T) {
 	t.Parallel()
 	const size, dammed = 4 << 20, 2 << 20
@@ -177,8 +175,7 @@ func TestStalledStream(t *testing.T) {
 	p.WantAllBlobs(name, b.layout)
 }
 
-// Docker looks at the tag and pulls by the digest: the list tells where the bytes
-// came from all the same.
+// If Docker resolves a tag and then pulls by digest, the pull's record still shows where the bytes came from.
 func TestPullAfterALook(t *testing.T) {
 	t.Parallel()
 	const size = 1 << 20

@@ -15,7 +15,7 @@ import (
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
-// An archive is written while its image arrives, and is there when all of it is.
+// An archive is written while its image downloads, and appears once it is complete.
 func TestFetchHandsOnWhatArrives(t *testing.T) {
 	t.Parallel()
 	const size, dammed = 8 << 20, 6 << 20
@@ -61,7 +61,7 @@ func TestFetchHandsOnWhatArrives(t *testing.T) {
 	onlyFiles(t, dir, "again.tar", "app.tar")
 }
 
-// Of an image that is refused at its end, nothing is handed on.
+// Nothing is exported if the image is rejected at the end of its download.
 func TestNothingRefusedIsHandedOn(t *testing.T) {
 	t.Parallel()
 	evil := func(_ digest.Digest, b []byte) []byte { return bytes.Repeat([]byte("evil"), len(b)/4+1)[:len(b)] }

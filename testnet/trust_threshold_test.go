@@ -19,9 +19,8 @@ func endorse(t *testing.T, n *testnet.Node, target string) exchange.Said {
 	return said
 }
 
-// Two of three must have signed an image: its publisher is one, and an endorsement of this
-// image in this repository another, wherever it was made and whoever was away; until it is
-// taken back.
+// A rule needs two of three signatures. The publisher counts as one, and an endorsement of the image in that
+// repository as another until it is withdrawn, even if its author is offline.
 func TestTwoOfThreeSign(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 4).Start().Connect().AwaitPeers(3)
@@ -70,8 +69,7 @@ func TestTwoOfThreeSign(t *testing.T) {
 	}
 }
 
-// An image of another registry is signed by its name there and its digest, and refused until
-// it is.
+// An upstream image is refused until it has been signed by its upstream name and digest.
 func TestSignedInAnotherRegistry(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 3).Start().Connect().AwaitPeers(2)

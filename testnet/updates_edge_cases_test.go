@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
-// A layer that is collected while it is copied from costs bytes, and nothing else.
+// If the old layer is garbage collected during a delta update, the update only downloads more.
 func TestCollectWhileUpdating(t *testing.T) {
 	t.Parallel()
 	nodes := testnet.New(t, 2).Start().Connect()
@@ -42,7 +42,7 @@ func TestCollectWhileUpdating(t *testing.T) {
 	}
 }
 
-// A repository that is followed costs what changed.
+// An update of a followed repository downloads only the changes.
 func TestFollowedUpdateCostsWhatChanged(t *testing.T) {
 	t.Parallel()
 	nodes := testnet.New(t, 2).Start().Connect().AwaitPeers(1)

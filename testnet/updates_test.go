@@ -17,7 +17,7 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
-// An update moves what changed: one file in a hundred.
+// An update that changes one file in a hundred downloads only the change.
 func TestUpdateCostsWhatChanged(t *testing.T) {
 	t.Parallel()
 	nodes := testnet.New(t, 2).Start().Connect()
@@ -32,7 +32,7 @@ func TestUpdateCostsWhatChanged(t *testing.T) {
 	}
 }
 
-// So it is for clients of the node's registry, as docker pull, and the list of pulls tells it.
+// An update pulled through the node's registry also downloads only the changes, as the list of pulls shows.
 func TestPulledUpdateCostsWhatChanged(t *testing.T) {
 	t.Parallel()
 	nodes := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
@@ -62,7 +62,7 @@ func TestPulledUpdateCostsWhatChanged(t *testing.T) {
 	}
 }
 
-// What comes compressed is fetched whole, and right.
+// An update of a compressed layer is downloaded in full, and correctly.
 func TestCompressedUpdateComesWhole(t *testing.T) {
 	t.Parallel()
 	nodes := testnet.New(t, 2).Start().Connect()
@@ -82,7 +82,7 @@ func TestCompressedUpdateComesWhole(t *testing.T) {
 	}
 }
 
-// Who publishes is told what the update costs others, and it does cost them that.
+// Publish predicts the download size of an update correctly.
 func TestPublishTellsWhatAnUpdateCosts(t *testing.T) {
 	t.Parallel()
 	nodes := testnet.New(t, 2).Start().Connect()
@@ -109,7 +109,7 @@ func TestPublishTellsWhatAnUpdateCosts(t *testing.T) {
 	}
 }
 
-// An update that was cut short goes on with what is missing, and not with whole pieces.
+// An interrupted update resumes with only the missing bytes, rather than whole pieces.
 func TestUpdateGoesOn(t *testing.T) {
 	t.Parallel()
 	nodes := testnet.New(t, 2).Configure(func(_ int, cfg *node.Config) { cfg.UploadLimit = 2 << 20 }).Start().Connect()

@@ -14,7 +14,7 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
-// A node without room for an image hands it on from its registry, and keeps nothing.
+// A node without disk space passes an image through from its registry and stores nothing.
 func TestThirdPartyImageWithoutRoom(t *testing.T) {
 	t.Parallel()
 	const size = 3 << 20
@@ -46,8 +46,7 @@ func TestThirdPartyImageWithoutRoom(t *testing.T) {
 	})
 }
 
-// A registry that breaks off and refuses ranges is asked for all of a layer again, by the
-// node, and not by who reads it.
+// If a registry aborts a download and rejects range requests, the node restarts the layer transparently to the client.
 func TestRegistryRefusesRanges(t *testing.T) {
 	t.Parallel()
 	const size = 3 << 20

@@ -41,7 +41,7 @@ func leave(t *testing.T, o *fixture.Origin, n *testnet.Node, seed uint64) (l *te
 	return l, layer, name
 }
 
-// A transfer that a restart of the node cut off goes on from the byte where it stopped.
+// A download that a node restart interrupted resumes at the same offset.
 func TestRegistryGoesOnAfterARestart(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)
@@ -57,7 +57,7 @@ func TestRegistryGoesOnAfterARestart(t *testing.T) {
 	})
 }
 
-// So does one that all clients left.
+// A download that all clients abandoned resumes at the same offset.
 func TestRegistryGoesOnAfterAllLeft(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)
@@ -71,7 +71,7 @@ func TestRegistryGoesOnAfterAllLeft(t *testing.T) {
 	o.WantResumed(layer)
 }
 
-// What the disk kept of it wrongly is fetched anew, all of it.
+// A corrupt partial download is fetched again from the start.
 func TestRegistryGoesOnFromWrongBytes(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)

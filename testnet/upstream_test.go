@@ -20,7 +20,7 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
-// An image that only its registry has is brought from there, once however many ask.
+// An image that only its registry has is downloaded once, however many clients request it.
 func TestThirdPartyImage(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)
@@ -97,8 +97,7 @@ func TestThirdPartyImage(t *testing.T) {
 	}
 }
 
-// Layers come from the swarm where somebody there has them, and the registry is not
-// asked for a byte of them.
+// Layers that peers have are downloaded from them, and not from the registry.
 func TestThirdPartyLayersFromTheSwarm(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)
@@ -125,8 +124,7 @@ func TestThirdPartyLayersFromTheSwarm(t *testing.T) {
 	})
 }
 
-// A peer that stops in the middle of a layer: the registry is asked for the rest, by
-// a range, and not for what came.
+// If a peer stops in the middle of a layer, only the remaining range is requested from the registry.
 func TestRegistryGoesOnWhereTheSwarmStops(t *testing.T) {
 	t.Parallel()
 	const size, dammed = 8 << 20, 4 << 20
@@ -158,7 +156,7 @@ func TestRegistryGoesOnWhereTheSwarmStops(t *testing.T) {
 	})
 }
 
-// A registry that breaks off is asked for the rest.
+// If a registry aborts a download, the node requests the remaining range.
 func TestRegistryBreaksOff(t *testing.T) {
 	t.Parallel()
 	const size = 3 << 20
@@ -179,8 +177,7 @@ func TestRegistryBreaksOff(t *testing.T) {
 	}
 }
 
-// A registry that gives other bytes than the digest says: nobody reads all of them,
-// and none are kept.
+// If a registry sends data that does not match its digest, no client receives all of it and nothing is stored.
 func TestRegistryGivesWrongBytes(t *testing.T) {
 	t.Parallel()
 	const size = 1 << 20
@@ -222,8 +219,7 @@ func TestRegistryGivesWrongBytes(t *testing.T) {
 	p.WantAllBlobs(name, l)
 }
 
-// A peer that gives other bytes than the digest says, in a torrent that it made up:
-// no reader sees one of them.
+// If a peer forges a torrent for a layer, no client sees any of its data.
 func TestPeerMakesUpATorrentOfALayer(t *testing.T) {
 	t.Parallel()
 	const size = 2 << 20
@@ -265,7 +261,7 @@ func TestPeerMakesUpATorrentOfALayer(t *testing.T) {
 	net.Node(0).AwaitReason(hostile.ID(), "wrong piece")
 }
 
-// A registry that wants to be left alone is, and what it said before serves.
+// The node backs off from a registry that rate-limits it, and serves cached responses.
 func TestRateLimitedRegistry(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)
@@ -292,8 +288,7 @@ func TestRateLimitedRegistry(t *testing.T) {
 	}
 }
 
-// A registry that gives the manifest and fails at the layers: somebody in the swarm
-// is looked for again, for longer.
+// If a registry serves the manifest but fails on the layers, the node searches for peers again, for longer.
 func TestSwarmGoesOnWhereTheRegistryFails(t *testing.T) {
 	t.Parallel()
 	const size = 2 << 20
@@ -322,7 +317,7 @@ func TestSwarmGoesOnWhereTheRegistryFails(t *testing.T) {
 	})
 }
 
-// Docker and others reach all of it through the registry's own listener.
+// Clients such as Docker can pull upstream images through the node's registry listener.
 func TestThirdPartyImageThroughTheRegistry(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)

@@ -13,8 +13,8 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
-// What an author says is cosigned by two of three nodes behind its back, and
-// others have the cosignatures too: by gossip, and when they ask.
+// Two of three witnesses cosign an author's entries in the background. Other nodes get the cosignatures by gossip or
+// on request.
 func TestReleasesAreCosigned(t *testing.T) {
 	t.Parallel()
 	path := ""
@@ -64,8 +64,7 @@ func awaitCosigned(t *testing.T, n *testnet.Node, author ledger.AuthorID, rule *
 	})
 }
 
-// A witness does not cosign a second history, which freezes the log, nor the log
-// of a stranger.
+// A witness cosigns neither a conflicting history, which freezes the log, nor an unknown author's log.
 func TestWitnessCosignsOneHistory(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 1).Start()

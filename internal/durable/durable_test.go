@@ -40,8 +40,8 @@ func TestWrite(t *testing.T) {
 	}
 }
 
-// A folder into which others drop files without seeing them takes them still, and /proc has nothing
-// to sync.
+// Writing works in a directory without read permission, and syncing ignores file systems such as /proc that do not
+// support it.
 func TestWhatCannotBeSynced(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -81,8 +81,8 @@ var (
 	syncs   = regexp.MustCompile(`(?i)syncdir\(|dir\.Sync\(\)`)
 )
 
-// TestReplacedFilesLast finds the files of the program that rename something and sync no directory:
-// what they have acknowledged may be gone after a power cut.
+// TestReplacedFilesLast finds source files that rename a file without syncing its directory, which could lose
+// acknowledged data in a power failure.
 func TestReplacedFilesLast(t *testing.T) {
 	t.Parallel()
 	found := 0

@@ -27,7 +27,7 @@ func scan(packed []byte) (*Reader, []byte, error) {
 	return &Reader{File: bytes.NewReader(packed), Windows: bytes.NewReader(windows.Bytes()), Checkpoints: places}, out.Bytes(), err
 }
 
-// Stretches of random bytes become stored blocks, and the others refer to what came before them.
+// Reads work at any offset, both in stored blocks of random data and in blocks with back-references.
 func TestAnyPlace(t *testing.T) {
 	t.Parallel()
 	source := rand.NewChaCha8([32]byte{})
@@ -63,7 +63,7 @@ func TestUnfit(t *testing.T) {
 	}
 }
 
-// Of a file that Go's own reader takes too, both give the same bytes.
+// If compress/gzip accepts a file too, both produce the same bytes.
 func FuzzScan(f *testing.F) {
 	f.Add(pack(gzip.BestSpeed, []byte("one"), bytes.Repeat([]byte("two"), 100)))
 	f.Add(pack(gzip.NoCompression))

@@ -42,7 +42,7 @@ func indexOf(size uint64, all ...entry) []byte {
 	return b
 }
 
-// Each file of any tar is found where its bytes are.
+// The index has the correct offset for every file in a tar.
 func TestFilesAreFound(t *testing.T) {
 	t.Parallel()
 	random := rand.New(rand.NewPCG(1, 2))
@@ -109,7 +109,7 @@ func TestTenMillionNames(t *testing.T) {
 	}
 }
 
-// Whatever is accepted becomes a file system.
+// Every index that Parse accepts can be written as a file system.
 func FuzzParse(f *testing.F) {
 	b := tarOf(f,
 		tar.Header{Typeflag: tar.TypeReg, Name: "a/b", PAXRecords: map[string]string{"SCHILY.xattr.user.a": "b"}},

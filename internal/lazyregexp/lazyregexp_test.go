@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// TestEveryExpressionCompiles finds the calls of New in the module. An expression that does not
-// parse would otherwise wait for the first user who needs it.
+// TestEveryExpressionCompiles compiles the argument of every call to New in the module. An invalid expression would
+// otherwise panic only at its first use.
 func TestEveryExpressionCompiles(t *testing.T) {
 	t.Parallel()
 	call := regexp.MustCompile("(?:lazyregexp\\.New|lazyRegexp)\\(`([^`]*)`")

@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/node/engine"
 )
 
-// A node that was broken into cannot have Docker pull from anywhere else. Docker is not even opened for that.
+// A compromised node cannot make Docker pull from another registry. The loader does not even connect to Docker.
 func TestForeignNamesAreRefused(t *testing.T) {
 	t.Parallel()
 	cfg := Config{Registry: "localhost:5000", Find: func() (engine.Place, error) { return engine.Place{}, errors.New("no Docker here") }}

@@ -146,7 +146,7 @@ func TestMountIsAsUnpacked(t *testing.T) {
 	}
 }
 
-// The tar is mostly a hole.
+// A 20 GB file can be mounted. The test's tar is a sparse file.
 func TestFileOf20GB(t *testing.T) {
 	t.Parallel()
 	const size = 20_000_000_001

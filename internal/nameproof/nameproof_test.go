@@ -83,7 +83,7 @@ func FuzzAuthorIn(f *testing.F) {
 	})
 }
 
-// Registries have this image, so it must never change.
+// Proof images are already in registries, so their bytes must never change.
 func TestImage(t *testing.T) {
 	t.Parallel()
 	img := NewImage(alice)

@@ -84,7 +84,7 @@ func read(t *testing.T, text string) float64 {
 	return f * suffixes[unit]
 }
 
-// What people read is short, close to what it stands for, and grows with it.
+// Formatted amounts are short, close to the exact value, and monotonic.
 func TestAmountsAreTrue(t *testing.T) {
 	t.Parallel()
 	short := regexp.MustCompile(`^\d{1,6}(\.\d{1,2})? \S{1,4}$`)

@@ -144,8 +144,8 @@ func TestLeafSize(t *testing.T) {
 	}
 }
 
-// TestWorkloads runs those that take no fixed time, at the smallest scale: each
-// row finds its series, and the figures are possible ones.
+// TestWorkloads runs the workloads without a fixed duration at the smallest scale. Every row must have samples with
+// plausible values.
 func TestWorkloads(t *testing.T) {
 	t.Parallel()
 	for name, ranges := range map[string]map[string][2]float64{

@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// A release has other bytes in the files of its packages, which are found where they were moved
-// to, and other times where it says so. Nothing else differs.
+// A simulated release changes only the files of the chosen packages, including those moved to /usr, and the requested
+// timestamps.
 func TestDebianReleases(t *testing.T) {
 	t.Parallel()
 	files := map[string]string{"./usr/lib/libssl.so": "ssl", "./usr/bin/apt": "apt", "./usr/lib/libz.so": "z", "./etc/hosts": "hosts", "./var/lib/dpkg/status": "status"}

@@ -23,7 +23,8 @@ import (
 // barsOf sums up the heights of a plot's bars, by colour.
 const barsOf = `(() => { const sum = {days: document.querySelectorAll("svg title").length}; for (const e of document.querySelectorAll("main section:first-of-type svg rect")) sum[e.className.baseVal] = (sum[e.className.baseVal] ?? 0) + +e.getAttribute("height") + 1; return sum })()`
 
-// The figures of Activity are those of the node: for no day, and for one. What peers gave is the sum of all pulls.
+// The Activity view matches the node's statistics, both empty and with one day of data. Bytes from peers are the sum
+// over all pulls.
 func TestActivity(t *testing.T) {
 	s := newScene(t)
 	b := open(t, browser(t, desk), desk, link(t, s.reader))
@@ -70,7 +71,8 @@ func TestActivity(t *testing.T) {
 	b.says("bob/kit-web:1.5")
 }
 
-// Containers of the last day have a lane each: the 12 latest, and all on request. Bad ends are marked.
+// The timeline has a lane for each of the last day's 12 latest containers, or for all on request. Failed exits are
+// marked.
 func TestLanes(t *testing.T) {
 	_, reader := pair(t)
 	b := open(t, browser(t, phone), phone, link(t, reader))
@@ -101,7 +103,7 @@ func TestLanes(t *testing.T) {
 	}
 }
 
-// The bars of 30 days add up to the figures above them. Nobody waits for these days: their answer is made up here.
+// The bars of the 30-day chart add up to the totals above it. The test fakes the API response.
 func TestThirtyDays(t *testing.T) {
 	_, reader := pair(t)
 	b := open(t, browser(t, desk), desk, "about:blank")

@@ -14,7 +14,7 @@ import (
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
-// While an image is fetched, its buttons stay where they are: the focus rests on Stop, and each slow click counts.
+// Buttons stay in place during a fetch: Stop keeps the focus, and slow clicks register.
 func TestWhileFetching(t *testing.T) {
 	s := newScene(t)
 	p := s.stranger.Publish("slow:1", testnet.Image{Seed: 77, Layers: []int64{60 << 20}})
@@ -48,7 +48,7 @@ func TestWhileFetching(t *testing.T) {
 	}
 }
 
-// A fetch that ends leaves alone what somebody reads, and marks the image as here.
+// A fetch that completes marks the image as local without disturbing what the user is reading.
 func TestReadingUndisturbed(t *testing.T) {
 	s := newScene(t)
 	b := open(t, browser(t, phone), phone, link(t, s.reader))

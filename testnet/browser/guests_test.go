@@ -15,7 +15,7 @@ import (
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
-// A guest finds an image on a phone, without JavaScript, and whatever its README has is text.
+// A guest can find an image on a phone without JavaScript, and its README is shown as plain text.
 func TestPageOfGuests(t *testing.T) {
 	alice := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) {
 		cfg.Guests = node.GuestsConfig{Name: "localhost:8080", Listen: "127.0.0.1:0"}

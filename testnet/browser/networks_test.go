@@ -11,7 +11,7 @@ import (
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
-// One page shows each network by itself: its images with their prefix, and its members.
+// The page shows each network separately, with its prefixed images and its members.
 func TestNetworks(t *testing.T) {
 	testenv.Program(t, "chromium")
 	n := testnet.New(t, 1).Start().Node(0)

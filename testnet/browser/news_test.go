@@ -4,7 +4,7 @@ package browser_test
 
 import "testing"
 
-// The page begins with the news of images that are here, and an image's page names the older one.
+// The page opens with news about local images, and an image's page names the older version.
 func TestNews(t *testing.T) {
 	s := newScene(t)
 	s.reader.Fetch("bob/kit-web:1.4")

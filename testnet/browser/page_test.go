@@ -74,7 +74,7 @@ func publish(t *testing.T, n *testnet.Node, req exchange.PublishRequest, img tes
 	return p
 }
 
-// Search, open, fetch, close the tab, open another: it arrived.
+// A fetch started from a search result completes after its tab is closed.
 func TestFetch(t *testing.T) {
 	alice, reader := pair(t)
 	for i, s := range []size{phone, desk} {
@@ -142,7 +142,7 @@ func TestCounts(t *testing.T) {
 	b.says("2 images here")
 }
 
-// Whatever strangers write is text, and a string cannot become markup.
+// Untrusted strings are always rendered as text, never as markup.
 func TestThreatStrangersWriteMarkup(t *testing.T) {
 	alice, reader := pair(t)
 	const evil = `<img src=x onerror="window.pwned=1"><script>window.pwned=1</script>`
@@ -166,7 +166,7 @@ func TestThreatStrangersWriteMarkup(t *testing.T) {
 	}
 }
 
-// Nothing is wider than the window, whatever an image is called and however much is in it.
+// Long names and large images never make the page wider than the window.
 func TestLongAndMany(t *testing.T) {
 	alice, reader := pair(t)
 	long := strings.Repeat("abcdefghij", 17)
@@ -201,7 +201,7 @@ func TestLongAndMany(t *testing.T) {
 	}
 }
 
-// The page says when its node is gone, and goes on with it, in the same session.
+// The page reports that its node is down, and resumes the same session when the node returns.
 func TestNodeComesBack(t *testing.T) {
 	_, reader := pair(t)
 	b := open(t, browser(t, phone), phone, link(t, reader))
@@ -232,7 +232,7 @@ func TestPastedLink(t *testing.T) {
 	b.press("Pin")
 }
 
-// A page of another port tries what pages can, and gets nothing.
+// A web page served from another port cannot read anything from the node.
 func TestThreatForeignPage(t *testing.T) {
 	_, reader := pair(t)
 	api := "http://" + reader.Addresses().API
@@ -273,8 +273,7 @@ const read = async (path, how) => { const r = await fetch("%[1]s" + path, how); 
 	}
 }
 
-// Images go from the node by a button, after a question; one that is published or shared tells what
-// that means for others.
+// The Remove button asks for confirmation, and explains the effect on others if the image is published or shared.
 func TestRemove(t *testing.T) {
 	alice, reader := pair(t)
 	fetched := publish(t, alice, exchange.PublishRequest{As: "me/fetched:1"}, testnet.Image{Seed: 81, Layers: []int64{100}})
@@ -317,7 +316,7 @@ func TestRemove(t *testing.T) {
 	}
 }
 
-// The short id that the page shows of a stranger can be typed, and leads to the full name.
+// The short id shown for an unknown author can be typed in, and resolves to the full name.
 func TestShortID(t *testing.T) {
 	alice := testnet.New(t, 1).Start().Node(0)
 	p := alice.Publish("hello:1", testnet.Image{Seed: 6, Layers: []int64{500}})

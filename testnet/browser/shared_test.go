@@ -20,8 +20,8 @@ import (
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
-// An image of another registry has the page of one that was published, and says who shares it, and
-// how it stands as soon as somebody trusted stands by it.
+// A shared upstream image has a page like a published one. It lists the sharers, and shows a standing once a trusted
+// author endorses it.
 func TestSharedImage(t *testing.T) {
 	alice, reader := pair(t)
 	server := httptest.NewServer(registry.New(registry.Logger(log.New(io.Discard, "", 0))))

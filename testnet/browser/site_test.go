@@ -15,7 +15,7 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
-// On request, Activity is about all members of the site, and names who does not answer.
+// On request, the Activity view covers all members of the site and names those that do not respond.
 func TestActivityOfSite(t *testing.T) {
 	testenv.Program(t, "chromium")
 	secret := filepath.Join(t.TempDir(), "secret")

@@ -10,7 +10,7 @@ import (
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
-// A reader asks on the page, alice answers in her inbox, and what they write stays text.
+// A user asks a question on the page and alice replies from her inbox. Both posts are rendered as plain text.
 func TestTalkOnThePage(t *testing.T) {
 	alice, reader := pair(t)
 	reader.AwaitSearch("app", publish(t, alice, exchange.PublishRequest{As: "me/app:1.0"}, testnet.Image{Seed: 51, Layers: []int64{10}}).Digest)

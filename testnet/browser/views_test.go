@@ -63,7 +63,7 @@ const faults = `(() => {
 	return found;
 })()`
 
-// Every view and state can be read and used, on a desk and on a phone, in light and dark.
+// Every view and state is readable and usable on desktop and phone screens, in light and dark mode.
 func TestEveryView(t *testing.T) {
 	s := newScene(t)
 	s.reader.Fetch("bob/kit-web:1.5")
@@ -114,7 +114,7 @@ func TestEveryView(t *testing.T) {
 	}
 }
 
-// Each kind of signer has its colour and its words, the same in a list and on the image's page.
+// Each kind of signer has the same colour and label in lists and on the image's page.
 func TestSigners(t *testing.T) {
 	s := newScene(t)
 	s.revoke(t, "it leaks keys")

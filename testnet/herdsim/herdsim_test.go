@@ -45,8 +45,7 @@ func TestSameSeedSameResult(t *testing.T) {
 	}
 }
 
-// Whatever happens, who is honest and goes on ends with all of it, and what was
-// received was sent.
+// In every scenario, all healthy nodes finish, and every received byte was sent.
 func TestEverybodyHasEverything(t *testing.T) {
 	t.Parallel()
 	for name, change := range map[string]func(*Scenario){

@@ -18,7 +18,7 @@ import (
 	"github.com/dockchains/dockchain/testnet/netns"
 )
 
-// TestMain plays the programs that run in places.
+// TestMain also acts as the helper programs that the tests run inside network namespaces.
 func TestMain(m *testing.M) {
 	role, arg, _ := strings.Cut(os.Getenv("NETNS_TEST_ROLE"), " ")
 	var err error
@@ -125,9 +125,7 @@ func startServer(t *testing.T, p *netns.Place, size int) {
 	}
 }
 
-// TestPlaces: public places reach each other, homes reach public places and are
-// seen with their router's address, nobody reaches into a home, a neighbour does,
-// a cut place is off, and what is lost on the way is sent again.
+// TestPlaces checks connectivity between public hosts, through NAT and within a LAN, as well as cut and lossy links.
 func TestPlaces(t *testing.T) {
 	lab := newLab(t)
 	made := place(t)
@@ -189,7 +187,7 @@ func TestPlaces(t *testing.T) {
 	}
 }
 
-// TestSockets: this process serves and connects in places.
+// The test process can listen and dial inside a host's namespace.
 func TestSockets(t *testing.T) {
 	lab := newLab(t)
 	made := place(t)

@@ -56,7 +56,8 @@ func (c *crowd) Request(ctx context.Context, to peer.ID, _ string, req []byte) (
 	return c.paper, nil
 }
 
-// A thousand readers cost the writer no more than ten. She still gives the paper when all of them are away.
+// A thousand readers cost the author no more uploads than ten. The author still serves the attachment when all readers
+// are offline.
 func TestReadersPassItOn(t *testing.T) {
 	c := &crowd{paper: []byte(strings.Repeat("an answer ", 100)), holders: []peer.ID{"writer"}}
 	var err error

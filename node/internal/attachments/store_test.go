@@ -8,7 +8,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/peers"
 )
 
-// No request gets anything but a paper that is given.
+// Any request yields either an error or an attachment that may be served.
 func FuzzAnswer(f *testing.F) {
 	given := digest.FromString("given")
 	s, err := Open(Config{Home: f.TempDir(), Kind: "k", MayServe: func(d digest.Digest) (bool, bool) { return d == given, false }}, Deps{})

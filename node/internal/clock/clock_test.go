@@ -99,7 +99,7 @@ func TestClockThatIsWrongWhenTheNodeStarts(t *testing.T) {
 	m.want(0)
 }
 
-// A power cut, after which the clock is wrong, may come soon after the first start.
+// A wrong clock is detected even if the power fails soon after the first start.
 func TestClockAfterAPowerCut(t *testing.T) {
 	t.Parallel()
 	m := start(t)
@@ -109,7 +109,7 @@ func TestClockAfterAPowerCut(t *testing.T) {
 	m.want(2*year + time.Minute)
 }
 
-// Data of a release that wrote no time down tells by its files when it was used.
+// If an earlier release saved no time, the clock starts from the modification time of its files.
 func TestClockWithDataOfAnEarlierRelease(t *testing.T) {
 	t.Parallel()
 	m := start(t)
@@ -175,7 +175,7 @@ func TestClockThatOthersKnow(t *testing.T) {
 	m.want(2 * year)
 }
 
-// After a sleep peers settle within an hour what the clock by itself would not for days.
+// After a suspend, peers confirm the new time within an hour instead of days.
 func TestPeersAreAskedInDoubt(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

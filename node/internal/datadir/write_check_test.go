@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// The status names a disk that takes no files.
+// WriteCheck reports a directory in which no files can be created.
 func TestDiskThatTakesNoFiles(t *testing.T) {
 	t.Parallel()
 	var well, bad WriteCheck

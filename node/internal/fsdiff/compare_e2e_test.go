@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// Whatever the layers are, leaving out the common ones changes no answer.
+// Skipping shared base layers never changes the result.
 func TestShortCutAgrees(t *testing.T) {
 	t.Parallel()
 	random := rand.New(rand.NewPCG(48, 1))

@@ -188,7 +188,7 @@ func TestBadLayers(t *testing.T) {
 	}
 }
 
-// Any layers give an answer or a refusal. An image equals itself, and differences are the same both ways.
+// Arbitrary layers yield a result or an error. An image equals itself, and differences are symmetric.
 func FuzzCompare(f *testing.F) {
 	f.Add(tarOf("a=1, b=>a, d/, d/e->a, d/e/f=1"), tarOf("d/.wh..wh..opq, .wh.a, lib/apk/db/scripts.tar=x, c|dev 1"))
 	f.Fuzz(func(t *testing.T, lower, upper []byte) {

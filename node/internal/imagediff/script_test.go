@@ -71,7 +71,7 @@ func TestScripts(t *testing.T) {
 	}
 }
 
-// Each field of a stranger is refused, or reaches its program as one word. A real shell shows it.
+// Each untrusted field is either rejected or reaches its program as a single argument, as checked with a real shell.
 func TestStrangersWriteScripts(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -115,7 +115,7 @@ func TestStrangersWriteScripts(t *testing.T) {
 	}
 }
 
-// Whatever provenance says, a script has our comments and commands, and no other lines.
+// No provenance can inject lines into the rebuild script.
 func FuzzProvenance(f *testing.F) {
 	for _, predicate := range []string{slsaOld, slsaNew, ofGitHub, ofDirectory} {
 		f.Add(`{"predicateType":"https://slsa.dev/provenance/v0.2","predicate":` + predicate + `}`)

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// TestBitTorrentHints: a link has addresses of the node also where it listens on all.
+// A magnet link has concrete addresses even if the node listens on a wildcard address.
 func TestBitTorrentHints(t *testing.T) {
 	t.Parallel()
 	nodes := []string{

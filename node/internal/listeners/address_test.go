@@ -2,7 +2,7 @@ package listeners
 
 import "testing"
 
-// A listener that users log in to with TLS keeps its address; the others are opened.
+// A registry address with TLS logins stays reserved for its users, while the other addresses serve anyone.
 func TestServedAddresses(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {

@@ -22,8 +22,7 @@ func text(key, user, password string) string {
 
 func noHelper(string, string) (Secret, error) { return Secret{}, errors.New("a helper was asked") }
 
-// Keys are found in the spellings that docker login, podman login and people left, and
-// belong to nobody else.
+// Credential keys match in all spellings that docker, podman and users write, and match no other host.
 func TestSpellingsOfHosts(t *testing.T) {
 	t.Parallel()
 	for key, tt := range map[string]struct{ is, isNot []string }{
@@ -59,7 +58,7 @@ func TestSpellingsOfHosts(t *testing.T) {
 	}
 }
 
-// Each way to log in leaves something else.
+// Lookup understands the credentials that each login method saves.
 func TestWhatLoginsLeave(t *testing.T) {
 	t.Parallel()
 	zeros := "00000000-0000-0000-0000-000000000000"
@@ -94,8 +93,8 @@ func TestWhatLoginsLeave(t *testing.T) {
 	}
 }
 
-// docker login signs in to Docker Hub by browser unless it is told otherwise, and leaves tokens of its
-// own beside the password, in the file or in a store.
+// A browser login to Docker Hub saves the Docker CLI's own tokens next to the password, in the file or in a credential
+// store. Lookup must use the password.
 func TestLoginByBrowser(t *testing.T) {
 	t.Parallel()
 	const hub = "https://index.docker.io/v1/"
@@ -116,7 +115,7 @@ func TestLoginByBrowser(t *testing.T) {
 	}
 }
 
-// The files and helpers are those of docker and podman.
+// Lookup reads the same files and credential helpers as docker and podman.
 func TestLeft(t *testing.T) {
 	home := t.TempDir()
 	for _, name := range []string{"DOCKER_CONFIG", "REGISTRY_AUTH_FILE", "XDG_CONFIG_HOME", "DOCKER_AUTH_CONFIG"} {
@@ -188,8 +187,8 @@ func TestChallenges(t *testing.T) {
 	}
 }
 
-// A new login counts at once, however the registry refuses the old one or none, and one
-// that does not open hides no other, and no public image.
+// A new login applies at once, whichever status the registry returned before. A rejected login blocks neither other
+// logins nor public images.
 func TestLoginsAreTried(t *testing.T) {
 	t.Parallel()
 	old, good, bad := Secret{User: "u", Password: "old"}, Secret{User: "u", Password: "good"}, Secret{User: "u", Password: "bad"}
@@ -244,7 +243,7 @@ func TestLoginsAreTried(t *testing.T) {
 	}
 }
 
-// Everybody may read a public image, also who has an expired login for its registry.
+// A public image can be pulled despite an expired login for its registry.
 func TestExpiredLoginHidesNoPublicImage(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, map[string]http.HandlerFunc{"https://registry.example": func(w http.ResponseWriter, r *http.Request) {
@@ -265,8 +264,7 @@ func TestExpiredLoginHidesNoPublicImage(t *testing.T) {
 	}
 }
 
-// Where a registry does not let in whom it might, the reason is told: a helper that is
-// not there, a file that does not read.
+// If the registry denies access, the error mentions any missing credential helper or unreadable auth file.
 func TestUnreadLoginIsTold(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, map[string]http.HandlerFunc{"https://registry.example": wants("Basic x", `Basic realm="x"`)})
@@ -277,7 +275,7 @@ func TestUnreadLoginIsTold(t *testing.T) {
 	}
 }
 
-// Who shows a wrong password often is locked out, so it is not shown for a while.
+// A rejected password is not sent again for a while, to avoid an account lockout.
 func TestWrongPasswordIsNotRepeated(t *testing.T) {
 	t.Parallel()
 	now, shown := time.Unix(1e9, 0), 0
@@ -317,8 +315,8 @@ func TestWrongPasswordIsNotRepeated(t *testing.T) {
 	}
 }
 
-// A registry behind a proxy with TLS may name its token server without, and that may
-// lead to another path of its own; a password follows nowhere else.
+// A registry behind a TLS proxy may name an http token URL, which may redirect within its origin. The password is sent
+// nowhere else.
 func TestTokenServerBehindProxy(t *testing.T) {
 	t.Parallel()
 	alice := Secret{User: "alice", Password: "a"}
@@ -352,7 +350,7 @@ func TestTokenServerBehindProxy(t *testing.T) {
 	}
 }
 
-// What a registry said stays what it said when another login does not help.
+// The registry's original response is returned if other logins do not help.
 func TestAnswerOutlivesLogin(t *testing.T) {
 	t.Parallel()
 	for _, code := range []int{403, 404, 429} {
@@ -380,7 +378,7 @@ func TestAnswerOutlivesLogin(t *testing.T) {
 	}
 }
 
-// Some registries ask only who says hello, and name a repository that nobody has.
+// Some registries send a challenge only at /v2/, with a placeholder repository as its scope.
 func TestChallengeAtHello(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, map[string]http.HandlerFunc{"https://registry.example": func(w http.ResponseWriter, r *http.Request) {
@@ -403,7 +401,7 @@ func TestChallengeAtHello(t *testing.T) {
 	}
 }
 
-// A helper that takes its time is not waited for at every pull.
+// The result of a slow credential helper is cached across pulls.
 func TestSlowHelper(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

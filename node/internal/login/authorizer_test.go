@@ -95,8 +95,8 @@ func gives(token string) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintf(w, `{"token":%q}`, token) }
 }
 
-// A challenge is answered with what belongs to the place that gave it, and a password
-// is told to nobody else than that place and its token server.
+// A challenge is answered with the credentials of the origin that sent it. A password goes only to that origin and its
+// token server.
 func TestSecretsStayWhereTheyBelong(t *testing.T) {
 	t.Parallel()
 	alice, bob := Secret{User: "alice", Password: "a"}, Secret{User: "bob", Password: "b"}
@@ -166,7 +166,7 @@ func TestSecretsStayWhereTheyBelong(t *testing.T) {
 	}
 }
 
-// docker login keeps the usual port where it was given.
+// A login that was saved with an explicit default port is found.
 func TestUsualPort(t *testing.T) {
 	t.Parallel()
 	s := Secret{User: "alice", Password: "a"}
@@ -183,8 +183,7 @@ func TestUsualPort(t *testing.T) {
 	}
 }
 
-// A token is used for its place and its time, and another asked for when it no longer
-// counts there.
+// A token is reused for its origin until it expires or is rejected.
 func TestTokensAreKept(t *testing.T) {
 	t.Parallel()
 	now, asked, counts := time.Unix(1e9, 0), 0, 1
@@ -212,7 +211,7 @@ func TestTokensAreKept(t *testing.T) {
 	}
 }
 
-// What docker login left can be a token to get others with.
+// An identity token from docker login is exchanged for an access token.
 func TestIdentityToken(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, map[string]http.HandlerFunc{
@@ -233,7 +232,7 @@ func TestIdentityToken(t *testing.T) {
 	}
 }
 
-// A token is asked for to read, in the words of the registry: Azure's lists tags for metadata_read.
+// Token requests ask only for read access, including registry-specific actions such as Azure's metadata_read.
 func TestScopes(t *testing.T) {
 	t.Parallel()
 	const pull = "repository:org/app:pull"

@@ -15,8 +15,7 @@ import (
 	"github.com/dockchains/dockchain/internal/testenv/sandbox"
 )
 
-// What skopeo login leaves, which is podman's too, is found: for a registry, and for a
-// part of it.
+// Credentials saved by skopeo login, in podman's format, are found for a registry and for a repository prefix.
 func TestSkopeoLogin(t *testing.T) {
 	if !sandbox.Enter(t) {
 		return

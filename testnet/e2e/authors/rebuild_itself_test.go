@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
-// Docker's copy of a release is no rebuild of it, also under a new tag.
+// Docker's copy of a release does not count as a rebuild, even under a new tag.
 func TestDockersCopyIsNoRebuild(t *testing.T) {
 	t.Parallel()
 	if !fixture.EnterSandbox(t) {

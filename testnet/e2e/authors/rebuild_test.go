@@ -95,7 +95,7 @@ func builtAt(t *testing.T, second int64, img testnet.Image, files ...string) *te
 	return img.Lay(t)
 }
 
-// Bob and carol rebuild alice's image, and dave pulls only what two have rebuilt. The same with an image of a registry.
+// Bob and carol rebuild alice's image, and dave's policy requires two rebuilds. The same works for an upstream image.
 func TestRulesAskForRebuilds(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)
@@ -154,7 +154,7 @@ func TestRulesAskForRebuilds(t *testing.T) {
 	bob.types("dockchain show alice/app:1.1 -o json", 0, `"before": "alice/app:1.0"`)
 }
 
-// Each platform gets its answer, and a rebuild of one does not vouch for all.
+// Each platform gets its own result, and rebuilding one platform does not vouch for the others.
 func TestDiffOfPlatforms(t *testing.T) {
 	t.Parallel()
 	alice := userOf(t, testnet.New(t, 1).Start().Node(0))
@@ -182,7 +182,7 @@ func TestDiffOfPlatforms(t *testing.T) {
 	alice.types("dockchain endorse me/app:1 --rebuilt me/app:3", 12, "linux/arm64 was not rebuilt; nothing was signed")
 }
 
-// The source is the first that exists. These documents are written as BuildKit and GitHub write them.
+// The source comes from the first provenance that names one. The test documents mimic those of BuildKit and GitHub.
 func TestSourcesOfImages(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)

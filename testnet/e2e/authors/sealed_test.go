@@ -113,7 +113,7 @@ func TestSealedDocuments(t *testing.T) {
 	dave.types("dockchain open me 3 --sealed audit.age && age -d -i $DOCKCHAIN_HOME/author/reader.key audit.age", 0, `"predicate":{"finding":"a hole in <app>"}`, "in-toto.io/Statement/v1")
 }
 
-// Any two of three trustees disclose a document after its author is gone, and one never does.
+// Any two of three trustees can disclose a document after its author is gone, but a single trustee cannot.
 func TestTrusteesDisclose(t *testing.T) {
 	t.Parallel()
 	people := acquainted(t, testnet.New(t, 5).Start().Connect().AwaitPeers(4), "dave", "a", "b", "c", "carol")
@@ -154,7 +154,8 @@ func TestTrusteesDisclose(t *testing.T) {
 	trustees[0].awaits(fmt.Sprint("dockchain disclose --to all --yes carol ", copied), 4, "belongs to something else")
 }
 
-// The host is destroyed. Two trustees and the keeper of the copy still prove what ran, on the days that they open and on no other.
+// After a host is destroyed, two trustees and the node with its journal copy can prove what ran, but only for the days
+// that they disclose.
 func TestSealedJournal(t *testing.T) {
 	t.Parallel()
 	var copyTo, trustees []string

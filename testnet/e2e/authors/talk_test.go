@@ -143,7 +143,7 @@ func TestAskAnswerRead(t *testing.T) {
 	carol.awaits("dockchain talk", 0, "waits for alice, who gave the repository away: ask about bob/app")
 }
 
-// People with different friends see different pages.
+// Users who trust different authors see different discussions.
 func TestTalkAmongFriends(t *testing.T) {
 	t.Parallel()
 	people := talkers(t, "bob", "carol", "dave", "erin")
@@ -171,7 +171,7 @@ func TestTalkAmongFriends(t *testing.T) {
 	dave.sees("alice/app", "of erin", "of bob")
 }
 
-// A private text waits for a node that proves the author's key, and is in no log.
+// A private message is held until a node proves that it has the author's key, and appears in no log.
 func TestPrivateTalk(t *testing.T) {
 	t.Parallel()
 	people := talkers(t, "bob", "mallory")
@@ -282,7 +282,7 @@ func TestThreatFloodOfQuestions(t *testing.T) {
 	}
 }
 
-// Texts that cannot be shown are left out, and not kept.
+// Posts that cannot be displayed are omitted and not stored.
 func TestBadTexts(t *testing.T) {
 	t.Parallel()
 	people := talkers(t, "mallory")

@@ -80,7 +80,7 @@ func logOf(t *testing.T, n *testnet.Node) []api.LogEntry {
 	return log.Entries
 }
 
-// Alice publishes and has her log dated; bob fetches, and checks a proof without a node.
+// Alice publishes and has her log timestamped. Bob fetches, and verifies a proof without a node.
 func TestDatesOfAnAuthority(t *testing.T) {
 	t.Parallel()
 	l := newDateLab(t)
@@ -134,7 +134,7 @@ func TestDatesOfAnAuthority(t *testing.T) {
 	bob.types("head -1 proof | cat - earlier | dockchain ledger verify --timestamp-ca "+l.Root()+" - | grep -c 'said before'", 1) // the date of an earlier entry
 }
 
-// Services that misbehave delay no other, are asked again later, and are named after a day.
+// A failing timestamp service does not delay the others, is retried later, and is reported after a day.
 func TestBadTimestampServices(t *testing.T) {
 	t.Parallel()
 	l := newDateLab(t)
@@ -178,7 +178,7 @@ func TestBadTimestampServices(t *testing.T) {
 	})
 }
 
-// A stamp waits for its block through a restart, a calendar that vanishes and a chain that is reorganised.
+// A pending Bitcoin timestamp survives a restart, a calendar outage and a chain reorganization.
 func TestDatesOfBitcoin(t *testing.T) {
 	t.Parallel()
 	l := &dateLab{t: t}
@@ -232,7 +232,7 @@ func TestDatesOfBitcoin(t *testing.T) {
 	testnet.Await(t, "the next day's request", func() bool { return chain.Waiting() == 1 })
 }
 
-// A signature with a date outlives its key, and one without does not.
+// A timestamped signature stays valid after its key does not, unlike a signature without a timestamp.
 func TestSignaturesOutliveKeys(t *testing.T) {
 	t.Parallel()
 	l, gpg := newDateLab(t), gpgtest.New(t)
@@ -285,7 +285,7 @@ func TestSignaturesOutliveKeys(t *testing.T) {
 	bob.types("dockchain trust add dave dave.asc; dockchain verify "+images[0], 12, "revoked")
 }
 
-// A journal without witnesses has dates. Root can rewrite it and have it stamped again, and it shows.
+// A journal without witnesses gets timestamps. If root rewrites it and timestamps it again, this is detectable.
 func TestDatesOfAJournal(t *testing.T) {
 	t.Parallel()
 	l := newDateLab(t)
@@ -314,7 +314,7 @@ func TestDatesOfAJournal(t *testing.T) {
 	alice.awaits("dockchain journal verify", 0, "entry 0: dated more than a day after")
 }
 
-// Witnesses give dates too, and the first one of an entry stays.
+// Witness cosignatures also serve as timestamps, and each entry keeps its first one.
 func TestDatesOfWitnesses(t *testing.T) {
 	t.Parallel()
 	l := &dateLab{t: t}

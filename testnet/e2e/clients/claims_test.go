@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/tool"
 )
 
-// Docker pulls by a domain that the node has not checked yet. A rule that was written for it before holds.
+// Docker pulls by a domain that the node has not verified yet. An existing trust rule for that domain applies.
 func TestDockerPullsByDomain(t *testing.T) {
 	t.Parallel()
 	if !fixture.EnterSandbox(t) {

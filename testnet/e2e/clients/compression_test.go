@@ -14,8 +14,7 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/tool"
 )
 
-// TestDockerGetsLayersCompressed: so does the Docker Engine, which is told by a server on
-// loopback that passes for a far one.
+// The Docker Engine receives compressed layers from a loopback server that is treated as remote.
 func TestDockerGetsLayersCompressed(t *testing.T) {
 	t.Parallel()
 	if !fixture.EnterSandbox(t) {

@@ -11,8 +11,7 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/tool"
 )
 
-// The conformance program of the distribution specification, unchanged, finds
-// nothing to complain about: in a plain repository and in one of the author's.
+// The unmodified OCI distribution conformance suite passes, in a plain repository and in the author's.
 func TestConformance(t *testing.T) {
 	t.Parallel()
 	program := tool.Build(t, "conformance", "github.com/opencontainers/distribution-spec/conformance")

@@ -15,9 +15,8 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/tool"
 )
 
-// TestCtr pulls by the hosts.toml that setup writes for containerd, and for a Docker with
-// containerd's image store, which reads them by the same code: a name of this machine, and one
-// of another registry, which containerd names by ?ns=.
+// TestCtr pulls with the hosts.toml that setup writes for containerd, and for Docker with the containerd image store.
+// It covers a local name and an upstream name, which containerd passes in ?ns=.
 func TestCtr(t *testing.T) {
 	t.Parallel()
 	if !fixture.EnterSandbox(t) {
@@ -64,9 +63,8 @@ func TestCtr(t *testing.T) {
 	ctr.Must("images", "pull", "--hosts-dir", hosts, upstream.Host+"/org/app@"+other.Root.Digest.String())
 }
 
-// TestPodmanConfiguration: skopeo, which reads the same files as podman, knows by what
-// setup writes that localhost speaks plain HTTP, and asks it first for another
-// registry's images.
+// With the files that setup writes for podman, skopeo uses plain HTTP for localhost and tries it first for upstream
+// images.
 func TestPodmanConfiguration(t *testing.T) {
 	t.Parallel()
 	if !fixture.EnterSandbox(t) {

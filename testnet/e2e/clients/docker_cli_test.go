@@ -136,7 +136,7 @@ func (c *cutting) cut(r *http.Request, res *http.Response) bool {
 	return c.cuts >= 0
 }
 
-// TestDockerResumes: a layer that is cut off goes on from where it was.
+// Docker resumes an interrupted layer download.
 func TestDockerResumes(t *testing.T) {
 	t.Parallel()
 	if !fixture.EnterSandbox(t) {
@@ -163,7 +163,7 @@ func TestDockerResumes(t *testing.T) {
 	}
 }
 
-// TestDockerSearch finds what was published, whatever its author wrote about it.
+// docker search finds published images, whatever their descriptions contain.
 func TestDockerSearch(t *testing.T) {
 	t.Parallel()
 	if !fixture.EnterSandbox(t) {

@@ -62,8 +62,7 @@ func hello(t *testing.T, name string) {
 	}
 }
 
-// TestDockerPushPullRun pushes with the real client to a node that publishes on
-// push, and pulls and runs the image at another, which has it from the first.
+// Docker pushes to a node that publishes on push, and then pulls and runs the image through a second node.
 func TestDockerPushPullRun(t *testing.T) {
 	t.Parallel()
 	if !fixture.EnterSandbox(t) {

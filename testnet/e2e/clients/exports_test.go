@@ -14,8 +14,8 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
-// Every node writes the same file for the same image, so that people can sign it without
-// sending it, and Docker calls the image what it is called.
+// Every node exports an image to identical bytes, so users can sign the file without exchanging it. Docker loads it
+// under the right name.
 func TestExportsAreTheSameEverywhere(t *testing.T) {
 	t.Parallel()
 	if !fixture.EnterSandbox(t) {

@@ -92,8 +92,7 @@ func mirrored(t *testing.T, n *testnet.Node, registry string) map[string]func(ta
 	}
 }
 
-// A registry refuses the node what it gives to others: clients that have the node as a
-// mirror pull all the same.
+// Clients that use the node as a mirror can still pull when the registry refuses only the node.
 func TestPullsGoOnWhereTheNodeIsRefused(t *testing.T) {
 	t.Parallel()
 	if !fixture.EnterSandbox(t) {

@@ -22,8 +22,7 @@ func runToEnd(t *testing.T, docker tool.Client, image string) {
 	docker.Must("run", "--name", name, "--network", "none", image)
 }
 
-// TestRanHere: what Docker runs of somebody's release, put there by the node, counts for how that
-// repository stands with this user.
+// Containers that Docker runs from a release loaded by the node count towards the repository's local standing.
 func TestRanHere(t *testing.T) {
 	t.Parallel()
 	if !fixture.EnterSandbox(t) {

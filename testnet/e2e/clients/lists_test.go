@@ -14,8 +14,7 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/tool"
 )
 
-// TestListsOfAuthors: another node lists what an author has, has it from the moment of
-// its release, and knows what the author does not have.
+// Another node lists an author's images as soon as they are released, and reports missing ones as not found.
 func TestListsOfAuthors(t *testing.T) {
 	t.Parallel()
 	if !fixture.EnterSandbox(t) {

@@ -25,7 +25,7 @@ import (
 
 const betweenLoads = 15 * time.Minute
 
-// Docker gets each release of a followed tag, at most one in 15 minutes, and runs it without anybody else.
+// Docker gets each release of a followed tag, at most one every 15 minutes, and can run it offline.
 func TestFollowedImagesAreLoaded(t *testing.T) {
 	t.Parallel()
 	if !fixture.EnterSandbox(t) {
@@ -124,7 +124,7 @@ func TestOldReleasesLeaveDocker(t *testing.T) {
 	}
 }
 
-// Docker is not running, stops in the middle, and has no room. The queue survives a restart.
+// Loading copes with Docker being down, stopping midway or lacking disk space. The queue survives a restart.
 func TestLoadsWhenDockerFails(t *testing.T) {
 	t.Parallel()
 	if !fixture.EnterSandbox(t) {
@@ -315,7 +315,7 @@ func TestLoaderApartFromNode(t *testing.T) {
 	dockchain.Must("pin", "--follow", "--load", app)
 }
 
-// Docker inflates with igzip in the place of unpigz, as doctor suggests, and gets the same image.
+// Docker decompresses with igzip instead of unpigz, as doctor suggests, and gets the same image.
 func TestFasterInflater(t *testing.T) {
 	t.Parallel()
 	if !fixture.EnterSandbox(t) {

@@ -12,8 +12,8 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/tool"
 )
 
-// A Docker Engine whose registry-mirrors name the node has images of docker.io from
-// it, each blob read once at the hub.
+// A Docker Engine with the node in its registry-mirrors pulls docker.io images through it, and each blob is downloaded
+// upstream once.
 func TestDockerMirror(t *testing.T) {
 	t.Parallel()
 	if !fixture.EnterSandbox(t) {

@@ -50,8 +50,7 @@ func spells() []spell {
 	}
 }
 
-// A tag that moves between every two pulls is never an image that its registry had replaced before the
-// pull began, whichever client asks and however the registry is, unless nobody could ask it; and then
+// No client gets a stale image for a tag that moves between pulls, unless the registry is unreachable. In that case
 // the list of pulls says so.
 func TestMovingTag(t *testing.T) {
 	t.Parallel()

@@ -18,7 +18,7 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/tool"
 )
 
-// TestNewsOfDocker: a container runs an image that its author takes back, with a real Docker.
+// The node reports a real Docker container that runs a revoked image.
 func TestNewsOfDocker(t *testing.T) {
 	t.Parallel()
 	if !fixture.EnterSandbox(t) {

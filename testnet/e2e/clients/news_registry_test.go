@@ -94,8 +94,8 @@ func (c *counter) pull(n *testnet.Node, repo, tag string) {
 // noDocker keeps a node from asking the registries of the images in this machine's Docker.
 func noDocker() (dockerengine.Place, error) { return dockerengine.Place{}, dockerengine.ErrNoEngine }
 
-// TestNewsOfMovedTags: a tag of docker-registry is another image than the one that was pulled. It is asked by
-// HEAD alone. While it refuses to answer, nothing is said about that.
+// The node reports that a pulled tag has moved in docker-registry, using only HEAD requests. Refused requests produce
+// no news.
 func TestNewsOfMovedTags(t *testing.T) {
 	t.Parallel()
 	if !fixture.EnterSandbox(t) {
@@ -143,7 +143,7 @@ func TestNewsOfMovedTags(t *testing.T) {
 	testnet.Await(t, "the news to end with the next pull", func() bool { return len(fixture.NewsOf(t, bob).News) == 0 })
 }
 
-// TestNewsInSite: of two members of a site, one asks the registry.
+// Only one of two site members polls the registry for news.
 func TestNewsInSite(t *testing.T) {
 	t.Parallel()
 	if !fixture.EnterSandbox(t) {

@@ -29,8 +29,7 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
-// TestDockerRegistryNotifies has Debian's docker-registry notify a node over HTTPS
-// of real pushes and pulls, and wants each counted once.
+// Debian's docker-registry notifies a node of real pushes and pulls over HTTPS, and each is counted once.
 func TestDockerRegistryNotifies(t *testing.T) {
 	t.Parallel()
 	if !fixture.EnterSandbox(t) {

@@ -14,8 +14,8 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/tool"
 )
 
-// skopeo inspects an image without a layer of it being fetched, and copies one platform: by the tag,
-// or by the digest of that platform when nobody pulled the tag before, also of an older release.
+// skopeo inspects an image without any layer being fetched. It copies one platform by tag, or by digest without an
+// earlier pull of the tag, also for an older release.
 func TestSkopeoGetsOnePlatform(t *testing.T) {
 	t.Parallel()
 	if !fixture.EnterSandbox(t) {

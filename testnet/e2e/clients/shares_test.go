@@ -12,8 +12,8 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/tool"
 )
 
-// TestDockerPullsShared: six nodes, of which one shares an image. The Docker Engine gets it
-// through another one by its tag, after its registry is gone, and runs it; a third fetches it.
+// One of six nodes shares an image. After its registry is gone, Docker pulls it by tag through a second node and runs
+// it, and a third node fetches it.
 func TestDockerPullsShared(t *testing.T) {
 	t.Parallel()
 	if !fixture.EnterSandbox(t) {

@@ -21,8 +21,7 @@ func neighbourhood(t *testing.T) (nodes *testnet.Net, o *fixture.Origin) {
 	}).Start().Connect().AwaitPeers(1), o
 }
 
-// TestDockerPullsFromNeighbour: the Docker Engine gets what a neighbour has while the registry
-// is away, and runs it.
+// While the registry is down, Docker pulls and runs an image that a LAN peer has.
 func TestDockerPullsFromNeighbour(t *testing.T) {
 	t.Parallel()
 	if !fixture.EnterSandbox(t) {
@@ -47,7 +46,7 @@ func TestDockerPullsFromNeighbour(t *testing.T) {
 	}
 }
 
-// TestCtrPullsFromNeighbour: containerd does, too.
+// While the registry is down, containerd pulls an image that a LAN peer has.
 func TestCtrPullsFromNeighbour(t *testing.T) {
 	t.Parallel()
 	if !fixture.EnterSandbox(t) {

@@ -13,8 +13,8 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/tool"
 )
 
-// TestSharedRanHere: what Docker pulled and runs of a shared image counts for how its repository in
-// the other registry stands, and for no lookalike that is shared with the same bytes.
+// Running a shared image counts towards the standing of its upstream repository, but not of a look-alike repository
+// with the same content.
 func TestSharedRanHere(t *testing.T) {
 	t.Parallel()
 	if !fixture.EnterSandbox(t) {

@@ -165,8 +165,7 @@ func (g *guarded) docker() taker {
 	}
 }
 
-// What the rules refuse does not arrive, whatever it is asked for by, though its registry
-// would give it to anybody.
+// A client cannot get an image that the trust policy rejects, by any name, even though its registry is public.
 func TestThreatClientBypassesNode(t *testing.T) {
 	t.Parallel()
 	if !fixture.EnterSandbox(t) {

@@ -50,7 +50,7 @@ func oddTar(t *testing.T, format string, changed int) []byte {
 	return b
 }
 
-// Of a tar with sparse files and odd names, too, what changed is fetched alone.
+// An update downloads only the changes, even for a tar with sparse files and unusual names.
 func TestUpdateOfOddTars(t *testing.T) {
 	t.Parallel()
 	nodes := testnet.New(t, 2).Start().Connect()

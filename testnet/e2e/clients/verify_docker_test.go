@@ -17,9 +17,8 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
-// TestVerifyDockerImages verifies what a real Engine has, by what its bytes hash to: under a
-// name that says nothing, under that of another image, after a push that gave it another
-// digest, and with a file changed below the Engine.
+// TestVerifyDockerImages verifies a real Engine's images by content: under a meaningless name, under another image's
+// name, after a push changed the digest, and with a file modified on disk.
 func TestVerifyDockerImages(t *testing.T) {
 	t.Parallel()
 	if !fixture.EnterSandbox(t) {

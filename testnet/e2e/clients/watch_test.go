@@ -130,8 +130,7 @@ func (w *watched) image() *testnet.Layout {
 	return testnet.Image{Seed: uint64(w.images), Blobs: []testnet.Blob{{MediaType: ocispec.MediaTypeImageLayer, Data: fixture.TarLayer(w.T, 300_000+w.images, "")}}}.Lay(w.T)
 }
 
-// Pulls work whatever the node does. Only one that is under way when the node begins to
-// hang waits for it.
+// Pulls work in any state of the node. Only a pull in progress when the node hangs has to wait.
 func TestWatchedContainerd(t *testing.T) {
 	t.Parallel()
 	if !fixture.EnterSandbox(t) {

@@ -50,7 +50,8 @@ func (l *earlyLab) lie(change func(*keptTar)) {
 	l.alice.Publish("lie:1", img)
 }
 
-// An author's lie shows when all of the layer is here. Then it is withdrawn, also from containers that run.
+// A layer that its author misdescribed is detected once it is fully downloaded, and is then withdrawn even from
+// running containers.
 func TestEarlyStartOfALie(t *testing.T) {
 	t.Parallel()
 	for why, change := range map[string]func(*keptTar){
@@ -84,7 +85,7 @@ func TestEarlyStartOfALie(t *testing.T) {
 	}
 }
 
-// An index that cannot be, and a rule that needs somebody else's signature, make it an ordinary pull.
+// An invalid layer index, or a rule that needs another person's signature, turns a lazy pull into an ordinary one.
 func TestEarlyStartIsRefused(t *testing.T) {
 	t.Parallel()
 	l := earlyLabWith(t, 3, nil, true)

@@ -11,8 +11,8 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
-// TestEarlyService does what docs/early.md says on a fresh Debian with systemd, podman and the package. The machine
-// loses power while an image is on its way.
+// TestEarlyService follows docs/early.md on a fresh Debian with systemd, podman and the package. The machine loses
+// power during a download.
 func TestEarlyService(t *testing.T) {
 	t.Parallel()
 	if err := mounts.Check(); err != nil {

@@ -21,7 +21,7 @@ import (
 
 const eio = "input/output error"
 
-// podman runs an image of which little is here. In the end the container needs nothing of ours.
+// podman runs an image that is barely downloaded. Once it is complete, the container no longer depends on dockchain.
 func TestEarlyStart(t *testing.T) {
 	t.Parallel()
 	t.Run("tar", func(t *testing.T) { t.Parallel(); startEarly(t, false) })
@@ -156,7 +156,7 @@ func TestEarlyStartWhenHoldersLeave(t *testing.T) {
 	c.reads(name, content)
 }
 
-// One of two holders has wrong bytes in each of the data files, and a wrong order.
+// A lazy pull works although one of two seeders has corrupt data files and a wrong prefetch order.
 func TestEarlyStartBesideALiar(t *testing.T) {
 	t.Parallel()
 	l := newEarlyLab(t, 3, func(cfg *node.Config) { cfg.Early.Holders = 2 })
@@ -189,7 +189,7 @@ func TestEarlyStartBesideALiar(t *testing.T) {
 	l.awaitWhole(2)
 }
 
-// Machines that start an image at once get most pieces from each other, and the holder may be one that never published it.
+// Machines that lazily pull an image at once get most pieces from each other. The seeder need not be the publisher.
 func TestEarlyStartsTogether(t *testing.T) {
 	t.Parallel()
 	l := earlyLabWith(t, 5, nil, true)

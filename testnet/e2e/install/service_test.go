@@ -17,9 +17,8 @@ import (
 	"github.com/dockchains/dockchain/testnet/released"
 )
 
-// TestService does what docs/install.md says on a fresh Debian: the package is checked,
-// installed, used by those who may, set up, removed, updated with the data of a release, and
-// purged. Its backup is that of docs/backups.md, and its first image that of the README.
+// TestService follows docs/install.md on a fresh Debian: it verifies, installs, uses, configures, removes, upgrades
+// and purges the package. It also covers docs/backups.md and the README's first image.
 func TestService(t *testing.T) {
 	t.Parallel()
 	page, backups := fixture.PageCommands(t, testenv.ModulePath("docs/install.md")), fixture.PageCommands(t, testenv.ModulePath("docs/backups.md"))

@@ -12,8 +12,7 @@ import (
 	"github.com/dockchains/dockchain/testnet/netns"
 )
 
-// TestNewDirectoriesAnnounce: an image of a node that was told nothing is found by its infohash
-// alone, through BitTorrent's DHT.
+// An image on a node with default settings can be found by its infohash alone, through the mainline DHT.
 func TestNewDirectoriesAnnounce(t *testing.T) {
 	t.Parallel()
 	lab := newRoadLab(t)

@@ -48,10 +48,9 @@ var discoveries = map[string]discovery{
 	"address in the link": {},
 }
 
-// TestBitTorrentClients is every ordinary client by every road: it opens the magnet
-// link of an image and gets from the node a directory that skopeo reads as an OCI
-// layout; then the node that published it is gone, and another one, which has the
-// release from a third, fetches the image from the client.
+// TestBitTorrentClients tests each ordinary client with each way of finding the node. The client downloads a magnet
+// link as an OCI layout that skopeo can read. After the publisher is gone, another node fetches the image from the
+// client.
 func TestBitTorrentClients(t *testing.T) {
 	t.Parallel()
 	if !enterBitTorrentLab(t) {
@@ -139,9 +138,8 @@ func skopeoReads(t *testing.T, dir string, l *testnet.Layout) {
 	testnet.SameLayout(t, l, back)
 }
 
-// TestBitTorrentWebSeeds: each client fetches an image by its .torrent file alone from a
-// node that is a web seed and nothing else; then a plain web server with what the client wrote is the only one
-// who has it, and a node fetches it from there.
+// Each client downloads an image with only its .torrent file, from a node that acts only as a web seed. A node then
+// fetches that download from a plain web server.
 func TestBitTorrentWebSeeds(t *testing.T) {
 	t.Parallel()
 	if !enterBitTorrentLab(t) {
@@ -191,8 +189,7 @@ func TestBitTorrentWebSeeds(t *testing.T) {
 	}
 }
 
-// TestBitTorrentPeerExchange: a client that knows of the node alone learns from it of
-// another one.
+// A BitTorrent client that knows only the node learns of another peer through peer exchange.
 func TestBitTorrentPeerExchange(t *testing.T) {
 	t.Parallel()
 	if !enterBitTorrentLab(t) {

@@ -154,7 +154,7 @@ func composed(t *testing.T, page string) string {
 	return strings.Join(append(line, s.Image, s.Command), " ")
 }
 
-// TestContainer does what docs/container.md and docs/clusters.md say, as it stands there.
+// TestContainer runs the commands in docs/container.md and docs/clusters.md verbatim.
 func TestContainer(t *testing.T) {
 	t.Parallel()
 	if !fixture.EnterSandbox(t) {

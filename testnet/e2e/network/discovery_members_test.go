@@ -28,9 +28,8 @@ const (
 
 func addrOf(part, i int) string { return fmt.Sprintf("11.%d.%d.1", part, 1+i) }
 
-// TestFindMembers: in an internet of 12 DHT nodes and 20 members a fresh node finds members,
-// also where nine of ten addresses are of others, each of whom it bothers once at most. Two
-// networks do not meet.
+// Among 12 DHT nodes and 20 members, a new node finds members even if 90 % of the addresses belong to others, which it
+// dials at most once. Different networks stay apart.
 func TestFindMembers(t *testing.T) {
 	t.Parallel()
 	const members, besieged, liars = 20, 5, 45

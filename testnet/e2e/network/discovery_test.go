@@ -15,8 +15,7 @@ import (
 	"github.com/dockchains/dockchain/testnet/netns"
 )
 
-// TestFindTheNetwork: a fresh node that was told nothing comes in by BitTorrent's DHT, and
-// after a restart by whom it knows.
+// An unconfigured node joins through the mainline DHT, and after a restart through its saved peers.
 func TestFindTheNetwork(t *testing.T) {
 	t.Parallel()
 	lab := newRoadLab(t)
@@ -66,8 +65,7 @@ func (n *roadNode) awaitWay(ways ...string) {
 	})
 }
 
-// TestSilentNodes: who listens on loopback, or does not want to find anybody, sends not one
-// packet.
+// A node that listens on loopback, or has discovery turned off, sends no packets.
 func TestSilentNodes(t *testing.T) {
 	t.Parallel()
 	lab := newRoadLab(t)

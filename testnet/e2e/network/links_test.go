@@ -12,8 +12,8 @@ import (
 	"github.com/dockchains/dockchain/testnet/netns"
 )
 
-// TestLinkThroughRouter: a router forwards the port for BitTorrent clients, and a link from
-// behind it opens in one that has nothing but its defaults.
+// A node behind NAT gets its BitTorrent port forwarded, so that its magnet links work in a client with default
+// settings.
 func TestLinkThroughRouter(t *testing.T) {
 	t.Parallel()
 	lab := newRoadLab(t)

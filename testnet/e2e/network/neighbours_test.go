@@ -24,8 +24,8 @@ import (
 // oldService is what nodes of the network "public" look for.
 const oldService = "_dc-efa1f375d7._udp"
 
-// TestNeighbours: nodes of a local network find each other and who uses libp2p's library, as
-// the first release did, and find each other again at other addresses.
+// Nodes on a LAN discover each other and peers that use libp2p's mDNS, as the first release did, also after their
+// addresses change.
 func TestNeighbours(t *testing.T) {
 	t.Parallel()
 	if os.Getenv("DOCKCHAIN_TEST_ROLE") == "old neighbour" {

@@ -66,7 +66,7 @@ func (l *roadLab) invitation(name string) string {
 	return file
 }
 
-// Every road leads through when all nodes are members of a private network.
+// Every transport works between the members of a private network.
 func TestRoadsOfMembers(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]func(*testing.T){
@@ -267,8 +267,8 @@ func TestThreatStrangerAtPrivateDoors(t *testing.T) {
 	}
 }
 
-// Members on one local network find each other without addresses. The public side of their nodes, and a neighbour who
-// is only there, learn nothing of acme.
+// Members on one LAN discover each other. Neither their nodes' public network nor a non-member on the LAN learns
+// anything about the private network.
 func TestPrivateBesidePublic(t *testing.T) {
 	t.Parallel()
 	lab := newRoadLab(t)

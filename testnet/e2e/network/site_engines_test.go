@@ -11,8 +11,8 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/tool"
 )
 
-// TestSiteOfEngines: Docker Engines and containerds of one local network pull what nobody there
-// has, all at the same moment, and their registry gives little more than one copy.
+// Docker Engines and containerds on one LAN pull an uncached image at once, and the registry serves little more than
+// one copy.
 func TestSiteOfEngines(t *testing.T) {
 	t.Parallel()
 	if !fixture.EnterSandbox(t) {
@@ -21,7 +21,7 @@ func TestSiteOfEngines(t *testing.T) {
 	pullWithEngines(t, newSiteLab(t, 6), 2)
 }
 
-// TestSiteOfEnginesWithLogins does the same with a registry that wants a login.
+// TestSiteOfEnginesWithLogins is like TestSiteOfEngines, with a registry that requires a login.
 func TestSiteOfEnginesWithLogins(t *testing.T) {
 	t.Parallel()
 	if !fixture.EnterSandbox(t) {

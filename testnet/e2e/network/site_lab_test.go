@@ -220,8 +220,7 @@ func (l *siteLab) fetched(d *siteDesk) int64 {
 	return int64(n)
 }
 
-// TestSiteLab has nodes of one local network pull through all that happens to them and to the
-// registry.
+// Pulls on a LAN succeed despite faults in the nodes and in the registry.
 func TestSiteLab(t *testing.T) {
 	t.Parallel()
 	if !fixture.EnterSandbox(t, sandbox.Sid) {

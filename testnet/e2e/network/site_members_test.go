@@ -68,8 +68,8 @@ func (n *roadNode) awaitSite(what string, is func(*api.SiteStatus) bool) {
 	})
 }
 
-// TestSiteMembers: members of a site that are far from each other meet through a node that is
-// none, and share what a registry gives. Who has another secret, or none, is given nothing.
+// Site members on different networks meet through a non-member and share registry downloads. Nodes without the right
+// secret get nothing.
 func TestSiteMembers(t *testing.T) {
 	t.Parallel()
 	lab := newRoadLab(t)

@@ -30,8 +30,8 @@ func (l *roadLab) office(hub *roadNode) []*roadNode {
 	return nodes
 }
 
-// TestRoadsOffice: all nodes of a site join a hub at once, hear what it says, and fetch from
-// it, and from a node that can only be reached through it.
+// All nodes of a site join a hub at once, receive its gossip, and fetch from it and from a node that is only reachable
+// through it.
 func TestRoadsOffice(t *testing.T) {
 	lab := newRoadLab(t)
 	hub := lab.public(netns.Link{})

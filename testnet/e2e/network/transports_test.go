@@ -172,8 +172,7 @@ func (n *roadNode) awaitRoad(other *roadNode, road string, punched bool) {
 	})
 }
 
-// TestRoadsTCP: nodes that can dial each other use TCP; neighbours use the local
-// network, though their router keeps everybody else out.
+// Nodes that can dial each other use TCP. Nodes behind the same router connect over the LAN.
 func TestRoadsTCP(t *testing.T) {
 	lab := newRoadLab(t)
 	seed := lab.public(netns.Link{})
@@ -218,7 +217,7 @@ func TestRoadsTCP(t *testing.T) {
 	}
 }
 
-// TestRoadsQUIC: where a firewall swallows TCP, QUIC is used.
+// Nodes use QUIC if a firewall drops TCP.
 func TestRoadsQUIC(t *testing.T) {
 	lab := newRoadLab(t)
 	seed := lab.public(netns.Link{})
@@ -232,8 +231,7 @@ func TestRoadsQUIC(t *testing.T) {
 	other.awaitRoad(seed, "quic", false)
 }
 
-// TestRoadsPunched: two nodes behind NAT meet at a relay, make holes, and go on
-// directly.
+// Two nodes behind NAT meet at a relay and then connect directly by hole punching.
 func TestRoadsPunched(t *testing.T) {
 	t.Parallel()
 	lab := newRoadLab(t)
@@ -254,8 +252,7 @@ func TestRoadsPunched(t *testing.T) {
 	}
 }
 
-// TestRoadsPunchedQUIC: where routers let no hole for TCP be made, one is made for
-// QUIC, though the nodes reached everybody else by TCP.
+// If TCP hole punching fails, nodes punch a hole for QUIC, even though all their other connections use TCP.
 func TestRoadsPunchedQUIC(t *testing.T) {
 	t.Parallel()
 	lab := newRoadLab(t)
@@ -274,8 +271,7 @@ func TestRoadsPunchedQUIC(t *testing.T) {
 	fetcher.awaitRoad(seed, "quic", true)
 }
 
-// TestRoadsRelay: where no hole can be made, the relay carries a small image, and
-// the nodes say so.
+// If hole punching fails, a small image goes through the relay, and the nodes report this.
 func TestRoadsRelay(t *testing.T) {
 	t.Parallel()
 	lab := newRoadLab(t)
@@ -296,8 +292,7 @@ func TestRoadsRelay(t *testing.T) {
 	}
 }
 
-// TestRoadsUnaided: nodes that are told nothing find out who can be dialled, who
-// relays and who needs it.
+// Unconfigured nodes work out which of them are reachable, which can relay, and which need a relay.
 func TestRoadsUnaided(t *testing.T) {
 	t.Parallel() // it mostly waits: libp2p takes its time
 	lab := newRoadLab(t)
@@ -321,8 +316,7 @@ func TestRoadsUnaided(t *testing.T) {
 	}
 }
 
-// TestRoadsDelayAndLoss: far away, with one packet of a hundred lost each way, an
-// image arrives byte by byte.
+// An image arrives intact over a link with high latency and 1 % packet loss each way.
 func TestRoadsDelayAndLoss(t *testing.T) {
 	lab := newRoadLab(t)
 	seed := lab.public(netns.Link{Delay: 25 * time.Millisecond, Loss: 0.01, Rate: 100e6 / 8})
@@ -332,8 +326,7 @@ func TestRoadsDelayAndLoss(t *testing.T) {
 	other.fetch(pub.Magnet, layout, nil)
 }
 
-// TestRoadsCut: one of two sources vanishes in the middle of a fetch without a
-// word; the other gives the rest.
+// If one of two seeders silently disappears during a fetch, the other serves the rest.
 func TestRoadsCut(t *testing.T) {
 	t.Parallel()
 	lab := newRoadLab(t)
@@ -362,8 +355,7 @@ func TestRoadsCut(t *testing.T) {
 	testnet.Await(t, "the dead connection to be closed", func() bool { return !fetcher.peer(one).Connected })
 }
 
-// TestRoadsPartition: the only source is cut off in the middle, comes back, and
-// the fetch goes on.
+// A fetch resumes after its only seeder was temporarily cut off.
 func TestRoadsPartition(t *testing.T) {
 	t.Parallel()
 	lab := newRoadLab(t)

@@ -60,8 +60,7 @@ func forOthers(t *testing.T, at string) []string {
 	return options
 }
 
-// TestClientsGetLayersCompressed: over a slow link containerd and skopeo take less than a layer
-// has, and have the same bytes in the end.
+// Over a slow link, containerd and skopeo receive layers compressed and end up with the original bytes.
 func TestClientsGetLayersCompressed(t *testing.T) {
 	t.Parallel()
 	if !fixture.EnterSandbox(t) {

@@ -28,8 +28,8 @@ exec "` + fixture.ReleasedProgram(t) + `" "$@"
 	return script
 }
 
-// TestCompressedWire: over a slow link layers that shrink take less than their size, and the
-// others pass as they are. Released nodes fetch from today's and give to them, as ever.
+// Over a slow link, compressible layers are compressed and others are sent unchanged. Released nodes still exchange
+// images with current ones.
 func TestCompressedWire(t *testing.T) {
 	t.Parallel()
 	lab := newRoadLab(t)

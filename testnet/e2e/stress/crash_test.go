@@ -35,9 +35,8 @@ func rounds() int {
 	return kills
 }
 
-// TestKillDuringPublish kills a publisher at random moments. Whatever it had
-// written is whole, its log holds whole entries only, and the same publish
-// afterwards gives the image exactly one release.
+// TestKillDuringPublish kills a publisher at random moments. Its blobs and log entries stay intact, and publishing
+// again results in exactly one release.
 func TestKillDuringPublish(t *testing.T) {
 	t.Parallel()
 	bin, home := fixture.Program(t), testnet.Home(t)
@@ -165,9 +164,8 @@ func inspectReleases(t *testing.T, x *exchange.Exchange, author string) {
 	}
 }
 
-// TestKillDuringFetch kills a fetching node at random points of a fetch. After
-// each kill nothing is torn, and the fetch that follows takes from the disk what
-// had arrived.
+// TestKillDuringFetch kills a node at random points of a fetch. No blob is corrupted, and the next fetch reuses the
+// downloaded data.
 func TestKillDuringFetch(t *testing.T) {
 	bin := fixture.Program(t)
 	net := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { cfg.UploadLimit = 32 << 20 }).Start()

@@ -24,11 +24,9 @@ func freeBytes(t *testing.T, dir string) uint64 {
 	return s.Bavail * uint64(s.Bsize)
 }
 
-// TestDiskFullDuringFetch fetches more than the disk holds: a clear error, no
-// damage, and when there is room the fetch goes on from what it had.
+// A fetch that fills the disk fails with a clear error and no damage, and resumes once there is space.
 //
-// The sizes let the disk fill up early, in the middle, and with the last bytes,
-// when only records are left to be written.
+// The sizes make the disk fill up early, midway, and at the very end, when only database records remain to be written.
 func TestDiskFullDuringFetch(t *testing.T) {
 	for _, mib := range []int{12, 24, 39, 40} {
 		t.Run(fmt.Sprintf("%d MiB", mib), func(t *testing.T) { fillDisk(t, mib) })

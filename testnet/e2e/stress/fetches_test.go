@@ -29,7 +29,7 @@ func sentBy(t *testing.T, n *testnet.Node) (sum int64) {
 
 var sentCounter = regexp.MustCompile(`(?m)^dockchain_traffic_bytes_total\{class="[a-z]+",direction="up",kind="torrent"\} (\S+)$`)
 
-// A node that is killed goes on with what it had acknowledged, from the bytes that are here.
+// After being killed, a node resumes the fetches that it had accepted from their partial data.
 func TestFetchOutlivesAKill(t *testing.T) {
 	t.Parallel()
 	bin, home := fixture.Program(t), testnet.Home(t)
@@ -56,8 +56,8 @@ func TestFetchOutlivesAKill(t *testing.T) {
 	p.Stop()
 }
 
-// An image that does not fit says so and waits. Once there is room it comes, at once when it is asked for
-// again.
+// A fetch that does not fit on the disk reports this and waits. It completes once there is space, immediately if it is
+// requested again.
 func TestFetchOntoFullDisk(t *testing.T) {
 	dir, resize := fixture.SmallDisk(t, 24)
 	net := testnet.New(t, 1).Start()

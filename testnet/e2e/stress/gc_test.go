@@ -18,8 +18,7 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
-// Two nodes fetch, while their collectors have everything give way that may, and all
-// of what they were told is here is.
+// Two nodes fetch while garbage collection evicts as much as it may. Every image reported as fetched is complete.
 func TestCollectWhileFetching(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 3).Configure(fixture.WithStorage(node.Storage{Quota: 5_000_000})).Start().Connect().AwaitPeers(2)
@@ -78,9 +77,8 @@ func TestCollectWhileFetching(t *testing.T) {
 	}
 }
 
-// TestKillWhileCollecting kills a node at random moments while images give way. What
-// is pinned is whole after each, what is held is, and in the end nothing is left of
-// the rest.
+// TestKillWhileCollecting kills a node at random moments during eviction. Pinned and remaining images stay complete,
+// and evicted images leave no files in the end.
 func TestKillWhileCollecting(t *testing.T) {
 	t.Parallel()
 	bin, home := fixture.Program(t), testnet.Home(t)
@@ -160,7 +158,7 @@ func TestKillWhileCollecting(t *testing.T) {
 	p.Stop()
 }
 
-// On a full disk a collection makes room, and the fetch that had none goes on.
+// Garbage collection works on a full disk, and the blocked fetch then continues.
 func TestCollectOnAFullDisk(t *testing.T) {
 	dir, _ := fixture.SmallDisk(t, 40)
 	bin := fixture.Program(t)

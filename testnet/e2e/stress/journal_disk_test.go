@@ -130,8 +130,8 @@ func takeAll(t *testing.T, file string) {
 	}
 }
 
-// While the disk is full the Engine is listened to all the same, so that containers run on, and the
-// node serves. When there is room again the journal goes on, says what it missed, and is whole.
+// On a full disk the node keeps serving and reading Docker's events, so containers are not blocked. Once there is
+// space, the journal continues intact and records the gap.
 func TestJournalOnAFullDisk(t *testing.T) {
 	dir, _ := fixture.SmallDisk(t, 96)
 	engine := newTalker(t)

@@ -150,8 +150,8 @@ func (o overHost) AddCheckpoint(ctx context.Context, body []byte) (witness.Answe
 	return witness.ParseAnswer(b)
 }
 
-// TestKillWhileWitnessing kills a witness at random moments while it cosigns. It
-// cosigns neither less afterwards nor another history, and it goes on.
+// TestKillWhileWitnessing kills a witness at random moments while it cosigns. It keeps working, and never cosigns a
+// shorter or conflicting log afterwards.
 func TestKillWhileWitnessing(t *testing.T) {
 	t.Parallel()
 	bin, home := fixture.Program(t), testnet.Home(t)
@@ -257,9 +257,8 @@ func awaitAuthor(t *testing.T, p *testnet.Process, author ledger.AuthorID) {
 	})
 }
 
-// TestKillWhileCatchingUp kills a node at random moments while it reads the logs
-// of many authors from a peer. Each log here is a part of the peer's, entry by
-// entry, and the node reads on from there.
+// TestKillWhileCatchingUp kills a node at random moments while it syncs many logs. Each local log stays a prefix of
+// the peer's, and syncing resumes from there.
 func TestKillWhileCatchingUp(t *testing.T) {
 	t.Parallel()
 	bin := fixture.Program(t)

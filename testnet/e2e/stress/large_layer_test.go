@@ -11,7 +11,7 @@ import (
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 )
 
-// TestTwoGiBLayer is the one shape that takes its time.
+// TestTwoGiBLayer transfers a 2 GiB layer, which is too slow for the ordinary tests of image shapes.
 func TestTwoGiBLayer(t *testing.T) {
 	size := uint64(2 << 30)
 	if !testenv.Nightly() {

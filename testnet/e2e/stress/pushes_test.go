@@ -19,9 +19,8 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 )
 
-// Two hundred clients push and pull at the same time, all of them one large layer
-// that they share: what they get is right, and a node needs a fraction of the memory
-// of what passes through it.
+// Two hundred clients concurrently push and pull images that share a large layer. They get correct data, and the
+// node's memory stays far below the traffic volume.
 func TestTwoHundredClients(t *testing.T) {
 	t.Parallel()
 	const clients, most = 200, 300 << 20

@@ -98,8 +98,7 @@ func (l *long) follows(t *testing.T, setAlias func(exchange.Alias) error) {
 	}
 }
 
-// A long log arrives over connections that are cut after some hundred thousand
-// bytes, and little of it comes twice.
+// A long log syncs over connections that break every few hundred kilobytes, with little retransmission.
 func TestCatchUpIsCut(t *testing.T) {
 	t.Parallel()
 	entries := 100_000
@@ -142,7 +141,7 @@ func TestCatchUpIsCut(t *testing.T) {
 	t.Logf("%d bytes for %d of %d entries, %d cuts", passed, l.bytes, l.size, l.cutter.Cuts())
 }
 
-// A node that is killed while it catches up goes on where it was.
+// A node that is killed while syncing a log resumes where it stopped.
 func TestKillDuringCatchUp(t *testing.T) {
 	t.Parallel()
 	bin, home := fixture.Program(t), testnet.Home(t)

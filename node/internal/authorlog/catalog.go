@@ -64,12 +64,12 @@ func NewCatalog(deps CatalogDeps, log *slog.Logger) (*Catalog, error) {
 }
 
 // OnEntries sets the callbacks that are called, in order, with newly indexed entries. Call it before indexing starts.
-func (c *Catalog) OnEntries(hear ...func([]*ledger.Entry) error) { c.subscribers = hear }
+func (c *Catalog) OnEntries(callback ...func([]*ledger.Entry) error) { c.subscribers = callback }
 
 // Subscribe adds a callback for newly indexed entries, which runs after the existing ones. It may be called during
 // indexing, but not concurrently with itself.
-func (c *Catalog) Subscribe(hear func([]*ledger.Entry)) {
-	all := []func([]*ledger.Entry){hear}
+func (c *Catalog) Subscribe(callback func([]*ledger.Entry)) {
+	all := []func([]*ledger.Entry){callback}
 	if before := c.lateSubscribers.Load(); before != nil {
 		all = slices.Concat(*before, all)
 	}

@@ -58,12 +58,12 @@ func (c *Catalog) apply(entries []*ledger.Entry) error {
 		return err
 	}
 	var errs []error
-	for _, hear := range c.subscribers {
-		errs = append(errs, hear(entries))
+	for _, notify := range c.subscribers {
+		errs = append(errs, notify(entries))
 	}
 	if also := c.lateSubscribers.Load(); also != nil {
-		for _, hear := range *also {
-			hear(entries)
+		for _, notify := range *also {
+			notify(entries)
 		}
 	}
 	return errors.Join(errs...)

@@ -43,7 +43,7 @@ func normalizeAuthor(name string) string {
 // parseName normalizes and parses AUTHOR/REPO[:TAG][@DIGEST]. It resolves the author and expands a short digest.
 func (c *Catalog) parseName(text string) (t Target, err error) {
 	t.Text = text
-	name, begins, short := image.ShortDigest(c.Normalize(text))
+	name, prefix, short := image.ShortDigest(c.Normalize(text))
 	if host, _, ok := strings.Cut(name, "/"); ok && strings.ContainsAny(host, ".:") {
 		if owner, err := c.OwnerOf(host); err != nil || owner == OwnerNone {
 			return t, fmt.Errorf("%w: %s: %w", errdefs.ErrNoAlias, host, errdefs.ErrOtherRegistry)
@@ -58,21 +58,21 @@ func (c *Catalog) parseName(text string) (t Target, err error) {
 	if !strings.HasSuffix(name, ":"+t.Ref.Tag) { // ParseRef added the default tag
 		t.Ref.Tag = ""
 	}
-	t.Ref.Digest, err = c.expandDigest(t, begins)
+	t.Ref.Digest, err = c.expandDigest(t, prefix)
 	return t, err
 }
 
-// byDigest resolves the digest prefix begins, which must match exactly one image, to the first release of that image.
+// byDigest resolves the given digest prefix, which must match exactly one image, to the first release of that image.
 // It prefers releases that are not revoked.
-func byDigest(x *Catalog, t Target, begins string) (Target, error) {
-	all, err := x.deps.Store.DigestsFrom(begins)
+func byDigest(x *Catalog, t Target, prefix string) (Target, error) {
+	all, err := x.deps.Store.DigestsFrom(prefix)
 	switch {
 	case err != nil:
 		return t, err
 	case len(all) == 0:
-		return t, fmt.Errorf("%w: this node knows no release with the digest %s", errdefs.ErrNotFound, begins)
+		return t, fmt.Errorf("%w: this node knows no release with the digest %s", errdefs.ErrNotFound, prefix)
 	case len(all) > 1:
-		return t, fmt.Errorf("%w: several images have digests that begin with %s; add more digits", errdefs.ErrBadRequest, begins)
+		return t, fmt.Errorf("%w: several images have digests that begin with %s; add more digits", errdefs.ErrBadRequest, prefix)
 	}
 	places, err := x.deps.Store.ReleasesOfDigest(all[0])
 	if err != nil {
@@ -97,13 +97,13 @@ func byDigest(x *Catalog, t Target, begins string) (Target, error) {
 	return t, nil
 }
 
-// expandDigest returns the full digest of the only image in t's repository that has the digest prefix begins.
-func (c *Catalog) expandDigest(t Target, begins string) (digest.Digest, error) {
+// expandDigest returns the full digest of the only image in t's repository that has the given digest prefix.
+func (c *Catalog) expandDigest(t Target, prefix string) (digest.Digest, error) {
 	t, err := c.FollowMoves(t)
 	if err != nil {
 		return "", err
 	}
-	all, err := c.deps.Store.DigestsFrom(begins)
+	all, err := c.deps.Store.DigestsFrom(prefix)
 	if err != nil {
 		return "", err
 	}
@@ -126,9 +126,9 @@ func (c *Catalog) expandDigest(t Target, begins string) (digest.Digest, error) {
 	}
 	switch len(fit) {
 	case 0:
-		return "", fmt.Errorf("%w: this node knows no image of %s whose digest begins with %s; give all 64 digits", errdefs.ErrNotFound, t.Ref.Name(), begins)
+		return "", fmt.Errorf("%w: this node knows no image of %s whose digest begins with %s; give all 64 digits", errdefs.ErrNotFound, t.Ref.Name(), prefix)
 	case 1:
 		return digest.Digest(fit[0]), nil
 	}
-	return "", fmt.Errorf("%w: the short digest %s fits several images of %s: %s", errdefs.ErrBadRequest, begins, t.Ref.Name(), strings.Join(fit, ", "))
+	return "", fmt.Errorf("%w: the short digest %s fits several images of %s: %s", errdefs.ErrBadRequest, prefix, t.Ref.Name(), strings.Join(fit, ", "))
 }

@@ -108,7 +108,9 @@ func (c *Catalog) OpinionsOf(rec index.Record, trusted *people.Trust) (Opinions,
 			}
 		case *ledger.Attest:
 			if signed, err := ledger.SignatureIn(s); err == nil {
-				if signed.Repository == RepoOf(rec) && c.signedBy(signed, store.EntryAt{Author: e.Author, Index: e.Index}, trusted, &said) && (said.Key != "" || e.Author != rec.Author) {
+				if signed.Repository == RepoOf(rec) &&
+					c.signedBy(signed, store.EntryAt{Author: e.Author, Index: e.Index}, trusted, &said) &&
+					(said.Key != "" || e.Author != rec.Author) {
 					endorsed[FirstNonEmpty(said.Key, said.Author)] = said
 				}
 				return

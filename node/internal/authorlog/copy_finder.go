@@ -169,7 +169,8 @@ func (f *CopyFinder) verifyPeer(mine *copyCredential, from peer.ID, theirs peers
 	f.seen[from] = c
 	f.mu.Unlock()
 	if !known {
-		f.log.Warn("another node runs with this node's author: one of them has a copy of the other's data directory", "peer", from, "addr", c.Addr, "signs", c.Signs)
+		f.log.Warn("another node runs with this node's author: one of them has a copy of the other's data directory",
+			"peer", from, "addr", c.Addr, "signs", c.Signs)
 	}
 	return true
 }

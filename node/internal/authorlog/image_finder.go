@@ -141,7 +141,9 @@ func (i imageFinder) findOwn(ctx context.Context, shelf, name string) (signTarge
 	case released && (there == "" || there == rec.Digest):
 		return releasedImage(rec), nil
 	case released:
-		return signTarget{}, fmt.Errorf("%w: %s was released as %s, but %s was pushed here; name the one that you mean: me/%s@DIGEST", errdefs.ErrBadRequest, ref, rec.Digest, there, ref.Repo)
+		return signTarget{}, fmt.Errorf(
+			"%w: %s was released as %s, but %s was pushed here; name the one that you mean: me/%s@DIGEST",
+			errdefs.ErrBadRequest, ref, rec.Digest, there, ref.Repo)
 	case there == "":
 		return signTarget{}, err
 	}

@@ -25,11 +25,11 @@ func needsFullCompare(err error, entries int) bool {
 }
 
 // compareFork downloads the peer's conflicting log and lets the ledger decide which history is valid. If neither wins,
-// it proves the fork, including the common prefix. If the log is too large, it calls instead.
-func (p *LogFetch) compareFork(ctx context.Context, why error, instead func() error) error {
+// it proves the fork, including the common prefix. If the log is too large, it calls fallback.
+func (p *LogFetch) compareFork(ctx context.Context, why error, fallback func() error) error {
 	leaves, checkpoint, err := p.readAll(ctx)
 	if errors.Is(err, errForkTooLarge) {
-		return errors.Join(why, instead())
+		return errors.Join(why, fallback())
 	}
 	if err != nil {
 		return err

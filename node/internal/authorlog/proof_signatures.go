@@ -172,7 +172,16 @@ func (by Checking) checkRelease(proof []byte) (out CheckedSignatures, err error)
 		return out, nil
 	}
 	out.Repository, out.Digest = p.Ref[:max(0, lastColon(p.Ref))], p.Digest
-	one := CheckedSignature{Key: p.Entry.Author, State: people.Good, Author: p.Entry.Author, Entry: p.Entry.Index, Type: p.Entry.Type, Size: p.Size, Witnesses: p.Witnesses, Dates: p.Dates}
+	one := CheckedSignature{
+		Key:       p.Entry.Author,
+		State:     people.Good,
+		Author:    p.Entry.Author,
+		Entry:     p.Entry.Index,
+		Type:      p.Entry.Type,
+		Size:      p.Size,
+		Witnesses: p.Witnesses,
+		Dates:     p.Dates,
+	}
 	by.identifyKey(&one)
 	out.Signatures = []CheckedSignature{one}
 	by.applyRule(&out)
@@ -183,7 +192,15 @@ func lastColon(ref string) int { return bytes.LastIndexByte([]byte(ref), ':') }
 
 func (by Checking) checkSignature(s ledger.Signature) CheckedSignature {
 	e := s.Entry
-	one := CheckedSignature{Key: string(e.Author), State: people.Good, Author: string(e.Author), Entry: e.Index, Type: e.Type, Size: s.Checkpoint.Size, Role: s.Image.Role}
+	one := CheckedSignature{
+		Key:    string(e.Author),
+		State:  people.Good,
+		Author: string(e.Author),
+		Entry:  e.Index,
+		Type:   e.Type,
+		Size:   s.Checkpoint.Size,
+		Role:   s.Image.Role,
+	}
 	if endorsed, ok := e.Statement.(*ledger.Endorse); ok {
 		one.Role = endorsed.Role
 	}

@@ -37,7 +37,8 @@ func (p LedgerProof) In(format string) (LedgerProof, error) {
 			return LedgerProof{}, fmt.Errorf("%w: a tlog-proof covers only the release; leave out the signatures", errdefs.ErrBadRequest)
 		}
 	default:
-		return LedgerProof{}, fmt.Errorf("%w: the format of a proof must be %s, %s or %s, not %.40q", errdefs.ErrBadRequest, formatOwn, formatTlog, formatSigstore, format)
+		return LedgerProof{}, fmt.Errorf("%w: the format of a proof must be %s, %s or %s, not %.40q",
+			errdefs.ErrBadRequest, formatOwn, formatTlog, formatSigstore, format)
 	}
 	proved, err := provedIn([]byte(p.Proof))
 	if err != nil {

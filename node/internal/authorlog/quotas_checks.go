@@ -51,7 +51,7 @@ func newQuotaState(cfg quota.Config) (*QuotaState, error) {
 		Quota: q, inventory: quota.NewStock(cfg),
 		vouches: map[ledger.AuthorID]map[ledger.AuthorID]time.Time{},
 		awaited: map[ledger.AuthorID]int{},
-		refused: cache.New[ledger.AuthorID, refusedLog](maxRefused),
+		refused: cache.New[ledger.AuthorID, refusedLog](maxCachedRefusals),
 		dirty:   map[ledger.AuthorID]bool{},
 	}, nil
 }

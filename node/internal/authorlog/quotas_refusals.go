@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	// maxRefused bounds the number of cached refusals. After a miss, the quota is checked again.
-	maxRefused = 16_384
+	// maxCachedRefusals bounds the number of cached refusals. After a miss, the quota is checked again.
+	maxCachedRefusals = 16_384
 	// refusalTTL is how long a refused log is not requested again, if the exceeded limit has no retry time.
 	refusalTTL = 10 * time.Minute
 )

@@ -203,7 +203,9 @@ func (q *Quotas) evict(ctx context.Context, author ledger.AuthorID) error {
 	if err := q.deps.Index.Forget(author); err != nil {
 		return err
 	}
-	if err := q.deps.Ledger.EntriesOf(ctx, author, 0, func(e *ledger.Entry) error { return q.deps.Store.ForgetReleases(e) }); err != nil && !errdefs.IsNotFound(err) {
+	if err := q.deps.Ledger.EntriesOf(ctx, author, 0, func(e *ledger.Entry) error {
+		return q.deps.Store.ForgetReleases(e)
+	}); err != nil && !errdefs.IsNotFound(err) {
 		return err
 	}
 	if err := q.deps.Ledger.Forget(ctx, author); err != nil {

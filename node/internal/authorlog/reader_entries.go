@@ -363,7 +363,8 @@ func DescribeStatement(st ledger.Statement) string {
 			return fmt.Sprintf("trusts the judgement of %s until %s", j.Of, j.Until.Format(time.DateOnly))
 		}
 		if r, err := ledger.ReportIn(s); err == nil {
-			return fmt.Sprintf("ran %s@%s on %d days of the four weeks from %s, %d of them bad", r.Repository(), r.Digest, r.Days, r.From.Format(time.DateOnly), r.Bad)
+			return fmt.Sprintf("ran %s@%s on %d days of the four weeks from %s, %d of them bad",
+				r.Repository(), r.Digest, r.Days, r.From.Format(time.DateOnly), r.Bad)
 		}
 		return fmt.Sprintf("%s about %s", s.PredicateType, s.Subject)
 	case *ledger.Transfer:

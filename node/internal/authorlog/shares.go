@@ -125,8 +125,8 @@ func (shares Shares) sharers(places []store.EntryAt, image string, names map[led
 }
 
 // Torrents returns the infohashes under which image is shared in the repository HOST/REPO, those from trusted authors
-// first. image is the digest of a manifest or of its index. most limits the number of results.
-func (shares Shares) Torrents(repo string, image digest.Digest, most int) (all []string, err error) {
+// first. image is the digest of a manifest or of its index. limit caps the number of results.
+func (shares Shares) Torrents(repo string, image digest.Digest, limit int) (all []string, err error) {
 	var places []store.EntryAt
 	for _, author := range append(slices.Sorted(maps.Keys(shares.trusted())), "") {
 		more, err := shares.deps.Store.Shares(string(image), author, maxShareLookback)
@@ -144,7 +144,7 @@ func (shares Shares) Torrents(repo string, image digest.Digest, most int) (all [
 		if !slices.Contains(all, e.Share.Infohash) {
 			all = append(all, e.Share.Infohash)
 		}
-		if heard++; len(all) == most || heard == maxUntrustedSharers {
+		if heard++; len(all) == limit || heard == maxUntrustedSharers {
 			break
 		}
 	}

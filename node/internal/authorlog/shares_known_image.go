@@ -97,7 +97,13 @@ func (c authorNamer) describe(k *index.Known) *KnownImage {
 	}
 	out.Trusted = c.nameAll(trusted)
 	for _, s := range k.Said {
-		out.Digests = append(out.Digests, SaidDigest{Digest: s.Digest.String(), People: s.People, Trusted: c.nameAll(byDigest[s.Digest]), First: s.Since, Last: s.Last})
+		out.Digests = append(out.Digests, SaidDigest{
+			Digest:  s.Digest.String(),
+			People:  s.People,
+			Trusted: c.nameAll(byDigest[s.Digest]),
+			First:   s.Since,
+			Last:    s.Last,
+		})
 		out.Said = append(out.Said, s.Claim)
 	}
 	if out.Since.IsZero() && len(k.Said) > 0 {

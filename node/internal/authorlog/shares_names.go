@@ -10,30 +10,30 @@ import (
 const maxSharesPerAuthor = 16
 
 // Names returns the result of Of, followed by the same authors' other shares of image. An image can have several tags,
-// such as postgres:17 and postgres:latest, and an index several shared platforms. most limits the number of results.
-func (shares Shares) Names(image string, most int) ([]Sharer, error) {
+// such as postgres:17 and postgres:latest, and an index several shared platforms. limit caps the number of results.
+func (shares Shares) Names(image string, limit int) ([]Sharer, error) {
 	all, _, err := shares.Of(image)
 	if err != nil {
 		return nil, err
 	}
-	all = all[:min(len(all), most)]
+	all = all[:min(len(all), limit)]
 	for _, s := range slices.Clone(all) {
 		places, err := shares.deps.Store.Shares(image, s.Author, maxSharesPerAuthor)
 		if err != nil {
 			return nil, err
 		}
-		heard := []string{shareKey(s.Share)}
+		seen := []string{shareKey(s.Share)}
 		for _, at := range places {
 			e, err := shares.At(at, image)
-			if err != nil || slices.Contains(heard, shareKey(e.Share)) {
+			if err != nil || slices.Contains(seen, shareKey(e.Share)) {
 				continue // revoked, or superseded by a newer entry
 			}
-			heard = append(heard, shareKey(e.Share))
+			seen = append(seen, shareKey(e.Share))
 			s.Entry, s.Share = e.Index, e.Share
 			all = append(all, s)
 		}
 	}
-	return all[:min(len(all), most)], nil
+	return all[:min(len(all), limit)], nil
 }
 
 // shareKey identifies a share regardless of its date.

@@ -27,10 +27,10 @@ type SignOptions struct {
 // Way is an alias of SignOptions. Requests embed it under this name, which is part of the public API.
 type Way = SignOptions
 
-// AppendStatement appends st to this node's log and gossips it. It first calls said, and appends nothing if said
+// AppendStatement appends st to this node's log and gossips it. It first calls findExisting, and appends nothing if findExisting
 // returns the index of an equivalent entry.
-func (signer *Signer) AppendStatement(ctx context.Context, st ledger.Statement, opts SignOptions, said func() (uint64, bool, error)) (Appended, error) {
-	out, p, err := signer.appendLocked(ctx, st, opts, said)
+func (signer *Signer) AppendStatement(ctx context.Context, st ledger.Statement, opts SignOptions, findExisting func() (uint64, bool, error)) (Appended, error) {
+	out, p, err := signer.appendLocked(ctx, st, opts, findExisting)
 	if p != nil {
 		signer.Gossip(ctx, p)
 	}
@@ -39,7 +39,9 @@ func (signer *Signer) AppendStatement(ctx context.Context, st ledger.Statement, 
 
 // appendLocked is AppendStatement without the gossip. It acquires AppendMu. Once the entry is in the log it is
 // returned, even with an error.
-func (signer *Signer) appendLocked(ctx context.Context, st ledger.Statement, opts SignOptions, said func() (uint64, bool, error)) (Appended, *ledger.Proved, error) {
+func (signer *Signer) appendLocked(
+	ctx context.Context, st ledger.Statement, opts SignOptions, findExisting func() (uint64, bool, error),
+) (Appended, *ledger.Proved, error) {
 	signer.AppendMu.Lock()
 	defer signer.AppendMu.Unlock()
 	out := Appended{Type: st.Type(), What: DescribeStatement(st), Author: string(signer.deps.Me.ID)}
@@ -47,7 +49,7 @@ func (signer *Signer) appendLocked(ctx context.Context, st ledger.Statement, opt
 	if err != nil {
 		return out, nil, err
 	}
-	if out.Entry, out.Existed, err = said(); err != nil || out.Existed {
+	if out.Entry, out.Existed, err = findExisting(); err != nil || out.Existed {
 		return out, nil, err
 	}
 	if opts.Propose {

@@ -125,8 +125,8 @@ func (i imageFinder) attestedDigest(name string) (d digest.Digest, ok bool) {
 }
 
 // ownKey expands a fingerprint prefix, which must match exactly one current or former key of this author.
-func (signer *Signer) ownKey(begins string) (string, error) {
-	if len(begins) < 8 {
+func (signer *Signer) ownKey(prefix string) (string, error) {
+	if len(prefix) < 8 {
 		return "", fmt.Errorf("%w: at least 8 digits of the key's fingerprint are needed", errdefs.ErrBadRequest)
 	}
 	found := ""
@@ -137,16 +137,16 @@ func (signer *Signer) ownKey(begins string) (string, error) {
 	for _, set := range sets {
 		for _, k := range set.Keys {
 			f := k.Fingerprint()
-			if strings.HasPrefix(f, begins) && found != "" && found != f {
-				return "", fmt.Errorf("%w: several keys begin with %s", errdefs.ErrBadRequest, begins)
+			if strings.HasPrefix(f, prefix) && found != "" && found != f {
+				return "", fmt.Errorf("%w: several keys begin with %s", errdefs.ErrBadRequest, prefix)
 			}
-			if strings.HasPrefix(f, begins) {
+			if strings.HasPrefix(f, prefix) {
 				found = f
 			}
 		}
 	}
 	if found == "" {
-		return "", fmt.Errorf("%w: no key of yours begins with %s", errdefs.ErrNotFound, begins)
+		return "", fmt.Errorf("%w: no key of yours begins with %s", errdefs.ErrNotFound, prefix)
 	}
 	return found, nil
 }

@@ -115,7 +115,8 @@ func (signer *Signer) syncOwnLog(ctx context.Context) error {
 
 // requiresQuorum reports whether the witness policy requires cosignatures.
 func (signer *Signer) requiresQuorum() bool {
-	return signer.deps.Validator.Rule.Policy != nil && signer.deps.Validator.Rule.Policy.Quorum != "none" && len(signer.deps.Validator.Rule.Policy.Witnesses) > 0
+	return signer.deps.Validator.Rule.Policy != nil && signer.deps.Validator.Rule.Policy.Quorum != "none" &&
+		len(signer.deps.Validator.Rule.Policy.Witnesses) > 0
 }
 
 // fetchRest asks peers for the rest of this node's log after the database was lost, and fails if none answers. Such a

@@ -47,8 +47,8 @@ func NewSyncer(deps SyncerDeps, log *slog.Logger) *Syncer {
 	return &Syncer{
 		deps:      deps,
 		log:       log,
-		catchUps:  newFairQueue(catchUpsPerPeer, catchUpWorkers/2, maxSources),
-		compares:  newFairQueue(comparesPerPeer, 1, maxSources),
+		catchUps:  newFairQueue(catchUpsPerPeer, catchUpWorkers/2, maxQueuedPeers),
+		compares:  newFairQueue(comparesPerPeer, 1, maxQueuedPeers),
 		compared:  newComparedHeads(),
 		refreshes: cache.New[ledger.AuthorID, refreshState](maxRefreshStates),
 	}

@@ -24,7 +24,7 @@ const (
 	// Queue limits: waiting jobs per peer, and peers with waiting jobs.
 	catchUpsPerPeer = 256
 	comparesPerPeer = 2
-	maxSources      = 256
+	maxQueuedPeers  = 256
 	// maxCatchUpTries bounds the requests for a log that is known to be longer than the local copy.
 	maxCatchUpTries = 8
 	// compareInterval is how often all logs are reconciled with a random peer, to make up for lost gossip.
@@ -165,7 +165,7 @@ func (syncer *Syncer) retryLater(c syncJob) {
 }
 
 func (syncer *Syncer) enqueueAfter(c syncJob, pause time.Duration) {
-	if syncer.delayed.Add(1) > maxCatchUps {
+	if syncer.delayed.Add(1) > maxDelayedJobs {
 		syncer.delayed.Add(-1)
 		return
 	}
@@ -191,9 +191,9 @@ func (syncer *Syncer) compareLoop(ctx context.Context) {
 	}
 }
 
-// maxCatchUps limits the sync jobs that wait for a retry. Further jobs are dropped; the next gossip message or
+// maxDelayedJobs limits the sync jobs that wait for a retry. Further jobs are dropped; the next gossip message or
 // connection creates them again.
-const maxCatchUps = 1024
+const maxDelayedJobs = 1024
 
 // fetchLogTimeout limits how long FetchLog and FetchRest search for a log.
 const fetchLogTimeout = 10 * time.Second

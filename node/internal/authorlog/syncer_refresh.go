@@ -144,10 +144,10 @@ func (r *refresh) providers(ctx context.Context) iter.Seq[peer.ID] {
 	}
 }
 
-// queryPeers fetches newer entries from the author's nodes (homes) and from other peers. It stops querying once one of
+// queryPeers fetches newer entries from the author's nodes and from other peers. It stops querying once one of
 // the author's nodes has answered.
-func (r *refresh) queryPeers(ctx context.Context, within time.Duration, homes peerSource, others []string) {
-	ctx, cancel := context.WithTimeout(ctx, within)
+func (r *refresh) queryPeers(ctx context.Context, timeout time.Duration, authorNodes peerSource, others []string) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	asking, enough := context.WithCancel(ctx)
 	defer enough()
@@ -158,7 +158,7 @@ func (r *refresh) queryPeers(ctx context.Context, within time.Duration, homes pe
 			wg.Go(func() { r.queryPeer(ctx, asking, p) })
 		}
 	}
-	for p := range homes(asking) {
+	for p := range authorNodes(asking) {
 		wg.Go(func() {
 			if r.queryPeer(ctx, asking, p) {
 				r.mu.Lock()

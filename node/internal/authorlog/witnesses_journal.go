@@ -140,7 +140,7 @@ func (w *journalWitness) wait(ctx context.Context, before <-chan struct{}, d tim
 // requestCosignature asks the witness to cosign the journal's newest checkpoint, and stores the cosignature.
 func (w *journalWitness) requestCosignature(ctx context.Context) error {
 	if w.witnesses.deps.Me.Restored.Unsure() {
-		return errNotYet // the restored keys may be outdated
+		return errRestoreUnconfirmed // the restored keys may be outdated
 	}
 	ctx, cancel := context.WithTimeout(ctx, cosignTimeout)
 	defer cancel()
@@ -180,7 +180,7 @@ func (w *journalWitness) queryKnown(ctx context.Context) error {
 	return err
 }
 
-var errNotYet = errors.New("it is not known yet whether the keys of this author are the newest")
+var errRestoreUnconfirmed = errors.New("it is not known yet whether the keys of this author are the newest")
 
 // queryLostJournal asks the witness how many entries of the previous, lost journal it has cosigned.
 func (w *journalWitness) queryLostJournal(ctx context.Context) error {

@@ -84,7 +84,8 @@ func (witnesses *Witnesses) requestCosignatures(ctx context.Context, author ledg
 	if author == witnesses.deps.Me.ID && witnesses.deps.Me.Restored.Unsure() {
 		return checkpoint, nil // keep the witnesses' pre-restore state for Restoration
 	}
-	n, err := witness.Collect(ctx, checkpoint, witnesses.proveGrowth(author), witnesses.Set.Clients, func(n note.Note) bool { return witnesses.deps.Validator.Rule.Judge(n.Encode()).Wrong == nil })
+	n, err := witness.Collect(ctx, checkpoint, witnesses.proveGrowth(author), witnesses.Set.Clients,
+		func(n note.Note) bool { return witnesses.deps.Validator.Rule.Judge(n.Encode()).Wrong == nil })
 	if len(n.Sigs) == 0 {
 		return checkpoint, err
 	}

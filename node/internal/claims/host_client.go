@@ -121,11 +121,14 @@ func (h *hostClient) queryRegistry(ctx context.Context, name string) checkResult
 	}
 	switch {
 	case err == nil:
-		return checkResult{digest: d, problem: fmt.Sprintf("%s is %s, which is not the image of an author who claims %s; push it again with dockchain author claim %[3]s", place, d, name)}
+		return checkResult{digest: d, problem: fmt.Sprintf(
+			"%s is %s, which is not the image of an author who claims %s; "+
+				"push it again with dockchain author claim %[3]s", place, d, name)}
 	case errors.Is(err, upstream.ErrNotFound):
 		return checkResult{problem: fmt.Sprintf("%s does not exist (404); push it with dockchain author claim %s", place, name)}
 	case errors.Is(err, upstream.ErrDenied) && ref.Host == "ghcr.io":
-		return checkResult{problem: place + " is private or does not exist (denied); new packages are private: on GitHub, open the package dockchain, then Package settings, Change visibility"}
+		return checkResult{problem: place + " is private or does not exist (denied); new packages are private: " +
+			"on GitHub, open the package dockchain, then Package settings, Change visibility"}
 	case errors.Is(err, upstream.ErrDenied):
 		return checkResult{problem: place + " is private or does not exist (denied); make that repository public"}
 	}

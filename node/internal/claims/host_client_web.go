@@ -159,7 +159,8 @@ func unreachableResult(address string, err error) checkResult {
 	case errors.Is(err, errPrivateAddress):
 		why = errPrivateAddress.Error()
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
-		why = fmt.Sprintf("its certificate has expired or is not valid yet (it ends on %s); renew it, or correct this machine's clock", invalid.Cert.NotAfter.Format(time.DateOnly))
+		why = fmt.Sprintf("its certificate has expired or is not valid yet (it ends on %s); "+
+			"renew it, or correct this machine's clock", invalid.Cert.NotAfter.Format(time.DateOnly))
 	case errors.As(err, &unverified):
 		why = "its certificate is for another name, or from an authority that this machine does not trust; get one from a public authority"
 	case errors.As(err, &dns) && dns.IsNotFound:

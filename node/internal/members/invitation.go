@@ -104,7 +104,7 @@ func (i Invitation) WireName() string {
 	return i.Network + "-" + hex.EncodeToString(i.derive("network", 10))
 }
 
-// SiteSecret derives the shared secret for sites (groups of nodes on one LAN) in this network.
+// SiteSecret derives from the network secret the secret that the nodes of a site share.
 func (i Invitation) SiteSecret() []byte { return i.derive("site", secretSize) }
 
 func (i Invitation) derive(purpose string, size int) []byte {

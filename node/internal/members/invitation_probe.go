@@ -37,7 +37,14 @@ func ProbeInvitation(ctx context.Context, i Invitation, more []string, now time.
 	asking, cancel := context.WithCancel(ctx)
 	defer cancel()
 	t := &invitationProbe{Invitation: i, answered: cancel}
-	host, err := p2p.New(p2p.Config{Network: i.WireName(), Members: t, Key: key, Listen: []string{}, Bootstrap: at, DHT: p2p.ModeClient}, slog.New(slog.DiscardHandler))
+	host, err := p2p.New(p2p.Config{
+		Network:   i.WireName(),
+		Members:   t,
+		Key:       key,
+		Listen:    []string{},
+		Bootstrap: at,
+		DHT:       p2p.ModeClient,
+	}, slog.New(slog.DiscardHandler))
 	if err != nil {
 		return false, err
 	}

@@ -29,12 +29,14 @@ var stages = map[string]int{
 }
 
 var (
-	commitRegexp     = lazyregexp.New(`^[0-9a-f]*[a-f][0-9a-f]*$`)
-	dateRegexp       = lazyregexp.New(`^((?:19|20)[0-9]{2})(-?)([01][0-9])(-?)([0-3][0-9])(?:t?[-_.]?([0-2][0-9])[-:]?([0-5][0-9])(?:[-:]?([0-5][0-9]))?z?)?([-_.+].*)?$`)
+	commitRegexp = lazyregexp.New(`^[0-9a-f]*[a-f][0-9a-f]*$`)
+	dateRegexp   = lazyregexp.New(`^((?:19|20)[0-9]{2})(-?)([01][0-9])(-?)([0-3][0-9])` +
+		`(?:t?[-_.]?([0-2][0-9])[-:]?([0-5][0-9])(?:[-:]?([0-5][0-9]))?z?)?([-_.+].*)?$`)
 	numbersRegexp    = lazyregexp.New(`^([0-9]+(?:\.[0-9]+)*)(.*)$`)
 	prereleaseRegexp = lazyregexp.New(`^([a-z]+)[.]?([0-9]*(?:\.[0-9]+)*)$`)
-	distroRegexp     = lazyregexp.New(`^(alpine|debian|ubuntu|fedora|centos|rocky|alma|photon|ubi|rhel|el|deb|r|rev|ls|build|p|patch|u|post)?([0-9]+(?:\.[0-9]+)*)$`)
-	noSeries         = []string{"sha", "sha1", "sha256", "git", "commit", "ref", "pr", "mr", "g"}
+	distroRegexp     = lazyregexp.New(`^(alpine|debian|ubuntu|fedora|centos|rocky|alma|photon|ubi|rhel|el|deb|` +
+		`r|rev|ls|build|p|patch|u|post)?([0-9]+(?:\.[0-9]+)*)$`)
+	noSeries = []string{"sha", "sha1", "sha256", "git", "commit", "ref", "pr", "mr", "g"}
 )
 
 // maxNumbers is the maximum count of numeric components in a tag that is treated as a version.
@@ -138,7 +140,8 @@ func appendNumbers(to *[]uint64, numbers string) bool {
 
 // compare orders versions of one kind.
 func (v version) compare(w version) int {
-	return cmp.Or(compareNumbers(v.numbers, w.numbers), cmp.Compare(v.stage, w.stage), compareNumbers(v.stageNumbers, w.stageNumbers), compareNumbers(v.revisions, w.revisions))
+	return cmp.Or(compareNumbers(v.numbers, w.numbers), cmp.Compare(v.stage, w.stage),
+		compareNumbers(v.stageNumbers, w.stageNumbers), compareNumbers(v.revisions, w.revisions))
 }
 
 // compareNumbers compares version components, padding with zeros so that 1.2 equals 1.2.0.

@@ -163,7 +163,8 @@ func ParseDisclosure(a *ledger.Attest) (d Disclosure, ok bool) {
 	if a.PredicateType != DisclosurePredicate || json.Unmarshal(a.Predicate, &d) != nil {
 		return Disclosure{}, false
 	}
-	return d, a.Subject == SealSubject(d.Author, d.Entry) && validAuthors(d.To) && validAuthors([]ledger.AuthorID{d.Author}) && d.Days <= MaxDays && d.Day < 1<<24
+	return d, a.Subject == SealSubject(d.Author, d.Entry) &&
+		validAuthors(d.To) && validAuthors([]ledger.AuthorID{d.Author}) && d.Days <= MaxDays && d.Day < 1<<24
 }
 
 // Describe returns a one-line summary of a key announcement, seal or disclosure, and "" for other attestations.

@@ -214,7 +214,8 @@ func (s *Sealer) unseal(ctx context.Context, of seal) (key []byte, st statement,
 // parseStatement decodes a statement, and checks that its author and image match the seal.
 func (of seal) parseStatement(plain []byte) (st statement, err error) {
 	about := of.attest.Subject
-	if json.Unmarshal(plain, &st) != nil || st.Author != of.at.Author || len(st.Subject) != 1 || st.Subject[0].Digest[string(about.Algorithm())] != about.Encoded() {
+	if json.Unmarshal(plain, &st) != nil || st.Author != of.at.Author ||
+		len(st.Subject) != 1 || st.Subject[0].Digest[string(about.Algorithm())] != about.Encoded() {
 		return statement{}, fmt.Errorf("%w: the document is by another author, or about another image, than its entry says",
 			errdefs.ErrSealed)
 	}

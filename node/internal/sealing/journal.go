@@ -119,7 +119,8 @@ func (s *Sealer) sealJournal(ctx context.Context) (seal, []byte, error) {
 	if err != nil {
 		return seal{}, nil, err
 	}
-	said, err := s.deps.Signer.AppendStatement(ctx, made.Attest("journal", sealed.JournalSubject(s.deps.Me.ID)), authorlog.Way{}, func() (uint64, bool, error) { return 0, false, nil })
+	said, err := s.deps.Signer.AppendStatement(ctx, made.Attest("journal", sealed.JournalSubject(s.deps.Me.ID)),
+		authorlog.Way{}, func() (uint64, bool, error) { return 0, false, nil })
 	return seal{Seal: made, at: store.EntryAt{Author: s.deps.Me.ID, Index: said.Entry}}, secret, err
 }
 

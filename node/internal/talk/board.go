@@ -71,14 +71,14 @@ func (x *message) entryKey() string { return ledger.TalkPlace(x.at.Author, x.at.
 // applyEvents invalidates the boards that new entries or a changed circle affect. The caller holds mu.
 func (t *Talk) applyEvents() {
 	t.eventsMu.Lock()
-	heard := t.events
+	events := t.events
 	t.events = nil
 	t.eventsMu.Unlock()
 	if circle := t.deps.Circle(); !slices.Equal(circle, t.circle) {
 		t.circle = circle
 		t.invalidateBoards()
 	}
-	for _, h := range heard {
+	for _, h := range events {
 		if h.repo != "" && !t.flags.has(aboutKey+h.repo) && (h.author == t.deps.Me.ID || t.isMine(h.repo)) {
 			t.track(h.repo)
 		}
@@ -239,11 +239,11 @@ func (t *Talk) participants(b *board, decided map[string]*moderation) (map[ledge
 
 func (t *Talk) readBoard(b *board) error {
 	owner, _ := ownerOf(b.repo)
-	hers, err := t.messagesBy(b, owner)
+	byOwner, err := t.messagesBy(b, owner)
 	if err != nil {
 		return err
 	}
-	decided := b.applyModeration(hers)
+	decided := b.applyModeration(byOwner)
 	speakers, err := t.participants(b, decided)
 	if err != nil {
 		return err

@@ -44,7 +44,8 @@ func (t *Talk) fillInbox() (*inbox, error) {
 		}
 	}
 	slices.SortStableFunc(all, func(a, b *question) int {
-		return cmp.Or(cmp.Compare(b.vouches, a.vouches), cmp.Compare(a.nth/maxPerDay, b.nth/maxPerDay), cmp.Compare(b.work, a.work), cmp.Compare(a.nth, b.nth), trueFirst(a.isLocal, b.isLocal))
+		return cmp.Or(cmp.Compare(b.vouches, a.vouches), cmp.Compare(a.nth/maxPerDay, b.nth/maxPerDay),
+			cmp.Compare(b.work, a.work), cmp.Compare(a.nth, b.nth), trueFirst(a.isLocal, b.isLocal))
 	})
 	t.inbox = &inbox{admitted: map[*message]bool{}, overflow: map[string]int{}}
 	for i, q := range all {
@@ -152,7 +153,8 @@ func (t *Talk) viewOf(repo string) (boardView, error) {
 			if h, isRead := t.headers[x.Text]; (x.rank != rankUntrusted || in.admitted[x]) && (!isRead || h.matches(x)) {
 				one.messages, isMine = append(one.messages, *x), isMine || x.rank != rankPublic
 			}
-			if author, index, ok := ledger.ParseTalkPlace(x.Reply); ok && x.published && !slices.ContainsFunc(b.byAuthor[author], func(x *message) bool { return x.at.Index == index }) {
+			if author, index, ok := ledger.ParseTalkPlace(x.Reply); ok && x.published &&
+				!slices.ContainsFunc(b.byAuthor[author], func(x *message) bool { return x.at.Index == index }) {
 				out.missingLogs = append(out.missingLogs, author)
 			}
 		}

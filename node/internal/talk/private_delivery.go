@@ -42,7 +42,11 @@ type delivery struct {
 
 // token returns the pseudo-checkpoint that author signs to authenticate the given values for one purpose.
 func (t *Talk) token(author ledger.AuthorID, purpose string, of ...any) ledger.Checkpoint {
-	return ledger.Checkpoint{Origin: ledger.Origin(t.deps.Ledger.Network(), author) + "/talk-" + purpose, Size: 1, Root: sha256.Sum256(fmt.Appendln(nil, of...))}
+	return ledger.Checkpoint{
+		Origin: ledger.Origin(t.deps.Ledger.Network(), author) + "/talk-" + purpose,
+		Size:   1,
+		Root:   sha256.Sum256(fmt.Appendln(nil, of...)),
+	}
 }
 
 func (t *Talk) signToken(purpose string, of ...any) ([]byte, error) {
@@ -161,16 +165,16 @@ func (t *Talk) acceptPrivate(doc ledger.TalkText, b []byte) error {
 	if t.private.Has(digest.FromBytes(b)) {
 		return nil
 	}
-	circle, his, strangers := t.deps.Circle(), 0, 0
+	circle, bySender, strangers := t.deps.Circle(), 0, 0
 	for _, other := range t.privateTexts() {
 		if other.By == doc.By {
-			his++
+			bySender++
 		}
 		if !slices.Contains(circle, other.By) {
 			strangers++
 		}
 	}
-	if t.flags.has(mutedKey+string(doc.By)) || his >= maxPerDay || strangers >= maxUntrusted && !slices.Contains(circle, doc.By) {
+	if t.flags.has(mutedKey+string(doc.By)) || bySender >= maxPerDay || strangers >= maxUntrusted && !slices.Contains(circle, doc.By) {
 		return errdefs.ErrNotFound
 	}
 	defer t.notify()

@@ -183,13 +183,13 @@ func (t *Talk) Run(ctx context.Context) {
 	wg.Go(func() { t.deliver(ctx) })
 	wg.Go(func() { t.runFetch(ctx, work) }) // separate, so that downloads never delay deletions
 	t.findOwn()
-	look := time.NewTicker(trustPollInterval)
-	defer look.Stop()
+	ticker := time.NewTicker(trustPollInterval)
+	defer ticker.Stop()
 	for signal(t.wakeSync); ; {
 		select {
 		case <-ctx.Done():
 			return
-		case <-look.C:
+		case <-ticker.C:
 			if len(t.flags.all(aboutKey)) > 0 {
 				_, _ = t.viewsOf() // signals wakeSync if the trust circle has changed
 			}

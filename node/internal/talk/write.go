@@ -87,7 +87,8 @@ func (t *Talk) Say(ctx context.Context, req SayRequest) (Done, error) {
 		if err := ledger.CheckTalkURL(req.Elsewhere); err != nil {
 			return Done{}, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 		}
-		return t.signAction(ctx, ledger.Talk{Repo: repo, Act: ledger.TalkElsewhere, URL: req.Elsewhere}, req.Way, "people with questions are sent to "+req.Elsewhere)
+		return t.signAction(ctx, ledger.Talk{Repo: repo, Act: ledger.TalkElsewhere, URL: req.Elsewhere}, req.Way,
+			"people with questions are sent to "+req.Elsewhere)
 	}
 	return t.startThread(ctx, t.currentName(repo), version, req)
 }
@@ -179,7 +180,9 @@ func (t *Talk) checkWrite(said ledger.Talk) error {
 	if err != nil {
 		return err
 	}
-	today := slices.DeleteFunc(slices.Clone(b.byAuthor[t.deps.Me.ID]), func(x *message) bool { return x.Act != "" || x.At.Unix()/86400 != said.At.Unix()/86400 })
+	today := slices.DeleteFunc(slices.Clone(b.byAuthor[t.deps.Me.ID]), func(x *message) bool {
+		return x.Act != "" || x.At.Unix()/86400 != said.At.Unix()/86400
+	})
 	if len(today) >= maxPerDay && !t.isMine(said.Repo) {
 		return fmt.Errorf("%w: you can write %d texts a day (UTC) about one repository",
 			errdefs.ErrNoQuestions, maxPerDay)
@@ -215,9 +218,11 @@ func (t *Talk) Reply(ctx context.Context, id string, req ReplyRequest) (done Don
 	}
 	switch {
 	case req.Close:
-		done, err = t.signAction(ctx, ledger.Talk{Repo: f.repo, Act: ledger.TalkClose, Thread: f.thread.rootKey}, req.Way, "the thread is closed; a text of yours opens it again")
+		done, err = t.signAction(ctx, ledger.Talk{Repo: f.repo, Act: ledger.TalkClose, Thread: f.thread.rootKey},
+			req.Way, "the thread is closed; a text of yours opens it again")
 	case req.Hide:
-		done, err = t.signAction(ctx, ledger.Talk{Repo: f.repo, Act: ledger.TalkHide, Thread: f.thread.rootKey}, req.Way, "the thread is no longer public; a text of yours publishes it again")
+		done, err = t.signAction(ctx, ledger.Talk{Repo: f.repo, Act: ledger.TalkHide, Thread: f.thread.rootKey},
+			req.Way, "the thread is no longer public; a text of yours publishes it again")
 	case req.Read:
 		done.Says = "marked as read"
 	default:
@@ -271,17 +276,17 @@ func (t *Talk) lastRead(f threadMatch) (to *message, err error) {
 	if f.named != nil {
 		writer = f.named.at.Author
 	}
-	his := slices.DeleteFunc(slices.Clone(f.thread.messages), func(x message) bool { return x.at.Author != writer })
-	slices.SortFunc(his, func(a, b message) int { return cmp.Compare(a.at.Index, b.at.Index) })
-	for i, x := range his {
+	byWriter := slices.DeleteFunc(slices.Clone(f.thread.messages), func(x message) bool { return x.at.Author != writer })
+	slices.SortFunc(byWriter, func(a, b message) int { return cmp.Compare(a.at.Index, b.at.Index) })
+	for i, x := range byWriter {
 		if !x.published && !t.public.Has(x.Text) {
 			break
 		}
-		if to = &his[i]; f.named != nil && x.id == f.named.id {
+		if to = &byWriter[i]; f.named != nil && x.id == f.named.id {
 			break
 		}
 	}
-	if to == nil && len(his) > 0 {
+	if to == nil && len(byWriter) > 0 {
 		return nil, fmt.Errorf("%w: its text has not arrived yet, and your answer would publish it unread",
 			errdefs.ErrNotFound)
 	}

@@ -143,7 +143,12 @@ func New(cfg Config, deps Deps, log *slog.Logger) *Stamper {
 		results: map[Result]int64{},
 	}
 	d.client = &http.Client{
-		Timeout: cmp.Or(cfg.Patience, 20*time.Second), Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true, MaxResponseHeaderBytes: 64 << 10},
+		Timeout: cmp.Or(cfg.Patience, 20*time.Second),
+		Transport: &http.Transport{
+			Proxy:                  http.ProxyFromEnvironment,
+			DisableKeepAlives:      true,
+			MaxResponseHeaderBytes: 64 << 10,
+		},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 	for _, service := range cfg.services() {

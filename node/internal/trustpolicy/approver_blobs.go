@@ -74,7 +74,10 @@ func (ap *Approver) checkBlob(ctx context.Context, name string, u Use, d digest.
 		}
 	}
 	if refused == nil {
-		refused = Refusal(name+"@"+d.String(), ledger.Reason{Rule: RuleTrusted, Text: fmt.Sprintf("It is not part of any known image that your rules allow; pull %s by a tag.", name)})
+		refused = Refusal(name+"@"+d.String(), ledger.Reason{
+			Rule: RuleTrusted,
+			Text: fmt.Sprintf("It is not part of any known image that your rules allow; pull %s by a tag.", name),
+		})
 	}
 	return refused
 }

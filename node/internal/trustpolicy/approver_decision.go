@@ -39,7 +39,7 @@ func (a *decisionCache) invalidate() {
 	a.entries.Clear()
 }
 
-func (a *decisionCache) get(key string, now time.Time) (_ people.Answer, ok bool, news int) {
+func (a *decisionCache) get(key string, now time.Time) (_ people.Answer, ok bool, generation int) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	was, ok := a.entries.Get(key)
@@ -50,10 +50,10 @@ func (a *decisionCache) get(key string, now time.Time) (_ people.Answer, ok bool
 	return was.Answer, ok && age < limit, a.generation
 }
 
-func (a *decisionCache) set(key string, is people.Answer, now time.Time, news int) {
+func (a *decisionCache) set(key string, is people.Answer, now time.Time, generation int) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.generation != news {
+	if a.generation != generation {
 		return
 	}
 	a.entries.Set(key, cachedDecision{is, now})
@@ -63,7 +63,7 @@ func (a *decisionCache) set(key string, is people.Answer, now time.Time, news in
 // fetches cosign signatures from the registry and the signers' logs from peers.
 func (ap *Approver) evaluateRule(ctx context.Context, trust *people.Trust, changes int, r people.Rule, u Use) people.Answer {
 	key := fmt.Sprint(changes, r.Images, " ", r.As, " ", u.Publisher, u.Outside, strings.Join(u.Repositories, ","), u.digests())
-	a, known, news := ap.decisions.get(key, ap.deps.Clock.Now())
+	a, known, generation := ap.decisions.get(key, ap.deps.Clock.Now())
 	if known {
 		return a
 	}
@@ -72,7 +72,7 @@ func (ap *Approver) evaluateRule(ctx context.Context, trust *people.Trust, chang
 		a = ap.fetchSignatures(ctx, trust, r, u)
 	}
 	if ctx.Err() == nil {
-		ap.decisions.set(key, a, ap.deps.Clock.Now(), news)
+		ap.decisions.set(key, a, ap.deps.Clock.Now(), generation)
 	}
 	return a
 }

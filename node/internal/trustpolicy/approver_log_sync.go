@@ -44,7 +44,7 @@ type logSync struct {
 
 // start returns the fetch of author's log to wait for, and starts a new one if one is due. After a failed fetch the
 // new one runs in the background, and callers do not wait.
-func (a *logSyncs) start(author ledger.AuthorID, now time.Time, bring func(context.Context, ledger.AuthorID) bool) *logSync {
+func (a *logSyncs) start(author ledger.AuthorID, now time.Time, fetch func(context.Context, ledger.AuthorID) bool) *logSync {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	was := a.byAuthor[author]
@@ -55,7 +55,7 @@ func (a *logSyncs) start(author ledger.AuthorID, now time.Time, bring func(conte
 	a.byAuthor[author] = next
 	a.wg.Go(func() {
 		defer close(next.done)
-		next.found = bring(a.ctx, author)
+		next.found = fetch(a.ctx, author)
 	})
 	if was != nil && was.isDone() && !was.found {
 		return was

@@ -145,11 +145,14 @@ func (vf *Verifier) compare(ctx context.Context, ref upstream.Ref, author ledger
 	released, err := vf.releaseConfigs(ctx, c.release)
 	switch {
 	case len(c.configs) > 0 && !slices.ContainsFunc(c.configs, func(d digest.Digest) bool { return !slices.Contains(released, d) }):
-		c.reason.Text = fmt.Sprintf("The registry %s has the image that was released as %s, packed in another way: as %s, which the release does not sign.", ref.Host, name, c.root)
+		c.reason.Text = fmt.Sprintf("The registry %s has the image that was released as %s, packed in another way: "+
+			"as %s, which the release does not sign.", ref.Host, name, c.root)
 	case err != nil:
-		c.reason.OK, c.reason.Text = false, fmt.Sprintf("The registry %s has %s, but %s was released as %s; nobody sent that release to compare their contents.", ref.Host, c.root, name, c.release.Digest)
+		c.reason.OK, c.reason.Text = false, fmt.Sprintf("The registry %s has %s, but %s was released as %s; "+
+			"nobody sent that release to compare their contents.", ref.Host, c.root, name, c.release.Digest)
 	default:
-		c.reason.OK, c.reason.Text = false, fmt.Sprintf("The registry %s has something else: %s, but %s was released as %s.", ref.Host, c.root, name, c.release.Digest)
+		c.reason.OK, c.reason.Text = false, fmt.Sprintf(
+			"The registry %s has something else: %s, but %s was released as %s.", ref.Host, c.root, name, c.release.Digest)
 	}
 	return c, nil
 }
@@ -166,7 +169,8 @@ func (vf *Verifier) namespaceRelease(ctx context.Context, ref upstream.Ref, auth
 		return index.Record{}, err
 	}
 	if len(all) == 0 {
-		return index.Record{}, fmt.Errorf("%w: the namespace of %s names the author %s, who has not released it", errdefs.ErrNotFound, ref, vf.deps.Catalog.NameOf(author))
+		return index.Record{}, fmt.Errorf("%w: the namespace of %s names the author %s, who has not released it",
+			errdefs.ErrNotFound, ref, vf.deps.Catalog.NameOf(author))
 	}
 	return all[0], nil
 }

@@ -33,19 +33,19 @@ const registryTimeout = 8 * time.Second
 const maxFullNames = 20
 
 // FullImages expands a short image name such as "hello:1" or "bafkreid…wu6y/hello:1". It returns nothing for other
-// names, or for the name of a shared Docker Hub image. If look is set and Docker Hub has the name too, that image
+// names, or for the name of a shared Docker Hub image. If checkHub is set and Docker Hub has the name too, that image
 // replaces the authors' matches; otherwise anyone could hijack debian:12.
 //
 // Anyone can create an id whose short form equals another's. So short names are only for interactive use, where the
 // user can choose among the matches.
-func (rt *Rater) FullImages(ctx context.Context, text string, look bool) ([]FullName, error) {
+func (rt *Rater) FullImages(ctx context.Context, text string, checkHub bool) ([]FullName, error) {
 	name := rt.deps.Catalog.Normalize(text)
 	if name != image.Meant(text) { // it was named with this node's registry
 		return nil, nil
 	}
 	author, rest, several := strings.Cut(name, "/")
 	if !several {
-		return rt.releasedAs(ctx, name, look)
+		return rt.releasedAs(ctx, name, checkHub)
 	}
 	ids, err := rt.authorsLike(author)
 	names := make([]FullName, 0, len(ids))
@@ -81,7 +81,7 @@ func (rt *Rater) fullName(author ledger.AuthorID, name string) (FullName, error)
 }
 
 // releasedAs returns the releases of name, REPO[:TAG], by any author.
-func (rt *Rater) releasedAs(ctx context.Context, name string, look bool) ([]FullName, error) {
+func (rt *Rater) releasedAs(ctx context.Context, name string, checkHub bool) ([]FullName, error) {
 	ref, err := image.ParseRef(authorlog.SelfAuthor + "/" + name)
 	if _, is := image.BareDigest(name); is || err != nil {
 		return nil, nil //nolint:nilerr // a digest, a link, or what others tell is wrong
@@ -110,7 +110,7 @@ func (rt *Rater) releasedAs(ctx context.Context, name string, look bool) ([]Full
 		full.Standing, _ = rt.Of(h.Author, ref.Repo)
 		names = append(names, full)
 	}
-	if look && len(names) > 0 && rt.isAtRegistry(ctx, hub) {
+	if checkHub && len(names) > 0 && rt.isAtRegistry(ctx, hub) {
 		return []FullName{{Name: hub.String(), Known: true}}, nil
 	}
 	return names, nil

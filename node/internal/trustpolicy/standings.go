@@ -122,8 +122,8 @@ const (
 
 // Run keeps the standings in the search index up to date until ctx is done.
 func (rt *Rater) Run(ctx context.Context) {
-	look := time.NewTicker(trustPollInterval)
-	defer look.Stop()
+	ticker := time.NewTicker(trustPollInterval)
+	defer ticker.Stop()
 	if rt.deps.Net != nil {
 		var wg sync.WaitGroup
 		defer wg.Wait()
@@ -145,7 +145,7 @@ func (rt *Rater) Run(ctx context.Context) {
 				return
 			case <-rt.events.changed:
 				again = true
-			case <-look.C:
+			case <-ticker.C:
 				again = time.Since(weighed) >= rescoreInterval || !rt.scores.Load().matches(rt.deps.People())
 			}
 		}

@@ -44,21 +44,21 @@ func (rt *Rater) RequestOpinions(ih metainfo.Infohash) {
 
 // runDiscovery announces this author's opinions and fetches those of the trust circle, until ctx is done.
 func (rt *Rater) runDiscovery(ctx context.Context) {
-	bring := time.NewTicker(logSyncInterval)
-	defer bring.Stop()
+	ticker := time.NewTicker(logSyncInterval)
+	defer ticker.Stop()
 	asked := cache.New[metainfo.Infohash, time.Time](maxRecentQueries)
-	for told := false; ; {
-		told = told || rt.announce(ctx)
+	for announced := false; ; {
+		announced = announced || rt.announce(ctx)
 		rt.syncLogs(ctx)
 		for again := false; !again; {
 			select {
 			case <-ctx.Done():
 				return
 			case <-rt.events.ownStatement:
-				told, again = false, true
+				announced, again = false, true
 			case <-rt.events.newAuthor:
 				again = true
-			case <-bring.C:
+			case <-ticker.C:
 				again = true
 			case ih := <-rt.events.requested:
 				if last, _ := asked.Get(ih); time.Since(last) < logSyncInterval {
@@ -121,8 +121,8 @@ func forEachParallel(authors []ledger.AuthorID, f func(ledger.AuthorID)) {
 	}
 }
 
-// maxLearned limits the DHT entries that are cached for an author whose log is not stored.
-const maxLearned = 64
+// maxRemoteEntries limits the DHT entries that are cached for an author whose log is not stored.
+const maxRemoteEntries = 64
 
 // addRemote caches an entry from the DHT whose log is not stored.
 func (h *watchedAuthors) addRemote(e *ledger.Entry) {
@@ -131,7 +131,7 @@ func (h *watchedAuthors) addRemote(e *ledger.Entry) {
 	all := slices.DeleteFunc(h.remote[e.Author], func(old *ledger.Entry) bool { return old.Index == e.Index })
 	all = append(all, e)
 	slices.SortFunc(all, func(a, b *ledger.Entry) int { return cmp.Compare(a.Index, b.Index) })
-	h.remote[e.Author] = all[max(len(all)-maxLearned, 0):]
+	h.remote[e.Author] = all[max(len(all)-maxRemoteEntries, 0):]
 	h.dirty[e.Author], h.stale = true, true
 }
 

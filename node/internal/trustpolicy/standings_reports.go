@@ -209,7 +209,15 @@ func (rt *Rater) report(image digest.Digest, days runs.Days, from time.Time) (*l
 	if by, err := rt.releasers(image); err != nil || repo.Author == rt.deps.Me.ID || repo.Author == "" && slices.Contains(by, rt.deps.Me.ID) {
 		return nil, err // no reports on the user's own images
 	}
-	r := &ledger.Report{Author: repo.Author, Repo: repo.Name, Release: release, Digest: image, From: from, Days: roundDays(days.Clean + days.Bad), Bad: roundDays(days.Bad)}
+	r := &ledger.Report{
+		Author:  repo.Author,
+		Repo:    repo.Name,
+		Release: release,
+		Digest:  image,
+		From:    from,
+		Days:    roundDays(days.Clean + days.Bad),
+		Bad:     roundDays(days.Bad),
+	}
 	if _, err := r.Attest(); errors.Is(err, ledger.ErrBadEntry) {
 		return nil, nil // for example, more days than the period has
 	}

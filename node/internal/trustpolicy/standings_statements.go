@@ -153,7 +153,12 @@ type trustCircle struct {
 }
 
 func (rt *Rater) buildCircle(trusted *people.Trust) (*trustCircle, error) {
-	c := &trustCircle{authors: map[string][]ledger.AuthorID{}, owner: map[ledger.AuthorID]string{}, vouches: map[string][]string{}, weights: map[string]map[string]float64{}}
+	c := &trustCircle{
+		authors: map[string][]ledger.AuthorID{},
+		owner:   map[ledger.AuthorID]string{},
+		vouches: map[string][]string{},
+		weights: map[string]map[string]float64{},
+	}
 	add := func(who string, authors ...ledger.AuthorID) {
 		for _, a := range authors {
 			if _, taken := c.owner[a]; !taken {

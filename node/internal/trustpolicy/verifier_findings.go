@@ -31,7 +31,7 @@ const (
 // statesBySeverity lists the states from least to most severe.
 var statesBySeverity = []string{Unknown, Trusted, Unread, Refused, Altered}
 
-const nobody = "no known author has released or signed it"
+const reasonUnknown = "no known author has released or signed it"
 
 // finding is the verification result for an image, under one of its names or overall.
 type finding struct {
@@ -72,7 +72,7 @@ func (vf *Verifier) evaluate(ctx context.Context, img Image) (finding, error) {
 		return finding{state: Unread, reason: img.Unread.Error(), Verified: Verified{Ref: name}}, nil
 	}
 	same := vf.equivalentDigests(ctx, img)
-	out := finding{state: Unknown, reason: nobody}
+	out := finding{state: Unknown, reason: reasonUnknown}
 	for _, name := range img.Names {
 		f, err := vf.checkName(ctx, img, name, same)
 		if err != nil {
@@ -123,7 +123,7 @@ func (vf *Verifier) checkName(ctx context.Context, img Image, name string, same 
 
 // checkRegistryName applies the user's rules to img under the upstream name full.
 func (vf *Verifier) checkRegistryName(ctx context.Context, img Image, name, full string, same []digest.Digest) (finding, error) {
-	f := finding{state: Unknown, reason: nobody}
+	f := finding{state: Unknown, reason: reasonUnknown}
 	why, ok, err := vf.deps.Approver.CheckLocal(ctx, full, same)
 	if err != nil || !ok {
 		return f, err
@@ -161,7 +161,8 @@ func (vf *Verifier) checkAuthorName(ctx context.Context, img Image, name string,
 	case found && len(now) == 0:
 		return vf.checkRelease(ctx, rec, same)
 	case found:
-		return alteredFinding(name, fmt.Sprintf("%s was released as another image: these are the bytes of %s", vf.deps.Catalog.RefOf(rec.Author, rec.Repo, p.tag), vf.deps.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag))), nil
+		return alteredFinding(name, fmt.Sprintf("%s was released as another image: these are the bytes of %s",
+			vf.deps.Catalog.RefOf(rec.Author, rec.Repo, p.tag), vf.deps.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag))), nil
 	case !p.viaOwnRegistry && !p.isOrigin && (len(now) == 0 || img.isFrom(name)):
 		return vf.checkRegistryName(ctx, img, name, qualifyName(name), same)
 	case len(now) == 0:
@@ -264,7 +265,7 @@ func failedReasons(v ledger.Verdict) string {
 // findTrustedRelease looks for a release of the image, under any name, by the user or a trusted person. An untrusted
 // author's release does not make the image trusted, nor does that author's revocation make it refused.
 func (vf *Verifier) findTrustedRelease(ctx context.Context, same []digest.Digest) (finding, error) {
-	out := finding{state: Unknown, reason: nobody}
+	out := finding{state: Unknown, reason: reasonUnknown}
 	var stranger *store.ReleaseAt
 	for _, d := range same {
 		places, err := vf.deps.Store.ReleasesOfDigest(d)

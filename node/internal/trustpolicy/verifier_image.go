@@ -167,7 +167,8 @@ func (vf *Verifier) VerifyAll(ctx context.Context, report func(transfers.Progres
 	})
 	wg.Wait()
 	slices.SortFunc(all.Images, func(a, b Checked) int {
-		return cmp.Or(slices.Index(statesBySeverity, b.State)-slices.Index(statesBySeverity, a.State), slices.Compare(a.Names, b.Names), cmp.Compare(a.ID, b.ID))
+		return cmp.Or(slices.Index(statesBySeverity, b.State)-slices.Index(statesBySeverity, a.State),
+			slices.Compare(a.Names, b.Names), cmp.Compare(a.ID, b.ID))
 	})
 	if err == nil {
 		err = context.Cause(ctx)

@@ -30,7 +30,7 @@ func (vf *Verifier) withSharers(ctx context.Context, target string, same []diges
 		signed.Shared = v.Shared
 		return signed, nil
 	}
-	return Verified{}, fmt.Errorf("%w: %s; %s, which says only what the tag was", errdefs.ErrNotFound, nobody, countSharers(v.Shared, same))
+	return Verified{}, fmt.Errorf("%w: %s; %s, which says only what the tag was", errdefs.ErrNotFound, reasonUnknown, countSharers(v.Shared, same))
 }
 
 // checkSignatures applies the user's rules to a shared image, which need not be stored locally. ok is false if no rule

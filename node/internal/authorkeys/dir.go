@@ -58,7 +58,7 @@ func (d Dir) Open(ctx context.Context, network string, bits int, l *ledger.Ledge
 	}
 	key, err := d.Settle(keys)
 	if err != nil {
-		return identity.Author{}, fmt.Errorf("putting keys in their places: %w", err)
+		return identity.Author{}, fmt.Errorf("updating the key files: %w", err)
 	}
 	a := identity.Author{ID: id, Key: key, Files: d}
 	restored, err := d.IsRestored()

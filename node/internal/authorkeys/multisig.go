@@ -63,7 +63,7 @@ func (d Dir) Propose(ctx context.Context, m Multisig) (string, error) {
 	in.Keys, in.Threshold, in.Next, in.NextThreshold = set.Keys, set.Threshold, set.Next, set.NextThreshold
 	if m.WorkBits > 0 {
 		if in.Work, err = in.Mine(ctx, m.WorkBits); err != nil {
-			return "", fmt.Errorf("working for the author's log: %w", err)
+			return "", fmt.Errorf("doing the proof of work for the author's log: %w", err)
 		}
 	}
 	p, err := ledger.ProposeInception(in, key)

@@ -104,7 +104,7 @@ func openBlocks(bucket kv.Bucket, changed func()) (*Blocks, error) {
 		return tx.Err()
 	})
 	if err != nil {
-		return nil, fmt.Errorf("reading what is blocked: %w", err)
+		return nil, fmt.Errorf("reading the blocklist: %w", err)
 	}
 	b := &Blocks{bucket: bucket, onChange: changed}
 	b.current.Store(newBlockSet(records))

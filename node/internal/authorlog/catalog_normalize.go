@@ -130,5 +130,5 @@ func (c *Catalog) expandDigest(t Target, prefix string) (digest.Digest, error) {
 	case 1:
 		return digest.Digest(fit[0]), nil
 	}
-	return "", fmt.Errorf("%w: the short digest %s fits several images of %s: %s", errdefs.ErrBadRequest, prefix, t.Ref.Name(), strings.Join(fit, ", "))
+	return "", fmt.Errorf("%w: the short digest %s matches several images of %s: %s", errdefs.ErrBadRequest, prefix, t.Ref.Name(), strings.Join(fit, ", "))
 }

@@ -11,7 +11,7 @@ func (c *Catalog) ReleasedAs(root string) string {
 	}
 	releases, err := c.deps.Index.ByDigest(d)
 	if err != nil {
-		c.log.Debug("who released an image is not known", "digest", d, "err", err)
+		c.log.Debug("cannot look up the releases of an image", "digest", d, "err", err)
 	}
 	name := ""
 	for _, r := range releases {

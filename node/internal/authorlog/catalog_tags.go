@@ -107,7 +107,7 @@ func (c *Catalog) NotFoundError(t Target) error {
 		return fmt.Errorf("%w: %s has no image %s", errdefs.ErrNotFound, repo, t.Ref.Digest)
 	}
 	if len(tags) > 0 {
-		return fmt.Errorf("%w: %s has no tag %s, but %s", errdefs.ErrNotFound, repo, t.Ref.Tag, strings.Join(similarNames(t.Ref.Tag, tags), ", "))
+		return fmt.Errorf("%w: %s has no tag %s; similar tags: %s", errdefs.ErrNotFound, repo, t.Ref.Tag, strings.Join(similarNames(t.Ref.Tag, tags), ", "))
 	}
 	repos, err := c.deps.Ledger.Repos(t.Author, "", maxSuggestionCandidates)
 	if err != nil {
@@ -120,7 +120,7 @@ func (c *Catalog) NotFoundError(t Target) error {
 	for i, r := range similarNames(t.Ref.Repo, repos) {
 		repos[i] = name + "/" + r
 	}
-	return fmt.Errorf("%w: %s has released no %s, but %s", errdefs.ErrNotFound, name, t.Ref.Repo, strings.Join(repos[:min(len(repos), maxSuggestions)], ", "))
+	return fmt.Errorf("%w: %s has no repository %s; similar names: %s", errdefs.ErrNotFound, name, t.Ref.Repo, strings.Join(repos[:min(len(repos), maxSuggestions)], ", "))
 }
 
 const (

@@ -141,7 +141,7 @@ func (d *Dates) update(s *logStamps, author ledger.AuthorID, head ledger.Head) {
 		return true
 	})
 	if err != nil {
-		d.log.Warn("cannot read the dates of a log", "author", author, "err", err)
+		d.log.Warn("cannot read the timestamps of a log", "author", author, "err", err)
 		return
 	}
 	for _, index := range places {

@@ -76,7 +76,7 @@ func (forks *Forks) Convict(ctx context.Context, author ledger.AuthorID, prove f
 		return
 	}
 	if err != nil {
-		forks.log.Warn("cannot save a contradiction", "author", author, "err", err)
+		forks.log.Warn("cannot save evidence of a fork", "author", author, "err", err)
 		return
 	}
 	forks.PublishEvidence(ctx, data)
@@ -104,16 +104,16 @@ func (forks *Forks) PublishEvidence(ctx context.Context, data []byte) {
 		return
 	}
 	if err := forks.deps.Net.PublishEvidence(ctx, data); err != nil {
-		forks.log.Debug("evidence is not gossiped", "err", err)
+		forks.log.Debug("cannot gossip evidence", "err", err)
 	}
 }
 
 // errReplaced means that the author has already resolved a fork with the pre-committed next keys, so the log is not
 // frozen.
-var errReplaced = errors.New("the author's next keys have decided between these histories")
+var errReplaced = errors.New("the author has resolved this fork with a key change")
 
 // errDuplicateEvidence means that evidence of a fork adds nothing to the stored evidence.
-var errDuplicateEvidence = errors.New("as much is known of this author")
+var errDuplicateEvidence = errors.New("equivalent evidence is already stored")
 
 // freeze stores verified evidence of a fork, freezes the author's local log and reindexes it.
 func (forks *Forks) freeze(ctx context.Context, fork *evidence.Fork, data []byte) error {
@@ -193,7 +193,7 @@ func (forks *Forks) verifyEvidence(ctx context.Context, from peer.ID, data []byt
 		return Reject, false
 	}
 	if err := forks.freeze(ctx, fork, data); err != nil {
-		forks.log.Debug("evidence is not kept", "author", fork.Author, "err", err)
+		forks.log.Debug("evidence not stored", "author", fork.Author, "err", err)
 		return Ignore, errors.Is(err, errDuplicateEvidence)
 	}
 	return Accept, false

@@ -11,7 +11,7 @@ import (
 // next log reconciliation fetches any evidence that was missed.
 func (forks *Forks) ValidateEvidence(ctx context.Context, from peer.ID, data []byte) Judgement {
 	if err := QuotaRefusal(forks.deps.Quotas.State.Accuse(from.String())); err != nil {
-		forks.log.Debug("evidence is not looked at", "peer", from, "err", err)
+		forks.log.Debug("evidence dropped by the rate limit", "peer", from, "err", err)
 		return Ignore
 	}
 	judgement, known := forks.verifyEvidence(ctx, from, data)

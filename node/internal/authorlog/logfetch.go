@@ -350,7 +350,7 @@ func (p *LogFetch) fetchParts(ctx context.Context, a *ledger.Approach, target *l
 // blamePeer penalizes the peer for not serving a log that it advertised, and returns the error to report.
 func (p *LogFetch) blamePeer(size uint64) error {
 	p.Syncer.deps.Peers.Penalize(p.From, reputation.BrokenPromise)
-	return fmt.Errorf("%w: no entries of the log of %d", errdefs.ErrMalformed, size)
+	return fmt.Errorf("%w: the peer advertised %d entries but did not send them", errdefs.ErrMalformed, size)
 }
 
 // batchSize returns the maximum size in bytes of the next part.

@@ -32,7 +32,7 @@ func (p *LogFetch) diagnoseConflict(ctx context.Context, target *ledger.Proved) 
 	}
 	if err == nil {
 		x.deps.Peers.Penalize(p.From, reputation.BadSignature)
-		return fmt.Errorf("%w: entries of no log", errdefs.ErrMalformed)
+		return fmt.Errorf("%w: the entries do not match the author's signed log", errdefs.ErrMalformed)
 	}
 	reached, root, err := x.deps.Ledger.Reached(ctx, p.Author)
 	if err != nil {
@@ -45,7 +45,7 @@ func (p *LogFetch) diagnoseConflict(ctx context.Context, target *ledger.Proved) 
 	switch {
 	case grown.prefix == root:
 		x.deps.Peers.Penalize(p.From, reputation.BadSignature)
-		return fmt.Errorf("%w: entries of no log", errdefs.ErrMalformed)
+		return fmt.Errorf("%w: the entries do not match the author's signed log", errdefs.ErrMalformed)
 	case reached > p.Head.Size:
 		return p.discardStaged(ctx, target)
 	}

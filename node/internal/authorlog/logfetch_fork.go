@@ -15,7 +15,7 @@ import (
 const maxForkBytes = 64 << 20
 
 // errForkTooLarge means that a conflicting log exceeds maxForkBytes.
-var errForkTooLarge = errors.New("the log is too large to be weighed against the one here")
+var errForkTooLarge = errors.New("the conflicting log is too large to compare with the local one")
 
 // needsFullCompare reports whether err, from appending a peer's entries, is a conflict that only the peer's whole log
 // can resolve.

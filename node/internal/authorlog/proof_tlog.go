@@ -83,7 +83,7 @@ func decodeTlog(b []byte) (*ledger.Proved, error) {
 		return nil, fmt.Errorf("reading the extra data: %w", err)
 	}
 	if len(p.Checkpoint) > 0 || len(p.Proof) > 0 || p.Index != t.Index {
-		return nil, fmt.Errorf("%w: its extra data is of another entry", ledger.ErrBadProof)
+		return nil, fmt.Errorf("%w: its extra data belongs to another entry", ledger.ErrBadProof)
 	}
 	p.Checkpoint, p.Proof = t.Checkpoint, t.Hashes
 	return p, nil

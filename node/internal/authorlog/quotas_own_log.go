@@ -25,7 +25,7 @@ func (signer *Signer) QuotaWarning(ctx context.Context) string {
 	}
 	own, err := signer.deps.Quotas.measureOwn(ctx)
 	if err != nil {
-		signer.log.Debug("cannot measure the own log", "err", err)
+		signer.log.Debug("cannot measure this node's log", "err", err)
 		return ""
 	}
 	// Other nodes' settings are unknown. Most have the defaults, and those of one team have this node's.

@@ -216,6 +216,6 @@ func (q *Quotas) evict(ctx context.Context, author ledger.AuthorID) error {
 	q.State.inventory.Remove(string(author))
 	q.deps.Validator.pruneRejectedHead(author)
 	q.State.evicted.Add(1)
-	q.log.Debug("log given up for want of room", "author", author)
+	q.log.Debug("log evicted to free space", "author", author)
 	return nil
 }

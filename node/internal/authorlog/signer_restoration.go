@@ -58,7 +58,7 @@ func (r *Restoration) Run(ctx context.Context) {
 		err := x.ensureLogComplete(ctx)
 		x.AppendMu.Unlock()
 		if err != nil {
-			x.log.Debug("restored data signs nothing yet", "err", err)
+			x.log.Debug("restored node cannot sign yet", "err", err)
 		}
 		if r.awaitPeers(ctx, met, pause) {
 			pause = restoreMinBackoff / 2
@@ -176,7 +176,7 @@ func (r *Restoration) queryHolders(ctx context.Context) error {
 		wg.Go(func() {
 			size, err := x.deps.Syncer.ProvenSize(ask, x.deps.Me.ID, p)
 			if err != nil && !errors.Is(err, ledger.ErrFork) && !errors.Is(err, ledger.ErrFrozen) {
-				x.log.Debug("a peer does not say how long this author's log is", "peer", p, "err", err)
+				x.log.Debug("cannot get the size of this node's log from a peer", "peer", p, "err", err)
 				return
 			}
 			other, _ := x.peerHeadDiffers(ask, p, head)
@@ -215,7 +215,7 @@ func (r *Restoration) queryWitnesses(ctx context.Context) error {
 			case errors.Is(err, witness.ErrFork):
 				missing = errors.Join(missing, fmt.Errorf("%w: %w", errdefs.ErrDiverged, err))
 			case err != nil || size == 0: // one that never saw the log cannot say how long it is
-				x.log.Debug("a witness does not say how long this author's log is", "witness", w.Key().Name, "err", err)
+				x.log.Debug("cannot get the size of this node's log from a witness", "witness", w.Key().Name, "err", err)
 				return
 			case size > head.Size:
 				missing = errors.Join(missing, fmt.Errorf("%w: %d entries, and this node has %d", errdefs.ErrBehind, size, head.Size))

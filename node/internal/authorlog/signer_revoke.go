@@ -79,7 +79,7 @@ func (signer *Signer) revocation(req RevokeRequest) (*ledger.Revoke, error) {
 	st := &ledger.Revoke{Reason: req.Reason, LastValid: req.LastValid}
 	if req.Key != "" {
 		if req.Target != "" {
-			return nil, fmt.Errorf("%w: an image or a key is revoked, not both", errdefs.ErrBadRequest)
+			return nil, fmt.Errorf("%w: revoke an image or a key, not both", errdefs.ErrBadRequest)
 		}
 		var err error
 		if st.Key, err = signer.ownKey(req.Key); err == nil {
@@ -100,11 +100,11 @@ func (signer *Signer) revocation(req RevokeRequest) (*ledger.Revoke, error) {
 	case err != nil:
 		return nil, err
 	case t.Magnet != nil:
-		return nil, fmt.Errorf("%w: a tag or a digest is revoked, not a magnet link", errdefs.ErrBadRequest)
+		return nil, fmt.Errorf("%w: revoke a tag or a digest, not a magnet link", errdefs.ErrBadRequest)
 	case t.Author != signer.deps.Me.ID:
 		return nil, fmt.Errorf("%w: %s", errdefs.ErrNotYours, req.Target)
 	case t.Ref.Digest != "" && t.Ref.Tag != "":
-		return nil, fmt.Errorf("%w: a tag or a digest is revoked, not both: %s", errdefs.ErrBadRequest, req.Target)
+		return nil, fmt.Errorf("%w: revoke a tag or a digest, not both: %s", errdefs.ErrBadRequest, req.Target)
 	case t.Ref.Digest != "":
 		st.Digest = t.Ref.Digest
 	default:

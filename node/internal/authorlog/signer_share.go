@@ -32,7 +32,7 @@ func Share(ctx context.Context, x *Signer, s *ledger.Share, opts SignOptions) (A
 		return out, nil, err
 	}
 	if err != nil { // the entry is committed; the next start indexes it
-		x.log.Warn("what was shared is not in the index", "entry", p.Index, "err", err)
+		x.log.Warn("cannot index a new share", "entry", p.Index, "err", err)
 	}
 	if out.Existed {
 		p, err = x.deps.Ledger.Prove(ctx, x.deps.Me.ID, out.Entry)

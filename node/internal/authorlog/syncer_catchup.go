@@ -65,7 +65,7 @@ func (syncer *Syncer) enqueue(c syncJob) {
 		to = syncer.compares
 	}
 	if !to.add(c) {
-		syncer.log.Debug("too many logs to catch up with, one is put off", "author", c.author, "peer", c.from)
+		syncer.log.Debug("sync queue is full; job dropped", "author", c.author, "peer", c.from)
 	}
 }
 
@@ -206,7 +206,7 @@ func (syncer *Syncer) FetchRest(ctx context.Context, author ledger.AuthorID) boo
 	var answered atomic.Bool
 	syncer.deps.Peers.EachPeer(ctx, peers.LogKey(author), func(p peer.ID) {
 		if err := syncer.CatchUp(ctx, author, p); err != nil && !errdefs.IsNotFound(err) {
-			syncer.log.Debug("log not brought", "author", author, "peer", p, "err", err)
+			syncer.log.Debug("cannot fetch a log", "author", author, "peer", p, "err", err)
 			return
 		}
 		answered.Store(true)
@@ -223,7 +223,7 @@ func (syncer *Syncer) FetchLog(ctx context.Context, author ledger.AuthorID) bool
 	defer cancel()
 	syncer.deps.Peers.EachPeer(ctx, peers.LogKey(author), func(p peer.ID) {
 		if err := syncer.CatchUp(ctx, author, p); err != nil {
-			syncer.log.Debug("log not brought", "author", author, "peer", p, "err", err)
+			syncer.log.Debug("cannot fetch a log", "author", author, "peer", p, "err", err)
 		}
 		if _, err := syncer.deps.Ledger.Head(author); err == nil {
 			cancel()

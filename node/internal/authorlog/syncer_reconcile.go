@@ -138,7 +138,7 @@ func (syncer *Syncer) syncHeads(ctx context.Context, from peer.ID, heads []recon
 			}
 			syncer.resumeLater(author, from)
 			if *failures++; *failures == maxFailures {
-				return fmt.Errorf("%d in a row could not be had: %w", *failures, err)
+				return fmt.Errorf("%d logs in a row could not be fetched: %w", *failures, err)
 			}
 		}
 		heads = heads[len(parts):]

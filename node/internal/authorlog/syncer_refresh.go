@@ -204,7 +204,7 @@ func (syncer *Syncer) Watch(ctx context.Context, author ledger.AuthorID, grown f
 	if _, err := syncer.deps.Ledger.Head(author); errdefs.IsNotFound(err) {
 		syncer.FetchLog(ctx, author)
 	} else if _, err := syncer.Refresh(ctx, author); err != nil {
-		syncer.log.Debug("what an author says by now is not known", "author", author, "err", err)
+		syncer.log.Debug("cannot refresh a log", "author", author, "err", err)
 	}
 	for size := uint64(0); ctx.Err() == nil; retry.Sleep(ctx, peers.LookupInterval) {
 		if head, err := syncer.deps.Ledger.Head(author); err == nil && head.Size != size {

@@ -170,7 +170,7 @@ func (w *journalWitness) requestCosignature(ctx context.Context) error {
 func (w *journalWitness) queryKnown(ctx context.Context) error {
 	known, err := queryKnownJournals(ctx, w.journal, w.client)
 	if err != nil {
-		w.log.Debug("the witness does not tell which journals it knows", "err", err)
+		w.log.Debug("cannot list the journals known to a witness", "err", err)
 		return nil // the witness may be an older release; journal verify asks again
 	}
 	lost, err := w.journal.NoteKnown(ctx, known)

@@ -21,7 +21,7 @@ func (witnesses *Witnesses) KnownJournals(ctx context.Context, j JournalQuerySig
 		wg.Go(func() {
 			known, err := queryKnownJournals(ctx, j, c)
 			if err != nil {
-				witnesses.log.Debug("the witness does not tell which journals it knows", "witness", c.Key().Name, "err", err)
+				witnesses.log.Debug("cannot list the journals known to a witness", "witness", c.Key().Name, "err", err)
 			}
 			mu.Lock()
 			defer mu.Unlock()

@@ -227,7 +227,7 @@ func TestWhatHostsAnswer(t *testing.T) {
 		"pages.example":      {".nojekyll", false},
 		"down.example":       {"answers 502", true},
 		"expired.example":    {"its certificate has expired", true},
-		"elsewhere.example":  {"answers 302 Found, and leads to another host", false},
+		"elsewhere.example":  {"answers 302 Found, and redirects to another host", false},
 		"clear.example":      {"answers 302", false},
 		"circle.example":     {"answers 302", false},
 		"endless.example":    {"longer than 16 KiB", false},

@@ -69,7 +69,7 @@ func (h *hostClient) queryFile(ctx context.Context, address string, missing func
 	case code == http.StatusNotFound, code == http.StatusGone:
 		return checkResult{problem: said + "; " + missing(p)}, false
 	case code/100 == 3:
-		a.problem = said + ", and leads to another host or in a circle; serve the file at this address, or with www. before the domain"
+		a.problem = said + ", and redirects to another host or in a loop; serve the file at this address, or with www. before the domain"
 	default:
 		a.problem, a.unreachable = said+"; let everybody read the file, also programs", true
 	}

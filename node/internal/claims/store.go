@@ -75,7 +75,7 @@ func (r *Resolver) save() {
 			return nil
 		})
 		if err != nil {
-			r.log.Debug("names are not saved", "err", err)
+			r.log.Debug("cannot save claimed names", "err", err)
 			r.mu.Lock()
 			for _, key := range keys {
 				r.dirty[key] = true

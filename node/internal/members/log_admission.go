@@ -31,7 +31,7 @@ func (l *List) CheckAppend(author ledger.AuthorID, from uint64, leaves [][]byte)
 			why = listed.Name + " was removed from " + i.Network
 		}
 	}
-	return fmt.Errorf("%w: the log of %s is not taken in: %s", errdefs.ErrNotMember, author, why)
+	return fmt.Errorf("%w: the log of %s is rejected: %s", errdefs.ErrNotMember, author, why)
 }
 
 // recordOffered caches the memberships in one batch of a log, and returns the keys of all found so far. Their

@@ -43,7 +43,7 @@ func (d *dockerCache) images(ctx context.Context) []DockerImage {
 	defer cancel()
 	all, err := d.list(ctx)
 	if err != nil {
-		d.log.Debug("the images of Docker are not known", "err", err)
+		d.log.Debug("cannot list Docker's images", "err", err)
 	} else {
 		d.last = all
 	}

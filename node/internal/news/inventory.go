@@ -113,7 +113,7 @@ func (b *inventoryBuilder) rootsOf(repo images.Repo, infohash string, root diges
 	}
 	sharers, _, err := b.deps.Shares.Of(infohash)
 	if err != nil {
-		b.log.Debug("who shares an image is not read", "infohash", infohash, "err", err)
+		b.log.Debug("cannot look up who shares an image", "infohash", infohash, "err", err)
 	}
 	for _, s := range sharers {
 		if d := s.Root().Digest; !slices.Contains(roots, d) {

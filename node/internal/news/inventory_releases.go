@@ -27,7 +27,7 @@ func (b *inventoryBuilder) findRelease(
 		for _, at := range b.releasesOf(d, target.Author) {
 			rec, err := b.deps.Catalog.RecordAt(ctx, at)
 			if err != nil {
-				b.log.Debug("a release is not read", "author", at.Author, "entry", at.Index, "err", err)
+				b.log.Debug("cannot read a release", "author", at.Author, "entry", at.Index, "err", err)
 				continue
 			}
 			r := b.rank(rec, target, isUpstream)
@@ -95,7 +95,7 @@ func (b *inventoryBuilder) releasesOf(d digest.Digest, author ledger.AuthorID) [
 		}
 	}
 	if err != nil {
-		b.log.Debug("releases of an image are not read", "digest", d, "err", err)
+		b.log.Debug("cannot look up the releases of an image", "digest", d, "err", err)
 	}
 	return places[:min(len(places), maxReleases)]
 }

@@ -41,7 +41,7 @@ func (c Config) Validate() error {
 		errs = append(errs, fmt.Errorf("%q: use %s, %s or %s", c.From, FromAll, FromLocal, FromNone))
 	}
 	if c.Every < 0 {
-		errs = append(errs, errors.New("the time between two questions must not be negative"))
+		errs = append(errs, errors.New("the polling interval must not be negative"))
 	}
 	return errors.Join(append(errs, forward.ValidateSenders(c.Endpoints))...)
 }

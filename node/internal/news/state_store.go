@@ -196,7 +196,7 @@ func (k *stateStore) mute(repo images.Repo, on bool) error {
 		return tx.Delete(mutedKey + repo.String())
 	})
 	if err != nil {
-		return fmt.Errorf("saving what is muted: %w", err)
+		return fmt.Errorf("saving the muted repositories: %w", err)
 	}
 	if k.muted[repo.String()] = on; !on {
 		delete(k.muted, repo.String())

@@ -58,7 +58,7 @@ func newTagCache(n *News) *tagCache {
 		return err
 	})
 	if err != nil && !errors.Is(err, kv.ErrNotFound) {
-		n.log.Warn("cannot read when registries were asked", "err", err)
+		n.log.Warn("cannot read the registry polling state", "err", err)
 	}
 	return t
 }
@@ -88,7 +88,7 @@ func (n *News) saveBudget(next time.Time) {
 		err = n.state.bucket.Update(func(tx kv.Txn) error { return tx.Set(budgetKey, b) })
 	}
 	if err != nil {
-		n.log.Warn("cannot save when registries were asked", "err", err)
+		n.log.Warn("cannot save the registry polling state", "err", err)
 	}
 }
 
@@ -154,4 +154,4 @@ func (n *News) head(ctx context.Context, ref upstream.Ref) (digest.Digest, error
 }
 
 // errBudgetSpent means that today's request budget for a registry is used up.
-var errBudgetSpent = errors.New("the registry is not asked any more today")
+var errBudgetSpent = errors.New("today's request limit for the registry is reached")

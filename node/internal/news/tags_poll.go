@@ -61,7 +61,7 @@ func (n *News) pollTags(ctx context.Context) {
 		}
 		d, err := n.queryTag(ctx, w.ref)
 		if err != nil {
-			n.log.Debug("a registry does not say what a tag is", "ref", w.ref, "err", err)
+			n.log.Debug("cannot resolve a tag in its registry", "ref", w.ref, "err", err)
 		}
 		if err != nil && !errors.Is(err, upstream.ErrNotFound) && !errors.Is(err, upstream.ErrDenied) {
 			silent[w.ref.Host] = true // unreachable, rate-limited or over budget
@@ -127,7 +127,7 @@ func (n *News) queryTag(ctx context.Context, ref upstream.Ref) (digest.Digest, e
 		if err == nil {
 			return d, nil
 		}
-		n.log.Debug("a member of the site does not say what a tag is", "peer", p, "err", err)
+		n.log.Debug("cannot resolve a tag through a site member", "peer", p, "err", err)
 	}
 	return n.queryRegistry(ctx, ref)
 }
@@ -170,14 +170,14 @@ func (n *News) HandleTag(ctx context.Context, from peer.ID, req []byte) ([]byte,
 	}
 	ref, err := upstream.ParseRef(q.Ref)
 	if err != nil || ref.Tag == "" {
-		return nil, fmt.Errorf("%w: no question for a tag", errdefs.ErrMalformed)
+		return nil, fmt.Errorf("%w: the request names no valid tag", errdefs.ErrMalformed)
 	}
 	if n.cfg.From != FromAll || !n.deps.Site.MayDisclose(ctx, from, ref) {
 		return nil, errdefs.ErrNotFound
 	}
 	d, err := n.queryRegistry(ctx, ref)
 	if err != nil {
-		n.log.Debug("a registry does not say what a tag is", "ref", ref, "err", err)
+		n.log.Debug("cannot resolve a tag in its registry", "ref", ref, "err", err)
 	}
 	return peers.Encode(tagResponse{d.String()}), nil
 }

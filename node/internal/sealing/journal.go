@@ -185,7 +185,7 @@ func (s *Sealer) journalDisclosures(ctx context.Context, author ledger.AuthorID,
 	}
 	first, last := journal.DayOf(since), journal.DayOf(until.Add(-1))
 	if !since.Before(until) || last-first >= sealed.MaxDays {
-		return nil, fmt.Errorf("%w: a stretch must have begun, end after its beginning, and have at most %d days",
+		return nil, fmt.Errorf("%w: the time range must start in the past, end after its start, and span at most %d days",
 			errdefs.ErrBadRequest, sealed.MaxDays)
 	}
 	out.Since, out.Until = journal.Day{Day: first}.Begins(), journal.Day{Day: last + 1}.Begins()
@@ -223,6 +223,6 @@ func (s *Sealer) journalDisclosures(ctx context.Context, author ledger.AuthorID,
 	case err != nil:
 		return nil, err
 	}
-	return nil, fmt.Errorf("%w: you are no trustee of the journal of %s",
+	return nil, fmt.Errorf("%w: you are not a trustee of the journal of %s",
 		errdefs.ErrSealed, s.deps.Catalog.NameOf(author))
 }

@@ -49,7 +49,7 @@ func (s *Sealer) onEntries(entries []*ledger.Entry) {
 			continue
 		}
 		if err := s.deps.Store.Update(func(tx kv.Txn) error { return tx.Set(wantedKeyOf(at), nil) }); err != nil {
-			s.log.Warn("cannot note that a sealed document is wanted", "author", at.Author, "entry", at.Index, "err", err)
+			s.log.Warn("cannot queue the download of a sealed document", "author", at.Author, "entry", at.Index, "err", err)
 		}
 		s.notify()
 	}
@@ -119,7 +119,7 @@ func (s *Sealer) fetchWanted(ctx context.Context) {
 		})
 	}
 	if err = errors.Join(err, g.Wait()); err != nil && ctx.Err() == nil {
-		s.log.Warn("cannot bring the sealed documents that are for this author", "err", err)
+		s.log.Warn("cannot download the sealed documents for this author", "err", err)
 	}
 }
 

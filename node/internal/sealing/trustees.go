@@ -32,7 +32,7 @@ func (t Trustees) checkCount(n int) error {
 	case n > sealed.MaxTrustees:
 		return fmt.Errorf("%d trustees are named, the limit is %d", n, sealed.MaxTrustees)
 	case t.Need < 0:
-		return fmt.Errorf("%d trustees cannot be needed", t.Need)
+		return fmt.Errorf("the number of trustees needed cannot be negative: %d", t.Need)
 	case t.Need > n:
 		return fmt.Errorf("too few trustees: %d named, and %d needed", n, t.Need)
 	}

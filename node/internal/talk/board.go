@@ -107,7 +107,7 @@ func (t *Talk) track(repo string) {
 		return
 	}
 	if err := t.flags.set(true, aboutKey, repo); err != nil {
-		t.log.Warn("cannot note that a repository has questions", "repo", repo, "err", err)
+		t.log.Warn("cannot track the questions about a repository", "repo", repo, "err", err)
 	}
 	t.inbox = nil
 }

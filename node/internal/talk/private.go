@@ -85,7 +85,7 @@ func (t *Talk) replyToPrivate(d digest.Digest, req ReplyRequest) (Done, error) {
 	case req.Close:
 		return Done{Thread: id, Says: "it is deleted here"}, t.forget(t.private.Remove, d)
 	}
-	return Done{}, fmt.Errorf("%w: a private text has no thread: answer by the means that it names, and delete it with --close",
+	return Done{}, fmt.Errorf("%w: a private text has no thread: reply through the contact details in it, and delete it with --close",
 		errdefs.ErrBadRequest)
 }
 

@@ -154,7 +154,7 @@ func (t *Talk) fetch(ctx context.Context, missing []*message) {
 		})
 	}
 	if err := g.Wait(); err != nil {
-		t.log.Debug("a text has not come", "err", err)
+		t.log.Debug("cannot download a message", "err", err)
 	}
 }
 

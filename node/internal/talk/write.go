@@ -51,7 +51,7 @@ type Done struct {
 
 func exactlyOne(fields ...bool) error {
 	if len(slices.DeleteFunc(fields, func(is bool) bool { return !is })) != 1 {
-		return fmt.Errorf("%w: give a text, or one thing to do", errdefs.ErrBadRequest)
+		return fmt.Errorf("%w: give either a text or exactly one action", errdefs.ErrBadRequest)
 	}
 	return nil
 }

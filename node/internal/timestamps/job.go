@@ -64,7 +64,7 @@ func (d *Stamper) newJob(of stampable, service string) *job {
 		return json.Unmarshal(b, &j.jobState)
 	})
 	if err != nil && !errors.Is(err, kv.ErrNotFound) {
-		d.log.Warn("cannot read what was asked of a service; it is asked again", "service", redactURL(service), "err", err)
+		d.log.Warn("cannot read the state of a timestamp service; starting over", "service", redactURL(service), "err", err)
 	}
 	j.snapshot.Store(new(j.jobState))
 	return j
@@ -79,7 +79,7 @@ func (j *job) save() bool {
 		err = j.deps.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(j.key(), b) })
 	}
 	if err != nil {
-		j.log.Warn("cannot save what was asked of a service", "err", err)
+		j.log.Warn("cannot save the state of a timestamp service", "err", err)
 	}
 	return err == nil
 }
@@ -141,7 +141,7 @@ func (j *job) recordResult(err error) {
 	}
 	if j.Problem = fmt.Sprintf("%.400v", err); j.FailingSince.IsZero() {
 		j.FailingSince = j.deps.Clock.Now()
-		j.log.Warn("cannot get a date; the node tries again", "service", redactURL(j.service), "of", j.target.name(), "err", err)
+		j.log.Warn("cannot get a timestamp; will retry", "service", redactURL(j.service), "of", j.target.name(), "err", err)
 	}
 	j.count(j.service, "failed")
 }

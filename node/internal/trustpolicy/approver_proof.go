@@ -52,7 +52,7 @@ func (ap *Approver) ProveSigned(ctx context.Context, repository string, d digest
 		case ctx.Err() != nil:
 			return nil, context.Cause(ctx)
 		case err != nil: // a frozen log proves nothing
-			ap.log.Warn("what an author signed cannot be proven", "author", author, "err", err)
+			ap.log.Warn("cannot prove an author's signatures", "author", author, "err", err)
 			continue
 		}
 		logs = append(logs, log)
@@ -62,7 +62,7 @@ func (ap *Approver) ProveSigned(ctx context.Context, repository string, d digest
 	}
 	p, n := ledger.NewSigned(repository, d, logs...)
 	if n < len(logs) {
-		ap.log.Warn("the proof of an image has no room for all signatures", "digest", d, "logs", len(logs), "in_it", n)
+		ap.log.Warn("not all signatures fit into the proof of an image", "digest", d, "logs", len(logs), "in_it", n)
 	}
 	return p, nil
 }

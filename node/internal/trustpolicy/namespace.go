@@ -103,7 +103,7 @@ func (vf *Verifier) withNamespace(ctx context.Context, target string, img *Image
 	case failed != nil && err != nil:
 		return v, failed
 	case failed != nil:
-		vf.log.Debug("an image is not compared with its release", "ref", ref, "err", failed)
+		vf.log.Debug("cannot compare an image with its release", "ref", ref, "err", failed)
 		return v, nil
 	case err == nil:
 		v.add(c.reason)

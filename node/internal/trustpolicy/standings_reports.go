@@ -152,9 +152,9 @@ func (rt *Rater) publishReports(ctx context.Context) ([]RanReport, error) {
 func (rt *Rater) runReports(ctx context.Context) {
 	for ctx.Err() == nil {
 		if signed, err := rt.publishReports(ctx); err != nil && ctx.Err() == nil {
-			rt.log.Warn("cannot report what ran here; trying again", "err", err)
+			rt.log.Warn("cannot publish run reports; will retry", "err", err)
 		} else if len(signed) > 0 {
-			rt.log.Info("published a report of what ran here in four weeks", "images", len(signed))
+			rt.log.Info("published run reports for the last four weeks", "images", len(signed))
 		}
 		select {
 		case <-ctx.Done():

@@ -61,11 +61,11 @@ func (rt *Rater) Rescore() (err error) {
 	trusted := rt.deps.People()
 	c, err := rt.buildCircle(trusted)
 	if err != nil {
-		return fmt.Errorf("reading whose word counts: %w", err)
+		return fmt.Errorf("building the trust circle: %w", err)
 	}
 	w := &scoring{standings: rt, circle: c, trusted: trusted, voices: map[index.Repo]map[string]*runs.Voice{}, ownerships: map[index.Repo]ownership{}}
 	if err := w.readAll(); err != nil {
-		return fmt.Errorf("reading what people say about images: %w", err)
+		return fmt.Errorf("reading reports and endorsements: %w", err)
 	}
 	t := w.table()
 	t.fingerprint, t.people = trustFingerprint(trusted), w.countedPeople()
@@ -281,7 +281,7 @@ func (rt *Rater) loadAttribution(key string) (value string, err error) {
 
 func (rt *Rater) saveAttribution(key, value string) {
 	if err := rt.deps.Store.Standing().Update(func(txn kv.Txn) error { return txn.Set(key, []byte(value)) }); err != nil {
-		rt.log.Debug("as whose image something ran is not noted", "key", key, "err", err) // for example, on a full disk
+		rt.log.Debug("cannot save the repository of an image that ran", "key", key, "err", err) // for example, on a full disk
 	}
 }
 

@@ -50,7 +50,7 @@ func (vf *Verifier) checkSignatures(ctx context.Context, name string, k *authorl
 	f.Verdict.Accepted = true
 	f.add(why)
 	if f.Opinions, err = vf.deps.Catalog.OpinionsOf(index.Record{Digest: d, Repo: ref.Repository()}, vf.deps.Approver.People()); err != nil {
-		vf.log.Warn("cannot read what others say about an image", "digest", d, "err", err)
+		vf.log.Warn("cannot read the endorsements of an image", "digest", d, "err", err)
 	}
 	return f.Verified, true
 }

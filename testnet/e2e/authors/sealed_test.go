@@ -209,8 +209,8 @@ func TestSealedJournal(t *testing.T) {
 	clock.pass(3 * time.Hour)
 	keeper.Restart().Connect(a.Node)
 
-	a.types("dockchain disclose --journal web --to keeper --yes --since 2099-01-01", 2, "must have begun")
-	carol.types("dockchain disclose --journal web --to keeper --yes"+stretch, 4, "no trustee")
+	a.types("dockchain disclose --journal web --to keeper --yes --since 2099-01-01", 2, "must start in the past")
+	carol.types("dockchain disclose --journal web --to keeper --yes"+stretch, 4, "not a trustee")
 	a.types("dockchain disclose --journal web --to carol --yes"+stretch, 0, "With the parts of 2 trustees, carol can read the journal of web from "+day(4)+" to "+day(2))
 	keeper.types("dockchain journal prove --host web"+stretch+" > "+carol.dir+"/proof", 0, "stays sealed in the proof")
 	carol.awaits("dockchain journal verify proof", 0, "302 entries cannot be read: it is sealed: too few trustees")

@@ -108,7 +108,7 @@ func TestRotationSurvivesCrashes(t *testing.T) {
 	}
 }
 
-// A crash while the author is made leaves the one that its keys make.
+// After a crash during creation, the author has the id that its saved keys determine.
 func TestAuthorSurvivesCrashes(t *testing.T) {
 	t.Parallel()
 	h := newAuthorHome(t)
@@ -125,8 +125,7 @@ func TestAuthorSurvivesCrashes(t *testing.T) {
 	}
 }
 
-// An author whose keys are not what its id was made of is nobody else by
-// accident.
+// If the key files do not match the author's id, Open does not silently create a different author.
 func TestLostFiles(t *testing.T) {
 	t.Parallel()
 	tests := map[string]struct {
@@ -238,7 +237,7 @@ func TestDamagedID(t *testing.T) {
 // testBits is work of a moment.
 const testBits = 8
 
-// The work is done once, and is part of who the author is.
+// The proof of work is computed once, and is part of the author's id.
 func TestWorkIsDoneOnce(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -281,7 +280,7 @@ func TestWorkIsDoneOnce(t *testing.T) {
 	}
 }
 
-// An author whose log began without work goes on.
+// An author whose log started without proof of work keeps that log.
 func TestAuthorWithoutWorkStays(t *testing.T) {
 	t.Parallel()
 	dir, l := t.TempDir(), ledger.New(ledger.NewMem(), "test")

@@ -30,7 +30,7 @@ func TestKeyOfAnotherKind(t *testing.T) {
 	}
 }
 
-// What is read of a file can be written, and is read again as the same.
+// Whatever parses from a key holder's file survives an encoding round trip.
 func FuzzFilesOfSigners(f *testing.F) {
 	f.Add([]byte("-----BEGIN PRIVATE KEY-----\nMC4CAQAwBQYDK2VwBCIEIAABAgMEBQYHCAkKCwwNDg8QERITFBUWFxgZGhscHR4f\n-----END PRIVATE KEY-----\n"))
 	f.Add([]byte("{\n \"entry\": {\"payloadType\": \"\\u0061\"}}"))

@@ -25,8 +25,8 @@ func ofMany(t testing.TB, n int) *Catalog {
 	return x
 }
 
-// TestWithoutIndex: names are resolved, tags listed and the newest is known while the index
-// is still behind; searches find all afterwards.
+// Resolving names, listing tags and finding the newest release work while the index lags. Search works once it has
+// caught up.
 func TestWithoutIndex(t *testing.T) {
 	t.Parallel()
 	const n = 30
@@ -60,7 +60,7 @@ func TestWithoutIndex(t *testing.T) {
 	}
 }
 
-// TestNewestCounts: what its author took back is not the newest.
+// Newest skips revoked releases.
 func TestNewestCounts(t *testing.T) {
 	t.Parallel()
 	x := ofMany(t, 3)
@@ -73,7 +73,7 @@ func TestNewestCounts(t *testing.T) {
 	}
 }
 
-// TestRebuildTakesOver: a rebuild does not wait for the pass under way, and misses nothing.
+// A rebuild cancels the running indexing pass and misses no entry.
 func TestRebuildTakesOver(t *testing.T) {
 	t.Parallel()
 	x := ofMany(t, 10)

@@ -15,7 +15,7 @@ func waiting(author string, from peer.ID) syncJob {
 	return syncJob{author: ledger.AuthorID(author), from: from}
 }
 
-// Whoever brings much holds up nobody else.
+// A peer with many jobs does not delay the other peers.
 func TestPeersTakeTurns(t *testing.T) {
 	t.Parallel()
 	q := newFairQueue(100, 2, 2)

@@ -7,8 +7,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/quota"
 )
 
-// What proves nothing costs its sender, and soon is not looked at any more. What
-// proves something costs nobody anything.
+// Useless evidence counts against its sender's rate limit and is soon dropped unread. Valid evidence is free.
 func TestUselessEvidenceCosts(t *testing.T) {
 	t.Parallel()
 	r := newRotated(t)

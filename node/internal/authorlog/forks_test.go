@@ -89,8 +89,8 @@ func newForks(t *testing.T, l *ledger.Ledger, cfg quota.Config) *Forks {
 	return open(t, d, fixtureConfig{Quota: cfg}).Forks
 }
 
-// Whoever stole keys that were replaced since cannot have the log frozen that
-// goes on under the new ones; who has the keys in use can.
+// A fork signed with stolen keys that have since been replaced does not freeze the log. One signed with the current
+// keys does.
 func TestReplacedKeysConvictNobody(t *testing.T) {
 	t.Parallel()
 	r := newRotated(t)
@@ -112,7 +112,7 @@ func TestReplacedKeysConvictNobody(t *testing.T) {
 	}
 }
 
-// Evidence about an author of whom nothing is here is kept by nobody.
+// Evidence about an unknown author is not stored.
 func TestEvidenceAboutStrangers(t *testing.T) {
 	t.Parallel()
 	r := newRotated(t)

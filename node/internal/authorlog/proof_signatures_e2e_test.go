@@ -105,7 +105,7 @@ func TestCheckSignatures(t *testing.T) {
 	}
 }
 
-// TestCheckSignaturesSaved: a proof is read as mails, editors and shells leave it.
+// A signature proof still verifies after mail clients, editors and shells have altered its text.
 func TestCheckSignaturesSaved(t *testing.T) {
 	t.Parallel()
 	proof, _, _ := signatures(t, ledger.ImageSignature{Repository: signedRepository, Digest: digest.FromString("image")})
@@ -151,7 +151,8 @@ func FuzzCheckSignatures(f *testing.F) {
 	})
 }
 
-// A signature by a renewed subkey is a stranger's to whoever has an old copy of the key, and is told so.
+// With an outdated copy of a key, a signature by its renewed subkey is unknown, and the result says to get the renewed
+// key.
 func TestRenewedKeyIsAskedFor(t *testing.T) {
 	t.Parallel()
 	g := gpgtest.For(t)

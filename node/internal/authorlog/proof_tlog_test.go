@@ -36,8 +36,7 @@ func asTlog(t testing.TB, own []byte) string {
 	return p.Proof
 }
 
-// TestTlogProofElsewhere: tools of others read a tlog-proof, and verify it by the verifier
-// key alone.
+// Third-party tools can parse a tlog-proof and verify it with only the verifier key.
 func TestTlogProofElsewhere(t *testing.T) {
 	t.Parallel()
 	a := nodetest.NewAuthor(t)
@@ -138,7 +137,7 @@ func TestTlogProofRefuses(t *testing.T) {
 	}
 }
 
-// TestProofAsItComes: a proof holds after a mail, an editor or a shell had it.
+// A proof still verifies after a mail client, editor or shell has altered its text.
 func TestProofAsItComes(t *testing.T) {
 	t.Parallel()
 	_, latest, entry := provenRelease(t)
@@ -219,7 +218,7 @@ func TestProofAsItComes(t *testing.T) {
 	}
 }
 
-// TestTlogProofAfterRotation: the keys of an author may have changed since the release.
+// A tlog-proof verifies even if the author's keys have changed since the release.
 func TestTlogProofAfterRotation(t *testing.T) {
 	t.Parallel()
 	var keys []ledger.Key

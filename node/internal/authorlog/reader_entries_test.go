@@ -59,7 +59,7 @@ func TestCheckProof(t *testing.T) {
 	}
 }
 
-// Of a proof no part can be exchanged for that of another one.
+// A proof fails if any part of it is swapped for that of another proof.
 func TestCheckProofRefuses(t *testing.T) {
 	t.Parallel()
 	_, latest, entry := provenRelease(t)
@@ -115,8 +115,7 @@ func (o *outdated) Head(author ledger.AuthorID) (ledger.Head, error) {
 	return o.Store.Head(author)
 }
 
-// A log that is replaced by a shorter one while it is read, as a recovery does, is read
-// again.
+// Reader.Log retries if a recovery replaces the log with a shorter one during the read.
 func TestLogIsReplacedMeanwhile(t *testing.T) {
 	t.Parallel()
 	a := nodetest.NewAuthor(t)

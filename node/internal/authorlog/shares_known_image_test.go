@@ -12,8 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/people"
 )
 
-// TestKnown: what those say whom this user trusts counts, and else what most people say; who
-// says something else is told beside it.
+// The digest reported by trusted sharers wins, or else the majority's. Other digests are listed too.
 func TestKnown(t *testing.T) {
 	t.Parallel()
 	x := ofMany(t, 0)

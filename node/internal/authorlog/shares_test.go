@@ -46,8 +46,7 @@ func keep(t testing.TB, x *Catalog, a *nodetest.Author) {
 	}
 }
 
-// TestSharesOf: whom this user trusts comes first, each with what it said last, and however
-// many strangers speak.
+// Trusted sharers come first, each with their latest share, however many untrusted ones there are.
 func TestSharesOf(t *testing.T) {
 	t.Parallel()
 	x := ofMany(t, 0)
@@ -89,7 +88,7 @@ func TestSharesOf(t *testing.T) {
 	}
 }
 
-// TestSharesMeant: names are read as Docker reads them, where nothing here has them.
+// Names that are not local are parsed with Docker's defaults.
 func TestSharesMeant(t *testing.T) {
 	t.Parallel()
 	x := ofMany(t, 0)
@@ -128,8 +127,7 @@ func TestSharesMeant(t *testing.T) {
 	}
 }
 
-// TestTorrents: an image has those under which it is shared in one repository, and none in another
-// that gives the same bytes; what was taken back is none.
+// Torrents returns only the unrevoked shares in the given repository, not those of the same digest in another.
 func TestTorrents(t *testing.T) {
 	t.Parallel()
 	x := ofMany(t, 0)

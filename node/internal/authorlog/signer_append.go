@@ -27,8 +27,8 @@ type SignOptions struct {
 // Way is an alias of SignOptions. Requests embed it under this name, which is part of the public API.
 type Way = SignOptions
 
-// AppendStatement appends st to this node's log and gossips it. It first calls findExisting, and appends nothing if findExisting
-// returns the index of an equivalent entry.
+// AppendStatement appends st to this node's log and gossips it. It first calls findExisting, and appends nothing if
+// that returns the index of an equivalent entry.
 func (signer *Signer) AppendStatement(ctx context.Context, st ledger.Statement, opts SignOptions, findExisting func() (uint64, bool, error)) (Appended, error) {
 	out, p, err := signer.appendLocked(ctx, st, opts, findExisting)
 	if p != nil {

@@ -6,8 +6,7 @@ import (
 	"time"
 )
 
-// A word is asked about once, however often that is wanted, and a peer that kept one
-// waiting is not waited for again for a while.
+// Repeated checks for one append query the peers only once, and a slow peer is skipped for a while.
 func TestGlances(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// TestCutLink: when nobody has what a link names, and the shell may have cut it, that is said.
+// The not-found error for a magnet link without addresses says that the shell may have cut the link.
 func TestCutLink(t *testing.T) {
 	t.Parallel()
 	bare, whole := &metainfo.Magnet{}, &metainfo.Magnet{Peers: []string{"192.0.2.1:4748"}}

@@ -9,8 +9,7 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// What a fetch accepts is what the doors give, also while the witnesses have not
-// seen the end of its author's log, and as soon as they have.
+// The node serves exactly the images that a fetch accepts, both before and after witnesses cosign the log's head.
 func TestDoorsAgreeWithFetch(t *testing.T) {
 	t.Parallel()
 	c := newCosigned(t, 0)

@@ -69,8 +69,8 @@ func (b *buffer) count(s string) int {
 	return strings.Count(b.b.String(), s)
 }
 
-// A witness of an older release knows no journals: the user hears of it once, it is asked again
-// and again, and cosigns as soon as it is a newer one. From then on it is asked every ten minutes.
+// A witness on an older release does not support journals. The node logs this once, retries until the witness is
+// upgraded, and then gets a cosignature every ten minutes.
 func TestJournalOfOldWitness(t *testing.T) {
 	t.Parallel()
 	c := newCosigned(t, 0)

@@ -140,8 +140,7 @@ func (c *cosignedLog) pass(p rest) {
 	p.end <- c.now
 }
 
-// An author's log that does not grow is cosigned again every six hours, which
-// others are told, and no more often; one that grows at once.
+// An unchanged log is cosigned and gossiped every six hours and no more often. A log that grows is cosigned at once.
 func TestCosignedAgain(t *testing.T) {
 	t.Parallel()
 	c := newCosigned(t, 0)
@@ -160,9 +159,7 @@ func TestCosignedAgain(t *testing.T) {
 	c.pausing(t, 7)
 }
 
-// TestThreatClockOfAuthor: an author whose clock is wrong, or steps back, has its
-// log cosigned all the same, again every six hours, and does not besiege the
-// witness.
+// An author whose clock is wrong or jumps back still gets cosignatures every six hours, without flooding the witness.
 func TestThreatClockOfAuthor(t *testing.T) {
 	t.Parallel()
 	for name, ahead := range map[string]time.Duration{
@@ -180,8 +177,8 @@ func TestThreatClockOfAuthor(t *testing.T) {
 	}
 }
 
-// A witness that was away, when the log was new or when its cosignature was due
-// again, is asked until it is back: more and more rarely, and minutes after it came.
+// An offline witness is retried with backoff, for a new log and for a renewal, and cosigns within minutes of its
+// return.
 func TestWitnessComesBack(t *testing.T) {
 	t.Parallel()
 	for name, renewed := range map[string]bool{"new log": false, "due again": true} {
@@ -217,7 +214,7 @@ func TestWitnessComesBack(t *testing.T) {
 	}
 }
 
-// A witness that connects is asked at once, if something is wanted of it.
+// A pending cosigning request is retried as soon as the witness connects.
 func TestWitnessConnects(t *testing.T) {
 	t.Parallel()
 	c := newCosigned(t, 0)

@@ -153,7 +153,7 @@ func TestLastClaimsCount(t *testing.T) {
 	}
 }
 
-// Logs that an older program took in have no records here.
+// Claims are found in logs that an older release stored without claim records.
 func TestClaimsThatCameUnheard(t *testing.T) {
 	w, alice := newWorld(t), nodetest.NewAuthor(t)
 	w.claims(alice, "alice.example")
@@ -165,7 +165,7 @@ func TestClaimsThatCameUnheard(t *testing.T) {
 	}
 }
 
-// Ten thousand authors claim one domain, and as many others below it.
+// The load on a host stays bounded when ten thousand authors claim its domain, and as many claim subdomains.
 func TestThreatClaimsAimedAtAHost(t *testing.T) {
 	w, alice := newWorld(t), nodetest.NewAuthor(t)
 	for i := range 10_000 {
@@ -193,7 +193,7 @@ func answers(status int, header ...string) http.Handler {
 	})
 }
 
-// Each failure names the address, what came of it, and the way out.
+// Each failure names the URL, what went wrong and how to fix it.
 func TestWhatHostsAnswer(t *testing.T) {
 	w, alice := newWorld(t), nodetest.NewAuthor(t)
 	id := string(alice.ID)

@@ -55,7 +55,7 @@ func TestInvitationsAsTheyArrive(t *testing.T) {
 	}
 }
 
-// No cut or change goes unnoticed, and no message has a secret.
+// Every truncated or altered invitation is rejected, and no error contains a secret.
 func TestDamagedInvitations(t *testing.T) {
 	t.Parallel()
 	i := sample(t)

@@ -156,7 +156,7 @@ func TestWhoseConnectionsAreTaken(t *testing.T) {
 	}
 }
 
-// A member answers to the old key when the node has a new invitation already.
+// A late refusal of the old key is ignored once the node has a new invitation.
 func TestLateRefusalOfAnEarlierKey(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)

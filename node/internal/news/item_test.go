@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// What strangers write becomes one short line of text.
+// Untrusted text is reduced to one short line.
 func TestLine(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Tags as people write them, and which of them follows another.
+// newest picks the right upgrade among real-world tag styles.
 func TestNewest(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {

@@ -13,7 +13,7 @@ import (
 
 const someone ledger.AuthorID = "bafkreihdwdcefgh4dqkjv67uzcmw7ojee6xedzdetojuzjevtenxquvyku"
 
-// Every group that is large enough opens, and no other.
+// Every quorum of trustees recovers the key, and no smaller group does.
 func TestLocks(t *testing.T) {
 	for n := 1; n <= MaxTrustees; n++ {
 		for need := 1; need <= n; need++ {

@@ -12,7 +12,7 @@ import (
 
 const someone = "bafkreihdwdcefgh4dqkjv67uzcmw7ojee6xedzdetojuzjevtenxquvyku"
 
-// Each text is shown once, and an answer after its question, whatever clocks say and whatever replies name.
+// Each message is shown once, and a reply follows its parent, regardless of clocks and invalid parents.
 func TestOrder(t *testing.T) {
 	now := time.Now()
 	texts := func(replies ...uint64) *thread {

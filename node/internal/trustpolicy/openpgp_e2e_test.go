@@ -30,7 +30,7 @@ func (g gpg) signs(s ledger.ImageSignature) ledger.ImageSignature {
 	return s
 }
 
-// Who signed counts once, for one repository and one digest, until it is taken back.
+// Each signer counts once, for one repository and one digest, until the signature is revoked.
 func TestWhoSigned(t *testing.T) {
 	t.Parallel()
 	w, pgp := newWorld(t), newGPG(t)
@@ -55,7 +55,7 @@ func TestWhoSigned(t *testing.T) {
 	w.wants("dave, too", true, "Signed by alice and dave")
 }
 
-// Nobody else can keep up what somebody took back.
+// A revoked OpenPGP signature does not count, even if someone else's log still has it.
 func TestTakenBackOpenPGP(t *testing.T) {
 	t.Parallel()
 	w, pgp := newWorld(t), newGPG(t)
@@ -85,7 +85,7 @@ func (w world) strangers(pgp gpg, n int) {
 	}
 }
 
-// However many strangers say to be alice, the one signature that is hers is found.
+// Alice's real signature is found among any number of forged ones.
 func TestForgedSignaturesHideNone(t *testing.T) {
 	t.Parallel()
 	w, pgp := newWorld(t), newGPG(t)

@@ -8,7 +8,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/nodetest"
 )
 
-// What docker pull calls localhost:5000/alice/app is alice/app, in rules that people write by hand too.
+// The node's own registry host is stripped from rules, including hand-written ones: localhost:5000/alice/app is
+// alice/app.
 func TestOwnRegistryInRules(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

@@ -45,8 +45,7 @@ func (w *standingWorld) means(name string, want ...string) {
 	}
 }
 
-// TestThreatAlikeIDs: whoever makes an id that looks like another one when it is short is shown
-// beside it, and never in its place.
+// An id that abbreviates like another is listed next to it, and never replaces it.
 func TestThreatAlikeIDs(t *testing.T) {
 	t.Parallel()
 	w := newStandingWorld(t)

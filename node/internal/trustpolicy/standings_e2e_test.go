@@ -12,8 +12,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// TestThreatStrangersJudge: whatever strangers say of an image changes nothing, and crowds nobody
-// out, though they fill each list that they can.
+// Ratings by untrusted authors change no standing and crowd out nobody, even if they fill every bounded list.
 func TestThreatStrangersJudge(t *testing.T) {
 	t.Parallel()
 	w := newStandingWorld(t)

@@ -11,8 +11,7 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// TestReports: what would become public are days of images that others released, rounded, and at
-// most 50 of them.
+// Run reports cover only other authors' releases, have rounded day counts, and number at most 50.
 func TestReports(t *testing.T) {
 	t.Parallel()
 	w := newStandingWorld(t)

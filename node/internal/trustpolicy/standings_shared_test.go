@@ -44,8 +44,8 @@ func (w *standingWorld) standsElsewhere(what, repo, want string) {
 	w.stands(what, &nodetest.Author{}, repo, want)
 }
 
-// TestShared: an image of another registry stands by what people say whom the user trusts, and by
-// what ran here, and not by being shared. A tag that moves keeps it.
+// An upstream image gets its standing from trusted people and local runs, not from being shared. It keeps it when the
+// tag moves.
 func TestShared(t *testing.T) {
 	t.Parallel()
 	w := newStandingWorld(t)
@@ -91,8 +91,7 @@ func TestShared(t *testing.T) {
 	}
 }
 
-// TestSharedRanHere: what ran here by its name in another registry counts as soon as somebody
-// shares it, and is told to others only then.
+// Local runs of an upstream image count, and are reported, only once someone shares the image.
 func TestSharedRanHere(t *testing.T) {
 	t.Parallel()
 	w := newStandingWorld(t)
@@ -118,8 +117,8 @@ func TestSharedRanHere(t *testing.T) {
 	told(one, RanReport{Repo: postgres, Digest: picture(2).String(), From: from, Days: 3})
 }
 
-// TestThreatBorrowedDigestElsewhere: a name that gives the bytes of a well-tried image inherits
-// nothing, be it in another registry or an author's, and though it ran here too.
+// An upstream or author repository that serves the digest of a well-rated image does not inherit its standing, even if
+// it also ran locally.
 func TestThreatBorrowedDigestElsewhere(t *testing.T) {
 	t.Parallel()
 	w := newStandingWorld(t)
@@ -144,8 +143,7 @@ func TestThreatBorrowedDigestElsewhere(t *testing.T) {
 	w.stands("the same bytes released", thief, "postgres", "-")
 }
 
-// TestThreatSelfPraiseElsewhere: who released an image, and for whom she alone vouches, give it no
-// standing under its name in a registry.
+// An image's publisher, and people vouched for only by the publisher, cannot rate it under its upstream name.
 func TestThreatSelfPraiseElsewhere(t *testing.T) {
 	t.Parallel()
 	w := newStandingWorld(t)

@@ -15,7 +15,7 @@ import (
 
 type named = map[string][]*nodetest.Author
 
-// TestStanding: what people say whom the user trusts makes how an image stands, as they say it now.
+// An image's standing follows the current statements of trusted people.
 func TestStanding(t *testing.T) {
 	t.Parallel()
 	w := newStandingWorld(t)
@@ -68,7 +68,7 @@ func TestStanding(t *testing.T) {
 	w.stands("others are trusted", publisher, "nginx", "-")
 }
 
-// Who is trusted by a key alone, which has no log, is listed without a voice.
+// A trusted person with a key but no log is listed with zero weight.
 func TestKeyWithoutALog(t *testing.T) {
 	t.Parallel()
 	w := newStandingWorld(t)
@@ -87,7 +87,7 @@ func TestKeyWithoutALog(t *testing.T) {
 	}
 }
 
-// TestOwnJournal: what ran here counts as a friend's word, and one's own report of it not twice.
+// Local runs count like a trusted person's report, and the user's own report of them is not counted again.
 func TestOwnJournal(t *testing.T) {
 	t.Parallel()
 	w := newStandingWorld(t)
@@ -100,7 +100,7 @@ func TestOwnJournal(t *testing.T) {
 	}
 }
 
-// TestTransferred: a repository that was given away begins anew, also when it comes back.
+// A transferred repository loses its standing, even if it is transferred back.
 func TestTransferred(t *testing.T) {
 	t.Parallel()
 	w := newStandingWorld(t)
@@ -129,8 +129,7 @@ func TestTransferred(t *testing.T) {
 	w.stands("tried since", old, "nginx", "32  1 person")
 }
 
-// TestThreatSelfPraise: what publishers say of their own images counts nothing, by whichever of
-// their authors, or by somebody for whom they vouch.
+// Publishers cannot rate their own images, whether through another of their authors or through someone they vouch for.
 func TestThreatSelfPraise(t *testing.T) {
 	t.Parallel()
 	w := newStandingWorld(t)
@@ -149,7 +148,7 @@ func TestThreatSelfPraise(t *testing.T) {
 	w.stands("of others the puppet speaks", bob, "tools", "20  1 person")
 }
 
-// TestThreatBorrowedDigest: who releases the image of another inherits nothing.
+// Releasing another author's image does not inherit its standing.
 func TestThreatBorrowedDigest(t *testing.T) {
 	t.Parallel()
 	w := newStandingWorld(t)
@@ -171,7 +170,7 @@ func TestThreatBorrowedDigest(t *testing.T) {
 	}
 }
 
-// A log that was frozen for two histories has no standing, and its word counts nothing.
+// The author of a forked log has no standing, and their ratings do not count.
 func TestFrozen(t *testing.T) {
 	t.Parallel()
 	w := newStandingWorld(t)

@@ -61,7 +61,7 @@ func TestWithoutIndex(t *testing.T) {
 }
 
 // Newest skips revoked releases.
-func TestNewestCounts(t *testing.T) {
+func TestNewestSkipsRevoked(t *testing.T) {
 	t.Parallel()
 	x := ofMany(t, 3)
 	if _, err := x.deps.Ledger.Append(t.Context(), x.deps.Me.ID, []ledger.Key{x.deps.Me.Key}, &ledger.Revoke{Repo: "app", Tag: "1.2", LastValid: 1, Reason: "broken"}); err != nil {

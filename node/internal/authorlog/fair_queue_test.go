@@ -54,7 +54,7 @@ func TestPeersTakeTurns(t *testing.T) {
 	take("junk 2")
 }
 
-func TestTurnsWake(t *testing.T) {
+func TestFairQueueWakesWaiters(t *testing.T) {
 	t.Parallel()
 	q := newFairQueue(1000, 1, 10)
 	got := make(chan string)

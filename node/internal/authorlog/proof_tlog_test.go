@@ -37,7 +37,7 @@ func asTlog(t testing.TB, own []byte) string {
 }
 
 // Third-party tools can parse a tlog-proof and verify it with only the verifier key.
-func TestTlogProofElsewhere(t *testing.T) {
+func TestTlogProofInterop(t *testing.T) {
 	t.Parallel()
 	a := nodetest.NewAuthor(t)
 	var entries [][]byte
@@ -138,7 +138,7 @@ func TestTlogProofRefuses(t *testing.T) {
 }
 
 // A proof still verifies after a mail client, editor or shell has altered its text.
-func TestProofAsItComes(t *testing.T) {
+func TestProofTextIsRepaired(t *testing.T) {
 	t.Parallel()
 	_, latest, entry := provenRelease(t)
 	lines := func(width int, by string) func(string) string {

@@ -13,7 +13,7 @@ func newLimited(t *testing.T, cfg quota.Config) *Quotas {
 	return open(t, nodetest.OpenStores(t), fixtureConfig{Quota: cfg}).Quotas
 }
 
-func TestHeldIsCountedOn(t *testing.T) {
+func TestUsageIsMeasuredIncrementally(t *testing.T) {
 	t.Parallel()
 	x := newLimited(t, quota.Config{})
 	a := nodetest.NewAuthor(t)

@@ -89,7 +89,7 @@ func TestSharesOf(t *testing.T) {
 }
 
 // Names that are not local are parsed with Docker's defaults.
-func TestSharesMeant(t *testing.T) {
+func TestParseUpstreamRef(t *testing.T) {
 	t.Parallel()
 	x := ofMany(t, 0)
 	x.deps.IsRegistry = func(host string) bool { return host == "localhost:5000" }

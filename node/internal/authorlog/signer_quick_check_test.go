@@ -7,7 +7,7 @@ import (
 )
 
 // Repeated checks for one append query the peers only once, and a slow peer is skipped for a while.
-func TestGlances(t *testing.T) {
+func TestQuickChecks(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		var g quickChecks

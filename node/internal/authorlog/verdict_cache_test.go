@@ -10,7 +10,7 @@ import (
 )
 
 // The node serves exactly the images that a fetch accepts, both before and after witnesses cosign the log's head.
-func TestDoorsAgreeWithFetch(t *testing.T) {
+func TestServingAgreesWithFetch(t *testing.T) {
 	t.Parallel()
 	c := newCosigned(t, 0)
 	c.deps.Validator.Rule.Required = true

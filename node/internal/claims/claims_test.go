@@ -154,7 +154,7 @@ func TestLastClaimsCount(t *testing.T) {
 }
 
 // Claims are found in logs that an older release stored without claim records.
-func TestClaimsThatCameUnheard(t *testing.T) {
+func TestClaimsWithoutRecords(t *testing.T) {
 	w, alice := newWorld(t), nodetest.NewAuthor(t)
 	w.claims(alice, "alice.example")
 	if w.open(); len(w.claimsOf(alice.ID)) > 0 {

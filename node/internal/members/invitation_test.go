@@ -31,7 +31,7 @@ func wrapped(line string, width int, between string) string {
 	return strings.Join(append(parts, line), between)
 }
 
-func TestInvitationsAsTheyArrive(t *testing.T) {
+func TestParseMangledInvitations(t *testing.T) {
 	t.Parallel()
 	line := sample(t).Encode()
 	for name, text := range map[string]string{

@@ -91,7 +91,7 @@ func (b *bench) authorOf(i Invitation) *nodetest.Author {
 	return a
 }
 
-func TestWhoseLogsAreTakenIn(t *testing.T) {
+func TestLogAdmission(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
 	b.invite("alice", false)
@@ -122,7 +122,7 @@ func TestWhoseLogsAreTakenIn(t *testing.T) {
 	want(again, b.leaves(again), "bob was removed")
 }
 
-func TestWhoseConnectionsAreTaken(t *testing.T) {
+func TestPeerAdmission(t *testing.T) {
 	t.Parallel()
 	b := newBench(t)
 	anybody := sample(t).publicKey()

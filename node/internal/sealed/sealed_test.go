@@ -40,7 +40,7 @@ func TestLocks(t *testing.T) {
 	}
 }
 
-func TestBoxes(t *testing.T) {
+func TestEncryptDecrypt(t *testing.T) {
 	reader, _ := age.GenerateX25519Identity()
 	other, _ := age.GenerateX25519Identity()
 	box, err := Encrypt([]byte("text"), reader.Recipient().String())

@@ -87,7 +87,7 @@ func attest(t testing.TB, s ledger.ImageSignature) ledger.Statement {
 	return a
 }
 
-func TestTakenBack(t *testing.T) {
+func TestRevokedSignature(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	alice := nodetest.NewAuthor(t)

@@ -56,7 +56,7 @@ func TestWhoSigned(t *testing.T) {
 }
 
 // A revoked OpenPGP signature does not count, even if someone else's log still has it.
-func TestTakenBackOpenPGP(t *testing.T) {
+func TestRevokedOpenPGPSignature(t *testing.T) {
 	t.Parallel()
 	w, pgp := newWorld(t), newGPG(t)
 	alice, stranger := nodetest.NewAuthor(t), nodetest.NewAuthor(t)

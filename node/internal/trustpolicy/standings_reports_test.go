@@ -37,7 +37,7 @@ func TestReports(t *testing.T) {
 	}
 }
 
-func TestRounded(t *testing.T) {
+func TestRoundDays(t *testing.T) {
 	t.Parallel()
 	for days, want := range map[int]int{-1: 0, 0: 0, 1: 1, 2: 1, 3: 3, 4: 3, 6: 7, 10: 7, 11: 14, 20: 21, 25: 28, 28: 28, 90: 28} {
 		if got := roundDays(days); got != want {

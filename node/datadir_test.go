@@ -38,8 +38,8 @@ func TestNetworkIsRemembered(t *testing.T) {
 	}
 }
 
-// TestMainlineByHome: images are announced to BitTorrent's own DHT where the data directory
-// was made so, and by nobody who listens on loopback.
+// By default, images are announced to the mainline DHT only if the data directory has the marker and the node is not
+// loopback-only.
 func TestMainlineByHome(t *testing.T) {
 	t.Parallel()
 	made := func(network string) Config {

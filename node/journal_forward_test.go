@@ -15,7 +15,7 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// What happens on a node's machine is told to an endpoint, and its status and metrics say so.
+// Journal entries reach the configured endpoint, and the node's status and metrics report it.
 func TestJournalIsForwarded(t *testing.T) {
 	t.Parallel()
 	var told, down atomic.Bool

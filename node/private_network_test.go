@@ -7,7 +7,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// With the usual settings a private node sends BitTorrent's DHT nothing, and nothing in the open.
+// With default settings, a private node does not use the mainline DHT and sends nothing unencrypted.
 func TestPrivateDefaults(t *testing.T) {
 	t.Parallel()
 	cfg := DefaultConfig()

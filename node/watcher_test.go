@@ -13,7 +13,7 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// TestWatchDocker: what an Engine says comes into the node's journal, where that is wanted.
+// With WatchDocker set, the Docker Engine's events are recorded in the journal.
 func TestWatchDocker(t *testing.T) {
 	said := fmt.Sprintf(`{"Type":"image","Action":"tag","Actor":{"ID":"sha256:00","Attributes":{"name":"box:1"}},"timeNano":%d}`+"\n", time.Now().UnixNano())
 	docker := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -16,7 +16,7 @@ func storesConfig(t *testing.T) Config {
 	return Config{Me: *d.Me, Store: d.Store, Blobs: d.Blobs, Index: d.Index, Ledger: d.Ledger, Reputation: d.Reputation}
 }
 
-// Join registers handlers before it returns the network. They must reach the services that have its result.
+// Handlers that Config.Join registers must reach the services that are rebuilt after Join returns.
 func TestHandlersFromJoinReachFinalServices(t *testing.T) {
 	t.Parallel()
 	cfg := storesConfig(t)

@@ -43,8 +43,7 @@ func newListener(t testing.TB) *Exchange {
 	return x
 }
 
-// What is gossiped freezes no log of an honest author, and an entry of nobody's
-// log is not passed on.
+// Arbitrary gossip never freezes an honest author's log, and an entry that is in no log is not relayed.
 func FuzzGossip(f *testing.F) {
 	x := newListener(f)
 	honest := steadyAuthor(f)
@@ -80,7 +79,7 @@ func FuzzGossip(f *testing.F) {
 	})
 }
 
-// A record of the DHT is taken only under the key that its author may write.
+// A DHT record is accepted only under the key that its author may write.
 func FuzzRecord(f *testing.F) {
 	a := steadyAuthor(f)
 	p := a.Release(f, "1", nodetest.FakeInfohash)
@@ -102,7 +101,7 @@ func FuzzRecord(f *testing.F) {
 	})
 }
 
-// Nothing is here, so no question is answered, and none harms.
+// An empty node serves no data for arbitrary peer requests, and does not panic.
 func FuzzQuestions(f *testing.F) {
 	x := newListener(f)
 	f.Add([]byte(`{"infohash":"` + nodetest.FakeInfohash + `"}`))

@@ -1,3 +1,5 @@
+// Package errdefs defines the errors that the services share, and maps each to an API error code, an HTTP status, an
+// exit code and a hint.
 package errdefs
 
 import (

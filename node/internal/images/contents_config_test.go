@@ -24,7 +24,7 @@ func TestStep(t *testing.T) {
 	}
 }
 
-// FuzzReadConfig: whatever is in the place of a config, it is read or tells nothing.
+// readConfig accepts arbitrary bytes, and returns an empty summary for an invalid config.
 func FuzzReadConfig(f *testing.F) {
 	f.Add([]byte(`{"os":"linux","architecture":"amd64","config":{"User":"1000","ExposedPorts":{"80/tcp":{}},"Cmd":["sh"]},"history":[{"created_by":"/bin/sh -c true"},{"empty_layer":true}]}`))
 	f.Add([]byte(`{}`))

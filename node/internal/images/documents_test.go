@@ -69,7 +69,7 @@ func (r testDocuments) say(t testing.TB, st ledger.Statement) {
 	}
 }
 
-// The last README that stands counts, however much else is said of the image.
+// Documents.Of finds the latest unrevoked README, despite other log entries about the image.
 func TestOf(t *testing.T) {
 	t.Parallel()
 	x := newTestDocuments(t)
@@ -109,7 +109,7 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-// A README is needed as long as its image is, and forgotten when it is gone.
+// A README is kept as long as its image, and its record is deleted once the blob is gone.
 func TestNeeds(t *testing.T) {
 	t.Parallel()
 	x := newTestDocuments(t)
@@ -141,7 +141,7 @@ func TestNeeds(t *testing.T) {
 	}
 }
 
-// Peers get READMEs, and nothing else that is here.
+// HandleDocument serves READMEs, and no other local blob.
 func FuzzAnswer(f *testing.F) {
 	x := newTestDocuments(f)
 	document := *ledger.NewReadme(anImage, "app:1", []byte("text")).Content
@@ -167,8 +167,8 @@ func FuzzAnswer(f *testing.F) {
 	})
 }
 
-// An older program takes the file of a README for one that nothing needs, and removes it. One's own comes
-// back, also where an earlier release kept it.
+// Older versions garbage-collect README blobs. The author's own README is restored from its backup, even if an older
+// version stored it.
 func TestOwnReadmeComesBack(t *testing.T) {
 	t.Parallel()
 	x := newTestDocuments(t)

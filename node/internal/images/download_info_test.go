@@ -47,8 +47,7 @@ func newPeer(t *testing.T) peer.ID {
 	return id
 }
 
-// TestLearnInfo: each holder is asked once, whatever the others said, until one
-// has the info dict that the infohash names and the image fits.
+// fetchInfo asks each holder once, until one sends an info dictionary that matches the infohash and the image.
 func TestLearnInfo(t *testing.T) {
 	t.Parallel()
 	const size = 300 << 10

@@ -6,7 +6,7 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// TestHashedIsBounded: the latest blobs are remembered, however many there are.
+// The hash cache keeps the latest blobs, and stays within its size limit.
 func TestHashedIsBounded(t *testing.T) {
 	t.Parallel()
 	h := hashCache{maxBytes: 5 * 32} // five states

@@ -12,8 +12,7 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// An image that is taken out of the stock covers nothing any more, but for what
-// others cover too.
+// Removing an image from the inventory removes its blobs, except for the ones that other images have.
 func TestHoldingsForget(t *testing.T) {
 	t.Parallel()
 	h := NewInventory()

@@ -6,7 +6,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// TestCalledOutside: images of other registries are called as docker pull calls them.
+// Upstream images are exported under the names that docker pull would give them.
 func TestCalledOutside(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ registry, repo, target, want string }{

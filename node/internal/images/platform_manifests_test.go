@@ -42,7 +42,7 @@ func (w papers) manifest(t *testing.T, p ocispec.Platform, layers ...string) ima
 	return w.put(t, m.MediaType, m)
 }
 
-// Each platform has its layers, those that it shares, and what is attested about it.
+// Each platform includes its own layers, shared layers, and the layers of its attestations.
 func TestBranches(t *testing.T) {
 	t.Parallel()
 	w := papers{}
@@ -82,7 +82,7 @@ func TestBranches(t *testing.T) {
 	}
 }
 
-// What is kept of an image that is here in part reads back as it was written, and names content.
+// An accepted subsetRecord round-trips, and contains valid digests.
 func FuzzKeptParts(f *testing.F) {
 	const d = "sha256:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
 	held := store.Held{Infohash: nodetest.FakeInfohash, Root: image.Descriptor{Digest: d}, Map: d}

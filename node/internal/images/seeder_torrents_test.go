@@ -13,8 +13,7 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// TestEarlierTorrents: a layer whose torrent an earlier version derived, without the
-// states of its hash, gets a new one, once.
+// A layer torrent that an older version stored without hash states is recomputed once.
 func TestEarlierTorrents(t *testing.T) {
 	t.Parallel()
 	d := nodetest.OpenStores(t)

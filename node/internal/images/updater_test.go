@@ -139,7 +139,7 @@ func TestFill(t *testing.T) {
 	}
 }
 
-// A layer that was damaged since it was cut gives what is right of it, and is read again then.
+// A layer that was damaged after chunking supplies only its intact chunks, and is then read again.
 func TestFillFromDamaged(t *testing.T) {
 	t.Parallel()
 	next := layer(t, 40)
@@ -164,7 +164,7 @@ func TestFillFromDamaged(t *testing.T) {
 	}
 }
 
-// The same where only bytes are others.
+// Fill copies only the intact chunks of a layer whose bytes changed after chunking.
 func TestFillFromChanged(t *testing.T) {
 	t.Parallel()
 	next := layer(t, 40)
@@ -183,7 +183,7 @@ func TestFillFromChanged(t *testing.T) {
 	}
 }
 
-// Lists that are wrong have nothing copied that is not what they say.
+// A wrong chunk list never makes Fill copy bytes that do not match their hash.
 func TestWrongLists(t *testing.T) {
 	t.Parallel()
 	next := layer(t, 40)
@@ -208,7 +208,7 @@ func TestWrongLists(t *testing.T) {
 	}
 }
 
-// A holder that says nothing is not waited for alone.
+// If a holder does not respond, the chunk list is requested from the next one.
 func TestSilentHolder(t *testing.T) {
 	t.Parallel()
 	next := layer(t, 40)
@@ -228,7 +228,7 @@ func TestSilentHolder(t *testing.T) {
 	}
 }
 
-// What comes compressed has no chunks, and nobody is asked where only such layers are here.
+// Compressed layers have no chunk list, and none is requested if all local layers are compressed.
 func TestCompressedLayers(t *testing.T) {
 	t.Parallel()
 	var b bytes.Buffer
@@ -246,7 +246,7 @@ func TestCompressedLayers(t *testing.T) {
 	}
 }
 
-// From a neighbour who is quicker than this disk a layer comes whole.
+// The delta update is skipped if a neighbour sends faster than the local disk copies.
 func TestQuickNeighbour(t *testing.T) {
 	t.Parallel()
 	next := layer(t, 40)
@@ -261,7 +261,7 @@ func TestQuickNeighbour(t *testing.T) {
 	}
 }
 
-// The lists that were not used for longest make room for new ones.
+// The least recently used chunk lists are evicted first.
 func TestShelf(t *testing.T) {
 	t.Parallel()
 	s := chunkListStore{dir: filepath.Join(t.TempDir(), "chunks"), maxBytes: 250}
@@ -284,7 +284,7 @@ func TestShelf(t *testing.T) {
 	}
 }
 
-// Who asked for a list in vain, as the disk is slow, finds it when asking again.
+// If a request for a chunk list times out, the list is computed in the background for the next request.
 func TestListIsMadeLater(t *testing.T) {
 	t.Parallel()
 	x, _ := newTestUpdater(t, layer(t, 10), nil)

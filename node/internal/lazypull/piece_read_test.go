@@ -104,7 +104,7 @@ func TestReferral(t *testing.T) {
 	}
 }
 
-// docs/early.md: each node remembers which pieces a start read, so that the next machine can fetch them ahead.
+// docs/early.md: each node records the pieces that a container read at startup, so that other nodes can prefetch them.
 func TestPrefetch(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {

@@ -9,7 +9,7 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// Any bytes come through as they are, and no answer is longer than the taker allows.
+// Any payload round-trips, and no response exceeds the reader's size limit.
 func FuzzAnswers(f *testing.F) {
 	const most = 1 << 16
 	for _, b := range [][]byte{nil, []byte("piece"), make([]byte, 2000)} {

@@ -21,7 +21,7 @@ func FuzzTime(f *testing.F) {
 	})
 }
 
-// A clock that is set is told from one that runs.
+// clockBaseline distinguishes a clock that was set from the normal passing of time.
 func TestStep(t *testing.T) {
 	t.Parallel()
 	now := time.Now()

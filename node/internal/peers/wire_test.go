@@ -84,7 +84,7 @@ func FuzzAnswers(f *testing.F) {
 	})
 }
 
-// FuzzSpelling wants every question in JSON to be spelled in one way.
+// Each JSON request has exactly one accepted encoding.
 func FuzzSpelling(f *testing.F) {
 	f.Add([]byte(`{"infohash":"` + nodetest.FakeInfohash + `"}`))
 	f.Add([]byte(`{"author":"x","repo":"a<b","tag":"1"}`))

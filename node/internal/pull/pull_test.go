@@ -54,7 +54,8 @@ var routes = []struct{ request, source string }{
 	{"download quay.io/org/app", "registry"},
 }
 
-// docs/mirrors.md: a name that begins with a host belongs to that registry, and fetches use those who share it.
+// docs/mirrors.md: a name that starts with a host is pulled from that registry, and fetched from the nodes that share
+// it.
 func TestSource(t *testing.T) {
 	t.Parallel()
 	for _, r := range routes {
@@ -74,7 +75,7 @@ func TestRulesApply(t *testing.T) {
 	}
 }
 
-// docs/trust.md: your rules decide what you run, and nothing else.
+// docs/trust.md: trust rules apply to using an image, not to storing or inspecting it.
 func TestSkipRules(t *testing.T) {
 	t.Parallel()
 	for _, r := range routes {
@@ -149,7 +150,7 @@ func TestBlockOfPart(t *testing.T) {
 	}
 }
 
-// docs/trust.md: a fetch or pull by a domain that has no registry asks it at once. Looking at an image contacts nobody.
+// docs/trust.md: an interactive fetch or pull looks up a domain that has no registry. Inspecting an image does not.
 func TestDomainLookup(t *testing.T) {
 	t.Parallel()
 	interactive := Options{Interactive: true}

@@ -43,7 +43,7 @@ func (p *PullList) opens(t *testing.T, from string, layer digest.Digest) (*Clien
 	return c, p.BeginRead(ctx, aRepo, layer)
 }
 
-// Each pull is a row of its own, under the tag that was asked for, and has what its own client reads.
+// Each pull is listed separately under the requested tag, with the bytes that its own client read.
 func TestEachPullIsARow(t *testing.T) {
 	t.Parallel()
 	_, p := newList()
@@ -73,8 +73,7 @@ func TestEachPullIsARow(t *testing.T) {
 	}
 }
 
-// A pull whose client left in the middle of a layer failed, though the layer goes on arriving, unless
-// the client comes back for the rest.
+// A pull fails if its client leaves partway through a layer and does not resume, even though the download continues.
 func TestPullThatBrokeOff(t *testing.T) {
 	t.Parallel()
 	c, p := newList()
@@ -107,7 +106,7 @@ func TestPullThatBrokeOff(t *testing.T) {
 	}
 }
 
-// What goes on arriving after its client left belongs to the next pull that waits for it.
+// Bytes that arrive after a client has left count for the next pull that waits for them.
 func TestPullTakesOver(t *testing.T) {
 	t.Parallel()
 	_, p := newList()
@@ -130,7 +129,7 @@ func TestPullTakesOver(t *testing.T) {
 	}
 }
 
-// A slow pull says what took the time, with figures, the longest first.
+// A slow pull reports its longest phases, longest first.
 func TestWhyAPullWasSlow(t *testing.T) {
 	t.Parallel()
 	c, p := newList()
@@ -169,7 +168,7 @@ func TestWhyAPullWasSlow(t *testing.T) {
 	}
 }
 
-// Times that overlap count once, however many there are.
+// A phaseTimer counts overlapping intervals once.
 func TestSpent(t *testing.T) {
 	t.Parallel()
 	start := time.Date(2026, 12, 20, 12, 0, 0, 0, time.UTC)

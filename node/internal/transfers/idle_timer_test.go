@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Who paused a fetch does not have ordinary clients asked for the whole image.
+// A pause does not count as idle time, so it does not trigger the fallback to ordinary BitTorrent clients.
 func TestPauseIsNoSilence(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

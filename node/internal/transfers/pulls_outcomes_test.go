@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// A pull counts once, when its client cannot go on with it any more.
+// A pull's outcome is counted once, when its client can no longer resume it.
 func TestEndedPulls(t *testing.T) {
 	t.Parallel()
 	c, p := newList()

@@ -12,8 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// What a transfer brings belongs to the pull that began it, whoever joins later, and what a
-// HEAD brings to the pull that follows it.
+// A download counts for the pull that started it. Bytes fetched for a HEAD request count for the pull that follows.
 func TestPullsAndWhatTheyBring(t *testing.T) {
 	t.Parallel()
 	now := time.Date(2026, 12, 20, 12, 0, 0, 0, time.UTC)
@@ -58,8 +57,8 @@ func TestPullsAndWhatTheyBring(t *testing.T) {
 	}
 }
 
-// For each day, what nodes gave is the sum over the pulls that began on it, also where these go
-// on after midnight or a restart. What came for nobody's pull is in neither.
+// A day's bytes from peers are the sum over the pulls that began that day, even across midnight or a restart. Bytes
+// that belong to no pull are not counted.
 func TestDaysAreTheirPulls(t *testing.T) {
 	t.Parallel()
 	now := time.Date(2026, 12, 20, 23, 59, 50, 0, time.UTC)

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Too many rows become fewer, with the same sums for each day.
+// CollapseRows reduces the number of rows and preserves each day's totals.
 func TestFold(t *testing.T) {
 	t.Parallel()
 	var rows []RegistryFigures

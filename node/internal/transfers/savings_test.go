@@ -69,8 +69,8 @@ func TestRegistryOf(t *testing.T) {
 	}
 }
 
-// A client that is cut off and comes back saves nothing; of two that read a layer while it
-// comes one does, and who finds it here.
+// A client that reconnects and resumes saves no upstream traffic. A second reader of a download does, as does a cache
+// hit.
 func TestSaved(t *testing.T) {
 	t.Parallel()
 	d := newDesk(t)
@@ -94,8 +94,7 @@ func TestSaved(t *testing.T) {
 	}
 }
 
-// What a pull brings after midnight is of the day on which it began, as is that its registry was
-// asked. A restart loses nothing that was written.
+// A pull that runs past midnight counts for the day on which it began. Saved statistics survive a restart.
 func TestMidnight(t *testing.T) {
 	t.Parallel()
 	d := newDesk(t)
@@ -128,7 +127,7 @@ func TestMidnight(t *testing.T) {
 		RegistryFigures{hub, "2027-12-21", PullFigures{Pulls: 1}}, RegistryFigures{quay, "2026-12-21", PullFigures{Pulls: 1, FromDisk: 5, Saved: 5}}, today)
 }
 
-// A day has 1,000 registries by name, whether the node runs on or not, and metrics 100.
+// Statistics name at most 1,000 registries per day, even across restarts, and metrics at most 100.
 func TestOverflow(t *testing.T) {
 	t.Parallel()
 	d := newDesk(t)
@@ -157,7 +156,7 @@ type full struct{ kv.Bucket }
 
 func (full) Update(func(kv.Txn) error) error { return errdefs.ErrNoSpace }
 
-// What cannot be written is kept, and written later.
+// Statistics that cannot be saved stay in memory and are saved later.
 func TestFullDisk(t *testing.T) {
 	t.Parallel()
 	d := newDesk(t)
@@ -182,8 +181,7 @@ func TestBadRequests(t *testing.T) {
 	}
 }
 
-// What is kept is read strictly: a record has figures of which none is below 0, and its key a
-// day and a registry.
+// Stored statistics are parsed strictly: no counter is negative, and each key has a day and a registry.
 func FuzzKept(f *testing.F) {
 	f.Add("2026-12-21/docker.io", []byte(`{"pulls":1,"asked":1,"bytes_from_peers":0,"bytes_from_neighbours":0,"bytes_from_upstream":5,"bytes_from_disk":0,"bytes_saved":0}`))
 	f.Add("2026-12-21/", []byte(`{"pulls":-1}`))

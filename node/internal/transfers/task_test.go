@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// A client comes in the moment between the giving up of a task and its end.
+// A client joins a task after it was abandoned but before it has ended.
 func TestJoinWhileGivingUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		tasks := NewTasks[string](2, time.Minute)

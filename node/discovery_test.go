@@ -2,7 +2,7 @@ package node
 
 import "testing"
 
-func TestWhoFindsPeers(t *testing.T) {
+func TestDiscoveryEnabled(t *testing.T) {
 	t.Parallel()
 	onLoopback, off, onlyDials := DefaultConfig(), DefaultConfig(), DefaultConfig()
 	onLoopback.Peer = []string{"/ip4/127.0.0.1/tcp/0", "/ip6/::1/tcp/0"}

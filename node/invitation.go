@@ -81,7 +81,7 @@ func initPrimary(ctx context.Context, cfg Config, req api.NetworkRequest) (met b
 	if !IsNew(cfg.Home) {
 		return false, fmt.Errorf("%w: %s", ErrHasData, cfg.Home)
 	}
-	i, called, err := invitationOf(req)
+	i, localName, err := invitationOf(req)
 	if err != nil {
 		return false, err
 	}
@@ -94,7 +94,7 @@ func initPrimary(ctx context.Context, cfg Config, req api.NetworkRequest) (met b
 			return met, err
 		}
 	}
-	return met, writePrivate(cfg.Home, i, called)
+	return met, writePrivate(cfg.Home, i, localName)
 }
 
 // applyInvitation reads cfg.Invitation. In a new data directory, it sets up the invitation's network as the primary

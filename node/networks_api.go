@@ -131,7 +131,7 @@ func (all networksAPI) RemoveMember(
 
 // AddNetwork implements api.Networks.
 func (all networksAPI) AddNetwork(ctx context.Context, req api.NetworkRequest) (api.Joined, error) {
-	i, called, err := invitationOf(req)
+	i, localName, err := invitationOf(req)
 	if err != nil {
 		return api.Joined{}, err
 	}
@@ -139,7 +139,7 @@ func (all networksAPI) AddNetwork(ctx context.Context, req api.NetworkRequest) (
 	defer all.changeMu.Unlock()
 	known := all.findByInvitation(i)
 	if known == nil {
-		err = all.checkName(ctx, called)
+		err = all.checkName(ctx, localName)
 	}
 	var out api.Joined
 	if err == nil && i.Founder != placeholderFounder() {
@@ -151,7 +151,7 @@ func (all networksAPI) AddNetwork(ctx context.Context, req api.NetworkRequest) (
 	if out.Existed = known != nil; known != nil {
 		err = known.rejoin(ctx, i)
 	} else {
-		known, err = all.add(ctx, i, called)
+		known, err = all.add(ctx, i, localName)
 	}
 	if err != nil {
 		return api.Joined{}, err
@@ -165,18 +165,18 @@ func (all networksAPI) AddNetwork(ctx context.Context, req api.NetworkRequest) (
 
 // invitationOf parses req.Invitation, or creates the founder's invitation to a new network if it is empty. It also
 // returns the network's local name.
-func invitationOf(req api.NetworkRequest) (i members.Invitation, called string, err error) {
-	called = members.NormalizeName(req.Name)
+func invitationOf(req api.NetworkRequest) (i members.Invitation, localName string, err error) {
+	localName = members.NormalizeName(req.Name)
 	if req.Invitation == "" {
-		i, err = members.NewNetwork(called, cmp.Or(members.NormalizeName(req.Member), "founder"))
+		i, err = members.NewNetwork(localName, cmp.Or(members.NormalizeName(req.Member), "founder"))
 		i.Founder = placeholderFounder()
-		return i, called, err
+		return i, localName, err
 	}
 	if i, err = members.Parse(req.Invitation); err != nil {
 		return i, "", err
 	}
-	called = cmp.Or(called, i.Network)
-	return i, called, members.CheckName(called)
+	localName = cmp.Or(localName, i.Network)
+	return i, localName, members.CheckName(localName)
 }
 
 // findByInvitation returns the node of the invitation's network, or nil. The caller holds changeMu.
@@ -213,18 +213,18 @@ func (all networksAPI) checkName(ctx context.Context, name string) error {
 	return first.registry.MayNameNetwork(ctx, name)
 }
 
-func (all networksAPI) add(ctx context.Context, i members.Invitation, called string) (_ *Node, err error) {
-	home := FurtherHome(all.primary.cfg.Home, called)
+func (all networksAPI) add(ctx context.Context, i members.Invitation, localName string) (_ *Node, err error) {
+	home := FurtherHome(all.primary.cfg.Home, localName)
 	if err := os.RemoveAll(home); err != nil { // leftovers of an interrupted add or removal
 		return nil, err
 	}
 	defer func() {
 		if err != nil {
-			err = errors.Join(err, all.closeNetwork(called), os.RemoveAll(home))
-			all.forget(called)
+			err = errors.Join(err, all.closeNetwork(localName), os.RemoveAll(home))
+			all.forget(localName)
 		}
 	}()
-	if err := writePrivate(home, i, called); err != nil {
+	if err := writePrivate(home, i, localName); err != nil {
 		return nil, err
 	}
 	if i.Founder == placeholderFounder() {
@@ -233,7 +233,7 @@ func (all networksAPI) add(ctx context.Context, i members.Invitation, called str
 			return nil, err
 		}
 	}
-	return all.open(called)
+	return all.open(localName)
 }
 
 // initPrivateDir opens and closes the data directory of a private network, to create its author and, for the founder,

@@ -50,9 +50,9 @@ func readPrivate(home string) (*privateState, error) {
 	if err != nil {
 		return nil, fmt.Errorf("reading %s: %w", path, err)
 	}
-	called, _ := os.ReadFile(filepath.Join(home, networkNameFile)) // the name defaults to i.Network
+	localName, _ := os.ReadFile(filepath.Join(home, networkNameFile)) // the name defaults to i.Network
 	_, absent := os.Stat(filepath.Join(home, leftFile))
-	p := &privateState{i, cmp.Or(strings.TrimSpace(string(called)), i.Network), absent == nil}
+	p := &privateState{i, cmp.Or(strings.TrimSpace(string(localName)), i.Network), absent == nil}
 	if isSecondary(home) {
 		p.localName = filepath.Base(home)
 	}
@@ -60,11 +60,11 @@ func readPrivate(home string) (*privateState, error) {
 }
 
 // writePrivate saves a private network's invitation and local name in home, and removes the "left" marker.
-func writePrivate(home string, i members.Invitation, called string) error {
+func writePrivate(home string, i members.Invitation, localName string) error {
 	if err := datadir.Create(home); err != nil {
 		return fmt.Errorf("making the data directory: %w", err)
 	}
-	if err := durable.Write(filepath.Join(home, networkNameFile), []byte(called+"\n"), 0o600); err != nil {
+	if err := durable.Write(filepath.Join(home, networkNameFile), []byte(localName+"\n"), 0o600); err != nil {
 		return err
 	}
 	if err := durable.Write(filepath.Join(home, invitationFile), []byte(i.Encode()+"\n"), 0o600); err != nil {
@@ -104,7 +104,7 @@ func (n *Node) openPrivate() (err error) {
 // checkPrivateOptions returns an error that names every enabled option that a private network forbids.
 func (c Config) checkPrivateOptions() error {
 	var errs []error
-	for _, door := range []struct {
+	for _, option := range []struct {
 		flag  string
 		asked bool
 	}{
@@ -112,9 +112,9 @@ func (c Config) checkPrivateOptions() error {
 		{"mainline-dht", c.MainlineDHT}, {"local-discovery", c.LocalDiscovery},
 		{"tracker", len(c.Trackers) > 0}, {"web-seed", len(c.WebSeeds) > 0},
 	} {
-		if door.asked {
+		if option.asked {
 			errs = append(errs, fmt.Errorf("%w: --%s: %w, because it is open to BitTorrent clients, which are not members",
-				errdefs.ErrBadRequest, door.flag, ErrClosedDoor))
+				errdefs.ErrBadRequest, option.flag, ErrClosedDoor))
 		}
 	}
 	if c.Guests.Name != "" {

@@ -11,7 +11,10 @@ const RuleAllowed = "allowed"
 
 // BlockedReason returns the failed RuleAllowed check for a verdict. name is the blocked item, as the user named it.
 func BlockedReason(name, reason string) ledger.Reason {
-	return ledger.Reason{Rule: RuleAllowed, Text: fmt.Sprintf("The owner of this node has blocked %s: %s", name, reason)}
+	return ledger.Reason{
+		Rule: RuleAllowed,
+		Text: fmt.Sprintf("The owner of this node has blocked %s: %s", name, reason),
+	}
 }
 
 // IsBlocked reports whether v rejects an image because of the blocklist.

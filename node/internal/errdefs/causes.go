@@ -25,10 +25,14 @@ type cause struct {
 
 func causes() []cause {
 	return []cause{
-		{ErrOtherRegistry, "docker pull fetches it through this node (dockchain help registry), and dockchain publish docker://HOST/REPO:TAG signs it as yours"},
+		{ErrOtherRegistry,
+			"docker pull fetches it through this node (dockchain help registry), " +
+				"and dockchain publish docker://HOST/REPO:TAG signs it as yours"},
 		{ErrOwnName, "publish as me/NAME:TAG; other authors sign with their own nodes"},
-		{image.ErrBadReference, "an image is AUTHOR/REPO[:TAG][@DIGEST], such as me/app:1.0; dockchain search lists known images"},
-		{metainfo.ErrBadMagnet, "copy the whole link, as dockchain show prints it, and put it in quotes: 'magnet:?xt=urn:btih:…'"},
+		{image.ErrBadReference,
+			"an image is AUTHOR/REPO[:TAG][@DIGEST], such as me/app:1.0; dockchain search lists known images"},
+		{metainfo.ErrBadMagnet,
+			"copy the whole link, as dockchain show prints it, and put it in quotes: 'magnet:?xt=urn:btih:…'"},
 		{ledger.ErrBadAuthor, "dockchain author show prints your own id, dockchain search -o json the ids of others"},
 		{store.ErrBadAlias, "dockchain alias add alice AUTHOR-ID"},
 		{upstream.ErrBadReference, "an image of a registry is HOST/REPO[:TAG], such as quay.io/org/app:1.0"},

@@ -219,7 +219,8 @@ func DamageError(err error) error {
 
 // SpaceError wraps a disk-full error in ErrNoSpace, and returns other errors unchanged.
 func SpaceError(err error) error {
-	if err != nil && (errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) || errors.Is(err, blobs.ErrNoSpace)) {
+	if err != nil && (errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) ||
+		errors.Is(err, blobs.ErrNoSpace)) {
 		return fmt.Errorf("%w: %w", ErrNoSpace, err)
 	}
 	return err

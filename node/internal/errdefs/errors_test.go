@@ -8,7 +8,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-func TestOvertaken(t *testing.T) {
+func TestIsSuperseded(t *testing.T) {
 	t.Parallel()
 	refused := func(rules ...string) error {
 		reasons := []ledger.Reason{{Rule: ledger.RuleSigned, OK: true}}

@@ -107,7 +107,9 @@ func (r *ContentsReader) Read(ctx context.Context, req ContentsRequest) (Content
 }
 
 // choosePlatform returns the manifest for platform. An empty platform means this machine's, or else the first one.
-func choosePlatform(ctx context.Context, root image.Descriptor, platform string, get image.Getter) (image.Descriptor, error) {
+func choosePlatform(
+	ctx context.Context, root image.Descriptor, platform string, get image.Getter,
+) (image.Descriptor, error) {
 	if platform = typed.Word(platform); platform != "" {
 		p, err := image.ParsePlatform(platform)
 		if err != nil {
@@ -154,7 +156,9 @@ func (r *ContentsReader) describe(ctx context.Context, out *Contents, m image.De
 
 // find looks up the root descriptor and infohash of target in the local logs. target names a release, or is the magnet
 // link of a shared upstream image.
-func (r *ContentsReader) find(ctx context.Context, target string) (root image.Descriptor, ih metainfo.Infohash, err error) {
+func (r *ContentsReader) find(
+	ctx context.Context, target string,
+) (root image.Descriptor, ih metainfo.Infohash, err error) {
 	t, err := r.deps.Catalog.MovedTarget(target)
 	if err != nil {
 		return root, ih, err

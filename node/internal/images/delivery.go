@@ -51,7 +51,8 @@ type deliveryClients struct {
 
 func (f *Fetcher) newDelivery(s *preview, manifest digest.Digest) *delivery {
 	d := &delivery{
-		fetcher: f, preview: s, manifest: manifest, requestsAtStart: s.requestCount(), blobs: map[digest.Digest]image.TorrentBlob{},
+		fetcher: f, preview: s, manifest: manifest, requestsAtStart: s.requestCount(),
+		blobs: map[digest.Digest]image.TorrentBlob{},
 		start: make(chan struct{}), wants: make(chan digest.Digest, 64),
 	}
 	p := &selection{manifest, s.platforms}

@@ -44,7 +44,11 @@ type Documents struct {
 
 // NewDocuments returns a Documents. Call [Documents.Stop] to end its background fetches.
 func NewDocuments(deps DocumentsDeps, log *slog.Logger) *Documents {
-	return &Documents{deps: deps, log: log, fetchTasks: transfers.NewTasks[*documentResult](maxDocumentFetches, documentFetchTimeout)}
+	return &Documents{
+		deps:       deps,
+		log:        log,
+		fetchTasks: transfers.NewTasks[*documentResult](maxDocumentFetches, documentFetchTimeout),
+	}
 }
 
 // Stop cancels all running fetches.

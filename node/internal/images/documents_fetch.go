@@ -43,7 +43,13 @@ func (r *Documents) Readme(ctx context.Context, rec index.Record) (Readme, error
 	if err != nil {
 		return Readme{}, fmt.Errorf("getting the README of %s: %w", name, err)
 	}
-	return Readme{Digest: s.Document.Digest.String(), Author: string(s.Author), Entry: s.Entry, Size: s.Document.Size, Text: string(b)}, nil
+	return Readme{
+		Digest: s.Document.Digest.String(),
+		Author: string(s.Author),
+		Entry:  s.Entry,
+		Size:   s.Document.Size,
+		Text:   string(b),
+	}, nil
 }
 
 // LocalReadme returns the README of a release if it is on disk, and "" otherwise. It contacts no peers.
@@ -62,7 +68,11 @@ func (r *Documents) ReadmeRef(rec index.Record) (*authorlog.AttestedContent, err
 	if s == nil || err != nil {
 		return nil, err
 	}
-	return &authorlog.AttestedContent{MediaType: s.Document.MediaType, Digest: s.Document.Digest.String(), Size: s.Document.Size}, nil
+	return &authorlog.AttestedContent{
+		MediaType: s.Document.MediaType,
+		Digest:    s.Document.Digest.String(),
+		Size:      s.Document.Size,
+	}, nil
 }
 
 // Get returns a document from disk, or else from the holders of the torrent infohash.
@@ -155,7 +165,8 @@ func (r *Documents) HandleDocument(_ context.Context, _ peer.ID, req []byte) ([]
 			b, err = r.load(kind, author, q.Image, q.Digest)
 		}
 	}
-	if err != nil || b == nil || r.deps.Validator.IsFrozen(author) || r.deps.Validator.CheckNotRevoked(author, q.Image) != nil || r.deps.Validator.IsReleaseBlocked(author, q.Image) {
+	if err != nil || b == nil || r.deps.Validator.IsFrozen(author) ||
+		r.deps.Validator.CheckNotRevoked(author, q.Image) != nil || r.deps.Validator.IsReleaseBlocked(author, q.Image) {
 		return nil, errors.Join(errdefs.ErrNotFound, err)
 	}
 	return b, nil

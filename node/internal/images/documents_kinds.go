@@ -24,7 +24,8 @@ const MaxDocument = 1 << 20
 var (
 	ReadmeKind = &DocumentKind{"readme", ledger.ReadmePredicate, "text/markdown", ledger.MaxReadme, peers.OpReadme}
 	// IndexesKind is the kind of an [Indexes] document, which enables lazy pulls of an image's layers.
-	IndexesKind = &DocumentKind{"indexes", authorlog.IndexesPredicate, "application/vnd.dockchain.layer-indexes.v1+json", MaxDocument, peers.OpDocument}
+	IndexesKind = &DocumentKind{"indexes", authorlog.IndexesPredicate,
+		"application/vnd.dockchain.layer-indexes.v1+json", MaxDocument, peers.OpDocument}
 
 	documentKinds = []*DocumentKind{ReadmeKind, IndexesKind}
 )
@@ -44,7 +45,8 @@ func signedDocumentOf(e *ledger.Entry) *SignedDocument {
 		return nil
 	}
 	for _, k := range documentKinds {
-		if a.PredicateType == k.predicate && a.Content.MediaType == k.mediaType && a.Content.Size >= 1 && a.Content.Size <= k.limit {
+		if a.PredicateType == k.predicate && a.Content.MediaType == k.mediaType && a.Content.Size >= 1 &&
+			a.Content.Size <= k.limit {
 			return &SignedDocument{Kind: k, Author: e.Author, Image: a.Subject, Entry: e.Index, Document: *a.Content}
 		}
 	}

@@ -65,7 +65,9 @@ func ValidateReadme(text string) error {
 
 // Sign stores document and appends a log entry that attaches it to image, unless it is already attached. name is the
 // image's display name.
-func (r *Documents) Sign(ctx context.Context, kind *DocumentKind, image digest.Digest, name string, document []byte) (ledger.Descriptor, error) {
+func (r *Documents) Sign(
+	ctx context.Context, kind *DocumentKind, image digest.Digest, name string, document []byte,
+) (ledger.Descriptor, error) {
 	st := kind.statement(image, name, document)
 	if err := r.save(ctx, SignedDocument{Kind: kind, Author: r.deps.Me.ID, Image: image, Document: *st.Content}, document); err != nil {
 		return *st.Content, fmt.Errorf("storing it: %w", err)

@@ -45,7 +45,9 @@ func (r *Documents) save(ctx context.Context, s SignedDocument, document []byte)
 
 // restore recreates the blob of one of this author's documents from its backup in the database. It returns the
 // content, or nil if there is no backup.
-func (r *Documents) restore(kind *DocumentKind, author ledger.AuthorID, image, document digest.Digest) (text []byte, err error) {
+func (r *Documents) restore(
+	kind *DocumentKind, author ledger.AuthorID, image, document digest.Digest,
+) (text []byte, err error) {
 	if author != r.deps.Me.ID {
 		return nil, nil
 	}
@@ -131,7 +133,9 @@ func (r *Documents) Referenced(isKept func(image digest.Digest) bool) (map[diges
 	return needs, nil
 }
 
-func (r *Documents) addReferenced(kind *DocumentKind, isKept func(image digest.Digest) bool, needs map[digest.Digest][]digest.Digest) error {
+func (r *Documents) addReferenced(
+	kind *DocumentKind, isKept func(image digest.Digest) bool, needs map[digest.Digest][]digest.Digest,
+) error {
 	var stale []string
 	err := r.deps.Store.Storage().View(func(tx kv.Txn) error {
 		for key, document := range tx.Each(kind.name+"/", "") {

@@ -70,7 +70,7 @@ func (r testDocuments) say(t testing.TB, st ledger.Statement) {
 }
 
 // Documents.Of finds the latest unrevoked README, despite other log entries about the image.
-func TestOf(t *testing.T) {
+func TestLatestReadme(t *testing.T) {
 	t.Parallel()
 	x := newTestDocuments(t)
 	is := func(want string) {
@@ -98,7 +98,7 @@ func TestOf(t *testing.T) {
 	}
 }
 
-func TestCheck(t *testing.T) {
+func TestValidateReadme(t *testing.T) {
 	t.Parallel()
 	for text, ok := range map[string]bool{
 		"# App\n": true, strings.Repeat("a", ledger.MaxReadme): true, strings.Repeat("a", ledger.MaxReadme+1): false, "": false, " \n\t": false, "a\x00": false, "\xff": false,
@@ -110,7 +110,7 @@ func TestCheck(t *testing.T) {
 }
 
 // A README is kept as long as its image, and its record is deleted once the blob is gone.
-func TestNeeds(t *testing.T) {
+func TestReferencedDocuments(t *testing.T) {
 	t.Parallel()
 	x := newTestDocuments(t)
 	said := SignedDocument{Kind: ReadmeKind, Author: x.deps.Me.ID, Image: anImage, Document: *ledger.NewReadme(anImage, "app:1", []byte("text")).Content}
@@ -169,7 +169,7 @@ func FuzzAnswer(f *testing.F) {
 
 // Older versions garbage-collect README blobs. The author's own README is restored from its backup, even if an older
 // version stored it.
-func TestOwnReadmeComesBack(t *testing.T) {
+func TestOwnReadmeIsRestored(t *testing.T) {
 	t.Parallel()
 	x := newTestDocuments(t)
 	const text = "# App\n"

@@ -54,7 +54,14 @@ type download struct {
 
 func (f *Fetcher) newDownload(ctx context.Context, ih metainfo.Infohash, report func(transfers.Progress)) *download {
 	ctx, stop := context.WithCancel(ctx)
-	d := &download{fetcher: f, ih: ih, holders: peers.NewHolders(), ctx: ctx, stop: stop, downloadStats: downloadStats{from: map[string]int64{}, seen: map[digest.Digest]bool{}}}
+	d := &download{
+		fetcher:       f,
+		ih:            ih,
+		holders:       peers.NewHolders(),
+		ctx:           ctx,
+		stop:          stop,
+		downloadStats: downloadStats{from: map[string]int64{}, seen: map[digest.Digest]bool{}},
+	}
 	d.external.done = make(chan struct{})
 	d.report = d.external.trackProgress(report)
 	d.lookups.Go(func() { d.findHolders(ctx) })
@@ -84,7 +91,8 @@ func (d *download) findHolders(ctx context.Context) {
 func (d *download) fetchTorrentMap(ctx context.Context, c *Candidate) (image.TorrentMap, digest.Digest, error) {
 	want := c.Release.Torrents
 	if want.Size > peers.MaxDirectBlob {
-		return image.TorrentMap{}, "", fmt.Errorf("its torrent map of %d bytes is larger than the %d allowed", want.Size, peers.MaxDirectBlob)
+		return image.TorrentMap{}, "", fmt.Errorf("its torrent map of %d bytes is larger than the %d allowed",
+			want.Size, peers.MaxDirectBlob)
 	}
 	if err := d.fetchDirect(ctx, want.Digest, want.Size); err != nil {
 		return image.TorrentMap{}, "", err
@@ -198,11 +206,11 @@ func (d *download) fetchBlob(ctx context.Context, b image.TorrentBlob) error {
 		return err
 	}
 	defer unlock()
-	arr := d.fetcher.deps.Transfers.PartialBlobs.Acquire(b.Digest, b.Size)
-	defer d.fetcher.deps.Transfers.PartialBlobs.Release(arr)
+	partial := d.fetcher.deps.Transfers.PartialBlobs.Acquire(b.Digest, b.Size)
+	defer d.fetcher.deps.Transfers.PartialBlobs.Release(partial)
 	if size, err := d.fetcher.deps.Blobs.Use(b.Digest); err == nil && size == b.Size {
 		d.countLocal(b)
-		arr.MarkComplete()
+		partial.MarkComplete()
 		return nil
 	}
 	switch {
@@ -211,13 +219,13 @@ func (d *download) fetchBlob(ctx context.Context, b image.TorrentBlob) error {
 	case b.Size <= peers.MaxDirectLayer:
 		err = d.fetchDirect(ctx, b.Digest, b.Size)
 	default:
-		err = d.fetchTorrent(ctx, b, arr)
+		err = d.fetchTorrent(ctx, b, partial)
 	}
 	if err == nil {
 		d.mu.Lock()
 		d.seen[b.Digest] = true
 		d.mu.Unlock()
-		arr.MarkComplete()
+		partial.MarkComplete()
 	}
 	return err
 }
@@ -240,7 +248,7 @@ func (d *download) fetchDirect(ctx context.Context, want digest.Digest, size int
 	defer cancel()
 	connected := d.fetcher.deps.Net.Connected()
 	failed := map[peer.ID]int{}
-	came := d.external.done
+	externalDone := d.external.done
 	for {
 		if d.hasBlob(want, size) {
 			return nil
@@ -257,8 +265,8 @@ func (d *download) fetchDirect(ctx context.Context, want digest.Digest, size int
 			select {
 			case <-feed:
 				continue
-			case <-came:
-				came = nil
+			case <-externalDone:
+				externalDone = nil
 				continue
 			case <-time.After(peers.LookupInterval):
 				connected = d.fetcher.deps.Net.Connected()
@@ -327,7 +335,7 @@ func isStalled(err error) bool {
 
 // fetchTorrent downloads a blob through its layer torrent. The swarm hashes the bytes as they arrive, and the blob
 // enters the store only if its digest matches.
-func (d *download) fetchTorrent(ctx context.Context, b image.TorrentBlob, arr *transfers.PartialBlob) error {
+func (d *download) fetchTorrent(ctx context.Context, b image.TorrentBlob, partial *transfers.PartialBlob) error {
 	ih, err := metainfo.ParseInfohash(b.Infohash)
 	if err != nil {
 		return err
@@ -336,12 +344,12 @@ func (d *download) fetchTorrent(ctx context.Context, b image.TorrentBlob, arr *t
 	defer cancel()
 	if b.Size >= MinProvidedBlobSize {
 		// Peers that have other images may have this layer too.
-		look, stop := context.WithCancel(ctx)
-		var looking sync.WaitGroup
-		defer looking.Wait()
+		lookupCtx, stop := context.WithCancel(ctx)
+		var lookups sync.WaitGroup
+		defer lookups.Wait()
 		defer stop()
-		looking.Go(func() {
-			for info := range d.fetcher.deps.Net.FindProviders(look, peers.BlobKey(b.Digest), peers.MaxProviders) {
+		lookups.Go(func() {
+			for info := range d.fetcher.deps.Net.FindProviders(lookupCtx, peers.BlobKey(b.Digest), peers.MaxProviders) {
 				if info.ID != d.fetcher.deps.Net.ID() {
 					d.holders.Add(info.ID)
 				}
@@ -353,7 +361,7 @@ func (d *download) fetchTorrent(ctx context.Context, b image.TorrentBlob, arr *t
 	var passing *metainfo.PassingFile
 	content := func() io.Writer {
 		passing = d.hashing.File(b.Digest)
-		return blobTee{passing, arr.VerifiedWriter()}
+		return blobTee{passing, partial.VerifiedWriter()}
 	}
 	job := swarm.Job{
 		Infohash: ih, Name: b.Digest.Encoded(), Size: b.Size,
@@ -363,30 +371,38 @@ func (d *download) fetchTorrent(ctx context.Context, b image.TorrentBlob, arr *t
 		MorePeers: more,
 		Patience:  nodeIdleTimeout,
 		LeastRate: minRate,
-		Near:      arr.ReadOffset,
+		Near:      partial.ReadOffset,
 		Progress: func(p swarm.Progress) {
-			now := transfers.Progress{Step: "fetch", Item: b.Digest.String(), Done: p.Done, Total: b.Size, Rate: p.Rate, Peers: p.Peers, Moved: p.Moved}
-			arr.SetProgress(now)
+			now := transfers.Progress{
+				Step:  "fetch",
+				Item:  b.Digest.String(),
+				Done:  p.Done,
+				Total: b.Size,
+				Rate:  p.Rate,
+				Peers: p.Peers,
+				Moved: p.Moved,
+			}
+			partial.SetProgress(now)
 			d.report(now)
 		},
 	}
 	if t, err := d.fetcher.deps.Store.Torrent(b.Infohash); err == nil {
 		job.Info = t.Info
 	}
-	alone, stopWaiting := d.external.cancelOnDone(ctx)
+	fetchCtx, stopWaiting := d.external.cancelOnDone(ctx)
 	defer stopWaiting()
-	res, err := d.fetchPreemptible(alone, b, job, content)
-	for isStalled(err) && retry.Sleep(alone, peers.LookupInterval) {
+	res, err := d.fetchPreemptible(fetchCtx, b, job, content)
+	for isStalled(err) && retry.Sleep(fetchCtx, peers.LookupInterval) {
 		// No dockchain node is sending. Add ordinary BitTorrent clients, which use smaller requests and are slower.
 		job.Addrs, job.Public, job.Missing = d.external.link.Peers, !d.fetcher.deps.Catalog.IsPrivate(), nil
 		job.Peers = d.fetcher.deps.Reputation.Rank(reputation.Peer, peers.PeerStrings(d.holders.List()))
-		res, err = d.fetchPreemptible(alone, b, job, content)
+		res, err = d.fetchPreemptible(fetchCtx, b, job, content)
 	}
 	if err != nil && d.hasBlob(b.Digest, b.Size) {
 		return nil // the blob arrived through the image torrent
 	}
 	if errors.Is(err, swarm.ErrWrongContent) {
-		arr.Restart()
+		partial.Restart()
 	}
 	if err != nil {
 		return errors.Join(context.Cause(ctx), errdefs.SpaceError(err))
@@ -395,7 +411,7 @@ func (d *download) fetchTorrent(ctx context.Context, b image.TorrentBlob, arr *t
 	d.fetcher.deps.Updater.ReusedBytes.Add(min(found, res.Resumed))
 	passing.Keep()
 	if err := d.fetcher.deps.Blobs.AdoptHashed(b.Digest, b.Size, res.Digest); err != nil {
-		arr.Restart()
+		partial.Restart()
 		return errdefs.SpaceError(err)
 	}
 	d.mu.Lock()

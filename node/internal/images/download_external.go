@@ -78,14 +78,17 @@ func (d *download) partialPath() string { return d.fetcher.deps.Blobs.Partial(d.
 
 // fetchExternal waits until dockchain nodes stop sending, then downloads the image torrent from ordinary clients. It
 // calls refuse if the content does not match the release or storage is full, and retries after other errors.
-func (d *download) fetchExternal(ctx context.Context, c *Candidate, report func(transfers.Progress), refuse func(error)) {
+func (d *download) fetchExternal(
+	ctx context.Context, c *Candidate, report func(transfers.Progress), refuse func(error),
+) {
 	if d.fetcher.deps.Catalog.IsPrivate() || !d.awaitIdle(ctx) {
 		return
 	}
 	// Unpacking the torrent into the store needs space for two copies.
 	unreserve, err := d.fetcher.deps.Blobs.Reserve(ctx, []blobs.Want{{Digest: d.flatKey(), Size: 2 * c.Release.Size}})
 	if err != nil {
-		d.fetcher.log.Info("no node has the image, and there is not enough disk space to fetch it from ordinary BitTorrent clients", "infohash", d.ih, "err", err)
+		d.fetcher.log.Info("no node has the image, and there is not enough disk space to fetch it "+
+			"from ordinary BitTorrent clients", "infohash", d.ih, "err", err)
 		return
 	}
 	defer unreserve()
@@ -105,7 +108,8 @@ func (d *download) fetchExternal(ctx context.Context, c *Candidate, report func(
 			err = d.fetcher.rejectContent(ctx, c, "", fmt.Errorf("its torrent is not an image: %w", err))
 			refuse(err)
 			return
-		case errors.As(err, &rejected), errors.Is(errdefs.SpaceError(err), errdefs.ErrNoSpace), errors.Is(err, errdefs.ErrStorageQuota):
+		case errors.As(err, &rejected), errors.Is(errdefs.SpaceError(err), errdefs.ErrNoSpace),
+			errors.Is(err, errdefs.ErrStorageQuota):
 			refuse(errdefs.SpaceError(err))
 			return
 		}
@@ -154,7 +158,9 @@ func (d *download) connectFetchers(ctx context.Context, met *peers.Holders) {
 	}
 }
 
-func (d *download) fetchImageTorrent(ctx context.Context, c *Candidate, report func(transfers.Progress)) (swarm.Result, error) {
+func (d *download) fetchImageTorrent(
+	ctx context.Context, c *Candidate, report func(transfers.Progress),
+) (swarm.Result, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	var meeting sync.WaitGroup
 	defer meeting.Wait()
@@ -170,7 +176,15 @@ func (d *download) fetchImageTorrent(ctx context.Context, c *Candidate, report f
 		Addrs: link.Peers, Trackers: link.Trackers, WebSeeds: link.WebSeeds,
 		Check: func(info []byte) error { return d.prefill(ctx, info) },
 		Progress: func(p swarm.Progress) {
-			report(transfers.Progress{Step: "fetch", Item: root.String(), Done: p.Done, Total: p.Total, Rate: p.Rate, Peers: p.Peers, Moved: p.Moved})
+			report(transfers.Progress{
+				Step:  "fetch",
+				Item:  root.String(),
+				Done:  p.Done,
+				Total: p.Total,
+				Rate:  p.Rate,
+				Peers: p.Peers,
+				Moved: p.Moved,
+			})
 		},
 	}
 	if t, err := d.fetcher.deps.Store.Torrent(d.ih.String()); err == nil {

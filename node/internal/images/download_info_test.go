@@ -48,7 +48,7 @@ func newPeer(t *testing.T) peer.ID {
 }
 
 // fetchInfo asks each holder once, until one sends an info dictionary that matches the infohash and the image.
-func TestLearnInfo(t *testing.T) {
+func TestFetchInfo(t *testing.T) {
 	t.Parallel()
 	const size = 300 << 10
 	image := func(name string) (info []byte, ih metainfo.Infohash) {

@@ -12,7 +12,9 @@ import (
 )
 
 // lockBlob locks b for downloading. While another download holds the lock, lockBlob reports that download's progress.
-func (d *download) lockBlob(ctx context.Context, b image.TorrentBlob, arr *transfers.PartialBlob) (unlock func(), err error) {
+func (d *download) lockBlob(
+	ctx context.Context, b image.TorrentBlob, partial *transfers.PartialBlob,
+) (unlock func(), err error) {
 	for {
 		waiting, cancel := context.WithTimeout(ctx, time.Second)
 		unlock, err := d.fetcher.deps.Transfers.BlobLock.Lock(waiting, b.Digest.String())
@@ -20,7 +22,7 @@ func (d *download) lockBlob(ctx context.Context, b image.TorrentBlob, arr *trans
 		if err == nil || ctx.Err() != nil {
 			return unlock, err
 		}
-		if p, ok := arr.Progress(); ok {
+		if p, ok := partial.Progress(); ok {
 			d.report(p)
 		}
 	}
@@ -28,19 +30,23 @@ func (d *download) lockBlob(ctx context.Context, b image.TorrentBlob, arr *trans
 
 // fetchPreemptible downloads a blob, pausing whenever a lazily started container is waiting for other data. It calls
 // content for a new writer at the start and after each pause.
-func (d *download) fetchPreemptible(ctx context.Context, b image.TorrentBlob, job swarm.Job, content func() io.Writer) (swarm.Result, error) {
+func (d *download) fetchPreemptible(
+	ctx context.Context, b image.TorrentBlob, job swarm.Job, content func() io.Writer,
+) (swarm.Result, error) {
 	all := swarm.Result{FromPeers: map[string]int64{}}
-	var done, came int64
+	var done, received int64
 	for {
-		turn, end := d.fetcher.deps.Transfers.ReadPriority.Acquire(ctx, b.Digest, func() { job.Progress(swarm.Progress{Done: done, Moved: time.Now()}) })
+		slotCtx, end := d.fetcher.deps.Transfers.ReadPriority.Acquire(ctx, b.Digest, func() {
+			job.Progress(swarm.Progress{Done: done, Moved: time.Now()})
+		})
 		job.Content = content()
-		res, err := FetchBlob(turn, d.fetcher.deps.Seeder, b.Digest, job)
+		res, err := FetchBlob(slotCtx, d.fetcher.deps.Seeder, b.Digest, job)
 		end()
 		for p, n := range res.FromPeers {
 			all.FromPeers[p] += n
 		}
 		if all.Saved += res.Saved; !errors.Is(err, transfers.ErrPreempted) {
-			res.FromPeers, res.Saved, res.Resumed = all.FromPeers, all.Saved, max(res.Resumed-came, 0)
+			res.FromPeers, res.Saved, res.Resumed = all.FromPeers, all.Saved, max(res.Resumed-received, 0)
 			return res, err
 		}
 		if res.Info == nil {
@@ -51,7 +57,7 @@ func (d *download) fetchPreemptible(ctx context.Context, b image.TorrentBlob, jo
 			done += e.To - e.From
 		}
 		for _, n := range res.FromPeers {
-			came += n
+			received += n
 		}
 	}
 }

@@ -30,22 +30,25 @@ var errContentUnavailable = errors.New("no node has the content of this release"
 
 // findAndObtain finds a release of t and downloads its content. For a magnet link without an author, it tries other
 // releases if the content is unavailable or wrong.
-func (f *Fetcher) findAndObtain(ctx context.Context, t authorlog.Target, req approvalRequest, stall *transfers.Stall, report func(transfers.Progress)) (*Candidate, *fetchResult, error) {
+func (f *Fetcher) findAndObtain(
+	ctx context.Context, t authorlog.Target, req approvalRequest, stall *transfers.Stall,
+	report func(transfers.Progress),
+) (*Candidate, *fetchResult, error) {
 	var refused *errdefs.RejectedError // the latest rejection of a release
-	var liars, absent []ledger.AuthorID
-	overtaken := 0
+	var rejectedAuthors, unavailableAuthors []ledger.AuthorID
+	superseded := 0
 	for first := true; ; first = false {
 		report(transfers.Progress{Step: "find", Item: t.Text})
-		t.SkipAuthors = slices.Concat(liars, absent)
+		t.SkipAuthors = slices.Concat(rejectedAuthors, unavailableAuthors)
 		c, err := f.findAlternative(ctx, t)
-		if further, far := f.followNewMoves(ctx, t, err); far {
-			t = further
+		if next, moved := f.followNewMoves(ctx, t, err); moved {
+			t = next
 			continue
 		}
 		switch {
 		case err == nil:
-		case absent != nil && ctx.Err() == nil:
-			absent = nil // retry these authors: their content may be available now
+		case unavailableAuthors != nil && ctx.Err() == nil:
+			unavailableAuthors = nil // retry these authors: their content may be available now
 			continue
 		case refused == nil && errors.Is(err, errdefs.ErrTimeout) && req.Timeout > defaultTimeout && ctx.Err() == nil:
 			continue // with a long timeout, keep waiting for the author's log
@@ -57,17 +60,17 @@ func (f *Fetcher) findAndObtain(ctx context.Context, t authorlog.Target, req app
 		if first {
 			stall.Progressed()
 		}
-		t.SkipAuthors = slices.Concat(liars, []ledger.AuthorID{c.Author})
+		t.SkipAuthors = slices.Concat(rejectedAuthors, []ledger.AuthorID{c.Author})
 		got, err := f.tryCandidate(ctx, t, c, req, stall, report)
 		switch {
-		case errdefs.IsSuperseded(err) && overtaken < errdefs.MaxSupersededRetries:
-			overtaken++
+		case errdefs.IsSuperseded(err) && superseded < errdefs.MaxSupersededRetries:
+			superseded++
 		case !t.IsAnyAuthor() || c.refused:
 			return c, got, err
 		case errors.Is(err, errContentUnavailable) && ctx.Err() == nil:
-			absent = append(absent, c.Author)
+			unavailableAuthors = append(unavailableAuthors, c.Author)
 		case errors.As(err, &refused):
-			liars = append(liars, c.Author)
+			rejectedAuthors = append(rejectedAuthors, c.Author)
 		default:
 			return c, got, err
 		}
@@ -92,10 +95,13 @@ func (f *Fetcher) hasAlternative(ctx context.Context, t authorlog.Target) bool {
 
 // tryCandidate checks the trust rules for c and downloads its content. It abandons an idle download early if an author
 // outside t.SkipAuthors has another release of t.
-func (f *Fetcher) tryCandidate(ctx context.Context, t authorlog.Target, c *Candidate, req approvalRequest, whole *transfers.Stall, report func(transfers.Progress)) (*fetchResult, error) {
+func (f *Fetcher) tryCandidate(
+	ctx context.Context, t authorlog.Target, c *Candidate, req approvalRequest, overall *transfers.Stall,
+	report func(transfers.Progress),
+) (*fetchResult, error) {
 	done := f.deps.Transfers.Fetches.Begin(t.Text, c.Release.Size)
 	defer done.End()
-	own, outer := whole, ctx
+	own, outer := overall, ctx
 	var moves atomic.Int64
 	if t.IsAnyAuthor() {
 		own, ctx = transfers.NewStall(ctx, alternativeIdleTimeout, errContentUnavailable)
@@ -105,43 +111,47 @@ func (f *Fetcher) tryCandidate(ctx context.Context, t authorlog.Target, c *Candi
 			return f.deps.Pause.Active() || !f.hasAlternative(ctx, t) || moves.Load() > before
 		})
 	}
-	whole.PauseWhile(f.deps.Pause.Active)
-	defer whole.PauseWhile(nil)
+	overall.PauseWhile(f.deps.Pause.Active)
+	defer overall.PauseWhile(nil)
 	grown := transfers.OnAdvance(func() {
 		moves.Add(1)
-		whole.Progressed()
+		overall.Progressed()
 		own.Progressed()
 	})
-	tell := func(p transfers.Progress) {
+	onProgress := func(p transfers.Progress) {
 		grown(p)
 		done.Update(p)
 		report(p)
 	}
-	orAbsent := func(err error) error {
+	orUnavailable := func(err error) error {
 		if err != nil && errors.Is(context.Cause(ctx), errContentUnavailable) {
 			return errors.Join(errContentUnavailable, err)
 		}
 		return err
 	}
-	err := f.fetchParentIndex(ctx, c, tell)
+	err := f.fetchParentIndex(ctx, c, onProgress)
 	if err == nil {
 		err = req.checkApproved(ctx, c)
 	}
 	if err != nil {
-		return nil, orAbsent(err)
+		return nil, orUnavailable(err)
 	}
-	report(transfers.Progress{Step: "find", Item: t.Text, Found: &transfers.Found{Ref: c.Ref(f.deps.Catalog), Digest: c.Release.Image.Digest, Size: c.Release.Size}})
+	report(transfers.Progress{
+		Step:  "find",
+		Item:  t.Text,
+		Found: &transfers.Found{Ref: c.Ref(f.deps.Catalog), Digest: c.Release.Image.Digest, Size: c.Release.Size},
+	})
 	pick, err := pickPlatform(req.Platform)
 	if err != nil {
 		return nil, err
 	}
-	onward := f.newStreamingExport(outer, req.FetchRequest, c, report)
-	got, err := f.ensureContent(ctx, t, c, pick, exportHooks(onward), tell)
-	err = orAbsent(err)
-	onward.FetchDone(err)
+	export := f.newStreamingExport(outer, req.FetchRequest, c, report)
+	got, err := f.ensureContent(ctx, t, c, pick, exportHooks(export), onProgress)
+	err = orUnavailable(err)
+	export.FetchDone(err)
 	if err != nil {
 		return nil, err
 	}
-	got.export = onward
+	got.export = export
 	return got, nil
 }

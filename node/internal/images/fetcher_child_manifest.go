@@ -28,7 +28,9 @@ const (
 // platformOf handles a target that names a platform manifest by digest, and so has no release of its own. It returns
 // the released image that contains the manifest, and the manifest's platform. cause is the error of the failed release
 // lookup.
-func (f *Fetcher) platformOf(ctx context.Context, t authorlog.Target, cause error) (in authorlog.Target, platform string, ok bool) {
+func (f *Fetcher) platformOf(
+	ctx context.Context, t authorlog.Target, cause error,
+) (in authorlog.Target, platform string, ok bool) {
 	if !mayBeChildManifest(t, cause) {
 		return t, "", false
 	}
@@ -40,7 +42,9 @@ func (f *Fetcher) platformOf(ctx context.Context, t authorlog.Target, cause erro
 	if err != nil {
 		return t, "", false
 	}
-	i := slices.IndexFunc(s.platforms, func(b platformManifest) bool { return b.manifest == t.Ref.Digest && len(b.platforms) > 0 })
+	i := slices.IndexFunc(s.platforms, func(b platformManifest) bool {
+		return b.manifest == t.Ref.Digest && len(b.platforms) > 0
+	})
 	if i < 0 {
 		return t, "", false
 	}
@@ -56,12 +60,15 @@ func (f *Fetcher) platformOf(ctx context.Context, t authorlog.Target, cause erro
 // mayBeChildManifest reports whether t, whose release lookup failed with cause, could name a manifest inside a
 // released index.
 func mayBeChildManifest(t authorlog.Target, cause error) bool {
-	return t.Magnet == nil && t.Ref.Digest != "" && t.Shared.Host == "" && (errdefs.IsNotFound(cause) || errors.Is(cause, errdefs.ErrTimeout))
+	return t.Magnet == nil && t.Ref.Digest != "" && t.Shared.Host == "" &&
+		(errdefs.IsNotFound(cause) || errors.Is(cause, errdefs.ErrTimeout))
 }
 
 // pullChildManifest pulls a platform manifest by digest, through the released index that contains it. If there is no
 // such index, it returns cause, the error of the failed release lookup.
-func (f *Fetcher) pullChildManifest(ctx context.Context, req transfers.PullRequest, t authorlog.Target, o *transfers.TrackedPull, cause error) (image.Descriptor, error) {
+func (f *Fetcher) pullChildManifest(
+	ctx context.Context, req transfers.PullRequest, t authorlog.Target, o *transfers.TrackedPull, cause error,
+) (image.Descriptor, error) {
 	if !mayBeChildManifest(t, cause) {
 		return image.Descriptor{}, cause
 	}

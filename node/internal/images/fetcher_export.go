@@ -28,13 +28,16 @@ func (f *Fetcher) CheckDestination(ctx context.Context, req FetchRequest) error 
 
 // newStreamingExport prepares to load or export c while it is downloading. It returns nil unless the destination is
 // the Docker Engine or a tar archive.
-func (f *Fetcher) newStreamingExport(ctx context.Context, req FetchRequest, c *Candidate, report func(transfers.Progress)) *StreamingExport {
+func (f *Fetcher) newStreamingExport(
+	ctx context.Context, req FetchRequest, c *Candidate, report func(transfers.Progress),
+) *StreamingExport {
 	if !req.Load && !strings.HasPrefix(req.Export, "docker-archive:") && !strings.HasPrefix(req.Export, "oci-archive:") {
 		return nil
 	}
-	return NewStreamingExport(ctx, f.deps.Blobs, f.deps.Transfers, func(ctx context.Context, root image.Descriptor, src Source) (ExportResult, error) {
-		return f.deliver(ctx, req, c, root, src, report)
-	})
+	return NewStreamingExport(ctx, f.deps.Blobs, f.deps.Transfers,
+		func(ctx context.Context, root image.Descriptor, src Source) (ExportResult, error) {
+			return f.deliver(ctx, req, c, root, src, report)
+		})
 }
 
 // exportHooks returns hooks that start h once the manifests and configs are downloaded. It returns nil if h is nil.
@@ -46,7 +49,10 @@ func exportHooks(h *StreamingExport) *downloadHooks {
 }
 
 // deliver loads a fetched image into the Docker Engine and exports it to a file, as far as req asks for these.
-func (f *Fetcher) deliver(ctx context.Context, req FetchRequest, c *Candidate, root image.Descriptor, src Source, report func(transfers.Progress)) (out ExportResult, err error) {
+func (f *Fetcher) deliver(
+	ctx context.Context, req FetchRequest, c *Candidate, root image.Descriptor, src Source,
+	report func(transfers.Progress),
+) (out ExportResult, err error) {
 	ref := c.Ref(f.deps.Catalog)
 	if req.Load {
 		if f.deps.Engine == nil {
@@ -66,11 +72,17 @@ func (f *Fetcher) deliver(ctx context.Context, req FetchRequest, c *Candidate, r
 }
 
 // ExportLocal loads or exports a local image that has no release, as req specifies.
-func ExportLocal(ctx context.Context, x *Fetcher, req FetchRequest, c NamedImage, root image.Descriptor, report func(transfers.Progress)) (ExportResult, error) {
+func ExportLocal(
+	ctx context.Context, x *Fetcher, req FetchRequest, c NamedImage, root image.Descriptor,
+	report func(transfers.Progress),
+) (ExportResult, error) {
 	return x.deliver(ctx, req, &Candidate{NamedImage: c}, root, x.deps.Blobs, report)
 }
 
-func (f *Fetcher) load(ctx context.Context, req FetchRequest, c *Candidate, root image.Descriptor, src Source, report func(transfers.Progress)) (string, error) {
+func (f *Fetcher) load(
+	ctx context.Context, req FetchRequest, c *Candidate, root image.Descriptor, src Source,
+	report func(transfers.Progress),
+) (string, error) {
 	l := Loading{Name: req.LoadAs, Platform: req.Platform}
 	if l.Name == "" {
 		l.Name = c.ExportName(f.deps.Catalog, req.Target)
@@ -87,11 +99,15 @@ func (f *Fetcher) load(ctx context.Context, req FetchRequest, c *Candidate, root
 	return into.Load(ctx, c.Repo(), req.LoadAs != "" || c.ByName, root, src, l)
 }
 
-func (f *Fetcher) export(ctx context.Context, root image.Descriptor, src Source, req FetchRequest, name string, report func(transfers.Progress)) error {
+func (f *Fetcher) export(
+	ctx context.Context, root image.Descriptor, src Source, req FetchRequest, name string,
+	report func(transfers.Progress),
+) error {
 	transport, path, _ := strings.Cut(req.Export, ":")
 	exp, ok := f.deps.Exporters[transport]
 	if !ok || path == "" {
-		return fmt.Errorf("%w: export to %q: use oci:DIR, docker-archive:FILE or oci-archive:FILE", errdefs.ErrBadRequest, req.Export)
+		return fmt.Errorf("%w: export to %q: use oci:DIR, docker-archive:FILE or oci-archive:FILE",
+			errdefs.ErrBadRequest, req.Export)
 	}
 	return exp(ctx, root, src, path, name, req.Platform, func(item string, done, total int64) {
 		report(transfers.Progress{Step: "export", Item: item, Done: done, Total: total})

@@ -46,7 +46,9 @@ func (f *Fetcher) FetchReleased(
 }
 
 // FetchTarget is FetchReleased for a target that the caller has resolved.
-func (f *Fetcher) FetchTarget(ctx context.Context, t authorlog.Target, req FetchRequest, approve Approve, report func(transfers.Progress)) (Fetched, error) {
+func (f *Fetcher) FetchTarget(
+	ctx context.Context, t authorlog.Target, req FetchRequest, approve Approve, report func(transfers.Progress),
+) (Fetched, error) {
 	start := time.Now()
 	report = transfers.Reporter(report)
 	timeout := req.Timeout
@@ -125,7 +127,10 @@ type fetchResult struct {
 
 // ensureContent downloads the missing content of a release, verifies it, and adds the image to the inventory. The
 // hooks s, which may be nil, let others read the image during the download.
-func (f *Fetcher) ensureContent(ctx context.Context, t authorlog.Target, c *Candidate, pick picker, s *downloadHooks, report func(transfers.Progress)) (got *fetchResult, err error) {
+func (f *Fetcher) ensureContent(
+	ctx context.Context, t authorlog.Target, c *Candidate, pick picker, s *downloadHooks,
+	report func(transfers.Progress),
+) (got *fetchResult, err error) {
 	ih, err := metainfo.ParseInfohash(c.Release.Infohash)
 	if err != nil {
 		return nil, err
@@ -154,7 +159,10 @@ func (f *Fetcher) ensureContent(ctx context.Context, t authorlog.Target, c *Cand
 
 // download sets up a download of image ih and passes it to run. It cancels run if the release is revoked or disk space
 // runs out.
-func (f *Fetcher) download(ctx context.Context, t authorlog.Target, c *Candidate, ih metainfo.Infohash, report func(transfers.Progress), bring func(context.Context, *download) error) error {
+func (f *Fetcher) download(
+	ctx context.Context, t authorlog.Target, c *Candidate, ih metainfo.Infohash, report func(transfers.Progress),
+	run func(context.Context, *download) error,
+) error {
 	if f.deps.Net == nil {
 		return errdefs.ErrOffline
 	}
@@ -174,9 +182,11 @@ func (f *Fetcher) download(ctx context.Context, t authorlog.Target, c *Candidate
 	defer dl.close()
 	dl.lookups.Go(func() { dl.fetchExternal(dl.ctx, c, report, refuse) })
 	dl.lookups.Go(func() { dl.watchRevocation(dl.ctx, t, c, refuse) })
-	err := bring(ctx, dl)
+	err := run(ctx, dl)
 	var rejected *errdefs.RejectedError
-	if cause := context.Cause(ctx); err != nil && (errors.As(cause, &rejected) || errors.Is(cause, errdefs.ErrNoSpace) || errors.Is(cause, errdefs.ErrStorageQuota)) {
+	if cause := context.Cause(ctx); err != nil &&
+		(errors.As(cause, &rejected) || errors.Is(cause, errdefs.ErrNoSpace) ||
+			errors.Is(cause, errdefs.ErrStorageQuota)) {
 		return cause
 	}
 	if err == nil {
@@ -189,7 +199,9 @@ func (f *Fetcher) download(ctx context.Context, t authorlog.Target, c *Candidate
 }
 
 // downloadContent uses dl to download the selected platforms of c, then verifies, registers and announces the image.
-func (f *Fetcher) downloadContent(ctx context.Context, dl *download, c *Candidate, pick picker, s *downloadHooks, report func(transfers.Progress)) (*fetchResult, error) {
+func (f *Fetcher) downloadContent(
+	ctx context.Context, dl *download, c *Candidate, pick picker, s *downloadHooks, report func(transfers.Progress),
+) (*fetchResult, error) {
 	m, mapDigest, err := dl.fetchMetadata(ctx, c)
 	if err != nil {
 		return nil, err
@@ -246,13 +258,23 @@ func (f *Fetcher) downloadContent(ctx context.Context, dl *download, c *Candidat
 	case f.deps.Seeder.AnnounceQueue <- held:
 	default: // announced at the next start
 	}
-	return &fetchResult{local: held, infohash: dl.ih, fromPeers: fromPeers, onWire: dl.wireBytes(fromPeers), fromDisk: dl.resumedBytes(), sources: sources}, nil
+	return &fetchResult{
+		local:     held,
+		infohash:  dl.ih,
+		fromPeers: fromPeers,
+		onWire:    dl.wireBytes(fromPeers),
+		fromDisk:  dl.resumedBytes(),
+		sources:   sources,
+	}, nil
 }
 
 // verifyContent derives the blob list and the torrents from the local bytes, and registers the image if they match the
 // release. It does not reread blobs that were hashed during the download, nor any blob if the image torrent's info
 // dictionary is known.
-func (f *Fetcher) verifyContent(ctx context.Context, c *Candidate, m image.TorrentMap, hashed *ImageHashing, mapDigest digest.Digest, report func(transfers.Progress)) (*LocalImage, error) {
+func (f *Fetcher) verifyContent(
+	ctx context.Context, c *Candidate, m image.TorrentMap, hashed *ImageHashing, mapDigest digest.Digest,
+	report func(transfers.Progress),
+) (*LocalImage, error) {
 	img, err := image.Walk(ctx, c.root(), f.deps.Seeder.ReadDocument)
 	if err != nil {
 		return nil, f.rejectContent(ctx, c, "", fmt.Errorf("the image cannot be read: %w", err))

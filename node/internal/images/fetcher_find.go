@@ -98,7 +98,9 @@ func (f *Fetcher) Find(ctx context.Context, t authorlog.Target) (*Candidate, err
 }
 
 // findLocal returns a valid release of t from the local logs. If there are only invalid ones, it returns a rejection.
-func (f *Fetcher) findLocal(ctx context.Context, t authorlog.Target) (c *Candidate, refused *errdefs.RejectedError, err error) {
+func (f *Fetcher) findLocal(
+	ctx context.Context, t authorlog.Target,
+) (c *Candidate, refused *errdefs.RejectedError, err error) {
 	for again := true; again; {
 		here, err := f.localReleases(ctx, t)
 		if err != nil {
@@ -165,7 +167,11 @@ func (f *Fetcher) evaluate(ctx context.Context, t authorlog.Target, p *ledger.Pr
 	if slices.Contains(t.SkipAuthors, entry.Author) {
 		return nil, fmt.Errorf("%w: ignoring what %s released under this link", errdefs.ErrMalformed, entry.Author)
 	}
-	c := &Candidate{NamedImage: NamedImage{Author: entry.Author, Release: entry.Release}, proved: p, size: f.requiredLogSize(entry, checkpoint)}
+	c := &Candidate{
+		NamedImage: NamedImage{Author: entry.Author, Release: entry.Release},
+		proved:     p,
+		size:       f.requiredLogSize(entry, checkpoint),
+	}
 	if entry.Share != nil {
 		if s, ok := t.MatchShare(*entry.Share, entry.Author); ok {
 			c.Release, c.Share, c.ByName = &s.Release, s, t.Shared.Host != ""
@@ -183,7 +189,9 @@ func (f *Fetcher) evaluate(ctx context.Context, t authorlog.Target, p *ledger.Pr
 }
 
 // findAmongPeers asks peers until one answers with an acceptable release.
-func (f *Fetcher) findAmongPeers(ctx context.Context, t authorlog.Target, refused *errdefs.RejectedError) (*Candidate, error) {
+func (f *Fetcher) findAmongPeers(
+	ctx context.Context, t authorlog.Target, refused *errdefs.RejectedError,
+) (*Candidate, error) {
 	whole := ctx
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -306,7 +314,9 @@ func (f *Fetcher) queryPeer(ctx context.Context, t authorlog.Target, p peer.ID) 
 }
 
 // evaluateRemote validates a release that a peer sent, after syncing the author's log if the local copy is behind.
-func (f *Fetcher) evaluateRemote(ctx context.Context, t authorlog.Target, proved *ledger.Proved, from peer.ID) (*Candidate, error) {
+func (f *Fetcher) evaluateRemote(
+	ctx context.Context, t authorlog.Target, proved *ledger.Proved, from peer.ID,
+) (*Candidate, error) {
 	_, err := f.deps.Forks.Check(ctx, proved)
 	var behind *ledger.Behind
 	if errors.As(err, &behind) {

@@ -8,7 +8,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/peers"
 )
 
-func TestAddressesOfAPeerGoTogether(t *testing.T) {
+func TestGroupByPeer(t *testing.T) {
 	t.Parallel()
 	const (
 		one   = "12D3KooWQYhTNQdmr3ArTeUHRYzFg94BKyTkoWBDWez9kSCVe2Xo"

@@ -40,7 +40,8 @@ func (f *Fetcher) orMoved(ctx context.Context, t authorlog.Target, from peer.ID,
 	if t.Magnet != nil || len(t.Moved) > 0 {
 		return err
 	}
-	if _, unknown := f.deps.Ledger.Head(t.Author); !errors.Is(unknown, ledger.ErrUnknownAuthor) || f.deps.Syncer.CatchUp(ctx, t.Author, from) != nil {
+	if _, unknown := f.deps.Ledger.Head(t.Author); !errors.Is(unknown, ledger.ErrUnknownAuthor) ||
+		f.deps.Syncer.CatchUp(ctx, t.Author, from) != nil {
 		return err
 	}
 	if next, followed := f.deps.Catalog.FollowMoves(t); followed == nil && len(next.Moved) > 0 {
@@ -51,11 +52,13 @@ func (f *Fetcher) orMoved(ctx context.Context, t authorlog.Target, from peer.ID,
 
 // followNewMoves follows repository transfers that came to light in a search that returned err. It returns the updated
 // target, and whether to search again.
-func (f *Fetcher) followNewMoves(ctx context.Context, t authorlog.Target, err error) (further authorlog.Target, far bool) {
+func (f *Fetcher) followNewMoves(
+	ctx context.Context, t authorlog.Target, err error,
+) (next authorlog.Target, again bool) {
 	wasMoved := errors.Is(err, errMoved)
 	if t.Magnet != nil || err != nil && !wasMoved {
 		return t, false
 	}
-	further, err = f.followRemoteMoves(ctx, t)
-	return further, err == nil && (wasMoved || further.Author != t.Author)
+	next, err = f.followRemoteMoves(ctx, t)
+	return next, err == nil && (wasMoved || next.Author != t.Author)
 }

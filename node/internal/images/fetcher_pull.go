@@ -58,16 +58,18 @@ func (f *Fetcher) PullReleased(ctx context.Context, req transfers.PullRequest) (
 func (f *Fetcher) pullLatest(
 	ctx context.Context, req transfers.PullRequest, t authorlog.Target, o *transfers.TrackedPull,
 ) (image.Descriptor, error) {
-	for overtaken := 0; ; overtaken++ {
+	for superseded := 0; ; superseded++ {
 		root, err := f.pullCurrent(ctx, req, t, o)
-		if overtaken == errdefs.MaxSupersededRetries || !errdefs.IsSuperseded(err) {
+		if superseded == errdefs.MaxSupersededRetries || !errdefs.IsSuperseded(err) {
 			return root, err
 		}
 	}
 }
 
 // pullCurrent pulls the release that a name has now. Its layers come when the client asks for them.
-func (f *Fetcher) pullCurrent(ctx context.Context, req transfers.PullRequest, t authorlog.Target, o *transfers.TrackedPull) (image.Descriptor, error) {
+func (f *Fetcher) pullCurrent(
+	ctx context.Context, req transfers.PullRequest, t authorlog.Target, o *transfers.TrackedPull,
+) (image.Descriptor, error) {
 	if d, ok := f.localDocument(ctx, t); ok && f.canDeliver(t) {
 		if err := req.Approve(ctx, d); err != nil {
 			return image.Descriptor{}, err
@@ -118,8 +120,8 @@ func (f *Fetcher) findToPull(ctx context.Context, t authorlog.Target) (*Candidat
 	for err == nil {
 		var c *Candidate
 		c, err = f.Find(ctx, t)
-		if further, far := f.followNewMoves(ctx, t, err); far {
-			t, err = further, nil
+		if next, moved := f.followNewMoves(ctx, t, err); moved {
+			t, err = next, nil
 			continue
 		}
 		if err == nil {
@@ -198,7 +200,9 @@ func (f *Fetcher) recordPullSource(o *transfers.TrackedPull, name string, d dige
 
 // OpenReleased opens a local blob that may be served, or a blob of an image that a client requested as name. The first
 // read of a missing blob starts its download, unless peek is set.
-func (f *Fetcher) OpenReleased(ctx context.Context, name string, d digest.Digest, peek bool) (transfers.Content, error) {
+func (f *Fetcher) OpenReleased(
+	ctx context.Context, name string, d digest.Digest, peek bool,
+) (transfers.Content, error) {
 	s, seen := f.previews.find(name, d)
 	if seen && !peek {
 		s.recordRead(d)

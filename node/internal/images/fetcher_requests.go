@@ -34,7 +34,9 @@ type FetchRequest struct {
 // Approve returns an error if the user's trust rules forbid an image. Otherwise it may return a reason to add to the
 // verdict. For an upstream image, author is "", repo starts with the registry host, and inside lists the indexes that
 // contain the image.
-type Approve func(ctx context.Context, author ledger.AuthorID, repo string, image digest.Digest, inside ...digest.Digest) (*ledger.Reason, error)
+type Approve func(
+	ctx context.Context, author ledger.AuthorID, repo string, image digest.Digest, inside ...digest.Digest,
+) (*ledger.Reason, error)
 
 // ApproveAll is the Approve that accepts every release.
 func ApproveAll(context.Context, ledger.AuthorID, string, digest.Digest, ...digest.Digest) (*ledger.Reason, error) {

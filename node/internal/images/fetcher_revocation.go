@@ -38,7 +38,9 @@ func (f *Fetcher) completeLog(ctx context.Context, t authorlog.Target) bool {
 }
 
 // findRenewed looks for a newer release of t that replaces a revoked one. If there is none, it returns the rejection.
-func (f *Fetcher) findRenewed(ctx context.Context, t authorlog.Target, refused *errdefs.RejectedError) (*Candidate, error) {
+func (f *Fetcher) findRenewed(
+	ctx context.Context, t authorlog.Target, refused *errdefs.RejectedError,
+) (*Candidate, error) {
 	if t.IsByTag() { // only a tag can point to new content
 		ask, cancel := context.WithTimeout(ctx, authorCheckTimeout)
 		defer cancel()

@@ -53,7 +53,9 @@ func (p *selection) filter(m image.TorrentMap) image.TorrentMap {
 }
 
 // selectPlatform applies pick to an image whose manifests are local. It returns nil if the whole image is needed.
-func (f *Fetcher) selectPlatform(ctx context.Context, c *Candidate, m image.TorrentMap, pick picker) (*selection, error) {
+func (f *Fetcher) selectPlatform(
+	ctx context.Context, c *Candidate, m image.TorrentMap, pick picker,
+) (*selection, error) {
 	if pick == nil {
 		return nil, nil
 	}
@@ -66,14 +68,17 @@ func (f *Fetcher) selectPlatform(ctx context.Context, c *Candidate, m image.Torr
 		return nil, err
 	}
 	p := &selection{d, all}
-	if !slices.ContainsFunc(all, func(b platformManifest) bool { return b.manifest == d }) || len(p.filter(m).Blobs) == len(m.Blobs) {
+	if !slices.ContainsFunc(all, func(b platformManifest) bool { return b.manifest == d }) ||
+		len(p.filter(m).Blobs) == len(m.Blobs) {
 		return nil, nil
 	}
 	return p, nil
 }
 
 // selectLocal returns the partially stored image ih, if it includes the platform that pick selects.
-func (f *Fetcher) selectLocal(ctx context.Context, c *Candidate, ih metainfo.Infohash, pick picker) (*LocalImage, bool) {
+func (f *Fetcher) selectLocal(
+	ctx context.Context, c *Candidate, ih metainfo.Infohash, pick picker,
+) (*LocalImage, bool) {
 	if hold, ok := f.deps.Seeder.Inventory.Get(ih); pick == nil || !ok || hold.Map.Image.Digest != c.Release.Image.Digest {
 		return nil, false
 	}
@@ -87,7 +92,9 @@ func (f *Fetcher) selectLocal(ctx context.Context, c *Candidate, ih metainfo.Inf
 // registerSelection adds a downloaded platform to the inventory. The blob digests are already verified; it also checks
 // the layers' infohashes against m, because peers request layers by them. It returns nil if the whole image is now
 // local, which the caller must register.
-func (f *Fetcher) registerSelection(ctx context.Context, c *Candidate, m image.TorrentMap, mapDigest digest.Digest, p *selection) (*LocalImage, error) {
+func (f *Fetcher) registerSelection(
+	ctx context.Context, c *Candidate, m image.TorrentMap, mapDigest digest.Digest, p *selection,
+) (*LocalImage, error) {
 	if p == nil || f.deps.Seeder.checkBlobsExist(m.Blobs) == nil {
 		return nil, nil
 	}

@@ -7,7 +7,7 @@ import (
 )
 
 // The hash cache keeps the latest blobs, and stays within its size limit.
-func TestHashedIsBounded(t *testing.T) {
+func TestHashCacheIsBounded(t *testing.T) {
 	t.Parallel()
 	h := hashCache{maxBytes: 5 * 32} // five states
 	zeros := make([]byte, 256<<10)

@@ -13,7 +13,7 @@ import (
 )
 
 // Removing an image from the inventory removes its blobs, except for the ones that other images have.
-func TestHoldingsForget(t *testing.T) {
+func TestInventoryRemove(t *testing.T) {
 	t.Parallel()
 	h := NewInventory()
 	hash := func(i int) string { return fmt.Sprintf("%040x", i) }

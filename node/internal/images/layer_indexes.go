@@ -96,7 +96,9 @@ func (s *Seeder) indexLayer(ctx context.Context, layer digest.Digest) (index []b
 
 // startIndexing builds an image's [Indexes] document in the background. The returned function waits for the encoded
 // document, which is nil if the image gets no indexes.
-func (p *Publisher) startIndexing(ctx context.Context, img *image.Image) (document func(report func(transfers.Progress)) []byte) {
+func (p *Publisher) startIndexing(
+	ctx context.Context, img *image.Image,
+) (document func(report func(transfers.Progress)) []byte) {
 	ready := make(chan []byte, 1)
 	go func() {
 		defer close(ready)

@@ -53,7 +53,10 @@ type Loading struct {
 
 // An Exporter writes an image to path, for example as an OCI layout. path may end in an image name, in skopeo's
 // syntax. The default name is refName, such as "app:1.0".
-type Exporter func(ctx context.Context, root image.Descriptor, src Source, path, refName, platform string, report func(item string, done, total int64)) error
+type Exporter func(
+	ctx context.Context, root image.Descriptor, src Source, path, refName, platform string,
+	report func(item string, done, total int64),
+) error
 
 // ExportName returns an image's name in Docker or in an exported file, which omits the author: me/team/app:1.0 becomes
 // team/app:1.0. It returns "" if target has only a digest, as docker pull NAME@DIGEST sets no tag.
@@ -88,15 +91,17 @@ type Loader struct {
 
 // Load loads an image into the Docker Engine, and returns its name there, or its ID if it is untagged. Unless the user
 // has chosen the name, the name must be unused or belong to another release of repo.
-func (l *Loader) Load(ctx context.Context, repo Repo, chosen bool, root image.Descriptor, src Source, loading Loading) (string, error) {
+func (l *Loader) Load(
+	ctx context.Context, repo Repo, chosen bool, root image.Descriptor, src Source, loading Loading,
+) (string, error) {
 	if !chosen {
 		loading.Yields = func(digests []digest.Digest) bool { return l.isRelease(ctx, repo, loading.Name, digests) }
 	}
-	careful, ok := l.deps.Engine.(GuardedEngine)
+	guarded, ok := l.deps.Engine.(GuardedEngine)
 	if !ok {
 		return loading.Name, l.deps.Engine.Load(ctx, root, src, loading.Name, loading.Platform, loading.Progress)
 	}
-	id, err := careful.LoadAs(ctx, root, src, loading)
+	id, err := guarded.LoadAs(ctx, root, src, loading)
 	if err != nil || loading.Name == "" {
 		return id, err
 	}
@@ -116,19 +121,20 @@ const loadedRootKey = "loaded-root/"
 
 func (l *Loader) recordLoaded(repo Repo, name, id string, root digest.Digest) error {
 	return l.deps.Store.Storage().Update(func(tx kv.Txn) error {
-		return errors.Join(tx.Set(loadedKey+name, []byte(id+" "+repo.String())), tx.Set(loadedRootKey+name, []byte(id+" "+root.String())))
+		return errors.Join(tx.Set(loadedKey+name, []byte(id+" "+repo.String())),
+			tx.Set(loadedRootKey+name, []byte(id+" "+root.String())))
 	})
 }
 
 // isRelease reports whether any of digests (of an index, manifest or config) belongs to a release of repo.
 func (l *Loader) isRelease(ctx context.Context, repo Repo, name string, digests []digest.Digest) bool {
-	var noted string
+	var record string
 	err := l.deps.Store.Storage().View(func(tx kv.Txn) error {
 		b, err := tx.Get(loadedKey + name)
-		noted = string(b)
+		record = string(b)
 		return err
 	})
-	if id, of, _ := strings.Cut(noted, " "); err == nil && of == repo.String() && slices.Contains(digests, digest.Digest(id)) {
+	if id, of, _ := strings.Cut(record, " "); err == nil && of == repo.String() && slices.Contains(digests, digest.Digest(id)) {
 		return true
 	}
 	for _, d := range digests {
@@ -140,7 +146,8 @@ func (l *Loader) isRelease(ctx context.Context, repo Repo, name string, digests 
 			return true
 		}
 		for _, ih := range l.deps.Seeder.Inventory.WithBlob(d) {
-			if at, err := l.deps.Store.ReleasesOf(ih.String()); err == nil && l.anyOfRepo(ctx, repo, at) || l.isShared(repo, ih.String()) {
+			if at, err := l.deps.Store.ReleasesOf(ih.String()); err == nil && l.anyOfRepo(ctx, repo, at) ||
+				l.isShared(repo, ih.String()) {
 				return true
 			}
 		}
@@ -151,7 +158,9 @@ func (l *Loader) isRelease(ctx context.Context, repo Repo, name string, digests 
 // isShared reports whether a log entry shares image, given by digest or infohash, from the upstream repository repo.
 func (l *Loader) isShared(repo Repo, image string) bool {
 	all, _, err := l.deps.Catalog.Shares.Of(image)
-	return err == nil && slices.ContainsFunc(all, func(s authorlog.Sharer) bool { return s.Registry == string(repo.Author) && s.Repo == repo.Name })
+	return err == nil && slices.ContainsFunc(all, func(s authorlog.Sharer) bool {
+		return s.Registry == string(repo.Author) && s.Repo == repo.Name
+	})
 }
 
 func (l *Loader) anyOfRepo(ctx context.Context, repo Repo, places []store.ReleaseAt) bool {

@@ -7,7 +7,7 @@ import (
 )
 
 // Upstream images are exported under the names that docker pull would give them.
-func TestCalledOutside(t *testing.T) {
+func TestUpstreamExportName(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ registry, repo, target, want string }{
 		{"docker.io", "library/postgres", "postgres:17", "postgres:17"},

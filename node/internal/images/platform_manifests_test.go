@@ -43,7 +43,7 @@ func (w papers) manifest(t *testing.T, p ocispec.Platform, layers ...string) ima
 }
 
 // Each platform includes its own layers, shared layers, and the layers of its attestations.
-func TestBranches(t *testing.T) {
+func TestPlatformManifests(t *testing.T) {
 	t.Parallel()
 	w := papers{}
 	amd64, arm64 := ocispec.Platform{OS: "linux", Architecture: "amd64"}, ocispec.Platform{OS: "linux", Architecture: "arm64", Variant: "v8"}

@@ -121,7 +121,9 @@ func (s *Seeder) IsSubsetIntact(ctx context.Context, ih metainfo.Infohash) bool 
 
 // registerPlatform adds one platform of a verified image to the inventory and the database. The caller must have
 // stored its blobs and torrents, and must hold a lease on them.
-func (s *Seeder) registerPlatform(m image.TorrentMap, mapDigest digest.Digest, all []platformManifest, manifest digest.Digest) (*LocalImage, error) {
+func (s *Seeder) registerPlatform(
+	m image.TorrentMap, mapDigest digest.Digest, all []platformManifest, manifest digest.Digest,
+) (*LocalImage, error) {
 	s.subsetMu.Lock()
 	defer s.subsetMu.Unlock()
 	ih, err := metainfo.ParseInfohash(m.Infohash)

@@ -48,6 +48,8 @@ func NewPublisher(deps PublisherDeps, log *slog.Logger) *Publisher {
 
 // Import copies an image into the blob store. source has the syntax of PublishRequest.Source. The caller must hold a
 // lease to protect the blobs from garbage collection.
-func (p *Publisher) Import(ctx context.Context, source string, insecure bool, report func(transfers.Progress)) (image.Descriptor, error) {
+func (p *Publisher) Import(
+	ctx context.Context, source string, insecure bool, report func(transfers.Progress),
+) (image.Descriptor, error) {
 	return p.importImage(ctx, PublishRequest{Source: source, Insecure: insecure}, report)
 }

@@ -30,7 +30,9 @@ func (p *Publisher) AppendProposal(ctx context.Context, proposal string) (author
 	return out, p.announceRelease(ctx, e, proved)
 }
 
-func (p *Publisher) appendProposalLocked(ctx context.Context, prop *ledger.Proposal) (authorlog.Appended, *ledger.Proved, error) {
+func (p *Publisher) appendProposalLocked(
+	ctx context.Context, prop *ledger.Proposal,
+) (authorlog.Appended, *ledger.Proved, error) {
 	p.deps.Signer.AppendMu.Lock()
 	defer p.deps.Signer.AppendMu.Unlock()
 	said, err := prop.Verify()

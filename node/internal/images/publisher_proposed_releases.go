@@ -36,7 +36,11 @@ func DecodeProposed(b []byte) (p ProposedRelease, err error) {
 // signatures.
 func (p *Publisher) RetainProposed(root, torrents digest.Digest) error {
 	return p.deps.Store.Storage().Update(func(tx kv.Txn) error {
-		return tx.Set(proposedKey+root.String(), peers.Encode(ProposedRelease{Root: root, Map: torrents, At: p.deps.Clock.Now().UTC()}))
+		return tx.Set(proposedKey+root.String(), peers.Encode(ProposedRelease{
+			Root: root,
+			Map:  torrents,
+			At:   p.deps.Clock.Now().UTC(),
+		}))
 	})
 }
 

@@ -25,7 +25,9 @@ const EngineTransport = "docker-daemon"
 
 // Publish imports an image, derives its torrents, releases it in this node's log
 // and announces it. When it returns without error the release is durable.
-func (p *Publisher) Publish(ctx context.Context, req PublishRequest, report func(transfers.Progress)) (Published, error) {
+func (p *Publisher) Publish(
+	ctx context.Context, req PublishRequest, report func(transfers.Progress),
+) (Published, error) {
 	report = transfers.Reporter(report)
 	ref, err := p.ownRef(req.As)
 	if err != nil {
@@ -40,7 +42,7 @@ func (p *Publisher) Publish(ctx context.Context, req PublishRequest, report func
 		}
 	}
 	defer p.deps.Blobs.Lease()() // prevent garbage collection until the image is registered
-	brought := newImportedReferrers(&req)
+	imported := newImportedReferrers(&req)
 	root, err := p.importImage(ctx, req, report)
 	if err != nil {
 		return Published{}, fmt.Errorf("importing %s: %w", req.Source, errdefs.SpaceError(err))
@@ -79,7 +81,7 @@ func (p *Publisher) Publish(ctx context.Context, req PublishRequest, report func
 	}
 	var announcing sync.WaitGroup
 	defer announcing.Wait()
-	said, err := p.sign(ctx, req, ref, img, d, mapDigest, brought, &announcing)
+	said, err := p.sign(ctx, req, ref, img, d, mapDigest, imported, &announcing)
 	if err != nil {
 		return Published{}, err
 	}
@@ -109,7 +111,9 @@ func (p *Publisher) checkCanSign(ctx context.Context) error {
 // startCostEstimate estimates in the background how many bytes an update to img downloads. The first returned function
 // waits for the result, for at most a quarter of the time elapsed so far or one second, whichever is longer. stop
 // cancels the estimate.
-func (p *Publisher) startCostEstimate(ctx context.Context, ref image.Ref, img *image.Image) (told func() int64, stop func()) {
+func (p *Publisher) startCostEstimate(
+	ctx context.Context, ref image.Ref, img *image.Image,
+) (wait func() int64, stop func()) {
 	began, before := time.Now(), p.deps.Clock.Now()
 	ctx, cancel := context.WithCancel(ctx)
 	n, done := int64(0), make(chan struct{})
@@ -130,7 +134,9 @@ func (p *Publisher) startCostEstimate(ctx context.Context, ref image.Ref, img *i
 }
 
 // deriveTorrents computes and stores the torrents of an image. It also returns the digest of the torrent map.
-func (p *Publisher) deriveTorrents(ctx context.Context, img *image.Image, report func(transfers.Progress)) (*DerivedTorrents, digest.Digest, error) {
+func (p *Publisher) deriveTorrents(
+	ctx context.Context, img *image.Image, report func(transfers.Progress),
+) (*DerivedTorrents, digest.Digest, error) {
 	d, err := p.deps.Seeder.DeriveTorrents(ctx, img, nil, func(done, total int64) {
 		report(transfers.Progress{Step: "hash", Item: img.Root.Digest.String(), Done: done, Total: total})
 	})
@@ -153,11 +159,14 @@ type signResult struct {
 }
 
 // sign appends log entries for an image's referrers, README and release, in that order, and then registers the image.
-func (p *Publisher) sign(ctx context.Context, req PublishRequest, ref image.Ref, img *image.Image, d *DerivedTorrents, mapDigest digest.Digest, brought *importedReferrers, announcing *sync.WaitGroup) (s signResult, err error) {
+func (p *Publisher) sign(
+	ctx context.Context, req PublishRequest, ref image.Ref, img *image.Image, d *DerivedTorrents,
+	mapDigest digest.Digest, imported *importedReferrers, announcing *sync.WaitGroup,
+) (s signResult, err error) {
 	p.referrersMu.Lock()
 	defer p.referrersMu.Unlock()
 	if p.deps.Pushed != nil {
-		if s.referrers, err = p.releaseAttached(ctx, ref, referrerSources{req.Pushed, brought}, documentsOf(img), announcing); err != nil {
+		if s.referrers, err = p.releaseAttached(ctx, ref, referrerSources{req.Pushed, imported}, documentsOf(img), announcing); err != nil {
 			return s, err
 		}
 	}
@@ -170,7 +179,10 @@ func (p *Publisher) sign(ctx context.Context, req PublishRequest, ref image.Ref,
 	// Register after signing, so that unsigned content is never seeded. After a crash in between, RestoreOwnReleases
 	// registers the image at the next start.
 	p.deps.Seeder.RegisterSigned(ctx, d.Map, mapDigest)
-	p.deps.Seeder.RecordName(NamedImage{Author: p.deps.Me.ID, Release: &ledger.Release{Repo: ref.Repo, Tag: ref.Tag, Infohash: d.Infohash.String()}})
+	p.deps.Seeder.RecordName(NamedImage{
+		Author:  p.deps.Me.ID,
+		Release: &ledger.Release{Repo: ref.Repo, Tag: ref.Tag, Infohash: d.Infohash.String()},
+	})
 	return s, nil
 }
 
@@ -185,7 +197,8 @@ func (p *Publisher) ownRef(s string) (image.Ref, error) {
 		return ref, fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 	}
 	if !strings.Contains(s, ref.Repo) && strings.Contains(strings.ToLower(s), ref.Repo) { // signed names are permanent
-		return ref, fmt.Errorf("%w: %w %.300q: names have lower-case letters only; write %s", errdefs.ErrBadRequest, image.ErrBadReference, s, ref)
+		return ref, fmt.Errorf("%w: %w %.300q: names have lower-case letters only; write %s",
+			errdefs.ErrBadRequest, image.ErrBadReference, s, ref)
 	}
 	if ref.Digest != "" {
 		return ref, fmt.Errorf("%w: a release is named by a tag, not by a digest: %s", errdefs.ErrBadRequest, s)
@@ -206,7 +219,9 @@ func (p *Publisher) ownRef(s string) (image.Ref, error) {
 
 // importImage copies the image into the blob store. It returns its root, or the manifest of req.Platform if that is
 // set.
-func (p *Publisher) importImage(ctx context.Context, req PublishRequest, report func(transfers.Progress)) (image.Descriptor, error) {
+func (p *Publisher) importImage(
+	ctx context.Context, req PublishRequest, report func(transfers.Progress),
+) (image.Descriptor, error) {
 	transport, name := splitSource(req.Source, p.deps.Importers)
 	imp, ok := p.deps.Importers[transport]
 	if !ok {
@@ -236,7 +251,9 @@ func splitSource(source string, known map[string]Importer) (transport, name stri
 	return EngineTransport, source
 }
 
-func releaseOf(req PublishRequest, ref image.Ref, img *image.Image, d *DerivedTorrents, mapDigest digest.Digest, now time.Time) ledger.Release {
+func releaseOf(
+	req PublishRequest, ref image.Ref, img *image.Image, d *DerivedTorrents, mapDigest digest.Digest, now time.Time,
+) ledger.Release {
 	r := ledger.Release{
 		Repo: ref.Repo,
 		Tag:  ref.Tag,
@@ -273,7 +290,9 @@ func labelOf(img *image.Image, key string) string {
 
 // release appends r to this author's log. If the tag's latest release is identical and not revoked, it returns that
 // release with existed set.
-func (p *Publisher) release(ctx context.Context, ref image.Ref, r ledger.Release) (proved *ledger.Proved, existed bool, err error) {
+func (p *Publisher) release(
+	ctx context.Context, ref image.Ref, r ledger.Release,
+) (proved *ledger.Proved, existed bool, err error) {
 	p.deps.Signer.AppendMu.Lock()
 	defer p.deps.Signer.AppendMu.Unlock()
 	if err := p.deps.Signer.EnsureReady(ctx); err != nil {
@@ -327,7 +346,8 @@ func (p *Publisher) proposeRelease(ctx context.Context, ref image.Ref, r ledger.
 	}
 	ih, err := metainfo.ParseInfohash(r.Infohash)
 	return Published{
-		Ref: ref.String(), Digest: r.Image.Digest.String(), Author: said.Author, Entry: said.Entry, Size: r.Size, Layers: r.Layers,
+		Ref: ref.String(), Digest: r.Image.Digest.String(), Author: said.Author, Entry: said.Entry, Size: r.Size,
+		Layers: r.Layers,
 		Magnet: p.deps.Seeder.LinkTo(ih, p.deps.Me.ID, ref.Repo+":"+ref.Tag, r.Size).String(), Proposal: said.Proposal,
 	}, err
 }

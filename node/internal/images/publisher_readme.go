@@ -23,7 +23,9 @@ func checkReadme(req PublishRequest) error {
 }
 
 // signReadme signs the README of a request, if it has one.
-func (p *Publisher) signReadme(ctx context.Context, req PublishRequest, ref image.Ref, root digest.Digest) (*authorlog.AttestedContent, error) {
+func (p *Publisher) signReadme(
+	ctx context.Context, req PublishRequest, ref image.Ref, root digest.Digest,
+) (*authorlog.AttestedContent, error) {
 	if req.Readme == "" {
 		return nil, nil
 	}

@@ -44,7 +44,9 @@ func (b *importedReferrers) attached(subject digest.Digest) Attached {
 
 // collectReferrers gathers the referrers of subject from all sources. It merges cosign signatures that several sources
 // have under the same tag.
-func (p *Publisher) collectReferrers(ctx context.Context, ref image.Ref, others referrerSources, subject digest.Digest) (all Attached, err error) {
+func (p *Publisher) collectReferrers(
+	ctx context.Context, ref image.Ref, others referrerSources, subject digest.Digest,
+) (all Attached, err error) {
 	names := []string{ref.Name()}
 	if others.pushed != "" && others.pushed != ref.Name() {
 		names = append(names, others.pushed)

@@ -101,7 +101,9 @@ func (p *Publisher) isManifestReleased(ctx context.Context, ref image.Ref, d dig
 
 // releaseAttached releases the direct and indirect referrers of subjects, taken from ref's repository and from others.
 // It returns their number. The caller holds referrersMu, and must wait on announcing.
-func (p *Publisher) releaseAttached(ctx context.Context, ref image.Ref, others referrerSources, subjects []digest.Digest, announcing *sync.WaitGroup) (n int, err error) {
+func (p *Publisher) releaseAttached(
+	ctx context.Context, ref image.Ref, others referrerSources, subjects []digest.Digest, announcing *sync.WaitGroup,
+) (n int, err error) {
 	var all []attachment // each follows its subject
 	seen := map[digest.Digest]bool{}
 	for len(subjects) > 0 {
@@ -150,7 +152,9 @@ func (p *Publisher) releaseOne(ctx context.Context, ref image.Ref, img *image.Im
 }
 
 // attachedTo returns the cosign tags and the referrers index to release for subject.
-func (p *Publisher) attachedTo(ctx context.Context, ref image.Ref, others referrerSources, subject digest.Digest) ([]attachment, error) {
+func (p *Publisher) attachedTo(
+	ctx context.Context, ref image.Ref, others referrerSources, subject digest.Digest,
+) ([]attachment, error) {
 	pushed, err := p.collectReferrers(ctx, ref, others, subject)
 	if err != nil {
 		return nil, err
@@ -196,7 +200,9 @@ func (p *Publisher) isReleased(ctx context.Context, repo string, t Tagged) bool 
 // buildReferrersIndex builds the referrers index of subject. It lists the previous index's entries that were not
 // deleted, even if the registry no longer has them, followed by pushed. Root is empty if there never were any
 // referrers.
-func (p *Publisher) buildReferrersIndex(ctx context.Context, ref image.Ref, subject digest.Digest, pushed []image.Descriptor) (attachment, error) {
+func (p *Publisher) buildReferrersIndex(
+	ctx context.Context, ref image.Ref, subject digest.Digest, pushed []image.Descriptor,
+) (attachment, error) {
 	l := attachment{Tagged: Tagged{Tag: image.ReferrersTag(subject)}}
 	last, had := p.lastReferrersIndex(ctx, ref.Repo, l.Tag)
 	all, err := p.deps.Pushed.Left(ref.Name(), had)
@@ -216,7 +222,8 @@ func (p *Publisher) buildReferrersIndex(ctx context.Context, ref image.Ref, subj
 		all = append(all, d)
 	}
 	if newest := newestOf(all); len(newest) < len(all) {
-		p.log.Warn("only the newest referrers of an image were published with it", "subject", subject, "of", len(all), "published", len(newest))
+		p.log.Warn("only the newest referrers of an image were published with it",
+			"subject", subject, "of", len(all), "published", len(newest))
 		all = newest
 	}
 	l.referrers = len(all)

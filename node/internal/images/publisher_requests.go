@@ -10,7 +10,9 @@ import (
 )
 
 // Importer reads an image into the blob store and returns its root.
-type Importer func(ctx context.Context, ref string, req PublishRequest, report func(item string, done, total int64)) (image.Descriptor, error)
+type Importer func(
+	ctx context.Context, ref string, req PublishRequest, report func(item string, done, total int64),
+) (image.Descriptor, error)
 
 // PublishRequest asks to release an image under a name of this node's author.
 type PublishRequest struct {

@@ -174,7 +174,8 @@ func (s *Seeder) announceLoop(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case hold := <-s.AnnounceQueue:
-			if ih, err := metainfo.ParseInfohash(hold.Record.Infohash); err == nil && s.Inventory.HasComplete(hold.Record.Infohash) { // it may have been removed
+			if ih, err := metainfo.ParseInfohash(hold.Record.Infohash); err == nil &&
+				s.Inventory.HasComplete(hold.Record.Infohash) { // it may have been removed
 				s.provide(ctx, ih, hold.Map)
 			}
 		}

@@ -48,7 +48,8 @@ func (s *Seeder) HoldersOf(ih metainfo.Infohash, max int) []string {
 // FindHolders briefly searches the DHT for nodes that have an image, so that HoldersOf can return them. It does
 // nothing if the image is local or a holder is known.
 func (s *Seeder) FindHolders(ctx context.Context, ih metainfo.Infohash) {
-	if _, here := s.Inventory.Complete(ih); here || s.deps.Net == nil || len(s.deps.Net.Connected()) == 0 || len(s.HoldersOf(ih, 1)) > 0 {
+	if _, here := s.Inventory.Complete(ih); here || s.deps.Net == nil || len(s.deps.Net.Connected()) == 0 ||
+		len(s.HoldersOf(ih, 1)) > 0 {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, findHoldersTimeout)

@@ -25,7 +25,8 @@ func (s *Seeder) AddParentIndex(ih metainfo.Infohash, share *ledger.Share) {
 	}
 	key := parentIndexKey + ih.String() + "/" + share.Index.Digest.String()
 	if err := s.deps.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(key, nil) }); err != nil {
-		s.log.Warn("cannot save the index of a shared tag; the node will not share it after a restart", "infohash", ih, "err", err)
+		s.log.Warn("cannot save the index of a shared tag; the node will not share it after a restart",
+			"infohash", ih, "err", err)
 	}
 }
 

@@ -143,7 +143,7 @@ func scanTar(ctx context.Context, f io.ReaderAt, size int64, name string, window
 
 // tee streams the output of source to concurrent readers, which may stop early. It fails if the output reaches limit
 // bytes.
-func tee(most int64, source func(io.Writer) error, readers ...func(io.Reader) error) error {
+func tee(limit int64, source func(io.Writer) error, readers ...func(io.Reader) error) error {
 	var g errgroup.Group
 	var pipes []*io.PipeWriter
 	var all []io.Writer
@@ -151,13 +151,13 @@ func tee(most int64, source func(io.Writer) error, readers ...func(io.Reader) er
 		r, w := io.Pipe()
 		pipes, all = append(pipes, w), append(all, w)
 		g.Go(func() error {
-			bounded := &io.LimitedReader{R: r, N: most}
+			bounded := &io.LimitedReader{R: r, N: limit}
 			err := read(bufio.NewReaderSize(bounded, 1<<20))
 			if err == nil {
 				_, err = io.Copy(io.Discard, bounded)
 			}
 			if bounded.N == 0 {
-				err = fmt.Errorf("%w: it unpacks to more than %d bytes", layerindex.ErrUnmountable, most)
+				err = fmt.Errorf("%w: it unpacks to more than %d bytes", layerindex.ErrUnmountable, limit)
 			}
 			_ = r.CloseWithError(err) // it never fails
 			return err

@@ -99,7 +99,9 @@ type DerivedTorrents struct {
 
 // DeriveTorrents computes the torrents of a complete local image, and stores the layer torrents for reuse. hasher has
 // the hashes computed during the download, or is nil.
-func (s *Seeder) DeriveTorrents(ctx context.Context, img *image.Image, hasher *metainfo.ImageHasher, report func(done, total int64)) (*DerivedTorrents, error) {
+func (s *Seeder) DeriveTorrents(
+	ctx context.Context, img *image.Image, hasher *metainfo.ImageHasher, report func(done, total int64),
+) (*DerivedTorrents, error) {
 	if hasher == nil {
 		var err error
 		if hasher, err = metainfo.NewImageHasher(image.LayoutName(img.Root.Digest), s.LayoutSources(img)); err != nil {
@@ -162,7 +164,13 @@ func (s *Seeder) layerTorrent(ctx context.Context, d digest.Digest, size int64) 
 	if err != nil {
 		return "", err
 	}
-	return ih.String(), s.deps.Store.PutTorrent(store.Torrent{Infohash: ih.String(), Kind: store.LayerTorrent, Digest: d, Size: size, Info: info})
+	return ih.String(), s.deps.Store.PutTorrent(store.Torrent{
+		Infohash: ih.String(),
+		Kind:     store.LayerTorrent,
+		Digest:   d,
+		Size:     size,
+		Info:     info,
+	})
 }
 
 // RecordTorrent stores the image torrent. This does not yet allow the image to be served.

@@ -55,10 +55,14 @@ type exportOutcome struct {
 }
 
 // NewStreamingExport returns an export that has not started. [StreamingExport.Start] calls begin to write the image.
-func NewStreamingExport(ctx context.Context, store *blobs.Store, t *transfers.Transfers, begin func(ctx context.Context, root image.Descriptor, src Source) (ExportResult, error)) *StreamingExport {
+func NewStreamingExport(
+	ctx context.Context, store *blobs.Store, t *transfers.Transfers,
+	begin func(ctx context.Context, root image.Descriptor, src Source) (ExportResult, error),
+) *StreamingExport {
 	h := &StreamingExport{
 		store: store, transfers: t, wants: make(chan digest.Digest, 64), export: begin,
-		fetchDone: make(chan struct{}), exportVerdict: exportVerdict{accepted: make(chan struct{})}, exportOutcome: exportOutcome{done: make(chan struct{})},
+		fetchDone: make(chan struct{}), exportVerdict: exportVerdict{accepted: make(chan struct{})},
+		exportOutcome: exportOutcome{done: make(chan struct{})},
 	}
 	h.ctx, h.stop = context.WithCancelCause(ctx)
 	return h

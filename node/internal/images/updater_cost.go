@@ -15,7 +15,9 @@ import (
 // Cost returns how many bytes of img a user of the previous release must download. That is the repository's last
 // release stored before the given time, preferably of the same tag. Cost returns 0 if there is none or ctx ends. The
 // chunk lists that it computes are cached for peers.
-func (u *Updater) Cost(ctx context.Context, author ledger.AuthorID, repo, tag string, img *image.Image, before time.Time) (n int64) {
+func (u *Updater) Cost(
+	ctx context.Context, author ledger.AuthorID, repo, tag string, img *image.Image, before time.Time,
+) (n int64) {
 	last := u.previousImage(ctx, author, repo, tag, img.Root.Digest, before)
 	if last == nil {
 		return 0
@@ -57,19 +59,21 @@ func (u *Updater) Cost(ctx context.Context, author ledger.AuthorID, repo, tag st
 
 // previousImage returns the newest local image of tag other than current, or else the newest image of the repository.
 // It ignores images stored after before, and returns nil rather than current.
-func (u *Updater) previousImage(ctx context.Context, author ledger.AuthorID, repo, tag string, but digest.Digest, before time.Time) (last *LocalImage) {
+func (u *Updater) previousImage(
+	ctx context.Context, author ledger.AuthorID, repo, tag string, current digest.Digest, before time.Time,
+) (last *LocalImage) {
 	for _, hold := range u.releasedIn(ctx, author, repo) {
 		if hold.Record.Added.After(before) {
 			continue // usually the new release itself
 		}
-		if slices.Contains(hold.tags, tag) && hold.Map.Image.Digest != but {
+		if slices.Contains(hold.tags, tag) && hold.Map.Image.Digest != current {
 			return hold.LocalImage
 		}
 		if last == nil {
 			last = hold.LocalImage
 		}
 	}
-	if last != nil && last.Map.Image.Digest == but {
+	if last != nil && last.Map.Image.Digest == current {
 		return nil
 	}
 	return last

@@ -45,18 +45,18 @@ func (u *Updater) Fill(ctx context.Context, l WantedLayer) (n int64, missing []c
 	if path == "" {
 		return 0, nil
 	}
-	var cutting sync.WaitGroup
-	defer cutting.Wait()
+	var chunking sync.WaitGroup
+	defer chunking.Wait()
 	ctx, cancel := context.WithTimeout(ctx, fillTimeout)
 	defer cancel()
 	old, known := u.repoLayers(ctx, l.Author, l.Repo)
 	if len(old) == 0 && (known || !u.hasLists()) {
 		return 0, nil // the repository's layers are compressed, or there are no layers to compare with
 	}
-	cutCtx, stop := context.WithCancelCause(ctx)
+	chunkCtx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	if len(old) > 0 && u.lists.dir != "" { // chunk the old layer while the peer chunks the new one
-		cutting.Go(func() { _, _ = u.chunkList(cutCtx, old[0]) })
+		chunking.Go(func() { _, _ = u.chunkList(chunkCtx, old[0]) })
 	}
 	list := u.requestChunks(ctx, l.Blob, l.Holders)
 	if list == nil {
@@ -73,7 +73,8 @@ func (u *Updater) Fill(ctx context.Context, l WantedLayer) (n int64, missing []c
 		u.log.Warn("cannot copy all local chunks of a layer", "digest", l.Blob.Digest, "err", err)
 	}
 	u.rates.recordCopy(f.copied, time.Since(began))
-	u.log.Debug("copied local chunks of a layer", "digest", l.Blob.Digest, "size", l.Blob.Size, "here", f.copied, "elapsed", time.Since(began))
+	u.log.Debug("copied local chunks of a layer",
+		"digest", l.Blob.Digest, "size", l.Blob.Size, "here", f.copied, "elapsed", time.Since(began))
 	if f.copied == 0 && !begun {
 		return 0, nil
 	}
@@ -199,7 +200,8 @@ const maxReadSize = 1 << 20
 // bytes.
 func contiguousChunks(all []chunks.Copy) int {
 	n, length := 1, int64(all[0].Len)
-	for n < len(all) && all[n].From == all[0].From+length && all[n].To == all[0].To+length && length+int64(all[n].Len) <= maxReadSize {
+	for n < len(all) && all[n].From == all[0].From+length && all[n].To == all[0].To+length &&
+		length+int64(all[n].Len) <= maxReadSize {
 		length += int64(all[n].Len)
 		n++
 	}

@@ -88,7 +88,9 @@ func (u *Updater) updateNames(ctx context.Context, author ledger.AuthorID) error
 }
 
 // namesOf returns the repositories and tags under which author released an image.
-func (u *Updater) namesOf(ctx context.Context, infohash string, author ledger.AuthorID) (names []releaseName, err error) {
+func (u *Updater) namesOf(
+	ctx context.Context, infohash string, author ledger.AuthorID,
+) (names []releaseName, err error) {
 	places, err := u.deps.Store.ReleasesOf(infohash)
 	if err != nil {
 		return nil, err

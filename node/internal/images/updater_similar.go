@@ -22,7 +22,9 @@ const (
 
 // repoLayers returns the large, uncompressed layers of a repository's newest local images, as sources for a delta
 // update. known reports whether the repository has any local image.
-func (u *Updater) repoLayers(ctx context.Context, author ledger.AuthorID, repo string) (layers []digest.Digest, known bool) {
+func (u *Updater) repoLayers(
+	ctx context.Context, author ledger.AuthorID, repo string,
+) (layers []digest.Digest, known bool) {
 	images := 0
 	for _, hold := range u.releasedIn(ctx, author, repo) {
 		if images == maxBaseImages {

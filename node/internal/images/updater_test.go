@@ -262,7 +262,7 @@ func TestQuickNeighbour(t *testing.T) {
 }
 
 // The least recently used chunk lists are evicted first.
-func TestShelf(t *testing.T) {
+func TestChunkListEviction(t *testing.T) {
 	t.Parallel()
 	s := chunkListStore{dir: filepath.Join(t.TempDir(), "chunks"), maxBytes: 250}
 	one, two, three := digest.FromString("1"), digest.FromString("2"), digest.FromString("3")

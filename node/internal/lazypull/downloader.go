@@ -201,8 +201,8 @@ func (d *downloader) runPeer(p peer.ID) {
 	if err != nil && d.s.ctx.Err() == nil {
 		d.s.log.Debug("cannot download a piece from a peer", "peer", p, "err", err)
 	}
-	isLiar := errors.Is(err, errdefs.ErrMalformed)
-	if isLiar {
+	malformed := errors.Is(err, errdefs.ErrMalformed)
+	if malformed {
 		d.s.log.Info("peer sent wrong bytes", "peer", p)
 		d.s.deps.Peers.Penalize(p, reputation.BadPiece)
 		d.s.deps.Swarm.Ban(p.String())
@@ -210,7 +210,7 @@ func (d *downloader) runPeer(p peer.ID) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	delete(d.streams, p)
-	if isLiar {
+	if malformed {
 		d.cooldown[p] = time.Now().Add(corruptCooldown)
 	} else if err != nil {
 		d.cooldown[p] = time.Now().Add(stalledCooldown)
@@ -231,8 +231,8 @@ func (d *downloader) downloadFrom(p peer.ID) error {
 	defer c.Close()
 	var asked []*wantedPiece
 	for busy := time.Now(); time.Since(busy) < streamIdleTimeout; {
-		more, questions, changed := d.next(p, asked)
-		if err := c.send(questions...); err != nil {
+		more, requests, changed := d.next(p, asked)
+		if err := c.send(requests...); err != nil {
 			return err
 		}
 		if asked = append(asked, more...); len(asked) == 0 {
@@ -255,7 +255,7 @@ func (d *downloader) downloadFrom(p peer.ID) error {
 // next chooses further pieces to request from p. Pieces that containers wait for may exceed the window.
 func (d *downloader) next(
 	p peer.ID, asked []*wantedPiece,
-) (more []*wantedPiece, questions []request, changed <-chan struct{}) {
+) (more []*wantedPiece, requests []request, changed <-chan struct{}) {
 	window := int64(requestWindow)
 	for _, w := range asked {
 		window -= w.layer.layout.PieceLength
@@ -272,12 +272,12 @@ func (d *downloader) next(
 					d.failReferral(w)
 				}
 				w.requestedFrom, w.requestedAt = append(w.requestedFrom, p), time.Now()
-				questions = append(questions, request{kind, w.layer.blob(), uint32(w.piece)})
+				requests = append(requests, request{kind, w.layer.blob(), uint32(w.piece)})
 				more, window = append(more, w), window-w.layer.layout.PieceLength
 			}
 		}
 	}
-	return more, questions, d.changed
+	return more, requests, d.changed
 }
 
 func (d *downloader) receive(p peer.ID, c *stream, w *wantedPiece) error {

@@ -85,19 +85,19 @@ func (s *Starter) startFetch(st *lazyFetch) {
 
 // cancelUnneeded cancels the downloads of layers that are complete or no longer mounted. The caller holds mu.
 func (s *Starter) cancelUnneeded() {
-	coming, whole := map[digest.Digest]bool{}, map[digest.Digest]bool{}
+	pending, whole := map[digest.Digest]bool{}, map[digest.Digest]bool{}
 	for _, l := range s.layers {
-		coming[l.digest()], whole[l.digest()] = coming[l.digest()] || l.isPending(), whole[l.digest()] || l.Whole
+		pending[l.digest()], whole[l.digest()] = pending[l.digest()] || l.isPending(), whole[l.digest()] || l.Whole
 	}
 	for d, c := range s.pending {
-		if !coming[d] {
+		if !pending[d] {
 			c.end()
 			s.downloader.cancel(c)
 			delete(s.pending, d)
 		}
 	}
 	for _, st := range s.active {
-		if !st.hasAny(coming) && !st.hasAll(whole) { // if all are complete, let the fetch register the image
+		if !st.hasAny(pending) && !st.hasAll(whole) { // if all are complete, let the fetch register the image
 			st.stop()
 		}
 	}
@@ -242,13 +242,13 @@ func (s *Starter) Fetches() []Fetch {
 	defer s.mu.Unlock()
 	all := slices.DeleteFunc(slices.Clone(s.history), func(f Fetch) bool { return s.active[f.Manifest] != nil })
 	for _, st := range s.active {
-		f, taken := st.snapshot(), int64(0)
+		f, received := st.snapshot(), int64(0)
 		for _, c := range st.pending {
 			if c.Packed == "" { // tar pieces do not count towards a gzip download
-				taken += c.received.Load()
+				received += c.received.Load()
 			}
 		}
-		f.Done = max(f.Done, min(taken, f.Total))
+		f.Done = max(f.Done, min(received, f.Total))
 		all = append(all, f)
 	}
 	return all

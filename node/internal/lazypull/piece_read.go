@@ -82,22 +82,22 @@ func (s *Starter) ReadPiece(ctx context.Context, req PieceRequest) error {
 	defer s.deps.ReadPriority.BeginRead()()
 	w := s.downloader.enqueue(c, req.Piece, true)
 	defer s.downloader.leave(w)
-	ahead, patience := c.recordRead(req.Piece, s.cfg.Patience)
+	ahead, timeout := c.recordRead(req.Piece, s.cfg.Patience)
 	for i := req.Piece + 1; i <= req.Piece+ahead && i < c.layout.NumPieces(); i++ {
 		if !s.hasPiece(c, i) {
 			s.downloader.enqueue(c, i, false)
 		}
 	}
-	err := s.awaitPiece(ctx, w, patience)
+	err := s.awaitPiece(ctx, w, timeout)
 	if errors.Is(err, errdefs.ErrTimeout) {
-		s.failRead(c, patience)
+		s.failRead(c, timeout)
 	}
 	return err
 }
 
 // recordRead updates the read-ahead state for a read of piece. It returns the number of pieces to prefetch, and the
 // read's idle timeout.
-func (c *pendingLayer) recordRead(piece int, patience time.Duration) (ahead int, _ time.Duration) {
+func (c *pendingLayer) recordRead(piece int, timeout time.Duration) (ahead int, _ time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if piece > c.lastPiece && piece <= c.lastPiece+c.sequentialReads+1 {
@@ -106,14 +106,14 @@ func (c *pendingLayer) recordRead(piece int, patience time.Duration) (ahead int,
 		c.sequentialReads = 0
 	}
 	if c.lastPiece = piece; c.lastError != "" {
-		patience = min(patience, shortReadTimeout)
+		timeout = min(timeout, shortReadTimeout)
 	}
-	return c.sequentialReads / 2 * 2, patience // no read-ahead after just two sequential reads
+	return c.sequentialReads / 2 * 2, timeout // no read-ahead after just two sequential reads
 }
 
 // awaitPiece waits for w to be downloaded. It keeps streams to the layer's holders open, and searches for more if none
 // is sending.
-func (s *Starter) awaitPiece(ctx context.Context, w *wantedPiece, patience time.Duration) error {
+func (s *Starter) awaitPiece(ctx context.Context, w *wantedPiece, timeout time.Duration) error {
 	began := time.Now()
 	for {
 		if !s.downloader.connectHolders(w.layer) || time.Since(began) > holdersTimeout {
@@ -129,7 +129,7 @@ func (s *Starter) awaitPiece(ctx context.Context, w *wantedPiece, patience time.
 		if s.hasPiece(w.layer, w.piece) { // from the swarm or another source
 			return nil
 		}
-		stalled := time.Since(began) > patience && s.downloader.idleTime(w.layer) > patience
+		stalled := time.Since(began) > timeout && s.downloader.idleTime(w.layer) > timeout
 		if stalled && !s.hasBlob(w.layer.blob(), w.layer.blobSize()) { // a stored blob is still being unpacked
 			return fmt.Errorf("%w: nobody sends a piece of %s", errdefs.ErrTimeout, w.layer.image)
 		}

@@ -41,17 +41,17 @@ func newPieceServer(indexer indexer) *pieceServer {
 	return &pieceServer{indexer: indexer, served: cache.New[request, servedPiece](maxServedPieces)}
 }
 
-func (ps *pieceServer) acquire(taker peer.ID) bool {
+func (ps *pieceServer) acquire(remote peer.ID) bool {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
-	ps.streams = append(ps.streams, taker)
+	ps.streams = append(ps.streams, remote)
 	return len(ps.streams) <= maxServedStreams
 }
 
-func (ps *pieceServer) release(taker peer.ID) {
+func (ps *pieceServer) release(remote peer.ID) {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
-	i := slices.Index(ps.streams, taker)
+	i := slices.Index(ps.streams, remote)
 	ps.streams = slices.Delete(ps.streams, i, i+1)
 }
 

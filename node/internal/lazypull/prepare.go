@@ -56,13 +56,13 @@ func (s *Starter) Prepare(ctx context.Context, name string, manifest image.Descr
 		return err
 	}
 	defer unlock()
-	within, cancel := context.WithTimeoutCause(ctx, prepareTimeout, errors.New("it took too long to prepare"))
+	prepareCtx, cancel := context.WithTimeoutCause(ctx, prepareTimeout, errors.New("it took too long to prepare"))
 	defer cancel()
-	mounted, err := s.mount(within, p)
+	mounted, err := s.mount(prepareCtx, p)
 	if err != nil && ctx.Err() == nil {
 		s.decline(p, err)
 	}
-	return s.awaitVerified(within, p, mounted)
+	return s.awaitVerified(prepareCtx, p, mounted)
 }
 
 // planFor reads an image's manifest and config. It returns false if podman cannot run the image.
@@ -162,9 +162,9 @@ func (s *Starter) hasBlob(d digest.Digest, size int64) bool {
 
 func (s *Starter) signedIndexes(ctx context.Context, p *mountPlan) (images.Indexes, error) {
 	s.mu.Lock()
-	isHere := s.service.isRunning()
+	running := s.service.isRunning()
 	s.mu.Unlock()
-	if !isHere {
+	if !running {
 		return images.Indexes{}, errors.New("the service dockchain-mounts is not running")
 	}
 	signed, err := s.deps.Documents.Of(images.IndexesKind, p.Author, p.Release.Image.Digest)
@@ -174,7 +174,8 @@ func (s *Starter) signedIndexes(ctx context.Context, p *mountPlan) (images.Index
 	case signed == nil && p.Release.Size < images.MinIndexedSize:
 		return images.Indexes{}, fmt.Errorf("it is smaller than %s", units.Bytes(images.MinIndexedSize))
 	case signed == nil:
-		return images.Indexes{}, errors.New("its author signed no index: its layers are neither tars nor gzip files, or an older program published it")
+		return images.Indexes{}, errors.New("its author signed no index: " +
+			"its layers are neither tars nor gzip files, or an older program published it")
 	}
 	b, err := s.deps.Documents.Get(ctx, *signed, p.Release.Infohash)
 	if err != nil {
@@ -244,12 +245,12 @@ func (s *Starter) awaitMounts(ctx context.Context, all []*layer) error {
 	var failed error
 	err := s.await(ctx, func() bool {
 		for _, l := range all {
-			said, ok := s.service.mounts[l.ID]
-			if !ok || said.Offered < l.Offered {
+			state, ok := s.service.mounts[l.ID]
+			if !ok || state.Offered < l.Offered {
 				return false
 			}
-			if said.State == Failed {
-				failed = errors.New(said.Why)
+			if state.State == Failed {
+				failed = errors.New(state.Why)
 				break
 			}
 		}
@@ -276,7 +277,8 @@ func (s *Starter) awaitVerified(ctx context.Context, p *mountPlan, mounted int) 
 		})
 	})
 	if err != nil {
-		return fmt.Errorf("%w: it shares a layer with %s, which is not verified yet; try again when dockchain fetches shows that as done", transfers.ErrBusy, other)
+		return fmt.Errorf("%w: it shares a layer with %s, which is not verified yet; "+
+			"try again when dockchain fetches shows that as done", transfers.ErrBusy, other)
 	}
 	return nil
 }

@@ -107,7 +107,9 @@ func (s *Starter) recordReads(all []PieceRequest) {
 		before, isRead := len(st.read), false
 		isStarting := s.deps.Clock.Now().Sub(st.snapshot().Started) < startupWindow
 		for _, r := range all {
-			isRead = isRead || slices.ContainsFunc(st.pending, func(c *pendingLayer) bool { return c.digest.String() == r.Digest })
+			isRead = isRead || slices.ContainsFunc(st.pending, func(c *pendingLayer) bool {
+				return c.digest.String() == r.Digest
+			})
 			p := pieceRef{slices.Index(st.digests, digest.Digest(r.Digest)), r.Piece}
 			if isStarting && p.layer >= 0 && p.piece >= 0 && len(st.read) < maxOrderPieces && !slices.Contains(st.read, p) {
 				st.read = append(st.read, p)

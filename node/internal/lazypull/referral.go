@@ -39,13 +39,13 @@ type referral struct{ to peer.ID }
 func (r referral) Error() string { return "redirected to " + r.to.String() }
 
 // refer records a request for a piece. It returns the peer to refer the request to, or "" to serve it here.
-func (ps *pieceServer) refer(taker peer.ID, q request) peer.ID {
+func (ps *pieceServer) refer(requester peer.ID, q request) peer.ID {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
 	last, _ := ps.served.Get(q)
 	exhausted := time.Since(last.at) > referralTTL || last.referred == fanOut
-	if exhausted || last.to == taker || !slices.Contains(ps.streams, last.to) {
-		ps.served.Set(q, servedPiece{to: taker, at: time.Now()})
+	if exhausted || last.to == requester || !slices.Contains(ps.streams, last.to) {
+		ps.served.Set(q, servedPiece{to: requester, at: time.Now()})
 		return ""
 	}
 	last.referred++

@@ -129,15 +129,16 @@ func (c *stream) send(all ...request) error {
 }
 
 // receive reads the next response, whose payload may have at most limit bytes.
-func (c *stream) receive(most int) ([]byte, error) { return readResponse(c.r, most) }
+func (c *stream) receive(limit int) ([]byte, error) { return readResponse(c.r, limit) }
 
-func readResponse(r io.Reader, most int) ([]byte, error) {
+func readResponse(r io.Reader, limit int) ([]byte, error) {
 	var head [5]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {
 		return nil, err
 	}
 	form, n := head[0], int64(binary.BigEndian.Uint32(head[1:]))
-	if form > formReferral || form == formReferral && n > maxPeerID || form != formReferral && n > int64(most) || form == formNone && n > 0 {
+	if form > formReferral || form == formReferral && n > maxPeerID || form != formReferral && n > int64(limit) ||
+		form == formNone && n > 0 {
 		return nil, fmt.Errorf("%w: an answer of form %d with %d bytes", errdefs.ErrMalformed, form, n)
 	}
 	if form == formNone {
@@ -155,8 +156,8 @@ func readResponse(r io.Reader, most int) ([]byte, error) {
 		return nil, referral{to}
 	}
 	var frame zstd.Header
-	if err := frame.Decode(b); err != nil || !frame.HasFCS || frame.FrameContentSize > uint64(most) {
-		return nil, fmt.Errorf("%w: an answer does not unpack to at most %d bytes", errdefs.ErrMalformed, most)
+	if err := frame.Decode(b); err != nil || !frame.HasFCS || frame.FrameContentSize > uint64(limit) {
+		return nil, fmt.Errorf("%w: an answer does not unpack to at most %d bytes", errdefs.ErrMalformed, limit)
 	}
 	b, err := decompressor().DecodeAll(b, make([]byte, 0, frame.FrameContentSize))
 	if err != nil {
@@ -167,10 +168,10 @@ func readResponse(r io.Reader, most int) ([]byte, error) {
 
 // appendResponse appends a response with payload b to out, compressed if that is shorter.
 func appendResponse(out, b []byte) []byte {
-	const least = 1 << 10 // smaller zstd frames omit their content size
+	const minCompressSize = 1 << 10 // smaller zstd frames omit their content size
 	head := len(out)
 	out = append(out, formCompressed, 0, 0, 0, 0)
-	if len(b) >= least {
+	if len(b) >= minCompressSize {
 		out = compressor().EncodeAll(b, out)
 	}
 	if n := len(out) - head - 5; n == 0 || n >= len(b) {

@@ -86,7 +86,13 @@ func (ps *Peers) Peers(context.Context) ([]PeerStatus, error) {
 	}
 	for _, s := range ps.deps.Reputation.Standings(reputation.Peer) {
 		if !seen[s.ID] {
-			out = append(out, PeerStatus{ID: s.ID, Score: s.Score, Reasons: s.Reasons, LatencyMS: s.Latency.Seconds() * 1000, BytesFrom: s.LastDay})
+			out = append(out, PeerStatus{
+				ID:        s.ID,
+				Score:     s.Score,
+				Reasons:   s.Reasons,
+				LatencyMS: s.Latency.Seconds() * 1000,
+				BytesFrom: s.LastDay,
+			})
 		}
 	}
 	return out, nil

@@ -74,7 +74,7 @@ func TestEachPullIsARow(t *testing.T) {
 }
 
 // A pull fails if its client leaves partway through a layer and does not resume, even though the download continues.
-func TestPullThatBrokeOff(t *testing.T) {
+func TestAbortedPull(t *testing.T) {
 	t.Parallel()
 	c, p := newList()
 	o := p.pulls("10.0.0.1:1", "1", "a")
@@ -169,7 +169,7 @@ func TestWhyAPullWasSlow(t *testing.T) {
 }
 
 // A phaseTimer counts overlapping intervals once.
-func TestSpent(t *testing.T) {
+func TestPhaseTimer(t *testing.T) {
 	t.Parallel()
 	start := time.Date(2026, 12, 20, 12, 0, 0, 0, time.UTC)
 	at := func(s int) time.Time { return start.Add(time.Duration(s) * time.Second) }

@@ -118,7 +118,8 @@ func (p Pulled) Old() string {
 	if p.Whose != "" {
 		whose = "member " + p.Whose + " of this site"
 	}
-	old := fmt.Sprintf("the registry does not answer; this is its answer of %s, saved by %s", p.Stale.UTC().Format(time.RFC3339), whose)
+	old := fmt.Sprintf("the registry does not answer; this is its answer of %s, saved by %s",
+		p.Stale.UTC().Format(time.RFC3339), whose)
 	if p.Said != "" {
 		old += "; others say that it is " + p.Said
 	}

@@ -77,7 +77,9 @@ type readState struct {
 
 // OpenPartial returns a reader for blob d while another goroutine downloads it. done closes when that download ends,
 // and err then returns its error. Close calls leave.
-func (t *Transfers) OpenPartial(ctx context.Context, d digest.Digest, size int64, done <-chan struct{}, err func() error, leave func()) *partialReader {
+func (t *Transfers) OpenPartial(
+	ctx context.Context, d digest.Digest, size int64, done <-chan struct{}, err func() error, leave func(),
+) *partialReader {
 	a := t.PartialBlobs.Acquire(d, size)
 	if have, serr := t.deps.Blobs.Stat(d); serr == nil && have == size {
 		a.MarkComplete()
@@ -129,9 +131,9 @@ func (c *partialReader) Seek(offset int64, whence int) (int64, error) {
 // Unseen returns the number of bytes downloaded if some are not readable yet, and 0 otherwise. A growing value shows
 // that the download is progressing although reads block.
 func (c *partialReader) Unseen() int64 {
-	shown, _, _ := c.blob.State()
-	if here, _, _ := c.blob.Written(); here > shown {
-		return here
+	readable, _, _ := c.blob.State()
+	if written, _, _ := c.blob.Written(); written > readable {
+		return written
 	}
 	return 0
 }
@@ -152,11 +154,11 @@ func (c *partialReader) Read(b []byte) (int, error) {
 	if c.prioritize {
 		c.blob.setReaderOffset(c, c.off)
 	}
-	shown, err := c.await(c.ctx)
+	readable, err := c.await(c.ctx)
 	if err != nil {
 		return 0, fmt.Errorf("reading %s at byte %d: %w", c.blob.digest, c.off, err)
 	}
-	n, err := c.f.ReadAt(b[:min(int64(len(b)), shown-c.off)], c.off)
+	n, err := c.f.ReadAt(b[:min(int64(len(b)), readable-c.off)], c.off)
 	if n > 0 {
 		err = nil // the next Read reports the error
 		c.read = true
@@ -175,12 +177,12 @@ func (c *partialReader) Skip() (int64, error) {
 	if c.prioritize {
 		c.blob.setReaderOffset(c, c.off)
 	}
-	shown, err := c.await(c.ctx)
+	readable, err := c.await(c.ctx)
 	if err != nil {
 		return 0, fmt.Errorf("waiting for %s at byte %d: %w", c.blob.digest, c.off, err)
 	}
-	n := shown - c.off
-	c.off = shown
+	n := readable - c.off
+	c.off = readable
 	return n, nil
 }
 
@@ -190,22 +192,22 @@ func (c *partialReader) await(ctx context.Context) (int64, error) {
 		c.onFirstRead()
 	}
 	for {
-		shown, turn, changed := c.blob.State()
-		if turn != c.attempt {
+		readable, attempt, changed := c.blob.State()
+		if attempt != c.attempt {
 			if c.read && !c.blob.canResume(c.attempt) {
 				return 0, swarm.ErrWrongContent
 			}
 			if err := c.closeFile(); err != nil {
 				return 0, err
 			}
-			c.attempt = turn
+			c.attempt = attempt
 		}
-		if shown > c.off {
+		if readable > c.off {
 			err := c.open()
 			if _, now, _ := c.blob.State(); now != c.attempt {
 				continue // the download restarted, so the file may have changed
 			}
-			return shown, err
+			return readable, err
 		}
 		select {
 		case <-changed:
@@ -214,7 +216,7 @@ func (c *partialReader) await(ctx context.Context) (int64, error) {
 		case <-c.ctx.Done():
 			return 0, context.Cause(c.ctx)
 		case <-c.done:
-			if shown, turn, _ := c.blob.State(); turn == c.attempt && shown > c.off {
+			if readable, attempt, _ := c.blob.State(); attempt == c.attempt && readable > c.off {
 				continue
 			}
 			if err := c.err(); err != nil {

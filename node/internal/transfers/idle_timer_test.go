@@ -7,7 +7,7 @@ import (
 )
 
 // A pause does not count as idle time, so it does not trigger the fallback to ordinary BitTorrent clients.
-func TestPauseIsNoSilence(t *testing.T) {
+func TestPauseIsNotIdleTime(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		var s IdleTimer

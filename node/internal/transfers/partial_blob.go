@@ -81,7 +81,7 @@ func (bs *PartialBlobs) ForgetComplete(d digest.Digest) {
 
 // State returns the number of readable bytes, the current download attempt, and a channel that closes at the next
 // change.
-func (b *PartialBlob) State() (shown int64, turn int, changed <-chan struct{}) {
+func (b *PartialBlob) State() (readable int64, attempt int, changed <-chan struct{}) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.readable, b.attempt, b.changed
@@ -147,9 +147,9 @@ func (b *PartialBlob) notify() {
 func (b *PartialBlob) SetVerified(verified int64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	shown := max(b.readable, min(verified, b.size-withheldTail))
-	if verified > b.written || shown > b.readable {
-		b.written, b.readable = max(b.written, verified), shown
+	readable := max(b.readable, min(verified, b.size-withheldTail))
+	if verified > b.written || readable > b.readable {
+		b.written, b.readable = max(b.written, verified), readable
 		b.notify()
 	}
 }
@@ -174,7 +174,7 @@ func (b *PartialBlob) SetWritten(n int64) {
 
 // Written returns the number of leading bytes in the file, the current download attempt, and a channel that closes at
 // the next change.
-func (b *PartialBlob) Written() (here int64, turn int, changed <-chan struct{}) {
+func (b *PartialBlob) Written() (written int64, attempt int, changed <-chan struct{}) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.written, b.attempt, b.changed
@@ -188,14 +188,14 @@ func (b *PartialBlob) Restart() { b.restart(false) }
 // with the readable bytes, so that readers can continue.
 func (b *PartialBlob) Rewind() { b.restart(true) }
 
-func (b *PartialBlob) restart(shown bool) {
+func (b *PartialBlob) restart(readable bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.written == b.size {
 		b.full = b.attempt + 1
 	}
 	b.attempt++
-	if !shown {
+	if !readable {
 		b.lastRestart, b.readable = b.attempt, 0
 	}
 	b.complete, b.written = false, b.readable
@@ -203,17 +203,17 @@ func (b *PartialBlob) restart(shown bool) {
 }
 
 // WasFull reports whether the given download attempt wrote every byte before the content turned out to be wrong.
-func (b *PartialBlob) WasFull(turn int) bool {
+func (b *PartialBlob) WasFull(attempt int) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.full == turn+1
+	return b.full == attempt+1
 }
 
 // canResume reports whether bytes read during the given download attempt are still valid.
-func (b *PartialBlob) canResume(turn int) bool {
+func (b *PartialBlob) canResume(attempt int) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return turn >= b.lastRestart
+	return attempt >= b.lastRestart
 }
 
 // VerifiedWriter returns a writer that makes bytes readable. Write the blob's verified bytes to it in order, from the

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestCourtesy(t *testing.T) {
+func TestPriority(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		var c Priority

@@ -96,10 +96,10 @@ type PullList struct {
 	outcomes     PullOutcomes
 }
 
-func newPullList(now func() time.Time, book *Savings) *PullList {
+func newPullList(now func() time.Time, savings *Savings) *PullList {
 	return &PullList{
 		now:          now,
-		savings:      book,
+		savings:      savings,
 		recent:       newRecentImages(),
 		nextID:       1,
 		outcomes:     newPullOutcomes(),

@@ -101,26 +101,26 @@ func (s phaseTimer) seconds(now time.Time) float64 {
 }
 
 // StartPhase starts timing a phase of o, such as PhaseResolve. Call done when the phase ends.
-func (p *PullList) StartPhase(o *TrackedPull, on int) (done func()) {
+func (p *PullList) StartPhase(o *TrackedPull, phase int) (done func()) {
 	if o == nil {
 		return func() {}
 	}
 	note := func(f func(*phaseTimer, time.Time)) {
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		f(&o.phases[on], p.now())
+		f(&o.phases[phase], p.now())
 	}
 	note((*phaseTimer).begin)
 	return func() { note((*phaseTimer).end) }
 }
 
 // AddPhase records that o has just spent the duration last in the given phase.
-func (p *PullList) AddPhase(o *TrackedPull, on int, last time.Duration) {
+func (p *PullList) AddPhase(o *TrackedPull, phase int, last time.Duration) {
 	if o == nil {
 		return
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	now := p.now()
-	o.phases[on].add(now.Add(-last), now)
+	o.phases[phase].add(now.Add(-last), now)
 }

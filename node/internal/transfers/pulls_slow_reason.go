@@ -26,7 +26,8 @@ func (o *TrackedPull) record(now time.Time) PullRecord {
 		return r
 	}
 	of := func(on int) float64 { return o.phases[on].seconds(now) }
-	r.PullTimes = PullTimes{of(PhaseResolve), of(PhaseQueue), of(PhaseIdle), of(PhaseRegistry), of(PhaseNeighbours), of(PhasePeers)}
+	r.PullTimes = PullTimes{of(PhaseResolve), of(PhaseQueue), of(PhaseIdle), of(PhaseRegistry), of(PhaseNeighbours),
+		of(PhasePeers)}
 	if r.State == PullRunning {
 		r.Seconds = max(r.Seconds, now.Sub(r.Started).Seconds())
 	}

@@ -43,7 +43,13 @@ func (t *Transfers) loadPulls() error {
 // restoredPull converts a saved record to a TrackedPull. A client can resume it only for an upstream image, because
 // other names do not identify the repository.
 func restoredPull(r PullRecord) *TrackedPull {
-	o := &TrackedPull{PullRecord: r, restored: true, last: r.Started, Failed: r.State == PullFailed, upstreamCounted: r.FromUpstream > 0}
+	o := &TrackedPull{
+		PullRecord:      r,
+		restored:        true,
+		last:            r.Started,
+		Failed:          r.State == PullFailed,
+		upstreamCounted: r.FromUpstream > 0,
+	}
 	if ref, err := upstream.ParseRef(r.Name); err == nil {
 		o.repo = ref.Name()
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 // A download counts for the pull that started it. Bytes fetched for a HEAD request count for the pull that follows.
-func TestPullsAndWhatTheyBring(t *testing.T) {
+func TestPullByteAttribution(t *testing.T) {
 	t.Parallel()
 	now := time.Date(2026, 12, 20, 12, 0, 0, 0, time.UTC)
 	book := NewSavings(&kv.Mem{}, func() time.Time { return now }, slog.New(slog.DiscardHandler))
@@ -59,7 +59,7 @@ func TestPullsAndWhatTheyBring(t *testing.T) {
 
 // A day's bytes from peers are the sum over the pulls that began that day, even across midnight or a restart. Bytes
 // that belong to no pull are not counted.
-func TestDaysAreTheirPulls(t *testing.T) {
+func TestDailyStatsMatchPulls(t *testing.T) {
 	t.Parallel()
 	now := time.Date(2026, 12, 20, 23, 59, 50, 0, time.UTC)
 	clock := func() time.Time { return now }

@@ -39,13 +39,13 @@ func (p *PullList) BeginTransfer(repo string, o *TrackedPull) *PullTransfer {
 }
 
 // StartPhase starts timing a phase of the transfer's pull. Call done when the phase ends.
-func (l *PullTransfer) StartPhase(on int) (done func()) {
-	return l.list.StartPhase(l.list.successorOf(l.pull), on)
+func (l *PullTransfer) StartPhase(phase int) (done func()) {
+	return l.list.StartPhase(l.list.successorOf(l.pull), phase)
 }
 
 // AddPhase records that the transfer's pull has just spent the duration last in the given phase.
-func (l *PullTransfer) AddPhase(on int, last time.Duration) {
-	l.list.AddPhase(l.list.successorOf(l.pull), on, last)
+func (l *PullTransfer) AddPhase(phase int, last time.Duration) {
+	l.list.AddPhase(l.list.successorOf(l.pull), phase, last)
 }
 
 // AddBytes records bytes that the transfer downloaded.

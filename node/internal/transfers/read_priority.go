@@ -69,7 +69,9 @@ func (r *ReadPriority) BeginRead() (served func()) {
 
 // Acquire blocks until blob d may be downloaded, calling meanwhile periodically. The returned context is canceled with
 // [ErrPreempted] when the download must pause again.
-func (r *ReadPriority) Acquire(ctx context.Context, d digest.Digest, meanwhile func()) (_ context.Context, done func()) {
+func (r *ReadPriority) Acquire(
+	ctx context.Context, d digest.Digest, meanwhile func(),
+) (_ context.Context, done func()) {
 	ctx, end := context.WithCancelCause(ctx)
 	t := &fetchSlot{d, end}
 	for ctx.Err() == nil && !r.tryAcquire(t) {

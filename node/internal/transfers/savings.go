@@ -73,7 +73,14 @@ type statsKey struct{ day, registry string }
 
 // NewSavings returns a Savings that stores its statistics in bucket.
 func NewSavings(bucket kv.Bucket, now func() time.Time, log *slog.Logger) *Savings {
-	return &Savings{bucket: bucket, now: now, safeNow: now, log: log, totals: map[string]*registryAccount{}, pending: map[statsKey]PullFigures{}}
+	return &Savings{
+		bucket:  bucket,
+		now:     now,
+		safeNow: now,
+		log:     log,
+		totals:  map[string]*registryAccount{},
+		pending: map[statsKey]PullFigures{},
+	}
 }
 
 // RegistryOf returns the statistics label of repo: the host for HOST/REPO, or ReleasedLabel for AUTHOR-ID/REPO.
@@ -138,14 +145,14 @@ func (b *Savings) AddReceived(registry, day string, s Sources) {
 }
 
 // AddServed counts n bytes served to a client. fromDisk means that they were already stored.
-func (b *Savings) AddServed(registry string, n int64, here bool) {
+func (b *Savings) AddServed(registry string, n int64, fromDisk bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	a := b.account(registry)
 	due := min(n, a.unserved)
 	a.unserved -= due
 	f := PullFigures{Saved: n - due}
-	if here {
+	if fromDisk {
 		f.FromDisk = f.Saved
 	}
 	b.add(dayOf(b.now()), registry, f)

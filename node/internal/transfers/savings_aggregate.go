@@ -30,8 +30,8 @@ func sortedRows(sums map[statsKey]PullFigures) []RegistryFigures {
 
 // CollapseRows reduces rows to at most limit, or two per day if that is more. It merges the registries with the fewest
 // pulls under OthersLabel.
-func CollapseRows(rows []RegistryFigures, most int) []RegistryFigures {
-	if len(rows) <= most {
+func CollapseRows(rows []RegistryFigures, limit int) []RegistryFigures {
+	if len(rows) <= limit {
 		return rows
 	}
 	days, pulls := map[string]bool{}, map[string]int64{}
@@ -44,7 +44,7 @@ func CollapseRows(rows []RegistryFigures, most int) []RegistryFigures {
 		named = append(named, registry)
 	}
 	slices.SortFunc(named, func(a, b string) int { return cmp.Or(cmp.Compare(pulls[b], pulls[a]), cmp.Compare(a, b)) })
-	named = named[:min(len(named), max(most/len(days)-1, 1))]
+	named = named[:min(len(named), max(limit/len(days)-1, 1))]
 	rows = slices.Clone(rows)
 	for i := range rows {
 		if !slices.Contains(named, rows[i].Registry) {

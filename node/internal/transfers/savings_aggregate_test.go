@@ -6,7 +6,7 @@ import (
 )
 
 // CollapseRows reduces the number of rows and preserves each day's totals.
-func TestFold(t *testing.T) {
+func TestCollapseRows(t *testing.T) {
 	t.Parallel()
 	var rows []RegistryFigures
 	for day := range 30 {

@@ -43,8 +43,8 @@ func (s *Stall) Progressed() { s.timer.Reset(s.timeout) }
 func (s *Stall) Stop() { s.timer.Stop() }
 
 // PauseWhile suspends the timeout while paused returns true. Passing nil removes the condition.
-func (s *Stall) PauseWhile(so func() bool) {
+func (s *Stall) PauseWhile(paused func() bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.paused = so
+	s.paused = paused
 }

@@ -55,7 +55,9 @@ func NewTasks[T any](max int, linger time.Duration) *Tasks[T] {
 
 // Join adds the caller as a waiter on the task for key. If none is running, it starts one: begin creates its Value,
 // and run does the work. The caller must call leave.
-func (ts *Tasks[T]) Join(key string, begin func() T, run func(context.Context, *Task[T]) error) (t *Task[T], leave func(), err error) {
+func (ts *Tasks[T]) Join(
+	key string, begin func() T, run func(context.Context, *Task[T]) error,
+) (t *Task[T], leave func(), err error) {
 	ts.mu.Lock()
 	defer ts.mu.Unlock()
 	if ts.stopped {

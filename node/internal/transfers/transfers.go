@@ -33,14 +33,14 @@ type Transfers struct {
 
 // New returns a Transfers with the saved list of pulls.
 func New(cfg PullConfig, deps Deps, log *slog.Logger) (*Transfers, error) {
-	book := NewSavings(deps.Store.Upstream(), deps.Clock.Now, log)
-	book.safeNow = deps.Clock.SafeNow
+	savings := NewSavings(deps.Store.Upstream(), deps.Clock.Now, log)
+	savings.safeNow = deps.Clock.SafeNow
 	x := &Transfers{
 		deps:       deps,
 		log:        log,
 		PullConfig: cfg.Filled(),
-		PullList:   newPullList(deps.Clock.Now, book),
-		Savings:    book,
+		PullList:   newPullList(deps.Clock.Now, savings),
+		Savings:    savings,
 	}
 	x.PullList.imageHasBlob = x.imageHasBlob
 	if err := x.loadPulls(); err != nil {

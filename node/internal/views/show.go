@@ -44,7 +44,14 @@ func (x Images) Show(ctx context.Context, text string) (authorlog.Shown, error) 
 		return authorlog.Shown{}, err
 	}
 	x.deps.Seeder.FindHolders(ctx, ih)
-	s := authorlog.Shown{Found: x.releaseResult(ctx, rec), MediaType: rec.MediaType, Entry: rec.Index, Revoked: rec.Revoked, Moved: moved, Holders: x.deps.Seeder.HoldersOf(ih, maxShown)}
+	s := authorlog.Shown{
+		Found:     x.releaseResult(ctx, rec),
+		MediaType: rec.MediaType,
+		Entry:     rec.Index,
+		Revoked:   rec.Revoked,
+		Moved:     moved,
+		Holders:   x.deps.Seeder.HoldersOf(ih, maxShown),
+	}
 	head, err := x.deps.Ledger.Head(rec.Author)
 	if err != nil {
 		return authorlog.Shown{}, err
@@ -96,7 +103,13 @@ func (x Images) Release(ctx context.Context, text string) (rec index.Record, mov
 
 // sharedResult converts a shared upstream image to a search result, adding trust and local storage status.
 func (x Images) sharedResult(ctx context.Context, name string, k *authorlog.KnownImage) authorlog.Found {
-	f := authorlog.Found{Ref: name, Title: k.Title, Description: k.Description, Created: k.Since, Shared: k.View(name, x.deps.Seeder.LinkTo)}
+	f := authorlog.Found{
+		Ref:         name,
+		Title:       k.Title,
+		Description: k.Description,
+		Created:     k.Since,
+		Shared:      k.View(name, x.deps.Seeder.LinkTo),
+	}
 	if len(k.Said) == 0 {
 		return f
 	}

@@ -38,7 +38,8 @@ func (x *Exchange) KnownJournals(ctx context.Context, j authorlog.JournalQuerySi
 	return x.services().Witnesses.KnownJournals(ctx, j)
 }
 
-// JournalCosignedBy returns the number of cosigned journal entries, and the number of witnesses that cosigned them.
+// JournalCosignedBy returns how many journal entries at least two witnesses have cosigned (or one, if no other has),
+// and how many witnesses have cosigned that many.
 func JournalCosignedBy(seen []JournalSeen) (size uint64, by int) { return authorlog.CosignedBy(seen) }
 
 // HasWitnesses reports whether any witnesses are configured.

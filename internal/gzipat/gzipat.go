@@ -39,7 +39,7 @@ func IsGzip(f io.ReaderAt) bool {
 
 // Scan decompresses the size bytes of f into out and returns checkpoints. It writes the deflate window of each
 // checkpoint to windows. It does not verify checksums.
-func Scan(f io.ReaderAt, size int64, out, windows io.Writer) (places []Checkpoint, err error) {
+func Scan(f io.ReaderAt, size int64, out, windows io.Writer) (checkpoints []Checkpoint, err error) {
 	at := io.NewSectionReader(f, 0, size)
 	r := bufio.NewReaderSize(at, 64<<10)
 	if _, err := gzip.NewReader(r); err != nil { // consumes only the header
@@ -50,19 +50,19 @@ func Scan(f io.ReaderAt, size int64, out, windows io.Writer) (places []Checkpoin
 		return read - int64(r.Buffered())
 	}
 	begin, end, drift := consumed(), int64(-1), int64(0)
-	places = []Checkpoint{{In: begin}}
-	var kept error
+	checkpoints = []Checkpoint{{In: begin}}
+	var writeErr error
 	z := flate.NewReaderOpts(r, flate.WithEobCallback(func(c flate.InflateCheckpoint) {
 		// At a stored block, the flate package counts its read-ahead bytes twice. It has no read-ahead at the end of
 		// that block, so the error can be measured there.
 		begun := int64(min(c.BitOffset, 1))
 		drift = max(drift, begin+c.CompressedOffset+begun-consumed())
-		switch last, in := places[len(places)-1], begin+c.CompressedOffset-drift; {
+		switch last, in := checkpoints[len(checkpoints)-1], begin+c.CompressedOffset-drift; {
 		case c.Final:
 			end = in + begun
-		case c.UncompressedOffset-last.Out >= checkpointSpacing && kept == nil:
-			places = append(places, Checkpoint{c.UncompressedOffset, in, c.BitOffset, last.Window + int64(last.Length), len(c.Window)})
-			_, kept = windows.Write(c.Window)
+		case c.UncompressedOffset-last.Out >= checkpointSpacing && writeErr == nil:
+			checkpoints = append(checkpoints, Checkpoint{c.UncompressedOffset, in, c.BitOffset, last.Window + int64(last.Length), len(c.Window)})
+			_, writeErr = windows.Write(c.Window)
 		}
 	}))
 	const trailer = 8 // bytes
@@ -70,7 +70,7 @@ func Scan(f io.ReaderAt, size int64, out, windows io.Writer) (places []Checkpoin
 	if _, damaged := errors.AsType[flate.CorruptInputError](err); damaged || errors.Is(err, io.ErrUnexpectedEOF) || err == nil && end+trailer != size {
 		return nil, ErrUnsupported
 	}
-	return places, errors.Join(err, kept)
+	return checkpoints, errors.Join(err, writeErr)
 }
 
 // Reader reads the uncompressed content of a gzip file at any offset. It continues from the previous read if that is

@@ -167,9 +167,9 @@ type decoder struct {
 	failed bool
 }
 
-func (r *decoder) readUint(most uint64) uint64 {
+func (r *decoder) readUint(limit uint64) uint64 {
 	n, length := binary.Uvarint(r.rest)
-	if length <= 0 || n > most {
+	if length <= 0 || n > limit {
 		r.rest, r.failed = nil, true
 		return 0
 	}
@@ -177,8 +177,8 @@ func (r *decoder) readUint(most uint64) uint64 {
 	return n
 }
 
-func (r *decoder) readString(most int) string {
-	n := int(r.readUint(uint64(most)))
+func (r *decoder) readString(limit int) string {
+	n := int(r.readUint(uint64(limit)))
 	if n > len(r.rest) {
 		r.rest, r.failed = nil, true
 		return ""
@@ -192,9 +192,9 @@ func (r *decoder) readEntry() *entry {
 	e := &entry{kind: r.rest[0]}
 	r.rest = r.rest[1:]
 	e.name, e.link = r.readString(maxPath), r.readString(maxPath)
-	most := []uint64{0o7777, math.MaxUint32, math.MaxUint32, 1 << 40, 999_999_999, 1<<12 - 1, 1<<20 - 1, maxTarSize, maxTarSize}
+	limit := []uint64{0o7777, math.MaxUint32, math.MaxUint32, 1 << 40, 999_999_999, 1<<12 - 1, 1<<20 - 1, maxTarSize, maxTarSize}
 	for i, n := range e.numbers() {
-		*n = r.readUint(most[i])
+		*n = r.readUint(limit[i])
 	}
 	left := maxXattrs
 	for range r.readUint(maxXattrCount) {

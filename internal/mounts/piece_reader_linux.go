@@ -107,7 +107,7 @@ func (p *pieceReader) get(piece int) ([]byte, error) {
 			return nil, errWithdrawn
 		}
 		if asked > 0 {
-			if patience := p.timeout; time.Since(began) > patience || p.unreachable.Load() && time.Since(began) > min(patience, shortReadTimeout) {
+			if timeout := p.timeout; time.Since(began) > timeout || p.unreachable.Load() && time.Since(began) > min(timeout, shortReadTimeout) {
 				p.unreachable.Store(true)
 				return nil, fmt.Errorf("the node did not deliver piece %d of %s", piece, p.layer.Digest)
 			}

@@ -21,7 +21,9 @@ type Image struct{ Manifest, Config, Layer []byte }
 func NewImage[ID ~string](author ID) Image {
 	tar := make([]byte, 1024)
 	layer := gzipStored(tar)
-	config := fmt.Appendf(nil, `{"architecture":"amd64","os":"linux","config":{"Labels":{"dockchain.author":"%s"}},"rootfs":{"type":"layers","diff_ids":["%s"]}}`,
+	config := fmt.Appendf(nil,
+		`{"architecture":"amd64","os":"linux","config":{"Labels":{"dockchain.author":"%s"}},`+
+			`"rootfs":{"type":"layers","diff_ids":["%s"]}}`,
 		author, digest.FromBytes(tar))
 	const descriptor = `{"mediaType":"%s","digest":"%s","size":%d}`
 	manifest := fmt.Appendf(nil, `{"schemaVersion":2,"mediaType":"%s","config":`+descriptor+`,"layers":[`+descriptor+`]}`, ocispec.MediaTypeImageManifest,

@@ -26,15 +26,25 @@ const manyFiles = 200_000
 // diffRows returns the benchmark rows for comparing images. The Go installation supplies realistic files.
 func diffRows() []plannedRow {
 	return []plannedRow{
-		{name: "diff/cpu", what: "diff of two whole trees, CPU", unit: seconds, digits: 2, ours: "diff/cpu/ours", who: "gzip -dc | sha256sum", peer: "diff/cpu/beside", aim: &aim{ratio: true, bound: 0.8}},
-		{name: "diff/common", what: "diff of two images on one base, each with 1 % of its own", unit: seconds, digits: 3, ours: "diff/common/ours", who: "whole trees", peer: "diff/common/beside", aim: &aim{ratio: true, bound: 0.1}},
-		{name: "diff/memory", what: "diff of two images of 200,000 files, peak memory for each file read", unit: "bytes", ours: "diff/memory", aim: &aim{bound: 1000}},
+		{
+			name: "diff/cpu", what: "diff of two whole trees, CPU", unit: seconds, digits: 2, ours: "diff/cpu/ours",
+			who: "gzip -dc | sha256sum", peer: "diff/cpu/beside", aim: &aim{ratio: true, bound: 0.8},
+		},
+		{
+			name: "diff/common", what: "diff of two images on one base, each with 1 % of its own", unit: seconds,
+			digits: 3, ours: "diff/common/ours", who: "whole trees", peer: "diff/common/beside",
+			aim: &aim{ratio: true, bound: 0.1},
+		},
+		{
+			name: "diff/memory", what: "diff of two images of 200,000 files, peak memory for each file read",
+			unit: "bytes", ours: "diff/memory", aim: &aim{bound: 1000},
+		},
 	}
 }
 
-// packed returns a gzip layer with the files that write adds. The root directory's mtime is second, so different
+// gzipLayer returns a gzip layer with the files that write adds. The root directory's mtime is second, so different
 // values give different digests for the same files.
-func packed(second int64, write func(*tar.Writer) error) (testnet.Blob, error) {
+func gzipLayer(second int64, write func(*tar.Writer) error) (testnet.Blob, error) {
 	var b bytes.Buffer
 	z, diffID := gzip.NewWriter(&b), digest.SHA256.Digester()
 	w := tar.NewWriter(io.MultiWriter(z, diffID.Hash()))
@@ -57,17 +67,17 @@ func (r *rig) diffs(ctx context.Context, s series) error {
 	var layers []string
 	var bases, owns [2]testnet.Blob
 	for i := range 2 {
-		many, err := packed(int64(i), func(w *tar.Writer) (err error) {
+		many, err := gzipLayer(int64(i), func(w *tar.Writer) (err error) {
 			for k := int64(0); k < r.scaled(manyFiles) && err == nil; k++ {
 				err = w.WriteHeader(&tar.Header{Name: fmt.Sprintf("usr/share/package-%d/a-file-with-a-name-%d.txt", k/20, k)})
 			}
 			return err
 		})
 		if err == nil {
-			bases[i], err = packed(int64(i), func(w *tar.Writer) error { return w.AddFS(whole) })
+			bases[i], err = gzipLayer(int64(i), func(w *tar.Writer) error { return w.AddFS(whole) })
 		}
 		if err == nil {
-			owns[i], err = packed(int64(i), func(w *tar.Writer) error { return w.AddFS(own) })
+			owns[i], err = gzipLayer(int64(i), func(w *tar.Writer) error { return w.AddFS(own) })
 		}
 		if err != nil {
 			return err

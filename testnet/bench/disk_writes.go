@@ -39,14 +39,17 @@ func writtenRows() []plannedRow {
 	return []plannedRow{
 		{
 			name: "registry/written-per-pull", what: "written to the disk for each GET of a manifest by tag, 16 clients, until it is counted", unit: bytesEach,
-			ours: "registry/" + ours + "/written", who: debianRegistry + ", which counts none", peer: "registry/" + debianRegistry + "/written", aim: &aim{bound: 500},
+			ours: "registry/" + ours + "/written", who: debianRegistry + ", which counts none",
+			peer: "registry/" + debianRegistry + "/written", aim: &aim{bound: 500},
 		},
 		{
 			name: "store/month", what: "database after a month in which 20 peers were seen, and nothing else happened", unit: memory,
 			ours: "ledger/" + loadMonth + "/size", digits: 1, aim: &aim{bound: 10},
 		},
 		{
-			name: "store/month-of-images", what: fmt.Sprintf("database with %d images after a month in which %d of them were used every quarter of an hour, against before", monthImages, monthUsed), unit: times,
+			name: "store/month-of-images",
+			what: fmt.Sprintf("database with %d images after a month in which %d of them were used every quarter of an hour, against before",
+				monthImages, monthUsed), unit: times,
 			ours: "ledger/" + loadMonth + "/growth", digits: 2, aim: &aim{bound: 2},
 		},
 	}

@@ -28,7 +28,10 @@ const followedImage = 500 * oneMB
 // followedRows returns the benchmark rows for "dockchain pin --follow --load".
 func followedRows() []plannedRow {
 	row := func(name, what, unit, who, peer string, most float64) plannedRow {
-		return plannedRow{name: "followed/" + name, what: what, unit: unit, ours: "followed/" + name, who: who, peer: "followed/" + peer, aim: &aim{ratio: true, bound: most}, digits: 2}
+		return plannedRow{
+			name: "followed/" + name, what: what, unit: unit, ours: "followed/" + name, who: who,
+			peer: "followed/" + peer, aim: &aim{ratio: true, bound: most}, digits: 2,
+		}
 	}
 	return []plannedRow{
 		row("pull", "docker pull of a followed image, 0.5 GB in three gzip layers", "s", "ordinary pull", "ordinary/pull", 0.05),
@@ -207,7 +210,8 @@ func makeReleases(in string, size int64) (dirs [2]string, err error) {
 			if err != nil {
 				return dirs, err
 			}
-			ids, layers = append(ids, fmt.Sprintf("sha256:%x", plain.Sum(nil))), append(layers, descriptor("application/vnd.oci.image.layer.v1.tar+gzip", name, info.Size()))
+			ids = append(ids, fmt.Sprintf("sha256:%x", plain.Sum(nil)))
+			layers = append(layers, descriptor("application/vnd.oci.image.layer.v1.tar+gzip", name, info.Size()))
 		}
 		if dirs[release], err = d.path, d.describe(ids, layers); err != nil {
 			return dirs, err

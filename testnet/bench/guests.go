@@ -179,7 +179,7 @@ func (r *rig) guestPages(ctx context.Context, s series) error {
 			pages[0], pages[len(pages)-1] = page, pages[0]
 		}
 	}
-	return inTurn(s, "guests/page", pages[0], pages[1])
+	return timeAlternately(s, "guests/page", pages[0], pages[1])
 }
 
 // publishTiny publishes images, each in a repository of its own.
@@ -192,7 +192,10 @@ func (r *rig) publishTiny(ctx context.Context, n *nodeProcess, images int) error
 			defer os.RemoveAll(dir)
 			_, err := testnet.Image{Seed: uint64(i), Layers: []int64{100}}.Write(dir)
 			if err == nil {
-				_, err = n.Publish(ctx, api.PublishRequest{Source: "oci:" + dir, As: fmt.Sprintf("me/app%d:1", i), Description: "An image with a line about it"}, nil)
+				_, err = n.Publish(ctx, api.PublishRequest{
+					Source: "oci:" + dir, As: fmt.Sprintf("me/app%d:1", i),
+					Description: "An image with a line about it",
+				}, nil)
 			}
 			return err
 		})

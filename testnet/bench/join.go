@@ -94,7 +94,8 @@ func (h *joinLab) startDHT(ctx context.Context) error {
 		return err
 	}
 	h.address = place.Addr.String() + ":6881"
-	h.meeting, err = startProcessAt(ctx, endpoint{exec: place.Within()}, filepath.Join(h.r.dir, "meeting.log"), os.Environ(), h.r.self, childRole, "meeting", place.Addr.String())
+	h.meeting, err = startProcessAt(ctx, endpoint{exec: place.Within()}, filepath.Join(h.r.dir, "meeting.log"),
+		os.Environ(), h.r.self, childRole, "meeting", place.Addr.String())
 	return err
 }
 

@@ -76,8 +76,8 @@ func openBenchJournal(dir string) (*journal.Journal, error) {
 	})
 }
 
-// keepJournal measures journal appends, and queries on a journal with ten times entries events.
-func keepJournal(ctx context.Context, dir string, entries int) (s series, err error) {
+// measureJournal measures journal appends, and queries on a journal with ten times entries events.
+func measureJournal(ctx context.Context, dir string, entries int) (s series, err error) {
 	s = series{}
 	for round := range appendRounds {
 		if err := journalRate(ctx, filepath.Join(dir, fmt.Sprint("rate", round)), s); err != nil {
@@ -221,13 +221,15 @@ func countImages(ctx context.Context, dir string, images int, s series) (err err
 	}
 }
 
-// lines returns a Docker event stream, one JSON object per line, of containers that are created, run and removed.
-func lines(events int) string {
+// dockerEvents returns a Docker event stream, one JSON object per line, of containers that are created, run and removed.
+func dockerEvents(events int) string {
 	var b strings.Builder
 	at := time.Now().UnixNano()
 	for n := range events {
 		action := []string{"create", "start", "die", "destroy"}[n%4]
-		fmt.Fprintf(&b, `{"Type":"container","Action":%q,"Actor":{"ID":"%064x","Attributes":{"exitCode":"0","image":"app:1","name":"web-%d"}},"timeNano":%d}`+"\n", action, n/4, n/4, at+int64(n))
+		fmt.Fprintf(&b, `{"Type":"container","Action":%q,"Actor":{"ID":"%064x",`+
+			`"Attributes":{"exitCode":"0","image":"app:1","name":"web-%d"}},"timeNano":%d}`+"\n",
+			action, n/4, n/4, at+int64(n))
 	}
 	return b.String()
 }

@@ -35,7 +35,7 @@ func burst(ctx context.Context, dir string, s series) (err error) {
 	if err != nil {
 		return err
 	}
-	said := lines(burstEvents)
+	said := dockerEvents(burstEvents)
 	engine := &nethttp.Server{ReadHeaderTimeout: time.Minute, Handler: nethttp.HandlerFunc(func(w nethttp.ResponseWriter, r *nethttp.Request) {
 		switch r.URL.Path {
 		case "/_ping":

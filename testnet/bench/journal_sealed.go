@@ -18,7 +18,10 @@ const dayOfEntries = 100_000
 func sealedRows() []plannedRow {
 	beside := func(name, what, unit string, digits int) plannedRow {
 		name = "sealed/" + name
-		return plannedRow{name: name, what: what, unit: unit, digits: digits, ours: name + "/true", who: "plain", peer: name + "/false", aim: &aim{ratio: true, bound: 1.2}}
+		return plannedRow{
+			name: name, what: what, unit: unit, digits: digits, ours: name + "/true", who: "plain",
+			peer: name + "/false", aim: &aim{ratio: true, bound: 1.2},
+		}
 	}
 	return []plannedRow{
 		beside("cpu", "100,000 entries to a sealed copy, CPU of both nodes", seconds, 2),

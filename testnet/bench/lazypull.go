@@ -91,7 +91,7 @@ func (r *rig) early(ctx context.Context, plan []plannedRow, s series) (err error
 	}
 	for name, size := range map[string]int64{"large": earlyLarge, "gzip": earlyImage} {
 		if needs(plan, "early/"+name) {
-			if err := l.with(ctx, size, nil, s, map[string]int{name: r.rounds}); err != nil {
+			if err := l.measureImage(ctx, size, nil, s, map[string]int{name: r.rounds}); err != nil {
 				return err
 			}
 		}
@@ -102,12 +102,12 @@ func (r *rig) early(ctx context.Context, plan []plannedRow, s series) (err error
 			runs[name] = n
 		}
 	}
-	return l.with(ctx, earlyImage, plan, s, runs)
+	return l.measureImage(ctx, earlyImage, plan, s, runs)
 }
 
-// with publishes an image of the given size and runs it on one host, which then becomes the only seeder. It then
+// measureImage publishes an image of the given size and runs it on one host, which then becomes the only seeder. It then
 // repeats each named measurement as often as runs specifies.
-func (l *lazyPullLab) with(ctx context.Context, size int64, plan []plannedRow, s series, runs map[string]int) error {
+func (l *lazyPullLab) measureImage(ctx context.Context, size int64, plan []plannedRow, s series, runs map[string]int) error {
 	if err := l.publish(ctx, l.r.scaled(size), runs["gzip"] > 0); err != nil {
 		return err
 	}
@@ -188,8 +188,8 @@ func (l *lazyPullLab) hosts(ctx context.Context, name string) (all []*podmanHost
 	return all, nil
 }
 
-// layEarly writes the OCI layout for the lazy-pull benchmarks, with gzip layers if packed is set.
-func (r *rig) layEarly(ctx context.Context, size int64, packed bool) (img imageDir, err error) {
+// writeLazyImage writes the OCI layout for the lazy-pull benchmarks, with gzip layers if packed is set.
+func (r *rig) writeLazyImage(ctx context.Context, size int64, packed bool) (img imageDir, err error) {
 	img.path = filepath.Join(r.dir, "early")
 	tree, err := r.debianTree(ctx)
 	debian, opened := os.Open(tree)
@@ -230,7 +230,7 @@ func (r *rig) layEarly(ctx context.Context, size int64, packed bool) (img imageD
 }
 
 func (l *lazyPullLab) publish(ctx context.Context, size int64, packed bool) error {
-	img, err := l.r.layEarly(ctx, size, packed)
+	img, err := l.r.writeLazyImage(ctx, size, packed)
 	defer os.RemoveAll(img.path)
 	if l.size = img.size; err != nil {
 		return err
@@ -255,7 +255,8 @@ func (l *lazyPullLab) host(ctx context.Context, place *netns.Place, startsEarly 
 	if h.nodeProcess, err = l.r.startNodeAt(ctx, h.at, fmt.Sprint("p", l.count), "--early-holders", "1"); err != nil {
 		return nil, err
 	}
-	storage := fmt.Sprintf("[storage]\ndriver = \"overlay\"\ngraphroot = \"%s/root\"\nrunroot = \"%[1]s/run\"\n[storage.options]\nadditionalimagestores = [%q]\n"+
+	storage := fmt.Sprintf("[storage]\ndriver = \"overlay\"\ngraphroot = \"%s/root\"\nrunroot = \"%[1]s/run\"\n"+
+		"[storage.options]\nadditionalimagestores = [%q]\n"+
 		"[storage.options.overlay]\nskip_mount_home = \"true\"\n", h.home, mounts.StoreDir(h.home+"/mounts"))
 	err = errors.Join(os.WriteFile(h.home+"/storage.conf", []byte(storage), 0o600), mounts.MakeStore(h.home+"/mounts"),
 		h.Connect(ctx, l.source.addresses.Peer[0]), h.SetAlias(ctx, api.Alias{Name: "alice", Author: l.author}))

@@ -75,7 +75,8 @@ func (r *rig) workload(ctx context.Context, name string, s series) error {
 		return err
 	}
 	out := filepath.Join(dir, "samples.json")
-	p, err := startProcess(ctx, filepath.Join(dir, "log"), os.Environ(), r.self, childRole, "load", name, out, filepath.Join(dir, "data"), strconv.Itoa(r.entries))
+	p, err := startProcess(ctx, filepath.Join(dir, "log"), os.Environ(), r.self, childRole, "load", name, out,
+		filepath.Join(dir, "data"), strconv.Itoa(r.entries))
 	if err != nil {
 		return err
 	}

@@ -13,11 +13,11 @@ import (
 const (
 	// proofRounds is how many times proof checking and the bare Ed25519 baseline are each measured.
 	proofRounds = 5
-	// checksARound is roughly how many signatures are verified in one round.
-	checksARound = 5000
-	// checksALog is the number of signatures that each signer contributes to a proof: on the log's first entry, on the
+	// checksPerRound is roughly how many signatures are verified in one round.
+	checksPerRound = 5000
+	// checksPerLog is the number of signatures that each signer contributes to a proof: on the log's first entry, on the
 	// entry that signs the image, on the last entry and on the checkpoint.
-	checksALog = 4
+	checksPerLog = 4
 )
 
 // proofSigners returns the numbers of signers for which proofs are benchmarked.
@@ -32,7 +32,7 @@ func proofRows() []plannedRow {
 			name: fmt.Sprintf("proof/%d-signatures", n),
 			what: fmt.Sprintf("checking a file that proves %d signatures on an image, CPU time", n),
 			unit: elapsed, ours: s("proof"), digits: 3, aim: &aim{ratio: true, bound: 2},
-			who: fmt.Sprintf("crypto/ed25519 alone, the %d signatures in it", n*checksALog), peer: s("ed25519"),
+			who: fmt.Sprintf("crypto/ed25519 alone, the %d signatures in it", n*checksPerLog), peer: s("ed25519"),
 		})
 	}
 	return rows
@@ -51,8 +51,8 @@ func proofs(ctx context.Context) (series, error) {
 			if err != nil {
 				return nil, err
 			}
-			s.add(fmt.Sprintf("%d/ed25519", n), 1000*float64(n*checksALog)/rate)
-			count := max(1, checksARound/(n*checksALog))
+			s.add(fmt.Sprintf("%d/ed25519", n), 1000*float64(n*checksPerLog)/rate)
+			count := max(1, checksPerRound/(n*checksPerLog))
 			before, err := ownCPU()
 			if err != nil {
 				return nil, err

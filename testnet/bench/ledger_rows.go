@@ -21,7 +21,9 @@ func ledgerRows() []plannedRow {
 	cosigned := row("cosign/p95", "append to cosigned by 3 of 5 witnesses over HTTP, 95th percentile", elapsed, "cosign/p95", &aim{bound: 500})
 	median := row("cosign/p50", "append to cosigned by 3 of 5 witnesses over HTTP, median", elapsed, "cosign/p50", nil)
 	cosigned.digits, median.digits = 1, 1
-	tails := row("catch-up/tails", "traffic of catching up with 1 % of all entries, each the last of its log, against their bytes", times, "catch-up/tails", &aim{bound: 2})
+	tails := row("catch-up/tails",
+		"traffic of catching up with 1 % of all entries, each the last of its log, against their bytes", times,
+		"catch-up/tails", &aim{bound: 2})
 	whole := row("catch-up/logs", "traffic of catching up with 1 % of all entries, in whole logs, against their bytes", times, "catch-up/whole", &aim{bound: 2})
 	tails.digits, whole.digits = 2, 2
 	forked := row("fork/19-of-20", "fork shown to one node until 19 of 20 have the log frozen with the proof", seconds, "fork/known", &aim{bound: 5})

@@ -46,7 +46,7 @@ func load(ctx context.Context, name, dir string, entries int) (series, error) {
 	case loadProofs:
 		return proofs(ctx)
 	case loadJournal:
-		return keepJournal(ctx, dir, entries)
+		return measureJournal(ctx, dir, entries)
 	case loadJournalCosign:
 		return cosignJournal(ctx, dir)
 	}

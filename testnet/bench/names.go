@@ -25,7 +25,7 @@ import (
 
 const (
 	namedAuthors = 10_000
-	// namePairs is how many pairs of samples inTurn takes.
+	// namePairs is how many pairs of samples timeAlternately takes.
 	namePairs = 301
 )
 
@@ -99,8 +99,8 @@ func (n *namedNode) start(ctx context.Context, cfg node.Config) (err error) {
 	return nil
 }
 
-func until(ctx context.Context, so func() bool) error {
-	for !so() {
+func until(ctx context.Context, cond func() bool) error {
+	for !cond() {
 		if !retry.Sleep(ctx, 200*time.Millisecond) {
 			return context.Cause(ctx)
 		}
@@ -108,12 +108,12 @@ func until(ctx context.Context, so func() bool) error {
 	return nil
 }
 
-// inTurn repeatedly times the function ours and its baseline, alternating which of them runs first.
-func inTurn(s series, name string, ours, beside func() error) error {
+// timeAlternately repeatedly times the function ours and its baseline, alternating which of them runs first.
+func timeAlternately(s series, name string, ours, baseline func() error) error {
 	for i := range 2 * namePairs {
 		of, do := "/ours", ours
 		if (i+i/2)%2 == 1 {
-			of, do = "/beside", beside
+			of, do = "/beside", baseline
 		}
 		began := time.Now()
 		if err := do(); err != nil {
@@ -170,7 +170,7 @@ func (r *rig) names(ctx context.Context, s series) error {
 			return err
 		}
 	}
-	if err := errors.Join(inTurn(s, "names/search", search(named, 1), search(plain, 0)), plain.stop()); err != nil {
+	if err := errors.Join(timeAlternately(s, "names/search", search(named, 1), search(plain, 0)), plain.stop()); err != nil {
 		return err
 	}
 	return r.pullByNames(ctx, web, named, s)
@@ -225,5 +225,5 @@ func (r *rig) pullByNames(ctx context.Context, web *netns.Web, n *namedNode, s s
 			return errors.Join(get(ctx, base+"manifests/1"), each(img.layers, func(name string) error { return get(ctx, base+"blobs/sha256:"+name) }))
 		}
 	}
-	return inTurn(s, "names/pull", pull("alice.example"), pull("alice"))
+	return timeAlternately(s, "names/pull", pull("alice.example"), pull("alice"))
 }

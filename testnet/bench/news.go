@@ -46,7 +46,7 @@ func newsRows() []plannedRow {
 func (r *rig) news(ctx context.Context, s series) (err error) {
 	const name = "news"
 	home := filepath.Join(r.dir, name)
-	if err := r.knowReleases(ctx, home); err != nil {
+	if err := r.prefillReleases(ctx, home); err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(home)) }()

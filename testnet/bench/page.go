@@ -26,7 +26,11 @@ const (
 // pageRows returns the benchmark rows for the node's web page in Chromium.
 func pageRows() []plannedRow {
 	return []plannedRow{
-		{name: "page/search", what: "page, from the last letter typed to the first result, among -entries releases that all fit", unit: elapsed, ours: "page/search", aim: &aim{bound: 300}},
+		{
+			name: "page/search",
+			what: "page, from the last letter typed to the first result, among -entries releases that all fit",
+			unit: elapsed, ours: "page/search", aim: &aim{bound: 300},
+		},
 		{name: "page/open", what: "CPU that a node takes for a page that is open", unit: "% of a core", ours: "page/open", aim: &aim{bound: 1}, digits: 2},
 	}
 }
@@ -38,7 +42,7 @@ func (r *rig) page(ctx context.Context, s series) (err error) {
 	}
 	const name = "page"
 	home := filepath.Join(r.dir, name)
-	if err := r.knowReleases(ctx, home); err != nil {
+	if err := r.prefillReleases(ctx, home); err != nil {
 		return err
 	}
 	n, err := r.startNode(ctx, name)
@@ -58,7 +62,7 @@ func (r *rig) page(ctx context.Context, s series) (err error) {
 	defer cancel()
 	wait := true
 	for range r.rounds {
-		closed, err := n.idles(ctx)
+		closed, err := n.idleCPUPercent(ctx)
 		if err != nil {
 			return err
 		}
@@ -74,7 +78,7 @@ func (r *rig) page(ctx context.Context, s series) (err error) {
 			return err
 		}
 		s.add("page/search", took)
-		open, err := n.idles(ctx)
+		open, err := n.idleCPUPercent(ctx)
 		if err != nil {
 			return err
 		}
@@ -86,11 +90,11 @@ func (r *rig) page(ctx context.Context, s series) (err error) {
 	return nil
 }
 
-// idles waits until the node's background indexing has calmed down, and returns its median idle CPU usage in percent
+// idleCPUPercent waits until the node's background indexing has calmed down, and returns its median idle CPU usage in percent
 // of a core.
-func (n *nodeProcess) idles(ctx context.Context) (float64, error) {
+func (n *nodeProcess) idleCPUPercent(ctx context.Context) (float64, error) {
 	for calm := 0; calm < 3; calm++ {
-		took, err := n.takes(ctx, 2*time.Second)
+		took, err := n.cpuPercent(ctx, 2*time.Second)
 		if err != nil {
 			return 0, err
 		}
@@ -100,7 +104,7 @@ func (n *nodeProcess) idles(ctx context.Context) (float64, error) {
 	}
 	all := make([]float64, openTimes)
 	for i := range all {
-		took, err := n.takes(ctx, pageOpenDuration)
+		took, err := n.cpuPercent(ctx, pageOpenDuration)
 		if err != nil {
 			return 0, err
 		}
@@ -110,8 +114,8 @@ func (n *nodeProcess) idles(ctx context.Context) (float64, error) {
 	return all[openTimes/2], nil
 }
 
-// takes returns the node's CPU usage over the given duration, in percent of a core.
-func (n *nodeProcess) takes(ctx context.Context, while time.Duration) (float64, error) {
+// cpuPercent returns the node's CPU usage over the given duration, in percent of a core.
+func (n *nodeProcess) cpuPercent(ctx context.Context, while time.Duration) (float64, error) {
 	before, err := n.cpu()
 	if err != nil {
 		return 0, err

@@ -174,11 +174,11 @@ func (p *process) statusBytes(field string) (int64, error) {
 }
 
 // await polls cond until it returns true or an error. It fails if p exits first.
-func await(ctx context.Context, p *process, so func() (bool, error)) error {
+func await(ctx context.Context, p *process, cond func() (bool, error)) error {
 	tick := time.NewTicker(5 * time.Millisecond)
 	defer tick.Stop()
 	for {
-		if ok, err := so(); ok || err != nil {
+		if ok, err := cond(); ok || err != nil {
 			return err
 		}
 		select {

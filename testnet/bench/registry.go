@@ -60,7 +60,7 @@ func (r *rig) registry(ctx context.Context, plan []plannedRow, s series) error {
 			return err
 		}
 	}
-	if err := r.stockedRequests(ctx, plan, s); err != nil {
+	if err := r.datasetRequests(ctx, plan, s); err != nil {
 		return err
 	}
 	if wants("rss-50") {
@@ -103,7 +103,8 @@ func (r *rig) startDebianRegistryAt(ctx context.Context, at endpoint, addr, cach
 	if err != nil {
 		return nil, err
 	}
-	config := fmt.Sprintf("version: 0.1\nlog:\n  level: error\n  accesslog:\n    disabled: true\nstorage:\n  filesystem:\n    rootdirectory: %s\nhttp:\n  addr: %s\n",
+	config := fmt.Sprintf("version: 0.1\nlog:\n  level: error\n  accesslog:\n    disabled: true\n"+
+		"storage:\n  filesystem:\n    rootdirectory: %s\nhttp:\n  addr: %s\n",
 		filepath.Join(dir, "data"), addr)
 	if cacheOf != "" {
 		config += "proxy:\n  remoteurl: " + cacheOf + "\n"
@@ -199,7 +200,7 @@ func (r *rig) pushAndPull(ctx context.Context, who, local string, s series) erro
 		return err
 	}
 	defer other.remove()
-	if err := awaitHeard(ctx, other, published.Author); err != nil {
+	if err := awaitLogSynced(ctx, other, published.Author); err != nil {
 		return err
 	}
 	name = other.addresses.Registry + "/" + published.Author + "/bench:1"
@@ -211,8 +212,8 @@ func (r *rig) pushAndPull(ctx context.Context, who, local string, s series) erro
 	return nil
 }
 
-// awaitHeard waits until n has synced at least one release of author.
-func awaitHeard(ctx context.Context, n *nodeProcess, author string) error {
+// awaitLogSynced waits until n has synced at least one release of author.
+func awaitLogSynced(ctx context.Context, n *nodeProcess, author string) error {
 	return await(ctx, n.process, func() (bool, error) {
 		log, err := n.Log(ctx, api.LogRequest{Author: author})
 		return err == nil && log.Size > 1, nil
@@ -344,7 +345,7 @@ func (r *rig) manyPulls(ctx context.Context, s series) error {
 		return err
 	}
 	defer n.remove()
-	if err := awaitHeard(ctx, n, published.Author); err != nil {
+	if err := awaitLogSynced(ctx, n, published.Author); err != nil {
 		return err
 	}
 	base := "http://" + n.addresses.Registry + "/v2/" + published.Author + "/bench/"

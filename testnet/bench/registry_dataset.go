@@ -36,13 +36,13 @@ type registryQuery struct {
 	asked func(registryDataset) bool
 }
 
-const stockedRepository = "me/bench"
+const datasetRepository = "me/bench"
 
 var registryQueries = []registryQuery{
 	{of: "head", words: "HEAD of a manifest by tag", ask: askManifest(nethttp.MethodHead)},
 	{of: "manifest", words: "GET of a manifest by tag", ask: askManifest(nethttp.MethodGet)},
 	{of: "tags", words: "list of all tags of a repository, page by page", ask: func(ctx context.Context, c *nethttp.Client, host string) error {
-		return readList(ctx, c, "http://"+host+"/v2/"+stockedRepository+"/tags/list")
+		return readList(ctx, c, "http://"+host+"/v2/"+datasetRepository+"/tags/list")
 	}},
 	{of: "catalog", words: "list of all repositories, page by page", ask: func(ctx context.Context, c *nethttp.Client, host string) error {
 		return readList(ctx, c, "http://"+host+"/v2/_catalog")
@@ -53,7 +53,7 @@ func (q registryQuery) askedWith(s registryDataset) bool { return q.asked == nil
 
 func askManifest(method string) func(context.Context, *nethttp.Client, string) error {
 	return func(ctx context.Context, c *nethttp.Client, host string) error {
-		_, err := request(ctx, c, method, "http://"+host+"/v2/"+stockedRepository+"/manifests/1")
+		_, err := request(ctx, c, method, "http://"+host+"/v2/"+datasetRepository+"/manifests/1")
 		return err
 	}
 }
@@ -96,17 +96,17 @@ func readList(ctx context.Context, c *nethttp.Client, list string) error {
 	return err
 }
 
-// stockRows returns a benchmark row for each combination of registry query and dataset.
-func stockRows() []plannedRow {
+// datasetRows returns a benchmark row for each combination of registry query and dataset.
+func datasetRows() []plannedRow {
 	var rows []plannedRow
-	for _, stock := range registryDatasets {
+	for _, dataset := range registryDatasets {
 		for _, q := range registryQueries {
-			if !q.askedWith(stock) {
+			if !q.askedWith(dataset) {
 				continue
 			}
-			of := q.of + "-with-" + stock.name
+			of := q.of + "-with-" + dataset.name
 			rows = append(rows, plannedRow{
-				name: "registry/" + of, what: q.words + "; " + stock.words, unit: requestRate,
+				name: "registry/" + of, what: q.words + "; " + dataset.words, unit: requestRate,
 				ours: "registry/" + ours + "/" + of, who: debianRegistry, peer: "registry/" + debianRegistry + "/" + of,
 				aim: &aim{ratio: true, least: true, bound: 1},
 			})
@@ -115,27 +115,27 @@ func stockRows() []plannedRow {
 	return rows
 }
 
-// stockedRequests runs the planned queries on each dataset, alternating between dockchain and docker-registry.
-func (r *rig) stockedRequests(ctx context.Context, plan []plannedRow, s series) error {
-	for _, stock := range registryDatasets {
+// datasetRequests runs the planned queries on each dataset, alternating between dockchain and docker-registry.
+func (r *rig) datasetRequests(ctx context.Context, plan []plannedRow, s series) error {
+	for _, dataset := range registryDatasets {
 		var asked []registryQuery
 		for _, q := range registryQueries {
-			if q.askedWith(stock) && needs(plan, "registry/"+ours+"/"+q.of+"-with-"+stock.name) {
+			if q.askedWith(dataset) && needs(plan, "registry/"+ours+"/"+q.of+"-with-"+dataset.name) {
 				asked = append(asked, q)
 			}
 		}
 		if len(asked) == 0 {
 			continue
 		}
-		if err := r.askStocked(ctx, stock, asked, s); err != nil {
-			return fmt.Errorf("with %s: %w", stock.words, err)
+		if err := r.queryDataset(ctx, dataset, asked, s); err != nil {
+			return fmt.Errorf("with %s: %w", dataset.words, err)
 		}
 	}
 	return nil
 }
 
-func (r *rig) askStocked(ctx context.Context, stock registryDataset, asked []registryQuery, s series) error {
-	doors := map[string]*registryServer{}
+func (r *rig) queryDataset(ctx context.Context, dataset registryDataset, asked []registryQuery, s series) error {
+	servers := map[string]*registryServer{}
 	order := []string{ours, debianRegistry}
 	for _, who := range order {
 		d, _, err := r.startRegistry(ctx, who)
@@ -143,29 +143,29 @@ func (r *rig) askStocked(ctx context.Context, stock registryDataset, asked []reg
 			return err
 		}
 		defer d.remove()
-		if err := r.fill(ctx, d, stock); err != nil {
+		if err := r.fill(ctx, d, dataset); err != nil {
 			return fmt.Errorf("filling %s: %w", who, d.failure(err))
 		}
-		doors[who] = d
+		servers[who] = d
 	}
 	for round := range registryRounds {
 		for i := range order {
 			who := order[(round+i)%len(order)]
 			for _, q := range asked {
-				perSecond, err := r.answers(ctx, q, doors[who].host)
+				perSecond, err := r.queryRate(ctx, q, servers[who].host)
 				if err != nil {
-					return fmt.Errorf("asking %s for the %s: %w", who, q.words, doors[who].failure(err))
+					return fmt.Errorf("asking %s for the %s: %w", who, q.words, servers[who].failure(err))
 				}
-				s.add("registry/"+who+"/"+q.of+"-with-"+stock.name, perSecond)
-				r.logf("%s: %s, %s: %.0f a second", who, q.words, stock.words, perSecond)
+				s.add("registry/"+who+"/"+q.of+"-with-"+dataset.name, perSecond)
+				r.logf("%s: %s, %s: %.0f a second", who, q.words, dataset.words, perSecond)
 			}
 		}
 	}
 	return nil
 }
 
-// answers returns how many times per second the registry at host serves q.
-func (r *rig) answers(ctx context.Context, q registryQuery, host string) (float64, error) {
+// queryRate returns how many times per second the registry at host serves q.
+func (r *rig) queryRate(ctx context.Context, q registryQuery, host string) (float64, error) {
 	transport := &nethttp.Transport{MaxIdleConnsPerHost: loadClients}
 	defer transport.CloseIdleConnections()
 	client := &nethttp.Client{Transport: transport}
@@ -175,14 +175,14 @@ func (r *rig) answers(ctx context.Context, q registryQuery, host string) (float6
 }
 
 // fill pushes the tags and repositories of a dataset to the registry d.
-func (r *rig) fill(ctx context.Context, d *registryServer, stock registryDataset) error {
+func (r *rig) fill(ctx context.Context, d *registryServer, dataset registryDataset) error {
 	img, err := makeImage(filepath.Join(r.dir, "stock"), oneLayer, smallBlob)
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(img.path)
 	base := "http://" + d.host + "/v2/"
-	if err := pushLayout(ctx, img, base+stockedRepository+"/"); err != nil {
+	if err := pushLayout(ctx, img, base+datasetRepository+"/"); err != nil {
 		return err
 	}
 	manifest, err := rootOf(img)
@@ -193,15 +193,16 @@ func (r *rig) fill(ctx context.Context, d *registryServer, stock registryDataset
 	const emptyIndex = `{"schemaVersion":2,"mediaType":"application/vnd.oci.image.index.v1+json","manifests":[]}`
 	var g errgroup.Group
 	g.SetLimit(loadClients)
-	for i := 1; i < stock.tags; i++ {
+	for i := 1; i < dataset.tags; i++ {
 		g.Go(func() error {
-			_, err := send(ctx, nethttp.MethodPut, fmt.Sprintf("%s%s/manifests/t%05d", base, stockedRepository, i), acceptManifests, manifest)
+			_, err := send(ctx, nethttp.MethodPut, fmt.Sprintf("%s%s/manifests/t%05d", base, datasetRepository, i), acceptManifests, manifest)
 			return err
 		})
 	}
-	for i := range stock.others {
+	for i := range dataset.others {
 		g.Go(func() error {
-			_, err := send(ctx, nethttp.MethodPut, fmt.Sprintf("%sme/other%04d/manifests/1", base, i), "application/vnd.oci.image.index.v1+json", []byte(emptyIndex))
+			_, err := send(ctx, nethttp.MethodPut, fmt.Sprintf("%sme/other%04d/manifests/1", base, i),
+				"application/vnd.oci.image.index.v1+json", []byte(emptyIndex))
 			return err
 		})
 	}

@@ -41,7 +41,10 @@ func servedRows() []plannedRow {
 	return []plannedRow{
 		row("time", words+", until all have it", seconds, "time", &aim{ratio: true, bound: 1}, 1),
 		row("copies", "the same: given by the registry", copiesSent, "copies", &aim{bound: 1.1}, 2),
-		{name: "served/failed", what: fmt.Sprintf("then %d more pulls at once: failed", servedPulls), unit: "pulls", ours: "served/" + ours + "/failed", aim: &aim{bound: 1}},
+		{
+			name: "served/failed", what: fmt.Sprintf("then %d more pulls at once: failed", servedPulls), unit: "pulls",
+			ours: "served/" + ours + "/failed", aim: &aim{bound: 1},
+		},
 		{name: "served/rss", what: "the same, peak memory of the node", unit: memory, ours: "served/" + ours + "/peak", aim: &aim{bound: 300}},
 	}
 }
@@ -217,7 +220,8 @@ func (c *cacheLab) start(ctx context.Context, who string) (*registryServer, stri
 	if err := os.WriteFile(config, fmt.Appendf(nil, "[upstream]\ninsecure = [%q]\n", c.host), 0o600); err != nil {
 		return nil, "", err
 	}
-	n, err := c.r.runNode(ctx, at, home, "--config", config, "--log-level", "warn", "--serve", "private", "--find-peers=false", "--mainline-dht=false", "--port-mapping=false")
+	n, err := c.r.runNode(ctx, at, home, "--config", config, "--log-level", "warn", "--serve", "private",
+		"--find-peers=false", "--mainline-dht=false", "--port-mapping=false")
 	if err != nil {
 		return nil, "", err
 	}

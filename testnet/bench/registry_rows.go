@@ -17,7 +17,9 @@ func registryRows() []plannedRow {
 		return r
 	}
 	within := func(times float64) *aim { return &aim{ratio: true, least: true, bound: round(1/times, 2)} }
-	fromPeer := row("pull-from-peer", "docker pull of 1 GiB in ten layers that only a peer has, beside one that is at the registry", rate, "pull-from-peer", within(1.3))
+	fromPeer := row("pull-from-peer",
+		"docker pull of 1 GiB in ten layers that only a peer has, beside one that is at the registry", rate,
+		"pull-from-peer", within(1.3))
 	fromPeer.peer = "registry/" + debianRegistry + "/pull"
 	return []plannedRow{
 		row("push", "docker push, 1 GiB in ten layers", rate, "push", within(1.1)),
@@ -25,7 +27,8 @@ func registryRows() []plannedRow {
 		fromPeer,
 		row("head-manifest", nethttp.MethodHead+" of a manifest by tag, 16 clients", requestRate, "head", &aim{ratio: true, least: true, bound: 1}),
 		row("get-small", "GET of a blob of 4 KiB, 16 clients", requestRate, "get", &aim{ratio: true, least: true, bound: 1}),
-		row("pull-cached", "pulls by tag of another registry's small image that is here, one client", "pulls/s", "cached", &aim{ratio: true, least: true, bound: 1}),
+		row("pull-cached", "pulls by tag of another registry's small image that is here, one client", "pulls/s",
+			"cached", &aim{ratio: true, least: true, bound: 1}),
 		row("rss-50-pulls", "peak memory while 50 clients pull 128 MiB that only a peer has", memory, "rss-50", &aim{bound: 200}),
 	}
 }

@@ -132,7 +132,7 @@ func measure(ctx context.Context, o options, plan []plannedRow) (_ series, err e
 		}
 	}
 	if needs(plan, "trust") {
-		if err := r.trusting(ctx, s); err != nil {
+		if err := r.trustPolicy(ctx, s); err != nil {
 			return nil, cause(ctx, fmt.Errorf("rules for signatures: %w", err))
 		}
 	}

@@ -104,10 +104,20 @@ func allRows() []plannedRow {
 	}
 	return append(append(rows,
 		plannedRow{name: "idle/rss", what: "idle node, resident", unit: memory, ours: "idle/rss", aim: &aim{bound: 100}},
-		plannedRow{name: "first-piece/link", what: "magnet link to first piece, 1 MiB image, peer named in the link", unit: elapsed, ours: "first/link", aim: &aim{bound: 50}, digits: 1},
-		plannedRow{name: "first-piece/connected", what: "magnet link to first piece, 1 MiB image, peer connected", unit: elapsed, ours: "first/connected", aim: &aim{bound: 50}, digits: 1},
+		plannedRow{
+			name: "first-piece/link", what: "magnet link to first piece, 1 MiB image, peer named in the link",
+			unit: elapsed, ours: "first/link", aim: &aim{bound: 50}, digits: 1,
+		},
+		plannedRow{
+			name: "first-piece/connected", what: "magnet link to first piece, 1 MiB image, peer connected",
+			unit: elapsed, ours: "first/connected", aim: &aim{bound: 50}, digits: 1,
+		},
 		plannedRow{name: "whole-fetch/link", what: "magnet link to whole 1 MiB image, durable and verified", unit: elapsed, ours: "first/whole", digits: 1},
-	), slices.Concat(refusedRows(), trustRows(), archiveRows(), manyRows(), startRows(), knownRows(), nameRows(), guestRows(), diffRows(), dateRows(), talkRows(), sealedRows(), privateRows(), newsRows(), pageRows(), sharedRows(), swarmRows(), siteRows(), teamRows(), followedRows(), servedRows(), earlyRows(), joinRows(), transportRows(), updatesRows(), sizeRows(), registryRows(), stockRows(), writtenRows(), verifyRows(), ledgerRows(), proofRows(), journalRows())...)
+	), slices.Concat(refusedRows(), trustRows(), archiveRows(), manyRows(), startRows(), knownRows(), nameRows(),
+		guestRows(), diffRows(), dateRows(), talkRows(), sealedRows(), privateRows(), newsRows(), pageRows(),
+		sharedRows(), swarmRows(), siteRows(), teamRows(), followedRows(), servedRows(), earlyRows(), joinRows(),
+		transportRows(), updatesRows(), sizeRows(), registryRows(), datasetRows(), writtenRows(), verifyRows(),
+		ledgerRows(), proofRows(), journalRows())...)
 }
 
 func transferRows(layers int) []plannedRow {

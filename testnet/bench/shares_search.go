@@ -47,7 +47,7 @@ func (r *rig) known(ctx context.Context, s series) error {
 func (r *rig) knownAs(ctx context.Context, s series, what string) (err error) {
 	name := "known-" + what
 	home := filepath.Join(r.dir, name)
-	if err := r.know(ctx, home, what); err != nil {
+	if err := r.prefill(ctx, home, what); err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(home)) }()

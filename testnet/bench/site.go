@@ -32,12 +32,12 @@ func (r *rig) site(ctx context.Context, plan []plannedRow, s series, round int) 
 	}
 	defer o.close()
 	if round == 0 && (needs(plan, "site/"+alone+"/ratio") || needs(plan, "site/"+alone+"/copies")) {
-		if err := o.eachAlone(ctx, s); err != nil {
+		if err := o.directPulls(ctx, s); err != nil {
 			return fmt.Errorf("each alone: %w", err)
 		}
 	}
 	if needs(plan, "site/"+ours+"/one") {
-		if err := o.one(ctx, s, round); err != nil {
+		if err := o.singlePull(ctx, s, round); err != nil {
 			return fmt.Errorf("one pull: %w", err)
 		}
 	}
@@ -69,7 +69,7 @@ func (o *siteLab) rushed(ctx context.Context, name string, upset func(*siteHost)
 	if err != nil {
 		return err
 	}
-	for _, d := range o.desks {
+	for _, d := range o.hosts {
 		d.resume()
 	}
 	o.r.logf("site, %s: %s", name, res)
@@ -82,8 +82,8 @@ func (o *siteLab) rushed(ctx context.Context, name string, upset func(*siteHost)
 	return nil
 }
 
-// eachAlone measures the baseline in which all clients pull directly from the registry at once.
-func (o *siteLab) eachAlone(ctx context.Context, s series) error {
+// directPulls measures the baseline in which all clients pull directly from the registry at once.
+func (o *siteLab) directPulls(ctx context.Context, s series) error {
 	img, err := o.newSample(ctx, officeLayers, o.r.scaled(aloneImage))
 	if err != nil {
 		return err
@@ -91,7 +91,7 @@ func (o *siteLab) eachAlone(ctx context.Context, s series) error {
 	o.gate.Reset()
 	var g errgroup.Group
 	began := time.Now()
-	for _, d := range o.desks {
+	for _, d := range o.hosts {
 		g.Go(func() error {
 			_, err := o.pullAlone(ctx, d, img)
 			return err
@@ -109,8 +109,8 @@ func (o *siteLab) eachAlone(ctx context.Context, s series) error {
 	return nil
 }
 
-// one times a single client's pull through its node and directly from the registry, alternating the order by round.
-func (o *siteLab) one(ctx context.Context, s series, round int) error {
+// singlePull times a single client's pull through its node and directly from the registry, alternating the order by round.
+func (o *siteLab) singlePull(ctx context.Context, s series, round int) error {
 	img, err := o.newSample(ctx, officeLayers, o.r.scaled(loneImage))
 	if err != nil {
 		return err
@@ -121,7 +121,7 @@ func (o *siteLab) one(ctx context.Context, s series, round int) error {
 	}{{ours, o.pull}, {alone, o.pullAlone}}
 	for i := range ways {
 		way := ways[(round+i)%len(ways)]
-		took, err := way.pull(ctx, o.desks[round%len(o.desks)], img)
+		took, err := way.pull(ctx, o.hosts[round%len(o.hosts)], img)
 		if err != nil {
 			return err
 		}
@@ -157,7 +157,7 @@ func (o *siteLab) registryDown(ctx context.Context, s series) error {
 	defer o.gate.Fail(nil)
 	for i, way := range ways {
 		d := members[i]
-		if err := o.r.awaitPeers(ctx, d.nodeProcess, len(o.desks)+i); err != nil {
+		if err := o.r.awaitPeers(ctx, d.nodeProcess, len(o.hosts)+i); err != nil {
 			return err
 		}
 		o.gate.Fail(way.fail)

@@ -20,8 +20,8 @@ type concurrentPullResult struct {
 	peak      float64 // highest peak memory of any node, in MB
 }
 
-// wayThrough is the fraction of the image that the registry has served when a fault is injected.
-const wayThrough = 0.4
+// faultFraction is the fraction of the image that the registry has served when a fault is injected.
+const faultFraction = 0.4
 
 // rush has all hosts pull s at once. If upset is not nil, it is called midway to inject a fault into the node that has
 // downloaded the most. That host's pull is excluded from the result.
@@ -29,7 +29,7 @@ func (o *siteLab) rush(ctx context.Context, s sample, upset func(*siteHost)) (re
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	before := o.cpu()
-	for _, d := range o.desks {
+	for _, d := range o.hosts {
 		d.before = d.fetched(ctx)
 	}
 	o.gate.Reset()
@@ -39,7 +39,7 @@ func (o *siteLab) rush(ctx context.Context, s sample, upset func(*siteHost)) (re
 	stop := make(chan struct{})
 	if upset != nil {
 		wg.Go(func() {
-			if d := o.awaitFetcher(ctx, stop, int64(wayThrough*float64(s.size))); d != nil {
+			if d := o.awaitFetcher(ctx, stop, int64(faultFraction*float64(s.size))); d != nil {
 				mu.Lock()
 				left = d
 				mu.Unlock()
@@ -52,15 +52,15 @@ func (o *siteLab) rush(ctx context.Context, s sample, upset func(*siteHost)) (re
 		seconds float64
 		err     error
 	}
-	answers := make(chan pulled, len(o.desks))
-	for _, d := range o.desks {
+	answers := make(chan pulled, len(o.hosts))
+	for _, d := range o.hosts {
 		go func() {
 			took, err := o.pull(ctx, d, s)
 			answers <- pulled{d, took, err}
 		}()
 	}
 	done := map[*siteHost]bool{}
-	for range o.desks {
+	for range o.hosts {
 		a := <-answers
 		mu.Lock()
 		out := left
@@ -74,7 +74,7 @@ func (o *siteLab) rush(ctx context.Context, s sample, upset func(*siteHost)) (re
 		default:
 			res.seconds = max(res.seconds, a.seconds)
 		}
-		if len(done) == len(o.desks)-1 && out != nil && !done[out] {
+		if len(done) == len(o.hosts)-1 && out != nil && !done[out] {
 			cancel() // the faulty host's pull may never finish
 		}
 	}
@@ -86,7 +86,7 @@ func (o *siteLab) rush(ctx context.Context, s sample, upset func(*siteHost)) (re
 	counted := o.gate.Counted()
 	res.copies, res.manifests = float64(counted.Blobs)/float64(s.size), counted.Manifests
 	res.cpu = o.cpu() - before
-	for _, d := range o.desks {
+	for _, d := range o.hosts {
 		if n, err := d.statusBytes("VmHWM"); err == nil {
 			res.peak = max(res.peak, float64(n)/1e6)
 		}
@@ -110,7 +110,7 @@ func (o *siteLab) awaitFetcher(ctx context.Context, stop <-chan struct{}, bytes 
 	}
 	var first *siteHost
 	most := -1.0
-	for _, d := range o.desks {
+	for _, d := range o.hosts {
 		if n := d.fetched(ctx) - d.before; n > most {
 			first, most = d, n
 		}
@@ -129,12 +129,13 @@ func (d *siteHost) fetched(ctx context.Context) float64 {
 
 func (o *siteLab) cpu() float64 {
 	var ps []*process
-	for _, d := range o.desks {
+	for _, d := range o.hosts {
 		ps = append(ps, d.process)
 	}
 	return cpuOf(ps)
 }
 
 func (r concurrentPullResult) String() string {
-	return fmt.Sprintf("last %.1f s, %.2f copies, %d manifests, %d pulls failed, CPU %.1f s, %.0f MB resident", r.seconds, r.copies, r.manifests, r.failed, r.cpu, r.peak)
+	return fmt.Sprintf("last %.1f s, %.2f copies, %d manifests, %d pulls failed, CPU %.1f s, %.0f MB resident",
+		r.seconds, r.copies, r.manifests, r.failed, r.cpu, r.peak)
 }

@@ -23,12 +23,12 @@ import (
 // A siteLab is a simulated LAN whose hosts each run a node with default settings. An external docker-registry sits
 // behind a proxy that counts and rate-limits its traffic.
 type siteLab struct {
-	r      *rig
-	client string // path of oras, which downloads layers in parallel like Docker and containerd
-	lab    *netns.Lab
-	router *netns.Place // network namespace of the first host
-	desks  []*siteHost
-	hired  []*siteHost // hosts added by addNode
+	r          *rig
+	client     string // path of oras, which downloads layers in parallel like Docker and containerd
+	lab        *netns.Lab
+	router     *netns.Place // network namespace of the first host
+	hosts      []*siteHost
+	extraHosts []*siteHost // hosts added by addNode
 
 	store  *registryServer // the registry behind gate, used directly for setup
 	gate   *testnet.Gate
@@ -47,9 +47,9 @@ type siteHost struct {
 }
 
 const (
-	officeDesks = 20
-	officeRate  = 3 * oneMB
-	oras        = "oras"
+	siteHosts  = 20
+	officeRate = 3 * oneMB
+	oras       = "oras"
 )
 
 func (r *rig) openSiteLab(ctx context.Context) (*siteLab, error) {
@@ -76,17 +76,17 @@ func (o *siteLab) open(ctx context.Context, rate float64, args ...string) (_ *si
 	if err := o.openRegistry(ctx, rate); err != nil {
 		return nil, err
 	}
-	for i := range officeDesks {
+	for i := range siteHosts {
 		place := o.router
 		if i > 0 {
 			if place, err = o.router.Neighbour(); err != nil {
 				return nil, err
 			}
 		}
-		o.desks = append(o.desks, &siteHost{name: fmt.Sprintf("desk-%d", i+1), place: place})
+		o.hosts = append(o.hosts, &siteHost{name: fmt.Sprintf("desk-%d", i+1), place: place})
 	}
 	var g errgroup.Group
-	for _, d := range o.desks {
+	for _, d := range o.hosts {
 		g.Go(func() error { return o.startNode(ctx, d, args...) })
 	}
 	if err := g.Wait(); err != nil {
@@ -148,25 +148,25 @@ func (o *siteLab) addNode(ctx context.Context, args ...string) (*siteHost, error
 	if err != nil {
 		return nil, err
 	}
-	d := &siteHost{name: fmt.Sprintf("desk-%d", len(o.desks)+len(o.hired)+1), place: place}
-	o.hired = append(o.hired, d)
+	d := &siteHost{name: fmt.Sprintf("desk-%d", len(o.hosts)+len(o.extraHosts)+1), place: place}
+	o.extraHosts = append(o.extraHosts, d)
 	return d, o.startNode(ctx, d, args...)
 }
 
 // awaitAll waits until all nodes have found each other.
 func (o *siteLab) awaitAll(ctx context.Context) error {
 	began := time.Now()
-	for _, d := range o.desks {
-		if err := o.r.awaitPeers(ctx, d.nodeProcess, len(o.desks)-1); err != nil {
-			return fmt.Errorf("finding %d neighbours: %w", len(o.desks)-1, err)
+	for _, d := range o.hosts {
+		if err := o.r.awaitPeers(ctx, d.nodeProcess, len(o.hosts)-1); err != nil {
+			return fmt.Errorf("finding %d neighbours: %w", len(o.hosts)-1, err)
 		}
 	}
-	o.r.logf("%d nodes found each other %.1f s after the last had started", len(o.desks), time.Since(began).Seconds())
+	o.r.logf("%d nodes found each other %.1f s after the last had started", len(o.hosts), time.Since(began).Seconds())
 	return nil
 }
 
 func (o *siteLab) close() {
-	for _, d := range slices.Concat(o.desks, o.hired) {
+	for _, d := range slices.Concat(o.hosts, o.extraHosts) {
 		if d.nodeProcess != nil {
 			d.resume()
 			d.remove()

@@ -33,8 +33,10 @@ func teamRows() []plannedRow {
 		return plannedRow{name: "team/" + name, what: what, unit: unit, ours: "team/" + ours + "/" + name, aim: &aim{bound: most}, digits: digits}
 	}
 	return []plannedRow{
-		row("copies", fmt.Sprintf("%d members of a site pull %d MB behind a login at once: given by the registry", teamPulls, teamPulled/oneMB), copiesSent, 1.1, 2),
-		row("preheat", fmt.Sprintf("%d members preheat %d MB, registry of %g MB/s, until all have it", officeDesks, teamImage/oneMB, teamRate/1e6), "× one copy", 1.3, 2),
+		row("copies", fmt.Sprintf("%d members of a site pull %d MB behind a login at once: given by the registry",
+			teamPulls, teamPulled/oneMB), copiesSent, 1.1, 2),
+		row("preheat", fmt.Sprintf("%d members preheat %d MB, registry of %g MB/s, until all have it", siteHosts,
+			teamImage/oneMB, teamRate/1e6), "× one copy", 1.3, 2),
 		row("preheat-copies", "the same: given by the registry", copiesSent, 1.1, 2),
 	}
 }
@@ -73,7 +75,7 @@ func (r *rig) team(ctx context.Context, s series) error {
 	}
 	o.gate.Reset()
 	var g errgroup.Group
-	for _, d := range o.desks[:teamPulls] {
+	for _, d := range o.hosts[:teamPulls] {
 		g.Go(func() error {
 			client, base := d.client(), "http://127.0.0.1:5000/v2/"+o.host+"/"+img.repo()
 			if err := getBy(ctx, client, base+"/manifests/1"); err != nil {
@@ -97,7 +99,7 @@ func (r *rig) team(ctx context.Context, s series) error {
 	}
 	o.gate.Reset()
 	began := time.Now()
-	all, err := o.desks[0].Preheat(ctx, api.PreheatRequest{Images: []string{o.host + "/" + img.name}, Site: true}, func(api.Progress) {})
+	all, err := o.hosts[0].Preheat(ctx, api.PreheatRequest{Images: []string{o.host + "/" + img.name}, Site: true}, func(api.Progress) {})
 	if err != nil {
 		return fmt.Errorf("preheating: %w", err)
 	}
@@ -111,7 +113,7 @@ func (r *rig) team(ctx context.Context, s series) error {
 	copies = float64(o.gate.Counted().Blobs) / float64(img.size)
 	s.add("team/"+ours+"/preheat", ratio)
 	s.add("team/"+ours+"/preheat-copies", copies)
-	r.logf("preheating, %d members: %.2f × one copy, %.2f copies", len(o.desks), ratio, copies)
+	r.logf("preheating, %d members: %.2f × one copy, %.2f copies", len(o.hosts), ratio, copies)
 	return nil
 }
 

@@ -9,7 +9,7 @@ const (
 	officeLayers = 3
 	// aloneImage is the image size for the baseline in which every host pulls directly. With officeImage that would
 	// take too long.
-	aloneImage = officeImage / officeDesks
+	aloneImage = officeImage / siteHosts
 	// loneImage is the size of the image that only a single host pulls.
 	loneImage = officeImage / 2
 	// keptImage is the size of the image that one node has cached when the registry goes down.
@@ -31,7 +31,7 @@ func siteRows() []plannedRow {
 		r.who, r.peer = who, "site/"+alone+"/"+of
 		return r
 	}
-	words := fmt.Sprintf("%d nodes of one local network pull %d MB at once, registry of %g MB/s", officeDesks, officeImage/oneMB, officeRate/1e6)
+	words := fmt.Sprintf("%d nodes of one local network pull %d MB at once, registry of %g MB/s", siteHosts, officeImage/oneMB, officeRate/1e6)
 	const without = "each asks the registry"
 	one := beside(row("one", fmt.Sprintf("one pull of %d MB that no neighbour has", loneImage/oneMB), seconds, "one", 0, 2), oras+" without a node", "one")
 	one.aim = &aim{ratio: true, bound: 1.05}

@@ -34,7 +34,7 @@ func (r *rig) starts(ctx context.Context, s series) error {
 	const name = "start"
 	home := filepath.Join(r.dir, name)
 	data := filepath.Join(home, "data")
-	if err := r.knowReleases(ctx, home); err != nil {
+	if err := r.prefillReleases(ctx, home); err != nil {
 		return err
 	}
 	for round := range r.rounds + 1 { // round 0 does one-time setup and is not recorded
@@ -67,19 +67,20 @@ func (r *rig) starts(ctx context.Context, s series) error {
 	return os.RemoveAll(home)
 }
 
-// knowReleases creates a node's data directory below home, prefilled with -entries releases.
-func (r *rig) knowReleases(ctx context.Context, home string) error {
-	return r.know(ctx, home, "releases")
+// prefillReleases creates a node's data directory below home, prefilled with -entries releases.
+func (r *rig) prefillReleases(ctx context.Context, home string) error {
+	return r.prefill(ctx, home, "releases")
 }
 
-// know creates a node's data directory below home, prefilled with -entries log entries of the kind what: "releases" or
+// prefill creates a node's data directory below home, prefilled with -entries log entries of the kind what: "releases" or
 // "shares".
-func (r *rig) know(ctx context.Context, home, what string) error {
+func (r *rig) prefill(ctx context.Context, home, what string) error {
 	data := filepath.Join(home, "data")
 	if err := os.MkdirAll(data, 0o700); err != nil {
 		return err
 	}
-	p, err := startProcess(ctx, filepath.Join(home, "log-of-stock"), os.Environ(), r.self, childRole, what, r.network, filepath.Join(data, "db"), strconv.Itoa(r.entries))
+	p, err := startProcess(ctx, filepath.Join(home, "log-of-stock"), os.Environ(), r.self, childRole, what, r.network,
+		filepath.Join(data, "db"), strconv.Itoa(r.entries))
 	if err != nil {
 		return err
 	}

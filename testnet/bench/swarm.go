@@ -162,8 +162,8 @@ func (r *rig) swarm(ctx context.Context, h swarmScenario, plan []plannedRow, s s
 		}
 		f := f
 		if c.name == debianRegistry && h.source > 0 {
-			f = &topology{swarmScenario: h, spots: f.spots}
-			f.size /= lonePart
+			f = &topology{swarmScenario: h, endpoints: f.endpoints}
+			f.size /= registrySizeDivisor
 		}
 		img, err := makeImage(filepath.Join(r.dir, "herd-"+c.name), oneLayer, f.size)
 		if err != nil {
@@ -182,9 +182,9 @@ func (r *rig) swarm(ctx context.Context, h swarmScenario, plan []plannedRow, s s
 	return nil
 }
 
-// lonePart divides the image size for the registry baseline, which is slow because it sends a full copy to each node.
+// registrySizeDivisor divides the image size for the registry baseline, which is slow because it sends a full copy to each node.
 // Its ratio to the ideal time does not depend on the size.
-const lonePart = 8
+const registrySizeDivisor = 8
 
 func (r *rig) logSwarm(h swarmScenario, who string, p swarmResult) {
 	ratio := ""

@@ -21,8 +21,8 @@ var loopback = endpoint{ip: "127.0.0.1"}
 // has latency.
 type topology struct {
 	swarmScenario
-	lab   *netns.Lab
-	spots []endpoint // the seeder's, then the nodes'; empty means loopback
+	lab       *netns.Lab
+	endpoints []endpoint // the seeder's, then the nodes'; empty means loopback
 }
 
 // jumbo is the MTU of links with latency, about that of loopback. With smaller packets, the in-process switch would
@@ -48,17 +48,17 @@ func openTopology(h swarmScenario) (_ *topology, err error) {
 		if err != nil {
 			return nil, err
 		}
-		f.spots = append(f.spots, endpoint{exec: p.Within(), ip: p.Addr.String()})
+		f.endpoints = append(f.endpoints, endpoint{exec: p.Within(), ip: p.Addr.String()})
 	}
 	return f, nil
 }
 
 // at returns the endpoint of the seeder for 0, and of node i otherwise. Nodes that join later reuse endpoints.
 func (f *topology) at(i int) endpoint {
-	if len(f.spots) == 0 {
+	if len(f.endpoints) == 0 {
 		return loopback
 	}
-	return f.spots[i%len(f.spots)]
+	return f.endpoints[i%len(f.endpoints)]
 }
 
 // close removes the simulated network. Its processes must have exited.

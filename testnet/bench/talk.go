@@ -22,9 +22,15 @@ const strangersTexts = 10_000
 func talkRows() []plannedRow {
 	row := func(name, what, unit string, digits int) plannedRow {
 		name = "talk/" + name
-		return plannedRow{name: name, what: what, unit: unit, digits: digits, ours: name + "/ours", who: "without any", peer: name + "/beside", aim: &aim{ratio: true, bound: 1.1}}
+		return plannedRow{
+			name: name, what: what, unit: unit, digits: digits, ours: name + "/ours", who: "without any",
+			peer: name + "/beside", aim: &aim{ratio: true, bound: 1.1},
+		}
 	}
-	return []plannedRow{row("page", "the threads of a repository with 10,000 strangers' texts", elapsed, 2), row("bytes", "the same, texts fetched", "bytes", 0)}
+	return []plannedRow{
+		row("page", "the threads of a repository with 10,000 strangers' texts", elapsed, 2),
+		row("bytes", "the same, texts fetched", "bytes", 0),
+	}
 }
 
 func (r *rig) talk(ctx context.Context, s series) error {
@@ -70,7 +76,7 @@ func (r *rig) talk(ctx context.Context, s series) error {
 		s.add("talk/bytes/"+of, float64(size-before))
 		before = size
 	}
-	return inTurn(s, "talk/page", page(ours), page(beside))
+	return timeAlternately(s, "talk/page", page(ours), page(beside))
 }
 
 // flood fills the data directory of a stopped node with the logs of untrusted authors, each with one spam post about

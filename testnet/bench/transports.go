@@ -198,7 +198,8 @@ func (r *rig) farHTTP(ctx context.Context, size int64) (seconds float64, err err
 	defer func() { err = errors.Join(err, lab.Close()) }()
 	addrFile := filepath.Join(r.dir, "far-http-addr")
 	defer os.Remove(addrFile)
-	server, err := startProcessAt(ctx, lab.from[0], filepath.Join(r.dir, "far-http-server.log"), os.Environ(), r.self, childRole, "serve-at", addrFile, img.blobs(), lab.from[0].ip)
+	server, err := startProcessAt(ctx, lab.from[0], filepath.Join(r.dir, "far-http-server.log"), os.Environ(), r.self,
+		childRole, "serve-at", addrFile, img.blobs(), lab.from[0].ip)
 	if err != nil {
 		return 0, err
 	}

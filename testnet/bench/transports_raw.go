@@ -41,16 +41,16 @@ func (r *rig) streams(ctx context.Context, plan []plannedRow, s series) error {
 	file := filepath.Join(img.blobs(), img.layers[0])
 	for round := range r.rounds {
 		for i := range streamTransports {
-			road := streamTransports[(round+i)%len(streamTransports)]
-			if !needs(plan, "roads/stream/"+road) {
+			transport := streamTransports[(round+i)%len(streamTransports)]
+			if !needs(plan, "roads/stream/"+transport) {
 				continue
 			}
-			seconds, err := r.stream(ctx, road, file, img.size)
+			seconds, err := r.stream(ctx, transport, file, img.size)
 			if err != nil {
-				return fmt.Errorf("%s: %w", road, err)
+				return fmt.Errorf("%s: %w", transport, err)
 			}
-			s.add("roads/stream/"+road, float64(img.size)/1e6/seconds)
-			r.logf("roads/stream/%s round %d of %d: %.0f MB/s", road, round+1, r.rounds, float64(img.size)/1e6/seconds)
+			s.add("roads/stream/"+transport, float64(img.size)/1e6/seconds)
+			r.logf("roads/stream/%s round %d of %d: %.0f MB/s", transport, round+1, r.rounds, float64(img.size)/1e6/seconds)
 		}
 	}
 	return nil
@@ -58,7 +58,7 @@ func (r *rig) streams(ctx context.Context, plan []plannedRow, s series) error {
 
 // stream transfers file between two processes, and returns the time from the first dial until the last byte is
 // verified.
-func (r *rig) stream(ctx context.Context, road, file string, size int64) (seconds float64, err error) {
+func (r *rig) stream(ctx context.Context, transport, file string, size int64) (seconds float64, err error) {
 	dir, err := os.MkdirTemp(r.dir, "stream-")
 	if err != nil {
 		return 0, err
@@ -68,7 +68,7 @@ func (r *rig) stream(ctx context.Context, road, file string, size int64) (second
 	if err := r.warm.settle(); err != nil {
 		return 0, err
 	}
-	from, err := startProcess(ctx, filepath.Join(dir, "seed.log"), os.Environ(), r.self, childRole, "swarm-seed", road, addrFile, file)
+	from, err := startProcess(ctx, filepath.Join(dir, "seed.log"), os.Environ(), r.self, childRole, "swarm-seed", transport, addrFile, file)
 	if err != nil {
 		return 0, err
 	}
@@ -85,7 +85,7 @@ func (r *rig) stream(ctx context.Context, road, file string, size int64) (second
 		return 0, err
 	}
 	to, err := startProcess(ctx, filepath.Join(dir, "fetch.log"), os.Environ(), r.self,
-		childRole, "swarm-fetch", road, string(addr), filepath.Base(file), strconv.FormatInt(size, 10), filepath.Join(dir, "partial"), tookFile)
+		childRole, "swarm-fetch", transport, string(addr), filepath.Base(file), strconv.FormatInt(size, 10), filepath.Join(dir, "partial"), tookFile)
 	if err != nil {
 		return 0, err
 	}

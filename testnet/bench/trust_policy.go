@@ -32,9 +32,9 @@ func trustRows() []plannedRow {
 	}
 }
 
-// trusting measures pulls of images with one and with two signatures, by a node that requires two and by a node that
+// trustPolicy measures pulls of images with one and with two signatures, by a node that requires two and by a node that
 // requires none.
-func (r *rig) trusting(ctx context.Context, s series) error {
+func (r *rig) trustPolicy(ctx context.Context, s series) error {
 	from, err := r.startNode(ctx, "author")
 	if err != nil {
 		return err

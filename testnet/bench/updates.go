@@ -54,7 +54,7 @@ func (r *rig) updates(ctx context.Context, plan []plannedRow, s series) error {
 			}
 		}
 		if needs(plan, "updates/"+skopeo) {
-			if err := r.copied(ctx, images["whole"], s); err != nil {
+			if err := r.skopeoBaseline(ctx, images["whole"], s); err != nil {
 				return fmt.Errorf("%s: %w", skopeo, err)
 			}
 		}
@@ -206,8 +206,8 @@ func (l *updateLab) fetch(ctx context.Context, name string, img imageDir, nodes 
 }
 
 // awaitSize waits until n has at least as many entries of author's log as the node other.
-func awaitSize(ctx context.Context, n *nodeProcess, author string, as *nodeProcess) error {
-	want, err := as.Log(ctx, api.LogRequest{Author: author})
+func awaitSize(ctx context.Context, n *nodeProcess, author string, other *nodeProcess) error {
+	want, err := other.Log(ctx, api.LogRequest{Author: author})
 	if err != nil {
 		return err
 	}
@@ -308,9 +308,9 @@ func (r *rig) fetchedNear(ctx context.Context, img imageDir, who string, s serie
 	return err
 }
 
-// copied measures the baseline of skopeo downloading img from docker-registry, with a gzip layer as docker push
+// skopeoBaseline measures the baseline of skopeo downloading img from docker-registry, with a gzip layer as docker push
 // creates it. The result also applies to updates, for which skopeo downloads the whole layer again.
-func (r *rig) copied(ctx context.Context, img imageDir, s series) error {
+func (r *rig) skopeoBaseline(ctx context.Context, img imageDir, s series) error {
 	d, err := r.startDebianRegistry(ctx, "")
 	if err != nil {
 		return err

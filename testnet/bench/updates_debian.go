@@ -34,17 +34,17 @@ const (
 type debianRelease struct {
 	name     string
 	packages int           // number of changed packages
-	turn     byte          // XOR mask for the changed files; unique to each release
+	mask     byte          // XOR mask for the changed files; unique to each release
 	later    time.Duration // added to the modification time of every file
 }
 
 // debianReleases lists the images of the update benchmarks, in the order of publication.
 var debianReleases = []debianRelease{
 	{name: "whole"},
-	{name: "one", packages: 1, turn: 1},
-	{name: "forty", packages: 40, turn: 2},
+	{name: "one", packages: 1, mask: 1},
+	{name: "forty", packages: 40, mask: 2},
 	{name: "times", later: 7 * 24 * time.Hour},
-	{name: "herd", packages: 40, turn: 3},
+	{name: "herd", packages: 40, mask: 3},
 }
 
 // bootstrapDebian is a shell script that builds a Debian root file system as a tar. It works in a tmpfs, because
@@ -202,7 +202,7 @@ func (of debianRelease) write(to io.Writer, tree io.Reader, changed map[string]b
 		var content io.Reader = from
 		if isChanged {
 			h.ModTime = h.ModTime.Add(time.Hour)
-			content = exchanged{from, of.turn}
+			content = xorReader{from, of.mask}
 		}
 		if err := t.WriteHeader(h); err != nil {
 			return err
@@ -213,13 +213,13 @@ func (of debianRelease) write(to io.Writer, tree io.Reader, changed map[string]b
 	}
 }
 
-// exchanged is a reader that XORs every byte with a constant, which changes the data but not its compressibility.
-type exchanged struct {
+// xorReader is a reader that XORs every byte with a constant, which changes the data but not its compressibility.
+type xorReader struct {
 	r    io.Reader
 	turn byte
 }
 
-func (e exchanged) Read(b []byte) (int, error) {
+func (e xorReader) Read(b []byte) (int, error) {
 	n, err := e.r.Read(b)
 	for i := range b[:n] {
 		b[i] ^= e.turn

@@ -47,7 +47,9 @@ func updatesRows() []plannedRow {
 		bytes("forty", forty, 0.12),
 		bytes("times", times, 0.03),
 		{
-			name: "updates/bytes/herd", what: fmt.Sprintf("%d nodes get it at once from one: what that sends", updating), unit: "× what one node gets", digits: 2,
+			name: "updates/bytes/herd",
+			what: fmt.Sprintf("%d nodes get it at once from one: what that sends", updating),
+			unit: "× what one node gets", digits: 2,
 			ours: "updates/" + ours + "/herd", aim: &aim{bound: 1.2},
 		},
 		time("whole", whole, plain, 0.45),

@@ -36,7 +36,7 @@ func TestDebianReleases(t *testing.T) {
 	if err := os.WriteFile(tree, b.Bytes(), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for _, of := range []debianRelease{{}, {packages: 1, turn: 1}, {packages: 2, turn: 2}, {later: time.Hour}} {
+	for _, of := range []debianRelease{{}, {packages: 1, mask: 1}, {packages: 2, mask: 2}, {later: time.Hour}} {
 		changed, err := changedFiles(tree, of.packages)
 		if err != nil {
 			t.Fatal(err)

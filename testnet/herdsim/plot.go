@@ -76,7 +76,9 @@ func draw(results []Result) []byte {
 	}
 	width := 2*(marginLeft+plotWidth) + gap
 	height := marginTop + plotHeight + 90
-	fmt.Fprintf(&b, `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %d %d" role="img" aria-label="Simulated herds: time and copies against the number of nodes">`+"\n%s", width, height, plotStyle)
+	fmt.Fprintf(&b, `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %d %d" role="img" `+
+		`aria-label="Simulated herds: time and copies against the number of nodes">`+"\n%s",
+		width, height, plotStyle)
 	f := frame{left: marginLeft, low: 0.8, high: top}
 	f.axes(&b, "Simulation: time against the ideal")
 	for _, s := range ratios {
@@ -85,7 +87,8 @@ func draw(results []Result) []byte {
 	f.legend(&b, ratios)
 	for _, k := range kraken {
 		x, y := f.x(k.at.x), f.y(k.at.y)
-		fmt.Fprintf(&b, `<circle class="%s" cx="%.1f" cy="%.1f" r="4"/><text class="note" x="%.1f" y="%.1f">Kraken, %s</text>`+"\n", k.class, x, y, x+8, y+4, k.label)
+		fmt.Fprintf(&b, `<circle class="%s" cx="%.1f" cy="%.1f" r="4"/><text class="note" x="%.1f" y="%.1f">Kraken, %s</text>`+"\n",
+			k.class, x, y, x+8, y+4, k.label)
 	}
 	f = frame{left: 2*marginLeft + plotWidth + gap, low: 0.8, high: top}
 	f.axes(&b, "Simulation: copies sent by the source")
@@ -160,6 +163,7 @@ func btoi(b bool) int {
 func (f frame) legend(b *bytes.Buffer, all []series) {
 	for i, s := range all {
 		x, y := f.left+16, marginTop+14+18*i
-		fmt.Fprintf(b, `<path class="line %s" d="M%d %dh18"/><text class="note" x="%d" y="%d">%s</text>`+"\n", s.class, x, y, x+24, y+4, html.EscapeString(s.label))
+		fmt.Fprintf(b, `<path class="line %s" d="M%d %dh18"/><text class="note" x="%d" y="%d">%s</text>`+"\n", s.class,
+			x, y, x+24, y+4, html.EscapeString(s.label))
 	}
 }

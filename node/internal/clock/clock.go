@@ -134,22 +134,22 @@ func (c *Clock) Doubt() time.Duration {
 func (c *Clock) IsOff() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.check() != 0 || c.wall().Before(written)
+	return c.check() != 0 || c.wall().Before(earliestPlausible)
 }
 
-var written = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+var earliestPlausible = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
 // check updates the skew and returns how far the wall clock is ahead of the expected time, or a negative duration if
 // it is behind. The caller must hold c.mu.
 func (c *Clock) check() time.Duration {
 	now, steady := c.wall(), c.monotonic()
-	lived := steady - c.trustedAt
-	ahead := now.Sub(c.trusted) - lived
+	elapsed := steady - c.trustedAt
+	ahead := now.Sub(c.trusted) - elapsed
 	if ahead.Abs() <= tolerance {
 		c.trusted, c.trustedAt, c.skew = now, steady, skew{}
 		return 0
 	}
-	c.trusted, c.trustedAt = c.trusted.Add(lived), steady
+	c.trusted, c.trustedAt = c.trusted.Add(elapsed), steady
 	more := ahead - c.skew.offset
 	if c.skew.offset == 0 || more < -tolerance || more > max(tolerance, 2*c.skew.offset.Abs()) {
 		c.skew = skew{offset: ahead} // a new jump restarts the probation
@@ -157,7 +157,7 @@ func (c *Clock) check() time.Duration {
 	}
 	// Smaller forward jumps do not restart the probation, or a laptop that sleeps every night would never finish it.
 	c.skew.offset = ahead
-	if c.skew.stableFor += lived; c.skew.isAccepted() {
+	if c.skew.stableFor += elapsed; c.skew.isAccepted() {
 		c.trusted, c.skew = now, skew{}
 		return 0
 	}

@@ -20,26 +20,26 @@ const DefaultNetwork = "public"
 
 // Network returns the name of the network that the data directory home belongs to. The first call saves requested as
 // that name, or the default if requested is empty. Later calls return [ErrOtherNetwork] if requested differs.
-func Network(home, asked string) (string, error) {
+func Network(home, requested string) (string, error) {
 	path := filepath.Join(home, "network")
 	b, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		if asked == "" {
-			asked = DefaultNetwork
+		if requested == "" {
+			requested = DefaultNetwork
 		}
-		if asked == DefaultNetwork { // written first, because the network file marks the directory as complete
+		if requested == DefaultNetwork { // written first, because the network file marks the directory as complete
 			if err := durable.Write(MainlineFile(home), nil, 0o600); err != nil {
 				return "", err
 			}
 		}
-		return asked, durable.Write(path, []byte(asked+"\n"), 0o600)
+		return requested, durable.Write(path, []byte(requested+"\n"), 0o600)
 	}
 	if err != nil {
 		return "", err
 	}
 	known := strings.TrimSpace(string(b))
-	if asked != "" && asked != known {
-		return "", fmt.Errorf("%w: %s belongs to %q, not to %q", ErrOtherNetwork, home, known, asked)
+	if requested != "" && requested != known {
+		return "", fmt.Errorf("%w: %s belongs to %q, not to %q", ErrOtherNetwork, home, known, requested)
 	}
 	return known, nil
 }

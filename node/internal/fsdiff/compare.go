@@ -36,16 +36,16 @@ type Result struct {
 // Compare returns how the files in the layers b differ from those in the layers a. Shared base layers are read only if
 // some path is modified by just one of the images. If verify is set, diff IDs are not trusted: layers count as shared
 // only if their IDs match too, and all other layers are checked against their diff IDs.
-func Compare(ctx context.Context, a, b []Layer, doubt bool) (Result, error) {
+func Compare(ctx context.Context, a, b []Layer, verify bool) (Result, error) {
 	common := 0
-	for common < min(len(a), len(b)) && a[common].DiffID == b[common].DiffID && (a[common].ID == b[common].ID || !doubt && a[common].DiffID != "") {
+	for common < min(len(a), len(b)) && a[common].DiffID == b[common].DiffID && (a[common].ID == b[common].ID || !verify && a[common].DiffID != "") {
 		common++
 	}
 	var own [2][][]*entry
 	g, reading := errgroup.WithContext(ctx)
 	for i, layers := range [][]Layer{a[common:], b[common:]} {
 		g.Go(func() (err error) {
-			own[i], err = (&reader{verify: doubt}).readLayers(reading, layers)
+			own[i], err = (&reader{verify: verify}).readLayers(reading, layers)
 			return err
 		})
 	}

@@ -14,7 +14,8 @@ import (
 // isLog reports whether name is a package manager's log or cache, whose content includes timestamps.
 func isLog(name string) bool {
 	isCache, _ := path.Match("var/cache/apt/*.bin", name)
-	return isCache || strings.HasPrefix(name, "var/log/apt/") || name == "var/log/dpkg.log" || name == "var/log/alternatives.log" || name == "var/cache/ldconfig/aux-cache"
+	return isCache || strings.HasPrefix(name, "var/log/apt/") || name == "var/log/dpkg.log" ||
+		name == "var/log/alternatives.log" || name == "var/cache/ldconfig/aux-cache"
 }
 
 // isScripts reports whether name is Alpine's tar archive of package scripts. Its entries carry the build time, but it

@@ -113,12 +113,15 @@ func (c *Comparer) Diff(ctx context.Context, req DiffRequest, report func(transf
 		return Diff{}, skipped
 	}
 	if len(out.Platforms) == 0 {
-		return Diff{}, fmt.Errorf("%w: the images have no platform in common: %s, and %s", errdefs.ErrNotFound, strings.Join(out.OnlyFrom, ", "), strings.Join(out.OnlyTo, ", "))
+		return Diff{}, fmt.Errorf("%w: the images have no platform in common: %s, and %s", errdefs.ErrNotFound,
+			strings.Join(out.OnlyFrom, ", "), strings.Join(out.OnlyTo, ", "))
 	}
 	return out, nil
 }
 
-func (c *Comparer) diffPlatform(ctx context.Context, sides [2]openImage, pair [2]platform, req DiffRequest, report func(transfers.Progress)) (PlatformDiff, error) {
+func (c *Comparer) diffPlatform(
+	ctx context.Context, sides [2]openImage, pair [2]platform, req DiffRequest, report func(transfers.Progress),
+) (PlatformDiff, error) {
 	out := PlatformDiff{Platform: pair[0].name, Answer: Same}
 	if pair[0].manifest.Digest == pair[1].manifest.Digest {
 		return out, nil
@@ -131,7 +134,8 @@ func (c *Comparer) diffPlatform(ctx context.Context, sides [2]openImage, pair [2
 			return out, err
 		}
 		if configs[i] = m.config; len(m.config.RootFS.DiffIDs) != len(m.Layers) {
-			return out, fmt.Errorf("%w: %s has %d layers, but its config lists %d", errdefs.ErrBadRequest, pair[i].manifest.Digest, len(m.Layers), len(m.config.RootFS.DiffIDs))
+			return out, fmt.Errorf("%w: %s has %d layers, but its config lists %d", errdefs.ErrBadRequest,
+				pair[i].manifest.Digest, len(m.Layers), len(m.config.RootFS.DiffIDs))
 		}
 		for n, l := range m.Layers {
 			open := func(ctx context.Context) (io.ReadCloser, error) { return img.openTar(ctx, l, report) }
@@ -148,7 +152,8 @@ func (c *Comparer) diffPlatform(ctx context.Context, sides [2]openImage, pair [2
 	if err != nil {
 		return out, err
 	}
-	out.Starts, out.Remarks = diffSettings(configs[0].runtimeSettings(), configs[1].runtimeSettings()), diffSettings(configs[0].metadata(), configs[1].metadata())
+	out.Starts = diffSettings(configs[0].runtimeSettings(), configs[1].runtimeSettings())
+	out.Remarks = diffSettings(configs[0].metadata(), configs[1].metadata())
 	out.setFiles(r, req.Limit)
 	return out, nil
 }

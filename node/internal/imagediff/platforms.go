@@ -24,7 +24,7 @@ type platform struct {
 
 // platforms returns the platforms of the image. It reads a config only if no index names the manifest's platform.
 func (img openImage) platforms(ctx context.Context) (all []platform, err error) {
-	var beside []image.Descriptor
+	var attestations []image.Descriptor
 	for next, n := []image.Descriptor{img.root}, 0; len(next) > 0; next, n = next[1:], n+1 {
 		d, name := next[0], ""
 		switch {
@@ -38,7 +38,7 @@ func (img openImage) platforms(ctx context.Context) (all []platform, err error) 
 			next = append(next, doc.Manifests...)
 			continue
 		case d.Platform != nil && d.Platform.OS == "unknown":
-			beside = append(beside, d)
+			attestations = append(attestations, d)
 			continue
 		case d.Platform != nil && n > 0:
 			name = image.FormatPlatform(*d.Platform)
@@ -56,7 +56,7 @@ func (img openImage) platforms(ctx context.Context) (all []platform, err error) 
 		all = append(all, platform{name: name, manifest: d})
 	}
 	for i, p := range all {
-		all[i].attestations = slices.DeleteFunc(slices.Clone(beside), func(d image.Descriptor) bool {
+		all[i].attestations = slices.DeleteFunc(slices.Clone(attestations), func(d image.Descriptor) bool {
 			return d.Annotations["vnd.docker.reference.digest"] != p.manifest.Digest.String()
 		})
 	}

@@ -24,13 +24,13 @@ const maxStatements = 8
 // recipeOf returns how an image was built, from the first of these that names a source repository: embedded
 // provenance, referrers, logs, labels. Build arguments in embedded provenance apply even if it names no source. Unless
 // useNetwork is set, only local data is read.
-func (c *Comparer) recipeOf(ctx context.Context, img openImage, p platform, m manifest, asking bool) recipe {
+func (c *Comparer) recipeOf(ctx context.Context, img openImage, p platform, m manifest, useNetwork bool) recipe {
 	inside := img.provenanceIn(ctx, p.attestations)
 	inside.claimedBy = "BuildKit's provenance in the image"
 	for _, find := range []func() (recipe, string){
 		func() (recipe, string) { return inside, inside.claimedBy },
 		func() (recipe, string) {
-			return c.provenanceInReferrers(ctx, img, asking), "GitHub's attestation beside the image"
+			return c.provenanceInReferrers(ctx, img, useNetwork), "GitHub's attestation beside the image"
 		},
 		func() (recipe, string) { return c.provenanceInLog(img) },
 		func() (recipe, string) {
@@ -88,12 +88,12 @@ func (img openImage) provenanceIn(ctx context.Context, manifests []image.Descrip
 }
 
 // provenanceInReferrers reads the Sigstore bundles that refer to the image.
-func (c *Comparer) provenanceInReferrers(ctx context.Context, img openImage, asking bool) recipe {
+func (c *Comparer) provenanceInReferrers(ctx context.Context, img openImage, useNetwork bool) recipe {
 	if img.name == "" {
 		return recipe{}
 	}
 	list, err := []image.Descriptor(nil), errdefs.ErrNotFound
-	if asking {
+	if useNetwork {
 		list, err = c.deps.Puller.Referrers(ctx, mirror.ReferrersRequest{Name: img.name, Subject: img.root.Digest, Peek: true})
 		img.open = c.openReferrers(img)
 	}

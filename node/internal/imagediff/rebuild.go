@@ -69,7 +69,9 @@ func (c *Comparer) Rebuild(ctx context.Context, req RebuildRequest, report func(
 	case ctx.Err() != nil:
 		return Rebuild{}, context.Cause(ctx)
 	case b.url == "":
-		return Rebuild{}, fmt.Errorf("%w: no source is known from provenance in or beside the image, from logs, or from labels; name it with --source URL --revision COMMIT", errdefs.ErrNotFound)
+		return Rebuild{}, fmt.Errorf("%w: no source is known from provenance in or beside the image, from logs, "+
+			"or from labels; name it with --source URL --revision COMMIT",
+			errdefs.ErrNotFound)
 	case b.revision == "":
 		return Rebuild{}, fmt.Errorf("%w: %s names the source %.200q, but no commit; name it with --revision COMMIT", errdefs.ErrNotFound, b.claimedBy, b.url)
 	}

@@ -114,7 +114,8 @@ func (b *build) script() (string, error) {
 	if err := b.validate(); err != nil {
 		return "", err
 	}
-	if !isPrintable(b.image) || strings.HasPrefix(b.image, "-") || slices.ContainsFunc(b.platforms, func(p string) bool { return !platformRegexp().MatchString(p) }) {
+	if !isPrintable(b.image) || strings.HasPrefix(b.image, "-") ||
+		slices.ContainsFunc(b.platforms, func(p string) bool { return !platformRegexp().MatchString(p) }) {
 		return "", fmt.Errorf("the name %.100q or the platforms %.100q cannot be used in a script", b.image, b.platforms)
 	}
 	b.notes = []string{"built from " + b.String()}
@@ -183,7 +184,9 @@ func (b *build) options() []string {
 		}
 	}
 	if b.builder == "docker" && len(b.platforms) > 1 {
-		b.platforms, b.notes = []string{b.defaultPlatform}, append(b.notes, "this builds "+b.defaultPlatform+" alone; --with buildx or --with buildah builds all platforms")
+		b.platforms = []string{b.defaultPlatform}
+		b.notes = append(b.notes,
+			"this builds "+b.defaultPlatform+" alone; --with buildx or --with buildah builds all platforms")
 	}
 	if list := strings.Join(b.platforms, ","); list != hostPlatform {
 		all = append(all, "--platform", list)
@@ -224,7 +227,9 @@ func (b *build) needsClone() bool {
 // context returns the shell-quoted build context. It appends commands to clone the source if needed.
 func (b *build) context() string {
 	if b.needsClone() {
-		b.commands = append(b.commands, `source=$(mktemp -d)`, fmt.Sprintf(`(umask 022 && cd "$source" && git init -q && git fetch -q %s %s && git checkout -q FETCH_HEAD)`, shellQuote(b.url), shellQuote(b.revision)))
+		b.commands = append(b.commands, `source=$(mktemp -d)`,
+			fmt.Sprintf(`(umask 022 && cd "$source" && git init -q && git fetch -q %s %s && git checkout -q FETCH_HEAD)`,
+				shellQuote(b.url), shellQuote(b.revision)))
 		return `-f "$source"` + shellQuote(path.Join("/", b.dir, cmp.Or(b.dockerfile, "Dockerfile"))) + ` "$source"` + shellQuote("/"+b.dir)
 	}
 	url := strings.TrimSuffix(b.url, "/")

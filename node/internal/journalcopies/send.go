@@ -251,7 +251,8 @@ func (copier *Copier) recordResult(t *target, err error) {
 		return
 	}
 	t.failures++
-	lasting := errors.Is(err, errPeerTooOld) || errors.Is(err, errSealedUnsupported) || errors.Is(err, errUntrusted) || errors.Is(err, errChanged) || errors.Is(err, errShorter)
+	lasting := errors.Is(err, errPeerTooOld) || errors.Is(err, errSealedUnsupported) || errors.Is(err, errUntrusted) ||
+		errors.Is(err, errChanged) || errors.Is(err, errShorter)
 	if !t.warned && (lasting || t.failures >= warnAfterFailures) {
 		t.warned = true
 		copier.log.Warn("a node does not copy this journal; trying again", "peer", t.id, "err", err)

@@ -7,12 +7,12 @@ const maxConcurrentScrapes = 4
 
 // OnlyMetrics returns a handler that serves GET /metrics and nothing else.
 func OnlyMetrics(metrics http.Handler) http.Handler {
-	turns := make(chan struct{}, maxConcurrentScrapes)
+	slots := make(chan struct{}, maxConcurrentScrapes)
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, r *http.Request) {
 		select {
-		case turns <- struct{}{}:
-			defer func() { <-turns }()
+		case slots <- struct{}{}:
+			defer func() { <-slots }()
 			metrics.ServeHTTP(w, r)
 		default:
 			http.Error(w, "too many scrapes at once", http.StatusServiceUnavailable)

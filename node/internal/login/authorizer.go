@@ -154,13 +154,13 @@ type Send func(*http.Request) (*http.Response, error)
 // their destination.
 func (k *Authorizer) Do(req *http.Request, scope string, send Send) (*http.Response, error) {
 	u := tokenKey{originOf(req.URL), scope}
-	shown := k.cachedToken(u)
-	res, err := send(withAuthorization(req, shown.header))
+	sent := k.cachedToken(u)
+	res, err := send(withAuthorization(req, sent.header))
 	if err != nil || res.StatusCode < http.StatusBadRequest {
 		return res, err
 	}
-	logins, unread := k.Logins(req.URL)
-	if !shouldTryNextLogin(res.StatusCode, shown, logins) {
+	logins, lookupErr := k.Logins(req.URL)
+	if !shouldTryNextLogin(res.StatusCode, sent, logins) {
 		return res, nil
 	}
 	offered, err := challengesOf(req, res, send)
@@ -169,35 +169,37 @@ func (k *Authorizer) Do(req *http.Request, scope string, send Send) (*http.Respo
 		return nil, err
 	}
 	if len(offered) == 0 {
-		offered = shown.challenges // a registry may reject an expired password without a new challenge
+		offered = sent.challenges // a registry may reject an expired password without a new challenge
 	}
-	res, err = k.logIn(req, u, shown, offered, logins, res, send)
-	if err == nil && res.StatusCode == http.StatusUnauthorized && unread != nil {
+	res, err = k.logIn(req, u, sent, offered, logins, res, send)
+	if err == nil && res.StatusCode == http.StatusUnauthorized && lookupErr != nil {
 		discard(res)
-		return nil, fmt.Errorf("%w: %w", ErrDenied, unread)
+		return nil, fmt.Errorf("%w: %w", ErrDenied, lookupErr)
 	}
 	return res, err
 }
 
 // shouldTryNextLogin reports whether other credentials might change a response with the given status code. Registries
 // hide private images behind 401, 403 or 404, and rate-limit anonymous clients.
-func shouldTryNextLogin(code int, shown token, logins []Secret) bool {
+func shouldTryNextLogin(code int, sent token, logins []Secret) bool {
 	switch code {
 	case http.StatusUnauthorized:
 		return true
 	case http.StatusForbidden:
-		return shown.header != "" || len(logins) > 0
+		return sent.header != "" || len(logins) > 0
 	case http.StatusNotFound, http.StatusTooManyRequests:
-		return !slices.Equal(shown.logins, logins) // there are new or untried credentials
+		return !slices.Equal(sent.logins, logins) // there are new or untried credentials
 	}
 	return false
 }
 
 // logIn retries req with each login, and finally anonymously, until the registry accepts it. If all attempts fail, it
 // returns the first rejection.
-func (k *Authorizer) logIn(req *http.Request, u tokenKey, shown token, offered []challenge, logins []Secret, res *http.Response, send Send) (*http.Response, error) {
+func (k *Authorizer) logIn(
+	req *http.Request, u tokenKey, sent token, offered []challenge, logins []Secret, res *http.Response, send Send,
+) (*http.Response, error) {
 	var first error
-	tried := []string{"", shown.header}
+	tried := []string{"", sent.header}
 	asks := res.StatusCode == http.StatusUnauthorized
 	fail := func(err error) (*http.Response, error) {
 		if !asks {

@@ -54,11 +54,11 @@ func (k *Authorizer) fetchToken(asked *http.Request, u tokenKey, params map[stri
 	if err != nil {
 		return token{}, fmt.Errorf("asking its token server: %w", err)
 	}
-	text, lives, err := decodeToken(b)
+	text, ttl, err := decodeToken(b)
 	if err != nil {
 		return token{}, err
 	}
-	return token{header: "Bearer " + text, expires: k.cfg.Now().Add(lives)}, nil
+	return token{header: "Bearer " + text, expires: k.cfg.Now().Add(ttl)}, nil
 }
 
 // Upgrade reports whether the http URL u, received from the https URL by, points to the same server and should use
@@ -192,9 +192,9 @@ func decodeToken(b []byte) (string, time.Duration, error) {
 	if text == "" || strings.ContainsFunc(text, func(r rune) bool { return r <= ' ' || r > '~' }) {
 		return "", 0, errors.New("its token server sent no token")
 	}
-	lives := defaultTokenTTL
+	ttl := defaultTokenTTL
 	if n, err := strconv.ParseFloat(fmt.Sprint(a.ExpiresIn), 64); err == nil && n >= 1 {
-		lives = time.Duration(min(n, 3600)) * time.Second
+		ttl = time.Duration(min(n, 3600)) * time.Second
 	}
-	return text, lives * 9 / 10, nil // allow for clock drift and latency
+	return text, ttl * 9 / 10, nil // allow for clock drift and latency
 }

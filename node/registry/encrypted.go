@@ -19,8 +19,9 @@ func refuseEncrypted(x *requestState, mediaType string, manifest []byte) error {
 	}
 	doc, err := image.Parse(mediaType, manifest)
 	if err != nil || !slices.ContainsFunc(doc.Layers, func(l image.Descriptor) bool { return strings.HasSuffix(l.MediaType, suffix) }) {
-		return nil //nolint:nilerr // that is for the client to find
+		return nil //nolint:nilerr // the client reports invalid manifests
 	}
-	return fmt.Errorf("%w: this image is encrypted, and Docker cannot decrypt it. With its private key, run: skopeo copy --decryption-key KEY docker://%s/%s:TAG docker-daemon:NAME:TAG",
+	return fmt.Errorf("%w: this image is encrypted, and Docker cannot decrypt it. With its private key, run: "+
+		"skopeo copy --decryption-key KEY docker://%s/%s:TAG docker-daemon:NAME:TAG",
 		errdefs.ErrSealed, x.req.Host, x.repo.requested)
 }

@@ -101,7 +101,7 @@ func (l *manifestGraph) unreachable(tx kv.Txn) (out []manifestInfo, err error) {
 		delete(all, d)
 		in, err := l.childrenOf(manifestInfo{m, d})
 		if err != nil {
-			return nil, nil //nolint:nilerr // the collection goes on elsewhere
+			return nil, nil //nolint:nilerr // other repositories can still be collected
 		}
 		next = append(append(next, in...), referrers[d]...)
 	}

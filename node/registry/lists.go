@@ -118,7 +118,10 @@ func (r *Registry) tagsOf(x *requestState, p page) ([]string, error) {
 	} else if !known {
 		return nil, noRepo(x.repo.requested)
 	}
-	return union(p.last, p.n+1, r.repositories.listAfter(tagKey(x.repo.name, "")), released, r.repositories.listAfter(tombstoneKey(x.repo.name, tombstoneTag, "")))
+	return union(p.last, p.n+1,
+		r.repositories.listAfter(tagKey(x.repo.name, "")),
+		released,
+		r.repositories.listAfter(tombstoneKey(x.repo.name, tombstoneTag, "")))
 }
 
 // listUpstream proxies a tags/list request to the upstream registry.

@@ -178,7 +178,7 @@ func (r *Registry) releasedLocally(x *requestState, target string, ref reference
 	}
 	c, err := r.openPulled(x.req.Context(), x.repo.name, ref.digest) // the digest may be a child of a released index
 	if err != nil {
-		return false, nil //nolint:nilerr // then it is not known
+		return false, nil //nolint:nilerr // not part of any local release
 	}
 	return true, c.Close()
 }

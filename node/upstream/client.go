@@ -302,7 +302,8 @@ func webPage(res *http.Response) error {
 	if typeOf(res) != "text/html" {
 		return nil
 	}
-	return fmt.Errorf("%w: %s answers with a web page: it is not a registry, or this network requires a login in a browser first", ErrUnreachable, res.Request.URL.Host)
+	return fmt.Errorf("%w: %s answers with a web page: it is not a registry, "+
+		"or this network requires a login in a browser first", ErrUnreachable, res.Request.URL.Host)
 }
 
 // Blob opens the range [from, to) of a blob. If reading fails, the caller can request the rest. The reader occupies a

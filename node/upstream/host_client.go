@@ -52,7 +52,9 @@ func newHostClient(c *Client, scheme, host string) *hostClient {
 		own = others.Clone()
 	}
 	own.InsecureSkipVerify = c.isInsecure(host)
-	s.direct, s.redirected, s.insecure = s.transport(s.recordOrigin, own), s.transport(s.checkDial, others), s.transport(s.checkDial, &tls.Config{InsecureSkipVerify: true})
+	s.direct = s.transport(s.recordOrigin, own)
+	s.redirected = s.transport(s.checkDial, others)
+	s.insecure = s.transport(s.checkDial, &tls.Config{InsecureSkipVerify: true})
 	if c.isInsecure(host) {
 		s.direct.TLSHandshakeTimeout = 3 * time.Second // a plain HTTP server may never answer the handshake
 	}

@@ -49,7 +49,11 @@ func (d *Server) wrapTLS(ln net.Listener) net.Listener {
 	if d.tls == nil {
 		return ln
 	}
-	return tls.NewListener(ln, &tls.Config{MinVersion: tls.VersionTLS12, NextProtos: []string{"http/1.1", acme.ALPNProto}, GetCertificate: d.tls.getCertificate})
+	return tls.NewListener(ln, &tls.Config{
+		MinVersion:     tls.VersionTLS12,
+		NextProtos:     []string{"http/1.1", acme.ALPNProto},
+		GetCertificate: d.tls.getCertificate,
+	})
 }
 
 type fileCerts func() (*tls.Certificate, error)
@@ -80,7 +84,8 @@ func (a *acmeCerts) run(ctx context.Context) {
 			return
 		}
 		if err != nil {
-			err = fmt.Errorf("there is no certificate yet: %.300v; check that DNS leads %s to this machine, and that port 443 is open to the internet. The node tries again", err, a.server.host)
+			err = fmt.Errorf("there is no certificate yet: %.300v; check that DNS leads %s to this machine, "+
+				"and that port 443 is open to the internet. The node tries again", err, a.server.host)
 			a.server.log.Warn("cannot get a certificate for guests", "err", err)
 		}
 		a.mu.Lock()

@@ -181,7 +181,8 @@ func parsePattern(text string) (p pattern, err error) {
 	}
 	first, rest, ok := strings.Cut(name, "/")
 	if !ok || !nameRegexp().MatchString(whole) {
-		return p, fmt.Errorf("guests-show: %q: use a repository without a tag, such as bob/app or docker.io/library/postgres, or several, such as 'bob/*'", text)
+		return p, fmt.Errorf("guests-show: %q: use a repository without a tag, "+
+			"such as bob/app or docker.io/library/postgres, or several, such as 'bob/*'", text)
 	}
 	if ref, err := upstream.ParseRef(name); err == nil && !isPrefix && upstream.IsHost(first) {
 		first, rest, _ = strings.Cut(ref.Repository(), "/")

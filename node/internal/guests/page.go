@@ -66,7 +66,12 @@ func (d *Server) handleFrontPage(q *request) error {
 	if err != nil {
 		return err
 	}
-	p := page{Title: "Images at " + d.Name, Description: "Container images that you can pull without an account.", URL: d.url(""), Query: strings.Join(words, " ")}
+	p := page{
+		Title:       "Images at " + d.Name,
+		Description: "Container images that you can pull without an account.",
+		URL:         d.url(""),
+		Query:       strings.Join(words, " "),
+	}
 	if len(all) > rowsPerPage {
 		all = all[:rowsPerPage]
 		p.Next = "/?" + url.Values{"q": {p.Query}, "after": {all[rowsPerPage-1].Name}}.Encode()

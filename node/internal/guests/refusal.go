@@ -33,7 +33,9 @@ func formatWait(wait time.Duration) string { return units.Duration(max(wait, tim
 // img.
 func (d *Server) overBudget(img Image) *httpError {
 	wait := d.traffic.untilTomorrow()
-	return tooManyRequests(wait, "this node gives guests %s a day, and too little of that is left; it goes on at 00:00 UTC, in %s%s", units.Bytes(d.Traffic), formatWait(wait), alternativeHint(img))
+	return tooManyRequests(wait,
+		"this node gives guests %s a day, and too little of that is left; it goes on at 00:00 UTC, in %s%s",
+		units.Bytes(d.Traffic), formatWait(wait), alternativeHint(img))
 }
 
 // alternativeHint returns a suffix for error messages that suggests another way to get img, or "".

@@ -161,7 +161,11 @@ func (d *Server) handleReferrers(q *request) error {
 		list = slices.DeleteFunc(list, func(d image.Descriptor) bool { return d.ArtifactType != wanted })
 		q.w.Header().Set("OCI-Filters-Applied", "artifactType")
 	}
-	return q.sendJSON(http.StatusOK, ocispec.MediaTypeImageIndex, map[string]any{"schemaVersion": 2, "mediaType": ocispec.MediaTypeImageIndex, "manifests": list})
+	return q.sendJSON(http.StatusOK, ocispec.MediaTypeImageIndex, map[string]any{
+		"schemaVersion": 2,
+		"mediaType":     ocispec.MediaTypeImageIndex,
+		"manifests":     list,
+	})
 }
 
 // maxList bounds the entries of one answer, whatever a client asks for.
@@ -192,7 +196,10 @@ func (d *Server) handleTags(q *request) error {
 		return err
 	}
 	n := q.pageSize(maxList)
-	return q.sendJSON(http.StatusOK, "application/json", map[string]any{"name": q.name, "tags": q.paginate(repo.Tags(q.Context(), q.URL.Query().Get("last"), n+1), n)})
+	return q.sendJSON(http.StatusOK, "application/json", map[string]any{
+		"name": q.name,
+		"tags": q.paginate(repo.Tags(q.Context(), q.URL.Query().Get("last"), n+1), n),
+	})
 }
 
 func (d *Server) handleCatalog(q *request) error {
@@ -222,9 +229,19 @@ func (d *Server) handleSearch(q *request) error {
 	}
 	results := []map[string]any{}
 	for _, img := range all {
-		results = append(results, map[string]any{"name": img.Name, "description": oneLine(img.About, 160), "star_count": 0, "is_official": false, "is_automated": false})
+		results = append(results, map[string]any{
+			"name":         img.Name,
+			"description":  oneLine(img.About, 160),
+			"star_count":   0,
+			"is_official":  false,
+			"is_automated": false,
+		})
 	}
-	return q.sendJSON(http.StatusOK, "application/json", map[string]any{"query": oneLine(strings.Join(words, " "), 160), "num_results": len(results), "results": results})
+	return q.sendJSON(http.StatusOK, "application/json", map[string]any{
+		"query":       oneLine(strings.Join(words, " "), 160),
+		"num_results": len(results),
+		"results":     results,
+	})
 }
 
 // searchTerms returns up to eight lower-case words from the q parameter.

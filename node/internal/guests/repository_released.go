@@ -40,7 +40,9 @@ func (s *VisibleImages) releasedRepository(ctx context.Context, author ledger.Au
 }
 
 // listReleased implements List for one author. Guests see that author's repository names with prefix prepended.
-func (s *VisibleImages) listReleased(ctx context.Context, author ledger.AuthorID, prefix string, p pattern, words []string, after string, n int) (found []Image, err error) {
+func (s *VisibleImages) listReleased(
+	ctx context.Context, author ledger.AuthorID, prefix string, p pattern, words []string, after string, n int,
+) (found []Image, err error) {
 	c, err := s.catalogueOf(ctx, author)
 	if err != nil {
 		return nil, err
@@ -193,8 +195,16 @@ func (r *releasedRepo) visibleImage(ctx context.Context, one *release, byTag boo
 		local = r.deps.Catalog.NameOf(r.author)
 	}
 	return Image{
-		Name: r.name, Repo: r.repo, Tag: one.tag, Root: one.root, About: one.about, Created: one.created, Author: r.author, IsOwn: r.author == r.deps.Me.ID, Local: local + "/" + r.repo,
-		Magnet: metainfo.Magnet{Infohash: one.infohash, Name: r.repo + ":" + one.tag, Size: one.size, Author: string(r.author)}.String(),
+		Name:    r.name,
+		Repo:    r.repo,
+		Tag:     one.tag,
+		Root:    one.root,
+		About:   one.about,
+		Created: one.created,
+		Author:  r.author,
+		IsOwn:   r.author == r.deps.Me.ID,
+		Local:   local + "/" + r.repo,
+		Magnet:  metainfo.Magnet{Infohash: one.infohash, Name: r.repo + ":" + one.tag, Size: one.size, Author: string(r.author)}.String(),
 	}, nil
 }
 

@@ -23,7 +23,7 @@ var errAborted = errors.New("the answer may not go on")
 // meteredWriter is a ResponseWriter that counts bytes and enforces the traffic limits, while still allowing sendfile.
 type meteredWriter struct {
 	http.ResponseWriter
-	ctx    context.Context //nolint:containedctx // of its request
+	ctx    context.Context //nolint:containedctx // the request's context
 	server *Server
 	rc     *http.ResponseController
 	status int // 0 until the header is sent

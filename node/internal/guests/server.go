@@ -176,7 +176,11 @@ func (d *Server) handle(q *request) error {
 	}
 	switch host, _, _ := strings.Cut(strings.ToLower(q.Host), ":"); {
 	case strings.TrimSuffix(host, ".") != d.host:
-		return &httpError{status: http.StatusMisdirectedRequest, code: "UNSUPPORTED", text: "this server has another name; a proxy must pass on the header Host"}
+		return &httpError{
+			status: http.StatusMisdirectedRequest,
+			code:   "UNSUPPORTED",
+			text:   "this server has another name; a proxy must pass on the header Host",
+		}
 	case q.Method != http.MethodGet && q.Method != http.MethodHead:
 		q.w.Header().Set("Allow", "GET, HEAD")
 		return &httpError{status: http.StatusMethodNotAllowed, code: "UNSUPPORTED", text: "guests can only pull here"}
@@ -214,7 +218,8 @@ func (d *Server) acquireSlot(q *request) (leave func(), err error) {
 	select {
 	case q.from.slots <- struct{}{}:
 	case <-ctx.Done():
-		return nil, tooManyRequests(d.Patience, "your address has %d downloads running; try again when one has ended%s", maxRequestsPerAddress, d.alternativeHintFor(q))
+		return nil, tooManyRequests(d.Patience, "your address has %d downloads running; try again when one has ended%s",
+			maxRequestsPerAddress, d.alternativeHintFor(q))
 	}
 	select {
 	case d.slots <- struct{}{}:

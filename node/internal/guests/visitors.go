@@ -68,7 +68,12 @@ type recentPull struct {
 }
 
 func (v *visitors) newVisitor() *visitor {
-	return &visitor{alias: "guest-" + strings.ToLower(rand.Text()[:10]), slots: make(chan struct{}, maxRequestsPerAddress), limiter: rate.NewLimiter(requestsPerSecond, requestBurst), limit: v.pulls}
+	return &visitor{
+		alias:   "guest-" + strings.ToLower(rand.Text()[:10]),
+		slots:   make(chan struct{}, maxRequestsPerAddress),
+		limiter: rate.NewLimiter(requestsPerSecond, requestBurst),
+		limit:   v.pulls,
+	}
 }
 
 // subnetOf returns the prefix that counts as one guest: an IPv4 address, or an IPv6 /64, because IPv6 users have a

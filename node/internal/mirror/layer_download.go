@@ -207,7 +207,8 @@ func (l *layerDownload) retrySwarm(ctx context.Context, stall *transfers.Stall) 
 
 // isUpstreamError reports whether err was caused by a registry rather than by this node.
 func isUpstreamError(err error) bool {
-	return errors.Is(err, errdefs.ErrUpstream) || errors.Is(err, errdefs.ErrUpstreamDenied) || errors.Is(err, errdefs.ErrUpstreamLimited) || errors.Is(err, errdefs.ErrNotFound)
+	return errors.Is(err, errdefs.ErrUpstream) || errors.Is(err, errdefs.ErrUpstreamDenied) ||
+		errors.Is(err, errdefs.ErrUpstreamLimited) || errors.Is(err, errdefs.ErrNotFound)
 }
 
 // fromSwarm tries to download the blob through its layer torrent. On failure it returns the ranges that reached the

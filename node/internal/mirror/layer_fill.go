@@ -207,7 +207,9 @@ var errRegistryStalled = fmt.Errorf("%w: it stopped answering", upstream.ErrUnre
 var errNeighbour = errors.New("a neighbour sends no more")
 
 // fillOnce downloads as much of gap as a single source delivers, and returns the number of bytes written.
-func (l *layerDownload) fillOnce(ctx context.Context, f *os.File, gap swarm.Extent, also *sequentialWriter, stall *transfers.Stall, whole bool) (done int64, err error) {
+func (l *layerDownload) fillOnce(
+	ctx context.Context, f *os.File, gap swarm.Extent, also *sequentialWriter, stall *transfers.Stall, whole bool,
+) (done int64, err error) {
 	ctx, leave := context.WithCancelCause(ctx)
 	defer leave(nil)
 	stall.Stop() // open may wait in a queue, and has its own timeouts

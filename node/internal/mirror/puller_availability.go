@@ -80,7 +80,7 @@ func (p *Puller) ensureBlobs(ctx context.Context, ref upstream.Ref, got transfer
 	}
 	doc, err := image.Parse(root.MediaType, b)
 	if err != nil || doc.Config == nil {
-		return nil //nolint:nilerr // no image, and the client's to judge
+		return nil //nolint:nilerr // not an image; the client decides whether it is valid
 	}
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(maxProbes)

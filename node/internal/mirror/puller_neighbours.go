@@ -97,7 +97,7 @@ func (p *Puller) tryNeighbourDocument(ctx context.Context, ref upstream.Ref, wan
 		return d, false, nil
 	}
 	if d, err = describeDocument(ref.Digest, b); err != nil {
-		return d, false, nil //nolint:nilerr // the registry may have one
+		return d, false, nil //nolint:nilerr // fall back to the registry
 	}
 	p.deps.Transfers.PullList.AddDocumentBytes(ref.Name(), transfers.Sources{Neighbours: d.Size})
 	return d, true, p.storeDocument(ctx, d, b)

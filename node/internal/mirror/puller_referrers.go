@@ -80,7 +80,7 @@ func (p *Puller) releasedReferrers(ctx context.Context, req ReferrersRequest) ([
 // isKnownMissing reports whether the log of t's author is stored locally and has no release for t.
 func (p *Puller) isKnownMissing(ctx context.Context, t authorlog.Target) (bool, error) {
 	if _, err := p.deps.Ledger.Head(t.Author); err != nil {
-		return false, nil //nolint:nilerr // it is not here
+		return false, nil //nolint:nilerr // the log is not stored
 	}
 	released, err := p.deps.Catalog.IsReleased(ctx, t.Text)
 	return !released, err

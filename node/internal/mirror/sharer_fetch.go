@@ -114,19 +114,24 @@ func (s *Sharer) resolve(ctx context.Context, ref upstream.Ref, sharers []author
 			continue
 		}
 		if trusted++; agreed != "" && agreed != share.Root().Digest {
-			return "", false, fmt.Errorf("%w: its registry does not answer, and the people you trust disagree: %s", errdefs.ErrUndecided, authorlog.Choices(ref, sharers, more))
+			return "", false, fmt.Errorf("%w: its registry does not answer, and the people you trust disagree: %s",
+				errdefs.ErrUndecided, authorlog.Choices(ref, sharers, more))
 		}
 		agreed = share.Root().Digest
 	}
 	if trusted == 0 {
-		return "", false, fmt.Errorf("%w: its registry does not answer, and nobody you trust shares it; strangers say that it was %s", errdefs.ErrUndecided, authorlog.Choices(ref, sharers, more))
+		return "", false, fmt.Errorf("%w: its registry does not answer, and nobody you trust shares it; "+
+			"strangers say that it was %s", errdefs.ErrUndecided, authorlog.Choices(ref, sharers, more))
 	}
 	return agreed, false, nil
 }
 
 // fromSharers tries the shared variants of an image in order until one does not time out, because the sharers of the
 // smallest may be offline. The boolean argument says whether the caller can fall back to the registry.
-func (s *Sharer) fromSharers(ctx context.Context, shared []authorlog.Target, answers bool, req images.FetchRequest, approve images.Approve, report func(transfers.Progress)) (got images.Fetched, err error) {
+func (s *Sharer) fromSharers(
+	ctx context.Context, shared []authorlog.Target, answers bool, req images.FetchRequest,
+	approve images.Approve, report func(transfers.Progress),
+) (got images.Fetched, err error) {
 	if len(shared) > 1 {
 		soon := req
 		if soon.Timeout == 0 || soon.Timeout > sharerAttemptTimeout {
@@ -226,9 +231,17 @@ func (s *Sharer) FetchUpstream(
 		return got, err
 	}
 	img := t.img
-	got = images.Fetched{Ref: ref.String(), Digest: img.Root.Digest.String(), Size: img.Size(), Foreign: len(img.Foreign), Verdict: ledger.Verdict{Accepted: true, Reasons: []ledger.Reason{{
-		Rule: ledger.RuleContent, OK: true, Text: fmt.Sprintf("The content is %s, as %s provides it.", img.Root.Digest, ref.Host),
-	}}}}
+	got = images.Fetched{
+		Ref:     ref.String(),
+		Digest:  img.Root.Digest.String(),
+		Size:    img.Size(),
+		Foreign: len(img.Foreign),
+		Verdict: ledger.Verdict{Accepted: true, Reasons: []ledger.Reason{{
+			Rule: ledger.RuleContent,
+			OK:   true,
+			Text: fmt.Sprintf("The content is %s, as %s provides it.", img.Root.Digest, ref.Host),
+		}}},
+	}
 	why, err := approve(ctx, "", ref.Name(), img.Root.Digest, root.Digest)
 	if err != nil {
 		return got, err

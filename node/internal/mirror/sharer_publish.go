@@ -43,7 +43,14 @@ func (s *Sharer) publish(ctx context.Context, b imageDownload, t taggedImage, re
 	}
 	share := s.statement(b.ref, t.root, t.img, d, mapDigest)
 	// Save the record before signing, so that after a crash the next start seeds the image if it was signed.
-	err = s.updateRecord(shareEntry{name: share.Name(), platform: t.platform, shareRecord: shareRecord{Follow: req.Follow, Current: seededImage{Infohash: share.Infohash, Root: t.root.Digest}}})
+	err = s.updateRecord(shareEntry{
+		name:     share.Name(),
+		platform: t.platform,
+		shareRecord: shareRecord{
+			Follow:  req.Follow,
+			Current: seededImage{Infohash: share.Infohash, Root: t.root.Digest},
+		},
+	})
 	if err == nil && req.Propose {
 		err = s.deps.Publisher.RetainProposed(t.root.Digest, mapDigest)
 	}
@@ -92,7 +99,7 @@ func (s *Sharer) OnSigned(ctx context.Context, index uint64) error {
 	}
 	share, err := ledger.ShareIn(a)
 	if err != nil {
-		return nil //nolint:nilerr // it says something else
+		return nil //nolint:nilerr // the entry is not a share
 	}
 	if err := s.HoldShared(ctx); err != nil {
 		return err

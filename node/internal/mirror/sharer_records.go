@@ -149,7 +149,9 @@ func (s *Sharer) stopSeeding(ctx context.Context, list []seededImage) error {
 		for _, at := range releases {
 			kept[g.Infohash] = kept[g.Infohash] || at.Author == s.deps.Me.ID
 		}
-		if hold, here := s.deps.Seeder.Inventory.Complete(ih); here && (s.deps.Seeder.IsPinned(g.Root) || s.deps.Seeder.IsPinned(hold.Record.Root.Digest)) || kept[g.Infohash] {
+		img, complete := s.deps.Seeder.Inventory.Complete(ih)
+		pinned := complete && (s.deps.Seeder.IsPinned(g.Root) || s.deps.Seeder.IsPinned(img.Record.Root.Digest))
+		if pinned || kept[g.Infohash] {
 			continue
 		}
 		if err := s.deps.Seeder.Unregister(ctx, ih); err != nil {

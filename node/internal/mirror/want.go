@@ -160,7 +160,8 @@ func (w *Want) onPeerSeek(p peer.ID, at int64) seekResponse {
 	if w.leader != "" {
 		other, otherAt = w.leader, w.leaderOffset
 	}
-	if w.state == blobSeeking && at != probeOffset && !w.failedPeers[p] && (w.blob.Size == 0 || at < w.blob.Size) && w.hasPriority(p, at, other, otherAt) && !w.site.health.isSkipped(p, time.Now()) {
+	if w.state == blobSeeking && at != probeOffset && !w.failedPeers[p] && (w.blob.Size == 0 || at < w.blob.Size) &&
+		w.hasPriority(p, at, other, otherAt) && !w.site.health.isSkipped(p, time.Now()) {
 		w.leader, w.leaderOffset = p, at
 	}
 	return seekResponse{State: w.state, Offset: w.offset}

@@ -144,7 +144,16 @@ func (w *Want) openFrom(ctx context.Context, p peer.ID, at int64, sent bool) (pa
 		err = context.Cause(ctx)
 	}
 	if err == nil && got.size != 0 {
-		return &NeighbourReader{Peer: p, Size: got.size, origin: got.origin, want: w, conn: c, r: r, remaining: got.size - at, rateMeter: rateMeter{due: minProgressBytes, sampleTime: time.Now()}}, nil, nil
+		return &NeighbourReader{
+			Peer:      p,
+			Size:      got.size,
+			origin:    got.origin,
+			want:      w,
+			conn:      c,
+			r:         r,
+			remaining: got.size - at,
+			rateMeter: rateMeter{due: minProgressBytes, sampleTime: time.Now()},
+		}, nil, nil
 	}
 	_ = c.Close() // nothing follows the header
 	return nil, got.redirects, err

@@ -22,7 +22,8 @@ const (
 func (w *Want) OpenFromNeighbour(ctx context.Context, at int64) *NeighbourReader {
 	for range maxRounds {
 		w.beginSeek(at)
-		if len(w.candidates()) == 0 || w.failures >= maxNeighbourFailures || ctx.Err() != nil || !w.visibility.mayQueryBlob(ctx, blobAccess{w.blob, w.partial == nil, w.upstreamDown}) {
+		if len(w.candidates()) == 0 || w.failures >= maxNeighbourFailures || ctx.Err() != nil ||
+			!w.visibility.mayQueryBlob(ctx, blobAccess{w.blob, w.partial == nil, w.upstreamDown}) {
 			break
 		}
 		around := w.candidates()

@@ -22,8 +22,8 @@ func (r *Registry) getBlob(x *requestState) (err error) {
 		return err
 	}
 	client := x.req.Context()
-	patience := r.newIdleTimer(x)
-	defer patience.stop()
+	idle := r.newIdleTimer(x)
+	defer idle.stop()
 	x.client.Reads = x.req.Method == http.MethodGet
 	defer func() { x.finishRead(err) }()
 	c, close, err := r.findBlob(x, d)
@@ -31,7 +31,7 @@ func (r *Registry) getBlob(x *requestState) (err error) {
 		return err
 	}
 	defer close() // read-only
-	patience.watch(c)
+	idle.watch(c)
 	size, err := c.Seek(0, io.SeekEnd)
 	if err != nil {
 		return err
@@ -40,7 +40,7 @@ func (r *Registry) getBlob(x *requestState) (err error) {
 	x.w.clearDeadlines()
 	who := newReaderKey(x.req.RemoteAddr, d)
 	if _, whole := c.(*os.File); !whole && !isSizeProbe(x.req, c) {
-		if err := r.rangeReaders.begin(client, who, c, rangeStart(x.req.Header.Get("Range"), size), r.Now(), patience); err != nil {
+		if err := r.rangeReaders.begin(client, who, c, rangeStart(x.req.Header.Get("Range"), size), r.Now(), idle); err != nil {
 			return err
 		}
 	}
@@ -51,7 +51,7 @@ func (r *Registry) getBlob(x *requestState) (err error) {
 	if _, stored := c.(*os.File); stored && x.client.Reads {
 		defer r.Blobs.Sending(d, x.client.Machine())()
 	}
-	if err := r.sendBlob(x, c, size, patience); err != nil {
+	if err := r.sendBlob(x, c, size, idle); err != nil {
 		r.rangeReaders.recordAbort(who, r.Now())
 		if x.req.Context().Err() == nil {
 			r.log.Warn("sending a blob was cut off", "digest", d, "name", x.repo.name, "err", err)
@@ -109,9 +109,9 @@ func (w *watchedReader) Read(b []byte) (int, error) {
 
 // countServed starts counting the bytes of a response with pulled (not pushed) content. The flag says whether the
 // content was already cached.
-func (r *Registry) countServed(x *requestState, here bool) {
+func (r *Registry) countServed(x *requestState, cached bool) {
 	if r.counter != nil {
-		x.w.count = r.counter.Gives(x.repo.name, here)
+		x.w.count = r.counter.Gives(x.repo.name, cached)
 	}
 }
 

@@ -121,21 +121,21 @@ func (p *rangeReaders) isReading(who readerKey, now time.Time) bool {
 
 // begin waits for the first byte of a requested range. If that fails while the client is reading other ranges, it
 // returns nil, so that the response is started and then aborted.
-func (p *rangeReaders) begin(ctx context.Context, who readerKey, c io.ReadSeeker, from int64, now time.Time, pat *idleTimer) error {
-	if pat != nil && p.wasAborted(who, now) {
+func (p *rangeReaders) begin(ctx context.Context, who readerKey, c io.ReadSeeker, from int64, now time.Time, idle *idleTimer) error {
+	if idle != nil && p.wasAborted(who, now) {
 		return errBroken // or docker would retry forever, and fail at the same offset
 	}
 	reading := from > 0 && p.isReading(who, now)
 	leave := func(context.Context, error) {}
 	if reading {
-		pat.restart(2) // the preceding range must be aborted first
+		idle.restart(2) // the preceding range must be aborted first
 		leave = p.wait(who, from)
 	}
 	err := awaitFirstByte(ctx, c, from)
 	leave(ctx, err)
 	switch {
 	case err == nil:
-		pat.onData()
+		idle.onData()
 		p.recordStart(who, now)
 	case reading:
 		return nil

@@ -23,8 +23,8 @@ type page struct {
 }
 
 // parsePage parses the n and last parameters. It caps n at the given maximum (CVE-2023-2253).
-func parsePage(q url.Values, most int) (page, error) {
-	p := page{n: most, last: q.Get("last")}
+func parsePage(q url.Values, limit int) (page, error) {
+	p := page{n: limit, last: q.Get("last")}
 	if len(p.last) > maxName {
 		return p, newError(http.StatusBadRequest, "PAGINATION_NUMBER_INVALID", "last is not a name of the list")
 	}
@@ -37,7 +37,7 @@ func parsePage(q url.Values, most int) (page, error) {
 			return p, newError(http.StatusBadRequest, "PAGINATION_NUMBER_INVALID", "n is not a number")
 		}
 	}
-	if n, err := strconv.Atoi(text); err == nil && n < most { // on overflow, keep the maximum
+	if n, err := strconv.Atoi(text); err == nil && n < limit { // on overflow, keep the maximum
 		p.n = n
 	}
 	return p, nil

@@ -73,14 +73,14 @@ func (r *Registry) parseRepository(name string) (repository, error) {
 	if repo.owner == ownLocal && isHost(first) {
 		repo.owner = ownUpstream
 	}
-	grammatical := nameRegexp().MatchString(rest)
+	valid := nameRegexp().MatchString(rest)
 	switch repo.owner {
 	case ownUpstream:
-		grammatical = grammatical && hostRegexp().MatchString(first)
+		valid = valid && hostRegexp().MatchString(first)
 	case ownLocal:
-		grammatical = nameRegexp().MatchString(name)
+		valid = nameRegexp().MatchString(name)
 	}
-	if !grammatical {
+	if !valid {
 		return repo, badName("a name is lower-case words joined by . _ - or /")
 	}
 	return repo, nil

@@ -234,8 +234,8 @@ var acceptAll = http.Header{"Accept": {strings.Join(acceptedTypes, ", ") + ", */
 // omits the digest or responds with an error status, Head returns "" and no error, and the caller should use Manifest.
 func (c *Client) Head(ctx context.Context, ref Ref) (digest.Digest, error) {
 	res, err := c.do(ctx, http.MethodHead, ref, "manifests", ref.reference(), acceptAll)
-	var said *statusError
-	if errors.As(err, &said) {
+	var statusErr *statusError
+	if errors.As(err, &statusErr) {
 		return "", nil
 	}
 	if err != nil {
@@ -267,10 +267,10 @@ func (c *Client) Manifest(ctx context.Context, ref Ref) (image.Descriptor, []byt
 	if len(b) > image.MaxManifest {
 		return image.Descriptor{}, nil, fmt.Errorf("%w: %w: a manifest of more than %d bytes", ErrUnreachable, image.ErrTooLarge, image.MaxManifest)
 	}
-	said, alg := digest.Digest(res.Header.Get("Docker-Content-Digest")), digest.SHA256
+	statusErr, alg := digest.Digest(res.Header.Get("Docker-Content-Digest")), digest.SHA256
 	want := ref.Digest
-	if want == "" && image.CheckDigest(said) == nil {
-		want = said
+	if want == "" && image.CheckDigest(statusErr) == nil {
+		want = statusErr
 	}
 	if want != "" {
 		alg = want.Algorithm()
@@ -339,9 +339,9 @@ func (c *Client) Blob(ctx context.Context, ref Ref, d digest.Digest, from, to in
 func (c *Client) requestBlob(ctx context.Context, ref Ref, d digest.Digest, from, to int64) (*http.Response, error) {
 	part := http.Header{"Range": {fmt.Sprintf("bytes=%d-%d", from, to-1)}}
 	res, err := c.do(ctx, http.MethodGet, ref, "blobs", d.String(), part)
-	var said *statusError
-	if errors.As(err, &said) {
-		switch said.code {
+	var statusErr *statusError
+	if errors.As(err, &statusErr) {
+		switch statusErr.code {
 		case http.StatusBadRequest, http.StatusRequestedRangeNotSatisfiable, http.StatusNotImplemented:
 			return c.do(ctx, http.MethodGet, ref, "blobs", d.String(), http.Header{})
 		}

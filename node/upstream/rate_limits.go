@@ -57,15 +57,15 @@ type rateLimit struct {
 // maxLimits is the number of rate limits remembered per registry.
 const maxLimits = 1000
 
-func (l *rateLimits) record(about limitKey, x rateLimit) {
+func (l *rateLimits) record(key limitKey, x rateLimit) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.byKey.Set(about, x)
+	l.byKey.Set(key, x)
 }
 
 // find returns the active rate limit for a key. If two repositories are limited for the same kind of request, it
 // assumes that all are.
-func (l *rateLimits) find(about limitKey, now time.Time) (rateLimit, bool) {
+func (l *rateLimits) find(key limitKey, now time.Time) (rateLimit, bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	var first rateLimit
@@ -74,9 +74,9 @@ func (l *rateLimits) find(about limitKey, now time.Time) (rateLimit, bool) {
 		switch {
 		case !now.Before(x.Until):
 			l.byKey.Delete(s)
-		case s == about:
+		case s == key:
 			return x, true
-		case s.kind == about.kind:
+		case s.kind == key.kind:
 			if n++; n == 1 || x.Until.Before(first.Until) {
 				first = x
 			}
@@ -86,11 +86,11 @@ func (l *rateLimits) find(about limitKey, now time.Time) (rateLimit, bool) {
 }
 
 // clear removes the rate limits for the key's kind of request, in all repositories.
-func (l *rateLimits) clear(about limitKey) {
+func (l *rateLimits) clear(key limitKey) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for s := range l.byKey.All() {
-		if s.kind == about.kind {
+		if s.kind == key.kind {
 			l.byKey.Delete(s)
 		}
 	}
@@ -106,11 +106,11 @@ func parseRateLimit(res *http.Response, now time.Time) (RateError, bool) {
 	if after == "" {
 		after = res.Header.Get("X-Retry-After") // Docker Hub sends this, as a Unix time
 	}
-	there := now // the current time on the registry's clock
+	serverNow := now // the current time on the registry's clock
 	if t, err := http.ParseTime(res.Header.Get("Date")); err == nil {
-		there = t
+		serverNow = t
 	}
-	return RateError{Until: now.Add(retryAfter(after, there)), Busy: busy}, true
+	return RateError{Until: now.Add(retryAfter(after, serverNow)), Busy: busy}, true
 }
 
 // retryAfter parses a Retry-After value given as seconds, a date or a Unix time. It defaults to one minute.

@@ -71,8 +71,8 @@ func (c *Client) referrersPage(ctx context.Context, ref Ref, query url.Values, a
 		what += "?" + query.Encode()
 	}
 	res, err := c.do(ctx, http.MethodGet, ref, "referrers", what, http.Header{"Accept": {ocispec.MediaTypeImageIndex}})
-	var said *statusError
-	if errors.As(err, &said) && slices.Contains(noReferrersStatuses, said.code) {
+	var statusErr *statusError
+	if errors.As(err, &statusErr) && slices.Contains(noReferrersStatuses, statusErr.code) {
 		return nil, nil, fmt.Errorf("%w, or no list of referrers: %w", ErrNotFound, err)
 	}
 	if err != nil {

@@ -184,8 +184,8 @@ func (v *request) trySchemes() (*http.Response, error) {
 		return res, err
 	}
 	other, otherErr := v.send(schemes[1])
-	var spoken tls.RecordHeaderError // the server responded, but not with TLS
-	if !errors.As(err, &spoken) && v.isWrongScheme(schemes[1], other, otherErr) {
+	var notTLS tls.RecordHeaderError // the server responded, but not with TLS
+	if !errors.As(err, &notTLS) && v.isWrongScheme(schemes[1], other, otherErr) {
 		discard(other)
 		return res, err
 	}

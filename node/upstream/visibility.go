@@ -100,12 +100,12 @@ func (c *Client) canRead(ctx context.Context, ref Ref) error {
 }
 
 func refusesHead(err error) bool {
-	var said *statusError
+	var statusErr *statusError
 	var token *login.TokenError
-	if !errors.As(err, &said) || errors.As(err, &token) || errors.Is(err, ErrDenied) || errors.Is(err, ErrNotFound) {
+	if !errors.As(err, &statusErr) || errors.As(err, &token) || errors.Is(err, ErrDenied) || errors.Is(err, ErrNotFound) {
 		return false
 	}
-	return said.code < http.StatusInternalServerError || said.code == http.StatusNotImplemented
+	return statusErr.code < http.StatusInternalServerError || statusErr.code == http.StatusNotImplemented
 }
 
 // anonymousClient returns a variant of c without logins or client certificates, creating it on first use.

@@ -129,14 +129,14 @@ func (all *connTracker) admit(c *trackedConn, isProxy bool) bool {
 	defer all.mu.Unlock()
 	same := 0
 	var oldest, oldestOfSame *trackedConn
-	for other, works := range all.open {
+	for other, active := range all.open {
 		if other.from == c.from {
 			same++
 		}
-		if !works && (oldest == nil || other.idleSince.Before(oldest.idleSince)) {
+		if !active && (oldest == nil || other.idleSince.Before(oldest.idleSince)) {
 			oldest = other
 		}
-		if !works && other.from == c.from && (oldestOfSame == nil || other.idleSince.Before(oldestOfSame.idleSince)) {
+		if !active && other.from == c.from && (oldestOfSame == nil || other.idleSince.Before(oldestOfSame.idleSince)) {
 			oldestOfSame = other
 		}
 	}
@@ -168,13 +168,13 @@ func withConn(ctx context.Context, c net.Conn) context.Context {
 }
 
 // markActive protects the request's connection from being closed as idle, until the returned function is called.
-func (all *connTracker) markActive(ctx context.Context) (rest func()) {
+func (all *connTracker) markActive(ctx context.Context) (markIdle func()) {
 	c, _ := ctx.Value(connKey{}).(*trackedConn)
-	set := func(works bool) {
+	set := func(active bool) {
 		all.mu.Lock()
 		defer all.mu.Unlock()
 		if _, isOpen := all.open[c]; isOpen {
-			all.open[c], c.idleSince = works, time.Now()
+			all.open[c], c.idleSince = active, time.Now()
 		}
 	}
 	set(true)

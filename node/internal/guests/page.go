@@ -168,10 +168,10 @@ func (d *Server) handleStyle(q *request) error {
 }
 
 // oneLine truncates untrusted text to one line, and removes control and bidirectional formatting characters.
-func oneLine(text string, most int) string {
+func oneLine(text string, limit int) string {
 	line := []rune(strings.Join(strings.FieldsFunc(text, func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) }), " "))
-	if len(line) > most {
-		return string(line[:most]) + "…"
+	if len(line) > limit {
+		return string(line[:limit]) + "…"
 	}
 	return string(line)
 }

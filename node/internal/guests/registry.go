@@ -171,10 +171,10 @@ func (d *Server) handleReferrers(q *request) error {
 // maxList bounds the entries of one answer, whatever a client asks for.
 const maxList = 200
 
-func (q *request) pageSize(usual int) int {
+func (q *request) pageSize(defaultSize int) int {
 	n, err := strconv.Atoi(q.URL.Query().Get("n"))
 	if err != nil || n < 0 {
-		return usual
+		return defaultSize
 	}
 	return min(n, maxList)
 }

@@ -59,21 +59,21 @@ type Server struct {
 }
 
 // New returns a listening Server. A port that is in use is not an error: Run retries, and Status reports it.
-func New(cfg Config, around Environment, deps Deps, log *slog.Logger) (*Server, error) {
+func New(cfg Config, env Environment, deps Deps, log *slog.Logger) (*Server, error) {
 	s, err := cfg.parse()
 	if err != nil {
 		return nil, err
 	}
 	shown := &VisibleImages{deps: deps, patterns: s.show, authors: map[ledger.AuthorID]*catalogue{}}
-	return newDoor(s, around, shown, deps.Me.ID, deps.Store.Storage(), deps.Clock.Now, log), nil
+	return newServer(s, env, shown, deps.Me.ID, deps.Store.Storage(), deps.Clock.Now, log), nil
 }
 
-func newDoor(s settings, around Environment, images Images, author ledger.AuthorID, kept kv.Bucket, now func() time.Time, log *slog.Logger) *Server {
+func newServer(s settings, env Environment, images Images, author ledger.AuthorID, bucket kv.Bucket, now func() time.Time, log *slog.Logger) *Server {
 	d := &Server{
-		settings: s, Environment: around, images: images, author: author, now: now, log: log.With("component", "guests"),
+		settings: s, Environment: env, images: images, author: author, now: now, log: log.With("component", "guests"),
 		visitors: newVisitors(s.Pulls), slots: make(chan struct{}, maxRequests),
 	}
-	d.traffic = newTraffic(s.Traffic, kept, now, d.log)
+	d.traffic = newTraffic(s.Traffic, bucket, now, d.log)
 	d.tls = d.newCertSource()
 	d.listen()
 	return d
@@ -227,8 +227,8 @@ func (d *Server) acquireSlot(q *request) (leave func(), err error) {
 		<-q.from.slots
 		return nil, tooManyRequests(time.Minute, "this node serves %d downloads already; try again in a minute%s", maxRequests, d.alternativeHintFor(q))
 	}
-	rest := d.conns.markActive(q.Context())
-	return func() { rest(); <-d.slots; <-q.from.slots }, nil
+	markIdle := d.conns.markActive(q.Context())
+	return func() { markIdle(); <-d.slots; <-q.from.slots }, nil
 }
 
 // clientAddr returns the guest's IP address. Behind a trusted proxy, it uses the last X-Forwarded-For entry, which the

@@ -109,7 +109,7 @@ func openDoor(t testing.TB, cfg Config, size int, kept kv.Bucket) *testDoor {
 		around.IsUser = func(_ context.Context, name, password string) bool { return name == "bob" && password == "secret" }
 	}
 	noon := time.Date(2026, 12, 26, 12, 0, 0, 0, time.UTC)
-	d.Server = newDoor(s, around, d.oneImage, "bafkreiauthor", kept, func() time.Time { return noon.Add(time.Duration(d.ahead.Load())) }, slog.New(slog.DiscardHandler))
+	d.Server = newServer(s, around, d.oneImage, "bafkreiauthor", kept, func() time.Time { return noon.Add(time.Duration(d.ahead.Load())) }, slog.New(slog.DiscardHandler))
 	ctx, cancel := context.WithCancel(context.Background())
 	var wg sync.WaitGroup
 	wg.Go(func() { d.Run(ctx) })

@@ -51,10 +51,10 @@ type trafficLimiter struct {
 	ownerUntil    atomic.Pointer[time.Time] // when throttling ends after the last such request
 }
 
-func newTraffic(limit int64, kept kv.Bucket, now func() time.Time, log *slog.Logger) *trafficLimiter {
-	t := &trafficLimiter{limit: limit, bucket: kept, now: now, log: log, limiter: rate.NewLimiter(rate.Inf, chunkSize)}
+func newTraffic(limit int64, bucket kv.Bucket, now func() time.Time, log *slog.Logger) *trafficLimiter {
+	t := &trafficLimiter{limit: limit, bucket: bucket, now: now, log: log, limiter: rate.NewLimiter(rate.Inf, chunkSize)}
 	t.ownerUntil.Store(&time.Time{})
-	err := kept.View(func(tx kv.Txn) error {
+	err := bucket.View(func(tx kv.Txn) error {
 		b, err := tx.Get(dayKey)
 		if err != nil {
 			return err

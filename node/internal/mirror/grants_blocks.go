@@ -31,11 +31,11 @@ func (g *Grants) BlockOf(name string, d digest.Digest) *authorlog.Block {
 
 // isInUnblockedImage reports whether an unblocked image that was pulled as name contains d.
 func (g *Grants) isInUnblockedImage(name string, d digest.Digest, depth int) bool {
-	around := g.IndexesWith(name, d)
+	parents := g.IndexesWith(name, d)
 	for _, m := range g.ManifestsWith(name, d) {
-		around = append(around, m.Digest)
+		parents = append(parents, m.Digest)
 	}
-	return depth <= image.MaxDepth && slices.ContainsFunc(around, func(in digest.Digest) bool {
+	return depth <= image.MaxDepth && slices.ContainsFunc(parents, func(in digest.Digest) bool {
 		if g.deps.Blocks.Of(in.String()) != nil {
 			return false
 		}

@@ -63,7 +63,7 @@ type layerDownload struct {
 
 	lan         neighbourState
 	badTorrents []metainfo.Infohash     // torrents whose content did not match the digest
-	load        *transfers.PullTransfer // reports progress to the list of pulls
+	transfer    *transfers.PullTransfer // reports progress to the list of pulls
 	sourceReason
 }
 
@@ -84,8 +84,8 @@ type sourceReason struct {
 func (l *layerDownload) run(ctx context.Context) (err error) {
 	x := l.puller
 	name := l.ref.Name()
-	if l.load = x.deps.Transfers.PullList.UntrackedTransfer(name); !l.background.Load() {
-		l.load = x.deps.Transfers.PullList.BeginTransfer(name, l.pull)
+	if l.transfer = x.deps.Transfers.PullList.UntrackedTransfer(name); !l.background.Load() {
+		l.transfer = x.deps.Transfers.PullList.BeginTransfer(name, l.pull)
 	}
 	defer func() {
 		failed := err
@@ -93,7 +93,7 @@ func (l *layerDownload) run(ctx context.Context) (err error) {
 			l.setReason("not kept: " + err.Error())
 			failed = nil
 		}
-		l.load.End(l.reason(), failed)
+		l.transfer.End(l.reason(), failed)
 	}()
 	if err := l.downloadOnce(ctx); err != nil {
 		return err
@@ -150,11 +150,11 @@ func (l *layerDownload) download(ctx context.Context, stall *transfers.Stall) er
 	if l.desc.Size == 0 {
 		return l.puller.deps.Blobs.Put(ctx, l.desc.Digest, 0, bytes.NewReader(nil))
 	}
-	away, budget := l.puller.isUnreachable(l.ref), l.puller.deps.Transfers.PullConfig.SwarmBudget
-	if away {
+	unreachable, budget := l.puller.isUnreachable(l.ref), l.puller.deps.Transfers.PullConfig.SwarmBudget
+	if unreachable {
 		budget = fallbackBudget
 	}
-	have, err := l.fromSwarm(ctx, stall, budget, away)
+	have, err := l.fromSwarm(ctx, stall, budget, unreachable)
 	if err == nil {
 		return nil
 	}
@@ -213,7 +213,7 @@ func isUpstreamError(err error) bool {
 
 // fromSwarm tries to download the blob through its layer torrent. On failure it returns the ranges that reached the
 // partial file. It requests small blobs from peers only if the registry is unavailable.
-func (l *layerDownload) fromSwarm(ctx context.Context, stall *transfers.Stall, budget time.Duration, alone bool) ([]swarm.Extent, error) {
+func (l *layerDownload) fromSwarm(ctx context.Context, stall *transfers.Stall, budget time.Duration, registryDown bool) ([]swarm.Extent, error) {
 	x := l.puller
 	if x.deps.Swarm == nil || x.deps.Net == nil {
 		return nil, ErrNoHolders
@@ -223,7 +223,7 @@ func (l *layerDownload) fromSwarm(ctx context.Context, stall *transfers.Stall, b
 		return nil, ErrNoHolders
 	}
 	small := l.desc.Size < images.MinProvidedBlobSize
-	if small && !alone {
+	if small && !registryDown {
 		l.setReason("small blobs come from the registry")
 		return nil, ErrNoHolders
 	}
@@ -253,12 +253,12 @@ func (l *layerDownload) fromSwarm(ctx context.Context, stall *transfers.Stall, b
 		job.Content = l.partial.VerifiedWriter() // pieces of an untrusted torrent must wait for the digest check
 	}
 	stall.PauseWhile(x.deps.Pause.Active)
-	sent := l.load.StartPhase(transfers.PhasePeers)
+	sent := l.transfer.StartPhase(transfers.PhasePeers)
 	res, err := images.FetchBlob(ctx, x.deps.Seeder, l.desc.Digest, job)
 	sent()
 	stall.PauseWhile(nil)
 	for _, n := range res.FromPeers {
-		l.load.AddBytes(transfers.Sources{Peers: n})
+		l.transfer.AddBytes(transfers.Sources{Peers: n})
 	}
 	if err != nil {
 		if errors.Is(err, swarm.ErrWrongContent) {

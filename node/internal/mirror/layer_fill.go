@@ -33,26 +33,26 @@ func (l *layerDownload) fromRegistry(ctx context.Context, have []swarm.Extent, s
 		return fmt.Errorf("opening partial download: %w", err)
 	}
 	missing := transfers.Gaps(have, l.desc.Size)
-	var also *sequentialWriter
+	var tee *sequentialWriter
 	if len(have) > 0 {
 		err = f.Truncate(l.desc.Size)
 	} else {
-		also = &sequentialWriter{l: l, digester: l.desc.Digest.Algorithm().Digester(), ahead: l.puller.deps.Blobs.Ahead(l.desc.Digest)}
+		tee = &sequentialWriter{l: l, digester: l.desc.Digest.Algorithm().Digester(), ahead: l.puller.deps.Blobs.Ahead(l.desc.Digest)}
 		l.lan.unverified = l.puller.isUnverified(l.desc.Digest)
-		l.resumedBytes, err = l.resume(ctx, f, also, stall)
+		l.resumedBytes, err = l.resume(ctx, f, tee, stall)
 		missing = []swarm.Extent{{From: l.resumedBytes, To: l.desc.Size}}
 	}
 	if err == nil {
-		err = l.fillAll(ctx, f, missing, also, stall)
+		err = l.fillAll(ctx, f, missing, tee, stall)
 	}
-	if also != nil {
-		err = errors.Join(err, also.ahead.End())
+	if tee != nil {
+		err = errors.Join(err, tee.ahead.End())
 	}
 	if err = errors.Join(err, f.Close()); err != nil {
 		return err
 	}
 	if len(have) == 0 {
-		if err = also.compare(); err == nil { // on a mismatch, keep the file: clients have read part of it
+		if err = tee.compare(); err == nil { // on a mismatch, keep the file: clients have read part of it
 			err = l.puller.deps.Blobs.AdoptHashed(l.desc.Digest, l.desc.Size, l.desc.Digest)
 		}
 	} else {
@@ -94,15 +94,15 @@ func (o *sequentialWriter) compare() error {
 
 // fillAll downloads the missing ranges into f. During a sequential download, it releases verified prefixes to waiting
 // clients.
-func (l *layerDownload) fillAll(ctx context.Context, f *os.File, missing []swarm.Extent, also *sequentialWriter, stall *transfers.Stall) (err error) {
-	if also != nil {
+func (l *layerDownload) fillAll(ctx context.Context, f *os.File, missing []swarm.Extent, tee *sequentialWriter, stall *transfers.Stall) (err error) {
+	if tee != nil {
 		var end func() error
 		ctx, end = l.startPrefixVerifier(ctx, f)
 		defer func() { err = cmp.Or(end(), err) }()
 	}
 	for _, gap := range missing {
 		if err == nil {
-			err = l.fill(ctx, f, gap, also, stall)
+			err = l.fill(ctx, f, gap, tee, stall)
 		}
 	}
 	return err
@@ -110,7 +110,7 @@ func (l *layerDownload) fillAll(ctx context.Context, f *os.File, missing []swarm
 
 // resume hashes the data that an interrupted sequential download left in f, and returns its length. It discards data
 // left by a swarm download.
-func (l *layerDownload) resume(ctx context.Context, f *os.File, also *sequentialWriter, stall *transfers.Stall) (int64, error) {
+func (l *layerDownload) resume(ctx context.Context, f *os.File, tee *sequentialWriter, stall *transfers.Stall) (int64, error) {
 	info, err := f.Stat()
 	if err != nil {
 		return 0, fmt.Errorf("opening partial download: %w", err)
@@ -132,7 +132,7 @@ func (l *layerDownload) resume(ctx context.Context, f *os.File, also *sequential
 	for r := io.NewSectionReader(f, 0, size); ; {
 		n, err := r.Read(buf)
 		if n > 0 {
-			if _, err := also.Write(buf[:n]); err != nil {
+			if _, err := tee.Write(buf[:n]); err != nil {
 				return 0, err
 			}
 			stall.Progressed()
@@ -153,10 +153,10 @@ func (l *layerDownload) resume(ctx context.Context, f *os.File, also *sequential
 
 // fill downloads one range into f, resuming after interruptions. If range requests keep failing, it requests the whole
 // blob.
-func (l *layerDownload) fill(ctx context.Context, f *os.File, gap swarm.Extent, also *sequentialWriter, stall *transfers.Stall) error {
+func (l *layerDownload) fill(ctx context.Context, f *os.File, gap swarm.Extent, tee *sequentialWriter, stall *transfers.Stall) error {
 	whole := false
 	for tries := 0; ; {
-		n, err := l.fillOnce(ctx, f, gap, also, stall, whole)
+		n, err := l.fillOnce(ctx, f, gap, tee, stall, whole)
 		if gap.From += n; gap.From >= gap.To {
 			return nil
 		}
@@ -168,7 +168,7 @@ func (l *layerDownload) fill(ctx context.Context, f *os.File, gap swarm.Extent, 
 			return err
 		}
 		if errors.Is(err, errNeighbourSlow) {
-			gap.From += l.race(ctx, f, gap, also, stall)
+			gap.From += l.race(ctx, f, gap, tee, stall)
 			continue
 		}
 		if errors.Is(err, errNeighbour) {
@@ -208,32 +208,32 @@ var errNeighbour = errors.New("a neighbour sends no more")
 
 // fillOnce downloads as much of gap as a single source delivers, and returns the number of bytes written.
 func (l *layerDownload) fillOnce(
-	ctx context.Context, f *os.File, gap swarm.Extent, also *sequentialWriter, stall *transfers.Stall, whole bool,
+	ctx context.Context, f *os.File, gap swarm.Extent, tee *sequentialWriter, stall *transfers.Stall, whole bool,
 ) (done int64, err error) {
 	ctx, leave := context.WithCancelCause(ctx)
 	defer leave(nil)
 	stall.Stop() // open may wait in a queue, and has its own timeouts
-	body, neighbour, from, err := l.open(ctx, gap, also != nil, whole)
+	body, neighbour, from, err := l.open(ctx, gap, tee != nil, whole)
 	stall.Progressed()
 	if err != nil {
 		return 0, err
 	}
 	defer body.Close()
-	patience := l.puller.deps.Transfers.PullConfig.Patience / 2 // leaves time to retry before the download times out
-	silence := time.AfterFunc(patience, func() { leave(errRegistryStalled) })
+	idleTimeout := l.puller.deps.Transfers.PullConfig.Patience / 2 // leaves time to retry before the download times out
+	silence := time.AfterFunc(idleTimeout, func() { leave(errRegistryStalled) })
 	defer silence.Stop()
 	sending, last := transfers.PhaseRegistry, time.Now()
 	if neighbour != "" {
 		sending = transfers.PhaseNeighbours
 	}
-	sent := l.load.StartPhase(sending)
-	done, err = l.copyRange(f, body, rangeCopy{gap: gap, from: from, tee: also, neighbour: neighbour, onProgress: func() {
-		silence.Reset(patience)
+	sent := l.transfer.StartPhase(sending)
+	done, err = l.copyRange(f, body, rangeCopy{gap: gap, from: from, tee: tee, neighbour: neighbour, onProgress: func() {
+		silence.Reset(idleTimeout)
 		stall.Progressed()
 		last = time.Now()
 	}})
 	if sent(); errors.Is(err, errNeighbour) {
-		l.load.AddPhase(transfers.PhaseIdle, time.Since(last))
+		l.transfer.AddPhase(transfers.PhaseIdle, time.Since(last))
 	}
 	if errors.Is(context.Cause(ctx), errRegistryStalled) {
 		err = errRegistryStalled
@@ -306,7 +306,7 @@ func (l *layerDownload) copyRange(f *os.File, body io.Reader, p rangeCopy) (done
 // it starts at 0.
 func (l *layerDownload) open(ctx context.Context, gap swarm.Extent, inOrder, whole bool) (body io.ReadCloser, neighbour peer.ID, from int64, err error) {
 	if inOrder && !whole {
-		waited := l.load.StartPhase(transfers.PhaseIdle)
+		waited := l.transfer.StartPhase(transfers.PhaseIdle)
 		part := l.lan.want.OpenFromNeighbour(ctx, gap.From)
 		waited()
 		if part != nil {
@@ -320,7 +320,7 @@ func (l *layerDownload) open(ctx context.Context, gap swarm.Extent, inOrder, who
 	if whole {
 		from = 0
 	}
-	queued := func() func() { return l.load.StartPhase(transfers.PhaseQueue) }
+	queued := func() func() { return l.transfer.StartPhase(transfers.PhaseQueue) }
 	body, err = l.puller.requestBlob(upstream.WithQueue(ctx, queued), l.ref, l.desc.Digest, from, gap.To)
 	return body, "", from, err
 }
@@ -328,11 +328,11 @@ func (l *layerDownload) open(ctx context.Context, gap swarm.Extent, inOrder, who
 // recordReceived counts n received bytes and records their source; "" means the registry. Call it before writing them.
 func (l *layerDownload) recordReceived(n int, neighbour peer.ID) error {
 	if neighbour == "" {
-		l.load.AddBytes(transfers.Sources{Upstream: int64(n)})
+		l.transfer.AddBytes(transfers.Sources{Upstream: int64(n)})
 		l.puller.upstreamStats.bytes.Add(int64(n))
 		return nil
 	}
-	l.load.AddBytes(transfers.Sources{Neighbours: int64(n)})
+	l.transfer.AddBytes(transfers.Sources{Neighbours: int64(n)})
 	l.lan.want.OnReceived()
 	return l.recordNeighbour(neighbour)
 }

@@ -59,12 +59,12 @@ func (l *layerDownload) startPrefixVerifier(ctx context.Context, f *os.File) (_ 
 
 // run polls every second until ctx ends. It returns errPrefixMismatch if a neighbour sent corrupt data.
 func (p *prefixVerifier) run(ctx context.Context) error {
-	look := time.NewTicker(time.Second)
-	defer look.Stop()
+	ticker := time.NewTicker(time.Second)
+	defer ticker.Stop()
 	p.since = time.Now()
 	for {
 		select {
-		case <-look.C:
+		case <-ticker.C:
 		case <-ctx.Done():
 			return nil
 		}
@@ -79,8 +79,8 @@ func (p *prefixVerifier) run(ctx context.Context) error {
 }
 
 func (p *prefixVerifier) poll(ctx context.Context) error {
-	arr := p.l.partial
-	shown, _, _ := arr.State()
+	partial := p.l.partial
+	shown, _, _ := partial.State()
 	if shown != p.visible {
 		p.visible, p.since = shown, time.Now()
 	}
@@ -88,11 +88,11 @@ func (p *prefixVerifier) poll(ctx context.Context) error {
 	if p.verified > shown {
 		wait = prefixStepInterval
 	}
-	if time.Since(p.since) < wait || !arr.IsAwaited(shown, prefixSize) {
+	if time.Since(p.since) < wait || !partial.IsAwaited(shown, prefixSize) {
 		return nil
 	}
 	if p.verified <= shown {
-		here, _, _ := arr.Written()
+		here, _, _ := partial.Written()
 		to := min(shown+prefixSize, p.l.desc.Size)
 		if here < to {
 			return nil // not enough data has arrived yet
@@ -102,7 +102,7 @@ func (p *prefixVerifier) poll(ctx context.Context) error {
 		}
 		p.verified = to
 	}
-	arr.SetVerified(min(shown+prefixStep, p.verified))
+	partial.SetVerified(min(shown+prefixStep, p.verified))
 	return nil
 }
 

@@ -37,7 +37,7 @@ func (l *layerDownload) isTooSlow(body io.Reader, missing int64) bool {
 
 // race downloads the next raceSize bytes from the registry, and returns how many arrived. If the registry is at least
 // twice as fast as the slow neighbour, the neighbour is marked as slow and avoided.
-func (l *layerDownload) race(ctx context.Context, f *os.File, gap swarm.Extent, also *sequentialWriter, stall *transfers.Stall) int64 {
+func (l *layerDownload) race(ctx context.Context, f *os.File, gap swarm.Extent, tee *sequentialWriter, stall *transfers.Stall) int64 {
 	slow := l.lan.slow
 	l.lan.slow = nil
 	gap.To = min(gap.From+raceSize, gap.To)
@@ -47,8 +47,8 @@ func (l *layerDownload) race(ctx context.Context, f *os.File, gap swarm.Extent, 
 	n := int64(0)
 	body, err := l.puller.requestBlob(ctx, l.ref, l.desc.Digest, gap.From, gap.To)
 	if err == nil {
-		n, _ = l.copyRange(f, body, rangeCopy{gap: gap, from: gap.From, tee: also, onProgress: stall.Progressed}) // a short count signals failure
-		_ = body.Close()                                                                                          // read-only
+		n, _ = l.copyRange(f, body, rangeCopy{gap: gap, from: gap.From, tee: tee, onProgress: stall.Progressed}) // a short count signals failure
+		_ = body.Close()                                                                                         // read-only
 	}
 	if n == gap.To-gap.From {
 		l.setReason("the registry is faster than a slow neighbour")

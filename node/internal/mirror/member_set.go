@@ -75,7 +75,7 @@ func (m *memberSet) add(p peer.ID) {
 }
 
 // remove marks p as disconnected, and saves the peer record that the callback returns for redialling.
-func (m *memberSet) remove(p peer.ID, card func(peer.ID) []byte) {
+func (m *memberSet) remove(p peer.ID, peerRecord func(peer.ID) []byte) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	delete(m.mismatched, p)
@@ -83,7 +83,7 @@ func (m *memberSet) remove(p peer.ID, card func(peer.ID) []byte) {
 		return
 	}
 	delete(m.connected, p)
-	m.known.Set(p, memberHistory{card(p), time.Now()})
+	m.known.Set(p, memberHistory{peerRecord(p), time.Now()})
 	if len(m.connected) == 0 {
 		select {
 		case m.emptied <- struct{}{}:

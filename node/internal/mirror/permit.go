@@ -102,15 +102,15 @@ var errNoPermit = errors.New("the registry did not give the image to this node's
 
 // permitFor returns a fresh permit for a blob. If the registry is unreachable, it accepts an older permit.
 func (p *Puller) permitFor(ctx context.Context, ref upstream.Ref, q blobAccess) (permit, error) {
-	around, away := p.candidatePermits(ref, q), q.upstreamDown
-	if len(around) == 0 {
+	candidates, unreachable := p.candidatePermits(ref, q), q.upstreamDown
+	if len(candidates) == 0 {
 		return permit{}, errNoPermit
 	}
-	if p.permitAge(around[0]) < permitTTL {
-		return around[0], nil
+	if p.permitAge(candidates[0]) < permitTTL {
+		return candidates[0], nil
 	}
-	for _, a := range around[:min(len(around), maxPermitRequests)] {
-		if away {
+	for _, a := range candidates[:min(len(candidates), maxPermitRequests)] {
+		if unreachable {
 			break
 		}
 		ref.Tag, ref.Digest = "", a.root
@@ -124,14 +124,14 @@ func (p *Puller) permitFor(ctx context.Context, ref upstream.Ref, q blobAccess) 
 		case isRefusal(err):
 			return permit{}, errors.Join(err, p.revokePermit(ref, ""))
 		default:
-			away, err = true, context.Cause(ctx)
+			unreachable, err = true, context.Cause(ctx)
 		}
 		if err != nil {
 			return permit{}, err
 		}
 	}
-	if away && p.permitAge(around[0]) < p.deps.Site.cfg.LoginValid {
-		return around[0], nil
+	if unreachable && p.permitAge(candidates[0]) < p.deps.Site.cfg.LoginValid {
+		return candidates[0], nil
 	}
 	return permit{}, errNoPermit
 }

@@ -172,7 +172,7 @@ func (b *privateBlobs) unmarkSent(p peer.ID, key string) {
 
 // hasPermit reports whether member p has a valid permit for blob d. The permit must be for a registry from which this
 // node got the blob, or for the given host, from which it is downloading the blob now.
-func (s *Site) hasPermit(p peer.ID, d digest.Digest, coming string) bool {
+func (s *Site) hasPermit(p peer.ID, d digest.Digest, downloadHost string) bool {
 	if !s.HasSecret() || !s.IsMember(p) {
 		return false
 	}
@@ -181,6 +181,6 @@ func (s *Site) hasPermit(p peer.ID, d digest.Digest, coming string) bool {
 	defer b.mu.Unlock()
 	now := time.Now()
 	return slices.ContainsFunc(b.peerPermits[p], func(a peerPermit) bool {
-		return a.blobs[d] && now.Before(a.until) && (a.host == coming || slices.Contains(b.hosts[d], a.host))
+		return a.blobs[d] && now.Before(a.until) && (a.host == downloadHost || slices.Contains(b.hosts[d], a.host))
 	})
 }

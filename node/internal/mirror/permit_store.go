@@ -42,14 +42,14 @@ func setPermit(tx kv.Txn, ref upstream.Ref, a permit) error {
 }
 
 // recordAccess saves or revokes permits according to the result of a manifest request made with this node's login.
-func (p *Puller) recordAccess(ref upstream.Ref, said error) {
+func (p *Puller) recordAccess(ref upstream.Ref, result error) {
 	var err error
 	switch {
-	case said == nil:
+	case result == nil:
 		err = p.savePermit(ref, permit{ref.Digest, p.deps.Clock.Now()})
-	case errors.Is(said, upstream.ErrNotFound):
+	case errors.Is(result, upstream.ErrNotFound):
 		err = p.revokePermit(ref, ref.Digest)
-	case isRefusal(said):
+	case isRefusal(result):
 		err = p.revokePermit(ref, "")
 	}
 	if err != nil {

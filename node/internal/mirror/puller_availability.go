@@ -65,12 +65,12 @@ func (p *Puller) ensureBlobs(ctx context.Context, ref upstream.Ref, got transfer
 		}
 		root = sub
 	}
-	away := !got.Stale.IsZero() || p.isUnreachable(ref)
+	unreachable := !got.Stale.IsZero() || p.isUnreachable(ref)
 	if ref.Digest != "" && p.available.has(root.Digest, p.deps.Clock.Now()) {
 		return nil
 	}
 	shared := len(p.publicImagesWith(name, root.Digest)) > 0
-	if away && !shared && !p.HasBlob(root) && !p.neighboursHave(ctx, ref, root) {
+	if unreachable && !shared && !p.HasBlob(root) && !p.neighboursHave(ctx, ref, root) {
 		return fmt.Errorf("%w: %s is not here", errdefs.ErrUpstream, root.Digest)
 	}
 	before := p.upstreamStats.bytes.Load()
@@ -86,7 +86,7 @@ func (p *Puller) ensureBlobs(ctx context.Context, ref upstream.Ref, got transfer
 	g.SetLimit(maxProbes)
 	if !p.HasBlob(*doc.Config) {
 		g.Go(func() error {
-			if away && !shared && !p.neighboursHave(ctx, ref, *doc.Config) {
+			if unreachable && !shared && !p.neighboursHave(ctx, ref, *doc.Config) {
 				return fmt.Errorf("%w: %s is not here", errdefs.ErrUpstream, doc.Config.Digest)
 			}
 			_, err := get(ctx, *doc.Config) // the client needs the config next anyway
@@ -95,8 +95,8 @@ func (p *Puller) ensureBlobs(ctx context.Context, ref upstream.Ref, got transfer
 	}
 	asked := 0
 	for _, l := range doc.Layers {
-		if !image.IsForeign(l.MediaType) && !p.HasBlob(l) && (away || asked == 0) {
-			g.Go(func() error { return p.probeLayer(ctx, name, l, away) })
+		if !image.IsForeign(l.MediaType) && !p.HasBlob(l) && (unreachable || asked == 0) {
+			g.Go(func() error { return p.probeLayer(ctx, name, l, unreachable) })
 			asked++ // a registry serves all layers or none; neighbours may have only some
 		}
 	}
@@ -133,7 +133,7 @@ func (p *Puller) neighboursHave(ctx context.Context, ref upstream.Ref, d image.D
 
 // probeLayer checks that a layer is available. It queries neighbours, then requests one byte from the registry, and
 // finally searches the swarm.
-func (p *Puller) probeLayer(ctx context.Context, name string, l image.Descriptor, away bool) error {
+func (p *Puller) probeLayer(ctx context.Context, name string, l image.Descriptor, unreachable bool) error {
 	ref, err := upstream.ParseRef(name + "@" + l.Digest.String())
 	if err != nil {
 		return fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
@@ -142,7 +142,7 @@ func (p *Puller) probeLayer(ctx context.Context, name string, l image.Descriptor
 		return nil
 	}
 	err = upstream.ErrUnreachable
-	if !away {
+	if !unreachable {
 		var body io.ReadCloser
 		next := p.resumeOffset(l)
 		if body, err = p.requestBlob(ctx, ref, l.Digest, next, next+1); err == nil {
@@ -158,7 +158,7 @@ func (p *Puller) probeLayer(ctx context.Context, name string, l image.Descriptor
 			return err
 		}
 		budget := p.deps.Transfers.PullConfig.SwarmBudget
-		if away {
+		if unreachable {
 			budget = fallbackBudget
 		}
 		if _, serr := p.deps.HolderFinder.Layer(ctx, l, budget, nil); serr == nil {

@@ -112,8 +112,8 @@ func (p *Puller) OpenUpstream(ctx context.Context, name string, d digest.Digest)
 	}
 	var o *transfers.TrackedPull
 	isDocument := image.IsManifest(want.MediaType) || image.IsIndex(want.MediaType)
-	behind := transfers.IsBackground(ctx)
-	if !isDocument && !behind {
+	background := transfers.IsBackground(ctx)
+	if !isDocument && !background {
 		o = p.deps.Transfers.PullList.BeginRead(ctx, name, d)
 	}
 	if p.HasBlob(want) {
@@ -144,7 +144,7 @@ func (p *Puller) OpenUpstream(ctx context.Context, name string, d digest.Digest)
 	e, leave, err := p.layers.Join(ref.String(),
 		func() *layerDownload {
 			l := &layerDownload{puller: p, ref: ref, desc: want, pull: o}
-			l.background.Store(behind)
+			l.background.Store(background)
 			return l
 		},
 		func(ctx context.Context, e *transfers.Task[*layerDownload]) error { return e.Value.run(ctx) })
@@ -154,7 +154,7 @@ func (p *Puller) OpenUpstream(ctx context.Context, name string, d digest.Digest)
 	if err != nil {
 		return nil, err
 	}
-	if !behind {
+	if !background {
 		e.Value.background.Store(false)
 	}
 	if e.Value.pull != o {

@@ -63,9 +63,9 @@ func (b *imageDownload) downloadAll(ctx context.Context, img *image.Image) error
 }
 
 // downloadBlob downloads blob d if it is missing, and reports each increment of bytes to the callback.
-func (b *imageDownload) downloadBlob(ctx context.Context, d image.Descriptor, came func(int64)) error {
+func (b *imageDownload) downloadBlob(ctx context.Context, d image.Descriptor, onProgress func(int64)) error {
 	if b.sharer.deps.Puller.HasBlob(d) {
-		came(d.Size)
+		onProgress(d.Size)
 		return nil
 	}
 	c, err := b.sharer.deps.Puller.OpenUpstream(ctx, b.ref.Name(), d.Digest)
@@ -73,7 +73,7 @@ func (b *imageDownload) downloadBlob(ctx context.Context, d image.Descriptor, ca
 		return fmt.Errorf("%s: %w", d.Digest, err)
 	}
 	defer c.Close()
-	if err := awaitBlob(c, came); err != nil {
+	if err := awaitBlob(c, onProgress); err != nil {
 		return fmt.Errorf("%s: %w", d.Digest, err)
 	}
 	if b.sharer.deps.Puller.HasBlob(d) {
@@ -87,16 +87,16 @@ func (b *imageDownload) downloadBlob(ctx context.Context, d image.Descriptor, ca
 
 // awaitBlob waits until c is complete, and reports each increment of bytes to the callback. It skips over stored data
 // instead of reading it.
-func awaitBlob(c transfers.Content, came func(int64)) error {
+func awaitBlob(c transfers.Content, onProgress func(int64)) error {
 	s, ok := c.(interface{ Skip() (int64, error) })
 	if !ok {
-		_, err := io.Copy(progressWriter(came), c)
+		_, err := io.Copy(progressWriter(onProgress), c)
 		return err
 	}
 	for {
 		n, err := s.Skip()
 		if n > 0 {
-			came(n)
+			onProgress(n)
 		}
 		if errors.Is(err, io.EOF) || n == 0 && err == nil {
 			return nil

@@ -68,18 +68,18 @@ func (s *Sharer) FetchShared(
 	ref := name.ref
 	report = transfers.Reporter(report)
 	report(transfers.Progress{Step: "find", Item: ref.String()})
-	root, answers, err := s.resolve(ctx, ref, name.sharers, name.more)
+	root, registryUp, err := s.resolve(ctx, ref, name.sharers, name.more)
 	if err != nil {
 		return got, err
 	}
 	shared, err := s.findShared(ref, root, req.Platform)
 	switch {
 	case err == nil:
-		got, err = s.fromSharers(ctx, shared, answers, req, approve, report)
-		if !answers || !errors.Is(err, errdefs.ErrTimeout) {
+		got, err = s.fromSharers(ctx, shared, registryUp, req, approve, report)
+		if !registryUp || !errors.Is(err, errdefs.ErrTimeout) {
 			return got, err
 		}
-	case !answers:
+	case !registryUp:
 		return got, err
 	}
 	return s.FetchUpstream(ctx, ref, root, req, approve, report)
@@ -87,7 +87,7 @@ func (s *Sharer) FetchShared(
 
 // resolve returns the digest for ref. It uses the registry's result or, if the registry is unavailable, the digest on
 // which all trusted sharers agree. The boolean result reports whether the registry is available.
-func (s *Sharer) resolve(ctx context.Context, ref upstream.Ref, sharers []authorlog.Sharer, more int) (root digest.Digest, answers bool, err error) {
+func (s *Sharer) resolve(ctx context.Context, ref upstream.Ref, sharers []authorlog.Sharer, more int) (root digest.Digest, registryUp bool, err error) {
 	if ref.Digest != "" {
 		return ref.Digest, s.deps.Upstream != nil, nil
 	}
@@ -129,7 +129,7 @@ func (s *Sharer) resolve(ctx context.Context, ref upstream.Ref, sharers []author
 // fromSharers tries the shared variants of an image in order until one does not time out, because the sharers of the
 // smallest may be offline. The boolean argument says whether the caller can fall back to the registry.
 func (s *Sharer) fromSharers(
-	ctx context.Context, shared []authorlog.Target, answers bool, req images.FetchRequest,
+	ctx context.Context, shared []authorlog.Target, registryUp bool, req images.FetchRequest,
 	approve images.Approve, report func(transfers.Progress),
 ) (got images.Fetched, err error) {
 	if len(shared) > 1 {
@@ -143,7 +143,7 @@ func (s *Sharer) fromSharers(
 				return got, err
 			}
 		}
-		if answers {
+		if registryUp {
 			return got, err
 		}
 	}

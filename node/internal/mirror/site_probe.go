@@ -13,15 +13,15 @@ const probeOffset = -1
 
 // NeighbourHas reports whether a neighbour has blob d or is downloading it.
 func (s *Site) NeighbourHas(ctx context.Context, d digest.Digest) bool {
-	around := s.neighbours()
+	neighbours := s.neighbours()
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.AnswerWithin)
 	defer cancel()
 	question := peers.Encode(seekRequest{Digest: d, Offset: probeOffset})
-	answers := make(chan string, len(around))
-	for _, p := range around {
+	answers := make(chan string, len(neighbours))
+	for _, p := range neighbours {
 		go func() { answers <- s.querySeek(ctx, p, question).State }()
 	}
-	for range around {
+	for range neighbours {
 		if a := <-answers; a == blobComplete || a == blobDownloading {
 			return true
 		}

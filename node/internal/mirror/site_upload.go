@@ -116,25 +116,25 @@ func writeDownloadResponse(c net.Conn, a downloadResponse) error {
 func (s *Site) acquireUploadSlot(d digest.Digest, p peer.ID) (leave func(), others []peer.ID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	takers := s.uploads[d]
-	if takers == nil {
-		takers = map[peer.ID]int{}
-		s.uploads[d] = takers
+	downloaders := s.uploads[d]
+	if downloaders == nil {
+		downloaders = map[peer.ID]int{}
+		s.uploads[d] = downloaders
 	}
-	if takers[p] == 0 && len(takers) >= maxDownloaders {
-		for other := range takers {
+	if downloaders[p] == 0 && len(downloaders) >= maxDownloaders {
+		for other := range downloaders {
 			others = append(others, other)
 		}
 		return nil, others
 	}
-	takers[p]++
+	downloaders[p]++
 	return func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		if takers[p]--; takers[p] == 0 {
-			delete(takers, p)
+		if downloaders[p]--; downloaders[p] == 0 {
+			delete(downloaders, p)
 		}
-		if len(takers) == 0 {
+		if len(downloaders) == 0 {
 			delete(s.uploads, d)
 		}
 	}, nil
@@ -206,7 +206,7 @@ func (src *uploadSource) await(ctx context.Context, off int64) (int64, error) {
 		return src.size, src.open(src.s.deps.Blobs.Open)
 	}
 	for {
-		here, turn, changed := src.want.partial.Written()
+		here, generation, changed := src.want.partial.Written()
 		if more := here - off; more > 0 && more < minSendSize && here < src.size && time.Since(src.lastSend) < flushDelay {
 			if !retry.Sleep(ctx, flushDelay-time.Since(src.lastSend)) {
 				return 0, context.Cause(ctx)
@@ -214,13 +214,13 @@ func (src *uploadSource) await(ctx context.Context, off int64) (int64, error) {
 			continue
 		}
 		switch {
-		case src.f != nil && turn != src.generation:
+		case src.f != nil && generation != src.generation:
 			if src.want.partial.WasFull(src.generation) { // the data was corrupt; let the downloader detect that
 				return src.size, nil
 			}
 			return 0, errStopped
 		case here > off || here == src.size:
-			src.generation = turn
+			src.generation = generation
 			return here, src.open(src.openPartial)
 		}
 		src.want.mu.Lock()

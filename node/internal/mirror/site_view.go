@@ -68,10 +68,10 @@ func (s *Site) SitePulls(ctx context.Context, req transfers.PullsRequest) (all [
 	if err != nil {
 		return nil, nil, err
 	}
-	said, silent, err := s.queryMembers(ctx, viewRequest{Kind: viewPulls, Limit: req.Limit})
-	said = append(said, viewResponse{Member: s.localMember(), Pulls: own})
-	called := shortNames(said)
-	for _, a := range said {
+	responses, silent, err := s.queryMembers(ctx, viewRequest{Kind: viewPulls, Limit: req.Limit})
+	responses = append(responses, viewResponse{Member: s.localMember(), Pulls: own})
+	called := shortNames(responses)
+	for _, a := range responses {
 		for _, r := range a.Pulls {
 			r.Member = called[a.Member.Peer]
 			all = append(all, r)
@@ -86,8 +86,8 @@ func (s *Site) SiteFigures(ctx context.Context, req transfers.FiguresRequest) (a
 	if all, err = s.deps.Transfers.Savings.Savings(ctx, req); err != nil {
 		return nil, nil, err
 	}
-	said, silent, err := s.queryMembers(ctx, viewRequest{Kind: viewStats, From: req.From, To: req.To, Daily: req.Daily})
-	for _, a := range said {
+	responses, silent, err := s.queryMembers(ctx, viewRequest{Kind: viewStats, From: req.From, To: req.To, Daily: req.Daily})
+	for _, a := range responses {
 		all = append(all, a.Stats...)
 	}
 	return transfers.MergeRows(all), silent, err
@@ -95,12 +95,12 @@ func (s *Site) SiteFigures(ctx context.Context, req transfers.FiguresRequest) (a
 
 // SiteMembers describes all members of the site, this node first.
 func (s *Site) SiteMembers(ctx context.Context) ([]MemberStatus, error) {
-	said, silent, err := s.queryMembers(ctx, viewRequest{Kind: viewStatus})
+	responses, silent, err := s.queryMembers(ctx, viewRequest{Kind: viewStatus})
 	if err != nil {
 		return nil, err
 	}
 	var all []MemberStatus
-	for _, a := range said {
+	for _, a := range responses {
 		a.Status.Member = a.Member
 		all = append(all, *a.Status)
 	}
@@ -113,12 +113,12 @@ func (s *Site) SiteMembers(ctx context.Context) ([]MemberStatus, error) {
 
 // shortNames maps the members' peer IDs to display names. A display name is the machine name, followed by the end of
 // the peer ID if the name is not unique.
-func shortNames(said []viewResponse) map[string]string {
+func shortNames(responses []viewResponse) map[string]string {
 	named, short := map[string]int{}, map[string]string{}
-	for _, a := range said {
+	for _, a := range responses {
 		named[a.Member.Name]++
 	}
-	for _, a := range said {
+	for _, a := range responses {
 		name, id := a.Member.Name, a.Member.Peer
 		switch {
 		case name == "":
@@ -151,7 +151,7 @@ func (s *Site) HasSecret() bool {
 
 // queryMembers sends q to all members concurrently. It returns the valid responses, and the members that timed out or
 // sent an invalid response.
-func (s *Site) queryMembers(ctx context.Context, q viewRequest) (said []viewResponse, silent []Member, err error) {
+func (s *Site) queryMembers(ctx context.Context, q viewRequest) (responses []viewResponse, silent []Member, err error) {
 	if !s.HasSecret() {
 		return nil, nil, errNoSite
 	}
@@ -169,12 +169,12 @@ func (s *Site) queryMembers(ctx context.Context, q viewRequest) (said []viewResp
 				silent = append(silent, Member{p.String(), s.members.nameOf(p)})
 				return
 			}
-			said = append(said, a)
+			responses = append(responses, a)
 		})
 	}
 	wg.Wait()
 	slices.SortFunc(silent, func(a, b Member) int { return cmp.Compare(a.Peer, b.Peer) })
-	return said, silent, nil
+	return responses, silent, nil
 }
 
 var errAbsent = errors.New("it is not connected")

@@ -158,14 +158,14 @@ func validSeconds(all ...float64) bool {
 }
 
 // cleanText removes unprintable characters from untrusted text, and truncates it to the given number of bytes.
-func cleanText(s string, most int) string {
+func cleanText(s string, limit int) string {
 	s = strings.Map(func(r rune) rune {
 		if r == utf8.RuneError || !unicode.IsPrint(r) {
 			return -1
 		}
 		return r
 	}, s)
-	for len(s) > most {
+	for len(s) > limit {
 		_, n := utf8.DecodeLastRuneInString(s)
 		s = s[:len(s)-n]
 	}

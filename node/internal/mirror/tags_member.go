@@ -82,11 +82,11 @@ func (ts *Tags) rankedMembers(host string) []peer.ID {
 // queryMembers collects the members' cached records for a tag, and asks the leader to refresh its record from the
 // registry. known means that this node has a cached record, which shortens the timeout.
 func (ts *Tags) queryMembers(ctx context.Context, ref upstream.Ref, known bool) (all []TagRecord) {
-	within := memberTimeout
+	timeout := memberTimeout
 	if known {
-		within = memberShortTimeout
+		timeout = memberShortTimeout
 	}
-	ctx, cancel := context.WithTimeout(ctx, within)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	members := ts.rankedMembers(hostOf(ref))
 	if len(members) < 2 || !ts.mayQueryMembers(ctx, ref) {
@@ -112,8 +112,8 @@ func (ts *Tags) queryMembers(ctx context.Context, ref upstream.Ref, known bool) 
 
 // queryMember returns member p's record for a tag; its Root is empty if p has none. A member that times out is skipped
 // for memberCooldown.
-func (ts *Tags) queryMember(ctx context.Context, p peer.ID, ref upstream.Ref, ask bool) (TagRecord, error) {
-	b, err := ts.deps.Net.Request(ctx, p, peers.OpTag, peers.Encode(tagRequest{Ref: canonicalTag(ref), Refresh: ask}))
+func (ts *Tags) queryMember(ctx context.Context, p peer.ID, ref upstream.Ref, refresh bool) (TagRecord, error) {
+	b, err := ts.deps.Net.Request(ctx, p, peers.OpTag, peers.Encode(tagRequest{Ref: canonicalTag(ref), Refresh: refresh}))
 	if errors.Is(err, context.DeadlineExceeded) {
 		ts.unreachable.memberCooldown.Set(string(p), time.Now().Add(memberCooldown))
 	}
@@ -148,7 +148,7 @@ func (ts *Tags) isSinceOutage(checked time.Time, a *outage) bool {
 
 // HandleTag responds to a site member with this node's cached record for a tag.
 func (ts *Tags) HandleTag(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
-	ref, ask, err := decodeTagRequest(req)
+	ref, refresh, err := decodeTagRequest(req)
 	if err != nil {
 		return nil, err
 	}
@@ -157,7 +157,7 @@ func (ts *Tags) HandleTag(ctx context.Context, from peer.ID, req []byte) ([]byte
 	if !ts.deps.Site.IsMember(from) || !ts.isPublic(ctx, ref) {
 		return nil, errdefs.ErrNotFound
 	}
-	if _, fresh := ts.fresh(ref); ask && !fresh {
+	if _, fresh := ts.fresh(ref); refresh && !fresh {
 		ts.queryForMember(ctx, ref)
 	}
 	last, ok := ts.Cached(ref)

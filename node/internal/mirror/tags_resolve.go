@@ -32,11 +32,11 @@ func (ts *Tags) resolve(ctx context.Context, ref upstream.Ref) (transfers.Pulled
 		return transfers.Pulled{}, err
 	}
 	defer leave()
-	within := ts.unreachable.timeout(ref, ts.pullConfig.Soon)
+	timeout := ts.unreachable.timeout(ref, ts.pullConfig.Soon)
 	if isAway {
-		within = recoveryTimeout
+		timeout = recoveryTimeout
 	}
-	if !ts.awaitResponse(ctx, q, within) {
+	if !ts.awaitResponse(ctx, q, timeout) {
 		if !q.Value.noFallback.Load() {
 			if old, ok := ts.resolveStale(ctx, ref); ok && !isDefinitive(q) {
 				return old, nil
@@ -74,8 +74,8 @@ func awaitQuery(ctx context.Context, q *queryTask) (image.Descriptor, error) {
 
 // awaitResponse waits a limited time for q. It returns false if q has no definitive result, so that the caller should
 // try a stale result.
-func (ts *Tags) awaitResponse(ctx context.Context, q *queryTask, within time.Duration) bool {
-	late := time.NewTimer(within)
+func (ts *Tags) awaitResponse(ctx context.Context, q *queryTask, timeout time.Duration) bool {
+	late := time.NewTimer(timeout)
 	defer late.Stop()
 	select {
 	case <-q.Done:
@@ -156,14 +156,14 @@ const (
 // fetchDocument ensures that the manifest of record a is stored, and returns its descriptor. If the record came from
 // another node, only its digest is trusted.
 func (ts *Tags) fetchDocument(ctx context.Context, ref upstream.Ref, a TagRecord) (image.Descriptor, error) {
-	within := neighbourDocumentTimeout
+	timeout := neighbourDocumentTimeout
 	switch {
 	case len(a.By) > 0:
-		within = sharedDocumentTimeout
+		timeout = sharedDocumentTimeout
 	case a.FromMember == "" && ts.hasDocument(a.Root):
 		return a.Root, nil
 	}
-	ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), within)
+	ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), timeout)
 	defer cancel()
 	ref.Tag, ref.Digest = "", a.Root.Digest
 	return ts.deps.Documents.Document(ctx, ref)

@@ -12,14 +12,14 @@ import (
 
 // fallBackToTrusted returns the record on which trusted authors agree, or else a description of the sharers' claims.
 // It returns nothing unless PullConfig.TrustPeople is set.
-func (ts *Tags) fallBackToTrusted(ref upstream.Ref) (agreed *TagRecord, said string) {
+func (ts *Tags) fallBackToTrusted(ref upstream.Ref) (agreed *TagRecord, claims string) {
 	if !ts.pullConfig.TrustPeople {
 		return nil, ""
 	}
-	if agreed, said = ts.Trusted(canonicalTag(ref)); agreed != nil {
+	if agreed, claims = ts.Trusted(canonicalTag(ref)); agreed != nil {
 		return agreed, ""
 	}
-	return nil, said
+	return nil, claims
 }
 
 func (ts *Tags) hasTrustedRecord(ref upstream.Ref) bool {
@@ -33,15 +33,15 @@ func (ts *Tags) trustedRecord(tag string) (*TagRecord, string) {
 	if err != nil {
 		return nil, ""
 	}
-	agreed, said, err := ts.deps.Catalog.Shares.Consensus(ref)
+	agreed, claims, err := ts.deps.Catalog.Shares.Consensus(ref)
 	if err != nil {
 		ts.log.Warn("cannot read what people say about a tag", "tag", tag, "err", err)
 	}
 	if agreed == nil {
-		return nil, said
+		return nil, claims
 	}
 	root := image.Descriptor{MediaType: agreed.Root.MediaType, Digest: agreed.Root.Digest, Size: agreed.Root.Size}
-	return &TagRecord{Root: root, Checked: agreed.Since, By: agreed.Who}, said
+	return &TagRecord{Root: root, Checked: agreed.Since, By: agreed.Who}, claims
 }
 
 // withSharersHint extends an error about an unavailable registry with the digests that sharers recorded for the tag,
@@ -50,12 +50,12 @@ func (ts *Tags) withSharersHint(ctx context.Context, ref upstream.Ref, err error
 	if err == nil || ctx.Err() != nil || isRefusal(err) || errors.Is(err, errdefs.ErrNoSpace) || errors.Is(err, errdefs.ErrNotFound) {
 		return err
 	}
-	agreed, said := ts.Trusted(canonicalTag(ref))
+	agreed, claims := ts.Trusted(canonicalTag(ref))
 	switch {
-	case said == "":
+	case claims == "":
 		return err
 	case agreed == nil:
-		return fmt.Errorf("%w; the people you trust do not know what %s is, or disagree; others say that it is %s", err, ref, said)
+		return fmt.Errorf("%w; the people you trust do not know what %s is, or disagree; others say that it is %s", err, ref, claims)
 	}
-	return fmt.Errorf("%w; people you trust say that it is %s", err, said)
+	return fmt.Errorf("%w; people you trust say that it is %s", err, claims)
 }

@@ -27,7 +27,7 @@ type tagResponse struct {
 	Age  int64             `json:"age"`  // in milliseconds
 }
 
-func decodeTagRequest(b []byte) (ref upstream.Ref, ask bool, err error) {
+func decodeTagRequest(b []byte) (ref upstream.Ref, refresh bool, err error) {
 	var q tagRequest
 	if err := peers.DecodeStrict(b, &q); err != nil {
 		return ref, false, err

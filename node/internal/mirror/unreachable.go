@@ -110,23 +110,23 @@ func (ts *Tags) IsUnreachable(ref upstream.Ref) bool {
 
 // timeout returns how long ref's registry may stay silent before it counts as unreachable: the given default, doubled
 // if it responded recently.
-func (s *unreachableHosts) timeout(ref upstream.Ref, usually time.Duration) time.Duration {
+func (s *unreachableHosts) timeout(ref upstream.Ref, base time.Duration) time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if at, ok := s.lastSuccess.Get(hostOf(ref)); ok && time.Since(at) < recentSuccessTTL {
-		return 2 * usually
+		return 2 * base
 	}
-	return usually
+	return base
 }
 
 // markUnreachable records that a request sent at the given time got no response, and starts probing the registry. A
 // nil err means that the registry may just be slow. It does nothing if the registry has responded since then.
-func (ts *Tags) markUnreachable(ref upstream.Ref, asked time.Time, err error) {
+func (ts *Tags) markUnreachable(ref upstream.Ref, sentAt time.Time, err error) {
 	s, host, now := &ts.unreachable, hostOf(ref), time.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	a := s.byHost[host]
-	if at, _ := s.lastSuccess.Get(host); at.After(asked) {
+	if at, _ := s.lastSuccess.Get(host); at.After(sentAt) {
 		return
 	}
 	if a == nil {

@@ -102,8 +102,8 @@ func (o *Visibility) mayQueryBlob(ctx context.Context, q blobAccess) bool {
 }
 
 // wait waits a limited time for Resolve, and returns the current audience.
-func (o *Visibility) wait(ctx context.Context, within time.Duration) Audience {
-	ctx, cancel := context.WithTimeout(ctx, within)
+func (o *Visibility) wait(ctx context.Context, timeout time.Duration) Audience {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	select {
 	case <-o.resolved:
@@ -114,8 +114,8 @@ func (o *Visibility) wait(ctx context.Context, within time.Duration) Audience {
 
 // allows reports whether the content may be served to a neighbour. inside says whether the neighbour is on the
 // registry's intranet. It waits a limited time for Resolve.
-func (o *Visibility) allows(ctx context.Context, within time.Duration, inside bool) bool {
-	given := o.wait(ctx, within)
+func (o *Visibility) allows(ctx context.Context, timeout time.Duration, inside bool) bool {
+	given := o.wait(ctx, timeout)
 	return given == AudiencePublic || given == AudienceIntranet && inside
 }
 

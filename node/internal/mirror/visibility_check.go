@@ -213,7 +213,7 @@ func (pl pulledStore) reshare(images map[string]pulledImage, to Audience) {
 }
 
 // eachImage calls the function with the name and record of each image pulled from an upstream registry.
-func (pl pulledStore) eachImage(tell func(name string, a pulledImage)) {
+func (pl pulledStore) eachImage(visit func(name string, a pulledImage)) {
 	type named struct {
 		name string
 		pulledImage
@@ -232,7 +232,7 @@ func (pl pulledStore) eachImage(tell func(name string, a pulledImage)) {
 		pl.log.Warn("cannot read the images of other registries", "err", err)
 	}
 	for _, p := range all {
-		tell(p.name, p.pulledImage)
+		visit(p.name, p.pulledImage)
 	}
 }
 

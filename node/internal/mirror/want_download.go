@@ -80,9 +80,9 @@ func (p *NeighbourReader) MarkSlow() { p.want.site.health.skipFor(p.Peer, neighb
 // if none does.
 func (w *Want) openFirst(ctx context.Context, from []peer.ID, at int64) *NeighbourReader {
 	sent := len(from) // peers from this index on are redirect targets
-	vain := slices.Clone(from)
+	failed := slices.Clone(from)
 	for i := 0; i < len(from) && i < maxTried; i++ {
-		part, ask, err := w.openFrom(ctx, from[i], at, i >= sent)
+		part, redirects, err := w.openFrom(ctx, from[i], at, i >= sent)
 		if err != nil {
 			w.site.log.Debug("neighbour does not give a blob", "peer", from[i], "digest", w.blob.Digest, "err", err)
 		}
@@ -95,16 +95,16 @@ func (w *Want) openFirst(ctx context.Context, from []peer.ID, at int64) *Neighbo
 			w.markStalled(from[i])
 			return nil
 		}
-		if w.isMisled(from[i], ask) {
-			vain = slices.DeleteFunc(vain, func(p peer.ID) bool { return p == from[i] })
+		if w.isMisled(from[i], redirects) {
+			failed = slices.DeleteFunc(failed, func(p peer.ID) bool { return p == from[i] })
 		}
-		for _, p := range ask {
+		for _, p := range redirects {
 			if !slices.Contains(from, p) && w.mayQuery(p) {
 				from = append(from, p)
 			}
 		}
 	}
-	w.markFailed(vain)
+	w.markFailed(failed)
 	return nil
 }
 
@@ -127,7 +127,7 @@ func (w *Want) markStalled(p peer.ID) {
 
 // openFrom requests the blob from p, starting at offset at. It returns a reader or redirect targets. p responds only
 // once it has data to send.
-func (w *Want) openFrom(ctx context.Context, p peer.ID, at int64, sent bool) (part *NeighbourReader, ask []peer.ID, err error) {
+func (w *Want) openFrom(ctx context.Context, p peer.ID, at int64, sent bool) (part *NeighbourReader, redirects []peer.ID, err error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, w.site.idleTimeout(), errNeighbourStalled)
 	defer cancel()
 	c, err := w.site.deps.SiteNetwork.OpenStream(ctx, p)

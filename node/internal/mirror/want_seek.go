@@ -26,8 +26,8 @@ func (w *Want) OpenFromNeighbour(ctx context.Context, at int64) *NeighbourReader
 			!w.visibility.mayQueryBlob(ctx, blobAccess{w.blob, w.partial == nil, w.upstreamDown}) {
 			break
 		}
-		around := w.candidates()
-		from := w.seek(ctx, around, at)
+		neighbours := w.candidates()
+		from := w.seek(ctx, neighbours, at)
 		if len(from) == 0 {
 			first := w.claimDownload()
 			if first == "" {
@@ -51,28 +51,28 @@ type seekResult struct {
 
 // seek queries the given neighbours concurrently. It returns the first that has the blob, or else all that are
 // downloading it, in random order.
-func (w *Want) seek(ctx context.Context, around []peer.ID, at int64) []peer.ID {
+func (w *Want) seek(ctx context.Context, neighbours []peer.ID, at int64) []peer.ID {
 	ctx, cancel := context.WithTimeout(ctx, w.site.cfg.AnswerWithin)
 	defer cancel()
 	question := peers.Encode(seekRequest{Digest: w.blob.Digest, Offset: at})
-	answers := make(chan seekResult, len(around))
-	for _, p := range around {
+	answers := make(chan seekResult, len(neighbours))
+	for _, p := range neighbours {
 		go func() { answers <- seekResult{p, w.site.querySeek(ctx, p, question)} }()
 	}
-	var coming []peer.ID
-	for range around {
+	var downloading []peer.ID
+	for range neighbours {
 		a := <-answers
 		switch a.State {
 		case blobComplete:
 			return []peer.ID{a.peer}
 		case blobDownloading:
-			coming = append(coming, a.peer)
+			downloading = append(downloading, a.peer)
 		case blobSeeking:
 			w.onPeerSeek(a.peer, a.Offset)
 		}
 	}
-	rand.Shuffle(len(coming), func(i, j int) { coming[i], coming[j] = coming[j], coming[i] })
-	return coming
+	rand.Shuffle(len(downloading), func(i, j int) { downloading[i], downloading[j] = downloading[j], downloading[i] })
+	return downloading
 }
 
 // querySeek sends a seek request to p. A timeout or an invalid response puts p in a cooldown.

@@ -139,11 +139,11 @@ func (c *collection) run(ctx context.Context, report func(transfers.Progress)) e
 		return err
 	}
 	c.dropStale(s)
-	target, pressed := c.target()
-	if pressed { // delete leftover files before evicting images
+	target, overLimit := c.target()
+	if overLimit { // delete leftover files before evicting images
 		before = began
 	}
-	if err := c.evictTo(ctx, s, before, target, pressed); err != nil {
+	if err := c.evictTo(ctx, s, before, target, overLimit); err != nil {
 		return err
 	}
 	needed := s.needed()
@@ -167,11 +167,11 @@ func (c *collection) run(ctx context.Context, report func(transfers.Progress)) e
 		went(d, size)
 	})
 	left := c.cutoff(partialGrace)
-	if pressed || c.req.Grace != nil {
+	if overLimit || c.req.Grace != nil {
 		left = before
 	}
 	err = errors.Join(err, c.gc.deps.Blobs.CollectPartials(left, c.req.DryRun, file("download", "it was abandoned")))
-	if pressed || c.req.Grace != nil { // otherwise the registry expires uploads itself
+	if overLimit || c.req.Grace != nil { // otherwise the registry expires uploads itself
 		upload := file("upload", "it was abandoned")
 		gone := func(_ string, size int64) { upload("", size) }
 		err = errors.Join(err, c.gc.deps.Blobs.CollectUploads(c.uploadCutoff(before), c.req.DryRun, gone))
@@ -201,7 +201,7 @@ func (c *collection) uploadCutoff(before time.Time) time.Time {
 }
 
 // target returns the disk usage to reach, and whether that is below the current usage.
-func (c *collection) target() (bytes int64, pressed bool) {
+func (c *collection) target() (bytes int64, overLimit bool) {
 	u := c.gc.deps.Blobs.Usage()
 	used := u.Used()
 	bytes = used

@@ -36,7 +36,7 @@ type candidate struct {
 
 // chooseCandidates returns the images to add to held, and the donation record for each. It prefers the rarest, and
 // then those with the most trusted sharers.
-func chooseCandidates(all []candidate, held []donation, room int64) (chosen []candidate, as []donation) {
+func chooseCandidates(all []candidate, held []donation, capacity int64) (chosen []candidate, as []donation) {
 	used, spent := int64(0), map[string]int64{}
 	charge := func(r donation) {
 		used += r.Size
@@ -58,11 +58,11 @@ func chooseCandidates(all []candidate, held []donation, room int64) (chosen []ca
 		)
 	})
 	for _, c := range all {
-		if c.holders == 0 || c.holders >= enoughHolders || c.size > room-used {
+		if c.holders == 0 || c.holders >= enoughHolders || c.size > capacity-used {
 			continue
 		}
 		may := func(part int64) func(string) bool {
-			return func(who string) bool { return spent[who]+c.size <= room/part }
+			return func(who string) bool { return spent[who]+c.size <= capacity/part }
 		}
 		r := donation{Size: c.size, Sponsors: firstEligible(c.trusted, 1, may(trustedQuotaDivisor))}
 		if len(r.Sponsors) == 0 {

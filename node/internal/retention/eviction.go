@@ -28,8 +28,8 @@ const (
 
 // evictTo evicts images until at most target bytes are used. It evicts nothing if a writer waits for more space than
 // eviction can free.
-func (c *collection) evictTo(ctx context.Context, s *liveSet, before time.Time, target int64, pressed bool) error {
-	if !pressed {
+func (c *collection) evictTo(ctx context.Context, s *liveSet, before time.Time, target int64, overLimit bool) error {
+	if !overLimit {
 		return nil
 	}
 	p, err := c.newPlan(s, before)

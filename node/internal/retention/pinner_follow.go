@@ -329,10 +329,10 @@ func (pn *Pinner) movePin(key string, rec pinRecord) (pinRecord, error) {
 
 // dropFollowPins removes the pins of a followed name, except for the given digest. An image that is also the newest of
 // another followed name stays pinned for that name.
-func (pn *Pinner) dropFollowPins(key string, but digest.Digest) error {
+func (pn *Pinner) dropFollowPins(key string, except digest.Digest) error {
 	follows := pn.deps.PinState.Pins.allFollowed()
 	for _, old := range pn.deps.PinState.Pins.List() {
-		if old.Follows != key || old.Digest == but {
+		if old.Follows != key || old.Digest == except {
 			continue
 		}
 		for other, f := range follows {

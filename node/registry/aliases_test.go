@@ -8,8 +8,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 )
 
-// TestNamesThatMeanSomething: an author does not get a name under which there is
-// something else, but by force; and who pushes under an author's name hears whose it is.
+// An alias cannot shadow a repository or registry unless forced. A push under an alias is told which author it refers
+// to.
 func TestNamesThatMeanSomething(t *testing.T) {
 	t.Parallel()
 	f, l := newListing(t, nil)

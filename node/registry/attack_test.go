@@ -22,8 +22,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// What reads as both a manifest and an index, or as another type than it was
-// declared, is taken under no type.
+// A document that is both a manifest and an index, or differs from its declared type, is rejected.
 func TestManifestTypeConfusionCVE202141190(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -55,7 +54,7 @@ func TestManifestTypeConfusionCVE202141190(t *testing.T) {
 	f.want(f.do("PUT", "/v2/a/b/manifests/ok", img.manifest, "Content-Type", img.mediaType+"; charset=utf-8"), 201)
 }
 
-// A digest becomes a path only when it is one, on every route that takes one.
+// Every route validates a digest before using it in a file path.
 func TestDigestConfusionCVE20243727(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -98,7 +97,7 @@ func TestDigestConfusionCVE20243727(t *testing.T) {
 	}
 }
 
-// Names and tags that would be paths, or that are endless, are none.
+// Names and tags with path traversal or excessive length are rejected.
 func TestNamesAreNoPaths(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -125,7 +124,7 @@ func TestNamesAreNoPaths(t *testing.T) {
 	}
 }
 
-// No length of a list that a client asks for costs memory.
+// A huge page size in a list request allocates no extra memory.
 func TestEndlessPageCVE20232253(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, func(c *Config) { c.Page = 2 })
@@ -146,8 +145,7 @@ func TestEndlessPageCVE20232253(t *testing.T) {
 	f.want(f.do("GET", "/v2/a/b/tags/list?last="+strings.Repeat("x", 1000), nil), 400)
 }
 
-// However many manifests refer to one, an answer has only so many, and the next
-// page the next.
+// Referrers are paginated, however many there are.
 func TestEndlessReferrersCVE202333957CVE202333958(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -174,7 +172,7 @@ func TestEndlessReferrersCVE202333957CVE202333958(t *testing.T) {
 	}
 }
 
-// The urls of a descriptor are asked by nobody, whoever pushes or pulls it.
+// Neither a push nor a pull fetches the URLs in a descriptor.
 func TestForeignLayersAreNotFetchedCVE202015157(t *testing.T) {
 	t.Parallel()
 	var asked atomic.Int32
@@ -194,7 +192,7 @@ func TestForeignLayersAreNotFetchedCVE202015157(t *testing.T) {
 	}
 }
 
-// A body without end is cut at what a manifest may have, before it is read.
+// An endless request body is cut off at the manifest size limit.
 func TestEndlessManifestCVE201711468CVE202429902(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -224,7 +222,7 @@ func (c *counter) Read(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// Uploads that nobody ends are bounded in number and bytes, and expire.
+// Unfinished uploads are limited in number and size, and expire.
 func TestUploadsAreBoundedCVE201711468(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
@@ -249,7 +247,7 @@ func TestUploadsAreBoundedCVE201711468(t *testing.T) {
 	f.want(f.do("GET", locs[1], nil), 404)
 }
 
-// More requests than are served at once are turned away, but not the ping.
+// Requests beyond the concurrency limit are rejected, except for the ping.
 func TestRequestsAreBounded(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, func(c *Config) { c.Requests = 1 })
@@ -260,7 +258,7 @@ func TestRequestsAreBounded(t *testing.T) {
 	f.want(f.do("GET", "/v2/a/b/tags/list", nil), 404)
 }
 
-// The switch that forbids deleting forbids it of tags, manifests and blobs alike.
+// Disabling deletion applies to tags, manifests and blobs alike.
 func TestDeleteBypassCVE202641888(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -274,7 +272,7 @@ func TestDeleteBypassCVE202641888(t *testing.T) {
 	}
 }
 
-// Nobody puts a manifest of theirs under the name of another.
+// Clients cannot push a manifest under another owner's name.
 func TestTagPoisoningCVE202650195(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -296,7 +294,7 @@ func TestTagPoisoningCVE202650195(t *testing.T) {
 	}
 }
 
-// A blob is read only where it was pushed or mounted, whoever knows its digest.
+// A blob is readable only in repositories to which it was pushed or mounted, even if its digest is known.
 func TestBlobsBelongToRepositories(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -313,7 +311,7 @@ func TestBlobsBelongToRepositories(t *testing.T) {
 	f.want(f.do("PUT", "/v2/public/app/manifests/v1", img.manifest, "Content-Type", img.mediaType), 404)
 }
 
-// A document that was damaged on the disk is not answered.
+// A manifest that was damaged on disk is not served.
 func TestServedBytesAreVerifiedCVE202333959(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -328,7 +326,7 @@ func TestServedBytesAreVerifiedCVE202333959(t *testing.T) {
 	f.want(f.do("GET", "/v2/a/b/manifests/v1", nil), 500)
 }
 
-// A request whose header is cut short or odd gets an answer or nothing.
+// Truncated or malformed requests do not crash the server.
 func TestOddLengthsAndPathsCVE202121404(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

@@ -83,7 +83,7 @@ func decoded(t testing.TB, encoding string, b []byte) []byte {
 	return b
 }
 
-// Clients on other machines get layers encoded as they like best, where that pays.
+// Remote clients get layers in their preferred content coding, if compression helps.
 func TestEncoded(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -151,7 +151,7 @@ func TestEncoded(t *testing.T) {
 	}
 }
 
-// Nobody on this machine has anything to unpack.
+// Local clients get uncompressed responses.
 func TestNotEncodedHere(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -161,7 +161,7 @@ func TestNotEncodedHere(t *testing.T) {
 	}
 }
 
-// Over a quick link blobs go as they are, and over one that became slow they do not.
+// Blobs are sent uncompressed over a fast link, and compressed once the link slows down.
 func TestEncodedLink(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -181,7 +181,7 @@ func TestEncodedLink(t *testing.T) {
 	}
 }
 
-// That the disk has lost a part of a blob is found out while it is sent.
+// A truncated blob file is detected during an encoded response.
 func TestEncodedCutShort(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -199,7 +199,7 @@ func TestEncodedCutShort(t *testing.T) {
 	}
 }
 
-// What goes as it is and what goes compressed make one answer.
+// Any mix of compressed and uncompressed blocks decodes to the original content.
 func FuzzEncoded(f *testing.F) {
 	codings, err := newCodings()
 	if err != nil {

@@ -33,7 +33,7 @@ func buildCache(t *testing.T, asIndex bool) testImage {
 	return img
 }
 
-// Caches of builds have the sources. A repository that publishes what is pushed keeps them back.
+// Build caches contain source code, so publish-on-push skips them.
 func TestBuildCacheStaysHome(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

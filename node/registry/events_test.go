@@ -8,8 +8,7 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// Events name content by a URL under which the client finds it again, whatever door it
-// came through.
+// An event's URL lets the client find the content again, whichever listener it used.
 func TestEventURLs(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

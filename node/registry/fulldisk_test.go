@@ -33,7 +33,7 @@ func (b *fullBucket) Update(fn func(kv.Txn) error) error {
 
 func (b *fullBucket) MakeRoom(fn func(kv.Txn) error) error { return b.Mem.Update(fn) }
 
-// On a full disk everything can be deleted, and a push hears why it is refused.
+// On a full disk, deletes succeed and pushes fail with an explanation.
 func TestDeletingOnAFullDisk(t *testing.T) {
 	t.Parallel()
 	bucket := &fullBucket{}
@@ -64,8 +64,8 @@ func TestDeletingOnAFullDisk(t *testing.T) {
 	}
 }
 
-// A blob that there is no room for is refused in words that the client gets to read,
-// whether or not it said how large it is, and nothing of it stays.
+// A blob that does not fit is rejected with a readable error, with or without Content-Length, and leaves nothing
+// behind.
 func TestBlobWithoutRoom(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

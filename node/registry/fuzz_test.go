@@ -16,8 +16,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// Whatever a client asks for, nothing outside of the blobs is given, nothing
-// fails, and a refusal has the form of the specification.
+// No request reads outside the blob store or causes an internal error, and all errors have the OCI format.
 func FuzzRequest(f *testing.F) {
 	x := newFixture(f)
 	const secret = "secret"

@@ -45,8 +45,7 @@ func (f *fixture) sweep(s retention.Sweep) (gone, left map[digest.Digest]bool) {
 // later is after everything that was done so far.
 func later() time.Time { return time.Now().Add(time.Hour) }
 
-// Tags, manifests without one and what they refer to stay; what was deleted, and
-// what was pushed for nothing, goes.
+// Tagged and untagged manifests are kept with their blobs. Deleted content and unreferenced uploads are collected.
 func TestCollectAfterDeletes(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -79,8 +78,7 @@ func TestCollectAfterDeletes(t *testing.T) {
 	}
 }
 
-// A layer whose manifest is on its way stays for the grace, and one that a client
-// just found here too.
+// A layer that was just uploaded, or found by a client, is kept for the grace period.
 func TestCollectSparesPushesUnderWay(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -115,7 +113,7 @@ func TestCollectSparesPushesUnderWay(t *testing.T) {
 	}
 }
 
-// A link of an older program, which does not say when it was made, goes by its file.
+// A link from an older version has no timestamp, so the file's time decides.
 func TestCollectOldLinks(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -132,8 +130,7 @@ func TestCollectOldLinks(t *testing.T) {
 	}
 }
 
-// A manifest that refers to a file which is not there is refused, whatever the
-// records say.
+// A manifest that references a missing file is rejected, even if the file is linked.
 func TestManifestWithoutFile(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -150,9 +147,8 @@ func TestManifestWithoutFile(t *testing.T) {
 	}
 }
 
-// While a collector takes everything that nothing needs, after a grace that is too
-// short for some pushes, clients push and delete: a manifest that was taken has all
-// of its blobs, and a push that came too late is told so.
+// Clients push and delete during collections with a very short grace period. Every accepted manifest has all its
+// blobs, and a push that lost the race gets an error.
 func TestCollectWhileClientsPush(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -223,8 +219,7 @@ func (f *fixture) pushWhole(repo string, img testImage) bool {
 	return true
 }
 
-// A quota refuses a push in words that clients show, and before it is sent where it
-// says how much it will be.
+// A push over quota gets an error that clients display. If its size is known, it is rejected before the upload.
 func TestPushOverQuota(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

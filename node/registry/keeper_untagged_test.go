@@ -9,8 +9,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/retention"
 )
 
-// What no tag leads to goes when that is asked for, with what only it needs; what is in
-// an index that stays, or refers to what stays, is led to.
+// On request, untagged manifests are collected with their unshared blobs. Children and referrers of kept manifests
+// stay.
 func TestCollectUntagged(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -66,8 +66,8 @@ func TestCollectUntagged(t *testing.T) {
 	f.push("team/app", "latest", old) // it comes back whole
 }
 
-// An image that is pinned or released stays without a tag. Where one that stays cannot be
-// read nothing of its repository goes, and other repositories are collected all the same.
+// Pinned and released images are kept without a tag. An unreadable kept manifest stops collection only in its own
+// repository.
 func TestCollectUntaggedSpares(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

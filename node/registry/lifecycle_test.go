@@ -23,8 +23,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/views"
 )
 
-// What was deleted of this node's author stays away, though it was released, until
-// it is pushed again.
+// A deleted image of this node's author stays hidden, even if it was released, until it is pushed again.
 func TestTombstones(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -46,7 +45,7 @@ func TestTombstones(t *testing.T) {
 	f.want(f.do("DELETE", "/v2/me/app/manifests/3", nil), 404)
 }
 
-// An upload goes on after a restart, and what was pushed before it is there.
+// Pushed content and unfinished uploads survive a restart.
 func TestRestart(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -63,7 +62,7 @@ func TestRestart(t *testing.T) {
 	f.pushed(f.do("PUT", loc+"?digest="+digest.FromString("01234567").String(), nil), "01234567", digest.SHA256)
 }
 
-// Events are those of the distribution project: one for each manifest or blob.
+// As in CNCF Distribution, there is one event per manifest or blob.
 func TestEvents(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -102,8 +101,7 @@ func TestEvents(t *testing.T) {
 	}
 }
 
-// A repository that is so set publishes what is pushed, once each, after failures
-// and restarts too.
+// With publish-on-push, each push is published exactly once, despite failures and restarts.
 func TestPublishOnPush(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -177,7 +175,7 @@ func (f *fixture) waiting() []pendingPublish {
 	return all
 }
 
-// What is published while the node stops is not published again.
+// A push that is published during shutdown is not published again.
 func TestPublishedWhileStopping(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -229,8 +227,8 @@ func TestRepositories(t *testing.T) {
 	}
 }
 
-// A push and a pull may take far longer than the server's deadlines, as long as
-// they go on; and a pull may wait for bytes that are still to come.
+// Transfers may outlast the server's deadlines as long as they make progress, and a pull may wait for a running
+// download.
 func TestLongTransfers(t *testing.T) {
 	t.Parallel()
 	const deadline, stall = time.Second, 2 * time.Second

@@ -93,8 +93,7 @@ func (f *fixture) pages(path string) (all []string) {
 	return all
 }
 
-// TestListsWhatCanBePulled: what was pushed, what was published and not deleted, what
-// other authors have, each once.
+// Listings have pushed images, undeleted releases and other authors' images, each once.
 func TestListsWhatCanBePulled(t *testing.T) {
 	t.Parallel()
 	f, l := newListing(t, map[string][]string{"me/app": {"1", "2", "V", "b"}, "me/only": {"1"}, "me/none": {}, "alice/app": {"1", "2", "3"}})
@@ -134,8 +133,7 @@ func TestListsWhatCanBePulled(t *testing.T) {
 	}
 }
 
-// TestDeletedByDigest: who deletes a release by its digest has deleted its tags, until it
-// is released once more.
+// Deleting a release by digest also hides its tags, until it is released again.
 func TestDeletedByDigest(t *testing.T) {
 	t.Parallel()
 	f, l := newListing(t, map[string][]string{"me/app": {"1", "2", "3"}})
@@ -156,7 +154,7 @@ func TestDeletedByDigest(t *testing.T) {
 	}
 }
 
-// TestUnion compares pages of three lists with sets.
+// TestUnion checks the paged union of three lists against a set-based model.
 func TestUnion(t *testing.T) {
 	t.Parallel()
 	rng := rand.New(rand.NewPCG(1, 2))

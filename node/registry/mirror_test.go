@@ -84,8 +84,7 @@ func doors(f *fixture) map[string]func(path string) string {
 	}
 }
 
-// Whoever has this node as a mirror is sent on with 404, at which all clients ask the
-// registry itself at once; whoever asks this node for itself hears what is wrong.
+// Mirror clients get 404, so that they fall back to the upstream registry at once. Direct clients get the real error.
 func TestMirrorSendsClientsOn(t *testing.T) {
 	t.Parallel()
 	revoked := &errdefs.RejectedError{Verdict: ledger.Verdict{Reasons: []ledger.Reason{{Text: "The author takes it back."}}}}
@@ -137,8 +136,8 @@ func TestMirrorSendsClientsOn(t *testing.T) {
 	}
 }
 
-// A blob that does not begin to come is refused; one that breaks off is cut, and who
-// comes back for the rest is refused that.
+// A download that never starts gets an error. One that breaks off is aborted, and the request for the rest gets an
+// error.
 func TestBlobBeginsOrIsRefused(t *testing.T) {
 	t.Parallel()
 	img := makeImage(t, strings.Repeat("layer ", 1000))
@@ -179,8 +178,8 @@ func TestBlobBeginsOrIsRefused(t *testing.T) {
 	}
 }
 
-// containerd 2 asks for parts of a blob at once. While it is at them it is cut, and asks
-// again from there: an error in place of a part would end its pull.
+// containerd 2 requests ranges concurrently. Failing ranges are aborted so that it resumes, because an error status
+// would fail its pull.
 func TestPartsAtOnceAreCut(t *testing.T) {
 	t.Parallel()
 	content := bytes.Repeat([]byte("part"), 1000)

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// containerd names the registry of an image in ?ns=. Each name of this one is no other's.
+// containerd sends the image's registry in ?ns=. No name of this registry is mistaken for an upstream registry.
 func TestOwnNames(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, func(c *Config) { c.IsOwn = func(host string) bool { return host == "images.example" } })

@@ -43,8 +43,7 @@ func (img *testImage) listed(artifactType string) image.Descriptor {
 	}
 }
 
-// What refers to an image is what was pushed and what was published, or what whoever has
-// the image tells; where nobody can tell, clients look for the tag.
+// Referrers combine pushed, released and upstream entries. Without a source, a 404 makes clients fall back to the tag.
 func TestReferrersOfOthers(t *testing.T) {
 	t.Parallel()
 	img := makeImage(t, "layer")
@@ -95,7 +94,7 @@ func TestReferrersOfOthers(t *testing.T) {
 	f.referrers("/v2/me/app"+of, "", made[1:]...) // what was published
 }
 
-// A signature that is pushed after its image is published too where the repository is so set.
+// With publish-on-push, a signature that is pushed after its image is published too.
 func TestReferrersPublishOnPush(t *testing.T) {
 	t.Parallel()
 	others := fakeReferrers{published: make(chan string, 1)}
@@ -123,7 +122,7 @@ func TestReferrersPublishOnPush(t *testing.T) {
 	}
 }
 
-// What was pushed beside an image is told in the order of time, with cosign's tags.
+// Attached returns pushed referrers in chronological order, and cosign's tags.
 func TestAttached(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

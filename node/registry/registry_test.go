@@ -7,8 +7,7 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// Pulls of what was not pushed here: others' releases, this node's, third-party
-// registries'.
+// Clients can pull other authors' releases, this node's releases, and upstream images.
 func TestPull(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -64,7 +63,7 @@ func TestPull(t *testing.T) {
 	}
 }
 
-// A plain local repository asks nobody, whatever is missing.
+// A plain local repository never queries the network for missing content.
 func TestLocalAsksNobody(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -79,7 +78,7 @@ func TestLocalAsksNobody(t *testing.T) {
 	}
 }
 
-// What a mirror is asked for is another registry's, without saying so.
+// A mirror listener treats all names as repositories of its upstream registry.
 func TestMirror(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

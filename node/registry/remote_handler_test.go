@@ -24,7 +24,7 @@ func (openHub) AdmitGuest(ctx context.Context, name, _ string) (context.Context,
 	return ctx, fmt.Errorf("%w: it wants a login", errdefs.ErrUpstreamDenied)
 }
 
-// TestServed has all that other machines get, and each method: whatever is not in this table is refused.
+// The table lists every path and method that other machines may use. All others are refused.
 func TestServed(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
@@ -96,7 +96,7 @@ func TestServed(t *testing.T) {
 	}
 }
 
-// Clients of the mirror mean Docker Hub, and are sent on to it where the node gives nothing.
+// Remote mirror clients get Docker Hub's images, and fall back to it if the node cannot serve them.
 func TestServedMirror(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

@@ -95,8 +95,7 @@ func TestSearchPing(t *testing.T) {
 	}
 }
 
-// What an author writes does not move the cursor of who searches (CVE-2022-46165,
-// CVE-2020-26283), however long it is.
+// An author's text, however long, cannot inject terminal escapes into search results (CVE-2022-46165, CVE-2020-26283).
 func TestSearchIsHarmlessCVE202246165CVE202026283(t *testing.T) {
 	t.Parallel()
 	f := &fakeCatalogue{found: []authorlog.Found{{Ref: "a/b:1", Description: "evil\x1b[31m\x07\u009b2J\u202egnp\xff\n<script>" + strings.Repeat("x", 100_000)}}}

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// Who sends nothing, or takes nothing, is cut.
+// Clients that stop sending or receiving are disconnected.
 func TestSlowClientsAreCut(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, func(c *Config) { c.Stall = 2 * time.Second })

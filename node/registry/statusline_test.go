@@ -14,7 +14,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
-// containerd sends a HEAD first, and tells people the status line alone.
+// containerd sends a HEAD first and shows users only the status line, so that must have the reason.
 func TestRefusedHeadTellsWhy(t *testing.T) {
 	t.Parallel()
 	x := &troubled{fakeExchange: newFakeExchange()}
@@ -47,7 +47,7 @@ func (c *counting) Pull(context.Context, transfers.PullRequest) (transfers.Pulle
 	return transfers.Pulled{}, fmt.Errorf("%w: nobody has it", errdefs.ErrTimeout)
 }
 
-// docker sends a HEAD and then a GET: nobody waits twice for what nobody has.
+// docker sends a HEAD and then a GET. Only the HEAD waits for an unavailable image.
 func TestWaitingInVainOnce(t *testing.T) {
 	t.Parallel()
 	x := &counting{fakeExchange: newFakeExchange()}

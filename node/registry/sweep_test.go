@@ -34,9 +34,8 @@ func (b *faultyBucket) Update(fn func(kv.Txn) error) error {
 	return errDisk
 }
 
-// TestShelfSweep makes each transaction of each change fail, before or after it
-// took effect. After it, and a restart, the shelf is as before or as after, and
-// what refers to something finds it.
+// Each transaction of each change is made to fail, before or after it commits. After a restart, the repositories are
+// in either the old or the new state, with no dangling references.
 func TestShelfSweep(t *testing.T) {
 	t.Parallel()
 	img := makeImage(t, "layer")

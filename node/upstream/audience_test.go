@@ -5,8 +5,7 @@ import (
 	"testing"
 )
 
-// Clients on other machines get nothing of registries that only this one can reach, but by a mirror that
-// its user chose.
+// Remote clients cannot use registries that only this machine reaches, except through a configured mirror.
 func TestForWhomARegistryIs(t *testing.T) {
 	t.Parallel()
 	c := New(Config{Instead: map[string]string{"docker.io": "127.0.0.1:6000"}})

@@ -24,8 +24,7 @@ func serveTLS(t *testing.T, h http.HandlerFunc) Ref {
 	return refOf(t, s)
 }
 
-// Registries on this machine are asked over TLS first, and in the clear where they do not
-// speak it; also when that changes while the node runs.
+// Loopback registries are tried with TLS first and then with plain HTTP, even if they switch while the node runs.
 func TestTLSComesFirst(t *testing.T) {
 	t.Parallel()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -63,7 +62,7 @@ func TestTLSComesFirst(t *testing.T) {
 	}
 }
 
-// Certificates are read where docker, podman and containerd have them.
+// Certificates are loaded from the directories of docker, podman and containerd.
 func TestCertificates(t *testing.T) {
 	t.Parallel()
 	s := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

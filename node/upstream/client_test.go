@@ -72,7 +72,7 @@ func pretend(c *Client, public Ref) {
 	}
 }
 
-// A public registry that redirects to this machine makes no connection there.
+// A public registry's redirect to loopback is refused without connecting.
 func TestCVE202015157RedirectToLoopback(t *testing.T) {
 	t.Parallel()
 	var asked atomic.Int32
@@ -101,8 +101,7 @@ func TestCVE202015157RedirectToLoopback(t *testing.T) {
 	}
 }
 
-// Nor to the network around it or its cloud's secrets: these are judged before a
-// connection is made.
+// Redirects to private networks and cloud metadata addresses are refused without connecting.
 func TestCVE202015157Distances(t *testing.T) {
 	t.Parallel()
 	s := newHostClient(newClient(t, Config{}), "", "registry.example")
@@ -124,7 +123,7 @@ func TestCVE202015157Distances(t *testing.T) {
 	}
 }
 
-// The same for a token server.
+// A public registry cannot use a token server on loopback.
 func TestCVE202015157TokenServerOnLoopback(t *testing.T) {
 	t.Parallel()
 	var asked atomic.Int32
@@ -181,7 +180,7 @@ func TestCVE202015157CredentialsStay(t *testing.T) {
 	}
 }
 
-// A token is asked for once, with the scope and the password, and used.
+// A bearer token is requested once, with the scope and password, and then reused.
 func TestBearerToken(t *testing.T) {
 	t.Parallel()
 	var tokens atomic.Int32
@@ -253,7 +252,7 @@ func TestAnswers(t *testing.T) {
 	}
 }
 
-// What a registry forbids is not asked again before its time.
+// No request is sent before Retry-After has passed.
 func TestRetryAfter(t *testing.T) {
 	t.Parallel()
 	now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
@@ -281,8 +280,7 @@ func TestRetryAfter(t *testing.T) {
 	}
 }
 
-// A registry that knows no ranges gives the part that was asked for all the same,
-// and one that gives another part is refused.
+// Blob returns the requested range even if the registry ignores Range, and rejects a wrong range.
 func TestRanges(t *testing.T) {
 	t.Parallel()
 	content := "0123456789"

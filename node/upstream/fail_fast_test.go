@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// Who has an old answer hears the first word of a registry; others wait until it is better.
+// Requests with Promptly fail at the first error. Others wait and retry.
 func TestPromptly(t *testing.T) {
 	t.Parallel()
 	for name, code := range map[string]int{"busy": 503, "limited": 429, "broken": 500} {
@@ -39,7 +39,7 @@ func TestPromptly(t *testing.T) {
 	}
 }
 
-// A registry is away when nobody answers there.
+// IsAway is true only if the registry does not respond at all.
 func TestIsAway(t *testing.T) {
 	t.Parallel()
 	closed := httptest.NewServer(nil)
@@ -70,7 +70,7 @@ func TestIsAway(t *testing.T) {
 	}
 }
 
-// A login service that is out of order refuses nobody.
+// A broken token server is not reported as denied access.
 func TestTokenServerOutOfOrder(t *testing.T) {
 	t.Parallel()
 	status := func(code int) http.HandlerFunc {

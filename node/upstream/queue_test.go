@@ -7,7 +7,7 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// Whoever waits for its turn is told so, and when that is over; others are not.
+// The WithQueue callback reports the start and end of a wait, and only for requests that wait.
 func TestQueue(t *testing.T) {
 	t.Parallel()
 	ref := serve(t, func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte("content")) })

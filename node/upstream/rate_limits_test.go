@@ -38,7 +38,7 @@ func (c *clock) pass(_ context.Context, d time.Duration) bool {
 	return true
 }
 
-// What is limited waits, and what is not goes on.
+// A rate limit delays only the requests that it covers.
 func TestWhatIsNotLimitedGoesOn(t *testing.T) {
 	t.Parallel()
 	var limited atomic.Value // of METHOD PATH
@@ -100,7 +100,7 @@ func TestWhatIsNotLimitedGoesOn(t *testing.T) {
 	}
 }
 
-// A short limit is waited out, however it is told.
+// A short rate limit is waited out, in every header format.
 func TestShortLimitIsWaitedOut(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
@@ -148,7 +148,7 @@ func TestShortLimitIsWaitedOut(t *testing.T) {
 	}
 }
 
-// Who logs in is let ask more, at once.
+// A new login lifts a rate limit at once.
 func TestNewLoginEndsALimit(t *testing.T) {
 	t.Parallel()
 	var host string

@@ -38,8 +38,7 @@ func basicOf(user, password string) string {
 	return "Basic " + base64.StdEncoding.EncodeToString([]byte(user+":"+password))
 }
 
-// A registry that wants a password leads to another, which wants a password, a token
-// or nothing of its own: each gets its own, and the image is read.
+// When a registry redirects to another, each gets only its own password or token, and the pull succeeds.
 func TestRedirectToAnotherRegistry(t *testing.T) {
 	t.Parallel()
 	content := []byte("content")
@@ -138,7 +137,7 @@ func TestRedirectToAnotherRegistry(t *testing.T) {
 	}
 }
 
-// A registry that is asked in place of another gets its own password.
+// A configured mirror gets its own password.
 func TestInsteadHasItsOwnPassword(t *testing.T) {
 	t.Parallel()
 	var mirror seen

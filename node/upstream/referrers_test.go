@@ -32,7 +32,7 @@ func subjectOf(ref Ref) Ref {
 	return ref
 }
 
-// A list comes whole, whether the registry gives pages and filters or not.
+// The referrers list is complete, whether or not the registry paginates and filters.
 func TestReferrers(t *testing.T) {
 	t.Parallel()
 	ref := subjectOf(serve(t, func(w http.ResponseWriter, r *http.Request) {
@@ -60,7 +60,7 @@ func TestReferrers(t *testing.T) {
 	}
 }
 
-// What registries without the list say in its place has clients look for the tag.
+// Responses from registries without a referrers API become ErrNotFound, so that clients fall back to the tag.
 func TestReferrersWithoutList(t *testing.T) {
 	t.Parallel()
 	for name, answer := range map[string]http.HandlerFunc{
@@ -89,7 +89,7 @@ func TestReferrersWithoutList(t *testing.T) {
 	}
 }
 
-// A list without an end, or that is none, is no answer; a refusal stays one.
+// An endless or invalid referrers list is an error, and denied access stays ErrDenied.
 func TestReferrersRefused(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {

@@ -14,7 +14,7 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// Where HEAD is refused or says nothing, Head does not answer for the registry.
+// If HEAD is refused or has no digest, Head returns neither a digest nor an error.
 func TestHeadIsRefused(t *testing.T) {
 	t.Parallel()
 	for _, code := range []int{200, 400, 403, 404, 405, 501} {
@@ -35,7 +35,7 @@ func TestHeadIsRefused(t *testing.T) {
 	}
 }
 
-// Registries, and the proxies before them, answer in many ways.
+// The client copes with unusual responses from registries and their proxies.
 func TestOddAnswers(t *testing.T) {
 	t.Parallel()
 	typed := func(mediaType string) http.HandlerFunc {
@@ -93,8 +93,7 @@ func TestOddAnswers(t *testing.T) {
 	}
 }
 
-// Layers may lie in storage that refuses whoever shows it anything, that has no TLS, or
-// that knows no ranges.
+// Layers can come from storage backends that reject credentials, lack TLS, or do not support ranges.
 func TestStorage(t *testing.T) {
 	t.Parallel()
 	var packed bytes.Buffer
@@ -143,7 +142,7 @@ func TestStorage(t *testing.T) {
 	}
 }
 
-// What is asked in place of a registry may have a path, in the ways that mirrors have it.
+// A configured mirror may have a path, in each of the common layouts.
 func TestInstead(t *testing.T) {
 	t.Parallel()
 	var asked atomic.Value

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// TestTags follows the pages of a registry in its own way.
+// Tags follows a registry's own pagination links.
 func TestTags(t *testing.T) {
 	t.Parallel()
 	ref := serve(t, func(w http.ResponseWriter, r *http.Request) {

@@ -87,7 +87,7 @@ func loggedIn(string, string) ([]login.Secret, error) {
 	return []login.Secret{login.NewSecret("alice", "right")}, nil
 }
 
-// A login is used for public images too, so it is asked without one what is public, once.
+// Normal requests use the login even for public images, so IsOpen sends one anonymous request.
 func TestWhatIsOpen(t *testing.T) {
 	t.Parallel()
 	for _, basic := range []bool{true, false} {
@@ -111,7 +111,7 @@ func TestWhatIsOpen(t *testing.T) {
 	}
 }
 
-// Who cannot answer is asked again soon, and who does not know the question in another way.
+// A failed visibility check is retried soon, and an unsupported HEAD falls back to GET.
 func TestOpenIsNotKnown(t *testing.T) {
 	t.Parallel()
 	h, ref := newHub(t, true)
@@ -138,7 +138,7 @@ func TestOpenIsNotKnown(t *testing.T) {
 	}
 }
 
-// An image that is not there says nothing of the others.
+// A missing image does not affect the visibility of others in its repository.
 func TestMissingImageHidesNone(t *testing.T) {
 	t.Parallel()
 	_, ref := newHub(t, false)
@@ -151,7 +151,7 @@ func TestMissingImageHidesNone(t *testing.T) {
 	}
 }
 
-// A mirror has logins of its own, and is asked in place of its registry.
+// With a mirror, visibility is checked at the mirror, which has its own logins.
 func TestOpenAtMirror(t *testing.T) {
 	t.Parallel()
 	h, mirror := newHub(t, false)

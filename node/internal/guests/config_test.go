@@ -46,7 +46,7 @@ func TestSettings(t *testing.T) {
 	}
 }
 
-// What was read reads the same again, and no setting can become a script or show everything.
+// Parsing settings is idempotent, and no setting can inject a script or expose all images.
 func FuzzSettings(f *testing.F) {
 	for _, text := range []string{host, "https://bücher.example:8443/", "bob/*", "docker.io/postgres", "Alice <a@b.example>", "https://b.example/report"} {
 		f.Add(text)
@@ -66,7 +66,7 @@ func FuzzSettings(f *testing.F) {
 	})
 }
 
-// A README has only elements of ours, and a stranger's links are marked.
+// A rendered README has only allowed elements, and links by other authors are marked nofollow.
 func FuzzReadme(f *testing.F) {
 	for _, text := range []string{
 		"<script>alert(1)</script>", `<img src=x onerror="alert(1)">`, `[a](https://x.example/"onclick="x) [b](javascript:x)`, "# A\n\n3. b\n\n|c|\n|-|\n|`<d>`|\n\n```\n</pre>\n```",

@@ -122,7 +122,7 @@ func TestRefusedHeadHasReason(t *testing.T) {
 	}
 }
 
-// Guests who take nothing hold their places for a while only, and others of their address wait for a turn.
+// Guests that stop reading lose their slots after a timeout. Other requests from their address wait meanwhile.
 func TestSlowGuests(t *testing.T) {
 	t.Parallel()
 	d := openDoor(t, Config{Patience: time.Second}, 32<<20, &kv.Mem{})

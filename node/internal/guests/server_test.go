@@ -173,7 +173,7 @@ func await(t *testing.T, what string, is func() bool) {
 	}
 }
 
-// The table has every path of the door, and all methods are tried at each. A route that it lacks fails the test.
+// Every method is tried on every route. A route that is missing from the table fails the test.
 func TestEveryPathAndMethod(t *testing.T) {
 	t.Parallel()
 	d, closed := plainDoor(t, Config{}), plainDoor(t, Config{Htpasswd: "users"})
@@ -235,7 +235,7 @@ func TestEveryPathAndMethod(t *testing.T) {
 	d.wants(416, "one range", "192.0.2.99", d.layerPath(), "Range", "bytes="+strings.Repeat("0-4000,", 999)+"0-4000")
 }
 
-// Whatever a path is, the answer is no error of the node, and no page has it as markup.
+// No path causes an internal error or is reflected as markup.
 func FuzzPath(f *testing.F) {
 	d := plainDoor(f, Config{Traffic: -1, Pulls: -1})
 	for _, path := range []string{"/app:1.0", "/v2/app/manifests/1.0", "/?q=<script>", "/app@sha256:0", "/v2/a/b/tags/list?n=-1", "/v2/_catalog?n=0"} {

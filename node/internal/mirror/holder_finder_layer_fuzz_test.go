@@ -7,7 +7,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/peers"
 )
 
-// What a peer says of a layer's torrent has one spelling, and a size.
+// An accepted layer response has a canonical encoding and a positive size.
 func FuzzLayerAnswer(f *testing.F) {
 	f.Add([]byte(`{"infohash":"` + nodetest.FakeInfohash + `","size":1048576}`))
 	f.Add([]byte(`{"infohash":"","size":-1}`))

@@ -30,7 +30,7 @@ func gather(t *testing.T, c *crowd, n int) (sites []*Site) {
 	return sites
 }
 
-// Members of a large site know enough others soon, and nobody is asked by all.
+// Members of a large site quickly find enough other members, and no node is contacted by all of them.
 func TestFindMembers(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -51,7 +51,7 @@ func TestFindMembers(t *testing.T) {
 	})
 }
 
-// A site whose halves were apart finds together, though neither finds the other in the DHT.
+// A partitioned site reconnects, even if the halves cannot find each other in the DHT.
 func TestHalvesFindTogether(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -89,7 +89,7 @@ func TestHalvesFindTogether(t *testing.T) {
 	})
 }
 
-// Who comes late, and who comes back alone, does not wait for long.
+// A member that joins late, or has lost all other members, finds the site quickly.
 func TestAloneLooksAgain(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -222,7 +222,7 @@ func (c *crowd) add(t *testing.T, id peer.ID, name, secret string) *Site {
 	return s
 }
 
-// Who knows the secret is a member for the other, whoever asked, until it leaves.
+// Peers that know the secret become members for each other, whichever starts the handshake, until they disconnect.
 func TestProof(t *testing.T) {
 	t.Parallel()
 	c := newCrowd()
@@ -242,8 +242,7 @@ func TestProof(t *testing.T) {
 	}
 }
 
-// Strangers learn neither that there is a site nor its name, and what they are told is the same
-// as from a node without one.
+// Non-members learn neither that a site exists nor its name. They get the same response as from a node without a site.
 func TestStrangers(t *testing.T) {
 	t.Parallel()
 	c := newCrowd()
@@ -277,7 +276,7 @@ func TestStrangers(t *testing.T) {
 	}
 }
 
-// Near nodes of one name and two secrets both note it.
+// Two local nodes with the same site name and different secrets both report the mismatch.
 func TestSecretsDiffer(t *testing.T) {
 	t.Parallel()
 	c := newCrowd()
@@ -302,7 +301,7 @@ func TestSecretsDiffer(t *testing.T) {
 	}
 }
 
-// A proof is good for the one who made it, and for the one it was made for.
+// A membership proof is valid only between the two peers that it names.
 func TestBorrowedProofs(t *testing.T) {
 	t.Parallel()
 	c := newCrowd()
@@ -329,7 +328,7 @@ func TestBorrowedProofs(t *testing.T) {
 	}
 }
 
-// Who does not answer, or with garbage, keeps nobody else from being a member.
+// A peer that stalls or sends garbage during the handshake does not keep others from joining.
 func TestSilentAtTheProof(t *testing.T) {
 	t.Parallel()
 	c := newCrowd()
@@ -383,7 +382,7 @@ func FuzzProof(f *testing.F) {
 	})
 }
 
-// FuzzSecretFile: whatever is in the file, what is taken for a secret is long enough.
+// Any secret that readSecret accepts has the minimum length.
 func FuzzSecretFile(f *testing.F) {
 	f.Add([]byte(aSecret))
 	f.Add([]byte("\xff\xfea\x00"))

@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/peers"
 )
 
-// A permit that a member shows is for one document, and opens what that one names.
+// An accepted permit covers one manifest, and grants only the blobs that it lists.
 func FuzzPermit(f *testing.F) {
 	doc := []byte(`{"schemaVersion":2,"mediaType":"application/vnd.oci.image.manifest.v1+json","config":{"mediaType":"application/vnd.oci.image.config.v1+json","digest":"` + aDigest + `","size":2},"layers":[]}`)
 	f.Add(peers.Encode(permitMessage{Name: "quay.io/org/app", Digest: digest.FromBytes(doc), Document: doc, Age: 40}))

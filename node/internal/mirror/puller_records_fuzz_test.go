@@ -6,7 +6,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
-// The list of pulls is read strictly enough to be used.
+// Any stored pull record that decodes is safe to use.
 func FuzzKeptPulls(f *testing.F) {
 	f.Add([]byte(`{"id":7,"name":"quay.io/org/app:1.0","state":"done"}`))
 	f.Fuzz(func(t *testing.T, b []byte) {

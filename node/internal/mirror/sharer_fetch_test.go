@@ -40,7 +40,7 @@ func (s *Sharer) says(t *testing.T, n, day int) ledger.AuthorID {
 	return a.ID
 }
 
-// TestDecide: without the registry those whom the user trusts decide, if they agree.
+// Without the registry, trusted sharers resolve a tag if they agree.
 func TestDecide(t *testing.T) {
 	t.Parallel()
 	x := alone(t)
@@ -80,7 +80,7 @@ func TestDecide(t *testing.T) {
 	}
 }
 
-// TestRecords: what does not read is passed over, and the rest is there.
+// Corrupt share records are skipped, and the others are still returned.
 func TestRecords(t *testing.T) {
 	t.Parallel()
 	x := alone(t)

@@ -83,7 +83,7 @@ func (s signer) by(all []cosign.Signature, repository string, d digest.Digest) (
 	return n
 }
 
-// Signatures are found in both forms, wherever a registry has them, and are asked for once.
+// Signatures are found in both formats and in every location, and are downloaded only once.
 func TestCosignSignatures(t *testing.T) {
 	t.Parallel()
 	alice, bob, carol := newSigner(t), newSigner(t), newSigner(t)
@@ -116,7 +116,7 @@ func TestCosignSignatures(t *testing.T) {
 	}
 }
 
-// However many strangers sign, and whatever they leave there, none is hidden.
+// No amount of unrelated or malformed signatures hides a valid one.
 func TestCosignSignaturesAmongStrangers(t *testing.T) {
 	t.Parallel()
 	alice, mallory := newSigner(t), newSigner(t)
@@ -148,7 +148,7 @@ func TestCosignSignaturesAmongStrangers(t *testing.T) {
 	}
 }
 
-// A registry that says nothing is left alone for a while, and what it said last counts.
+// An unresponsive registry gets a cooldown, during which cached signatures are used.
 func TestCosignSignaturesOfSilentRegistry(t *testing.T) {
 	t.Parallel()
 	alice := newSigner(t)

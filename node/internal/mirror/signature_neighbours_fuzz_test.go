@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/peers"
 )
 
-// What a neighbour tells of signatures has one spelling, and is about the image.
+// An accepted signatures response has a canonical encoding and refers to the requested image.
 func FuzzToldSignatures(f *testing.F) {
 	d := digest.FromString("an image")
 	f.Add([]byte(`{"digest":"` + d.String() + `"}`))

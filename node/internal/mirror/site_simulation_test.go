@@ -308,7 +308,7 @@ func seeds(t *testing.T, n uint64, f func(t *testing.T, seed uint64)) {
 	}
 }
 
-// However neighbours come to want a blob, one asks the registry, once.
+// In whatever order neighbours request a blob, it is downloaded from the registry only once.
 func TestOneAsksTheRegistry(t *testing.T) {
 	seeds(t, 40, func(t *testing.T, seed uint64) {
 		v := newVillage(t, seed, 2+int(seed%9), 600<<10)

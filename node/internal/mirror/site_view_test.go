@@ -33,8 +33,8 @@ func visited(t *testing.T, s *Site, machine, tag string) {
 	s.deps.Transfers.PullList.SetResolved(o, transfers.Pulled{Root: image.Descriptor{Digest: aDigest}}, nil)
 }
 
-// One member tells what went through all of them, and names those that say nothing. Strangers are
-// neither asked nor told.
+// A member reports the pulls of the whole site and lists unresponsive members. Non-members are neither queried nor
+// answered.
 func TestSiteView(t *testing.T) {
 	t.Parallel()
 	c := newCrowd()
@@ -88,7 +88,7 @@ func TestSiteView(t *testing.T) {
 	}
 }
 
-// Members of one name are told apart.
+// Members with the same machine name get distinct display names.
 func TestShortNames(t *testing.T) {
 	t.Parallel()
 	got := shortNames([]viewResponse{{Member: Member{"12D3KooWA11111", "ci"}}, {Member: Member{"12D3KooWB22222", "ci"}}, {Member: Member{"12D3KooWC", "db"}}, {Member: Member{Peer: "12D3KooWD"}}})
@@ -98,7 +98,7 @@ func TestShortNames(t *testing.T) {
 	}
 }
 
-// What a member says is text and numbers, and nothing else of it is shown or added up.
+// A member's report is sanitized and validated before it is shown or summed.
 func TestViewIsChecked(t *testing.T) {
 	t.Parallel()
 	pull := `{"id":1,"name":"a\u001b[31mb\u202ec` + strings.Repeat("x", 2000) + `","state":"done","member":"liar","later":1}`

@@ -12,7 +12,7 @@ import (
 
 const aDigest = "sha256:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
 
-// What neighbours say has one spelling, and names blobs.
+// Accepted neighbour messages have a canonical encoding and valid digests.
 func FuzzQuestions(f *testing.F) {
 	f.Add([]byte(`{"digest":"` + aDigest + `","at":5}`))
 	f.Add([]byte(`{"digest":"` + aDigest + `","at":-1}`))
@@ -41,7 +41,7 @@ func FuzzQuestions(f *testing.F) {
 
 func validSeek(b []byte) bool { _, err := decodeSeekRequest(b); return err == nil }
 
-// A line is read up to its end and no further, and has one.
+// readLine requires a newline, and consumes nothing after it.
 func FuzzLine(f *testing.F) {
 	f.Add("{}\nrest")
 	f.Add(strings.Repeat("x", maxLine+1))

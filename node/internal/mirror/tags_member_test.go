@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// Where a registry is away, a member's answer serves that nobody else has, or that is newer.
+// While a registry is unreachable, a member's tag record is used if it is the only one or the newest.
 func TestMembersAnswer(t *testing.T) {
 	play(t, 3, func(t *testing.T, r *registry, nodes []*node) {
 		a, b, c := nodes[0], nodes[1], nodes[2]
@@ -39,7 +39,7 @@ func TestMembersAnswer(t *testing.T) {
 	})
 }
 
-// However a name is written, members mean the same.
+// Members treat different spellings of a name as the same tag.
 func TestMembersNames(t *testing.T) {
 	play(t, 2, func(t *testing.T, r *registry, nodes []*node) {
 		nodes[0].pull(t, upstream.Ref{Host: "docker.io", Repo: "debian", Tag: "12"}, "one")
@@ -48,8 +48,7 @@ func TestMembersNames(t *testing.T) {
 	})
 }
 
-// Who is merely near is not believed, and is told nothing; nor is anybody told what a registry
-// gives only to who logs in.
+// Tags are not exchanged with neighbours that are not members. Tags that need a login are revealed to no one.
 func TestOnlyMembers(t *testing.T) {
 	play(t, 2, func(t *testing.T, r *registry, nodes []*node) {
 		a, b := nodes[0], nodes[1]
@@ -77,7 +76,7 @@ func TestOnlyMembers(t *testing.T) {
 	})
 }
 
-// One member goes on asking a registry that is away, beside who pulls.
+// Apart from pulls, only one member keeps probing an unreachable registry.
 func TestOneAsksForAll(t *testing.T) {
 	play(t, 8, func(t *testing.T, r *registry, nodes []*node) {
 		for _, x := range nodes {
@@ -105,7 +104,7 @@ func TestOneAsksForAll(t *testing.T) {
 	})
 }
 
-// A member who cannot reach the registry has the answers of one who can.
+// A member that cannot reach the registry gets tags from a member that can.
 func TestOneWayIsBroken(t *testing.T) {
 	play(t, 2, func(t *testing.T, r *registry, nodes []*node) {
 		first := nodes[0].rankedMembers("quay.io")[0]

@@ -6,7 +6,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// Members ask for a tag, and answer with an image or with a bounded time to wait.
+// An accepted request names a tag. An accepted response has an image or a bounded retry delay.
 func FuzzRecent(f *testing.F) {
 	f.Add([]byte(`{"ref":"quay.io/org/app:1","age":810000}`))
 	f.Add([]byte(`{"root":{"mediaType":"application/vnd.oci.image.manifest.v1+json","digest":"` + aDigest + `","size":2},"age":40}`))

@@ -59,7 +59,7 @@ func (n *node) fails(t *testing.T, ref upstream.Ref, want error) time.Duration {
 	return time.Since(began)
 }
 
-// A pull has what the registry says now, whatever it is and however soon after the last one.
+// A pull gets the registry's current result, even immediately after the previous pull.
 func TestWhatItIsNow(t *testing.T) {
 	play(t, 1, func(t *testing.T, r *registry, nodes []*node) {
 		x := nodes[0]
@@ -83,7 +83,7 @@ func TestWhatItIsNow(t *testing.T) {
 	})
 }
 
-// Where the user wants it, an answer counts for a while.
+// With PullConfig.Fresh, a resolved tag is reused for that long.
 func TestFresh(t *testing.T) {
 	play(t, 1, func(t *testing.T, r *registry, nodes []*node) {
 		x := nodes[0]
@@ -97,7 +97,7 @@ func TestFresh(t *testing.T) {
 	})
 }
 
-// Those who come while a question is on its way share the next one.
+// Callers that arrive while a query is in flight share the next query.
 func TestNoAnswerFromBefore(t *testing.T) {
 	play(t, 1, func(t *testing.T, r *registry, nodes []*node) {
 		x := nodes[0]
@@ -121,8 +121,7 @@ func TestNoAnswerFromBefore(t *testing.T) {
 	})
 }
 
-// A registry that says nothing for some seconds is not waited for any more, and its answer serves
-// the next pull.
+// A pull stops waiting for a slow registry after a few seconds. The late response serves the next pull.
 func TestSlowRegistry(t *testing.T) {
 	play(t, 1, func(t *testing.T, r *registry, nodes []*node) {
 		x := nodes[0]
@@ -153,7 +152,7 @@ func TestSlowRegistry(t *testing.T) {
 	})
 }
 
-// A registry that is away holds up no pull, and what it says once it is back counts at once.
+// An unreachable registry delays no pull, and is authoritative again as soon as it recovers.
 func TestAway(t *testing.T) {
 	play(t, 1, func(t *testing.T, r *registry, nodes []*node) {
 		x, other := nodes[0], app
@@ -186,7 +185,7 @@ func TestAway(t *testing.T) {
 	})
 }
 
-// A registry that limits how often it is asked is there: it is asked at each pull.
+// A rate-limiting registry is not unreachable: every pull still queries it.
 func TestBusyRegistry(t *testing.T) {
 	play(t, 1, func(t *testing.T, r *registry, nodes []*node) {
 		x := nodes[0]
@@ -208,8 +207,7 @@ func TestBusyRegistry(t *testing.T) {
 	})
 }
 
-// While a registry is away, people whom the user trusts say what a tag is, where she wants that and
-// it is newer than what was known here.
+// While a registry is unreachable, trusted authors resolve a tag if the user opted in and their record is the newest.
 func TestPeople(t *testing.T) {
 	play(t, 1, func(t *testing.T, r *registry, nodes []*node) {
 		x := nodes[0]

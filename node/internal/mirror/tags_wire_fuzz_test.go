@@ -10,7 +10,7 @@ import (
 
 const aRoot = `{"mediaType":"application/vnd.oci.image.manifest.v1+json","digest":"sha256:2cf24dba5fb0a30e26e83b2ac5b9e29e1b161e5c1fa7425e73043362938b9824","size":5}`
 
-// What members ask and say of tags has one spelling, and an age that can be.
+// Accepted tag messages have a canonical encoding and a plausible age.
 func FuzzTag(f *testing.F) {
 	f.Add([]byte(`{"ref":"quay.io/org/app:1.0"}`))
 	f.Add([]byte(`{"ref":"docker.io/debian:12","ask":true}`))
@@ -32,7 +32,7 @@ func FuzzTag(f *testing.F) {
 	})
 }
 
-// What is kept of registries is read strictly enough to be used.
+// Any stored tag record that decodes is safe to use.
 func FuzzKept(f *testing.F) {
 	f.Add([]byte(`{"root":` + aRoot + `,"checked":"2026-11-27T00:00:00Z"}`))
 	f.Fuzz(func(t *testing.T, b []byte) {
@@ -42,7 +42,7 @@ func FuzzKept(f *testing.F) {
 	})
 }
 
-// An answer has one spelling, also when it is of nothing.
+// A tag response has a canonical encoding, even if it is empty.
 func TestSpelling(t *testing.T) {
 	t.Parallel()
 	for _, s := range []string{`{"root":` + aRoot + `,"age":1}`, `{"root":null,"age":0}`} {

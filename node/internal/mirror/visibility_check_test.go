@@ -43,8 +43,8 @@ func (p *Puller) holds(t *testing.T, name string, layers ...string) digest.Diges
 	return root.Digest
 }
 
-// Neighbours may have what is in images that are open, and nothing that may have come from one
-// that is not; also when that changes, and after a restart.
+// Neighbours get the blobs of public images, but none that may come from a private image. This also holds after a
+// change of visibility or a restart.
 func TestWhatIsShared(t *testing.T) {
 	t.Parallel()
 	x := newPuller(t)
@@ -90,8 +90,7 @@ func TestWhatIsShared(t *testing.T) {
 	shares("one is no more", secret, digest.FromString("base"), digest.FromString("secret"))
 }
 
-// What a registry in a private network gives to anybody, who is merely on the same local network gets
-// not; and what another one gives to all stays so.
+// Blobs of an intranet registry are not served to mere LAN peers, unless a public registry has them too.
 func TestWhatIsInner(t *testing.T) {
 	t.Parallel()
 	x := newPuller(t)
@@ -120,7 +119,7 @@ func TestWhatIsInner(t *testing.T) {
 	gives(true)
 }
 
-// What is kept of an image is read strictly enough to be used.
+// Any stored image record that decodes is safe to use.
 func FuzzPulledImage(f *testing.F) {
 	f.Add([]byte(`{"root":{"mediaType":"application/vnd.oci.image.manifest.v1+json","digest":"sha256:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855","size":0},"checked":"2026-11-27T00:00:00Z","open":true}`))
 	f.Fuzz(func(t *testing.T, b []byte) {

@@ -56,7 +56,7 @@ func lies(m *villager, c net.Conn, q downloadRequest) {
 	}
 }
 
-// What bad neighbours do costs little time and few copies, and no pull fails.
+// Misbehaving neighbours cause little delay and few extra downloads, and no pull fails.
 func TestBadNeighbours(t *testing.T) {
 	for _, c := range []struct {
 		name   string
@@ -103,8 +103,7 @@ func TestBadNeighbours(t *testing.T) {
 	}
 }
 
-// When those who bring a blob leave in the middle, or are stopped, others go on from the byte
-// that was reached.
+// If the node that downloads a blob leaves or stops, another resumes at the same offset.
 func TestWhoBringsLeaves(t *testing.T) {
 	seeds(t, 24, func(t *testing.T, seed uint64) {
 		v := newVillage(t, seed, 8, 1_000_000)
@@ -142,8 +141,7 @@ func (d doubted) Doubt() bool {
 	return was
 }
 
-// Wrong bytes that may have been changed on the way are asked for once more, by a road where
-// nobody can.
+// Corrupt data from a plaintext stream is requested again over an encrypted one.
 func TestWrongOnTheWay(t *testing.T) {
 	seeds(t, 1, func(t *testing.T, seed uint64) {
 		v := newVillage(t, seed, 2, 600_000)
@@ -167,7 +165,7 @@ func TestWrongOnTheWay(t *testing.T) {
 	})
 }
 
-// Who gave nothing is not asked again because a neighbour that does not know it names it.
+// A redirect to a stalled neighbour is not followed.
 func TestNamingTheSilent(t *testing.T) {
 	seeds(t, 1, func(t *testing.T, seed uint64) {
 		v := newVillage(t, seed, 3, 600_000)

@@ -22,7 +22,7 @@ func names(all []candidate) (out []byte) {
 	return out
 }
 
-// The rarest comes first of what somebody trusted shares, as long as there is room.
+// Among the images of trusted sharers, the rarest are chosen first, until the space is full.
 func TestChooseRarest(t *testing.T) {
 	t.Parallel()
 	var all []candidate
@@ -41,7 +41,7 @@ func TestChooseRarest(t *testing.T) {
 	}
 }
 
-// A thousand made-up authors bring in nothing from one network, and from two no more than its part.
+// A thousand fake authors get no space from one subnet, and only the subnet quota from two.
 func TestChooseCrowd(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {

@@ -29,7 +29,7 @@ func (off clockOff) IsOff() bool      { return bool(off) }
 func (clockOff) Doubt() time.Duration { return 0 }
 func (clockOff) Heard(time.Time)      {}
 
-// A fetch waits for what may be mended: room on the disk, peers, the clock. What nobody can mend ends it.
+// A fetch retries after transient errors (full disk, no peers, wrong clock), and fails on permanent ones.
 func TestWhatAFetchWaitsFor(t *testing.T) {
 	t.Parallel()
 	unseen := &errdefs.RejectedError{Verdict: ledger.Verdict{Reasons: []ledger.Reason{{Rule: ledger.RuleWitnessed}}}}

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// What is read of the list is a fetch that can be gone on with, and is written as it was.
+// Any stored fetch that decodes can be resumed, and survives a round trip.
 func FuzzKept(f *testing.F) {
 	f.Add([]byte(`{"id":"A","target":"alice/app:1.0","ref":"alice/app:1.0","state":"running","done":7,"total":9,"started":"2026-12-21T00:00:00Z","order":3}`))
 	f.Add([]byte(`{"id":"A","target":"magnet:?xt=urn:btih:1","state":"failed","why":"it is refused","code":"rejected","verdict":{"accepted":false}}`))

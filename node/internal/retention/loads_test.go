@@ -48,7 +48,7 @@ func TestUnpackedSize(t *testing.T) {
 	}
 }
 
-// No record holds a load up for longer than its pause, not even when the clock was far ahead.
+// No record delays a load for longer than its backoff, even if the clock was far ahead.
 func FuzzKeptLoads(f *testing.F) {
 	now := time.Date(2026, 12, 25, 12, 0, 0, 0, time.UTC)
 	f.Add(peers.Encode(loadRecord{Digest: "a", At: now.Add(-time.Minute), Ours: true}))

@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/peers"
 )
 
-// What is kept of pins reads back as it was written, and names content.
+// Any pin record that decodes has a valid digest and survives a round trip.
 func FuzzKeptPins(f *testing.F) {
 	const d = "sha256:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
 	f.Add(peers.Encode(pinRecord{Digest: d, Infohash: nodetest.FakeInfohash, Author: "bafkrei", Name: "app:1", Size: 7, Follows: "bafkrei/app"}))

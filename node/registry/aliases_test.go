@@ -10,7 +10,7 @@ import (
 
 // An alias cannot shadow a repository or registry unless forced. A push under an alias is told which author it refers
 // to.
-func TestNamesThatMeanSomething(t *testing.T) {
+func TestAliasConflicts(t *testing.T) {
 	t.Parallel()
 	f, l := newListing(t, nil)
 	f.push("team/app", "1", makeImage(t, "layer"))

@@ -152,7 +152,7 @@ func TestEncoded(t *testing.T) {
 }
 
 // Local clients get uncompressed responses.
-func TestNotEncodedHere(t *testing.T) {
+func TestLocalClientsGetNoEncoding(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	d := f.pushBlob("team/app", lines(1<<20))

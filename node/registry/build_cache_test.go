@@ -34,7 +34,7 @@ func buildCache(t *testing.T, asIndex bool) testImage {
 }
 
 // Build caches contain source code, so publish-on-push skips them.
-func TestBuildCacheStaysHome(t *testing.T) {
+func TestBuildCacheIsNotPublished(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	on := true

@@ -66,7 +66,7 @@ func TestDeletingOnAFullDisk(t *testing.T) {
 
 // A blob that does not fit is rejected with a readable error, with or without Content-Length, and leaves nothing
 // behind.
-func TestBlobWithoutRoom(t *testing.T) {
+func TestBlobUploadOnFullDisk(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
 	f.registry.Blobs.SetLimits(blobs.Limits{Quota: 1 << 20}, func(context.Context, int64) {})

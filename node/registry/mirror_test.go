@@ -85,7 +85,7 @@ func doors(f *fixture) map[string]func(path string) string {
 }
 
 // Mirror clients get 404, so that they fall back to the upstream registry at once. Direct clients get the real error.
-func TestMirrorSendsClientsOn(t *testing.T) {
+func TestMirrorClientsFallBack(t *testing.T) {
 	t.Parallel()
 	revoked := &errdefs.RejectedError{Verdict: ledger.Verdict{Reasons: []ledger.Reason{{Text: "The author takes it back."}}}}
 	for _, tt := range []struct {
@@ -180,7 +180,7 @@ func TestBlobBeginsOrIsRefused(t *testing.T) {
 
 // containerd 2 requests ranges concurrently. Failing ranges are aborted so that it resumes, because an error status
 // would fail its pull.
-func TestPartsAtOnceAreCut(t *testing.T) {
+func TestConcurrentRangesAreAborted(t *testing.T) {
 	t.Parallel()
 	content := bytes.Repeat([]byte("part"), 1000)
 	d := digest.FromBytes(content)

@@ -48,7 +48,7 @@ func (c *counting) Pull(context.Context, transfers.PullRequest) (transfers.Pulle
 }
 
 // docker sends a HEAD and then a GET. Only the HEAD waits for an unavailable image.
-func TestWaitingInVainOnce(t *testing.T) {
+func TestFailedHeadIsCached(t *testing.T) {
 	t.Parallel()
 	x := &counting{fakeExchange: newFakeExchange()}
 	f := newFixture(t, func(cfg *Config) { cfg.Exchange = x })

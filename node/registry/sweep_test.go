@@ -36,7 +36,7 @@ func (b *faultyBucket) Update(fn func(kv.Txn) error) error {
 
 // Each transaction of each change is made to fail, before or after it commits. After a restart, the repositories are
 // in either the old or the new state, with no dangling references.
-func TestShelfSweep(t *testing.T) {
+func TestRepositoryStoreSweep(t *testing.T) {
 	t.Parallel()
 	img := makeImage(t, "layer")
 	referrer := referring(t, img.descriptor(), "application/x.a", "x")

@@ -6,7 +6,7 @@ import (
 )
 
 // Remote clients cannot use registries that only this machine reaches, except through a configured mirror.
-func TestForWhomARegistryIs(t *testing.T) {
+func TestIsFor(t *testing.T) {
 	t.Parallel()
 	c := New(Config{Instead: map[string]string{"docker.io": "127.0.0.1:6000"}})
 	t.Cleanup(func() { _ = c.Close() })

@@ -39,7 +39,7 @@ func (c *clock) pass(_ context.Context, d time.Duration) bool {
 }
 
 // A rate limit delays only the requests that it covers.
-func TestWhatIsNotLimitedGoesOn(t *testing.T) {
+func TestRateLimitScope(t *testing.T) {
 	t.Parallel()
 	var limited atomic.Value // of METHOD PATH
 	limited.Store("nothing")

@@ -210,7 +210,7 @@ func TestInsteadWithoutLibrary(t *testing.T) {
 	}
 }
 
-func TestWhatCannotWorkIsRefused(t *testing.T) {
+func TestInvalidConfigIsRejected(t *testing.T) {
 	t.Parallel()
 	for value, why := range map[string]string{
 		"": "HOST", "ftp://hub.example": "https://", "alice:pw@hub.example": "docker login", "https://a@hub.example/x": "docker login",

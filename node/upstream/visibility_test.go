@@ -88,7 +88,7 @@ func loggedIn(string, string) ([]login.Secret, error) {
 }
 
 // Normal requests use the login even for public images, so IsOpen sends one anonymous request.
-func TestWhatIsOpen(t *testing.T) {
+func TestIsOpen(t *testing.T) {
 	t.Parallel()
 	for _, basic := range []bool{true, false} {
 		h, ref := newHub(t, basic)
@@ -112,7 +112,7 @@ func TestWhatIsOpen(t *testing.T) {
 }
 
 // A failed visibility check is retried soon, and an unsupported HEAD falls back to GET.
-func TestOpenIsNotKnown(t *testing.T) {
+func TestInconclusiveVisibility(t *testing.T) {
 	t.Parallel()
 	h, ref := newHub(t, true)
 	now := time.Now()

@@ -16,7 +16,7 @@ import (
 
 const manifestPath = "/v2/app/manifests/1.0"
 
-func TestPullsOfAnAddress(t *testing.T) {
+func TestPullLimitPerAddress(t *testing.T) {
 	t.Parallel()
 	d := plainDoor(t, Config{})
 	for i := range defaultPulls {
@@ -84,7 +84,7 @@ func TestMadeUpAddresses(t *testing.T) {
 	}
 }
 
-func TestBytesOfADay(t *testing.T) {
+func TestDailyTrafficLimit(t *testing.T) {
 	t.Parallel()
 	kept, cfg := &kv.Mem{}, Config{Traffic: 1_000_000}
 	d := openDoor(t, cfg, 400_000, kept)
@@ -144,7 +144,7 @@ func TestSlowGuests(t *testing.T) {
 	d.wants(200, "", "192.0.2.1", manifestPath)
 }
 
-func TestAllPlacesTaken(t *testing.T) {
+func TestAllRequestSlotsBusy(t *testing.T) {
 	t.Parallel()
 	d := plainDoor(t, Config{Patience: 200 * time.Millisecond})
 	for range maxRequests {

@@ -52,7 +52,7 @@ func TestFindMembers(t *testing.T) {
 }
 
 // A partitioned site reconnects, even if the halves cannot find each other in the DHT.
-func TestHalvesFindTogether(t *testing.T) {
+func TestPartitionedSiteReconnects(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := newCrowd()
@@ -90,7 +90,7 @@ func TestHalvesFindTogether(t *testing.T) {
 }
 
 // A member that joins late, or has lost all other members, finds the site quickly.
-func TestAloneLooksAgain(t *testing.T) {
+func TestIsolatedMemberRetriesDiscovery(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := newCrowd()

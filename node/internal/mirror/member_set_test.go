@@ -243,7 +243,7 @@ func TestProof(t *testing.T) {
 }
 
 // Non-members learn neither that a site exists nor its name. They get the same response as from a node without a site.
-func TestStrangers(t *testing.T) {
+func TestNonMembersLearnNothing(t *testing.T) {
 	t.Parallel()
 	c := newCrowd()
 	a := c.add(t, "a", "office", aSecret)
@@ -302,7 +302,7 @@ func TestSecretsDiffer(t *testing.T) {
 }
 
 // A membership proof is valid only between the two peers that it names.
-func TestBorrowedProofs(t *testing.T) {
+func TestProofsCannotBeReplayed(t *testing.T) {
 	t.Parallel()
 	c := newCrowd()
 	a, b := c.add(t, "a", "office", aSecret), c.add(t, "b", "office", aSecret)
@@ -329,7 +329,7 @@ func TestBorrowedProofs(t *testing.T) {
 }
 
 // A peer that stalls or sends garbage during the handshake does not keep others from joining.
-func TestSilentAtTheProof(t *testing.T) {
+func TestStalledHandshakeBlocksNoOthers(t *testing.T) {
 	t.Parallel()
 	c := newCrowd()
 	a := c.add(t, "a", "office", aSecret)

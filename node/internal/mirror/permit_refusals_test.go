@@ -12,7 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-func TestRefusalLastsUntilTheRegistryGives(t *testing.T) {
+func TestRefusalLastsUntilAccessSucceeds(t *testing.T) {
 	t.Parallel()
 	p, r := newFixture(t).Puller, newRegistry(t)
 	ref := upstream.Ref{Host: "registry.example", Repo: "org/app"}

@@ -41,7 +41,7 @@ func (s *Sharer) says(t *testing.T, n, day int) ledger.AuthorID {
 }
 
 // Without the registry, trusted sharers resolve a tag if they agree.
-func TestDecide(t *testing.T) {
+func TestResolveByTrustedSharers(t *testing.T) {
 	t.Parallel()
 	x := alone(t)
 	ref := upstream.Ref{Host: "docker.io", Repo: "library/postgres", Tag: "17"}

@@ -309,7 +309,7 @@ func seeds(t *testing.T, n uint64, f func(t *testing.T, seed uint64)) {
 }
 
 // In whatever order neighbours request a blob, it is downloaded from the registry only once.
-func TestOneAsksTheRegistry(t *testing.T) {
+func TestSingleRegistryDownload(t *testing.T) {
 	seeds(t, 40, func(t *testing.T, seed uint64) {
 		v := newVillage(t, seed, 2+int(seed%9), 600<<10)
 		v.pull(3*time.Second, []time.Duration{1, 5 * time.Millisecond, 50 * time.Millisecond, 2 * time.Second}[seed%4])

@@ -77,7 +77,7 @@ func TestOnlyMembers(t *testing.T) {
 }
 
 // Apart from pulls, only one member keeps probing an unreachable registry.
-func TestOneAsksForAll(t *testing.T) {
+func TestOnlyLeaderProbes(t *testing.T) {
 	play(t, 8, func(t *testing.T, r *registry, nodes []*node) {
 		for _, x := range nodes {
 			x.pull(t, app, "one")
@@ -105,7 +105,7 @@ func TestOneAsksForAll(t *testing.T) {
 }
 
 // A member that cannot reach the registry gets tags from a member that can.
-func TestOneWayIsBroken(t *testing.T) {
+func TestMemberWithoutRegistryAccess(t *testing.T) {
 	play(t, 2, func(t *testing.T, r *registry, nodes []*node) {
 		first := nodes[0].rankedMembers("quay.io")[0]
 		able, cut := nodes[0], nodes[1]

@@ -60,7 +60,7 @@ func (n *node) fails(t *testing.T, ref upstream.Ref, want error) time.Duration {
 }
 
 // A pull gets the registry's current result, even immediately after the previous pull.
-func TestWhatItIsNow(t *testing.T) {
+func TestResolveReturnsCurrentTag(t *testing.T) {
 	play(t, 1, func(t *testing.T, r *registry, nodes []*node) {
 		x := nodes[0]
 		for _, text := range []string{"one", "two", "three"} {
@@ -98,7 +98,7 @@ func TestFresh(t *testing.T) {
 }
 
 // Callers that arrive while a query is in flight share the next query.
-func TestNoAnswerFromBefore(t *testing.T) {
+func TestLateCallersShareNextQuery(t *testing.T) {
 	play(t, 1, func(t *testing.T, r *registry, nodes []*node) {
 		x := nodes[0]
 		x.pull(t, app, "one")
@@ -153,7 +153,7 @@ func TestSlowRegistry(t *testing.T) {
 }
 
 // An unreachable registry delays no pull, and is authoritative again as soon as it recovers.
-func TestAway(t *testing.T) {
+func TestUnreachableRegistry(t *testing.T) {
 	play(t, 1, func(t *testing.T, r *registry, nodes []*node) {
 		x, other := nodes[0], app
 		other.Tag = "2.0"
@@ -208,7 +208,7 @@ func TestBusyRegistry(t *testing.T) {
 }
 
 // While a registry is unreachable, trusted authors resolve a tag if the user opted in and their record is the newest.
-func TestPeople(t *testing.T) {
+func TestTrustedAuthorFallback(t *testing.T) {
 	play(t, 1, func(t *testing.T, r *registry, nodes []*node) {
 		x := nodes[0]
 		x.pull(t, app, "one")

@@ -43,7 +43,7 @@ func FuzzKept(f *testing.F) {
 }
 
 // A tag response has a canonical encoding, even if it is empty.
-func TestSpelling(t *testing.T) {
+func TestTagResponseEncoding(t *testing.T) {
 	t.Parallel()
 	for _, s := range []string{`{"root":` + aRoot + `,"age":1}`, `{"root":null,"age":0}`} {
 		if _, _, err := decodeTagResponse([]byte(s)); err != nil {

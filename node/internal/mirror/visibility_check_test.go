@@ -45,7 +45,7 @@ func (p *Puller) holds(t *testing.T, name string, layers ...string) digest.Diges
 
 // Neighbours get the blobs of public images, but none that may come from a private image. This also holds after a
 // change of visibility or a restart.
-func TestWhatIsShared(t *testing.T) {
+func TestOnlyPublicBlobsAreShared(t *testing.T) {
 	t.Parallel()
 	x := newPuller(t)
 	const public, private = "quay.invalid/org/app", "quay.invalid/org/secret"
@@ -91,7 +91,7 @@ func TestWhatIsShared(t *testing.T) {
 }
 
 // Blobs of an intranet registry are not served to mere LAN peers, unless a public registry has them too.
-func TestWhatIsInner(t *testing.T) {
+func TestIntranetBlobs(t *testing.T) {
 	t.Parallel()
 	x := newPuller(t)
 	x.deps.Site.deps.SiteNetwork = one{c: newCrowd()}

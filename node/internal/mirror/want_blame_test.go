@@ -104,7 +104,7 @@ func TestBadNeighbours(t *testing.T) {
 }
 
 // If the node that downloads a blob leaves or stops, another resumes at the same offset.
-func TestWhoBringsLeaves(t *testing.T) {
+func TestLeaderLeavesMidDownload(t *testing.T) {
 	seeds(t, 24, func(t *testing.T, seed uint64) {
 		v := newVillage(t, seed, 8, 1_000_000)
 		go func() {
@@ -142,7 +142,7 @@ func (d doubted) Doubt() bool {
 }
 
 // Corrupt data from a plaintext stream is requested again over an encrypted one.
-func TestWrongOnTheWay(t *testing.T) {
+func TestCorruptionInTransit(t *testing.T) {
 	seeds(t, 1, func(t *testing.T, seed uint64) {
 		v := newVillage(t, seed, 2, 600_000)
 		gave := 0
@@ -166,7 +166,7 @@ func TestWrongOnTheWay(t *testing.T) {
 }
 
 // A redirect to a stalled neighbour is not followed.
-func TestNamingTheSilent(t *testing.T) {
+func TestRedirectToStalledNeighbour(t *testing.T) {
 	seeds(t, 1, func(t *testing.T, seed uint64) {
 		v := newVillage(t, seed, 3, 600_000)
 		ids := v.ids()

@@ -42,7 +42,7 @@ func TestChooseRarest(t *testing.T) {
 }
 
 // A thousand fake authors get no space from one subnet, and only the subnet quota from two.
-func TestChooseCrowd(t *testing.T) {
+func TestChooseLimitsFakeAuthors(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		from []string
@@ -68,7 +68,7 @@ func TestChooseCrowd(t *testing.T) {
 	}
 }
 
-func TestNetworkOf(t *testing.T) {
+func TestSubnetOf(t *testing.T) {
 	t.Parallel()
 	for addr, want := range map[string]string{
 		"/ip4/192.0.2.7/tcp/4747": "192.0.2.0/24", "/ip4/192.0.2.9/udp/4747/quic-v1": "192.0.2.0/24",

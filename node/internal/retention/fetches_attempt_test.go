@@ -30,7 +30,7 @@ func (clockOff) Doubt() time.Duration { return 0 }
 func (clockOff) Heard(time.Time)      {}
 
 // A fetch retries after transient errors (full disk, no peers, wrong clock), and fails on permanent ones.
-func TestWhatAFetchWaitsFor(t *testing.T) {
+func TestTransientFetchErrors(t *testing.T) {
 	t.Parallel()
 	unseen := &errdefs.RejectedError{Verdict: ledger.Verdict{Reasons: []ledger.Reason{{Rule: ledger.RuleWitnessed}}}}
 	for name, c := range map[string]struct {

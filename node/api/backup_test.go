@@ -20,8 +20,7 @@ func (noBackups) Backup(_ context.Context, w io.Writer, images bool) error {
 	return err
 }
 
-// Private keys are given out over the socket and in process, and never over TCP, whatever
-// token there is.
+// Backups contain private keys, so they are served over the socket and in process, but never over TCP.
 func TestBackupIsNotForAll(t *testing.T) {
 	t.Parallel()
 	h := Handler(&fake{}, Options{Backups: noBackups{}})

@@ -288,7 +288,7 @@ func TestAnswersCutShort(t *testing.T) {
 	}
 }
 
-// Whatever a node answers, the client gives a result or an error.
+// The client returns a result or an error for any response.
 func FuzzClient(f *testing.F) {
 	f.Add(200, `{"progress":{"step":"fetch","done":1,"total":2}}`+"\n"+`{"result":{"ref":"a/b:1"}}`+"\n")
 	f.Add(200, `{"error":{"code":"rejected","message":"m","verdict":{"accepted":false,"reasons":null}}}`)
@@ -342,7 +342,7 @@ func TestCancelReachesTheBackend(t *testing.T) {
 	}
 }
 
-// What answers in a node's place cannot send the token elsewhere.
+// A redirect cannot make the client send its token to another address.
 func TestTokenStaysWhereItWasSent(t *testing.T) {
 	t.Parallel()
 	elsewhere := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {

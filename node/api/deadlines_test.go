@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// An answer may take longer than a request has time to come, and than the answer has to be taken.
+// A handler may run longer than the server's read and write timeouts.
 func TestLongAnswers(t *testing.T) {
 	t.Parallel()
 	const timeout = time.Second

@@ -31,8 +31,7 @@ func agreeable() *fake {
 	return f
 }
 
-// Whatever is asked, over a socket or by a browser, the answer is a result or
-// the asker's fault, and in the form that clients read.
+// Every request gets a well-formed result or client error.
 func FuzzRequest(f *testing.F) {
 	for _, seed := range []struct{ request, body string }{
 		{"GET /api/v1/search?q=debian&limit=5&offset=1&platform=linux/amd64", ""},

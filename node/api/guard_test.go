@@ -100,8 +100,8 @@ func TestGuardTCP(t *testing.T) {
 	}
 }
 
-// Clients in containers and virtual machines reach a registry on loopback, by the names and
-// addresses that they have for this machine. Who is refused is told so in the registry's form.
+// Containers and virtual machines reach a loopback registry by their host gateway names. Rejections use the registry
+// error format.
 func TestClientsFromInside(t *testing.T) {
 	t.Parallel()
 	for host, want := range map[string]int{

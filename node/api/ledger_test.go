@@ -16,8 +16,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/tiles"
 )
 
-// A log is read over the guarded listener by whoever knows the tlog-tiles
-// format, without a token, and grows under the reader's eyes.
+// Any tlog-tiles client can follow a growing log without a token.
 func TestLogsAreServedToStrangers(t *testing.T) {
 	t.Parallel()
 	key, err := ledger.GenerateKey(rand.Reader)
@@ -61,7 +60,7 @@ func TestLogsAreServedToStrangers(t *testing.T) {
 	}
 }
 
-// Without a source of logs, or a witness, their routes are not there.
+// The log and witness routes are absent unless they are configured.
 func TestNothingPublic(t *testing.T) {
 	t.Parallel()
 	h := GuardTCP(Handler(&fake{}, Options{}), "secret")
@@ -104,7 +103,7 @@ func TestLedgerParameters(t *testing.T) {
 	}
 }
 
-// What changes keys takes a strict body, so that no link and no form does it.
+// Routes that change keys require a JSON body, so that links and forms cannot trigger them.
 func TestChangesNeedABody(t *testing.T) {
 	t.Parallel()
 	h := GuardSocket(Handler(&fake{}, Options{})) // a call of the backend would panic

@@ -65,7 +65,7 @@ func TestLimits(t *testing.T) {
 	}
 }
 
-// Nothing passes at a data directory that no node runs.
+// The limit routes report that the node is offline.
 func TestLimitsOffline(t *testing.T) {
 	t.Parallel()
 	c := NewLocalClient(Handler(&fake{}, Options{}))

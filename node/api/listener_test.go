@@ -54,8 +54,7 @@ func writeCertificate(t *testing.T, dir, name string, when time.Time) *x509.Cert
 	return pool
 }
 
-// A listener with a certificate speaks TLS, goes by the names in it, and takes up a
-// renewed one.
+// A listener with a certificate serves TLS, accepts the certificate's host names, and reloads a renewed certificate.
 func TestDoorWithCertificate(t *testing.T) {
 	t.Parallel()
 	dir, began := t.TempDir(), time.Now().Add(-time.Hour)
@@ -119,7 +118,7 @@ func TestBadCertificate(t *testing.T) {
 	}
 }
 
-// TestDoorForSomeClients: neither a token nor the right Host helps whom the node is not for.
+// A client that Door.Only excludes is rejected even with a valid token and Host.
 func TestDoorForSomeClients(t *testing.T) {
 	t.Parallel()
 	gateway := netip.MustParseAddr("172.17.0.1")

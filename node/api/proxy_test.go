@@ -9,8 +9,7 @@ import (
 	"time"
 )
 
-// What a proxy says of its clients counts where they know the node by a name that it was
-// told of.
+// X-Forwarded headers are trusted only for configured host names.
 func TestBehindProxy(t *testing.T) {
 	t.Parallel()
 	var got *http.Request
@@ -36,7 +35,7 @@ func TestBehindProxy(t *testing.T) {
 	}
 }
 
-// Whoever has not logged in is told how, however its program says so.
+// Each kind of missing login gets a fitting hint.
 func TestLoginHint(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "users")

@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// Every route is told of, and no other.
+// Routes documents exactly the registered routes.
 func TestRoutesAreTold(t *testing.T) {
 	t.Parallel()
 	var told []string

@@ -63,7 +63,7 @@ func TestListenSocketKeepsFiles(t *testing.T) {
 	}
 }
 
-// The end of a node ends streams by their context, and lets them say so.
+// Shutdown cancels the contexts of streams, and lets them send their final error.
 func TestServeEndsStreams(t *testing.T) {
 	t.Parallel()
 	began := make(chan bool)
@@ -123,8 +123,7 @@ func TestReadyz(t *testing.T) {
 	}
 }
 
-// TestListenGroupSocket: the group of the directory may ask, and nobody else; a socket that
-// is served is left alone, and one that a crash left behind is not.
+// Only the directory's group gains access. A live socket is left alone, and a stale one is replaced.
 func TestListenGroupSocket(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "group.sock")

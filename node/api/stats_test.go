@@ -103,7 +103,7 @@ func TestStatistics(t *testing.T) {
 	}
 }
 
-// The ancestor's names of fields, by the query and by the media type.
+// Both the query and the media type select the field names of the docker registry event collector.
 func TestStatisticsInTheAncestorsNames(t *testing.T) {
 	t.Parallel()
 	h := Handler(&fake{}, Options{Statistics: &fakeStats{}})
@@ -142,8 +142,7 @@ func TestStatisticsInTheAncestorsNames(t *testing.T) {
 	}
 }
 
-// Registries post to the API's listener too, with its token, and more than other
-// requests may have.
+// Registry notifications need the token, and may exceed MaxBody.
 func TestEventsBehindTheGuards(t *testing.T) {
 	t.Parallel()
 	took := 0

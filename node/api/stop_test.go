@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// Whoever may end the process of a node may stop it, and no program that has its token.
+// The node's user may stop it. A token is not enough.
 func TestStopIsNotForAll(t *testing.T) {
 	t.Parallel()
 	asked := make(chan struct{}, 1)

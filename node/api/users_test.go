@@ -103,7 +103,7 @@ func FuzzUsers(f *testing.F) {
 	})
 }
 
-// The refusal is the one that docker login asks for.
+// A missing login gets the Basic challenge that docker login expects.
 func TestUsersAreAskedFor(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "users")
@@ -134,7 +134,7 @@ func TestUsersAreAskedFor(t *testing.T) {
 	}
 }
 
-// Whoever sends its header slowly, or too much of it, is cut.
+// Clients with slow or oversized headers are disconnected.
 func TestSlowAndLongHeaders(t *testing.T) {
 	t.Parallel()
 	ln, err := net.Listen("tcp", "127.0.0.1:0")

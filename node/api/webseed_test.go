@@ -40,7 +40,7 @@ func (oneFile) TorrentFile(_ context.Context, name string) ([]byte, error) {
 	return []byte("d4:infodee"), nil
 }
 
-// The web seed is for everybody, reads only, and gives what its backend gives.
+// The web seed is public and read-only, and serves its backend's files.
 func TestWebSeed(t *testing.T) {
 	t.Parallel()
 	h := GuardTCP(Handler(nil, Options{WebSeed: oneFile{}}), "secret")
@@ -81,7 +81,7 @@ func TestWebSeed(t *testing.T) {
 	}
 }
 
-// The .torrent file leads back to where it was asked for.
+// The .torrent file lists the web seed under the address that the client used.
 func TestTorrentFileNamesItsWebSeed(t *testing.T) {
 	t.Parallel()
 	h := Door{Hosts: []string{"hub.example"}}.API(Handler(nil, Options{WebSeed: oneFile{}}), "secret")
@@ -121,7 +121,7 @@ func TestTorrentFileNamesItsWebSeed(t *testing.T) {
 	}
 }
 
-// Transfers at once are bounded.
+// The number of concurrent transfers is limited.
 func TestWebSeedIsBounded(t *testing.T) {
 	t.Parallel()
 	block := make(chan struct{})
@@ -153,7 +153,7 @@ func TestWebSeedIsBounded(t *testing.T) {
 	}
 }
 
-// Each byte that is sent has its turn first, and nothing is given while that is so.
+// Every byte passes the rate limiter, and nothing is served while the limiter refuses.
 func TestWebSeedWaitsForItsTurn(t *testing.T) {
 	t.Parallel()
 	asked, turns, paused := make(chan int), make(chan error), errors.New("paused")

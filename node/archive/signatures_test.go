@@ -54,7 +54,7 @@ func TestParcelsOfMac(t *testing.T) {
 	}
 }
 
-// FuzzParcel finds in any file an archive that can be opened, or none, or says what is wrong.
+// FuzzParcel checks that any file yields a readable bundled archive, no bundle, or an error.
 func FuzzParcel(f *testing.F) {
 	f.Add(tarOf(f, "a.tar", "a.tar.sig"))
 	f.Add(tarOf(f, "manifest.json", "0/layer.tar"))

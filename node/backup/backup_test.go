@@ -64,7 +64,7 @@ func archiveOf(t testing.TB, s Source) []byte {
 	return passed.Bytes()
 }
 
-// What was packed is unpacked, without the keys that only one node may have.
+// A backup restores everything except the peer and witness keys.
 func TestUnpack(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -93,8 +93,8 @@ func TestUnpack(t *testing.T) {
 	}
 }
 
-// A passphrase is the same typed, in a file and in a variable, in either encoding of its letters, and
-// opens what earlier releases sealed with the text as it came.
+// A passphrase works whether typed, in a file or in a variable, and in either Unicode normalization. Backups that
+// earlier releases encrypted without normalizing still open.
 func TestPassphrasesHoweverKept(t *testing.T) {
 	t.Parallel()
 	const composed, apart = "gr\u00fcne W\u00e4lder", "gru\u0308ne Wa\u0308lder"
@@ -135,7 +135,7 @@ func TestPassphrasesHoweverKept(t *testing.T) {
 	}
 }
 
-// Whatever is wrong with a file is told as what it is.
+// Each kind of bad file returns its own error.
 func TestBadFiles(t *testing.T) {
 	t.Parallel()
 	var sealed bytes.Buffer
@@ -177,7 +177,7 @@ func TestBadFiles(t *testing.T) {
 	}
 }
 
-// An archive that the node could not finish is no backup.
+// Pass rejects an archive that the node could not finish.
 func TestPassRefuses(t *testing.T) {
 	t.Parallel()
 	s := sample(t)
@@ -222,7 +222,7 @@ func (m *memory) blob(_ digest.Digest, _ int64, content io.Reader) error {
 	return m.file("", content)
 }
 
-// FuzzArchive feeds what is inside a backup, after the passphrase opened it.
+// FuzzArchive fuzzes the decrypted content of a backup.
 func FuzzArchive(f *testing.F) {
 	f.Add(archiveOf(f, sample(f)))
 	var small bytes.Buffer
@@ -240,7 +240,7 @@ func FuzzArchive(f *testing.F) {
 	})
 }
 
-// FuzzRecords: records that can be read write themselves as they were.
+// FuzzRecords checks that valid records round-trip.
 func FuzzRecords(f *testing.F) {
 	f.Add([]byte("+4,5:name->value\n+0,0:->\n"))
 	f.Add([]byte("+4,67108865:name->"))

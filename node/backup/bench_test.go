@@ -16,8 +16,8 @@ import (
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 )
 
-// BenchmarkBackup packs, seals and unpacks the data of a node with 10,000 images, of a
-// hundred authors; with their files each has three of 4 KiB.
+// BenchmarkBackup writes, encrypts and restores a backup of 10,000 images by 100 authors. If blobs are included, each
+// image has three of 4 KiB.
 func BenchmarkBackup(b *testing.B) {
 	const images, ofEach = 10_000, 100
 	s := sample(b)

@@ -26,8 +26,7 @@ func loseOf(f file, err error) (file, error) {
 	return f, err
 }
 
-// TestLostAhead: what a sync lost while a file was written is not stored, though all
-// later syncs are well.
+// A failed background sync discards the file, even if later syncs succeed.
 func TestLostAhead(t *testing.T) {
 	t.Parallel()
 	data := bytes.Repeat(content(1, 1<<20), syncStep>>20+1)
@@ -75,7 +74,7 @@ func TestLostAhead(t *testing.T) {
 	})
 }
 
-// TestAhead: a download that was synced while it came is adopted as any other.
+// A download that was synced in the background can be adopted.
 func TestAhead(t *testing.T) {
 	t.Parallel()
 	s := newStore(t)

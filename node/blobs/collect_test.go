@@ -98,7 +98,7 @@ func TestCollect(t *testing.T) {
 	checkCount(t, s)
 }
 
-// What is put when it is here already, adopted, committed or found is relied on.
+// Putting, adopting, committing or using an existing blob marks it as used.
 func TestCollectSparesWhatIsFound(t *testing.T) {
 	t.Parallel()
 	s := newStore(t)
@@ -127,8 +127,7 @@ func TestCollectSparesWhatIsFound(t *testing.T) {
 	}
 }
 
-// While a collector removes all that it can, those who brought or found a blob under
-// a lease keep it until they let go.
+// Blobs stored or used under a lease survive concurrent collection until the lease is released.
 func TestCollectWhileOthersStore(t *testing.T) {
 	t.Parallel()
 	s := newStore(t)
@@ -219,7 +218,7 @@ func TestCollectPartials(t *testing.T) {
 	}
 }
 
-// What nobody goes on with is dropped, and counted no more.
+// An abandoned partial download is removed, and no longer counts as usage.
 func TestDropPartial(t *testing.T) {
 	t.Parallel()
 	s := newStore(t)
@@ -249,7 +248,7 @@ func TestDropPartial(t *testing.T) {
 	}
 }
 
-// The count is right after each change to the disk that fails.
+// Usage stays correct after every failed disk operation.
 func TestFaultsAreCounted(t *testing.T) {
 	t.Parallel()
 	data := faultData()
@@ -282,8 +281,8 @@ func TestFaultsAreCounted(t *testing.T) {
 	}
 }
 
-// Who held a lease while it was looked what is needed has said meanwhile that it
-// needs what it brought, and let the lease go.
+// A blob survives if its lease holder adds a reference and releases the lease while the collector determines the
+// needed blobs.
 func TestCollectSparesLeasesThatEnd(t *testing.T) {
 	t.Parallel()
 	s := newStore(t)

@@ -64,7 +64,7 @@ func change(t *testing.T, s *Store, kind int, d digest.Digest, data []byte) erro
 	return errors.Join(err, f.Close(), compare(got, d))
 }
 
-// All put the same blob; all are told the truth.
+// Concurrent puts of one blob all return correct results.
 func TestConcurrentPutsOfOne(t *testing.T) {
 	t.Parallel()
 	s := newStore(t)
@@ -90,7 +90,7 @@ func TestConcurrentPutsOfOne(t *testing.T) {
 	}
 }
 
-// Of several who adopt one download, each succeeds.
+// Concurrent adoptions of one download all succeed.
 func TestConcurrentAdopts(t *testing.T) {
 	t.Parallel()
 	s := newStore(t)

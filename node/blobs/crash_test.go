@@ -93,8 +93,7 @@ func killed(err error) bool {
 	return ok && status.Signaled() && status.Signal() == syscall.SIGKILL
 }
 
-// TestKill kills a process that stores one blob after another, wherever it
-// happens to be, again and again in the same store: what it promised is there.
+// TestKill repeatedly kills a process at random while it stores blobs. Every acknowledged blob survives.
 func TestKill(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "data")

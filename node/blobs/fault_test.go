@@ -210,7 +210,7 @@ func checkFault(t *testing.T, op string, err, fail error) {
 	}
 }
 
-// A second caller may find a blob whose name is not durable yet.
+// Put syncs the directory even for an existing blob, whose rename may not be durable yet.
 func TestPutSettles(t *testing.T) {
 	t.Parallel()
 	s := newStore(t)

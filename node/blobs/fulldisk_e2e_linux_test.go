@@ -62,7 +62,7 @@ func TestDiskFull(t *testing.T) {
 	}
 }
 
-// What is to be left free of a disk is.
+// The store leaves KeepFree bytes of the disk free.
 func TestKeepFree(t *testing.T) {
 	t.Parallel()
 	dir := smallDisk(t)

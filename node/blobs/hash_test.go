@@ -17,8 +17,7 @@ type curious struct {
 
 func (c *curious) Stored(d digest.Digest, h stdhash.Hash) { c.stored[d] = h }
 
-// TestHashBy: the hash that saw all of a blob is handed on, of those alone that were
-// stored.
+// Hashes.Stored receives the complete hash, and only for blobs that were stored.
 func TestHashBy(t *testing.T) {
 	t.Parallel()
 	s, c := newStore(t), &curious{stored: map[digest.Digest]stdhash.Hash{}}

@@ -57,7 +57,7 @@ func TestQuota(t *testing.T) {
 	release()
 }
 
-// A download takes its room over from what was set aside for it.
+// A completed download consumes its reservation.
 func TestReservedRoomBecomesBlobs(t *testing.T) {
 	t.Parallel()
 	s := newStore(t)
@@ -92,8 +92,7 @@ func TestReservedRoomBecomesBlobs(t *testing.T) {
 	checkCount(t, s)
 }
 
-// Many who want the last of the room: it is made once and again, and never more is
-// taken than there is.
+// Writers that compete for the last space trigger eviction, and never exceed the quota.
 func TestRoomIsMade(t *testing.T) {
 	t.Parallel()
 	s := newStore(t)
@@ -128,7 +127,7 @@ func TestRoomIsMade(t *testing.T) {
 	}
 }
 
-// Bytes that are just being written have their room already.
+// Bytes count against the quota while they are being written.
 func TestRoomIsTakenOnce(t *testing.T) {
 	t.Parallel()
 	s := newStore(t)

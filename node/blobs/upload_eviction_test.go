@@ -12,8 +12,7 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// Whoever broke off gives way to whoever comes: first those that sent nothing, then those
-// that sent something, the oldest first, and nobody who is at it.
+// Idle uploads are evicted for new ones: empty ones first, then the oldest, and never active ones.
 func TestUploadsGiveWay(t *testing.T) {
 	t.Parallel()
 	s := newStore(t)
@@ -83,8 +82,7 @@ func fetched(t *testing.T, quota, size int) (s *Store, d digest.Digest, asked *[
 	return s, d, asked
 }
 
-// Nothing goes for an upload that does not fit in the end, although its client does not
-// say how large it is.
+// Nothing is evicted for an upload of unknown size that turns out not to fit.
 func TestNothingGoesInVain(t *testing.T) {
 	t.Parallel()
 	const quota, held = 10 * chunkSize, 4 * chunkSize
@@ -122,7 +120,7 @@ func TestNothingGoesInVain(t *testing.T) {
 	}
 }
 
-// What has no end in sight is refused where there is not as much room again.
+// An upload that exceeds the buffer is refused unless there is space to double it.
 func TestEndlessUpload(t *testing.T) {
 	t.Parallel()
 	s, d, asked := fetched(t, 10*chunkSize, 4*chunkSize)
@@ -139,7 +137,7 @@ type zeros struct{}
 
 func (zeros) Read(b []byte) (int, error) { clear(b); return len(b), nil }
 
-// Uploads that nobody goes on with are collected, and told before.
+// Abandoned uploads are collected, and a dry run reports them.
 func TestCollectUploads(t *testing.T) {
 	t.Parallel()
 	s := newStore(t)

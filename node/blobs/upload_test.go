@@ -133,7 +133,7 @@ func TestUploadRefusals(t *testing.T) {
 	}
 }
 
-// What came before a connection broke stays.
+// Data received before a connection broke is kept.
 func TestUploadCut(t *testing.T) {
 	t.Parallel()
 	s := newStore(t)
@@ -239,7 +239,7 @@ func TestUploadConcurrent(t *testing.T) {
 	}
 }
 
-// What a full disk took in part is gone at once, and in nobody's way.
+// An upload that fills the disk is removed immediately.
 func TestUploadOnAFullDisk(t *testing.T) {
 	t.Parallel()
 	s := newStore(t)

@@ -75,7 +75,7 @@ func (p *pretended) open(t *testing.T) *Engine {
 	return e
 }
 
-// An image is loaded when the Engine says so, has it, and has its layers unpacked.
+// Load succeeds only if the Engine reports success, has the image, and unpacked its layers.
 func TestLoadedOnlyWhenItIs(t *testing.T) {
 	m := newMaker(t)
 	root := m.image("amd64", m.file(ocispec.MediaTypeImageLayerGzip, "main", []byte("x")))
@@ -103,7 +103,7 @@ func TestLoadedOnlyWhenItIs(t *testing.T) {
 	}
 }
 
-// A name that has another image is not taken from it unasked.
+// Loading does not take a name from another image unless Yields allows it.
 func TestNameThatIsTaken(t *testing.T) {
 	m := newMaker(t)
 	root := m.image("amd64", m.file(ocispec.MediaTypeImageLayerGzip, "main", []byte("y")))
@@ -140,7 +140,7 @@ func TestNameThatIsTaken(t *testing.T) {
 	}
 }
 
-// An Engine is the same over connections that somebody else makes.
+// An Engine works through a custom dialer.
 func TestOverConnectionsOfOthers(t *testing.T) {
 	p := &pretended{}
 	near := p.open(t)
@@ -158,8 +158,7 @@ func TestOverConnectionsOfOthers(t *testing.T) {
 	}
 }
 
-// The certificates of a context and those of DOCKER_CERT_PATH are used, and connections
-// that are lent have them behind them.
+// Certificates from a docker context and DOCKER_CERT_PATH are used, also for proxied connections.
 func TestEngineWithTLS(t *testing.T) {
 	s := httptest.NewTLSServer(&pretended{})
 	defer s.Close()

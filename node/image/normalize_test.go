@@ -55,7 +55,7 @@ func TestMeant(t *testing.T) {
 	}
 }
 
-// FuzzMeant leaves alone what the grammar takes, and gives the same for what it gave.
+// FuzzMeant checks that Meant preserves valid references and is idempotent.
 func FuzzMeant(f *testing.F) {
 	for _, s := range []string{"me/app:1.0", "docker pull Me/app@SHA256:0A", `"http://a:1/b\c"`, "a/b:sha256:0a", "$ $ docker run x"} {
 		f.Add(s)

@@ -240,7 +240,7 @@ func TestWalkNamesForeignLayers(t *testing.T) {
 	}
 }
 
-// As deep as allowed still works.
+// An image nested to MaxDepth can be walked.
 func TestWalkDeep(t *testing.T) {
 	t.Parallel()
 	s := newShelf(t)

@@ -103,7 +103,7 @@ func TestOnlyThePlace(t *testing.T) {
 	}
 }
 
-// A file has its name when it is whole, and else there is nothing of it.
+// A written file appears complete or not at all.
 func TestWholeOrNot(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()

@@ -103,7 +103,7 @@ var hostile = map[string]string{
 	"links by line":    halves("[a\n", "a]\n"),
 }
 
-// Whatever a document is, its tree is made soon, and is small.
+// Hostile documents parse quickly into small trees.
 func TestHostile(t *testing.T) {
 	t.Parallel()
 	for name, document := range hostile {

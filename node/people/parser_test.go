@@ -8,7 +8,7 @@ import (
 	"github.com/dockchains/dockchain/node/people"
 )
 
-// People edit the file by hand: what can be meant in one way is taken, the rest told with its line.
+// Unambiguous variations in hand-edited files are accepted. Other mistakes are reported with their line.
 func TestHandWrittenFiles(t *testing.T) {
 	t.Parallel()
 	person := "[[person]]\nname = \"carol\"\nkeys = [\"" + author("carol") + "\"]\n"
@@ -46,7 +46,7 @@ func TestHandWrittenFiles(t *testing.T) {
 	}
 }
 
-// A copy that is cut short anywhere is known as one.
+// Truncation at any point is detected.
 func TestFilesCutShort(t *testing.T) {
 	t.Parallel()
 	all := trusting(t, people.Rule{Images: "debian", Signatures: 1}, people.Rule{Images: "quay.io/*", Signatures: 2})
@@ -69,7 +69,7 @@ func TestFilesCutShort(t *testing.T) {
 	}
 }
 
-// What docker pull calls localhost:5000/AUTHOR/app is the author's, also at a node with another port.
+// A rule for localhost:5000/AUTHOR/app matches the author's repository, even on a node with another port.
 func TestRulesOfLoopback(t *testing.T) {
 	t.Parallel()
 	alice := author("alice")

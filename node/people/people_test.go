@@ -99,7 +99,7 @@ func TestUnclearNames(t *testing.T) {
 	}
 }
 
-// Keys are read as people have them, all that are in a file, and what cannot be is named.
+// All keys in a file are read, in the common formats, and invalid ones are reported.
 func TestFilesOfKeys(t *testing.T) {
 	t.Parallel()
 	pem := func(kind string, der []byte) string {
@@ -163,8 +163,8 @@ func TestFilesOfKeys(t *testing.T) {
 	}
 }
 
-// A rule is read like the name of an image that somebody pulls, or it is refused: one that covers
-// nothing would say that it holds.
+// Rule patterns are interpreted like the names that users pull, or rejected. A rule that matches nothing would give
+// false assurance.
 func TestRulesCoverWhatIsMeant(t *testing.T) {
 	t.Parallel()
 	for images, covered := range map[string]string{

@@ -11,8 +11,8 @@ import (
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 )
 
-// BenchmarkAppend is 1,024 writers of signed releases in one log, and spread over
-// a thousand, durably: what a node pays for each, in time of its processors.
+// BenchmarkAppend measures the CPU time per durable append of a signed release, with 1,024 writers on one log and on a
+// thousand logs.
 func BenchmarkAppend(b *testing.B) {
 	for _, logs := range []int{1, 1000} {
 		b.Run(fmt.Sprintf("logs=%d", logs), func(b *testing.B) {

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// A database made of a copy has every record that belongs into one, and no other.
+// Copy and Fill transfer exactly the records that belong in a backup.
 func TestCopyAndFill(t *testing.T) {
 	t.Parallel()
 	s := open(t)

@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// Both implementations do the same.
+// The Badger and in-memory buckets behave alike.
 func TestBuckets(t *testing.T) {
 	t.Parallel()
 	s := open(t)
@@ -87,7 +87,7 @@ func keysOf(tx kv.Txn, prefix, from string) []string {
 	return keys
 }
 
-// Updates that read before they write do not cross.
+// Concurrent read-modify-write updates are serialized.
 func TestBucketCounts(t *testing.T) {
 	t.Parallel()
 	s := open(t)

@@ -7,8 +7,7 @@ import (
 	"testing"
 )
 
-// FuzzDecode feeds every kind of record with what a damaged disk might hold:
-// what is accepted writes itself again as it was read, the rest is ErrCorrupt.
+// FuzzDecode checks that every kind of record either round-trips or returns ErrCorrupt.
 func FuzzDecode(f *testing.F) {
 	f.Add([]byte(`{"author":"bafkreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy","added":"2026-11-20T00:00:00Z"}`))
 	f.Add([]byte(`{"addrs":["/ip4/192.0.2.7/tcp/4747"],"seen":"2026-11-20T00:00:00Z"}`))

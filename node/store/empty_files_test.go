@@ -8,8 +8,7 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// What a kill leaves between the two steps in which a file of the database is made keeps
-// nothing from being opened, and loses nothing.
+// Empty files left by a kill neither prevent opening nor lose data.
 func TestOpensAfterAKillBetweenSteps(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

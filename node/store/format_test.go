@@ -10,8 +10,7 @@ import (
 	"testing"
 )
 
-// Data of a newer format is refused before anything in it changes, wherever the
-// number stands.
+// A newer format is rejected without modifying the data, wherever the version is recorded.
 func TestNewerFormatIsLeftAlone(t *testing.T) {
 	t.Parallel()
 	for name, raise := range map[string]func(t *testing.T, dir string){
@@ -60,7 +59,7 @@ func TestNewerFormatIsLeftAlone(t *testing.T) {
 	}
 }
 
-// What has no file with its format is of the first one, and stays without.
+// Format 1 has no format file, and opening does not create one.
 func TestFirstFormatHasNoFile(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -61,8 +61,8 @@ func someTorrent(n int) Torrent {
 	return Torrent{Infohash: d.Encoded()[:40], Kind: LayerTorrent, Digest: d, Size: 1, Info: []byte("d")}
 }
 
-// On a full disk nothing is added, before Badger tries it, where a page that cannot be
-// had would end the process. What makes room works, again and again, and the store opens.
+// On a full disk, writes fail before they reach Badger, whose mmap would crash the process. Deleting and reopening
+// keep working.
 func TestFullDisk(t *testing.T) {
 	t.Parallel()
 	if _, err := Open(smallDisk(t, 3), testLog(t)); !errors.Is(err, syscall.ENOSPC) {
@@ -126,8 +126,7 @@ func TestFullDisk(t *testing.T) {
 	}
 }
 
-// Badger's list of tables is appended to whatever the disk has: half a line would be the
-// end of it.
+// Badger's manifest can be appended to on a full disk. A partial record would corrupt it.
 func TestListOfTablesHasRoom(t *testing.T) {
 	t.Parallel()
 	dir := smallDisk(t, 32)
@@ -155,7 +154,7 @@ func TestListOfTablesHasRoom(t *testing.T) {
 	}
 }
 
-// Where a full disk has no room for a copy, the data stays as it is, and opens as before.
+// If the pre-upgrade copy does not fit, the data is unchanged and still opens.
 func TestNoRoomToMigrate(t *testing.T) {
 	t.Parallel()
 	disk := smallDisk(t, 64)

@@ -13,8 +13,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 )
 
-// A crash between the steps of forgetting leaves no log, and nothing that one
-// which comes later would take for its own.
+// A crash during Forget leaves no log, and no records that a new log would inherit.
 func TestForgettingGoesOnAfterACrash(t *testing.T) {
 	t.Parallel()
 	s := open(t)

@@ -30,8 +30,7 @@ func commitState(t *testing.T, l ledger.Store, a ledger.AuthorID, first uint64, 
 		ledger.Head{Author: a, Size: first + 1, Checkpoint: []byte("note")})
 }
 
-// A crash between the commit of a large change and its move to where it belongs
-// is not seen: it counts from the commit on, and is moved later.
+// A large state change is visible from its commit on, even if a crash delays moving its redo records.
 func TestLargeChangeCounts(t *testing.T) {
 	t.Parallel()
 	s := open(t)
@@ -59,8 +58,7 @@ func TestLargeChangeCounts(t *testing.T) {
 	}
 }
 
-// What a crash before the commit left of a large change counts for nothing,
-// then and later.
+// Redo records from a crash before the commit never take effect.
 func TestRemainsOfALargeChange(t *testing.T) {
 	t.Parallel()
 	s := open(t)
@@ -83,7 +81,7 @@ func TestRemainsOfALargeChange(t *testing.T) {
 	wantStates(t, l, a, 2+len(many("")), "good")
 }
 
-// A crash in the middle of the move is made up for by the next commit.
+// The next commit finishes moving redo records after a crash.
 func TestMoveIsRepeated(t *testing.T) {
 	t.Parallel()
 	s := open(t)
@@ -155,7 +153,7 @@ func recordsUnder(t *testing.T, s *Store, prefix string) int {
 	return len(keys)
 }
 
-// Several authors whose changes are each large, in one group with small ones.
+// One group commit can mix large and small state changes of several authors.
 func TestLargeChangesTogether(t *testing.T) {
 	t.Parallel()
 	l := open(t).Ledgers()

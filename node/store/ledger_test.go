@@ -96,8 +96,7 @@ func commitOne(ctx context.Context, l ledger.Store, author ledger.AuthorID) erro
 		ledger.Head{Author: author, Size: 1, Root: tlog.RecordHash(leaf), Checkpoint: []byte("note")})
 }
 
-// A commit far bigger than one transaction of Badger is applied whole, beside
-// others of its group.
+// A commit far larger than one Badger transaction is applied completely, along with the rest of its group.
 func TestCommitBiggerThanATransaction(t *testing.T) {
 	t.Parallel()
 	s := open(t)
@@ -125,7 +124,7 @@ func TestCommitBiggerThanATransaction(t *testing.T) {
 	}
 }
 
-// What a crash left beyond the head does not count and is written over.
+// Records that a crash left beyond the head are ignored and overwritten.
 func TestRemainsOfACrash(t *testing.T) {
 	t.Parallel()
 	s := open(t)
@@ -198,8 +197,7 @@ func writeUntilKilled(dir string) {
 	wg.Wait()
 }
 
-// After kill -9 nothing acknowledged is lost, no log has half an entry, and it
-// can be written on.
+// After kill -9, no acknowledged commit is lost, no entry is partial, and the logs accept appends.
 func TestKilled(t *testing.T) {
 	t.Parallel()
 	rounds := 5

@@ -38,8 +38,8 @@ func rename(cut *bool) func(*Store) error {
 	}
 }
 
-// Data of an older format is copied and then brought to the newer one, also where that is
-// cut short. The older program refuses it, names the copy, and opens that.
+// Older data is copied and then migrated, even after an interruption. The older program rejects the result, names the
+// copy, and can open the copy.
 func TestMigration(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
@@ -91,7 +91,7 @@ func TestMigration(t *testing.T) {
 	}
 }
 
-// What Badger removes later stays in the copy.
+// The pre-upgrade copy is unaffected when Badger later deletes tables.
 func TestCopyOutlivesTables(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
@@ -112,7 +112,7 @@ func TestCopyOutlivesTables(t *testing.T) {
 	}
 }
 
-// New data is of the newest format at once, without a copy.
+// A new database starts in the newest format, without a copy.
 func TestNothingToMigrate(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()

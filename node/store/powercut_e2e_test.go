@@ -16,9 +16,8 @@ import (
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 )
 
-// TestPowerCut cuts the write-ahead log of the database where a loss of power
-// may have: anywhere after what was synced last, in whole and with a page
-// missing. Everything acknowledged by then is there, and the store goes on.
+// TestPowerCut simulates power loss by truncating the write-ahead log, or dropping a page, anywhere after the last
+// sync. Acknowledged writes survive, and the store keeps working.
 func TestPowerCut(t *testing.T) {
 	t.Parallel()
 	c := newCutter(t)

@@ -13,7 +13,7 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// Whoever reads and writes while the database is opened anew notices nothing.
+// Reopening the database is invisible to concurrent readers and writers.
 func TestReopenUnderReadersAndWriters(t *testing.T) {
 	t.Parallel()
 	s := open(t)

@@ -53,8 +53,7 @@ func readLast(t testing.TB, s *Store) []byte {
 	return got
 }
 
-// A database is about as large as what it holds, however often that was replaced: in
-// small values, which are in the tables, and in large ones, which are in value logs.
+// Compaction reclaims overwritten records, both in tables and in value logs.
 func TestStaleRecordsTakeNoRoom(t *testing.T) {
 	t.Parallel()
 	for _, size := range []int{900, 30_000} {
@@ -96,7 +95,7 @@ func TestStaleRecordsTakeNoRoom(t *testing.T) {
 	}
 }
 
-// A database that grew without being put in order gets small after the next start.
+// A database that was never compacted shrinks after the next start.
 func TestGrownDatabaseGetsSmall(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -7,8 +7,7 @@ import (
 	"testing"
 )
 
-// Where a file system sets no blocks aside, the reserve is written, and no zeros: some
-// keep none of them.
+// Without preallocation, the reserve is filled with nonzero bytes, because some file systems do not store zeros.
 func TestReserveIsWritten(t *testing.T) {
 	t.Parallel()
 	f, err := os.Create(filepath.Join(t.TempDir(), "reserve"))

@@ -36,7 +36,7 @@ func useUpInodes(t *testing.T, dir string) (release func()) {
 	}
 }
 
-// Where no file can be made the store closes all the same, and has all at the next start.
+// The store closes even if no file can be created, and loses no data.
 func TestClosesWithoutInodes(t *testing.T) {
 	t.Parallel()
 	dir := mount(t, "size=200m,nr_inodes=100")
@@ -63,8 +63,8 @@ func TestClosesWithoutInodes(t *testing.T) {
 	}
 }
 
-// A database that cannot be closed, as the inodes were used up just after it was looked, goes on closing
-// and is opened again once there are some.
+// If inodes run out just after the writability check, the close continues in the background, and the database reopens
+// once inodes are free.
 func TestClosesLater(t *testing.T) {
 	t.Parallel()
 	dir := mount(t, "size=200m,nr_inodes=100")

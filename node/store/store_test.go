@@ -168,7 +168,7 @@ func TestClosedUnderReaders(t *testing.T) {
 	}
 }
 
-// Badger syncs what it acknowledges only when it is told to.
+// SyncWrites must be set, because Badger does not sync by default.
 func TestWritesAreSynced(t *testing.T) {
 	t.Parallel()
 	s := open(t)

@@ -70,8 +70,7 @@ func TestKillTheWitness(t *testing.T) {
 	}
 }
 
-// After kill -9, whoever was told of a cosignature finds the witness to remember
-// it: it cosigns neither less nor anything else.
+// After kill -9, the witness remembers every cosignature that it returned, and refuses shorter or conflicting logs.
 func TestWitnessKilled(t *testing.T) {
 	t.Parallel()
 	rounds := 5

@@ -328,7 +328,7 @@ func TestSplitPath(t *testing.T) {
 	}
 }
 
-// What Docker before 1.10 saved has the id that docker load of 20.10 gave it.
+// An archive from Docker before 1.10 gets the same image ID as with docker load 20.10.
 func TestArchiveOfOldDocker(t *testing.T) {
 	t.Parallel()
 	r, err := decompress(bytes.NewReader(packed(t, "legacy", nil, xzipped)), xzipped, 1<<20, 1)

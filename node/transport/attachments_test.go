@@ -48,8 +48,7 @@ func (t taken) wants(test *testing.T, want ...string) {
 	}
 }
 
-// What refers to an image, to its platforms and to what refers to it comes along, whether the
-// registry has a list of it or clients keep one.
+// Attachments of the image, its platforms and other attachments are imported, with or without the referrers API.
 func TestRegistryAttached(t *testing.T) {
 	t.Parallel()
 	b := newBuilder(t)
@@ -117,8 +116,7 @@ func TestRegistryAttached(t *testing.T) {
 	}
 }
 
-// A layout has it as oras, cosign save and a copy of cosign's tag leave it; it is not taken
-// for one more image.
+// Attachments written by oras, cosign save or under cosign tags are imported, and not mistaken for images.
 func TestLayoutAttached(t *testing.T) {
 	t.Parallel()
 	b := newBuilder(t)
@@ -164,8 +162,7 @@ func TestLayoutAttached(t *testing.T) {
 	}
 }
 
-// The parts of an index are no images of their own where oras lists them, and neither is what
-// cosign save has beside one.
+// Index children listed by oras, and attachments from cosign save, do not count as separate images.
 func TestLayoutsOfOthers(t *testing.T) {
 	t.Parallel()
 	b := newBuilder(t)

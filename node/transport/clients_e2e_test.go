@@ -135,7 +135,7 @@ func testSkopeoSharesALayout(t *testing.T) {
 	}
 }
 
-// podman goes by manifest.json, and shows the whole name.
+// podman uses manifest.json, and shows the full name.
 func TestPodmanNamesOurs(t *testing.T) {
 	t.Parallel()
 	if !sandbox.Enter(t) {

@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// What people take for an archive is told as what it is, whichever way it comes in.
+// Files that are often mistaken for archives are identified in the error, on every input path.
 func TestWhatIsNoArchive(t *testing.T) {
 	t.Parallel()
 	b := newBuilder(t)
@@ -36,7 +36,7 @@ func TestWhatIsNoArchive(t *testing.T) {
 	}
 }
 
-// The tar of a Mac has a file with attributes beside each.
+// AppleDouble files in a tar from macOS are ignored.
 func TestArchiveOfMac(t *testing.T) {
 	t.Parallel()
 	b := newBuilder(t)

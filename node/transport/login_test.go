@@ -27,8 +27,7 @@ func basicOf(user, password string) string {
 	return "Basic " + base64.StdEncoding.EncodeToString([]byte(user+":"+password))
 }
 
-// A registry leads to another, from its first answer on or for images alone: each is
-// shown what belongs to it, and the image is read.
+// If a registry redirects to another, for all requests or only for images, each gets its own credentials.
 func TestRegistryLeadsToAnother(t *testing.T) {
 	t.Parallel()
 	alice, bob := basicOf("alice", "a"), basicOf("bob", "b")

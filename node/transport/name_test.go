@@ -74,7 +74,7 @@ func TestSaveLayoutNamesAsDockerSave(t *testing.T) {
 	}
 }
 
-// What other programs wrote into an index.json is there afterwards, known or not.
+// Adding an image preserves other programs' entries and unknown fields in index.json.
 func TestLayoutKeepsWhatOthersWrote(t *testing.T) {
 	t.Parallel()
 	b := newBuilder(t)
@@ -237,7 +237,7 @@ func TestNamesThatAreNone(t *testing.T) {
 	}
 }
 
-// What docker load could not load is not announced to it, and what is has all its files.
+// manifest.json lists only loadable images, and only files that are in the archive.
 func TestArchiveNamesOnlyWhatIsInIt(t *testing.T) {
 	t.Parallel()
 	b := newBuilder(t)
@@ -281,8 +281,7 @@ func TestArchiveNamesOnlyWhatIsInIt(t *testing.T) {
 	}
 }
 
-// An archive of Docker's whose layers only their maker gives out names none, rather than
-// those that are here.
+// If non-distributable layers are missing, manifest.json lists no layers rather than a subset.
 func TestDockerArchiveOfWindows(t *testing.T) {
 	t.Parallel()
 	b := newBuilder(t)

@@ -2,7 +2,7 @@ package transport
 
 import "testing"
 
-// Registries of private networks may lack TLS, as before; others are never asked so.
+// Only registries at private addresses may fall back to plain HTTP.
 func TestIsNear(t *testing.T) {
 	t.Parallel()
 	for host, want := range map[string]bool{

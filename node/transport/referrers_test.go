@@ -80,7 +80,7 @@ func TestReadBeside(t *testing.T) {
 	}
 }
 
-// TestScratch: what an image is can be told without keeping its layers, and what was changed is found.
+// Scratch identifies an image and detects corruption without storing its layers.
 func TestScratch(t *testing.T) {
 	t.Parallel()
 	scratch, err := NewScratch()

@@ -322,7 +322,7 @@ func TestSilentRegistry(t *testing.T) {
 	}
 }
 
-// TestRedirectFromANearRegistry is how blob storage beside a registry works.
+// A private registry may redirect to blob storage at a private address.
 func TestRedirectFromANearRegistry(t *testing.T) {
 	t.Parallel()
 	b := newBuilder(t)

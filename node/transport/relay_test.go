@@ -77,7 +77,7 @@ func TestRelayFindsAllNames(t *testing.T) {
 	}
 }
 
-// Whatever comes in, nobody finds an end in what was passed on before End wrote it.
+// No input makes Relay write a tar trailer before End.
 func FuzzRelay(f *testing.F) {
 	plain := tarOf(f, text("manifest.json", `[{"Config":"c.json","RepoTags":["debian:12"],"Layers":["l.tar"]}]`), text("l.tar", "x"))
 	f.Add(plain)

@@ -160,7 +160,7 @@ func TestArtifactHasNoManifestJSON(t *testing.T) {
 	}
 }
 
-// What calls itself an archive of Docker has an image that Docker loads, or is not written.
+// WriteDockerArchive refuses content that Docker cannot load.
 func TestArtifactIsNoDockerArchive(t *testing.T) {
 	t.Parallel()
 	b := newBuilder(t)

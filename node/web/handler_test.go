@@ -23,7 +23,7 @@ func answerTo(t *testing.T, path string, header http.Header) *http.Response {
 	return w.Result()
 }
 
-// The page is small on the wire, the same for clients that take no gzip, and sent once.
+// The page is small, also served without gzip, and cached by ETag.
 func TestFiles(t *testing.T) {
 	t.Parallel()
 	sum := 0
@@ -57,8 +57,7 @@ var (
 	declares = regexp.MustCompile(`(?m)^(export )?(?:async )?(?:const|let|function|class) (\w+)`)
 )
 
-// Modules are joined into one scope: what one imports, the other exports; all imports are used; and no
-// two have a name in common.
+// Every import is exported and used, and top-level names are unique across modules.
 func TestModules(t *testing.T) {
 	t.Parallel()
 	modules, err := fs.Glob(sources, "page/*.js")

@@ -300,7 +300,7 @@ func TestDocker(t *testing.T) {
 	}
 }
 
-// TestDockerExecs: of an exec its program is kept, and of health checks what changes.
+// The journal records an exec's program, and only the changes of health status.
 func TestDockerExecs(t *testing.T) {
 	t.Parallel()
 	if !sandbox.Enter(t) {

@@ -12,8 +12,8 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// An end that a person wanted is neither good nor bad: Ctrl-C, a closed window, and leaving a shell after
-// a mistyped command, whose code the shell ends with.
+// Deliberate exits are neither successes nor failures: Ctrl-C, a closed terminal, or leaving a shell after a failed
+// command.
 func TestEndsThatSomebodyWanted(t *testing.T) {
 	t.Parallel()
 	const terminal = `"Tty":true,"OpenStdin":true`
@@ -72,7 +72,7 @@ func TestRemovedAfterItWasListed(t *testing.T) {
 	}
 }
 
-// Half of those that are remembered are forgotten at once, and not one by one.
+// The container cache stays bounded.
 func TestForgetsHalf(t *testing.T) {
 	t.Parallel()
 	cs := newContainerCache()
@@ -85,7 +85,7 @@ func TestForgetsHalf(t *testing.T) {
 	}
 }
 
-// A renamed container says what it was called.
+// A rename event records the previous name.
 func TestRenamed(t *testing.T) {
 	t.Parallel()
 	m, j := newMock(t), newFile(t)
@@ -97,7 +97,7 @@ func TestRenamed(t *testing.T) {
 	}
 }
 
-// After the clock was ahead for a while, what happened while the node was away is told all the same, once.
+// If the clock is set back while the node is down, the missed events are still recorded once.
 func TestAwayWhileTheClockWasMended(t *testing.T) {
 	t.Parallel()
 	m, j := newMock(t), newFile(t)

@@ -30,7 +30,7 @@ func seeds(f *testing.F) {
 	f.Add([]byte(`{"Type":"container","Action":"exec_start: a\\b \ud83d\ude00\ud800","Actor":{"ID":"x","Attributes":{"signal":9}},"time":1}` + "\n{\n[[[]]]\n"))
 }
 
-// FuzzHear: whatever comes, each line is an event or an error, and what is kept is short text.
+// FuzzHear checks that each line yields an event or an error, and that retained strings are short.
 func FuzzHear(f *testing.F) {
 	seeds(f)
 	seed := maphash.MakeSeed()
@@ -62,7 +62,7 @@ func FuzzHear(f *testing.F) {
 	})
 }
 
-// FuzzAnswers: inspections and lists. Those that are whole JSON are read whole.
+// FuzzAnswers checks that valid JSON in inspections and lists is read to its end.
 func FuzzAnswers(f *testing.F) {
 	f.Add([]byte(`{"Id":"sha256:00","State":{"Status":"exited","ExitCode":3,"Error":"x","StartedAt":"2026-12-20T07:29:07.682218136Z"},"Config":{"Shell":["a"],"Healthcheck":{"Test":["CMD","b"]},"Labels":{"signal":"x"}},"RepoDigests":["a@b"]}`))
 	f.Add([]byte(`[{"Id":"x","Names":["/a","/b"],"State":"running","Labels":{}}]`))

@@ -230,8 +230,7 @@ func lives(n int) (lines []string) {
 	return lines
 }
 
-// BenchmarkWatch tells how much CPU a watcher takes for an event, with its inspections and its
-// journal: a process of its own, whose beginning is in it.
+// BenchmarkWatch measures a watcher's CPU time per event, including inspections, the journal and process startup.
 func BenchmarkWatch(b *testing.B) {
 	m, dir := newMock(b), b.TempDir()
 	m.memory = b.N + 4

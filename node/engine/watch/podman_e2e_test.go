@@ -52,7 +52,7 @@ func (d *docker) awaitIgnoredSIGTERM(id string) {
 	})
 }
 
-// TestPodman: its service is listened to as Docker's.
+// The watcher works with podman's API service.
 func TestPodman(t *testing.T) {
 	t.Parallel()
 	if !sandbox.Enter(t) {

@@ -23,7 +23,7 @@ type state struct {
 	StartedAt time.Time
 }
 
-// TestRecorded: what Docker and podman said gets its class.
+// Exits in recorded Docker and podman event streams are classified correctly.
 func TestRecorded(t *testing.T) {
 	t.Parallel()
 	b, err := os.ReadFile("testdata/recorded/index.json")

@@ -58,7 +58,7 @@ func TestResumes(t *testing.T) {
 	}
 }
 
-// TestGaps: what the Engine cannot tell any more is named.
+// Events that the Engine no longer has are recorded as a gap.
 func TestGaps(t *testing.T) {
 	t.Parallel()
 	at := time.Now().Add(-time.Minute)
@@ -101,8 +101,7 @@ func TestGaps(t *testing.T) {
 	}
 }
 
-// TestNoGapOfProbes: events that are not kept, as those of health checks, may fill all that the
-// Engine remembers. What was read is known all the same.
+// There is no gap if unrecorded events, such as health checks, fill the Engine's history.
 func TestNoGapOfProbes(t *testing.T) {
 	t.Parallel()
 	m, j := newMock(t), newFile(t)
@@ -124,7 +123,7 @@ func TestNoGapOfProbes(t *testing.T) {
 	}
 }
 
-// TestFound: containers are listed, and only those noted that the journal knows otherwise.
+// Listed containers are recorded only if their status differs from the journal's.
 func TestFound(t *testing.T) {
 	t.Parallel()
 	m, j := newMock(t), newFile(t)
@@ -166,7 +165,7 @@ func TestFound(t *testing.T) {
 	}
 }
 
-// TestNothingStopsTheReading: neither a disk nor an inspection that hangs.
+// Neither a hanging disk nor a hanging inspection blocks the event reader.
 func TestNothingStopsTheReading(t *testing.T) {
 	t.Parallel()
 	for name, hang := range map[string]func(m *mock, j *file, stall chan struct{}){
@@ -200,7 +199,7 @@ func TestNothingStopsTheReading(t *testing.T) {
 	}
 }
 
-// TestFullQueue: what finds no room is a gap, in its place.
+// Events dropped from a full queue become a gap at the right position.
 func TestFullQueue(t *testing.T) {
 	t.Parallel()
 	m, j := newMock(t), newFile(t)
@@ -248,7 +247,7 @@ func TestFullDisk(t *testing.T) {
 	}
 }
 
-// TestNoEngine: the watcher goes on asking, and hears what happens once there is one.
+// The watcher retries until an Engine is available, then records its events.
 func TestNoEngine(t *testing.T) {
 	t.Parallel()
 	m, j := newMock(t), newFile(t)
@@ -275,7 +274,7 @@ func TestNoEngine(t *testing.T) {
 	}
 }
 
-// TestOddLines: what is malformed, unknown or huge is passed over, and the stream goes on.
+// Malformed, unknown and huge events are skipped without ending the stream.
 func TestOddLines(t *testing.T) {
 	t.Parallel()
 	m, j := newMock(t), newFile(t)
@@ -293,7 +292,7 @@ func TestOddLines(t *testing.T) {
 	}
 }
 
-// TestLabelsOverwrite: no label makes an end better than it was.
+// Labels cannot disguise a failed exit.
 func TestLabelsOverwrite(t *testing.T) {
 	t.Parallel()
 	at := time.Now()
@@ -337,7 +336,7 @@ func TestLabelsOverwrite(t *testing.T) {
 	}
 }
 
-// TestStopSignal: an image says itself which signal is meant to end it.
+// An image's STOPSIGNAL counts as a deliberate stop.
 func TestStopSignal(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]int{"SIGQUIT": 3, "quit": 3, "3": 3, "SIGRTMIN+3": 37, "RTMAX-1": 63, "SIGTERM+1": 0, "x": 0, "": 0, "-1": 0, "999": 0} {
@@ -357,7 +356,7 @@ func TestStopSignal(t *testing.T) {
 	}
 }
 
-// TestNoSecrets: nothing of environment, labels and arguments is kept.
+// The journal contains no environment variables, labels or arguments.
 func TestNoSecrets(t *testing.T) {
 	t.Parallel()
 	const secret = "hunter2"
@@ -385,7 +384,7 @@ func TestNoSecrets(t *testing.T) {
 	}
 }
 
-// TestDigests: what is pulled and run is known by the digests of its configuration and manifest.
+// Pull and container events carry the image's config and manifest digests.
 func TestDigests(t *testing.T) {
 	t.Parallel()
 	sum := func(n int) string { return fmt.Sprintf("sha256:%064d", n) }

@@ -37,7 +37,7 @@ func TestTwoOfThreeSign(t *testing.T) {
 	bob.AwaitSearch("app", two.Digest)
 	carol.AwaitSearch("app", two.Digest)
 
-	user.WantRefusal("only its publisher", app+":1", "Signed by alice, and 2 are needed")
+	user.WantRefusal("only its publisher", app+":1", "Signed by alice, but the rule requires 2 signatures")
 	endorse(t, bob, one.Author+"/copy:1")
 	endorse(t, bob, app+":2")
 	user.AwaitPull("bob's word on another digest", app+":2")

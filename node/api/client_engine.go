@@ -31,7 +31,7 @@ const clientConnTimeout = 30 * time.Second
 
 // errNoClientConn means that a request named the client's Engine or files, but the client opened no connection to
 // them.
-var errNoClientConn = errors.New("the command does not provide the Docker Engine or files that it promised")
+var errNoClientConn = errors.New("the command opened no connection to its Docker Engine or files")
 
 // clientEngines tracks the Docker Engines and files that clients provide for requests in flight, keyed by
 // client-chosen id.
@@ -99,7 +99,7 @@ func (s *server) handleConnOffer(w http.ResponseWriter, r *http.Request) {
 	defer done()
 	rc := http.NewResponseController(w)
 	if err := rc.SetReadDeadline(time.Time{}); err != nil {
-		writeError(w, fmt.Errorf("%w: a connection cannot be lent this way", ErrBadRequest))
+		writeError(w, fmt.Errorf("%w: this connection cannot be upgraded", ErrBadRequest))
 		return
 	}
 	var want connRequest
@@ -110,7 +110,7 @@ func (s *server) handleConnOffer(w http.ResponseWriter, r *http.Request) {
 	}
 	c, _, err := rc.Hijack()
 	if err != nil {
-		writeError(w, fmt.Errorf("%w: a connection cannot be lent this way", ErrBadRequest))
+		writeError(w, fmt.Errorf("%w: this connection cannot be upgraded", ErrBadRequest))
 		return
 	}
 	if err = c.SetDeadline(time.Time{}); err == nil {

@@ -38,7 +38,7 @@ func (s *server) allJournalsRoutes(mux *router) {
 			req, err := journalRequest(q)
 			if err == nil && from != "" {
 				if json.Unmarshal([]byte(from), &req.Ends) != nil || req.Ends == nil {
-					err = fmt.Errorf("%w: from must be the next of an earlier answer", ErrBadRequest)
+					err = fmt.Errorf("%w: from must be the next field of an earlier response", ErrBadRequest)
 				}
 			}
 			if err != nil {

@@ -73,7 +73,7 @@ func (s *server) attachProof(w http.ResponseWriter, r *http.Request) {
 		prover, _ := s.backend.(signaturesProver)
 		shelf, ok := s.Shelf.(attacher)
 		if prover == nil || !ok {
-			return out, fmt.Errorf("%w: there is no registry to put it into", ErrNotFound)
+			return out, fmt.Errorf("%w: this node has no registry to store the proof in", ErrNotFound)
 		}
 		p, err := prover.ProveSignatures(ctx, req.Ref)
 		if err != nil {

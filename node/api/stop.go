@@ -46,7 +46,7 @@ func (s *server) stop(w http.ResponseWriter, r *http.Request) {
 		_, err = io.WriteString(c, "HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\nConnection: close\r\n\r\n")
 	}
 	if err != nil {
-		s.Log.Debug("who stops the node does not wait for it", "err", err)
+		s.Log.Debug("the client that requested the stop has disconnected", "err", err)
 	}
 	s.Stop()
 }

@@ -176,7 +176,7 @@ func (u *Uploads) Size(scope, id string) (int64, error) {
 
 func (u *Uploads) find(scope, id string) (*upload, error) {
 	if !idRegexp().MatchString(id) {
-		return nil, fmt.Errorf("%w: not the id of one", ErrNoUpload)
+		return nil, fmt.Errorf("%w: invalid upload id", ErrNoUpload)
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()

@@ -26,7 +26,7 @@ import (
 // Errors from running gpg. They are wrapped with gpg's own message.
 var (
 	ErrNoProgram = errors.New("gpg is not installed")
-	ErrNoKey     = errors.New("gpg has no private key like this")
+	ErrNoKey     = errors.New("gpg has no matching private key")
 	ErrCancelled = errors.New("the passphrase or PIN was not entered in gpg")
 	ErrFailed    = errors.New("gpg could not sign")
 )

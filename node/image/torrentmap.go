@@ -84,7 +84,7 @@ func ParseTorrentMap(b []byte) (TorrentMap, error) {
 		return TorrentMap{}, err
 	}
 	if !bytes.Equal(m.Encode(), b) {
-		return TorrentMap{}, badManifest("torrent map is not in its one encoding")
+		return TorrentMap{}, badManifest("torrent map is not canonically encoded")
 	}
 	return m, nil
 }

@@ -15,7 +15,7 @@ type Mem struct {
 	vals map[string][]byte // values are never changed in place
 }
 
-var errReadOnly = errors.New("transaction is for reading")
+var errReadOnly = errors.New("transaction is read-only")
 
 // View implements Bucket.
 func (m *Mem) View(fn func(Txn) error) error {

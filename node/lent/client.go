@@ -43,7 +43,7 @@ func (d Disk) open(ctx context.Context) (*clientConn, error) {
 	}
 	u, ok := c.(*net.UnixConn)
 	if !ok {
-		return nil, errors.Join(errors.New("files can be lent only over a unix socket"), c.Close())
+		return nil, errors.Join(errors.New("files can be passed only over a unix socket"), c.Close())
 	}
 	return &clientConn{
 		conn: u, stop: context.AfterFunc(ctx, func() { _ = u.Close() }), cause: func() error { return context.Cause(ctx) },
@@ -101,7 +101,7 @@ func (a *clientConn) read(name string) (line []byte, f *os.File, err error) {
 			err = io.EOF
 		}
 		if err == nil && len(line)+n > maxLine {
-			err = errors.New("its answer has no end")
+			err = errors.New("the response is too long")
 		}
 		if err != nil {
 			return nil, f, a.connError(err)

@@ -121,7 +121,7 @@ func (s *serverConn) handle(ctx context.Context, q request) error {
 		return s.send(response{Error: toWireError(err)}, nil)
 	case "dir":
 		if s.dir != nil {
-			return errors.New("a connection is about one directory")
+			return errors.New("the connection already has an open directory")
 		}
 		var err error
 		s.dir, err = transport.OwnDisk{}.OpenDir(ctx, q.Path, q.Write)
@@ -131,7 +131,7 @@ func (s *serverConn) handle(ctx context.Context, q request) error {
 		return s.send(response{Error: toWireError(err)}, nil)
 	}
 	if s.dir == nil {
-		return errors.New("no question that is known")
+		return errors.New("unknown request")
 	}
 	switch q.Do {
 	case "names":
@@ -140,7 +140,7 @@ func (s *serverConn) handle(ctx context.Context, q request) error {
 	case "lock":
 		return s.send(response{Error: toWireError(s.dir.Lock(ctx))}, nil)
 	}
-	return errors.New("no question that is known")
+	return errors.New("unknown request")
 }
 
 // split splits "PATH[:NAME]", reusing the Place's own path and name if they match.
@@ -208,7 +208,7 @@ func openBlocking(ctx context.Context, open func() (*os.File, error)) (*os.File,
 }
 
 // errWriteAborted means that the node did not finish writing a file.
-var errWriteAborted = errors.New("the node gave it up")
+var errWriteAborted = errors.New("the node aborted the write")
 
 func (s *serverConn) write(ctx context.Context, path string) error {
 	hand := func(w io.Writer) error { return s.passWritable(w.(*os.File)) }

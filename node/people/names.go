@@ -75,7 +75,7 @@ func (n Names) split(name string) (root, path string, err error) {
 	}
 	ref, err := upstream.ParseRef(strings.ToLower(first) + "/" + rest)
 	if err != nil || ref.Tag != "" {
-		return bad("it is not the name of images")
+		return bad("it is not a repository name")
 	}
 	if why := webOnlyHosts[ref.Host]; why != "" {
 		return bad(why)

@@ -201,9 +201,9 @@ func TestPeopleCountOnce(t *testing.T) {
 		want bool
 		text string
 	}{
-		{good("alice", "alice", "carol", "stranger"), false, "Signed by alice, and 2 are needed: bob did not, this node has no key of dora."},
-		{good("bob", "alice"), true, "Signed by alice and bob, and 2 are needed."},
-		{nil, false, "It has no signature that counts, and 2 are needed: alice did not, bob did not, this node has no key of dora."},
+		{good("alice", "alice", "carol", "stranger"), false, "Signed by alice, but the rule requires 2 signatures: bob did not sign, this node has no key of dora."},
+		{good("bob", "alice"), true, "Signed by alice and bob; the rule requires 2 signatures."},
+		{nil, false, "No trusted signature, but the rule requires 2 signatures: alice did not sign, bob did not sign, this node has no key of dora."},
 	} {
 		a := all.Answer(r, c.said, now)
 		if a.Enough() != c.want || a.Text() != c.text {

@@ -71,7 +71,7 @@ func (t *Trust) Answer(r Rule, said []Said, now time.Time) Answer {
 	}
 	for _, name := range r.Of {
 		if t.Person(name) == nil {
-			a.Signers = append(a.Signers, Signer{name, Missing, "this node has no key of " + name + ""})
+			a.Signers = append(a.Signers, Signer{name, Missing, "this node has no key of " + name})
 		}
 	}
 	slices.SortStableFunc(a.Signers, func(a, b Signer) int {
@@ -103,7 +103,7 @@ func (a Answer) Text() string {
 		case s.Word == Good:
 			good = append(good, s.Name)
 		case s.Word == Missing && s.Why == "":
-			others = append(others, s.Name+" did not")
+			others = append(others, s.Name+" did not sign")
 		case s.Word == Missing:
 			others = append(others, s.Why)
 		default:
@@ -114,19 +114,26 @@ func (a Answer) Text() string {
 	if a.As != "" {
 		as = " as " + a.As
 	}
-	text := "It has no signature" + as + " that counts"
+	text := "No trusted signature" + as
 	if len(good) > 0 {
 		text = "Signed" + as + " by " + joinNames(good, "and")
 	}
 	if a.Need == 0 {
 		return text + "; no rule requires more."
 	}
-	text += fmt.Sprintf(", and %d %s needed", a.Need, map[bool]string{true: "is", false: "are"}[a.Need == 1])
-	if a.Enough() || len(others) == 0 {
+	required := fmt.Sprintf("the rule requires %d signatures", a.Need)
+	if a.Need == 1 {
+		required = "the rule requires 1 signature"
+	}
+	if a.Enough() {
+		return text + "; " + required + "."
+	}
+	text += ", but " + required
+	if len(others) == 0 {
 		return text + "."
 	}
 	if len(others) > maxNamesShown {
-		others = append(others[:maxNamesShown:maxNamesShown], fmt.Sprintf("%d more did not", len(others)-maxNamesShown))
+		others = append(others[:maxNamesShown:maxNamesShown], fmt.Sprintf("%d more did not sign", len(others)-maxNamesShown))
 	}
 	text += ": " + strings.Join(others, ", ")
 	if a.Unsure != "" {

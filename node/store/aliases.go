@@ -18,7 +18,7 @@ const aliasPrefix = "alias/" // + alias -> aliasRecord
 const maxAliases = 10_000
 
 // ErrBadAlias means that an alias is invalid; see [CheckAlias].
-var ErrBadAlias = errors.New("bad petname")
+var ErrBadAlias = errors.New("invalid alias")
 
 // Alias is a short name that the user chose for an author. It is local to this node.
 type Alias struct {
@@ -65,7 +65,7 @@ func (s *Store) SetAlias(name string, author ledger.AuthorID) error {
 		if known, err := exists(txn, aliasPrefix+name); err != nil {
 			return err
 		} else if !known && count(txn, aliasPrefix) >= maxAliases {
-			return fmt.Errorf("naming %s: %w: at most %d petnames", name, ErrInvalid, maxAliases)
+			return fmt.Errorf("naming %s: %w: at most %d aliases", name, ErrInvalid, maxAliases)
 		}
 		return putJSON(txn, aliasPrefix+name, aliasRecord{author, time.Now().UTC().Truncate(time.Second)})
 	})
@@ -75,7 +75,7 @@ func (s *Store) SetAlias(name string, author ledger.AuthorID) error {
 func (s *Store) Alias(name string) (ledger.AuthorID, error) {
 	var r aliasRecord
 	if err := s.get(aliasPrefix+name, &r); err != nil {
-		return "", fmt.Errorf("petname %q: %w", name, err)
+		return "", fmt.Errorf("alias %q: %w", name, err)
 	}
 	return r.Author, nil
 }
@@ -119,7 +119,7 @@ func (s *Store) DeleteAlias(name string) error {
 		if known, err := exists(txn, aliasPrefix+name); err != nil {
 			return err
 		} else if !known {
-			return fmt.Errorf("petname %q: %w", name, ErrNotFound)
+			return fmt.Errorf("alias %q: %w", name, ErrNotFound)
 		}
 		return txn.Delete([]byte(aliasPrefix + name))
 	})

@@ -14,10 +14,10 @@ const cosignedPrefix = "cosigned/" // + author id -> signed note
 // grown since. If the record is lost, the witnesses sign again.
 func (s *Store) PutCosigned(author ledger.AuthorID, signed []byte) error {
 	if _, err := ledger.ParseAuthorID(string(author)); err != nil {
-		return fmt.Errorf("keeping a cosigned checkpoint: %w", err)
+		return fmt.Errorf("storing a cosigned checkpoint: %w", err)
 	}
 	if len(signed) == 0 || len(signed) > ledger.MaxNote {
-		return fmt.Errorf("keeping a cosigned checkpoint: %w: %d bytes", ErrInvalid, len(signed))
+		return fmt.Errorf("storing a cosigned checkpoint: %w: %d bytes", ErrInvalid, len(signed))
 	}
 	return s.update(func(txn *badger.Txn) error { return txn.Set([]byte(cosignedPrefix+author), signed) })
 }

@@ -33,7 +33,7 @@ func (g *groupWrite) replace(r *commit, was ledger.Head) error {
 		return err
 	}
 	if have.Size != was.Size || have.Root != was.Root || r.first > was.Size {
-		return fmt.Errorf("%w: its head is another one", ledger.ErrConflict)
+		return fmt.Errorf("%w: its head has changed", ledger.ErrConflict)
 	}
 	if r.head.Size != r.first+uint64(len(r.leaves)) || len(r.head.Checkpoint) == 0 {
 		return fmt.Errorf("%w: head does not fit the entries", ErrInvalid)

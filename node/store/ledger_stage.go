@@ -26,7 +26,7 @@ func readStage(txn *badger.Txn, author ledger.AuthorID) (ledger.Stage, error) {
 		return ledger.Stage{}, err
 	}
 	if len(b) != 16 {
-		return ledger.Stage{}, fmt.Errorf("reading what is staged of %s: %w: %d bytes", author, ErrCorrupt, len(b))
+		return ledger.Stage{}, fmt.Errorf("reading the staged entries of %s: %w: %d bytes", author, ErrCorrupt, len(b))
 	}
 	return ledger.Stage{Size: binary.BigEndian.Uint64(b), Bytes: int64(binary.BigEndian.Uint64(b[8:]))}, nil
 }
@@ -158,7 +158,7 @@ func (l Ledgers) Unstage(ctx context.Context, author ledger.AuthorID) error {
 		return nil
 	})
 	if err != nil {
-		return fmt.Errorf("dropping what is staged of %s: %w", author, err)
+		return fmt.Errorf("dropping the staged entries of %s: %w", author, err)
 	}
 	return nil
 }

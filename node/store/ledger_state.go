@@ -249,7 +249,7 @@ func (l Ledgers) SetFault(ctx context.Context, author ledger.AuthorID, f ledger.
 		return txn.Set([]byte(key), append(fmt.Appendf(nil, "%s\n%d\n", f.Kind, f.Common), f.Evidence...))
 	})
 	if err != nil {
-		return fmt.Errorf("keeping a fault of %s: %w", author, err)
+		return fmt.Errorf("storing a fault of %s: %w", author, err)
 	}
 	return nil
 }

@@ -54,7 +54,7 @@ func (s *Store) migrate(l schema) error {
 	err = s.get(migratingKey, &cut)
 	underway := err == nil
 	if err != nil && !errors.Is(err, ErrNotFound) {
-		return fmt.Errorf("reading what was begun: %w", err)
+		return fmt.Errorf("reading the migration state: %w", err)
 	}
 	if found != 0 && found == l.compatible && !underway {
 		return nil

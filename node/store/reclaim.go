@@ -60,7 +60,7 @@ func (s *Store) Run(ctx context.Context) error {
 // refillReserve regrows the space reserved for a full disk, and logs any failure.
 func (s *Store) refillReserve() {
 	if err := s.disk.refill(); err != nil {
-		s.log.Warn("cannot reserve room for a full disk", "err", err)
+		s.log.Warn("cannot reserve emergency disk space", "err", err)
 	}
 }
 
@@ -105,7 +105,7 @@ func (s *Store) reclaim(ctx context.Context) error {
 	}
 	debug.FreeOSMemory() // the runtime would hold on to the old memtables for a long time
 	s.compactedSize, err = dirUsage(records)
-	s.log.Debug("database is put in order", "size", s.compactedSize, "was", size)
+	s.log.Debug("compacted the database", "size", s.compactedSize, "was", size)
 	return err
 }
 

@@ -108,7 +108,7 @@ func (d *diskReserve) release(need int64) error {
 	if kept := d.size(); known && free < need && kept > 0 {
 		const block = 64 << 10 // margin, since space is freed in whole blocks
 		if err := os.Truncate(d.path(), max(kept-(need-free)-block, 0)); err != nil {
-			return fmt.Errorf("giving up reserved room: %w", err)
+			return fmt.Errorf("releasing reserved disk space: %w", err)
 		}
 		free, _ = d.freeBytes()
 	}
@@ -180,7 +180,7 @@ func (d *diskReserve) grow() error {
 	}
 	f, err := os.OpenFile(d.path(), os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
-		return fmt.Errorf("reserving room: %w", err)
+		return fmt.Errorf("reserving disk space: %w", err)
 	}
 	for step := want - kept; step >= 4<<10 && kept < want && err == nil; { // halve the step whenever the disk is full
 		step = min(step, want-kept)
@@ -193,7 +193,7 @@ func (d *diskReserve) grow() error {
 		}
 	}
 	if err = errors.Join(err, f.Close()); err != nil {
-		return fmt.Errorf("reserving room: %w", err)
+		return fmt.Errorf("reserving disk space: %w", err)
 	}
 	return nil
 }

@@ -127,7 +127,7 @@ func openAs(dir string, log *slog.Logger, l schema) (_ *Store, err error) {
 	}
 	if !s.disk.tight {
 		if err := s.disk.refill(); err != nil {
-			log.Warn("cannot reserve room for a full disk", "err", err)
+			log.Warn("cannot reserve emergency disk space", "err", err)
 		}
 	}
 	s.commits = newCommitter(s)

@@ -78,7 +78,7 @@ func (s *Store) NoteAbout(entries ...*ledger.Entry) error {
 	}
 	if s.disk.checkSpace() != nil {
 		if err := s.putMissing(keys); err != nil {
-			return fmt.Errorf("noting statements: %w", err)
+			return fmt.Errorf("indexing statements: %w", err)
 		}
 		return nil
 	}
@@ -90,7 +90,7 @@ func (s *Store) NoteAbout(entries ...*ledger.Entry) error {
 	defer batch.Cancel()
 	for _, key := range keys {
 		if err := batch.Set(key, nil); err != nil {
-			return fmt.Errorf("noting a statement: %w", err)
+			return fmt.Errorf("indexing a statement: %w", err)
 		}
 	}
 	return batch.Flush()

@@ -39,7 +39,7 @@ type hashedBlob struct {
 func NewHasher() (*Hasher, error) {
 	dir, err := os.MkdirTemp("", "dockchain-verify-")
 	if err != nil {
-		return nil, fmt.Errorf("making room for the documents of images: %w", err)
+		return nil, fmt.Errorf("creating a temporary directory for manifests: %w", err)
 	}
 	return &Hasher{dir: dir, blobs: map[digest.Digest]hashedBlob{}}, nil
 }
@@ -58,7 +58,7 @@ func (h *Hasher) get(d digest.Digest) (hashedBlob, bool) {
 func (h *Hasher) Stat(d digest.Digest) (int64, error) {
 	b, ok := h.get(d)
 	if !ok {
-		return 0, fmt.Errorf("%s did not pass: %w", d, os.ErrNotExist)
+		return 0, fmt.Errorf("%s was not hashed: %w", d, os.ErrNotExist)
 	}
 	return b.size, nil
 }

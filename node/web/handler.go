@@ -50,7 +50,7 @@ var assets = sync.OnceValues(func() (map[string]asset, error) {
 		}
 		text, err = m.Bytes(kind, text)
 		if err != nil {
-			return nil, fmt.Errorf("shortening %s: %w", name, err)
+			return nil, fmt.Errorf("minifying %s: %w", name, err)
 		}
 		sum := sha256.Sum256(text)
 		all[name] = asset{kind + "; charset=utf-8", text, compressed(text), `"` + hex.EncodeToString(sum[:16]) + `"`}

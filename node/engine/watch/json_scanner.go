@@ -18,7 +18,7 @@ const (
 )
 
 var (
-	errMalformed = errors.New("this is not the JSON that an Engine writes")
+	errMalformed = errors.New("malformed JSON from the Engine")
 	errTooLong   = errors.New("this document is too long")
 )
 

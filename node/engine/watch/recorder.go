@@ -172,7 +172,7 @@ func (k *recorder) write(ctx context.Context) bool {
 		// Cancelling an append would leave its outcome unknown.
 		err := k.journal.Append(context.WithoutCancel(ctx), k.out)
 		if err != nil {
-			k.warnOnce("cannot save what containers do", err)
+			k.warnOnce("cannot save container events", err)
 			if !retry.Sleep(ctx, pause) {
 				return false
 			}

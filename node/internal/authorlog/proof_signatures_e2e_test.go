@@ -89,7 +89,7 @@ func TestCheckSignatures(t *testing.T) {
 	}
 	trust := trusting(t, alice, bob)
 	got, err = CheckSignatures(proof, Checking{Trust: trust, Now: now})
-	if err != nil || got.Refusal() != nil || got.Rule == nil || got.Rule.Text != "Signed by alice and bob, and 2 are needed." {
+	if err != nil || got.Refusal() != nil || got.Rule == nil || got.Rule.Text != "Signed by alice and bob; the rule requires 2 signatures." {
 		t.Errorf("%s, %+v, %v", states(got), got.Rule, err)
 	}
 	// What alice signed is for another repository, whoever puts it here.

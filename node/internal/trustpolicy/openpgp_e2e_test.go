@@ -43,9 +43,9 @@ func TestWhoSigned(t *testing.T) {
 	otherRepo, otherDigest := anImage, anImage
 	otherRepo.Repository, otherDigest.Digest = "quay.io/org/other", digest.FromString("other")
 	w.says(stranger, attest(t, anImage), attest(t, pgp.signs(anImage)), attest(t, otherRepo))
-	w.wants("alice by OpenPGP, in a stranger's log", false, "Signed by alice, and 2 are needed")
+	w.wants("alice by OpenPGP, in a stranger's log", false, "Signed by alice, but the rule requires 2 signatures")
 	w.says(alice, attest(t, anImage))
-	w.wants("alice in both ways", false, "Signed by alice, and 2 are needed: nobody could be asked what bob signed")
+	w.wants("alice in both ways", false, "Signed by alice, but the rule requires 2 signatures: nobody could be asked what bob signed")
 	w.says(bob, attest(t, otherRepo), attest(t, otherDigest), &ledger.Endorse{Author: alice.ID, Repo: "org/app", Digest: anImage.Digest})
 	w.wants("bob signed others", false, "bob did not")
 

@@ -123,11 +123,11 @@ func TestRulesAskForRebuilds(t *testing.T) {
 		bob.types("dockchain endorse "+image+" --rebuilt oci:"+same.Dir, 0, "same files")
 		if repo == "alice/app" {
 			alice.types("dockchain endorse me/app:1.1 --rebuilt oci:"+app.Dir, 0, "same: one digest")
-			dave.awaits("dockchain verify "+image, 12, "Signed as rebuilt by bob, and 2 are needed: alice published it, ")
+			dave.awaits("dockchain verify "+image, 12, "Signed as rebuilt by bob, but the rule requires 2 signatures: alice published it, ")
 		}
 		fixture.WantRegistryResponse(t, dave.Node, manifest, 403, "as rebuilt")
 		carol.types("dockchain endorse "+image+" --rebuilt "+logs.Dir+" --comment 'at home'", 0, "same but for logs")
-		dave.awaits("dockchain verify "+strings.Replace(image, o.Host, "docker://"+o.Host, 1), 0, "Signed as rebuilt by bob and carol, and 2 are needed.")
+		dave.awaits("dockchain verify "+strings.Replace(image, o.Host, "docker://"+o.Host, 1), 0, "Signed as rebuilt by bob and carol; the rule requires 2 signatures.")
 		fixture.PullThrough(t, dave.Node, image)
 		dave.types("dockchain ledger prove --signatures "+image+" > proof && dockchain ledger verify proof", 0, "Signed as rebuilt by bob and carol")
 	}

@@ -254,14 +254,14 @@ func TestSignaturesOutliveKeys(t *testing.T) {
 		text, _ := os.ReadFile(filepath.Join(u.dir, "text"))
 		write(u, "text.sig", gpg.Sign(text, key))
 		u.types("dockchain endorse me/app:1 --openpgp-signature text.sig", 0)
-		bob.awaits("dockchain verify "+images[i], 0, "Signed by dave, and 1 is needed")
+		bob.awaits("dockchain verify "+images[i], 0, "Signed by dave; the rule requires 1 signature")
 	}
 	l.pass(time.Hour)
 	testnet.Await(t, "a date of the signature", func() bool {
 		return !slices.ContainsFunc(logOf(t, dated.Node), func(e api.LogEntry) bool { return e.DatePending })
 	})
 	l.pass(72 * time.Hour)
-	bob.awaits("dockchain verify "+images[0], 0, "Signed by dave, before the key expired, and 1 is needed.")
+	bob.awaits("dockchain verify "+images[0], 0, "Signed by dave, before the key expired; the rule requires 1 signature.")
 	fixture.PullThrough(t, bob.Node, images[0])
 	bob.types("dockchain verify "+images[1], 12, "dave: expired")
 

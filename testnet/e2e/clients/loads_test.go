@@ -181,7 +181,7 @@ func TestLoadsKeepToRulesAndClients(t *testing.T) {
 	fixture.Trust(t, l.bob, map[string]*testnet.Node{"bob": l.bob}).Require(1, "alice/*")
 	l.pass(betweenLoads)
 	second := l.release("app:1", 4002)
-	if d := l.await(app, second, api.LoadRefused); !strings.Contains(d.Why, "1 is needed") || d.Digest != first || l.way.pulled() != 1 {
+	if d := l.await(app, second, api.LoadRefused); !strings.Contains(d.Why, "requires 1 signature") || d.Digest != first || l.way.pulled() != 1 {
 		t.Errorf("after %d pulls, a release without its signatures is %+v", l.way.pulled(), d)
 	}
 	l.has(app, first)

@@ -105,7 +105,7 @@ func TestVerifyDockerImages(t *testing.T) {
 	if _, err := bob.Exchange().Require(t.Context(), exchange.TrustRule{Images: "docker.io/library/" + unique, Signatures: 1}); err != nil {
 		t.Fatal(err)
 	}
-	expect(good, "refused", "It has no signature that counts")
+	expect(good, "refused", "No trusted signature")
 
 	upper := mustDocker(t, "inspect", "-f", `{{with .GraphDriver}}{{index .Data "UpperDir"}}{{end}}`, unique+":pushed")
 	if file := filepath.Join(upper, "hello"); upper != "" && os.Getuid() == 0 {

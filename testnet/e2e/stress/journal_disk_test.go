@@ -161,7 +161,7 @@ func TestJournalOnAFullDisk(t *testing.T) {
 	const many = 60_000 // more than wait in memory
 	engine.pauses(many)
 	testnet.Await(t, "all of it to be listened to", func() bool { return engine.hasTold() == many+10 })
-	testnet.Await(t, "a warning", func() bool { return p.Log("cannot save what containers do") })
+	testnet.Await(t, "a warning", func() bool { return p.Log("cannot save container events") })
 	if _, err := p.Status(t.Context()); err != nil {
 		t.Errorf("the node does not answer: %v", err)
 	}

@@ -11,7 +11,7 @@ import (
 )
 
 // The web seed serves neither unpublished nor revoked images, nor any file outside the image.
-func TestWebSeedGivesWhatMayBeGiven(t *testing.T) {
+func TestWebSeedServesOnlyPublishedImages(t *testing.T) {
 	t.Parallel()
 	n := testnet.New(t, 1).Start().Node(0)
 	base := "http://" + n.Addresses().API + "/webseed/"

@@ -36,7 +36,7 @@ func unblock(t *testing.T, n *testnet.Node, target string) {
 }
 
 // No endpoint serves a blocked image, except for layers shared with another image. This also holds after a restore.
-func TestBlockClosesEveryDoor(t *testing.T) {
+func TestBlockAppliesToEveryEndpoint(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 2).Configure(func(i int, cfg *node.Config) {
 		if i == 0 {

@@ -145,7 +145,7 @@ func TestWrongHashesInImageTorrent(t *testing.T) {
 }
 
 // A node serves the info dict of an image torrent for as long as it stores the image.
-func TestImageInfoIsTold(t *testing.T) {
+func TestImageInfoIsServed(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
 	pub := net.Node(0).Publish("app:1.0", testnet.Image{Seed: 20, Layers: []int64{1 << 20}})

@@ -59,7 +59,7 @@ func TestFetchOnePlatform(t *testing.T) {
 }
 
 // A HEAD request for a layer does not download it.
-func TestHeadOfALayerBringsNone(t *testing.T) {
+func TestHeadDoesNotFetchLayer(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
 	layout := fixture.MultiPlatformImage(903).Lay(t)

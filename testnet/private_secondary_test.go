@@ -177,7 +177,7 @@ func TestThreatPrivateImageLeavesByAMirror(t *testing.T) {
 }
 
 // A secondary network still reaches its members if another program has taken its port.
-func TestFurtherPortIsTaken(t *testing.T) {
+func TestSecondaryPortIsTaken(t *testing.T) {
 	t.Parallel()
 	c := newCompany(t)
 	image := smallImage(t, 4617)

@@ -246,7 +246,7 @@ func TestUnwitnessedLinkIsRefusedSoon(t *testing.T) {
 
 // A node that requires witnesses serves its own releases once they are cosigned, both to Docker and to peers with only
 // the link.
-func TestOwnReleasesAreGivenOnceWitnessed(t *testing.T) {
+func TestOwnReleasesAreServedOnceWitnessed(t *testing.T) {
 	t.Parallel()
 	path := ""
 	net := testnet.New(t, 2).Configure(func(_ int, cfg *node.Config) {

@@ -60,7 +60,7 @@ func metricsOf(t *testing.T, n *testnet.Node) string {
 
 // An author's log is limited to the space that its proof of work earns, however the entries arrive. Other authors are
 // unaffected.
-func TestRoomOfAnAuthor(t *testing.T) {
+func TestAuthorQuota(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 2).Configure(func(_ int, cfg *node.Config) {
 		cfg.Quota.Base = quota.Room{Entries: 5, Bytes: 1 << 20}

@@ -21,7 +21,7 @@ import (
 
 // Pushes and pulls at a node's own registry are counted and delivered to a temporarily unreachable endpoint, even if
 // the node is killed.
-func TestOwnRegistryIsCountedAndTold(t *testing.T) {
+func TestOwnRegistryCountsAndNotifies(t *testing.T) {
 	t.Parallel()
 	type event struct {
 		ID, Action string

@@ -154,7 +154,7 @@ func TestRestoredBackupGoesOnWithoutMissing(t *testing.T) {
 }
 
 // An author who requires a quorum does not sign while no witness responds.
-func TestNoWitnessNoWord(t *testing.T) {
+func TestNoSigningWithoutWitness(t *testing.T) {
 	t.Parallel()
 	policy := ""
 	net := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { cfg.Policy = policy }).Start()

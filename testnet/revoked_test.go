@@ -28,7 +28,7 @@ func askBlob(t *testing.T, h *testnet.Hostile, n *testnet.Node, d digest.Digest)
 
 // No node serves a revoked image by digest, as a torrent or to registry clients. Layers shared with another image are
 // still served, as is the image if it is released again.
-func TestRevokedImageIsNotGiven(t *testing.T) {
+func TestRevokedImageIsNotServed(t *testing.T) {
 	t.Parallel()
 	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
 	publisher, holder := net.Node(0), net.Node(1)

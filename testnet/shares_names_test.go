@@ -48,7 +48,7 @@ func TestShareNames(t *testing.T) {
 
 // If one node shares a platform and another the whole image, it can be fetched while the registry and either node are
 // down.
-func TestShareAway(t *testing.T) {
+func TestShareWithOfflineSharer(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)
 	l := testnet.Image{Seed: 391, Layers: []int64{2 << 20}, Platforms: []string{"linux/" + runtime.GOARCH, "linux/riscv64"}}.Lay(t)

@@ -27,7 +27,7 @@ func spareImages(t *testing.T, n *testnet.Node) map[string]bool {
 
 // A node seeds rare images shared by trusted authors, within its donated space and quota. They are evicted first, and
 // removed when the donation ends.
-func TestShareRoom(t *testing.T) {
+func TestSharesUseDonatedSpace(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)
 	room := int64(10 << 20)

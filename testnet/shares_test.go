@@ -196,7 +196,7 @@ func TestUnshare(t *testing.T) {
 }
 
 // An image that requires a login cannot be shared.
-func TestShareClosed(t *testing.T) {
+func TestPrivateImageIsNotShared(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)
 	l := testnet.Image{Seed: 341, Layers: []int64{5000}}.Lay(t)

@@ -125,7 +125,7 @@ func daysAreTheirPulls(t *testing.T, n *testnet.Node) (sum int64) {
 }
 
 // Bytes from peers, for releases and upstream images, are counted once in the daily statistics.
-func TestDaysAreTheirPulls(t *testing.T) {
+func TestDailyStatsMatchPulls(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)
 	third, released := testnet.Image{Seed: 960, Layers: []int64{2 << 20}}.Lay(t), testnet.Image{Seed: 961, Layers: []int64{3 << 20}}.Lay(t)

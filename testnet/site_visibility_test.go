@@ -18,7 +18,7 @@ func loggedIn(cfg *node.Config) {
 
 // LAN peers never get private images, but do get public images that were pulled with a login, also after a restart and
 // garbage collection.
-func TestSiteGivesWhatIsOpen(t *testing.T) {
+func TestSiteServesOnlyPublicImages(t *testing.T) {
 	t.Parallel()
 	private, public := fixture.NewOrigin(t), fixture.NewOrigin(t)
 	secret := testnet.Image{Seed: 91, Layers: []int64{2 << 20, 5000}}.Lay(t)
@@ -70,7 +70,7 @@ func TestSiteGivesWhatIsOpen(t *testing.T) {
 }
 
 // A registry cannot expose a blob from another registry merely by naming its digest.
-func TestSiteKeepsWhatIsOnlyNamed(t *testing.T) {
+func TestSiteWithholdsBlobsOfOtherRegistries(t *testing.T) {
 	t.Parallel()
 	private, other := fixture.NewOrigin(t), fixture.NewOrigin(t)
 	secret := testnet.Image{Seed: 616, Layers: []int64{5000}}.Lay(t)
@@ -143,7 +143,7 @@ func TestStrangersHearNothingOfPulls(t *testing.T) {
 }
 
 // Serving an image to LAN peers counts as use, so unused images are evicted first.
-func TestGivingCountsAsUse(t *testing.T) {
+func TestServingCountsAsUse(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)
 	net := testnet.New(t, 2).Configure(func(_ int, cfg *node.Config) { cfg.Storage.Settle = time.Nanosecond }).Start().Connect().AwaitPeers(1)

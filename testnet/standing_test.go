@@ -148,7 +148,7 @@ func TestReportsAreShared(t *testing.T) {
 
 // An upstream image shared by an unknown author gets its standing from trusted users' reports and signatures, as a
 // release does. The standing survives a moved tag and a registry outage.
-func TestStandingElsewhere(t *testing.T) {
+func TestStandingOfUpstreamImage(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)
 	old, next := testnet.Image{Seed: 93, Layers: []int64{1000}}.Lay(t), testnet.Image{Seed: 94, Layers: []int64{1000}}.Lay(t)

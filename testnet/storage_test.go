@@ -90,7 +90,7 @@ func TestQuotaMakesRoom(t *testing.T) {
 }
 
 // Upstream images are evicted and refetched like any others, unless they are pinned.
-func TestThirdPartyImagesGiveWay(t *testing.T) {
+func TestThirdPartyImagesAreEvicted(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)
 	one, two := small(1, 300).Lay(t), small(2, 300).Lay(t)

@@ -176,7 +176,7 @@ func TestStalledStream(t *testing.T) {
 }
 
 // If Docker resolves a tag and then pulls by digest, the pull's record still shows where the bytes came from.
-func TestPullAfterALook(t *testing.T) {
+func TestPullByDigestAfterHead(t *testing.T) {
 	t.Parallel()
 	const size = 1 << 20
 	net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)

@@ -16,7 +16,7 @@ import (
 )
 
 // An archive is written while its image downloads, and appears once it is complete.
-func TestFetchHandsOnWhatArrives(t *testing.T) {
+func TestFetchStreamsExport(t *testing.T) {
 	t.Parallel()
 	const size, dammed = 8 << 20, 6 << 20
 	b := newBetween(t, testnet.Image{Seed: 75, Layers: []int64{300 << 10, size}})
@@ -62,7 +62,7 @@ func TestFetchHandsOnWhatArrives(t *testing.T) {
 }
 
 // Nothing is exported if the image is rejected at the end of its download.
-func TestNothingRefusedIsHandedOn(t *testing.T) {
+func TestRejectedImageIsNotExported(t *testing.T) {
 	t.Parallel()
 	evil := func(_ digest.Digest, b []byte) []byte { return bytes.Repeat([]byte("evil"), len(b)/4+1)[:len(b)] }
 	for name, offer := range map[string]*testnet.Offer{

@@ -110,7 +110,7 @@ func TestPublishTellsWhatAnUpdateCosts(t *testing.T) {
 }
 
 // An interrupted update resumes with only the missing bytes, rather than whole pieces.
-func TestUpdateGoesOn(t *testing.T) {
+func TestUpdateResumes(t *testing.T) {
 	t.Parallel()
 	nodes := testnet.New(t, 2).Configure(func(_ int, cfg *node.Config) { cfg.UploadLimit = 2 << 20 }).Start().Connect()
 	alice, bob := nodes.Node(0), nodes.Node(1)

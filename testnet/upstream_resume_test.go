@@ -42,7 +42,7 @@ func leave(t *testing.T, o *fixture.Origin, n *testnet.Node, seed uint64) (l *te
 }
 
 // A download that a node restart interrupted resumes at the same offset.
-func TestRegistryGoesOnAfterARestart(t *testing.T) {
+func TestDownloadResumesAfterRestart(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)
 	n := testnet.New(t, 1).Start().Node(0)
@@ -58,7 +58,7 @@ func TestRegistryGoesOnAfterARestart(t *testing.T) {
 }
 
 // A download that all clients abandoned resumes at the same offset.
-func TestRegistryGoesOnAfterAllLeft(t *testing.T) {
+func TestDownloadResumesAfterClientsLeft(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)
 	n := testnet.New(t, 1).Configure(func(_ int, cfg *node.Config) { cfg.Pull.Linger = time.Millisecond }).Start().Node(0)
@@ -72,7 +72,7 @@ func TestRegistryGoesOnAfterAllLeft(t *testing.T) {
 }
 
 // A corrupt partial download is fetched again from the start.
-func TestRegistryGoesOnFromWrongBytes(t *testing.T) {
+func TestCorruptPartialDownloadRestarts(t *testing.T) {
 	t.Parallel()
 	o := fixture.NewOrigin(t)
 	n := testnet.New(t, 1).Start().Node(0)

@@ -81,9 +81,9 @@ var (
 	syncs   = regexp.MustCompile(`(?i)syncdir\(|dir\.Sync\(\)`)
 )
 
-// TestReplacedFilesLast finds source files that rename a file without syncing its directory, which could lose
+// TestRenamesAreSynced finds source files that rename a file without syncing its directory, which could lose
 // acknowledged data in a power failure.
-func TestReplacedFilesLast(t *testing.T) {
+func TestRenamesAreSynced(t *testing.T) {
 	t.Parallel()
 	found := 0
 	root := filepath.Join("..", "..")

@@ -28,7 +28,7 @@ func scan(packed []byte) (*Reader, []byte, error) {
 }
 
 // Reads work at any offset, both in stored blocks of random data and in blocks with back-references.
-func TestAnyPlace(t *testing.T) {
+func TestReadAtAnyOffset(t *testing.T) {
 	t.Parallel()
 	source := rand.NewChaCha8([32]byte{})
 	random, plain := rand.New(source), make([]byte, 5*checkpointSpacing)
@@ -53,7 +53,7 @@ func TestAnyPlace(t *testing.T) {
 	}
 }
 
-func TestUnfit(t *testing.T) {
+func TestUnsupportedFiles(t *testing.T) {
 	t.Parallel()
 	one := pack(gzip.BestSpeed, []byte("text"))
 	for what, b := range map[string][]byte{"two in a row": bytes.Repeat(one, 2), "cut": one[:len(one)-10], "no trailer": one[:len(one)-1], "plain": []byte("text")} {

@@ -61,7 +61,7 @@ var files = map[string]string{
 	"\n<!DOCTYPE html>" + strings.Repeat(" ", MaxFileSize): "web page", alice + strings.Repeat("\n", MaxFileSize): "16 KiB", `{\rtf1 ` + alice: "plain text",
 }
 
-func TestAuthorIn(t *testing.T) {
+func TestParseAuthor(t *testing.T) {
 	t.Parallel()
 	for file, want := range files {
 		got, err := ParseAuthor([]byte(file))

@@ -85,7 +85,7 @@ func read(t *testing.T, text string) float64 {
 }
 
 // Formatted amounts are short, close to the exact value, and monotonic.
-func TestAmountsAreTrue(t *testing.T) {
+func TestFormattedAmountsAreAccurate(t *testing.T) {
 	t.Parallel()
 	short := regexp.MustCompile(`^\d{1,6}(\.\d{1,2})? \S{1,4}$`)
 	check := func(write func(int64) string, lost float64) func(n uint64, shift uint8, more uint16) bool {

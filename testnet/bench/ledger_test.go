@@ -25,7 +25,7 @@ func TestQuantile(t *testing.T) {
 	}
 }
 
-func TestPeerThatCannotBeHad(t *testing.T) {
+func TestMissingBaseline(t *testing.T) {
 	t.Parallel()
 	row := plannedRow{ours: "a", peer: "b", who: "x", unit: entryRate, aim: &aim{least: true, bound: 5}}
 	_, peer, ratio, _, holds := row.judge(series{"a": {7}}).cells()
@@ -78,7 +78,7 @@ func TestThroughput(t *testing.T) {
 	}
 }
 
-func TestStage(t *testing.T) {
+func TestFakeTB(t *testing.T) {
 	t.Parallel()
 	var order []string
 	err := withFakeTB(t.Context(), func(tb testing.TB) {

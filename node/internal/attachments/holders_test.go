@@ -58,7 +58,7 @@ func (c *crowd) Request(ctx context.Context, to peer.ID, _ string, req []byte) (
 
 // A thousand readers cost the author no more uploads than ten. The author still serves the attachment when all readers
 // are offline.
-func TestReadersPassItOn(t *testing.T) {
+func TestReadersServeAttachments(t *testing.T) {
 	c := &crowd{paper: []byte(strings.Repeat("an answer ", 100)), holders: []peer.ID{"writer"}}
 	var err error
 	if c.writer, err = Open(Config{Home: t.TempDir(), Kind: "k", MayServe: func(digest.Digest) (bool, bool) { return true, true }}, Deps{}); err != nil {

@@ -156,7 +156,7 @@ func TestClockAfterSleep(t *testing.T) {
 	}
 }
 
-func TestClockThatOthersKnow(t *testing.T) {
+func TestClockConfirmedByPeers(t *testing.T) {
 	t.Parallel()
 	m := start(t)
 	m.now = m.now.Add(90 * day)
@@ -176,7 +176,7 @@ func TestClockThatOthersKnow(t *testing.T) {
 }
 
 // After a suspend, peers confirm the new time within an hour instead of days.
-func TestPeersAreAskedInDoubt(t *testing.T) {
+func TestPeersAreQueriedAfterJump(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		began, asleep := time.Now(), time.Duration(0)

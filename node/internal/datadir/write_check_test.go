@@ -6,7 +6,7 @@ import (
 )
 
 // WriteCheck reports a directory in which no files can be created.
-func TestDiskThatTakesNoFiles(t *testing.T) {
+func TestWriteCheckReportsFailure(t *testing.T) {
 	t.Parallel()
 	var well, bad WriteCheck
 	if wrong := well.Fault(t.TempDir()); wrong != "" {

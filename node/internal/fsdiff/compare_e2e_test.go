@@ -10,7 +10,7 @@ import (
 )
 
 // Skipping shared base layers never changes the result.
-func TestShortCutAgrees(t *testing.T) {
+func TestSkippingCommonLayersKeepsResult(t *testing.T) {
 	t.Parallel()
 	random := rand.New(rand.NewPCG(48, 1))
 	text := func() string {

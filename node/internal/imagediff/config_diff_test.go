@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestHowImagesStart(t *testing.T) {
+func TestRuntimeSettings(t *testing.T) {
 	t.Parallel()
 	starts := func(text string) map[string]any {
 		var c config

@@ -72,7 +72,7 @@ func TestScripts(t *testing.T) {
 }
 
 // Each untrusted field is either rejected or reaches its program as a single argument, as checked with a real shell.
-func TestStrangersWriteScripts(t *testing.T) {
+func TestScriptQuotesUntrustedInput(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	for _, program := range []string{"docker", "buildah", "git", "dockchain", "rm", "evil"} {

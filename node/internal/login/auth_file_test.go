@@ -59,7 +59,7 @@ func TestSpellingsOfHosts(t *testing.T) {
 }
 
 // Lookup understands the credentials that each login method saves.
-func TestWhatLoginsLeave(t *testing.T) {
+func TestCredentialFormats(t *testing.T) {
 	t.Parallel()
 	zeros := "00000000-0000-0000-0000-000000000000"
 	for name, tt := range map[string]struct {
@@ -116,7 +116,7 @@ func TestLoginByBrowser(t *testing.T) {
 }
 
 // Lookup reads the same files and credential helpers as docker and podman.
-func TestLeft(t *testing.T) {
+func TestLookupSources(t *testing.T) {
 	home := t.TempDir()
 	for _, name := range []string{"DOCKER_CONFIG", "REGISTRY_AUTH_FILE", "XDG_CONFIG_HOME", "DOCKER_AUTH_CONFIG"} {
 		t.Setenv(name, "")
@@ -265,7 +265,7 @@ func TestExpiredLoginHidesNoPublicImage(t *testing.T) {
 }
 
 // If the registry denies access, the error mentions any missing credential helper or unreadable auth file.
-func TestUnreadLoginIsTold(t *testing.T) {
+func TestUnreadableLoginIsReported(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, map[string]http.HandlerFunc{"https://registry.example": wants("Basic x", `Basic realm="x"`)})
 	why := errors.New("no such helper")
@@ -351,7 +351,7 @@ func TestTokenServerBehindProxy(t *testing.T) {
 }
 
 // The registry's original response is returned if other logins do not help.
-func TestAnswerOutlivesLogin(t *testing.T) {
+func TestFailedLoginKeepsResponse(t *testing.T) {
 	t.Parallel()
 	for _, code := range []int{403, 404, 429} {
 		open := true
@@ -379,7 +379,7 @@ func TestAnswerOutlivesLogin(t *testing.T) {
 }
 
 // Some registries send a challenge only at /v2/, with a placeholder repository as its scope.
-func TestChallengeAtHello(t *testing.T) {
+func TestChallengeOnlyAtBaseEndpoint(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, map[string]http.HandlerFunc{"https://registry.example": func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {

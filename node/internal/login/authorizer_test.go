@@ -167,7 +167,7 @@ func TestSecretsStayWhereTheyBelong(t *testing.T) {
 }
 
 // A login that was saved with an explicit default port is found.
-func TestUsualPort(t *testing.T) {
+func TestExplicitDefaultPort(t *testing.T) {
 	t.Parallel()
 	s := Secret{User: "alice", Password: "a"}
 	for _, url := range []string{"https://registry.example:443", "http://registry.example:80"} {
@@ -184,7 +184,7 @@ func TestUsualPort(t *testing.T) {
 }
 
 // A token is reused for its origin until it expires or is rejected.
-func TestTokensAreKept(t *testing.T) {
+func TestTokensAreCached(t *testing.T) {
 	t.Parallel()
 	now, asked, counts := time.Unix(1e9, 0), 0, 1
 	w := newWorld(t, map[string]http.HandlerFunc{

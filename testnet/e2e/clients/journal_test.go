@@ -23,7 +23,7 @@ func runToEnd(t *testing.T, docker tool.Client, image string) {
 }
 
 // Containers that Docker runs from a release loaded by the node count towards the repository's local standing.
-func TestRanHere(t *testing.T) {
+func TestLocalRunsCountForStanding(t *testing.T) {
 	t.Parallel()
 	if !fixture.EnterSandbox(t) {
 		return

@@ -41,7 +41,7 @@ const maxUnlink = 500
 func (k *Keeper) Needs(ctx context.Context, s retention.Sweep, need func(digest.Digest), gone func(retention.CollectedItem)) error {
 	repos, err := k.repositoryNames()
 	if err != nil {
-		return fmt.Errorf("reading the shelf: %w", err)
+		return fmt.Errorf("listing the local repositories: %w", err)
 	}
 	for _, name := range repos {
 		if err := ctx.Err(); err != nil {

@@ -26,7 +26,7 @@ type page struct {
 func parsePage(q url.Values, limit int) (page, error) {
 	p := page{n: limit, last: q.Get("last")}
 	if len(p.last) > maxName {
-		return p, newError(http.StatusBadRequest, "PAGINATION_NUMBER_INVALID", "last is not a name of the list")
+		return p, newError(http.StatusBadRequest, "PAGINATION_NUMBER_INVALID", "the last parameter is too long")
 	}
 	text := q.Get("n")
 	if text == "" {

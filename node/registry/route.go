@@ -181,7 +181,7 @@ func notAllowed(w http.ResponseWriter, e endpoint) *Error {
 	}
 	slices.Sort(methods)
 	w.Header().Set("Allow", strings.Join(methods, ", "))
-	return newError(http.StatusMethodNotAllowed, "UNSUPPORTED", "this method is not for this path")
+	return newError(http.StatusMethodNotAllowed, "UNSUPPORTED", "this method is not allowed for this path")
 }
 
 // denied returns the error for a write to a read-only repository.

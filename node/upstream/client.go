@@ -381,7 +381,7 @@ func (b *blobBody) seekTo(res *http.Response, from int64) error {
 	switch res.StatusCode {
 	case http.StatusPartialContent:
 		if at, ok := rangeStart(res.Header.Get("Content-Range")); !ok || at != from {
-			return fmt.Errorf("%w: it sent another part of a blob than requested", ErrUnreachable)
+			return fmt.Errorf("%w: it sent the wrong range of a blob", ErrUnreachable)
 		}
 		return nil
 	case http.StatusOK: // the registry ignored the Range header

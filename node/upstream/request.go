@@ -233,7 +233,7 @@ func (v *request) send(scheme string) (*http.Response, error) {
 		next, err := u.Parse(res.Header.Get("Location"))
 		discard(res)
 		if err != nil {
-			return nil, fmt.Errorf("a redirect to nowhere: %w", err)
+			return nil, fmt.Errorf("invalid redirect location: %w", err)
 		}
 		if login.Upgrade(next, u) {
 			next.Scheme, next.Host = u.Scheme, u.Host
@@ -254,9 +254,9 @@ func (v *request) roundTrip(scheme string, req *http.Request) (*http.Response, e
 	case login.SameOrigin(u, v.url(scheme)):
 		return v.direct.RoundTrip(req)
 	case u.User != nil:
-		return nil, fmt.Errorf("%w: it leads to a URL with credentials", ErrDenied)
+		return nil, fmt.Errorf("%w: it redirects to a URL with credentials", ErrDenied)
 	case u.Scheme != "https" && !clear:
-		return nil, fmt.Errorf("%w: it leads from https to %.10q", ErrDenied, u.Scheme)
+		return nil, fmt.Errorf("%w: it redirects from https to %.10q", ErrDenied, u.Scheme)
 	}
 	if a, err := netip.ParseAddr(u.Hostname()); err == nil {
 		port, _ := strconv.ParseUint(u.Port(), 10, 16)

@@ -84,7 +84,7 @@ func (a *acmeCerts) run(ctx context.Context) {
 			return
 		}
 		if err != nil {
-			err = fmt.Errorf("there is no certificate yet: %.300v; check that DNS leads %s to this machine, "+
+			err = fmt.Errorf("there is no certificate yet: %.300v; check that %s resolves to this machine, "+
 				"and that port 443 is open to the internet. The node tries again", err, a.server.host)
 			a.server.log.Warn("cannot get a certificate for guests", "err", err)
 		}

@@ -23,7 +23,7 @@ func TestPullLimitPerAddress(t *testing.T) {
 		d.ask("2001:db8::1", http.MethodHead, manifestPath) // as docker does
 		d.wants(200, "", fmt.Sprintf("2001:db8::%x", i+1), "/v2/app/manifests/"+d.img.Root.Digest.String())
 	}
-	d.wants(429, "100 pulls an hour; yours goes on in", "2001:db8::ffff", manifestPath)
+	d.wants(429, "100 pulls an hour; try again in", "2001:db8::ffff", manifestPath)
 	d.wants(429, "dockchain fetch '"+link+"'", "2001:db8::1", manifestPath)
 	d.wants(429, "", "2001:db8::1", manifestPath, "X-Forwarded-For", "192.0.2.1") // it is no proxy
 	d.wants(200, "", "2001:db8:0:1::1", manifestPath)

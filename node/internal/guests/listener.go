@@ -32,7 +32,7 @@ func (d *Server) listen() net.Listener {
 	}
 	ln, err := net.Listen("tcp", d.Listen)
 	if err = d.explainListenError(err); err != nil && d.listenErr == nil {
-		d.log.Error("guests cannot get in; the node goes on, and tries again", "err", err)
+		d.log.Error("cannot listen for guests; will retry", "err", err)
 	}
 	d.listener, d.listenErr = ln, err
 	return ln

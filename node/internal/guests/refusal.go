@@ -34,7 +34,7 @@ func formatWait(wait time.Duration) string { return units.Duration(max(wait, tim
 func (d *Server) overBudget(img Image) *httpError {
 	wait := d.traffic.untilTomorrow()
 	return tooManyRequests(wait,
-		"this node gives guests %s a day, and too little of that is left; it goes on at 00:00 UTC, in %s%s",
+		"this node's guest traffic limit of %s a day is reached; it resets at 00:00 UTC, in %s%s",
 		units.Bytes(d.Traffic), formatWait(wait), alternativeHint(img))
 }
 

@@ -82,7 +82,7 @@ func (d *Server) countPull(q *request, img Image, file digest.Digest) error {
 	}
 	counts, tag, wait := q.from.allowPull(pullKey{img.Root.Digest, tag}, file == img.Root.Digest, q.Method == http.MethodHead)
 	if wait > 0 {
-		return tooManyRequests(wait, "this node gives an address %d pulls an hour; yours goes on in %s%s", d.Pulls, formatWait(wait), alternativeHint(img))
+		return tooManyRequests(wait, "this node allows each address %d pulls an hour; try again in %s%s", d.Pulls, formatWait(wait), alternativeHint(img))
 	}
 	if counts {
 		d.traffic.countPull()

@@ -18,7 +18,7 @@ const (
 	recheckInterval = time.Second
 )
 
-var errAborted = errors.New("the answer may not go on")
+var errAborted = errors.New("response aborted")
 
 // meteredWriter is a ResponseWriter that counts bytes and enforces the traffic limits, while still allowing sendfile.
 type meteredWriter struct {

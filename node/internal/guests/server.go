@@ -144,7 +144,7 @@ func (d *Server) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	q := &request{Request: req, w: newMeteredWriter(req.Context(), w, d), from: d.visitors.get(d.clientAddr(req))}
 	defer func() { // net/http's panic log would include the guest's address
 		if fault := recover(); fault != nil {
-			d.log.Error("a request of a guest met a defect", "panic", fault, "stack", string(debug.Stack()))
+			d.log.Error("panic while serving a guest", "panic", fault, "stack", string(debug.Stack()))
 			panic(http.ErrAbortHandler)
 		}
 	}()
@@ -179,7 +179,7 @@ func (d *Server) handle(q *request) error {
 		return &httpError{
 			status: http.StatusMisdirectedRequest,
 			code:   "UNSUPPORTED",
-			text:   "this server has another name; a proxy must pass on the header Host",
+			text:   "this server has another name; a proxy must forward the Host header",
 		}
 	case q.Method != http.MethodGet && q.Method != http.MethodHead:
 		q.w.Header().Set("Allow", "GET, HEAD")

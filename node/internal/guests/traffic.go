@@ -62,7 +62,7 @@ func newTraffic(limit int64, bucket kv.Bucket, now func() time.Time, log *slog.L
 		return json.Unmarshal(b, &t.today)
 	})
 	if err != nil && !errors.Is(err, kv.ErrNotFound) {
-		log.Warn("cannot read how much guests have had today; counting starts again", "err", err)
+		log.Warn("cannot read today's guest traffic; counting starts again", "err", err)
 	}
 	t.saved = t.today
 	return t
@@ -130,7 +130,7 @@ func (t *trafficLimiter) save() {
 		err = t.bucket.Update(func(tx kv.Txn) error { return tx.Set(dayKey, b) })
 	}
 	if err != nil {
-		t.log.Warn("cannot save how much guests have had today", "err", err)
+		t.log.Warn("cannot save today's guest traffic", "err", err)
 	}
 }
 

@@ -92,7 +92,7 @@ func (g *Grants) forName(name string) map[digest.Digest]grant {
 		g.names[name] = m
 		for _, root := range g.imagesOf(name) {
 			if err := g.walk(m, root, 0); err != nil {
-				g.log.Debug("image of a registry does not read", "digest", root.Digest, "err", err)
+				g.log.Debug("cannot read a cached image", "digest", root.Digest, "err", err)
 			}
 		}
 	}
@@ -163,7 +163,7 @@ func (g *Grants) imagesOf(name string) (roots []image.Descriptor) {
 		return tx.Err()
 	})
 	if err != nil {
-		g.log.Warn("cannot save the images of a registry", "err", err)
+		g.log.Warn("cannot read the list of cached images", "err", err)
 	}
 	slices.SortStableFunc(records, func(a, b TagRecord) int { return b.Checked.Compare(a.Checked) })
 	for _, r := range records {

@@ -32,14 +32,14 @@ func (h *HolderFinder) Images(roots ...digest.Digest) (images []metainfo.Infohas
 	for _, root := range roots {
 		releases, err := h.deps.Index.ByDigest(root)
 		if err != nil {
-			h.log.Debug("who released an image is not known", "digest", root, "err", err)
+			h.log.Debug("cannot look up an image's releases", "digest", root, "err", err)
 		}
 		for _, r := range releases {
 			add(r.Infohash)
 		}
 		sharers, _, err := h.deps.Catalog.Shares.Of(string(root))
 		if err != nil {
-			h.log.Debug("who shares an image is not known", "digest", root, "err", err)
+			h.log.Debug("cannot look up an image's sharers", "digest", root, "err", err)
 		}
 		for _, s := range sharers {
 			add(s.Infohash)

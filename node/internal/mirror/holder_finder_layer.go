@@ -112,7 +112,7 @@ func (h *HolderFinder) queryLayer(ctx context.Context, p peer.ID, want image.Des
 	}
 	ih, size, err := decodeLayerResponse(b)
 	if err == nil && size != want.Size {
-		err = fmt.Errorf("%w: another size than that of %s", errdefs.ErrMalformed, want.Digest)
+		err = fmt.Errorf("%w: wrong size for %s", errdefs.ErrMalformed, want.Digest)
 	}
 	if err != nil {
 		h.deps.Peers.Penalize(p, reputation.BrokenPromise)
@@ -127,7 +127,7 @@ func decodeLayerResponse(b []byte) (metainfo.Infohash, int64, error) {
 	}
 	ih, err := metainfo.ParseInfohash(a.Infohash)
 	if err != nil || a.Size <= 0 || ih.String() != a.Infohash {
-		return metainfo.Infohash{}, 0, fmt.Errorf("%w: no torrent of a blob", errdefs.ErrMalformed)
+		return metainfo.Infohash{}, 0, fmt.Errorf("%w: invalid layer response", errdefs.ErrMalformed)
 	}
 	return ih, a.Size, nil
 }

@@ -204,7 +204,7 @@ func attemptCost(err error) int {
 var errRegistryStalled = fmt.Errorf("%w: it stopped answering", upstream.ErrUnreachable)
 
 // errNeighbour marks a read error that came from a neighbour rather than from the registry.
-var errNeighbour = errors.New("a neighbour sends no more")
+var errNeighbour = errors.New("the download from a neighbour failed")
 
 // fillOnce downloads as much of gap as a single source delivers, and returns the number of bytes written.
 func (l *layerDownload) fillOnce(

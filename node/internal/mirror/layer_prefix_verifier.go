@@ -27,7 +27,7 @@ const (
 )
 
 // errPrefixMismatch means that bytes from a neighbour differ from the registry's.
-var errPrefixMismatch = fmt.Errorf("%w: the registry has other bytes than a neighbour sent", blobs.ErrDigestMismatch)
+var errPrefixMismatch = fmt.Errorf("%w: a neighbour's data differs from the registry's", blobs.ErrDigestMismatch)
 
 // A prefixVerifier keeps clients from timing out while a layer arrives from neighbours. Such data is normally withheld
 // until the whole digest matches. The verifier compares the first bytes with the registry's and releases them slowly.
@@ -73,7 +73,7 @@ func (p *prefixVerifier) run(ctx context.Context) error {
 			return err
 		case err != nil && ctx.Err() == nil:
 			p.since = time.Now() // retry later
-			p.l.puller.log.Debug("registry does not vouch for what neighbours give", "digest", p.l.desc.Digest, "err", err)
+			p.l.puller.log.Debug("cannot verify neighbours' data against the registry", "digest", p.l.desc.Digest, "err", err)
 		}
 	}
 }

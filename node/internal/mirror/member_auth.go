@@ -56,7 +56,7 @@ func (s *Site) handshakeWithRetry(ctx context.Context, p peer.ID) {
 		if err == nil || errors.Is(err, errNotMember) {
 			return
 		}
-		s.log.Debug("a peer does not say whether it is of this site", "peer", p, "err", err)
+		s.log.Debug("site handshake failed", "peer", p, "err", err)
 		if !retry.Sleep(ctx, pause) || !slices.Contains(s.deps.Net.Connected(), p) {
 			return
 		}

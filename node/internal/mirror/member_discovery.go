@@ -115,7 +115,7 @@ func (s *Site) discoverOnce(ctx context.Context, failed *cache.LRU[peer.ID, peer
 			if err == nil || ctx.Err() != nil {
 				return
 			}
-			s.log.Debug("a member that was found is not reached", "peer", p, "err", err)
+			s.log.Debug("cannot reach a discovered site member", "peer", p, "err", err)
 			b, _ := failed.Get(p)
 			failed.Set(p, b.next(err, s.members.isKnown(p)))
 		})
@@ -129,7 +129,7 @@ func (s *Site) lostMembers() (out []peer.ID) {
 			break
 		}
 		if err := s.deps.SiteNetwork.Meet(p, card); err != nil {
-			s.log.Debug("it is not known any more where a member was", "peer", p, "err", err)
+			s.log.Debug("cannot restore a site member's addresses", "peer", p, "err", err)
 		}
 		out = append(out, p)
 	}

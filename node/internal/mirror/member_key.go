@@ -26,7 +26,7 @@ func newSiteKey(secret []byte, site, network string) (k siteKey, err error) {
 	salt := fmt.Appendf(nil, "dockchain site 1\n%q\n%q\n", network, site)
 	b, err := scrypt.Key(secret, salt, scryptN, scryptR, scryptP, len(k.proofKey)+len(k.dhtKey))
 	if err != nil {
-		return k, fmt.Errorf("making the key of the site: %w", err)
+		return k, fmt.Errorf("deriving the site key: %w", err)
 	}
 	copy(k.dhtKey[:], b[copy(k.proofKey[:], b):])
 	return k, nil

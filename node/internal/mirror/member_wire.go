@@ -30,7 +30,7 @@ func decodeProofRequest(b []byte) (q proofRequest, err error) {
 		return q, err
 	}
 	if len(q.Proof) != sha256.Size || utf8.RuneCountInString(q.Site) > maxName {
-		return q, fmt.Errorf("%w: no proof of a site", errdefs.ErrMalformed)
+		return q, fmt.Errorf("%w: invalid site membership proof", errdefs.ErrMalformed)
 	}
 	return q, nil
 }
@@ -40,7 +40,7 @@ func decodeProofResponse(b []byte) (a proofResponse, err error) {
 		return a, err
 	}
 	if len(a.Proof) != 0 && len(a.Proof) != sha256.Size {
-		return a, fmt.Errorf("%w: no proof of a site", errdefs.ErrMalformed)
+		return a, fmt.Errorf("%w: invalid site membership proof", errdefs.ErrMalformed)
 	}
 	return a, nil
 }

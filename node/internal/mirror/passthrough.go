@@ -69,7 +69,7 @@ func (k *fallbackReader) Read(b []byte) (int, error) {
 	rest := k.openPassthrough(off)
 	k.openPassthrough = nil
 	if cerr := k.Content.Close(); cerr != nil {
-		rest.puller.log.Debug("blob is not closed", "digest", rest.desc.Digest, "err", cerr)
+		rest.puller.log.Debug("cannot close a blob", "digest", rest.desc.Digest, "err", cerr)
 	}
 	rest.puller.log.Warn("passing on a blob without saving it", "digest", rest.desc.Digest, "from", off, "err", err)
 	k.Content = rest

@@ -98,7 +98,7 @@ func (p *Puller) presentPermit(ctx context.Context, ref upstream.Ref, q blobAcce
 	return true
 }
 
-var errNoPermit = errors.New("the registry did not give the image to this node's login of late")
+var errNoPermit = errors.New("the registry has not recently granted this node access to the image")
 
 // permitFor returns a fresh permit for a blob. If the registry is unreachable, it accepts an older permit.
 func (p *Puller) permitFor(ctx context.Context, ref upstream.Ref, q blobAccess) (permit, error) {

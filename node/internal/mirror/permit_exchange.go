@@ -52,14 +52,14 @@ func decodePermitMessage(b []byte) (q permitMessage, ref upstream.Ref, named []d
 		return q, ref, nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
 	if err := image.CheckDigest(q.Digest); err != nil || q.Age < 0 || q.Age > int64(MaxLoginValid/time.Millisecond) {
-		return q, ref, nil, fmt.Errorf("%w: no permit", errdefs.ErrMalformed)
+		return q, ref, nil, fmt.Errorf("%w: invalid permit", errdefs.ErrMalformed)
 	}
 	if ref, err = upstream.ParseRef(q.Name + "@" + q.Digest.String()); err != nil {
 		return q, ref, nil, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
 	if len(q.Document) > 0 {
 		if q.Digest.Algorithm().FromBytes(q.Document) != q.Digest {
-			return q, ref, nil, fmt.Errorf("%w: a permit for another document", errdefs.ErrMalformed)
+			return q, ref, nil, fmt.Errorf("%w: the permit's manifest does not match its digest", errdefs.ErrMalformed)
 		}
 		named, err = blobsIn(q.Document)
 	}
@@ -95,7 +95,7 @@ func (s *Site) sendPermit(ctx context.Context, a permitMessage, members []peer.I
 		wg.Go(func() {
 			if _, err := s.deps.Net.Request(ctx, p, peers.OpPermit, question); err != nil {
 				s.private.unmarkSent(p, key)
-				s.log.Debug("a member does not hear of a permit", "peer", p, "name", a.Name, "err", err)
+				s.log.Debug("cannot send a permit to a site member", "peer", p, "name", a.Name, "err", err)
 			}
 		})
 	}

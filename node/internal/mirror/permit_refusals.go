@@ -41,7 +41,7 @@ func (p *Puller) requestBlob(
 	body, err := p.deps.Upstream.Blob(ctx, ref, d, from, to)
 	if p.needsLogin(ref) {
 		if err := p.recordBlobAccess(ref, d, err); err != nil {
-			p.log.Warn("cannot save what a registry said to your login", "ref", ref, "err", err)
+			p.log.Warn("cannot save the result of a registry access check", "ref", ref, "err", err)
 		}
 	}
 	return body, err

@@ -24,7 +24,7 @@ func (p *Puller) storedPermits(ref upstream.Ref) map[digest.Digest]time.Time {
 		return tx.Err()
 	})
 	if err != nil {
-		p.log.Warn("cannot read what registries gave to your logins", "err", err)
+		p.log.Warn("cannot read saved registry access checks", "err", err)
 	}
 	return all
 }
@@ -53,13 +53,13 @@ func (p *Puller) recordAccess(ref upstream.Ref, result error) {
 		err = p.revokePermit(ref, "")
 	}
 	if err != nil {
-		p.log.Warn("cannot save what a registry said to your login", "ref", ref, "err", err)
+		p.log.Warn("cannot save the result of a registry access check", "ref", ref, "err", err)
 	}
 }
 
 func (p *Puller) savePermit(ref upstream.Ref, a permit) error {
 	if err := p.deps.Store.Upstream().Update(func(tx kv.Txn) error { return setPermit(tx, ref, a) }); err != nil {
-		return fmt.Errorf("saving what a registry gave: %w", err)
+		return fmt.Errorf("saving a registry access check: %w", err)
 	}
 	return nil
 }
@@ -100,6 +100,6 @@ func (p *Puller) prunePermits() {
 		return tx.Err()
 	})
 	if err != nil {
-		p.log.Warn("cannot forget what registries gave to your logins", "err", err)
+		p.log.Warn("cannot delete expired registry access checks", "err", err)
 	}
 }

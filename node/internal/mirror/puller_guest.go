@@ -96,7 +96,7 @@ func (p *Puller) checkPublicOnly(ctx context.Context, name string, d digest.Dige
 	if ctx.Value(publicOnlyKey{}) == nil || p.wasImagePublic(name, d) {
 		return nil
 	}
-	return fmt.Errorf("%w: it is not known whether %s gives this image to anybody; try again in a minute", errdefs.ErrUpstreamDenied, name)
+	return fmt.Errorf("%w: cannot confirm that this image of %s is public; try again in a minute", errdefs.ErrUpstreamDenied, name)
 }
 
 // wasTagPublic reports whether the image that a tag last resolved to was available without a login.

@@ -127,7 +127,7 @@ func (p *Puller) setUnverified(d digest.Digest, is bool) error {
 		return tx.Delete(unverifiedKey + d.String())
 	})
 	if err != nil {
-		return fmt.Errorf("saving what neighbours sent: %w", err)
+		return fmt.Errorf("saving a download's verification state: %w", err)
 	}
 	return nil
 }
@@ -152,6 +152,6 @@ func (l *layerDownload) clearUnverified() {
 	}
 	l.lan.unverified, l.lan.sources = false, nil
 	if err := l.puller.setUnverified(l.desc.Digest, false); err != nil {
-		l.puller.log.Debug("what is proven is not noted", "digest", l.desc.Digest, "err", err)
+		l.puller.log.Debug("cannot mark a download as verified", "digest", l.desc.Digest, "err", err)
 	}
 }

@@ -66,13 +66,13 @@ func (p *Puller) releasedReferrers(ctx context.Context, req ReferrersRequest) ([
 		if none, err := p.isKnownMissing(ctx, t); none || err != nil {
 			return nil, err
 		}
-		return nil, fmt.Errorf("%w: no node that can be reached knows what refers to %s: %w", errdefs.ErrNotFound, req.Subject, err)
+		return nil, fmt.Errorf("%w: no reachable node has the referrers of %s: %w", errdefs.ErrNotFound, req.Subject, err)
 	case err != nil || !image.IsIndex(got.Root.MediaType):
 		return nil, err
 	}
 	list, err := p.readIndex(ctx, authorlog.RepoName(t), got.Root, req.Peek)
 	if err != nil {
-		return nil, fmt.Errorf("reading what refers to %s: %w", req.Subject, err)
+		return nil, fmt.Errorf("reading the referrers of %s: %w", req.Subject, err)
 	}
 	return filterByArtifactType(list, req.ArtifactType), nil
 }

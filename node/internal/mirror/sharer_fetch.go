@@ -107,7 +107,7 @@ func (s *Sharer) resolve(ctx context.Context, ref upstream.Ref, sharers []author
 	case errors.Is(why, errdefs.ErrNotFound):
 		return "", true, fmt.Errorf("%w; it was %s", why, authorlog.Choices(ref, sharers, more))
 	}
-	s.log.Debug("registry cannot be asked what a tag is", "ref", ref, "err", why)
+	s.log.Debug("cannot resolve a tag with its registry", "ref", ref, "err", why)
 	agreed, trusted := digest.Digest(""), 0
 	for _, share := range sharers {
 		if !share.Trusted {

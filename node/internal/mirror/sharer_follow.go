@@ -21,11 +21,11 @@ func (s *Sharer) Run(ctx context.Context) {
 	for retry.Sleep(ctx, every/scansPerInterval/2+rand.N(every/scansPerInterval+1)) {
 		all, err := s.records("")
 		if err != nil {
-			s.log.Warn("cannot read what you share", "err", err)
+			s.log.Warn("cannot read the list of shared images", "err", err)
 		}
 		for _, e := range all {
 			if err := s.expireOld(ctx, e); err != nil {
-				s.log.Warn("cannot stop sharing what a tag was", "name", e.name, "err", err)
+				s.log.Warn("cannot stop sharing a tag's previous image", "name", e.name, "err", err)
 			}
 			if e.Follow && s.deps.Clock.Now().Sub(e.Checked).Abs() >= every-every/scansPerInterval && ctx.Err() == nil {
 				s.poll(ctx, e)
@@ -54,7 +54,7 @@ func (s *Sharer) poll(ctx context.Context, e shareEntry) {
 	e.Checked, e.Failed = s.deps.Clock.Now().UTC(), ""
 	if err != nil {
 		e.Failed = err.Error()
-		s.log.Warn("cannot share what a tag has become", "name", e.name, "err", err)
+		s.log.Warn("cannot share a tag's new image", "name", e.name, "err", err)
 	}
 	if err := s.put(e); err != nil {
 		s.log.Warn("cannot save that a tag was checked", "name", e.name, "err", err)

@@ -59,7 +59,7 @@ func (s *Sharer) publish(ctx context.Context, b imageDownload, t taggedImage, re
 	}
 	said, p, err := authorlog.Share(ctx, s.deps.Signer, share, req.Way)
 	if err != nil {
-		return out, fmt.Errorf("signing what %s is: %w", b.ref, err)
+		return out, fmt.Errorf("signing the share of %s: %w", b.ref, err)
 	}
 	if said.Proposal != "" {
 		return Shared{

@@ -45,7 +45,7 @@ func decodeShareRecord(b []byte) (r shareRecord, err error) {
 			return r, err
 		}
 		if err := g.Root.Validate(); err != nil {
-			return r, fmt.Errorf("what a tag was: %w", err)
+			return r, fmt.Errorf("invalid shared digest: %w", err)
 		}
 	}
 	return r, nil
@@ -69,7 +69,7 @@ func (s *Sharer) records(name string) (all []shareEntry, err error) {
 		for key, b := range tx.Each(prefix, "") {
 			r, err := decodeShareRecord(b)
 			if err != nil {
-				s.log.Warn("cannot read a record of what you share", "key", prefix+key, "err", err)
+				s.log.Warn("cannot read a shared image's record", "key", prefix+key, "err", err)
 				continue
 			}
 			name, platform, _ := strings.Cut(prefix+key, " ")
@@ -86,7 +86,7 @@ func (s *Sharer) put(e shareEntry) error {
 		return err
 	}
 	if err := s.deps.Store.Sharing().Update(func(tx kv.Txn) error { return tx.Set(e.key(), b) }); err != nil {
-		return fmt.Errorf("saving what you share: %w", err)
+		return fmt.Errorf("saving a shared image's record: %w", err)
 	}
 	return nil
 }
@@ -179,7 +179,7 @@ func (s *Sharer) HoldShared(ctx context.Context) error {
 			}
 			said, err := s.deps.Catalog.Shares.At(places[0], g.Infohash)
 			if err != nil {
-				s.log.Debug("what is shared was taken back", "name", e.name, "err", err)
+				s.log.Debug("skipping a revoked share", "name", e.name, "err", err)
 				continue
 			}
 			images.RestoreOwn(ctx, s.deps.Seeder, &said.Share.Release)

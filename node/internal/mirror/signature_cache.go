@@ -110,7 +110,7 @@ func (s *SignatureFinder) mergeRecord(ref upstream.Ref, last, a signatureRecord)
 	}
 	err := s.putRecord(ref, a)
 	if err != nil {
-		s.log.Warn("cannot save who signed an image", "ref", ref, "err", err)
+		s.log.Warn("cannot cache an image's signatures", "ref", ref, "err", err)
 	}
 }
 
@@ -118,7 +118,7 @@ func (s *SignatureFinder) putRecord(ref upstream.Ref, a signatureRecord) error {
 	var b bytes.Buffer
 	z := gzip.NewWriter(&b)
 	if err := errors.Join(json.NewEncoder(z).Encode(a), z.Close()); err != nil {
-		return fmt.Errorf("encoding an answer: %w", err)
+		return fmt.Errorf("encoding a cache record: %w", err)
 	}
 	if b.Len() > maxSignatureRecordSize {
 		return fmt.Errorf("%w: %d bytes", image.ErrTooLarge, b.Len())

@@ -53,10 +53,10 @@ func (s *SignatureFinder) CosignSignatures(ctx context.Context, repository strin
 	}
 	if !last.Checked.IsZero() {
 		s.stale.Add(1)
-		s.log.Warn("cannot ask a registry who signed an image; using its last answer", "ref", ref, "since", last.Checked, "err", err)
+		s.log.Warn("cannot get signatures from a registry; using cached signatures", "ref", ref, "since", last.Checked, "err", err)
 		return found.all(), nil
 	}
-	return found.all(), fmt.Errorf("asking who signed %s: %w", ref, err)
+	return found.all(), fmt.Errorf("looking up the signatures of %s: %w", ref, err)
 }
 
 // CachedSignatures returns the signatures that the registry had when it was last asked.

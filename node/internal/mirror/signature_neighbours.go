@@ -58,7 +58,7 @@ func (s *SignatureFinder) queryNeighbours(ctx context.Context, ref upstream.Ref,
 	for _, b := range s.deps.Site.Broadcast(ctx, peers.OpSigned, peers.Encode(signaturesRequest{Digest: ref.Digest})) {
 		all, err := decodeSignaturesResponse(b, ref.Digest)
 		if err != nil {
-			s.log.Debug("neighbour does not tell who signed an image", "ref", ref, "err", err)
+			s.log.Debug("invalid signatures response from a neighbour", "ref", ref, "err", err)
 			continue
 		}
 		for _, one := range all {
@@ -89,7 +89,7 @@ func decodeSignaturesResponse(b []byte, d digest.Digest) ([]cosign.Signature, er
 	}
 	for _, one := range a.Signatures {
 		if len(one.Payload) > cosign.MaxPayload || !one.Names(d) {
-			return nil, fmt.Errorf("%w: a signature of something else", errdefs.ErrMalformed)
+			return nil, fmt.Errorf("%w: a signature is too large or for another image", errdefs.ErrMalformed)
 		}
 	}
 	return a.Signatures, nil

@@ -218,7 +218,7 @@ func (s *signatureSearch) readManifest(ctx context.Context, ref upstream.Ref) {
 	for _, l := range doc.Layers {
 		more, err := signaturesIn(l, of[l.Digest])
 		if err != nil {
-			s.finder.log.Debug("signature does not read", "ref", s.ref, "layer", l.Digest, "err", err)
+			s.finder.log.Debug("cannot parse a signature", "ref", s.ref, "layer", l.Digest, "err", err)
 		}
 		for _, one := range more {
 			if one.Names(s.ref.Digest) {

@@ -128,7 +128,7 @@ func (s *Site) savePrivate() {
 			return nil
 		})
 		if err != nil {
-			s.log.Warn("cannot save what members of the site may have", "err", err)
+			s.log.Warn("cannot save the list of private blobs", "err", err)
 		}
 	}
 }

@@ -134,7 +134,7 @@ func (s *Site) SaveShared() {
 			return nil
 		})
 		if err != nil {
-			s.log.Warn("cannot save what neighbours may have", "err", err)
+			s.log.Warn("cannot save the list of blobs shared with neighbours", "err", err)
 		}
 	}
 }

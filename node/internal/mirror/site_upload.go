@@ -58,7 +58,7 @@ func (s *Site) ServeStream(ctx context.Context, to peer.ID, c net.Conn) {
 		left()
 	}()
 	if err := s.serveBlob(ctx, to, c, q); err != nil {
-		s.log.Debug("blob is not given to a neighbour", "peer", to, "digest", q.Digest, "err", err)
+		s.log.Debug("cannot send a blob to a neighbour", "peer", to, "digest", q.Digest, "err", err)
 		return
 	}
 	select { // let the peer close first, or data in flight would be lost
@@ -198,7 +198,7 @@ func (src *uploadSource) origin() string {
 	return ""
 }
 
-var errStopped = errors.New("it is no longer fetched here")
+var errStopped = errors.New("the relayed download has stopped")
 
 // await waits until more than off bytes are available or the blob is complete, and returns the available length.
 func (src *uploadSource) await(ctx context.Context, off int64) (int64, error) {

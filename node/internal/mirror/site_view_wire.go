@@ -57,7 +57,7 @@ func decodeViewRequest(b []byte) (q viewRequest, err error) {
 		return q, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
 	if q.Kind != viewPulls && q.Kind != viewStats && q.Kind != viewStatus || q.Limit < 0 || q.Limit > transfers.MaxPulls {
-		return q, fmt.Errorf("%w: no question of a member", errdefs.ErrMalformed)
+		return q, fmt.Errorf("%w: invalid site report request", errdefs.ErrMalformed)
 	}
 	return q, nil
 }
@@ -66,10 +66,10 @@ func decodeViewRequest(b []byte) (q viewRequest, err error) {
 // and rejects numbers that are negative or could overflow when summed.
 func decodeViewResponse(b []byte, q viewRequest) (a viewResponse, err error) {
 	bad := func(what string) (viewResponse, error) {
-		return viewResponse{}, fmt.Errorf("%w: a member says %s", errdefs.ErrMalformed, what)
+		return viewResponse{}, fmt.Errorf("%w: a member sent %s", errdefs.ErrMalformed, what)
 	}
 	if len(b) > MaxViewResponse {
-		return bad("too much")
+		return bad("an oversized response")
 	}
 	if err := json.Unmarshal(b, &a); err != nil {
 		return viewResponse{}, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
@@ -78,26 +78,26 @@ func decodeViewResponse(b []byte, q viewRequest) (a viewResponse, err error) {
 	switch q.Kind {
 	case viewStatus:
 		if a.Status == nil || !a.Status.check() {
-			return bad("nothing of itself")
+			return bad("an invalid status")
 		}
 		return viewResponse{Name: a.Name, Status: a.Status}, nil
 	case viewPulls:
 		if len(a.Pulls) > max(q.Limit, defaultPullLimit) {
-			return bad("more than it was asked")
+			return bad("more pulls than requested")
 		}
 		for i := range a.Pulls {
 			if !checkPull(&a.Pulls[i]) {
-				return bad("what is no pull")
+				return bad("an invalid pull record")
 			}
 		}
 		return viewResponse{Name: a.Name, Pulls: a.Pulls}, nil
 	}
 	if len(a.Stats) > maxStatsRows {
-		return bad("too much")
+		return bad("an oversized response")
 	}
 	for i := range a.Stats {
 		if !checkStats(&a.Stats[i], q.Daily) {
-			return bad("what are no figures")
+			return bad("invalid statistics")
 		}
 	}
 	return viewResponse{Name: a.Name, Stats: a.Stats}, nil

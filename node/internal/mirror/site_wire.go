@@ -40,7 +40,7 @@ func decodeSeekRequest(b []byte) (seekRequest, error) {
 		return q, err
 	}
 	if err := image.CheckDigest(q.Digest); err != nil || q.Offset < probeOffset {
-		return q, fmt.Errorf("%w: no question for a blob", errdefs.ErrMalformed)
+		return q, fmt.Errorf("%w: invalid seek request", errdefs.ErrMalformed)
 	}
 	return q, nil
 }
@@ -54,7 +54,7 @@ func decodeSeekResponse(b []byte) (seekResponse, error) {
 	case blobComplete, blobDownloading, blobSeeking, blobAbsent:
 		return a, nil
 	}
-	return a, fmt.Errorf("%w: a state that there is not", errdefs.ErrMalformed)
+	return a, fmt.Errorf("%w: unknown blob state", errdefs.ErrMalformed)
 }
 
 // downloadRequest is the first line of a download stream. It requests a blob from offset From.
@@ -89,7 +89,7 @@ const (
 	maxDownloaders = 4
 )
 
-var errLongLine = errors.New("a line without an end")
+var errLongLine = errors.New("line too long")
 
 // readLine returns the next line without its newline. It fails on lines longer than maxLine.
 func readLine(r *bufio.Reader) ([]byte, error) {
@@ -116,7 +116,7 @@ func decodeDownloadRequest(line []byte) (downloadRequest, error) {
 		return q, err
 	}
 	if err := image.CheckDigest(q.Digest); err != nil || q.From < 0 {
-		return q, fmt.Errorf("%w: no request for a blob", errdefs.ErrMalformed)
+		return q, fmt.Errorf("%w: invalid download request", errdefs.ErrMalformed)
 	}
 	return q, nil
 }
@@ -127,7 +127,7 @@ func decodeDownloadResponse(line []byte) (downloadHeader, error) {
 		return downloadHeader{}, err
 	}
 	if a.Size < 0 || len(a.Redirects) > maxDownloaders {
-		return downloadHeader{}, fmt.Errorf("%w: no answer about a blob", errdefs.ErrMalformed)
+		return downloadHeader{}, fmt.Errorf("%w: invalid download response", errdefs.ErrMalformed)
 	}
 	t := downloadHeader{size: a.Size}
 	for _, s := range a.Redirects {

@@ -75,7 +75,7 @@ func (ts *Tags) save(ref upstream.Ref, a TagRecord) error {
 		return PutRecord(tx, TagKey, canonicalTag(ref), a, maxCachedTags)
 	})
 	if err != nil {
-		return fmt.Errorf("keeping the answer: %w", err)
+		return fmt.Errorf("caching the tag: %w", err)
 	}
 	return nil
 }
@@ -107,7 +107,7 @@ func (ts *Tags) needsLogin(ref upstream.Ref) bool {
 func PutRecord(tx kv.Txn, prefix, key string, a TagRecord, max int) error {
 	b, err := json.Marshal(a)
 	if err != nil {
-		return fmt.Errorf("encoding an answer: %w", err)
+		return fmt.Errorf("encoding a cache record: %w", err)
 	}
 	if _, err := tx.Get(prefix + key); err == nil {
 		return tx.Set(prefix+key, b)

@@ -45,7 +45,7 @@ func (ts *Tags) Recent(ctx context.Context, ref upstream.Ref, age time.Duration)
 		if err == nil || errors.Is(err, upstream.ErrRateLimited) {
 			return a, err
 		}
-		ts.log.Debug("a member of the site does not say what a tag is", "peer", p, "ref", ref, "err", err)
+		ts.log.Debug("a site member cannot resolve a tag", "peer", p, "ref", ref, "err", err)
 	}
 	return ts.recentFromRegistry(ctx, ref, age)
 }
@@ -106,7 +106,7 @@ func decodeRecentResponse(b []byte) (a recentResponse, err error) {
 		return a, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
 	if a.Age < 0 || a.Age > maxAge.Milliseconds() || a.Root == nil && a.RetryAfter <= 0 {
-		return a, fmt.Errorf("%w: no answer for a tag", errdefs.ErrMalformed)
+		return a, fmt.Errorf("%w: invalid tag response", errdefs.ErrMalformed)
 	}
 	a.RetryAfter = min(a.RetryAfter, maxRetryAfter.Milliseconds())
 	return a, nil
@@ -118,7 +118,7 @@ func decodeRecentRequest(b []byte) (ref upstream.Ref, age time.Duration, err err
 		return ref, 0, fmt.Errorf("%w: %w", errdefs.ErrMalformed, err)
 	}
 	if ref, err = upstream.ParseRef(q.Ref); err != nil || ref.Tag == "" || q.Age <= 0 || q.Age > maxAge.Milliseconds() {
-		return ref, 0, fmt.Errorf("%w: no question for a tag", errdefs.ErrMalformed)
+		return ref, 0, fmt.Errorf("%w: invalid tag request", errdefs.ErrMalformed)
 	}
 	return ref, time.Duration(q.Age) * time.Millisecond, nil
 }

@@ -131,12 +131,12 @@ func (ts *Tags) resolveStale(ctx context.Context, ref upstream.Ref) (transfers.P
 		}
 		root, err := ts.fetchDocument(ctx, ref, a)
 		if err != nil {
-			ts.log.Debug("what a tag meant cannot be had", "ref", ref, "digest", a.Root.Digest, "err", err)
+			ts.log.Debug("cannot get the manifest of a stale tag", "ref", ref, "digest", a.Root.Digest, "err", err)
 			continue
 		}
 		if a.Root = root; a.FromMember != "" && (!known || last.Checked.Before(a.Checked)) {
 			if err := ts.save(ref, a); err != nil {
-				ts.log.Warn("cannot save what a tag means", "ref", ref, "err", err)
+				ts.log.Warn("cannot cache a tag", "ref", ref, "err", err)
 			}
 		}
 		ts.unreachable.countStale(ref)

@@ -35,7 +35,7 @@ func (ts *Tags) trustedRecord(tag string) (*TagRecord, string) {
 	}
 	agreed, claims, err := ts.deps.Catalog.Shares.Consensus(ref)
 	if err != nil {
-		ts.log.Warn("cannot read what people say about a tag", "tag", tag, "err", err)
+		ts.log.Warn("cannot read the shares of a tag", "tag", tag, "err", err)
 	}
 	if agreed == nil {
 		return nil, claims

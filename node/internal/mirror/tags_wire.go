@@ -34,7 +34,7 @@ func decodeTagRequest(b []byte) (ref upstream.Ref, refresh bool, err error) {
 	}
 	ref, err = upstream.ParseRef(q.Ref)
 	if err != nil || ref.Tag == "" {
-		return ref, false, fmt.Errorf("%w: no question for a tag", errdefs.ErrMalformed)
+		return ref, false, fmt.Errorf("%w: invalid tag request", errdefs.ErrMalformed)
 	}
 	return ref, q.Refresh, nil
 }
@@ -46,7 +46,7 @@ func decodeTagResponse(b []byte) (root image.Descriptor, age time.Duration, err 
 		return root, 0, err
 	}
 	if a.Age < 0 || a.Age > maxAge.Milliseconds() {
-		return root, 0, fmt.Errorf("%w: an answer of %d ms ago", errdefs.ErrMalformed, a.Age)
+		return root, 0, fmt.Errorf("%w: invalid age of %d ms", errdefs.ErrMalformed, a.Age)
 	}
 	if a.Root == nil {
 		return root, 0, nil

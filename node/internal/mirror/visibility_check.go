@@ -138,7 +138,7 @@ func (pl pulledStore) checkPublic(ctx context.Context, u visibilityUpstream, ref
 	case errors.Is(err, upstream.ErrNotFound):
 		return AudienceAuthenticated, pl.setPublic(ref.Name(), ref.Digest, AudienceAuthenticated)
 	case err != nil:
-		pl.log.Debug("registry does not tell what it gives to anybody", "ref", ref, "err", err)
+		pl.log.Debug("cannot check whether an image is public", "ref", ref, "err", err)
 		return AudienceUnknown, nil
 	case open:
 		to := anonymousAudience(ctx, u, ref)

@@ -67,7 +67,7 @@ func (p *Puller) probeVisibility(name string, blobs ...image.Descriptor) {
 				}
 			}
 			if err != nil {
-				p.log.Debug("neighbours do not get what came by another way", "ref", ref, "err", err)
+				p.log.Debug("cannot confirm that a local blob is public; not sharing it", "ref", ref, "err", err)
 				return nil
 			}
 			to := AudiencePublic
@@ -83,7 +83,7 @@ func (p *Puller) probeVisibility(name string, blobs ...image.Descriptor) {
 	}
 }
 
-var errProbeMismatch = errors.New("the registry sent other bytes")
+var errProbeMismatch = errors.New("the registry's data differs from the local blob")
 
 // probeUpstreamBlob checks that the registry really has blob d, by comparing a random range with the local copy. It
 // downloads a manifest or index in full.

@@ -84,7 +84,7 @@ func (w *Want) openFirst(ctx context.Context, from []peer.ID, at int64) *Neighbo
 	for i := 0; i < len(from) && i < maxTried; i++ {
 		part, redirects, err := w.openFrom(ctx, from[i], at, i >= sent)
 		if err != nil {
-			w.site.log.Debug("neighbour does not give a blob", "peer", from[i], "digest", w.blob.Digest, "err", err)
+			w.site.log.Debug("cannot download a blob from a neighbour", "peer", from[i], "digest", w.blob.Digest, "err", err)
 		}
 		switch {
 		case part != nil:

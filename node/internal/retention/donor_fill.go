@@ -64,7 +64,7 @@ func (d *Donor) prune(ctx context.Context) {
 func (d *Donor) drop(ctx context.Context, ih metainfo.Infohash) bool {
 	if img, ok := d.deps.Inventory.Get(ih); ok && !d.deps.PinState.IsPinned(img.Record.Root.Digest) {
 		if err := d.deps.Seeder.Unregister(ctx, ih); err != nil {
-			d.log.Warn("cannot remove an image held for everybody", "infohash", ih, "err", err)
+			d.log.Warn("cannot remove an image from donated space", "infohash", ih, "err", err)
 			return false
 		}
 	}
@@ -98,7 +98,7 @@ func (d *Donor) fill(ctx context.Context) {
 			continue
 		}
 		if err := d.fetchWhileIdle(ctx, c, as[i]); err != nil && ctx.Err() == nil {
-			d.log.Debug("image is not held for everybody", "infohash", c.infohash, "err", err)
+			d.log.Debug("cannot fetch an image into donated space", "infohash", c.infohash, "err", err)
 		}
 	}
 }
@@ -152,7 +152,7 @@ func (d *Donor) candidates(ctx context.Context) []candidate {
 		}
 	})
 	if err != nil {
-		d.log.Warn("cannot read what others share", "err", err)
+		d.log.Warn("cannot list the images that others share", "err", err)
 	}
 	slices.SortFunc(all, func(a, b candidate) int {
 		return cmp.Or(
@@ -214,7 +214,7 @@ func (d *Donor) fits(size int64) bool {
 }
 
 // errBusy cancels a donation's fetch when another transfer starts.
-var errBusy = errors.New("something else is wanted here")
+var errBusy = errors.New("another transfer has priority")
 
 // fetchWhileIdle fetches an image until another transfer starts. A later round resumes the download. The record is
 // saved first, so that whatever a crash leaves counts as a donation.

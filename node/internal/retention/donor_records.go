@@ -42,7 +42,7 @@ func (d *Donor) load() error {
 		return tx.Err()
 	})
 	if err != nil {
-		return fmt.Errorf("reading the images held for everybody: %w", err)
+		return fmt.Errorf("reading the list of images in donated space: %w", err)
 	}
 	return nil
 }
@@ -76,7 +76,7 @@ func (d *Donor) save(ih metainfo.Infohash, r donation) error {
 		err = d.deps.Records.Update(func(tx kv.Txn) error { return tx.Set(donationKey+ih.String(), b) })
 	}
 	if err != nil {
-		return fmt.Errorf("saving the images held for everybody: %w", err)
+		return fmt.Errorf("saving the list of images in donated space: %w", err)
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -91,7 +91,7 @@ func (d *Donor) Forget(ih metainfo.Infohash) {
 	}
 	err := kv.MakeRoom(d.deps.Records, func(tx kv.Txn) error { return tx.Delete(donationKey + ih.String()) })
 	if err != nil {
-		d.log.Warn("cannot save that an image is no longer held for everybody", "infohash", ih, "err", err)
+		d.log.Warn("cannot delete the record of an image in donated space", "infohash", ih, "err", err)
 		return
 	}
 	d.mu.Lock()

@@ -100,7 +100,7 @@ func (f *Fetches) setRelease(e *fetchEntry, found *transfers.Found) {
 	}
 	e.Ref, e.Digest, e.Total = found.Ref, found.Digest.String(), found.Size
 	if err := f.save(e); err != nil {
-		f.log.Debug("what a fetch brings is not noted", "err", err)
+		f.log.Debug("cannot save a fetch's resolved release", "err", err)
 	}
 }
 

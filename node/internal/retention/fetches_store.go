@@ -24,10 +24,10 @@ func decodeStoredFetch(b []byte) (k storedFetch, err error) {
 		return k, err
 	}
 	if k.ID == "" || k.Target == "" || len(k.Target) > maxTarget || k.Done < 0 || k.Total < 0 {
-		return k, errors.New("a fetch of nothing")
+		return k, errors.New("invalid fetch record")
 	}
 	if !slices.Contains([]string{Waiting, Running, Done, Failed}, k.State) {
-		return k, errors.New("a fetch in no state")
+		return k, errors.New("unknown fetch state")
 	}
 	return k, nil
 }

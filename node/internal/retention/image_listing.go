@@ -338,7 +338,7 @@ func (gc *Collector) upstreamNames(u *storedImage) (names []string) {
 		return tx.Err()
 	})
 	if err != nil {
-		gc.log.Debug("names of an image do not read", "digest", u.root, "err", err)
+		gc.log.Debug("cannot read an image's names", "digest", u.root, "err", err)
 	}
 	return names
 }

@@ -104,7 +104,7 @@ func (gc *Collector) buildLiveSet(ctx context.Context, sweep Sweep, gone func(Co
 
 func (gc *Collector) markLive(ctx context.Context, s *liveSet, sweep Sweep, gone func(CollectedItem)) error {
 	if err := gc.markLocalImages(ctx, s); err != nil {
-		return fmt.Errorf("reading the images held: %w", err)
+		return fmt.Errorf("reading the local images: %w", err)
 	}
 	if err := gc.markUpstreamImages(s); err != nil {
 		return fmt.Errorf("reading the images of other registries: %w", err)
@@ -113,7 +113,7 @@ func (gc *Collector) markLive(ctx context.Context, s *liveSet, sweep Sweep, gone
 		return fmt.Errorf("reading pins: %w", err)
 	}
 	if err := gc.markAttachments(s); err != nil {
-		return fmt.Errorf("reading which READMEs there are: %w", err)
+		return fmt.Errorf("listing READMEs: %w", err)
 	}
 	sweep.Stays = s.protected()
 	if gc.deps.LocalRegistry != nil {

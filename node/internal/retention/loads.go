@@ -95,7 +95,7 @@ type loadFailure struct {
 
 func decodeLoad(b []byte) (r loadRecord, err error) {
 	if err = json.Unmarshal(b, &r); err == nil && (r.Failure.Backoff < 0 || len(r.Replaced) > maxReplaced) {
-		err = errors.New("a load beyond its limits")
+		err = errors.New("invalid load record")
 	}
 	return r, err
 }

@@ -129,7 +129,7 @@ func (pn *Pinner) HandleKeep(ctx context.Context, from peer.ID, req []byte) ([]b
 	go func() {
 		defer done()
 		if err := pn.fetchReplica(lending, ih, t, c.Release.Size); err != nil {
-			pn.log.Debug("image is not kept for another", "infohash", ih, "err", err)
+			pn.log.Debug("cannot fetch a replica for a peer", "infohash", ih, "err", err)
 		}
 	}()
 	return peers.Encode(keepResponse{New: true}), nil

@@ -210,4 +210,4 @@ func decodeKeepResponse(b []byte) (bool, error) {
 // errReplicaRefused means that this node does not store replicas for peers, or has no space left for them.
 var errReplicaRefused = fmt.Errorf("%w: this node lends no space, or no more of it", errdefs.ErrNotFound)
 
-var errTooBusy = errors.New("enough is being fetched for others")
+var errTooBusy = errors.New("too many replica requests")

@@ -32,7 +32,7 @@ func (pn *Pinner) sharedAs(name string) (ref upstream.Ref, sharers []authorlog.S
 	}
 	sharers, _, err = pn.deps.Shares.Of(cmp.Or(string(ref.Digest), ref.String()))
 	if err != nil {
-		pn.log.Debug("who shares an image is not known", "ref", ref, "err", err)
+		pn.log.Debug("cannot look up an image's sharers", "ref", ref, "err", err)
 	}
 	return ref, sharers
 }

@@ -148,7 +148,7 @@ func (h *Preheater) preheatMember(ctx context.Context, p *Preheated, q preheatQu
 			p.State, p.Code, p.Why = Failed, "not_found", "it does not answer, or its program is too old for this"
 			return
 		case err != nil:
-			h.log.Debug("a member does not tell how far it is", "peer", p.Peer, "image", q.Image, "err", err)
+			h.log.Debug("cannot poll a member's preheat progress", "peer", p.Peer, "image", q.Image, "err", err)
 		default:
 			heard = time.Now()
 			report(a)

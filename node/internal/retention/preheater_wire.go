@@ -57,7 +57,7 @@ func decodePreheatResponse(b []byte) (a preheatResponse, err error) {
 	if !slices.Contains([]string{Waiting, Running, Done, Failed}, a.State) || a.Done < 0 || a.Total < 0 ||
 		!(a.Took >= 0) ||
 		a.Digest != "" && image.CheckDigest(digest.Digest(a.Digest)) != nil {
-		return a, fmt.Errorf("%w: a member says what makes no sense", errdefs.ErrMalformed)
+		return a, fmt.Errorf("%w: invalid preheat response", errdefs.ErrMalformed)
 	}
 	for _, s := range []*string{&a.Code, &a.Why} {
 		*s = strings.Map(func(r rune) rune {

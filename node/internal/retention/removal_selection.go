@@ -300,7 +300,7 @@ func newest(all []store.Held) []store.Held {
 func (gc *Collector) releasesOf(ctx context.Context, infohash string) (all []index.Record) {
 	places, err := gc.deps.Store.ReleasesOf(infohash)
 	if err != nil {
-		gc.log.Debug("releases of an image are not read", "infohash", infohash, "err", err)
+		gc.log.Debug("cannot read an image's releases", "infohash", infohash, "err", err)
 	}
 	for _, at := range places {
 		if r, err := gc.deps.Catalog.RecordAt(ctx, at); err == nil {

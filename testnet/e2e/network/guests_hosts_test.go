@@ -117,7 +117,7 @@ func TestGuestsOnTheInternet(t *testing.T) {
 	}
 
 	lost := l.user("--guests", "unknown.example", "--guests-acme", acme)
-	lost.awaits("dockchain status", "check that DNS leads unknown.example to this machine")
+	lost.awaits("dockchain status", "check that unknown.example resolves to this machine")
 }
 
 func certificateIn(t *testing.T, home string) *x509.Certificate {

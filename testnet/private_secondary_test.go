@@ -19,7 +19,7 @@ import (
 )
 
 // One registry serves the public network and two private ones, also after a restart.
-func TestFurtherNetworks(t *testing.T) {
+func TestSecondaryNetworks(t *testing.T) {
 	t.Parallel()
 	c := newCompany(t)
 	bob := c.add(nil)

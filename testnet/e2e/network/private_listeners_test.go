@@ -67,11 +67,11 @@ func (l *roadLab) invitation(name string) string {
 }
 
 // Every transport works between the members of a private network.
-func TestRoadsOfMembers(t *testing.T) {
+func TestTransportsOfMembers(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]func(*testing.T){
-		"TCP": TestRoadsTCP, "QUIC": TestRoadsQUIC, "punched": TestRoadsPunched, "punched QUIC": TestRoadsPunchedQUIC, "relay": TestRoadsRelay,
-		"unaided": TestRoadsUnaided, "delay and loss": TestRoadsDelayAndLoss, "cut": TestRoadsCut, "partition": TestRoadsPartition,
+		"TCP": TestTransportsTCP, "QUIC": TestTransportsQUIC, "punched": TestTransportsPunched, "punched QUIC": TestTransportsPunchedQUIC, "relay": TestTransportsRelay,
+		"unaided": TestTransportsUnaided, "delay and loss": TestTransportsDelayAndLoss, "cut": TestTransportsCut, "partition": TestTransportsPartition,
 	} {
 		t.Run(name, test)
 	}

@@ -32,7 +32,7 @@ func (l *roadLab) office(hub *roadNode) []*roadNode {
 
 // All nodes of a site join a hub at once, receive its gossip, and fetch from it and from a node that is only reachable
 // through it.
-func TestRoadsOffice(t *testing.T) {
+func TestTransportsOffice(t *testing.T) {
 	lab := newRoadLab(t)
 	hub := lab.public(netns.Link{})
 	outside := lab.home(netns.Symmetric, "--bootstrap", hub.addr())

@@ -42,7 +42,7 @@ func newRoadLab(t *testing.T) *roadLab {
 			t.Errorf("closing the lab: %v", err)
 		}
 	})
-	return &roadLab{Lab: lab, t: t, bin: fixture.Program(t), private: strings.HasPrefix(t.Name(), "TestRoadsOfMembers/")}
+	return &roadLab{Lab: lab, t: t, bin: fixture.Program(t), private: strings.HasPrefix(t.Name(), "TestTransportsOfMembers/")}
 }
 
 // A roadNode is a node in a place.
@@ -173,7 +173,7 @@ func (n *roadNode) awaitRoad(other *roadNode, road string, punched bool) {
 }
 
 // Nodes that can dial each other use TCP. Nodes behind the same router connect over the LAN.
-func TestRoadsTCP(t *testing.T) {
+func TestTransportsTCP(t *testing.T) {
 	lab := newRoadLab(t)
 	seed := lab.public(netns.Link{})
 	layout := testnet.Image{Seed: 1, Layers: []int64{5 << 20, 100}}.Lay(t)
@@ -218,7 +218,7 @@ func TestRoadsTCP(t *testing.T) {
 }
 
 // Nodes use QUIC if a firewall drops TCP.
-func TestRoadsQUIC(t *testing.T) {
+func TestTransportsQUIC(t *testing.T) {
 	lab := newRoadLab(t)
 	seed := lab.public(netns.Link{})
 	layout := testnet.Image{Seed: 3, Layers: []int64{5 << 20, 100}}.Lay(t)
@@ -232,7 +232,7 @@ func TestRoadsQUIC(t *testing.T) {
 }
 
 // Two nodes behind NAT meet at a relay and then connect directly by hole punching.
-func TestRoadsPunched(t *testing.T) {
+func TestTransportsPunched(t *testing.T) {
 	t.Parallel()
 	lab := newRoadLab(t)
 	relay := lab.public(netns.Link{Delay: 5 * time.Millisecond})
@@ -253,7 +253,7 @@ func TestRoadsPunched(t *testing.T) {
 }
 
 // If TCP hole punching fails, nodes punch a hole for QUIC, even though all their other connections use TCP.
-func TestRoadsPunchedQUIC(t *testing.T) {
+func TestTransportsPunchedQUIC(t *testing.T) {
 	t.Parallel()
 	lab := newRoadLab(t)
 	relay := lab.public(netns.Link{Delay: 5 * time.Millisecond})
@@ -272,7 +272,7 @@ func TestRoadsPunchedQUIC(t *testing.T) {
 }
 
 // If hole punching fails, a small image goes through the relay, and the nodes report this.
-func TestRoadsRelay(t *testing.T) {
+func TestTransportsRelay(t *testing.T) {
 	t.Parallel()
 	lab := newRoadLab(t)
 	relay := lab.public(netns.Link{})
@@ -293,7 +293,7 @@ func TestRoadsRelay(t *testing.T) {
 }
 
 // Unconfigured nodes work out which of them are reachable, which can relay, and which need a relay.
-func TestRoadsUnaided(t *testing.T) {
+func TestTransportsUnaided(t *testing.T) {
 	t.Parallel() // it mostly waits: libp2p takes its time
 	lab := newRoadLab(t)
 	const auto = "--reach=auto"
@@ -317,7 +317,7 @@ func TestRoadsUnaided(t *testing.T) {
 }
 
 // An image arrives intact over a link with high latency and 1 % packet loss each way.
-func TestRoadsDelayAndLoss(t *testing.T) {
+func TestTransportsDelayAndLoss(t *testing.T) {
 	lab := newRoadLab(t)
 	seed := lab.public(netns.Link{Delay: 25 * time.Millisecond, Loss: 0.01, Rate: 100e6 / 8})
 	layout := testnet.Image{Seed: 6, Layers: []int64{9 << 20, 1 << 20, 100}}.Lay(t)
@@ -327,7 +327,7 @@ func TestRoadsDelayAndLoss(t *testing.T) {
 }
 
 // If one of two seeders silently disappears during a fetch, the other serves the rest.
-func TestRoadsCut(t *testing.T) {
+func TestTransportsCut(t *testing.T) {
 	t.Parallel()
 	lab := newRoadLab(t)
 	link := netns.Link{Rate: 3e6} // slow enough to be cut in the middle
@@ -356,7 +356,7 @@ func TestRoadsCut(t *testing.T) {
 }
 
 // A fetch resumes after its only seeder was temporarily cut off.
-func TestRoadsPartition(t *testing.T) {
+func TestTransportsPartition(t *testing.T) {
 	t.Parallel()
 	lab := newRoadLab(t)
 	seed := lab.public(netns.Link{Rate: 4e6})

@@ -21,7 +21,7 @@ func (noBackups) Backup(_ context.Context, w io.Writer, images bool) error {
 }
 
 // Backups contain private keys, so they are served over the socket and in process, but never over TCP.
-func TestBackupIsNotForAll(t *testing.T) {
+func TestBackupRefusedOverTCP(t *testing.T) {
 	t.Parallel()
 	h := Handler(&fake{}, Options{Backups: noBackups{}})
 	socket, err := ListenSocket(filepath.Join(t.TempDir(), "api.sock"))

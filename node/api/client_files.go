@@ -82,7 +82,9 @@ func (c *Client) offerFiles(ctx context.Context, t *http.Transport) (_ *FilesCon
 		return nil, errNoClientConn
 	}
 	defer context.AfterFunc(ctx, func() { _ = u.Close() })()
-	_, err = io.WriteString(u, "POST /api/v1/"+filesPath+c.files+" HTTP/1.1\r\nHost: localhost\r\n"+NetworkHeader+": "+url.PathEscape(c.network)+"\r\nConnection: Upgrade\r\nUpgrade: files\r\nContent-Length: 0\r\n\r\n")
+	_, err = io.WriteString(u, "POST /api/v1/"+filesPath+c.files+" HTTP/1.1\r\nHost: localhost\r\n"+
+		NetworkHeader+": "+url.PathEscape(c.network)+"\r\n"+
+		"Connection: Upgrade\r\nUpgrade: files\r\nContent-Length: 0\r\n\r\n")
 	if err != nil {
 		return nil, err
 	}

@@ -266,7 +266,7 @@ func TestNotRunning(t *testing.T) {
 	}
 }
 
-func TestAnswersCutShort(t *testing.T) {
+func TestTruncatedResponses(t *testing.T) {
 	t.Parallel()
 	for name, body := range map[string]string{
 		"nothing":  "",

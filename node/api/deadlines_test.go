@@ -8,7 +8,7 @@ import (
 )
 
 // A handler may run longer than the server's read and write timeouts.
-func TestLongAnswers(t *testing.T) {
+func TestSlowHandlerOutlivesTimeouts(t *testing.T) {
 	t.Parallel()
 	const timeout = time.Second
 	late := func(ctx context.Context) error { // after all deadlines of the server

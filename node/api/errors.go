@@ -102,9 +102,9 @@ const codeInternal = "internal"
 // error.
 func Advice(err error) (exit int, hint string, ok bool) {
 	p, ok := errdefs.Lookup(err)
-	var told *Error
-	if errors.As(err, &told) && told.Hint != "" {
-		p.Hint = told.Hint
+	var wireErr *Error
+	if errors.As(err, &wireErr) && wireErr.Hint != "" {
+		p.Hint = wireErr.Hint
 	}
 	return p.Exit, p.Hint, ok
 }

@@ -102,7 +102,7 @@ func TestGuardTCP(t *testing.T) {
 
 // Containers and virtual machines reach a loopback registry by their host gateway names. Rejections use the registry
 // error format.
-func TestClientsFromInside(t *testing.T) {
+func TestClientsInContainers(t *testing.T) {
 	t.Parallel()
 	for host, want := range map[string]int{
 		"host.docker.internal:5005": 204, "HOST.containers.internal": 204, "host.lima.internal:5000": 204, "10.0.2.2:5005": 204, "192.168.5.2": 204,

@@ -17,7 +17,7 @@ import (
 )
 
 // Any tlog-tiles client can follow a growing log without a token.
-func TestLogsAreServedToStrangers(t *testing.T) {
+func TestLogsNeedNoToken(t *testing.T) {
 	t.Parallel()
 	key, err := ledger.GenerateKey(rand.Reader)
 	if err != nil {

@@ -119,7 +119,7 @@ func TestBadCertificate(t *testing.T) {
 }
 
 // A client that Door.Only excludes is rejected even with a valid token and Host.
-func TestDoorForSomeClients(t *testing.T) {
+func TestDoorFiltersByAddress(t *testing.T) {
 	t.Parallel()
 	gateway := netip.MustParseAddr("172.17.0.1")
 	door := Door{Only: func(client, own netip.Addr) bool { return client == gateway || client == own }}

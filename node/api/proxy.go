@@ -12,8 +12,8 @@ func (d Door) applyForwarded(r *http.Request) *http.Request {
 	out, u := *r, *r.URL
 	out.URL, u.Scheme = &u, "" // a scheme in the request line is untrusted
 	host := r.Host
-	if said := firstForwarded(r.Header, "X-Forwarded-Host"); d.hasHost(said) {
-		host = said
+	if forwarded := firstForwarded(r.Header, "X-Forwarded-Host"); d.hasHost(forwarded) {
+		host = forwarded
 	}
 	if !d.hasHost(host) {
 		return &out

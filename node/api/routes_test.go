@@ -10,7 +10,7 @@ import (
 )
 
 // Routes documents exactly the registered routes.
-func TestRoutesAreTold(t *testing.T) {
+func TestRoutesAreDocumented(t *testing.T) {
 	t.Parallel()
 	var told []string
 	for _, g := range Routes() {

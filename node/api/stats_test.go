@@ -104,7 +104,7 @@ func TestStatistics(t *testing.T) {
 }
 
 // Both the query and the media type select the field names of the docker registry event collector.
-func TestStatisticsInTheAncestorsNames(t *testing.T) {
+func TestStatisticsInDRECFormat(t *testing.T) {
 	t.Parallel()
 	h := Handler(&fake{}, Options{Statistics: &fakeStats{}})
 	get := func(path, accept string, status int) string {

@@ -10,7 +10,7 @@ import (
 )
 
 // The node's user may stop it. A token is not enough.
-func TestStopIsNotForAll(t *testing.T) {
+func TestStopRequiresNodeOwner(t *testing.T) {
 	t.Parallel()
 	asked := make(chan struct{}, 1)
 	h := Handler(&fake{}, Options{Stop: func() { asked <- struct{}{} }})

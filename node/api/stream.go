@@ -14,7 +14,7 @@ const writeTimeout = 30 * time.Second
 // stream serves a long-running operation. It decodes the request body, writes progress lines while the operation runs,
 // and ends with the result or the error. An error before the first line is sent with its own HTTP status.
 func stream[Req, Res any](s *server, w http.ResponseWriter, r *http.Request,
-	road func(context.Context, Req, func(Progress)) (Res, error)) {
+	run func(context.Context, Req, func(Progress)) (Res, error)) {
 	var req Req
 	if err := readJSON(r, &req); err != nil {
 		writeError(w, err)
@@ -24,7 +24,7 @@ func stream[Req, Res any](s *server, w http.ResponseWriter, r *http.Request,
 	defer cancel()
 	l := newProgressWriter(w)
 	stop := l.startFlusher(s.flushInterval, cancel)
-	res, err := road(ctx, req, l.add)
+	res, err := run(ctx, req, l.add)
 	stop()
 	if err != nil && !l.begun {
 		writeError(w, err)
@@ -81,11 +81,11 @@ func (l *progressWriter) add(p Progress) {
 
 // startFlusher starts a goroutine that flushes queued progress periodically and when an item starts. It calls gone if
 // a write fails. stop waits for the goroutine to exit; the caller may then write.
-func (l *progressWriter) startFlusher(every time.Duration, gone context.CancelFunc) (stop func()) {
+func (l *progressWriter) startFlusher(interval time.Duration, gone context.CancelFunc) (stop func()) {
 	quit, ended := make(chan struct{}), make(chan struct{})
 	go func() {
 		defer close(ended)
-		tick := time.NewTicker(every)
+		tick := time.NewTicker(interval)
 		defer tick.Stop()
 		for {
 			select {

@@ -14,7 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestProgressArrivesWhileTheRoadGoes(t *testing.T) {
+func TestProgressArrivesBeforeResult(t *testing.T) {
 	t.Parallel()
 	seen := make(chan bool)
 	b := &fake{publish: func(ctx context.Context, _ PublishRequest, progress func(Progress)) (Published, error) {
@@ -47,7 +47,7 @@ func TestProgressArrivesWhileTheRoadGoes(t *testing.T) {
 	}
 }
 
-func TestOnlyTheNewestProgressWaits(t *testing.T) {
+func TestProgressIsCoalesced(t *testing.T) {
 	t.Parallel()
 	w := httptest.NewRecorder()
 	l := newProgressWriter(w)

@@ -93,11 +93,11 @@ func (u *Users) refresh() error {
 	if err != nil {
 		return fmt.Errorf("%w: %s: %w", ErrBadUsers, u.file, err)
 	}
-	nobody, err := dummyHashLike(hashes)
+	dummy, err := dummyHashLike(hashes)
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrBadUsers, err)
 	}
-	u.hashes, u.dummyHash, u.modTime = hashes, nobody, changed[0]
+	u.hashes, u.dummyHash, u.modTime = hashes, dummy, changed[0]
 	return nil
 }
 

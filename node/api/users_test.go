@@ -104,7 +104,7 @@ func FuzzUsers(f *testing.F) {
 }
 
 // A missing login gets the Basic challenge that docker login expects.
-func TestUsersAreAskedFor(t *testing.T) {
+func TestBasicAuthChallenge(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "users")
 	writeUsers(t, path, "alice:"+hashOf(t, "secret")+"\n", time.Now())

@@ -154,7 +154,7 @@ func TestWebSeedIsBounded(t *testing.T) {
 }
 
 // Every byte passes the rate limiter, and nothing is served while the limiter refuses.
-func TestWebSeedWaitsForItsTurn(t *testing.T) {
+func TestWebSeedIsRateLimited(t *testing.T) {
 	t.Parallel()
 	asked, turns, paused := make(chan int), make(chan error), errors.New("paused")
 	turn := func(ctx context.Context, to netip.Addr, n int) error {

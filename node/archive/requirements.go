@@ -163,7 +163,8 @@ func isLoopback(host string) bool {
 func (l *Loading) checkRoles(names []string) error {
 	for _, r := range l.rules(names) {
 		if r.As != "" && r.Signatures > 0 {
-			return fmt.Errorf("%w: load cannot check your rule that %s needs signatures as %s, because those of archives have no roles; fetch the image through a node", ErrTooFew, r.Images, r.As)
+			return fmt.Errorf("%w: load cannot check your rule that %s needs signatures as %s, because those "+
+				"of archives have no roles; fetch the image through a node", ErrTooFew, r.Images, r.As)
 		}
 	}
 	return nil

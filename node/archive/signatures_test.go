@@ -44,7 +44,7 @@ func parcelIn(t testing.TB, content []byte) (f *os.File, p bundle, ok bool, err 
 	return f, p, ok, err
 }
 
-func TestParcelsOfMac(t *testing.T) {
+func TestBundlesFromMacOS(t *testing.T) {
 	t.Parallel()
 	if _, _, ok, err := parcelIn(t, tarOf(t, "._abc", "0/._layer.tar", "0/layer.tar", "._manifest.json", "manifest.json")); ok || err != nil {
 		t.Errorf("an image is taken for a parcel: %v, %v", ok, err)

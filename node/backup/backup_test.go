@@ -95,7 +95,7 @@ func TestUnpack(t *testing.T) {
 
 // A passphrase works whether typed, in a file or in a variable, and in either Unicode normalization. Backups that
 // earlier releases encrypted without normalizing still open.
-func TestPassphrasesHoweverKept(t *testing.T) {
+func TestPassphraseNormalization(t *testing.T) {
 	t.Parallel()
 	const composed, apart = "gr\u00fcne W\u00e4lder", "gru\u0308ne Wa\u0308lder"
 	before := func(w io.Writer, text string) (io.WriteCloser, error) {

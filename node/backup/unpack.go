@@ -36,8 +36,8 @@ func Unpack(ctx context.Context, r io.Reader, dir string, log *slog.Logger) (Sum
 	if !d.filled {
 		return s, fmt.Errorf("%w: it has no records", ErrDamaged)
 	}
-	for _, papers := range attachmentDirs {
-		if err := durable.SyncDir(filepath.Join(dir, papers)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	for _, sub := range attachmentDirs {
+		if err := durable.SyncDir(filepath.Join(dir, sub)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return s, err
 		}
 	}

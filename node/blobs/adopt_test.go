@@ -70,7 +70,7 @@ func TestAdopt(t *testing.T) {
 	}
 }
 
-func TestAdoptThere(t *testing.T) {
+func TestAdoptExistingBlob(t *testing.T) {
 	t.Parallel()
 	s := newStore(t)
 	data := content(1, 100)

@@ -27,7 +27,7 @@ func loseOf(f file, err error) (file, error) {
 }
 
 // A failed background sync discards the file, even if later syncs succeed.
-func TestLostAhead(t *testing.T) {
+func TestFailedBackgroundSync(t *testing.T) {
 	t.Parallel()
 	data := bytes.Repeat(content(1, 1<<20), syncStep>>20+1)
 	d := digest.FromBytes(data)

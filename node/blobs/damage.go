@@ -131,7 +131,7 @@ func (s *Store) setAside(d digest.Digest, damaged *os.File) (moved bool, err err
 		return false, err
 	}
 	if s.reserved[d] == nil {
-		s.left[d] = onDisk(info)
+		s.partialSizes[d] = onDisk(info)
 	}
 	now := time.Now()
 	_ = os.Chtimes(s.Partial(d), now, now) // on failure, the file is merely collected sooner

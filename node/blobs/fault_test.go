@@ -211,7 +211,7 @@ func checkFault(t *testing.T, op string, err, fail error) {
 }
 
 // Put syncs the directory even for an existing blob, whose rename may not be durable yet.
-func TestPutSettles(t *testing.T) {
+func TestPutSyncsExistingBlob(t *testing.T) {
 	t.Parallel()
 	s := newStore(t)
 	if _, _, err := s.Ingest(t.Context(), digest.SHA256, bytes.NewReader(faultData())); err != nil {

@@ -89,7 +89,10 @@ func (s *Store) stage(ctx context.Context, alg digest.Algorithm, r io.Reader, ch
 }
 
 // fill hashes r, which must tee into f, and calls check. It closes f, after syncing it on success.
-func fill(ctx context.Context, f file, alg digest.Algorithm, h stdhash.Hash, r io.Reader, check func(digest.Digest, int64) error) (d digest.Digest, n int64, err error) {
+func fill(
+	ctx context.Context, f file, alg digest.Algorithm, h stdhash.Hash, r io.Reader,
+	check func(digest.Digest, int64) error,
+) (d digest.Digest, n int64, err error) {
 	defer func() { err = errors.Join(err, noSpace(f.Close())) }()
 	d, n, err = hashBy(ctx, alg, h, r)
 	if err != nil {

@@ -72,7 +72,7 @@ func (s *Store) Usage() Usage {
 // stagedBytes returns the bytes used or reserved by incomplete writes. The caller holds mu.
 func (s *Store) stagedBytes() int64 {
 	n := s.putting
-	for _, size := range s.left {
+	for _, size := range s.partialSizes {
 		n += size
 	}
 	for _, r := range s.reserved {
@@ -161,8 +161,8 @@ func (s *Store) reserve(wants []Want) error {
 		if s.reserved[w.Digest] != nil {
 			continue
 		}
-		more += w.Size - s.left[w.Digest]
-		disk += w.Size - s.left[w.Digest]
+		more += w.Size - s.partialSizes[w.Digest]
+		disk += w.Size - s.partialSizes[w.Digest]
 	}
 	for d, r := range s.reserved { // reserved but not yet written
 		if info, err := os.Lstat(s.Partial(d)); err == nil {
@@ -182,7 +182,7 @@ func (s *Store) reserve(wants []Want) error {
 		if r == nil {
 			r = &reservation{size: w.Size}
 			s.reserved[w.Digest] = r
-			delete(s.left, w.Digest)
+			delete(s.partialSizes, w.Digest)
 		}
 		r.refs++
 	}
@@ -201,10 +201,10 @@ func (s *Store) unreserve(wants []Want) {
 		}
 		delete(s.reserved, w.Digest)
 		if info, err := os.Lstat(s.Partial(w.Digest)); err == nil {
-			if s.left == nil {
-				s.left = map[digest.Digest]int64{}
+			if s.partialSizes == nil {
+				s.partialSizes = map[digest.Digest]int64{}
 			}
-			s.left[w.Digest] = onDisk(info)
+			s.partialSizes[w.Digest] = onDisk(info)
 		}
 	}
 }
@@ -222,7 +222,8 @@ func (s *Store) checkSpace(more, disk int64) error {
 		space, err := diskspace.Of(s.dir)
 		free := int64(space.Free)
 		if over := disk + s.limits.KeepFree - free; err == nil && over > 0 {
-			return &fullError{fmt.Errorf("%w: %d more bytes are needed; %d are free, and %d of them must stay free", ErrNoSpace, disk, free, s.limits.KeepFree), over}
+			return &fullError{fmt.Errorf("%w: %d more bytes are needed; %d are free, and %d of them must stay free",
+				ErrNoSpace, disk, free, s.limits.KeepFree), over}
 		}
 	}
 	return nil

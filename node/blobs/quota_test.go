@@ -93,7 +93,7 @@ func TestReservedRoomBecomesBlobs(t *testing.T) {
 }
 
 // Writers that compete for the last space trigger eviction, and never exceed the quota.
-func TestRoomIsMade(t *testing.T) {
+func TestConcurrentWritersEvict(t *testing.T) {
 	t.Parallel()
 	s := newStore(t)
 	const quota = 50_000
@@ -128,7 +128,7 @@ func TestRoomIsMade(t *testing.T) {
 }
 
 // Bytes count against the quota while they are being written.
-func TestRoomIsTakenOnce(t *testing.T) {
+func TestWritesInFlightCountAgainstQuota(t *testing.T) {
 	t.Parallel()
 	s := newStore(t)
 	s.SetLimits(Limits{Quota: 5000}, nil)

@@ -129,7 +129,7 @@ type endless struct{}
 
 func (endless) Read(p []byte) (int, error) { return len(p), nil }
 
-func TestPutThere(t *testing.T) {
+func TestPutExistingBlob(t *testing.T) {
 	t.Parallel()
 	s := newStore(t)
 	data := content(1, 1000)

@@ -13,7 +13,7 @@ import (
 )
 
 // Idle uploads are evicted for new ones: empty ones first, then the oldest, and never active ones.
-func TestUploadsGiveWay(t *testing.T) {
+func TestIdleUploadsAreEvicted(t *testing.T) {
 	t.Parallel()
 	s := newStore(t)
 	now := time.Now()
@@ -83,7 +83,7 @@ func fetched(t *testing.T, quota, size int) (s *Store, d digest.Digest, asked *[
 }
 
 // Nothing is evicted for an upload of unknown size that turns out not to fit.
-func TestNothingGoesInVain(t *testing.T) {
+func TestNoEvictionForOversizedUpload(t *testing.T) {
 	t.Parallel()
 	const quota, held = 10 * chunkSize, 4 * chunkSize
 	for name, c := range map[string]struct {

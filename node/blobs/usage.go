@@ -27,7 +27,7 @@ type usage struct {
 
 	blobs, bytes int64 // number and size of complete blobs
 	putting      int64 // bytes reserved by acquireSpace for Put, Ingest and uploads
-	left         map[digest.Digest]int64
+	partialSizes map[digest.Digest]int64
 	reserved     map[digest.Digest]*reservation
 	limits       Limits
 	reclaim      MakeRoom
@@ -142,7 +142,7 @@ func (s *Store) withAccounting(d digest.Digest, change func() error) error {
 		if r := s.reserved[d]; r != nil {
 			r.size = 0 // now counted in s.bytes
 		}
-		delete(s.left, d)
+		delete(s.partialSizes, d)
 	}
 	if is && !was && s.onAdded != nil {
 		s.onAdded(d, after)
@@ -173,9 +173,9 @@ func (s *Store) scanUsage() error {
 	}); err != nil {
 		return err
 	}
-	s.left = map[digest.Digest]int64{}
+	s.partialSizes = map[digest.Digest]int64{}
 	return s.eachPartial(func(d digest.Digest, info fs.FileInfo) error {
-		s.left[d] = onDisk(info)
+		s.partialSizes[d] = onDisk(info)
 		return nil
 	})
 }
@@ -299,7 +299,7 @@ func (s *Store) collectPartial(d digest.Digest, info fs.FileInfo, before time.Ti
 	if err := s.discard(s.Partial(d)); err != nil {
 		return false, err
 	}
-	delete(s.left, d)
+	delete(s.partialSizes, d)
 	return true, nil
 }
 
@@ -310,7 +310,7 @@ func (s *Store) DropPartial(d digest.Digest) error {
 	if s.reserved[d] != nil || checkDigest(d) != nil {
 		return nil
 	}
-	delete(s.left, d)
+	delete(s.partialSizes, d)
 	return s.discard(s.Partial(d))
 }
 

@@ -39,7 +39,10 @@ type Loading struct {
 
 // Load loads one platform of an image into the Engine, and returns the image ID. name, such as "alice/debian:12", is
 // what docker images will show; it may be empty. If platform is nil, the image must support the Engine's own platform.
-func (e *Engine) Load(ctx context.Context, root image.Descriptor, name string, src transport.Source, platform *ocispec.Platform, p transport.Progress) (string, error) {
+func (e *Engine) Load(
+	ctx context.Context, root image.Descriptor, name string, src transport.Source, platform *ocispec.Platform,
+	p transport.Progress,
+) (string, error) {
 	return e.LoadAs(ctx, root, src, Loading{Name: name, Platform: platform, Progress: p})
 }
 
@@ -130,7 +133,9 @@ func (e *Engine) checkUnpacked(ctx context.Context, manifest digest.Digest) erro
 }
 
 // selectManifest finds the manifest to load, and its config.
-func (e *Engine) selectManifest(ctx context.Context, root image.Descriptor, platform *ocispec.Platform, src transport.Source) (manifest, config image.Descriptor, err error) {
+func (e *Engine) selectManifest(
+	ctx context.Context, root image.Descriptor, platform *ocispec.Platform, src transport.Source,
+) (manifest, config image.Descriptor, err error) {
 	if platform == nil {
 		v, err := e.api.ServerVersion(ctx, client.ServerVersionOptions{})
 		if err != nil {

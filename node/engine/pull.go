@@ -47,7 +47,14 @@ func (e *Engine) Machine(ctx context.Context) (Machine, error) {
 	}
 	info := got.Info
 	host, _ := os.Hostname() // on error, Here is false
-	return Machine{Here: host != "" && info.Name == host, Podman: podman, System: info.OperatingSystem, Release: info.OSVersion, Arch: info.Architecture, Root: info.DockerRootDir}, nil
+	return Machine{
+		Here:    host != "" && info.Name == host,
+		Podman:  podman,
+		System:  info.OperatingSystem,
+		Release: info.OSVersion,
+		Arch:    info.Architecture,
+		Root:    info.DockerRootDir,
+	}, nil
 }
 
 func (e *Engine) isPodman(ctx context.Context) (bool, error) {

@@ -76,7 +76,7 @@ func (p *pretended) open(t *testing.T) *Engine {
 }
 
 // Load succeeds only if the Engine reports success, has the image, and unpacked its layers.
-func TestLoadedOnlyWhenItIs(t *testing.T) {
+func TestLoadDetectsFailures(t *testing.T) {
 	m := newMaker(t)
 	root := m.image("amd64", m.file(ocispec.MediaTypeImageLayerGzip, "main", []byte("x")))
 	const good = `{"stream":"Loaded image: app:1.0\n"}` + "\r\n"
@@ -141,7 +141,7 @@ func TestNameThatIsTaken(t *testing.T) {
 }
 
 // An Engine works through a custom dialer.
-func TestOverConnectionsOfOthers(t *testing.T) {
+func TestOverCustomDialer(t *testing.T) {
 	p := &pretended{}
 	near := p.open(t)
 	dials := 0

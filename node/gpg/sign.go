@@ -42,7 +42,7 @@ func Sign(ctx context.Context, key string, data io.Reader) (*Signed, error) {
 	if strings.HasPrefix(key, "-") || strings.TrimSpace(key) == "" {
 		return nil, fmt.Errorf("%w: %q", ErrNoKey, key)
 	}
-	out, said, err := run(ctx, data, "--local-user", key, "--detach-sign")
+	out, st, err := run(ctx, data, "--local-user", key, "--detach-sign")
 	if err != nil {
 		return nil, err
 	}
@@ -53,13 +53,13 @@ func Sign(ctx context.Context, key string, data io.Reader) (*Signed, error) {
 	if len(found) != 1 {
 		return nil, fmt.Errorf("%w: it made %d signatures; see local-user in its gpg.conf", ErrFailed, len(found))
 	}
-	public, _, err := run(ctx, nil, "--export-options", "export-minimal", "--export", said.signer)
+	public, _, err := run(ctx, nil, "--export-options", "export-minimal", "--export", st.signer)
 	if err != nil {
 		return nil, err
 	}
 	keys, err := openpgp.ReadKeys(public)
 	if err != nil || len(keys) != 1 {
-		return nil, fmt.Errorf("%w: reading the public key %s: %w", ErrFailed, said.signer, err)
+		return nil, fmt.Errorf("%w: reading the public key %s: %w", ErrFailed, st.signer, err)
 	}
 	return &Signed{found[0], keys[0]}, nil
 }
@@ -82,9 +82,9 @@ func run(ctx context.Context, in io.Reader, args ...string) ([]byte, status, err
 		return nil, status{}, err
 	}
 	defer read.Close()
-	var out, told bytes.Buffer
+	var out, stderr bytes.Buffer
 	cmd := exec.CommandContext(ctx, program, append([]string{"--no-armor", "--status-fd", "3"}, args...)...)
-	cmd.Stdin, cmd.Stdout, cmd.Stderr, cmd.ExtraFiles = in, &out, &told, []*os.File{write}
+	cmd.Stdin, cmd.Stdout, cmd.Stderr, cmd.ExtraFiles = in, &out, &stderr, []*os.File{write}
 	cmd.Env = withTerminal(os.Environ())
 	cmd.WaitDelay = time.Second // a spawned gpg-agent may keep the pipes open
 	err = cmd.Start()
@@ -96,14 +96,14 @@ func run(ctx context.Context, in io.Reader, args ...string) ([]byte, status, err
 	go func() { lines <- readStatus(read) }()
 	err = cmd.Wait()
 	_ = read.SetReadDeadline(time.Now().Add(time.Second)) // gpg-agent may keep this pipe open too
-	said := <-lines
+	st := <-lines
 	switch {
 	case ctx.Err() != nil:
-		return nil, said, context.Cause(ctx)
+		return nil, st, context.Cause(ctx)
 	case err != nil && !errors.Is(err, exec.ErrWaitDelay):
-		return nil, said, said.explain(lastMessage(told.String(), err))
+		return nil, st, st.explain(lastMessage(stderr.String(), err))
 	}
-	return out.Bytes(), said, nil
+	return out.Bytes(), st, nil
 }
 
 // withTerminal adds GPG_TTY to env if it is unset. pinentry needs it, and many users' shells do not set it.
@@ -121,8 +121,8 @@ func withTerminal(env []string) []string {
 }
 
 // lastMessage returns the last line of gpg's standard error, or err's text if there is none.
-func lastMessage(told string, err error) string {
-	lines := strings.Split(strings.TrimSpace(told), "\n")
+func lastMessage(stderr string, err error) string {
+	lines := strings.Split(strings.TrimSpace(stderr), "\n")
 	last := strings.TrimSpace(strings.TrimPrefix(lines[len(lines)-1], "gpg: "))
 	if last == "" {
 		return err.Error()

@@ -91,11 +91,11 @@ func (a *clientConn) connError(err error) error {
 }
 
 func (a *clientConn) read(name string) (line []byte, f *os.File, err error) {
-	part, beside := make([]byte, 4096), make([]byte, 64)
+	part, oob := make([]byte, 4096), make([]byte, 64)
 	for !bytes.HasSuffix(line, []byte("\n")) {
-		n, m, _, _, err := a.conn.ReadMsgUnix(part, beside)
+		n, m, _, _, err := a.conn.ReadMsgUnix(part, oob)
 		if m > 0 && f == nil {
-			f = received(beside[:m], name)
+			f = received(oob[:m], name)
 		}
 		if err == nil && n == 0 {
 			err = io.EOF

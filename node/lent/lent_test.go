@@ -58,7 +58,7 @@ func write(t *testing.T, path, text string) {
 }
 
 // The node gets what the user named, and nothing else.
-func TestOnlyThePlace(t *testing.T) {
+func TestOnlyNamedPathIsAccessible(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
 	write(t, filepath.Join(home, "secret"), "secret")
@@ -104,7 +104,7 @@ func TestOnlyThePlace(t *testing.T) {
 }
 
 // A written file appears complete or not at all.
-func TestWholeOrNot(t *testing.T) {
+func TestWriteIsAtomic(t *testing.T) {
 	t.Parallel()
 	home := t.TempDir()
 	file, layout := filepath.Join(home, "a.tar"), filepath.Join(home, "layout")

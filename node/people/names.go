@@ -86,7 +86,8 @@ func (n Names) split(name string) (root, path string, err error) {
 
 // unknownAuthorHint returns advice for a name whose first component is neither a known author nor a host.
 func unknownAuthorHint(first string) string {
-	return fmt.Sprintf("this node knows no author %s; Docker Hub's images are %s/%s/…, and dockchain trust add or dockchain alias add gives an author a name", first, dockerHub, first)
+	return fmt.Sprintf("this node knows no author %s; Docker Hub's images are %s/%s/…, and dockchain "+
+		"trust add or dockchain alias add gives an author a name", first, dockerHub, first)
 }
 
 func (n Names) author(first string) (ledger.AuthorID, bool) {

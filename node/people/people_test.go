@@ -212,7 +212,7 @@ func TestPeopleCountOnce(t *testing.T) {
 	}
 }
 
-func TestRulesThatCannotBe(t *testing.T) {
+func TestInvalidRules(t *testing.T) {
 	t.Parallel()
 	all := trusting(t, people.Rule{Images: "debian", Signatures: 3})
 	for name, change := range map[string]func(*people.Trust) error{

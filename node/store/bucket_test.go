@@ -88,7 +88,7 @@ func keysOf(tx kv.Txn, prefix, from string) []string {
 }
 
 // Concurrent read-modify-write updates are serialized.
-func TestBucketCounts(t *testing.T) {
+func TestBucketUpdatesAreSerialized(t *testing.T) {
 	t.Parallel()
 	s := open(t)
 	for name, b := range map[string]kv.Bucket{"badger": s.Notify(), "mem": &kv.Mem{}} {

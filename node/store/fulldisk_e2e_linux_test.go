@@ -127,7 +127,7 @@ func TestFullDisk(t *testing.T) {
 }
 
 // Badger's manifest can be appended to on a full disk. A partial record would corrupt it.
-func TestListOfTablesHasRoom(t *testing.T) {
+func TestManifestIsPreallocated(t *testing.T) {
 	t.Parallel()
 	dir := smallDisk(t, 32)
 	s, err := Open(dir, testLog(t))

@@ -191,7 +191,10 @@ func (l Ledgers) Heads(after ledger.AuthorID, limit int) ([]ledger.Head, error) 
 }
 
 // Commit implements ledger.Store; see [committer].
-func (l Ledgers) Commit(ctx context.Context, author ledger.AuthorID, first uint64, leaves [][]byte, hashes []tlog.Hash, changes []ledger.Item, head ledger.Head) error {
+func (l Ledgers) Commit(
+	ctx context.Context, author ledger.AuthorID, first uint64, leaves [][]byte, hashes []tlog.Hash,
+	changes []ledger.Item, head ledger.Head,
+) error {
 	err := l.s.commits.commit(ctx, &commit{
 		author: author, first: first, leaves: leaves, hashes: hashes, changes: changes, head: head,
 	})

@@ -14,7 +14,10 @@ import (
 // Replace implements ledger.Store. A small replacement is a single transaction. A large one is first written under
 // swapPrefix. The head is then removed while the records move into place, so readers never see a mix of two logs. A
 // crash before the removal leaves the old log; after it, the next Open finishes the replacement.
-func (l Ledgers) Replace(ctx context.Context, author ledger.AuthorID, was ledger.Head, first uint64, leaves [][]byte, hashes []tlog.Hash, changes []ledger.Item, head ledger.Head) error {
+func (l Ledgers) Replace(
+	ctx context.Context, author ledger.AuthorID, was ledger.Head, first uint64, leaves [][]byte,
+	hashes []tlog.Hash, changes []ledger.Item, head ledger.Head,
+) error {
 	g, end, err := l.beginExclusive(ctx, author)
 	if err != nil {
 		return err

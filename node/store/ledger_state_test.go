@@ -31,7 +31,7 @@ func commitState(t *testing.T, l ledger.Store, a ledger.AuthorID, first uint64, 
 }
 
 // A large state change is visible from its commit on, even if a crash delays moving its redo records.
-func TestLargeChangeCounts(t *testing.T) {
+func TestLargeChangeSurvivesCrash(t *testing.T) {
 	t.Parallel()
 	s := open(t)
 	l := s.Ledgers()

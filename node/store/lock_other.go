@@ -10,6 +10,6 @@ const locks = false
 
 func lockDir(string) (*dirLock, error) { return &dirLock{}, nil }
 
-func (*dirLock) sign() error { return nil }
+func (*dirLock) writePID() error { return nil }
 
 func (*dirLock) release() error { return nil }

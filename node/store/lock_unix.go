@@ -16,8 +16,8 @@ import (
 // process ends, however it ends, so a crash leaves nothing to clean up. The
 // file itself stays: removing it would let two processes hold two locks.
 type dirLock struct {
-	f      *os.File
-	signed bool
+	f        *os.File
+	wrotePID bool
 }
 
 // locks is true because lockDir excludes other processes on this platform.
@@ -38,9 +38,9 @@ func lockDir(dir string) (*dirLock, error) {
 	return &dirLock{f: f}, nil
 }
 
-// sign writes this process's pid to the lock file, for LockedError. Taking the lock alone writes nothing.
-func (l *dirLock) sign() error {
-	l.signed = true
+// writePID writes this process's pid to the lock file, for LockedError. Taking the lock alone writes nothing.
+func (l *dirLock) writePID() error {
+	l.wrotePID = true
 	if err := l.f.Truncate(0); err != nil {
 		return fmt.Errorf("writing lock: %w", err)
 	}
@@ -64,7 +64,7 @@ func readPID(f *os.File) int {
 // a copy of the file, and would hold the lock until it execs.
 func (l *dirLock) release() error {
 	var err error
-	if l.signed {
+	if l.wrotePID {
 		err = l.f.Truncate(0)
 	}
 	if err := errors.Join(err, syscall.Flock(int(l.f.Fd()), syscall.LOCK_UN), l.f.Close()); err != nil {

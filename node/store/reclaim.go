@@ -35,14 +35,14 @@ const (
 func (s *Store) Run(ctx context.Context) error {
 	next := time.NewTimer(time.Minute) // compact soon after start: another version may have left garbage
 	defer next.Stop()
-	look := time.NewTicker(time.Second)
-	defer look.Stop()
+	ticker := time.NewTicker(time.Second)
+	defer ticker.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-look.C:
-			look.Reset(time.Minute)
+		case <-ticker.C:
+			ticker.Reset(time.Minute)
 			s.refillReserve()
 			continue
 		case <-next.C:

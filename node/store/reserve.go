@@ -57,8 +57,8 @@ func (d *diskReserve) checkSpaceFor(size int64) error {
 		return nil // if free space is unknown, let the write itself fail
 	}
 	need := minFreeBytes + size
-	if unmoved, _ := d.unflushed(); unmoved > d.size() { // flushing writes this data a second time
-		need += unmoved - d.size()
+	if unflushed, _ := d.unflushed(); unflushed > d.size() { // flushing writes this data a second time
+		need += unflushed - d.size()
 	}
 	if free < need {
 		return fmt.Errorf("%d bytes are free, but records need %d: %w", free, need, syscall.ENOSPC)
@@ -123,15 +123,15 @@ func (d *diskReserve) releaseForOpen() error {
 	if d.tight = d.isTight(); !d.tight {
 		return nil
 	}
-	unmoved, _ := d.unflushed()
-	return d.release(openBytes + unmoved)
+	unflushed, _ := d.unflushed()
+	return d.release(openBytes + unflushed)
 }
 
 // isTight reports whether free space may be too low for a compaction, which needs a second copy of the tables.
 func (d *diskReserve) isTight() bool {
 	free, known := d.freeBytes()
-	unmoved, _ := d.unflushed()
-	return known && free < minFreeBytes+2*unmoved+d.tableBytes()
+	unflushed, _ := d.unflushed()
+	return known && free < minFreeBytes+2*unflushed+d.tableBytes()
 }
 
 // releaseForClose frees enough of the reserve to close the database, which flushes the write-ahead logs and compacts
@@ -141,8 +141,8 @@ func (d *diskReserve) releaseForClose() error {
 	if !known || free >= ampleFreeBytes {
 		return nil
 	}
-	unmoved, _ := d.unflushed()
-	return d.release(2*unmoved + d.tableBytes() + slackBytes)
+	unflushed, _ := d.unflushed()
+	return d.release(2*unflushed + d.tableBytes() + slackBytes)
 }
 
 // refill grows the reserve as far toward its full size as possible, unless Badger is about to need the space for a
@@ -167,7 +167,7 @@ func (d *diskReserve) preallocManifest() {
 	}
 	defer f.Close()
 	if info, err := f.Stat(); err == nil {
-		_ = allocateBehind(f, info.Size(), enough) // best effort
+		_ = allocatePastEnd(f, info.Size(), enough) // best effort
 	}
 }
 
@@ -210,8 +210,8 @@ func (d *diskReserve) ensureSpace(records, values int64) (end func(), err error)
 		_ = d.grow() // Run retries every minute
 		d.mu.Unlock()
 	}
-	if unmoved, _ := d.unflushed(); unmoved+records+slackBytes > memTableSize { // this write may begin a new log
-		err = d.release(unmoved + records + values + minFreeBytes)
+	if unflushed, _ := d.unflushed(); unflushed+records+slackBytes > memTableSize { // this write may begin a new log
+		err = d.release(unflushed + records + values + minFreeBytes)
 	} else {
 		err = errors.Join(d.preallocLog("*.mem", records+slackBytes), d.preallocLog("*.vlog", values))
 	}

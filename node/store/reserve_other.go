@@ -19,4 +19,4 @@ func written(f *os.File) (int64, error) {
 
 func extend(*os.File, int64) error { return errors.ErrUnsupported }
 
-func allocateBehind(*os.File, int64, int64) error { return errors.ErrUnsupported }
+func allocatePastEnd(*os.File, int64, int64) error { return errors.ErrUnsupported }

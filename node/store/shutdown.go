@@ -25,17 +25,17 @@ func (s *Store) closeDB() error {
 		s.closing = ending
 		go func() { ending <- db.Close() }()
 	}
-	look := time.NewTicker(diskCheckInterval)
-	defer look.Stop()
-	for vain := 0; ; {
+	ticker := time.NewTicker(diskCheckInterval)
+	defer ticker.Stop()
+	for failures := 0; ; {
 		select {
 		case err := <-s.closing:
 			s.closing = nil
 			return err
-		case <-look.C:
+		case <-ticker.C:
 		}
 		if err := s.disk.checkWritable(); err != nil {
-			if vain++; vain >= maxFailedDiskChecks {
+			if failures++; failures >= maxFailedDiskChecks {
 				return fmt.Errorf("closing the database: %w", err)
 			}
 		}

@@ -110,7 +110,7 @@ func openAs(dir string, log *slog.Logger, l schema) (_ *Store, err error) {
 	if err := checkRecords(dir, l.newest()); err != nil {
 		return nil, err
 	}
-	if err := s.lock.sign(); err != nil {
+	if err := s.lock.writePID(); err != nil {
 		return nil, err
 	}
 	if s.db, err = s.openRecords(); err != nil {

@@ -104,7 +104,7 @@ func TestArchivesAsToolsWriteThem(t *testing.T) {
 	}
 }
 
-func TestLayersPackedAsNoImageHasThem(t *testing.T) {
+func TestLayersWithNonOCICompression(t *testing.T) {
 	t.Parallel()
 	files := savedImage(t, "one")
 	want, _, err := readBoth(t, makeTar(t, files...), "")
@@ -274,7 +274,7 @@ func TestSelectRoot(t *testing.T) {
 	}
 }
 
-func TestChoicesCanBeGivenBack(t *testing.T) {
+func TestSuggestedNamesAreAccepted(t *testing.T) {
 	t.Parallel()
 	b := newBuilder(t)
 	one, two, three := b.manifest("amd64", b.layer("1", uncompressed)), b.manifest("amd64", b.layer("2", uncompressed)), b.manifest("amd64", b.layer("3", uncompressed))
@@ -375,7 +375,7 @@ func TestArchiveOfOldDocker(t *testing.T) {
 	}
 }
 
-func TestPathsAreTakenForWhatTheyAre(t *testing.T) {
+func TestPathTypeIsDetected(t *testing.T) {
 	t.Parallel()
 	b := newBuilder(t)
 	root := b.manifest("amd64", b.layer("one", uncompressed))

@@ -12,7 +12,7 @@ import (
 )
 
 // Files that are often mistaken for archives are identified in the error, on every input path.
-func TestWhatIsNoArchive(t *testing.T) {
+func TestNonArchivesAreIdentified(t *testing.T) {
 	t.Parallel()
 	b := newBuilder(t)
 	whole := archiveOf(t, b.manifest("amd64", b.layer("1", gzipped)), b.s)

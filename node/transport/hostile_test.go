@@ -121,7 +121,7 @@ func TestTornArchives(t *testing.T) {
 	}
 }
 
-func TestArchiveOfTwoMinds(t *testing.T) {
+func TestAmbiguousArchive(t *testing.T) {
 	t.Parallel()
 	b := newBuilder(t)
 	good, bad := b.manifest("amd64", b.layer("good", gzipped)), b.manifest("amd64", b.layer("bad", gzipped))
@@ -348,7 +348,7 @@ func TestWriterStaysInItsDirectory(t *testing.T) {
 	}
 }
 
-func TestZstdTwinMustBeTheDiffID(t *testing.T) {
+func TestDecompressedZstdMatchesDiffID(t *testing.T) {
 	t.Parallel()
 	b := newBuilder(t)
 	layer := b.layer("honest", zstandard)

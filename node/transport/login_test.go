@@ -28,7 +28,7 @@ func basicOf(user, password string) string {
 }
 
 // If a registry redirects to another, for all requests or only for images, each gets its own credentials.
-func TestRegistryLeadsToAnother(t *testing.T) {
+func TestRegistryRedirectCredentials(t *testing.T) {
 	t.Parallel()
 	alice, bob := basicOf("alice", "a"), basicOf("bob", "b")
 	for _, helloToo := range []bool{true, false} {

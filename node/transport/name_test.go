@@ -218,7 +218,7 @@ func TestNamedArchive(t *testing.T) {
 	}
 }
 
-func TestNamesThatAreNone(t *testing.T) {
+func TestInvalidNames(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"", "UPPER:1", "app@sha256:" + strings.Repeat("a", 64), "a b", strings.Repeat("a", 64)} {
 		if got, err := DockerName(name); !errors.Is(err, image.ErrBadReference) {

@@ -3,7 +3,7 @@ package transport
 import "testing"
 
 // Only registries at private addresses may fall back to plain HTTP.
-func TestIsNear(t *testing.T) {
+func TestIsPrivateRegistry(t *testing.T) {
 	t.Parallel()
 	for host, want := range map[string]bool{
 		"10.0.0.5:5000": true, "192.168.1.2": true,

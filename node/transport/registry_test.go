@@ -323,7 +323,7 @@ func TestSilentRegistry(t *testing.T) {
 }
 
 // A private registry may redirect to blob storage at a private address.
-func TestRedirectFromANearRegistry(t *testing.T) {
+func TestRedirectFromPrivateRegistry(t *testing.T) {
 	t.Parallel()
 	b := newBuilder(t)
 	layer := b.layer("x", gzipped)

@@ -51,7 +51,7 @@ func archiveOf(t *testing.T, root image.Descriptor, src Source) []byte {
 	return buf.Bytes()
 }
 
-func TestEveryShapeGoesEveryWay(t *testing.T) {
+func TestAllFormatsRoundTrip(t *testing.T) {
 	t.Parallel()
 	b := newBuilder(t)
 	all := shapes(b)
@@ -217,7 +217,7 @@ func TestLayoutSparesOtherDirectories(t *testing.T) {
 	}
 }
 
-func TestLayoutGoesOnAfterACut(t *testing.T) {
+func TestLayoutResumesAfterInterruption(t *testing.T) {
 	t.Parallel()
 	b := newBuilder(t)
 	root := b.manifest("amd64", b.layer("x", gzipped))
@@ -240,7 +240,7 @@ func TestLayoutGoesOnAfterACut(t *testing.T) {
 	}
 }
 
-func TestWritersNoticeRot(t *testing.T) {
+func TestWritersDetectCorruption(t *testing.T) {
 	t.Parallel()
 	for rot, damage := range map[string]func([]byte) []byte{
 		"flip":   func(b []byte) []byte { b[len(b)/2] ^= 1; return b },

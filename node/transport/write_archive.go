@@ -50,14 +50,20 @@ func withoutLayers(c *runnableImage, n imageName) *dockerEntry {
 	return &dockerEntry{dockerItem: dockerItem{Config: blobPath(c.Config.Digest), RepoTags: n.repoTags(), Layers: []string{}}}
 }
 
-func archiveAs(ctx context.Context, w io.Writer, root image.Descriptor, n imageName, platform *ocispec.Platform, src Source, p Progress, elsewhere foreignLayersFunc) error {
+func archiveAs(
+	ctx context.Context, w io.Writer, root image.Descriptor, n imageName, platform *ocispec.Platform, src Source,
+	p Progress, elsewhere foreignLayersFunc,
+) error {
 	if err := writeArchive(ctx, w, root, n, platform, src, &meter{report: p}, elsewhere); err != nil {
 		return fmt.Errorf("writing archive of %s: %w", root.Digest, err)
 	}
 	return nil
 }
 
-func writeArchive(ctx context.Context, w io.Writer, root image.Descriptor, n imageName, platform *ocispec.Platform, src Source, m *meter, elsewhere foreignLayersFunc) error {
+func writeArchive(
+	ctx context.Context, w io.Writer, root image.Descriptor, n imageName, platform *ocispec.Platform, src Source,
+	m *meter, elsewhere foreignLayersFunc,
+) error {
 	img, err := image.Walk(ctx, root, Documents(src))
 	if err != nil {
 		return err
@@ -114,7 +120,10 @@ type dockerEntry struct {
 
 // describeForDocker builds the manifest.json entry for img. For an artifact it returns nil, or ErrArtifact if
 // elsewhere is set, as it is for Docker-only archives.
-func describeForDocker(ctx context.Context, img *image.Image, n imageName, platform *ocispec.Platform, src Source, elsewhere foreignLayersFunc) (*dockerEntry, error) {
+func describeForDocker(
+	ctx context.Context, img *image.Image, n imageName, platform *ocispec.Platform, src Source,
+	elsewhere foreignLayersFunc,
+) (*dockerEntry, error) {
 	m, err := selectPlatform(ctx, img.Root, platform, Documents(src))
 	if err != nil {
 		switch {

@@ -14,7 +14,7 @@ import (
 
 // Deliberate exits are neither successes nor failures: Ctrl-C, a closed terminal, or leaving a shell after a failed
 // command.
-func TestEndsThatSomebodyWanted(t *testing.T) {
+func TestDeliberateExits(t *testing.T) {
 	t.Parallel()
 	const terminal = `"Tty":true,"OpenStdin":true`
 	for name, c := range map[string]struct {
@@ -73,7 +73,7 @@ func TestRemovedAfterItWasListed(t *testing.T) {
 }
 
 // The container cache stays bounded.
-func TestForgetsHalf(t *testing.T) {
+func TestContainerCacheEvictsOldest(t *testing.T) {
 	t.Parallel()
 	cs := newContainerCache()
 	for i := range maxContainers + 1 {
@@ -98,7 +98,7 @@ func TestRenamed(t *testing.T) {
 }
 
 // If the clock is set back while the node is down, the missed events are still recorded once.
-func TestAwayWhileTheClockWasMended(t *testing.T) {
+func TestClockSetBackWhileDown(t *testing.T) {
 	t.Parallel()
 	m, j := newMock(t), newFile(t)
 	at := time.Now().Add(-time.Minute)

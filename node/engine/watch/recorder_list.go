@@ -67,7 +67,18 @@ func (k *recorder) reconcile(ctx context.Context, l *listing) {
 			k.containers.byID.Delete(id)
 			continue
 		}
-		k.emit(runs.Event{At: at, Kind: runs.Watch, Action: runs.Found, ID: id, Name: c.name, Image: c.imageName, Config: c.config, Digest: c.digest, Privileged: c.privileged, Why: gone})
+		k.emit(runs.Event{
+			At:         at,
+			Kind:       runs.Watch,
+			Action:     runs.Found,
+			ID:         id,
+			Name:       c.name,
+			Image:      c.imageName,
+			Config:     c.config,
+			Digest:     c.digest,
+			Privileged: c.privileged,
+			Why:        gone,
+		})
 	}
 	for len(changed) > 0 && ctx.Err() == nil {
 		part := changed[:min(len(changed), 8*maxConcurrentInspects)]

@@ -160,7 +160,16 @@ func (k *recorder) network(ctx context.Context, s *engineEvent) {
 	defer cancel()
 	delete(k.inspections, s.containerID)
 	k.inspect(ctx, []string{s.containerID})
-	e := runs.Event{At: s.time(), Kind: runs.Container, Action: runs.StartFailed, ID: s.containerID, Name: c.name, Image: c.imageName, Privileged: c.privileged, Class: runs.Unknown}
+	e := runs.Event{
+		At:         s.time(),
+		Kind:       runs.Container,
+		Action:     runs.StartFailed,
+		ID:         s.containerID,
+		Name:       c.name,
+		Image:      c.imageName,
+		Privileged: c.privileged,
+		Class:      runs.Unknown,
+	}
 	if i := k.inspections[s.containerID]; i != nil {
 		if !i.startFailed || i.running {
 			return

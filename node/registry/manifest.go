@@ -11,7 +11,6 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/pull"
 	"github.com/dockchains/dockchain/node/internal/transfers"
@@ -98,28 +97,6 @@ func (r *Registry) findManifest(x *requestState, ref reference) (manifestInfo, o
 	}
 	r.countServed(x, true)
 	return m, func() (io.ReadCloser, error) { return r.openPulled(x.req.Context(), repo.name, m.digest) }, nil
-}
-
-// needsPush reports whether the disk has lost a pushed manifest or one of its blobs. Clients such as crane and oras
-// skip the whole push if the registry says that it has the manifest.
-func (r *Registry) needsPush(x *requestState, m manifestInfo) bool {
-	b, err := readDocument(m, r.opener(m.digest))
-	if err != nil {
-		return errors.Is(err, blobs.ErrNotFound) || r.isDamaged(x, m.digest)
-	}
-	doc, err := image.Parse(m.MediaType, b)
-	if err != nil {
-		return false
-	}
-	for _, ref := range references(doc) {
-		if _, err := r.Blobs.Stat(ref.Digest); !errors.Is(err, blobs.ErrNotFound) {
-			continue
-		}
-		if _, linked, _, _ := r.repositories.linked(x.repo.name, ref.Digest); linked { // else a client deleted it
-			return true
-		}
-	}
-	return false
 }
 
 func (r *Registry) unknownManifest(repo repository, ref reference) error {

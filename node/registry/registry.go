@@ -9,6 +9,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	"golang.org/x/sync/semaphore"
 
+	"github.com/dockchains/dockchain/internal/cache"
 	"github.com/dockchains/dockchain/node/blobs"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/authorlog"
@@ -140,6 +141,7 @@ type Registry struct {
 	documents    *semaphore.Weighted // bytes of manifests in memory
 	queued       chan struct{}       // wakes the publish queue
 	rangeReaders *rangeReaders
+	intact       *cache.LRU[repoManifest, time.Time] // when needsPush last found a manifest complete
 	slowHosts    *slowHosts
 	failedHeads  *failedHeads
 	encoder      *encoder
@@ -169,6 +171,7 @@ func New(cfg Config) (*Registry, error) {
 		documents:    semaphore.NewWeighted(cfg.Manifests),
 		queued:       make(chan struct{}, 1),
 		rangeReaders: newRangeReaders(),
+		intact:       cache.New[repoManifest, time.Time](maxIntact),
 		slowHosts:    newSlowHosts(),
 		failedHeads:  newFailedHeads(),
 		encoder:      newEncoder(codings),

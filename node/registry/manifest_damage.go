@@ -1,0 +1,61 @@
+package registry
+
+import (
+	"errors"
+	"time"
+
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/blobs"
+	"github.com/dockchains/dockchain/node/image"
+)
+
+const (
+	// intactTTL is how long needsPush reuses a negative answer, so that a burst of HEAD requests parses a manifest once.
+	intactTTL = 100 * time.Millisecond
+	// maxIntact bounds the number of such answers.
+	maxIntact = 1024
+)
+
+type repoManifest struct {
+	repo   string
+	digest digest.Digest
+}
+
+// needsPush reports whether the disk has lost a pushed manifest or one of its blobs. Clients such as crane and oras
+// skip the whole push if the registry says that it has the manifest.
+func (r *Registry) needsPush(x *requestState, m manifestInfo) bool {
+	key := repoManifest{x.repo.name, m.digest}
+	if at, ok := r.intact.Get(key); ok && time.Since(at) < intactTTL {
+		return false
+	}
+	lost := r.hasLostContent(x, m)
+	if !lost {
+		r.intact.Set(key, time.Now())
+	}
+	return lost
+}
+
+func (r *Registry) hasLostContent(x *requestState, m manifestInfo) bool {
+	if !r.documents.TryAcquire(m.Size) {
+		return false // a HEAD request does not wait for memory
+	}
+	defer r.documents.Release(m.Size)
+	b, err := readDocument(m, r.opener(m.digest))
+	if err != nil {
+		return errors.Is(err, blobs.ErrNotFound) || r.isDamaged(x, m.digest)
+	}
+	doc, err := image.Parse(m.MediaType, b)
+	if err != nil {
+		return false
+	}
+	for _, ref := range references(doc) {
+		if _, err := r.Blobs.Stat(ref.Digest); !errors.Is(err, blobs.ErrNotFound) {
+			continue
+		}
+		if _, linked, _, _ := r.repositories.linked(x.repo.name, ref.Digest); linked { // else a client deleted it
+			return true
+		}
+	}
+	return false
+}

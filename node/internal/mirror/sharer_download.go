@@ -79,9 +79,12 @@ func (b *imageDownload) downloadBlob(ctx context.Context, d image.Descriptor, on
 	if b.sharer.deps.Puller.HasBlob(d) {
 		return nil
 	}
-	if _, err := b.sharer.deps.Blobs.Reserve(ctx, []blobs.Want{{Digest: d.Digest, Size: d.Size}}); err != nil {
+	// The usual cause is a lack of space, which Reserve describes.
+	release, err := b.sharer.deps.Blobs.Reserve(ctx, []blobs.Want{{Digest: d.Digest, Size: d.Size}})
+	if err != nil {
 		return err
 	}
+	release()
 	return fmt.Errorf("%w: %s was fetched, but not saved", errdefs.ErrBroken, d.Digest)
 }
 

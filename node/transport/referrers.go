@@ -68,7 +68,7 @@ func openTree(ctx context.Context, path string, dst Blobs) (_ tree, done func(),
 	done = func() { _ = f.Close() }
 	defer func() {
 		if err != nil {
-			done()
+			_ = f.Close()
 		}
 	}()
 	head := make([]byte, sniffLen)

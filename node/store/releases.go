@@ -2,6 +2,7 @@ package store
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -16,8 +17,12 @@ import (
 // digests do not expire.
 const releasePrefix = "release-of/"
 
-// maxReleases limits the number of results of ReleasesOf.
-const maxReleases = 1000
+// ReleasesOf returns up to maxReleases results, and beyond that the minReleasesPerAuthor newest of each author. So a
+// stranger who releases an image many times cannot hide its author's release, and with it a revocation.
+const (
+	maxReleases          = 1000
+	minReleasesPerAuthor = 4
+)
 
 // ReleaseAt identifies a release by its author and log index.
 type ReleaseAt struct {
@@ -98,9 +103,13 @@ func (s *Store) DigestsFrom(begins string) ([]digest.Digest, error) {
 }
 
 func (s *Store) releasesOf(key, by string) ([]ReleaseAt, error) {
-	var all []ReleaseAt
+	var all, current []ReleaseAt // current holds one author's releases, oldest first
+	flush := func() {
+		slices.Reverse(current)
+		n := min(len(current), max(maxReleases-len(all), minReleasesPerAuthor))
+		all, current = append(all, current[:n]...), current[:0]
+	}
 	err := s.view(func(txn *badger.Txn) error {
-		start := 0 // index of the current author's first result
 		for rest := range each(txn, releasePrefix+key+"/"+by, "", false) {
 			author, hex, _ := strings.Cut(by+rest, "/")
 			n, err := strconv.ParseUint(hex, 16, 64)
@@ -108,14 +117,12 @@ func (s *Store) releasesOf(key, by string) ([]ReleaseAt, error) {
 				return fmt.Errorf("reading %s%s/%s: %w", releasePrefix, key, rest, ErrCorrupt)
 			}
 			at := ReleaseAt{ledger.AuthorID(author), n}
-			if start < len(all) && all[start].Author != at.Author {
-				start = len(all)
+			if len(current) > 0 && current[0].Author != at.Author {
+				flush()
 			}
-			all = append(all[:start], append([]ReleaseAt{at}, all[start:]...)...)
-			if len(all) >= maxReleases {
-				return nil
-			}
+			current = append(current, at)
 		}
+		flush()
 		return nil
 	})
 	return all, err

@@ -46,4 +46,16 @@ func TestReleasesOf(t *testing.T) {
 	if got, err := s.ReleasesOf(strings.Repeat("00", 20)); err != nil || len(got) != 0 {
 		t.Fatalf("of an unknown infohash: %v, %v", got, err)
 	}
+
+	// A flood hides neither its author's newest release nor other authors.
+	for i := range uint64(2 * maxReleases) {
+		entries = append(entries, release(a, i+1))
+	}
+	if err := s.NoteReleases(entries...); err != nil {
+		t.Fatal(err)
+	}
+	got, err = s.ReleasesOfDigest(d)
+	if err != nil || len(got) != maxReleases+1 || got[0].Index != 2*maxReleases || got[maxReleases].Author != b {
+		t.Fatalf("after a flood: %d releases, %v", len(got), err)
+	}
 }

@@ -63,15 +63,12 @@ func (j *Validator) IsFinal(author ledger.AuthorID, v ledger.Verdict) bool {
 // CheckNotRevoked returns ledger.ErrRevoked, with the reason, if author has released image and revoked every such
 // release.
 func (j *Validator) CheckNotRevoked(author ledger.AuthorID, image digest.Digest) error {
-	places, err := j.deps.Store.ReleasesOfDigest(image)
+	places, err := j.deps.Store.ReleasesOfDigestBy(image, author)
 	if err != nil {
 		return err
 	}
 	why := ""
 	for _, at := range places {
-		if at.Author != author {
-			continue
-		}
 		leaves, err := j.deps.Ledger.Leaves(at.Author, at.Index, at.Index+1)
 		if err != nil {
 			return err

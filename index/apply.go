@@ -12,9 +12,8 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// logCursor is how much of a log was applied: every entry under Next, and none
-// from Top on. In between there may be gaps: an entry can be heard of, with
-// its proof, before those that precede it.
+// logCursor records how much of an author's log is indexed: all entries below Next and none from Top on. There may be
+// gaps in between, because entries can arrive out of order.
 type logCursor struct {
 	Next uint64 `json:"next"`
 	Top  uint64 `json:"top"`
@@ -23,14 +22,11 @@ type logCursor struct {
 // maxBatch bounds the entries that go into one batch of Bleve.
 const maxBatch = 1000
 
-// Apply folds entries in. They must have been verified. Entries that were
-// applied before change nothing, in whatever order they come. The ledger, which
-// must have them, says which release of a tag is the latest and whether it was
-// taken back; with nil, the one with the highest index counts.
+// Apply indexes verified entries. It is idempotent and accepts any order. l must contain the entries, and decides
+// which release of a tag is the latest and whether it is revoked. If l is nil, the highest entry index wins.
 //
-// It does not wait for the disk. A crash leaves the index as it was some
-// batches of up to 1,000 entries ago, and [Index.Applied] with it: whoever
-// opens an index applies what the ledger has beyond that.
+// Apply does not wait for the disk. A crash may lose the last batches of up to 1,000 entries each, so after Open,
+// apply the ledger's entries beyond [Index.Applied].
 func (index *Index) Apply(l Ledger, entries ...*ledger.Entry) error {
 	index.applyMu.Lock()
 	defer index.applyMu.Unlock()
@@ -85,21 +81,21 @@ func (index *Index) applyBatch(l Ledger, entries []*ledger.Entry) error {
 	return index.write(c)
 }
 
-// changeSet is what one batch changes of the documents, by their ids.
+// changeSet collects the document changes of one batch, by document ID.
 type changeSet struct {
 	newest           map[string]Record
 	shares           map[string]*Word
-	names            map[string]*sharedName // nil: it goes
+	names            map[string]*sharedName // a nil value deletes the document
 	deleted          []string
 	cursors          map[ledger.AuthorID]logCursor
-	preferredChanged bool // the user prefers others than before
+	preferredChanged bool // the set of preferred authors changed
 }
 
 func newChangeSet() *changeSet {
 	return &changeSet{newest: map[string]Record{}, shares: map[string]*Word{}, names: map[string]*sharedName{}, cursors: map[ledger.AuthorID]logCursor{}}
 }
 
-// after is the mark when the entry at index is applied too.
+// after returns the cursor after applying the entry at index.
 func (m logCursor) after(index uint64) logCursor {
 	if index == m.Next {
 		m.Next++
@@ -108,9 +104,8 @@ func (m logCursor) after(index uint64) logCursor {
 	return m
 }
 
-// considerNewest puts r among the newest unless a newer one is there or in the
-// index. From the top mark on nothing of this log is in the index, which spares
-// the look during a rebuild.
+// considerNewest adds r to newest unless newest or the index has a later release of the tag. Entries from the cursor's
+// Top on need no index lookup, which speeds up rebuilds.
 func (index *Index) considerNewest(newest map[string]Record, id string, r Record) error {
 	if other, ok := newest[id]; ok {
 		if other.Index <= r.Index {
@@ -131,7 +126,7 @@ func (index *Index) considerNewest(newest map[string]Record, id string, r Record
 	return nil
 }
 
-// document is what Bleve gets.
+// A document can convert itself to the fields that Bleve indexes.
 type document interface {
 	document(x *Index) (map[string]any, error)
 }
@@ -143,7 +138,7 @@ func (index *Index) write(c *changeSet) error {
 		if err != nil {
 			return err
 		}
-		maps.DeleteFunc(doc, func(_ string, v any) bool { return v == "" }) // each would cost a field
+		maps.DeleteFunc(doc, func(_ string, v any) bool { return v == "" }) // empty fields still cost indexing time
 		return batch.Index(id, doc)
 	}
 	for id, r := range c.newest {
@@ -191,8 +186,8 @@ func (m logCursor) document(*Index) (map[string]any, error) {
 func releaseID(ref string) string         { return "r/" + ref }
 func logID(author ledger.AuthorID) string { return "l/" + string(author) }
 
-// Applied says, for each author, how many entries from the start of the log
-// are applied without a gap: fold the log from there on to catch up.
+// Applied returns, for each author, the number of leading log entries that are indexed without a gap. Apply the log
+// from there to catch up.
 func (index *Index) Applied() map[ledger.AuthorID]uint64 {
 	index.applyMu.Lock()
 	defer index.applyMu.Unlock()
@@ -203,7 +198,7 @@ func (index *Index) Applied() map[ledger.AuthorID]uint64 {
 	return out
 }
 
-// loadLogs reads the marks back, in pages.
+// loadLogs reads all stored log cursors.
 func (index *Index) loadLogs() (map[ledger.AuthorID]logCursor, error) {
 	logs := map[ledger.AuthorID]logCursor{}
 	req := listRequest(exact(fieldKind, kindLog), maxBatch)
@@ -226,7 +221,7 @@ func (index *Index) loadLogs() (map[ledger.AuthorID]logCursor, error) {
 	}
 }
 
-// listRequest asks for the records of all documents that match, by id.
+// listRequest returns a request for the stored records of up to size matching documents, sorted by ID.
 func listRequest(q query, size int) *bleve.SearchRequest {
 	req := bleve.NewSearchRequestOptions(q, size, 0, false)
 	req.Fields, req.Score = []string{fieldRec}, "none"

@@ -12,21 +12,21 @@ import (
 	blevesearch "github.com/blevesearch/bleve/v2/search"
 )
 
-// topCollector collects the first answers of a query. Bleve could sort them too, but would read the id and
-// the place of each from its files for that, which costs more than to find them.
+// topCollector collects the top results of a query. Bleve's own sorting would read each match's ID and sort key from
+// disk, which costs more than the search.
 type topCollector struct {
 	size     int
-	sortMask uint16 // what counts of a place
-	scored   bool   // then the best match comes first, and the rest of equal ones
+	sortMask uint16 // the bits of sortBits to sort by
+	scored   bool   // break ties by match score
 	ranks    *rankCache
 	snapshot *scorch.IndexSnapshot
 	err      error
 
-	segmentRange // of the answer at hand
+	segmentRange // the segment of the current match
 	top          []candidate
 }
 
-// segmentRange is a segment of the index, by the numbers of its documents.
+// segmentRange is an index segment and its range of document numbers, [first, next).
 type segmentRange struct {
 	*segmentRanks
 	segment     *scorch.SegmentSnapshot
@@ -38,10 +38,10 @@ type candidate struct {
 	sortBits uint16
 	tie      uint64
 	score    float64
-	id       []byte // in a file that is mapped while the search lasts; read when it is needed
+	id       []byte // loaded lazily; points into a mapped file, valid during the search
 }
 
-// topResults finds the first answers to a query, in order, and the score of the best match of all.
+// topResults returns a query's top results in order, and the highest score of all matches.
 func (index *Index) topResults(ctx context.Context, q query, b topCollector) ([]searchResult, float64, error) {
 	req := bleve.NewSearchRequestOptions(q, 0, 0, false)
 	if !b.scored {
@@ -50,7 +50,7 @@ func (index *Index) topResults(ctx context.Context, q query, b topCollector) ([]
 	b.ranks = index.ranks.Load()
 	var answers []searchResult
 	var collect blevesearch.MakeDocumentMatchHandler = func(c *blevesearch.SearchContext) (blevesearch.DocumentMatchHandler, bool, error) {
-		b.snapshot = c.IndexReader.(*scorch.IndexSnapshot) // as create makes them
+		b.snapshot = c.IndexReader.(*scorch.IndexSnapshot) // create always makes a scorch index
 		return func(hit *blevesearch.DocumentMatch) error {
 			if hit == nil {
 				answers = b.sorted()
@@ -137,7 +137,7 @@ func (b *topCollector) sorted() []searchResult {
 	return answers
 }
 
-// The last of those that are kept is on top of a heap.
+// Len and the following methods implement heap.Interface, with the worst result on top.
 
 func (b *topCollector) Len() int           { return len(b.top) }
 func (b *topCollector) Less(i, j int) bool { return b.compare(&b.top[i], &b.top[j]) > 0 }

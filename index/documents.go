@@ -19,25 +19,25 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// Record is what the index knows of one author/repo:tag. Of an image of another registry it
-// has HOST/REPO as Repo and the tag alone; see [Index.Known].
+// Record is the indexed data of one author/repo:tag. For an image from another registry, only Repo (HOST/REPO) and Tag
+// are set; see [Index.Known].
 type Record struct {
 	Author      ledger.AuthorID   `json:"author"`
 	Repo        string            `json:"repo"`
 	Tag         string            `json:"tag"`
-	Index       uint64            `json:"index"` // of the release in its author's log
+	Index       uint64            `json:"index"` // position of the release in its author's log
 	Digest      digest.Digest     `json:"digest"`
 	MediaType   string            `json:"media_type"`
 	Infohash    string            `json:"infohash"`
-	Size        int64             `json:"size"` // of the layout in bytes
+	Size        int64             `json:"size"` // size of the OCI layout in bytes
 	Layers      int               `json:"layers"`
 	Title       string            `json:"title,omitempty"`
 	Description string            `json:"description,omitempty"`
 	Labels      map[string]string `json:"labels,omitempty"`
 	Platforms   []string          `json:"platforms,omitempty"`
-	Created     time.Time         `json:"created"` // as its author says
-	// Revoked is why the release does not count, as the end of a sentence; such
-	// ones are resolved by name, so that one can tell why, and not found.
+	Created     time.Time         `json:"created"` // creation time claimed by the author
+	// Revoked is the reason why the release was revoked, as a sentence fragment. Revoked releases still resolve by
+	// name, so that the reason can be shown, but searches omit them.
 	Revoked string `json:"revoked,omitempty"`
 }
 
@@ -54,7 +54,7 @@ func ref(author ledger.AuthorID, repo, tag string) string {
 	return string(author) + "/" + repo + ":" + tag
 }
 
-// RecordOf is the record of an entry that is a release.
+// RecordOf returns the Record of a release entry.
 func RecordOf(e *ledger.Entry) Record {
 	r := e.Release
 	return Record{
@@ -73,28 +73,28 @@ const (
 	fieldRepo     = "repo"
 	fieldTag      = "tag"
 	fieldWords    = "words"    // the words of repo, and of its last component, as one term each
-	fieldOrder    = "order"    // its place, and the length of repo; see place.put
-	fieldDigest   = "digest"   // of the root document
+	fieldOrder    = "order"    // sort key and name length; see sortKey.put
+	fieldDigest   = "digest"   // digest of the root manifest or index
 	fieldInfohash = "infohash" // of the image torrent
 	fieldPlatform = "platform" // os/arch, and os/arch/variant
 	fieldLabel    = "label"    // key, and key=value
-	fieldPrefixes = "begins"   // beginnings of words, and of what is in words
+	fieldPrefixes = "begins"   // prefixes of the name and of its words
 	fieldName     = "name"     // words of the repository
-	fieldTitle    = "title"    // words
+	fieldTitle    = "title"    // words of the title
 	fieldText     = "text"     // words of the description
 	fieldExtra    = "more"     // words of tag, labels and platforms
 
 	kindRelease = "release"
-	kindRevoked = "revoked" // a release that does not count
-	// kindReferrers is a release of what refers to an image, as signatures do. Only who
-	// asks for it by name finds it.
+	kindRevoked = "revoked"
+	// kindReferrers marks a release that holds an image's referrers, such as signatures. Only a search for its exact
+	// tag, digest or infohash finds it.
 	kindReferrers = "referrers"
 	kindLog       = "log"
-	// kindSearchable is what a search finds: releases and names that somebody shares are this too.
+	// kindSearchable is an extra kind on the documents that searches return: releases and shared names.
 	kindSearchable = "found"
 )
 
-// kinds are those of a release or name.
+// kinds returns the value of fieldKind, adding kindSearchable for releases and shared names.
 func kinds(kind string) string {
 	if kind == kindRelease || kind == kindShared {
 		return joinTerms(kind, kindSearchable)
@@ -102,18 +102,17 @@ func kinds(kind string) string {
 	return kind
 }
 
-// joinTerms are terms of one field, none of which has a space. As a list they would be as many
-// fields, of which each costs as much as this.
+// joinTerms joins terms without spaces into one field value. Bleve would index a list as separate fields, which is
+// slower.
 func joinTerms(terms ...string) string { return strings.Join(terms, " ") }
 
-// referrersTag is the tag of an index of what refers to an image (the fallback of the OCI
-// distribution specification).
+// referrersTag matches the referrers fallback tag of the OCI distribution specification.
 var referrersTag = lazyregexp.New(`^sha256-[0-9a-f]{64}$`)
 
 const wordsAnalyzer = "words"
 
-// newMapping: exact fields are one term each, texts are split at the spaces
-// that words put there, nothing else is indexed.
+// newMapping returns the Bleve mapping. Exact fields are single terms, text fields are split at spaces, and nothing
+// else is indexed.
 func newMapping() mapping.IndexMapping {
 	doc := bleve.NewDocumentStaticMapping()
 	field := func(name, analyzer string, docValues bool) {
@@ -130,7 +129,7 @@ func newMapping() mapping.IndexMapping {
 	for _, name := range []string{fieldKind, fieldRepo, fieldShareKeys, fieldPreferredBy, fieldWords, fieldPrefixes, fieldName, fieldTitle, fieldText, fieldExtra} {
 		field(name, wordsAnalyzer, false)
 	}
-	doc.AddSubDocumentMapping("_all", bleve.NewDocumentDisabledMapping()) // nobody searches in it
+	doc.AddSubDocumentMapping("_all", bleve.NewDocumentDisabledMapping()) // never searched
 	stored := bleve.NewTextFieldMapping()
 	stored.Index, stored.Store, stored.IncludeInAll, stored.DocValues = false, true, false, false
 	doc.AddFieldMappingsAt(fieldRec, stored)
@@ -145,7 +144,7 @@ func newMapping() mapping.IndexMapping {
 	return m
 }
 
-// document is a release as Bleve gets it.
+// document returns the Bleve document of a release.
 func (r Record) document(x *Index) (map[string]any, error) {
 	stored, err := json.Marshal(r)
 	if err != nil {
@@ -184,7 +183,7 @@ func (r Record) document(x *Index) (map[string]any, error) {
 	return doc, nil
 }
 
-// platformTerms lets linux/arm64 find linux/arm64/v8.
+// platformTerms returns each platform with and without its variant, so that linux/arm64 finds linux/arm64/v8.
 func platformTerms(platforms []string) []string {
 	var terms []string
 	for _, p := range platforms {
@@ -206,15 +205,14 @@ func labelTerms(labels map[string]string) []string {
 	return terms
 }
 
-// The beginnings that are indexed have this many characters. They are indexed,
-// rather than looked for in the dictionary, so that a short beginning costs no
-// more than a word, whoever fills the dictionary.
+// Length limits of indexed prefixes, in characters. Indexing prefixes instead of scanning the term dictionary makes a
+// prefix search as cheap as a word search, even if someone floods the dictionary.
 const (
 	minPrefix = 2
 	maxPrefix = 24
 )
 
-// beginning marks whether one of the whole name or one of a word is meant.
+// Markers that distinguish prefixes of the whole name from prefixes of a single word.
 const (
 	namePrefixMark = "^"
 	wordPrefixMark = "~"
@@ -243,10 +241,10 @@ func prefixTerms(repo, base string) []string {
 	return slices.Compact(terms)
 }
 
-// maxWord bounds a word in bytes; what is longer is cut.
+// maxWord is the length in bytes at which words are truncated.
 const maxWord = 64
 
-// splitWords splits text: see the package comment.
+// splitWords splits s into lower-case runs of letters and digits. Each Han or kana character is a word.
 func splitWords(s string) []string {
 	var out []string
 	var word []rune
@@ -283,13 +281,13 @@ func truncateWord(s string) string {
 	return s[:n]
 }
 
-// phraseTerm is the words of a text as one term.
+// phraseTerm joins the words of s into a single term.
 func phraseTerm(s string) string { return joinWords(splitWords(s)) }
 
 func joinWords(ws []string) string { return strings.Join(ws, ".") }
 
-// distinctWords is the words of texts, each once: repeating a word must not lift a
-// release over others.
+// distinctWords returns the unique words of texts, joined by spaces, so that repeating a word cannot raise a release's
+// rank.
 func distinctWords(texts ...string) string {
 	var ws []string
 	for _, s := range texts {

@@ -9,8 +9,8 @@ import (
 	"github.com/blevesearch/bleve/v2"
 )
 
-// filters are the clauses that must hold whatever the words. Images of other registries have
-// no labels, and their platforms are not looked at: [Index.Known] tells them.
+// filters returns the clauses for the query's non-text filters. Images from other registries have no labels and are
+// not filtered by platform; [Index.Known] returns their platforms.
 func (index *Index) filters(ctx context.Context, q Query) ([]query, error) {
 	both := []query{}
 	for field, value := range map[string]string{fieldRepo: q.Repo, fieldTag: q.Tag} {
@@ -43,7 +43,7 @@ func (index *Index) filters(ctx context.Context, q Query) ([]query, error) {
 	return append(both, anyOf(one, allOf(shared...))), nil
 }
 
-// releaseClauses are the clauses that hold for releases, and for other images in another way.
+// releaseClauses returns the filter clauses that are specific to release documents.
 func (q Query) releaseClauses() []query {
 	var fs []query
 	for field, value := range map[string]string{
@@ -83,7 +83,7 @@ func (q Query) wantsReferrers() bool {
 	return q.Digest != "" || q.Infohash != "" || referrersTag().MatchString(q.Tag) || slices.ContainsFunc(strings.Fields(q.Text), referrersTag().MatchString)
 }
 
-// sharedAs finds the names of which somebody says that they were an image.
+// sharedAs returns the document IDs of the names shared with the query's digest or infohash.
 func (index *Index) sharedAs(ctx context.Context, q Query) ([]string, error) {
 	var clauses []query
 	for _, value := range []string{q.Digest, q.Infohash} {
@@ -95,7 +95,7 @@ func (index *Index) sharedAs(ctx context.Context, q Query) ([]string, error) {
 	return nameIDs(names), err
 }
 
-// NamesOf finds the names, HOST/REPO:TAG, for which somebody gives one of some images.
+// NamesOf returns the names (HOST/REPO:TAG) under which any of the given images is shared.
 func (index *Index) NamesOf(ctx context.Context, infohashes []string) ([]string, error) {
 	terms := make([]string, len(infohashes))
 	for i, ih := range infohashes {
@@ -108,7 +108,7 @@ func (index *Index) NamesOf(ctx context.Context, infohashes []string) ([]string,
 	return names, nil
 }
 
-// namesIn are the names in the claims that match.
+// namesIn returns the distinct image names of the share documents that match q.
 func (index *Index) namesIn(ctx context.Context, q query) (names []string, err error) {
 	said, err := index.count(ctx, fieldClaim, q)
 	for term := range said {

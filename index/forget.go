@@ -6,7 +6,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// Forget takes out everything of an author, as if nothing of it had been applied.
+// Forget removes an author's releases, shares and log cursor from the index.
 func (index *Index) Forget(author ledger.AuthorID) error {
 	index.applyMu.Lock()
 	defer index.applyMu.Unlock()

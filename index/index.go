@@ -1,35 +1,31 @@
 // Package index is the catalogue of releases and its full-text search.
 //
-// It is folded from ledger entries and owns nothing that they do not say: it
-// can be thrown away and folded again at any time, and then gives the same
-// answers. Of the releases of one author/repo:tag, the latest one in its author's
-// log counts, unless that log takes it back.
+// The index is derived entirely from ledger entries, so it can be deleted and rebuilt at any time with the same
+// results. For each author/repo:tag it holds the latest release in the author's log, and whether that is revoked.
 //
 // # Documents
 //
-// The index is a Bleve v2 scorch index (https://blevesearch.com) with four sorts
-// of documents. The id of a release is its ref, so that answers whose scores
-// are equal come in the order of refs:
+// The index is a Bleve v2 scorch index (https://blevesearch.com) with four kinds of documents. A release's ID is its
+// ref, so ties sort by ref unless [Index.Shuffle] is used:
 //
-//	r/bafkrei…/debian:12   {kind: release, referrers or revoked, repo, tag, author, digest, infohash,
-//	                        name, title, text: words; platform, label: exact;
-//	                        begins: the beginnings of the name and of its words;
-//	                        rec: the Record as JSON, stored}
+//	r/bafkrei…/debian:12
+//		A release. kind: release, referrers or revoked. Exact fields: repo, tag, author, digest,
+//		infohash, platform, label. Word fields: name, title, text. begins: prefixes of the name
+//		and its words. rec: the stored Record as JSON.
 //	s/docker.io/library/debian:12
-//	                       {kind: shared, repo, tag, name, begins: as above; by: who share it
-//	                        whom the user prefers}
+//		A shared image from another registry. kind: shared. repo, tag, name, begins: as above.
+//		by: the preferred authors who share it.
 //	w/bafkrei…/docker.io/library/debian:12
-//	                       {sharer, of: the name, said: what the author says that it
-//	                        was, as one term}: by these a name comes and goes, and is told of
-//	l/bafkrei…             {kind: log, rec: {"next":7,"top":9}}: how much of a
-//	                        log was applied, in the same batch as its releases
+//		One author's share of that name. sharer: the author. of: the name. said: the claim as
+//		one term. The "s/" document exists while any of these has a claim.
+//	l/bafkrei…
+//		A log cursor, written in the same batch as its entries. kind: log. rec: {"next":7,"top":9}.
 //
-// Words are runs of letters and digits, in lower case; every Han, Hiragana and
-// Katakana character is a word.
+// Words are lower-case runs of letters and digits. Every Han, Hiragana and Katakana character is a word.
 //
 // # Queries
 //
-// See [Parse] for what people type and [Index.Search] for the order of answers.
+// See [Parse] for the query syntax and [Index.Search] for the ranking.
 package index
 
 import (
@@ -51,10 +47,10 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// What can go wrong, besides the disk.
+// Errors returned by this package, besides I/O errors.
 var (
-	// ErrRebuild says that the index on disk cannot be used: damaged, torn, or
-	// of another version. Make it anew with [Create] and apply the ledgers.
+	// ErrRebuild means that the index on disk is corrupt or has another version. Call [Create] and apply the ledger
+	// again.
 	ErrRebuild = errors.New("index must be rebuilt")
 	// ErrNotFound says that no release is known by that name.
 	ErrNotFound = errors.New("not in the index")
@@ -62,37 +58,35 @@ var (
 	ErrBadQuery = errors.New("bad query")
 )
 
-// version changes with the documents or their analysis, and where what else is noted of each
-// entry has to be noted anew: 3 came with the keys of OpenPGP signatures,
-// 4 with shared images, 5 with a document for each name of these, 6 with the standing of
-// repositories, and with what people say of what they run,
-// 7 with several terms in one field.
+// version is the index format version. Increase it when documents or their analysis change, or when other data derived
+// from entries must be rebuilt. 3 added OpenPGP signature keys, 4 shared images, 5 a document per shared name, 6
+// repository standing and run reports, and 7 several terms per field.
 const version = "7"
 
 var (
 	versionKey = []byte("dockchain/version")
-	flushKey   = []byte("dockchain/flush") // no value of its own: its batch is what is waited for
+	flushKey   = []byte("dockchain/flush") // dummy key that gives flush a batch to wait for
 )
 
 // Index is an open index. Its methods may be called concurrently.
 type Index struct {
-	dir string // "" in memory
+	dir string // "" for an in-memory index
 	log *slog.Logger
 
 	mu     sync.RWMutex // held for writing while idx is replaced or closed
 	idx    bleve.Index
 	closed bool
 
-	preferredSet atomic.Pointer[map[ledger.AuthorID]bool] // whom the user prefers; changes under fold
-	standings    atomic.Pointer[map[Repo]int]             // of repositories; changes under fold
+	preferredSet atomic.Pointer[map[ledger.AuthorID]bool] // see Prefer; written under applyMu
+	standings    atomic.Pointer[map[Repo]int]             // see Stand; written under applyMu
 
-	applyMu sync.Mutex                    // held while applying, so that what is newest is decided once; taken before mu
-	logs    map[ledger.AuthorID]logCursor // guarded by fold
-	ranks   atomic.Pointer[rankCache]     // what answers are sorted by
+	applyMu sync.Mutex                    // serializes updates; acquired before mu
+	logs    map[ledger.AuthorID]logCursor // guarded by applyMu
+	ranks   atomic.Pointer[rankCache]     // cached sort keys
 }
 
-// Open opens the index in dir, making it where there is none; "" is an empty
-// one in memory. ErrRebuild when what is there cannot be used.
+// Open opens or creates the index in dir. An empty dir gives an in-memory index. It returns ErrRebuild if the existing
+// index is unusable.
 func Open(dir string, log *slog.Logger) (*Index, error) {
 	if dir == "" {
 		return Create("", log)
@@ -122,16 +116,15 @@ func Create(dir string, log *slog.Logger) (*Index, error) {
 
 func newIndex(dir string, log *slog.Logger) *Index {
 	if err := registerTokenizer(); err != nil {
-		panic(err) // of a name that is taken
+		panic(err) // only if the name is already registered
 	}
 	x := &Index{dir: dir, log: log}
 	x.ranks.Store(&rankCache{})
 	return x
 }
 
-// bleveConfig: the index waits a second for another process to let go of it.
-// Batches are written behind: what a crash loses is folded again, and waiting
-// for the disk would cost every entry heard of some milliseconds more.
+// bleveConfig returns Bleve's options: wait one second for another process's lock, and persist batches asynchronously.
+// Lost batches are reapplied after a crash, whereas syncing would add milliseconds to every entry.
 func bleveConfig() map[string]any {
 	return map[string]any{"bolt_timeout": "1s", "unsafe_batch": true}
 }
@@ -158,9 +151,8 @@ func (index *Index) create() error {
 	return index.saveSortState()
 }
 
-// open takes over what is on disk. Everything that is wrong with it is
-// ErrRebuild, whatever its form: Bleve reports some damage, panics on some,
-// and faults on a file cut short.
+// open opens the index on disk and reports any damage as ErrRebuild, whether Bleve returns an error, panics, or faults
+// on a truncated file.
 func (index *Index) open() error {
 	if err := checkSegments(filepath.Join(index.dir, "store")); err != nil {
 		return fmt.Errorf("%w: %w", ErrRebuild, err)
@@ -207,7 +199,7 @@ func catchCorruption(f func() error) (err error) {
 	return f()
 }
 
-// Reset empties the index, for folding it again. Searches meanwhile wait.
+// Reset empties the index for a rebuild. Concurrent searches block until it returns.
 func (index *Index) Reset() error {
 	index.applyMu.Lock()
 	defer index.applyMu.Unlock()
@@ -225,7 +217,7 @@ func (index *Index) Reset() error {
 	return nil
 }
 
-// Close undoes Open. What is called later fails.
+// Close flushes and closes the index. Other methods fail afterwards.
 func (index *Index) Close() error {
 	index.mu.Lock()
 	defer index.mu.Unlock()
@@ -239,7 +231,7 @@ func (index *Index) Close() error {
 	return nil
 }
 
-// flushTimeout bounds how long Close waits for what is written behind.
+// flushTimeout limits how long Close waits for pending writes.
 const flushTimeout = 10 * time.Second
 
 // flush waits until everything applied is on disk.
@@ -261,7 +253,7 @@ func (index *Index) flush() error {
 	}
 }
 
-// snapshot is the index as it is now, to be closed after use.
+// snapshot returns a read snapshot, which the caller must close.
 func (index *Index) snapshot() (*scorch.IndexSnapshot, error) {
 	inner, err := index.idx.Advanced()
 	if err != nil {
@@ -271,10 +263,10 @@ func (index *Index) snapshot() (*scorch.IndexSnapshot, error) {
 	if err != nil {
 		return nil, err
 	}
-	return reader.(*scorch.IndexSnapshot), nil // as create makes them
+	return reader.(*scorch.IndexSnapshot), nil // create always makes a scorch index
 }
 
-// run does one request of Bleve.
+// run executes a Bleve search under the read lock and converts panics to ErrRebuild.
 func (index *Index) run(ctx context.Context, req *bleve.SearchRequest) (res *bleve.SearchResult, err error) {
 	index.mu.RLock()
 	defer index.mu.RUnlock()

@@ -20,9 +20,9 @@ type Sharers struct {
 	Preferred []ledger.AuthorID
 }
 
-// Alike finds the best known of the repositories that the eye takes for another one (see
-// [typed.Shape]): those that somebody shares whom the user prefers, and the few of which most is
-// shared. Before them comes the one asked for. It is empty where nothing looks like that.
+// Alike returns the sharers of repo, followed by those of repositories with confusingly similar names (see
+// [typed.Shape]): the few most shared, and any that a preferred author shares. It returns nil if there is no
+// lookalike.
 func (index *Index) Alike(ctx context.Context, repo string) ([]Sharers, error) {
 	others, err := index.lookalikes(ctx, repo)
 	if err != nil {
@@ -48,7 +48,7 @@ func (index *Index) Alike(ctx context.Context, repo string) ([]Sharers, error) {
 	return all, nil
 }
 
-// maxLookalikes is how many repositories are compared with one besides those that the preferred share.
+// maxLookalikes limits the results of Alike, not counting repositories that preferred authors share.
 const maxLookalikes = 3
 
 func (index *Index) lookalikes(ctx context.Context, repo string) ([]string, error) {
@@ -79,8 +79,8 @@ func (index *Index) lookalikes(ctx context.Context, repo string) ([]string, erro
 	return most, err
 }
 
-// hasNoLookalike tells, as is so of nearly all, that no other repository looks like one: then all that
-// is said of what looks like it is said of it. To count that costs next to nothing.
+// hasNoLookalike is a fast path that reports whether no other repository has the same visual shape, which is usually
+// true. It compares the document counts of the shape and the name.
 func (index *Index) hasNoLookalike(repo string) (alone bool, err error) {
 	index.mu.RLock()
 	defer index.mu.RUnlock()

@@ -11,11 +11,10 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// maxRecords bounds what a look-up gives.
+// maxRecords limits the records that a lookup returns.
 const maxRecords = 1000
 
-// Resolve gives what author/repo:tag stands for, or ErrNotFound. What was taken
-// back comes with the reason.
+// Resolve returns the record of author/repo:tag, or ErrNotFound. A revoked release is returned with Revoked set.
 func (index *Index) Resolve(author ledger.AuthorID, repo, tag string) (Record, error) {
 	index.mu.RLock()
 	defer index.mu.RUnlock()
@@ -26,7 +25,7 @@ func (index *Index) Resolve(author ledger.AuthorID, repo, tag string) (Record, e
 	return r, nil
 }
 
-// record reads one record by ref; the caller holds x.mu.
+// record reads one record by ref. The caller holds mu.
 func (index *Index) record(ref string) (Record, error) {
 	var r Record
 	err := catchCorruption(func() error {

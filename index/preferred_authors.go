@@ -9,11 +9,11 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// preferredKey holds the authors by whom the documents were ranked, as JSON.
+// preferredKey is the internal key of the preferred authors that documents were ranked with, stored as JSON.
 var preferredKey = []byte("dockchain/preferred")
 
-// Prefer tells whom the user trusts. What these released or share comes first within each step
-// of the order of answers. It is remembered, and costs only what changes.
+// Prefer sets the authors that the user trusts. Their releases and shares rank first within each tier of search
+// results. The set is persisted, and only affected documents are rewritten.
 func (index *Index) Prefer(authors []ledger.AuthorID) error {
 	index.applyMu.Lock()
 	defer index.applyMu.Unlock()
@@ -38,7 +38,7 @@ func (index *Index) Prefer(authors []ledger.AuthorID) error {
 	return nil
 }
 
-// reindexPreferred writes anew what belongs to those who are in one of two sets alone.
+// reindexPreferred rewrites the documents of authors that were added to or removed from the preferred set.
 func (index *Index) reindexPreferred(was, now map[ledger.AuthorID]bool) error {
 	c := newChangeSet()
 	c.preferredChanged = true

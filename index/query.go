@@ -14,17 +14,16 @@ import (
 
 // Bounds of a query.
 const (
-	MaxText   = 512  // bytes typed
+	MaxText   = 512  // bytes of query text
 	MaxWords  = 16   // words searched for
 	MaxLabels = 16   // labels asked for
-	MaxWindow = 1000 // Offset + Limit: further answers cannot be had
+	MaxWindow = 1000 // upper bound of Offset + Limit
 
 	defaultLimit = 25
 	maxLabel     = ledger.MaxLabelKey + ledger.MaxLabelValue // bytes of key and value
 )
 
-// Query is what to search for. All that is set must hold. Text may hold more
-// filters, as [Parse] reads them.
+// Query describes a search. Results must match all fields that are set. Text may contain further filters; see [Parse].
 type Query struct {
 	Text     string
 	Author   string            // an author id; petnames are resolved by the caller
@@ -32,33 +31,33 @@ type Query struct {
 	Tag      string            // the exact tag
 	Platform string            // os/arch[/variant]; without variant it finds every variant
 	Labels   map[string]string // exact; an empty value asks only that the key is there
-	Digest   string            // of the root document
+	Digest   string            // digest of the root manifest or index
 	Infohash string            // of the image torrent, 40 lower-case hex characters
-	Authors  []ledger.AuthorID // finds releases of these authors alone; nil: of anybody
-	Among    *Among            // finds these images alone; nil: all
-	Limit    int               // answers wanted; 0 for 25
-	Offset   int               // answers to leave out
+	Authors  []ledger.AuthorID // if not nil, only releases by these authors
+	Among    *Among            // if not nil, only these images
+	Limit    int               // maximum number of results; 0 means 25
+	Offset   int               // number of results to skip
 }
 
-// Among are images to search among.
+// Among restricts a search to a set of images.
 type Among struct {
-	Infohashes []string // of releases
+	Infohashes []string // infohashes of releases
 	Names      []string // HOST/REPO:TAG, of images of other registries
 }
 
-// Parse reads what a person types: words separated by spaces, of which
+// Parse parses a search string of space-separated words. These forms are filters:
 //
-//	author:ID          is the author, an id or a petname (which the caller resolves)
-//	platform:OS/ARCH   is the platform
-//	label:KEY=VALUE    is a label; label:KEY asks that it has one
-//	repo:NAME tag:TAG  are exact
-//	NAME:TAG           is the word NAME and the exact tag
-//	ID/NAME            with an author id is the author and the word NAME
-//	sha256:… sha512:…  is the digest
-//	magnet:?xt=urn:btih:…  or 40 hex characters is the infohash
+//	author:ID              an author ID, or a petname for the caller to resolve
+//	platform:OS/ARCH       a platform
+//	label:KEY=VALUE        a label; label:KEY matches any value
+//	repo:NAME tag:TAG      an exact repository or tag
+//	NAME:TAG               the search word NAME and an exact tag
+//	ID/NAME                an author ID and the search word NAME
+//	sha256:… sha512:…      a digest
+//	magnet:?xt=urn:btih:…  an infohash; so are 40 hex digits
 //
-// and all others are searched for. ErrBadQuery when it is longer than MaxText,
-// is not UTF-8, has an empty filter or says two things of one.
+// All other words are search terms. Parse returns ErrBadQuery if text exceeds MaxText, is not UTF-8, or has an empty
+// filter or conflicting filters.
 func Parse(text string) (Query, error) {
 	var q Query
 	if len(text) > MaxText {
@@ -81,10 +80,10 @@ func Parse(text string) (Query, error) {
 	return q, nil
 }
 
-// tagRegexp is that of the OCI distribution specification.
+// tagRegexp matches a tag as defined by the OCI distribution specification.
 var tagRegexp = lazyregexp.New(`^[A-Za-z0-9_][A-Za-z0-9._-]{0,127}$`)
 
-// parseWord reads one word: it sets a filter, or gives back what is to be searched.
+// parseWord applies any filter in w to q and returns the remaining search term.
 func (q *Query) parseWord(w string) (rest string, err error) {
 	if ih, ok := infohash(w); ok {
 		return "", setOnce(&q.Infohash, "infohash", ih)
@@ -140,7 +139,7 @@ func (q *Query) label(s string) error {
 	return nil
 }
 
-// setOnce fills in a filter once.
+// setOnce sets a filter. It fails if value is empty or conflicts with an earlier value.
 func setOnce(field *string, name, value string) error {
 	switch {
 	case value == "":
@@ -152,7 +151,7 @@ func setOnce(field *string, name, value string) error {
 	return nil
 }
 
-// infohash finds one in a magnet link or in a word of 40 hex characters.
+// infohash extracts the infohash from a magnet link or from 40 hex digits.
 func infohash(w string) (string, bool) {
 	if link, ok := strings.CutPrefix(w, "magnet:?"); ok {
 		for part := range strings.SplitSeq(link, "&") {
@@ -165,7 +164,7 @@ func infohash(w string) (string, bool) {
 	return w, len(w) == 40 && strings.Trim(w, "0123456789abcdef") == ""
 }
 
-// read gives the query with the filters of its text, and the words to search.
+// read merges the filters in q.Text into q, validates it, and returns it with the search words.
 func (q Query) read() (Query, []string, error) {
 	typed, err := Parse(q.Text)
 	if err != nil {

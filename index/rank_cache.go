@@ -7,21 +7,21 @@ import (
 	"github.com/blevesearch/bleve/v2/index/scorch"
 )
 
-// rankCache are what answers are sorted by besides their match, by the numbers that documents have
-// in the files of the index. Reading it out of these for each answer costs more than searching.
+// rankCache caches the sort key of each document, by segment and document number. Reading the keys from disk for every
+// match would cost more than the search.
 type rankCache struct {
-	cipher cipher.Block // of equal answers; nil: there is no secret. See Index.Shuffle
+	cipher cipher.Block // for tie-breaking; nil until Index.Shuffle is called
 
 	mu       sync.Mutex
-	segments map[uint64]*segmentRanks // by segments, which never change; made by the first who searches one
+	segments map[uint64]*segmentRanks // by segment ID; filled on first use, as segments are immutable
 }
 
 type segmentRanks struct {
 	sortBits []uint16 // see parseSortBits
-	ties     []uint64 // see shuffle
+	ties     []uint64 // see tiebreaker
 }
 
-// forSegment gives those of a segment, and forgets what is of none in use.
+// forSegment returns the sort keys of s, loading them if needed, and then evicts segments not listed in inUse.
 func (r *rankCache) forSegment(s *scorch.SegmentSnapshot, inUse []*scorch.SegmentSnapshot) (*segmentRanks, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -42,7 +42,7 @@ func (r *rankCache) forSegment(s *scorch.SegmentSnapshot, inUse []*scorch.Segmen
 	return made, nil
 }
 
-// reset is for an index whose segments have the numbers of others that were.
+// reset clears the cache, because a recreated index reuses segment IDs.
 func (r *rankCache) reset() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -91,7 +91,7 @@ func (r *rankCache) fillTies(s *scorch.SegmentSnapshot, made *segmentRanks) erro
 	by := tiebreaker{cipher: r.cipher}
 	for n, place := range made.sortBits {
 		if place == 0 {
-			continue // nobody finds it
+			continue // not a searchable document
 		}
 		id, err := s.DocID(uint64(n))
 		if err != nil {

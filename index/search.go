@@ -13,32 +13,30 @@ import (
 	blevindex "github.com/blevesearch/bleve_index_api"
 )
 
-// Hit is an answer: a release, or an image of another registry that somebody shares, which
-// has no author.
+// Hit is a search result: a release, or a shared image from another registry, which has no author.
 type Hit struct {
 	Record
-	// Score falls from the first answer to the last: 1 for the very name, less
-	// for what is further from it, 0 when the query had no words.
+	// Score is the relevance: 1 for an exact name match, less for weaker matches, and 0 if the query has no words.
 	Score float64
 }
 
-// Search answers a query, in this order:
+// Search runs a query and ranks the results in these tiers:
 //
-//  1. the repository typed, letter by letter;
-//  2. the same words, or a repository under some path that ends in them;
-//  3. every word is in the name; then in name or title; then anywhere, which
-//     adds description, labels, tag and platforms;
-//  4. names that begin as typed or are one typing error away;
-//  5. every word is or begins a word of the name, or is one error away from
-//     one (four letters or more); then of the title too, or is found anywhere;
-//  6. some words are in the name; then anywhere.
+//  1. The repository equals the query text.
+//  2. The repository, or its last path element, has the same words.
+//  3. All words are in the name; then in name or title; then anywhere, including description, labels, tag and
+//     platforms.
+//  4. The name starts with the query or is one typo away.
+//  5. Every word matches a word of the name exactly, as a prefix or with one typo (from four letters); then the title
+//     and exact matches anywhere count too.
+//  6. Some words are in the name; then anywhere.
 //
-// Within each step comes first what those released or share whom the user
-// prefers, and then what has the higher standing; see [Index.Stand]. Then, within 3, comes the
-// best match (tf-idf), where a word counts once however often it is repeated; elsewhere the
-// shorter name. Within 6, where words are missing, standing counts nothing. Ties are in an order of this node's own; see [Index.Shuffle]. How many share an image
-// never counts. Without words it lists what the filters leave, by whose it is, and then by ref.
-// total counts all answers. ErrBadQuery when the query is out of bounds.
+// Within a tier, images of preferred authors come first, then higher standing (see [Index.Stand]), which tier 6
+// ignores. Tiers 3 and 6 then sort by tf-idf, counting repeated words once, and the others by shorter name. Ties
+// follow a node-specific order; see [Index.Shuffle]. The number of sharers never matters.
+//
+// A query without words lists all images that pass the filters, by preference, standing and owner. total is the number
+// of all matches. An invalid query returns ErrBadQuery.
 func (index *Index) Search(ctx context.Context, q Query) (hits []Hit, total int, err error) {
 	q, ws, err := q.read()
 	if err != nil {
@@ -71,13 +69,13 @@ func (index *Index) search(ctx context.Context, q Query, ws []string, ts []tier)
 	return hits, total, nil
 }
 
-// search is one search under way.
+// search is the state of a running search.
 type search struct {
 	x       *Index
 	filters []query
-	want    int             // answers, from the first
-	found   []searchResult  // so far, in order
-	seen    map[string]bool // their ids
+	want    int             // results needed: offset plus limit
+	found   []searchResult  // results so far, in order
+	seen    map[string]bool // IDs in found
 }
 
 type searchResult struct {
@@ -86,15 +84,15 @@ type searchResult struct {
 	sortBits uint16
 }
 
-// tier is one of the steps of the order of answers.
+// tier is one ranking level of search results; see Index.Search.
 type tier struct {
 	q        query
-	sortMask uint16  // what counts of an answer's place
-	scored   bool    // then the best match first
-	lo, hi   float64 // scores are between these
+	sortMask uint16  // the bits of sortBits to sort by
+	scored   bool    // break ties by match score
+	lo, hi   float64 // range of Hit.Score in this tier
 }
 
-// tiers of a query with words; one that lists everything without.
+// tiers returns a query's ranking tiers, best first. Without words there is one tier that matches everything.
 func tiers(text string, ws []string) []tier {
 	if len(ws) == 0 {
 		return []tier{{sortMask: byPreferred | byStanding}}
@@ -120,7 +118,7 @@ func tiers(text string, ws []string) []tier {
 	}
 }
 
-// tier adds the answers of one tier that were not found before.
+// tier appends the results of t that no earlier tier found.
 func (s *search) tier(ctx context.Context, t tier) error {
 	clauses := []query{unscored{allOf(s.filters...)}}
 	if t.q != nil {
@@ -145,7 +143,7 @@ func (s *search) tier(ctx context.Context, t tier) error {
 	return nil
 }
 
-// relativeScore is how far up an answer is in its tier, from 0 to 1, by its place and its match.
+// relativeScore combines a result's sort key and match score into its position within the tier, from 0 to 1.
 func (t tier) relativeScore(p sortKey, match float64) float64 {
 	if t.sortMask&byStanding != 0 {
 		match = (float64(p.standing) + match) / (maxStanding + 1)
@@ -156,7 +154,7 @@ func (t tier) relativeScore(p sortKey, match float64) float64 {
 	return match / 2
 }
 
-// total counts what all tiers together find.
+// total counts the matches of all tiers.
 func (s *search) total(ctx context.Context, ws []string) (int, error) {
 	clauses := slices.Clone(s.filters)
 	if len(ws) > 0 {
@@ -171,7 +169,7 @@ func (s *search) total(ctx context.Context, ws []string) (int, error) {
 	return int(res.Total), nil
 }
 
-// read fetches the records of answers. One that went away meanwhile is left out.
+// read loads the records of a page of results, skipping any that were deleted meanwhile.
 func (index *Index) read(ctx context.Context, page []searchResult) ([]Hit, error) {
 	hits := make([]Hit, 0, len(page))
 	if len(page) == 0 {
@@ -203,7 +201,7 @@ func (index *Index) read(ctx context.Context, page []searchResult) ([]Hit, error
 
 type query = blevequery.Query
 
-// exact matches one term and counts nothing for the score.
+// exact returns a term query that does not affect the score.
 func exact(field, value string) query {
 	return term(field, value, 0)
 }
@@ -218,7 +216,7 @@ func term(field, value string, boost float64) query {
 func allOf(qs ...query) query { return simplifyClauses(qs, bleve.NewConjunctionQuery(qs...)) }
 func anyOf(qs ...query) query { return simplifyClauses(qs, bleve.NewDisjunctionQuery(qs...)) }
 
-// unscored finds what a query finds, and does not read what its scores would need.
+// unscored wraps a query so that it skips reading the data needed for scoring.
 type unscored struct{ query }
 
 func (u unscored) Searcher(ctx context.Context, in blevindex.IndexReader, m mapping.IndexMapping, o blevesearch.SearcherOptions) (blevesearch.Searcher, error) {
@@ -226,8 +224,8 @@ func (u unscored) Searcher(ctx context.Context, in blevindex.IndexReader, m mapp
 	return u.query.Searcher(ctx, in, m, o)
 }
 
-// simplifyClauses leaves out what would hold a single clause. Where no scores are asked for, bleve joins the
-// answers of terms as sets, but looks into no such holder and goes through its answers one by one.
+// simplifyClauses returns the only clause of qs, or all if there are several. For unscored searches Bleve combines
+// term queries as bitmaps, but iterates over a term nested in a compound query.
 func simplifyClauses(qs []query, all query) query {
 	if len(qs) == 1 {
 		return qs[0]
@@ -235,20 +233,20 @@ func simplifyClauses(qs []query, all query) query {
 	return all
 }
 
-// textField is a field of words, with what a word found there is worth.
+// textField is a searchable text field and its score boost.
 type textField struct {
 	name  string
 	boost float64
 }
 
-// textFields, the most telling first; a search is in some of the first ones.
+// Sets of text fields to search, most significant field first.
 var (
 	anywhere = []textField{{fieldName, 6}, {fieldTitle, 3}, {fieldText, 1}, {fieldExtra, 1}}
 	inTitle  = anywhere[:2]
 	inName   = anywhere[:1]
 )
 
-// literalIn finds a word as it is.
+// literalIn returns a function that builds an exact query for a word in any of the fields.
 func literalIn(fields []textField) func(w string) query {
 	return func(w string) query {
 		qs := make([]query, len(fields))
@@ -259,13 +257,12 @@ func literalIn(fields []textField) func(w string) query {
 	}
 }
 
-// minFuzzyLen is the length in characters from which a word may have an error.
+// minFuzzyLen is the minimum word length, in characters, for typo-tolerant matching.
 const minFuzzyLen = 4
 
-// fuzzyIn finds a word as it is, as the beginning of a name's word, and, in name
-// or title, with one letter wrong, missing, too many or swapped with its
-// neighbour. Longer texts are left out: who fills them with every misspelling
-// of a word would make each search for it go through all of them.
+// fuzzyIn is like literalIn, but also matches prefixes of name words, and name or title words within edit distance 1
+// (including transposition). Longer fields are not fuzzy-matched, because filling them with misspellings would slow
+// down every search.
 func fuzzyIn(fields []textField) func(w string) query {
 	return func(w string) query {
 		qs := []query{literalIn(fields)(w), exact(fieldPrefixes, wordPrefixMark+w)}
@@ -278,8 +275,7 @@ func fuzzyIn(fields []textField) func(w string) query {
 	}
 }
 
-// fuzzyName finds repositories, or their last components, that begin with what
-// was typed or are one error away from it.
+// fuzzyName matches repositories whose name or last path element starts with typed or is one typo away from it.
 func fuzzyName(typed string) query {
 	begins := exact(fieldPrefixes, namePrefixMark+typed)
 	if utf8.RuneCountInString(typed) < minFuzzyLen {
@@ -295,7 +291,7 @@ func fuzzy(field, s string) query {
 	return f
 }
 
-// matchAllWords finds what one finds for every word.
+// matchAllWords returns the conjunction of one(w) for all words w.
 func matchAllWords(ws []string, one func(string) query) query {
 	qs := make([]query, len(ws))
 	for i, w := range ws {
@@ -304,7 +300,7 @@ func matchAllWords(ws []string, one func(string) query) query {
 	return allOf(qs...)
 }
 
-// matchAnyWord finds what has at least one of the words.
+// matchAnyWord matches documents with at least one of the words in the given fields.
 func matchAnyWord(ws []string, fields []textField) query {
 	qs := make([]query, len(ws))
 	for i, w := range ws {

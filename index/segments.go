@@ -10,10 +10,8 @@ import (
 	"path/filepath"
 )
 
-// checkSegments reads every segment file in dir against the CRC-32 that ends
-// it. Bleve writes that sum and does not read it: it would map a damaged file
-// and panic in a goroutine of its own some time later. This reads at about
-// 2 GB/s what is 40 MB for 300,000 releases.
+// checkSegments verifies the trailing CRC-32 of every segment file in dir. Bleve writes the checksum but never checks
+// it, and would later panic in a background goroutine. The check runs at about 2 GB/s; 300,000 releases take 40 MB.
 func checkSegments(dir string) error {
 	files, err := filepath.Glob(filepath.Join(dir, "*.zap"))
 	if err != nil {

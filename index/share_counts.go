@@ -13,28 +13,27 @@ import (
 	"github.com/blevesearch/bleve/v2"
 )
 
-// Known is what is said of an image of another registry.
+// Known summarizes the claims of everyone who shares an image name from another registry.
 type Known struct {
-	People int // who share it
-	// Said are the claims, one for each digest: first what most of those say whom the user
-	// prefers, then what most people say, and of equal ones the older. More counts the digests
-	// that were too many to be told.
+	People int // number of authors who share the name
+	// Said has one element per claimed digest, sorted by most preferred authors, then most authors, then oldest. More
+	// is the number of digests omitted.
 	Said      []Said
 	More      int
-	Preferred []*Word // what those say whom the user prefers, by their ids
+	Preferred []*Word // the shares of preferred authors, sorted by author ID
 }
 
-// Said is what some people say. Where they give different images for one digest, it has one that
-// the preferred give, or else most.
+// Said groups the authors who claim the same digest for a name. If their torrents differ, Claim is a preferred
+// author's, or else the most common.
 type Said struct {
-	Claim               // Since is the first day on which one of them said so
-	Last      time.Time // the day on which the last of them began to
+	Claim               // Since is the day of the earliest claim
+	Last      time.Time // day of the latest claim
 	People    int
-	Preferred int // of them
+	Preferred int // how many of People are preferred authors
 }
 
-// Known tells what is said of images of other registries, HOST/REPO:TAG each, with up to most
-// digests of each. Of whom nobody speaks is missing.
+// Known returns the claims about each name (HOST/REPO:TAG), with the number of digests per name limited to most. Names
+// that nobody shares are omitted.
 func (index *Index) Known(ctx context.Context, most int, names ...string) (map[string]*Known, error) {
 	all := map[string]*Known{}
 	for part := range slices.Chunk(names, maxBatch) {
@@ -52,21 +51,21 @@ func (index *Index) Known(ctx context.Context, most int, names ...string) (map[s
 	return all, nil
 }
 
-// shareCounts is what is said of one name, by digests.
+// shareCounts aggregates the claims about one name by digest.
 type shareCounts struct {
 	authors   int
-	groups    map[string]*digestGroup // by short digests
+	groups    map[string]*digestGroup // keyed by shortHash of the digest
 	preferred []*Word
 	sorted    []*digestGroup
 }
 
-// digestGroup are those who say the same digest.
+// digestGroup aggregates the claims of one digest for a name.
 type digestGroup struct {
-	digest             string // short
+	digest             string // shortHash of the digest
 	authors, preferred int
-	first, last        string         // days
-	claimCounts        map[string]int // how many say the same to the letter, by terms
-	claim              *Claim         // of one of them
+	first, last        string         // earliest and latest claim, as YYYY-MM-DD
+	claimCounts        map[string]int // number of authors per Claim.term
+	claim              *Claim         // a representative claim
 }
 
 func (index *Index) countShares(ctx context.Context, names []string) (map[string]*shareCounts, error) {
@@ -123,7 +122,7 @@ func (t *shareCounts) prefer(w *Word) {
 	}
 }
 
-// loadSampleClaims finds for each digest that is told what somebody says who gives what most do.
+// loadSampleClaims loads the most common claim of each top digest group that has no representative claim yet.
 func (index *Index) loadSampleClaims(ctx context.Context, all map[string]*shareCounts, most int) error {
 	wanted := map[string]*digestGroup{}
 	for _, t := range all {
@@ -159,7 +158,7 @@ func (index *Index) loadSampleClaims(ctx context.Context, all map[string]*shareC
 	if err := take(slices.Collect(maps.Keys(wanted)), 2*len(wanted)); err != nil {
 		return err
 	}
-	for term := range wanted { // of which others are said so often that it was not among these
+	for term := range wanted { // terms that more frequent ones crowded out of the first page
 		if err := take([]string{term}, 1); err != nil {
 			return err
 		}
@@ -167,7 +166,7 @@ func (index *Index) loadSampleClaims(ctx context.Context, all map[string]*shareC
 	return nil
 }
 
-// mostCommon is the term of what most of a group say, and of equal ones the first.
+// mostCommon returns the group's most frequent claim term, breaking ties alphabetically.
 func (g *digestGroup) mostCommon() string {
 	return slices.MinFunc(slices.Collect(maps.Keys(g.claimCounts)), func(a, b string) int {
 		return cmp.Or(g.claimCounts[b]-g.claimCounts[a], strings.Compare(a, b))
@@ -182,14 +181,14 @@ func (t *shareCounts) known(most int) *Known {
 			continue
 		}
 		s := Said{Claim: *g.claim, People: g.authors, Preferred: g.preferred}
-		s.Since, _ = time.Parse(time.DateOnly, g.first) // as it was formatted
+		s.Since, _ = time.Parse(time.DateOnly, g.first) // formatted by Claim.term
 		s.Last, _ = time.Parse(time.DateOnly, g.last)
 		k.Said = append(k.Said, s)
 	}
 	return k
 }
 
-// count counts the documents that match by what they have in a field.
+// count returns the number of documents that match q, for each value of field.
 func (index *Index) count(ctx context.Context, field string, q query) (map[string]int, error) {
 	req := bleve.NewSearchRequestOptions(q, 0, 0, false)
 	req.Score = "none"

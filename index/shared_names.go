@@ -13,11 +13,11 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// sharedName is an image of another registry that somebody shares: one document, however many do.
-// Nothing in it is a stranger's choice but the name.
+// sharedName is the single search document of a shared image from another registry, however many authors share it.
+// Untrusted authors control nothing in it but the name.
 type sharedName struct {
 	full        string            // HOST/REPO:TAG
-	preferredBy []ledger.AuthorID // who share it whom the user prefers
+	preferredBy []ledger.AuthorID // preferred authors who share it
 }
 
 func nameID(full string) string { return "s/" + full }
@@ -27,7 +27,7 @@ func splitName(full string) (repo, tag string) {
 	return full[:colon], full[colon+1:]
 }
 
-// familiarName is a repository as people say it, and as Docker shows it.
+// familiarName shortens a repository as Docker does, dropping "docker.io/" and "library/".
 func familiarName(repo string) string {
 	rest, ok := strings.CutPrefix(repo, "docker.io/")
 	if !ok {
@@ -63,11 +63,10 @@ func (n *sharedName) document(x *Index) (map[string]any, error) {
 	return doc, nil
 }
 
-// updateNames puts into c the names that appear or go, or that others share than before of those
-// whom the user prefers, by what c has of words.
+// updateNames adds to c the sharedName documents that c.shares creates, deletes or changes.
 func (index *Index) updateNames(c *changeSet) error {
 	byName := map[string][]*Word{}
-	var strange []string // ids of names of which strangers say something new
+	var strange []string // IDs of names whose only changes are claims by non-preferred authors
 	for _, w := range c.shares {
 		byName[w.Name] = append(byName[w.Name], w)
 	}
@@ -83,7 +82,7 @@ func (index *Index) updateNames(c *changeSet) error {
 	}
 	for ids := range slices.Chunk(strange, maxBatch) {
 		if err := index.each(bleve.NewDocIDQuery(ids), func(r Record) error {
-			delete(c.names, nameID(r.Ref())) // it is here, and says the same
+			delete(c.names, nameID(r.Ref())) // already indexed and unchanged
 			return nil
 		}); err != nil {
 			return err
@@ -92,7 +91,7 @@ func (index *Index) updateNames(c *changeSet) error {
 	return nil
 }
 
-// updateName looks at all who share a name; some of them say something else now.
+// updateName recomputes a name's document from the changed shares in now and the other indexed shares.
 func (index *Index) updateName(c *changeSet, full string, now []*Word) error {
 	by, shared := map[ledger.AuthorID]bool{}, false
 	hear := func(w *Word) {
@@ -138,7 +137,7 @@ func (index *Index) updateName(c *changeSet, full string, now []*Word) error {
 
 var errStopIteration = errors.New("enough")
 
-// oneOf matches any of some exact terms.
+// oneOf matches documents whose field has any of the values.
 func oneOf[T ~string](field string, values []T) query {
 	qs := make([]query, len(values))
 	for i, v := range values {

@@ -17,64 +17,63 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// Claim is what somebody says that a tag of another registry was, and the image that is given
-// for it.
+// Claim is an author's statement of the digest that a tag in another registry had, with the torrent that provides the
+// image.
 type Claim struct {
-	Digest    digest.Digest `json:"digest"` // what the tag was
+	Digest    digest.Digest `json:"digest"` // the digest that the tag pointed to
 	Infohash  string        `json:"infohash"`
 	Size      int64         `json:"size"`
 	Platforms []string      `json:"platforms,omitempty"`
-	Since     time.Time     `json:"since"` // the day
+	Since     time.Time     `json:"since"` // the day of the claim
 }
 
 func claimOf(s *ledger.Share) *Claim {
 	return &Claim{Digest: s.Root().Digest, Infohash: s.Infohash, Size: s.Size, Platforms: s.Platforms, Since: s.Created.UTC()}
 }
 
-// shortHash stands for a text in a term. The dictionary of the index has each of them, and long ones
-// that nobody can foresee are what folding costs most.
+// shortHash returns a 72-bit hash of text for use in terms. Long random terms are the most expensive part of indexing.
 func shortHash(text string) string {
 	sum := sha256.Sum256([]byte(text))
 	return base64.RawURLEncoding.EncodeToString(sum[:9])
 }
 
-// term is a claim about a name as one term, by which those who say the same are counted: the
-// name, what the tag was, what is given for it, and the day.
+// term encodes a claim as one index term, so that equal claims can be counted. Its parts are the name, a hash of the
+// digest, a hash of the torrent's details, and the day.
 func (c *Claim) term(name string) string {
 	given := shortHash(fmt.Sprint(c.Infohash, " ", c.Size, " ", c.Platforms))
 	return strings.Join([]string{name, shortHash(string(c.Digest)), given[:6], c.Since.Format(time.DateOnly)}, " ")
 }
 
-// Word is what one author says of one name.
+// Word is one author's current share of an image name from another registry.
 type Word struct {
 	Author ledger.AuthorID `json:"author"`
 	Name   string          `json:"name"` // HOST/REPO:TAG
-	// Said are the last entries in which the author shares it, the newest first: where one is
-	// taken back, the one before counts again.
+	// Said holds the log indexes of the author's latest share entries for the name, newest first. If one is revoked,
+	// the previous one applies again.
 	Said  []uint64 `json:"said"`
-	Entry uint64   `json:"entry,omitempty"` // the one that counts
+	Entry uint64   `json:"entry,omitempty"` // log index of the entry in effect
 	*Claim
 	Title       string `json:"title,omitempty"`
 	Description string `json:"description,omitempty"`
 }
 
-// maxShareHistory is how many entries of an author about one name are looked at for one that counts.
+// maxShareHistory is the number of share entries kept per author and name, as fallbacks for revocations.
 const maxShareHistory = 4
 
 func shareID(author ledger.AuthorID, name string) string { return "w/" + string(author) + "/" + name }
 
-// Fields of words and names, besides those of releases.
+// Additional fields of share (Word) and sharedName documents. Revoked shares have only fieldSharer.
 const (
-	fieldSharer      = "sharer" // of a word: its author
-	fieldShareKeys   = "of"     // of a word that counts: HOST/REPO:TAG, what HOST/REPO looks like, and the short digest and infohash
-	fieldShareRepo   = "from"   // of a word that counts: HOST/REPO
-	fieldClaim       = "said"   // of a word that counts: its claim
-	fieldPreferredBy = "by"     // of a name: those who share it whom the user prefers
+	fieldSharer      = "sharer" // a share's author
+	fieldShareKeys   = "of"     // a share's name, lookalikeTerm, and hashed digest and infohash
+	fieldShareRepo   = "from"   // a share's HOST/REPO
+	fieldClaim       = "said"   // a share's Claim.term
+	fieldPreferredBy = "by"     // the preferred authors who share a name
 
 	kindShared = "shared"
 )
 
-// lookalikeTerm is the term in fieldShareKeys for what a repository looks like.
+// lookalikeTerm returns the fieldShareKeys term that visually similar repository names have in common.
 func lookalikeTerm(repo string) string { return "~" + typed.Shape(repo) }
 
 func (w *Word) document(*Index) (map[string]any, error) {
@@ -91,9 +90,9 @@ func (w *Word) document(*Index) (map[string]any, error) {
 	return doc, nil
 }
 
-// applyShares puts into c what the shares among entries make of what their authors say.
+// applyShares merges share entries into their authors' Word documents in c.
 func (index *Index) applyShares(c *changeSet, l Ledger, shares []*ledger.Entry) error {
-	var ids []string // of words that may be here
+	var ids []string // documents that may already be indexed
 	heard := map[string][]*ledger.Entry{}
 	for _, e := range shares {
 		id := shareID(e.Author, e.Share.Name())
@@ -129,14 +128,14 @@ func (index *Index) applyShares(c *changeSet, l Ledger, shares []*ledger.Entry) 
 	return nil
 }
 
-// resolveLatest finds the last of what was said that its author did not take back. Some of the entries
-// are at hand.
+// resolveLatest sets w's claim from the newest unrevoked entry in w.Said. Entries that are not passed in are read from
+// l.
 func (w *Word) resolveLatest(l Ledger, atHand []*ledger.Entry) error {
 	have := func(index uint64) int {
 		return slices.IndexFunc(atHand, func(e *ledger.Entry) bool { return e.Index == index })
 	}
 	if l == nil && have(w.Said[0]) < 0 {
-		return nil // it had a newer one
+		return nil // w already reflects a newer entry
 	}
 	w.Claim, w.Entry, w.Title, w.Description = nil, 0, "", ""
 	for _, index := range w.Said {
@@ -162,25 +161,25 @@ func (w *Word) resolveLatest(l Ledger, atHand []*ledger.Entry) error {
 	return nil
 }
 
-// refreshShares puts into c what has changed of what an author says within reach.
+// refreshShares rechecks the author's shares within the scope for revocation and adds them to c.
 func (index *Index) refreshShares(c *changeSet, l Ledger, author ledger.AuthorID, in entryScope) error {
 	q := exact(fieldSharer, string(author))
 	switch {
 	case in.ref != "":
-		return nil // of releases alone
+		return nil // revoking a tag affects only releases
 	case in.digest != "":
 		q = allOf(q, exact(fieldShareKeys, shortHash(in.digest.String())))
 	}
 	return index.eachShare(q, func(w *Word) error {
 		if c.shares[shareID(author, w.Name)] != nil {
-			return nil // it was weighed just now
+			return nil // already resolved in this batch
 		}
 		c.shares[shareID(author, w.Name)] = w
 		return w.resolveLatest(l, nil)
 	})
 }
 
-// eachShare calls f with the words that match; the caller holds x.mu.
+// eachShare calls f for each share document that matches q. The caller holds mu.
 func (index *Index) eachShare(q query, f func(*Word) error) error {
 	return eachOf(index, q, f)
 }

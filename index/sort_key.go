@@ -10,25 +10,24 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// sortKey is where a document comes among others that match as well: first what is of whom the user
-// prefers, then what has the higher standing. For the rest see shuffle.
+// sortKey orders documents within a tier: preferred authors first, then higher standing. See tiebreaker for ties.
 type sortKey struct {
 	preferred bool
 	standing  int // 0 to 100
 }
 
-// put writes a place into a document, and the length of its name.
+// put stores p and the length of the name in the document's fieldOrder.
 func (p sortKey) put(doc map[string]any, length int) {
 	doc[fieldOrder] = p.term() + string([]byte{byte(min(length, maxOrder))})
 }
 
 const (
 	maxStanding   = 100
-	firstSortByte = 16  // the byte of the best place
-	maxOrder      = 250 // the index puts 255 between terms
+	firstSortByte = 16  // encoding of the best sort key
+	maxOrder      = 250 // cap on the name length; Bleve separates terms with byte 255
 )
 
-// term is one byte, the lower the better.
+// term encodes p as one byte. Lower values rank higher.
 func (p sortKey) term() string {
 	b := firstSortByte + maxStanding - p.standing
 	if !p.preferred {
@@ -37,15 +36,15 @@ func (p sortKey) term() string {
 	return string([]byte{byte(b)})
 }
 
-// The bits of a place as answers are sorted by it, the highest first. Of two names the shorter is
-// nearer to what was typed.
+// Masks of the parts of sortBits, where higher values rank first. The length is inverted, because a shorter name is
+// closer to the query.
 const (
 	byPreferred uint16 = 0x8000
 	byStanding  uint16 = 0x7f00
 	byLength    uint16 = 0x00ff
 )
 
-// parseSortBits reads what put wrote; 0 is no place.
+// parseSortBits converts a term written by sortKey.put to sortBits. It returns 0 for an invalid term.
 func parseSortBits(term string) (bits uint16) {
 	if len(term) != 2 {
 		return 0
@@ -61,18 +60,18 @@ func sortKeyFromBits(bits uint16) sortKey {
 	return sortKey{preferred: bits&byPreferred != 0, standing: int(bits & byStanding >> 8)}
 }
 
-// standingKey holds the standings by which the documents were placed, as JSON by AUTHOR/REPO, or
-// /HOST/REPO.
+// standingKey is the internal key of the standings that documents were ranked with: a JSON object keyed by AUTHOR/REPO
+// or /HOST/REPO.
 var standingKey = []byte("dockchain/standing")
 
-// Repo is a repository of an author or, without one, HOST/REPO in another registry.
+// Repo identifies an author's repository or, if Author is empty, HOST/REPO in another registry.
 type Repo struct {
 	Author ledger.AuthorID
 	Name   string
 }
 
-// Stand tells the standing of repositories, from 1 to 100; all others have none. It is
-// remembered, and costs only what changes.
+// Stand sets the standing (reputation score, 1 to 100) that repositories are ranked by; unlisted repositories get 0.
+// The values are persisted, and only affected documents are rewritten.
 func (index *Index) Stand(all map[Repo]int) error {
 	index.applyMu.Lock()
 	defer index.applyMu.Unlock()
@@ -95,8 +94,7 @@ func (index *Index) Stand(all map[Repo]int) error {
 	return nil
 }
 
-// reindexStandings writes anew the releases, and the shared names, of repositories that stand otherwise
-// than before.
+// reindexStandings rewrites the releases and shared names of repositories whose standing changed.
 func (index *Index) reindexStandings(was, now map[Repo]int) error {
 	c := newChangeSet()
 	flush := func(size int) error {
@@ -110,7 +108,7 @@ func (index *Index) reindexStandings(was, now map[Repo]int) error {
 	for _, sets := range [][2]map[Repo]int{{was, now}, {now, was}} {
 		for repo, n := range sets[0] {
 			other, both := sets[1][repo]
-			if other == n || both && n < other { // the second time is for those that are in one alone
+			if other == n || both && n < other { // handle a repository that is in both maps only once
 				continue
 			}
 			of := exact(fieldAuthor, string(repo.Author))
@@ -120,7 +118,7 @@ func (index *Index) reindexStandings(was, now map[Repo]int) error {
 			if err := index.each(allOf(of, exact(fieldRepo, repo.Name)), func(r Record) error {
 				if repo.Author != "" {
 					c.newest[releaseID(r.Ref())] = r
-				} else if err := index.updateName(c, r.Ref(), []*Word{{Claim: &Claim{}}}); err != nil { // somebody shares it: it is here
+				} else if err := index.updateName(c, r.Ref(), []*Word{{Claim: &Claim{}}}); err != nil { // a dummy claim keeps the name
 					return err
 				}
 				return flush(maxBatch)
@@ -148,12 +146,12 @@ func (index *Index) saveStandings() error {
 	return index.idx.SetInternal(standingKey, stored)
 }
 
-// saveSortState notes by what documents are placed.
+// saveSortState persists the preferred authors and the standings.
 func (index *Index) saveSortState() error {
 	return errors.Join(index.savePreferred(), index.saveStandings())
 }
 
-// loadSortState is told by what documents are placed.
+// loadSortState loads the standings and the preferred authors.
 func (index *Index) loadSortState() error {
 	now := map[Repo]int{}
 	index.standings.Store(&now)

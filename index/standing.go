@@ -9,15 +9,14 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// Ledger tells what the logs say about their releases.
+// Ledger gives the index access to log entries and their revocation status.
 type Ledger interface {
 	Standing(e *ledger.Entry) (ledger.Standing, error)
 	Leaves(author ledger.AuthorID, from, to uint64) ([][]byte, error)
 }
 
-// applyRelease puts into newest what a release makes of its tag: the latest release
-// that the ledger has of it. Of a tag without one, and of a log that the ledger
-// does not have, the release with the highest index counts.
+// applyRelease stores in newest the ledger's latest release of e's tag. If the ledger does not know the log or the
+// tag, the highest entry index wins.
 func (index *Index) applyRelease(newest map[string]Record, l Ledger, e *ledger.Entry) error {
 	s, err := standing(l, e)
 	if err != nil {
@@ -71,7 +70,7 @@ func releaseAt(l Ledger, author ledger.AuthorID, index uint64) (*ledger.Entry, e
 	return e, err
 }
 
-// entryScope is which releases of an author an entry may take back or give back.
+// entryScope is the set of an author's releases that an entry may revoke or restore.
 type entryScope struct {
 	ref    string        // one tag
 	digest digest.Digest // one image
@@ -89,13 +88,12 @@ func scopeOf(e *ledger.Entry) (entryScope, bool) {
 		case s.Tag != "":
 			return entryScope{ref: ref(e.Author, s.Repo, s.Tag)}, true
 		}
-		return entryScope{all: true}, true // what a key signed
+		return entryScope{all: true}, true // everything signed by a revoked key
 	}
 	return entryScope{}, false
 }
 
-// refreshReleases puts into newest what has changed for the releases within reach
-// that are in the index.
+// refreshReleases re-evaluates the author's indexed releases within the scope and stores the results in newest.
 func (index *Index) refreshReleases(newest map[string]Record, l Ledger, author ledger.AuthorID, in entryScope) error {
 	var q query
 	switch {
@@ -115,12 +113,12 @@ func (index *Index) refreshReleases(newest map[string]Record, l Ledger, author l
 	})
 }
 
-// each calls f with the records that match; the caller holds x.mu.
+// each calls f for each record that matches q. The caller holds mu.
 func (index *Index) each(q query, f func(Record) error) error {
 	return eachOf(index, q, func(r *Record) error { return f(*r) })
 }
 
-// eachOf calls f with what documents hold that match, in the order of their ids.
+// eachOf calls f with the decoded record of each matching document, in ID order.
 func eachOf[T any](x *Index, q query, f func(*T) error) error {
 	req := listRequest(q, maxBatch)
 	for {
@@ -148,8 +146,8 @@ func eachOf[T any](x *Index, q query, f func(*T) error) error {
 	}
 }
 
-// refreshAffected looks at each release, and each shared image, within reach of some entries;
-// what is all of an author's covers the rest.
+// refreshAffected re-evaluates the releases and shares within the given scopes. A scope with all set subsumes the
+// author's other scopes.
 func (index *Index) refreshAffected(c *changeSet, l Ledger, reaches map[ledger.AuthorID]map[entryScope]bool) error {
 	if l == nil {
 		return nil

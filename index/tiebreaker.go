@@ -9,32 +9,29 @@ import (
 	"strings"
 )
 
-// Shuffle has equal answers come in an order that depends on a secret, and not on ids or names,
-// which people can choose: a few tries give an id that comes before most. Without a secret they
-// are in the order of their refs.
+// Shuffle makes the order of tied results depend on a secret. Otherwise ties sort by ref, which publishers can game by
+// generating an ID that sorts early.
 func (index *Index) Shuffle(secret []byte) {
 	key := sha256.Sum256(secret)
 	block, err := aes.NewCipher(key[:])
 	if err != nil {
-		panic(err) // of a key of another length alone
+		panic(err) // unreachable: the key length is valid
 	}
 	index.ranks.Store(&rankCache{cipher: block})
 }
 
-// tiebreaker sorts equal answers by whose they are, as only this node can. What is of whom the user
-// prefers stays together; see best.add.
+// tiebreaker orders tied results by a keyed hash of their owner. Preferred authors are exempt; see topCollector.add.
 type tiebreaker struct {
 	cipher cipher.Block
 	mac    [aes.BlockSize]byte
 	in     [aes.BlockSize]byte
 
-	owner string // of the document before, which often has the same
+	owner string // the previous document's owner, whose hash is cached in value
 	value uint64
 }
 
-// key is by what a document comes before others, the lower the earlier: half of it is by the owner, and
-// half are the next four bytes of its id, which spare those who sort many documents of one owner most
-// looks into the files.
+// key returns a document's tie-break key; lower sorts first. The high half is the owner's hash. The low half is the
+// next four bytes of the ID, which avoids most ID reads when one owner has many documents.
 func (s *tiebreaker) key(id []byte) uint64 {
 	owner, rest := ownerOf(id)
 	if string(owner) != s.owner {
@@ -47,7 +44,7 @@ func (s *tiebreaker) key(id []byte) uint64 {
 	return s.value | uint64(binary.BigEndian.Uint32(next[:]))
 }
 
-// ownerOf is whose a document is by its id: an author's, or of a repository elsewhere.
+// ownerOf splits a document ID into its owner (an author, or a repository in another registry) and the rest.
 func ownerOf(id []byte) (owner, rest []byte) {
 	if ref, ok := bytes.CutPrefix(id, []byte("r/")); ok {
 		owner, rest, _ = bytes.Cut(ref, []byte("/"))
@@ -57,9 +54,9 @@ func ownerOf(id []byte) (owner, rest []byte) {
 	return id[:n], bytes.TrimPrefix(id[n:], []byte(":"))
 }
 
-// sum is made for every document that a search can find, and a tenth of what a hash would cost: of an
-// author's id it is its last 16 characters, encrypted, and of a name a CBC-MAC after its length, so
-// that no name is the beginning of another.
+// sum computes the keyed hash of owner into s.mac. It runs for every searchable document, so it uses AES, at a tenth
+// of the cost of a hash function: it encrypts the last 16 characters of an author ID, or takes a length-prefixed
+// CBC-MAC of a name.
 func (s *tiebreaker) sum(owner string) {
 	s.mac = [aes.BlockSize]byte{}
 	if isAuthor := !strings.HasPrefix(owner, "s/") && len(owner) >= aes.BlockSize; isAuthor {

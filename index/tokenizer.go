@@ -8,13 +8,13 @@ import (
 	"github.com/blevesearch/bleve/v2/registry"
 )
 
-// spaceTokenizer takes a text apart at its spaces. The tokenizer of Bleve that does so makes room for
-// 1,024 words each time, which is a fifth of what folding costs.
+// spaceTokenizer splits text at spaces. Bleve's own tokenizer allocates 1,024 tokens per call, which took a fifth of
+// the indexing time.
 type spaceTokenizer struct{}
 
 const spaceTokenizerName = "dockchain-spaces"
 
-// registerTokenizer tells Bleve of it, which finds tokenizers by their names alone.
+// registerTokenizer registers spaceTokenizer once, because Bleve looks tokenizers up by name.
 var registerTokenizer = sync.OnceValue(func() error {
 	return registry.RegisterTokenizer(spaceTokenizerName, func(map[string]any, *registry.Cache) (analysis.Tokenizer, error) {
 		return spaceTokenizer{}, nil

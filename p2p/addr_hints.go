@@ -9,9 +9,9 @@ import (
 	manet "github.com/multiformats/go-multiaddr/net"
 )
 
-// Hints are at most n of Addrs, n at least 1, that serve the most people: public
-// ones that nobody found closed; where there are none, those of the local network, and one
-// at a relay. Bridges of containers and loopback are named where there is nothing else.
+// Hints returns up to n (at least 1) of this node's most widely reachable addresses. It prefers public addresses that
+// are not known to be unreachable, then LAN addresses plus one relay address. Container bridges and loopback are the
+// last resort.
 func (h *Host) Hints(n int) []string {
 	all := h.addrs()
 	open := slices.DeleteFunc(filterAddrs(all, func(a ma.Multiaddr) bool { return !isRelayed(a) }), h.isUnreachable)
@@ -22,7 +22,7 @@ func (h *Host) Hints(n int) []string {
 	return fullAddrs(h.ID(), direct[:min(len(direct), n)])
 }
 
-// isUnreachable tells that others tried a public address of this node in vain.
+// isUnreachable reports whether a is a public address of this node that peers failed to dial.
 func (h *Host) isUnreachable(a ma.Multiaddr) bool {
 	tried, ok := h.base.(interface {
 		ConfirmedAddrs() (reachable, unreachable, unknown []ma.Multiaddr)
@@ -34,10 +34,8 @@ func (h *Host) isUnreachable(a ma.Multiaddr) bool {
 	return slices.ContainsFunc(unreachable, a.Equal)
 }
 
-// mostReachable are those of direct addresses that lead here from farthest away: public ones;
-// else that of the interface by which this machine reaches others, whose IP is out; else
-// those of other networks, then those of bridges to what runs on this machine, and last
-// loopback. What has the IP out comes first.
+// mostReachable returns the addresses of the best non-empty class, in this order: public, on the outbound interface
+// (IP out), on other networks, on local bridges, loopback. Addresses with the IP out come first.
 func mostReachable(addrs []ma.Multiaddr, out net.IP, bridges []net.IP) []ma.Multiaddr {
 	has := func(a ma.Multiaddr, ips ...net.IP) bool {
 		of, err := manet.ToIP(a)
@@ -71,8 +69,7 @@ func mostReachable(addrs []ma.Multiaddr, out net.IP, bridges []net.IP) []ma.Mult
 	return found
 }
 
-// outboundAddr is the address that this machine takes towards others, by its routes; nothing
-// is sent. It is nil where there is no route.
+// outboundAddr returns the source IP of the default route, or nil if there is no route. It sends no packet.
 func outboundAddr() net.IP {
 	c, err := net.Dial("udp4", "198.51.100.1:9") // reserved for documentation (RFC 5737)
 	if err != nil {
@@ -86,8 +83,7 @@ func outboundAddr() net.IP {
 	return to.IP
 }
 
-// bridgeAddrs are the addresses of this machine on bridges, as container engines make them.
-// Other systems than Linux are taken to have none.
+// bridgeAddrs returns this machine's IPs on bridge interfaces such as docker0. It finds them on Linux only.
 func bridgeAddrs() (ips []net.IP) {
 	bridges, _ := filepath.Glob("/sys/class/net/*/bridge")
 	for _, path := range bridges {

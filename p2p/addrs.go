@@ -9,17 +9,14 @@ import (
 	manet "github.com/multiformats/go-multiaddr/net"
 )
 
-// addrPolicy decides which addresses are told to peers and believed from them.
-// A node with a public address announces only public ones, and refuses private
-// ones found in the DHT: they would be dialled in the wrong network. A node
-// with private addresses announces those, and the addresses at its relays, and
-// leaves out loopback. A node that
-// has nothing but loopback announces it, so that nodes of one machine find each
-// other.
+// addrPolicy decides which addresses the node announces and which it accepts from peers. A node with a public address
+// announces only public addresses and ignores private ones from the DHT, which it would dial in the wrong network. A
+// node with private addresses announces those and its relay addresses. Loopback is announced only if there is nothing
+// else, so that nodes on one machine find each other.
 type addrPolicy struct {
 	fixed        []ma.Multiaddr
 	allowPrivate bool
-	public       atomic.Bool // has a public address
+	public       atomic.Bool // the node has a public address
 }
 
 // newAddrPolicy expects a validated configuration.
@@ -34,8 +31,7 @@ func newAddrPolicy(cfg Config) *addrPolicy {
 	return p
 }
 
-// announced is the host's address factory: from all its addresses, those that
-// peers are told.
+// announced selects the addresses to announce to peers. It is libp2p's AddrsFactory.
 func (p *addrPolicy) announced(all []ma.Multiaddr) []ma.Multiaddr {
 	if len(p.fixed) > 0 {
 		return slices.Clone(p.fixed)
@@ -51,7 +47,7 @@ func (p *addrPolicy) announced(all []ma.Multiaddr) []ma.Multiaddr {
 	return all
 }
 
-// filterRemote filters the addresses that others tell in the DHT.
+// filterRemote drops private addresses learned from the DHT if this node is public, unless AllowPrivate is set.
 func (p *addrPolicy) filterRemote(told []ma.Multiaddr) []ma.Multiaddr {
 	if p.public.Load() && !p.allowPrivate {
 		return filterAddrs(told, isPublic)
@@ -59,11 +55,10 @@ func (p *addrPolicy) filterRemote(told []ma.Multiaddr) []ma.Multiaddr {
 	return told
 }
 
-// isPublicDirect leaves out the addresses at which a relay, which may well be
-// public, takes calls for somebody.
+// isPublicDirect reports whether a is public and not a relay address.
 func isPublicDirect(a ma.Multiaddr) bool { return isPublic(a) && !isRelayed(a) }
 
-// isPublic takes names (/dns4/...) for public: their owner announced them.
+// isPublic reports whether a has a public IP or a DNS name. Names count as public because their owner announced them.
 func isPublic(a ma.Multiaddr) bool {
 	first, _ := ma.SplitFirst(a)
 	if first == nil {
@@ -86,8 +81,7 @@ func filterAddrs(addrs []ma.Multiaddr, ok func(ma.Multiaddr) bool) []ma.Multiadd
 	return out
 }
 
-// OnlyLoopback says whether all listening addresses are loopback ones. A node
-// that does not listen is no such node.
+// OnlyLoopback reports whether listen is non-empty and contains only loopback addresses.
 func OnlyLoopback(listen []string) bool {
 	for _, s := range listen {
 		if a, err := ma.NewMultiaddr(s); err != nil || !manet.IsIPLoopback(a) {

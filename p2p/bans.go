@@ -10,12 +10,12 @@ import (
 	ma "github.com/multiformats/go-multiaddr"
 )
 
-// maxBans bounds the list; the ban that would end first makes room.
+// maxBans caps the ban list. When it is full, the ban that expires first is evicted.
 const maxBans = 4096
 
 // banList is the connection gater: peers on it can neither dial nor be dialled.
 type banList struct {
-	auth *authenticator // nil: the network is open
+	auth *authenticator // nil unless the network is private
 
 	mu    sync.Mutex
 	until map[peer.ID]time.Time
@@ -36,7 +36,7 @@ func (b *banList) set(id peer.ID, d time.Duration) {
 	b.until[id] = time.Now().Add(d)
 }
 
-// evict drops the bans that are over, else the one that ends first.
+// evict drops expired bans and, if the list is still full, the ban that expires first.
 func (b *banList) evict() {
 	now := time.Now()
 	var first peer.ID

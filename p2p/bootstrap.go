@@ -14,15 +14,15 @@ import (
 )
 
 const (
-	minMembers    = 4 // with fewer the node dials those it knows
+	minMembers    = 4 // with fewer connected members, the node dials known peers
 	maxCandidates = 64
-	maxDials      = 8 // at once
+	maxDials      = 8 // concurrent dials
 	minBackoff    = time.Second
 	maxBackoff    = 5 * time.Minute
 	dialTimeout   = 20 * time.Second
 )
 
-// backoff is the time of the next attempt at one address.
+// backoff schedules the next dial attempt after a failure.
 type backoff struct {
 	delay time.Duration
 	next  time.Time
@@ -35,7 +35,7 @@ func (b *backoff) failed(now time.Time) {
 	b.next = now.Add(retry.Jitter(b.delay, 0.75, 1))
 }
 
-// bootstrap dials the configured and the known peers while the node has few.
+// bootstrap dials configured and previously known peers whenever fewer than minMembers are connected.
 func (h *Host) bootstrap(ctx context.Context) error {
 	history := map[peer.ID]*backoff{}
 	for {
@@ -66,8 +66,7 @@ func (h *Host) memberCount() int {
 	return n
 }
 
-// dialCandidates dials those whose time has come, and returns the time until
-// the next one's comes.
+// dialCandidates dials the candidates whose backoff has expired and returns the time until the next retry.
 func (h *Host) dialCandidates(ctx context.Context, history map[peer.ID]*backoff) time.Duration {
 	candidates := h.candidates()
 	for id := range history {

@@ -16,11 +16,11 @@ import (
 type Mode string
 
 const (
-	// ModeAuto serves unless other nodes find that this one cannot be reached.
+	// ModeAuto acts as a DHT server unless peers find the node unreachable.
 	ModeAuto Mode = ""
-	// ModeServer serves always; right for servers and networks without NAT.
+	// ModeServer always acts as a DHT server. It suits servers and networks without NAT.
 	ModeServer Mode = "server"
-	// ModeClient never serves.
+	// ModeClient queries the DHT but stores no records for others.
 	ModeClient Mode = "client"
 )
 
@@ -32,12 +32,11 @@ const (
 	ReachAuto Reach = ""
 	// ReachPublic is for nodes that everybody can dial.
 	ReachPublic Reach = "public"
-	// ReachPrivate is for nodes behind NAT: they ask for a place at relays at once.
+	// ReachPrivate is for nodes behind NAT, which then reserve relay slots immediately.
 	ReachPrivate Reach = "private"
 )
 
-// Validator judges DHT records. It is called from many goroutines, on bytes
-// from anybody, and before anything is stored or returned.
+// Validator validates DHT records before they are stored or returned. It is called concurrently with untrusted input.
 type Validator interface {
 	// Validate returns nil if the value may be kept under the key.
 	Validate(key string, value []byte) error
@@ -45,56 +44,52 @@ type Validator interface {
 	Select(key string, values [][]byte) (int, error)
 }
 
-// Config says how a node meets its peers.
+// Config configures a Host.
 type Config struct {
 	// Network names the network, 1-48 bytes of [a-z0-9._-]. Default "public".
 	Network string
-	// Members makes the network private: nothing runs on a connection before both ends have proved that they belong
-	// to it, and all is encrypted. Nil: it is open.
+	// Members, if not nil, makes the network private: both ends of a connection must first prove their membership, and
+	// all traffic is encrypted.
 	Members Members
-	// Version is told to peers as "dockchain/<version>". Default "dev".
+	// Version is sent to peers in the user agent "dockchain/<version>". Default "dev".
 	Version string
 	// Key is the node's identity. Required; see LoadOrCreateKey.
 	Key crypto.PrivKey
-	// Listen holds multiaddrs; port 0 picks a free one. Default: TCP and QUIC
-	// on port 4747 of all IPv4 interfaces. A node with an empty, non-nil list
-	// only dials.
+	// Listen holds the multiaddrs to listen on; port 0 picks a free port. Default: EveryAddress. With an empty,
+	// non-nil list the node only dials.
 	Listen []string
-	// Announce holds the multiaddrs told to peers, when the node cannot see
-	// them itself (port forwarding). Default: what libp2p finds out.
+	// Announce holds the multiaddrs to advertise if the node cannot detect them, as with port forwarding. Default: the
+	// addresses that libp2p detects.
 	Announce []string
 	// AllowPrivate makes a node with public addresses also announce its
 	// private ones (10/8, 192.168/16, ...) and accept those of others. A node
 	// without public addresses always does.
 	AllowPrivate bool
-	// Bootstrap holds multiaddrs of nodes to join by. Where one does not end in /p2p/ID, it
-	// is found out who is there, each time anew.
+	// Bootstrap holds the multiaddrs of bootstrap nodes. For an address without /p2p/ID, the peer ID is discovered on
+	// every attempt.
 	Bootstrap []string
 	// Known returns multiaddrs ending in /p2p/ID of peers met before, best
 	// first; asked when the node has too few peers. May be nil.
 	Known func() []string
-	// Seen is told the addresses (multiaddrs ending in /p2p/ID) of each peer
-	// this node dialled successfully and, while it knows few, of those that came to it.
-	// May be nil.
+	// Seen is called with the addresses (ending in /p2p/ID) of each successfully dialled peer, and of inbound peers
+	// while few peers are known. May be nil.
 	Seen func(id peer.ID, addrs []string)
 	// MDNS looks for peers on the local network.
 	MDNS bool
-	// Find looks for members that nobody named, while the node has few, and tells others of
-	// this one where they can dial it. A node that listens only on loopback does not call it.
-	// Nil: off.
+	// Find discovers peers without configured addresses while few are connected, and advertises this node if it is
+	// reachable. It is not called if the node listens only on loopback. Nil disables discovery.
 	Find FindFunc
-	// DHT is the part this node plays in the DHT. A node that listens only on
-	// loopback serves unless it is a client.
+	// DHT selects DHT server or client mode. On a node that listens only on loopback, ModeAuto means server.
 	DHT Mode
-	// Validator judges DHT records. With nil all value records are refused.
+	// Validator validates DHT value records. If it is nil, all value records are rejected.
 	Validator Validator
 	// LowWater and HighWater bound the connections: above HighWater the least
 	// useful are closed until LowWater are left. Default 64 and 192.
 	LowWater, HighWater int
-	// Streams bounds the raw streams, all together. Default 768.
+	// Streams limits the total number of raw streams (see DialStream). Default 768.
 	Streams int
-	// RequestTimeout bounds each half of a direct request: the reading of the
-	// request, its handling and the writing of the answer. Default 30 s.
+	// RequestTimeout limits each phase of a direct request: reading it, handling it and writing the response. Default
+	// 30 s.
 	RequestTimeout time.Duration
 	// RequestsPerPeer and Requests bound the direct requests answered at once,
 	// for one peer and for all. Default 16 and 256.
@@ -106,23 +101,22 @@ type Config struct {
 	// table. Default 5 s.
 	JoinWait time.Duration
 
-	// Reach says whether others can dial this node. Default: found out.
+	// Reach says whether peers can dial this node. Default: detected with AutoNAT.
 	Reach Reach
-	// NoRelaying keeps a node that others can dial from relaying for those that
-	// nobody can.
+	// NoRelaying stops a reachable node from acting as a relay for unreachable nodes.
 	NoRelaying bool
 	// PortMapping asks the router (UPnP, NAT-PMP) to forward the listening ports.
 	PortMapping bool
-	// RelayBytes is the most that raw streams move through relays in an hour,
-	// in and out. Default 64 MiB; less than 0 for none.
+	// RelayBytes limits the bytes per hour that raw streams send and receive through relays. Default 64 MiB; a
+	// negative value allows none.
 	RelayBytes int64
 	// EncryptLAN also encrypts the raw streams of the local network.
 	EncryptLAN bool
-	// DirectPatience is how long a raw stream waits for a direct connection to a
-	// peer that a relay leads to already. Default 4 s.
+	// DirectPatience is how long a new raw stream waits for a direct connection before it uses an existing relayed
+	// connection. Default 4 s.
 	DirectPatience time.Duration
 
-	headStart time.Duration // of TCP over QUIC, see rankDials
+	headStart time.Duration // delay of QUIC dials after TCP dials; see rankDials
 }
 
 var networkNameRegexp = sync.OnceValue(func() *regexp.Regexp {
@@ -219,7 +213,7 @@ func (c Config) Validate() error {
 	return errors.Join(errs...)
 }
 
-// CheckBootstrap says why an address cannot be in Config.Bootstrap.
+// CheckBootstrap returns an error if addr is not valid in Config.Bootstrap.
 func CheckBootstrap(addr string) error {
 	if _, err := ParseAddr(addr); err == nil {
 		return nil

@@ -15,20 +15,19 @@ import (
 	"github.com/multiformats/go-multistream"
 )
 
-// Watch over the connections that raw streams run on. One that has brought
-// nothing for a while is asked for a sign of life; the asking becomes rarer the
-// longer nothing was wanted of it.
+// Liveness checks of connections that carry raw streams. An idle connection is pinged, less often the longer it has
+// been idle.
 const (
 	connCheckInterval   = time.Second
 	minIdleBeforePing   = 3 * time.Second
 	maxConnPingInterval = 15 * time.Second
 	connPingTimeout     = 5 * time.Second
-	// relayLinger is how long a relayed connection stays open beside a direct one,
-	// for what is in flight.
+	// relayLinger is how long a relayed connection stays open after a direct one is made, so that transfers in flight
+	// can finish.
 	relayLinger = 10 * time.Second
 )
 
-// connTracker are the connections that raw streams run on.
+// connTracker tracks the libp2p connections that carry raw streams.
 type connTracker struct {
 	mu sync.Mutex
 	m  map[network.Conn]*trackedConn
@@ -38,16 +37,16 @@ type connTracker struct {
 type trackedConn struct {
 	tracker    *connTracker
 	conn       network.Conn
-	lastActive atomic.Int64 // when bytes came or a sign of life, Unix nanoseconds
+	lastActive atomic.Int64 // time of the last received data, in Unix nanoseconds
 	pinging    atomic.Bool
-	lastPing   atomic.Int64         // when it was last asked
-	streams    map[*streamConn]bool // guarded by wires.mu
+	lastPing   atomic.Int64         // Unix nanoseconds
+	streams    map[*streamConn]bool // guarded by tracker.mu
 }
 
 func newConnTracker() *connTracker { return &connTracker{m: map[network.Conn]*trackedConn{}} }
 
-// attach makes a stream a connection, whose bytes take a road. done, nil for one that the
-// peer opened, is called when it is closed.
+// attach wraps s in a tracked streamConn that does its I/O on bytes. done is called on close; it is nil for inbound
+// streams.
 func (ws *connTracker) attach(h *Host, s network.Stream, bytes byteStream, done func()) *streamConn {
 	road := transportOf(s.Conn().RemoteMultiaddr())
 	c := &streamConn{stream: s, bytes: bytes, plain: h.plain, count: h.stats.forTransport(road), done: done, dialed: done != nil}
@@ -82,13 +81,12 @@ func (w *trackedConn) detach(c *streamConn) {
 
 func (w *trackedConn) touch() { w.lastActive.Store(time.Now().UnixNano()) }
 
-// closeRelayed cuts off the streams that this node dialled to a peer through relays:
-// there is a direct connection now.
+// closeRelayed resets the outbound relayed streams to a peer. It is called once a direct connection exists.
 func (ws *connTracker) closeRelayed(id peer.ID) {
 	ws.closeStreams(id, func(c *streamConn) bool { return c.dialed && c.tracked.conn.Stat().Limited })
 }
 
-// closeStreams cuts off those raw streams with a peer that are to end.
+// closeStreams resets the peer's raw streams that match the predicate.
 func (ws *connTracker) closeStreams(id peer.ID, which func(*streamConn) bool) {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
@@ -104,8 +102,8 @@ func (ws *connTracker) closeStreams(id peer.ID, which func(*streamConn) bool) {
 	}
 }
 
-// watchConns closes connections that died without a word, as when a cable is
-// pulled, so that other roads are tried within seconds.
+// watchConns closes connections that died silently, as when a cable is pulled, so that other transports are tried
+// within seconds.
 func (h *Host) watchConns(ctx context.Context) error {
 	tick := time.NewTicker(connCheckInterval)
 	defer tick.Stop()
@@ -121,7 +119,7 @@ func (h *Host) watchConns(ctx context.Context) error {
 	}
 }
 
-// dueForPing are the wires to be asked for a sign of life now.
+// dueForPing returns the idle connections to ping now and marks them as being pinged.
 func (ws *connTracker) dueForPing(now time.Time) []*trackedConn {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
@@ -137,7 +135,7 @@ func (ws *connTracker) dueForPing(now time.Time) []*trackedConn {
 	return out
 }
 
-// checkLiveness closes the connection of a wire that gives no sign of life.
+// checkLiveness pings a connection and closes it if neither a reply nor other data arrives.
 func (h *Host) checkLiveness(ctx context.Context, w *trackedConn) {
 	defer w.pinging.Store(false)
 	before := w.lastActive.Load()
@@ -154,8 +152,8 @@ func (h *Host) checkLiveness(ctx context.Context, w *trackedConn) {
 	}
 }
 
-// pingConn has the peer answer a ping (github.com/libp2p/specs, ping) on this
-// very connection: there may be another one that lives.
+// pingConn pings the peer (github.com/libp2p/specs, ping) over c specifically, because another connection to the peer
+// may be alive while c is dead.
 func pingConn(ctx context.Context, c network.Conn) error {
 	s, err := c.NewStream(ctx)
 	if err != nil {
@@ -184,8 +182,8 @@ func pingConn(ctx context.Context, c network.Conn) error {
 	return nil
 }
 
-// onConn is told of every new connection. A direct one makes those through relays
-// needless, and one through a relay is the way to a hole.
+// onConn handles a new connection. A direct connection replaces relayed connections to the peer. A relayed connection
+// refreshes this node's observed address for hole punching.
 func (h *Host) onConn(_ network.Network, c network.Conn) {
 	if c.Stat().Limited {
 		h.refreshObservedAddr()

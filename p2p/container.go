@@ -6,6 +6,5 @@ import (
 	"github.com/dockchains/dockchain/p2p/lan"
 )
 
-// HostOfContainer gives the addresses under which the machine comes that this container runs
-// on, as package lan finds them.
+// HostOfContainer returns the addresses of the container's host machine. See lan.HostOfContainer.
 func HostOfContainer() []netip.Addr { return lan.HostOfContainer() }

@@ -16,62 +16,59 @@ import (
 	"github.com/multiformats/go-multistream"
 )
 
-// Copies of a data directory that run at the same time cannot connect to each other, as
-// they have one peer id. Who is connected to both can tell them of each other. In direct
-// requests:
+// Copy detection. Nodes that run from copies of one data directory share a peer ID and cannot connect to each other,
+// but a peer connected to both can report each to the other. There are two direct requests:
 //
-//	copies    a challenge   → which instances answered it on the peer's other connections
-//	instance  a challenge   → the instance that answers, signed with the key of the peer
+//	copies    challenge → the instance responses from the requester's other connections
+//	instance  challenge → the responder's instance ID, signed with its peer key
 //
-// A node asks each peer that it meets, and each that asks it for its instance: that one
-// is about to tell somebody else. Nobody can make a copy up, as only the key answers a
-// challenge, and nobody takes a connection of before a restart for one, as nothing
-// answers there.
+// A node sends "copies" to every new peer, and to every peer that requests its instance, because that peer is about to
+// report it to a copy. A copy cannot be forged, since the response needs the key. A stale connection from before a
+// restart does not respond, so it is not mistaken for a copy.
 
 const (
 	opCopies   = "copies"
 	opInstance = "instance"
 
-	// copiesTimeout bounds a question about copies, instanceTimeout what who is asked
-	// waits for each connection.
+	// copiesTimeout limits a "copies" request, and instanceTimeout the "instance" requests that its handler makes.
 	copiesTimeout   = 5 * time.Second
 	instanceTimeout = 2 * time.Second
-	// copyPollInterval is how often peers are asked about a copy that was seen, copyTTL how
-	// long it counts when nobody can tell any more.
+	// copyPollInterval is how often peers are polled while a Copy is known. copyTTL is how long a Copy is remembered
+	// after its last report.
 	copyPollInterval = 20 * time.Second
 	copyTTL          = 10 * time.Minute
-	// maxCopyQueries bounds the peers that are asked at once.
+	// maxCopyQueries limits concurrent "copies" requests.
 	maxCopyQueries = 16
 )
 
 // Copy is another node that runs with this node's key: one of the two has a copy of the
 // other's data directory.
 type Copy struct {
-	Addr   string    // its multiaddr, as By sees it
-	By     peer.ID   // who is connected to both; of a near one the id of its run
-	Near   bool      // found on the local network, by this node itself
-	Speaks bool      // as whom this node does, and not below its rank: see SetClaim
-	Above  bool      // and above it
-	Seen   time.Time // the last time
+	Addr   string    // the copy's multiaddr, as seen by peer By
+	By     peer.ID   // the reporting peer; if Near, the copy's per-process alias
+	Near   bool      // this node found the copy on the LAN
+	Speaks bool      // the copy claims the same identity with equal or higher rank; see Claim
+	Above  bool      // like Speaks, but with a higher rank
+	Seen   time.Time // time of the last report
 }
 
-// copyTracker are those known to this run of the node.
+// copyTracker tracks other nodes that run with this node's key.
 type copyTracker struct {
 	instance instanceID
 	claims   atomic.Pointer[func() Claim]
-	toQuery  chan peer.ID // to be asked
+	toQuery  chan peer.ID // peers to query for copies
 
 	mu      sync.Mutex
-	pending map[challenge]*copyQuery // what is asked now
+	pending map[challenge]*copyQuery // queries in flight
 	seen    map[instanceID]Copy
-	lan     map[peer.ID]peer.AddrInfo // on the local network, by the ids of their runs
+	lan     map[peer.ID]peer.AddrInfo // copies on the LAN, by alias
 }
 
-// alias is the peer id of this run.
+// alias returns a peer ID unique to this process, derived from the instance ID.
 func (c *copyTracker) alias() peer.ID {
 	id, err := multihash.Sum(c.instance[:], multihash.SHA2_256, -1)
 	if err != nil {
-		return "" // sha2-256 is always there
+		return "" // unreachable: SHA-256 is always supported
 	}
 	return peer.ID(id)
 }
@@ -84,14 +81,15 @@ func newCopyTracker() *copyTracker {
 	}
 }
 
-// Claim is as whom a node speaks, which no copy of it may do at the same time, and its
-// rank among copies: of two the one above may go on. Rank 0 does not speak.
+// Claim names the identity that a node signs as, and the node's rank among copies of its data directory. Two copies
+// must not sign at the same time; the higher rank may continue. Rank 0 means that the node does not sign.
 type Claim struct {
 	Who  string
 	Rank uint32
 }
 
-// SetClaim says what this node claims. Only copies can compare it.
+// SetClaim sets the function that returns this node's Claim. Claim.Who is sent as an HMAC, so only nodes with the same
+// key can compare it.
 func (h *Host) SetClaim(f func() Claim) { h.copies.claims.Store(&f) }
 
 func (h *Host) claim() (c claim, rank uint32, err error) {
@@ -104,7 +102,7 @@ func (h *Host) claim() (c claim, rank uint32, err error) {
 	return c, said.Rank, err
 }
 
-// Copies are the other nodes that run with this node's key, as far as is known.
+// Copies returns the other nodes known to run with this node's key.
 func (h *Host) Copies() []Copy {
 	c := h.copies
 	c.mu.Lock()
@@ -125,7 +123,7 @@ func (h *Host) SeekCopies(ctx context.Context) []Copy {
 	return h.Copies()
 }
 
-// copyObservers are some members, first those who told of a copy.
+// copyObservers returns the peers to query for copies, starting with those that already reported one.
 func (h *Host) copyObservers() []peer.ID {
 	var ids []peer.ID
 	for _, c := range h.Copies() {
@@ -141,15 +139,15 @@ func (h *Host) copyObservers() []peer.ID {
 	return ids[:min(len(ids), maxCopyQueries)]
 }
 
-// enqueue has a peer asked soon.
+// enqueue schedules a "copies" request to a peer.
 func (c *copyTracker) enqueue(id peer.ID) {
 	select {
 	case c.toQuery <- id:
-	default: // asked with the others, before anything is signed
+	default: // queue full; SeekCopies queries peers before anything is signed
 	}
 }
 
-// watchCopies asks the peers that are met, and again while there is a copy.
+// watchCopies queries each new peer for copies of this node, and keeps polling while a copy is known.
 func (h *Host) watchCopies(ctx context.Context) error {
 	var wg sync.WaitGroup
 	defer wg.Wait()
@@ -184,12 +182,12 @@ func (h *Host) runCopyQuery(ctx context.Context, q *copyQuery) {
 	}
 }
 
-// reconnect parts from a peer that was connected to a copy too, and comes back: of two
-// with one id it heard the gossip of one, which need not be this node.
+// reconnect redials a peer that was also connected to a copy of this node. The peer accepts gossip from only one
+// connection per peer ID, which may have been the copy's.
 func (h *Host) reconnect(ctx context.Context, id peer.ID) {
 	conns := h.base.Network().ConnsToPeer(id)
 	if !slices.ContainsFunc(conns, func(c network.Conn) bool { return c.Stat().Direction == network.DirOutbound }) {
-		return // it may not be possible to dial it
+		return // an inbound peer may not be dialable
 	}
 	info := peer.AddrInfo{ID: id, Addrs: h.base.Peerstore().Addrs(id)}
 	if err := errors.Join(h.Disconnect(id), h.connect(ctx, info)); err != nil {
@@ -197,7 +195,7 @@ func (h *Host) reconnect(ctx context.Context, id peer.ID) {
 	}
 }
 
-// queryCopies asks one peer.
+// queryCopies sends a "copies" request and records the verified results.
 func (h *Host) queryCopies(ctx context.Context, q *copyQuery) {
 	defer h.copies.end(q)
 	b, err := h.Request(ctx, q.to, opCopies, q.challenge[:])
@@ -205,14 +203,14 @@ func (h *Host) queryCopies(ctx context.Context, q *copyQuery) {
 	if err == nil {
 		told, err = decodeObservations(b)
 	}
-	if err != nil { // as of an older program, which does not know the question
+	if err != nil { // for example, an older version without this request
 		h.log.Debug("copies of this node not asked for", "peer", q.to, "err", err)
 		return
 	}
 	h.verifyCopies(Copy{By: q.to}, q.challenge, told)
 }
 
-// verifyCopies keeps those of whom a peer told that answered a challenge with this node's key.
+// verifyCopies records the observations that carry a valid signature of the challenge by this node's key.
 func (h *Host) verifyCopies(as Copy, said challenge, told []observation) {
 	mine, rank, err := h.claim()
 	if err != nil {
@@ -235,7 +233,7 @@ func (h *Host) verifyCopies(as Copy, said challenge, told []observation) {
 	}
 }
 
-// seenBy reports whether a peer told of a copy.
+// seenBy reports whether the peer has reported a copy of this node.
 func (c *copyTracker) seenBy(id peer.ID) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -247,7 +245,7 @@ func (c *copyTracker) seenBy(id peer.ID) bool {
 	return false
 }
 
-// update has what a peer sees now in the place of what it saw, and gives what is new.
+// update replaces the copies reported by a peer and returns those that were not known before.
 func (c *copyTracker) update(by peer.ID, found map[instanceID]Copy) (fresh []Copy) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -261,7 +259,7 @@ func (c *copyTracker) update(by peer.ID, found map[instanceID]Copy) (fresh []Cop
 	return fresh
 }
 
-// handleInstance says which run of the node this is.
+// handleInstance responds to a challenge with this process's signed instance ID.
 func (h *Host) handleInstance(ctx context.Context, from network.Conn, req []byte) ([]byte, error) {
 	if len(req) != challengeSize {
 		return nil, fmt.Errorf("%w: a challenge of %d bytes", ErrBadRequest, len(req))
@@ -278,7 +276,7 @@ func (h *Host) handleInstance(ctx context.Context, from network.Conn, req []byte
 	return a.encode(), nil
 }
 
-// handleCopies hands the challenge to who is at the other connections of the peer.
+// handleCopies forwards a challenge over all other connections with the requester's peer ID and returns the responses.
 func (h *Host) handleCopies(ctx context.Context, from network.Conn, req []byte) ([]byte, error) {
 	if len(req) != challengeSize {
 		return nil, fmt.Errorf("%w: a challenge of %d bytes", ErrBadRequest, len(req))
@@ -305,7 +303,7 @@ func (h *Host) handleCopies(ctx context.Context, from network.Conn, req []byte) 
 	return encodeObservations(all), nil
 }
 
-// queryInstance asks who is at the other end of a connection. Nil: nobody answers.
+// queryInstance sends an "instance" request over c. It returns nil if there is no valid response.
 func (h *Host) queryInstance(ctx context.Context, c network.Conn, said []byte) *observation {
 	b, err := h.requestOnConn(ctx, c, opInstance, said)
 	if err != nil {

@@ -13,28 +13,27 @@ import (
 	ma "github.com/multiformats/go-multiaddr"
 )
 
-// An instance is one run of a node. Copies of a data directory have the same key, and so
-// the same peer id; what tells them apart is a number that each takes at random when it
-// starts, and signs with the key that they share.
+// An instance is one node process. Copies of a data directory share a key and peer ID, so each picks a random instance
+// ID at startup and signs it with that key.
 
 const (
 	instanceIDSize = 16
 	challengeSize  = 32
-	// maxSignature bounds those of any kind of key.
+	// maxSignature is the maximum signature size in bytes for any key type.
 	maxSignature = 512
-	// instanceDomain keeps these signatures apart from all else that a peer key signs.
+	// instanceDomain is the domain separation prefix of instance signatures.
 	instanceDomain = "dockchain-instance:"
 )
 
 type (
 	instanceID [instanceIDSize]byte
-	// A challenge is said by who wants to know, so that an answer is of now.
+	// A challenge is a nonce chosen by the requester to prevent replayed responses.
 	challenge [challengeSize]byte
-	// A claim tells copies alone as whom one of them speaks.
+	// A claim is the HMAC of Claim.Who. Only nodes with the same key can compare it.
 	claim [instanceIDSize]byte
 )
 
-// instanceResponseSize is that of an answer without its signature.
+// instanceResponseSize is the encoded size of an instanceResponse without its signature.
 const instanceResponseSize = 2*instanceIDSize + 4
 
 func newInstanceID() (n instanceID) {
@@ -47,8 +46,8 @@ func newChallenge() (c challenge) {
 	return c
 }
 
-// instanceResponse is what a run of a node says to a challenge:
-// number (16 bytes), claim (16 bytes), rank (4 bytes, big endian), signature.
+// instanceResponse is a node's response to a challenge. The encoding is: instance ID (16 bytes), claim (16 bytes),
+// rank (4 bytes, big endian), signature.
 type instanceResponse struct {
 	instance  instanceID
 	claim     claim
@@ -81,7 +80,7 @@ func readInstance(b []byte) (a instanceResponse, err error) {
 	return a, nil
 }
 
-// sealClaim hides a claim from everybody who has not the key.
+// sealClaim returns a truncated HMAC of text, which hides it from anyone without the key.
 func sealClaim(key crypto.PrivKey, text string) (c claim, err error) {
 	if text == "" {
 		return c, nil
@@ -96,20 +95,20 @@ func sealClaim(key crypto.PrivKey, text string) (c claim, err error) {
 	return c, nil
 }
 
-// observation is an instance with the address under which a peer sees it.
+// observation is an instance response and the address from which a peer received it.
 type observation struct {
 	addr string
 	instanceResponse
 }
 
 const (
-	// maxObservations bounds the connections of one peer that another one looks at.
+	// maxObservations limits how many connections with the same peer ID are checked for copies.
 	maxObservations    = 4
 	maxObservationAddr = 256
 	maxObservationSize = maxObservations * (maxObservationAddr + instanceResponseSize + maxSignature + 8)
 )
 
-// encodeObservations writes two frames for each: address and answer.
+// encodeObservations encodes each observation as two frames: address and response.
 func encodeObservations(all []observation) []byte {
 	var b []byte
 	for _, s := range all {

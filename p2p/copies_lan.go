@@ -14,15 +14,14 @@ import (
 	"github.com/dockchains/dockchain/p2p/mdns"
 )
 
-// On one local network copies find each other without a third node. Each looks by
-// multicast DNS for a service whose name only nodes with its peer id have, under a peer
-// id that it takes for this run, since nobody answers to its own. Who is found is asked
-// from that other id for its instance.
+// On a LAN, copies of a node find each other without a third node. Each advertises an mDNS service named after the
+// shared peer ID, under a per-process alias. Because libp2p cannot dial its own ID, a temporary host sends the
+// "instance" request.
 
-// maxLANCopies bounds the copies on the local network that are asked again.
+// maxLANCopies limits how many copies of this node on the LAN are tracked and polled.
 const maxLANCopies = 8
 
-// copyService is told and looked for beside that of the network.
+// copyService returns the mDNS service through which nodes with the same peer ID find each other.
 func (h *Host) copyService(ctx context.Context) mdns.Service {
 	id := h.copies.alias()
 	return mdns.Service{
@@ -41,7 +40,7 @@ type lanCopyFinder struct {
 	host *Host
 }
 
-// HandlePeerFound asks who was found; called for every answer heard.
+// HandlePeerFound checks whether a newly discovered node is a copy of this node. It is called for every mDNS response.
 func (n lanCopyFinder) HandlePeerFound(info peer.AddrInfo) {
 	c := n.host.copies
 	c.mu.Lock()
@@ -54,7 +53,7 @@ func (n lanCopyFinder) HandlePeerFound(info peer.AddrInfo) {
 	n.host.checkLANCopy(n.ctx, info)
 }
 
-// pollLANCopies asks those again that were found, and forgets who does not answer.
+// pollLANCopies rechecks the known copies on the LAN and forgets those that do not respond.
 func (h *Host) pollLANCopies(ctx context.Context) {
 	h.copies.mu.Lock()
 	near := slices.Collect(maps.Values(h.copies.lan))
@@ -78,8 +77,8 @@ func (h *Host) checkLANCopy(ctx context.Context, info peer.AddrInfo) {
 	h.verifyCopies(Copy{By: info.ID, Near: true}, said, told)
 }
 
-// queryLANInstance asks for an instance at addresses of this node's own peer id. Some of them may
-// lead to this node itself, as that of the loopback does, so each is asked by itself.
+// queryLANInstance sends an "instance" request to a suspected copy of this node. It tries the addresses one at a time,
+// because some, such as loopback, lead to this node itself.
 func (h *Host) queryLANInstance(ctx context.Context, info peer.AddrInfo, said challenge) ([]observation, error) {
 	asker, err := libp2p.New(libp2p.NoListenAddrs, libp2p.DisableRelay(), libp2p.DisableMetrics(), libp2p.Transport(tcp.NewTCPTransport))
 	if err != nil {

@@ -8,19 +8,18 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 )
 
-// A peer that passes a challenge on is about to tell a copy of this node. It is asked back
-// before it gets the answer, so that the copy is known here by the time that it knows
-// this node.
+// A peer that forwards a challenge is about to report this node to a copy. Before responding, the node sends that peer
+// its own "copies" request (a reverse query), so it knows the copy by the time the copy knows it.
 
 const (
-	// reverseQueryTimeout bounds how long an answer is held back for that.
+	// reverseQueryTimeout limits how long a reverse query may delay an "instance" response.
 	reverseQueryTimeout = time.Second
-	// reverseQueryPrefix begins the challenge of who asks back. The answer to it waits for no
-	// question that is under way already, or several copies would wait for each other.
+	// reverseQueryPrefix marks the challenge of a reverse query. The response to such a challenge never waits for a
+	// pending query, or copies would deadlock.
 	reverseQueryPrefix = "back"
 )
 
-// copyQuery is one about copies that a peer has yet to answer.
+// copyQuery is a pending "copies" request.
 type copyQuery struct {
 	to        peer.ID
 	challenge challenge
@@ -29,7 +28,7 @@ type copyQuery struct {
 
 func (c challenge) isReverse() bool { return bytes.HasPrefix(c[:], []byte(reverseQueryPrefix)) }
 
-// begin remembers that a peer is asked, until end is called.
+// begin registers a query to a peer, which is pending until end is called.
 func (c *copyTracker) begin(to peer.ID) *copyQuery {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -49,7 +48,7 @@ func (c *copyTracker) end(q *copyQuery) {
 	close(q.done)
 }
 
-// reverseQuery asks a peer that passed a challenge on, or waits for who does so already.
+// reverseQuery sends a "copies" request to the peer that forwarded a challenge, or waits for such a request in flight.
 func (h *Host) reverseQuery(ctx context.Context, id peer.ID, heard challenge) {
 	ctx, cancel := context.WithTimeout(ctx, reverseQueryTimeout)
 	defer cancel()
@@ -57,7 +56,7 @@ func (h *Host) reverseQuery(ctx context.Context, id peer.ID, heard challenge) {
 	case ask != nil:
 		h.runCopyQuery(ctx, ask)
 		if deadline, _ := ctx.Deadline(); !time.Now().Before(deadline) {
-			h.copies.enqueue(id) // the link is slow: once more, with nobody waiting
+			h.copies.enqueue(id) // slow link: retry in the background
 		}
 	case wait != nil:
 		select {
@@ -67,9 +66,9 @@ func (h *Host) reverseQuery(ctx context.Context, id peer.ID, heard challenge) {
 	}
 }
 
-// nextReverseQuery gives the question that a challenge calls for, which is begun, or the one to wait for.
-// There is neither if the challenge is this node's own, come over another connection, if the peer
-// told of a copy lately, or if this node asks of its own accord: the copy may hold that answer back.
+// nextReverseQuery returns either a newly registered query to send to the peer, or a pending query to wait for. It
+// returns neither if the challenge is this node's own, if the peer recently reported a copy, or if an ordinary query
+// is pending, whose response the copy may be delaying.
 func (c *copyTracker) nextReverseQuery(id peer.ID, heard challenge) (ask, wait *copyQuery) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

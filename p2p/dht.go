@@ -32,7 +32,7 @@ func dhtMode(cfg Config) dht.ModeOpt {
 	case cfg.DHT == ModeServer, OnlyLoopback(cfg.Listen):
 		return dht.ModeServer
 	default:
-		return dht.ModeAutoServer // a client once others report that it cannot be reached
+		return dht.ModeAutoServer // becomes a client if peers find the node unreachable
 	}
 }
 
@@ -65,7 +65,7 @@ func (h *Host) FindProviders(ctx context.Context, key []byte, max int) <-chan pe
 		defer cancel()
 		ask := max
 		if max > 0 {
-			ask = max + 1 // this node may be one of them
+			ask = max + 1 // the results may include this node
 		}
 		found := 0
 		for info := range h.dht.FindProvidersAsync(ctx, c, ask) {
@@ -94,7 +94,7 @@ func (h *Host) GetValue(ctx context.Context, key string) ([]byte, error) {
 		return nil, fmt.Errorf("looking up record: %w", err)
 	}
 	noPeers := h.awaitTable(ctx)
-	value, err := h.dht.GetValue(ctx, key, dht.Quorum(1)) // may be kept on this node
+	value, err := h.dht.GetValue(ctx, key, dht.Quorum(1)) // the record may be stored locally
 	switch {
 	case err == nil:
 		return value, nil
@@ -117,7 +117,7 @@ func (h *Host) awaitTable(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, h.cfg.JoinWait)
 	defer cancel()
-	tick := time.NewTicker(10 * time.Millisecond) // the table itself tells nobody
+	tick := time.NewTicker(10 * time.Millisecond) // the routing table has no change notification
 	defer tick.Stop()
 	for h.dht.RoutingTable().Size() == 0 {
 		select {
@@ -129,15 +129,14 @@ func (h *Host) awaitTable(ctx context.Context) error {
 	return nil
 }
 
-// A peerRouter finds the addresses of a peer in the DHT. Unlike the DHT itself it
-// takes those that the lookup brought for good also when the DHT did not get
-// through to the peer, as happens to one that was connected a moment ago.
+// A peerRouter looks up a peer's addresses in the DHT. Unlike the DHT's FindPeer, it returns them even if the DHT
+// could not connect to the peer, which happens right after a disconnect.
 type peerRouter struct{ h *Host }
 
 func (f peerRouter) FindPeer(ctx context.Context, id peer.ID) (peer.AddrInfo, error) {
 	var err error
-	for range 2 { // the first to be asked may have been in the same state
-		if len(f.h.base.Network().Peers()) > 0 { // the table has one of them soon
+	for range 2 { // the first peer queried may also have just disconnected
+		if len(f.h.base.Network().Peers()) > 0 { // a connected peer will soon enter the routing table
 			if err := f.h.awaitTable(ctx); err != nil {
 				return peer.AddrInfo{}, err
 			}
@@ -149,7 +148,7 @@ func (f peerRouter) FindPeer(ctx context.Context, id peer.ID) (peer.AddrInfo, er
 		if addrs := f.h.base.Peerstore().Addrs(id); len(addrs) > 0 && ctx.Err() == nil {
 			return peer.AddrInfo{ID: id, Addrs: addrs}, nil
 		}
-		// The only one in the table may have left it just then.
+		// Also retry if the routing table just lost its only peer.
 		if ctx.Err() != nil || !errors.Is(err, routing.ErrNotFound) && f.h.dht.RoutingTable().Size() > 0 {
 			break
 		}

@@ -15,32 +15,32 @@ import (
 
 const (
 	maxAnnouncements = 1 << 20
-	maxAnnouncing    = 4 // at once
+	maxAnnouncing    = 4 // concurrent value announcements
 	announceTimeout  = time.Minute
-	announceInterval = 5 * time.Second // the plan is looked through at most this often
+	announceInterval = 5 * time.Second // how often to scan for due records
 	minAnnounceRetry = 5 * time.Second
 	maxAnnounceRetry = 10 * time.Minute
 )
 
-// staleValue is how kad-dht refuses a value older than the one it keeps.
+// staleValue is kad-dht's error text for a value older than the stored one.
 const staleValue = "can't replace a newer value with an older value"
 
 // announcement is one record that this node keeps in the DHT.
 type announcement struct {
 	key       string
-	value     []byte // nil: a provider record
-	kadID     kadID  // of a provider record
+	value     []byte // nil for a provider record
+	kadID     kadID  // set for provider records only
 	next      time.Time
 	tableSize int // size of the routing table when last announced
 	fails     int
 	busy      bool
 }
 
-// announcements is what this node keeps in the DHT, in memory only.
+// announcements is the in-memory schedule of the records that this node republishes in the DHT.
 type announcements struct {
-	wake  chan struct{} // provider records were planned
+	wake  chan struct{} // signals newly scheduled provider records
 	mu    sync.Mutex
-	items map[string]*announcement // by "p" or "v" and key
+	items map[string]*announcement // keyed by announcementID
 }
 
 func newAnnouncements() *announcements {
@@ -69,7 +69,7 @@ func announcementID(key string, isValue bool) string {
 	return "p" + key
 }
 
-// add plans an announcement, which the caller tries at once (busy is set).
+// add registers an announcement and marks it busy, because the caller makes the first attempt.
 func (p *announcements) add(key string, value []byte) (*announcement, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -95,12 +95,12 @@ func newAnnouncement(key string, value []byte) *announcement {
 func (a *announcement) hash() multihash.Multihash {
 	c, err := providerKey([]byte(a.key))
 	if err != nil {
-		return nil // SHA-256 is there
+		return nil // unreachable: SHA-256 is always supported
 	}
 	return c.Hash()
 }
 
-// schedule adds provider records that are not there yet, to be announced soon.
+// schedule adds provider records for new keys and wakes the announce loop.
 func (p *announcements) schedule(keys [][]byte) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -127,14 +127,13 @@ func (p *announcements) remove(key string, isValue bool) {
 	delete(p.items, announcementID(key, isValue))
 }
 
-// due takes up to n provider records whose time has come, or for which the routing table
-// has doubled since: the peers that should hold them are others now. They lie near one
-// another, and come in the order of their places.
+// due returns up to n provider records to announce, sorted by Kademlia ID, and marks them busy. A record is due at its
+// scheduled time, or once the routing table has doubled, because other peers are then closest to its key.
 func (p *announcements) due(now time.Time, table, n int) []*announcement {
 	return p.take(now, table, n, false)
 }
 
-// dueValues does the same for values, in any order.
+// dueValues returns up to n value records that are due, in any order, and marks them busy.
 func (p *announcements) dueValues(now time.Time, table, n int) []*announcement {
 	return p.take(now, table, n, true)
 }
@@ -159,8 +158,7 @@ func (p *announcements) take(now time.Time, table, n int, values bool) []*announ
 	return out
 }
 
-// done records an attempt. Times are spread by a tenth, so that what was
-// published together is not announced together for ever.
+// done records an attempt and schedules the next. A jitter of 10% spreads out records that were published together.
 func (p *announcements) done(a *announcement, err error, now time.Time, table int, every time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -174,10 +172,9 @@ func (p *announcements) done(a *announcement, err error, now time.Time, table in
 	a.fails++
 }
 
-// Provide tells the DHT that this node holds what the key stands for, and keeps
-// telling it until StopProvide or Close; nothing of this survives a restart. An
-// error means that the first attempt failed (ErrNoPeers when the node is alone);
-// it is tried again all the same.
+// Provide announces this node in the DHT as a provider of key, and repeats that until StopProvide or Close.
+// Announcements do not survive a restart. An error means that the first attempt failed (ErrNoPeers without peers); it
+// is still retried.
 func (h *Host) Provide(ctx context.Context, key []byte) error {
 	a, err := h.announcements.add(string(key), nil)
 	if err != nil {
@@ -186,8 +183,7 @@ func (h *Host) Provide(ctx context.Context, key []byte) error {
 	return h.announceOnce(ctx, a)
 }
 
-// ProvideAll does so for many keys, and does not wait: they are announced within minutes,
-// those that lie near one another together.
+// ProvideAll is Provide for many keys, without waiting. The keys are announced in batches within minutes.
 func (h *Host) ProvideAll(keys ...[]byte) error {
 	if err := h.announcements.schedule(keys); err != nil {
 		return fmt.Errorf("announcing providers: %w", err)
@@ -199,9 +195,8 @@ func (h *Host) ProvideAll(keys ...[]byte) error {
 // themselves within two days.
 func (h *Host) StopProvide(key []byte) { h.announcements.remove(string(key), false) }
 
-// PutValue puts a record into the DHT and keeps it there like Provide does. A
-// value that the validator refuses (its error), or that is older than the one
-// this node knows (ErrStale), is not kept.
+// PutValue stores a record in the DHT and republishes it until StopValue or Close. It returns the validator's error
+// for an invalid value, and ErrStale if the node knows a newer value. Such values are not republished.
 func (h *Host) PutValue(ctx context.Context, key string, value []byte) error {
 	if err := h.records.Validate(key, value); err != nil {
 		return fmt.Errorf("putting record: %w", err)
@@ -216,7 +211,7 @@ func (h *Host) PutValue(ctx context.Context, key string, value []byte) error {
 // StopValue stops keeping a record in the DHT.
 func (h *Host) StopValue(key string) { h.announcements.remove(key, true) }
 
-// announceOnce announces once and plans the next time.
+// announceOnce publishes a record and schedules its next announcement.
 func (h *Host) announceOnce(ctx context.Context, a *announcement) error {
 	ctx, cancel := context.WithTimeout(ctx, announceTimeout)
 	defer cancel()
@@ -224,7 +219,7 @@ func (h *Host) announceOnce(ctx context.Context, a *announcement) error {
 	return h.recordAnnounce(a, h.put(ctx, a), table)
 }
 
-// recordAnnounce notes what came of announcing a record.
+// recordAnnounce records the result of an announcement and returns the error for the caller.
 func (h *Host) recordAnnounce(a *announcement, err error, table int) error {
 	switch {
 	case err != nil && err.Error() == staleValue:
@@ -253,8 +248,8 @@ func (h *Host) put(ctx context.Context, a *announcement) error {
 	return h.dht.Provide(ctx, c, true)
 }
 
-// announce repeats announcements when their time has come, or soon tells of new ones: some
-// announces a batch, and says whether there was one.
+// announce runs the announce loop, which wakes periodically, when a peer joins and on a signal. The callback announces
+// one batch and reports whether any record was due.
 func (h *Host) announce(ctx context.Context, soon <-chan struct{}, some func(ctx context.Context, table int) bool) error {
 	for {
 		joined := h.presence.joined.wait()

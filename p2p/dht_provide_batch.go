@@ -18,24 +18,23 @@ import (
 	"github.com/libp2p/go-msgio/pbio"
 )
 
-// Provider records are announced in batches: one lookup finds the peers of all keys that lie
-// near one another, and each of these peers gets the records of them in one go. So 10,000
-// images take minutes, where a lookup for each key takes days.
+// Provider records are announced in batches: one lookup finds the peers for all keys in a region of the keyspace, and
+// each peer receives the records on one stream. 10,000 images then take minutes instead of days.
 const (
-	provideBatchSize = 4096 // of a batch
-	// provideChunkSize is how many records a peer gets before it has to answer, which keeps them
-	// within the window of a stream.
+	provideBatchSize = 4096 // records per batch
+	// provideChunkSize is the number of records sent before waiting for a reply. It keeps them within the stream's
+	// flow-control window.
 	provideChunkSize = 512
-	// provideRate bounds the bytes a second that batches send, provideBurst those at once.
+	// provideRate (bytes per second) and provideBurst (bytes) rate-limit batch announcements.
 	provideRate, provideBurst = 1 << 20, 256 << 10
 )
 
-// A kadID is where a key or a peer lies in the DHT.
+// A kadID is the position of a key or peer in the Kademlia keyspace.
 type kadID [sha256.Size]byte
 
 func kadIDOf(b []byte) kadID { return sha256.Sum256(b) }
 
-// commonPrefixLen is how many bits two places have in common before they part.
+// commonPrefixLen returns the number of leading bits that p and o share.
 func (p kadID) commonPrefixLen(o kadID) int {
 	for i := range p {
 		if x := p[i] ^ o[i]; x != 0 {
@@ -52,12 +51,12 @@ func (p kadID) distance(o kadID) kadID {
 	return p
 }
 
-// countSameRegion is how many of the records, which are in the order of their places, may be left to
-// the peers that are nearest to the first: at least half of them are among the nearest of
-// each. most is how many peers a lookup finds where there are enough.
+// countSameRegion returns how many leading records of batch, sorted by kadID, can be sent to nearest, the closest
+// peers of the first record. For each such record, at least half of these peers are among its own closest. bucketSize
+// is the size of a full lookup result.
 func countSameRegion(batch []*announcement, nearest []peer.ID, most int) int {
 	if len(nearest) < most {
-		return len(batch) // they are all there are
+		return len(batch) // the network has no other peers
 	}
 	first, far := batch[0].kadID, kadID{}
 	distances := make([]kadID, len(nearest))
@@ -67,8 +66,8 @@ func countSameRegion(batch []*announcement, nearest []peer.ID, most int) int {
 			far = distances[i]
 		}
 	}
-	// A peer is nearer than the farthest to all places that are the first one's up to where
-	// the two distances part.
+	// A peer is closer than the farthest peer to every key that matches the first key through the bit at which the two
+	// distances differ.
 	parts := make([]int, len(distances))
 	for i, d := range distances {
 		parts[i] = d.commonPrefixLen(far) + 1
@@ -82,7 +81,7 @@ func countSameRegion(batch []*announcement, nearest []peer.ID, most int) int {
 	return n
 }
 
-// provideBatch announces provider records, which are in the order of their places.
+// provideBatch announces provider records, which must be sorted by kadID.
 func (h *Host) provideBatch(ctx context.Context, batch []*announcement) {
 	for len(batch) > 0 {
 		table, n := h.dht.RoutingTable().Size(), 1
@@ -102,8 +101,7 @@ func (h *Host) provideBatch(ctx context.Context, batch []*announcement) {
 	}
 }
 
-// provideTo tells peers that this node has what the keys stand for. An error means that
-// nobody took it.
+// provideTo sends provider records to the given peers. It fails if no peer accepts them.
 func (h *Host) provideTo(ctx context.Context, to []peer.ID, batch []*announcement) error {
 	self := peer.AddrInfo{ID: h.ID(), Addrs: h.dht.FilteredAddrs()}
 	if len(self.Addrs) == 0 {
@@ -122,7 +120,7 @@ func (h *Host) provideTo(ctx context.Context, to []peer.ID, batch []*announcemen
 			if err := w.WriteMsg(m); err != nil {
 				return err
 			}
-			self.Addrs = self.Addrs[:1] // they know the others by now
+			self.Addrs = self.Addrs[:1] // the first message carried all addresses
 		}
 		if err := w.WriteMsg(pb.NewMessage(pb.Message_PING, nil, 0)); err != nil {
 			return err
@@ -147,7 +145,7 @@ func (h *Host) provideTo(ctx context.Context, to []peer.ID, batch []*announcemen
 	return nil
 }
 
-// sendDHTMessages gives a peer messages of the DHT, and waits for its answer after each part.
+// sendDHTMessages sends chunks of encoded DHT messages to a peer and waits for a reply after each chunk.
 func (h *Host) sendDHTMessages(ctx context.Context, to peer.ID, parts [][]byte) error {
 	open, cancel := context.WithTimeout(ctx, announceTimeout)
 	defer cancel()

@@ -14,39 +14,37 @@ import (
 	"github.com/multiformats/go-multihash"
 )
 
-// maxProviderRecords bounds the provider records that this node keeps for the DHT: those of
-// ten nodes with 10,000 images each. So many take about 60 MB, fewer less.
+// maxProviderRecords caps the DHT provider records that this node stores. It is enough for ten nodes with 10,000
+// images each and takes about 60 MB when full.
 const maxProviderRecords = 500_000
 
-// providersPrefix is where kad-dht keeps provider records: below it the key, a multihash, and
-// below that the peer, both in base32.
+// providersPrefix starts kad-dht's datastore keys /providers/<multihash>/<peer>. Both parts are base32.
 const providersPrefix = "/providers/"
 
-// A providerStore is a datastore in memory for provider records, and for nothing else, which
-// is why one takes little more than its key. When it is full, the peer with most records
-// makes room with the one that it told longest ago: all others keep what they told.
+// A providerStore is a compact in-memory datastore for provider records only. When it is full, it evicts the oldest
+// record of the peer with the most records, so that one peer cannot displace the others.
 type providerStore struct {
 	maxRecords int
 
 	mu      sync.Mutex
-	records []providerRecord   // by number; number 0 is none
-	free    int32              // first of the unused, linked by next
-	count   int                // of those used
-	first   map[[32]byte]int32 // of a key
+	records []providerRecord   // index 0 is unused and means "no record"
+	free    int32              // head of the free list, linked by next
+	count   int                // records in use
+	first   map[[32]byte]int32 // index of each key's first record
 	byPeer  map[string]*provider
 	largest providerHeap
 }
 
-// providerRecord is one record.
+// providerRecord records that a peer provides a key.
 type providerRecord struct {
 	key          [32]byte
-	at           int64 // when it was told, in unix nanoseconds
+	at           int64 // announcement time, in Unix nanoseconds
 	by           *provider
-	next         int32 // of the same key
-	older, newer int32 // of the same peer
+	next         int32 // next record with the same key
+	older, newer int32 // adjacent records of the same peer
 }
 
-// A provider is a peer that told records.
+// A provider is a peer with records in the store.
 type provider struct {
 	id             string // in base32
 	count          int
@@ -60,8 +58,8 @@ func newProviderStore(most int) *providerStore {
 	return &providerStore{maxRecords: most, records: make([]providerRecord, 1), first: map[[32]byte]int32{}, byPeer: map[string]*provider{}}
 }
 
-// parseProviderKey takes the datastore's key of a record apart. All keys that this network looks for are
-// SHA-256.
+// parseProviderKey splits a datastore key into hash and peer ID. It accepts only SHA-256, the only hash that this
+// network looks up.
 func parseProviderKey(key string) (of [32]byte, by string, ok bool) {
 	rest, ok := strings.CutPrefix(key, providersPrefix)
 	if !ok {
@@ -75,14 +73,14 @@ func parseProviderKey(key string) (of [32]byte, by string, ok bool) {
 	return [32]byte(b[2:]), by, true
 }
 
-// entry is a record as the datastore's user knows it.
+// entry returns r as a datastore entry.
 func (r *providerRecord) entry() query.Entry {
 	name := base32.RawStdEncoding.EncodeToString(append([]byte{multihash.SHA2_256, 32}, r.key[:]...))
 	value := binary.AppendVarint(nil, r.at)
 	return query.Entry{Key: providersPrefix + name + "/" + r.by.id, Value: value, Size: len(value)}
 }
 
-// find gives the number of a record, 0 if there is none. The caller holds mu.
+// find returns the index of a record, or 0 if there is none. The caller holds mu.
 func (s *providerStore) find(key string) int32 {
 	of, by, ok := parseProviderKey(key)
 	if !ok {
@@ -118,7 +116,7 @@ func (s *providerStore) GetSize(ctx context.Context, key ds.Key) (int, error) {
 	return len(v), nil
 }
 
-// Put keeps a record; what is none that anybody would look for is passed over.
+// Put stores a provider record. It ignores malformed records and keys other than SHA-256.
 func (s *providerStore) Put(_ context.Context, key ds.Key, value []byte) error {
 	of, id, ok := parseProviderKey(key.String())
 	at, n := binary.Varint(value)
@@ -145,7 +143,7 @@ func (s *providerStore) Put(_ context.Context, key ds.Key, value []byte) error {
 	return nil
 }
 
-// add puts a record in. The caller holds mu.
+// add inserts a record. The caller holds mu.
 func (s *providerStore) add(r providerRecord) {
 	who := r.by
 	if who.count == 0 {
@@ -172,7 +170,7 @@ func (s *providerStore) add(r providerRecord) {
 	heap.Fix(&s.largest, who.heapIndex)
 }
 
-// drop takes a record out. The caller holds mu.
+// drop removes the record at index i. The caller holds mu.
 func (s *providerStore) drop(i int32) {
 	r := s.records[i]
 	if at := s.first[r.key]; at != i {
@@ -215,7 +213,7 @@ func (s *providerStore) Delete(_ context.Context, key ds.Key) error {
 	return nil
 }
 
-// Query gives the records of one key at once, and all records one by one: there may be many.
+// Query returns a snapshot for a single DHT key. Wider queries iterate lazily, because there may be many records.
 func (s *providerStore) Query(_ context.Context, q query.Query) (query.Results, error) {
 	prefix := path.Clean("/" + q.Prefix)
 	if of, by, ok := parseProviderKey(prefix); ok && by == "" {
@@ -245,7 +243,7 @@ func (s *providerStore) Close() error                       { return nil }
 
 func (s *providerStore) Batch(context.Context) (ds.Batch, error) { return ds.NewBasicBatch(s), nil }
 
-// providerHeap is a heap of providers.
+// providerHeap is a max-heap of providers, ordered by record count.
 type providerHeap []*provider
 
 func (l providerHeap) Len() int           { return len(l) }

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// recordValidator bounds records before the application's validator sees them.
+// recordValidator checks a record's size and key format before calling the application's validator.
 type recordValidator struct {
 	app   Validator
 	stats *counters
@@ -45,7 +45,7 @@ func (g *recordValidator) Select(key string, values [][]byte) (int, error) {
 		return 0, fmt.Errorf("%w: nothing to select from", ErrBadRecord)
 	}
 	if len(values) == 2 && bytes.Equal(values[0], values[1]) && g.valid.has(key, values[0]) {
-		return 0, nil // announced again
+		return 0, nil // the same value was republished
 	}
 	i, err := g.app.Select(key, values)
 	if err == nil && (i < 0 || i >= len(values)) {
@@ -65,14 +65,13 @@ func checkRecord(key string, value []byte) error {
 	return nil
 }
 
-// validRecordTTL is how long a record that was found good passes without being looked at
-// again: kad-dht asks about each that it puts four times in a row.
+// validRecordTTL is how long a successful validation is cached. kad-dht validates a record four times for each put.
 const validRecordTTL = time.Second
 
-// recentRecords are the last records that were found good.
+// recentRecords caches the hashes of recently validated records.
 type recentRecords struct {
 	mu   sync.Mutex
-	last [32]recentRecord // a ring
+	last [32]recentRecord // ring buffer
 	next int
 }
 

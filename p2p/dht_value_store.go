@@ -12,26 +12,25 @@ import (
 	"github.com/multiformats/go-base32"
 )
 
-// Bounds of the values that this node keeps for the DHT; see providerStore for the rest.
+// Limits on the DHT value records that this node stores. See providerStore for provider records.
 const (
 	maxValueEntries   = 20_000
 	maxValueBytes     = 24 << 20
 	ownerShareDivisor = 8 // one owner may fill at most an eighth
 )
 
-// boundedStore is a datastore in memory, bounded in entries and bytes; the entry
-// written longest ago makes room. Anybody may put records into the DHT, so an
-// owner who fills more than a share of it drops only own entries.
+// boundedStore is an in-memory datastore limited in entries and bytes, which evicts the oldest entry first. Anyone can
+// write to the DHT, so an owner that exceeds its share evicts its own entries.
 type boundedStore struct {
 	maxEntries, maxBytes int
 	owner                func(key string) string
 
 	mu      sync.Mutex
 	bytes   int
-	depth   int                                 // of the deepest parent key so far
-	dirs    map[string]map[string]*list.Element // parent key, name
-	byAge   *list.List                          // of *book, oldest first
-	byOwner map[string]*list.List               // of *book, oldest first, by owner
+	depth   int                                 // depth of the deepest parent key so far
+	dirs    map[string]map[string]*list.Element // by parent key, then name
+	byAge   *list.List                          // *storedRecord elements, oldest first
+	byOwner map[string]*list.List               // each owner's *storedRecord elements, oldest first
 }
 
 type storedRecord struct {
@@ -50,8 +49,7 @@ func newBoundedStore(maxEntries, maxBytes int, owner func(string) string) *bound
 	}
 }
 
-// writerOf is the owner of a value: the last part of its key, which kad-dht keeps it under
-// in base32, is who may write it.
+// writerOf returns the owner of a value record: the last path element of its DHT key, which kad-dht stores in base32.
 func writerOf(key string) string {
 	b, err := base32.RawStdEncoding.DecodeString(path.Base(key))
 	if err != nil {
@@ -152,20 +150,20 @@ func (s *boundedStore) Delete(_ context.Context, key ds.Key) error {
 	return nil
 }
 
-// Query answers with a copy of what is there now.
+// Query returns a snapshot of the matching entries.
 func (s *boundedStore) Query(_ context.Context, q query.Query) (query.Results, error) {
 	prefix := strings.TrimSuffix(ds.NewKey(q.Prefix).String(), "/")
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	found := s.entries(nil, s.dirs[prefix], q.KeysOnly)
-	if strings.Count(prefix, "/") < s.depth { // else there is nothing below
+	if strings.Count(prefix, "/") < s.depth { // deeper keys may exist
 		for dir, names := range s.dirs {
 			if strings.HasPrefix(dir, prefix+"/") {
 				found = s.entries(found, names, q.KeysOnly)
 			}
 		}
 	}
-	q.Prefix = "" // applied
+	q.Prefix = "" // already filtered by prefix
 	return query.NaiveQueryApply(q, query.ResultsWithEntries(q, found)), nil
 }
 

@@ -8,17 +8,17 @@ import (
 	manet "github.com/multiformats/go-multiaddr/net"
 )
 
-// Road is how bytes get to a peer.
+// Road is the transport used to reach a peer.
 type Road string
 
-// The roads, cheapest first.
+// The transports, cheapest first.
 const (
 	RoadTCP   Road = "tcp"
 	RoadQUIC  Road = "quic"  // half the rate of TCP for twice the CPU
 	RoadRelay Road = "relay" // through a third node, bounded: see Config.RelayBytes
 )
 
-// Roads lists them, cheapest first.
+// Roads returns all transports, cheapest first.
 func Roads() []Road { return []Road{RoadTCP, RoadQUIC, RoadRelay} }
 
 func transportOf(a ma.Multiaddr) Road { return Roads()[transportRank(a)] }
@@ -40,33 +40,31 @@ func transportRank(a ma.Multiaddr) int {
 
 func isRelayed(a ma.Multiaddr) bool { return transportRank(a) == 2 }
 
-// isLANAddr says that an address is of this machine or its local network.
+// isLANAddr reports whether a is a direct loopback, private or link-local address.
 func isLANAddr(a ma.Multiaddr) bool {
 	return !isRelayed(a) && (manet.IsIPLoopback(a) || manet.IsPrivateAddr(a) || manet.IsIP6LinkLocal(a))
 }
 
 const (
-	// tcpHeadStart is what TCP has over QUIC.
+	// tcpHeadStart is how long QUIC dials are delayed after TCP dials.
 	tcpHeadStart = 300 * time.Millisecond
-	// lanHeadStart is what the local network has over the world outside.
+	// lanHeadStart is how long public addresses are dialled after LAN addresses.
 	lanHeadStart = 50 * time.Millisecond
-	// directHeadStart is what all of them have over relays.
+	// directHeadStart is how long relay dials are delayed after direct dials.
 	directHeadStart = 1500 * time.Millisecond
-	// addressDelay lies between the dials to addresses of one kind.
+	// addressDelay staggers dials to addresses of the same kind.
 	addressDelay = 100 * time.Millisecond
-	// dialAddrTimeout is all that one address may cost, handshakes included. On the local network libp2p
-	// allows five seconds.
+	// dialAddrTimeout limits the dial of one address, including handshakes. For LAN addresses libp2p allows five
+	// seconds.
 	dialAddrTimeout = 8 * time.Second
 )
 
-// rankDials orders the dials to a peer: TCP on the local network at once, TCP
-// elsewhere next, then QUIC, then relays. None waits for the one before it to
-// fail, so a dead address costs its delay, a fraction of a second. A TCP
-// connection in the middle of its handshake holds the later dials back, so a
-// dearer road is used only where the cheaper ones cannot pass.
+// rankDials staggers the dials to a peer: LAN TCP first, then other TCP, QUIC and relays. No dial waits for the
+// previous one to fail, so a dead address costs a fraction of a second. A TCP handshake in progress holds back later
+// dials, so costlier transports are used only if cheaper ones fail.
 func rankDials(headStart time.Duration) network.DialRanker {
 	return func(addrs []ma.Multiaddr) []network.AddrDelay {
-		var kinds [5][]ma.Multiaddr // near TCP, TCP, near QUIC, QUIC, relay
+		var kinds [5][]ma.Multiaddr // LAN TCP, TCP, LAN QUIC, QUIC, relay
 		for _, a := range addrs {
 			kind := 2 * transportRank(a)
 			if kind < 4 && !isLANAddr(a) {
@@ -88,7 +86,7 @@ func rankDials(headStart time.Duration) network.DialRanker {
 	}
 }
 
-// bestConn is the connection that streams take, by the cheapest road.
+// bestConn returns the connection with the cheapest transport.
 func bestConn(conns []network.Conn) network.Conn {
 	var best network.Conn
 	for _, c := range conns {

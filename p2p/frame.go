@@ -11,17 +11,16 @@ import (
 	"github.com/multiformats/go-varint"
 )
 
-// maxToken bounds op names and answer codes.
+// maxToken is the maximum length of operation names and response codes.
 const maxToken = 64
 
-// appendFrame appends a length and the bytes.
+// appendFrame appends payload to dst, prefixed with its length as a uvarint.
 func appendFrame(dst, payload []byte) []byte {
 	dst = binary.AppendUvarint(dst, uint64(len(payload)))
 	return append(dst, payload...)
 }
 
-// readFrame reads one frame of at most max bytes. Memory is taken as the bytes
-// arrive, not as the peer claims.
+// readFrame reads one frame of at most max bytes. It allocates as data arrives instead of trusting the length prefix.
 func readFrame(r *bufio.Reader, max int) ([]byte, error) {
 	n, err := varint.ReadUvarint(r)
 	switch {
@@ -39,7 +38,7 @@ func readFrame(r *bufio.Reader, max int) ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// unexpectedEOF tells the end of a stream inside a frame from a good end.
+// unexpectedEOF converts io.EOF inside a frame to io.ErrUnexpectedEOF and normalizes timeouts.
 func unexpectedEOF(err error) error {
 	if errors.Is(err, io.EOF) {
 		return io.ErrUnexpectedEOF
@@ -47,8 +46,8 @@ func unexpectedEOF(err error) error {
 	return normalizeTimeout(err)
 }
 
-// readMessage reads the two frames of a request or an answer, and that nothing
-// follows them. limit gives the bound of the second from the first.
+// readMessage reads a request or response: a token frame, a payload frame, then EOF. limit returns the maximum payload
+// size for the token.
 func readMessage(r io.Reader, limit func(word string) (int, error)) (word string, payload []byte, err error) {
 	buf := bufio.NewReader(r)
 	first, err := readFrame(buf, maxToken)
@@ -74,7 +73,7 @@ func readMessage(r io.Reader, limit func(word string) (int, error)) (word string
 	return word, payload, nil
 }
 
-// isToken says whether a text may name an operation or a code.
+// isToken reports whether s is a valid operation name or response code.
 func isToken(s string) bool {
 	for i := range len(s) {
 		c := s[i]

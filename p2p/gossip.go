@@ -16,34 +16,33 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 )
 
-// Judgement says what becomes of a gossip message.
+// Judgement is the result of validating a gossip message.
 type Judgement int
 
 const (
-	Accept Judgement = iota // deliver and pass on
-	Ignore                  // drop; nobody's fault
-	Reject                  // drop, and blame the peer that sent it
+	Accept Judgement = iota // deliver and forward
+	Ignore                  // drop without penalty
+	Reject                  // drop and penalize the sender
 )
 
-// gossipHandlers are what the application thinks of messages.
+// gossipHandlers are the application's callbacks for a topic.
 type gossipHandlers struct {
 	validate func(ctx context.Context, from peer.ID, data []byte) Judgement
 	receive  func(ctx context.Context, from peer.ID, data []byte)
 }
 
-// gossip are the topics of the network: entries, and evidence against authors,
-// which has one of its own so that no flood of entries can hold it up.
+// gossip holds the network's two pubsub topics: ledger entries, and evidence against authors. Evidence has its own
+// topic so that a flood of entries cannot delay it.
 type gossip struct {
-	gossipTopic // of entries
+	gossipTopic // the topic of ledger entries
 	evidence    gossipTopic
 	stop        context.CancelFunc
 	score       atomic.Pointer[func(peer.ID) float64]
-	// graylisted are the peers whose messages are not looked at, as of the last
-	// time that they were counted.
+	// graylisted is the number of peers whose messages were being ignored at the last score inspection.
 	graylisted atomic.Int64
 }
 
-// inspectInterval is how often scores are looked at, for the statistics alone.
+// inspectInterval is how often peer scores are sampled for statistics.
 const inspectInterval = time.Second
 
 func (g *gossip) inspect(scores map[peer.ID]float64) {
@@ -56,10 +55,10 @@ func (g *gossip) inspect(scores map[peer.ID]float64) {
 	g.graylisted.Store(n)
 }
 
-// gossipTopic is one topic.
+// gossipTopic is a joined pubsub topic with its subscription and handlers.
 type gossipTopic struct {
 	self     peer.ID
-	max      int // bytes of a message
+	max      int // maximum message size in bytes
 	topic    *pubsub.Topic
 	messages *pubsub.Subscription
 	handlers atomic.Pointer[gossipHandlers]
@@ -73,7 +72,8 @@ const (
 	rpcOverhead          = 64 << 10 // topic names and control messages beside the data
 )
 
-// newGossip joins the topics below a prefix. Of one address, so many peers are a site.
+// newGossip joins the topics under prefix. site is the number of peers that may share an IP address without a score
+// penalty.
 func newGossip(h host.Host, prefix string, site int) (_ *gossip, err error) {
 	entries, evidence := prefix+"/ledger/1", prefix+"/evidence/1"
 	ctx, stop := context.WithCancel(context.Background())
@@ -132,9 +132,8 @@ func (g *gossip) close() error {
 	return nil
 }
 
-// gossipParams halves the heartbeat and doubles, in heartbeats, what is told at
-// them. A message that reaches a node before its first heartbeat goes no
-// further, so a young network should beat soon.
+// gossipParams halves the heartbeat interval and doubles the history lengths to match. A node forwards no messages
+// before its first heartbeat, so a new network needs an early one.
 func gossipParams() pubsub.GossipSubParams {
 	p := pubsub.DefaultGossipSubParams()
 	p.HeartbeatInterval /= 2
@@ -150,11 +149,9 @@ func messageID(m *pb.Message) string {
 	return string(sum[:])
 }
 
-// SetGossip sets who judges messages and who gets the accepted ones. Until it
-// is called messages are ignored. validate runs concurrently, up to 256 at
-// once, and must heed its context; receive runs one call at a time. from is the
-// peer that passed the message on, not its author. The node's own messages are
-// neither judged nor received.
+// SetGossip sets the callbacks that validate messages and receive the accepted ones. Until then, messages are ignored.
+// Up to 256 validate calls run concurrently and must honour their context; receive calls are serial. from is the
+// forwarding peer, not the author. Neither callback sees this node's own messages.
 func (h *Host) SetGossip(
 	validate func(ctx context.Context, from peer.ID, data []byte) Judgement,
 	receive func(ctx context.Context, from peer.ID, data []byte),
@@ -171,8 +168,8 @@ func (h *Host) SetEvidence(
 	h.gossip.evidence.handlers.Store(&gossipHandlers{validate, receive})
 }
 
-// SetScore sets what the application thinks of peers, from -1 (cut off) to 1.
-// Gossip calls it twice a second for every peer, so it must be quick.
+// SetScore sets the application's peer score function, which returns -1 (ignore the peer) to 1. It is called twice a
+// second for every peer, so it must be fast.
 func (h *Host) SetScore(score func(peer.ID) float64) { h.gossip.score.Store(&score) }
 
 // Publish sends a message to the peers; at most MaxGossip bytes. It does not
@@ -243,7 +240,7 @@ func (c *gossipTopic) deliver(ctx context.Context) error {
 	}
 }
 
-// appScore bounds what the application says.
+// appScore returns the application's score of a peer, clamped to [-1, 1].
 func (g *gossip) appScore(id peer.ID) float64 {
 	f := g.score.Load()
 	if f == nil {

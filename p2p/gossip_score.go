@@ -8,12 +8,10 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 )
 
-// The weights below work as follows (gossipsub 1.1, "Peer scoring"). A rejected
-// message costs 10 times the square of their decayed number, so the first one
-// stops the exchange of gossip with its sender, and the third cuts it off until
-// the count has decayed, in about a quarter of an hour. The application's worst
-// opinion cuts off by itself. Rates of delivery are not scored: the topic is too
-// quiet for that.
+// Peer score thresholds and weights (gossipsub 1.1, "Peer scoring"). The penalty for rejected messages is 10 times the
+// square of their decayed count. The first rejection stops gossip exchange with the sender, and the third graylists it
+// for about 15 minutes. The lowest application score also graylists a peer. Delivery rates are not scored, because
+// traffic is too low.
 const (
 	gossipThreshold   = -8
 	publishThreshold  = -30
@@ -27,12 +25,12 @@ func scoreThresholds() *pubsub.PeerScoreThresholds {
 		GossipThreshold:             gossipThreshold,
 		PublishThreshold:            publishThreshold,
 		GraylistThreshold:           graylistThreshold,
-		AcceptPXThreshold:           1000, // never
+		AcceptPXThreshold:           1000, // never accept peer exchange
 		OpportunisticGraftThreshold: 1,
 	}
 }
 
-// scoreParams take as many peers of one address for honest as a site may have.
+// scoreParams returns the gossipsub score parameters. Up to site peers may share an IP address without penalty.
 func scoreParams(app func(peer.ID) float64, site int, topics ...string) *pubsub.PeerScoreParams {
 	const decayInterval = time.Second
 	const decayToZero = 0.01
@@ -71,8 +69,7 @@ func scoreParams(app func(peer.ID) float64, site int, topics ...string) *pubsub.
 	return params
 }
 
-// privateNetworks are those where many nodes behind one address are no sign of one
-// person playing many.
+// privateNetworks returns the IP ranges in which many peers at one address do not indicate a Sybil attack.
 func privateNetworks() []*net.IPNet {
 	var out []*net.IPNet
 	for _, cidr := range []string{

@@ -11,14 +11,13 @@ import (
 	manet "github.com/multiformats/go-multiaddr/net"
 )
 
-// What is remembered of who provides what.
+// Limits of holderCache.
 const (
 	maxHolderKeys    = 4096
-	maxHoldersPerKey = 8 // of each key
+	maxHoldersPerKey = 8
 )
 
-// holderCache are the peers that lookups found, with the addresses that these gave, by key. The
-// key looked up longest ago makes room.
+// holderCache caches the providers that DHT lookups found, by key. The oldest key is evicted first.
 type holderCache struct {
 	mu    sync.Mutex
 	byKey map[string][]peer.AddrInfo
@@ -48,13 +47,12 @@ func (s *holderCache) get(key []byte) []peer.AddrInfo {
 	return s.byKey[string(key)]
 }
 
-// Holders gives an address each of up to max peers that provide a key, as this node was
-// told or found out before: nobody is asked. Those connected come first. Peers at whose
-// addresses others could not reach them are left out.
+// Holders returns one address each for up to max providers of key, connected peers first. It uses only locally known
+// records, and omits peers that have no address that others could dial.
 func (h *Host) Holders(key []byte, max int) []string {
 	all := h.holders.get(key)
 	if c, err := providerKey(key); err == nil {
-		told, _ := h.dht.ProviderStore().GetProviders(context.Background(), c.Hash()) // none once it is closed
+		told, _ := h.dht.ProviderStore().GetProviders(context.Background(), c.Hash()) // empty once the store is closed
 		all = slices.Concat(told, all)
 	}
 	var near, far []string
@@ -83,8 +81,8 @@ func (h *Host) Holders(key []byte, max int) []string {
 	return near[:min(len(near), max)]
 }
 
-// bestAddr is the address of a peer that leads to it from most places: a public one, or that by
-// which this node is connected to it, or one at a relay; nil if there is none.
+// bestAddr returns a peer's most widely reachable address: a public address, else the address in use (via), else a
+// relay address, else nil.
 func bestAddr(addrs []ma.Multiaddr, via netip.Addr, relayed bool) ma.Multiaddr {
 	slices.SortStableFunc(addrs, func(a, b ma.Multiaddr) int { return transportRank(a) - transportRank(b) })
 	connected := func(a ma.Multiaddr) bool {

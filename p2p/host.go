@@ -20,19 +20,19 @@ import (
 	"golang.org/x/time/rate"
 )
 
-// Host is a node's place in the network.
+// Host is a node's libp2p host, with its DHT, gossip, direct requests and raw streams.
 type Host struct {
 	cfg            Config
 	log            *slog.Logger
 	bans           *banList
 	policy         *addrPolicy
-	base           host.Host // as libp2p made it
-	routed         host.Host // the same, finding addresses of peers in the DHT
+	base           host.Host // the plain libp2p host
+	routed         host.Host // base, with DHT lookup of peer addresses
 	dht            *dht.IpfsDHT
 	gossip         *gossip
 	server         *requestServer
 	announcements  *announcements
-	provideLimiter *rate.Limiter // of announcing in batches
+	provideLimiter *rate.Limiter // rate limit of batch announcements
 	presence       *presence
 	streams        streamHandler
 	conns          *connTracker
@@ -58,9 +58,9 @@ type PeerInfo struct {
 	Direction string        // "in" or "out": who opened the oldest connection
 	Agent     string        // printable ASCII, at most 64 bytes
 	Member    bool          // speaks the DHT protocol of this network
-	Road      Road          // that raw streams to it take
+	Road      Road          // the transport that raw streams to the peer use
 	Near      bool          // on this machine or its local network
-	Punched   bool          // reached through a hole in a NAT
+	Punched   bool          // connected by NAT hole punching
 }
 
 // New binds the listeners and opens the host. Nothing is dialled, gossiped or
@@ -79,7 +79,7 @@ func New(cfg Config, log *slog.Logger) (_ *Host, err error) {
 		kadProto:  protocol.ID(prefix + "/kad/1.0.0"),
 		syncProto: protocol.ID(prefix + "/sync/1.0.0"),
 		btProto:   protocol.ID(prefix + "/bt/1.0.0"),
-		// A raw stream whose bytes take a TCP connection of their own.
+		// The protocol of raw streams that can move to a separate, unencrypted TCP connection.
 		plainProto: protocol.ID(prefix + "/plain/2.0.0"),
 	}
 	h.bans.auth = newAuthenticator(cfg.Members)
@@ -117,7 +117,7 @@ func New(cfg Config, log *slog.Logger) (_ *Host, err error) {
 	}
 	h.base.Network().Notify(&network.NotifyBundle{ConnectedF: h.onConn})
 
-	// Peers may come from the moment of listening on, and say only once who they are.
+	// Subscribe before listening: peers may connect immediately and identify themselves only once.
 	if err := h.watchPeers(); err != nil {
 		return nil, err
 	}
@@ -130,8 +130,7 @@ func New(cfg Config, log *slog.Logger) (_ *Host, err error) {
 
 func (h *Host) onClose(f func() error) { h.closers = append(h.closers, f) }
 
-// Run keeps the node in the network until the context ends: it bootstraps,
-// announces, passes gossip on and tells of peers that come and go.
+// Run bootstraps, announces DHT records, delivers gossip and reports peer events until ctx is done.
 func (h *Host) Run(ctx context.Context) error {
 	if err := h.requestRelays(); err != nil {
 		return fmt.Errorf("seeking relays: %w", err)
@@ -192,7 +191,7 @@ func (h *Host) addrs() []ma.Multiaddr {
 	return addrs
 }
 
-// isDialable leaves out the place that libp2p keeps for relays before it has one.
+// isDialable reports whether a is a real address rather than libp2p's bare /p2p-circuit placeholder.
 func isDialable(a ma.Multiaddr) bool {
 	first, _ := ma.SplitFirst(a)
 	return first != nil && first.Protocol().Code != ma.P_CIRCUIT
@@ -213,8 +212,8 @@ func (h *Host) Peers() []PeerInfo {
 	return out
 }
 
-// isPunched is whether a peer is reached through a hole in a NAT. To neighbours no NAT is in the
-// way, whoever introduced them.
+// isPunched reports whether the peer is connected by NAT hole punching. LAN peers never count, even if a relay
+// introduced them.
 func (h *Host) isPunched(id peer.ID, best ma.Multiaddr) bool {
 	return transportOf(best) != RoadRelay && !isLANAddr(best) && h.relays.isPunched(id)
 }
@@ -248,8 +247,8 @@ func (h *Host) isMember(id peer.ID) bool {
 	return err == nil && len(spoken) > 0
 }
 
-// Connect dials a peer at multiaddrs that end in the same /p2p/ID. Those told together
-// are dialled by the cheapest road first; of those told one by one it is the first told.
+// Connect dials a peer at multiaddrs that end in the same /p2p/ID, cheapest transport first. If addresses are passed
+// in separate calls, the first connection is kept.
 func (h *Host) Connect(ctx context.Context, addrs ...string) error {
 	var info peer.AddrInfo
 	for _, s := range addrs {
@@ -269,7 +268,7 @@ func (h *Host) connect(ctx context.Context, info peer.AddrInfo) error {
 	if h.bans.has(info.ID) {
 		return fmt.Errorf("connecting to %s: %w", info.ID, ErrBlocked)
 	}
-	// Who calls this paces the attempts itself, or is a person who wants one now.
+	// Skip libp2p's backoff: callers pace their own retries or act on a user's request.
 	if n, ok := h.base.Network().(interface{ Backoff() *swarm.DialBackoff }); ok {
 		n.Backoff().Clear(info.ID)
 	}

@@ -19,22 +19,21 @@ import (
 )
 
 const (
-	maxJoinDials = 32 // in one round
+	maxJoinDials = 32 // dials per round
 	maxNamed     = 1024
-	maxDNSDepth  = 4 // names that lead to names
+	maxDNSDepth  = 4 // levels of nested DNS names
 )
 
-// errWrongNetwork: somebody answers there who is not of this network.
+// errWrongNetwork means that the dialled peer is not a member of this network.
 var errWrongNetwork = errors.New("it belongs to another network, or to none")
 
-// joinState is about addresses to join by that do not say whose they are, as the name of a
-// service behind which nodes come and go. Each round looks the names up again and finds out
-// who answers.
+// joinState holds the bootstrap addresses that have no peer ID, such as the DNS name of a service with changing nodes.
+// Every join round resolves them again and discovers the peer IDs.
 type joinState struct {
 	addrs []ma.Multiaddr
 
 	mu    sync.Mutex
-	named map[peer.ID]bool // whom the places led to, and those that the user named by id
+	named map[peer.ID]bool // bootstrap peers, configured by ID or found at addrs
 }
 
 // newJoinState expects a validated configuration.
@@ -50,8 +49,7 @@ func newJoinState(bootstrap []string) *joinState {
 	return j
 }
 
-// parseJoinAddr reads a multiaddr without a peer id, as /dns/seed.example/tcp/4747 or
-// /dnsaddr/seed.example.
+// parseJoinAddr parses a multiaddr without a peer ID, such as /dns/seed.example/tcp/4747 or /dnsaddr/seed.example.
 func parseJoinAddr(s string) (ma.Multiaddr, error) {
 	a, err := ma.NewMultiaddr(s)
 	if err != nil {
@@ -65,17 +63,17 @@ func parseJoinAddr(s string) (ma.Multiaddr, error) {
 	return a, nil
 }
 
-// IsNamed says whether the peer is one of those to join by.
+// IsNamed reports whether id is a bootstrap peer, configured by ID or found at a bootstrap address.
 func (h *Host) IsNamed(id peer.ID) bool {
 	h.joinState.mu.Lock()
 	defer h.joinState.mu.Unlock()
 	return h.joinState.named[id]
 }
 
-// Favour keeps the connections to a peer before those to others where there are too many.
+// Favour makes the connection manager prefer to keep this peer when it trims connections.
 func (h *Host) Favour(id peer.ID) { h.base.ConnManager().TagPeer(id, "site", favouredWeight) }
 
-// favouredWeight outweighs what the DHT and gossip say of a peer's use.
+// favouredWeight is a connection manager tag value that outweighs the tags of the DHT and gossip.
 const favouredWeight = 100
 
 func (j *joinState) setNamed(id peer.ID, is bool) {
@@ -88,7 +86,7 @@ func (j *joinState) setNamed(id peer.ID, is bool) {
 	}
 }
 
-// joinLoop goes to the places while the node has few members.
+// joinLoop dials the bootstrap addresses without peer IDs while fewer than minMembers are connected.
 func (h *Host) joinLoop(ctx context.Context) error {
 	if len(h.joinState.addrs) == 0 {
 		return nil
@@ -119,7 +117,8 @@ func (h *Host) joinLoop(ctx context.Context) error {
 	}
 }
 
-// dialJoinAddrs connects to some of those who are there, and counts them.
+// dialJoinAddrs resolves the bootstrap addresses without peer IDs, dials a random subset and returns the number of
+// members reached.
 func (h *Host) dialJoinAddrs(ctx context.Context) (met int) {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
@@ -166,7 +165,7 @@ func (h *Host) dialJoinAddrs(ctx context.Context) (met int) {
 	return met
 }
 
-// resolve gives the addresses that a name has now.
+// resolve recursively resolves the DNS names in a.
 func resolve(ctx context.Context, a ma.Multiaddr) ([]ma.Multiaddr, error) {
 	all := []ma.Multiaddr{a}
 	for range maxDNSDepth {
@@ -189,8 +188,8 @@ func resolve(ctx context.Context, a ma.Multiaddr) ([]ma.Multiaddr, error) {
 	return slices.DeleteFunc(all, madns.Matches), nil
 }
 
-// isKnownJoinAddr tells addresses where there is nobody new: those of this node, and those of
-// connected peers, who are named by that.
+// isKnownJoinAddr reports whether a belongs to this node or to a connected member. It marks such a member as a
+// bootstrap peer.
 func (h *Host) isKnownJoinAddr(a ma.Multiaddr) bool {
 	if own, err := h.base.Network().InterfaceListenAddresses(); err == nil && ma.Contains(own, a) {
 		return true
@@ -204,11 +203,11 @@ func (h *Host) isKnownJoinAddr(a ma.Multiaddr) bool {
 	return false
 }
 
-// dialMember connects to whoever is at an address, which was found by a way, and stays if it is of
-// this network.
+// dialMember connects to the peer at a, and disconnects if the peer belongs to another network. way is how the address
+// was discovered.
 func (h *Host) dialMember(ctx context.Context, a ma.Multiaddr, way Way) error {
 	info, err := peer.AddrInfoFromP2pAddr(a)
-	if err != nil { // it does not say who is there
+	if err != nil { // the address has no peer ID
 		id, err := h.probePeerID(ctx, a)
 		if err != nil {
 			return err
@@ -220,8 +219,8 @@ func (h *Host) dialMember(ctx context.Context, a ma.Multiaddr, way Way) error {
 	}
 	wasHere := h.base.Network().Connectedness(info.ID) == network.Connected
 	wasNamed := h.IsNamed(info.ID)
-	if way != ByBitTorrent { // where strangers name each other
-		h.joinState.setNamed(info.ID, true) // before it is told to have come
+	if way != ByBitTorrent { // anyone can announce in the BitTorrent DHT
+		h.joinState.setNamed(info.ID, true) // must precede the peer's join event
 	}
 	if err := h.connectBy(ctx, *info, way); err != nil {
 		return &peerDialError{err}
@@ -230,18 +229,18 @@ func (h *Host) dialMember(ctx context.Context, a ma.Multiaddr, way Way) error {
 		return nil
 	}
 	h.joinState.setNamed(info.ID, wasNamed)
-	if wasHere && !h.hasDialled(info.ID) { // else it was dialled in the moment in which it was named
+	if wasHere && !h.hasDialled(info.ID) { // keep a connection that the peer opened earlier
 		return errWrongNetwork
 	}
 	return errors.Join(errWrongNetwork, h.Disconnect(info.ID))
 }
 
-// peerDialError is that a peer is known to be at an address, and could not be connected to this time.
+// peerDialError means that the peer at an address was identified, but connecting to it failed.
 type peerDialError struct{ error }
 
 func (e *peerDialError) Unwrap() error { return e.error }
 
-// probePeerID asks for somebody who cannot be there: the refusal names who is.
+// probePeerID discovers the peer ID at an address. It dials a random ID and takes the real ID from the mismatch error.
 func (h *Host) probePeerID(ctx context.Context, a ma.Multiaddr) (peer.ID, error) {
 	_, key, err := crypto.GenerateEd25519Key(rand.Reader)
 	if err != nil {

@@ -8,41 +8,40 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 )
 
-// A Way is how a node came into the network: what led to the first member it met since it
-// had none.
+// A Way is the discovery method that led a node without peers to its first network member.
 type Way string
 
-// The ways into the network.
+// The discovery methods.
 const (
 	ByKnown      Way = "known"         // a peer met before
-	ByNeighbour  Way = "local-network" // it was heard there
-	ByBitTorrent Way = "bittorrent"    // its address was found in BitTorrent's DHT
-	ByDNS        Way = "dns"           // a name of Config.Bootstrap has it among its addresses
-	ByBootstrap  Way = "bootstrap"     // Config.Bootstrap has it
-	ByAddress    Way = "address"       // a person or a link gave its address
-	ByCall       Way = "called"        // it dialled this node
+	ByNeighbour  Way = "local-network" // found by mDNS
+	ByBitTorrent Way = "bittorrent"    // found in the BitTorrent DHT
+	ByDNS        Way = "dns"           // resolved from a /dnsaddr name in Config.Bootstrap
+	ByBootstrap  Way = "bootstrap"     // listed in Config.Bootstrap
+	ByAddress    Way = "address"       // address supplied by a user or a link
+	ByCall       Way = "called"        // the peer dialled this node
 )
 
-// maxExpected bounds whom an arrival waits for.
+// maxExpected limits the pending dials that a joinTracker remembers.
 const maxExpected = 1024
 
-// joinTracker notes by which way the node came in.
+// joinTracker records how the node joined the network.
 type joinTracker struct {
 	mu       sync.Mutex
-	expected map[peer.ID]Way // who is being dialled
+	expected map[peer.ID]Way // discovery method of each peer being dialled
 	way      Way             // empty while there are no members
 }
 
 func newJoinTracker() *joinTracker { return &joinTracker{expected: map[peer.ID]Way{}} }
 
-// CameBy is the way by which the node came into the network, empty while it is alone.
+// CameBy returns how the node joined the network, or "" while no member is connected.
 func (h *Host) CameBy() Way {
 	h.joinTracker.mu.Lock()
 	defer h.joinTracker.mu.Unlock()
 	return h.joinTracker.way
 }
 
-// connectBy connects to a peer that was found by a way.
+// connectBy connects to a peer and records how the peer was discovered.
 func (h *Host) connectBy(ctx context.Context, info peer.AddrInfo, way Way) error {
 	if h.base.Network().Connectedness(info.ID) != network.Connected {
 		h.joinTracker.expect(info.ID, way)
@@ -70,7 +69,7 @@ func (a *joinTracker) take(id peer.ID) Way {
 	return way
 }
 
-// recordJoin is told of each peer that came.
+// recordJoin sets the node's join method if id is the first connected member.
 func (h *Host) recordJoin(id peer.ID) {
 	if !h.isMember(id) {
 		return
@@ -82,7 +81,7 @@ func (h *Host) recordJoin(id peer.ID) {
 			switch {
 			case c.Stat().Direction == network.DirOutbound:
 				way = ByAddress
-			case h.cfg.MDNS && isLANAddr(c.RemoteMultiaddr()): // of two neighbours one calls
+			case h.cfg.MDNS && isLANAddr(c.RemoteMultiaddr()): // after mDNS discovery either side may dial
 				way = ByNeighbour
 			}
 		}
@@ -94,7 +93,7 @@ func (h *Host) recordJoin(id peer.ID) {
 	}
 }
 
-// recordLeave is told when somebody left.
+// recordLeave clears the node's join method when the last member disconnects.
 func (h *Host) recordLeave(id peer.ID) {
 	h.joinTracker.take(id)
 	if h.memberCount() > 0 {

@@ -50,16 +50,14 @@ func newLibp2p(cfg Config, policy *addrPolicy, bans *banList, r *relayManager, p
 	return libp2p.New(append(opts, r.options(cfg)...)...)
 }
 
-// newLimits scales libp2p's limits to the machine, sees that even on a small one
-// they leave room for what the configuration allows, and bounds the raw streams, of
-// all peers and of one.
+// newLimits returns a resource manager with libp2p's limits scaled to the machine, but no lower than cfg needs. It
+// also limits raw streams, in total and per peer.
 func newLimits(cfg Config, raw []protocol.ID) (network.ResourceManager, error) {
 	return rcmgr.NewResourceManager(rcmgr.NewFixedLimiter(limitsOf(cfg, raw).AutoScale()), siteLimits(connLimit(cfg))...)
 }
 
-// connLimit is how many connections must fit. The connection manager closes what is above
-// HighWater now and then, not at once, and nothing within its grace period: half as much
-// again comes on top.
+// connLimit returns the number of connections that the resource limits must allow. It adds 50% to HighWater, because
+// the connection manager trims only periodically and spares new connections.
 func connLimit(cfg Config) int { return cfg.HighWater * 3 / 2 }
 
 func limitsOf(cfg Config, raw []protocol.ID) *rcmgr.ScalingLimitConfig {
@@ -68,7 +66,7 @@ func limitsOf(cfg Config, raw []protocol.ID) *rcmgr.ScalingLimitConfig {
 	s, conns := &limits.SystemBaseLimit, connLimit(cfg)
 	s.Conns, s.ConnsInbound, s.ConnsOutbound = max(s.Conns, conns), max(s.ConnsInbound, conns), max(s.ConnsOutbound, conns)
 	s.FD = max(s.FD, conns)
-	streams := cfg.Streams + 8*conns // with requests, gossip and DHT
+	streams := cfg.Streams + 8*conns // extra streams for requests, gossip and the DHT
 	s.Streams, s.StreamsInbound, s.StreamsOutbound = max(s.Streams, streams), max(s.StreamsInbound, streams), max(s.StreamsOutbound, streams)
 	for _, id := range raw {
 		limits.AddProtocolLimit(id, rcmgr.BaseLimit{
@@ -81,18 +79,18 @@ func limitsOf(cfg Config, raw []protocol.ID) *rcmgr.ScalingLimitConfig {
 	return &limits
 }
 
-// EveryAddress has a node listen on port 4747 of all addresses of its machine.
+// EveryAddress returns the default listen addresses: TCP and QUIC on port 4747 of all IPv4 and IPv6 interfaces.
 func EveryAddress() []string {
 	return []string{"/ip4/0.0.0.0/tcp/4747", "/ip4/0.0.0.0/udp/4747/quic-v1", "/ip6/::/tcp/4747", "/ip6/::/udp/4747/quic-v1"}
 }
 
-// isIPv6Unavailable reports whether all addresses of IPv6 were asked for on a machine that has none,
-// as many containers are.
+// isIPv6Unavailable reports whether listening on the IPv6 wildcard failed because the machine has no IPv6, as in many
+// containers.
 func isIPv6Unavailable(listen string, err error) bool {
 	return strings.HasPrefix(listen, "/ip6/::/") && (errors.Is(err, syscall.EAFNOSUPPORT) || errors.Is(err, syscall.EADDRNOTAVAIL))
 }
 
-// listen binds every address or fails: libp2p itself would go on with some.
+// listen binds all addresses and fails if any fails, whereas libp2p would settle for a subset.
 func listen(h host.Host, addrs []string) error {
 	binder, ok := h.Network().(interface{ AddListenAddr(ma.Multiaddr) error })
 	if !ok {

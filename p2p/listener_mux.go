@@ -8,21 +8,20 @@ import (
 )
 
 const (
-	// sniffTimeout is how long a connection may take to say what it is.
+	// sniffTimeout limits the wait for a new connection's first bytes.
 	sniffTimeout = 10 * time.Second
-	// maxSniffing bounds those that have not said it.
+	// maxSniffing limits the connections whose protocol is not yet identified.
 	maxSniffing = 256
 )
 
-// A listenerMux is a listener that keeps connections that begin as calls do (see
-// plainTransport) apart from libp2p's, which begin with the length of
-// "/multistream/1.0.0\n".
+// A listenerMux shares a TCP port between plainTransport and libp2p. It routes by first byte: libp2p connections start
+// with the length of "/multistream/1.0.0\n".
 type listenerMux struct {
 	net.Listener
-	onPlain func(net.Conn) // gets the calls, with a deadline
+	onPlain func(net.Conn) // receives plainTransport connections, with a deadline set
 
 	accepted chan acceptResult
-	slots    chan struct{} // has one for each that is being sorted
+	slots    chan struct{} // semaphore for connections being sniffed
 	once     sync.Once
 	closed   chan struct{}
 }
@@ -109,7 +108,7 @@ func (s *listenerMux) Close() error {
 	return s.Listener.Close()
 }
 
-// A peekedConn is a connection of which the first bytes were read; they come again.
+// A peekedConn replays bytes that were already read from the connection.
 type peekedConn struct {
 	net.Conn
 	peeked []byte

@@ -20,21 +20,21 @@ import (
 )
 
 const (
-	// mdnsPrefix begins each text that has an address (github.com/libp2p/specs, discovery/mdns).
+	// mdnsPrefix starts each TXT string that holds an address (github.com/libp2p/specs, discovery/mdns).
 	mdnsPrefix = "dnsaddr="
-	// maxNeighbourAddrs bounds the addresses that one neighbour is believed to have.
+	// maxNeighbourAddrs limits the addresses accepted from one LAN peer.
 	maxNeighbourAddrs = 16
-	// maxNeighbourDials bounds the neighbours that are called at once.
+	// maxNeighbourDials limits concurrent dials to LAN peers.
 	maxNeighbourDials = 64
-	// tieBreakDelay is how long the one of two neighbours with the greater id waits for the other's
-	// call, as both hear of each other.
+	// tieBreakDelay is how long the LAN peer with the greater ID waits before dialling, since two peers discover each
+	// other at the same time.
 	tieBreakDelay = 500 * time.Millisecond
-	// livenessTimeout bounds the question whether a connection lives.
+	// livenessTimeout limits the ping that checks an existing connection.
 	livenessTimeout = 2 * time.Second
 )
 
-// discover finds peers of the same network on the local one by multicast DNS, and copies of
-// this node. It is optional: where multicast is not to be had it says so and tries again later.
+// discover finds LAN peers and copies of this node by mDNS. If multicast is unavailable, it logs a warning and retries
+// later.
 func (h *Host) discover(ctx context.Context) error {
 	n := &neighbours{host: h, ctx: ctx, slots: make(chan struct{}, maxNeighbourDials)}
 	for {
@@ -55,14 +55,14 @@ func mdnsName(network string) string {
 	return fmt.Sprintf("_dc-%s._udp", hex.EncodeToString(sum[:5]))
 }
 
-// mdnsInstance names a peer in a service. Others know it by that without having heard it, and
-// can say that it need not answer.
+// mdnsInstance returns a peer's DNS-SD instance name. It is derived from the ID, so that any node can list the peer as
+// a known answer.
 func mdnsInstance(id peer.ID) string {
 	sum := sha256.Sum256([]byte(id))
 	return hex.EncodeToString(sum[:16])
 }
 
-// mdnsText is what a peer says of itself on a network where this node has these addresses.
+// mdnsText returns the TXT strings that advertise this node as id on an interface with the given IPs.
 func (h *Host) mdnsText(id peer.ID, at []netip.Addr) (out []string) {
 	for _, a := range fullAddrs(id, listeningAt(h.base.Network().ListenAddresses(), at)) {
 		out = append(out, mdnsPrefix+a)
@@ -70,7 +70,7 @@ func (h *Host) mdnsText(id peer.ID, at []netip.Addr) (out []string) {
 	return out
 }
 
-// listeningAt are the addresses to dial for who has these of its machine's addresses.
+// listeningAt returns the dialable multiaddrs of the listeners on the given local IPs, expanding wildcards.
 func listeningAt(listen []ma.Multiaddr, at []netip.Addr) (out []ma.Multiaddr) {
 	for _, ip := range at {
 		host, err := manet.FromIP(ip.AsSlice())
@@ -91,8 +91,8 @@ func listeningAt(listen []ma.Multiaddr, at []netip.Addr) (out []ma.Multiaddr) {
 	return out
 }
 
-// parseNeighbour reads what somebody says of itself. Addresses of a loopback lead to this node,
-// unless there are no others.
+// parseNeighbour parses a peer's mDNS TXT strings. It drops loopback addresses, which lead to this machine, unless
+// there are no others.
 func parseNeighbour(text []string) (info peer.AddrInfo, ok bool) {
 	for _, t := range text {
 		s, is := strings.CutPrefix(t, mdnsPrefix)
@@ -112,7 +112,7 @@ func parseNeighbour(text []string) (info peer.AddrInfo, ok bool) {
 	return info, len(info.Addrs) > 0
 }
 
-// neighbours are the peers that are found.
+// neighbours dials the peers discovered by mDNS.
 type neighbours struct {
 	host  *Host
 	ctx   context.Context
@@ -133,7 +133,7 @@ func (n *neighbours) service() mdns.Service {
 	}
 }
 
-// known are the neighbours that are connected: all others are to answer.
+// known returns the instance names of connected LAN peers, which need not answer queries.
 func (n *neighbours) known() (out []string) {
 	for _, id := range n.host.base.Network().Peers() {
 		if slices.ContainsFunc(n.host.base.Network().ConnsToPeer(id), func(c network.Conn) bool { return isLANAddr(c.RemoteMultiaddr()) }) {
@@ -143,12 +143,12 @@ func (n *neighbours) known() (out []string) {
 	return out
 }
 
-// onFound connects to who is not connected yet.
+// onFound connects to a discovered peer in the background.
 func (n *neighbours) onFound(info peer.AddrInfo) {
 	select {
 	case n.slots <- struct{}{}:
 	default:
-		return // it is heard again
+		return // too many dials; a later response retries
 	}
 	go func() {
 		defer func() { <-n.slots }()
@@ -172,8 +172,8 @@ func (n *neighbours) connect(ctx context.Context, info peer.AddrInfo) error {
 	return n.host.connectBy(ctx, info, ByNeighbour)
 }
 
-// isConnectedAt says whether a neighbour is connected. One that was connected elsewhere may have moved,
-// and left connections behind that died without a word.
+// isConnectedAt reports whether the peer has a live connection. If none matches the advertised addresses, the peer may
+// have moved, so its connections are pinged and dead ones closed.
 func (h *Host) isConnectedAt(ctx context.Context, info peer.AddrInfo) bool {
 	conns := h.base.Network().ConnsToPeer(info.ID)
 	if slices.ContainsFunc(conns, func(c network.Conn) bool {

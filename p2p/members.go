@@ -13,24 +13,25 @@ import (
 
 // Members says who belongs to a private network. Its methods are called from many goroutines.
 type Members interface {
-	// Secret is what all members know.
+	// Secret returns the network's shared secret.
 	Secret() []byte
-	// Credentials are this node's key, and what it shows to those who have not heard of that key. Without a key
-	// the node speaks to nobody.
+	// Credentials returns this node's member key and the proof of membership for peers that do not know the key yet.
+	// With a nil key, the node refuses all connections.
 	Credentials() (key ed25519.PrivateKey, shown []byte)
-	// Admit is nil for the key of a member. The error's text is sent to the other end, which knows the secret.
+	// Admit returns nil if key belongs to a member. The error text is sent to the peer, which has proved that it knows
+	// the secret.
 	Admit(key ed25519.PublicKey, shown []byte) error
-	// Heard is told what a member answered to a key of this node: why it refuses it, or "".
+	// Heard is called with a member's verdict on this node's key: the reason for refusal, or "" if accepted.
 	Heard(own ed25519.PrivateKey, refusal string)
 }
 
-// ErrNotMember says that one end of a connection does not take the other for a member of its private network.
+// ErrNotMember means that one end of a connection rejected the other as not a member of the private network.
 var ErrNotMember = errors.New("it does not take this node for a member")
 
-// recheckInterval is how soon a membership that runs out ends its connections.
+// recheckInterval is how often connected peers are checked for expired memberships.
 const recheckInterval = 2 * time.Second
 
-// A authenticator asks for proofs on all roads, and remembers who gave which.
+// An authenticator demands membership proofs on every transport and remembers each peer's proof.
 type authenticator struct {
 	Members
 	refused atomic.Uint64
@@ -46,7 +47,7 @@ type memberProof struct {
 	at          time.Time
 }
 
-// newAuthenticator is nil for an open network.
+// newAuthenticator returns nil if the network is not private.
 func newAuthenticator(m Members) *authenticator {
 	if m == nil {
 		return nil
@@ -73,7 +74,7 @@ func (d *authenticator) admit(p peer.ID, key ed25519.PublicKey, shown []byte) er
 	return nil
 }
 
-// proofsOf are those of the peers that are connected, or are about to be.
+// proofsOf returns the proofs of connected peers and prunes other proofs that are older than a minute.
 func (d *authenticator) proofsOf(connected func(peer.ID) bool) map[peer.ID]memberProof {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -88,7 +89,7 @@ func (d *authenticator) proofsOf(connected func(peer.ID) bool) map[peer.ID]membe
 	return all
 }
 
-// MemberKeys are the keys that the connected peers of a private network proved.
+// MemberKeys returns the verified member key of each connected peer in a private network.
 func (h *Host) MemberKeys() map[peer.ID]ed25519.PublicKey {
 	keys := map[peer.ID]ed25519.PublicKey{}
 	if h.bans.auth != nil {
@@ -101,7 +102,7 @@ func (h *Host) MemberKeys() map[peer.ID]ed25519.PublicKey {
 
 func (h *Host) hasConn(p peer.ID) bool { return len(h.base.Network().ConnsToPeer(p)) > 0 }
 
-// MembersChanged has the peers cut off that Members no longer admits.
+// MembersChanged triggers a check that disconnects the peers that Config.Members no longer admits.
 func (h *Host) MembersChanged() {
 	if h.bans.auth == nil {
 		return

@@ -17,23 +17,23 @@ import (
 	"golang.org/x/crypto/chacha20poly1305"
 )
 
-// In a private network each end of a connection says one message after TLS, before anything else runs. The client
-// speaks first, and the server answers only those who know the secret.
+// In a private network, each end of a connection sends one message right after the TLS handshake. The client goes
+// first, and the server responds only to clients that know the secret.
 //
-//	<length, 2 bytes> sealed(0x00 <key, 32 bytes> <signature, 64 bytes> <shown>)   a proof
-//	<length, 2 bytes> sealed(0x01 <text>)                                          a refusal, by the server
+//	<length, 2 bytes> sealed(0x00 <key, 32 bytes> <signature, 64 bytes> <credentials>)   a proof
+//	<length, 2 bytes> sealed(0x01 <text>)                                                a refusal, by the server
 //
-// TLS gives both ends 32 bytes that nobody else has (RFC 9266). The speaker's label is "dockchain members", "client" or
-// "server", and its peer id, with spaces between. It signs the label and these bytes, and seals with ChaCha20-Poly1305
-// under HKDF-SHA256(secret, these bytes, label) and a nonce of zeros. So a message is good for one connection and one
-// direction, and is noise to those without the secret.
+// Both ends export a 32-byte channel binding from TLS (RFC 9266). The sender's label is "dockchain members", "client"
+// or "server", and its peer ID, separated by spaces. The sender signs the label and the binding, and seals the message
+// with ChaCha20-Poly1305 under HKDF-SHA256(secret, binding, label) with a zero nonce. A message is therefore valid for
+// one connection and one direction, and unreadable without the secret.
 const (
 	exporterLabel = "EXPORTER-dockchain-members"
 	msgProof      = 0
 	msgRefusal    = 1
-	// proofTimeout leaves room for far links with loss.
+	// proofTimeout limits the membership handshake. It allows for high latency and packet loss.
 	proofTimeout = 5 * time.Second
-	// maxCredentials bounds what a member shows beside its key; more is left out.
+	// maxCredentials limits the size of the credentials in a proof. Larger credentials are omitted.
 	maxCredentials = 60 << 10
 	// maxRefusal bounds the text of a refusal.
 	maxRefusal = 200
@@ -43,7 +43,7 @@ var errNoProof = errors.New("it gave no proof that it is a member")
 
 // A handshakeParty is one end of a connection.
 type handshakeParty struct {
-	signed []byte // what its key signs
+	signed []byte // the message that this party signs
 	aead   cipher.AEAD
 }
 
@@ -73,13 +73,13 @@ func (s handshakeParty) prove(w io.Writer, key ed25519.PrivateKey, shown []byte)
 	return s.send(w, slices.Concat([]byte{msgProof}, key[ed25519.SeedSize:], ed25519.Sign(key, s.signed), shown))
 }
 
-// refusedError is what the other end said against this one.
+// refusedError is the reason that the peer gave for rejecting this node's membership.
 type refusedError string
 
 func (e refusedError) Error() string { return ErrNotMember.Error() + ": " + string(e) }
 func (e refusedError) Unwrap() error { return ErrNotMember }
 
-// receive reads what s says, and verifies it.
+// receive reads and verifies the proof sent by party s, and returns its member key and credentials.
 func (s handshakeParty) receive(r io.Reader) (key ed25519.PublicKey, shown []byte, err error) {
 	var size [2]byte
 	if _, err := io.ReadFull(r, size[:]); err != nil {
@@ -102,7 +102,7 @@ func (s handshakeParty) receive(r io.Reader) (key ed25519.PublicKey, shown []byt
 	return b[1:keyEnd], b[proofEnd:], nil
 }
 
-// A handshakeConn is a connection after TLS.
+// A handshakeConn is an established TLS connection on which membership proofs are exchanged.
 type handshakeConn struct {
 	io.ReadWriter
 	state         tls.ConnectionState
@@ -110,7 +110,7 @@ type handshakeConn struct {
 	isClient      bool
 }
 
-// handshake exchanges the proofs. told says that a refusal is on its way to the other end.
+// handshake exchanges membership proofs. The boolean reports whether a refusal was sent to the peer.
 func (d *authenticator) handshake(m handshakeConn) (told bool, err error) {
 	key, shown := d.Credentials()
 	if key == nil {

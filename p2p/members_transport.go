@@ -17,12 +17,13 @@ import (
 	"github.com/quic-go/quic-go"
 )
 
-// membersProtocol is TLS and then the proofs. It serves TCP, relays and holes for TCP.
+// membersProtocol is the security protocol of private networks: TLS followed by membership proofs. It is used on
+// direct, hole-punched and relayed TCP connections.
 const membersProtocol = "/dockchain/members/1"
 
-// security is how connections other than QUIC's are secured. The one who dials decides by this order.
+// security returns the security transports for non-QUIC connections, in the dialler's order of preference.
 func (d *authenticator) security() libp2p.Option {
-	if d == nil { // Go's TLS takes AES-GCM only where the hardware of both ends does it
+	if d == nil { // TLS first: it uses AES-GCM if both ends have hardware support
 		return libp2p.ChainOptions(libp2p.Security(libp2ptls.ID, newBatchingTLS), libp2p.Security(noise.ID, noise.New))
 	}
 	open := func(id protocol.ID, key crypto.PrivKey, muxers []upgrader.StreamMuxer) (*membersTransport, error) {
@@ -72,13 +73,14 @@ func (t *membersTransport) prove(ctx context.Context, c sec.SecureConn, isClient
 		err = ctx.Err()
 	}
 	if err != nil {
-		_ = c.Close() // the error says more than that of closing would
+		_ = c.Close() // the handshake error is more useful
 		return nil, err
 	}
 	return c, nil
 }
 
-// A rejectingTransport ends and counts the calls of open networks, before they learn who is here.
+// A rejectingTransport rejects and counts connections from nodes of open networks before they learn this node's
+// identity.
 type rejectingTransport struct {
 	id   protocol.ID
 	auth *authenticator
@@ -98,15 +100,15 @@ func (t *rejectingTransport) SecureOutbound(_ context.Context, c net.Conn, _ pee
 	return nil, errors.Join(errors.New("it is a node of an open network"), c.Close())
 }
 
-// anyConn is a connection of libp2p, on whichever road.
+// anyConn is a libp2p connection of any transport.
 type anyConn interface {
 	As(target any) bool
 	LocalPeer() peer.ID
 	RemotePeer() peer.ID
 }
 
-// proveQUIC exchanges the proofs on unidirectional streams, for which libp2p has no other use. QUIC has a TLS of its
-// own and asks no security transport. Other connections have proved already.
+// proveQUIC exchanges membership proofs on unidirectional QUIC streams, which libp2p does not use. QUIC needs this
+// because it bypasses the security transports. For other connections proveQUIC does nothing.
 func (d *authenticator) proveQUIC(c anyConn) error {
 	var q *quic.Conn
 	if d == nil || !c.As(&q) {
@@ -119,15 +121,15 @@ func (d *authenticator) proveQUIC(c anyConn) error {
 		return err
 	}
 	streams := &uniStreamPair{ctx: ctx, conn: q, out: out}
-	isClient := out.StreamID()%2 == 0 // RFC 9000, 2.1: after a hole was punched both ends have dialled
+	isClient := out.StreamID()%2 == 0 // RFC 9000, section 2.1; after hole punching both ends think they dialled
 	told, err := d.handshake(handshakeConn{streams, q.ConnectionState().TLS, c.LocalPeer(), c.RemotePeer(), isClient})
-	if told { // closing would drop it: the client does that
+	if told { // closing now would discard the refusal, so let the client close
 		<-ctx.Done()
 	}
 	return err
 }
 
-// uniStreamPair are two streams as one. The other end's is accepted at the first read.
+// uniStreamPair combines two unidirectional streams into an io.ReadWriter. The first Read accepts the inbound stream.
 type uniStreamPair struct {
 	ctx  context.Context //nolint:containedctx // lives for one exchange
 	conn *quic.Conn
@@ -135,7 +137,7 @@ type uniStreamPair struct {
 	in   *quic.ReceiveStream
 }
 
-// Write takes the one message of this end.
+// Write sends a single message and closes the outbound stream.
 func (s *uniStreamPair) Write(b []byte) (int, error) {
 	deadline, _ := s.ctx.Deadline()
 	if err := s.out.SetWriteDeadline(deadline); err != nil {

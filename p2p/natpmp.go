@@ -15,16 +15,16 @@ import (
 	"github.com/dockchains/dockchain/p2p/lan"
 )
 
-// How routers are asked by NAT-PMP (RFC 6886). They forget a port after pmpLifetime, and one
-// that does not answer is asked again: it may be starting, or another one.
+// NAT-PMP (RFC 6886) timing. Mappings expire after pmpLifetime. An unresponsive router is retried, because it may be
+// booting or get replaced.
 const (
-	pmpTimeout       = 2 * time.Second // of one question
+	pmpTimeout       = 2 * time.Second // per request
 	pmpRetryInterval = time.Minute
 	pmpLifetime      = 10 * time.Minute
 )
 
-// natPMP asks the router by NAT-PMP, beside libp2p's manager, which finds routers with UPnP
-// alone: go-netroute 0.4 does not tell it the gateway.
+// natPMP adds NAT-PMP to libp2p's NAT manager, which finds only UPnP routers because go-netroute 0.4 does not report
+// the gateway.
 type natPMP struct {
 	basichost.NATManager
 	ports extraPortNetwork
@@ -41,8 +41,8 @@ type internalPort struct {
 	port     uint16
 }
 
-// internalPortOf is the port of a listening address, and what comes after it there; false where
-// nobody could come by a router.
+// internalPortOf splits a listen address into its port and the components after the port. ok is false if a router
+// cannot forward to the address.
 func internalPortOf(a ma.Multiaddr) (of internalPort, rest ma.Multiaddr, ok bool) {
 	if len(a) < 2 || manet.IsIPLoopback(a) {
 		return of, nil, false
@@ -73,7 +73,7 @@ func newNATPMP(upnp basichost.NATManager, ports extraPortNetwork) *natPMP {
 	return p
 }
 
-// mapPorts has the router forward all ports that others may come by.
+// mapPorts requests a NAT-PMP mapping for every non-loopback listening port.
 func (p *natPMP) mapPorts(ctx context.Context) {
 	outside := map[internalPort]netip.AddrPort{}
 	for _, gateway := range lan.Gateways() {

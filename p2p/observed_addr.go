@@ -25,42 +25,39 @@ import (
 	"github.com/multiformats/go-multistream"
 )
 
-// A hole for QUIC leads to the address that a NAT gives the UDP socket, which
-// nobody has told a node that reaches everybody by TCP. So, when a peer is met at a
-// relay, a member with a public address is dialled over that very socket and asked
-// what it sees (github.com/libp2p/specs, identify). A second connection to a
-// connected peer would be taken for another way to this node: the question is put
-// in the name of a key made for it.
+// QUIC hole punching needs the UDP socket's public address, which a node with only TCP connections never learns. So
+// when a relayed connection opens, the node dials a public member from that socket and asks for the observed address
+// (github.com/libp2p/specs, identify). It uses a temporary key, because the member would otherwise treat the
+// connection as another route to this node.
 const (
-	// observedRefreshInterval is how long nobody is asked again, and observedAddrTTL how long an
-	// answer is told on: NATs keep the port of a socket that is silent for two
-	// minutes (RFC 4787, 4.3), many for half a minute only.
+	// observedRefreshInterval is the minimum time between queries, and observedAddrTTL is how long a result is used.
+	// NATs should keep an idle UDP mapping for two minutes (RFC 4787, section 4.3), but many keep it for 30 seconds.
 	observedRefreshInterval = 10 * time.Second
 	observedAddrTTL         = 30 * time.Second
-	// observeTimeout bounds one question, handshake included.
+	// observeTimeout limits one query for the observed address, including the handshake.
 	observeTimeout = 3 * time.Second
-	// observeWaitTimeout is how long making a hole waits for the answer.
+	// observeWaitTimeout is how long hole punching waits for a pending address query.
 	observeWaitTimeout = time.Second
-	// maxObservers members are asked, one after the other.
+	// maxObservers is the number of members tried in turn for the observed address.
 	maxObservers = 2
-	// maxIdentify is the size of an answer, in bytes: the one libp2p allows.
+	// maxIdentify is libp2p's size limit for an identify response, in bytes.
 	maxIdentify = 8 << 10
 )
 
-// addrObserver is the address of the QUIC socket as others see it.
+// addrObserver discovers and caches the public address of the QUIC socket.
 type addrObserver struct {
-	key     crypto.PrivKey         // of the host
-	sockets *quicreuse.ConnManager // that it listens with; set before it is open
-	auth    *authenticator         // nil: the network is open
+	key     crypto.PrivKey         // the host's key
+	sockets *quicreuse.ConnManager // the host's UDP sockets, set while the host is constructed
+	auth    *authenticator         // nil unless the network is private
 
 	mu       sync.Mutex
 	addr     ma.Multiaddr // nil: not known
 	at       time.Time
-	inFlight chan struct{} // closed when the answer is there; nil: nobody is asked
+	inFlight chan struct{} // closed when the pending query ends; nil if there is none
 }
 
-// transport is a constructor for libp2p.Transport, which calls it for the host and,
-// with other keys and sockets, for those that find out who can be dialled.
+// transport is the QUIC constructor for libp2p.Transport, and captures the host's sockets. libp2p also calls it for
+// the AutoNAT diallers, with other keys and sockets.
 func (o *addrObserver) transport(key crypto.PrivKey, sockets *quicreuse.ConnManager, psk pnet.PSK, gater connmgr.ConnectionGater, limits network.ResourceManager) (transport.Transport, error) {
 	if key.Equals(o.key) {
 		o.sockets = sockets
@@ -76,8 +73,8 @@ func newQUIC(key crypto.PrivKey, sockets *quicreuse.ConnManager, psk pnet.PSK, g
 	return quic.NewTransport(key, sockets, psk, gater, limits, quic.WithTLSIdentityOption(always))
 }
 
-// refreshObservedAddr asks members for the address of the QUIC socket of a node behind NAT,
-// unless it is known or they are asked already.
+// refreshObservedAddr starts a query for the QUIC socket's public address if the node is behind NAT, unless a query is
+// recent or pending.
 func (h *Host) refreshObservedAddr() {
 	o := h.relays.observer
 	if h.policy.public.Load() || !slices.ContainsFunc(h.base.Network().ListenAddresses(), isQUIC) {
@@ -102,7 +99,7 @@ func (h *Host) refreshObservedAddr() {
 	}()
 }
 
-// await waits a little for an answer that is on its way; nil when there is none.
+// await returns the observed address, or nil if it is unknown or expired. It waits briefly for a pending query.
 func (o *addrObserver) await() ma.Multiaddr {
 	o.mu.Lock()
 	asking := o.inFlight
@@ -121,8 +118,7 @@ func (o *addrObserver) await() ma.Multiaddr {
 	return o.addr
 }
 
-// addrObservers are QUIC addresses of connected members that are reached at public
-// addresses, those who relay first.
+// addrObservers returns up to maxObservers connected relays that have public QUIC addresses.
 func (h *Host) addrObservers() []peer.AddrInfo {
 	var out []peer.AddrInfo
 	for _, info := range h.relayCandidates() {
@@ -159,7 +155,7 @@ func (o *addrObserver) query(ctx context.Context, witnesses []peer.AddrInfo) (ma
 	return nil, errors.Join(errs...)
 }
 
-// observed is the address that a peer sees the dials of a transport come from.
+// observed dials peer w over t and returns the source address that w reports.
 func (o *addrObserver) observed(ctx context.Context, t transport.Transport, w peer.AddrInfo) (ma.Multiaddr, error) {
 	ctx, cancel := context.WithTimeout(ctx, observeTimeout)
 	defer cancel()
@@ -168,7 +164,7 @@ func (o *addrObserver) observed(ctx context.Context, t transport.Transport, w pe
 		return nil, err
 	}
 	defer c.Close()
-	if err := o.auth.proveQUIC(c); err != nil { // this dial passes no gater
+	if err := o.auth.proveQUIC(c); err != nil { // this dial bypasses the connection gater
 		return nil, err
 	}
 	s, err := c.OpenStream(ctx)
@@ -189,7 +185,7 @@ func (o *addrObserver) observed(ctx context.Context, t transport.Transport, w pe
 	return parseObservedAddr(told.GetObservedAddr())
 }
 
-// parseObservedAddr parses what a peer says it sees: a public address of QUIC.
+// parseObservedAddr parses an observed address, which must be a public QUIC address.
 func parseObservedAddr(b []byte) (ma.Multiaddr, error) {
 	a, err := ma.NewMultiaddrBytes(b)
 	if err != nil {
@@ -202,8 +198,7 @@ func parseObservedAddr(b []byte) (ma.Multiaddr, error) {
 	return a, nil
 }
 
-// FilterLocal implements holepunch.AddrFilter: it adds the address of the QUIC
-// socket to those that the other end is told.
+// FilterLocal implements holepunch.AddrFilter. It adds the observed QUIC address to the addresses sent to the peer.
 func (o *addrObserver) FilterLocal(_ peer.ID, addrs []ma.Multiaddr) []ma.Multiaddr {
 	if slices.ContainsFunc(addrs, isQUIC) {
 		return addrs

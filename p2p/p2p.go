@@ -1,114 +1,96 @@
-// Package p2p connects a node to its peers. It owns the libp2p host, the
-// Kademlia DHT, the gossip topic, the direct request protocol and the raw
-// streams that BitTorrent runs on. It moves keys and opaque bytes and knows
-// nothing of images: what a record or a message means is judged by functions
-// that the caller hands in.
+// Package p2p connects a node to its peers. It owns the libp2p host, the Kademlia DHT, gossip, the direct request
+// protocol and the raw streams that carry BitTorrent. It knows nothing about images: callers supply the functions that
+// validate records and messages.
 //
 // # Transports
 //
-// TCP with TLS 1.3 or Noise and yamux, and QUIC (RFC 9000); TLS carries the
-// libp2p identity (github.com/libp2p/specs, tls). Where a peer offers both, TCP
-// is dialled first: QUIC takes twice the CPU for half the rate. TLS comes before
-// Noise: it encrypts with AES where the processors have it, at a third of the
-// cost of Noise's ChaCha20, and with ChaCha20 where they have not.
+// The transports are TCP (TLS 1.3 or Noise, with yamux) and QUIC (RFC 9000). TLS carries the libp2p identity
+// (github.com/libp2p/specs, tls). TCP is preferred, because QUIC takes twice the CPU for half the throughput. TLS is
+// preferred to Noise: with hardware AES it costs a third of Noise's ChaCha20, and otherwise it uses ChaCha20 too.
 //
-// # Roads
+// # Dialling and NAT traversal
 //
-// A peer is reached by the cheapest road that is open ([Road]): TCP on the local
-// network, TCP, QUIC, relays last; each kind is dialled a fraction of a second
-// after the one before, none waits for another to fail, and no address costs more
-// than some seconds. Nodes behind NAT find out that nobody can dial them (AutoNAT
-// v1 and v2), take places at relays (circuit v2: members of the network that
-// others can dial) and announce these; who comes through a relay is met by a
-// hole punched in both NATs (DCUtR, github.com/libp2p/specs, relay), over TCP or
-// QUIC. For that a node without public address dials public ones from the port it
-// listens on. Requests go through relays at once; raw streams wait a little for a
-// direct connection, then go slowly and within [Config.RelayBytes], and are cut
-// off, to be dialled again, when there is a direct one.
+// A peer is reached over the cheapest transport that works ([Road]): LAN TCP, TCP, QUIC, then relays. Dials are
+// staggered by a fraction of a second, none waits for another to fail, and each times out within seconds.
 //
-// While a raw stream is open, a connection that brings nothing for seconds is asked
-// for a sign of life, and closed without one; others are watched by TCP's
-// keep-alive and by QUIC. Far away TCP is controlled by BBR where the kernel has
-// it: one lost packet in a hundred leaves the usual control a few per cent of a
-// link.
+// A node behind NAT detects that it is unreachable (AutoNAT v1 and v2), reserves slots at reachable members (circuit
+// relay v2) and announces the relay addresses. A relayed connection triggers hole punching over TCP or QUIC (DCUtR,
+// github.com/libp2p/specs, relay). For that, a node without a public address dials public addresses from its listening
+// port. Requests use relays immediately. Raw streams wait briefly for a direct connection, then use the relay,
+// rate-limited and within [Config.RelayBytes]. They are reset once a direct connection exists, so that the caller
+// redials.
+//
+// A connection with raw streams is pinged after a few idle seconds and closed if the ping fails. Other connections
+// rely on TCP and QUIC keep-alives. Outside the LAN, TCP uses BBR if the kernel has it, because 1% packet loss reduces
+// the default congestion control to a few per cent of a link's capacity.
 //
 // # Plain streams
 //
-// On the local network and within this machine the bytes of a raw stream move to a TCP
-// connection of their own, without a cipher, which would cost more than all the rest of
-// a transfer. What they carry is public and verified by whoever takes it. Somebody on that
-// network can learn who fetches what: [Config.EncryptLAN] is for where that matters. Who can
-// change its packets can cut a peer off, as everywhere, but not have it blamed: what a peer
-// sends comes encrypted until it sent something right, so that who begins with something
-// wrong is known for it, and when wrong bytes came without a cipher, the next streams with
-// that peer are encrypted.
+// On the LAN and on loopback, a raw stream switches to a separate, unencrypted TCP connection, because encryption
+// would cost more than the rest of the transfer. The data is public and the receiver verifies it. An eavesdropper can
+// see who fetches what; [Config.EncryptLAN] prevents that. An attacker who alters packets can disconnect a peer but
+// cannot get it blamed: a peer's data stays encrypted until it has sent valid data, and after corrupt unencrypted
+// data, further streams with that peer stay encrypted.
 //
-// The dialler opens a stream of the protocol plain on the encrypted connection. On it each
-// end says
+// The dialler opens a stream of the "plain" protocol on the encrypted connection. Its messages are:
 //
-//	0x01 <port, 2 bytes> <call, 16 bytes> <answer, 16 bytes>   an offer, by who was dialled
-//	0x02 <length, 4 bytes> <bytes>                             bytes of the raw stream
-//	0x03                                                       you are trusted: move
-//	0x04                                                       the rest comes without a cipher
+//	0x01 <port, 2 bytes> <dial token, 16> <reply token, 16>   offer, from the accepting side
+//	0x02 <length, 4 bytes> <bytes>                            stream data
+//	0x03                                                      you are trusted: switch
+//	0x04                                                      further data is unencrypted
 //
-// Who gets an offer connects to the TCP port that libp2p listens on (the one given, unless it
-// dialled that connection itself and so knows it), says "dcpl" and the call, and hears the
-// answer; both are random, and good for once. Then either end may ask the other to move, which
-// it does between two parts, each direction by itself. When the encrypted stream ends, the
-// plain connection does. Where there is none, as behind a firewall, all stays encrypted, and
-// streams to that peer are without offers for a while.
+// The receiver of an offer connects to the peer's libp2p TCP port: the port that it dialled itself, or else the
+// offered port. It sends "dcpl" and the dial token, and expects the reply token. Both tokens are random and
+// single-use. Either end may then ask the other to switch; each direction switches independently, between two
+// messages. The plain connection closes with the encrypted stream. If it cannot be opened, as behind a firewall, the
+// stream stays encrypted and streams to that peer skip the offer for a while.
 //
 // # Private networks
 //
-// With [Config.Members] both ends of every connection prove that they know the network's secret and have a listed key
-// (members_proof.go), on all roads (members_transport.go). There are no plain streams.
+// With [Config.Members], both ends of every connection prove that they know the network's secret and hold a member key
+// (members_proof.go), on all transports (members_transport.go). Plain streams are disabled.
 //
 // # Protocols
 //
-// All names carry the network, so that nodes of different networks that meet do
-// not mix. For the network "public":
+// Protocol names include the network name, so that different networks do not mix. For the network "public":
 //
 //	/dockchain/public/kad/1.0.0    kad-dht (github.com/libp2p/specs, kad-dht)
 //	/dockchain/public/ledger/1     gossipsub 1.1+ topic, StrictNoSign
-//	/dockchain/public/evidence/1   the same, of proofs against authors
-//	/dockchain/public/sync/1.0.0   direct requests, below
-//	/dockchain/public/bt/1.0.0     raw streams; the first byte is the application's
-//	/dockchain/public/plain/2.0.0  the same, which move to plain connections
+//	/dockchain/public/evidence/1   gossipsub topic for evidence against authors
+//	/dockchain/public/sync/1.0.0   direct requests, see below
+//	/dockchain/public/bt/1.0.0     raw streams; all bytes are the application's
+//	/dockchain/public/plain/2.0.0  raw streams that can switch to plain TCP
 //
 // # Gossip
 //
-// Messages are unsigned by libp2p (their content carries its own signatures)
-// and at most [MaxGossip] bytes; the message id is the SHA-256 of the content,
-// so that the same content from many peers is handled once.
+// libp2p does not sign messages, because their content carries its own signatures. A message has at most [MaxGossip]
+// bytes. Its ID is the SHA-256 of topic and content, so the same content from many peers is handled once.
 //
 // # DHT
 //
-// Provider records: the key is any byte string; it is looked up as the CIDv1
-// (raw codec) of its SHA-256. Value records: keys of the form
-// "/namespace/rest", values of at most [MaxValue] bytes, both judged by
-// [Validator] before they are stored, sent or returned.
+// The key of a provider record is any byte string, looked up as the CIDv1 (raw codec) of its SHA-256. Value records
+// have keys of the form "/namespace/rest" and values of at most [MaxValue] bytes. [Validator] checks them before they
+// are stored, sent or returned.
 //
 // # Direct requests
 //
-// One stream carries one request and one answer, each of two frames. A frame is
-// an unsigned varint length (minimal, as in github.com/multiformats/unsigned-varint)
-// and that many bytes:
+// A stream carries one request and one response, each of two frames. A frame is a minimal unsigned varint length
+// (github.com/multiformats/unsigned-varint) followed by that many bytes:
 //
-//	request:  frame(op) frame(payload)         then the requester closes its side
-//	answer:   frame(code) frame(payload)       then the answerer closes its side
+//	request:   frame(op) frame(payload)     then the client closes its side
+//	response:  frame(code) frame(payload)   then the server closes its side
 //
-// op is 1-64 bytes of [a-z0-9./-]. code is "ok", or one of the words of
-// [RemoteError] with a short UTF-8 text as payload. For example the request
-// "heads" with payload "ab" and its answer "ok" with an empty payload are
+// op is 1-64 bytes of [a-z0-9./-]. code is "ok", or a [RemoteError] code with a short UTF-8 text as payload. For
+// example, the request "heads" with payload "ab" and an empty "ok" response are
 //
 //	05 68 65 61 64 73 02 61 62
 //	02 6f 6b 00
 //
-// Both sides set absolute deadlines, so a peer that sends a byte now and then
-// holds nothing for long. Bytes after the second frame make the message void.
+// Both sides set absolute deadlines, so a peer cannot hold resources by trickling bytes. Bytes after the second frame
+// invalidate the message.
 //
-// Two operations are the host's own: by "copies" and "instance" nodes that run with the
-// same key, from copies of one data directory, learn of each other (copies.go).
+// The host itself handles "copies" and "instance", through which nodes that run from copies of one data directory
+// detect each other (copies.go).
 package p2p
 
 import (
@@ -117,19 +99,18 @@ import (
 	"syscall"
 )
 
-// Limits of what travels, in bytes.
+// Message size limits, in bytes.
 const (
 	MaxGossip   = 1104 << 10 // one gossip message
 	MaxEvidence = 2304 << 10 // one message of evidence
 	MaxValue    = 256 << 10  // the value of a DHT record
 	MaxKey      = 256        // the key of a DHT record
 	MaxRequest  = 64 << 10   // the payload of a direct request
-	MaxAnswer   = 8 << 20    // the payload of an answer, whatever the operation allows
+	MaxAnswer   = 8 << 20    // the payload of a response, for any operation
 )
 
-// Errors that callers tell apart. Those marked with a code also travel in
-// answers of the direct protocol: a handler returns one (wrapped or not) and
-// the requester gets a [*RemoteError] for which errors.Is says the same.
+// Sentinel errors. Those with a code cross the direct request protocol: if a handler returns one, wrapped or not, the
+// requester gets a [*RemoteError] that matches it with errors.Is.
 var (
 	ErrNotFound    = errors.New("not found")               // code "not-found"; also: no such DHT record
 	ErrBusy        = errors.New("peer is busy")            // code "busy": over the peer's limit of concurrent requests
@@ -140,11 +121,11 @@ var (
 	ErrInternal    = errors.New("internal error")          // code "internal"
 	ErrBadFrame    = errors.New("malformed frame")         // the peer does not speak the direct protocol
 	ErrNoPeers     = errors.New("no peers to ask")         // the routing table is empty
-	ErrBlocked     = errors.New("peer is blocked")         // by Block
+	ErrBlocked     = errors.New("peer is blocked")         // see Host.Block
 	ErrBadAddress  = errors.New("bad peer address")        // not a multiaddr that ends in /p2p/ID
 	ErrAddrInUse   = fmt.Errorf("%w", syscall.EADDRINUSE)  // another program listens there
 	ErrBadRecord   = errors.New("bad record")              // key or value of a DHT record out of bounds
-	ErrStale       = errors.New("a newer record is known") // by PutValue
+	ErrStale       = errors.New("a newer record is known") // returned by PutValue
 	ErrRelayBudget = errors.New("the peer is reachable only through a relay, whose limit is used up for now")
 	ErrKeyMode     = errors.New("key file is readable by others")
 	ErrBadKey      = errors.New("key file is damaged")

@@ -12,19 +12,18 @@ import (
 )
 
 const (
-	// MaxCard bounds a card, in bytes.
+	// MaxCard is the maximum size of a signed peer record in bytes.
 	MaxCard = 2 << 10
-	// maxPeerRecordAddrs bounds the addresses taken from one.
+	// maxPeerRecordAddrs limits the addresses accepted from one peer record.
 	maxPeerRecordAddrs = 16
-	// peerRecordTTL is how long they are remembered.
+	// peerRecordTTL is how long the addresses from a forwarded peer record are kept.
 	peerRecordTTL = 10 * time.Minute
 )
 
-// ErrBadCard: a card is not what its peer signed.
+// ErrBadCard means that a peer record is malformed, not signed by its peer, or has no usable address.
 var ErrBadCard = errors.New("card of a peer is not valid")
 
-// storePeerRecord keeps what a peer said of itself when it connected, for as long as its
-// addresses are remembered.
+// storePeerRecord keeps the signed peer record from identify for as long as the peer's addresses are kept.
 func (h *Host) storePeerRecord(env *record.Envelope) {
 	if storedRecord, ok := peerstore.GetCertifiedAddrBook(h.base.Peerstore()); ok && env != nil {
 		if _, err := storedRecord.ConsumePeerRecord(env, peerstore.RecentlyConnectedAddrTTL); err != nil {
@@ -33,9 +32,8 @@ func (h *Host) storePeerRecord(env *record.Envelope) {
 	}
 }
 
-// Card is a peer's addresses as it signed them, for others to meet it: a libp2p
-// signed envelope with a peer record (libp2p RFC 0002 and 0003), nil where the peer
-// gave none, or none that fits.
+// Card returns a peer's signed peer record (libp2p RFC 0002 and 0003), which other nodes can pass to Meet. It returns
+// nil if there is none or it exceeds MaxCard.
 func (h *Host) Card(id peer.ID) []byte {
 	storedRecord, ok := peerstore.GetCertifiedAddrBook(h.base.Peerstore())
 	if !ok {
@@ -52,15 +50,14 @@ func (h *Host) Card(id peer.ID) []byte {
 	return b
 }
 
-// Meet remembers for some minutes how a peer can be reached, from the card that
-// somebody passed on. It dials nobody. Of the addresses it takes those that it would
-// believe in the DHT.
+// Meet verifies a forwarded peer record (see Card) and stores its addresses for some minutes, filtered like addresses
+// from the DHT. It does not dial.
 func (h *Host) Meet(id peer.ID, card []byte) error {
 	if id == h.ID() {
 		return errors.New("it is this node's own")
 	}
 	if h.base.Network().Connectedness(id) == network.Connected {
-		return nil // it said itself how, and in a herd everybody introduces everybody
+		return nil // the addresses are known, and large swarms repeat introductions often
 	}
 	rec, err := parsePeerRecord(id, card)
 	if err != nil {

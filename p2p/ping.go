@@ -13,7 +13,7 @@ import (
 const (
 	pingInterval = time.Minute
 	pingTimeout  = 10 * time.Second
-	maxPings     = 8 // at once
+	maxPings     = 8 // concurrent pings
 )
 
 // pingPeers measures the latency of connected peers, which libp2p keeps as a

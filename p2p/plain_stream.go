@@ -12,46 +12,44 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 )
 
-// What is said on the encrypted stream of a moving one: see "Plain streams" in the package
-// comment.
+// Message types and sizes on the encrypted side of a switchingStream. See "Plain streams" in the package comment.
 const (
 	msgOffer    = 1
-	msgData     = 2 // a length, 4 bytes, and so many bytes
+	msgData     = 2 // followed by a 4-byte length and the data
 	msgSwitch   = 3
 	msgSwitched = 4
 
 	dataHeaderSize = 1 + 4
-	// maxDataSize bounds the bytes said at once.
+	// maxDataSize limits the payload of one data message.
 	maxDataSize = 1 << 20
-	// maxCoalescedData is how many are copied to go out in one write.
+	// maxCoalescedData is the largest payload that is copied so that it shares one write with its header.
 	maxCoalescedData = 16 << 10
 )
 
 // errPlainProtocol: the peer does not keep to the protocol of plain streams.
 var errPlainProtocol = errors.New("peer broke the protocol of plain streams")
 
-// A switchingStream stream begins encrypted. Each direction moves to a connection of its own
-// without a cipher when there is one and the receiver trusts the sender.
+// A switchingStream is a raw stream that starts encrypted. Each direction switches to a plain TCP connection once that
+// connection exists and the receiver trusts the sender.
 type switchingStream struct {
 	stream network.Stream
-	in     *bufio.Reader // from the stream
-	left   int           // of the part that is read
+	in     *bufio.Reader // buffers stream
+	left   int           // unread bytes of the current data message
 
-	// onOffer gets the offer of the peer, in a goroutine of its own. Nil where this end
-	// made one.
+	// onOffer is called in a new goroutine with the peer's offer. It is nil on the offering side.
 	onOffer func(plainOffer)
-	// onBroken is called when the stream ends after what comes has moved.
+	// onBroken is called if the encrypted stream ends after reads have switched to the plain connection.
 	onBroken func()
 
-	writeMu sync.Mutex // held while something is written
+	writeMu sync.Mutex // serializes writes
 
-	// mu guards what follows. It may be taken while w is held.
+	// mu guards the fields below. It may be acquired while writeMu is held.
 	mu                          sync.Mutex
-	plain                       net.Conn // nil until there is one
+	plain                       net.Conn // nil until attach is called
 	closed                      bool
-	trusts, switchRequested     bool // the peer; and it was told
-	trusted                     bool // by the peer
-	readsPlain, writesPlain     bool // on plain: what is read, what is written
+	trusts, switchRequested     bool // this end trusts the peer; msgSwitch was sent
+	trusted                     bool // the peer sent msgSwitch
+	readsPlain, writesPlain     bool // which directions have switched
 	readDeadline, writeDeadline time.Time
 }
 
@@ -59,7 +57,7 @@ func newSwitchingStream(s network.Stream) *switchingStream {
 	return &switchingStream{stream: s, in: bufio.NewReader(s)}
 }
 
-// attach gives the stream a connection to move to.
+// attach sets the plain connection that the stream can switch to.
 func (m *switchingStream) attach(c net.Conn) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -71,7 +69,7 @@ func (m *switchingStream) attach(c net.Conn) {
 	m.requestSwitch()
 }
 
-// trust has what comes move as soon as it can.
+// trust asks the peer to send unencrypted as soon as a plain connection exists.
 func (m *switchingStream) trust() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -79,19 +77,19 @@ func (m *switchingStream) trust() {
 	m.requestSwitch()
 }
 
-// requestSwitch tells the peer, once. The caller holds mu.
+// requestSwitch sends msgSwitch once, when the peer is trusted and a plain connection exists. The caller holds mu.
 func (m *switchingStream) requestSwitch() {
 	if m.trusts && m.plain != nil && !m.switchRequested {
 		m.switchRequested = true
 		go func() {
 			m.writeMu.Lock()
 			defer m.writeMu.Unlock()
-			_, _ = m.stream.Write([]byte{msgSwitch}) // who reads hears of an error
+			_, _ = m.stream.Write([]byte{msgSwitch}) // Read reports a broken stream
 		}()
 	}
 }
 
-// hasSwitched says whether what comes does so without a cipher.
+// hasSwitched reports whether incoming data is unencrypted.
 func (m *switchingStream) hasSwitched() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -118,8 +116,7 @@ func (m *switchingStream) Read(b []byte) (int, error) {
 	}
 }
 
-// readControl takes in what the peer says beside parts, and the head of one. When a deadline ends
-// it, it can be called again.
+// readControl handles the next control message or data header. It can be retried after a timeout.
 func (m *switchingStream) readControl() error {
 	kind, err := m.in.Peek(1)
 	if err != nil {
@@ -136,7 +133,7 @@ func (m *switchingStream) readControl() error {
 	if err != nil {
 		return err
 	}
-	_, _ = m.in.Discard(size) // it is in the buffer, and stays there until more is read
+	_, _ = m.in.Discard(size) // cannot fail after Peek; b stays valid until the next read
 	return m.handleControl(b[0], b[1:])
 }
 
@@ -166,14 +163,15 @@ func (m *switchingStream) handleControl(kind byte, b []byte) error {
 	return nil
 }
 
-// watch goes on to hear when what comes has moved, until the stream ends.
+// watch handles control messages after reads have switched, until the encrypted stream ends.
 func (m *switchingStream) watch() {
 	for m.readControl() == nil {
 	}
 	m.onBroken()
 }
 
-// plainWriter is where this end writes without a cipher, nil while it does not. The caller holds w.
+// plainWriter switches writes to the plain connection if allowed, and returns that connection. It returns nil while
+// writes must stay encrypted. The caller holds writeMu.
 func (m *switchingStream) plainWriter() (net.Conn, error) {
 	m.mu.Lock()
 	plain, goes, may := m.plain, m.writesPlain, m.trusted && m.plain != nil
@@ -208,7 +206,7 @@ func (m *switchingStream) Write(b []byte) (written int, err error) {
 	for len(b) > 0 {
 		part := b[:min(len(b), maxDataSize)]
 		head := binary.BigEndian.AppendUint32(append(make([]byte, 0, dataHeaderSize), msgData), uint32(len(part)))
-		first := 0 // bytes of the part that go out with its head
+		first := 0 // payload bytes written together with the header
 		if len(part) <= maxCoalescedData {
 			head, first = append(head, part...), len(part)
 		}
@@ -270,7 +268,7 @@ func (m *switchingStream) SetWriteDeadline(t time.Time) error {
 	return m.stream.SetWriteDeadline(t)
 }
 
-// closePlain closes the connection without a cipher, now or when it comes.
+// closePlain closes the plain connection, or makes a later attach close it.
 func (m *switchingStream) closePlain() error {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -21,33 +21,33 @@ import (
 	"github.com/dockchains/dockchain/p2p/lan"
 )
 
-// Raw streams on the local network move to TCP connections of their own, without a cipher:
-// see "Plain streams" in the package comment. Here the two ends find each other.
+// Constants for setting up the unencrypted TCP connections of raw streams on the LAN. See "Plain streams" in the
+// package comment.
 
 const (
 	plainMagic     = "dcpl"
 	plainHelloSize = len(plainMagic) + len(plainToken{})
-	// offerSize is that of an offer: a port, and both secrets.
+	// offerSize is the encoded size of a plainOffer: a port and two tokens.
 	offerSize = 2 + 2*len(plainToken{})
 
-	// plainDialTimeout bounds the call to a neighbour, and the wait for one.
+	// plainDialTimeout limits the dial and the handshake of a plain connection.
 	plainDialTimeout = 3 * time.Second
-	// plainCooldown is how long a neighbour gets encrypted streams who could not be called,
-	// as when a firewall lets in only what it knows, or whose bytes were wrong.
+	// plainCooldown is how long streams with a peer stay encrypted after a plain dial failed, as behind a firewall, or
+	// after corrupt unencrypted data.
 	plainCooldown = 10 * time.Minute
 )
 
-// errWrongPeer: somebody else was called.
+// errWrongPeer means that a plain connection returned the wrong reply token.
 var errWrongPeer = errors.New("the call was not answered by the peer")
 
-// A plainToken is said once, by who was told it over the encrypted connection.
+// A plainToken is a single-use secret, shared over the encrypted stream, that authenticates a plain connection.
 type plainToken [16]byte
 
-// An plainOffer tells a neighbour how to call.
+// A plainOffer tells a LAN peer how to open a plain connection.
 type plainOffer struct {
 	port       uint16
-	dialToken  plainToken // what the caller says first
-	replyToken plainToken // what it hears then
+	dialToken  plainToken // sent by the dialler
+	replyToken plainToken // sent back by the listener
 }
 
 func (o plainOffer) encode() []byte {
@@ -57,28 +57,28 @@ func (o plainOffer) encode() []byte {
 	return append(b, o.replyToken[:]...)
 }
 
-// parseOffer reads offerSize bytes.
+// parseOffer decodes an offer from b, which must have offerSize bytes.
 func parseOffer(b []byte) plainOffer {
 	return plainOffer{binary.BigEndian.Uint16(b), plainToken(b[2:]), plainToken(b[2+len(plainToken{}):])}
 }
 
-// plainTransport is what a host needs for plain streams.
+// plainTransport tracks the pending offers of plain connections and the peers excluded from them.
 type plainTransport struct {
 	off bool
 	lan lan.Neighbours
 
 	mu     sync.Mutex
-	offers map[plainToken]chan net.Conn // that nobody took up yet
+	offers map[plainToken]chan net.Conn // pending offers, by dial token
 
-	unreachable cooldownSet // could not be called
-	suspect     cooldownSet // their bytes may have been changed on the way
+	unreachable cooldownSet // peers to which a plain dial failed
+	suspect     cooldownSet // peers whose data may have been altered in transit
 }
 
 func newPlainTransport(off bool) *plainTransport {
 	return &plainTransport{off: off, offers: map[plainToken]chan net.Conn{}}
 }
 
-// cooldownSet are the neighbours of whom something was true within plainCooldown.
+// cooldownSet is a set of peers whose entries expire after plainCooldown.
 type cooldownSet struct {
 	mu    sync.Mutex
 	until map[peer.ID]time.Time
@@ -101,7 +101,7 @@ func (l *cooldownSet) add(id peer.ID) {
 	l.until[id] = now.Add(plainCooldown)
 }
 
-// isEligible says whether the other end of a connection is near enough.
+// isEligible reports whether plain streams are enabled and c is a direct TCP connection on loopback or the LAN.
 func (p *plainTransport) isEligible(c network.Conn) bool {
 	if p.off || c == nil || c.Stat().Limited || transportOf(c.RemoteMultiaddr()) != RoadTCP {
 		return false
@@ -110,7 +110,7 @@ func (p *plainTransport) isEligible(c network.Conn) bool {
 	return addr.IsLoopback() || p.lan.Has(addr)
 }
 
-// acceptOffer calls the peer that made an offer on a stream, and gives the stream the connection.
+// acceptOffer dials the offered plain connection and attaches it to m.
 func (h *Host) acceptOffer(o plainOffer, m *switchingStream) {
 	c, err := h.dialPlain(m.stream.Conn(), o)
 	if err != nil {
@@ -121,7 +121,7 @@ func (h *Host) acceptOffer(o plainOffer, m *switchingStream) {
 	m.attach(c)
 }
 
-// dialPlain opens a connection without a cipher to the other end of an encrypted one.
+// dialPlain opens an unencrypted TCP connection to the remote peer of a libp2p connection.
 func (h *Host) dialPlain(to network.Conn, o plainOffer) (net.Conn, error) {
 	at, err := manet.ToNetAddr(to.RemoteMultiaddr())
 	if err != nil {
@@ -146,8 +146,7 @@ func (h *Host) dialPlain(to network.Conn, o plainOffer) (net.Conn, error) {
 	return c, nil
 }
 
-// plainHandshake says what the offer asks for, and hears whether it is the peer that
-// answers.
+// plainHandshake sends the offer's dial token and checks the reply token.
 func plainHandshake(c net.Conn, o plainOffer) error {
 	if err := c.SetDeadline(time.Now().Add(plainDialTimeout)); err != nil {
 		return err
@@ -165,7 +164,8 @@ func plainHandshake(c net.Conn, o plainOffer) error {
 	return c.SetDeadline(time.Time{})
 }
 
-// acceptSwitching takes a stream that a peer opened, and offers it a connection to move to.
+// acceptSwitching handles an inbound stream of the plain protocol and offers a plain connection if the peer is
+// eligible.
 func (h *Host) acceptSwitching(s network.Stream) {
 	if h.streams.f.Load() == nil {
 		s.Reset()
@@ -187,7 +187,7 @@ func (h *Host) acceptSwitching(s network.Stream) {
 	h.dispatchStream(s, m)
 }
 
-// await gives a stream the connection of who takes up the offer.
+// await waits for the peer to dial in, sends the reply token and attaches the connection to m.
 func (p *plainTransport) await(o plainOffer, called <-chan net.Conn, m *switchingStream) {
 	late := time.NewTimer(2 * plainDialTimeout)
 	defer late.Stop()
@@ -203,7 +203,7 @@ func (p *plainTransport) await(o plainOffer, called <-chan net.Conn, m *switchin
 	}
 }
 
-// expect has who takes up an offer come out of a channel.
+// expect registers an offer and returns the channel that will receive its connection.
 func (p *plainTransport) expect(o plainOffer) <-chan net.Conn {
 	called := make(chan net.Conn, 1)
 	p.mu.Lock()
@@ -217,14 +217,14 @@ func (p *plainTransport) withdraw(o plainOffer, called <-chan net.Conn) {
 	delete(p.offers, o.dialToken)
 	p.mu.Unlock()
 	select {
-	case c := <-called: // taken up meanwhile
+	case c := <-called: // the peer connected in the meantime
 		_ = c.Close()
 	default:
 	}
 }
 
-// handleConn hands a connection that began as a call does to who waits for it. It has
-// a deadline.
+// handleConn reads the dial token of an inbound plain connection and passes c to the matching offer. The caller has
+// set a deadline on c.
 func (p *plainTransport) handleConn(c net.Conn) {
 	var b [plainHelloSize]byte
 	_, err := io.ReadFull(c, b[:])
@@ -242,12 +242,12 @@ func (p *plainTransport) handleConn(c net.Conn) {
 	}
 	delete(p.offers, said)
 	if begun, ok := c.(*peekedConn); ok {
-		c = begun.Conn // what was read of it has been given
+		c = begun.Conn // the peeked bytes are consumed
 	}
-	called <- c // has room for one
+	called <- c // buffered, never blocks
 }
 
-// portFor is where the peer at the other end of a connection can call, 0 for nowhere.
+// portFor returns the TCP port that this node listens on at c's local IP, or 0 if there is none.
 func (h *Host) portFor(c network.Conn) uint16 {
 	here, _ := remoteIP(c.LocalMultiaddr())
 	for _, a := range h.base.Network().ListenAddresses() {
@@ -267,7 +267,7 @@ func (h *Host) portFor(c network.Conn) uint16 {
 	return 0
 }
 
-// covers says whether who listens on an unspecified address is reached at another.
+// covers reports whether a listener on the wildcard address also listens on ip.
 func covers(unspecified, ip netip.Addr) bool { return unspecified.Is4() == ip.Is4() }
 
 // allowsPlain says whether streams to a peer may move to plain connections.

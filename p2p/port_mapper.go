@@ -12,11 +12,10 @@ import (
 	manet "github.com/multiformats/go-multiaddr/net"
 )
 
-// portMapper has the router forward a port beside those that libp2p listens on: it is one more
-// of them to what talks to the router, which is libp2p's own.
+// portMapper maps one extra port on the router, by presenting it to libp2p's NAT manager as another listen address.
 type portMapper struct {
-	router  basichost.NATManager // nil: it is not asked
-	changed *signal              // of the ports
+	router  basichost.NATManager // nil if port mapping is off
+	changed *signal              // signals a change of the listening ports
 
 	mu        sync.Mutex
 	extra     ma.Multiaddr // nil: no other port
@@ -31,7 +30,7 @@ func (p *portMapper) open(n network.Network) basichost.NATManager {
 	return p.router
 }
 
-// extraPortNetwork is a network that listens on the other port too.
+// extraPortNetwork is a network.Network that adds portMapper's extra port to its listen addresses.
 type extraPortNetwork struct {
 	network.Network
 	ports *portMapper
@@ -54,8 +53,8 @@ func (m extraPortNetwork) Notify(f network.Notifiee) {
 	m.Network.Notify(f)
 }
 
-// Forward has the router forward a TCP port of this node, beside its own, as long as the
-// host is open and where PortMapping is on. A port of loopback is not forwarded.
+// Forward asks the router to forward one extra TCP port until the host is closed. It has no effect without
+// Config.PortMapping or for a loopback address.
 func (h *Host) Forward(listen netip.AddrPort) {
 	p := h.relays.ports
 	also, err := manet.FromNetAddr(net.TCPAddrFromAddrPort(listen))

@@ -12,25 +12,23 @@ import (
 	"github.com/libp2p/go-libp2p/p2p/host/eventbus"
 )
 
-// presence turns the host's events into calls "connected" and "disconnected",
-// one at a time and strictly alternating for a peer. A peer that comes and goes
-// faster than the callbacks run is told of once or not at all, so the queue is
-// bounded by the number of peers.
+// presence turns libp2p events into serial OnConnect and OnDisconnect callbacks, strictly alternating for each peer.
+// Changes that happen faster than the callbacks run are coalesced, so the queue holds each peer at most once.
 type presence struct {
 	mu           sync.Mutex
 	current      map[peer.ID]role // connected and identified now
-	notified     map[peer.ID]role // what the callbacks and the host know
+	notified     map[peer.ID]role // the state last dispatched
 	queue        []peer.ID
 	queued       map[peer.ID]bool
 	onConnect    []func(peer.ID)
 	onDisconnect []func(peer.ID)
 	wake         chan struct{}
 	joined       *signal // a member of the network arrived
-	lost         *signal // somebody left
+	lost         *signal // a peer disconnected
 }
 
-// A role is what a peer is known as. One that dials just after its start may name its protocols
-// only in a second message, and is a stranger until then.
+// A role is a peer's connection and membership state. A peer that just started may list its protocols only in a second
+// identify message, and is a non-member until then.
 type role uint8
 
 const (
@@ -46,24 +44,22 @@ func newPresence() *presence {
 	}
 }
 
-// OnConnect registers a function that is called for each peer that connected
-// and told its protocols, including those already connected when Run starts.
-// Functions are called one after the other and must return soon.
+// OnConnect registers a callback for each peer that has connected and completed identify, including peers connected
+// before Run. Callbacks run serially and must return quickly.
 func (h *Host) OnConnect(f func(peer.ID)) {
 	h.presence.mu.Lock()
 	defer h.presence.mu.Unlock()
 	h.presence.onConnect = append(h.presence.onConnect, f)
 }
 
-// OnDisconnect registers a function that is called when the last connection to
-// a peer that OnConnect told of is closed.
+// OnDisconnect registers a callback for when a peer reported by OnConnect loses its last connection.
 func (h *Host) OnDisconnect(f func(peer.ID)) {
 	h.presence.mu.Lock()
 	defer h.presence.mu.Unlock()
 	h.presence.onDisconnect = append(h.presence.onDisconnect, f)
 }
 
-// watchPeers records who is here until the host closes.
+// watchPeers tracks connect and disconnect events until the host is closed.
 func (h *Host) watchPeers() error {
 	events, err := h.base.EventBus().Subscribe([]any{
 		new(event.EvtPeerIdentificationCompleted), new(event.EvtPeerConnectednessChanged),
@@ -74,7 +70,7 @@ func (h *Host) watchPeers() error {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		for e := range events.Out() { // it never blocks here: the event bus would stall
+		for e := range events.Out() { // must not block, or the event bus stalls
 			h.onEvent(e)
 		}
 	}()
@@ -124,8 +120,8 @@ func (p *presence) mark(id peer.ID, as role) {
 	}
 }
 
-// next returns the next peer whose state the callbacks do not know, and the
-// callbacks to tell: none where only its role has changed.
+// next dequeues a peer whose state has changed, and returns whether it is connected and the callbacks to run. A mere
+// role change has no callbacks.
 func (p *presence) next() (id peer.ID, here bool, tell []func(peer.ID), ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -149,7 +145,7 @@ func (p *presence) next() (id peer.ID, here bool, tell []func(peer.ID), ok bool)
 	return "", false, nil, false
 }
 
-// dispatchPresence runs the callbacks, and what the host itself does about peers.
+// dispatchPresence runs the host's own handlers and the registered callbacks for peers that connect or disconnect.
 func (h *Host) dispatchPresence(ctx context.Context) error {
 	for {
 		id, here, callbacks, ok := h.presence.next()
@@ -175,7 +171,7 @@ func (h *Host) dispatchPresence(ctx context.Context) error {
 	}
 }
 
-// onPeerJoined remembers the addresses of a peer, and wakes what waits for members.
+// onPeerJoined wakes the loops that wait for members and passes a new member's addresses to Config.Seen.
 func (h *Host) onPeerJoined(id peer.ID) {
 	h.log.Debug("peer connected", "peer", id)
 	if h.isMember(id) {
@@ -191,15 +187,15 @@ func (h *Host) onPeerJoined(id peer.ID) {
 	}
 }
 
-// hasDialled reports whether a connected peer is known to be where it says.
+// hasDialled reports whether there is an outbound connection to the peer, which proves that it is reachable.
 func (h *Host) hasDialled(id peer.ID) bool {
 	return slices.ContainsFunc(h.base.Network().ConnsToPeer(id), func(c network.Conn) bool {
 		return c.Stat().Direction == network.DirOutbound
 	})
 }
 
-// fewKnown is up to how many known peers those are remembered too who came by themselves. A node that
-// moves finds the network again by them; beyond that, strangers who come must not push out the others.
+// fewKnown is the number of known peers below which inbound peers are remembered too. They help a node rejoin after it
+// moves, but must not displace peers that were dialled successfully.
 const fewKnown = 64
 
 func (h *Host) knowsFew() bool {
@@ -223,7 +219,7 @@ type signal struct {
 
 func newSignal() *signal { return &signal{ch: make(chan struct{})} }
 
-// wait returns a channel that is closed at the next set.
+// wait returns a channel that the next broadcast closes.
 func (s *signal) wait() <-chan struct{} {
 	s.mu.Lock()
 	defer s.mu.Unlock()

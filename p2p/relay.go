@@ -19,15 +19,14 @@ import (
 	ma "github.com/multiformats/go-multiaddr"
 )
 
-// What a node that others can dial gives away as a relay, and what it wants of
-// relays otherwise.
+// Limits of the relay service, and settings for using other nodes as relays.
 const (
 	circuitBytes    = 32 << 20 // each way, until the circuit is reset
 	circuitTime     = 10 * time.Minute
-	circuitsPerPeer = 64  // open at once: a site may want the same image
+	circuitsPerPeer = 64  // concurrent; a whole site may pull the same image
 	maxReservations = 128 // open at once
-	// reservationTTL is longer than the clock of a peer is ahead, as a rule: it would take its
-	// place for past. A place is free again as soon as the peer is gone.
+	// reservationTTL exceeds typical clock skew, because a peer whose clock is ahead would consider its reservation
+	// expired. A slot is freed as soon as the peer disconnects.
 	reservationTTL     = 3 * time.Hour
 	maxConnectsPerPeer = 32 // within connectWindow
 	maxConnects        = 1024
@@ -38,22 +37,22 @@ const (
 	relayRetry          = time.Minute
 	relaySearchInterval = 5 * time.Second // between two searches for candidates
 
-	// punchTimeout bounds each attempt at a hole, and the direct dial before.
+	// punchTimeout limits each hole punching attempt and the direct dial before it.
 	punchTimeout = 5 * time.Second
 )
 
-// relayManager is what the host does about peers that cannot be dialled: it relays for
-// them, or asks others to relay for it, and makes holes in NATs.
+// relayManager handles NAT traversal: it relays for unreachable peers, finds relays for this node and tracks hole
+// punching.
 type relayManager struct {
-	host     atomic.Pointer[Host] // nil until it is open
+	host     atomic.Pointer[Host] // nil until the host is constructed
 	observer *addrObserver
 	ports    *portMapper
 
 	mu            sync.Mutex
-	connects      map[peer.ID]int // that a peer made through this node since began
+	connects      map[peer.ID]int // circuits opened by each peer since windowStart
 	totalConnects int
 	windowStart   time.Time
-	punched       map[peer.ID]bool // reached through a hole in a NAT
+	punched       map[peer.ID]bool // peers connected by hole punching
 }
 
 func newRelayManager() *relayManager {
@@ -63,7 +62,7 @@ func newRelayManager() *relayManager {
 func (r *relayManager) options(cfg Config) []libp2p.Option {
 	opts := []libp2p.Option{
 		libp2p.EnableNATService(), // tells others whether they can be reached
-		libp2p.EnableAutoNATv2(),  // the same, address by address
+		libp2p.EnableAutoNATv2(),  // checks reachability per address
 		libp2p.EnableRelay(),
 		libp2p.EnableHolePunching(holepunch.WithTracer(r), holepunch.WithAddrFilter(r.observer), holepunch.DirectDialTimeout(punchTimeout)),
 		libp2p.EnableAutoRelayWithPeerSource(r.source,
@@ -85,7 +84,7 @@ func (r *relayManager) options(cfg Config) []libp2p.Option {
 	return opts
 }
 
-// relayResources are what a relay gives.
+// relayResources returns the limits of the relay service.
 func relayResources() relay.Resources {
 	res := relay.DefaultResources()
 	res.Limit = &relay.RelayLimit{Duration: circuitTime, Data: circuitBytes}
@@ -117,8 +116,7 @@ func (r *relayManager) source(ctx context.Context, n int) <-chan peer.AddrInfo {
 	return out
 }
 
-// relayCandidates are the connected members that say they relay, and that this
-// node reached at a public address.
+// relayCandidates returns the members that offer relaying and are connected at a public address.
 func (h *Host) relayCandidates() []peer.AddrInfo {
 	var out []peer.AddrInfo
 	for _, id := range h.base.Network().Peers() {
@@ -136,20 +134,20 @@ func (h *Host) relayCandidates() []peer.AddrInfo {
 	return out
 }
 
-// AllowReserve implements relay.ACLFilter: places are for members of the network.
+// AllowReserve implements relay.ACLFilter. Only network members may reserve relay slots.
 func (r *relayManager) AllowReserve(p peer.ID, _ ma.Multiaddr) bool {
 	h := r.host.Load()
 	return h != nil && h.mayReserve(p)
 }
 
-// mayReserve refuses those who speak other protocols than this network's. Who has
-// not told its protocols yet is let in: it may have been quicker than they.
+// mayReserve reports whether p may reserve a relay slot. Banned peers and non-members may not. A peer with unknown
+// protocols may, because its request can arrive before identify completes.
 func (h *Host) mayReserve(p peer.ID) bool {
 	told, err := h.base.Peerstore().GetProtocols(p)
 	return !h.bans.has(p) && (err != nil || len(told) == 0 || h.isMember(p))
 }
 
-// AllowConnect implements relay.ACLFilter: a peer may call so often.
+// AllowConnect implements relay.ACLFilter. It rate-limits new circuits, per peer and in total.
 func (r *relayManager) AllowConnect(src peer.ID, _ ma.Multiaddr, _ peer.ID) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -180,16 +178,15 @@ func (r *relayManager) isPunched(id peer.ID) bool {
 	return r.punched[id]
 }
 
-// forget forgets a peer to which there is no connection any more.
+// forget drops the hole punching state of a disconnected peer.
 func (r *relayManager) forget(id peer.ID) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	delete(r.punched, id)
 }
 
-// requestRelays has a node that sees no public address of its own ask for places at
-// relays at once. libp2p would wait until peers have found, within minutes, that
-// it cannot be dialled; what they find counts from then on.
+// requestRelays makes a node without a public address reserve relay slots immediately. libp2p would wait minutes for
+// AutoNAT, whose result still applies when it arrives.
 func (h *Host) requestRelays() error {
 	if h.cfg.Reach != ReachAuto || OnlyLoopback(h.cfg.Listen) || h.policy.public.Load() {
 		return nil
@@ -201,7 +198,7 @@ func (h *Host) requestRelays() error {
 	return errors.Join(e.Emit(event.EvtLocalReachabilityChanged{Reachability: network.ReachabilityUnknown}), e.Close())
 }
 
-// allowRelay allows what a context opens to go through a relay.
+// allowRelay returns a context that allows dials and streams over relayed connections.
 func allowRelay(ctx context.Context, why string) context.Context {
 	return network.WithAllowLimitedConn(ctx, why)
 }

@@ -14,15 +14,15 @@ const (
 	relayBudgetPeriod = time.Hour
 )
 
-// relayBudget is what raw streams may move through relays, in and out: others pay
-// for it.
+// relayBudget limits the bytes that raw streams send and receive through relays, because that bandwidth belongs to
+// other nodes.
 type relayBudget struct {
-	max     int64 // bytes in a term
+	max     int64 // bytes per relayBudgetPeriod
 	limiter *rate.Limiter
 
 	mu          sync.Mutex
 	used        int64
-	periodStart time.Time // of the term
+	periodStart time.Time
 }
 
 func newRelayBudget(max int64) *relayBudget {
@@ -36,7 +36,7 @@ func (b *relayBudget) exhausted() bool {
 	return b.used >= b.max
 }
 
-// renew begins a new term when the old one is over. The caller holds mu.
+// renew resets the budget if its period has ended. The caller holds mu.
 func (b *relayBudget) renew(now time.Time) {
 	if now.Sub(b.periodStart) >= relayBudgetPeriod {
 		b.periodStart, b.used = now, 0

@@ -8,12 +8,11 @@ import (
 	manet "github.com/multiformats/go-multiaddr/net"
 )
 
-// Via is the address at the other end of the connection that carries a stream, and
-// whether that is a relay's.
+// Via returns the remote IP of the stream's connection and whether the connection is relayed.
 func (c *streamConn) Via() (netip.Addr, bool) { return remoteIP(c.stream.Conn().RemoteMultiaddr()) }
 
-// Via is the same of the connection to a peer: a direct one, where there is one.
-// Without a connection the address is the zero one.
+// Via returns the remote IP of a connection to the peer, preferring a direct connection, and whether it is relayed.
+// The IP is zero if the peer is not connected.
 func (h *Host) Via(id peer.ID) (addr netip.Addr, relayed bool) {
 	for _, c := range h.base.Network().ConnsToPeer(id) {
 		if addr, relayed = remoteIP(c.RemoteMultiaddr()); !relayed {

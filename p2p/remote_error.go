@@ -14,7 +14,7 @@ const (
 	maxErrorText = 512 // bytes
 )
 
-// RemoteError is a peer's refusal. errors.Is finds the sentinel of its code.
+// RemoteError is an error response from a peer. errors.Is matches the sentinel error of its code.
 type RemoteError struct {
 	Peer peer.ID
 	Code string // "not-found", "busy", "bad-request", "too-large", "denied", "unknown-op" or "internal"
@@ -50,8 +50,7 @@ func sentinelOf(code string) error {
 	}
 }
 
-// codeOf is the code that tells a peer of an error, and the text that goes with
-// it. Errors that are not meant for peers keep their text here.
+// codeOf returns the response code and text for err. The text of internal errors is not disclosed.
 func codeOf(err error) (code, text string) {
 	switch {
 	case errors.Is(err, ErrNotFound):

@@ -15,53 +15,52 @@ import (
 	"github.com/dockchains/dockchain/internal/retry"
 )
 
-// Bounds of looking for members among strangers' addresses. What is found there may lead to
-// machines that never asked for it.
+// Limits of member discovery in the BitTorrent DHT. Addresses found there are untrusted and may point to uninvolved
+// machines.
 const (
-	discoveryDelay        = 5 * time.Second // for known peers and the local network to bring members
-	discoveryDelayNoPeers = time.Second     // for the local network, where no peer is known
+	discoveryDelay        = 5 * time.Second // head start for known peers and mDNS
+	discoveryDelayNoPeers = time.Second     // head start for mDNS if no peer is known
 	maxFound              = 32              // addresses that are dialled after one lookup
-	maxConcurrentProbes   = 8               // at once
+	maxConcurrentProbes   = 8
 	probeTimeout          = 5 * time.Second
-	maxProbes             = 64 // in probeWindow
+	maxProbes             = 64 // dials per probeWindow
 	probeWindow           = time.Hour
-	probeCooldown         = 24 * time.Hour // who was no member, or not there
-	maxMisses             = 4              // dials of a peer that said who it is, before it is left alone too
+	probeCooldown         = 24 * time.Hour // before redialling an address without a member
+	maxMisses             = 4              // failed dials of an identified peer before probeCooldown applies
 	lookupTimeout         = 90 * time.Second
 	minLookupInterval     = time.Second // between the first two lookups; twice as long each time
 	maxLookupInterval     = time.Hour
-	backoffResetInterval  = 10 * time.Minute // since when it may be short again
+	backoffResetInterval  = 10 * time.Minute // minimum time between backoff resets
 
 	rendezvousInterval   = 15 * time.Minute // mainline DHT forgets after half an hour
 	rendezvousLeadTime   = 6 * time.Hour
 	rendezvousRetryDelay = time.Minute
 )
 
-// A FindFunc asks the place where the members of a network meet for their addresses, and
-// calls heard for each, from one goroutine. With a port it tells others that a member is
-// reached there, at the address that this node is seen by.
+// A FindFunc looks up a rendezvous key and calls heard for each address found, from one goroutine. If port is not 0,
+// it also announces this node under the key, with that port and the node's external IP.
 type FindFunc func(ctx context.Context, at Rendezvous, port uint16, heard func(netip.AddrPort)) error
 
-// A memberFinder finds members for a node that has few, and lets itself be found.
+// A memberFinder discovers members in the BitTorrent DHT while few are connected, and announces this node there.
 type memberFinder struct {
 	network string
 	find    FindFunc
 	log     *slog.Logger
 
-	port              func() uint16 // where others can dial this node; 0: nowhere
+	port              func() uint16 // public TCP port, or 0 if unreachable
 	members           func() int
-	knowsPeers        func() bool               // whether there are peers to dial that it has heard of
-	lost              func() <-chan struct{}    // closed when somebody leaves
-	isSelfOrConnected func(netip.AddrPort) bool // it is this node's address, or a connected peer's
+	knowsPeers        func() bool               // whether there are bootstrap or remembered peers
+	lost              func() <-chan struct{}    // the channel is closed when a peer disconnects
+	isSelfOrConnected func(netip.AddrPort) bool // whether an address is this node's or a connected peer's
 	dial              func(context.Context, ma.Multiaddr) error
 
 	mu     sync.Mutex
-	probes []time.Time                     // guarded by mu; within probeWindow, oldest first
-	failed map[netip.AddrPort]time.Time    // guarded by mu; within probeCooldown
+	probes []time.Time                     // recent dial times, oldest first; guarded by mu
+	failed map[netip.AddrPort]time.Time    // addresses in probeCooldown; guarded by mu
 	missed *cache.LRU[netip.AddrPort, int] // guarded by mu
 }
 
-// findMembers looks for members where Config.Find does, and announces this node there.
+// findMembers uses Config.Find to discover members and announce this node.
 func (h *Host) findMembers(ctx context.Context) error {
 	if h.cfg.Find == nil || OnlyLoopback(h.cfg.Listen) {
 		return nil
@@ -79,7 +78,7 @@ func (h *Host) findMembers(ctx context.Context) error {
 	return g.Wait()
 }
 
-// A lookupBackoff is how long lookups are apart.
+// A lookupBackoff is the exponential backoff between rendezvous lookups.
 type lookupBackoff struct {
 	delay     time.Duration
 	next      time.Time
@@ -91,8 +90,8 @@ func (p *lookupBackoff) increase(now time.Time) {
 	p.next = now.Add(p.delay)
 }
 
-// reset makes the pauses short again, unless that was a moment ago: somebody who comes and
-// goes does not make this node ask all the time.
+// reset clears the backoff, at most once per backoffResetInterval, so that a flapping peer cannot cause constant
+// lookups.
 func (p *lookupBackoff) reset(now time.Time) {
 	if p.lastReset.IsZero() || now.Sub(p.lastReset) >= backoffResetInterval {
 		*p = lookupBackoff{lastReset: now}
@@ -102,7 +101,7 @@ func (p *lookupBackoff) reset(now time.Time) {
 // run looks for members while the node has few.
 func (s *memberFinder) run(ctx context.Context) error {
 	var p lookupBackoff
-	few, met := time.Now(), false // since when there are few members, and whether any
+	few, met := time.Now(), false // when members became too few; whether any was connected
 	for {
 		lost, now := s.lost(), time.Now()
 		wait := maxLookupInterval
@@ -137,7 +136,7 @@ func (s *memberFinder) run(ctx context.Context) error {
 	}
 }
 
-// initialDelay is how long others may take to bring members.
+// initialDelay returns how long to wait for other discovery methods before the first lookup.
 func (s *memberFinder) initialDelay() time.Duration {
 	if s.knowsPeers() {
 		return discoveryDelay
@@ -149,7 +148,7 @@ func (h *Host) knowsPeers() bool {
 	return len(h.cfg.Bootstrap) > 0 || h.cfg.Known != nil && len(h.cfg.Known()) > 0
 }
 
-// lookup asks once, and dials some of those it hears of while it still listens.
+// lookup runs one rendezvous lookup and dials some of the results as they arrive.
 func (s *memberFinder) lookup(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
@@ -182,7 +181,7 @@ func (s *memberFinder) probe(ctx context.Context, at netip.AddrPort) {
 	s.log.Debug("no member is found", "addr", at, "err", err)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if _, is := errors.AsType[*peerDialError](err); is { // it may be busy, or a NAT still has the connection that asked
+	if _, is := errors.AsType[*peerDialError](err); is { // the peer may be busy, or a NAT may still track the ID probe
 		misses, _ := s.missed.Get(at)
 		misses++
 		s.missed.Set(at, misses)
@@ -193,7 +192,7 @@ func (s *memberFinder) probe(ctx context.Context, at netip.AddrPort) {
 	s.failed[at] = time.Now()
 }
 
-// shouldDial says whether it makes sense to dial an address, and harms nobody.
+// shouldDial reports whether an address is safe to dial, not connected and not in cooldown.
 func (s *memberFinder) shouldDial(at netip.AddrPort) bool {
 	if !isSafeToDial(at) || s.isSelfOrConnected(at) {
 		return false
@@ -204,7 +203,7 @@ func (s *memberFinder) shouldDial(at netip.AddrPort) bool {
 	return !failed
 }
 
-// allowProbe counts a dial if there may be one more. It forgets what is long ago.
+// allowProbe reports whether the rate limit allows another dial, and counts it. It also expires old failures.
 func (s *memberFinder) allowProbe(now time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -223,8 +222,8 @@ func (s *memberFinder) allowProbe(now time.Time) bool {
 	return true
 }
 
-// announce tells where this node is while others can dial it, for today and for the time
-// around midnight.
+// announce periodically announces this node while it is reachable, under today's rendezvous key and, near midnight,
+// also under tomorrow's.
 func (s *memberFinder) announce(ctx context.Context) error {
 	for {
 		wait := rendezvousRetryDelay

@@ -11,30 +11,30 @@ import (
 	manet "github.com/multiformats/go-multiaddr/net"
 )
 
-// A Rendezvous is a key of BitTorrent's mainline DHT, where the members of a network tell
-// how they are reached: the SHA-1 of these lines, each ended by a line feed,
+// A Rendezvous is the mainline DHT key under which a network's members announce their addresses. It is the SHA-1 of
+// three lines, each ending in a line feed:
 //
 //	dockchain rendezvous 1
 //	public
 //	2026-12-21
 //
-// of which the second is the network's name and the third the day in UTC: who wants to
-// surround the place in the DHT has to move every day.
+// The second line is the network name and the third is the UTC date, so an eclipse attack must be set up again every
+// day.
 type Rendezvous [sha1.Size]byte
 
-// RendezvousOf is where a network meets at a time.
+// RendezvousOf returns a network's rendezvous key for the given time.
 func RendezvousOf(network string, at time.Time) Rendezvous {
 	return sha1.Sum(fmt.Appendf(nil, "dockchain rendezvous 1\n%s\n%s\n", network, at.UTC().Format(time.DateOnly)))
 }
 
-// reservedPrefixes are the networks of the internet's numbers where no member is, and nobody may be
-// sent by strangers (the registries of IANA for special purposes, and what clouds use).
+// reservedPrefixes are the IANA special-purpose and cloud-internal ranges, which are never dialled on the advice of an
+// untrusted source.
 var reservedPrefixes = func() (out []netip.Prefix) {
 	for _, s := range []string{
 		"0.0.0.0/8", "10.0.0.0/8", "100.64.0.0/10", "127.0.0.0/8", "169.254.0.0/16", "172.16.0.0/12",
 		"192.0.0.0/24", "192.0.2.0/24", "192.31.196.0/24", "192.52.193.0/24", "192.88.99.0/24", "192.168.0.0/16",
 		"192.175.48.0/24", "198.18.0.0/15", "198.51.100.0/24", "203.0.113.0/24", "224.0.0.0/3",
-		"168.63.129.16/32", // Azure's own, for its machines
+		"168.63.129.16/32", // Azure platform services
 		"2001::/23", "2001:db8::/32", "2002::/16", "2620:4f:8000::/48", "3fff::/20",
 	} {
 		out = append(out, netip.MustParsePrefix(s))
@@ -44,8 +44,8 @@ var reservedPrefixes = func() (out []netip.Prefix) {
 
 var globalUnicast = netip.MustParsePrefix("2000::/3")
 
-// isSafeToDial says whether an address that strangers gave may be dialled: liars must not make
-// nodes knock at other people's doors, nor at those of the network around them.
+// isSafeToDial reports whether an untrusted address may be dialled. It requires a public IP and port 443 or an
+// unprivileged port, so that attackers cannot aim nodes at private networks or system services.
 func isSafeToDial(at netip.AddrPort) bool {
 	ip := at.Addr()
 	if !ip.IsValid() || ip.Zone() != "" || ip.Is6() && !globalUnicast.Contains(ip) {
@@ -55,8 +55,7 @@ func isSafeToDial(at netip.AddrPort) bool {
 		!slices.ContainsFunc(reservedPrefixes, func(p netip.Prefix) bool { return p.Contains(ip) })
 }
 
-// siteOfAddr is the network that an address belongs to: whoever has one address of it may
-// well have them all.
+// siteOfAddr returns the /24 or /48 of ip, a range that one party may well control.
 func siteOfAddr(ip netip.Addr) netip.Prefix {
 	bits := 24
 	if ip.Is6() {
@@ -66,8 +65,7 @@ func siteOfAddr(ip netip.Addr) netip.Prefix {
 	return p
 }
 
-// publicPort is the TCP port at which everybody can dial this node, as far as it knows; 0 where
-// nobody can.
+// publicPort returns the TCP port on which this node is believed to be publicly reachable, or 0.
 func (h *Host) publicPort() uint16 {
 	if h.cfg.Reach == ReachPrivate {
 		return 0
@@ -79,7 +77,7 @@ func (h *Host) publicPort() uint16 {
 		_, closed, _ := n.ConfirmedAddrs()
 		open = filterAddrs(open, func(a ma.Multiaddr) bool { return !ma.Contains(closed, a) })
 	}
-	if h.cfg.Reach == ReachPublic { // also where it does not see its address
+	if h.cfg.Reach == ReachPublic { // even if no public address was detected
 		open = append(open, filterAddrs(h.base.Network().ListenAddresses(), func(a ma.Multiaddr) bool { return !manet.IsIPLoopback(a) })...)
 	}
 	for _, a := range open {
@@ -90,7 +88,7 @@ func (h *Host) publicPort() uint16 {
 	return 0
 }
 
-// tcpPort is the port of an address by TCP and nothing above it, else 0.
+// tcpPort returns the port of a bare host/tcp multiaddr, or 0 for any other address.
 func tcpPort(a ma.Multiaddr) uint16 {
 	if len(a) != 2 || a[1].Protocol().Code != ma.P_TCP {
 		return 0

@@ -11,14 +11,14 @@ import (
 	manet "github.com/multiformats/go-multiaddr/net"
 )
 
-// maxLookupSites bounds the networks of which one lookup keeps an address.
+// maxLookupSites limits the distinct subnets whose addresses one lookup collects.
 const maxLookupSites = 4096
 
-// lookupResults are the addresses that one lookup gives, to be taken while more come: one of each
-// network, in no order that somebody else could choose.
+// lookupResults queues the addresses of a running lookup. It keeps one per subnet and returns them in random order,
+// which an attacker cannot influence.
 type lookupResults struct {
 	allow func(netip.AddrPort) bool
-	count int // addresses that may be dialled; read it when the lookup ended
+	count int // accepted addresses; read only after the lookup ends
 	taken int
 
 	mu    sync.Mutex
@@ -49,7 +49,7 @@ func (f *lookupResults) add(at netip.AddrPort) {
 	f.more.broadcast()
 }
 
-// end says that no more come.
+// end marks the lookup as finished.
 func (f *lookupResults) end() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -57,7 +57,7 @@ func (f *lookupResults) end() {
 	f.more.broadcast()
 }
 
-// next waits for an address; false: there are no more, or enough were taken.
+// next waits for an address. It returns false if the results are exhausted, maxFound is reached or ctx is done.
 func (f *lookupResults) next(ctx context.Context) (netip.AddrPort, bool) {
 	for {
 		at, more, ok := f.tryNext()
@@ -72,7 +72,7 @@ func (f *lookupResults) next(ctx context.Context) (netip.AddrPort, bool) {
 	}
 }
 
-// tryNext gives an address, or what to wait for.
+// tryNext is a non-blocking next. If more is not nil, the caller should wait on it and retry.
 func (f *lookupResults) tryNext() (at netip.AddrPort, more <-chan struct{}, ok bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

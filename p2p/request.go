@@ -10,10 +10,9 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 )
 
-// Request asks a peer and returns its answer, connecting first if need be. A
-// refusal of the peer is a *RemoteError. The answer is at most as long as this
-// node's own handler of the operation allows, else MaxAnswer. Without a
-// deadline in the context it ends after twice the configured RequestTimeout.
+// Request sends a direct request to a peer, connecting first if needed, and returns the response. Error responses are
+// of type *RemoteError. The size limit is that of this node's own handler for op, or else MaxAnswer. The request times
+// out after at most twice Config.RequestTimeout.
 func (h *Host) Request(ctx context.Context, to peer.ID, op string, req []byte) ([]byte, error) {
 	if !isToken(op) || len(req) > MaxRequest {
 		return nil, fmt.Errorf("requesting %q with %d bytes: %w", op, len(req), ErrTooLarge)
@@ -47,7 +46,7 @@ func (h *Host) request(ctx context.Context, to peer.ID, op string, req []byte) (
 	switch {
 	case ctx.Err() != nil && err != nil:
 		return nil, fmt.Errorf("%w: %w", ctx.Err(), err)
-	case errors.Is(err, os.ErrDeadlineExceeded): // the stream's clock went first
+	case errors.Is(err, os.ErrDeadlineExceeded): // the stream's deadline fired before the context's
 		return nil, fmt.Errorf("%w: %w", context.DeadlineExceeded, err)
 	case err != nil:
 		return nil, err

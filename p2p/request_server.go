@@ -58,7 +58,7 @@ func (s *requestServer) op(name string) (operation, bool) {
 	return op, ok
 }
 
-// acquire takes a place for a request of the peer, if there is one.
+// acquire reserves a request slot for the peer and reports whether one was free.
 func (s *requestServer) acquire(from peer.ID) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

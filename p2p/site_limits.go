@@ -8,30 +8,30 @@ import (
 	"github.com/libp2p/go-libp2p/x/rate"
 )
 
-// A site is all that comes from one public address: an office, a cluster, the customers
-// of a cloud's NAT. It gets half of the connections at most, so that others always find
-// room. libp2p's own limit is 8, for hosts that live in the open.
+// A site is everything behind one public address, such as an office, a cluster or a cloud NAT. A site may use at most
+// half of the connections, so that others can always connect. libp2p's default of 8 assumes that hosts have their own
+// addresses.
 //
-// On own networks, see privateNetworks, every node has an address of its own and is somebody
-// whom the operator let in: only the limits of all connections hold there.
+// In privateNetworks only the global limits apply, because each node there has its own address and was admitted by the
+// operator.
 
-// minSiteConns is what a site gets however few connections there are.
+// minSiteConns is the lower bound of the connection limit per public address.
 const minSiteConns = 16
 
-// siteShare is how many of all connections one site may have.
+// siteShare returns the connection limit per public address, given the total limit.
 func siteShare(conns int) int { return max(conns/2, minSiteConns) }
 
 // Sites are told apart by prefixes of their addresses: IPv6 gives a site a /56 or a /48.
 const (
 	sitePrefixIP4, sitePrefixIP6, wideSitePrefixIP6 = 32, 56, 48
 
-	// siteConnRate is how fast a site may connect, after as many at once as it may
-	// have: each node tries several of a host's addresses.
+	// siteConnRate is the sustained rate of new connections per second from one site. The burst allows triesPerNode
+	// attempts per connection, because a node dials several addresses.
 	siteConnRate = 10
 	triesPerNode = 4
 )
 
-// siteLimits bound the connections of one site, and how fast they come.
+// siteLimits returns the options that limit the number and rate of connections per site.
 func siteLimits(conns int) []rcmgr.Option {
 	site := siteShare(conns)
 	var own4, own6 []rcmgr.NetworkPrefixLimit

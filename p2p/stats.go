@@ -2,23 +2,21 @@ package p2p
 
 import "sync/atomic"
 
-// Stats are numbers about this host since it was opened; those that are not
-// totals say so.
+// Stats holds a host's current gauges and its counters since New.
 type Stats struct {
 	Peers   int // connected now
-	Members int // of those, speaking this network's protocols
+	Members int // connected peers that belong to this network
 	Table   int // peers in the DHT routing table now
-	// Listeners are the connected peers that are known to take gossip: what is
-	// published before there is one reaches nobody.
+	// Listeners is the number of connected peers subscribed to gossip. While it is 0, published messages reach nobody.
 	Listeners int
-	Planned   int // records kept announced now
-	// Graylisted are the peers whose gossip is not looked at: what they sent did
-	// not verify. Counted every second; some may be gone.
+	Planned   int // DHT records that this node currently republishes
+	// Graylisted is the number of peers whose gossip is ignored because of a low score. It is sampled every second and
+	// may include disconnected peers.
 	Graylisted int
 
 	GossipPublished, GossipAccepted, GossipIgnored, GossipRejected uint64
 
-	// The same of the topic of evidence.
+	// Message counts of the evidence topic.
 	EvidencePublished, EvidenceAccepted, EvidenceIgnored, EvidenceRejected uint64
 
 	RequestsServed  uint64 // answered, with a result or an error of the application
@@ -28,22 +26,21 @@ type Stats struct {
 	RequestsFailed  uint64 // sent, and not answered with a result
 
 	StreamsAccepted, StreamsDialled uint64
-	// DeadConns are connections that were closed because they gave no sign of life
-	// while a raw stream was open on them.
+	// DeadConns counts connections with raw streams that were closed after a failed ping.
 	DeadConns uint64
-	// Roads are numbers by the road that bytes took or take.
+	// Roads holds the statistics of each transport.
 	Roads map[Road]RoadStats
-	// Punched are the peers that are reached through a hole in a NAT now.
+	// Punched is the number of peers currently connected by NAT hole punching.
 	Punched int
 
 	Announced, AnnounceFailed uint64 // DHT records
-	RecordsRefused            uint64 // by the validator
-	StrangersRefused          uint64 // connections to a private network
+	RecordsRefused            uint64 // DHT records that failed validation
+	StrangersRefused          uint64 // connections refused for lack of membership
 }
 
-// RoadStats are numbers about one road.
+// RoadStats holds the statistics of one transport.
 type RoadStats struct {
-	Peers   int    // whose best connection takes it now
+	Peers   int    // peers whose best connection uses this transport
 	In, Out uint64 // bytes of raw streams
 }
 
@@ -92,7 +89,7 @@ func (h *Host) transportStats() (roads map[Road]RoadStats, punched int) {
 	return roads, punched
 }
 
-// Stats returns the current numbers.
+// Stats returns a snapshot of the host's statistics.
 func (h *Host) Stats() Stats {
 	g, e, c := &h.gossip.stats, &h.gossip.evidence.stats, &h.stats
 	roads, punched := h.transportStats()

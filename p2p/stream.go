@@ -41,13 +41,11 @@ func (h *Host) dispatchStream(s network.Stream, bytes byteStream) {
 	(*h.streams.f.Load())(s.Conn().RemotePeer(), h.conns.attach(h, s, bytes, nil))
 }
 
-// DialStream opens a raw stream to a peer, connecting to it first if need be, by
-// the cheapest road that is open. Where only a relay leads to the peer it waits a
-// little for a direct connection, and then goes through the relay, slowly and
-// within Config.RelayBytes; such a stream is cut off as soon as the peer is
-// reached directly, to be dialled again. While the stream is open the connection
-// is not closed to save connections. The peer's handler may start only when the
-// first bytes are written.
+// DialStream opens a raw stream to a peer over the cheapest working transport, connecting first if needed. If the peer
+// is reachable only by relay, DialStream waits briefly for a direct connection, then uses the relay, rate-limited and
+// within Config.RelayBytes. A relayed stream is reset once a direct connection exists; the caller should redial.
+//
+// An open stream protects its connection from trimming. The peer's handler may not start until the first write.
 func (h *Host) DialStream(ctx context.Context, to peer.ID) (net.Conn, error) {
 	if h.bans.has(to) {
 		return nil, fmt.Errorf("dialling %s: %w", to, ErrBlocked)
@@ -70,7 +68,7 @@ func (h *Host) DialStream(ctx context.Context, to peer.ID) (net.Conn, error) {
 
 func (h *Host) openStream(ctx context.Context, to peer.ID) (network.Stream, error) {
 	if wait := h.directWait(to); wait > 0 {
-		// A relay is dialled too, as the way to a hole in the peer's NAT.
+		// Allow relays here, because hole punching starts from a relayed connection.
 		direct, cancel := context.WithTimeout(ctx, wait+dialAddrTimeout)
 		defer cancel()
 		if err := h.routed.Connect(allowRelay(direct, "bt"), peer.AddrInfo{ID: to}); err != nil {
@@ -87,7 +85,7 @@ func (h *Host) openStream(ctx context.Context, to peer.ID) (network.Stream, erro
 }
 
 func (h *Host) openDirect(ctx context.Context, to peer.ID, wait time.Duration) (network.Stream, error) {
-	if h.onlyRelayed(to) { // else there is nothing to wait for but the peer's word
+	if h.onlyRelayed(to) { // a direct connection needs no timeout here
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, wait)
 		defer cancel()
@@ -96,7 +94,7 @@ func (h *Host) openDirect(ctx context.Context, to peer.ID, wait time.Duration) (
 	return h.routed.NewStream(ctx, to, h.rawProtocols(to)...)
 }
 
-// rawProtocols are those of a raw stream to a peer, the preferred one first.
+// rawProtocols returns the protocol IDs to offer for a raw stream, in order of preference.
 func (h *Host) rawProtocols(to peer.ID) []protocol.ID {
 	if h.allowsPlain(to) {
 		return []protocol.ID{h.plainProto, h.btProto}
@@ -104,8 +102,7 @@ func (h *Host) rawProtocols(to peer.ID) []protocol.ID {
 	return []protocol.ID{h.btProto}
 }
 
-// dialDirect dials the addresses that a peer told over the relay, those on the
-// local network too, which hole punching leaves out.
+// dialDirect dials a relayed peer's own addresses, including LAN addresses, which hole punching skips.
 func (h *Host) dialDirect(to peer.ID) {
 	ctx, cancel := context.WithTimeout(network.WithForceDirectDial(context.Background(), "bt"), dialAddrTimeout)
 	defer cancel()
@@ -114,8 +111,8 @@ func (h *Host) dialDirect(to peer.ID) {
 	}
 }
 
-// directWait is how much longer a stream should wait for a direct connection:
-// nothing when the peer has been connected through a relay for long.
+// directWait returns how much longer a stream should wait for a direct connection. The age of an existing relayed
+// connection counts against the wait.
 func (h *Host) directWait(to peer.ID) time.Duration {
 	if !h.onlyRelayed(to) {
 		return h.cfg.DirectPatience
@@ -139,16 +136,15 @@ type byteStream interface {
 	SetWriteDeadline(time.Time) error
 }
 
-// streamConn makes a stream a net.Conn for BitTorrent: Close drops what is in
-// flight, as a client that leaves wants it, and deadlines never fail, because
-// anacrolix/torrent takes an error there for a bug and panics.
+// streamConn adapts a libp2p stream to net.Conn for BitTorrent. Close discards data in flight. Setting a deadline
+// never fails, because anacrolix/torrent panics on such errors.
 type streamConn struct {
 	stream  network.Stream
-	bytes   byteStream // the stream, or a moving one
+	bytes   byteStream // stream itself, or a switchingStream around it
 	plain   *plainTransport
 	tracked *trackedConn
 	count   *transportCounters
-	budget  *relayBudget // nil on a direct road
+	budget  *relayBudget // nil unless the connection is relayed
 	done    func()       // may be nil
 	once    sync.Once
 	closed  context.Context
@@ -190,9 +186,8 @@ func (c *streamConn) Write(b []byte) (int, error) {
 	}
 }
 
-// SendFile writes head and then n bytes of a file from off on, which are not copied. It
-// is errors.ErrUnsupported, and nothing was written, where the stream has no connection of
-// its own or the system no such way.
+// SendFile writes head, then n bytes of f from offset off without copying. It writes nothing and returns
+// errors.ErrUnsupported if the stream is still encrypted or the system has no sendfile.
 func (c *streamConn) SendFile(head []byte, f *os.File, off, n int64) error {
 	m, ok := c.bytes.(*switchingStream)
 	if !ok {
@@ -203,31 +198,29 @@ func (c *streamConn) SendFile(head []byte, f *os.File, off, n int64) error {
 	return normalizeTimeout(err)
 }
 
-// Trust says that the peer sent what is right: on the local network it may do so without a
-// cipher from now on.
+// Trust records that the peer sent valid data. A LAN peer may then send unencrypted.
 func (c *streamConn) Trust() {
 	if m, ok := c.bytes.(*switchingStream); ok {
 		m.trust()
 	}
 }
 
-// Doubt says that what came was wrong. Where that may have been done on the way, as without
-// a cipher, it is true: all such streams with the peer end, and raw streams to and from it
-// are encrypted for a while.
+// Doubt is called after corrupt data. It reports whether the data was unencrypted and so may have been altered in
+// transit. If so, it resets the peer's switching streams and keeps new streams encrypted for plainCooldown.
 func (c *streamConn) Doubt() bool {
 	if m, ok := c.bytes.(*switchingStream); !ok || !m.hasSwitched() {
 		return false
 	}
 	id := c.stream.Conn().RemotePeer()
 	c.plain.suspect.add(id)
-	go c.tracked.tracker.closeStreams(id, func(other *streamConn) bool { // a peer that does not read holds it up
+	go c.tracked.tracker.closeStreams(id, func(other *streamConn) bool { // can block if the peer does not read
 		_, moves := other.bytes.(*switchingStream)
 		return moves
 	})
 	return true
 }
 
-// waitBudget waits until bytes may move through a relay; an error says that they may not.
+// waitBudget waits until n bytes may pass through a relay. It resets the stream if the budget is exhausted.
 func (c *streamConn) waitBudget(n int) error {
 	if c.budget == nil {
 		return nil
@@ -239,8 +232,7 @@ func (c *streamConn) waitBudget(n int) error {
 	return err
 }
 
-// normalizeTimeout makes the errors of passed deadlines, which yamux and QUIC have of
-// their own, the one that net.Conn promises.
+// normalizeTimeout converts yamux and QUIC timeout errors to os.ErrDeadlineExceeded, as net.Conn requires.
 func normalizeTimeout(err error) error {
 	var t interface{ Timeout() bool }
 	if errors.As(err, &t) && t.Timeout() {
@@ -267,13 +259,12 @@ func (c *streamConn) Close() error {
 func (c *streamConn) LocalAddr() net.Addr  { return streamAddr(c.stream.Conn().LocalPeer()) }
 func (c *streamConn) RemoteAddr() net.Addr { return streamAddr(c.stream.Conn().RemotePeer()) }
 
-// A stream that is closed already fails in Read and Write; its deadline does
-// not matter.
+// SetDeadline and its variants ignore errors, because a closed stream fails in Read and Write anyway.
 func (c *streamConn) SetDeadline(t time.Time) error      { c.bytes.SetDeadline(t); return nil }
 func (c *streamConn) SetReadDeadline(t time.Time) error  { c.bytes.SetReadDeadline(t); return nil }
 func (c *streamConn) SetWriteDeadline(t time.Time) error { c.bytes.SetWriteDeadline(t); return nil }
 
-// streamAddr is the end of a stream: a peer id.
+// streamAddr is a peer ID as a net.Addr.
 type streamAddr peer.ID
 
 func (streamAddr) Network() string  { return "libp2p" }

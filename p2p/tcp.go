@@ -17,28 +17,25 @@ import (
 	manet "github.com/multiformats/go-multiaddr/net"
 )
 
-// Keep-alive of TCP: a connection whose other end is silent for this long, and
-// answers no probe of the kernel either, is closed.
+// keepAlive is the TCP keep-alive setting. It detects a dead peer after 12 seconds.
 var keepAlive = net.KeepAliveConfig{Enable: true, Idle: 6 * time.Second, Interval: 2 * time.Second, Count: 3}
 
-// ackTimeout is how long what was sent may stay unacknowledged (Linux).
+// ackTimeout is how long sent data may stay unacknowledged (TCP_USER_TIMEOUT on Linux).
 const ackTimeout = 12 * time.Second
 
 // connectTimeout bounds the TCP handshake.
 const connectTimeout = 5 * time.Second
 
-// A tcpTransport is libp2p's TCP transport over sockets set up as this package wants
-// them. Dials leave from a port of their own, but for those that need a hole in
-// the NAT before this node: these leave from the port that it listens on, so that
-// the address which the other end sees is the one to punch.
+// A tcpTransport is libp2p's TCP transport with custom socket options. Dials use an ephemeral port, except for NAT
+// traversal: those use the listening port, so that peers observe the address needed for hole punching.
 type tcpTransport struct {
 	*tcp.TcpTransport
 	upgrader  transport.Upgrader
-	behindNAT func() bool    // no public address is known
-	onPlain   func(net.Conn) // gets calls, see sorter
+	behindNAT func() bool    // true while no public address is known
+	onPlain   func(net.Conn) // receives plain stream connections; see listenerMux
 
 	mu    sync.Mutex
-	ports map[bool]int // that are listened on, by whether they are of IPv6
+	ports map[bool]int // listening ports; the key is true for IPv6
 }
 
 var _ transport.DialUpdater = (*tcpTransport)(nil)
@@ -54,7 +51,7 @@ func newTCPTransport(behind func() bool, calls func(net.Conn)) func(transport.Up
 	}
 }
 
-// dialledKey is where a dial leaves its socket for who asked for it.
+// dialledKey is the context key through which DialContext returns its socket to DialWithUpdates.
 type dialledKey struct{}
 
 // Dial implements transport.Transport.
@@ -62,8 +59,8 @@ func (t *tcpTransport) Dial(ctx context.Context, addr ma.Multiaddr, p peer.ID) (
 	return t.DialWithUpdates(ctx, addr, p, nil)
 }
 
-// DialWithUpdates implements transport.DialUpdater. libp2p sets the keep-alive of
-// what it dialled, in its own way: it is set again.
+// DialWithUpdates implements transport.DialUpdater. It restores the keep-alive settings, which libp2p overwrites after
+// dialling.
 func (t *tcpTransport) DialWithUpdates(ctx context.Context, addr ma.Multiaddr, p peer.ID, updates chan<- transport.DialUpdate) (transport.CapableConn, error) {
 	var socket *net.TCPConn
 	c, err := t.TcpTransport.DialWithUpdates(context.WithValue(ctx, dialledKey{}, &socket), addr, p, updates)
@@ -97,10 +94,9 @@ func (t *tcpTransport) dialled(ctx context.Context, c net.Conn, err error) (net.
 	return c, nil
 }
 
-// sourcePort is the port that a dial has to leave from, 0 for any. Only dials
-// that hole punching coordinates may meet one that comes from the other end's
-// listening port: they know who of the two is the client of the one connection
-// that comes of it (RFC 9293, 3.5).
+// sourcePort returns the local port for a dial, or 0 for any. Port reuse is limited to NAT traversal, because two such
+// dials can merge into one connection (RFC 9293, section 3.5), and only hole punching agrees on which end is the
+// client.
 func (t *tcpTransport) sourcePort(ctx context.Context, address string) int {
 	to, err := netip.ParseAddrPort(address)
 	if err != nil || !to.Addr().IsGlobalUnicast() || to.Addr().IsPrivate() {
@@ -114,16 +110,15 @@ func (t *tcpTransport) sourcePort(ctx context.Context, address string) int {
 	return t.ports[to.Addr().Unmap().Is6()]
 }
 
-// Listen binds an address. The port is this node's alone: with SO_REUSEPORT from
-// the start two nodes could share one, each losing half its callers. Afterwards
-// it is set, so that dials can leave from there.
+// Listen binds addr exclusively, so that two nodes cannot share a port and each lose half their connections. It sets
+// SO_REUSEPORT afterwards, so that dials can use the port.
 func (t *tcpTransport) Listen(addr ma.Multiaddr) (transport.Listener, error) {
 	netw, at, err := manet.DialArgs(addr)
 	if err != nil {
 		return nil, err
 	}
 	var lc net.ListenConfig
-	lc.SetMultipathTCP(false) // its sockets take fewer options
+	lc.SetMultipathTCP(false) // MPTCP sockets support fewer options
 	l, err := lc.Listen(context.Background(), netw, at)
 	if err != nil {
 		return nil, err
@@ -136,7 +131,7 @@ func (t *tcpTransport) Listen(addr ma.Multiaddr) (transport.Listener, error) {
 	return t.upgrader.UpgradeGatedMaListener(t, t.upgrader.GateMaListener(wrapped)), nil
 }
 
-// recordPort notes a port that dials can leave from.
+// recordPort enables SO_REUSEPORT on a non-loopback listener and records its port for outbound dials.
 func (t *tcpTransport) recordPort(l net.Listener) {
 	tl, ok := l.(*net.TCPListener)
 	if !ok {
@@ -151,7 +146,7 @@ func (t *tcpTransport) recordPort(l net.Listener) {
 	t.ports[at.IP.To4() == nil] = at.Port
 }
 
-// A tuningListener sets up the sockets of incoming connections.
+// A tuningListener applies tune to every accepted connection.
 type tuningListener struct{ net.Listener }
 
 func (l tuningListener) Accept() (net.Conn, error) {
@@ -162,14 +157,14 @@ func (l tuningListener) Accept() (net.Conn, error) {
 	return c, err
 }
 
-// tune sets a socket up. What the system does not have it does without: a dead
-// connection is noticed later, or a long way with loss is slower.
+// tune sets TCP socket options, best effort. Without them, dead connections are detected later and lossy long-distance
+// links are slower.
 func tune(c net.Conn) {
 	tc, ok := c.(*net.TCPConn)
 	if !ok {
 		return
 	}
-	_ = tc.SetLinger(0) // a closed connection leaves its addresses free
+	_ = tc.SetLinger(0) // skip TIME_WAIT, so that the address pair can be reused
 	_ = tc.SetKeepAliveConfig(keepAlive)
 	_ = onSocket(tc, setUp)
 }
@@ -187,7 +182,7 @@ func onSocket(s syscall.Conn, f func(fd uintptr) error) error {
 	return inner
 }
 
-// sharePort is for net.Dialer.Control.
+// sharePort is a net.Dialer.Control function that enables port reuse.
 func sharePort(_, _ string, raw syscall.RawConn) error {
 	var inner error
 	if err := raw.Control(func(fd uintptr) { inner = setSharePort(fd) }); err != nil {

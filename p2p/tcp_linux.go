@@ -11,21 +11,19 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// setSharePort lets other sockets of this user that want it too use the port.
+// setSharePort sets SO_REUSEADDR and SO_REUSEPORT.
 func setSharePort(fd uintptr) error {
 	return errors.Join(
 		unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_REUSEADDR, 1),
 		unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_REUSEPORT, 1))
 }
 
-// farRoundTrip is where a far link begins.
+// farRoundTrip is the round-trip time from which a connection uses BBR.
 const farRoundTrip = 5 * time.Millisecond
 
-// setUp bounds how long bytes may stay unacknowledged, and chooses how the connection is
-// controlled, where the kernel has it and lets this user have it. Far away that is BBR: a
-// loss of a percent would leave a few per cent of the link to the usual control. Near it is
-// the usual one: BBR waits between packets, which costs a quarter of the rate and more CPU
-// where nothing is in the way.
+// setSocketOptions sets TCP_USER_TIMEOUT and, if the kernel allows, the congestion control. Distant peers get BBR,
+// because 1% packet loss leaves CUBIC a few per cent of the link. Nearby peers get CUBIC, because BBR's pacing costs a
+// quarter of the throughput and more CPU there.
 func setUp(fd uintptr) error {
 	err := unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(ackTimeout.Milliseconds()))
 	info, ierr := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO)
@@ -39,8 +37,8 @@ func setUp(fd uintptr) error {
 	return errors.Join(err, unix.SetsockoptString(int(fd), unix.IPPROTO_TCP, unix.TCP_CONGESTION, control))
 }
 
-// sendFile writes head and then n bytes of a file from off on, in the packets of one
-// another, and says how many bytes went out.
+// sendFile writes head with MSG_MORE, then n bytes of f from offset off with sendfile(2). It returns the bytes
+// written.
 func sendFile(c *net.TCPConn, head []byte, f *os.File, off, n int64) (sent int64, err error) {
 	out, err := c.SyscallConn()
 	if err != nil {
@@ -66,7 +64,7 @@ func sendFile(c *net.TCPConn, head []byte, f *os.File, off, n int64) (sent int64
 			switch {
 			case errors.Is(failed, unix.EAGAIN):
 				failed = nil
-				return false // until there is room
+				return false // wait until the socket is writable
 			case errors.Is(failed, unix.EINTR):
 				failed = nil
 			}
@@ -76,7 +74,7 @@ func sendFile(c *net.TCPConn, head []byte, f *os.File, off, n int64) (sent int64
 	return sent, errors.Join(err, failed)
 }
 
-// portTaken says that a dial could not leave from the port it was to.
+// portTaken reports whether a dial failed because its source port was unavailable.
 func portTaken(err error) bool {
 	return errors.Is(err, syscall.EADDRINUSE) || errors.Is(err, syscall.EADDRNOTAVAIL)
 }

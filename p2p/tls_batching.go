@@ -13,9 +13,8 @@ import (
 	"github.com/libp2p/go-libp2p/p2p/net/upgrader"
 )
 
-// A batchingTLS is libp2p's TLS, which sends the records of one write with one system
-// call, and takes in several with one. By itself it does so for each record of
-// 16 KiB, and wakes the other end as often: a quarter of what a transfer costs.
+// A batchingTLS is a TLS transport that reads and writes several records per system call. The default of one call and
+// one wake-up per 16 KiB record makes up a quarter of a transfer's cost.
 type batchingTLS struct{ *tlsTransport }
 
 func newBatchingTLS(id protocol.ID, key crypto.PrivKey, muxers []upgrader.StreamMuxer) (*batchingTLS, error) {
@@ -37,29 +36,27 @@ func (t *batchingTLS) SecureOutbound(ctx context.Context, insecure net.Conn, p p
 	return raw.wrapTLS(c), err
 }
 
-// recordBufferSize is how many bytes of records are gathered: those of the longest
-// message of the multiplexer, or what has come meanwhile.
+// recordBufferSize is the size of the TLS record buffers. It fits the largest yamux frame.
 const recordBufferSize = 72 << 10
 
 var recordBuffers = sync.Pool{New: func() any { return new([recordBufferSize]byte) }}
 
-// A recordConn is what lies under TLS. It holds a buffer while one is of use, and
-// none while the connection is idle.
+// A recordConn buffers TLS records below the TLS layer. It holds no buffer while idle.
 type recordConn struct {
 	net.Conn
 
-	// mu guards what is gathered of a write.
+	// mu guards out and n.
 	mu  sync.Mutex
-	out *[recordBufferSize]byte // nil: what is written goes out at once
+	out *[recordBufferSize]byte // nil unless corked
 	n   int
 
-	// Of the reading side, which TLS has one of at a time.
+	// Read state. It needs no lock, because TLS serializes reads.
 	in         *[recordBufferSize]byte
 	begin, end int
-	more       bool // the last read was filled: there is more, or soon
+	more       bool // the last read filled the caller's buffer, so expect more
 }
 
-// Write gathers what comes from within a write of the TLS connection.
+// Write buffers b while the connection is corked, and writes it directly otherwise.
 func (c *recordConn) Write(b []byte) (int, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -86,7 +83,7 @@ func (c *recordConn) cork() {
 	}
 }
 
-// uncork writes what was gathered.
+// uncork flushes the write buffer and stops buffering.
 func (c *recordConn) uncork() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -99,7 +96,7 @@ func (c *recordConn) uncork() error {
 	return err
 }
 
-// flush writes what was gathered so far. The caller holds mu.
+// flush writes the buffered records. The caller holds mu.
 func (c *recordConn) flush() error {
 	if c.n == 0 {
 		return nil
@@ -109,7 +106,7 @@ func (c *recordConn) flush() error {
 	return err
 }
 
-// Read takes in what is there, and gives it in the portions that TLS asks for.
+// Read reads ahead into a buffer while data arrives quickly, and reads directly otherwise.
 func (c *recordConn) Read(b []byte) (int, error) {
 	if c.begin == c.end {
 		if !c.more || len(b) >= recordBufferSize {
@@ -130,7 +127,7 @@ func (c *recordConn) Read(b []byte) (int, error) {
 		}
 		n = copy(b, c.in[:n])
 		c.begin = n
-		return n, nil // a lasting error comes again
+		return n, nil // the next read repeats a permanent error
 	}
 	n := copy(b, c.in[c.begin:c.end])
 	c.begin += n
@@ -144,7 +141,7 @@ func (c *recordConn) dropInput() {
 	}
 }
 
-// wrapTLS is the TLS connection that runs over this one.
+// wrapTLS wraps s, the TLS connection on top of c, so that its writes are batched.
 func (c *recordConn) wrapTLS(s sec.SecureConn) sec.SecureConn {
 	if s == nil {
 		return nil
@@ -152,13 +149,13 @@ func (c *recordConn) wrapTLS(s sec.SecureConn) sec.SecureConn {
 	return &batchingConn{s, c}
 }
 
-// A batchingConn is a TLS connection whose every write is sent as a whole.
+// A batchingConn is a TLS connection that sends all records of one Write together.
 type batchingConn struct {
 	sec.SecureConn
 	raw *recordConn
 }
 
-// maxRecordPayload is what fits into one record, and is sent at once anyway.
+// maxRecordPayload is the write size that always fits into one TLS record and so needs no batching.
 const maxRecordPayload = 1 << 10
 
 func (c *batchingConn) Write(b []byte) (int, error) {

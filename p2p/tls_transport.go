@@ -21,12 +21,12 @@ import (
 	libp2ptls "github.com/libp2p/go-libp2p/p2p/security/tls"
 )
 
-// With every start a node makes a certificate for its connections, which its peer key signs
-// (github.com/libp2p/specs, tls). By itself libp2p has it begin an hour ago: who starts while the
-// clock is ahead is refused by everybody, also after the clock was mended, and a board whose clock
-// begins in 1970 refuses everybody. The times prove nothing, so these certificates are always valid.
+// At startup a node creates a TLS certificate signed by its peer key (github.com/libp2p/specs, tls). libp2p's
+// certificates are valid from an hour ago. A node started with a fast clock is then rejected even after the clock is
+// fixed, and a board that boots in 1970 rejects everyone. The dates prove nothing, so the certificates made here are
+// always valid.
 
-// certTemplate is a new certificate's frame. It serves for one identity.
+// certTemplate returns the template of a certificate that is valid at any date. Use it for one identity only.
 func certTemplate() (libp2ptls.IdentityOption, error) {
 	var numbers [2]*big.Int
 	for i := range numbers {
@@ -40,11 +40,12 @@ func certTemplate() (libp2ptls.IdentityOption, error) {
 		SerialNumber: numbers[0],
 		Subject:      pkix.Name{SerialNumber: numbers[1].String()}, // RFC 5280 wants an issuer
 		NotBefore:    time.Unix(0, 0),
-		NotAfter:     time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC), // RFC 5280, 4.1.2.5: it has no end
+		NotAfter:     time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC), // "no expiry" in RFC 5280, section 4.1.2.5
 	}), nil
 }
 
-// A tlsTransport is libp2p's TLS with such a certificate: libp2p's own constructor takes none.
+// A tlsTransport is libp2p's TLS transport with a certificate from certTemplate, which libp2p's constructor cannot
+// accept.
 type tlsTransport struct {
 	id       protocol.ID
 	self     peer.ID
@@ -72,8 +73,8 @@ func newTLS(id protocol.ID, key crypto.PrivKey, muxers []upgrader.StreamMuxer) (
 // ID implements sec.SecureTransport.
 func (t *tlsTransport) ID() protocol.ID { return t.id }
 
-// secure shakes hands on one side of a connection, and closes it if that fails. The multiplexer is
-// agreed upon along with it.
+// secure runs the TLS handshake, with side being tls.Client or tls.Server, and negotiates the multiplexer by ALPN. It
+// closes the connection on failure.
 func (t *tlsTransport) secure(ctx context.Context, insecure net.Conn, p peer.ID, side func(net.Conn, *tls.Config) *tls.Conn) (sec.SecureConn, error) {
 	cfg, keys := t.identity.ConfigForPeer(p)
 	cfg.NextProtos = append(slices.Clone(t.muxers), cfg.NextProtos...)
@@ -83,7 +84,7 @@ func (t *tlsTransport) secure(ctx context.Context, insecure net.Conn, p peer.ID,
 	}
 	s := &tlsConn{Conn: c, self: t.self}
 	select {
-	case s.key = <-keys: // the handshake found it
+	case s.key = <-keys: // sent during certificate verification
 	default:
 	}
 	if s.key == nil {
@@ -99,7 +100,7 @@ func (t *tlsTransport) secure(ctx context.Context, insecure net.Conn, p peer.ID,
 	return s, nil
 }
 
-// A tlsConn is a connection whose other end is known.
+// A tlsConn is a TLS connection to an authenticated libp2p peer.
 type tlsConn struct {
 	*tls.Conn
 	self, remote peer.ID

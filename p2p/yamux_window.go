@@ -13,42 +13,33 @@ import (
 	"github.com/libp2p/go-yamux/v5"
 )
 
-// Windows of streams over TCP: how much a peer may send that was not read yet. They
-// begin with 256 KiB, and one doubles when half of it is read within four round trips.
+// Receive windows of yamux streams start at 256 KiB and double when half a window is read within four round trips.
 //
-// The multiplexer, yamux, would do that by itself, but in a way that costs most of what
-// it gains: when a window grows, what was read of it until then is counted as granted
-// anew, and is not (v5.1.0, sendWindowUpdate: the first delta of the two). A window of
-// 16 MiB has lost half of itself so, and since it is granted by halves, the sender has
-// nothing left each time when the next half comes: everything waits for a round trip,
-// and far away for the queues on the way as well. So the multiplexer is told to let no
-// window grow, and they are made to grow here, where nothing else is granted meanwhile.
-//
-// How large a window is to be is a field of its stream that it lets nobody set.
+// yamux's own auto-tuning has a bug: when a window grows, the bytes read so far are counted as granted but are not
+// (v5.1.0, the first delta in sendWindowUpdate). A 16 MiB window thus loses half its size. Since credit is granted in
+// halves, the sender then stalls before every update, for a round trip plus queueing delay. So yamux's growth is
+// disabled, and this file grows the window between grants by setting an unexported field.
 const (
 	maxWindow = 16 << 20 // bytes
-	// growRoundTrips is the round trips, minRoundTrip and maxRoundTrip bound one: on a
-	// local network, where it takes 0.1 ms, a window could not be filled within four.
+	// A window grows if half of it is read within growRoundTrips round trips. The round-trip time is clamped to
+	// [minRoundTrip, maxRoundTrip], because at a LAN's 0.1 ms no window would grow.
 	growRoundTrips = 4
 	minRoundTrip   = 10 * time.Millisecond
 	maxRoundTrip   = time.Second
-	// lossyRoundTrips is how many real ones are taken for one: a lost packet holds up
-	// what came behind it.
+	// lossyRoundTrips multiplies the measured round-trip time, to allow for stalls after packet loss.
 	lossyRoundTrips = 2
-	// windowPriority is how much of the memory that a peer may take up has to be free
-	// for its windows, as yamux has it: half.
+	// windowPriority is the priority of memory reservations for windows. As in yamux, they may use up to half of a
+	// peer's memory limit.
 	windowPriority = 128
 )
 
-// windowField is where in a stream of the multiplexer its window is; known is false
-// where it is not there.
+// windowField is the offset of recvWindow in yamux.Stream. windowKnown is false if that field no longer exists.
 var windowField, windowKnown = func() (offset uintptr, known bool) {
 	f, ok := reflect.TypeFor[yamux.Stream]().FieldByName("recvWindow")
 	return f.Offset, ok && f.Type.Kind() == reflect.Uint32 && len(f.Index) == 1
 }()
 
-// newMuxer is yamux with windows that grow. Where it does not keep them as expected
-// it is left to itself.
+// newMuxer returns yamux with this package's window growth, or stock yamux if its window field is not found.
 func newMuxer() network.Multiplexer {
 	if !windowKnown {
 		return libp2pyamux.DefaultTransport
@@ -97,8 +88,7 @@ func (c *muxedConn) AcceptStream() (network.MuxedStream, error) {
 	return c.wrapStream(s), nil
 }
 
-// wrapStream wraps a stream of yamux, which libp2p knows by a type of its own that is
-// the same.
+// wrapStream adds window growth to s, whose libp2p type is convertible to *yamux.Stream.
 func (c *muxedConn) wrapStream(s network.MuxedStream) network.MuxedStream {
 	v := reflect.ValueOf(s)
 	if v.Kind() != reflect.Pointer || !v.Type().ConvertibleTo(reflect.TypeFor[*yamux.Stream]()) {
@@ -111,17 +101,17 @@ func (c *muxedConn) wrapStream(s network.MuxedStream) network.MuxedStream {
 	}
 }
 
-// A muxedStream is a stream whose window grows. Like any stream it has one reader, who
-// alone looks at the window, in yamux as here.
+// A muxedStream is a yamux stream with a growing receive window. Only the stream's single reader accesses the window,
+// so it needs no lock.
 type muxedStream struct {
 	network.MuxedStream
 	conn   *muxedConn
-	window *uint32 // bytes, of yamux
-	read   uint32  // bytes, of half a window
+	window *uint32 // points to yamux's recvWindow, in bytes
+	read   uint32  // bytes read since the last growth check
 	since  time.Time
 
 	mu    sync.Mutex
-	span  network.ResourceScopeSpan // the memory of what it grew by; nil at first
+	span  network.ResourceScopeSpan // memory reserved for growth; nil until needed
 	ended bool
 }
 
@@ -142,7 +132,7 @@ func (c *muxedConn) roundTrip() time.Duration {
 	return min(max(minRoundTrip, lossyRoundTrips*c.session.RTT()), maxRoundTrip)
 }
 
-// reserve takes the memory of a growing window from what the peer may take up.
+// reserve reserves n bytes in the peer's resource scope and reports success.
 func (s *muxedStream) reserve(n uint32) bool {
 	if s.conn.scope == nil {
 		return true
@@ -162,7 +152,7 @@ func (s *muxedStream) reserve(n uint32) bool {
 	return s.span.ReserveMemory(int(n), windowPriority) == nil
 }
 
-// end gives the memory back.
+// end releases the memory reserved for the window.
 func (s *muxedStream) end() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

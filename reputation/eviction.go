@@ -6,13 +6,10 @@ import (
 	"slices"
 )
 
-// evict makes room on a full shelf, an eighth of it at once so that the
-// sorting is paid once for many newcomers.
+// evict drops an eighth of the subjects of kind k, which amortizes the sorting.
 //
-// Those with good and those with bad standing are counted apart, and the
-// larger camp gives up its members nearest to neutral. So a crowd of throwaway
-// identities can push out neither the misdeeds that are remembered nor the
-// peers that proved themselves: newcomers displace each other.
+// Subjects with positive and negative scores form two groups, and the larger group loses those closest to neutral. A
+// flood of throwaway identities therefore displaces only other newcomers, not known offenders or proven peers.
 func (b *Book) evict(k Kind) {
 	shelf := b.byKind[k]
 	now := b.now()
@@ -23,7 +20,7 @@ func (b *Book) evict(k Kind) {
 	}
 	var camps [2][]member // 0: good or neutral, 1: bad
 	for id, h := range shelf {
-		seen := h.at // decayed to the last time it was looked at, before decaying it now
+		seen := h.at // last access, read before decay overwrites it
 		h.decay(now, b.cfg.HalfLife)
 		m := member{id: id, score: h.score(), at: seen}
 		if m.score < 0 {
@@ -33,7 +30,7 @@ func (b *Book) evict(k Kind) {
 		}
 	}
 	for _, camp := range camps {
-		slices.SortFunc(camp, func(x, y member) int { // the most memorable first
+		slices.SortFunc(camp, func(x, y member) int { // farthest from neutral first
 			return cmp.Or(cmp.Compare(math.Abs(y.score), math.Abs(x.score)),
 				cmp.Compare(y.at, x.at), cmp.Compare(x.id, y.id))
 		})

@@ -9,21 +9,20 @@ import (
 // Event is something a subject did.
 type Event int
 
-// The events, with the weight of each misdeed.
+// The events, with the penalty weight of each negative event.
 const (
 	// Verified: bytes arrived from the subject (a peer), or of its releases
 	// (an author), and matched their digest or piece hash.
 	Verified Event = iota
 	// BadPiece (weight 1): bytes that did not match their hash.
 	BadPiece
-	// BadSignature (weight 2): an entry, checkpoint or record whose signature
-	// or proof does not hold. Unlike a wrong piece it cannot be an accident of
-	// the disk or the wire: it travelled under an authenticated channel.
+	// BadSignature (weight 2) is an entry, checkpoint or record with an invalid signature or proof. It came over an
+	// authenticated channel, so unlike a bad piece it cannot be an accident.
 	BadSignature
 	// BrokenPromise (weight 0.5): announced or signed something and did not
 	// deliver it.
 	BrokenPromise
-	// Timeout (weight 0.1): no answer in time. It happens to the best.
+	// Timeout (weight 0.1) is a missed response. The weight is low because honest peers time out too.
 	Timeout
 
 	numEvents
@@ -31,29 +30,29 @@ const (
 
 var weights = [numEvents]float64{BadPiece: 1, BadSignature: 2, BrokenPromise: 0.5, Timeout: 0.1}
 
-// halfGood is the verified bytes at which the good part reaches one half.
+// halfGood is the number of verified bytes that yields a score of 0.5 without penalties.
 const halfGood = 64 << 20
 
 // maxSum keeps tallies in a range where float64 arithmetic stays exact for
 // whole numbers and nothing overflows.
 const maxSum = 1 << 52
 
-// decayingSum is a decaying sum.
+// decayingSum is an event counter with exponential decay.
 type decayingSum struct {
-	weight float64 // of what happened, halved every half-life since
-	last   int64   // when it last happened, unix seconds; 0 for never
+	weight float64 // the sum, halved every half-life
+	last   int64   // time of the last event in Unix seconds; 0 for never
 }
 
 // history is all that is known of one subject.
 type history struct {
 	at        int64 // the time the weights are decayed to, unix seconds
 	sums      [numEvents]decayingSum
-	delays    decayingSum  // seconds waited, summed; decays with answers
-	responses decayingSum  // answers timed
-	hours     []hourBucket // what happened in the last 24 hours, oldest first: reasons count in it
+	delays    decayingSum  // sum of response times in seconds
+	responses decayingSum  // number of responses in delays
+	hours     []hourBucket // event counts of the last 24 hours, oldest first, for reasons
 }
 
-// hourBucket counts the events of one hour since 1970.
+// hourBucket counts the events in one hour, numbered from the Unix epoch.
 type hourBucket struct {
 	hour   int64
 	counts [numEvents]int64
@@ -80,7 +79,7 @@ func (h *history) recordLatency(d time.Duration) {
 	h.delays.last, h.responses.last = h.at, h.at
 }
 
-// decay brings the history to now. Times before h.at change nothing.
+// decay applies exponential decay up to now. It does nothing if now is not after h.at.
 func (h *history) decay(now int64, halfLife time.Duration) {
 	if now <= h.at {
 		return
@@ -113,8 +112,7 @@ func (h *history) score() float64 {
 	return h.good()*(1-bad) - bad
 }
 
-// latency is the average of timed answers, recent ones counting more; 0 when
-// there was none, or none lately.
+// latency returns the average response time, weighted towards recent responses, or 0 if there are none.
 func (h *history) latency() time.Duration {
 	if h.responses.weight < 1e-3 {
 		return 0
@@ -122,7 +120,7 @@ func (h *history) latency() time.Duration {
 	return time.Duration(h.delays.weight / h.responses.weight * float64(time.Second))
 }
 
-// latencyScore maps latency to (-1, 1): 0 when unknown or 100 ms, more when nearer.
+// latencyScore maps latency to (-1, 1), higher for faster peers. It is 0 for 100 ms or unknown latency.
 func (h *history) latencyScore() float64 {
 	l := h.latency().Seconds()
 	if l == 0 {

@@ -6,8 +6,7 @@ import (
 	"github.com/dockchains/dockchain/internal/units"
 )
 
-// phrases name an event in the past, for one, for many, and without a number.
-// Numbers are put in for %s.
+// phrases holds the description of each event in singular, plural and uncounted form. %s is the amount.
 var phrases = map[Kind][numEvents]phrase{
 	Peer: {
 		Verified:      {"delivered %s that verified", "delivered %s that verified", "delivered bytes that verified"},
@@ -27,15 +26,14 @@ var phrases = map[Kind][numEvents]phrase{
 
 type phrase struct{ one, many, some string }
 
-// minReasonWeight is the weight under which a past event is not worth a sentence.
+// minReasonWeight is the decayed weight below which an event is left out of the reasons.
 const minReasonWeight = 0.01
 
-// reasonOrder is that of the reasons: what weighs most against the subject
-// first, the good last.
+// reasonOrder is the order in which reasons are listed, worst first.
 var reasonOrder = [...]Event{BadSignature, BadPiece, BrokenPromise, Timeout, Verified}
 
-// reasons explains the score: an event of the last day with its number, an
-// older one that still weighs with its age. The history is decayed to now.
+// reasons describes the events behind the score: counts for the last day, and the age of older events that still
+// matter. h must be decayed to now.
 func (h *history) reasons(k Kind, now int64) []string {
 	out := []string{}
 	for _, e := range reasonOrder {
@@ -63,8 +61,8 @@ func (h *history) lastDay(e Event) int64 {
 	return n
 }
 
-// weightOrByte makes tallies comparable with faint: a misdeed by its weight,
-// bytes by their part of halfGood.
+// weightOrByte returns the weight of one unit of e, for comparison with minReasonWeight. A verified byte weighs
+// 1/halfGood.
 func weightOrByte(e Event) float64 {
 	if e == Verified {
 		return 1.0 / halfGood

@@ -16,22 +16,21 @@ var ErrBadRecord = errors.New("bad reputation record")
 // maxRecord bounds an encoded record in bytes; a full one has about 2,500.
 const maxRecord = 8 << 10
 
-// Change is a subject to be stored anew, or to be deleted from the store when
-// Record is nil.
+// Change is a subject's updated record to persist. A nil Record means that the subject should be deleted.
 type Change struct {
 	Subject Subject
 	Record  []byte
 }
 
-// Changed gives, ordered by subject, what changed since the last call. The
-// caller stores it; what a crash loses are the observations since then.
+// Changed returns the changes since the last call, sorted by subject, for the caller to persist. A crash loses only
+// later observations.
 func (b *Book) Changed() []Change {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	out := make([]Change, 0, len(b.dirty))
 	for s := range b.dirty {
 		c := Change{Subject: s}
-		if h := b.byKind[s.Kind][s.ID]; h != nil { // forgotten and seen again counts as seen
+		if h := b.byKind[s.Kind][s.ID]; h != nil { // present, even if evicted and re-added meanwhile
 			c.Record = h.encode()
 		}
 		out = append(out, c)
@@ -43,10 +42,8 @@ func (b *Book) Changed() []Change {
 	return out
 }
 
-// Restore puts a stored record back, replacing what the book has of the
-// subject. Anything but a record of this package is ErrBadRecord and changes
-// nothing. A record from the future, written before the clock was set back,
-// counts as written now.
+// Restore loads a stored record, replacing the subject's history. An invalid record returns ErrBadRecord and changes
+// nothing. A record dated in the future, as after the clock was set back, counts as written now.
 func (b *Book) Restore(s Subject, record []byte) error {
 	if !s.valid() {
 		return fmt.Errorf("restoring %q %q: %w", s.Kind, s.ID, ErrBadRecord)
@@ -68,7 +65,7 @@ func (b *Book) Restore(s Subject, record []byte) error {
 	return nil
 }
 
-// wireRecord is the record; see the package comment.
+// wireRecord is the stored JSON form of a history; see the package comment.
 type wireRecord struct {
 	Version       int        `json:"v"`
 	At            int64      `json:"at"`
@@ -92,7 +89,7 @@ type wireHour struct {
 	Counts []int64 `json:"n"`
 }
 
-// slots pairs each tally of a history with its field on the wire.
+// slots maps each sum in h to its field in w.
 func (w *wireRecord) slots(h *history) map[*decayingSum]**wireSum {
 	return map[*decayingSum]**wireSum{
 		&h.sums[Verified]:      &w.Verified,
@@ -170,7 +167,7 @@ func (h *history) decodeHours(hours []wireHour) error {
 	return nil
 }
 
-// clampTo moves a history from the future to now.
+// clampTo shifts the timestamps of a history dated in the future back to now.
 func (h *history) clampTo(now int64) {
 	if h.at <= now {
 		return

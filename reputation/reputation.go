@@ -1,33 +1,29 @@
-// Package reputation keeps what this node itself saw of peers and authors, and
-// turns it into one decaying score with reasons a person can read.
+// Package reputation scores peers and authors from this node's own observations, and explains each score with readable
+// reasons.
 //
-// It is pure: no files, no network, no clock of its own. Nothing here was told
-// by somebody else, so nobody can talk a score up or down; a peer moves its
+// It does no I/O and takes its clock from [Config]. It uses no reports from other nodes, so a peer can change its
 // score only by what it delivers to this node.
 //
 // # Score
 //
-// Every observation adds to a tally that halves each [Config.HalfLife]. From
-// the tallies of a subject come two saturating quantities between 0 and 1,
+// Every observation adds to a sum that halves each [Config.HalfLife]. A subject's sums give two values between 0 and
+// 1,
 //
-//	good = v / (v + 64 MiB)           v: bytes that verified
-//	bad  = 1 - 2^-b                   b: misdeeds, each with its weight
+//	good = v / (v + 64 MiB)           v: verified bytes
+//	bad  = 1 - 2^-b                   b: weighted sum of negative events
 //
-// and from these the score in [-1, 1], with 0 for neutral and unknown:
+// and a score in [-1, 1], where 0 is neutral or unknown:
 //
 //	score = good*(1-bad) - bad
 //
-// Verified bytes always raise it, misdeeds always lower it, and both fade. No
-// amount of good bytes outweighs misdeeds: one wrong piece (weight 1) caps the
-// best peer at 0 until it has faded. The weights are in [Event]. The shape is
-// that of gossipsub's peer score (capped positive part, unbounded negative
-// counters, exponential decay; libp2p specs, pubsub/gossipsub-v1.1.md) and the
-// figures are choices of ours, not of the literature.
+// Verified bytes always raise the score, negative events always lower it, and both decay. Good data cannot outweigh
+// misbehaviour: one bad piece (weight 1) caps any peer at 0 until it decays. See [Event] for the weights. The design
+// follows gossipsub's peer score (capped positive part, unbounded negative counters, exponential decay; libp2p specs,
+// pubsub/gossipsub-v1.1.md), but the numbers are this project's own.
 //
 // # Record
 //
-// A subject is kept between runs as one JSON document; see [Book.Changed] and
-// [Book.Restore]. Decoding is strict:
+// Each subject is persisted as one JSON document; see [Book.Changed] and [Book.Restore]. Decoding is strict:
 //
 //	{"v":1,"at":1795190400,"verified":{"w":1048576,"last":1795190400},
 //	 "bad_piece":{"w":0.5,"last":1795104000},"hours":[{"h":498664,"n":[1048576,0,0,0,0]}]}
@@ -66,15 +62,14 @@ type Config struct {
 	Now func() time.Time
 }
 
-// Book holds the observations of one node. Its methods may be called
-// concurrently.
+// Book is a node's table of reputation scores. It is safe for concurrent use.
 type Book struct {
 	cfg Config
 
 	mu       sync.Mutex
 	byKind   map[Kind]map[string]*history // each at most cfg.MaxSubjects
 	dirty    map[Subject]struct{}         // changed or forgotten since the last Changed
-	lastTime int64                        // the latest time seen, unix seconds: the clock never runs backwards here
+	lastTime int64                        // latest clock reading in Unix seconds; keeps now monotonic
 }
 
 // New returns an empty book.
@@ -176,13 +171,11 @@ func (b *Book) standing(s Subject, now int64) Standing {
 	return st
 }
 
-// latencyWeight is the most that latency counts for in Rank: it orders peers that
-// have proved about equally much, and never lifts a bad peer over a good one.
+// latencyWeight is the weight of latency in Rank. It is small, so that latency only orders peers with similar scores.
 const latencyWeight = 0.05
 
-// Rank orders sources for a fetch, best first, without changing ids. Strangers
-// come after proven peers and before those with misdeeds. Ties keep the
-// caller's order, and a repeated id keeps its place.
+// Rank returns a copy of ids sorted by score and latency, best first. Unknown subjects come between good and bad ones.
+// The sort is stable and keeps duplicates.
 func (b *Book) Rank(k Kind, ids []string) []string {
 	type ranked struct {
 		id    string
@@ -214,7 +207,7 @@ func (b *Book) Len(k Kind) int {
 	return len(b.byKind[k])
 }
 
-// now is the clock in unix seconds, held back from running backwards.
+// now returns the time in Unix seconds, never less than an earlier result.
 func (b *Book) now() int64 {
 	b.lastTime = max(b.lastTime, b.cfg.Now().Unix(), 1)
 	return b.lastTime
@@ -231,7 +224,7 @@ func (b *Book) getOrCreate(s Subject, now int64) *history {
 	return h
 }
 
-// touch marks s as changed and makes room when its shelf is over its bound.
+// touch marks s as changed and evicts subjects if its kind exceeds MaxSubjects.
 func (b *Book) touch(s Subject) {
 	b.dirty[s] = struct{}{}
 	if len(b.byKind[s.Kind]) > b.cfg.MaxSubjects {

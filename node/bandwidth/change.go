@@ -11,11 +11,10 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm"
 )
 
-// ErrBadLimit: a limit that cannot be held, or of a class that there is not.
+// ErrBadLimit means that a limit is invalid or names an unknown class.
 var ErrBadLimit = errors.New("bad limit")
 
-// Change is what of the limits is to be otherwise; nil leaves a rate as it is.
-// Rates are bytes a second, 0 for no limit.
+// Change is a partial update of the limits; unset fields stay unchanged. Rates are bytes per second, 0 for no limit.
 type Change struct {
 	Upload   *int64                 `json:"upload,omitempty"`
 	Download *int64                 `json:"download,omitempty"`
@@ -27,7 +26,7 @@ func (c Change) isEmpty() bool {
 	return c.Upload == nil && c.Download == nil && len(c.Classes) == 0 && c.LimitLAN == nil
 }
 
-// apply changes limits; classes that there are not are left out.
+// apply applies c to l, ignoring classes that the swarm does not know.
 func (c Change) apply(l *swarm.Limits) {
 	if c.Upload != nil {
 		l.Upload = *c.Upload
@@ -59,7 +58,7 @@ func (c Change) validate() error {
 	return nil
 }
 
-// merged is c, and other where that says something.
+// merged returns c overridden by the fields that are set in other.
 func (c Change) merged(other Change) Change {
 	if other.Upload != nil {
 		c.Upload = other.Upload
@@ -86,7 +85,7 @@ type Request struct {
 	// Pause stops all traffic with peers, for the time in For or, if that is 0, until Resume.
 	Pause  bool          `json:"pause,omitempty"`
 	For    time.Duration `json:"for,omitempty"`    // how long a pause lasts, in nanoseconds
-	Resume bool          `json:"resume,omitempty"` // ends a pause; one of the schedule returns with its next window
+	Resume bool          `json:"resume,omitempty"` // ends a pause; a scheduled pause applies again in its next window
 	// Reset drops all earlier changes, so that the configuration and its schedule apply again. Changes
 	// in the same request still count.
 	Reset bool `json:"reset,omitempty"`
@@ -103,30 +102,30 @@ func (r Request) Validate() error {
 	return r.Change.validate()
 }
 
-// Config is what holds from the start.
+// Config holds the configured limits and their schedule.
 type Config struct {
 	Limits   swarm.Limits
 	Schedule Schedule
-	// Guests is how many bytes a second people without a node get together; 0: as many as Limits.Upload.
+	// Guests limits the total upload to clients without a node, in bytes per second. 0 means Limits.Upload.
 	Guests int64
-	// Budget is told by Status, and that is all.
+	// Budget is only reported in Status; the Governor does not enforce it.
 	Budget Budget
-	// Kept keeps what the user says; nil: until the node ends.
+	// Kept persists the changes made with Set. If it is nil, they last until the node stops.
 	Kept kv.Bucket
 }
 
-// Budget limits what a node has open for its peers.
+// Budget holds a node's limits on peer connections and upload buffers.
 type Budget struct {
 	Connections           int   `json:"connections"`             // BitTorrent connections, including those inside libp2p
-	ConnectionsPerTorrent int   `json:"connections_per_torrent"` // the part of these that one torrent may have
-	Peers                 int   `json:"peers"`                   // connected over libp2p
+	ConnectionsPerTorrent int   `json:"connections_per_torrent"` // BitTorrent connections of one torrent
+	Peers                 int   `json:"peers"`                   // peers connected over libp2p
 	RequestMemory         int64 `json:"request_memory"`          // bytes read for peers and not sent yet
 }
 
-// maxWindows bounds a schedule.
+// maxWindows limits the number of windows in a schedule.
 const maxWindows = 100
 
-// Validate tells everything that is wrong at once.
+// Validate returns all configuration errors, joined.
 func (c Config) Validate() error {
 	var errs []error
 	if err := errors.Join(c.Limits.Validate(), swarm.Limits{Rates: swarm.Rates{Upload: c.Guests}}.Validate()); err != nil {

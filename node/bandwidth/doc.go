@@ -1,19 +1,17 @@
-// Package bandwidth decides which limits hold for the traffic with peers, from three
-// sources, the later before the earlier:
+// Package bandwidth determines the current bandwidth limits for peer traffic. It combines three sources, in increasing
+// precedence:
 //
-//   - the configuration: rates of all peers, and of a class of them;
-//   - its schedule: other rates, or a pause, at some hours of some days;
-//   - what the user said while the node ran: other rates, a pause for a while, or that a
-//     pause of the schedule is not wanted now. It is remembered until it is taken back.
+//   - the configured rates, in total and per class of peers;
+//   - the schedule, which sets other rates or a pause at certain hours and days;
+//   - the user's runtime overrides: other rates, a pause, or skipping a scheduled pause. They persist until reset.
 //
-// For example, with 20 MB/s in general and a schedule of
+// For example, with a configured 20 MB/s and the schedule
 //
 //	mon-fri 08:00-18:00 upload 1 MB/s
 //	daily 02:00-03:00 pause
 //
-// a node gives 1 MB/s at noon on a Tuesday, until somebody says dockchain limits
-// --upload 5MB, which holds until dockchain limits --reset, after the next start too.
+// a node uploads 1 MB/s at noon on a Tuesday. "dockchain limits --upload 5MB" overrides that, even across restarts,
+// until "dockchain limits --reset".
 //
-// It holds nothing to a limit itself: package swarm does. A [Governor] tells it, and
-// measures what passes.
+// Package swarm enforces the limits. A [Governor] passes them on and measures the traffic.
 package bandwidth

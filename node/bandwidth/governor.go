@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm"
 )
 
-// Swarm is what is held to the limits.
+// Swarm is the part of swarm.Swarm that a Governor controls.
 type Swarm interface {
 	SetLimits(swarm.Limits) error
 	SetPaused(bool)
@@ -17,7 +17,7 @@ type Swarm interface {
 	Stats() swarm.Stats
 }
 
-// A Governor keeps a swarm to the limits that hold now.
+// A Governor applies the configured, scheduled and user-set bandwidth limits to a swarm.
 type Governor struct {
 	cfg      Config
 	swarm    Swarm
@@ -27,33 +27,33 @@ type Governor struct {
 
 	mu         sync.Mutex
 	override   override
-	applied    *state // what the swarm knows
+	applied    *state // the state last passed to the swarm
 	meters     [swarm.NumClasses]meter
 	measuredAt time.Time // of the last measurement
 
-	guests     func() (bytes int64, connections int) // nil: they have no door
+	guests     func() (bytes int64, connections int) // set by CountGuests; nil without a guest listener
 	guestMeter meter
 }
 
-// state is what holds at a time.
+// state holds the effective limits at one time.
 type state struct {
 	limits   swarm.Limits
 	guests   int64
 	paused   bool
 	by       string
-	until    time.Time // of the pause, where it is known
-	window   int       // of the schedule
+	until    time.Time // end of the pause, if known
+	window   int       // index of the active schedule window, or -1
 	override bool
-	schedule time.Time // when it changes next
+	schedule time.Time // time of the next schedule change
 }
 
-// Who paused.
+// Values of Status.PausedBy.
 const (
 	ByCommand  = "command"
 	BySchedule = "schedule"
 )
 
-// New tells the swarm what holds now.
+// New returns a Governor, after loading saved overrides and applying the current limits to s.
 func New(cfg Config, s Swarm, now func() time.Time, log *slog.Logger) (*Governor, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
@@ -76,7 +76,7 @@ func New(cfg Config, s Swarm, now func() time.Time, log *slog.Logger) (*Governor
 	return g, nil
 }
 
-// pollInterval is how often the clock is looked at and traffic is measured.
+// pollInterval is how often the schedule is checked and traffic is measured.
 const pollInterval = time.Second
 
 // Run follows the schedule until ctx ends.
@@ -99,8 +99,7 @@ func (g *Governor) Run(ctx context.Context) error {
 	}
 }
 
-// Set does what the user wants, which holds after the next start too, unless the error is
-// ErrNotKept.
+// Set applies and saves a user's change. ErrNotKept means that the change applies but will not survive a restart.
 func (g *Governor) Set(r Request) error {
 	if err := r.Validate(); err != nil {
 		return err
@@ -120,7 +119,7 @@ func (g *Governor) Set(r Request) error {
 		}
 	case r.Resume:
 		g.override.Hold = nil
-		if s := g.state(now); s.paused { // by the schedule
+		if s := g.state(now); s.paused { // paused by the schedule
 			g.override.Hold = &pauseOverride{Until: s.until}
 		}
 	}
@@ -130,7 +129,7 @@ func (g *Governor) Set(r Request) error {
 	return g.save()
 }
 
-// state is what holds at a time. The caller holds mu.
+// state computes the effective limits at the given time. The caller holds mu.
 func (g *Governor) state(now time.Time) state {
 	s := state{limits: g.cfg.Limits, guests: g.cfg.Guests, window: g.cfg.Schedule.at(now), override: !g.override.Change.isEmpty()}
 	if len(g.cfg.Schedule) > 0 {
@@ -152,7 +151,7 @@ func (g *Governor) state(now time.Time) state {
 	return s
 }
 
-// apply has the swarm do what holds now. The caller holds mu.
+// apply passes the current limits and pause state to the swarm. The caller holds mu.
 func (g *Governor) apply() error {
 	now := g.now()
 	if h := g.override.Hold; h != nil && !h.Until.IsZero() && !now.Before(h.Until) {
@@ -175,13 +174,13 @@ func (g *Governor) apply() error {
 	return nil
 }
 
-// A meter measures a rate of late, each way.
+// A meter keeps moving averages of the upload and download rates.
 type meter struct {
 	up, down       float64 // bytes a second
 	sumUp, sumDown int64
 }
 
-// measure looks at what has passed. The caller holds mu.
+// measure updates the meters from the traffic counters. The caller holds mu.
 func (g *Governor) measure() {
 	now := g.now()
 	elapsed := now.Sub(g.measuredAt).Seconds()
@@ -199,9 +198,9 @@ func (g *Governor) measure() {
 	}
 }
 
-// add takes in the sums after some seconds.
+// add updates the rates from the cumulative byte counts, elapsed seconds after the previous call.
 func (m *meter) add(up, down int64, elapsed float64) {
-	follow := min(1, elapsed/2) // over two seconds
+	follow := min(1, elapsed/2) // averaged over two seconds
 	m.up += (float64(up-m.sumUp)/elapsed - m.up) * follow
 	m.down += (float64(down-m.sumDown)/elapsed - m.down) * follow
 	m.sumUp, m.sumDown = up, down
@@ -218,7 +217,7 @@ type Class struct {
 	Connections  int     `json:"connections"`
 }
 
-// Status are the current limits and traffic.
+// Status holds the current limits and traffic.
 type Status struct {
 	swarm.Rates
 	LimitLAN     bool      `json:"limit_lan"`
@@ -235,13 +234,13 @@ type Status struct {
 	Connections int    `json:"connections"`
 	Budget      Budget `json:"budget"`
 	Loaded      int    `json:"torrents_loaded"`
-	Active      int    `json:"torrents_active"` // those with a peer connected
+	Active      int    `json:"torrents_active"` // loaded torrents with a connected peer
 	Unreachable int64  `json:"unreachable"`     // connections that failed
-	Banned      int64  `json:"banned"`          // peers that sent something wrong
+	Banned      int64  `json:"banned"`          // peers banned for corrupt data
 	Refused     int64  `json:"refused"`         // connections refused because of the budget
 }
 
-// Status is what holds now.
+// Status returns the current limits and traffic.
 func (g *Governor) Status() Status {
 	g.mu.Lock()
 	defer g.mu.Unlock()

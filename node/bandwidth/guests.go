@@ -2,11 +2,11 @@ package bandwidth
 
 import "cmp"
 
-// Guests is the class of people without a node. It is not one of the swarm's: their door holds them to its rate.
+// Guests is the class name of clients that pull without a node. The guest listener, not the swarm, enforces its rate.
 const Guests = "guests"
 
-// OfGuests is how many bytes a second guests get together now, 0 for no limit, and whether traffic is paused. Without a
-// rate of their own, they get as much as peers may.
+// OfGuests returns the current total upload limit for guests in bytes per second (0 for none), and whether traffic is
+// paused. The limit defaults to that of peers.
 func (g *Governor) OfGuests() (rate int64, paused bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -15,14 +15,14 @@ func (g *Governor) OfGuests() (rate int64, paused bool) {
 
 func (s state) guestRate() int64 { return cmp.Or(s.guests, s.limits.Upload) }
 
-// CountGuests has their class in the status. traffic gives the bytes that they got, and their connections.
+// CountGuests adds the Guests class to Status. traffic returns the bytes sent to guests and their connection count.
 func (g *Governor) CountGuests(traffic func() (bytes int64, connections int)) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.guests = traffic
 }
 
-// guestRate changes that of guests, if the change names them.
+// guestRate returns the guest upload rate that c sets, or before if c sets none.
 func (c Change) guestRate(before int64) int64 {
 	if r, ok := c.Classes[Guests]; ok {
 		return r.Upload

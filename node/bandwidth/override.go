@@ -9,10 +9,10 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// ErrNotKept: what the user said holds, and will not after the next start.
+// ErrNotKept means that a change applies now but could not be saved for the next start.
 var ErrNotKept = errors.New("it applies until the node stops, because it could not be saved")
 
-// override is all that the user said and did not take back. It is kept as JSON:
+// override holds the user's runtime changes to the limits. It is stored as JSON:
 //
 //	{"change":{"upload":5000000},"hold":{"paused":true,"until":"2026-12-18T12:00:00Z"}}
 type override struct {
@@ -20,13 +20,13 @@ type override struct {
 	Hold   *pauseOverride `json:"hold,omitempty"`
 }
 
-// A pauseOverride is that the user wants a pause, or none.
+// A pauseOverride is a pause or resume by the user, which takes precedence over the schedule.
 type pauseOverride struct {
 	Paused bool      `json:"paused"`
-	Until  time.Time `json:"until,omitzero"` // zero: until something else is said
+	Until  time.Time `json:"until,omitzero"` // zero means indefinitely
 }
 
-// overrideKey is where it is in the bucket.
+// overrideKey is the key of the override in Config.Kept.
 const overrideKey = "said"
 
 func parseOverride(b []byte) (s override, err error) {
@@ -39,7 +39,7 @@ func parseOverride(b []byte) (s override, err error) {
 	return s, nil
 }
 
-// load reads what was said before the last start.
+// load restores the saved override.
 func (g *Governor) load() error {
 	if g.cfg.Kept == nil {
 		return nil

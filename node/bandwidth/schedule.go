@@ -10,15 +10,15 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// ErrBadWindow: a window of the schedule that cannot be read.
+// ErrBadWindow means that a schedule window is invalid.
 var ErrBadWindow = errors.New("bad window of the schedule")
 
-// Days is a set of weekdays; the zero one is every day.
+// Days is a set of weekdays. The zero value means every day.
 type Days uint8
 
 var dayNames = [7]string{"sun", "mon", "tue", "wed", "thu", "fri", "sat"}
 
-// ParseDays reads days as "mon-fri,sun", as [typed.Weekdays] does, or "" for all of them.
+// ParseDays parses a list such as "mon-fri,sun"; see [typed.Weekdays]. An empty string means every day.
 func ParseDays(s string) (Days, error) {
 	if typed.Word(s) == "" {
 		return 0, nil
@@ -57,10 +57,10 @@ func (d Days) String() string {
 	return strings.Join(out, ",")
 }
 
-// Clock is a time of day, in minutes from midnight; 24:00 is one too.
+// Clock is a time of day in minutes since midnight, up to and including 24:00.
 type Clock int
 
-// ParseClock reads a time of day as "08:30", and as [typed.Clock] does.
+// ParseClock parses a time of day such as "08:30"; see [typed.Clock].
 func ParseClock(s string) (Clock, error) {
 	minutes, err := typed.Clock(s)
 	if err != nil {
@@ -71,9 +71,8 @@ func ParseClock(s string) (Clock, error) {
 
 func (c Clock) String() string { return fmt.Sprintf("%02d:%02d", int(c)/60, int(c)%60) }
 
-// A Window is a part of some days in which other limits hold. One that ends before
-// it begins goes on over midnight, and is of the day it began; one that ends when it
-// begins lasts a day.
+// A Window is a recurring time range with its own limits. If To is before From, it runs past midnight and Days refers
+// to its start. If they are equal, it lasts 24 hours.
 type Window struct {
 	From, To Clock
 	Days     Days
@@ -82,7 +81,7 @@ type Window struct {
 	Pause bool
 }
 
-// String tells when it is, as "mon-fri 08:00-18:00".
+// String formats the window's times, such as "mon-fri 08:00-18:00".
 func (w Window) String() string {
 	return strings.TrimSpace(w.Days.String() + " " + w.From.String() + "-" + w.To.String())
 }
@@ -108,16 +107,15 @@ func (w Window) contains(t time.Time) bool {
 	return w.Days.has(t.Weekday()) && w.From <= now || w.Days.has(yesterday) && now < w.To
 }
 
-// A Schedule is windows, of which the first one that holds counts.
+// A Schedule is a list of windows. The first that contains the current time applies.
 type Schedule []Window
 
-// at is the index of the window that holds, -1 for none.
+// at returns the index of the window that applies at t, or -1.
 func (s Schedule) at(t time.Time) int {
 	return slices.IndexFunc(s, func(w Window) bool { return w.contains(t) })
 }
 
-// next is when another window begins to hold, or none any more; the zero time where
-// nothing changes.
+// next returns when the active window next changes after t, or the zero time if it never does.
 func (s Schedule) next(t time.Time) time.Time {
 	var edges []time.Time
 	for day := range 9 {

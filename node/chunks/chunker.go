@@ -10,19 +10,18 @@ import (
 )
 
 const (
-	// minChunk is after how many bytes the rolling hash may end a chunk; where files begin and
-	// end, shorter ones are.
+	// minChunk is the shortest chunk that the rolling hash produces. File boundaries can produce shorter chunks.
 	minChunk = 4 << 10
-	// mask has the bits of the rolling hash that are 0 where a chunk ends: one place in 32 Ki.
-	// They are the highest, which depend on the last 64 bytes.
+	// mask selects the rolling hash bits that must be 0 at a chunk boundary, which happens once in 32 KiB on average.
+	// It uses the top bits, which depend on the last 64 bytes.
 	mask = uint64(1<<15-1) << 49
 	// window is how many bytes the rolling hash depends on.
 	window = 64
-	// bufferSize is how much of a layer is in memory.
+	// bufferSize is the size of Cut's read buffer.
 	bufferSize = 1 << 20
 )
 
-// gear has a number for each byte: those of SplitMix64, from 0 on.
+// gear is the gear hash table: the first 256 outputs of SplitMix64 with seed 0.
 var gear = func() (g [256]uint64) {
 	state := uint64(0)
 	for i := range g {
@@ -35,8 +34,8 @@ var gear = func() (g [256]uint64) {
 	return g
 }()
 
-// Cut reads a layer to its end and gives its chunks. Memory does not depend on its size but by
-// the list. Errors are those of r, and ErrTooMany.
+// Cut reads a layer to EOF and returns its chunks. Apart from the list, it uses constant memory. It returns r's errors
+// or ErrTooMany.
 func Cut(r io.Reader) (List, error) {
 	var list List
 	encoded := 1
@@ -55,11 +54,11 @@ func Cut(r io.Reader) (List, error) {
 // Sum is the hash of a chunk.
 func Sum(b []byte) uint64 { return xxhash.Sum64(b) }
 
-// cut calls each with the bytes of every chunk. buf has room for the longest and a block.
+// cut calls each with the data of every chunk. buf must hold at least MaxChunk+tarBlock bytes.
 func cut(r io.Reader, buf []byte, each func([]byte) error) error {
 	var files tarScanner
-	from, to := 0, 0 // what is in buf
-	at := int64(0)   // where in the layer from is
+	from, to := 0, 0 // buf[from:to] is unprocessed
+	at := int64(0)   // layer offset of buf[from]
 	ended := false
 	for {
 		if !ended && to-from < MaxChunk+tarBlock {
@@ -84,8 +83,7 @@ func cut(r io.Reader, buf []byte, each func([]byte) error) error {
 	}
 }
 
-// chunkEnd is how long the chunk is that b begins with, where a file begins or ends after border
-// bytes.
+// chunkEnd returns the length of the first chunk of b. border is the distance to the next file boundary.
 func chunkEnd(b []byte, border int64) int {
 	if border < int64(len(b)) {
 		b = b[:border]
@@ -106,5 +104,5 @@ func chunkEnd(b []byte, border int64) int {
 	return len(b)
 }
 
-// noBoundary is a border that is not near.
+// noBoundary means that no file boundary lies within the next chunk.
 const noBoundary = math.MaxInt64

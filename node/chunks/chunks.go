@@ -1,22 +1,20 @@
-// Package chunks cuts layers into pieces that stay the same from one release of an image to
-// the next, and finds those of a new layer in old ones. It is pure: whoever uses it reads the
-// layers, and verifies what comes of it by their digests.
+// Package chunks implements content-defined chunking of image layers, and finds a new layer's chunks in old layers.
+// Callers open the layers and verify the assembled result by digest.
 //
-// A chunk ends where a file of 4 KiB or more begins or ends in the tar, with the zeros behind
-// it, and elsewhere where a rolling hash of the last 64 bytes says so (a gear hash, as FastCDC
-// has it: Xia et al., USENIX ATC 2016), 4 to 128 KiB after the last end and some 32 on the
-// average. What is no tar, or a broken one, is cut by the hash alone. So a change moves no
-// border but those around it, and the times of a file are not in one chunk with its bytes.
+// A chunk ends at the start and at the padded end of every file of 4 KiB or more in the tar. In between, a rolling
+// hash of the last 64 bytes sets the boundaries (the gear hash of FastCDC: Xia et al., USENIX ATC 2016), giving chunks
+// of 4 to 128 KiB, about 32 KiB on average. Data that is not a valid tar is split by the hash alone. A change thus
+// moves only nearby boundaries, and a file's timestamps are not in the same chunk as its content.
 //
 // # Lists
 //
-// A list tells of each chunk, in order, its length as an unsigned varint (encoding/binary) and
-// its XXH64, big-endian, after a byte 2 for this format:
+// An encoded list is the format byte 2, followed by each chunk's length as an unsigned varint (encoding/binary) and
+// its big-endian XXH64:
 //
 //	02  80 20  4fdcca5ddb678139  80 80 02  0b8f97d6e4b71ad0  …
 //
-// It is made by whoever has the layer and believed by nobody: a wrong one has its reader copy
-// what does not fit, which is found out when the pieces of the layer are verified.
+// Lists come from any peer with the layer and are untrusted. A wrong list causes wrong data to be copied, which piece
+// verification detects.
 package chunks
 
 import (
@@ -36,22 +34,22 @@ const (
 )
 
 var (
-	// ErrBadList: the bytes are no list of the layer.
+	// ErrBadList means that a chunk list is malformed or does not match the layer's size.
 	ErrBadList = errors.New("it is not a list of a layer's chunks")
 	// ErrTooMany: a layer has more chunks than a list holds.
 	ErrTooMany = errors.New("the layer has too many chunks")
 )
 
-// A Chunk is a run of bytes of a layer.
+// A Chunk is the hash and length of a byte range of a layer.
 type Chunk struct {
-	Hash uint64 // its XXH64
+	Hash uint64 // XXH64 of the data
 	Len  uint32 // 1 to MaxChunk
 }
 
 // A List has the chunks of a layer in order.
 type List []Chunk
 
-// Size is that of the layer.
+// Size returns the layer's size in bytes.
 func (l List) Size() (n int64) {
 	for _, c := range l {
 		n += int64(c.Len)
@@ -59,7 +57,7 @@ func (l List) Size() (n int64) {
 	return n
 }
 
-// Encode writes the list as peers read it.
+// Encode returns the list in the wire format described in the package comment.
 func (l List) Encode() []byte {
 	b := make([]byte, 1, 1+len(l)*(hashSize+3))
 	b[0] = format
@@ -74,7 +72,7 @@ func (c Chunk) append(b []byte) []byte {
 	return binary.BigEndian.AppendUint64(b, c.Hash)
 }
 
-// Decode reads the list of a layer of so many bytes. Errors wrap ErrBadList.
+// Decode parses a chunk list and checks that it covers size bytes. Errors wrap ErrBadList.
 func Decode(b []byte, size int64) (List, error) {
 	if len(b) == 0 || len(b) > MaxList || b[0] != format {
 		return nil, fmt.Errorf("%w: %d bytes in an unknown format", ErrBadList, len(b))

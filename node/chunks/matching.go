@@ -5,13 +5,13 @@ import (
 	"slices"
 )
 
-// sketchSize is how many hashes tell how like two layers are.
+// sketchSize is the maximum number of hashes in a Sketch.
 const sketchSize = 64
 
-// A Sketch has the smallest hashes of a layer in ascending order, at most 64.
+// A Sketch is a MinHash signature for comparing layers: the up to 64 smallest chunk hashes, in ascending order.
 type Sketch []uint64
 
-// Sketch is that of the layer.
+// Sketch returns the layer's MinHash signature.
 func (l List) Sketch() Sketch {
 	s := make(Sketch, 0, sketchSize+1)
 	for _, c := range l {
@@ -26,7 +26,7 @@ func (l List) Sketch() Sketch {
 	return s
 }
 
-// Like is how many of its hashes another one has too: 64 of 64 of the same layer.
+// Like returns the number of hashes that s and other have in common, at most 64.
 func (s Sketch) Like(other Sketch) (n int) {
 	for _, h := range s {
 		if _, ok := slices.BinarySearch(other, h); ok {
@@ -36,23 +36,23 @@ func (s Sketch) Like(other Sketch) (n int) {
 	return n
 }
 
-// A Copy is a chunk that an old layer has at From, and the wanted one at To.
+// A Copy is a chunk to copy from offset From in an old layer to offset To in the wanted layer.
 type Copy struct {
 	Chunk
 	From, To int64
 	index    int
 }
 
-// Wanted is a layer that is to come. It knows of which chunks it was told where they are.
+// Wanted tracks which chunks of a layer to be downloaded have been found locally.
 type Wanted struct {
 	list   List
 	starts []int64
-	order  []int32 // indexes of the list by hash and length
+	order  []int32 // indexes into list, sorted by hash and length
 	found  []bool
 	left   int64
 }
 
-// NewWanted begins with nothing found.
+// NewWanted returns a Wanted with all chunks of list missing.
 func NewWanted(list List) *Wanted {
 	w := &Wanted{list: list, starts: make([]int64, len(list)), order: make([]int32, len(list)), found: make([]bool, len(list))}
 	for i, c := range list {
@@ -68,7 +68,7 @@ func compare(a, b Chunk) int { return cmp.Or(cmp.Compare(a.Hash, b.Hash), cmp.Co
 // Left is how many bytes were not found yet.
 func (w *Wanted) Left() int64 { return w.left }
 
-// Find tells what an old layer has of what was not found yet, in the order in which it has it.
+// Find marks the missing chunks that old contains as found and returns the copies to make, in old's order.
 func (w *Wanted) Find(old List) (all []Copy) {
 	from := int64(0)
 	for _, c := range old {
@@ -87,7 +87,7 @@ func (w *Wanted) Find(old List) (all []Copy) {
 	return all
 }
 
-// Keep asks of each chunk that was not found whether it is where it belongs already.
+// Keep marks a missing chunk as found if isHere reports that it is already in place at its offset.
 func (w *Wanted) Keep(isHere func(at int64, c Chunk) bool) {
 	for i, c := range w.list {
 		if !w.found[i] && isHere(w.starts[i], c) {
@@ -97,7 +97,7 @@ func (w *Wanted) Keep(isHere func(at int64, c Chunk) bool) {
 	}
 }
 
-// Lacks takes back that a chunk was found: it could not be copied.
+// Lacks marks a chunk as missing again after its copy failed.
 func (w *Wanted) Lacks(c Copy) {
 	if w.found[c.index] {
 		w.found[c.index] = false
@@ -105,10 +105,10 @@ func (w *Wanted) Lacks(c Copy) {
 	}
 }
 
-// A Run is bytes of the wanted layer, from From on and before To.
+// A Run is the byte range [From, To) of the wanted layer.
 type Run struct{ From, To int64 }
 
-// Missing are the runs that were not found, in order.
+// Missing returns the byte ranges that were not found, in order.
 func (w *Wanted) Missing() (runs []Run) {
 	for i, c := range w.list {
 		if w.found[i] {

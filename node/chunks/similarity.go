@@ -7,25 +7,24 @@ import (
 )
 
 const (
-	// sampleCount is at how many places an old layer is looked at, glance how much of it there.
+	// Resembles reads sampleCount samples of sampleSize bytes from an old layer.
 	sampleCount = 32
 	sampleSize  = 256 << 10
-	// minSampledSize is from how many bytes on that takes much less time than cutting the layer.
+	// minSampledSize is the layer size from which sampling is much faster than chunking the whole layer.
 	minSampledSize = 4 * sampleCount * sampleSize
 )
 
 var errSeen = errors.New("there is one")
 
-// Resembles looks at an old layer here and there, and tells whether anything of the wanted one is
-// in it. It finds what is longer than a thirtieth of the old one, as a rule; of what cannot be
-// read it says yes.
+// Resembles samples an old layer and reports whether it may contain wanted chunks. It usually detects a common range
+// longer than 1/30 of the old layer. It returns true for small layers and on read errors.
 func (w *Wanted) Resembles(old io.ReaderAt, size int64) bool {
 	if size < minSampledSize {
 		return true
 	}
 	buf := make([]byte, sampleSize)
 	for i := range int64(sampleCount) {
-		at := size / sampleCount * i / tarBlock * tarBlock // where a header may be
+		at := size / sampleCount * i / tarBlock * tarBlock // align to a possible tar header
 		err := cut(io.NewSectionReader(old, at, sampleSize), buf, func(b []byte) error {
 			if w.has(Chunk{Hash: Sum(b), Len: uint32(len(b))}) {
 				return errSeen

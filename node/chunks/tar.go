@@ -4,19 +4,19 @@ import "strconv"
 
 const (
 	tarBlock = 512
-	// largeFile is from how many bytes on a file has chunks of its own.
+	// largeFile is the minimum size of a file that gets its own chunks.
 	largeFile = 4 << 10
 )
 
-// tarScanner follows the headers of a tar, of which one after another comes into view. Where none
-// is when it should be, the next one is looked for.
+// tarScanner follows the headers of a streamed tar to find file boundaries. After an invalid header it scans for the
+// next valid one.
 type tarScanner struct {
-	header     int64 // where the next one is
-	begin, end int64 // the last large file
+	header     int64 // offset of the next header
+	begin, end int64 // byte range of the latest large file
 }
 
-// nextBoundary is how many bytes after at the next large file begins or ends. b is what the layer has
-// there: MaxChunk and a block, or all the rest.
+// nextBoundary returns the distance from offset at to the next start or end of a large file, or noBoundary. b holds
+// the data at that offset: at least MaxChunk+tarBlock bytes, or the rest of the layer.
 func (t *tarScanner) nextBoundary(at int64, b []byte) int64 {
 	for {
 		if t.begin > at {
@@ -26,7 +26,7 @@ func (t *tarScanner) nextBoundary(at int64, b []byte) int64 {
 			return t.end - at
 		}
 		off := t.header - at
-		if off < 0 || off >= MaxChunk || off+tarBlock > int64(len(b)) { // < 0: the end cut it short
+		if off < 0 || off >= MaxChunk || off+tarBlock > int64(len(b)) { // off < 0: truncated final header
 			return noBoundary
 		}
 		size, ok := fileSize(b[off : off+tarBlock])
@@ -44,12 +44,13 @@ func (t *tarScanner) nextBoundary(at int64, b []byte) int64 {
 	}
 }
 
-// fileSize is how many bytes follow a header of POSIX ustar, pax or GNU tar; false: it is none.
+// fileSize returns the size of the data after a ustar, pax or GNU tar header. It returns false if h is not a valid
+// header.
 func fileSize(h []byte) (int64, bool) {
 	if string(h[257:262]) != "ustar" {
 		return 0, false
 	}
-	sum := int64(8 * ' ') // in the place of the sum itself
+	sum := int64(8 * ' ') // the checksum field counts as spaces
 	for i, c := range h {
 		if i < 148 || i >= 156 {
 			sum += int64(c)
@@ -65,7 +66,7 @@ func fileSize(h []byte) (int64, bool) {
 	return size, ok && size < 1<<60
 }
 
-// parseTarNumber reads octal digits, or binary after a byte 0x80 as GNU tar writes what is larger.
+// parseTarNumber parses an octal field, or GNU tar's base-256 encoding, which starts with 0x80.
 func parseTarNumber(b []byte) (int64, bool) {
 	if b[0] == 0x80 {
 		n := int64(0)

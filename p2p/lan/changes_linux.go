@@ -8,8 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// changes tells when the kernel said that an interface or an address came, went or changed
-// (rtnetlink(7)). Nil: it does not say so here.
+// changes returns a channel that signals interface and address changes, or nil if rtnetlink(7) is unavailable.
 func changes(ctx context.Context) <-chan struct{} {
 	fd, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_RAW|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, unix.NETLINK_ROUTE)
 	if err != nil {
@@ -30,8 +29,7 @@ func changes(ctx context.Context) <-chan struct{} {
 		}()
 		buf := make([]byte, 1<<16)
 		for ctx.Err() == nil {
-			// What it says does not matter, and when there was too much of it (ENOBUFS)
-			// something changed too.
+			// Any message means a change, and so does a buffer overflow (ENOBUFS).
 			if _, err := socket.Read(buf); err != nil && ctx.Err() == nil && !errors.Is(err, unix.ENOBUFS) {
 				return
 			}

@@ -4,5 +4,5 @@ package lan
 
 import "context"
 
-// changes is nil: the interfaces are looked at every few seconds.
+// changes returns nil on this platform, so Watch polls the interfaces.
 func changes(context.Context) <-chan struct{} { return nil }

@@ -9,14 +9,14 @@ import (
 	"strings"
 )
 
-// route is a default route: by which interface, and to whom.
+// route is the interface and gateway of a default route.
 type route struct {
 	device  string
 	gateway netip.Addr
 }
 
-// defaultRoutes reads those of /proc/net/route and /proc/net/ipv6_route, in the order of the
-// tables. The kernel writes IPv4 addresses in the byte order of the machine.
+// defaultRoutes parses the default routes from /proc/net/route and /proc/net/ipv6_route, in table order. The kernel
+// writes IPv4 addresses in host byte order.
 func defaultRoutes(v4, v6 io.Reader) (out []route) {
 	scanFields(v4, func(f []string) { // device, destination, gateway, flags, …, mask
 		if len(f) < 8 || f[1] != "00000000" || f[7] != "00000000" {

@@ -10,10 +10,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// HostOfContainer gives the addresses under which the machine comes that this container runs
-// on: its gateways, at the other end of a veth pair. All that a container engine forwards to
-// published ports may come from there, whoever sent it. Outside of containers, and in those
-// that share the network of their machine, there are none: there the gateway is a router.
+// HostOfContainer returns the addresses of this container's host: the default gateways on veth interfaces. Traffic
+// forwarded to published ports may appear to come from them, whoever sent it. The result is empty outside containers
+// and with host networking, where the gateway is a router.
 func HostOfContainer() (out []netip.Addr) {
 	for _, r := range defaultRoutes(table("/proc/net/route"), table("/proc/net/ipv6_route")) {
 		if isVeth(r.device) {
@@ -23,7 +22,7 @@ func HostOfContainer() (out []netip.Addr) {
 	return out
 }
 
-// Gateways gives the routers that lead out of the local network, by IPv4.
+// Gateways returns the IPv4 default gateways.
 func Gateways() (out []netip.Addr) {
 	for _, r := range defaultRoutes(table("/proc/net/route"), strings.NewReader("")) {
 		if !slices.Contains(out, r.gateway) {
@@ -34,7 +33,7 @@ func Gateways() (out []netip.Addr) {
 }
 
 func table(path string) io.Reader {
-	b, _ := os.ReadFile(path) // one that is not there has no routes
+	b, _ := os.ReadFile(path) // a missing file means no routes
 	return strings.NewReader(string(b))
 }
 

@@ -4,8 +4,8 @@ package lan
 
 import "net/netip"
 
-// HostOfContainer gives nothing: programs for this system do not run in containers.
+// HostOfContainer returns nil, because only Linux builds run in containers.
 func HostOfContainer() []netip.Addr { return nil }
 
-// Gateways gives nothing: where this system keeps its routes is not known here.
+// Gateways returns nil, because reading the routing table is implemented only on Linux.
 func Gateways() []netip.Addr { return nil }

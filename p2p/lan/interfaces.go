@@ -11,21 +11,21 @@ import (
 )
 
 const (
-	// debounceDelay is how long after a change the interfaces are looked at: changes come in rows.
+	// debounceDelay is the wait between a change event and listing the interfaces, because events come in bursts.
 	debounceDelay = 200 * time.Millisecond
-	// pollInterval is how often they are looked at where the system does not tell of changes, and
-	// fallbackPollInterval where it does.
+	// Interfaces are polled every pollInterval on systems without change events, and every fallbackPollInterval on the
+	// others.
 	pollInterval, fallbackPollInterval = 3 * time.Second, time.Minute
 )
 
-// An Interface is one on which others may hear multicast. Its addresses are those that they can
-// use: not link-local ones of IPv6, which mean nothing without the name of an interface.
+// An Interface is a network interface usable for multicast. Addrs omits IPv6 link-local addresses, which peers cannot
+// use without a zone.
 type Interface struct {
 	net.Interface
 	Addrs []netip.Prefix
 }
 
-// Same says whether nothing changed that others could notice.
+// Same reports whether i and o have the same index, name and addresses.
 func (i Interface) Same(o Interface) bool {
 	return i.Index == o.Index && i.Name == o.Name && slices.Equal(i.Addrs, o.Addrs)
 }
@@ -36,14 +36,13 @@ func (i Interface) Has(addr netip.Addr) bool {
 	return slices.ContainsFunc(i.Addrs, func(p netip.Prefix) bool { return p.Contains(addr) })
 }
 
-// Speaks says whether the interface has an address of IPv4, or of IPv6.
+// Speaks reports whether i has an IPv6 address (if v6 is set) or an IPv4 address (if not).
 func (i Interface) Speaks(v6 bool) bool {
 	return slices.ContainsFunc(i.Addrs, func(p netip.Prefix) bool { return p.Addr().Is6() == v6 })
 }
 
-// Interfaces lists those that are up, connected to something and take multicast, as the
-// bridges of containers do when containers run. Ports of bridges have no addresses and are
-// left out, and so is the loopback where there is another.
+// Interfaces returns the running multicast interfaces that have addresses. This includes active container bridges but
+// not their ports. Loopback is returned only if there is no other interface.
 func Interfaces() ([]Interface, error) {
 	all, err := net.Interfaces()
 	if err != nil {
@@ -58,7 +57,7 @@ func Interfaces() ([]Interface, error) {
 		}
 		addrs, err := i.Addrs()
 		if err != nil {
-			continue // it is gone in the meantime
+			continue // the interface has disappeared
 		}
 		one := Interface{Interface: i, Addrs: usable(addrs)}
 		switch {
@@ -85,7 +84,7 @@ func usable(addrs []net.Addr) (out []netip.Prefix) {
 	return out
 }
 
-// prefixOf is an address of an interface and the length of its network.
+// prefixOf converts an interface address to a netip.Prefix.
 func prefixOf(a net.Addr) (p netip.Prefix, ok bool) {
 	ipnet, ok := a.(*net.IPNet)
 	if !ok {

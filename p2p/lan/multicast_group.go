@@ -9,8 +9,8 @@ import (
 	"golang.org/x/net/ipv6"
 )
 
-// A Group is a multicast group, of IPv4 or IPv6, in which this program takes part. Others of
-// this machine may do so too: all get what comes.
+// A Group is a socket for an IPv4 or IPv6 multicast group. Other processes may share the port, and each receives every
+// packet.
 type Group struct {
 	V6 bool
 
@@ -22,18 +22,17 @@ type Group struct {
 	read         func(b []byte) (int, Arrival, error)
 }
 
-// An Arrival is how a packet came.
+// An Arrival describes where a received packet came from.
 type Arrival struct {
 	From  netip.AddrPort
-	Index int  // of the interface, 0 where the system does not tell
-	Alone bool // to this machine and not to the group: it may come from anywhere
+	Index int  // interface index, or 0 if unknown
+	Alone bool // sent by unicast, so possibly from outside the LAN
 }
 
-// OpenGroup opens a socket that hears nothing before Join. Packets to the group pass so many
-// routers, less one.
+// OpenGroup opens a socket for a multicast group. Call Join to receive packets. hops is the TTL of outgoing packets.
 func OpenGroup(group netip.AddrPort, hops int) (*Group, error) {
 	g := &Group{V6: group.Addr().Is6(), to: net.UDPAddrFromAddrPort(group)}
-	// Any multicast address has the package net bind to all, and share the port.
+	// Given a multicast address, package net binds the wildcard address and shares the port.
 	network, bind := "udp4", net.IPv4(224, 0, 0, 0)
 	if g.V6 {
 		network, bind = "udp6", net.ParseIP("ff02::")
@@ -54,7 +53,7 @@ func OpenGroup(group netip.AddrPort, hops int) (*Group, error) {
 }
 
 func (g *Group) use4(c *ipv4.PacketConn, hops int) error {
-	_ = c.SetControlMessage(ipv4.FlagInterface|ipv4.FlagDst, true) // not everywhere
+	_ = c.SetControlMessage(ipv4.FlagInterface|ipv4.FlagDst, true) // unsupported on some systems
 	g.join, g.leave, g.setInterface = c.JoinGroup, c.LeaveGroup, c.SetMulticastInterface
 	g.read = func(b []byte) (int, Arrival, error) {
 		n, cm, from, err := c.ReadFrom(b)
@@ -106,7 +105,7 @@ func addrOf(a net.Addr) netip.AddrPort {
 	return netip.AddrPortFrom(from.Addr().Unmap(), from.Port())
 }
 
-// Join has packets of an interface come.
+// Join joins the multicast group on interface i.
 func (g *Group) Join(i Interface) error { return g.join(&i.Interface, g.to) }
 
 // Leave undoes Join, also where the interface is gone.
@@ -115,8 +114,8 @@ func (g *Group) Leave(i Interface) error { return g.leave(&i.Interface, g.to) }
 // Read waits for a packet.
 func (g *Group) Read(b []byte) (int, Arrival, error) { return g.read(b) }
 
-// Send gives a packet to the group on one interface, from an address of it or, where that is
-// the zero Addr, from the one that the system takes. One goroutine may do so at a time.
+// Send multicasts b on interface i with source address from. If from is zero, the system chooses. Send is not safe for
+// concurrent use.
 func (g *Group) Send(i Interface, from netip.Addr, b []byte) error {
 	if err := g.setInterface(&i.Interface); err != nil {
 		return err
@@ -127,5 +126,5 @@ func (g *Group) Send(i Interface, from netip.Addr, b []byte) error {
 	return g.write(b, from.AsSlice())
 }
 
-// Close ends all of it.
+// Close closes the socket.
 func (g *Group) Close() error { return g.conn.Close() }

@@ -1,7 +1,8 @@
-// Package lan tells which addresses are on the local network: private or link-local
-// ones on a network that an interface of this machine is attached to. Where there are
-// two routers in a row, what lies between them is not. In a container neither the machine that it
-// runs on is nor its own address: under these comes whoever reaches a published port.
+// Package lan identifies LAN addresses, watches network interfaces and opens multicast sockets.
+//
+// A LAN address is a private or link-local address in a subnet that this machine is directly attached to; private
+// networks beyond a router do not count. Inside a container, the host's address and the container's own address do not
+// count either, because any client of a published port can appear under them.
 package lan
 
 import (
@@ -17,16 +18,16 @@ import (
 type Neighbours struct {
 	// Interfaces gives the addresses of this machine, net.InterfaceAddrs by default.
 	Interfaces func() ([]net.Addr, error)
-	// Hosts gives the addresses of what a container runs on, HostOfContainer by default.
+	// Hosts returns the addresses of the container's host. Default: HostOfContainer.
 	Hosts func() []netip.Addr
 
 	mu        sync.Mutex
 	nets      []netip.Prefix
-	hosts     []netip.Addr // and this container
+	hosts     []netip.Addr // addresses of the container and its host
 	refreshed time.Time
 }
 
-// interfacesTTL is how long the list of interfaces is believed: a laptop moves.
+// interfacesTTL is how long the interface list is cached. It is short because laptops change networks.
 const interfacesTTL = 5 * time.Second
 
 // Has says whether an address is on the local network. This machine's loopback is not.
@@ -55,7 +56,7 @@ func (n *Neighbours) containerHosts() []netip.Addr {
 	return HostOfContainer()
 }
 
-// localNets gives the networks of this machine, and its addresses there.
+// localNets returns this machine's subnets and its addresses in them.
 func (n *Neighbours) localNets() (out []netip.Prefix, own []netip.Addr) {
 	list := n.Interfaces
 	if list == nil {
@@ -63,7 +64,7 @@ func (n *Neighbours) localNets() (out []netip.Prefix, own []netip.Addr) {
 	}
 	addrs, err := list()
 	if err != nil {
-		return nil, nil // then nobody is taken for a neighbour
+		return nil, nil // no address then counts as local
 	}
 	for _, a := range addrs {
 		if p, ok := prefixOf(a); ok && !p.Addr().IsLoopback() {

@@ -7,18 +7,18 @@ var here = ways{
 	sixteen: cpuid.CPU.Supports(cpuid.AVX512F, cpuid.AVX512BW),
 }
 
-// sixteen256 goes on with SHA-256 of sixteen messages, of which at least one block is there.
-// The states are word by word: the first of all messages, then the second.
+// sixteen256 advances sixteen SHA-256 states by blocks (at least 1) blocks of their messages. states[j][i] is word j
+// of the state of message i.
 //
 //go:noescape
 func sixteen256(states *[8][Width]uint32, messages *[Width]*byte, blocks int)
 
-// sixteen1 does so for SHA-1, whose state has five words.
+// sixteen1 is sixteen256 for SHA-1, whose state has five words.
 //
 //go:noescape
 func sixteen1(states *[8][Width]uint32, messages *[Width]*byte, blocks int)
 
-// pair256 goes on with SHA-256 of two messages, of which at least one block is there.
+// pair256 advances the SHA-256 states s and t by blocks (at least 1) blocks of messages a and b.
 //
 //go:noescape
 func pair256(s, t *[8]uint32, a, b *byte, blocks int)

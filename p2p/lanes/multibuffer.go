@@ -1,11 +1,9 @@
-// Package lanes hashes several messages at once, each from a state of its own.
+// Package lanes implements multi-buffer SHA-1 and SHA-256, which hash several independent messages, such as torrent
+// pieces, in parallel on one core.
 //
-// SHA-1 and SHA-256 go through a message step by step, and most of the processor waits.
-// Messages do not wait for each other: sixteen of them fit side by side into the registers of
-// AVX-512, and the instructions for SHA-256 take two in half as much time again as one. Where
-// a processor has neither, messages are hashed one by one.
-//
-// A torrent has its pieces hashed apart from each other, which is what this is for.
+// Hashing one message is sequential and leaves most of the CPU idle. AVX-512 registers hold sixteen messages side by
+// side, and the SHA extensions hash two messages in 1.5 times the time of one. Without either feature, messages are
+// hashed one by one.
 package lanes
 
 import (
@@ -15,33 +13,32 @@ import (
 	"hash"
 )
 
-// Width is how many messages are hashed at once at most. With fewer each costs more.
+// Width is the maximum number of messages hashed in parallel. Smaller batches cost more per message.
 const Width = 16
 
 const (
 	blockSize = 64
-	// chunkSize is how many bytes of each message are hashed without a pause, in which the
-	// garbage collector may want something.
+	// chunkSize limits the bytes per message in one assembly call, which the garbage collector cannot preempt.
 	chunkSize = 32 << 10
 )
 
-// A Lane is a message, or a part of one.
+// A Lane is a hash state and the data to feed into it.
 type Lane struct {
-	State []byte // of the hash before Data, and afterwards that behind it: see StateOf
+	State []byte // hash state, updated in place; see StateOf
 	Data  []byte // blocks of 64 bytes
 }
 
-// ways are the ways to hash several messages at once that a processor has.
+// cpuFeatures lists the multi-buffer implementations that a CPU supports.
 type ways struct{ pairs, sixteen bool }
 
-// SHA256 goes on with all lanes. They are best equally long.
+// SHA256 hashes each lane's Data into its SHA-256 State. It is fastest when the lanes have equal length.
 func SHA256(lanes []Lane) { here.sha256(lanes) }
 
-// SHA1 does so for SHA-1.
+// SHA1 hashes each lane's Data into its SHA-1 State.
 func SHA1(lanes []Lane) { here.sha1(lanes) }
 
 func (w ways) sha256(lanes []Lane) {
-	least := 8 // messages for which sixteen lanes are faster than pairs
+	least := 8 // batch size from which AVX-512 beats hashing in pairs
 	if !w.pairs {
 		least = 3
 	}
@@ -74,8 +71,8 @@ func (w ways) sha1(lanes []Lane) {
 	}
 }
 
-// hashSixteen hashes up to sixteen messages as far as the shortest goes, and the rest of the
-// others one by one. words is how long a state is.
+// hashSixteen hashes up to sixteen lanes in parallel up to the length of the shortest, and the remainders serially.
+// words is the state size in 32-bit words.
 func hashSixteen(lanes []Lane, words int) {
 	common := shortest(lanes)
 	var states [8][Width]uint32
@@ -87,7 +84,7 @@ func hashSixteen(lanes []Lane, words int) {
 	var messages [Width]*byte
 	for at := 0; at < common; at += chunkSize {
 		for i := range messages {
-			messages[i] = &lanes[min(i, len(lanes)-1)].Data[at] // a lane that is free does as the last
+			messages[i] = &lanes[min(i, len(lanes)-1)].Data[at] // unused lanes repeat the last message
 		}
 		blocks := min(chunkSize, common-at) / blockSize
 		if words == sha1.Size/4 {
@@ -104,7 +101,7 @@ func hashSixteen(lanes []Lane, words int) {
 	hashTails(lanes, common, words)
 }
 
-// hashPair does so for two messages and SHA-256.
+// hashPair hashes two lanes with SHA-256 in parallel, and the remainder of the longer lane serially.
 func hashPair(a, b *Lane) {
 	var s, t [8]uint32
 	for j := range s {
@@ -122,7 +119,7 @@ func hashPair(a, b *Lane) {
 	hashTails(both, common, len(s))
 }
 
-// shortest is how many bytes all messages have.
+// shortest returns the length of the shortest lane, rounded down to whole blocks.
 func shortest(lanes []Lane) int {
 	n := len(lanes[0].Data)
 	for _, l := range lanes[1:] {

@@ -10,34 +10,34 @@ import (
 )
 
 const (
-	// Those who are to say something wait for a random while, so that not all speak at once.
+	// minDelay and maxDelay bound the random delay before sending, which keeps nodes from all sending at once.
 	minDelay, maxDelay = 20 * time.Millisecond, 120 * time.Millisecond
-	// responseInterval lies between two answers on one link, and comes before the first question.
+	// responseInterval is the minimum time between responses on a link, and the delay before the first query.
 	responseInterval = time.Second
-	// announceCount is how often who comes tells so, and maxAnnounceAttempts how often it tries: addresses
-	// of IPv6 cannot be used at once.
+	// announceCount is the number of unsolicited announcements on a new link. Up to maxAnnounceAttempts are tried,
+	// because new IPv6 addresses are not usable immediately.
 	announceCount, maxAnnounceAttempts = 2, 6
-	// queryBackoffFactor is how much longer each time between questions is than the one before, at most
-	// maxQueryInterval; crowdedQueryInterval where there are more neighbours than a question can name.
+	// The query interval grows by queryBackoffFactor up to maxQueryInterval, or up to crowdedQueryInterval if the
+	// known peers do not fit into one query.
 	queryBackoffFactor, maxQueryInterval, crowdedQueryInterval = 3, 5 * time.Minute, time.Hour
-	// maxAddrs bounds the addresses of one interface that are told.
+	// maxAddrs limits the addresses advertised per interface.
 	maxAddrs = 8
 )
 
-// A link is an interface on which this node takes part, and what it is to say there, when.
+// A link is a joined interface with its schedule of announcements and queries.
 type link struct {
 	iface   lan.Interface
 	sockets []*lan.Group
 
-	wanted        map[string]bool // services to be told of, by name
-	nextAnnounce  time.Time       // when; zero: not
-	replyTo       *lan.Group      // who asked hears this one; nil: all are told
-	announcesLeft int             // times to tell all unasked
+	wanted        map[string]bool // names of the services to announce next
+	nextAnnounce  time.Time       // zero if nothing is scheduled
+	replyTo       *lan.Group      // socket for the next response; nil means all
+	announcesLeft int             // unsolicited announcements still to send
 	tried         int
-	lastAnnounce  time.Time // told
+	lastAnnounce  time.Time
 
 	nextQuery     time.Time
-	queryInterval time.Duration // until the next question
+	queryInterval time.Duration // current delay between queries
 }
 
 func (l *link) addrs() (out []netip.Addr) {
@@ -49,7 +49,7 @@ func (l *link) addrs() (out []netip.Addr) {
 
 func jitter() time.Duration { return minDelay + rand.N(maxDelay-minDelay) }
 
-// restart has all told and asked anew.
+// restart schedules the initial announcements and query.
 func (l *link) restart(services []Service, now time.Time) {
 	l.wanted = map[string]bool{}
 	l.want(services)
@@ -63,11 +63,11 @@ func (l *link) want(services []Service) {
 	}
 }
 
-// onQuery has a service told soon to who asked for it, by IPv6 or IPv4. Who asks by both hears
-// one answer.
+// onQuery schedules a response for a service on the IP version of the query. Queries over both versions get one
+// response.
 func (l *link) onQuery(service string, v6 bool, now time.Time) {
 	if l.announcesLeft > 0 {
-		return // all are about to be told
+		return // an announcement is already scheduled
 	}
 	l.wanted[service] = true
 	for _, s := range l.sockets {
@@ -83,7 +83,7 @@ func (l *link) onQuery(service string, v6 bool, now time.Time) {
 	}
 }
 
-// recordAnnounce notes what came of telling.
+// recordAnnounce records the result of an announcement and schedules the next, if any remain.
 func (l *link) recordAnnounce(services []Service, err error, now time.Time) {
 	l.lastAnnounce, l.nextAnnounce, l.replyTo = now, time.Time{}, nil
 	clear(l.wanted)
@@ -102,7 +102,7 @@ func (l *link) recordAnnounce(services []Service, err error, now time.Time) {
 	}
 }
 
-// scheduleQuery sets the time of the next question.
+// scheduleQuery sets the time of the next query.
 func (l *link) scheduleQuery(crowded bool, now time.Time) {
 	most := maxQueryInterval
 	if crowded {
@@ -112,7 +112,7 @@ func (l *link) scheduleQuery(crowded bool, now time.Time) {
 	l.nextQuery = now.Add(retry.Jitter(l.queryInterval, 1, 1.25))
 }
 
-// wait is how long nothing is to be said.
+// wait returns the time until the next query or announcement.
 func (l *link) wait(now time.Time) time.Duration {
 	next := l.nextQuery
 	if !l.nextAnnounce.IsZero() && l.nextAnnounce.Before(next) {

@@ -1,18 +1,15 @@
-// Package mdns has the programs of one local network find each other by multicast DNS
-// (RFC 6762, RFC 6763). It speaks as libp2p's discovery does
-// (github.com/libp2p/specs, discovery/mdns), and nodes that use libp2p's library are found and
-// find:
+// Package mdns discovers peers on the LAN by multicast DNS (RFC 6762, RFC 6763). It interoperates with libp2p's mDNS
+// discovery (github.com/libp2p/specs, discovery/mdns):
 //
 //	_dc-0123456789._udp.local.            PTR  <instance>._dc-0123456789._udp.local.
 //	<instance>._dc-0123456789._udp.local. SRV  0 0 4001 <instance>.local.
 //	<instance>._dc-0123456789._udp.local. TXT  dnsaddr=/ip4/192.168.1.7/tcp/4747/p2p/…
 //	<instance>.local.                     A    192.168.1.7
 //
-// It follows the network interfaces: on one that comes, or has other addresses, all is told
-// and asked anew. Few packets do. Who comes tells so twice and is called by the others; it asks
-// a second later, and names those that it has by then, who need not answer. Questions become
-// rarer, all that is asked at about the same time gets one answer, and nothing is told twice in
-// a second.
+// Discovery restarts on an interface when it appears or its addresses change. Traffic is kept low: a new node
+// announces itself twice and is dialled by the others. A second later it sends a query that lists its connected peers
+// as known answers. Queries back off, simultaneous queries share one response, and a link sends at most one response
+// per second.
 package mdns
 
 import (
@@ -28,17 +25,17 @@ import (
 	"github.com/dockchains/dockchain/p2p/lan"
 )
 
-// A Service is told of, and others that have it are looked for.
+// A Service is a DNS-SD service to advertise and browse for.
 type Service struct {
-	Name     string // two labels in lower case, as "_dc-0123456789._udp"
-	Instance string // this node's name in it: one label in lower case, which nobody else has
-	// Text is what is said on a network where this node has these addresses, as much of it
-	// as fits. Where no service has any, nothing is sent.
+	Name     string // two lower-case labels, such as "_dc-0123456789._udp"
+	Instance string // this node's unique name: one lower-case label
+	// Text returns the TXT strings for an interface with the given addresses. Strings that do not fit into a packet
+	// are dropped. If no service returns any, nothing is sent.
 	Text func(addrs []netip.Addr) []string
-	// Found gets the text of one that told of itself, maybe of this node, and maybe again and
-	// again. It must return soon.
+	// Found is called with the TXT strings of every announcement received, including repeats and this node's own. It
+	// must return quickly.
 	Found func(text []string)
-	// Known gives the instances that need not answer. Nil: none.
+	// Known returns the instances to list as known answers, which then do not respond. May be nil.
 	Known func() []string
 }
 
@@ -46,11 +43,10 @@ func (s Service) fqdn() string { return s.Name + domain }
 
 var groups = []netip.AddrPort{netip.MustParseAddrPort("224.0.0.251:5353"), netip.MustParseAddrPort("[ff02::fb]:5353")}
 
-// maxQueuedPackets bounds the packets that were read and not looked at. More are lost, as they are
-// in networks.
+// maxQueuedPackets limits the received packets waiting to be handled. Further packets are dropped.
 const maxQueuedPackets = 64
 
-// A responder is this node in multicast DNS. One goroutine has it.
+// A responder holds this node's mDNS state. It is owned by the goroutine of Run.
 type responder struct {
 	services []Service
 	log      *slog.Logger
@@ -65,8 +61,8 @@ type receivedPacket struct {
 	v6 bool
 }
 
-// Run tells and finds until the context ends. Any other end says that this machine has no
-// multicast DNS to give.
+// Run advertises and browses for services until ctx is done. It returns earlier only if no multicast socket can be
+// opened.
 func Run(ctx context.Context, log *slog.Logger, services ...Service) error {
 	s := &responder{services: services, log: log, incoming: make(chan receivedPacket, maxQueuedPackets)}
 	var errs []error
@@ -112,7 +108,7 @@ func Run(ctx context.Context, log *slog.Logger, services ...Service) error {
 
 // listen reads packets until the socket is closed.
 func (s *responder) listen(ctx context.Context, from *lan.Group) {
-	buf := make([]byte, 9000) // as long as they may be (RFC 6762, 17)
+	buf := make([]byte, 9000) // maximum packet size (RFC 6762, section 17)
 	for {
 		n, via, err := from.Read(buf)
 		if ctx.Err() != nil {
@@ -139,7 +135,7 @@ func (s *responder) listen(ctx context.Context, from *lan.Group) {
 	}
 }
 
-// handlePacket takes in what concerns this node.
+// handlePacket schedules responses to a packet's queries and passes its TXT records to Service.Found.
 func (s *responder) handlePacket(h receivedPacket, now time.Time) {
 	for _, l := range s.links {
 		if l.iface.Index != h.Index && (h.Index != 0 || !l.iface.Has(h.From.Addr())) {
@@ -161,7 +157,7 @@ func (s *responder) handlePacket(h receivedPacket, now time.Time) {
 	}
 }
 
-// syncInterfaces joins, leaves and begins anew as the interfaces are now.
+// syncInterfaces leaves the multicast groups on removed interfaces and joins them on new or changed ones.
 func (s *responder) syncInterfaces(now []lan.Interface, at time.Time) {
 	var links []*link
 	for _, l := range s.links {
@@ -172,7 +168,7 @@ func (s *responder) syncInterfaces(now []lan.Interface, at time.Time) {
 		}
 		for _, socket := range s.sockets {
 			if err := socket.Leave(l.iface); err != nil {
-				s.log.Debug("multicast dns: not left", "interface", l.iface.Name, "err", err) // it is gone
+				s.log.Debug("multicast dns: not left", "interface", l.iface.Name, "err", err) // the interface has disappeared
 			}
 		}
 	}
@@ -193,8 +189,8 @@ func indexOfInterface(all []lan.Interface, one lan.Interface) int {
 	return -1
 }
 
-// join takes part on an interface, if there is something to say there. It speaks by IPv4 and
-// IPv6 as far as it can be reached by them, and hears both.
+// join starts mDNS on an interface, or returns nil if there is nothing to advertise there. It receives on both IP
+// versions, but sends only on those on which the node is reachable.
 func (s *responder) join(i lan.Interface, now time.Time) *link {
 	l := &link{iface: i}
 	if !s.hasText(l.addrs()) {
@@ -224,7 +220,7 @@ func (s *responder) hasText(at []netip.Addr) bool {
 	return len(at) > 0 && slices.ContainsFunc(s.services, func(s Service) bool { return len(s.Text(at)) > 0 })
 }
 
-// sendDue says what is due, and how long until something will be.
+// sendDue sends the due announcements and queries, and returns the time until the next.
 func (s *responder) sendDue(now time.Time) time.Duration {
 	wait := time.Hour
 	for _, l := range s.links {
@@ -246,7 +242,7 @@ func (s *responder) sendDue(now time.Time) time.Duration {
 	return wait
 }
 
-// announce says all that is wanted, in as few packets as it fits in.
+// announce sends the records of the services in l.wanted, in one packet if they fit.
 func (s *responder) announce(l *link) error {
 	var services []Service
 	for _, service := range s.services {
@@ -278,7 +274,7 @@ func (s *responder) isCrowded() bool {
 	return slices.ContainsFunc(s.services, func(s Service) bool { return s.Known != nil && len(s.Known()) > maxKnown })
 }
 
-// send gives a packet to those on a link who hear a socket, or to all.
+// send multicasts b on a link through the given socket, or through all sockets if only is nil.
 func (s *responder) send(l *link, b []byte, only *lan.Group) error {
 	if len(b) == 0 {
 		return nil

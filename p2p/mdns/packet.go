@@ -11,28 +11,26 @@ import (
 
 const (
 	domain = ".local."
-	// maxPacket is how long a packet may be to pass whole wherever packets pass, maxText how
-	// much of it a service may say, and maxKnown how many names fit that need not answer.
+	// maxPacket is the packet size that avoids fragmentation, maxText the TXT bytes per service, and maxKnown the
+	// number of known answers that fit into a query.
 	maxPacket, maxText, maxKnown = 1400, 1000, 24
-	// recordTTL is how long what is told may be remembered, in seconds: addresses come and go
-	// (RFC 6762, 10).
+	// recordTTL is the TTL of records in seconds. It is short because addresses change (RFC 6762, section 10).
 	recordTTL = 120
-	// anyPort stands in SRV records; whom it is for reads the text.
+	// anyPort is a placeholder for SRV records. Peers take the real ports from the TXT record.
 	anyPort = 4001
-	// topBit in a class says in answers that no other records of this name are true any more,
-	// and in questions that one wants to be answered alone.
+	// topBit in the DNS class is the cache-flush bit in responses and the unicast-response bit in queries.
 	topBit = 1 << 15
 )
 
-// A packet is what one says of the services that it is read for.
+// A packet is the part of an mDNS message that concerns this node's services.
 type packet struct {
-	queried []string            // services
-	known   map[string]bool     // names in them, "instance.service", which the asker has
-	texts   map[string][]string // text by name
+	queried []string            // names of the queried services
+	known   map[string]bool     // the query's known answers, as "instance.service"
+	texts   map[string][]string // TXT strings by instance name
 }
 
-// readPacket takes in what a packet says of services; of anything else, and where it is no
-// DNS, that is nothing.
+// readPacket extracts the queries and records for services from b. Unrelated or malformed input yields an empty
+// packet.
 func readPacket(b []byte, services []Service) (p packet) {
 	if !mentionsService(b, services) {
 		return p
@@ -63,7 +61,7 @@ func readPacket(b []byte, services []Service) (p packet) {
 	return p
 }
 
-// records reads a section: what is told, or else what the asker knows.
+// records reads one DNS section: the TXT records of a response, or the known answers of a query.
 func (p *packet) records(next func() (dnsmessage.ResourceHeader, error), skip func() error, dns *dnsmessage.Parser, told bool, services []Service) {
 	for {
 		h, err := next()
@@ -92,8 +90,8 @@ func (p *packet) records(next func() (dnsmessage.ResourceHeader, error), skip fu
 	}
 }
 
-// mentionsService looks for the names of services, which stand in full where they are used first. Most
-// packets of a network are about something else.
+// mentionsService reports whether b contains a service's first label, to skip the many unrelated packets cheaply. DNS
+// compression always leaves a label's first occurrence intact.
 func mentionsService(b []byte, services []Service) bool {
 	for _, s := range services {
 		first, _, _ := strings.Cut(s.Name, ".")
@@ -108,12 +106,12 @@ func isService(name string, services []Service) bool {
 	return slices.ContainsFunc(services, func(s Service) bool { return s.fqdn() == name })
 }
 
-// isInstanceOf says whether a name is one in a service.
+// isInstanceOf reports whether name is an instance of one of the services.
 func isInstanceOf(name string, services []Service) bool {
 	return slices.ContainsFunc(services, func(s Service) bool { return strings.HasSuffix(name, "."+s.fqdn()) })
 }
 
-// buildQuery asks for services, and names who need not answer.
+// buildQuery encodes a query for services, with known answers.
 func buildQuery(services []Service) ([]byte, error) {
 	b := dnsmessage.NewBuilder(make([]byte, 0, 512), dnsmessage.Header{})
 	b.EnableCompression()
@@ -161,8 +159,8 @@ func writePTR(b *dnsmessage.Builder, s Service, instance string) error {
 	return b.PTRResource(dnsmessage.ResourceHeader{Name: name, Class: dnsmessage.ClassINET, TTL: recordTTL}, dnsmessage.PTRResource{PTR: to})
 }
 
-// buildResponse tells all of services to who is on a network where this node has these addresses. It
-// is nil where there is nothing to tell.
+// buildResponse encodes the records of services for an interface with the given addresses. It returns nil if there is
+// nothing to advertise.
 func buildResponse(services []Service, addrs []netip.Addr) ([]byte, error) {
 	b := dnsmessage.NewBuilder(make([]byte, 0, maxPacket), dnsmessage.Header{Response: true, Authoritative: true})
 	b.EnableCompression()
@@ -186,7 +184,7 @@ func buildResponse(services []Service, addrs []netip.Addr) ([]byte, error) {
 	return b.Finish()
 }
 
-// fitTexts are the first of some texts that fit into a packet.
+// fitTexts returns the leading TXT strings that fit into a packet.
 func fitTexts(text []string) (out []string) {
 	room := maxText
 	for _, t := range text {
@@ -198,7 +196,8 @@ func fitTexts(text []string) (out []string) {
 	return out
 }
 
-// writeRecords writes the records of a service. libp2p's library takes in only who has an address.
+// writeRecords writes a service's PTR, SRV, TXT and address records. libp2p ignores instances without an address
+// record.
 func writeRecords(b *dnsmessage.Builder, s Service, text []string, addrs []netip.Addr) error {
 	if err := writePTR(b, s, s.Instance); err != nil {
 		return err

@@ -6,21 +6,21 @@ import (
 )
 
 const (
-	// maxSkip is how many blocks go as they are, at most, before another one is tried.
+	// maxSkip is the maximum number of blocks sent uncompressed between two compression attempts.
 	maxSkip = 63
-	// maxFailures is how many are tried one after another before any goes as it is.
+	// maxFailures is the number of consecutive incompressible blocks tolerated before blocks are skipped.
 	maxFailures = 3
 )
 
-// A Density is what is known of whether the blocks of some content shrink.
+// A Density tracks whether some content is compressible, and backs off from compressing it if not.
 type Density struct {
 	mu       sync.Mutex
-	failures int // so many did not shrink, one after another
-	skip     int // so many blocks went as they are after the last one of these
-	skipLeft int // of these, still to come
+	failures int // consecutive blocks that did not shrink
+	skip     int // current backoff, in blocks
+	skipLeft int // blocks still to skip
 }
 
-// MayShrink says whether the next block is to be tried.
+// MayShrink reports whether to try compressing the next block.
 func (d *Density) MayShrink() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -31,7 +31,7 @@ func (d *Density) MayShrink() bool {
 	return true
 }
 
-// Tried notes how long a block became, and tells whether it shrank enough.
+// Tried records that block bytes compressed to small bytes, and reports whether that saved at least an eighth.
 func (d *Density) Tried(small, block int) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -45,13 +45,13 @@ func (d *Density) Tried(small, block int) bool {
 	return shrank
 }
 
-// HeadSize is how many bytes tell whether a file is compressed.
+// HeadSize is the number of leading bytes that IsCompressed needs.
 const HeadSize = 4
 
-// compressedMagics is how files begin that gzip, zstd, xz and bzip2 write.
+// compressedMagics are the magic numbers of gzip, zstd, xz and bzip2.
 var compressedMagics = [][]byte{{0x1f, 0x8b}, {0x28, 0xb5, 0x2f, 0xfd}, {0xfd, '7', 'z', 'X'}, []byte("BZh")}
 
-// IsCompressed tells whether a file is compressed that begins so.
+// IsCompressed reports whether head starts with the magic number of gzip, zstd, xz or bzip2.
 func IsCompressed(head []byte) bool {
 	for _, magic := range compressedMagics {
 		if bytes.HasPrefix(head, magic) {

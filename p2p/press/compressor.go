@@ -1,4 +1,5 @@
-// Package press tells when it pays to compress what is sent, and bounds what that takes.
+// Package press implements adaptive compression: it compresses outgoing blocks only when that speeds up a transfer,
+// and uses at most one core.
 package press
 
 import (
@@ -9,32 +10,31 @@ import (
 const (
 	// defaultRate is how many bytes a second one core compresses, about.
 	defaultRate = 130 << 20
-	// highLevelCost is how many times as long it takes to compress a block well.
+	// highLevelCost is the CPU time of the high compression level relative to the fast level.
 	highLevelCost = 1.5
-	// maxQueued is how many blocks wait to be compressed; another one goes as it is.
+	// maxQueued limits the blocks waiting for compression. Further blocks are sent uncompressed.
 	maxQueued = 16
 )
 
-// A Press compresses blocks, one at a time: all connections together take one core for that,
-// and none waits long.
+// A Press is a compressor shared by all connections. It compresses one block at a time and keeps its queue short.
 type Press struct {
 	encode Encode
-	slot   chan struct{} // has one who compresses
-	queued atomic.Int64  // who compress, or wait for it
-	rate   atomic.Int64  // bytes a second that it took of late
+	slot   chan struct{} // held while compressing
+	queued atomic.Int64  // callers compressing or waiting
+	rate   atomic.Int64  // moving average of throughput, in bytes per second
 }
 
-// Encode appends a block to b, compressed well, or in less time.
+// Encode appends the compressed block to b. well selects the high compression level instead of the fast level.
 type Encode func(b, block []byte, well bool) []byte
 
-// New is a press for what encode gives. That is called once at a time.
+// New returns a Press that compresses with encode, which it never calls concurrently.
 func New(encode Encode) *Press {
 	p := &Press{encode: encode, slot: make(chan struct{}, 1)}
 	p.rate.Store(defaultRate)
 	return p
 }
 
-// Pack appends a block, as it suits the link. False: too many wait.
+// Pack appends block to b, compressed at the level that suits l. It returns false if the queue is full.
 func (p *Press) Pack(b, block []byte, l *Link) ([]byte, bool) {
 	defer p.queued.Add(-1)
 	if p.queued.Add(1) > maxQueued {
@@ -52,9 +52,9 @@ func (p *Press) Pack(b, block []byte, l *Link) ([]byte, bool) {
 	return b, true
 }
 
-// Pace is how many bytes a second one more connection could have compressed now.
+// Pace returns the compression throughput, in bytes per second, that one more connection would get.
 func (p *Press) Pace() float64 { return float64(p.rate.Load()) / float64(1+p.queued.Load()) }
 
-// Rests lets what was slow for a moment not be taken for slow for ever. It is called for
-// each block that goes as it is.
+// Rests moves the throughput estimate back towards its default, so that a brief slowdown does not disable compression
+// for good. Call it for each block sent uncompressed.
 func (p *Press) Rests() { p.rate.Add((defaultRate - p.rate.Load()) / 64) }

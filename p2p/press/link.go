@@ -3,38 +3,36 @@ package press
 import "time"
 
 const (
-	// sampleBlocks is after how many blocks the rate of a link is looked at.
+	// sampleBlocks is the number of blocks per measurement of a link's speed.
 	sampleBlocks = 16
-	// maxCompressedRun is how many go compressed, at most, before others are tried again, and
-	// longCompressedRun how many where those were found to be much slower.
+	// maxCompressedRun limits the compressed blocks between two probes with uncompressed blocks. longCompressedRun
+	// applies instead if the last probe was much slower.
 	maxCompressedRun  = 256
 	longCompressedRun = 1024
-	// slowLink is how many times as long as compressing a block a link is waited for where there is
-	// time to do it well, slowRate the part of the pace of compressing that such a link takes of
-	// blocks that go as they are.
+	// The high compression level is used if sending takes more than slowLink times as long as compressing, or if the
+	// uncompressed send rate is below 1/slowRate of the compression throughput.
 	slowLink = 2
 	slowRate = 8
 )
 
-// A Link is how fast a connection takes what is sent. One goroutine uses it.
+// A Link measures a connection's speed to decide whether to compress. It is not safe for concurrent use.
 //
-// As long as it is the link that takes time, and not the compressing, smaller is quicker. If
-// not, the link may be quick, or have emptied its buffers meanwhile: only blocks that go as
-// they are can tell, so some do then.
+// Compression pays while the network is the bottleneck. If compression is the bottleneck, the link is either fast or
+// just drained its buffers in the meantime, so Link probes it with uncompressed blocks.
 type Link struct {
-	Quick bool // blocks go as they are
-	Known bool // that was found out, and not begun with
+	Quick bool // the link is fast, so send uncompressed
+	Known bool // Quick is a measurement, not the initial value
 
-	fast          bool      // there is no time to compress well
-	since         time.Time // the last look
-	blocks        int       // since then
+	fast          bool      // use the fast compression level
+	since         time.Time // start of the current sample
+	blocks        int       // blocks in the current sample
 	sent          int64     // bytes on the wire
 	compressTime  time.Duration
-	compressedRun int // how many blocks go compressed because that was found to be better
+	compressedRun int // blocks to compress before the next probe
 }
 
-// Wrote notes that a block was sent in n bytes, and how long it took to compress it. pace is
-// how many bytes a second can be compressed.
+// Wrote records a block that took n bytes on the wire and the time pressed to compress, and updates Quick. pace is the
+// result of Press.Pace.
 func (l *Link) Wrote(n int, pressed time.Duration, now time.Time, pace float64) {
 	if l.since.IsZero() {
 		l.since = now
@@ -51,7 +49,7 @@ func (l *Link) Wrote(n int, pressed time.Duration, now time.Time, pace float64) 
 	switch {
 	case l.Quick:
 	case quick && !l.fast:
-		quick, l.fast = false, true // to be less thorough may do
+		quick, l.fast = false, true // try the fast level first
 	case waited > slowLink*l.compressTime:
 		l.fast = false
 	}
@@ -64,7 +62,7 @@ func (l *Link) Wrote(n int, pressed time.Duration, now time.Time, pace float64) 
 	}
 	switch {
 	case quick && !l.Quick:
-		l.compressedRun = min(max(2*l.compressedRun, sampleBlocks), maxCompressedRun) // if it turns out not to be
+		l.compressedRun = min(max(2*l.compressedRun, sampleBlocks), maxCompressedRun) // applies if the probe finds the link slow
 	case quick == l.Quick:
 		l.compressedRun = 0
 	}

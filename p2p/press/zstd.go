@@ -2,7 +2,7 @@ package press
 
 import "github.com/klauspost/compress/zstd"
 
-// Zstd makes a frame of each block, which has window bytes at most.
+// Zstd returns an Encode that writes one zstd frame per block. Blocks must not exceed window bytes.
 func Zstd(window int) (Encode, error) {
 	encoder := func(level zstd.EncoderLevel) (*zstd.Encoder, error) {
 		return zstd.NewWriter(nil, zstd.WithEncoderLevel(level), zstd.WithEncoderConcurrency(1),

@@ -1,9 +1,8 @@
-// Package reach tells from how far away an address can be asked. Links and redirects
-// come from strangers: they may not make this machine knock at its own doors, or at
-// those of the network around it, where strangers cannot knock themselves.
+// Package reach classifies IP addresses by scope, to prevent server-side request forgery: untrusted links and
+// redirects must not make the node connect to itself or to its private network.
 //
-// Addresses in other addresses count as what they hold: IPv4 in IPv6 (RFC 4291), behind
-// NAT64 (RFC 6052, RFC 8215) and 6to4 (RFC 3056).
+// An IPv6 address that embeds an IPv4 address has the scope of the IPv4 address. This covers IPv4-mapped addresses
+// (RFC 4291), NAT64 (RFC 6052, RFC 8215) and 6to4 (RFC 3056).
 package reach
 
 import (
@@ -11,18 +10,19 @@ import (
 	"sync"
 )
 
-// Distance is how far away one can be to ask an address.
+// Distance is the scope of an IP address, from link-local to public.
 type Distance int
 
-// From near to far.
+// The scopes, from most to least restricted.
 const (
-	// Link: on one link, where clouds keep their secrets, or no address of one machine.
+	// Link covers link-local addresses, including cloud metadata services, and multicast, broadcast and invalid
+	// addresses.
 	Link Distance = iota
-	// Host: this machine.
+	// Host covers loopback and unspecified addresses.
 	Host
-	// Site: private networks, and those of carriers, where some clouds keep secrets too.
+	// Site covers private networks and carrier-grade NAT, where some clouds also have metadata services.
 	Site
-	// Public: the internet.
+	// Public covers all other addresses.
 	Public
 )
 
@@ -31,7 +31,7 @@ var (
 	broadcast   = netip.AddrFrom4([4]byte{255, 255, 255, 255})
 )
 
-// Of gives the distance of an address.
+// Of returns the scope of a.
 func Of(a netip.Addr) Distance {
 	a = unwrapAddr(a)
 	switch {
@@ -45,18 +45,18 @@ func Of(a netip.Addr) Distance {
 	return Public
 }
 
-// ipv4Embeddings are the IPv6 networks whose addresses hold one of IPv4, and at which byte.
+// ipv4Embeddings lists the IPv6 prefixes that embed an IPv4 address, with its byte offset.
 var ipv4Embeddings = []struct {
 	netip.Prefix
 	at int
 }{
 	{netip.MustParsePrefix("::/96"), 12},
 	{netip.MustParsePrefix("64:ff9b::/96"), 12},
-	{netip.MustParsePrefix("64:ff9b:1::/48"), 12}, // as translators use it, with 96 bits of their own
+	{netip.MustParsePrefix("64:ff9b:1::/48"), 12}, // assumes a /96 prefix, as translators use
 	{netip.MustParsePrefix("2002::/16"), 2},
 }
 
-// unwrapAddr takes an address out of another, and its zone away.
+// unwrapAddr strips a's zone and returns the embedded IPv4 address if there is one.
 func unwrapAddr(a netip.Addr) netip.Addr {
 	a = a.Unmap().WithZone("")
 	if a.Is4() || a.IsUnspecified() || a.IsLoopback() {
@@ -71,17 +71,16 @@ func unwrapAddr(a netip.Addr) netip.Addr {
 	return a
 }
 
-// Origin is where something was first found. What it leads to may be on the internet,
-// or no nearer than itself. Its zero value was not found yet, and may be used by many
-// goroutines at once.
+// Origin records the scope of the first address that a request connected to. Redirects and links from there may not
+// lead to a more restricted scope. The zero value allows only Public. An Origin is safe for concurrent use.
 type Origin struct {
 	mu    sync.Mutex
 	near  Distance
 	found bool
 }
 
-// Found notes the first distance, and tells whether this one is allowed: a name may
-// not come to mean something nearer later.
+// Found records d on the first call, and reports whether d is allowed. This prevents DNS rebinding to a more
+// restricted scope.
 func (o *Origin) Found(d Distance) bool {
 	o.mu.Lock()
 	if !o.found {
@@ -91,7 +90,7 @@ func (o *Origin) Found(d Distance) bool {
 	return o.Allows(d)
 }
 
-// Allows tells whether it may lead so near.
+// Allows reports whether d is Public or no more restricted than the origin's scope.
 func (o *Origin) Allows(d Distance) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()

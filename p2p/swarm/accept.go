@@ -12,13 +12,13 @@ import (
 	"time"
 )
 
-// maxPerPeer bounds the streams of one peer of ours. Of one IP address, which a whole site
-// may have, half of all connections may come.
+// maxPerPeer limits the inbound streams of one dockchain peer. An IP address, which a whole site may share, may use
+// half of all inbound connections.
 const maxPerPeer = 64
 
-// A connGate counts who is connected.
+// A connGate limits inbound connections and pending handshakes.
 type connGate struct {
-	limit       int // accepted connections, all together
+	limit       int // maximum number of inbound connections
 	mu          sync.Mutex
 	byPeer      map[string]int
 	total       int
@@ -27,8 +27,8 @@ type connGate struct {
 
 func newConnGate(most int) *connGate { return &connGate{limit: most, byPeer: map[string]int{}} }
 
-// acquire admits a visitor who has not said yet what it wants, and has fewer than so many
-// connections.
+// acquire admits a new connection, which counts as handshaking, unless the per-peer limit or a global limit is
+// reached.
 func (g *connGate) acquire(who string, most int) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -41,7 +41,7 @@ func (g *connGate) acquire(who string, most int) bool {
 	return true
 }
 
-// handshakeDone says that a visitor has said what it wants, or not.
+// handshakeDone frees a handshake slot, whether or not the handshake succeeded.
 func (g *connGate) handshakeDone() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -57,7 +57,7 @@ func (g *connGate) release(who string) {
 	}
 }
 
-// A inboundConn leaves the gate when it is closed.
+// An inboundConn releases its connGate slot when it is closed.
 type inboundConn struct {
 	net.Conn
 	release func()
@@ -77,9 +77,8 @@ func (v *inboundConn) SendFile(head []byte, f *os.File, off, n int64) error {
 	return errors.ErrUnsupported
 }
 
-// Accept takes a stream that a peer of ours opened: it reads the preamble, loads
-// the torrent it names, and serves it. It returns as soon as the stream is
-// handed over or closed, at the latest when the peer took too long to speak.
+// Accept handles a stream opened by a dockchain peer: it reads the preamble, loads the named torrent and serves it. It
+// returns once the stream is handed over or closed, at the latest after the handshake timeout.
 func (s *Swarm) Accept(from string, c net.Conn) {
 	if !validPeer(from) || !s.admit(from, maxPerPeer) {
 		_ = c.Close()
@@ -107,7 +106,7 @@ func (s *Swarm) Accept(from string, c net.Conn) {
 // maxConnsPerIP is how many connections may come from one IP address.
 func (s *Swarm) maxConnsPerIP() int { return max(s.gate.limit/2, maxPerPeer) }
 
-// admit lets a visitor in, unless the swarm is paused or full.
+// admit reserves a slot for an inbound connection, unless the swarm is paused or full.
 func (s *Swarm) admit(who string, most int) bool {
 	if s.paused.Load() {
 		return false
@@ -121,7 +120,8 @@ func (s *Swarm) admit(who string, most int) bool {
 
 var errUnknownTorrent = errors.New("torrent is not here")
 
-// handlePreamble hears what torrent a stream is about, whose first bytes were read, or could not be.
+// handlePreamble reads the rest of a stream's preamble and loads the torrent that it names. magic and err are the
+// result of reading the first bytes.
 func (s *Swarm) handlePreamble(from string, v *inboundConn, magic []byte, err error) (net.Conn, error) {
 	var ih Infohash
 	var reader bool
@@ -147,7 +147,7 @@ func (s *Swarm) handlePreamble(from string, v *inboundConn, magic []byte, err er
 	return w, nil
 }
 
-// failureKind tells a peer that said nothing from one that said nonsense.
+// failureKind classifies a read error as Timeout or Garbage.
 func failureKind(err error) Kind {
 	if e, ok := errors.AsType[net.Error](err); ok && e.Timeout() {
 		return Timeout
@@ -155,7 +155,7 @@ func failureKind(err error) Kind {
 	return Garbage
 }
 
-// guard watches what a peer of ours sends.
+// guard wraps the input from a dockchain peer in a frameGuard that reports protocol violations and activity.
 func (s *Swarm) guard(r io.Reader, c net.Conn, addr peerAddr) *frameGuard {
 	return newFrameGuard(r, addr.ih,
 		func(k Kind) { s.reportPeer(c, addr.peer, Event{Kind: k, Infohash: addr.ih}) },
@@ -166,7 +166,7 @@ func (s *Swarm) guard(r io.Reader, c net.Conn, addr peerAddr) *frameGuard {
 		})
 }
 
-// acceptTCP takes connections of ordinary clients.
+// acceptTCP accepts connections from standard BitTorrent clients.
 func (s *Swarm) acceptTCP(ctx context.Context) error {
 	defer context.AfterFunc(ctx, func() { _ = s.tcp.Close() })()
 	for {
@@ -178,7 +178,7 @@ func (s *Swarm) acceptTCP(ctx context.Context) error {
 			return fmt.Errorf("accepting BitTorrent clients: %w", err)
 		case err != nil:
 			s.log.Warn("cannot accept a BitTorrent client", "err", err)
-			select { // out of file descriptors, as a rule
+			select { // usually out of file descriptors
 			case <-time.After(100 * time.Millisecond):
 			case <-ctx.Done():
 			}
@@ -201,7 +201,7 @@ func (s *Swarm) handleTCP(c net.Conn) {
 	ih, named, r, err := peekHandshake(v)
 	if err == nil && !named {
 		var asks bool
-		if asks, r, _ = isAnnounce(r); asks { // what it cannot read, unveil cannot either
+		if asks, r, _ = isAnnounce(r); asks { // a read error recurs in acceptObfuscated
 			s.gate.handshakeDone()
 			s.handleAnnounce(v, r)
 			return

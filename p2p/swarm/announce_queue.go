@@ -10,51 +10,50 @@ import (
 	"github.com/dockchains/dockchain/internal/retry"
 )
 
-// errNoResponse is that nobody answers there, whichever torrent it is about.
+// errNoResponse means that the tracker or DHT is unreachable, as opposed to rejecting one torrent.
 var errNoResponse = errors.New("nobody answers")
 
 const (
-	// minAnnounceBackoff is how long a place is left alone where nobody answers, and a torrent
-	// that was refused; twice as long each time after, until maxAnnounceBackoff and maxAnnounceRetry.
+	// minAnnounceBackoff is the first retry delay. It doubles up to maxAnnounceBackoff for an unreachable tracker or
+	// DHT, and up to maxAnnounceRetry for a rejected torrent.
 	minAnnounceBackoff = time.Second
 	maxAnnounceBackoff = time.Minute
 	maxAnnounceRetry   = 30 * time.Minute
-	// reachableTTL is how long a place that answered is not taken for silent.
+	// reachableTTL is how long after its last response a tracker or DHT still counts as reachable.
 	reachableTTL = 15 * time.Second
-	// queueScanInterval is how often turns are looked through when none is near.
+	// queueScanInterval is the longest wait between scans for due announcements.
 	queueScanInterval = time.Minute
 )
 
-// announceQueue say which of many torrents is announced next at one place, a tracker or a DHT:
-// those that were never told go before others, then those that too few have, and of the
-// rest the one that waited longest. So what does not fit into the time there is, is what
-// others have too.
+// announceQueue schedules the announcements to one tracker, the DHT or the LAN. Torrents never announced go first,
+// then torrents with few seeders, then the longest overdue. If the queue falls behind, it is thus well-seeded torrents
+// that are delayed.
 type announceQueue struct {
 	wake chan struct{}
 
 	mu           sync.Mutex
 	tasks        map[Infohash]*announceTask
-	lastResponse time.Time     // when somebody answered last
-	backoff      time.Duration // after nobody did, 0 when somebody does
+	lastResponse time.Time
+	backoff      time.Duration // pause of the whole queue; 0 while the target responds
 	until        time.Time
 }
 
 // An announceTask is a torrent to be announced.
 type announceTask struct {
 	next      time.Time
-	retry     time.Duration // after it was refused last
+	retry     time.Duration // backoff since the last rejection
 	announced bool
 	busy      bool
-	removed   bool // to be taken back
-	scarce    bool // too few nodes have it
-	peers     int  // others of its swarm, as was heard last
+	removed   bool // a "stopped" announcement is pending
+	scarce    bool // too few nodes have the torrent
+	peers     int  // other peers in the swarm, as last reported
 }
 
 func newAnnounceQueue() *announceQueue {
 	return &announceQueue{wake: make(chan struct{}, 1), tasks: map[Infohash]*announceTask{}}
 }
 
-// add gives a torrent a turn, at once if it had none.
+// add schedules a torrent for immediate announcement, unless it is already queued.
 func (t *announceQueue) add(ih Infohash) {
 	t.mu.Lock()
 	if one := t.tasks[ih]; one == nil {
@@ -73,7 +72,7 @@ func (t *announceQueue) notify() {
 	}
 }
 
-// remove takes a torrent back; where others were told of it, they are told of that too.
+// remove stops announcing a torrent and, if it was announced, schedules a "stopped" announcement.
 func (t *announceQueue) remove(ih Infohash) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -89,7 +88,7 @@ func (t *announceQueue) remove(ih Infohash) {
 	t.notify()
 }
 
-// prefer has a torrent go before others, or no more.
+// prefer sets whether a torrent is scarce and so has priority.
 func (t *announceQueue) prefer(ih Infohash, scarce bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -98,8 +97,8 @@ func (t *announceQueue) prefer(ih Infohash, scarce bool) {
 	}
 }
 
-// expedite has a torrent told anew, before others, as somebody wants it. It says whether there
-// is such a torrent, and it was told already.
+// expedite moves an announced torrent to the front of the queue. It returns false if the torrent is unknown or not yet
+// announced.
 func (t *announceQueue) expedite(ih Infohash) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -111,7 +110,7 @@ func (t *announceQueue) expedite(ih Infohash) bool {
 	return true
 }
 
-// reannounceAll gives all a turn now.
+// reannounceAll makes all torrents due now.
 func (t *announceQueue) reannounceAll() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -135,7 +134,8 @@ func (e *announceTask) before(o *announceTask) bool {
 // isRare says whether a torrent is hard to find without this node.
 func isRare(peers int) bool { return peers < 3 }
 
-// next gives the next torrent whose time has come, or how long until one's may have.
+// next returns the due torrent with the highest priority and whether it was removed. If none is due, it returns a
+// positive time to wait.
 func (t *announceQueue) next(now time.Time) (ih Infohash, gone bool, wait time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -160,13 +160,13 @@ func (t *announceQueue) next(now time.Time) (ih Infohash, gone bool, wait time.D
 	return ih, best.removed, 0
 }
 
-// An announceResult is what came of an announcement.
+// An announceResult is the response to an announcement.
 type announceResult struct {
-	interval time.Duration // until the next one
-	peers    int           // others of the torrent's swarm
+	interval time.Duration // time until the next announcement
+	peers    int           // number of other peers in the swarm
 }
 
-// done notes what came of an announcement, or of taking one back.
+// done records the result of an announcement and reschedules or deletes the task.
 func (t *announceQueue) done(ih Infohash, gone bool, a announceResult, err error, now time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -177,12 +177,12 @@ func (t *announceQueue) done(ih Infohash, gone bool, a announceResult, err error
 		t.lastResponse, t.backoff = now, 0
 	}
 	switch {
-	case gone: // told or not: it is forgotten there by itself
+	case gone: // no retry: the remote entry expires anyway
 	case err == nil:
 		one.announced, one.retry, one.peers, one.next = true, 0, a.peers, now.Add(a.interval)
 	case silent && now.Sub(t.lastResponse) > reachableTTL:
 		one.next = now
-		if !t.until.After(now) { // else others that were under way said so
+		if !t.until.After(now) { // back off only once for concurrent failures
 			t.backoff = retry.Backoff{Min: minAnnounceBackoff, Max: maxAnnounceBackoff}.Next(t.backoff)
 			t.until = now.Add(t.backoff)
 		}
@@ -198,7 +198,7 @@ func (t *announceQueue) done(ih Infohash, gone bool, a announceResult, err error
 	}
 }
 
-// run announces what there is, so many at once, until the context ends.
+// run calls announce for each due torrent, with limited concurrency, until ctx is done.
 func (t *announceQueue) run(ctx context.Context, atOnce int, announce func(ctx context.Context, ih Infohash, gone bool) (announceResult, error)) error {
 	slots := make(chan struct{}, atOnce)
 	var wg sync.WaitGroup
@@ -228,7 +228,7 @@ func (t *announceQueue) run(ctx context.Context, atOnce int, announce func(ctx c
 	}
 }
 
-// isAnnounced says whether others were told of a torrent.
+// isAnnounced reports whether a torrent was announced successfully.
 func (t *announceQueue) isAnnounced(ih Infohash) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -236,7 +236,7 @@ func (t *announceQueue) isAnnounced(ih Infohash) bool {
 	return one != nil && one.announced
 }
 
-// announced are the torrents that others were told of, those with most peers first.
+// announced returns the announced torrents, largest swarm first.
 func (t *announceQueue) announced() []Infohash {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -250,7 +250,7 @@ func (t *announceQueue) announced() []Infohash {
 	return out
 }
 
-// announceQueues are where this node tells what it seeds.
+// announceQueues returns the queues of the DHT, local service discovery and all trackers.
 func (s *Swarm) announceQueues() []*announceQueue {
 	var all []*announceQueue
 	if s.dht != nil {

@@ -20,14 +20,14 @@ import (
 const (
 	// announceConcurrency bounds the announcements under way at one tracker.
 	announceConcurrency = 8
-	// stopAnnounceTimeout is how long trackers are told at the end that this node leaves, with
-	// stopAnnounceConcurrency announcements under way at each.
+	// At shutdown, "stopped" announcements get stopAnnounceTimeout in total, with stopAnnounceConcurrency requests in
+	// flight per tracker.
 	stopAnnounceTimeout     = 3 * time.Second
 	stopAnnounceConcurrency = 64
 )
 
-// A announcer tells one tracker what is seeded here, however much it is, and again as often
-// as the tracker asks for. Nothing is loaded for it: visitors load what they ask for.
+// An announcer announces all seeded torrents to one tracker, at the interval that the tracker requests. Announcing
+// does not require a torrent to be loaded.
 type announcer struct {
 	s   *Swarm
 	url string
@@ -55,7 +55,7 @@ func (h *announcer) run(ctx context.Context) error {
 			h.s.log.Debug("telling a tracker of a torrent", "tracker", trackerHost(h.url), "infohash", ih, "err", withoutURL(err))
 			return announceResult{}, err
 		}
-		if !gone && (res.Leechers > 0 || res.Seeders == 0) { // some trackers count nobody
+		if !gone && (res.Leechers > 0 || res.Seeders == 0) { // some trackers report no counts
 			h.s.dialLeechers(ih, addrsOf(res.Peers))
 		}
 		return announceResult{
@@ -65,7 +65,7 @@ func (h *announcer) run(ctx context.Context) error {
 	})
 }
 
-// announce announces a torrent that is here whole.
+// announce announces this node as a seeder of a torrent.
 func (h *announcer) announce(ctx context.Context, ih Infohash, event tracker.AnnounceEvent) (tracker.AnnounceResponse, error) {
 	res, err := h.s.announceToTracker(ctx, h.url, false, tracker.AnnounceRequest{Event: event, InfoHash: [20]byte(ih), NumWant: trackerPeers})
 	if err != nil && isUnreachable(err) {
@@ -74,14 +74,14 @@ func (h *announcer) announce(ctx context.Context, ih Infohash, event tracker.Ann
 	return res, err
 }
 
-// isUnreachable tells a tracker that cannot be reached from one that refuses a torrent.
+// isUnreachable reports whether err is a network failure rather than a rejection by the tracker.
 func isUnreachable(err error) bool {
 	_, unreachable := errors.AsType[*url.Error](err)
 	_, network := errors.AsType[net.Error](err)
 	return unreachable || network || errors.Is(err, context.DeadlineExceeded)
 }
 
-// announceStopped tells the tracker that this node goes, as far as the time suffices.
+// announceStopped sends "stopped" for as many announced torrents as ctx allows.
 func (h *announcer) announceStopped(ctx context.Context) {
 	slots := make(chan struct{}, stopAnnounceConcurrency)
 	var wg sync.WaitGroup
@@ -101,7 +101,7 @@ func (h *announcer) announceStopped(ctx context.Context) {
 	}
 }
 
-// announceStopped has all trackers told that this node goes.
+// announceStopped sends "stopped" announcements to all trackers.
 func (s *Swarm) announceStopped() {
 	ctx, cancel := context.WithTimeout(context.Background(), stopAnnounceTimeout)
 	defer cancel()
@@ -112,8 +112,7 @@ func (s *Swarm) announceStopped() {
 	wg.Wait()
 }
 
-// dialLeechers dials those who may want a torrent that is seeded here: nobody can dial a node
-// behind a router.
+// dialLeechers connects to possible downloaders of a seeded torrent, because they cannot dial a seeder behind NAT.
 func (s *Swarm) dialLeechers(ih Infohash, who []netip.AddrPort) {
 	if len(who) == 0 || !s.load(ih) {
 		return
@@ -129,7 +128,8 @@ func (s *Swarm) dialLeechers(ih Infohash, who []netip.AddrPort) {
 	}
 }
 
-// pollTracker makes one announcement. A tracker that a link named may not be everywhere.
+// announceToTracker sends one announcement. If linked is set, the URL came from an untrusted link, and local addresses
+// are refused unless Config.LocalLinks is set.
 func (s *Swarm) announceToTracker(ctx context.Context, announceURL string, linked bool, req tracker.AnnounceRequest) (tracker.AnnounceResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, tracker.DefaultTrackerAnnounceTimeout)
 	defer cancel()

@@ -12,40 +12,39 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// A piece waits for others to be hashed with it, but adds little to how long all takes:
+// Limits on how long a piece waits for a hash batch to fill.
 const (
-	// minBatchWait is how long it may always wait,
+	// minBatchWait is the lower bound of the batch timeout.
 	minBatchWait = 2 * time.Millisecond
-	// batchWaitFraction what part of the time for which pieces have been coming,
+	// batchWaitFraction sets the batch timeout as a fraction of the transfer's duration so far.
 	batchWaitFraction = 1. / 50
-	// maxBatchWait and how long at most.
+	// maxBatchWait is the upper bound of the batch timeout.
 	maxBatchWait = 50 * time.Millisecond
-	// quickGap is how long the next one takes at most, where they come quickly: with slower ones
-	// little is saved.
+	// quickGap is the longest average gap between pieces at which batching pays.
 	quickGap = 8 * time.Millisecond
-	// idleGap is when pieces have stopped coming.
+	// idleGap is the gap between pieces after which a transfer counts as new.
 	idleGap = time.Second
 )
 
-// A batchHasher has pieces that came whole hashed several at once, of whichever torrents, for that
-// costs less than one by one. They are hashed out of the memory that they were written from.
+// A batchHasher hashes complete pieces of all torrents in batches, which is cheaper than one by one. It hashes them
+// from their write buffers.
 type batchHasher struct {
-	outstanding atomic.Int64 // bytes that peers were asked for, of which none came
+	outstanding atomic.Int64 // bytes requested from peers whose responses have not started
 
 	mu      sync.Mutex
 	waiting []*hashJob
-	began   time.Time     // when the first piece came since a pause
-	latest  time.Time     // when one came
-	gap     time.Duration // between two of them, of late
-	timer   *time.Timer   // flushes; it runs while a piece waits
+	began   time.Time     // arrival of the first piece after an idle period
+	latest  time.Time     // arrival of the latest piece
+	gap     time.Duration // moving average of the time between pieces
+	timer   *time.Timer   // calls flush; armed while pieces wait
 }
 
-// An hashJob is a piece that came whole, in one block.
+// A hashJob is a piece that arrived as a single block and waits to be verified.
 type hashJob struct {
 	metainfo.Whole
-	buf    *[]byte       // of pieceBuffers, has Data
-	urgent func() bool   // somebody waits for its verdict
-	hashed chan struct{} // closed when its verdict is in
+	buf    *[]byte       // backs Data; from pieceBuffers
+	urgent func() bool   // reports whether a reader is waiting for the piece
+	hashed chan struct{} // closed when the result is set
 }
 
 func newBatchHasher() *batchHasher {
@@ -55,8 +54,7 @@ func newBatchHasher() *batchHasher {
 	return h
 }
 
-// wait waits until the piece is hashed, or, where the file was closed before it was written,
-// for that.
+// wait returns the piece's verification result, or os.ErrClosed if closed is closed first.
 func (a *hashJob) wait(closed <-chan struct{}) (digest.Digest, error) {
 	select {
 	case <-a.hashed:
@@ -72,7 +70,7 @@ func (a *hashJob) end() {
 	close(a.hashed)
 }
 
-// add takes a piece that was written.
+// add queues a written piece for hashing.
 func (h *batchHasher) add(a *hashJob) {
 	now := time.Now()
 	h.mu.Lock()
@@ -95,7 +93,7 @@ func (h *batchHasher) add(a *hashJob) {
 	}
 }
 
-// flush has all hashed that wait.
+// flush hashes all queued pieces in the background.
 func (h *batchHasher) flush() {
 	h.mu.Lock()
 	all := h.waiting

@@ -7,40 +7,37 @@ import (
 	"sync"
 )
 
-// A blame finds out who sent wrong bytes, and credits who sent right ones.
+// A blame identifies the peers that send corrupt data and credits those that send valid data.
 //
-// It is told of each chunk as it arrives. When a piece turns out wrong and one
-// peer sent all of it, that peer is guilty. When several did, what each of them
-// sent is remembered by hash and the piece is fetched again, then from one peer
-// alone (see examine); once it is right, whoever had sent something else for
-// any part of it is guilty, with certainty. So it is, too, where some of the piece was here
-// before, and may have been wrong. Of what came on a road where others could
-// have changed it nobody is guilty: the peer is asked again on another one.
+// It records the sender of every chunk. If a piece from a single peer fails verification, that peer is banned. If the
+// piece had several senders or reused local data, blame stores the hash of each chunk and the piece is fetched again
+// from one peer at a time. Once the piece is valid, every peer whose chunk differed is banned. Nobody is blamed for
+// unencrypted data, which a third party could have altered; it is requested again over an encrypted stream.
 type blame struct {
-	onVerified func(peer string, n int64)   // right bytes
-	onGuilty   func(peer string)            // wrong bytes; once a peer
-	onSuspect  func(peer string, piece int) // it sent a part of a piece that is wrong
-	onReused   func(peer string, n int64)   // so many bytes of a right piece were here before, which it completed
-	onPending  func(peer string, n int64)   // so many bytes of it more, or less, are to be hashed
-	isolate    func(on bool)                // one peer at a time, until further notice
+	onVerified func(peer string, n int64)   // n bytes from peer passed verification
+	onGuilty   func(peer string)            // peer sent corrupt data; called once per peer
+	onSuspect  func(peer string, piece int) // peer sent part of a corrupt piece
+	onReused   func(peer string, n int64)   // peer completed a valid piece that reused n local bytes
+	onPending  func(peer string, n int64)   // peer's bytes awaiting verification changed by n
+	isolate    func(on bool)                // turns downloading from one peer at a time on or off
 
 	mu            sync.Mutex
 	contributions map[int][]contribution // by piece: chunks of the attempt under way
-	reused        map[int]int64          // by piece: bytes of it that were here before
+	reused        map[int]int64          // by piece: bytes reused from local data
 	evidence      map[int][]suspectChunk // by piece: chunks of failed attempts
 	banned        map[string]bool        // by banKey
 	credit        map[string]int64
 	pieceLen      int64
-	size          int64        // of all pieces
-	complete      map[int]bool // pieces that are all here, and to be hashed
+	size          int64        // total size of the torrent
+	complete      map[int]bool // fully received pieces that await verification
 	hasEvidence   bool         // evidence is not empty
 }
 
-// A contribution is a part of a piece that somebody sent.
+// A contribution is a byte range of a piece and the peer that sent it.
 type contribution struct {
 	peer   string
 	conn   tamperable // may be nil
-	off, n int64      // in the piece
+	off, n int64      // byte range within the piece
 }
 
 type suspectChunk struct {
@@ -48,7 +45,7 @@ type suspectChunk struct {
 	sum [sha256.Size]byte
 }
 
-// maxSuspectChunks bounds what is remembered of one piece.
+// maxSuspectChunks limits the chunk hashes stored per failed piece.
 const maxSuspectChunks = 4096
 
 func newBlame() *blame {
@@ -62,7 +59,7 @@ func newBlame() *blame {
 	}
 }
 
-// received notes who sent a chunk of a piece that was accepted.
+// received records the sender of an accepted chunk.
 func (b *blame) received(s contribution, piece int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -76,7 +73,7 @@ func (b *blame) received(s contribution, piece int) {
 	}
 }
 
-// isComplete says whether all of a piece is here. The caller holds mu.
+// isComplete reports whether every byte of a piece was received or reused. The caller holds mu.
 func (b *blame) isComplete(piece int) bool {
 	n := min(b.pieceLen, b.size-int64(piece)*b.pieceLen) - b.reused[piece]
 	for _, s := range b.contributions[piece] {
@@ -85,7 +82,8 @@ func (b *blame) isComplete(piece int) bool {
 	return n <= 0
 }
 
-// count tells of what each peer sent of a piece, so many times. The caller holds mu.
+// count calls onPending with the size of each contribution to a piece, multiplied by times (1 or -1). The caller holds
+// mu.
 func (b *blame) count(piece int, times int64) {
 	for _, s := range b.contributions[piece] {
 		b.onPending(s.peer, times*s.n)
@@ -102,14 +100,15 @@ func (b *blame) clearSenders(piece int) {
 	delete(b.reused, piece)
 }
 
-// recordReused notes that n bytes of a block were here before. It is told before who sent the rest.
+// recordReused records that n bytes of a block came from local data. Call it before received for the rest of the
+// block.
 func (b *blame) recordReused(piece int, n int64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.reused[piece] += n
 }
 
-// clearAllSenders forgets who sent what has no verdict.
+// clearAllSenders forgets the senders of all unverified pieces.
 func (b *blame) clearAllSenders() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -118,7 +117,7 @@ func (b *blame) clearAllSenders() {
 	}
 }
 
-// sendersOf says who sent a piece whose verdict is not in; nobody while some of it is missing.
+// sendersOf returns the senders of a complete piece that awaits verification, or nil for any other piece.
 func (b *blame) sendersOf(piece int) []string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -134,10 +133,11 @@ func (b *blame) sendersOf(piece int) []string {
 	return senders
 }
 
-// readAt reads from the flat bytes of the torrent.
+// readAt fills b from the torrent's concatenated files at offset off.
 type readAt func(off int64, b []byte) error
 
-// piecePassed closes the case of a piece that is right now. It tells how much of it came from peers.
+// piecePassed credits the senders of a verified piece and bans peers whose earlier chunks differ from it. It returns
+// the number of bytes that came from peers.
 func (b *blame) piecePassed(piece int, read readAt) (received int64) {
 	b.mu.Lock()
 	shares, evidence, here := b.contributions[piece], b.evidence[piece], b.reused[piece]
@@ -172,20 +172,20 @@ func (b *blame) piecePassed(piece int, read readAt) (received int64) {
 	return received
 }
 
-// forget drops what was noted of a piece that must be fetched again.
+// forget drops the senders of a piece that must be fetched again.
 func (b *blame) forget(piece int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.clearSenders(piece)
 }
 
-// pieceFailed opens the case of a piece that is wrong. The bytes are still on disk: no
-// chunk of it is asked for again before this returns.
+// pieceFailed bans the sole sender of a corrupt piece, or else stores chunk hashes as evidence. The corrupt bytes are
+// still on disk, because the piece is not requested again until pieceFailed returns.
 func (b *blame) pieceFailed(piece int, read readAt) {
 	b.mu.Lock()
 	shares, here := b.contributions[piece], b.reused[piece]
 	b.mu.Unlock()
-	defer b.forget(piece) // not before the guilty are banned: see sendersOf
+	defer b.forget(piece) // only after the ban; see sendersOf
 
 	certain := attributable(shares)
 	senders := map[string]string{}
@@ -193,7 +193,7 @@ func (b *blame) pieceFailed(piece int, read readAt) {
 		senders[banKey(s.peer)] = s.peer
 	}
 	switch {
-	case len(senders) == 0: // found wrong on disk, or changed on the way
+	case len(senders) == 0: // corrupted on disk or in transit
 		return
 	case len(senders) == 1 && len(certain) == len(shares) && here == 0:
 		b.ban(shares[0].peer)
@@ -216,7 +216,7 @@ func (b *blame) pieceFailed(piece int, read readAt) {
 	b.isolate(true)
 }
 
-// attributable are the shares that only their peers can have made wrong.
+// attributable returns the contributions that a third party could not have altered in transit.
 func attributable(shares []contribution) []contribution {
 	doubts := map[tamperable]bool{}
 	var certain []contribution
@@ -252,14 +252,14 @@ func (b *blame) ban(peer string) {
 	}
 }
 
-// banQuietly bans a peer without telling anybody.
+// banQuietly bans a peer without calling onGuilty.
 func (b *blame) banQuietly(peer string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.banned[banKey(peer)] = true
 }
 
-// setPieces says how long each piece is, and how long all of them.
+// setPieces sets the piece length and the torrent's total size.
 func (b *blame) setPieces(length, size int64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -288,9 +288,8 @@ func (b *blame) credits() map[string]int64 {
 	return out
 }
 
-// banKey is what a peer cannot change cheaply: the id of one of ours, the IP
-// address of an ordinary client. On loopback, where all clients share one
-// address, it is the address and port.
+// banKey returns an identifier that a peer cannot change cheaply: a dockchain peer's ID or a BitTorrent client's IP.
+// On loopback, where all clients share an IP, it includes the port.
 func banKey(peer string) string {
 	host, _, err := net.SplitHostPort(peer)
 	if err != nil {

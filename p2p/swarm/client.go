@@ -13,27 +13,26 @@ import (
 	"golang.org/x/time/rate"
 )
 
-// stealGrace is how long a request stays with one peer before another may be asked
-// instead. With less, much is sent twice in a large herd; with a second still some of it
-// over distance.
+// stealGrace is how long a request stays with one peer before it may be reassigned. Shorter values cause duplicate
+// transfers in large swarms; even one second does on high-latency links.
 const stealGrace = 2 * time.Second
 
 func chunkSize(n int) pp.Integer { return pp.Integer(n) }
 
-// newClient is the one anacrolix client: it opens no socket of its own, listens
-// to the inbox, and dials through this package.
+// newClient creates the swarm's anacrolix client. The client opens no sockets, but uses this package's listener and
+// diallers.
 func (s *Swarm) newClient() (*torrent.Client, error) {
 	cfg := torrent.NewDefaultClientConfig()
 	cfg.Slogger = librarySlog(s.log)
 
-	cfg.NoDHT, cfg.PeriodicallyAnnounceTorrentsToDht = true, false // see mainline
-	cfg.DisableTCP, cfg.DisableUTP = true, true                    // see inbox and dialers
-	cfg.DisableTrackers = true                                     // see herald
+	cfg.NoDHT, cfg.PeriodicallyAnnounceTorrentsToDht = true, false // this package runs the DHT
+	cfg.DisableTCP, cfg.DisableUTP = true, true                    // see AddDialer and AddListener below
+	cfg.DisableTrackers = true                                     // see announcer
 	cfg.DisablePEX = !s.cfg.PEX
 	cfg.DisableWebtorrent, cfg.DisableWebseeds = true, true
 	cfg.NoDefaultPortForwarding = true
 	cfg.DialForPeerConns = false
-	cfg.HeaderObfuscationPolicy = torrent.HeaderObfuscationPolicy{RequirePreferred: true} // none: see veiled
+	cfg.HeaderObfuscationPolicy = torrent.HeaderObfuscationPolicy{RequirePreferred: true} // off; see acceptObfuscated
 
 	cfg.Seed = true
 	cfg.AlwaysWantConns = true
@@ -41,12 +40,12 @@ func (s *Swarm) newClient() (*torrent.Client, error) {
 	cfg.NominalDialTimeout, cfg.MinDialTimeout = handshakeTimeout, handshakeTimeout/2
 	cfg.DialRateLimiter = rate.NewLimiter(rate.Inf, 0)
 	cfg.StealRequestGrace = stealGrace
-	cfg.MaxUnverifiedBytes = 0 // or pieces that nobody is known to have use it up
+	cfg.MaxUnverifiedBytes = 0 // no limit, since unavailable pieces would use it up
 	cfg.MaxAllocPeerRequestDataPerConn = s.cfg.requestMemoryPerConn()
 	cfg.EstablishedConnsPerTorrent = s.cfg.ConnsPerTorrent
-	// The library's own limiter stays off: it serves whoever asks when a timer
-	// fires, knows no classes, and wants a burst of a whole request. See limiter.
-	cfg.DefaultStorage = noStorage{} // or it would open a database in the working directory
+	// The library's rate limiter stays off: it is unfair, has no traffic classes and needs a burst of a whole request.
+	// This package limits rates itself.
+	cfg.DefaultStorage = noStorage{} // the default opens a database in the working directory
 	cfg.Callbacks = s.callbacks()
 
 	cl, err := torrent.NewClient(cfg)
@@ -59,7 +58,7 @@ func (s *Swarm) newClient() (*torrent.Client, error) {
 	return cl, nil
 }
 
-// noStorage is for torrents that were given none, of which there are none.
+// noStorage is a default storage that always fails. Every torrent is added with its own storage.
 type noStorage struct{}
 
 var errNoStorage = errors.New("torrent was added without storage")
@@ -68,8 +67,8 @@ func (noStorage) OpenTorrent(context.Context, *metainfo.Info, metainfo.Hash) (st
 	return storage.TorrentImpl{}, errNoStorage
 }
 
-// callbacks run under the client's lock: they look up, count and start
-// goroutines, and never call into the client.
+// callbacks returns the anacrolix client's callbacks. They run under the client's lock, so they must never call into
+// the client.
 func (s *Swarm) callbacks() torrent.Callbacks {
 	find := func(pc *torrent.PeerConn) *fetch {
 		if t := pc.Torrent(); t != nil {
@@ -93,7 +92,7 @@ func (s *Swarm) callbacks() torrent.Callbacks {
 		},
 		ReadMessage: func(pc *torrent.PeerConn, m *pp.Message) {
 			s.pace(pc)
-			var in *clientConn // of an ordinary client that says all it has
+			var in *clientConn // set if a standard client sends its full piece list
 			switch {
 			case m.Keepalive:
 				return
@@ -108,7 +107,7 @@ func (s *Swarm) callbacks() torrent.Callbacks {
 		},
 		ReadExtendedHandshake: func(pc *torrent.PeerConn, d *pp.ExtendedHandshakeMessage) {
 			if _, ours := parsePeerAddr(pc.RemoteAddr.String()); ours {
-				// Addresses heard from nodes of ours come by other ways.
+				// Dockchain peers exchange addresses through extPEX instead.
 				delete(d.M, pp.ExtensionNamePex)
 				delete(d.M, "ut_holepunch")
 			}
@@ -146,7 +145,7 @@ func (s *Swarm) loadObfuscated(matches func(skey []byte) (more bool)) {
 	}
 }
 
-// extensions is what is spoken with a peer beyond BEP 3 and 6.
+// extensions returns the BEP 10 extensions to offer to a peer.
 func (s *Swarm) extensions(pc *torrent.PeerConn, share bool) *torrent.LocalLtepProtocolMap {
 	m := *pc.LocalLtepProtocolMap
 	m.Index = slices.Clone(m.Index)

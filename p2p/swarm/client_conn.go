@@ -11,19 +11,18 @@ import (
 	"time"
 )
 
-// A clientConn is a connection to an ordinary client as the library sees it. When the
-// client turns out to have everything, the library reads that it has nothing, and
-// then of one piece after another as package superseed says: so nodes of ours that
-// ask it at the same time ask for different pieces. A client that is new is asked for one
-// piece: see peerTrust. Obfuscated connections (MSE) are plain here: see veiled.
+// A clientConn wraps a connection to a standard BitTorrent client for the torrent library. If the client is a seeder,
+// clientConn hides its pieces and reveals them one by one, as package superseed directs, so that dockchain nodes
+// request different pieces from it. A new client is asked for only one piece; see peerTrust. MSE obfuscation is
+// removed in a lower layer.
 type clientConn struct {
 	conn
 	s    *Swarm
-	key  string // as the library names the other end
+	key  string // the remote address, as the library formats it
 	scan frameScanner
 	flow *flow
 
-	// wmu is held while something is written. It guards what follows.
+	// wmu serializes writes and guards out and throttle.
 	wmu      sync.Mutex
 	out      frameScanner
 	throttle requestThrottle
@@ -32,13 +31,13 @@ type clientConn struct {
 
 	mu            sync.Mutex
 	opaque        bool
-	haves         []byte         // for the library to read, between two messages
-	deadline      time.Time      // for reading, as the library set it
-	coDownloaders *coDownloaders // nil unless something is hidden
+	haves         []byte         // "have" messages to inject at the next message boundary
+	deadline      time.Time      // the read deadline set by the library
+	coDownloaders *coDownloaders // set while the client's pieces are hidden
 	closed        bool
 }
 
-// newInlet wraps a connection whose handshake comes next.
+// newClientConn wraps a connection whose BitTorrent handshake has not been read yet.
 func (s *Swarm) newClientConn(c net.Conn, r io.Reader, remote net.Addr, key string) *clientConn {
 	in := &clientConn{conn: conn{Conn: c, r: r, remote: remote}, s: s, key: key, flow: newFlow(s.trusted.account(key))}
 	in.scan.onHandshake = scanPlainHandshake(func(Infohash) {})
@@ -49,8 +48,8 @@ func (s *Swarm) newClientConn(c net.Conn, r io.Reader, remote net.Addr, key stri
 	return in
 }
 
-// scanPlainHandshake reads a handshake as its bytes pass, and tells the torrent that it names.
-// False: it is none.
+// scanPlainHandshake returns a function that consumes a BitTorrent handshake incrementally and passes its infohash to
+// the callback. That function returns false if the bytes are not a handshake.
 func scanPlainHandshake(names func(Infohash)) func(b []byte) bool {
 	var hello []byte
 	return func(b []byte) bool {
@@ -68,10 +67,10 @@ func scanPlainHandshake(names func(Infohash)) func(b []byte) bool {
 
 func (in *clientConn) peerKey() string { return in.key }
 
-// pieceLength implements asker.
+// pieceLength returns the piece length of the connection's torrent.
 func (in *clientConn) pieceLength() int64 { return in.s.pieceLength(in.infohash()) }
 
-// infohash is zero before the handshake.
+// infohash returns the connection's infohash, or zero before the handshake.
 func (in *clientConn) infohash() Infohash {
 	if ih := in.ih.Load(); ih != nil {
 		return *ih
@@ -85,7 +84,7 @@ func (in *clientConn) isClosed() bool {
 	return in.closed
 }
 
-// Write sends what the library says.
+// Write sends the library's messages, holding back throttled requests.
 func (in *clientConn) Write(b []byte) (int, error) {
 	in.wmu.Lock()
 	defer in.wmu.Unlock()
@@ -100,19 +99,19 @@ func (in *clientConn) Write(b []byte) (int, error) {
 	return n, nil
 }
 
-// resume implements asker.
+// resume sends the held-back requests that are now allowed.
 func (in *clientConn) resume() {
 	if _, err := in.Write(nil); err != nil {
 		_ = in.Close()
 	}
 }
 
-// isStalled implements asker.
+// isStalled reports whether the download of a piece has stalled on this connection. See Swarm.isStalled.
 func (in *clientConn) isStalled(piece uint32, since time.Time) bool {
 	return in.s.isStalled(in.flow, in.infohash(), piece, since)
 }
 
-// onSent sees what is asked of the client.
+// onSent tracks outgoing requests and cancellations.
 func (in *clientConn) onSent(kind int, body []byte) {
 	switch {
 	case kind == frameRequest && len(body) == 12:
@@ -122,7 +121,7 @@ func (in *clientConn) onSent(kind int, body []byte) {
 	}
 }
 
-// onMessage sees what the client answers.
+// onMessage tracks incoming piece, reject and choke messages.
 func (in *clientConn) onMessage(kind int, body []byte) {
 	switch kind {
 	case framePiece:
@@ -131,12 +130,12 @@ func (in *clientConn) onMessage(kind int, body []byte) {
 	case frameReject:
 		in.flow.drop(parseRequestKey(body))
 		in.s.refuses(in, in.infohash(), parseRequestKey(body).piece)
-	case frameChoke: // it may forget what it was asked for
+	case frameChoke: // a choking client may discard pending requests
 		in.flow.dropAll()
 	}
 }
 
-// Read gives the library what came, and between two messages what is put in.
+// Read returns the client's data, with injected "have" messages at message boundaries.
 func (in *clientConn) Read(b []byte) (int, error) {
 	for {
 		part := b
@@ -148,7 +147,7 @@ func (in *clientConn) Read(b []byte) (int, error) {
 				in.mu.Unlock()
 				return n, nil
 			}
-			part = b[:min(len(b), in.scan.left())] // so that the end of the message is the end of the portion
+			part = b[:min(len(b), in.scan.left())] // stop at the next message boundary
 		}
 		opaque := in.opaque
 		in.mu.Unlock()
@@ -165,7 +164,7 @@ func (in *clientConn) Read(b []byte) (int, error) {
 	}
 }
 
-// resumeRead says whether it was queue that woke the reader, and lets it wait again.
+// resumeRead reports whether a read timeout was only a wake-up by injectHave, and if so restores the real deadline.
 func (in *clientConn) resumeRead() bool {
 	in.mu.Lock()
 	defer in.mu.Unlock()
@@ -190,8 +189,7 @@ func (in *clientConn) SetDeadline(t time.Time) error {
 	return in.SetWriteDeadline(t)
 }
 
-// injectHave has the library read that the client has a piece, at once, also when nothing
-// comes from it.
+// injectHave queues a "have" message for the library and wakes a blocked Read.
 func (in *clientConn) injectHave(piece int) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
@@ -200,8 +198,8 @@ func (in *clientConn) injectHave(piece int) {
 	_ = in.conn.SetReadDeadline(time.Unix(1, 0))
 }
 
-// hide takes the client for a source of a fetch. False: it is none, or what it says
-// cannot be read on the way.
+// hide puts the client's pieces under the control of c. It returns false if the connection is closed, cannot be parsed
+// or is already hidden.
 func (in *clientConn) hide(c *coDownloaders) bool {
 	in.mu.Lock()
 	defer in.mu.Unlock()

@@ -7,9 +7,9 @@ import (
 	typedRoaring "github.com/anacrolix/torrent/typed-roaring"
 )
 
-// forgetPieces has a connection that is closed before the info dict has come claim no pieces. It stays in the library's list
-// for a moment. If the dict came in that moment, its pieces would be counted for ever, and the library would panic
-// when the torrent is closed. The client's lock is held.
+// forgetPieces clears the pieces of a connection that closes before the info dict arrives. The library lists the
+// connection a moment longer. If the dict arrived then, the pieces would stay counted and the library would panic on
+// closing the torrent. The client's lock is held.
 func forgetPieces(p *torrent.Peer) {
 	pc, ok := p.TryAsPeerConn()
 	if !ok || p.Torrent() == nil || p.Torrent().Info() != nil {
@@ -21,7 +21,8 @@ func forgetPieces(p *torrent.Peer) {
 	}
 }
 
-// peerPieceFields finds what a peer says it has, which the library does not export. They are nil if it has other fields now.
+// peerPieceFields returns pointers to the library's unexported record of a peer's pieces, or nil if the fields no
+// longer exist.
 func peerPieceFields(pc *torrent.PeerConn) (all *bool, some *typedRoaring.Bitmap[int]) {
 	field := func(name string) any {
 		f := reflect.ValueOf(pc).Elem().FieldByName(name)

@@ -11,32 +11,31 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/superseed"
 )
 
-// extShares is the extension (BEP 10) by which a node that downloads, and gives what it
-// has, says that it asks ordinary clients that have everything for its share of the
-// pieces first. No message belongs to it.
+// extShares is a BEP 10 extension without messages. A downloading node advertises it to say that it uploads, and that
+// it first requests only its own share of the pieces from standard BitTorrent seeders.
 const extShares pp.ExtensionName = "dc_share"
 
-// coDownloaders are the other nodes of a fetch, who say so too, and the ordinary clients that
-// they share.
+// coDownloaders tracks the nodes that download the same torrent with extShares, and the standard BitTorrent seeders
+// whose pieces they divide among themselves.
 type coDownloaders struct {
 	mu      sync.Mutex
-	share   *superseed.Share // nil before the info dict is here, and in the end
+	share   *superseed.Share // nil before begin and after end
 	ended   bool
 	others  map[*torrent.PeerConn]*coDownloader
-	byID    map[string]*coDownloader // by peer id of the handshake
+	byID    map[string]*coDownloader // by BitTorrent peer ID
 	sources map[*clientConn]hiddenSeed
 }
 
-// A coDownloader may have several connections for a moment.
+// A coDownloader is another node that downloads the torrent. It may briefly have several connections.
 type coDownloader struct {
 	id                string
 	conns             int
-	*superseed.Fellow // nil before there is a share
+	*superseed.Fellow // nil until the info dict is known
 }
 
-// hiddenSeed is what an ordinary client said that it has.
+// hiddenSeed is a standard BitTorrent seeder whose pieces are hidden from the library.
 type hiddenSeed struct {
-	pieces int // so many from the first; 0 is all
+	pieces int // number of leading pieces that it has; 0 means all
 	source *superseed.Source
 }
 
@@ -44,7 +43,7 @@ func newCoDownloaders() *coDownloaders {
 	return &coDownloaders{others: map[*torrent.PeerConn]*coDownloader{}, byID: map[string]*coDownloader{}, sources: map[*clientConn]hiddenSeed{}}
 }
 
-// begin shares out the pieces of a torrent. The client's lock is not held.
+// begin divides the pieces among the downloaders once the layout is known. The client's lock must not be held.
 func (c *coDownloaders) begin(l *metainfo.Layout, me string) {
 	c.mu.Lock()
 	now := time.Now()
@@ -73,7 +72,7 @@ func (c *coDownloaders) begin(l *metainfo.Layout, me string) {
 	}
 }
 
-// end lets all of them go.
+// end stops dividing pieces and forgets all peers.
 func (c *coDownloaders) end() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -83,7 +82,8 @@ func (c *coDownloaders) end() {
 	clear(c.sources)
 }
 
-// open has the library told of what a client has. The caller holds mu.
+// open starts revealing a hidden seeder's pieces to the library, all at once if the client is incomplete after all.
+// The caller holds mu.
 func (c *coDownloaders) open(in *clientConn, h hiddenSeed, now time.Time) {
 	if h.pieces > 0 && h.pieces < c.share.Pieces() {
 		for p := range h.pieces {
@@ -95,7 +95,7 @@ func (c *coDownloaders) open(in *clientConn, h hiddenSeed, now time.Time) {
 	c.sources[in] = h
 }
 
-// add takes one more in.
+// add registers a connection to another downloader.
 func (c *coDownloaders) add(pc *torrent.PeerConn) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -132,8 +132,8 @@ func (c *coDownloaders) remove(pc *torrent.PeerConn) {
 	}
 }
 
-// onMessage sees what peers say that they have. Of an ordinary client that has everything
-// the library learns that it has nothing.
+// onMessage records the pieces of other downloaders. If a standard client claims all pieces, it rewrites m to claim
+// none.
 func (c *coDownloaders) onMessage(pc *torrent.PeerConn, m *pp.Message, in *clientConn) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -184,8 +184,7 @@ func applyHaves(f *superseed.Fellow, m *pp.Message) {
 	}
 }
 
-// fullBitfieldLen is how many pieces a bitfield has that may be whole: one without gaps, but for
-// the spare bits at its end. Else 0.
+// fullBitfieldLen returns the number of set bits if all are set except up to 7 trailing padding bits, and 0 otherwise.
 func fullBitfieldLen(bits []bool) int {
 	n := len(bits)
 	for n > 0 && !bits[n-1] {
@@ -219,7 +218,7 @@ func (c *coDownloaders) closed(in *clientConn) {
 	delete(c.sources, in)
 }
 
-// withShare lets the share know something, if there is one.
+// withShare calls f under the lock, unless c.share is nil.
 func (c *coDownloaders) withShare(f func(s *superseed.Share, now time.Time)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -228,7 +227,7 @@ func (c *coDownloaders) withShare(f func(s *superseed.Share, now time.Time)) {
 	}
 }
 
-// uploads says whether this node gives of what it fetches.
+// uploads reports whether the fetch is running and serves its pieces to peers.
 func (f *fetch) uploads() bool {
 	f.coDownloaders.mu.Lock()
 	defer f.coDownloaders.mu.Unlock()

@@ -6,7 +6,7 @@ import (
 	"github.com/dockchains/dockchain/p2p/press"
 )
 
-// A compressor compresses blocks, and gives them back.
+// A compressor compresses and decompresses blocks with zstd.
 type compressor struct {
 	*press.Press
 	dec *zstd.Decoder
@@ -24,8 +24,7 @@ func newCompressor() (*compressor, error) {
 	return &compressor{press.New(encode), dec}, nil
 }
 
-// decompress gives the block that a frame has, in b. False: it has more or less than n bytes, or
-// is no frame.
+// decompress decodes a zstd frame into b. It returns false unless the frame is valid and yields exactly n bytes.
 func (p *compressor) decompress(b []byte, n int, frame []byte) ([]byte, bool) {
 	b, err := p.dec.DecodeAll(frame, b[:0:n])
 	return b, err == nil && len(b) == n

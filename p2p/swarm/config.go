@@ -10,50 +10,45 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// Config is how a swarm talks to others and whom it asks.
+// Config configures a Swarm.
 type Config struct {
-	// Dial opens a stream to a peer of ours; the swarm writes the preamble.
-	// Nil: this node fetches from ordinary clients only.
+	// Dial opens a stream to a dockchain peer; the swarm writes the preamble. If it is nil, the swarm fetches only
+	// from standard BitTorrent clients.
 	Dial func(ctx context.Context, peer string) (net.Conn, error)
-	// Resolve is asked when somebody names a torrent that is not loaded: its info
-	// dict and the files it is made of, all of them whole and verified. Nil:
-	// only what Seed was told is served.
+	// Resolve returns the info dict and the complete, verified files of a requested torrent that is not loaded. If it
+	// is nil, only torrents passed to Seed are served.
 	Resolve func(ih Infohash) (info []byte, files []Source, ok bool)
 	// Requested is called before a torrent is served to a new peer. It must not block, and may be nil.
 	Requested func(ih Infohash)
-	// Card is what others must know of a peer of ours to dial it, for nodes that share
-	// a torrent introduce their visitors to one another; nil: no more than its id.
+	// Card returns the peer record needed to dial a dockchain peer, for peer exchange. If it is nil, only peer IDs are
+	// exchanged.
 	Card func(peer string) []byte
-	// Meet is told of a peer that another one introduced, before it is dialled; an
-	// error refuses it. Default: its id is enough.
+	// Meet is called with a peer and its record from peer exchange, before the peer is dialled. An error rejects the
+	// peer. Default: accept all.
 	Meet func(peer string, card []byte) error
-	// Beside takes the streams that peers of ours opened with OpenBeside, and closes them.
-	// Nil: they are refused.
+	// Beside handles and closes the side streams that peers open with OpenBeside. If it is nil, they are refused.
 	Beside func(peer string, c net.Conn)
-	// Observe hears what peers did, named by peer id or host:port. It is called
-	// from many goroutines and must not block. Nil: nobody listens.
+	// Observe receives events about peers, identified by peer ID or host:port. It is called concurrently and must not
+	// block. May be nil.
 	Observe func(peer string, e Event)
 
 	// Listen is the TCP address for ordinary BitTorrent clients, ":0" for any
 	// port. Default "": no listener.
 	Listen string
-	// OutsidePort is where a router before this node forwards a port to Listen, 0 where none
-	// does: trackers and the DHT are told of it. Default: none does.
+	// OutsidePort returns the external port that a router forwards to Listen, or 0. That port is announced to trackers
+	// and the DHT. May be nil.
 	OutsidePort func() uint16
-	// DHT joins BitTorrent's mainline DHT and announces what Seed was told.
+	// DHT joins BitTorrent's mainline DHT and announces the torrents passed to Seed.
 	DHT bool
-	// AskDHT joins that DHT for AskMainline too where nothing is announced: without DHT
-	// this node answers nobody there.
+	// AskDHT enables AskMainline even if DHT is false. The node then queries the mainline DHT but answers no queries.
 	AskDHT bool
-	// DHTNodes is the file where its nodes are remembered, to start from next time. Default:
-	// none.
+	// DHTNodes is the file that stores DHT nodes for the next start. Default: none.
 	DHTNodes string
-	// DHTListen is its UDP address. Default: ":0".
+	// DHTListen is the UDP address of the mainline DHT. Default: ":0".
 	DHTListen string
-	// DHTBootstrap are the host:port it starts from. Default: the usual routers.
+	// DHTBootstrap lists DHT bootstrap nodes as host:port. Default: the well-known public routers.
 	DHTBootstrap []string
-	// Trackers are announce URLs, http, https or udp, for what Seed was told and
-	// for public fetches. Default: none.
+	// Trackers lists announce URLs (http, https or udp) for seeded torrents and public fetches. Default: none.
 	Trackers []string
 	// LSD finds ordinary clients on the local network, and is found by them
 	// (BEP 14, multicast).
@@ -64,29 +59,26 @@ type Config struct {
 	// PEX exchanges addresses of ordinary clients with ordinary clients.
 	PEX bool
 
-	// Limits are the rates that hold until SetLimits. Default: none.
+	// Limits holds the initial rate limits; see SetLimits. Default: none.
 	Limits Limits
-	// UploadLimit is Limits.Upload in short. Default 0: no limit.
+	// UploadLimit is shorthand for Limits.Upload. Default 0: no limit.
 	UploadLimit int64
-	// LoopbackIsLAN takes peers on this machine for the LAN; else they are limited
-	// as those far away.
+	// LoopbackIsLAN applies the LAN rate limits to loopback peers instead of the internet limits.
 	LoopbackIsLAN bool
-	// Conns is the most connections, all together; those that come in may have two
-	// thirds of them. Default: 768.
+	// Conns limits the total number of connections. Two thirds may be inbound. Default: 768.
 	Conns int
-	// ConnsPerTorrent is the most of one torrent. Default: 50.
+	// ConnsPerTorrent limits the connections of one torrent. Default: 50.
 	ConnsPerTorrent int
 	// RequestMemory bounds the bytes of blocks that are read and not yet sent, over
 	// all connections: each has an equal part, between 256 KiB and 1 MiB. Default:
 	// 1 MiB for each of Conns.
 	RequestMemory int64
-	// Idle is how long a torrent that somebody asked for stays loaded after the
-	// last one left. Default: 2 minutes.
+	// Idle is how long a torrent loaded on demand stays loaded after its last peer leaves. Default: 2 minutes.
 	Idle time.Duration
 	// MaxOpen is the most torrents loaded on demand at one time. Default: 512.
 	MaxOpen int
-	// Stall is how long a peer of ours may leave requests unanswered before it is
-	// cut off and counted as a timeout. Default: 20 seconds.
+	// Stall is how long a dockchain peer may leave requests unanswered before it is disconnected with a Timeout event.
+	// Default: 20 seconds.
 	Stall time.Duration
 }
 
@@ -98,8 +90,7 @@ const (
 	defaultConns           = 768
 	defaultConnsPerTorrent = 50
 
-	// A connection's part of RequestMemory must not be below the longest request of
-	// our own nodes.
+	// Bounds of a connection's share of RequestMemory, which must fit the largest request of a dockchain peer.
 	minRequestMemory = maxChunk
 	maxRequestMemory = 4 * maxChunk
 )
@@ -182,30 +173,29 @@ func (c Config) requestMemoryPerConn() int {
 	return int(min(c.RequestMemory/int64(c.Conns), maxRequestMemory))
 }
 
-// Budget is what the configuration allows, defaults filled in.
+// Budget returns the effective connection and memory limits, with defaults applied.
 func (c Config) Budget() (conns, perTorrent int, requestMemory int64) {
 	c = c.withDefaults()
 	return c.Conns, c.ConnsPerTorrent, int64(c.Conns) * int64(c.requestMemoryPerConn())
 }
 
-// Kind is what a peer did.
+// Kind classifies an Event.
 type Kind int
 
 // The kinds of events.
 const (
-	// Verified: bytes it sent passed their piece hash.
+	// Verified means that the peer's data passed the piece hash check.
 	Verified Kind = iota + 1
-	// BadPiece: it sent bytes that are not what the info dict commits to. It is
-	// not asked again for this torrent while the fetch lasts.
+	// BadPiece means that the peer sent corrupt data. It is banned from the torrent for the rest of the fetch.
 	BadPiece
-	// BadInfo: it served an info dict that does not hash to the infohash, or
-	// claimed one of the wrong length.
+	// BadInfo means that the peer sent an info dict that does not match the infohash, or claimed a wrong length for
+	// it.
 	BadInfo
-	// Timeout: it left requests unanswered or refused them, or never spoke.
+	// Timeout means that the peer ignored or rejected requests, or sent nothing at all.
 	Timeout
-	// Unreachable: no stream could be opened to it.
+	// Unreachable means that no stream to the peer could be opened.
 	Unreachable
-	// Garbage: it broke the wire protocol.
+	// Garbage means that the peer violated the wire protocol.
 	Garbage
 )
 
@@ -228,9 +218,9 @@ func (k Kind) String() string {
 	return fmt.Sprintf("kind(%d)", int(k))
 }
 
-// An Event is one thing that a peer did.
+// An Event reports good or bad behaviour of a peer.
 type Event struct {
 	Kind     Kind
 	Infohash Infohash
-	Bytes    int64 // with Verified: how many
+	Bytes    int64 // verified bytes, if Kind is Verified
 }

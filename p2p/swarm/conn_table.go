@@ -5,7 +5,7 @@ import (
 	"sync"
 )
 
-// A connTable is the open connections by who is at the other end.
+// A connTable indexes open connections by remote endpoint.
 type connTable[K comparable, C any] struct {
 	mu    sync.Mutex
 	byKey map[K][]*C // oldest first
@@ -31,14 +31,14 @@ func (r *connTable[K, C]) remove(end K, c *C) {
 	r.byKey[end] = left
 }
 
-// all are the connections to an end.
+// all returns the connections to an endpoint, oldest first.
 func (r *connTable[K, C]) all(end K) []*C {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.Clone(r.byKey[end])
 }
 
-// newest is the newest connection to an end, nil if there is none.
+// newest returns the latest connection to an endpoint, or nil.
 func (r *connTable[K, C]) newest(end K) *C {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -49,7 +49,7 @@ func (r *connTable[K, C]) newest(end K) *C {
 	return all[len(all)-1]
 }
 
-// filter are the connections to some ends.
+// filter returns the connections whose endpoint matches the predicate.
 func (r *connTable[K, C]) filter(which func(K) bool) []*C {
 	r.mu.Lock()
 	defer r.mu.Unlock()

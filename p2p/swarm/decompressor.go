@@ -5,28 +5,27 @@ import (
 	"io"
 )
 
-// An decompressor reads what a peer of ours sends, and gives the piece message in the place of
-// each packed one: nobody behind it knows that there are such. What is not packed passes as
-// it is, and mostly without being copied.
+// A decompressor reads a dockchain peer's stream and replaces each compressed block with a standard piece message.
+// Other messages pass through, usually without a copy.
 type decompressor struct {
 	r     io.Reader
 	codec *compressor
-	// expectedLen is how long the answer to a request is to be, 0 if none was made.
+	// expectedLen returns the length of a pending request, or 0 if there is no such request.
 	expectedLen func(requestKey) int64
-	// onData hears that a part of a packed block came.
+	// onData is called when part of a compressed block arrives.
 	onData func()
-	// onSaved hears by how many bytes a packed message was shorter.
+	// onSaved is called with the bytes that compression saved on a message.
 	onSaved func(int64)
-	// onCorrupt hears, once, of one that does not hold what it should.
+	// onCorrupt is called once, on the first invalid compressed message.
 	onCorrupt func()
 
-	skip  uint64       // so many bytes pass as they are: of the handshake, or of a message
-	buf   *[]byte      // of blockBuffers, has raw
-	raw   []byte       // came and was not looked at, or waits for the rest of its message
-	due   blockRequest // the block of which the frame comes next; n is 0 for one that nobody wants
-	frame int          // how long that is; 0: something else comes
-	block *[]byte      // of blockBuffers, has out
-	out   []byte       // to be read next
+	skip  uint64       // remaining handshake or message bytes to pass through
+	buf   *[]byte      // backs raw; from blockBuffers
+	raw   []byte       // input not yet processed
+	due   blockRequest // the block in the next zstd frame; n is 0 if it is unwanted
+	frame int          // length of the next zstd frame, or 0 if none is pending
+	block *[]byte      // backs out; from blockBuffers
+	out   []byte       // output not yet read
 	err   error
 }
 
@@ -58,7 +57,7 @@ func (u *decompressor) Read(b []byte) (int, error) {
 	return 0, u.err
 }
 
-// releaseBuffer lets others have a buffer.
+// releaseBuffer returns *buf to blockBuffers and sets it to nil.
 func releaseBuffer(buf **[]byte) {
 	if *buf != nil {
 		blockBuffers.Put(*buf)
@@ -66,7 +65,7 @@ func releaseBuffer(buf **[]byte) {
 	}
 }
 
-// readThrough reads what comes straight to where it is wanted, as far as nothing is packed.
+// readThrough reads directly into b, up to the first message that may be compressed. It moves the remainder to u.raw.
 func (u *decompressor) readThrough(b []byte) (int, error) {
 	n, err := u.r.Read(b[:min(len(b), compressBufferSize)])
 	b = b[:n]
@@ -82,14 +81,14 @@ func (u *decompressor) readThrough(b []byte) (int, error) {
 		if !whole || isPacked {
 			u.ensureBuffer()
 			u.raw = append(u.raw, b[at:]...)
-			return at, nil // an error comes again
+			return at, nil // the next read repeats any error
 		}
 		u.skip = length
 	}
 }
 
-// peekCompressed says how long the message is that begins here, and whether it is a packed
-// one. whole is false while that is not to be seen yet.
+// peekCompressed returns the length of the message at the start of b and whether it is a compressed block. whole is
+// false if b is too short to decide.
 func peekCompressed(b []byte) (length uint64, whole, isPacked bool) {
 	if len(b) < 4 {
 		return 0, false, false
@@ -97,7 +96,7 @@ func peekCompressed(b []byte) (length uint64, whole, isPacked bool) {
 	n := binary.BigEndian.Uint32(b)
 	length = 4 + uint64(n)
 	switch {
-	case n < 2: // there is no room for a number
+	case n < 2: // too short for an extension ID
 		return length, true, false
 	case len(b) == 4, b[4] == frameExtended && len(b) == 5:
 		return 0, false, false
@@ -105,7 +104,7 @@ func peekCompressed(b []byte) (length uint64, whole, isPacked bool) {
 	return length, true, b[4] == frameExtended && b[5] == extCompressedID
 }
 
-// ensureBuffer has a buffer for raw.
+// ensureBuffer backs u.raw with a pooled buffer if it has none.
 func (u *decompressor) ensureBuffer() {
 	if u.buf == nil {
 		u.buf = blockBuffers.Get().(*[]byte)
@@ -113,7 +112,7 @@ func (u *decompressor) ensureBuffer() {
 	}
 }
 
-// drop forgets the first bytes of raw.
+// drop discards the first n bytes of u.raw.
 func (u *decompressor) drop(n int) {
 	if u.raw = u.raw[n:]; len(u.raw) == 0 {
 		u.raw = nil
@@ -121,7 +120,7 @@ func (u *decompressor) drop(n int) {
 	}
 }
 
-// fill reads until raw has so many bytes.
+// fill reads until u.raw holds at least n bytes.
 func (u *decompressor) fill(n int) error {
 	u.ensureBuffer()
 	if cap(u.raw) < n {
@@ -140,7 +139,7 @@ func (u *decompressor) fill(n int) error {
 	return nil
 }
 
-// next looks at what begins in raw, or goes on with the packed block there.
+// next parses the message header at the start of u.raw, or decompresses the pending frame.
 func (u *decompressor) next() error {
 	if u.frame > 0 {
 		return u.decompress()
@@ -162,7 +161,7 @@ func (u *decompressor) next() error {
 	u.frame = int(length) - compressedHeaderSize
 	u.drop(compressedHeaderSize)
 	switch n := u.expectedLen(u.due.requestKey); {
-	case n == 0: // called off meanwhile, or never asked for: not worth unpacking
+	case n == 0: // cancelled or never requested, so skip it
 		u.due.n = 0
 	case n != int64(u.due.n) || n > maxChunk:
 		return u.fail()
@@ -172,7 +171,7 @@ func (u *decompressor) next() error {
 	return nil
 }
 
-// decompress has the block read whose frame comes.
+// decompress reads the pending zstd frame and decodes it into u.out.
 func (u *decompressor) decompress() error {
 	if err := u.fill(u.frame); err != nil {
 		return err
@@ -191,7 +190,7 @@ func (u *decompressor) decompress() error {
 	return nil
 }
 
-// fail ends it.
+// fail reports corrupt input, frees the buffers and makes all further reads fail.
 func (u *decompressor) fail() error {
 	u.err = errProtocol
 	u.out, u.raw = nil, nil

@@ -10,41 +10,39 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/superseed"
 )
 
-// Of an update most is here already: the caller copied it into the partial download, and says in
-// Job.Missing what is left. The library asks for whole blocks all the same. So its requests to
-// peers of ours are cut down to what is missing, and it reads whole blocks again, put together of
-// what came and of what is here: see mender. Whoever is asked sees short requests, as BitTorrent
-// has them.
+// Delta downloads. For an update, the caller copies the reusable data into the partial download and lists the rest in
+// Job.Missing. The torrent library still requests whole blocks, so requests to dockchain peers are trimmed to the
+// missing ranges, and each block is reassembled from the responses and local data. The peer sees ordinary short
+// BitTorrent requests.
 //
-// Nothing that is here is trusted. When a piece turns out wrong of which some was here, nobody is
-// blamed yet, and all of it is asked for; what then is right tells whether the peer lied: see
-// blame.
+// Local data is not trusted. If a piece with reused data fails verification, it is fetched in full before any peer is
+// blamed; see blame.
 
 const (
-	// maxRangesPerBlock is for how many parts of one block a peer is asked, maxOpenRanges how many requests
-	// for parts are open on a connection: nodes let a thousand wait.
+	// maxRangesPerBlock limits the range requests for one block, and maxOpenRanges the pending range requests per
+	// connection. Peers queue about a thousand.
 	maxRangesPerBlock = 16
 	maxOpenRanges     = 768
-	// minGap is how many bytes that are here are worth another request, at least.
+	// minGap is the smallest run of local bytes that is worth splitting a request for.
 	minGap = 512
 )
 
-// gaps are what a partial download lacks.
+// gaps tracks the byte ranges that a delta download still needs.
 type gaps struct {
 	mu      sync.Mutex
 	missing []Extent
-	refetch map[int]bool                   // pieces of which nothing that is here is used any more
-	sent    map[blockSender][]blockRequest // what peers sent of blocks that were put together
+	refetch map[int]bool                   // pieces to fetch in full, ignoring local data
+	sent    map[blockSender][]blockRequest // the ranges that peers sent for reassembled blocks
 }
 
-// A blockSender is who sent a part of a block.
+// A blockSender identifies a block and a peer that sent part of it.
 type blockSender struct {
 	peer string
 	requestKey
 }
 
-// setMissing notes what is not there of a download whose other bytes were copied into it. What
-// lacks something is not hashed before it has all.
+// setMissing sets the ranges that a prefilled download lacks. It marks their pieces as missing, so that they are not
+// hashed until complete.
 func (p *partialStorage) setMissing(missing []Extent) {
 	if len(missing) == 0 {
 		return
@@ -59,7 +57,7 @@ func (p *partialStorage) setMissing(missing []Extent) {
 	}
 }
 
-// within are the stretches that are missing between off and off+n.
+// within returns the missing ranges, clipped to [off, off+n).
 func (g *gaps) within(off, n int64) (all []Extent) {
 	at, _ := slices.BinarySearchFunc(g.missing, off, func(e Extent, off int64) int {
 		if e.To <= off {
@@ -73,8 +71,9 @@ func (g *gaps) within(off, n int64) (all []Extent) {
 	return all
 }
 
-// missingRanges cuts a request for a block at off down to what is missing of it. None: it is to be asked
-// for as it is. Of a block that is here whole one byte is asked for, whose answer has it read.
+// missingRanges splits the request for the block at torrent offset off into requests for its missing ranges. It
+// returns nil if the whole block must be requested. For a fully local block it requests one byte, whose arrival
+// triggers the local read.
 func (g *gaps) missingRanges(a blockRequest, off int64) (parts []blockRequest) {
 	g.mu.Lock()
 	whole := g.refetch[int(a.piece)]
@@ -108,7 +107,7 @@ func (g *gaps) missingRanges(a blockRequest, off int64) (parts []blockRequest) {
 	return parts
 }
 
-// markCorrupt notes that a piece was wrong: all of it is to come from peers now.
+// markCorrupt records that a piece failed verification and must be fetched in full.
 func (g *gaps) markCorrupt(piece int) {
 	if g == nil {
 		return
@@ -118,7 +117,7 @@ func (g *gaps) markCorrupt(piece int) {
 	g.refetch[piece] = true
 }
 
-// recordSent notes which parts of a block a peer sent; none: all of it.
+// recordSent records which ranges of a block a peer sent. No ranges means the whole block.
 func (g *gaps) recordSent(from blockSender, parts []blockRequest) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -127,7 +126,7 @@ func (g *gaps) recordSent(from blockSender, parts []blockRequest) {
 	}
 }
 
-// takeSent tells once which parts of a block a peer sent; none: all of it.
+// takeSent returns and forgets the ranges of a block that a peer sent. Nil means the whole block.
 func (g *gaps) takeSent(from blockSender) []blockRequest {
 	if g == nil {
 		return nil
@@ -139,7 +138,7 @@ func (g *gaps) takeSent(from blockSender) []blockRequest {
 	return parts
 }
 
-// gaps are those of a torrent that is fetched; nil where it has none.
+// gapsOf returns the gaps and storage of a running fetch. The gaps are nil unless it is a delta download.
 func (s *Swarm) gapsOf(ih Infohash) (*gaps, *partialStorage) {
 	f := s.fetchOf(ih)
 	if f == nil {
@@ -153,7 +152,7 @@ func (s *Swarm) gapsOf(ih Infohash) (*gaps, *partialStorage) {
 	return f.partial.gaps, f.partial
 }
 
-// recordVisitorRequest lets the herd know what a visitor asks for.
+// recordVisitorRequest reports a downloader's request to the super-seeding scheduler.
 func recordVisitorRequest(v *superseed.Visitor, a blockRequest, now time.Time) {
 	v.Asked(int(a.piece), now)
 	if a.n%standardChunk != 0 {
@@ -161,7 +160,7 @@ func recordVisitorRequest(v *superseed.Visitor, a blockRequest, now time.Time) {
 	}
 }
 
-// credit notes who sent a block that the library took, and gives how much of it came.
+// credit records the sender of an accepted block and returns how many of its bytes came from that peer.
 func (f *fetch) credit(name string, m *pp.Message) (sent int64) {
 	f.mu.Lock()
 	p := f.partial

@@ -9,9 +9,9 @@ import (
 	"time"
 )
 
-// A deltaReader stands between a wire and its stream where only parts of blocks are missing: see
-// gaps. What the library asks for it cuts down, and of the answers it makes what the library
-// expects. Until the first such request bytes pass as they are.
+// A deltaReader sits between a wireConn and its stream during a delta download (see gaps). It trims the library's
+// requests to the missing ranges and reassembles whole blocks from the responses. Until the first trimmed request,
+// data passes through unchanged.
 type deltaReader struct {
 	r io.Reader
 	w *wireConn
@@ -19,30 +19,30 @@ type deltaReader struct {
 	active atomic.Bool
 	mu     sync.Mutex
 	blocks []*deltaBlock
-	open   int // parts that were asked for
+	open   int // pending range requests
 
-	// Of the reading side.
-	skip         int64  // bytes of the message under way, or of the handshake, that pass as they are
-	head         []byte // of the message that begins
-	passed       int    // how many of them the wire has already
+	// The fields below are used only by Read.
+	skip         int64  // remaining handshake or message bytes to pass through
+	head         []byte // partial header of the next message
+	passed       int    // bytes of head already returned by Read
 	part         *deltaBlock
-	fill         []byte // where the rest of the part belongs that comes now
-	out          []byte // for the wire
-	buf          []byte // has out
+	fill         []byte // destination for the rest of the incoming range
+	out          []byte // output not yet read
+	buf          []byte // backs out
 	err          error
 	lastNotified time.Time
 }
 
-// A deltaBlock is a block that is put together.
+// A deltaBlock is a block being assembled from range responses and local data.
 type deltaBlock struct {
 	blockRequest
-	ranges   []blockRequest // as they were asked for
-	pending  []blockRequest // have no answer yet
-	data     []byte         // of the parts, one after another
+	ranges   []blockRequest // all requested ranges
+	pending  []blockRequest // ranges without a response
+	data     []byte         // the ranges' data, concatenated
 	rejected bool
 }
 
-// bufferFor is where the bytes of a part belong that comes.
+// bufferFor returns the slice of o.data that holds the given range.
 func (o *deltaBlock) bufferFor(part blockRequest) []byte {
 	from, all := 0, 0
 	for _, other := range o.ranges {
@@ -61,14 +61,14 @@ func (w *wireConn) newDeltaReader(r io.Reader) *deltaReader {
 	return &deltaReader{r: r, w: w, skip: int64(handshakeSize)}
 }
 
-// rewriteRequests gives what the peer is to hear of whole messages of the library.
+// rewriteRequests replaces the requests and cancels in b with their per-range equivalents. b must hold whole messages.
 func (m *deltaReader) rewriteRequests(b []byte) []byte {
 	g, p := m.w.s.gapsOf(m.w.addr.ih)
 	if g == nil {
 		return b
 	}
 	var out []byte
-	from := 0 // what was not added to out
+	from := 0 // start of the input not yet copied to out
 	for at := 0; at+4 < len(b); {
 		end := at + 4 + int(binary.BigEndian.Uint32(b[at:]))
 		if end > len(b) {
@@ -88,7 +88,8 @@ func (m *deltaReader) rewriteRequests(b []byte) []byte {
 	return append(out, b[from:]...)
 }
 
-// rewriteRequest are the messages in the place of a request, or of what takes it back.
+// rewriteRequest returns the per-range messages that replace a request or cancel. If ok is false, the original is
+// sent.
 func (m *deltaReader) rewriteRequest(g *gaps, p *partialStorage, kind byte, a blockRequest) (b []byte, ok bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -117,13 +118,13 @@ func (m *deltaReader) rewriteRequest(g *gaps, p *partialStorage, kind byte, a bl
 	return b, true
 }
 
-// encodeRequest is a request, or what takes one back or rejects it.
+// encodeRequest encodes a request, cancel or reject message.
 func encodeRequest(kind byte, a blockRequest) []byte {
 	b := binary.BigEndian.AppendUint32([]byte{0, 0, 0, 13, kind}, a.piece)
 	return binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(b, a.begin), a.n)
 }
 
-// expectedLen is how long the part is that was asked for there, 0 if none was.
+// expectedLen returns the length of the pending range request at r, or 0.
 func (m *deltaReader) expectedLen(r requestKey) int64 {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -137,8 +138,8 @@ func (m *deltaReader) expectedLen(r requestKey) int64 {
 	return 0
 }
 
-// expectedLen is how long the answer to a request is to be, 0 if none was made. The flow knows those
-// of the library alone.
+// expectedLen returns the length of the pending request at r, or 0. It checks range requests first, because the flow
+// tracks only whole blocks.
 func (w *wireConn) expectedLen(r requestKey) int64 {
 	if n := w.delta.expectedLen(r); n > 0 {
 		return n
@@ -159,7 +160,7 @@ func (m *deltaReader) Read(b []byte) (int, error) {
 			return 0, err
 		}
 		n, err := m.r.Read(b)
-		if !m.active.Load() { // so no answer to a request for a part is among it
+		if !m.active.Load() { // no range was requested, so b has no range response
 			m.follow(b[:n])
 			return n, err
 		}
@@ -173,7 +174,7 @@ func (m *deltaReader) Read(b []byte) (int, error) {
 	}
 }
 
-// follow keeps track of messages that pass as they are.
+// follow tracks message boundaries in data that passes through unchanged.
 func (m *deltaReader) follow(b []byte) {
 	for len(b) > 0 {
 		if m.skip > 0 {
@@ -191,7 +192,7 @@ func (m *deltaReader) follow(b []byte) {
 	}
 }
 
-// consume looks at what came, and adds to out what the wire is to read.
+// consume parses incoming data and appends the resulting messages to m.out.
 func (m *deltaReader) consume(b []byte) {
 	for len(b) > 0 {
 		switch {
@@ -216,7 +217,7 @@ func (m *deltaReader) consume(b []byte) {
 	}
 }
 
-// begin looks at a message as soon as enough of it is in to tell what it is.
+// begin dispatches the next message once m.head is long enough to identify it.
 func (m *deltaReader) begin() {
 	if len(m.head) < 4 {
 		return
@@ -242,7 +243,7 @@ func (m *deltaReader) begin() {
 	m.head, m.passed = m.head[:0], 0
 }
 
-// matchResponse finds the block of which a part was asked for, which has its answer now.
+// matchResponse marks a range as answered and returns its block, or nil if the range was not requested.
 func (m *deltaReader) matchResponse(part blockRequest) *deltaBlock {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -256,7 +257,7 @@ func (m *deltaReader) matchResponse(part blockRequest) *deltaBlock {
 	return nil
 }
 
-// onRange says whether an answer is that to a request for a part, which then goes where it belongs.
+// onRange reports whether a piece message answers a range request, and if so directs its data to the block's buffer.
 func (m *deltaReader) onRange(part blockRequest) bool {
 	if m.part = m.matchResponse(part); m.part == nil {
 		if g, _ := m.w.s.gapsOf(m.w.addr.ih); g != nil {
@@ -277,7 +278,7 @@ func (m *deltaReader) onReject(part blockRequest) bool {
 	return true
 }
 
-// notifyActive says now and then that the peer sends.
+// notifyActive marks the peer as active, at most once per watchdogInterval.
 func (m *deltaReader) notifyActive() {
 	if now := time.Now(); now.Sub(m.lastNotified) > watchdogInterval {
 		m.lastNotified = now
@@ -286,7 +287,7 @@ func (m *deltaReader) notifyActive() {
 	}
 }
 
-// finishBlock gives the wire a block whose parts have all been answered, or that it was rejected.
+// finishBlock emits the current block, or a reject message for it, once all its ranges are answered.
 func (m *deltaReader) finishBlock() {
 	o := m.part
 	m.part = nil
@@ -301,7 +302,7 @@ func (m *deltaReader) finishBlock() {
 	}
 }
 
-// assemble gives the wire a block of what came and of what is here.
+// assemble appends a piece message built from received ranges and local data to m.out, and reports success.
 func (m *deltaReader) assemble(o *deltaBlock) bool {
 	g, p := m.w.s.gapsOf(m.w.addr.ih)
 	if g == nil {

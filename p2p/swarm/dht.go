@@ -17,25 +17,23 @@ import (
 )
 
 const (
-	// announceInterval is within the half hour after which mainline DHT nodes forget, the
-	// strictest of them (BEP 5 names no time).
+	// announceInterval is the time between DHT announcements. The strictest nodes expire them after 30 minutes; BEP 5
+	// sets no limit.
 	announceInterval = 24 * time.Minute
 	// announceTimeout bounds one announcement, lookup included.
 	announceTimeout = time.Minute
-	// mainlineConcurrency bounds the announcements under way, and mainlinePacketRate what all of
-	// them send a second: what 10,000 torrents need within announceInterval.
+	// mainlineConcurrency limits concurrent announcements, and mainlinePacketRate the packets per second. They suffice
+	// for 10,000 torrents per announceInterval.
 	mainlineConcurrency = 64
 	mainlinePacketRate  = 400
-	// maxResponsePeers bounds the addresses taken from one answer: honest ones have no more.
+	// maxResponsePeers limits the addresses used from one DHT response. Honest nodes send no more.
 	maxResponsePeers = 200
-	// dhtRetry is when the DHT is asked again the first time; twice as long each
-	// time after.
+	// dhtRetry is the first delay between DHT lookups for a fetch. It doubles each time.
 	dhtRetry = time.Second
 )
 
-// A mainline is this node's end of BitTorrent's mainline DHT, on a UDP socket of
-// its own: the client's would be shared with uTP, which is not built in. Where images are not
-// announced it only asks, and answers nobody (BEP 43).
+// A mainline is a node of BitTorrent's mainline DHT. It has its own UDP socket, because the torrent client opens one
+// only for uTP, which is not built in. Without Config.DHT it is read-only (BEP 43).
 type mainline struct {
 	s         *Swarm
 	server    *dht.Server
@@ -71,7 +69,7 @@ func (m *mainline) close() error {
 	return nil
 }
 
-// maintain keeps the routing table, and remembers who is in it.
+// maintain refreshes the routing table and periodically saves its nodes.
 func (m *mainline) maintain(ctx context.Context) error {
 	go func() { // ends when the server is closed
 		m.bootstrap.pingSaved(m.server)
@@ -89,10 +87,10 @@ func (m *mainline) maintain(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// run tells the DHT, again and again, of everything Seed was told, loaded or not.
+// run periodically announces all seeded torrents, whether loaded or not.
 func (m *mainline) run(ctx context.Context) error {
 	return m.announceQueue.run(ctx, mainlineConcurrency, func(ctx context.Context, ih Infohash, gone bool) (announceResult, error) {
-		if gone || m.port() == 0 { // nobody could come
+		if gone || m.port() == 0 { // removed, or no listener to announce
 			return announceResult{interval: announceInterval}, nil
 		}
 		peers := 0
@@ -104,7 +102,7 @@ func (m *mainline) run(ctx context.Context) error {
 	})
 }
 
-// port is where ordinary clients reach this node, 0 when they cannot.
+// port returns the external TCP port for BitTorrent clients, or 0 if there is no listener.
 func (m *mainline) port() int {
 	if tcp, ok := m.s.listener.addr.(*net.TCPAddr); ok {
 		return m.s.externalPort(tcp.Port)
@@ -112,9 +110,9 @@ func (m *mainline) port() int {
 	return 0
 }
 
-// AskMainline asks BitTorrent's mainline DHT who announced themselves under a key, which
-// need not be a torrent's, and tells it, unless port is 0, that this node is reached there.
-// It calls heard from this goroutine, with whatever strangers say.
+// AskMainline looks up a key, which need not be an infohash, in the mainline DHT. Unless port is 0, it also announces
+// this node with that port. It calls heard on the calling goroutine for each address found; the addresses are
+// untrusted.
 func (s *Swarm) AskMainline(ctx context.Context, key [20]byte, port uint16, heard func(netip.AddrPort)) error {
 	if s.mainline == nil {
 		return errors.New("asking mainline DHT: it is off")
@@ -125,8 +123,7 @@ func (s *Swarm) AskMainline(ctx context.Context, key [20]byte, port uint16, hear
 	return nil
 }
 
-// lookup asks the DHT who has a torrent, and tells it that this node does at a port, where
-// it can be reached.
+// lookup calls heard for each peer that the DHT lists for ih and, unless port is 0, announces this node.
 func (m *mainline) lookup(ctx context.Context, ih Infohash, port int, heard func(netip.AddrPort)) error {
 	ctx, cancel := context.WithTimeout(ctx, announceTimeout)
 	defer cancel()
@@ -160,8 +157,7 @@ func (m *mainline) lookup(ctx context.Context, ih Infohash, port int, heard func
 	}
 }
 
-// begin starts a lookup, for which the library may look up the names of routers. A resolver that
-// does not answer holds up nobody who has no time for it.
+// begin starts a DHT traversal. It returns when ctx is done even if the library is blocked resolving router names.
 func (m *mainline) begin(ctx context.Context, ih Infohash, opts []dht.AnnounceOpt) (*dht.Announce, error) {
 	type begun struct {
 		a   *dht.Announce

@@ -10,9 +10,8 @@ import (
 	"github.com/anacrolix/torrent/metainfo"
 )
 
-// A dhtFilterConn reads the packets of mainline DHT and passes on those that the
-// library can digest: it dereferences the arguments of a query whether there are
-// any or not, and allocates addresses of negative length.
+// A dhtFilterConn drops DHT packets that would crash the library, which dereferences missing query arguments and
+// allocates addresses of negative length.
 type dhtFilterConn struct{ net.PacketConn }
 
 func (c dhtFilterConn) ReadFrom(b []byte) (int, net.Addr, error) {
@@ -24,8 +23,8 @@ func (c dhtFilterConn) ReadFrom(b []byte) (int, net.Addr, error) {
 	}
 }
 
-// isSafeDHTPacket parses a packet as the library will. Items (BEP 44) are not stored
-// here, and so not looked at.
+// isSafeDHTPacket reports whether the library can handle b without a panic. It also rejects BEP 44 puts, because this
+// node stores no items.
 func isSafeDHTPacket(b []byte) (ok bool) {
 	defer func() {
 		if recover() != nil {
@@ -47,19 +46,19 @@ func isSafeDHTPacket(b []byte) (ok bool) {
 	return false
 }
 
-// Bounds of what this node remembers for mainline DHT.
+// Limits of dhtPeerStore.
 const (
 	maxAnnounced      = 2000 // torrents
-	maxAnnouncedPeers = 50   // of each
+	maxAnnouncedPeers = 50   // peers per torrent
 	announcementTTL   = 30 * time.Minute
 )
 
-// An dhtPeerStore is who told this node to have which torrent, as its part of
-// the DHT. The library's own store has no bounds.
+// A dhtPeerStore stores the announcements that this node receives in the mainline DHT. It replaces the library's
+// store, which is unbounded.
 type dhtPeerStore struct {
 	mu        sync.Mutex
 	byHash    map[metainfo.Hash]map[string]announcement
-	lastPrune time.Time // when expired ones were last thrown out
+	lastPrune time.Time // last call of expire
 }
 
 type announcement struct {
@@ -95,7 +94,7 @@ func (a *dhtPeerStore) AddPeer(ih metainfo.Hash, addr krpc.NodeAddr) {
 	}
 }
 
-// expire throws out what is too old. The caller holds mu.
+// expire removes announcements older than announcementTTL. The caller holds mu.
 func (a *dhtPeerStore) expire(now time.Time) {
 	a.lastPrune = now
 	for ih, peers := range a.byHash {

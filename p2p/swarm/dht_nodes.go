@@ -16,26 +16,24 @@ import (
 
 const (
 	maxSavedNodes = 100 // nodes of mainline DHT
-	// maxNodesFile is more than so many nodes and a long list to begin by take, in bytes.
+	// maxNodesFile limits the bytes read from the nodes file. It fits maxSavedNodes and a long router list.
 	maxNodesFile      = 64 << 10
 	saveNodesInterval = 15 * time.Minute
-	// savedNodesHeadStart is how long the remembered nodes have for an answer before others are
-	// asked too.
+	// savedNodesHeadStart is how long only saved nodes are tried before the bootstrap routers are added.
 	savedNodesHeadStart = 10 * time.Second
 )
 
-// A mainlineBootstrap is whom the DHT is entered by: nodes of the last run, which are kept in a
-// file, so that the public routers are asked at the first start only. The file has a line of
-// the places that the DHT was entered by first, none for the usual routers, and one for each
-// node:
+// A mainlineBootstrap supplies the DHT's starting nodes. It saves nodes to a file, so that the public routers are
+// needed only at the first start. The first line lists the configured routers (none for the defaults), and each
+// further line is a node:
 //
 //	by router.example:6881
 //	198.51.100.7:6881
 //	[2001:db8::7]:51413
 //
-// Nodes found by other places than those of now are of another DHT, perhaps, and not asked.
+// If the configured routers have changed, the saved nodes are ignored, because they may belong to another DHT.
 type mainlineBootstrap struct {
-	file    string // empty: nothing is remembered
+	file    string // empty disables saving
 	routers []string
 	nodes   []netip.AddrPort
 	opened  time.Time
@@ -43,7 +41,7 @@ type mainlineBootstrap struct {
 	mu sync.Mutex // held while the file is written
 }
 
-// newMainlineBootstrap reads the file. One that is not there, or damaged, has no nodes in it.
+// newMainlineBootstrap loads the saved nodes. A missing or corrupt file yields none.
 func newMainlineBootstrap(file string, places []string) *mainlineBootstrap {
 	s := &mainlineBootstrap{file: file, routers: places, opened: time.Now()}
 	if f, err := os.Open(file); err == nil {
@@ -58,7 +56,7 @@ func (s *mainlineBootstrap) by() string {
 	return strings.Join(append([]string{"by"}, s.routers...), " ")
 }
 
-// parseNodes reads what it can of a file that may be damaged.
+// parseNodes returns the valid addresses in a nodes file, or nil if its first line is not by.
 func parseNodes(b []byte, by string) []netip.AddrPort {
 	first, rest, _ := strings.Cut(string(b), "\n")
 	if first != by {
@@ -74,7 +72,7 @@ func parseNodes(b []byte, by string) []netip.AddrPort {
 	return out
 }
 
-// addrs are those to begin by. The library asks for them while it knows nobody.
+// addrs returns the DHT's starting nodes. The library calls it while its routing table is empty.
 func (s *mainlineBootstrap) addrs() ([]dht.Addr, error) {
 	var out []dht.Addr
 	for _, n := range s.nodes {
@@ -94,17 +92,16 @@ func (s *mainlineBootstrap) addrs() ([]dht.Addr, error) {
 	return append(out, routers...), err
 }
 
-// pingSaved asks the remembered nodes for a sign of life, all at once: those that give one are
-// the table to start with.
+// pingSaved pings all saved nodes concurrently, so that live nodes enter the routing table.
 func (s *mainlineBootstrap) pingSaved(server *dht.Server) {
 	var wg sync.WaitGroup
 	for _, n := range s.nodes {
 		wg.Go(func() { server.Ping(net.UDPAddrFromAddrPort(n)) })
 	}
-	wg.Wait() // no longer than one answer may take
+	wg.Wait() // bounded by the query timeout
 }
 
-// save writes some of the nodes that answer now.
+// save writes a random sample of the routing table to the nodes file.
 func (s *mainlineBootstrap) save(server *dht.Server) error {
 	nodes := server.Nodes()
 	if s.file == "" || len(nodes) == 0 {

@@ -6,8 +6,8 @@ import (
 	"syscall"
 )
 
-// dataExtents calls found for each stretch of the first size bytes that is no
-// hole, so that a resumed download hashes only what was ever written.
+// dataExtents calls found for each range in the first size bytes of f that is not a hole, so that a resumed download
+// hashes only written data.
 func dataExtents(f *os.File, size int64, found func(from, to int64)) error {
 	const seekData, seekHole = 3, 4 // lseek(2)
 	for off := int64(0); off < size; {
@@ -16,7 +16,7 @@ func dataExtents(f *os.File, size int64, found func(from, to int64)) error {
 			return nil // nothing but holes from here
 		}
 		if err != nil {
-			found(off, size) // the file system cannot tell
+			found(off, size) // SEEK_DATA is unsupported
 			return nil
 		}
 		to, err := f.Seek(from, seekHole)

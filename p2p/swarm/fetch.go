@@ -17,49 +17,47 @@ import (
 )
 
 const (
-	// watchdogInterval paces progress, redialling and the search for silent peers.
+	// watchdogInterval is how often a fetch reports progress, redials and checks for stalled peers.
 	watchdogInterval = 200 * time.Millisecond
 )
 
-// A fetch is one Job under way.
+// A fetch is the state of a running Job.
 type fetch struct {
 	s     *Swarm
 	job   Job
 	t     *torrent.Torrent
 	blame *blame
 	peers *peerSet
-	// coDownloaders are those with whom ordinary clients that have everything are shared.
+	// coDownloaders are the nodes with which this fetch divides the pieces of standard BitTorrent seeders.
 	coDownloaders *coDownloaders
 	available     availability
-	chunk         int64 // length of requests
+	chunk         int64 // request size in bytes
 	began         time.Time
 
-	activeWebSeeds atomic.Int32 // web seeds that are asked
-	fromWeb        atomic.Int64 // bytes of theirs that the patrol has not counted
-	saved          atomic.Int64 // bytes that compressed blocks were shorter by
-	refused        atomic.Bool  // a peer refused something, which nobody may be asked for now
-	failed         chan error   // the first thing that ends the fetch
+	activeWebSeeds atomic.Int32 // web seeds still in use
+	fromWeb        atomic.Int64 // web seed bytes since the watchdog's last tick
+	saved          atomic.Int64 // bytes saved by compression
+	refused        atomic.Bool  // a rejected request may need reassigning
+	failed         chan error   // receives the first fatal error
 	wake           chan struct{}
 
 	mu            sync.Mutex
-	meta          *metadata       // nil once the info dict is here
-	partial       *partialStorage // nil until then
+	meta          *metadata       // nil once the info dict is known
+	partial       *partialStorage // nil until the info dict is known
 	arrived       int64           // bytes received
-	lastVerified  time.Time       // when something last verified; at first when it began
-	lastProgress  time.Time       // when as much arrived as Job.LeastRate wants; zero before
-	progressBytes int64           // bytes that arrived since either
-	begun         bool            // something has
+	lastVerified  time.Time       // time of the last verified piece; initially the start
+	lastProgress  time.Time       // when Job.LeastRate was last met; zero if never
+	progressBytes int64           // bytes received since progressTime
+	begun         bool            // at least one piece is verified
 }
 
-// Fetch downloads one torrent into the file Job.Partial and returns when every
-// piece verified and, where the name is the hex of a digest, the whole did. The
-// file is not synced. What is there already is verified and kept, also when the
-// fetch ends early: with the context's error, with one that wraps
-// syscall.ENOSPC, or with one of the Err values. Only a file whose content is
-// wrong as a whole (ErrWrongContent) is removed.
+// Fetch downloads a torrent into the file Job.Partial. It returns when all pieces are verified and, for a layer, the
+// digest matches. It does not fsync the file.
 //
-// A layer that was fetched stays loaded and is served to others out of the file
-// it was written to, wherever that is renamed to, until it idles; Unseed ends it.
+// Existing data in the file is verified and reused. The file is kept if the fetch fails with a context error,
+// syscall.ENOSPC or one of this package's errors, except that ErrWrongContent removes it.
+//
+// A fetched layer stays loaded and is served from the file, even after a rename, until it is idle or Unseed is called.
 func (s *Swarm) Fetch(ctx context.Context, job Job) (Result, error) {
 	if err := job.validate(); err != nil {
 		return Result{}, err
@@ -79,8 +77,7 @@ func (s *Swarm) Fetch(ctx context.Context, job Job) (Result, error) {
 	return res, nil
 }
 
-// beginFetch loads the torrent without storage: nothing is requested before its info
-// dict was looked at.
+// beginFetch adds the torrent without storage, so that no data is requested before the info dict is checked.
 func (s *Swarm) beginFetch(job Job) (*fetch, error) {
 	if job.Info != nil {
 		if InfohashOf(job.Info) != job.Infohash {
@@ -100,7 +97,7 @@ func (s *Swarm) beginFetch(job Job) (*fetch, error) {
 		if e.fetching {
 			return nil, ErrBusy
 		}
-		s.drop(job.Infohash, e) // the caller knows better that it is not here
+		s.drop(job.Infohash, e) // the caller says that the content is missing
 	}
 	s.fetchMu.Lock()
 	s.fetches[job.Infohash] = f
@@ -119,14 +116,14 @@ func (s *Swarm) beginFetch(job Job) (*fetch, error) {
 	return f, nil
 }
 
-// endFetch keeps a layer that arrived loaded, and unloads everything else.
+// endFetch unloads the torrent, unless it is a successfully fetched layer that may be seeded.
 func (s *Swarm) endFetch(f *fetch, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	ih := f.job.Infohash
 	e := s.open[ih]
 	if e == nil || e.t != f.t {
-		return // taken away by Close
+		return // already unloaded by Close
 	}
 	if _, layer := metainfo.AlgorithmOf(f.job.Name); !ok || !layer || s.closed || f.job.TakeOnly || e.unseeded {
 		s.drop(ih, e)
@@ -160,7 +157,7 @@ func newFetch(s *Swarm, job Job) *fetch {
 		s.trusted.account(peer).addVerified(n)
 		s.trust(peer)
 	}
-	f.blame.onReused = func(peer string, n int64) { s.trusted.account(peer).addVerified(n) } // who is asked for parts is asked ahead for as many pieces
+	f.blame.onReused = func(peer string, n int64) { s.trusted.account(peer).addVerified(n) } // reused bytes earn request credit too
 	f.blame.onGuilty = func(peer string) {
 		s.log.Info("peer sent wrong bytes", "peer", peer, "infohash", job.Infohash)
 		for _, came := range f.flows(peer) {
@@ -186,7 +183,7 @@ func (f *fetch) fail(err error) {
 
 func (f *fetch) cannotWrite(err error) { f.fail(fmt.Errorf("writing download: %w", err)) }
 
-// check gives the layout of an info dict that is the one the job describes.
+// check verifies that an info dict matches the job and returns its layout.
 func (j Job) check(info []byte) (*metainfo.Layout, error) {
 	l, err := metainfo.Parse(info)
 	if err != nil {
@@ -209,7 +206,7 @@ func (j Job) check(info []byte) (*metainfo.Layout, error) {
 	return l, nil
 }
 
-// run is the fetch from its info dict to its digest.
+// run obtains the info dict, downloads the pieces and checks the digest.
 func (f *fetch) run(ctx context.Context) (Result, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -256,7 +253,7 @@ func (f *fetch) run(ctx context.Context) (Result, error) {
 	return res, nil
 }
 
-// awaitInfo waits for the info dict and accepts it.
+// awaitInfo waits for the info dict and checks it against the job.
 func (f *fetch) awaitInfo(ctx context.Context) ([]byte, *metainfo.Layout, error) {
 	if err := f.await(ctx, f.t.GotInfo()); err != nil {
 		return nil, nil, err
@@ -329,9 +326,9 @@ func (f *fetch) await(ctx context.Context, stage <-chan struct{}) error {
 	}
 }
 
-// cause says what ended the fetch when several things follow from one another:
-// the disk before the context, the context before the torrent being closed, and
-// that nobody was there to fetch from where the time ran out for that.
+// cause returns the root cause of a failed fetch. An error passed to fail, such as a disk error, takes precedence over
+// the context's error, which takes precedence over err. A timeout is wrapped with ErrNoPeers or ErrStalled where they
+// apply.
 func (f *fetch) cause(ctx context.Context, err error) error {
 	select {
 	case first := <-f.failed:
@@ -349,7 +346,7 @@ func (f *fetch) cause(ctx context.Context, err error) error {
 	return err
 }
 
-// stallError explains why a fetch came to nothing: nil while peers send.
+// stallError returns ErrNoPeers or ErrStalled if the fetch is not progressing, and nil otherwise.
 func (f *fetch) stallError() error {
 	f.mu.Lock()
 	nothing := f.arrived == 0 && f.partial == nil

@@ -6,14 +6,13 @@ import (
 	"io"
 )
 
-// A Passer is a writer that may not want to see what it is to be written. Pass passes
-// over n bytes; false: they are wanted.
+// A Passer is a writer that may not need the data. Pass skips n bytes, or returns false if they must be written.
 type Passer interface{ Pass(n int64) bool }
 
-// streamBufferSize is how much of a download is read at once to be passed on, in bytes.
+// streamBufferSize is the size of streamVerified's copy buffer, in bytes.
 const streamBufferSize = 256 << 10
 
-// streamVerified follows the verified start of a download and writes it to w as it grows.
+// streamVerified copies the verified prefix of a download to w as the prefix grows.
 func streamVerified(ctx context.Context, p *partialStorage, w io.Writer) error {
 	buf := make([]byte, streamBufferSize)
 	for off := int64(0); off < p.layout.Size; {

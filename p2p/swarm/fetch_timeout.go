@@ -2,8 +2,8 @@ package swarm
 
 import "time"
 
-// recordProgress notes n bytes that arrived, of pieces that may take long: a slow link gets on, and
-// who sends next to nothing does not.
+// recordProgress records n received bytes and resets the idle timeout if the rate is at least Job.LeastRate. A slow
+// link thus keeps the fetch alive, but a trickle does not.
 func (f *fetch) recordProgress(n int64, now time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -14,7 +14,7 @@ func (f *fetch) recordProgress(n int64, now time.Time) {
 	}
 }
 
-// progressTime is when the fetch got on last, or began. The caller holds mu.
+// progressTime returns when the fetch last made progress, or its start. The caller holds mu.
 func (f *fetch) progressTime() time.Time {
 	if f.lastProgress.After(f.lastVerified) {
 		return f.lastProgress
@@ -36,8 +36,7 @@ func (f *fetch) checkIdleTimeout() {
 	f.fail(ErrStalled)
 }
 
-// takeNewBytes is how many bytes came from peers since it was asked last, also of messages that
-// have not ended.
+// takeNewBytes returns the bytes received from all peers since the last call, including partial messages.
 func (c *peerSet) takeNewBytes() (n int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -52,7 +51,7 @@ func (c *peerSet) takeNewBytes() (n int64) {
 	return n
 }
 
-// flows are what comes from a peer, on each of its connections.
+// flows returns the flow of each connection to a peer.
 func (f *fetch) flows(peer string) (flows []*flow) {
 	for _, w := range f.s.wires.all(peerAddr{f.job.Infohash, peer}) {
 		flows = append(flows, w.flow)

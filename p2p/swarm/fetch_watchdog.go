@@ -13,7 +13,7 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/superseed"
 )
 
-// wakeWatchdog has the patrol make its round now.
+// wakeWatchdog makes the watchdog run now.
 func (f *fetch) wakeWatchdog() {
 	select {
 	case f.wake <- struct{}{}:
@@ -21,15 +21,15 @@ func (f *fetch) wakeWatchdog() {
 	}
 }
 
-// watchdog keeps a fetch going: it dials, redials, takes in further peers, cuts
-// off silent ones, reports progress, and gives up when patience ends.
+// watchdog drives a fetch: it adds and dials peers, drops stalled peers, reports progress and enforces the idle
+// timeout.
 func (f *fetch) watchdog(ctx context.Context) {
 	ticker := time.NewTicker(watchdogInterval)
 	defer ticker.Stop()
 	more := f.job.MorePeers
 	meter := newRateMeter(f.began)
-	moved := f.began // when something arrived last, by the tick
-	told := false    // that the first piece is here
+	moved := f.began // the last tick at which data had arrived
+	told := false    // the first verified piece was reported
 	for {
 		paused := f.resetTimeouts()
 		if !paused {
@@ -63,8 +63,8 @@ func (f *fetch) watchdog(ctx context.Context) {
 			f.coDownloaders.withShare((*superseed.Share).Tick)
 			f.peers.sweep(now)
 			f.wantOne()
-			// What new peers were asked for is left to them for a while: else who sends a wrong
-			// piece would have sent a part of several.
+			// Leave requests with peers on probation for a while. Otherwise a bad peer's data would be spread over
+			// several pieces.
 			f.reassignRequests(now, moved != now && (f.refused.Swap(false) || now.Sub(moved) > stealGrace || !f.s.trusted.hasProbation()))
 			f.checkInfo(now)
 			f.prioritizeReadAhead()
@@ -75,10 +75,8 @@ func (f *fetch) watchdog(ctx context.Context) {
 	}
 }
 
-// reassignRequests has peers that have nothing to do take over what others were asked for
-// and do not send. The library looks for such work only when something happens,
-// and not before stealGrace; so that something happens, one piece is called off and
-// asked for again.
+// reassignRequests lets idle peers take over requests that other peers leave unanswered. The library does that only on
+// an event, and not before stealGrace, so this toggles one piece's priority to cause an event.
 func (f *fetch) reassignRequests(now time.Time, nothing bool) {
 	f.mu.Lock()
 	p := f.partial
@@ -105,8 +103,8 @@ func (f *fetch) hasBegun() bool {
 	return f.begun
 }
 
-// announce asks mainline DHT, the local network and trackers, as far as they are
-// on, and the trackers of the job, until the context ends.
+// announce looks for peers through the job's trackers and, for a public job, the configured trackers, the DHT and the
+// LAN, until ctx is done.
 func (f *fetch) announce(ctx context.Context) {
 	var g sync.WaitGroup
 	defer g.Wait()
@@ -129,8 +127,7 @@ func (f *fetch) announce(ctx context.Context) {
 	}
 }
 
-// failIfAllBanned ends a fetch that has only banned peers left and no way to hear of
-// others.
+// failIfAllBanned fails the fetch if all peers are banned and no more can be discovered.
 func (f *fetch) failIfAllBanned(noMore bool) {
 	if noMore && !f.job.Public && len(f.job.Trackers) == 0 && f.activeWebSeeds.Load() == 0 && f.peers.allBanned() {
 		f.fail(ErrNoPeers)
@@ -153,7 +150,7 @@ func (f *fetch) reportRate(rate float64) {
 	f.job.Progress(pr)
 }
 
-// report is the last word on progress: the mean rate of the whole.
+// report sends the final progress report, with the average rate of the whole fetch.
 func (f *fetch) report() {
 	f.mu.Lock()
 	rate := float64(f.arrived) / max(time.Since(f.began).Seconds(), 1e-3)
@@ -170,7 +167,7 @@ func (f *fetch) connected(pc *torrent.PeerConn) {
 	}
 	f.mu.Lock()
 	if f.meta != nil && f.meta.isolating {
-		f.meta.restart(true, time.Now()) // the next one's turn
+		f.meta.restart(true, time.Now()) // start over with the new peer
 	}
 	f.mu.Unlock()
 	f.peers.onConnect(pc)
@@ -218,7 +215,7 @@ func (f *fetch) extendedHandshake(pc *torrent.PeerConn, d *pp.ExtendedHandshakeM
 	ok, lie := f.meta.claimed(name, int64(d.MetadataSize))
 	if !ok {
 		d.MetadataSize = 0
-		delete(d.M, pp.ExtensionNameMetadata) // it is not to be asked
+		delete(d.M, pp.ExtensionNameMetadata) // do not request metadata from this peer
 	}
 	if lie {
 		f.badInfo(name)
@@ -267,15 +264,15 @@ func (f *fetch) badInfo(peer string) {
 	f.peers.expel(peer)
 }
 
-// retryInfo has peers asked for the info dict anew, which the library does only
-// on a new connection. The caller holds mu.
+// retryInfo disconnects all peers, because the library requests the info dict again only on new connections. If alone
+// is set, peers are then tried one at a time. The caller holds mu.
 func (f *fetch) retryInfo(alone bool) {
 	f.meta.restart(alone, time.Now())
 	f.peers.isolate(alone)
 	f.peers.disconnectAll()
 }
 
-// checkInfo has peers asked one at a time when nothing comes of the info dict.
+// checkInfo switches to one peer at a time if the download of the info dict has stalled.
 func (f *fetch) checkInfo(now time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -289,14 +286,14 @@ func (f *fetch) checkInfo(now time.Time) {
 	}
 }
 
-// hasInfo says whether the info dict is here.
+// hasInfo reports whether the info dict has been received and accepted.
 func (f *fetch) hasInfo() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.partial != nil
 }
 
-// peerHasMissing says whether a peer claims to have what is missing.
+// peerHasMissing reports whether a peer claims to have a missing piece or the missing info dict.
 func (f *fetch) peerHasMissing(pc *torrent.PeerConn) bool {
 	f.mu.Lock()
 	p := f.partial
@@ -307,7 +304,7 @@ func (f *fetch) peerHasMissing(pc *torrent.PeerConn) bool {
 	return slices.ContainsFunc(p.missing(), pc.PeerPieces().ContainsInt)
 }
 
-// A rateMeter measures how fast bytes arrive of late.
+// A rateMeter keeps a moving average of the download rate.
 type rateMeter struct {
 	rate  float64 // bytes a second
 	at    time.Time
@@ -325,7 +322,7 @@ func (m *rateMeter) update(now time.Time, bytes int64) {
 	if m.bytes == 0 && m.rate == 0 {
 		m.rate = current
 	} else {
-		m.rate += (current - m.rate) * min(1, elapsed/2) // over two seconds
+		m.rate += (current - m.rate) * min(1, elapsed/2) // averaged over two seconds
 	}
 	m.at, m.bytes = now, bytes
 }

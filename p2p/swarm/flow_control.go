@@ -7,27 +7,26 @@ import (
 )
 
 const (
-	// initialWindow is how many bytes are asked for at one time of a peer at first,
-	// minWindow and maxWindow bound what becomes of that.
+	// The request window is the number of bytes requested from a peer at once. It starts at initialWindow and stays
+	// between minWindow and maxWindow.
 	initialWindow = 2 * nodeChunk
 	minWindow     = nodeChunk
 	maxWindow     = 64 << 20
-	// An answer that came after shortQueue longer than twice the quickest lets the
-	// window grow by its length, one after longQueue longer than three times that lets
-	// it shrink: so what is asked of a peer waits there long enough to keep it busy,
-	// and not so long that another would have sent it before. Far away a lost packet
-	// holds what follows it up for about as long as the quickest answer takes.
+	// The window grows by a response's size if its latency is below 2*minDelay+shortQueue, and shrinks if it is above
+	// 3*minDelay+longQueue. That keeps the peer busy without queueing requests that another peer could serve sooner.
+	// The multiples allow for a lost packet, which costs about one round trip.
 	shortQueue = 75 * time.Millisecond
 	longQueue  = 150 * time.Millisecond
-	// hashFlushThreshold is how little all peers owe when verdicts are wanted soon, for which requests wait.
+	// hashFlushThreshold is the number of outstanding bytes below which queued pieces are hashed immediately if
+	// requests are waiting for the results.
 	hashFlushThreshold = 1 << 20
-	// minDelayTTL is how long the quickest answer is remembered.
+	// minDelayTTL is how long the minimum response latency is remembered.
 	minDelayTTL = time.Minute
-	// maxTrackedRequests bounds the requests that are remembered.
+	// maxTrackedRequests limits the pending requests that a flow tracks.
 	maxTrackedRequests = 4096
 )
 
-// A requestKey is one that the library made: a piece and an offset in it.
+// A requestKey identifies a block request by piece index and offset.
 type requestKey struct{ piece, begin uint32 }
 
 func parseRequestKey(body []byte) requestKey {
@@ -37,38 +36,37 @@ func parseRequestKey(body []byte) requestKey {
 	return requestKey{binary.BigEndian.Uint32(body), binary.BigEndian.Uint32(body[4:])}
 }
 
-// A flow is what was asked of a peer and how fast it comes.
+// A flow tracks the pending requests and latency of one connection, and sizes its request window.
 type flow struct {
 	account *peerAccount
 
 	mu          sync.Mutex
 	pending     map[requestKey]pendingRequest
-	pieces      map[uint32]*pieceProgress // pieces of which something was asked for
-	closed      bool                      // nothing is to come any more
-	outstanding int64                     // bytes asked for, of which none came
-	throttled   int64                     // bytes that the library asks for, and the peer has not heard of
-	peak        int64                     // the most of both since more was asked for the last time
-	lastActive  time.Time                 // when something came, or was asked for while nothing was owed
-	failed      bool                      // the peer refused something, or left it to others to send
-	reported    bool                      // that it was all in vain
+	pieces      map[uint32]*pieceProgress // pieces in progress on this connection
+	closed      bool
+	outstanding int64     // bytes requested whose responses have not started
+	throttled   int64     // bytes of requests held back by requestThrottle
+	peak        int64     // maximum of outstanding+throttled since the last refill
+	lastActive  time.Time // last data received, or first request after idling
+	failed      bool      // a request was rejected or had to be reassigned
+	reported    bool      // takeUnresponsive has returned true
 
-	minDelay   time.Duration // from asking to the first byte, the least of late
-	minDelayAt time.Time     // when that was
-	windowSize int64         // the window
-	meter      rateMeter     // what comes
+	minDelay   time.Duration // recent minimum of the time from request to first byte
+	minDelayAt time.Time     // when minDelay was measured
+	windowSize int64         // request window in bytes
+	meter      rateMeter     // download rate
 	bytes      int64
-	counted    int64 // those of bytes that fresh told
+	counted    int64 // value of bytes at the last takeNewBytes
 }
 
-// An pendingRequest is when so many bytes were asked for, and whether that was taken back.
+// A pendingRequest is the time and size of an unanswered request.
 type pendingRequest struct {
 	at        time.Time
 	n         int64
 	cancelled bool
 }
 
-// A pieceProgress is how many requests for a piece are open, how many bytes of it came, and how
-// many of these the library took.
+// A pieceProgress counts a piece's open requests, its received bytes, and the bytes that the library accepted.
 type pieceProgress struct {
 	open               int
 	received, accepted int64
@@ -102,14 +100,14 @@ func (f *flow) onRequest(r requestKey, n int64, now time.Time) {
 	f.peak = max(f.peak, f.outstanding+f.throttled)
 }
 
-// expectedLen is how many bytes a request is for that the peer has not answered, 0 if there is none.
+// expectedLen returns the size of a pending request, or 0 if r is not pending.
 func (f *flow) expectedLen(r requestKey) int64 {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.pending[r].n
 }
 
-// setThrottled notes how many bytes the library asks for that the peer is not asked for yet.
+// setThrottled records the total size of the requests that are being held back.
 func (f *flow) setThrottled(n int64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -125,17 +123,15 @@ func (f *flow) addOutstanding(n int64) {
 	}
 }
 
-// flushHashes has the verdicts brought that requests wait for, when peers have little else to send.
-// The caller holds mu.
+// flushHashes hashes queued pieces now if requests are held back and little data is in flight. The caller holds mu.
 func (f *flow) flushHashes() {
 	if f.throttled > 0 && f.account.hasher != nil && f.account.hasher.outstanding.Load() <= hashFlushThreshold {
 		f.account.hasher.flush()
 	}
 }
 
-// onResponseStart notes that the answer to a request comes in, and says whether it is time
-// to ask for more: when half of what was asked for is left. It costs the library
-// some time to find out what to ask for.
+// onResponseStart records the start of a response. It reports whether to refill the request window, which is due when
+// half is drained; choosing requests is too costly to do for every block.
 func (f *flow) onResponseStart(r requestKey, now time.Time) (askMore bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -157,8 +153,8 @@ func (f *flow) onResponseStart(r requestKey, now time.Time) (askMore bool) {
 	return false
 }
 
-// onAccepted notes that the library took n bytes of a piece. When the peer owes no more of it, it
-// is others that do, or the piece waits for its verdict.
+// onAccepted records that the library accepted n bytes of a piece, and releases the piece once this peer has nothing
+// more to send for it.
 func (f *flow) onAccepted(piece uint32, n int64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -170,7 +166,7 @@ func (f *flow) onAccepted(piece uint32, n int64) {
 	}
 }
 
-// releasePiece ends the beginning of a piece of which nothing is asked for any more.
+// releasePiece stops tracking a piece without open requests and removes its bytes from the peer's unverified total.
 func (f *flow) releasePiece(piece uint32) {
 	if b := f.pieces[piece]; b != nil && b.open == 0 {
 		delete(f.pieces, piece)
@@ -178,7 +174,7 @@ func (f *flow) releasePiece(piece uint32) {
 	}
 }
 
-// onCancel notes that a request is not wanted any more, which the peer answers or not.
+// onCancel marks a request as cancelled. The peer may still answer it.
 func (f *flow) onCancel(r requestKey, now time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -199,7 +195,7 @@ func (f *flow) onReject(r requestKey) {
 	f.drop(r)
 }
 
-// takeUnresponsive says, once, that the peer was asked, did not answer in time, and never sent a byte.
+// takeUnresponsive reports whether the peer missed a request and has never sent data. It returns true at most once.
 func (f *flow) takeUnresponsive(now time.Time) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -214,7 +210,7 @@ func (f *flow) takeUnresponsive(now time.Time) bool {
 	return true
 }
 
-// drop notes that a request will not be answered.
+// drop forgets a request that will not be answered.
 func (f *flow) drop(r requestKey) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -233,7 +229,7 @@ func (f *flow) withdraw(r requestKey) {
 	f.account.addUnverified(-a.n)
 }
 
-// dropAll notes that no request will be answered.
+// dropAll forgets all pending requests.
 func (f *flow) dropAll() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -245,7 +241,7 @@ func (f *flow) dropAll() {
 	}
 }
 
-// close notes that nothing is to come any more.
+// close drops all requests and detaches the flow from its account.
 func (f *flow) close() {
 	f.mu.Lock()
 	f.closed = true
@@ -254,14 +250,13 @@ func (f *flow) close() {
 	f.account.removeFlow(f)
 }
 
-// isClosed says that nothing is to be asked for any more.
 func (f *flow) isClosed() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.closed
 }
 
-// sweep settles answers of which the library takes nothing, for it has them from others.
+// sweep releases the pieces of an idle flow whose blocks the library discarded as duplicates.
 func (f *flow) sweep(now time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -273,7 +268,7 @@ func (f *flow) sweep(now time.Time) {
 	}
 }
 
-// onData notes n bytes of an answer.
+// onData records n received bytes of block data.
 func (f *flow) onData(n int64, now time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -284,7 +279,7 @@ func (f *flow) onData(n int64, now time.Time) {
 	}
 }
 
-// takeNewBytes is how many bytes came since it was asked last.
+// takeNewBytes returns the bytes received since the last call.
 func (f *flow) takeNewBytes() int64 {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -303,21 +298,21 @@ func (f *flow) stalledFor(now time.Time) time.Duration {
 	return max(now.Sub(f.lastActive), 0)
 }
 
-// idle says whether nothing is asked of the peer.
+// idle reports whether no request is pending.
 func (f *flow) idle() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return len(f.pending) == 0
 }
 
-// idleSince says that nothing is asked of the peer, and that nothing came from it since then.
+// idleSince reports whether no request is pending and no data has arrived since the given time.
 func (f *flow) idleSince(since time.Time) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return len(f.pending) == 0 && f.lastActive.Before(since)
 }
 
-// adjust fits the window to how long an answer of n bytes was waited for.
+// adjust updates the request window from the latency of an n-byte response.
 func (f *flow) adjust(waited time.Duration, n int64, now time.Time) {
 	if f.minDelay == 0 || waited < f.minDelay || now.Sub(f.minDelayAt) > minDelayTTL {
 		f.minDelay, f.minDelayAt = waited, now
@@ -325,7 +320,7 @@ func (f *flow) adjust(waited time.Duration, n int64, now time.Time) {
 	switch queue := waited - f.minDelay; {
 	case queue < shortQueue+f.minDelay:
 		if 3*f.peak < f.windowSize {
-			break // a third of it is enough
+			break // do not grow a window that is mostly unused
 		}
 		f.windowSize = min(f.windowSize+n, maxWindow)
 	case queue > longQueue+2*f.minDelay:
@@ -333,29 +328,27 @@ func (f *flow) adjust(waited time.Duration, n int64, now time.Time) {
 	}
 }
 
-// windowFloor is what the window does not fall below: what comes in the time of two quick
-// answers and a short queue. Answers are late on a far link that loses packets, too,
-// where asking for less would leave it empty.
+// windowFloor returns the lower bound of the window: slightly more than arrives in 2*minDelay+shortQueue. Packet loss
+// on a long link also delays responses, and a smaller window would leave that link idle.
 func (f *flow) windowFloor() int64 {
 	return min(int64(f.meter.rate*(2*f.minDelay+shortQueue).Seconds()*5/4), maxWindow)
 }
 
-// window is how many bytes the library may ask for at one time: see restraint for when the peer
-// hears of them.
+// window returns how many bytes the library may request at once. requestThrottle decides when the requests are sent.
 func (f *flow) window() int64 {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.windowSize
 }
 
-// requestLimit is how many bytes the library may ask for at one time, where pieces are so long: what
-// may be owed, and a piece that waits: see restraint. It is two at least: when the peer refuses
-// one there is another to ask for, and the library asks for none then.
+// requestLimit returns how many bytes the library may request at once, given the piece length: the peer's credit plus
+// one piece held back by requestThrottle. It is at least two pieces, because the library makes no new request after a
+// rejection.
 func (f *flow) requestLimit(piece int64) int64 {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if piece == 0 {
-		return initialWindow // nothing is asked for before it is known
+		return initialWindow // piece length unknown, so nothing is requested yet
 	}
 	var mine int64
 	for _, b := range f.pieces {
@@ -364,7 +357,7 @@ func (f *flow) requestLimit(piece int64) int64 {
 	return max((f.outstanding+mine+f.account.available(piece, creditRatio(f.minDelay)))/piece, 1)*piece + piece
 }
 
-// allow says whether n more bytes may be asked for now, beside others: see account.
+// allow reports whether n more bytes may be requested now. See peerAccount.allow.
 func (f *flow) allow(on requester, n, others, piece int64) bool {
 	f.mu.Lock()
 	share := creditRatio(f.minDelay)

@@ -14,8 +14,8 @@ var errProtocol = errors.New("peer broke the BitTorrent wire protocol")
 // maxExtended bounds the payload of an extension's message.
 const maxExtended = 32 << 10
 
-// frameLimits are the longest payloads, type byte included, of the messages
-// nodes send each other, by message type (BEP 3, 5, 6, 10).
+// frameLimits holds the minimum and maximum length, including the type byte, of each message type that nodes exchange
+// (BEP 3, 5, 6, 10).
 var frameLimits = [...]struct {
 	min, max uint32
 }{
@@ -31,16 +31,14 @@ var frameLimits = [...]struct {
 	20: {2, 2 + maxExtended}, // extended
 }
 
-// A frameGuard reads from a peer of ours and checks the frames that pass, before
-// the library sees, and makes room for, any of them: the handshake names the
-// torrent of the preamble, lengths fit types, types are known. Bytes are only
-// looked at, not held back.
+// A frameGuard validates a dockchain peer's stream before the library parses it or allocates for it. The handshake
+// must name the preamble's torrent, and each message needs a known type and a valid length. The guard does not buffer.
 type frameGuard struct {
 	frameScanner
 	r          io.Reader
 	ih         Infohash
 	report     func(Kind)
-	onActivity func() // now and then, while a piece comes in
+	onActivity func() // called periodically while block data arrives
 
 	handshake []byte // handshake so far
 	last      time.Time
@@ -90,7 +88,7 @@ func (g *frameGuard) checkHandshake(b []byte) bool {
 	return bytes.HasPrefix(g.ih[:], sent)
 }
 
-// allowedFrame says whether nodes send each other messages of a type and length.
+// allowedFrame reports whether length is valid for a message type. kind is -1 if the type is not yet known.
 func allowedFrame(kind int, length uint32) bool {
 	if kind < 0 {
 		return length <= 9+maxChunk

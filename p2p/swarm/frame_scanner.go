@@ -20,8 +20,8 @@ const (
 	frameExtended = 20
 )
 
-// frameBody is how much of a message's payload a scanner keeps to show, by type.
-// Of a piece that is its index and offset, without the data.
+// frameBody is the number of payload bytes that a frameScanner passes to onMessage, by message type. For piece
+// messages that is the index and offset, without the data.
 var frameBody = [...]int{
 	frameHave:     4,
 	frameBitfield: 1 + MaxInfo/20/8,
@@ -32,39 +32,40 @@ var frameBody = [...]int{
 	frameHaveAll:  0,
 	frameHaveNone: 0,
 	frameReject:   12,
-	frameExtended: 1 << 10, // an extension handshake says within that what is spoken
+	frameExtended: 1 << 10, // enough for the extension list of a BEP 10 handshake
 }
 
-// A frameScanner finds the messages in one direction of a connection, while their
-// bytes pass in whatever portions. Bytes are only looked at, not held back.
+// A frameScanner incrementally parses one direction of a BitTorrent connection, however the bytes are split. It only
+// observes the data.
 type frameScanner struct {
-	// onHandshake sees the bytes of the handshake; false ends the scan. Nil: any will do.
+	// onHandshake receives the handshake bytes; returning false ends the scan. May be nil.
 	onHandshake func(b []byte) bool
-	// allow says whether a message may be so long; kind is -1 while only the length
-	// is known. Nil: it may.
+	// allow reports whether a message length is valid. kind is -1 while only the length is known. Nil allows
+	// everything.
 	allow func(kind int, length uint32) bool
-	// onType hears of a message's type, at[0] being the byte that says it.
+	// onType is called when a message's type byte, at[0], is scanned.
 	onType func(at []byte)
-	// onMessage sees what frameBody keeps of each message, until it returns.
+	// onMessage receives each message's type and the start of its payload (see frameBody). body is valid only during
+	// the call.
 	onMessage func(kind int, body []byte)
-	// onData hears of the bytes of pieces that pass.
+	// onData is called as n bytes of a piece message's data pass.
 	onData func(piece int, n int)
 
-	handshakeLen int    // bytes of the handshake that passed
-	head         []byte // length and type of the message that begins
-	kind         int    // type of the message under way
-	skip         uint32 // bytes of it still to come
-	want         int    // bytes of its body to keep
+	handshakeLen int    // handshake bytes scanned so far
+	head         []byte // partial length and type of the next message
+	kind         int    // type of the current message
+	skip         uint32 // remaining bytes of the current message
+	want         int    // payload bytes to collect in body
 	body         []byte
-	piece        int // of a piece message, its index
+	piece        int // index in the current piece message
 }
 
-// atBoundary says that no message has begun that is not over.
+// atBoundary reports whether the scanner is between two messages.
 func (s *frameScanner) atBoundary() bool {
 	return s.handshakeLen == handshakeSize && len(s.head) == 0 && s.skip == 0
 }
 
-// left is how many bytes surely belong to what is under way.
+// left returns how many bytes can be read without passing the end of the current handshake or message.
 func (s *frameScanner) left() int {
 	switch {
 	case s.handshakeLen < handshakeSize:
@@ -75,7 +76,7 @@ func (s *frameScanner) left() int {
 	return max(4-len(s.head), 1)
 }
 
-// scan looks at the next bytes. False: they break the rules.
+// scan consumes b. It returns false if onHandshake or allow rejects the data.
 func (s *frameScanner) scan(b []byte) bool {
 	if missing := handshakeSize - s.handshakeLen; missing > 0 && len(b) > 0 {
 		m := min(missing, len(b))
@@ -115,8 +116,8 @@ func (s *frameScanner) scan(b []byte) bool {
 	return true
 }
 
-// checkHead looks at a length, and at a length and type, as far as they are in.
-// at begins with the type once that is in.
+// checkHead validates the header collected so far and starts the message once it is complete. at[0] is then the type
+// byte.
 func (s *frameScanner) checkHead(at []byte) bool {
 	if len(s.head) < 4 {
 		return true
@@ -145,7 +146,7 @@ func (s *frameScanner) checkHead(at []byte) bool {
 	return true
 }
 
-// emit shows a message whose body is in.
+// emit calls onMessage once the wanted part of the payload is collected.
 func (s *frameScanner) emit() {
 	if len(s.body) < s.want {
 		return

@@ -13,26 +13,24 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// What a fetch can end with, besides the errors of its context and of the disk
-// (syscall.ENOSPC among them).
+// Errors returned by Fetch, besides context errors and disk errors such as syscall.ENOSPC.
 var (
-	// ErrNoPeers: nobody who has the torrent could be reached.
+	// ErrNoPeers means that no peer with the torrent could be reached.
 	ErrNoPeers = errors.New("no peer has it")
-	// ErrStalled: peers were there, but nothing arrived for Job.Patience.
+	// ErrStalled means that peers were connected, but the fetch made no progress for Job.Patience.
 	ErrStalled = errors.New("peers send nothing")
 	// ErrWrongContent: all pieces matched the torrent, but the whole does not
 	// have the digest it is named by. See ContentError.
 	ErrWrongContent = errors.New("the content does not match its digest")
 	// ErrBusy: a fetch of the same torrent is under way.
 	ErrBusy = errors.New("the torrent is already being fetched")
-	// ErrBadJob: the job itself makes no sense.
+	// ErrBadJob means that a Job field is missing or invalid.
 	ErrBadJob = errors.New("invalid fetch job")
 	// ErrClosed: the swarm was closed.
 	ErrClosed = errors.New("swarm is closed")
 )
 
-// ContentError says what arrived instead of the digest that was asked for, and
-// who sent how many bytes of it. It is an ErrWrongContent.
+// ContentError reports a digest mismatch and the peers that sent the content. It matches ErrWrongContent.
 type ContentError struct {
 	Want, Got digest.Digest
 	From      map[string]int64 // bytes by peer
@@ -53,7 +51,7 @@ func (e *ContentError) Is(target error) bool { return target == ErrWrongContent 
 // A Job is one torrent to fetch.
 type Job struct {
 	Infohash Infohash
-	// Info is the info dict where the caller has it; else peers are asked.
+	// Info is the info dict. If it is nil, it is fetched from peers.
 	Info []byte
 	// Name is the torrent's name: for a layer the hex of its digest, which also
 	// says what the bytes must hash to (64 digits sha256, 128 sha512). Required.
@@ -62,15 +60,14 @@ type Job struct {
 	Size int64
 	// Check may refuse the info dict (of an image torrent, see CheckImageInfo).
 	Check func(info []byte) error
-	// Partial is the path of the file to write. If it exists, what verifies of it
-	// is kept.
+	// Partial is the path of the file to write. Valid pieces in an existing file are kept.
 	Partial string
-	// Missing is what the caller did not find of the content when it copied into Partial what
-	// it had of it, in order: peers of ours are asked for those bytes alone. What was copied is
-	// verified. Nil: it is not known, and every piece that is not right is asked for whole.
+	// Missing lists, in order, the ranges still needed after the caller prefilled Partial with local data. Only these
+	// are requested from dockchain peers; the prefilled data is still verified. If Missing is nil, every invalid piece
+	// is fetched in full.
 	Missing []Extent
-	// Verified is Result.Have of an earlier fetch of this job, if nothing but right bytes was written to
-	// Partial since. These pieces are not hashed again.
+	// Verified lists ranges of Partial that need no rehashing. Pass Result.Have of an earlier fetch of this job,
+	// provided that only valid data was written since.
 	Verified []Extent
 
 	// Peers are ids for Config.Dial, best first.
@@ -78,74 +75,69 @@ type Job struct {
 	// Addrs are host:port of BitTorrent clients. With any, requests are 16 KiB
 	// long, as ordinary clients want them.
 	Addrs []string
-	// MorePeers brings further ids while the fetch runs. Nil: there are no more.
+	// MorePeers supplies additional peer IDs during the fetch. May be nil.
 	MorePeers <-chan string
-	// Trackers are announce URLs that a link gave, asked beside those of Config.
-	// What they and WebSeeds lead to must be public, see Config.LocalLinks.
+	// Trackers lists announce URLs from a magnet link, used in addition to Config.Trackers. These and WebSeeds must
+	// resolve to public addresses; see Config.LocalLinks.
 	Trackers []string
-	// WebSeeds are HTTP servers with the content (BEP 19), of which a few are
-	// asked. With any, requests are as short as with Addrs.
+	// WebSeeds lists HTTP servers with the content (BEP 19); only a few are used. With any web seed, requests are 16
+	// KiB long.
 	WebSeeds []string
-	// Public also asks mainline DHT, trackers and the local network, as far as they
-	// are on.
+	// Public also searches the mainline DHT, the configured trackers and the LAN, where enabled.
 	Public bool
 
-	// Patience ends the fetch when nothing verified for so long. 0: only the
-	// context ends it.
+	// Patience is the idle timeout: the fetch fails if no piece is verified for this long. 0 disables it.
 	Patience time.Duration
-	// LeastRate is from how many bytes a second on patience is kept also with what has
-	// not verified yet, for on a slow link a piece takes its time. 0: never.
+	// LeastRate is the rate, in bytes per second, at which unverified data also resets the idle timeout, because one
+	// piece can take long on a slow link. With 0, only verified pieces count.
 	LeastRate int64
 	// Progress is called a few times a second, when the first piece verified, and
 	// once at the end.
 	Progress func(Progress)
-	// Reached hears how many bytes verified, those found on disk included, after each piece. It
-	// must not block. Nil: nobody does.
+	// Reached is called after each piece with the total of verified bytes, including those found on disk. It must not
+	// block. May be nil.
 	Reached func(int64)
-	// TakeOnly gives nothing of it to others, neither while it is fetched nor later.
+	// TakeOnly disables uploading the torrent, both during and after the fetch.
 	TakeOnly bool
-	// Near says from which byte on somebody reads, so that those pieces are asked
-	// for first; false: nobody does. It is called a few times a second and for each
-	// piece that verified, and must not block. Nil: nobody reads.
+	// Near returns the offset at which a consumer is reading, so that those pieces are fetched first; ok is false if
+	// there is no reader. It is called several times a second and after each piece, and must not block. May be nil.
 	Near func() (off int64, ok bool)
-	// Content is written the bytes of a layer, in order from the first, as they
-	// verify. They are right when Fetch returns without error. It may be a Passer.
-	// Nil: none.
+	// Content receives a layer's bytes in order as pieces are verified. They are known to match the digest only once
+	// Fetch succeeds. It may implement Passer, and may be nil.
 	Content io.Writer
 }
 
-// Progress is how far a fetch is.
+// Progress is a snapshot of a running fetch.
 type Progress struct {
 	Done  int64   // bytes that verified, those found on disk included
 	Total int64   // bytes; 0 while not known
-	Rate  float64 // bytes a second that arrived of late
+	Rate  float64 // recent download rate in bytes per second
 	Peers int     // connected now
-	// Moved is when as much arrived as Job.LeastRate wants; zero before that.
+	// Moved is when the download last met Job.LeastRate, or zero if it has not.
 	Moved time.Time
 }
 
-// A Result is what a fetch that ended well brought.
+// A Result describes the outcome of a fetch.
 type Result struct {
 	Info   []byte        // the info dict
-	Digest digest.Digest // of the whole, "" unless Name is the hex of a digest
+	Digest digest.Digest // digest of the content; "" unless the torrent is a layer
 	Size   int64
-	// Resumed is how many bytes that verified were in the partial file at the start.
+	// Resumed is the number of valid bytes that the partial file held at the start.
 	Resumed int64
 	// FromPeers is how many verified bytes each peer sent.
 	FromPeers map[string]int64
-	// Saved is by how many bytes all that came from peers was shorter on the wire.
+	// Saved is the number of bytes that compression saved on the wire.
 	Saved int64
 	// Files says where each file of the torrent lies in the partial file.
 	Files []Span
-	// Have is what the partial file holds that verified, in order, also when the
-	// fetch ended early.
+	// Have lists the verified ranges of the partial file in order, even if the fetch failed.
 	Have []Extent
 }
 
-// An Extent is the bytes from From on, before To.
+// An Extent is the byte range [From, To).
 type Extent struct{ From, To int64 }
 
-// allowsClients says that ordinary clients may be among the peers.
+// allowsClients reports whether the job may use standard BitTorrent clients or web seeds.
 func (j Job) allowsClients() bool {
 	return len(j.Addrs) > 0 || len(j.Trackers) > 0 || len(j.WebSeeds) > 0 || j.Public
 }

@@ -12,8 +12,7 @@ import (
 	"time"
 )
 
-// MinRate is the least rate that can be held: a block must not take so long that
-// its peer takes this node for silent.
+// MinRate is the lowest allowed rate limit, in bytes per second. Below it, a block takes so long that peers time out.
 const MinRate = 16 << 10
 
 // Rates are bytes a second each way, 0 for no limit.
@@ -22,16 +21,16 @@ type Rates struct {
 	Download int64 `json:"download"`
 }
 
-// Limits bound what goes over the wire: BitTorrent's messages with all that is in
-// them, and what AwaitUpload, AwaitTurn and Downloaded are told of.
+// Limits holds bandwidth limits. They cover all BitTorrent traffic, including protocol overhead, and the bytes passed
+// to AwaitUpload, AwaitTurn and Downloaded.
 type Limits struct {
-	Rates                     // of all peers together, without those of the LAN
-	Classes [NumClasses]Rates // of a class, within the former
-	// LimitLAN counts the LAN into the rates of all.
+	Rates                     // total of all peers, excluding the LAN by default
+	Classes [NumClasses]Rates // per class, applied in addition to the total
+	// LimitLAN makes LAN traffic count towards the total rates.
 	LimitLAN bool
 }
 
-// Validate tells every rate that cannot be held.
+// Validate returns an error for every rate that is neither 0 nor at least MinRate.
 func (l Limits) Validate() error {
 	var errs []error
 	check := func(what string, rate int64) {
@@ -48,17 +47,17 @@ func (l Limits) Validate() error {
 	return errors.Join(errs...)
 }
 
-// A directionLimiter is one direction.
+// A directionLimiter holds the token buckets for either uploads or downloads.
 type directionLimiter struct {
 	all       tokenBucket
 	class     [NumClasses]tokenBucket
 	exemptLAN atomic.Bool
 }
 
-// countsTowardTotal says whether a class is held to the rate of all.
+// countsTowardTotal reports whether class c is subject to the total rate.
 func (w *directionLimiter) countsTowardTotal(c Class) bool { return c != LAN || !w.exemptLAN.Load() }
 
-// quantum is how much of a class may pass at a turn, 0 for any amount.
+// quantum returns the maximum bytes per grant for class c, or 0 if c is unlimited.
 func (w *directionLimiter) quantum(c Class) int {
 	n := w.class[c].quantum()
 	if w.countsTowardTotal(c) {
@@ -95,7 +94,7 @@ const (
 	numKinds
 )
 
-// A limiter holds all connections to the limits, and counts what passes.
+// A limiter enforces the rate limits on all connections and counts their traffic.
 type limiter struct {
 	up, down directionLimiter
 	counts   [NumClasses]struct {
@@ -122,7 +121,7 @@ func (l *limiter) set(limits Limits) {
 	l.down.set(limits, func(r Rates) int64 { return r.Download })
 }
 
-// SetLimits changes the limits; what is under way feels it at once.
+// SetLimits changes the rate limits, with immediate effect on running transfers.
 func (s *Swarm) SetLimits(l Limits) error {
 	if err := l.Validate(); err != nil {
 		return err
@@ -131,15 +130,14 @@ func (s *Swarm) SetLimits(l Limits) error {
 	return nil
 }
 
-// Limits are those that hold now.
+// Limits returns the current rate limits.
 func (s *Swarm) Limits() Limits {
 	s.limiter.mu.Lock()
 	defer s.limiter.mu.Unlock()
 	return s.limiter.limits
 }
 
-// A meteredConn conn counts what passes, and holds it to the limits of its class. It
-// must be closed.
+// A meteredConn counts its traffic and enforces the rate limits of its class. It must be closed.
 type meteredConn struct {
 	net.Conn
 	l      *limiter
@@ -148,7 +146,7 @@ type meteredConn struct {
 	once   sync.Once
 }
 
-// meter puts a connection under the limits.
+// meter wraps c in a meteredConn. ours is true for dockchain peers.
 func (s *Swarm) meter(c net.Conn, ours bool) net.Conn {
 	l := s.limiter
 	m := &meteredConn{Conn: c, l: l, class: s.classOf(c, ours), closed: make(chan struct{})}
@@ -156,14 +154,13 @@ func (s *Swarm) meter(c net.Conn, ours bool) net.Conn {
 	l.mu.Lock()
 	l.open[m] = struct{}{}
 	l.mu.Unlock()
-	if s.paused.Load() { // since it was let in or dialled
+	if s.paused.Load() { // paused since the connection was admitted
 		_ = m.Close()
 	}
 	return m
 }
 
-// Read reads, and waits for its turn afterwards: what has not been read fills the
-// windows of the connection, and its sender waits too.
+// Read reads first and then waits for tokens. Flow control passes the delay on to the sender.
 func (m *meteredConn) Read(b []byte) (int, error) {
 	portion := m.l.down.quantum(m.class)
 	if portion > 0 && len(b) > portion {
@@ -177,9 +174,8 @@ func (m *meteredConn) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// Write waits for its turn, portion by portion. The library puts its short
-// messages before a block, so the first bytes of each write that does not begin
-// with a block go out of turn, as far as there is room for that.
+// Write sends b in chunks as tokens become available. The library puts control messages before blocks, so the first
+// bytes of a write get priority unless they start a block.
 func (m *meteredConn) Write(b []byte) (n int, err error) {
 	sent := &m.l.counts[m.class].up[kindTorrent]
 	for first := !beginsWithBlock(b); ; first = false {
@@ -201,13 +197,13 @@ func (m *meteredConn) Write(b []byte) (n int, err error) {
 	}
 }
 
-// SendFile implements fileSender; it waits for its turn like Write.
+// SendFile implements fileSender. It is rate-limited like Write.
 func (m *meteredConn) SendFile(head []byte, f *os.File, off, n int64) error {
 	next, ok := m.Conn.(fileSender)
 	if !ok {
 		return errors.ErrUnsupported
 	}
-	if err := next.SendFile(nil, f, off, 0); err != nil { // before it costs a turn
+	if err := next.SendFile(nil, f, off, 0); err != nil { // probe for support before taking tokens
 		return err
 	}
 	for n > 0 {
@@ -227,8 +223,8 @@ func (m *meteredConn) SendFile(head []byte, f *os.File, off, n int64) error {
 	return nil
 }
 
-// beginsWithBlock says whether a portion of whole messages begins with a block. Where
-// it is something else that looks so, as when it is obfuscated, that waits in turn.
+// beginsWithBlock reports whether b appears to start with a block message. A false positive, as with obfuscated data,
+// only costs the write its priority.
 func beginsWithBlock(b []byte) bool {
 	return len(b) > smallWrite && (b[4] == framePiece || b[4] == frameExtended) && binary.BigEndian.Uint32(b) > smallWrite && binary.BigEndian.Uint32(b) <= 9+maxChunk
 }
@@ -257,20 +253,18 @@ func (l *limiter) closeAll() {
 	}
 }
 
-// conns is how many connections there are.
+// conns returns the number of open connections.
 func (l *limiter) conns() int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return len(l.open)
 }
 
-// uploadWaitTimeout bounds how long an answer waits for its turn: the peer waits for
-// it with a deadline.
+// uploadWaitTimeout limits the wait in AwaitUpload, because the requesting peer has a deadline.
 const uploadWaitTimeout = 5 * time.Second
 
-// AwaitUpload waits until n bytes may be sent to a peer outside of BitTorrent, as
-// in the answer to a direct request, and counts them. It waits for some seconds at
-// most; what has had no turn by then is made up for by the torrents.
+// AwaitUpload waits until the rate limits allow n bytes of non-BitTorrent traffic, such as a response to a direct
+// request, and counts them. After a few seconds it returns anyway and charges the remainder against later uploads.
 func (s *Swarm) AwaitUpload(ctx context.Context, class Class, n int) {
 	l := s.limiter
 	l.counts[class].up[kindRequest].Add(int64(n))
@@ -290,8 +284,8 @@ func (s *Swarm) AwaitUpload(ctx context.Context, class Class, n int) {
 	}
 }
 
-// AwaitTurn waits until n bytes of a torrent may be sent outside of BitTorrent, as by a
-// web seed, for as long as that takes, and counts them.
+// AwaitTurn waits until the rate limits allow n bytes of torrent data sent by other means, such as a web seed, and
+// counts them. Unlike AwaitUpload, it has no timeout.
 func (s *Swarm) AwaitTurn(ctx context.Context, class Class, n int) error {
 	l := s.limiter
 	for left := n; left > 0; {

@@ -14,17 +14,15 @@ import (
 	"github.com/dockchains/dockchain/p2p/reach"
 )
 
-// Magnet links come from strangers. The HTTP servers and trackers that they name
-// are asked on the public internet only, whatever their names resolve to or they
-// redirect to: else a link would make this node knock at the doors of its own
-// machine and network. Config.LocalLinks allows those, but never link-local
-// addresses, where clouds keep their secrets. Addresses of BitTorrent clients
-// (x.pe) are dialled wherever they are: what is said there is a handshake.
+// Magnet links are untrusted. To prevent server-side request forgery, their web seeds and trackers must have public
+// addresses, even after DNS resolution and redirects. Config.LocalLinks allows loopback and private addresses, but
+// never link-local ones, where cloud metadata services are. Peer addresses (x.pe) are unrestricted, because only a
+// BitTorrent handshake is sent to them.
 
-// errAddrNotAllowed says that a link leads where links may not.
+// errAddrNotAllowed means that a URL from a magnet link leads to a forbidden address.
 var errAddrNotAllowed = errors.New("links must not lead to addresses of this machine or of a private network")
 
-// mayReach says whether what a link names may be at an address.
+// mayReach returns an error unless URLs from magnet links may lead to a.
 func (c Config) mayReach(a netip.Addr) error {
 	switch d := reach.Of(a); {
 	case d == reach.Public:
@@ -43,7 +41,7 @@ func (c Config) mayReachText(addr string) error {
 	return c.mayReach(ap.Addr())
 }
 
-// linkDial dials for links: the address is looked at after the name was resolved.
+// linkDial dials a host from a magnet link, checking the address after DNS resolution.
 func (c Config) linkDial(ctx context.Context, network, addr string) (net.Conn, error) {
 	d := net.Dialer{Timeout: handshakeTimeout, ControlContext: func(_ context.Context, _, address string, _ syscall.RawConn) error {
 		return c.mayReachText(address)
@@ -51,7 +49,7 @@ func (c Config) linkDial(ctx context.Context, network, addr string) (net.Conn, e
 	return d.DialContext(ctx, network, addr)
 }
 
-// linkPacket opens a UDP socket for links.
+// linkPacket opens a UDP socket that sends only to addresses allowed by mayReach.
 func (c Config) linkPacket(network, addr string) (net.PacketConn, error) {
 	pc, err := net.ListenPacket(network, addr)
 	if err != nil {
@@ -72,8 +70,8 @@ func (f restrictedPacketConn) WriteTo(b []byte, to net.Addr) (int, error) {
 	return f.PacketConn.WriteTo(b, to)
 }
 
-// A linkTransport carries HTTP requests to where links lead. Where a proxy is
-// configured, it dials, and has its own rules.
+// A linkTransport is the HTTP transport for URLs from magnet links, and enforces mayReach. A configured proxy resolves
+// names itself and applies its own rules.
 type linkTransport struct {
 	c               Config
 	direct, proxied *http.Transport
@@ -126,7 +124,8 @@ func isProxied(u *url.URL) bool {
 
 const maxRedirects = 5
 
-// newLinkClient asks servers that links name.
+// newLinkClient returns the HTTP client for URLs from magnet links. It refuses redirects that downgrade HTTPS or carry
+// credentials.
 func newLinkClient(t *linkTransport) *http.Client {
 	return &http.Client{Transport: t, CheckRedirect: func(req *http.Request, via []*http.Request) error {
 		switch {

@@ -7,8 +7,8 @@ import (
 	alog "github.com/anacrolix/log"
 )
 
-// debugHandler hands anacrolix's records on at debug level, whatever it thinks of their
-// importance: what an operator should act on, this package logs itself.
+// debugHandler demotes all of anacrolix's log records to debug level. This package logs what operators need to know
+// itself.
 type debugHandler struct{ slog.Handler }
 
 func (q debugHandler) Enabled(ctx context.Context, _ slog.Level) bool {
@@ -27,10 +27,10 @@ func (q debugHandler) WithGroup(name string) slog.Handler {
 	return debugHandler{q.Handler.WithGroup(name)}
 }
 
-// librarySlog is what the client logs to.
+// librarySlog returns the logger for the anacrolix client.
 func librarySlog(log *slog.Logger) *slog.Logger { return slog.New(debugHandler{log.Handler()}) }
 
-// libraryLog is the same for the DHT server, which still wants the older kind.
+// libraryLog returns the logger for the DHT server, which needs anacrolix's own logger type.
 func libraryLog(log *slog.Logger) alog.Logger {
 	legacy := alog.NewLogger("dht")
 	legacy.SetHandlers(alog.SlogHandlerAsHandler{SlogHandler: debugHandler{log.Handler()}})

@@ -20,55 +20,55 @@ import (
 )
 
 const (
-	// lsdInterval is how often each torrent is told, and lsdPacketGap the least between two
-	// packets, with as many torrents in each as fit (BEP 14).
+	// lsdInterval is how often each torrent is announced, and lsdPacketGap the minimum time between packets. A packet
+	// lists as many torrents as fit (BEP 14).
 	lsdInterval  = 5 * time.Minute
 	lsdPacketGap = time.Minute
-	// lsdSpare packets more may go out at once for fetches, here or elsewhere, another one
+	// lsdSpare is the burst of extra packets allowed when this node or a neighbour starts a fetch. One is replenished
 	// every lsdInterval.
 	lsdSpare = 4
-	// lsdMaxRate bounds the packets read a second, and the peers called on; lsdBurst those
-	// at once.
+	// lsdMaxRate (per second) and lsdBurst limit both the packets handled and the peers dialled.
 	lsdMaxRate, lsdBurst = 20, 100
-	// lsdMaxPacket bounds a packet, lsdMaxHashesIn the torrents in one that is read, and lsdMaxHashesOut
-	// those in one of ours.
+	// lsdMaxPacket limits the packet size. lsdMaxHashesIn and lsdMaxHashesOut limit the infohashes per received and
+	// sent packet.
 	lsdMaxPacket, lsdMaxHashesIn, lsdMaxHashesOut = 1400, 32, 24
 )
 
 var lsdGroups = []netip.AddrPort{netip.MustParseAddrPort("239.192.152.143:6771"), netip.MustParseAddrPort("[ff15::efc0:988f]:6771")}
 
-// An lsd is local service discovery (BEP 14): clients of one network tell each
-// other by multicast which torrents they share, and where:
+// An lsd implements Local Service Discovery (BEP 14), by which clients on a LAN announce their torrents over
+// multicast:
 //
 //	BT-SEARCH * HTTP/1.1
 //	Host: 239.192.152.143:6771
 //	Port: 4748
 //	Infohash: <40 hex>
-//	cookie: <random, to know one's own>
+//	cookie: <random, to recognize own packets>
 //	Complete: yes
 //
-// The last line is ours, and others pass over it: this node has all of what it names, and
-// need not be called on by others who have.
+// The last line is a dockchain extension that other clients ignore. It marks the sender as a seeder, which other
+// seeders need not dial.
 //
-// What is seeded is told in turn, a packet a minute, and what is fetched before. Who hears
-// that a torrent is wanted which it has calls on the one that told, and tells of it itself,
-// as it may be heard of at an address where nobody listens.
+// Seeded torrents are announced in rotation, one packet a minute, and fetches take priority. When a peer wants a
+// seeded torrent, the node dials it and also announces the torrent, because the peer may not listen at its source
+// address.
 type lsd struct {
 	s      *Swarm
 	cookie string
 	in     *rate.Limiter
 	dials  *rate.Limiter
 	spare  *rate.Limiter
-	wake   chan struct{} // a fetch began, here or elsewhere
+	wake   chan struct{} // this node or a neighbour started a fetch
 	*announceQueue
 
 	mu       sync.Mutex
-	groups   []*lan.Group    // open
-	ifaces   []lan.Interface // joined
+	groups   []*lan.Group    // open multicast sockets
+	ifaces   []lan.Interface // interfaces on which the groups are joined
 	searches map[Infohash]lsdSearch
 }
 
-// lsdSearch is a fetch, and one that ended as long as it may not be told again.
+// lsdSearch is the announcement schedule of a fetch. It outlives the fetch by up to lsdPacketGap, to rate-limit
+// repeated fetches.
 type lsdSearch struct {
 	announced, next time.Time
 	done            bool
@@ -93,7 +93,7 @@ func (l *lsd) close() error {
 	return errors.Join(errs...)
 }
 
-// open takes part in the groups that there are here.
+// open opens and listens on the multicast sockets that this machine supports.
 func (l *lsd) open() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -108,7 +108,7 @@ func (l *lsd) open() {
 	}
 }
 
-// run joins the groups wherever it can, and tells what is fetched and seeded.
+// run joins the multicast groups and announces fetched and seeded torrents until ctx is done.
 func (l *lsd) run(ctx context.Context) error {
 	l.open()
 	interfaces := make(chan []lan.Interface)
@@ -124,7 +124,7 @@ func (l *lsd) run(ctx context.Context) error {
 	case now := <-interfaces:
 		l.syncInterfaces(now)
 	}
-	var last time.Time // when a packet went out
+	var last time.Time // time of the last packet
 	for {
 		pause := lsdPacketGap - time.Since(last)
 		if pause <= 0 {
@@ -137,7 +137,7 @@ func (l *lsd) run(ctx context.Context) error {
 		}
 		again := l.announceQueue.wake
 		if time.Since(last) < lsdPacketGap {
-			again = nil // what is new waits for the next packet
+			again = nil // new torrents wait for the next packet
 		}
 		select {
 		case <-ctx.Done():
@@ -146,7 +146,7 @@ func (l *lsd) run(ctx context.Context) error {
 			if fresh := l.syncInterfaces(now); len(fresh) > 0 && l.spare.Allow() {
 				hashes, whole := l.current(lsdMaxHashesOut)
 				l.send(fresh, hashes, whole)
-				l.reannounceAll() // the others follow, from the next minute on
+				l.reannounceAll() // the remaining torrents follow in later packets
 				last = time.Now()
 			}
 		case <-l.wake:
@@ -166,8 +166,8 @@ func (l *lsd) joined() []lan.Interface {
 	return l.ifaces
 }
 
-// current are up to n torrents that others should know of, for those who hear this node for
-// the first time.
+// current returns up to n torrents to announce on a new interface: running fetches or, if there are none, seeded
+// torrents (whole is true).
 func (l *lsd) current(n int) (hashes []Infohash, whole bool) {
 	l.mu.Lock()
 	for ih, one := range l.searches {
@@ -183,8 +183,8 @@ func (l *lsd) current(n int) (hashes []Infohash, whole bool) {
 	return all[:min(len(all), n)], true
 }
 
-// due are up to n torrents to be told now, in one packet: those that are fetched or, where
-// there are none, those that are here whole.
+// due returns up to n torrents for the next packet: due fetches or, if there are none, due seeded torrents (whole is
+// true).
 func (l *lsd) due(now time.Time, n int) (hashes []Infohash, whole bool) {
 	if hashes = l.dueSearches(now, n); len(hashes) > 0 {
 		return hashes, false
@@ -218,8 +218,8 @@ func (l *lsd) dueSearches(now time.Time, n int) []Infohash {
 	return hashes
 }
 
-// syncInterfaces joins the groups on interfaces that are new or have other addresses, leaves those
-// that are gone, and gives the new ones.
+// syncInterfaces leaves the groups on removed interfaces, joins them on new or changed interfaces, and returns the
+// latter.
 func (l *lsd) syncInterfaces(now []lan.Interface) (fresh []lan.Interface) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -228,7 +228,7 @@ func (l *lsd) syncInterfaces(now []lan.Interface) (fresh []lan.Interface) {
 			continue
 		}
 		for _, g := range l.groups {
-			_ = g.Leave(i) // it may be gone, or never have taken part
+			_ = g.Leave(i) // the interface may be gone or never have joined
 		}
 	}
 	for _, i := range now {
@@ -249,7 +249,7 @@ func (l *lsd) syncInterfaces(now []lan.Interface) (fresh []lan.Interface) {
 	return fresh
 }
 
-// listen hears what others tell, until the socket is closed.
+// listen handles incoming announcements until the socket is closed.
 func (l *lsd) listen(g *lan.Group) {
 	buf := make([]byte, lsdMaxPacket+1)
 	for {
@@ -287,7 +287,8 @@ func (l *lsd) handleMessage(from netip.AddrPort, m lsdMessage) {
 	}
 }
 
-// reannounce has a torrent told anew as somebody wants it: now, or a minute after it was told last.
+// reannounce moves up the announcement of a torrent that a peer wants, but keeps lsdPacketGap since the previous one.
+// It reports whether the torrent is due now.
 func (l *lsd) reannounce(ih Infohash, now time.Time) bool {
 	l.announceQueue.mu.Lock()
 	if one := l.tasks[ih]; one != nil && one.announced {
@@ -311,10 +312,10 @@ func (l *lsd) announceSoon() {
 	}
 }
 
-// search tells of a fetch until it ends, so that those who have it come.
+// search announces a fetch on the LAN until ctx is done, so that seeders connect.
 func (l *lsd) search(ctx context.Context, ih Infohash) {
 	l.mu.Lock()
-	told := l.searches[ih].announced // it may have been fetched a moment ago
+	told := l.searches[ih].announced // set if the torrent was fetched recently
 	l.searches[ih] = lsdSearch{announced: told, next: told.Add(lsdPacketGap)}
 	l.mu.Unlock()
 	l.announceSoon()
@@ -327,7 +328,7 @@ func (l *lsd) search(ctx context.Context, ih Infohash) {
 func (l *lsd) send(at []lan.Interface, hashes []Infohash, whole bool) {
 	addr, ok := l.s.listener.addr.(*net.TCPAddr)
 	if !ok || len(hashes) == 0 {
-		return // nobody could come, or nothing is to be told
+		return // no listener, or nothing to announce
 	}
 	msg := lsdMessage{port: uint16(addr.Port), hashes: hashes, cookie: l.cookie, complete: whole}
 	l.mu.Lock()
@@ -347,25 +348,25 @@ func (l *lsd) send(at []lan.Interface, hashes []Infohash, whole bool) {
 	}
 }
 
-// sourceAddr has packets on an interface come from where clients can reach this node: others
-// dial the address they come from. False: there it cannot be reached.
+// sourceAddr returns the source address for announcements on i. Peers dial it, so it must match the listener. ok is
+// false if the listener is unreachable on i.
 func sourceAddr(i lan.Interface, listener netip.Addr, v6 bool) (from netip.Addr, ok bool) {
 	switch {
 	case !i.Speaks(v6) || v6 && listener.Is4():
 		return from, false
-	case listener.IsUnspecified(): // that of IPv6 takes IPv4 too
+	case listener.IsUnspecified(): // the IPv6 wildcard also accepts IPv4
 		return from, true
 	}
 	return listener, listener.Is6() == v6 && slices.ContainsFunc(i.Addrs, func(p netip.Prefix) bool { return p.Addr() == listener })
 }
 
-// A lsdMessage is one packet.
+// An lsdMessage is a BEP 14 announcement.
 type lsdMessage struct {
 	port     uint16
 	hashes   []Infohash
 	cookie   string
-	complete bool // the sender has all of what it names
-	v6       bool // to the group of IPv6
+	complete bool // the sender seeds all listed torrents
+	v6       bool // addressed to the IPv6 group
 }
 
 const searchLine = "BT-SEARCH * HTTP/1.1"
@@ -388,7 +389,7 @@ func (m lsdMessage) encode() []byte {
 	return []byte(b.String())
 }
 
-// parseLSDMessage reads a packet; one with anything amiss is none.
+// parseLSDMessage parses an announcement. ok is false if any part is malformed.
 func parseLSDMessage(b []byte) (m lsdMessage, ok bool) {
 	if len(b) > lsdMaxPacket {
 		return m, false

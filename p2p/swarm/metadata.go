@@ -12,31 +12,28 @@ import (
 
 const metadataPiece = 16 << 10 // BEP 9
 
-// infoIdleTimeout is how long nothing new may come of an info dict, with peers
-// there, before they are asked one at a time; Config.Stall if that is less.
+// infoIdleTimeout is how long the download of an info dict may stall before peers are tried one at a time.
+// Config.Stall applies if it is shorter.
 const infoIdleTimeout = 3 * time.Second
 
-// clientInfoIdleTimeout is that patience with ordinary clients: transmission gathers its
-// answers for up to ten seconds before it sends them.
+// clientInfoIdleTimeout replaces infoIdleTimeout for standard clients, because Transmission batches responses for up
+// to ten seconds.
 const clientInfoIdleTimeout = 12 * time.Second
 
-// A metadata collects the info dict as peers send it, beside the library, which
-// does the asking, to know who sent what: the library blames whoever came last,
-// and forgets what it has whenever a peer claims another length.
+// A metadata mirrors the library's download of an info dict, to know who sent each part. The library blames the last
+// sender, and starts over whenever a peer claims a different length.
 //
-// With all peers asked at once, only those who claim the expected length are
-// (for a layer it is known, else it is the first one claimed). That another
-// length is claimed is no crime: the job may be wrong. When nothing comes of it,
-// or the dict turns out wrong, peers are asked one at a time and any length is
-// good; then it is certain whether the peer lied or the job is wrong.
+// At first all peers that claim the expected length are used. For a layer that length is known; otherwise the first
+// claim sets it. A different claim is not punished, because the job may be wrong. If the download stalls or the dict
+// is corrupt, peers are tried one at a time with any length, which shows whether the peer or the job is wrong.
 type metadata struct {
 	ih           Infohash
-	want         int64           // the length it should have, 0 = not known
-	size         int64           // the length it is taken to have, 0 = nobody spoke yet
-	isolating    bool            // one peer is asked
-	claimants    map[string]bool // peers that claimed this length
+	want         int64           // length derived from the job, or 0 if unknown
+	size         int64           // length in use, or 0 before the first claim
+	isolating    bool            // peers are tried one at a time
+	claimants    map[string]bool // whether each peer's claim matched size
 	parts        map[int]metadataPart
-	lastProgress time.Time // when something was new
+	lastProgress time.Time // arrival of the last new part
 }
 
 type metadataPart struct {
@@ -53,7 +50,7 @@ func newMetadata(job Job, now time.Time) *metadata {
 	return m
 }
 
-// restart forgets everything, also what length the last peer claimed.
+// restart discards all parts and length claims. alone selects one peer at a time.
 func (m *metadata) restart(alone bool, now time.Time) {
 	m.isolating, m.lastProgress = alone, now
 	m.size = m.want
@@ -63,8 +60,8 @@ func (m *metadata) restart(alone bool, now time.Time) {
 	m.claimants, m.parts = map[string]bool{}, map[int]metadataPart{}
 }
 
-// claimed says whether the library may ask a peer that claims this length, and
-// whether the claim alone is a lie.
+// claimed records the info dict size that a peer claims. ok reports whether to request the dict from the peer, and lie
+// whether the size is impossible.
 func (m *metadata) claimed(peer string, size int64) (ok, lie bool) {
 	if size < 0 || size > MaxInfo {
 		return false, true
@@ -76,8 +73,7 @@ func (m *metadata) claimed(peer string, size int64) (ok, lie bool) {
 	return size == m.size, false
 }
 
-// add takes the payload of a metadata message. When the dict is whole and wrong,
-// it says who sent its parts.
+// add handles a BEP 9 message. If the dict is then complete but corrupt, it returns the peers that sent its parts.
 func (m *metadata) add(peer string, payload []byte) (suspects []string) {
 	var msg pp.ExtendedMetadataRequestMsg
 	err := bencode.Unmarshal(payload, &msg)
@@ -91,7 +87,7 @@ func (m *metadata) add(peer string, payload []byte) (suspects []string) {
 	length := min(metadataPiece, m.size-int64(msg.Piece)*metadataPiece)
 	if int64(len(payload)) < length || int64(msg.PieceSize()) != length {
 		if m.claimants[peer] {
-			return []string{peer} // it does not keep to its word
+			return []string{peer} // the part contradicts the claimed size
 		}
 		return nil
 	}

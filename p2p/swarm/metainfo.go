@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// What torrents and links say about content is in package metainfo, under the same names.
+// Aliases of types in package metainfo.
 type (
 	// An Infohash names a torrent: the SHA-1 of its bencoded info dict.
 	Infohash = metainfo.Infohash
@@ -17,13 +17,13 @@ type (
 	Magnet = metainfo.Magnet
 	// A Source is one file of a torrent.
 	Source = metainfo.Source
-	// A Span is one file's place in the flat bytes of a torrent.
+	// A Span is a file's byte range within a torrent.
 	Span = metainfo.Span
-	// States is the hash of a layer, which keeps its states for BuildLayer.
+	// States is a hash.Hash that records the intermediate states needed by BuildLayer.
 	States = metainfo.States
-	// An ImageHasher derives an image torrent from files that pass by or are read.
+	// An ImageHasher builds an image torrent, hashing files as they are streamed.
 	ImageHasher = metainfo.ImageHasher
-	// A PassingFile hashes the pieces that lie in one file whole.
+	// A PassingFile is a writer that hashes the pieces lying entirely within one file.
 	PassingFile = metainfo.PassingFile
 )
 
@@ -35,11 +35,11 @@ var (
 	ErrBadInfo = metainfo.ErrBadInfo
 	// ErrBadInfohash says that a string is no BitTorrent v1 infohash.
 	ErrBadInfohash = metainfo.ErrBadInfohash
-	// ErrBadMagnet: it is no magnet link, or a damaged one.
+	// ErrBadMagnet means that the text is not a valid magnet link.
 	ErrBadMagnet = metainfo.ErrBadMagnet
-	// ErrUnknownHash: a magnet link names content by something else than an infohash.
+	// ErrUnknownHash means that a magnet link has no BitTorrent v1 infohash.
 	ErrUnknownHash = metainfo.ErrUnknownHash
-	// ErrEmpty: content without a byte has no torrent; it is served otherwise.
+	// ErrEmpty means that the content is empty and so cannot be a torrent.
 	ErrEmpty = metainfo.ErrEmpty
 )
 

@@ -11,11 +11,10 @@ import (
 	"github.com/anacrolix/torrent/mse"
 )
 
-// Some ordinary clients want their connections obfuscated (Message Stream Encryption, which hides
-// from providers that somebody speaks BitTorrent, and authenticates nobody). That is dealt with
-// here, below everything else: what a clientConn and the library see is plain.
+// Some BitTorrent clients require Message Stream Encryption (MSE), which hides the protocol from ISPs but
+// authenticates nobody. This file handles MSE in the lowest layer, so clientConn and the library see plaintext.
 
-// A obfuscatedConn connection is obfuscated on its way.
+// An obfuscatedConn is a connection that uses Message Stream Encryption.
 type obfuscatedConn struct {
 	net.Conn
 	rw io.ReadWriter
@@ -24,8 +23,8 @@ type obfuscatedConn struct {
 func (v *obfuscatedConn) Read(b []byte) (int, error)  { return v.rw.Read(b) }
 func (v *obfuscatedConn) Write(b []byte) (int, error) { return v.rw.Write(b) }
 
-// acceptObfuscated takes an obfuscated handshake, of which r has the beginning, for any of the torrents
-// that are known here.
+// acceptObfuscated accepts an MSE handshake for any known torrent. r supplies c's input, including bytes already
+// peeked.
 func (s *Swarm) acceptObfuscated(c net.Conn, r io.Reader) (*obfuscatedConn, error) {
 	ctx, cancel := context.WithTimeout(s.ctx, handshakeTimeout)
 	defer cancel()
@@ -36,15 +35,15 @@ func (s *Swarm) acceptObfuscated(c net.Conn, r io.Reader) (*obfuscatedConn, erro
 	return &obfuscatedConn{c, rw}, err
 }
 
-// A fallbackConn is a connection to an ordinary client that was dialled. If the client hangs up on a
-// plain handshake, or answers something else, it is dialled once more and hears an obfuscated one.
+// A fallbackConn is an outbound connection to a standard client. If the plain handshake fails, it redials once with
+// MSE obfuscation.
 type fallbackConn struct {
 	dial func() (net.Conn, error)
 
 	mu            sync.Mutex
-	written       *sync.Cond // hello is longer, or closed
+	written       *sync.Cond // signalled when handshake grows or on close
 	c             net.Conn
-	handshake     []byte // the handshake, nil when something was answered
+	handshake     []byte // saved for the redial; nil after the first response
 	closed        bool
 	readDeadline  time.Time
 	writeDeadline time.Time
@@ -73,7 +72,7 @@ func (d *fallbackConn) Write(b []byte) (int, error) {
 	defer d.mu.Unlock()
 	d.handshake = append(d.handshake, b[:min(len(b), handshakeSize-len(d.handshake))]...)
 	d.written.Broadcast()
-	_, _ = d.c.Write(b) // who reads finds out that nobody listens
+	_, _ = d.c.Write(b) // Read detects a failure and redials
 	return len(b), nil
 }
 
@@ -104,7 +103,7 @@ func isTimeout(err error) bool {
 	return errors.As(err, &e) && e.Timeout()
 }
 
-// redialObfuscated makes the connection an obfuscated one.
+// redialObfuscated reconnects with MSE and resends the saved handshake.
 func (d *fallbackConn) redialObfuscated() error {
 	d.mu.Lock()
 	for len(d.handshake) < handshakeSize && !d.closed {
@@ -133,7 +132,7 @@ func (d *fallbackConn) redialObfuscated() error {
 	return d.swapConn(&obfuscatedConn{c, rw})
 }
 
-// swapConn puts another connection in the place of the one that there is.
+// swapConn replaces the underlying connection and carries over the deadlines.
 func (d *fallbackConn) swapConn(c net.Conn) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -8,12 +8,11 @@ import (
 // ErrPaused: the swarm is paused, and connects to nobody.
 var ErrPaused = errors.New("the swarm is paused")
 
-// errTooManyConns: as many connections as the budget has are open.
+// errTooManyConns means that Config.Conns connections are already open.
 var errTooManyConns = errors.New("all connections of the budget are in use")
 
-// SetPaused stops all traffic, or lets it go on: connections are closed, nobody is
-// let in or dialled, and fetches stand still until it ends; they do not fail for
-// it. It is no harm to say the same twice.
+// SetPaused pauses or resumes all traffic. Pausing closes all connections and prevents new ones; fetches wait without
+// hitting their idle timeout. SetPaused is idempotent.
 func (s *Swarm) SetPaused(paused bool) {
 	if s.paused.Swap(paused) == paused {
 		return
@@ -31,10 +30,10 @@ func (s *Swarm) SetPaused(paused bool) {
 	}
 }
 
-// Paused says whether it is.
+// Paused reports whether the swarm is paused.
 func (s *Swarm) Paused() bool { return s.paused.Load() }
 
-// mayConnect says whether one more connection may be dialled.
+// mayConnect returns an error if the swarm is paused or at its connection limit.
 func (s *Swarm) mayConnect() error {
 	switch {
 	case s.paused.Load():
@@ -45,7 +44,7 @@ func (s *Swarm) mayConnect() error {
 	return nil
 }
 
-// resetBackoff lets everybody be dialled again at once.
+// resetBackoff allows all peers to be redialled immediately.
 func (c *peerSet) resetBackoff() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -54,7 +53,7 @@ func (c *peerSet) resetBackoff() {
 	}
 }
 
-// resetTimeouts keeps a fetch from losing patience while the swarm is paused.
+// resetTimeouts reports whether the swarm is paused, and if so restarts the fetch's idle timeouts.
 func (f *fetch) resetTimeouts() bool {
 	if !f.s.paused.Load() {
 		return false

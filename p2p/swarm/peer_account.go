@@ -6,38 +6,37 @@ import (
 	"time"
 )
 
-// A peer is asked for one piece at one time, and ahead only for a share of the right bytes that
-// it sent. So who lies as soon as it is trusted gets rid of that much garbage until it is found
-// out. A piece counts from when it is asked for until it is hashed; one of which others owe a
-// part does not, for it is not up to the peer how long that takes.
+// Request credit. A peer may have one unverified piece outstanding, plus a fraction of the valid bytes that it has
+// sent. This bounds the garbage that a peer can deliver once it is trusted. A piece counts from its request until it
+// is hashed, except while it waits for parts from other peers.
 //
-// Near by, little has to be under way to keep a peer busy. Far away each step up costs a round
-// trip, and the share is larger: what may be under way grows as fast there.
+// The fraction grows with latency. A nearby peer stays busy with little in flight, whereas each increase costs a
+// distant peer a round trip.
 
 const (
-	// minCreditRatio is that of a peer that answers at once,
+	// minCreditRatio is the result of creditRatio for the lowest latencies.
 	minCreditRatio = 1. / 32
-	// fullCreditDelay is how long one takes to answer that is asked ahead for as much as it sent.
+	// fullCreditDelay is the latency at which a peer's credit equals all the valid bytes that it has sent.
 	fullCreditDelay = 64 * time.Millisecond
 )
 
-// creditRatio is what part of its right bytes a peer is asked ahead for.
+// creditRatio returns the fraction of a peer's verified bytes that may be outstanding, given its latency.
 func creditRatio(delay time.Duration) float64 {
 	return min(max(float64(delay)/float64(fullCreditDelay), minCreditRatio), 1)
 }
 
-// An peerAccount is what a peer has earned, and what it may still turn out to have sent wrong.
+// A peerAccount limits a peer's unverified data in proportion to the valid data that it has sent.
 type peerAccount struct {
-	hasher *batchHasher // which brings the verdicts; nil: nobody hurries it
+	hasher *batchHasher // flushed when requests wait for verification; may be nil
 
 	mu         sync.Mutex
 	verified   int64       // bytes that verified
-	unverified int64       // bytes that are asked for, or here in whole pieces, and have no verdict
-	waiting    []requester // have requests that may not be sent yet
-	flows      []*flow     // that have not ended
+	unverified int64       // bytes requested or awaiting verification
+	waiting    []requester // connections with held-back requests
+	flows      []*flow     // one per open connection
 }
 
-// available is how many more bytes the peer may be asked for, where pieces are so long.
+// available returns how many more bytes may be requested, given the piece length and credit ratio.
 func (a *peerAccount) available(piece int64, share float64) int64 {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -48,8 +47,8 @@ func (a *peerAccount) free(piece int64, share float64) int64 {
 	return piece + int64(share*float64(a.verified)) - a.unverified
 }
 
-// allow says whether the peer may be asked for n bytes now, beside others that it is about to
-// be asked for. If not, the asker is resumed when that may have changed.
+// allow reports whether n bytes may be requested on top of others, the bytes about to be requested. If not, on is
+// resumed when credit is freed.
 func (a *peerAccount) allow(on requester, n, others, piece int64, share float64) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -62,7 +61,7 @@ func (a *peerAccount) allow(on requester, n, others, piece int64, share float64)
 	return false
 }
 
-// addUnverified notes that n bytes more, or less, have no verdict.
+// addUnverified adds n to the unverified bytes. A negative n resumes the waiting connections.
 func (a *peerAccount) addUnverified(n int64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -76,7 +75,7 @@ func (a *peerAccount) addUnverified(n int64) {
 	a.waiting = nil
 }
 
-// addFlow notes a connection of the peer, leaves its end.
+// addFlow registers the flow of a new connection.
 func (a *peerAccount) addFlow(f *flow) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -89,7 +88,7 @@ func (a *peerAccount) removeFlow(f *flow) {
 	a.flows = slices.DeleteFunc(a.flows, func(other *flow) bool { return other == f })
 }
 
-// sweep settles what the library had no use for, on all connections of the peer.
+// sweep frees the credit held by discarded duplicate blocks on all of the peer's connections.
 func (a *peerAccount) sweep(now time.Time) {
 	a.mu.Lock()
 	flows := slices.Clone(a.flows)
@@ -99,7 +98,7 @@ func (a *peerAccount) sweep(now time.Time) {
 	}
 }
 
-// sweep settles it for all peers that are connected.
+// sweep frees the credit held by discarded duplicate blocks for all connected peers.
 func (c *peerSet) sweep(now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -110,21 +109,21 @@ func (c *peerSet) sweep(now time.Time) {
 	}
 }
 
-// resetCredit takes back what the peer has earned.
+// resetCredit revokes the request credit that the peer has earned.
 func (a *peerAccount) resetCredit() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.verified = 0
 }
 
-// isSettled says whether nothing is open.
+// isSettled reports whether the peer has no unverified bytes.
 func (a *peerAccount) isSettled() bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.unverified == 0
 }
 
-// addVerified notes n bytes that were right.
+// addVerified credits the peer with n verified bytes.
 func (a *peerAccount) addVerified(n int64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

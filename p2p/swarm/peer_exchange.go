@@ -12,25 +12,22 @@ import (
 	pp "github.com/anacrolix/torrent/peer_protocol"
 )
 
-// Nodes of ours that share a torrent introduce their visitors to one another, as
-// BEP 11 does with addresses of ordinary clients: by an extension message (BEP 10)
-// named dc_peers, whose payload is
+// extPEX is the BEP 10 extension for peer exchange between dockchain nodes, similar to BEP 11. Its payload is
 //
 //	d5:peersld4:card<signed addresses>2:id52:12D3KooW…eee
 //
-// Without that, nodes that begin at the same time would know the source alone, and
-// could not give to each other.
+// Without it, nodes that start at the same time would know only the seeder and could not upload to each other.
 const extPEX pp.ExtensionName = "dc_peers"
 
 const (
-	// maxPEXPeers bounds the peers of one message, maxPeerRecordSize what is said of each.
+	// maxPEXPeers limits the peers per message, and maxPeerRecordSize the bytes of each peer's record.
 	maxPEXPeers       = 30
 	maxPeerRecordSize = 2 << 10
-	// maxPEXMessages bounds the messages heeded of one connection.
+	// maxPEXMessages limits the peer exchange messages accepted per connection.
 	maxPEXMessages = 60
-	// pexDelay is how long a newcomer waits to hear of others who come with it.
+	// pexDelay delays the first peer exchange message, so that it includes peers that connect at the same time.
 	pexDelay = 20 * time.Millisecond
-	// pexInterval is how often visitors hear of those who came since.
+	// pexInterval is the time between peer exchange messages.
 	pexInterval = 15 * time.Second
 )
 
@@ -64,16 +61,15 @@ func parsePEX(payload []byte) ([]pexPeer, error) {
 	return m.Peers, nil
 }
 
-// queuePEX has a visitor that understands it hear of others. The client's lock is
-// held.
+// queuePEX schedules the first peer exchange message for a connection. The client's lock is held.
 func (s *Swarm) queuePEX(pc *torrent.PeerConn) {
 	select {
 	case s.pexQueue <- pc:
-	default: // there will be another round
+	default: // queue full; the periodic round covers this peer
 	}
 }
 
-// runPEX tells visitors of each other until the context ends.
+// runPEX sends peer exchange messages until ctx is done.
 func (s *Swarm) runPEX(ctx context.Context) error {
 	again := time.NewTicker(pexInterval)
 	defer again.Stop()
@@ -105,7 +101,7 @@ func (s *Swarm) runPEX(ctx context.Context) error {
 	}
 }
 
-// sendPEX tells one visitor of some of the others.
+// sendPEX sends one peer a sample of the torrent's other dockchain peers.
 func (s *Swarm) sendPEX(to *torrent.PeerConn, others []*torrent.PeerConn) {
 	host, ours := parsePeerAddr(to.RemoteAddr.String())
 	if !ours || len(others) < 2 {
@@ -131,11 +127,11 @@ func (s *Swarm) sendPEX(to *torrent.PeerConn, others []*torrent.PeerConn) {
 	}
 	b, err := bencode.Marshal(m)
 	if err == nil && len(b) <= maxExtended {
-		_ = to.WriteExtendedMessage(extPEX, b) // it may not understand it
+		_ = to.WriteExtendedMessage(extPEX, b) // the peer may not support the extension
 	}
 }
 
-// handlePEX takes in the peers that one introduced.
+// handlePEX adds the peers from a peer exchange message to the fetch.
 func (f *fetch) handlePEX(from string, payload []byte) {
 	peers, err := parsePEX(payload)
 	if err != nil {

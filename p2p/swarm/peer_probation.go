@@ -6,11 +6,11 @@ import (
 	"time"
 )
 
-// The library hashes pieces in their order, and may take seconds to come to one in a herd that
-// is short of processors. Who is new waits for nothing else: see peerTrust.
+// The library hashes pieces in order, which can take seconds when CPUs are busy. A peer on probation (see peerTrust)
+// is idle until its piece is verified, so this file verifies such pieces early.
 
-// verifyProbationPiece looks at a piece of which something was written. If it is all there and
-// somebody new sent some of it, it is hashed now, and once more in its turn, which decides.
+// verifyProbationPiece hashes a complete piece immediately if a sender is on probation, and trusts the senders if it
+// is valid. The library's later check still decides about the piece itself.
 func (f *fetch) verifyProbationPiece(piece int) {
 	f.mu.Lock()
 	p := f.partial
@@ -36,13 +36,13 @@ func (f *fetch) verifyProbationPiece(piece int) {
 	}()
 }
 
-// isStalled says that a peer has owed nothing since then, and that what it sent of a piece has no
-// verdict because others have to send the rest, or have done so.
+// isStalled reports whether a peer's flow has been idle since the given time while the piece is not awaiting
+// verification, because other peers had to supply the rest.
 func (s *Swarm) isStalled(asked *flow, ih Infohash, piece uint32, since time.Time) bool {
 	return asked.idleSince(since) && !s.isPieceComplete(ih, int(piece))
 }
 
-// isComplete says whether a fetch has all bytes of a piece, and not yet the verdict on them.
+// isPieceComplete reports whether a piece is fully received and awaits verification.
 func (s *Swarm) isPieceComplete(ih Infohash, piece int) bool {
 	f := s.fetchOf(ih)
 	if f == nil {

@@ -16,7 +16,7 @@ import (
 const (
 	// wantConns is how many peers a fetch tries to be connected to.
 	wantConns = 30
-	// defaultRequestQueue is how many requests an ordinary client takes that does not say it.
+	// defaultRequestQueue is the request limit assumed for a standard client that sends no "reqq".
 	defaultRequestQueue = 250
 	// maxKnownPeers bounds the peers a fetch has heard of.
 	maxKnownPeers = 500
@@ -27,16 +27,15 @@ const (
 
 	minRedialDelay = time.Second
 	maxRedialDelay = 30 * time.Second
-	// maxDiscoveredRedialDelay is maxBackoff for addresses that strangers named.
+	// maxDiscoveredRedialDelay replaces maxRedialDelay for discovered peers that have never connected.
 	maxDiscoveredRedialDelay = 2 * time.Minute
-	// isolationTimeout is how long a peer that is asked alone may send nothing before
-	// the next one is (Config.Stall if that is less), the first time; maxIsolationTimeout
-	// how long it has in all.
+	// While peers are tried one at a time, a silent peer is replaced after isolationTimeout (at most Config.Stall, and
+	// doubled on each retry), and any peer after maxIsolationTimeout.
 	isolationTimeout    = time.Second
 	maxIsolationTimeout = time.Minute
 )
 
-// A peerSet is whom a fetch knows and is connected to.
+// A peerSet tracks the known and connected peers of a fetch.
 type peerSet struct {
 	f *fetch
 
@@ -45,26 +44,26 @@ type peerSet struct {
 	byName     map[string]*peerState
 	isolating  bool // one peer at a time, see blame
 	switched   time.Time
-	limitDirty bool // alone changed, and the torrent does not know yet
+	limitDirty bool // isolating changed, so the connection limit needs updating
 }
 
-// A peerState is one peer.
+// A peerState is what a fetch knows about one peer.
 type peerState struct {
 	name             string
-	addr             torrent.PeerRemoteAddr // nil for one that dialled us
+	addr             torrent.PeerRemoteAddr // nil for inbound peers
 	isNode           bool
 	discovered       bool // named by a tracker or the DHT, and never connected
 	conns            map[*torrent.PeerConn]bool
-	since            time.Time // connected
-	lastUseful       time.Time // sent something useful, or a part of it
-	extHandshake     bool      // shook hands for extensions
-	hasInfo          bool      // and claims to have the info dict
-	nextDial         time.Time // may be dialled again
+	since            time.Time // when the peer connected
+	lastUseful       time.Time // when the peer last sent wanted data
+	extHandshake     bool      // the extension handshake was received
+	hasInfo          bool      // the peer claims to have the info dict
+	nextDial         time.Time // earliest time to redial
 	backoff          time.Duration
-	failedIsolations int           // that it had alone, and brought nothing
-	pexCount         int           // introductions it made
-	reqq             int           // requests that an ordinary client takes at one time
-	slowTimeout      time.Duration // what it may leave requests unanswered while others send
+	failedIsolations int           // times tried as the only peer without result
+	pexCount         int           // peer exchange messages received
+	reqq             int           // a standard client's request limit (BEP 10)
+	slowTimeout      time.Duration // this peer's increased slowPeerTimeout
 }
 
 func newPeerSet(f *fetch) *peerSet {
@@ -80,7 +79,7 @@ func newPeerSet(f *fetch) *peerSet {
 	return c
 }
 
-// add makes a peer known that may be dialled.
+// add registers a peer to dial.
 func (c *peerSet) add(name string, addr torrent.PeerRemoteAddr, ours bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -92,8 +91,8 @@ func (c *peerSet) add(name string, addr torrent.PeerRemoteAddr, ours bool) {
 	c.peers = append(c.peers, ct)
 }
 
-// addDiscovered makes an address known that a tracker or the DHT named. When too many
-// are, the one that was dialled in vain for longest makes room.
+// addDiscovered registers an address from a tracker, the DHT or the LAN. If the set is full, it evicts the discovered
+// peer that has failed longest.
 func (c *peerSet) addDiscovered(addr netip.AddrPort) {
 	if ip := addr.Addr(); ip.IsUnspecified() || ip.IsMulticast() || addr.Port() == 0 {
 		return
@@ -112,8 +111,7 @@ func (c *peerSet) addDiscovered(addr netip.AddrPort) {
 	c.peers = append(c.peers, ct)
 }
 
-// addFromPEX makes a peer of ours known that another one named. Like addresses that
-// strangers named it may have to make room again.
+// addFromPEX registers a dockchain peer from peer exchange. Like other discovered peers, it can be evicted.
 func (c *peerSet) addFromPEX(id string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -128,7 +126,7 @@ func (c *peerSet) addFromPEX(id string) {
 	c.peers = append(c.peers, ct)
 }
 
-// allowPEX says whether to listen to what a peer says of others, so many times.
+// allowPEX counts a peer exchange message and reports whether the peer is within maxPEXMessages.
 func (c *peerSet) allowPEX(name string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -140,7 +138,8 @@ func (c *peerSet) allowPEX(name string) bool {
 	return true
 }
 
-// evictOne makes room for an address: the caller holds mu.
+// evictOne removes the repeatedly failing discovered peer with the longest backoff, and reports whether there was one.
+// The caller holds mu.
 func (c *peerSet) evictOne() bool {
 	worst := -1
 	for i, ct := range c.peers {
@@ -175,7 +174,7 @@ func (c *peerSet) size() int {
 	return n
 }
 
-// allBanned says that there were peers and all of them are banned.
+// allBanned reports whether peers are known and each is banned or a dead discovered address.
 func (c *peerSet) allBanned() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -187,7 +186,7 @@ func (c *peerSet) allBanned() bool {
 	return len(c.byName) > 0
 }
 
-// onConnect notes a connection, of a peer that was dialled or dialled us.
+// onConnect records a new inbound or outbound connection.
 func (c *peerSet) onConnect(pc *torrent.PeerConn) {
 	name := peerName(pc.RemoteAddr)
 	c.mu.Lock()
@@ -198,7 +197,7 @@ func (c *peerSet) onConnect(pc *torrent.PeerConn) {
 		ct = &peerState{name: name, isNode: ours, conns: map[*torrent.PeerConn]bool{}, backoff: minRedialDelay}
 		c.byName[name] = ct
 		if pc.Discovery != torrent.PeerSourceIncoming && len(c.peers) < maxKnownPeers {
-			// Heard of by the library, from PEX.
+			// The library found this peer through BEP 11 peer exchange.
 			ct.addr = pc.RemoteAddr
 			c.peers = append(c.peers, ct)
 		}
@@ -224,7 +223,7 @@ func (c *peerSet) onDisconnect(pc *torrent.PeerConn) {
 	}
 }
 
-// markUseful notes that a peer sent something that was wanted.
+// markUseful records that a peer sent wanted data, and resets its backoff.
 func (c *peerSet) markUseful(name string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -234,7 +233,7 @@ func (c *peerSet) markUseful(name string) {
 	}
 }
 
-// markActive notes that a part of a piece came in.
+// markActive records that data is arriving from a peer.
 func (c *peerSet) markActive(name string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -243,8 +242,7 @@ func (c *peerSet) markActive(name string) {
 	}
 }
 
-// onExtHandshake notes that a peer shook hands for extensions, and whether it claims to
-// have the info dict.
+// onExtHandshake records from a peer's extension handshake whether it has the info dict, and its request limit.
 func (c *peerSet) onExtHandshake(name string, info bool, reqq int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -253,7 +251,7 @@ func (c *peerSet) onExtHandshake(name string, info bool, reqq int) {
 	}
 }
 
-// maxRequests is how many requests an ordinary client takes at one time.
+// maxRequests returns how many pending requests a standard client accepts.
 func (c *peerSet) maxRequests(name string) int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -263,8 +261,7 @@ func (c *peerSet) maxRequests(name string) int {
 	return defaultRequestQueue
 }
 
-// owesInfo says whether a peer could be expected to send the info dict. One that
-// has not said a word could.
+// owesInfo reports whether a peer claims to have the info dict or has not sent its extension handshake yet.
 func (c *peerSet) owesInfo(name string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -272,7 +269,7 @@ func (c *peerSet) owesInfo(name string) bool {
 	return ct != nil && (ct.hasInfo || !ct.extHandshake)
 }
 
-// disconnectAll ends all connections, to be made anew.
+// disconnectAll closes all connections and allows immediate redials.
 func (c *peerSet) disconnectAll() {
 	c.mu.Lock()
 	var conns []*torrent.PeerConn
@@ -286,7 +283,7 @@ func (c *peerSet) disconnectAll() {
 	c.f.s.closeConns(conns)
 }
 
-// expel cuts a peer off for good: blame has banned it.
+// expel closes all connections of a banned peer.
 func (c *peerSet) expel(name string) {
 	c.mu.Lock()
 	var conns []*torrent.PeerConn
@@ -301,10 +298,9 @@ func (c *peerSet) expel(name string) {
 	c.f.s.closeConns(conns)
 }
 
-// closeConns closes connections from where the client's lock may be held. It closes what they
-// run on, and the client lets go of them when it reads on. A PeerConn that is closed itself
-// stays in the client's count for a moment: were the info dict to come then, the client
-// would panic when it drops the torrent.
+// closeConns closes the underlying connections asynchronously, so it is safe under the client's lock. The client
+// notices on its next read. Closing a PeerConn directly is unsafe: the client counts it a moment longer, and if the
+// info dict arrives then, dropping the torrent panics.
 func (s *Swarm) closeConns(conns []*torrent.PeerConn) {
 	if len(conns) == 0 {
 		return
@@ -324,8 +320,7 @@ func (s *Swarm) closeConns(conns []*torrent.PeerConn) {
 	}()
 }
 
-// isolate has the peers asked one at a time from now on, or all at once again.
-// It takes effect with the next round.
+// isolate switches between using one peer at a time and all peers, from the next tick on.
 func (c *peerSet) isolate(alone bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -340,7 +335,7 @@ func (c *peerSet) isolate(alone bool) {
 	c.f.wakeWatchdog()
 }
 
-// tick does what is due: limits, redialling, silence.
+// tick applies the connection limit, drops stalled peers and dials the peers that are due.
 func (c *peerSet) tick(now time.Time) {
 	if limit := c.limit(); limit > 0 {
 		c.f.t.SetMaxEstablishedConns(limit)
@@ -371,7 +366,7 @@ func (ct *peerState) open(c *peerSet) []*torrent.PeerConn {
 	return conns
 }
 
-// limit is the number of connections the torrent must be told, 0 for no change.
+// limit returns the torrent's new connection limit, or 0 if it is unchanged.
 func (c *peerSet) limit() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -385,7 +380,7 @@ func (c *peerSet) limit() int {
 	return c.f.s.cfg.ConnsPerTorrent
 }
 
-// due are the peers to dial now, fewer when enough are connected.
+// due returns the peers to dial now to reach the wanted number of connections.
 func (c *peerSet) due(now time.Time) []torrent.PeerInfo {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -414,8 +409,8 @@ func (c *peerSet) due(now time.Time) []torrent.PeerInfo {
 	return out
 }
 
-// isolationOrder are the contacts in the order in which they are asked alone: those first
-// that sent something right before, then those that had fewer turns in vain.
+// isolationOrder returns the order in which peers are tried one at a time: fewest failed tries first, then peers that
+// have sent valid data.
 func (c *peerSet) isolationOrder() []*peerState {
 	credits := c.f.blame.credits()
 	out := slices.Clone(c.peers)

@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/internal/retry"
 )
 
-// silent are the peers of ours that hold what is missing and send none of it.
+// silent returns the dockchain peers that have missing data but have sent nothing for Config.Stall.
 func (c *peerSet) silent(now time.Time) []*peerState {
 	stall := c.f.s.cfg.Stall
 	c.mu.Lock()
@@ -25,9 +25,8 @@ func (c *peerSet) silent(now time.Time) []*peerState {
 	})
 }
 
-// slow are the connections of peers of ours that leave requests unanswered while
-// others send, so that no piece waits for one of them. Who is cut off is dialled
-// again later and has twice the time then: it may have a slow link.
+// slow returns the connections of dockchain peers that leave requests unanswered while other peers deliver. Closing
+// them frees their pieces. Such a peer may just have a slow link, so it is redialled later with twice the timeout.
 func (c *peerSet) slow(now time.Time) []*torrent.PeerConn {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -61,14 +60,14 @@ func (c *peerSet) slow(now time.Time) []*torrent.PeerConn {
 	return conns
 }
 
-// reportUnresponsive tells of a peer that claims to have pieces, was asked for some, and sent nothing at all.
+// reportUnresponsive emits a Timeout event if the peer missed a request and has never sent data.
 func (w *wireConn) reportUnresponsive(now time.Time) {
 	if w.flow.takeUnresponsive(now) {
 		w.s.cfg.Observe(w.addr.peer, Event{Kind: Timeout, Infohash: w.addr.ih})
 	}
 }
 
-// reportUnresponsive does so for all that are connected.
+// reportUnresponsive emits a Timeout event for each connected peer that missed a request and has never sent data.
 func (c *peerSet) reportUnresponsive(now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -87,14 +86,14 @@ func (c *peerSet) stalledFor(ct *peerState, now time.Time) time.Duration {
 	return 0
 }
 
-// isOverdue says whether it is a peer's fault that nothing comes from it: it was asked
-// for something a while ago, or never lets itself be asked.
+// isOverdue reports whether a peer is at fault for sending nothing: it is choking this node or has ignored requests
+// for Config.Stall.
 func (c *peerSet) isOverdue(ct *peerState, now time.Time) bool {
 	w := c.f.s.wires.newest(peerAddr{c.f.job.Infohash, ct.name})
 	return w == nil || w.choked.Load() || w.flow.stalledFor(now) > c.f.s.cfg.Stall
 }
 
-// sendReadPosition tells peers of ours which piece is waited for.
+// sendReadPosition tells dockchain peers which piece the local reader is waiting for.
 func (c *peerSet) sendReadPosition(piece int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -108,8 +107,7 @@ func (c *peerSet) sendReadPosition(piece int) {
 	}
 }
 
-// hasIdlePeer says that some peer has nothing to do while another leaves requests
-// unanswered.
+// hasIdlePeer reports whether one peer is idle while another leaves requests unanswered.
 func (c *peerSet) hasIdlePeer(now time.Time) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -126,8 +124,8 @@ func (c *peerSet) hasIdlePeer(now time.Time) bool {
 	return idle && late
 }
 
-// retry has new peers asked for another piece if the first says nothing of them: who is asked
-// alone soon, for nobody else sends the rest.
+// retry assigns another piece to peers whose probation piece is stuck. While peers are tried one at a time it does so
+// sooner, because no other peer will finish the piece.
 func (c *peerSet) retry(now time.Time) {
 	c.mu.Lock()
 	since := now.Add(-probationTimeout)
@@ -146,8 +144,7 @@ func (c *peerSet) retry(now time.Time) {
 	}
 }
 
-// rotate ends the examination of a peer that brings nothing and lets the next
-// one have its turn.
+// rotate disconnects the current peer when its time is up, while peers are tried one at a time.
 func (c *peerSet) rotate(now time.Time) {
 	c.mu.Lock()
 	patience := min(isolationTimeout, c.f.s.cfg.Stall)
@@ -157,7 +154,7 @@ func (c *peerSet) rotate(now time.Time) {
 	}
 	var conns []*torrent.PeerConn
 	for _, ct := range c.byName {
-		// Twice as long each turn: it may be slow, not silent.
+		// Double the timeout on each try, since the peer may only be slow.
 		turn := retry.Backoff{Min: patience, Max: maxIsolationTimeout}.Delay(ct.failedIsolations)
 		if !ct.isNode {
 			turn = max(turn, min(clientInfoIdleTimeout, c.f.s.cfg.Stall))

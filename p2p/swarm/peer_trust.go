@@ -8,41 +8,41 @@ import (
 	"github.com/dockchains/dockchain/internal/cache"
 )
 
-// A node asks a peer that is new to it for one piece, on whichever torrent, and for more when
-// that has verified: see account. A peer of ours that sent wrong bytes is banned from all
-// torrents. So who sends garbage gets rid of one piece of it.
+// A new peer is on probation: it is asked for a single piece across all torrents, and for more only once that piece is
+// verified (see peerAccount). A dockchain peer that sends corrupt data is banned from all torrents. A new peer can
+// therefore waste only one piece.
 
 const (
-	// banTTL is how long a peer of ours that sent wrong bytes has no streams.
+	// banTTL is how long a dockchain peer stays banned after sending corrupt data.
 	banTTL = time.Hour
-	// probationTimeout is how long a new peer that owes nothing waits for others to send the
-	// rest of a piece before it is asked for another one.
+	// probationTimeout is how long an idle peer on probation waits for other peers to finish its piece before it is
+	// asked for another.
 	probationTimeout = time.Second
 	// maxTrusted bounds the number of proven peers, of bans and of accounts.
 	maxTrusted = 10_000
 )
 
-// An requester is a connection on which a peer is asked for pieces.
+// A requester is a connection that requests pieces from a peer.
 type requester interface {
 	peerKey() string
-	// pieceLength is that of the torrent, 0 if it is not fetched.
+	// pieceLength returns the torrent's piece length, or 0 if it is not being fetched.
 	pieceLength() int64
-	// isClosed says that leaves is or will be called.
+	// isClosed reports whether the connection is closed, so that removeConn has been or will be called.
 	isClosed() bool
-	// resume asks for what waits.
+	// resume retries the held-back requests.
 	resume()
-	// isStalled says that the peer has owed nothing since then, and that others have to send the
-	// rest of a piece.
+	// isStalled reports whether the connection has been idle since the given time while the piece depends on other
+	// peers.
 	isStalled(piece uint32, since time.Time) bool
 }
 
-// banned says whether a peer has no connections for a torrent.
+// banned reports whether a peer is banned globally or from this torrent.
 func (s *Swarm) banned(ih Infohash, peer string) bool {
 	f := s.fetchOf(ih)
 	return s.trusted.isBanned(peer, time.Now()) || f != nil && f.blame.isBanned(peer)
 }
 
-// trust notes that a peer sent something right.
+// trust ends a peer's probation after valid data and lets its LAN streams switch to plain TCP.
 func (s *Swarm) trust(peer string) {
 	if s.trusted.markProven(peer) {
 		for _, w := range s.wiresTo(peer) {
@@ -51,36 +51,36 @@ func (s *Swarm) trust(peer string) {
 	}
 }
 
-// wiresTo are the streams to a peer of ours.
+// wiresTo returns the streams to a dockchain peer, for all torrents.
 func (s *Swarm) wiresTo(peer string) []*wireConn {
 	return s.wires.filter(func(a peerAddr) bool { return a.peer == peer })
 }
 
-// ban cuts a peer of ours off for all torrents.
+// ban disconnects a dockchain peer and bans it from all torrents for banTTL.
 func (s *Swarm) ban(peer string) {
 	s.trusted.ban(peer, time.Now())
 	for _, w := range s.wiresTo(peer) {
-		go func() { _ = w.Close() }() // locks may be held
+		go func() { _ = w.Close() }() // the caller may hold locks
 	}
 }
 
-// peerTrust is what came of asking peers.
+// peerTrust tracks the probation, request credit and bans of peers across all torrents.
 type peerTrust struct {
 	hasher *batchHasher
 
 	mu         sync.Mutex
 	proven     *cache.LRU[string, struct{}]  // peers that sent valid data
-	accounts   map[string]*peerAccount       // of each peer
+	accounts   map[string]*peerAccount       // by peer
 	banned     *cache.LRU[string, time.Time] // expiry; read with Peek, so that the oldest ban is evicted first
 	probations map[string]*probation
 }
 
 // A probation is the one piece that a new peer is asked for.
 type probation struct {
-	conn    requester // where it was asked, nil while it is to be asked
+	conn    requester // the connection that requested the piece; nil if none has
 	piece   uint32
-	begun   bool        // it sent some of it
-	waiting []requester // have requests for other pieces
+	begun   bool        // the peer has started sending the piece
+	waiting []requester // connections with held-back requests
 }
 
 func newPeerTrust(h *batchHasher) *peerTrust {
@@ -93,8 +93,7 @@ func newPeerTrust(h *batchHasher) *peerTrust {
 	}
 }
 
-// allow says whether a peer may be asked for a piece now. If not, the asker is resumed
-// when that may have changed.
+// allow reports whether probation allows a to request the piece now. If not, a is resumed when that may have changed.
 func (s *peerTrust) allow(a requester, piece uint32) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -122,13 +121,13 @@ func (s *peerTrust) allow(a requester, piece uint32) bool {
 	return false
 }
 
-// restart has the peer asked for another piece.
+// restart abandons the probation piece, so that another can be requested.
 func (t *probation) restart() {
 	t.conn = nil
 	t.resume()
 }
 
-// resume has those that wait ask again.
+// resume wakes the connections with held-back requests.
 func (t *probation) resume() {
 	for _, a := range t.waiting {
 		go a.resume()
@@ -136,7 +135,7 @@ func (t *probation) resume() {
 	t.waiting = nil
 }
 
-// markProven notes that a peer sent something right, and says whether that is new.
+// markProven ends a peer's probation. It returns false if the peer was already proven.
 func (s *peerTrust) markProven(peer string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -158,7 +157,7 @@ func (s *peerTrust) isProven(peer string) bool {
 	return ok
 }
 
-// resetProven has a peer prove itself once more.
+// resetProven puts a peer back on probation and revokes its credit.
 func (s *peerTrust) resetProven(peer string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -168,12 +167,12 @@ func (s *peerTrust) resetProven(peer string) {
 	}
 }
 
-// ban notes that a peer sent something wrong.
+// ban bans a dockchain peer for banTTL.
 func (s *peerTrust) ban(peer string, now time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !validPeer(peer) {
-		return // an address, which others may have next
+		return // an IP address may be reassigned to someone else
 	}
 	s.proven.Delete(peer)
 	s.banned.Set(peer, now.Add(banTTL))
@@ -190,14 +189,14 @@ func (s *peerTrust) isBanned(peer string, now time.Time) bool {
 	return banned
 }
 
-// hasProbation says whether some peer is asked for its first piece.
+// hasProbation reports whether any peer is on probation.
 func (s *peerTrust) hasProbation() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return len(s.probations) > 0
 }
 
-// onData notes that a peer begins to send some of a piece.
+// onData records that a peer has started sending its probation piece.
 func (s *peerTrust) onData(a requester, piece uint32) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -206,7 +205,7 @@ func (s *peerTrust) onData(a requester, piece uint32) {
 	}
 }
 
-// refuses notes that a peer does not send some of a piece.
+// refuses records that a peer rejected a request for part of a piece.
 func (s *Swarm) refuses(a requester, ih Infohash, piece uint32) {
 	if f := s.fetchOf(ih); f != nil {
 		f.refused.Store(true)
@@ -214,8 +213,8 @@ func (s *Swarm) refuses(a requester, ih Infohash, piece uint32) {
 	s.trusted.onReject(a, piece)
 }
 
-// onReject notes that a peer does not send some of a piece. If it sent none of it, it is asked
-// for another one; else others send the rest first, which tells what it is worth.
+// onReject restarts a probation if the peer rejects the piece before sending any of it. Otherwise other peers finish
+// the piece, which then shows whether the data was valid.
 func (s *peerTrust) onReject(a requester, piece uint32) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -224,9 +223,9 @@ func (s *peerTrust) onReject(a requester, piece uint32) {
 	}
 }
 
-// onSuspect notes that the piece a peer was asked for is wrong, and that others sent some of it.
-// Who has sent something right sends it again, which tells who lied. If nobody has, the peer is
-// asked for another piece now: what waits may be all that the library asks it for until then.
+// onSuspect handles a corrupt probation piece that had several senders. Normally a proven peer resends it, which
+// identifies the culprit. If no peer is proven, the probation restarts, because the library may make no requests
+// besides those held back.
 func (s *peerTrust) onSuspect(peer string, piece int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -235,8 +234,7 @@ func (s *peerTrust) onSuspect(peer string, piece int) {
 	}
 }
 
-// retry has a new peer asked for another piece if it has owed nothing since then, and the first
-// says nothing of it.
+// retry restarts a peer's probation if its piece has been stalled since the given time.
 func (s *peerTrust) retry(peer string, since time.Time) {
 	s.mu.Lock()
 	t := s.probations[peer]
@@ -273,7 +271,7 @@ func (s *peerTrust) removeConn(a requester) {
 	}
 }
 
-// account is that of a peer.
+// account returns a peer's account, creating it if needed.
 func (s *peerTrust) account(peer string) *peerAccount {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -6,24 +6,22 @@ import (
 	"github.com/anacrolix/torrent"
 )
 
-// The library looks for something to ask a peer for among all pieces that are wanted,
-// from the first each time, under the one lock that everybody waits for, and looks at
-// those first that nobody has: with a peer that super-seeds these are nearly all. So a
-// piece is wanted as soon as some peer has it, and not before; but for one, or it would
-// connect to nobody.
+// For every request, the library scans all wanted pieces under its global lock, starting with those that no peer has.
+// With a super-seeding peer that is nearly all of them. So a piece is marked as wanted only once a peer has it. One
+// piece is always wanted, or the library would not connect.
 
-// maxPieces is how many an info dict has room for.
+// maxPieces is the largest number of pieces that fits into an info dict.
 const maxPieces = MaxInfo / 20
 
-// availability are the pieces that some peer has.
+// availability records which pieces at least one peer has.
 type availability struct {
 	mu    sync.Mutex
-	had   []bool // by piece, as far as any was heard of
-	all   bool   // somebody may have pieces of whom this is not followed
-	begun bool   // pieces are wanted
+	had   []bool // by piece; grows on demand
+	all   bool   // treat all pieces as available
+	begun bool   // begin was called
 }
 
-// add notes a piece and says whether it is to be wanted now.
+// add marks a piece as available and reports whether the caller should now mark it as wanted.
 func (w *availability) add(piece int) bool {
 	if piece < 0 || piece >= maxPieces {
 		return false
@@ -40,8 +38,7 @@ func (w *availability) add(piece int) bool {
 	return w.begun
 }
 
-// addAll notes that somebody may have any piece, and says whether all are to be wanted
-// now.
+// addAll marks all pieces as available and reports whether the caller should now mark them as wanted.
 func (w *availability) addAll() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -52,7 +49,7 @@ func (w *availability) addAll() bool {
 	return w.begun
 }
 
-// begin gives the pieces that were heard of so far.
+// begin marks the download as started and returns the pieces available so far.
 func (w *availability) begin() (had []bool, all bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -60,7 +57,7 @@ func (w *availability) begin() (had []bool, all bool) {
 	return w.had, w.all
 }
 
-// want has pieces asked for from now on that some peer has.
+// want starts requesting the pieces that peers are known to have.
 func (f *fetch) want() {
 	had, all := f.available.begin()
 	if all {
@@ -75,7 +72,7 @@ func (f *fetch) want() {
 	f.wantOne()
 }
 
-// wantOne sees that some piece is wanted.
+// wantOne marks the first missing piece as wanted, so that the library keeps connecting to peers.
 func (f *fetch) wantOne() {
 	f.mu.Lock()
 	p := f.partial
@@ -88,14 +85,14 @@ func (f *fetch) wantOne() {
 	}
 }
 
-// onHave is told of a piece that a peer of ours has, before the library is.
+// onHave records that a dockchain peer has a piece. It runs before the library sees the message.
 func (f *fetch) onHave(piece int) {
 	if f.available.add(piece) {
 		f.wantPiece(piece)
 	}
 }
 
-// onHaveAll is told of a peer that may have any piece.
+// onHaveAll marks all pieces as wanted, because a peer may have any of them.
 func (f *fetch) onHaveAll() {
 	if f.available.addAll() {
 		f.t.DownloadAll()
@@ -116,7 +113,7 @@ func (f *fetch) wantPiece(i int) {
 	f.t.Piece(i).SetPriority(priority)
 }
 
-// isNeeded says whether a piece, if there is such a one, is to be had from peers.
+// isNeeded reports whether piece i exists, is unverified and is not claimed by a web seed.
 func (p *partialStorage) isNeeded(i int) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -6,11 +6,11 @@ import (
 	pp "github.com/anacrolix/torrent/peer_protocol"
 )
 
-// pieceBuffers are buffers for whole pieces, as long as those that the library reads them into.
+// pieceBuffers pools buffers for whole pieces, of the same size as the library's read buffers.
 var pieceBuffers = sync.Pool{New: func() any { b := make([]byte, nodeChunk); return &b }}
 
-// swapBuffer takes the buffer of a piece that came whole, before the library has it written, and
-// leaves another in its place: so nobody copies what is hashed later.
+// swapBuffer takes over the buffer of a message that holds a complete piece and gives the library a new buffer, to
+// avoid a copy before hashing.
 func (p *partialStorage) swapBuffer(m *pp.Message) {
 	if m.PiecePtr == nil || cap(*m.PiecePtr) != nodeChunk {
 		return
@@ -25,8 +25,8 @@ func (p *partialStorage) swapBuffer(m *pp.Message) {
 	m.PiecePtr = pieceBuffers.Get().(*[]byte)
 }
 
-// takeBuffer gives a buffer of pieceBuffers that has a piece which the library writes, and what of it:
-// the same that was kept, or a copy.
+// takeBuffer returns a pooled buffer that holds b, and the slice with the data. It uses the buffer saved by swapBuffer
+// if possible, and copies otherwise.
 func (p *partialStorage) takeBuffer(piece int, b []byte) (*[]byte, []byte) {
 	p.mu.Lock()
 	kept := p.buffers[piece]

@@ -8,12 +8,11 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/superseed"
 )
 
-// readAheadPieces is how many pieces from where a reader is are asked for before others.
-// The rest is asked for in an order of each node's own, which is what lets a herd
-// give to one another; a few pieces more or less in the same order cost it little.
+// readAheadPieces is the number of pieces after the read position that get priority. It is small because nodes must
+// fetch the rest in different orders to have something to trade.
 const readAheadPieces = 4
 
-// prioritizeReadAhead asks first for the pieces that somebody reads next.
+// prioritizeReadAhead raises the priority of the pieces that the reader (Job.Near) needs next.
 func (f *fetch) prioritizeReadAhead() {
 	if f.job.Near == nil {
 		return
@@ -34,7 +33,7 @@ func (f *fetch) prioritizeReadAhead() {
 	}
 }
 
-// readsInOrder says whether somebody reads a torrent while it is fetched.
+// readsInOrder reports whether the torrent is being read while it downloads.
 func (s *Swarm) readsInOrder(ih Infohash) bool {
 	f := s.fetchOf(ih)
 	if f == nil || f.job.Near == nil {
@@ -44,7 +43,7 @@ func (s *Swarm) readsInOrder(ih Infohash) bool {
 	return ok
 }
 
-// missingFrom is the first piece from one on that is missing, or that one.
+// missingFrom returns the first unverified piece at or after from, or from if there is none.
 func (p *partialStorage) missingFrom(from int) int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -56,8 +55,7 @@ func (p *partialStorage) missingFrom(from int) int {
 	return from
 }
 
-// nextMissing are the first n pieces from one on that are missing, but for those
-// that it gave before.
+// nextMissing marks the next n missing pieces, starting at from, for read-ahead and returns those not marked before.
 func (p *partialStorage) nextMissing(from, n int) []int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -77,7 +75,7 @@ func (p *partialStorage) nextMissing(from, n int) []int {
 	return out
 }
 
-// isReadAhead says whether nextMissing gave a piece.
+// isReadAhead reports whether piece i is marked for read-ahead.
 func (p *partialStorage) isReadAhead(i int) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

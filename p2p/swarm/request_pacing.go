@@ -7,23 +7,18 @@ import (
 	"github.com/anacrolix/torrent"
 )
 
-// The library never has more requests under way with a peer than twice as many as
-// it made the last time it looked for some. It looks at each "have", and where it
-// finds nothing to ask for just then, that is none: from a node far away that tells
-// of one piece after another it would ask for one or two at a time, for ever. So it
-// is made to believe that it asked for a whole window the last time; the window
-// bounds what it asks for.
-//
-// What it believes is a field of its own that it lets nobody set.
+// The library limits a peer's pending requests to twice the number that it made in its previous update. It updates on
+// every "have", often with nothing to request, so a distant super-seeder would never get more than one or two requests
+// at a time. This file overwrites that unexported field, peakRequests, with the full request window.
 
-// maxThrottledBytes is how many bytes more than a peer may owe the library asks it for: it finds out
-// less often what to ask for then, but each time that one may go, all that wait are looked at.
+// maxThrottledBytes is how far the library may request beyond a peer's credit. A larger value means fewer request
+// updates in the library, but a longer queue for requestThrottle to scan.
 const maxThrottledBytes = 4 << 20
 
-// peakRequests is where in a connection that field is.
+// peakRequests locates the unexported field of that name in torrent.PeerConn.
 type peakRequests struct {
 	offset uintptr
-	known  bool // the library has it
+	known  bool // the field exists
 }
 
 func findPeakRequests() peakRequests {
@@ -44,13 +39,13 @@ func findPeakRequests() peakRequests {
 	return p
 }
 
-// of is the field of a connection. The client's lock guards it.
+// of returns a pointer to pc's peakRequests field. The client's lock guards it.
 func (p peakRequests) of(pc *torrent.PeerConn) *int {
 	return (*int)(unsafe.Add(unsafe.Pointer(pc), p.offset))
 }
 
-// pace bounds what is asked at one time of a peer: what one owes for long, none of the
-// others is asked for. It is called before the library acts on a message, under its lock.
+// pace limits the pending requests to a peer, because blocks queued at a slow peer are not requested from others. It
+// runs under the client's lock before each message is handled.
 func (s *Swarm) pace(pc *torrent.PeerConn) {
 	addr, ours := pc.RemoteAddr.(peerAddr)
 	if !ours {
@@ -75,8 +70,8 @@ func (s *Swarm) setMaxRequests(pc *torrent.PeerConn, requests int) {
 	}
 }
 
-// paceClient bounds what is asked of an ordinary client. One that has earned little is asked
-// for all it may owe at once, so that it is known whose bytes a piece is made of.
+// paceClient limits the pending requests to a standard client. A client with little credit gets all its requests at
+// once, so that each piece has a single sender.
 func (s *Swarm) paceClient(pc *torrent.PeerConn) {
 	t := pc.Torrent()
 	if t == nil {
@@ -96,7 +91,7 @@ func (s *Swarm) paceClient(pc *torrent.PeerConn) {
 	pc.PeerMaxRequests = takes
 }
 
-// pieceLength is that of a torrent, 0 if it is not fetched.
+// pieceLength returns a torrent's piece length, or 0 if it is not being fetched.
 func (s *Swarm) pieceLength(ih Infohash) int64 {
 	if f := s.fetchOf(ih); f != nil {
 		return f.blame.pieceLength()

@@ -6,16 +6,16 @@ import (
 	"slices"
 )
 
-// A requestThrottle keeps requests back that a peer may not be sent yet: see peerTrust and account.
-// The lock under which its connection is written guards it.
+// A requestThrottle holds back requests that a peer's probation or credit does not allow yet; see peerTrust and
+// peerAccount. The connection's write lock guards it.
 type requestThrottle struct {
 	trusted  *peerTrust
 	conn     requester
 	flow     *flow
-	requests []byte // and what takes them back
+	requests []byte // held-back request and cancel messages
 }
 
-// filter gives what the peer is to hear now of messages of the library, whole ones.
+// filter returns the held-back and new messages that may be sent now, and keeps the rest. b must hold whole messages.
 func (r *requestThrottle) filter(b []byte) []byte {
 	if len(r.requests) > 0 {
 		b = slices.Concat(r.requests, b)
@@ -23,11 +23,11 @@ func (r *requestThrottle) filter(b []byte) []byte {
 	}
 	var now []byte
 	var passed int64
-	from := 0 // what was not added to now
+	from := 0 // start of the input not yet copied to the result
 	for at := 0; at+4 < len(b); {
 		end := at + 4 + int(binary.BigEndian.Uint32(b[at:]))
 		if end > len(b) {
-			break // no message of the library
+			break // not a complete message
 		}
 		if end > at+4 && r.shouldHold(b[at+4], b[at+5:end], &passed) {
 			r.requests = append(r.requests, b[at:end]...)
@@ -43,7 +43,7 @@ func (r *requestThrottle) filter(b []byte) []byte {
 	return append(now, b[from:]...)
 }
 
-// bytes is how many the requests that wait are for.
+// bytes returns the total size of the held-back requests.
 func (r *requestThrottle) bytes() (n int64) {
 	for m := range slices.Chunk(r.requests, 5+12) {
 		if m[4] == frameRequest {
@@ -53,8 +53,7 @@ func (r *requestThrottle) bytes() (n int64) {
 	return n
 }
 
-// shouldHold says whether a message waits. passed is how many bytes those before it ask for that do
-// not.
+// shouldHold reports whether to hold a message back. *passed sums the sizes of the requests let through in this write.
 func (r *requestThrottle) shouldHold(kind byte, body []byte, passed *int64) bool {
 	switch kind {
 	case frameRequest:
@@ -69,7 +68,7 @@ func (r *requestThrottle) shouldHold(kind byte, body []byte, passed *int64) bool
 			return true
 		}
 		*passed += n
-	case frameCancel: // behind its request
+	case frameCancel: // a cancel must not overtake its request
 		for m := range slices.Chunk(r.requests, 5+12) {
 			if m[4] == frameRequest && bytes.Equal(m[5:], body) {
 				return true

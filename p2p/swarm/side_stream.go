@@ -9,12 +9,12 @@ import (
 	"time"
 )
 
-// Streams between nodes of ours that are about no torrent begin with sideStreamMagic in place of
-// a preamble. What follows is the business of who opened the stream and of Config.Beside; the
-// limits hold for them as for torrents.
+// sideStreamMagic replaces the preamble on a side stream, a stream between nodes that carries no torrent. The opener
+// and Config.Beside define the rest of the protocol. Rate and connection limits still apply.
 const sideStreamMagic = "dcnb"
 
-// OpenBeside opens such a stream to a peer of ours.
+// OpenBeside opens a rate-limited, non-BitTorrent side stream to a dockchain peer, which handles it with
+// Config.Beside.
 func (s *Swarm) OpenBeside(ctx context.Context, peer string) (net.Conn, error) {
 	if s.cfg.Dial == nil || !validPeer(peer) {
 		return nil, errors.New("not a peer of ours")
@@ -37,10 +37,10 @@ func (s *Swarm) OpenBeside(ctx context.Context, peer string) (net.Conn, error) {
 	return c, c.SetDeadline(time.Time{})
 }
 
-// Ban has nothing more taken from a peer of ours that sent wrong bytes over such a stream.
+// Ban bans a dockchain peer from all torrents, for example after corrupt data on a side stream.
 func (s *Swarm) Ban(peer string) { s.ban(peer) }
 
-// readStreamStart reads how a stream begins.
+// readStreamStart sets the handshake deadline and reads a stream's magic bytes.
 func (s *Swarm) readStreamStart(v *inboundConn) (magic [len(preambleMagic)]byte, err error) {
 	if err := v.SetDeadline(time.Now().Add(handshakeTimeout)); err != nil {
 		return magic, fmt.Errorf("setting deadline: %w", err)

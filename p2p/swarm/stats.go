@@ -1,45 +1,40 @@
 package swarm
 
-// Traffic is what passed of one class since the start, in bytes, and what is
-// connected.
+// Traffic holds the byte totals and the current connection count of one class of peers.
 type Traffic struct {
 	Class Class
-	// Torrent is BitTorrent's, with its messages, and what AwaitTurn was told of;
-	// Request what AwaitUpload and Downloaded were.
+	// TorrentUp and TorrentDown count BitTorrent traffic, with overhead, and bytes passed to AwaitTurn. RequestUp and
+	// RequestDown count bytes passed to AwaitUpload and Downloaded.
 	TorrentUp, TorrentDown int64
 	RequestUp, RequestDown int64
 	Conns                  int
 }
 
-// Stats are numbers about a swarm since it was opened; those that are not totals
-// say so.
+// Stats holds a swarm's current gauges and its counters since New.
 type Stats struct {
-	// Sent and Received are bytes of pieces, of all torrents: what the protocols add
-	// is not in them.
+	// Sent and Received count the piece data of all torrents in bytes, without protocol overhead.
 	Sent     int64
 	Received int64
-	// Wasted of Received was thrown away because it was here already, or nobody
-	// had asked for it. Bytes of pieces that did not verify are not in it.
+	// Wasted is the part of Received that was duplicate or unrequested. It excludes corrupt pieces.
 	Wasted int64
-	// SavedUp and SavedDown are by how many bytes blocks were shorter on the wire than in
-	// Sent and Received, as nodes of ours send them compressed.
+	// SavedUp and SavedDown are the bytes of Sent and Received that compression saved on the wire.
 	SavedUp, SavedDown int64
 
 	Traffic  [NumClasses]Traffic
-	Loaded   int // torrents, now
-	Active   int // of those, with somebody connected
-	Fetching int // of those, being fetched
-	Seeds    int // torrents that Seed was told of, loaded or not
+	Loaded   int // torrents currently loaded
+	Active   int // loaded torrents with peers or a running fetch
+	Fetching int // torrents being fetched
+	Seeds    int // torrents passed to Seed, loaded or not
 
 	Unreachable int64 // connections that could not be made
-	Banned      int64 // peers, once for each torrent of which they sent something wrong
-	Refused     int64 // connections over the budget
+	Banned      int64 // bans for corrupt data, counted per peer and torrent
+	Refused     int64 // inbound connections refused because of limits
 }
 
-// Saved is by how many bytes blocks were shorter on the wire, both ways.
+// Saved returns the bytes saved by compression in both directions.
 func (s Stats) Saved() int64 { return s.SavedUp + s.SavedDown }
 
-// Stats are the current numbers.
+// Stats returns a snapshot of the swarm's statistics.
 func (s *Swarm) Stats() Stats {
 	lib := s.cl.ConnStats()
 	here := s.reusedBytes.Load()
@@ -64,7 +59,7 @@ func (s *Swarm) Stats() Stats {
 	return out
 }
 
-// traffic is what passed by class.
+// traffic returns the counters of each class.
 func (l *limiter) traffic() (out [NumClasses]Traffic) {
 	for c := range l.counts {
 		n := &l.counts[c]
@@ -78,10 +73,10 @@ func (l *limiter) traffic() (out [NumClasses]Traffic) {
 	return out
 }
 
-// Traffic is what Stats tell of it, at less cost.
+// Traffic returns Stats().Traffic, but is cheaper.
 func (s *Swarm) Traffic() [NumClasses]Traffic { return s.limiter.traffic() }
 
-// countEvents counts what Observe hears on its way to the caller.
+// countEvents wraps observe to count failed dials and bans.
 func (s *Swarm) countEvents(observe func(string, Event)) func(string, Event) {
 	return func(peer string, e Event) {
 		switch e.Kind {

@@ -18,44 +18,43 @@ import (
 type pieceState byte
 
 const (
-	pieceMissing  pieceState = iota // nothing of it is on disk
-	pieceUnknown                    // something is, and must be hashed
-	pieceWrong                      // hashed, and wrong
-	pieceVerified                   // hashed right, in this run
+	pieceMissing  pieceState = iota // the piece must be downloaded
+	pieceUnknown                    // data is on disk but not hashed yet
+	pieceWrong                      // failed verification
+	pieceVerified                   // passed verification in this process
 )
 
-// A partialStorage is the storage of a torrent being fetched: one flat file that holds
-// its pieces in order. It is the only one that decides which pieces are right,
-// knows who sent them, and how far the file is right from the start.
+// A partialStorage is the storage of a running fetch: one file with the pieces in order. It is the authority on which
+// pieces are valid, and tracks their senders and the verified prefix.
 type partialStorage struct {
 	f      *os.File
-	writer *writeBehind // of f
+	writer *writeBehind // writes to f
 	layout *metainfo.Layout
 	blame  *blame
-	gaps   *gaps // nil: every piece is here, or to be asked for whole
-	// onVerified hears of each piece that turned out right, and how many bytes are.
+	gaps   *gaps // nil unless this is a delta download
+	// onVerified is called for each verified piece, with the total of verified bytes.
 	onVerified func(piece int, done int64)
-	// onWritten hears of each piece of which something arrived.
+	// onWritten is called after each write to a piece.
 	onWritten func(piece int)
 
 	mu          sync.Mutex
 	states      []pieceState
 	left        int                   // pieces not verified
-	bytes       int64                 // verified
-	resumed     int64                 // of these, found on disk
+	bytes       int64                 // verified bytes
+	resumed     int64                 // verified bytes that were already on disk
 	prefix      int                   // pieces verified from the start without a gap
 	readAhead   []bool                // pieces asked for before others; nil until there are some
 	webClaimed  map[int]bool          // pieces that a web seed is asked for
-	hashJobs    map[int]*hashJob      // pieces that came whole, until the library has their verdict
-	buffers     map[int]*[]byte       // of pieceBuffers, have pieces that came whole and are to be written
-	hashWaiters map[int]chan struct{} // pieces whose hash somebody waits for, closed when it is known
+	hashJobs    map[int]*hashJob      // single-block pieces whose result the library has not read yet
+	buffers     map[int]*[]byte       // buffers taken by swapBuffer, until written
+	hashWaiters map[int]chan struct{} // by piece; closed when the piece has been hashed
 	advanced    chan struct{}         // closed when prefix grows, then replaced
 	complete    chan struct{}         // closed when left is 0
-	digest      digest.Digest         // of a layer, once its last piece was hashed
+	digest      digest.Digest         // a layer's digest, once its last piece is hashed
 }
 
-// openPartial opens or creates the file, makes it as long as the torrent, and
-// notes which pieces have bytes in it. failed hears when it cannot be written.
+// openPartial opens or creates the file, sizes it to the torrent and finds the pieces that contain data. failed is
+// called on the first write error.
 func openPartial(path string, l *metainfo.Layout, failed func(error)) (_ *partialStorage, err error) {
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
@@ -99,7 +98,8 @@ func openPartial(path string, l *metainfo.Layout, failed func(error)) (_ *partia
 	return p, nil
 }
 
-// assumeVerified takes pieces for verified that are in the file. The last one is hashed all the same: that gives the digest.
+// assumeVerified marks the pieces within the given ranges as verified without hashing. The last piece is still hashed,
+// because that yields the digest.
 func (p *partialStorage) assumeVerified(verified []Extent) {
 	length := p.layout.PieceLength
 	for _, e := range verified {
@@ -133,7 +133,7 @@ func (p *partialStorage) progress() (done, resumed int64) {
 	return p.bytes, p.resumed
 }
 
-// missing are the pieces that did not verify yet.
+// missing returns the unverified pieces.
 func (p *partialStorage) missing() []int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -146,7 +146,7 @@ func (p *partialStorage) missing() []int {
 	return out
 }
 
-// verifiedExtents are the runs of pieces that verified.
+// verifiedExtents returns the verified byte ranges in order.
 func (p *partialStorage) verifiedExtents() (out []Extent) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -164,8 +164,7 @@ func (p *partialStorage) verifiedExtents() (out []Extent) {
 	return out
 }
 
-// firstMissing is the first piece that is neither right nor about to be hashed nor
-// taken.
+// firstMissing returns the first missing piece that no web seed has claimed.
 func (p *partialStorage) firstMissing() (int, bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -231,8 +230,8 @@ func (p *partialStorage) markVerified(piece int) {
 	}
 }
 
-// markWrong takes a piece back that did not hash right. A verified one stays:
-// what reached the disk was right, and if the disk fails the whole digest tells.
+// markWrong marks a piece that failed verification as missing and assigns blame. A piece that was verified earlier
+// stays verified; later disk corruption shows in the digest.
 func (p *partialStorage) markWrong(piece int) {
 	p.mu.Lock()
 	p.notifyHashed(piece)
@@ -242,7 +241,7 @@ func (p *partialStorage) markWrong(piece int) {
 	}
 	p.mu.Unlock()
 	if was != pieceWrong {
-		p.blame.forget(piece) // it could not be read: nobody's fault
+		p.blame.forget(piece) // a read error is not the senders' fault
 		return
 	}
 	p.gaps.markCorrupt(piece)
@@ -252,7 +251,7 @@ func (p *partialStorage) markWrong(piece int) {
 	})
 }
 
-// hashDone says when the hash of a piece is known next.
+// hashDone returns a channel that is closed after the piece's next verification.
 func (p *partialStorage) hashDone(piece int) <-chan struct{} {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -265,7 +264,7 @@ func (p *partialStorage) hashDone(piece int) <-chan struct{} {
 	return p.hashWaiters[piece]
 }
 
-// notifyHashed tells those who wait. The caller holds mu.
+// notifyHashed closes the piece's hashDone channel. The caller holds mu.
 func (p *partialStorage) notifyHashed(piece int) {
 	if c := p.hashWaiters[piece]; c != nil {
 		delete(p.hashWaiters, piece)
@@ -273,7 +272,7 @@ func (p *partialStorage) notifyHashed(piece int) {
 	}
 }
 
-// hashJob is a piece that came whole, and whose verdict nobody was told yet; else nil.
+// hashJob returns the pending hash job of a piece, or nil.
 func (p *partialStorage) hashJob(piece int) *hashJob {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -288,28 +287,29 @@ func (p *partialStorage) forget(a *hashJob) {
 	}
 }
 
-// isUrgent says whether nothing verified yet, or nothing else is to come.
+// isUrgent reports whether to hash without waiting for a batch, which holds for the first and the last pieces of a
+// download.
 func (p *partialStorage) isUrgent() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.bytes == 0 || p.left == len(p.hashJobs)
 }
 
-// setDigest notes what the whole is, if all other pieces are right.
+// setDigest records the digest computed from the last piece. It is valid once all pieces are verified.
 func (p *partialStorage) setDigest(d digest.Digest) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.digest = d
 }
 
-// wholeDigest is what setDigest noted.
+// wholeDigest returns the layer's digest, or "" until its last piece is hashed.
 func (p *partialStorage) wholeDigest() digest.Digest {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.digest
 }
 
-// setWrong notes that a piece was read back whole and hashed wrong.
+// setWrong records a hash mismatch, as opposed to a read error.
 func (p *partialStorage) setWrong(piece int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -318,7 +318,7 @@ func (p *partialStorage) setWrong(piece int) {
 	}
 }
 
-// blockReader implements lender.
+// blockReader implements blockSource.
 func (p *partialStorage) blockReader(piece, begin, n int64) (io.ReaderAt, int64, error) {
 	off, ok := inPiece(p.layout, piece, begin, n)
 	if !ok || !p.isVerified(int(piece)) {
@@ -327,7 +327,8 @@ func (p *partialStorage) blockReader(piece, begin, n int64) (io.ReaderAt, int64,
 	return p.f, off + begin, nil
 }
 
-// markLost implements lender. What verified stays: if the disk fails the whole digest tells.
+// markLost implements blockSource. It does nothing: verified pieces stay verified, and disk corruption shows in the
+// digest.
 func (p *partialStorage) markLost(int) {}
 
 type partialPiece struct {
@@ -357,7 +358,7 @@ func (p *partialPiece) WriteAt(b []byte, off int64) (n int, err error) {
 	return n, err
 }
 
-// writeWhole has a piece hashed without reading it again.
+// writeWhole writes a complete piece and queues it for hashing from memory.
 func (p *partialPiece) writeWhole(b []byte) (int, error) {
 	a := &hashJob{Whole: metainfo.Whole{Layout: p.p.layout, Piece: p.i}, urgent: p.p.isUrgent, hashed: make(chan struct{})}
 	a.buf, a.Data = p.p.takeBuffer(p.i, b)
@@ -371,8 +372,8 @@ func (p *partialPiece) writeWhole(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// SelfHash implements storage.SelfHashing: the SHA-1 that the library expects, where the
-// piece is right.
+// SelfHash implements storage.SelfHashing. It verifies the piece and, if it is valid, returns the SHA-1 from the info
+// dict.
 func (p *partialPiece) SelfHash() (anacrolix.Hash, error) {
 	digest, err := p.verify()
 	if errors.Is(err, metainfo.ErrWrongPiece) {

@@ -13,14 +13,12 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// errReadOnly: a whole torrent is never written to.
+// errReadOnly is returned for writes to a seeded torrent.
 var errReadOnly = errors.New("torrent is being seeded, not fetched")
 
-// A seedStorage is the storage of a torrent whose bytes are all here: it reads them
-// where they lie and writes nothing. The blob store vouches for the bytes of a
-// layer; should it be wrong, the other end's piece hashes say so. That the hashes
-// of an image are right nobody may have looked at yet (see [ImageHasher.Believe]):
-// each of its pieces is hashed when it is first asked for.
+// A seedStorage is the read-only storage of a complete torrent, and reads its files in place. Layers are not hashed:
+// the blob store has verified them, and downloaders detect any corruption. An image's piece hashes may be unchecked
+// (see [ImageHasher.Believe]), so each piece is hashed on its first request.
 type seedStorage struct {
 	layout *metainfo.Layout
 	files  *metainfo.Files
@@ -50,7 +48,7 @@ func (l *seedStorage) OpenTorrent(context.Context, *anacrolix.Info, anacrolix.Ha
 	}, nil
 }
 
-// verify hashes a piece, once, where that is called for.
+// verify hashes a piece of an image torrent on first use. For layers it does nothing.
 func (l *seedStorage) verify(piece int) error {
 	if l.isVerified(piece) {
 		return nil
@@ -79,7 +77,7 @@ func (l *seedStorage) isVerified(piece int) bool {
 	return l.verified == nil || l.verified[piece]
 }
 
-// blockReader implements lender: the file of a layer, or the torrent's flat bytes.
+// blockReader implements blockSource. For a single-file torrent it returns the file itself, which allows sendfile.
 func (l *seedStorage) blockReader(piece, begin, n int64) (io.ReaderAt, int64, error) {
 	off, ok := inPiece(l.layout, piece, begin, n)
 	if !ok || l.isLost(int(piece)) {
@@ -96,7 +94,7 @@ func (l *seedStorage) blockReader(piece, begin, n int64) (io.ReaderAt, int64, er
 	return r, off + begin, err
 }
 
-// markLost implements lender.
+// markLost implements blockSource.
 func (l *seedStorage) markLost(piece int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

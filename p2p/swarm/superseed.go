@@ -8,23 +8,23 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/superseed"
 )
 
-// A superseedGroup is the visitors of a torrent that is whole here, and what each of them is
-// let know of it.
+// A superseedGroup holds the super-seeding state of a complete torrent and its downloaders.
 type superseedGroup struct {
 	ih     Infohash
-	mu     sync.Mutex // guards seeder, and the visitors it knows
+	mu     sync.Mutex // guards seeder and its Visitors
 	seeder *superseed.Seeder
-	done   chan struct{} // closed when the last visitor left
-	count  int           // guarded by herds.mu
+	done   chan struct{} // closed when the last downloader leaves
+	count  int           // number of downloaders; guarded by superseedGroups.mu
 }
 
-// superseedGroups are those of a swarm, by torrent.
+// superseedGroups holds a swarm's superseedGroup for each torrent.
 type superseedGroups struct {
 	mu     sync.Mutex
 	byHash map[Infohash]*superseedGroup
 }
 
-// join takes a visitor into a torrent's herd, which it may be the first of.
+// join adds a downloader to the torrent's group, creating the group if needed. The callback reveals a piece to the
+// downloader.
 func (hs *superseedGroups) join(ih Infohash, shape superseed.Shape, tell func(piece int)) (*superseedGroup, *superseed.Visitor) {
 	hs.mu.Lock()
 	h := hs.byHash[ih]
@@ -70,7 +70,7 @@ func (h *superseedGroup) tick() {
 	}
 }
 
-// shapeOf is the pieces of a torrent that is loaded.
+// shapeOf returns the piece count and sizes of a loaded torrent.
 func (s *Swarm) shapeOf(ih Infohash) (superseed.Shape, bool) {
 	s.mu.Lock()
 	e := s.open[ih]

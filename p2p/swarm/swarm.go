@@ -19,16 +19,15 @@ import (
 )
 
 const (
-	// nodeChunk is the length of requests between nodes of ours, which takes a quarter
-	// less CPU than the usual 16 KiB, and with a window that shrinks to one of them
-	// serves a large herd as well. maxChunk is the longest that they answer; ordinary
-	// clients refuse more than the usual.
+	// nodeChunk is the request size between dockchain nodes. It takes 25% less CPU than the standard 16 KiB, and suits
+	// large swarms because the window can shrink to one request. maxChunk is the largest request that nodes serve.
+	// Standard clients refuse more than standardChunk.
 	nodeChunk     = 256 << 10
 	maxChunk      = 256 << 10
 	standardChunk = 16 << 10
 )
 
-// A Swarm is this node's end of all the torrents it shares. Make it with New.
+// A Swarm is a BitTorrent client that seeds and fetches all of a node's torrents. Create it with New.
 type Swarm struct {
 	cfg         Config
 	log         *slog.Logger
@@ -36,59 +35,58 @@ type Swarm struct {
 	listener    *chanListener
 	tcp         net.Listener // nil when off
 	mainline    *mainline    // nil when off
-	dht         *mainline    // the same where images are announced there, else nil
+	dht         *mainline    // same as mainline if Config.DHT is set, else nil
 	lsd         *lsd         // nil when off
-	announcers  []*announcer // of the trackers
+	announcers  []*announcer // one per tracker
 	gate        *connGate
 	lan         lan.Neighbours
 	limiter     *limiter
 	compressor  *compressor
 	superseeds  superseedGroups
-	wires       connTable[peerAddr, wireConn] // streams to peers of ours, by torrent and peer
+	wires       connTable[peerAddr, wireConn] // streams to dockchain peers, by torrent and peer
 	trusted     *peerTrust
 	hasher      *batchHasher
 	clientConns connTable[string, clientConn] // connections to ordinary clients, by address
 	peak        peakRequests
-	// pexQueue are visitors that nobody was introduced to yet.
+	// pexQueue holds new connections that await their first peer exchange message.
 	pexQueue chan *torrent.PeerConn
 	paused   atomic.Bool
-	web      *http.Client // for what links name
+	web      *http.Client // for URLs from magnet links
 	links    *linkTransport
 
 	unreachable, bans, refused atomic.Int64
-	sent                       atomic.Int64 // bytes of pieces, to peers of ours
-	savedUp, savedDown         atomic.Int64 // bytes that compressed blocks were shorter by
-	reusedBytes                atomic.Int64 // bytes of blocks that the library read and that did not come from peers
+	sent                       atomic.Int64 // piece bytes sent to dockchain peers
+	savedUp, savedDown         atomic.Int64 // bytes saved by compression
+	reusedBytes                atomic.Int64 // local bytes that delta downloads fed to the library
 
 	ctx  context.Context // ends with Close
 	stop context.CancelFunc
 
-	// mu guards what is open. The client's lock may be taken while it is held,
-	// never the other way round: callbacks keep their hands off it.
+	// mu guards open, seeds and closed. It is acquired before the client's lock, so client callbacks must not take it.
 	mu     sync.Mutex
 	open   map[Infohash]*loadedTorrent
 	seeds  map[Infohash]seed
 	closed bool
 
-	// fetches is read by callbacks, which hold the client's lock.
+	// fetchMu guards fetches. Unlike mu, it may be taken in callbacks that hold the client's lock.
 	fetchMu sync.RWMutex
 	fetches map[Infohash]*fetch
 }
 
-// A seed is what Seed was told; empty when Config.Resolve knows it too, for info
-// dicts of many images are worth megabytes.
+// A seed holds the arguments of Seed. It is empty if Config.Resolve can supply them, because the info dicts of many
+// images take megabytes.
 type seed struct {
 	info  []byte
 	files []Source
 }
 
-// An loadedTorrent is a torrent loaded in the client.
+// A loadedTorrent is a torrent loaded in the client.
 type loadedTorrent struct {
 	t               *torrent.Torrent
-	storage         *seedStorage // nil while it is fetched, and afterwards
-	lastUsed        time.Time    // when somebody last asked for it
+	storage         *seedStorage // nil if the torrent was loaded by Fetch
+	lastUsed        time.Time    // time of the last request or peer activity
 	fetching        bool
-	unseeded        bool // while it was being fetched: not kept afterwards
+	unseeded        bool // Unseed was called during the fetch
 	compressibility compressibility
 }
 
@@ -108,7 +106,7 @@ func New(cfg Config, log *slog.Logger) (_ *Swarm, err error) {
 		hasher:   newBatchHasher(),
 	}
 	s.trusted = newPeerTrust(s.hasher)
-	s.gate = newConnGate(s.cfg.Conns * 2 / 3) // the rest is to dial with
+	s.gate = newConnGate(s.cfg.Conns * 2 / 3) // reserve a third for outbound connections
 	s.limiter, s.peak = newLimiter(s.cfg.Limits), findPeakRequests()
 	s.cfg.Observe = s.countEvents(s.cfg.Observe)
 	if s.compressor, err = newCompressor(); err != nil {
@@ -148,8 +146,7 @@ func New(cfg Config, log *slog.Logger) (_ *Swarm, err error) {
 	return s, nil
 }
 
-// Run serves ordinary clients, announces, and closes torrents nobody asks for
-// any more, until the context ends.
+// Run accepts standard clients, announces torrents and unloads idle torrents until ctx is done.
 func (s *Swarm) Run(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return s.janitor(ctx) })
@@ -213,7 +210,7 @@ func (s *Swarm) Addr() string {
 	return s.tcp.Addr().String()
 }
 
-// externalPort is the port by which others reach the one that this node listens on, 0 for 0.
+// externalPort returns the port that the router forwards to listen, or listen itself if there is none.
 func (s *Swarm) externalPort(listen int) int {
 	if port := s.cfg.OutsidePort(); port != 0 && listen != 0 {
 		return int(port)
@@ -221,11 +218,9 @@ func (s *Swarm) externalPort(listen int) int {
 	return listen
 }
 
-// Seed makes a torrent available to whoever asks for it, without reading or
-// hashing a byte of it, and has it announced where that is on: there is no limit to how
-// many are. It is loaded when somebody asks, like those of Config.Resolve.
-// The pieces of an image are hashed when they are first asked for; one that is
-// not what the info dict says is not served.
+// Seed makes a torrent available and announces it where enabled, without reading any data. The number of seeded
+// torrents is unlimited, because they are loaded on demand. An image's pieces are hashed on first request, and corrupt
+// pieces are not served.
 func (s *Swarm) Seed(_ context.Context, info []byte, files []Source) error {
 	ih := InfohashOf(info)
 	if _, err := checkSeed(info, files); err != nil {
@@ -250,8 +245,8 @@ func (s *Swarm) Seed(_ context.Context, info []byte, files []Source) error {
 	return nil
 }
 
-// Unseed takes a torrent back: its connections are closed, its files too. A fetch of
-// it goes on, for whoever asked for it had a reason, and is not served afterwards.
+// Unseed stops seeding a torrent and closes its connections and files. A running fetch continues, but is not seeded
+// afterwards.
 func (s *Swarm) Unseed(ih Infohash) {
 	for _, t := range s.announceQueues() {
 		t.remove(ih)
@@ -269,8 +264,7 @@ func (s *Swarm) Unseed(ih Infohash) {
 	}
 }
 
-// Keep has a torrent that was told to Seed announced before others, as too few have it;
-// or in its turn again.
+// Keep sets whether a seeded torrent is announced with priority because few nodes have it.
 func (s *Swarm) Keep(ih Infohash, keep bool) {
 	for _, t := range s.announceQueues() {
 		t.prefer(ih, keep)
@@ -300,8 +294,7 @@ func checkSeed(info []byte, files []Source) (*metainfo.Layout, error) {
 	return l, nil
 }
 
-// load makes sure that a torrent is loaded and stays so for a while. False:
-// nobody here has it.
+// load loads a torrent if needed and resets its idle timer. It returns false if the torrent is unavailable.
 func (s *Swarm) load(ih Infohash) bool {
 	if s.cfg.Requested != nil {
 		s.cfg.Requested(ih)
@@ -368,10 +361,9 @@ func (s *Swarm) touch(ih Infohash) bool {
 	return e != nil
 }
 
-// evictOldest drops the torrent that was asked for least recently, when too many are loaded:
-// the longer ago, the less likely is it that somebody is just connecting to it. None goes
-// that has somebody connected. Where all have, one more is loaded than should be, for connections are
-// bounded. The caller holds mu.
+// evictOldest unloads the least recently used idle torrent if Config.MaxOpen is reached; a peer is least likely to be
+// connecting to that one. If no torrent is idle, the limit is exceeded, bounded by the connection limit. The caller
+// holds mu.
 func (s *Swarm) evictOldest() {
 	if len(s.open) < s.cfg.MaxOpen {
 		return
@@ -397,7 +389,7 @@ func (s *Swarm) drop(ih Infohash, e *loadedTorrent) {
 	e.t.Drop()
 }
 
-// janitor drops torrents whose last visitor left a while ago.
+// janitor unloads torrents that have had no peers for Config.Idle.
 func (s *Swarm) janitor(ctx context.Context) error {
 	tick := time.NewTicker(max(s.cfg.Idle/4, 10*time.Millisecond))
 	defer tick.Stop()
@@ -426,7 +418,7 @@ func (s *Swarm) dropIdle() {
 	}
 }
 
-// known are the torrents that are loaded or were told to Seed.
+// known returns the torrents that are loaded or were passed to Seed.
 func (s *Swarm) known() []Infohash {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -442,8 +434,7 @@ func (s *Swarm) known() []Infohash {
 	return out
 }
 
-// fetchOf finds the fetch of a torrent, also one that has ended while what it
-// fetched is still loaded.
+// fetchOf returns a torrent's fetch, or nil. A finished fetch remains while its torrent is loaded.
 func (s *Swarm) fetchOf(ih Infohash) *fetch {
 	s.fetchMu.RLock()
 	defer s.fetchMu.RUnlock()

@@ -2,15 +2,13 @@ package swarm
 
 import "net"
 
-// A tamperable connection is one whose bytes somebody on the way can change, once the peer is
-// trusted.
+// A tamperable is a connection that may drop encryption once the peer is trusted, after which a third party could
+// alter its data.
 type tamperable interface {
-	// Trust says that the peer sent something right. What it sends from now on may come by a
-	// cheaper road, on which that is possible.
+	// Trust records that the peer sent valid data, and allows it to send unencrypted.
 	Trust()
-	// Doubt says that what came on it was wrong. True: that may have been done on the way.
-	// Further connections to the peer are such that nobody can, and it is asked there
-	// before it is blamed.
+	// Doubt is called after corrupt data and reports whether a third party could have altered it. If so, later
+	// connections stay encrypted, and the peer is retried instead of blamed.
 	Doubt() bool
 }
 
@@ -25,30 +23,29 @@ func trustConn(c net.Conn) {
 	}
 }
 
-// reportPeer tells of what a peer did on a connection, unless it is nonsense that may come
-// from somebody else.
+// reportPeer passes e to Config.Observe, unless e is a protocol violation that a third party could have caused.
 func (s *Swarm) reportPeer(c net.Conn, peer string, e Event) {
 	if e.Kind != Garbage || !suspectTampering(c) {
 		s.cfg.Observe(peer, e)
 	}
 }
 
-// Trust implements doubtful.
+// Trust implements tamperable.
 func (v *inboundConn) Trust() { trustConn(v.Conn) }
 
-// Doubt implements doubtful.
+// Doubt implements tamperable.
 func (v *inboundConn) Doubt() bool { return suspectTampering(v.Conn) }
 
-// Trust implements doubtful.
+// Trust implements tamperable.
 func (m *meteredConn) Trust() { trustConn(m.Conn) }
 
-// Doubt implements doubtful.
+// Doubt implements tamperable.
 func (m *meteredConn) Doubt() bool { return suspectTampering(m.Conn) }
 
-// Trust implements doubtful.
+// Trust implements tamperable.
 func (w *wireConn) Trust() { trustConn(w.Conn) }
 
-// Doubt implements doubtful; the peer is dialled anew.
+// Doubt implements tamperable. If tampering is possible, it closes the connection, so that the peer is redialled.
 func (w *wireConn) Doubt() bool {
 	if !suspectTampering(w.Conn) {
 		return false
@@ -56,11 +53,11 @@ func (w *wireConn) Doubt() bool {
 	w.s.log.Debug("wrong bytes may have been changed on the way", "peer", w.addr.peer, "infohash", w.addr.ih)
 	w.flow.close()
 	w.s.trusted.resetProven(w.addr.peer)
-	go func() { _ = w.Close() }() // locks may be held
+	go func() { _ = w.Close() }() // the caller may hold locks
 	return true
 }
 
-// connOf is the connection on which a peer of ours sends, nil if there is none.
+// connOf returns the fetch's connection to a dockchain peer, or nil.
 func (f *fetch) connOf(peer string) tamperable {
 	if w := f.s.wires.newest(peerAddr{f.job.Infohash, peer}); w != nil {
 		return w

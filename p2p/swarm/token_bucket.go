@@ -8,49 +8,47 @@ import (
 )
 
 const (
-	// smallWrite is the longest message that is taken for no payload.
+	// smallWrite is the largest write that counts as a control message rather than payload.
 	smallWrite = 4 << 10
-	// urgentShare is the part of a rate that small messages may take out of turn,
-	// as its divisor; urgentBurst so many bytes of them at once, at least.
+	// Control messages may skip the queue for up to 1/urgentShare of the rate, with a burst of at least urgentBurst
+	// bytes.
 	urgentShare = 8
 	urgentBurst = 16 << 10
 
-	// minQuantum and maxQuantum bound what is sent or received at a turn: a 50th of
-	// a second's, which costs a turn, a record and two wakings each, and at rates
-	// where that is more than largeQuantum a 200th.
+	// minQuantum and maxQuantum bound the bytes per grant. Each grant costs a TLS record and two wake-ups, so it
+	// covers 1/50 s of traffic, shrinking to 1/180 s above largeQuantum.
 	minQuantum   = 2 << 10
 	largeQuantum = 64 << 10
 	maxQuantum   = nodeChunk + smallWrite
 
-	// burstWindow is what an idle bucket saves up; catchUpWindow what a busy one may catch up
-	// on, when the machine was too busy to look at it.
+	// burstWindow is how much time's worth of tokens an idle bucket saves. With waiters it saves up to catchUpWindow,
+	// to make up for late timers.
 	burstWindow   = 20 * time.Millisecond
 	catchUpWindow = 100 * time.Millisecond
-	// maxDebt is the most that what was not asked for beforehand can cost.
+	// maxDebt is the longest delay that charge can impose on later traffic.
 	maxDebt = 2 * time.Second
 )
 
-// A tokenBucket holds traffic to a rate. Those who wait take turns, first come first
-// served; each connection waits for one portion at a time, so that all get the
-// same. A bucket without a rate costs one atomic load. The zero bucket has none.
+// A tokenBucket is a rate limiter with a FIFO queue. Each connection waits for one quantum at a time, so all get equal
+// shares. The zero value is unlimited and costs one atomic load per call.
 type tokenBucket struct {
 	rate atomic.Int64 // bytes a second; 0: no limit
 
 	mu     sync.Mutex
-	tokens float64 // bytes that may pass; below 0 they are owed
-	urgent float64 // of them out of turn
+	tokens float64 // available bytes; negative means debt
+	urgent float64 // bytes that may skip the queue
 	at     time.Time
 	queue  []*bucketWaiter
 	timer  *time.Timer
 }
 
-// A bucketWaiter is somebody who waits.
+// A bucketWaiter is a queued request for n tokens.
 type bucketWaiter struct {
 	n       int
 	granted chan struct{} // closed when it is granted
 }
 
-// quantum is how much may be taken at a turn, 0 for any amount.
+// quantum returns the maximum bytes per grant, or 0 if the bucket is unlimited.
 func (b *tokenBucket) quantum() int {
 	rate := b.rate.Load()
 	if rate == 0 {
@@ -59,7 +57,7 @@ func (b *tokenBucket) quantum() int {
 	return int(max(min(rate/50, largeQuantum), min(rate/180, maxQuantum), minQuantum))
 }
 
-// setRate changes the rate; what waits feels it at once.
+// setRate changes the rate, with immediate effect on waiters.
 func (b *tokenBucket) setRate(rate int64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -81,14 +79,14 @@ func (b *tokenBucket) setRate(rate int64) {
 		b.queue = nil
 		return
 	}
-	// What is owed is owed for as long as before, and no longer.
+	// Scale the debt, so that paying it off takes as long as before.
 	if b.tokens < 0 && before > 0 {
 		b.tokens *= float64(rate) / float64(before)
 	}
 	b.grant()
 }
 
-// take waits for its turn to pass n bytes; false: stop was closed before.
+// take waits for n tokens. Urgent requests may skip the queue. It returns false if stop is closed first.
 func (b *tokenBucket) take(n int, urgent bool, stop <-chan struct{}) bool {
 	if b.rate.Load() == 0 {
 		return true
@@ -136,8 +134,7 @@ func (b *tokenBucket) charge(n int64) {
 	}
 }
 
-// cancel takes a turn out of the queue whose owner left; false: it had been
-// granted.
+// cancel removes a waiter from the queue. It returns false if the waiter was already granted.
 func (b *tokenBucket) cancel(t *bucketWaiter) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -148,7 +145,7 @@ func (b *tokenBucket) cancel(t *bucketWaiter) bool {
 	return false
 }
 
-// refill adds what time has brought. The caller holds mu.
+// refill adds the tokens earned since the last refill. The caller holds mu.
 func (b *tokenBucket) refill(now time.Time) {
 	rate := float64(b.rate.Load())
 	elapsed := now.Sub(b.at)
@@ -167,8 +164,7 @@ func (b *tokenBucket) refill(now time.Time) {
 	b.urgent = min(b.urgent+more/urgentShare, max(most, urgentBurst))
 }
 
-// grant grants the turns that are due, and sees that the next one is when it is.
-// The caller holds mu and has refilled.
+// grant releases waiters while tokens last and sets the timer for the next. The caller holds mu and has called refill.
 func (b *tokenBucket) grant() {
 	for len(b.queue) > 0 && b.tokens >= 0 {
 		t := b.queue[0]

@@ -13,18 +13,16 @@ import (
 )
 
 const (
-	// trackerInterval is how long a tracker is left alone after it answered, when it
-	// does not ask for longer.
+	// trackerInterval is the minimum time between successful announcements to a tracker.
 	trackerInterval = time.Minute
-	// trackerRetry is how long one that failed is left alone, twice as long each
-	// time until maxTrackerRetry.
+	// trackerRetry is the first retry delay after a tracker error. It doubles up to maxTrackerRetry.
 	trackerRetry    = 2 * time.Second
 	maxTrackerRetry = 5 * time.Minute
-	// trackerPeers is how many addresses are asked for, and taken of an answer.
+	// trackerPeers is the number of addresses requested from a tracker, and the most accepted.
 	trackerPeers = 200
 )
 
-// A trackerPacer says when a tracker may be asked again.
+// A trackerPacer computes the delay before the next tracker request.
 type trackerPacer struct{ retry time.Duration }
 
 func (p *trackerPacer) next(interval time.Duration, err error) time.Duration {
@@ -36,9 +34,8 @@ func (p *trackerPacer) next(interval time.Duration, err error) time.Duration {
 	return p.retry
 }
 
-// pollTracker tells a tracker of the fetch until the context ends, and the crowd
-// of the addresses it names. The library would dial each of them once and wait
-// for the tracker to name it again. One that a link named may not be everywhere.
+// pollTracker announces the fetch to a tracker and adds the returned peers to the peerSet until ctx is done. The
+// library's own tracker client would dial each peer only once. linked marks an untrusted URL; see announceToTracker.
 func (f *fetch) pollTracker(ctx context.Context, announceURL string, linked bool) {
 	log := f.s.log.With("tracker", trackerHost(announceURL), "infohash", f.job.Infohash)
 	event := tracker.Started
@@ -75,7 +72,7 @@ func (f *fetch) announceTo(ctx context.Context, announceURL string, event tracke
 	})
 }
 
-// addTrackerPeers makes addresses known that a tracker named.
+// addTrackerPeers adds the peers from a tracker response to the fetch.
 func (f *fetch) addTrackerPeers(peers []tracker.Peer) {
 	for _, at := range addrsOf(peers) {
 		f.peers.addDiscovered(at)
@@ -83,7 +80,7 @@ func (f *fetch) addTrackerPeers(peers []tracker.Peer) {
 	f.wakeWatchdog()
 }
 
-// addrsOf are the addresses that a tracker named, as many as are taken of an answer.
+// addrsOf returns up to trackerPeers valid addresses from a tracker response.
 func addrsOf(peers []tracker.Peer) []netip.AddrPort {
 	var out []netip.AddrPort
 	for _, p := range peers[:min(len(peers), trackerPeers)] {
@@ -102,7 +99,7 @@ func withoutURL(err error) error {
 	return err
 }
 
-// trackerHost names a tracker in logs.
+// trackerHost returns the host of an announce URL, for logging.
 func trackerHost(s string) string {
 	u, err := url.Parse(s)
 	if err != nil {

@@ -10,19 +10,17 @@ import (
 	"net/netip"
 )
 
-// The port for ordinary clients is a tracker too (BEP 3), for what is here: links name it, as
-// many clients pass over the address of a peer in a link. It tells of one peer, this node.
-// Clients learn of one another from it once they are connected.
+// The BitTorrent port also acts as an HTTP tracker (BEP 3) for local torrents. Magnet links list it, because many
+// clients ignore x.pe. It returns only this node; clients find each other by peer exchange.
 const (
-	// AnnouncePath is where it is asked.
+	// AnnouncePath is the URL path of the built-in tracker.
 	AnnouncePath = "/announce"
 
-	maxAnnounce  = 8 << 10 // bytes of a question
-	announceWait = 1800    // seconds until the next one
+	maxAnnounce  = 8 << 10 // request size limit in bytes
+	announceWait = 1800    // announce interval in seconds
 )
 
-// isAnnounce tells a question to a tracker from a handshake by its first bytes, and gives a
-// reader that begins with them.
+// isAnnounce reports whether r starts with an HTTP GET, and returns a reader that replays the peeked bytes.
 func isAnnounce(r io.Reader) (bool, io.Reader, error) {
 	const get = "GET "
 	head := make([]byte, len(get))
@@ -30,7 +28,7 @@ func isAnnounce(r io.Reader) (bool, io.Reader, error) {
 	return string(head) == get, io.MultiReader(bytes.NewReader(head), r), err
 }
 
-// handleAnnounce answers a question to the tracker, and hangs up.
+// handleAnnounce serves one tracker request and closes c.
 func (s *Swarm) handleAnnounce(c net.Conn, r io.Reader) {
 	defer c.Close()
 	local, err := netip.ParseAddrPort(c.LocalAddr().String())
@@ -42,8 +40,8 @@ func (s *Swarm) handleAnnounce(c net.Conn, r io.Reader) {
 	}
 }
 
-// announceResponse is the answer of the tracker that was asked on an address of this node. Who
-// came through a router knows another one, and is told that.
+// announceResponse reads a tracker request and returns the HTTP response, which lists this node at address at. An IP
+// and port in the Host header take precedence, because the client may have come through NAT.
 func announceResponse(r io.Reader, at netip.AddrPort, has func(Infohash) bool) []byte {
 	req, err := http.ReadRequest(bufio.NewReader(io.LimitReader(r, maxAnnounce)))
 	if err != nil || req.URL.Path != AnnouncePath {

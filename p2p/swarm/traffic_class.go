@@ -6,21 +6,20 @@ import (
 	"slices"
 )
 
-// A Class is a kind of peers that has limits of its own.
+// A Class is a category of peers with its own rate limits.
 type Class uint8
 
 // The classes of peers.
 const (
-	// LAN: on a private network that this machine is directly attached to,
-	// whatever it speaks.
+	// LAN is any peer on a directly attached private network.
 	LAN Class = iota
-	// Node: a node of ours beyond the LAN.
+	// Node is a dockchain node outside the LAN.
 	Node
-	// Client: an ordinary BitTorrent client beyond the LAN.
+	// Client is a standard BitTorrent client outside the LAN.
 	Client
-	// Relay: a node of ours that is reached through another one.
+	// Relay is a dockchain node reached through a relay.
 	Relay
-	// NumClasses is how many there are.
+	// NumClasses is the number of classes.
 	NumClasses
 )
 
@@ -34,7 +33,7 @@ func (c Class) String() string {
 	return "unknown"
 }
 
-// Classes are all of them, in order.
+// Classes returns all classes in order.
 func Classes() []Class { return []Class{LAN, Node, Client, Relay} }
 
 // ClassNamed finds a class by its name.
@@ -43,15 +42,13 @@ func ClassNamed(name string) (Class, bool) {
 	return Class(max(i, 0)), i >= 0
 }
 
-// routedConn is what a stream of Config.Dial and Swarm.Accept may tell of the way it
-// takes: the address at the other end of its connection, if that is known, and
-// whether that is a relay's.
+// routedConn is optionally implemented by the streams of Config.Dial and Swarm.Accept. Via returns the remote IP, if
+// known, and whether the stream is relayed.
 type routedConn interface {
 	Via() (addr netip.Addr, relayed bool)
 }
 
-// classOf finds the class of a connection, of a peer of ours or of an ordinary
-// client.
+// classOf returns the class of a connection. ours is true for dockchain peers.
 func (s *Swarm) classOf(c net.Conn, ours bool) Class {
 	addr, relayed := remoteIP(c)
 	if _, stream := c.(routedConn); stream || ours {
@@ -60,7 +57,7 @@ func (s *Swarm) classOf(c net.Conn, ours bool) Class {
 	return s.ClientAt(addr)
 }
 
-// remoteIP is where a connection leads, as far as it tells.
+// remoteIP returns c's remote IP, if known, and whether c is relayed.
 func remoteIP(c net.Conn) (addr netip.Addr, relayed bool) {
 	if v, ok := c.(routedConn); ok {
 		return v.Via()
@@ -71,7 +68,7 @@ func remoteIP(c net.Conn) (addr netip.Addr, relayed bool) {
 	return addr, false
 }
 
-// isWAN says whether a connection that has a limiter leaves this machine and its networks.
+// isWAN reports whether a metered connection goes beyond loopback and the LAN.
 func isWAN(c net.Conn) bool {
 	if v, ok := c.(*inboundConn); ok {
 		c = v.Conn
@@ -84,7 +81,7 @@ func isWAN(c net.Conn) bool {
 	return relayed || !addr.IsLoopback()
 }
 
-// ClientAt finds the class of an ordinary client at an address.
+// ClientAt returns the class of a standard BitTorrent client at addr.
 func (s *Swarm) ClientAt(addr netip.Addr) Class {
 	if class := s.ClassOf(addr, false); class != Node {
 		return class
@@ -92,7 +89,7 @@ func (s *Swarm) ClientAt(addr netip.Addr) Class {
 	return Client
 }
 
-// ClassOf finds the class of a node of ours at an address, or behind a relay.
+// ClassOf returns the class of a dockchain node at addr or behind a relay.
 func (s *Swarm) ClassOf(addr netip.Addr, relayed bool) Class {
 	switch {
 	case relayed:

@@ -18,12 +18,12 @@ import (
 const (
 	preambleMagic   = "dcbt"
 	preambleVersion = 1
-	preambleReader  = 2 // the same, from who reads in order: see wire
+	preambleReader  = 2 // version 1, sent by a sequential reader; see wireConn
 	preambleSize    = len(preambleMagic) + 1 + len(Infohash{})
 
 	// handshakeTimeout bounds the preamble and the handshake, both ways.
 	handshakeTimeout = 10 * time.Second
-	// maxHandshakes bounds connections that have not said yet what they want.
+	// maxHandshakes limits the inbound connections that have not named a torrent yet.
 	maxHandshakes = 128
 
 	protocolHeader = "\x13BitTorrent protocol"
@@ -31,8 +31,8 @@ const (
 
 var errBadPreamble = errors.New("stream does not begin as dockchain's BitTorrent streams do")
 
-// A peerAddr is a peer of ours in one torrent. Its string is what anacrolix
-// hands to the dialer, which therefore learns both.
+// A peerAddr is the net.Addr of a dockchain peer within one torrent. anacrolix passes only its string to the dialer,
+// so the string encodes both.
 type peerAddr struct {
 	ih   Infohash
 	peer string
@@ -51,15 +51,15 @@ func parsePeerAddr(s string) (peerAddr, bool) {
 	return peerAddr{ih, peer}, ok && err == nil && validPeer(peer)
 }
 
-// validPeer keeps ids apart from addresses: anacrolix would read host:port out
-// of one with a colon.
+// validPeer reports whether s is usable as a peer ID. It rejects characters such as ':', with which anacrolix would
+// parse s as host:port.
 func validPeer(s string) bool {
 	return s != "" && len(s) <= 128 && !strings.ContainsFunc(s, func(r rune) bool {
 		return r <= ' ' || r > '~' || strings.ContainsRune(":/[]%", r)
 	})
 }
 
-// peerName is how events and results call the peer at an address.
+// peerName returns the name used in events and results: a peer ID or host:port.
 func peerName(addr interface{ String() string }) string {
 	if a, ok := addr.(peerAddr); ok {
 		return a.peer
@@ -99,8 +99,8 @@ func readPreamble(r io.Reader) (ih Infohash, reader bool, err error) {
 	return Infohash(b[len(preambleMagic)+1:]), v == preambleReader, nil
 }
 
-// A conn is what anacrolix gets to see of a connection. Deadlines never fail
-// (anacrolix panics when they do): a connection that cannot take one is closed.
+// A conn wraps a connection for anacrolix, which panics if setting a deadline fails. On such a failure, conn closes
+// itself and returns nil.
 type conn struct {
 	net.Conn
 	r      io.Reader
@@ -128,7 +128,7 @@ func (c *conn) orClose(err error) error {
 	return nil
 }
 
-// A streamDialer opens streams to peers of ours.
+// A streamDialer opens streams to dockchain peers.
 type streamDialer struct{ s *Swarm }
 
 func (d streamDialer) DialerNetwork() string { return "p2p" }
@@ -161,7 +161,7 @@ func (d streamDialer) Dial(ctx context.Context, addr string) (net.Conn, error) {
 	return d.s.newWireConn(c, a), nil
 }
 
-// A tcpDialer reaches ordinary clients.
+// A tcpDialer dials standard BitTorrent clients.
 type tcpDialer struct {
 	s *Swarm
 	d net.Dialer
@@ -188,8 +188,8 @@ func (d *tcpDialer) Dial(ctx context.Context, addr string) (net.Conn, error) {
 	return d.s.newClientConn(m, m, c.RemoteAddr(), addr), nil
 }
 
-// dialSource is where a client is dialled from: a node that listens at one address of
-// its machine is known to others by that one. Nil: wherever the system likes.
+// dialSource returns the local address for dialling addr: the listener's IP if it is specific, because peers know the
+// node by that IP. Nil lets the system choose.
 func (s *Swarm) dialSource(addr string) net.Addr {
 	to, err := netip.ParseAddrPort(addr)
 	own, ok := s.listener.addr.(*net.TCPAddr)
@@ -203,8 +203,8 @@ func (s *Swarm) dialSource(addr string) net.Addr {
 	return &net.TCPAddr{IP: own.IP, Zone: own.Zone}
 }
 
-// An chanListener is the one listener anacrolix knows: streams and TCP connections
-// whose torrent is loaded are put into it.
+// A chanListener is the listener given to anacrolix. It yields inbound streams and TCP connections whose torrent is
+// already loaded.
 type chanListener struct {
 	addr   net.Addr
 	conns  chan net.Conn
@@ -240,9 +240,8 @@ func (b *chanListener) Close() error {
 	return nil
 }
 
-// peekHandshake reads as much of a BEP 3 handshake as names the torrent. What
-// was read comes again from the reader it returns. An obfuscated handshake
-// (MSE) does not tell: named is false.
+// peekHandshake reads a BEP 3 handshake up to the infohash and returns a reader that replays those bytes. named is
+// false for other input, such as an MSE handshake.
 func peekHandshake(c net.Conn) (ih Infohash, named bool, r io.Reader, err error) {
 	var b [len(protocolHeader) + 8 + len(ih)]byte
 	head := b[:len(protocolHeader)]

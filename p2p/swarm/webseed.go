@@ -18,32 +18,29 @@ import (
 )
 
 const (
-	// maxWebSeeds bounds the web seeds that one fetch asks; each is asked for one
-	// stretch at a time.
+	// maxWebSeeds limits the web seeds per fetch. Each has one range request in flight.
 	maxWebSeeds = 8
-	// webRangeSize is how much is asked for at once, in bytes; a piece if that is more.
+	// webRangeSize is the size of a range request in bytes, or one piece if that is larger.
 	webRangeSize = 4 << 20
 	// maxWebFailures is how often in a row a web seed may fail without giving a piece.
 	maxWebFailures = 5
-	// webStale is how long nothing may have verified before web seeds take up
-	// pieces that peers have begun.
+	// webStale is how long a fetch may go without a verified piece before web seeds take over pieces that peers have
+	// started.
 	webStale = 2 * time.Second
 )
 
 // webBackoff spaces the requests to a web seed that fails.
 var webBackoff = retry.Backoff{Min: time.Second, Max: 5 * time.Minute}
 
-// errWebGone: a web seed does not have the content, or not in a way that can be
-// asked for by ranges.
+// errWebGone means that a web seed lacks the content or does not support range requests.
 var errWebGone = errors.New("web seed cannot be used")
 
-// A webSeed is an HTTP server with the files of a torrent (BEP 19), asked by one
-// fetch. Pieces are taken that peers have not begun, and are held in memory until
-// their hash was compared: wrong ones never reach the disk, and end it.
+// A webSeed downloads pieces from an HTTP server (BEP 19) for one fetch. It claims pieces that peers have not started
+// and verifies them in memory. A corrupt piece never reaches the disk and disables the web seed.
 type webSeed struct {
 	f    *fetch
 	base string
-	name string // as a peer: scheme and host
+	name string // scheme and host, used as the peer name
 	l    *metainfo.Layout
 	p    *partialStorage
 }
@@ -56,9 +53,8 @@ func webSeedName(base string) string {
 	return u.Scheme + "://" + u.Host
 }
 
-// webURL is where a file of a torrent lies (BEP 19): below the base and the
-// torrent's name, or, of a torrent with one file, at a base that is not a
-// directory.
+// webURL returns a file's URL according to BEP 19: base/name/path, or base itself for a single-file torrent if base
+// does not end in a slash.
 func webURL(base, name string, path []string) string {
 	if len(path) == 0 && !strings.HasSuffix(base, "/") {
 		return base
@@ -71,7 +67,7 @@ func webURL(base, name string, path []string) string {
 	return b.String()
 }
 
-// webSeeds are those that this fetch asks.
+// webSeeds returns the first maxWebSeeds web seed URLs of the job.
 func (f *fetch) webSeeds() []string {
 	return f.job.WebSeeds[:min(len(f.job.WebSeeds), maxWebSeeds)]
 }
@@ -122,8 +118,8 @@ func (w *webSeed) run(ctx context.Context) error {
 	}
 }
 
-// claim takes a run of missing pieces that nobody has begun; when nothing came
-// for a while, also such that somebody has. Peers are not asked for them.
+// claim reserves a run of missing pieces, so that they are not requested from peers. It takes partly downloaded pieces
+// only after webStale without progress.
 func (w *webSeed) claim() (first, n int) {
 	w.f.mu.Lock()
 	stale := time.Since(w.f.lastVerified) > webStale
@@ -181,8 +177,8 @@ func (w *webSeed) download(ctx context.Context, first, n int) (done int, err err
 	return done, nil
 }
 
-// put writes a piece that is right and has the library find that out, which tells
-// the peers. Should a peer's wrong bytes come in between, that is found out too.
+// put writes a verified piece and makes the library rehash and announce it. The rehash also catches corrupt data that
+// a peer wrote in between.
 func (w *webSeed) put(ctx context.Context, piece int, off int64, b []byte) error {
 	if w.p.isVerified(piece) {
 		return nil
@@ -201,21 +197,21 @@ func (w *webSeed) put(ctx context.Context, piece int, off int64, b []byte) error
 	if err := w.f.t.Piece(piece).VerifyDataContext(ctx); err != nil {
 		return err
 	}
-	select { // what became of it is told a moment after
+	select { // the storage learns the result slightly later
 	case <-known:
 	case <-ctx.Done():
 	}
 	return nil
 }
 
-// isFree says whether a piece can be taken.
+// isFree reports whether piece i is missing and not claimed by a web seed.
 func (p *partialStorage) isFree(i int) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.states[i] == pieceMissing && !p.webClaimed[i]
 }
 
-// claim claims a missing piece.
+// claim reserves a missing piece for a web seed and reports success.
 func (p *partialStorage) claim(i int) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -229,7 +225,7 @@ func (p *partialStorage) claim(i int) bool {
 	return true
 }
 
-// release ends a claim, and says whether the piece is here.
+// release ends a web seed's claim and reports whether the piece is verified.
 func (p *partialStorage) release(i int) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -12,10 +12,10 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// fetchWebInfo asks a web seed for the info dict: the file <name>.torrent beside the
-// content, which a node that serves as a web seed has. The infohash vouches for it.
+// fetchWebInfo downloads the info dict from <name>.torrent on a web seed, where dockchain nodes serve it, and checks
+// it against the infohash.
 func (f *fetch) fetchWebInfo(ctx context.Context, base string) {
-	if !strings.HasSuffix(base, "/") { // what has no info dict yet is an image: a directory
+	if !strings.HasSuffix(base, "/") { // only images lack an info dict here, and their base is a directory
 		base += "/"
 	}
 	for n := 0; ; n++ {
@@ -55,7 +55,7 @@ func (s *Swarm) webInfo(ctx context.Context, u string) ([]byte, error) {
 		return nil, err
 	}
 	defer res.Body.Close()
-	if err := checkRange(res, 0, res.ContentLength, res.ContentLength); err != nil { // a size of -1 is not known
+	if err := checkRange(res, 0, res.ContentLength, res.ContentLength); err != nil { // ContentLength is -1 if unknown
 		return nil, err
 	}
 	b, err := io.ReadAll(io.LimitReader(res.Body, metainfo.MaxTorrentFile))

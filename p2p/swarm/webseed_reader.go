@@ -10,14 +10,14 @@ import (
 	"time"
 )
 
-// A webReader reads a stretch of a torrent's flat bytes, a request for each file.
+// A webReader reads a byte range of a torrent from a web seed, with one request per file.
 type webReader struct {
 	ctx      context.Context
 	w        *webSeed
 	off, end int64
 
 	body  io.ReadCloser
-	left  int64 // bytes that body must still give
+	left  int64 // bytes remaining in body
 	timer *time.Timer
 	stop  context.CancelFunc
 }
@@ -54,7 +54,7 @@ func (r *webReader) close() {
 	r.body = nil
 }
 
-// open asks for the rest of the stretch, as far as it lies in one file.
+// open requests the remaining range, up to the end of the current file.
 func (r *webReader) open() error {
 	var s Span
 	for _, s = range r.w.l.Files {
@@ -76,7 +76,7 @@ func (r *webReader) open() error {
 	return nil
 }
 
-// webRange asks for the bytes [from, to) of a file of a size.
+// webRange requests bytes [from, to) of the file at u, whose length must be size.
 func (s *Swarm) webRange(ctx context.Context, u string, from, to, size int64) (io.ReadCloser, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, u, nil)
 	if err != nil {
@@ -118,7 +118,7 @@ func isDigits(s string) bool {
 	return s != "" && !strings.ContainsFunc(s, func(r rune) bool { return r < '0' || r > '9' })
 }
 
-// parseContentRange reads "bytes 0-99/1000"; a size of -1 is not known.
+// parseContentRange parses a header such as "bytes 0-99/1000". to is exclusive, and size is -1 if unknown.
 func parseContentRange(s string) (from, to, size int64, ok bool) {
 	s, ok = strings.CutPrefix(s, "bytes ")
 	ends, of, ok2 := strings.Cut(s, "/")

@@ -15,69 +15,62 @@ import (
 
 const (
 	haveSize = 9
-	// haveDelay is the least time between messages that tell of pieces: what is to be told
-	// meanwhile goes out together.
+	// haveDelay is the minimum time between writes of "have" messages, which are batched in between.
 	haveDelay = 10 * time.Millisecond
-	// maxCoalescedWrite bounds what is copied to go out together with such messages, in bytes.
+	// maxCoalescedWrite is the largest write, in bytes, that is copied to merge it with queued "have" messages.
 	maxCoalescedWrite = 16 << 10
 )
 
-// A wireConn is a stream to a peer of ours as the library sees it. It follows what
-// passes in both directions, and puts in a few words of its own between two
-// messages, which no other program could tell from the library's:
+// A wireConn wraps a stream to a dockchain peer for the torrent library. It parses both directions and rewrites or
+// injects standard messages:
 //
-//   - Where the library announces a whole torrent, the peer is told that there is
-//     nothing, and then of one piece after another, as package superseed says.
-//   - A peer whose preamble says so reads the content from its beginning while it comes;
-//     one that suggests a piece to a whole holder waits for that piece next. It is told
-//     of pieces in that order, as far as others were not.
-//   - When a peer has sent most of what was asked for, the library reads a
-//     "suggest piece" (BEP 6), which has it ask for more. By itself it asks for
-//     more only when the peer owes nothing any more: a round trip lost each time.
-//   - What the peer asks for is answered here, and the library never hears of it: see serve.
-//   - Of a peer that is new only one piece is asked: see peerTrust.
-//   - Messages that announce pieces right after others wait a few milliseconds for one
-//     another: in a large herd they would be most of all packets.
+//   - It replaces "have all" with "have none" and then reveals pieces as package superseed directs.
+//   - It tracks a sequential reader's position, from the preamble and from "suggest piece" messages, so that pieces
+//     are revealed in that order.
+//   - When the request window is half drained, it feeds the library a "suggest piece" (BEP 6), which triggers more
+//     requests. The library would wait for an empty window and lose a round trip.
+//   - It serves the peer's requests itself, bypassing the library; see serve.
+//   - It lets a new peer be asked for only one piece; see peerTrust.
+//   - It batches "have" messages for a few milliseconds, because they would make up most packets in a large swarm.
 type wireConn struct {
 	conn
 	s    *Swarm
 	addr peerAddr
 	in   *frameGuard
 	flow *flow
-	// choked says that the peer does not let itself be asked, as at first.
+	// choked is true while the peer is choking this node, as it is initially.
 	choked atomic.Bool
 
-	sentReadPos atomic.Int64 // 1 more than the piece that the peer was told is read next here
-	// Of the reading side, which is one goroutine.
-	inject []byte // for the library to read, between two messages
+	sentReadPos atomic.Int64 // last read position sent to the peer, plus 1
+	// inject and pieces are used only by the reading goroutine.
+	inject []byte // message to inject at the next message boundary
 	pieces bool   // the last message was a piece
 
 	requests     requestQueue
-	wan          bool          // the connection leaves this machine and its networks
-	compressedID atomic.Uint32 // what the peer calls packed, 0 if it does not know that
-	link         press.Link    // of the goroutine that serves
+	wan          bool          // the peer is outside loopback and the LAN
+	compressedID atomic.Uint32 // the peer's ID for extCompressed, or 0 if unsupported
+	link         press.Link    // used only by the serve goroutine
 	delta        *deltaReader
-	// wmu is held while something is written. It guards out, decided
-	// and back, and may be held when herd.mu is taken, not the other way round.
+	// wmu serializes writes and guards out, haveAll, decided and throttle. It is acquired before superseedGroup.mu.
 	wmu      sync.Mutex
 	out      frameScanner
-	haveAll  []byte // the byte that announces the whole torrent, in that portion
-	decided  bool   // what the peer is told of has been settled
+	haveAll  []byte // type byte of a "have all" in the current write
+	decided  bool   // the initial bitfield, "have all" or "have none" was written
 	throttle requestThrottle
 
 	// mu guards what follows.
 	mu          sync.Mutex
-	group       *superseedGroup // nil unless the peer is told of pieces one after another
+	group       *superseedGroup // nil unless the peer is being super-seeded
 	visitor     *superseed.Visitor
-	peerReadPos int    // the piece that somebody waits for there, -1 for none
-	haves       []byte // messages that tell of pieces, not written yet
+	peerReadPos int    // the piece that the peer's reader waits for, or -1
+	haves       []byte // queued "have" and other short messages
 	closed      bool
 
-	wake chan struct{} // there are haves
+	wake chan struct{} // signals new data in haves
 	done chan struct{} // closed by Close
 }
 
-// newWireConn wraps a stream whose preamble has passed.
+// newWireConn wraps a stream after its preamble.
 func (s *Swarm) newWireConn(c net.Conn, addr peerAddr) *wireConn {
 	w := &wireConn{s: s, addr: addr, flow: newFlow(s.trusted.account(addr.peer)), peerReadPos: -1, wake: make(chan struct{}, 1), done: make(chan struct{})}
 	w.throttle = requestThrottle{trusted: s.trusted, conn: w, flow: w.flow}
@@ -99,15 +92,15 @@ func (s *Swarm) newWireConn(c net.Conn, addr peerAddr) *wireConn {
 	return w
 }
 
-// onReadType sees the type of each message, before the library does. Of a request that
-// learns nothing: see serve. It reads that one is taken back, which it never heard of.
+// onReadType rewrites incoming requests to cancels, which the library ignores. The serve goroutine answers the
+// requests instead.
 func (w *wireConn) onReadType(at []byte) {
 	if at[0] == frameRequest {
 		at[0] = frameCancel
 	}
 }
 
-// onMessage is told of the peer's messages.
+// onMessage handles each incoming message before the library reads it.
 func (w *wireConn) onMessage(kind int, body []byte) {
 	now := time.Now()
 	w.pieces = kind == framePiece
@@ -178,7 +171,7 @@ func recordAvailability(f *fetch, kind int, body []byte) {
 	}
 }
 
-// piecesOf are those that a bitfield says are there.
+// piecesOf yields the indexes of the set bits in a bitfield.
 func piecesOf(bitfield []byte) iter.Seq[int] {
 	return func(yield func(int) bool) {
 		for i, b := range bitfield {
@@ -193,7 +186,7 @@ func piecesOf(bitfield []byte) iter.Seq[int] {
 
 func (w *wireConn) onData(_ int, n int) { w.flow.onData(int64(n), time.Now()) }
 
-// withVisitor lets the visitor know, if the peer is one.
+// withVisitor calls f with the peer's super-seeding state under the group's lock, if the peer is being super-seeded.
 func (w *wireConn) withVisitor(f func(v *superseed.Visitor)) {
 	w.mu.Lock()
 	h, v := w.group, w.visitor
@@ -206,7 +199,7 @@ func (w *wireConn) withVisitor(f func(v *superseed.Visitor)) {
 	f(v)
 }
 
-// onWriteType sees the type of each message that is written.
+// onWriteType spots an initial "have all", so that send can rewrite it.
 func (w *wireConn) onWriteType(at []byte) {
 	if !w.decided && (at[0] == frameHaveAll || at[0] == frameHaveNone || at[0] == frameBitfield) {
 		w.decided = true
@@ -216,7 +209,7 @@ func (w *wireConn) onWriteType(at []byte) {
 	}
 }
 
-// onSent sees the messages that are written.
+// onSent tracks outgoing requests and cancellations.
 func (w *wireConn) onSent(kind int, body []byte) {
 	switch {
 	case kind == frameRequest && len(body) == 12:
@@ -226,7 +219,7 @@ func (w *wireConn) onSent(kind int, body []byte) {
 	}
 }
 
-// Write sends what the library says.
+// Write sends the library's messages, batching "have" messages and holding back throttled requests.
 func (w *wireConn) Write(b []byte) (int, error) {
 	w.wmu.Lock()
 	defer w.wmu.Unlock()
@@ -250,7 +243,7 @@ func (w *wireConn) Write(b []byte) (int, error) {
 
 func (w *wireConn) peerKey() string { return w.addr.peer }
 
-// pieceLength implements asker.
+// pieceLength implements requester.
 func (w *wireConn) pieceLength() int64 { return w.s.pieceLength(w.addr.ih) }
 
 func (w *wireConn) isClosed() bool {
@@ -259,27 +252,27 @@ func (w *wireConn) isClosed() bool {
 	return w.closed
 }
 
-// resume implements asker.
+// resume implements requester.
 func (w *wireConn) resume() {
 	w.wmu.Lock()
 	defer w.wmu.Unlock()
 	if b := w.throttle.filter(nil); len(b) > 0 {
 		if err := w.send(b); err != nil {
-			go func() { _ = w.Close() }() // it takes the lock again
+			go func() { _ = w.Close() }() // close without holding wmu
 		}
 	}
 }
 
-// isStalled implements asker.
+// isStalled implements requester.
 func (w *wireConn) isStalled(piece uint32, since time.Time) bool {
 	return w.s.isStalled(w.flow, w.addr.ih, piece, since)
 }
 
-// send writes messages, and what else is to be said before them. The caller holds wmu.
+// send writes the queued short messages and then b. The caller holds wmu.
 func (w *wireConn) send(b []byte) error {
 	n := len(b)
 	if !w.decided {
-		b = bytes.Clone(b) // what it says may be changed
+		b = bytes.Clone(b) // b may be rewritten below
 	}
 	switch haves := w.takeHaves(); {
 	case len(haves) == 0:
@@ -308,7 +301,7 @@ func (w *wireConn) send(b []byte) error {
 	return nil
 }
 
-// joinSuperseed makes the peer a visitor of the torrent's herd.
+// joinSuperseed starts super-seeding the torrent to the peer.
 func (w *wireConn) joinSuperseed(shape superseed.Shape) {
 	h, v := w.s.superseeds.join(w.addr.ih, shape, w.queueHave)
 	w.mu.Lock()
@@ -326,21 +319,20 @@ func (w *wireConn) joinSuperseed(shape superseed.Shape) {
 	}
 }
 
-// queueHave has the peer hear of a piece. The herd's lock is held.
+// queueHave queues a "have" message. The caller holds superseedGroup.mu.
 func (w *wireConn) queueHave(piece int) {
 	w.queue(binary.BigEndian.AppendUint32([]byte{0, 0, 0, 5, frameHave}, uint32(piece)))
 }
 
-// sendReadPosition tells the peer which piece is waited for here. A node that super-seeds
-// understands a suggestion from its visitor so.
+// sendReadPosition sends the piece that the local reader waits for as a "suggest piece", which a super-seeding node
+// treats as the read position.
 func (w *wireConn) sendReadPosition(piece int) {
 	if w.sentReadPos.Swap(int64(piece)+1) != int64(piece)+1 {
 		w.queue(binary.BigEndian.AppendUint32([]byte{0, 0, 0, 5, frameSuggest}, uint32(piece)))
 	}
 }
 
-// queue has messages that tell of pieces written. They are many and short: those that
-// follow others wait a moment for more, or for the next piece.
+// queue queues short messages, which are written within haveDelay or together with the next block.
 func (w *wireConn) queue(b []byte) {
 	w.mu.Lock()
 	w.haves = append(w.haves, b...)
@@ -351,7 +343,7 @@ func (w *wireConn) queue(b []byte) {
 	}
 }
 
-// onlyHaves says whether a portion of whole messages tells of pieces and no more.
+// onlyHaves reports whether b consists only of "have" messages.
 func onlyHaves(b []byte) bool {
 	if len(b) == 0 || len(b)%haveSize != 0 {
 		return false
@@ -364,7 +356,7 @@ func onlyHaves(b []byte) bool {
 	return true
 }
 
-// writeHaves writes what the peer is to hear while the library writes nothing.
+// writeHaves flushes the queued short messages, at most once per haveDelay, until the connection closes.
 func (w *wireConn) writeHaves() {
 	var last time.Time
 	pause := time.NewTimer(haveDelay)
@@ -396,8 +388,8 @@ func (w *wireConn) writeHaves() {
 	}
 }
 
-// takeHaves are the messages that the peer is to hear now: none while one is half
-// written. The caller holds wmu.
+// takeHaves removes and returns the queued short messages, or nil in the middle of another message. The caller holds
+// wmu.
 func (w *wireConn) takeHaves() []byte {
 	if !w.out.atBoundary() {
 		return nil // the library's next write comes soon

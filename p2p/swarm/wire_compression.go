@@ -14,40 +14,35 @@ import (
 	"github.com/dockchains/dockchain/p2p/press"
 )
 
-// extCompressed is the extension (BEP 10) by which a node of ours says that blocks may come to it
-// compressed. In the place of a piece message it is sent one of this extension then, whose
-// payload is
+// extCompressed is the BEP 10 extension for compressed blocks. Its message replaces a piece message and has the
+// payload
 //
 //	<piece, 4 bytes> <offset, 4 bytes> <length of the block, 4 bytes> <the block, a zstd frame>
 //
-// Numbers are big-endian, and the length is that of the request. A frame that holds anything
-// else ends the connection, and the peer is banned, as for wrong bytes.
+// Numbers are big-endian, and the length must match the request. An invalid frame closes the connection and bans the
+// peer, like a corrupt piece.
 //
-// Who sends chooses block by block: see deliver. Released nodes do not know it, and get and
-// send piece messages.
+// The sender decides for each block; see sendBlock. Older nodes lack the extension and exchange piece messages.
 const extCompressed pp.ExtensionName = "dc_zstd"
 
 const (
-	// extCompressedID is its number in what nodes say to us: its place in what they are told.
+	// extCompressedID is this node's message ID for extCompressed: its position in the extension list.
 	extCompressedID = 3
-	// compressedHeaderSize is what stands before the frame: length, type, number, and the first
-	// three fields.
+	// compressedHeaderSize is the number of bytes before the zstd frame: length, type, extension ID and three fields.
 	compressedHeaderSize = 4 + 1 + 1 + 12
-	// compressBufferSize has room for the longest such message, and for a block that did not shrink.
+	// compressBufferSize fits the largest compressed message, even if the block grew.
 	compressBufferSize = compressedHeaderSize + maxChunk + 1<<10
-	// minCompressSize is how long a part of a block is that is worth it. Where requests are as short
-	// as ordinary clients want them, answers are never compressed.
+	// minCompressSize is the smallest block worth compressing. Blocks of standardChunk bytes are never compressed.
 	minCompressSize = 1 << 10
 )
 
-// sendBlock sends a block that was read, buf having the whole message, and gives buf back. It
-// goes compressed where the peer understands that, the road is long, the block shrinks, and
-// that takes less time than it saves.
+// sendBlock sends the piece message in buf and returns buf to the pool. It compresses the block if the peer supports
+// that and is outside the LAN, the block shrinks, and compression saves time.
 func (w *wireConn) sendBlock(from blockSource, a blockRequest, buf *[]byte) error {
 	out := (*buf)[:pieceHeaderSize+a.n]
 	began := time.Now()
 	if other, small := w.compress(from, a, out); other != nil {
-		blockBuffers.Put(buf) // it may take long until the peer takes this one
+		blockBuffers.Put(buf) // release early, since the write may block
 		buf, out = other, small
 	}
 	defer blockBuffers.Put(buf)
@@ -56,15 +51,15 @@ func (w *wireConn) sendBlock(from blockSource, a blockRequest, buf *[]byte) erro
 	if err := w.writeBlock(out); err != nil {
 		return err
 	}
-	if a.n > standardChunk { // short ones vanish in buffers, and tell nothing of the link
+	if a.n > standardChunk { // small writes are absorbed by buffers and do not measure the link
 		w.link.Wrote(len(out), pressed, time.Now(), w.s.compressor.Pace())
 	}
 	w.s.savedUp.Add(int64(pieceHeaderSize) + int64(a.n) - int64(len(out)))
 	return nil
 }
 
-// compress gives the message b as a packed one, and the buffer that has it; nil where b is to go
-// as it is.
+// compress returns the compressed form of piece message b and its pooled buffer, or nil if b should be sent
+// uncompressed.
 func (w *wireConn) compress(from blockSource, a blockRequest, b []byte) (buf *[]byte, small []byte) {
 	id := byte(w.compressedID.Load())
 	if id == 0 || !w.wan || a.n < minCompressSize || a.n == standardChunk {
@@ -88,9 +83,8 @@ func (w *wireConn) compress(from blockSource, a blockRequest, b []byte) (buf *[]
 	return buf, small
 }
 
-// onExtHandshake notes by which number the peer knows packed messages, as its extension
-// handshake says. It is read here, and not by the library, for the first request may be
-// answered before that has read it.
+// onExtHandshake extracts the peer's message ID for extCompressed. It does not rely on the library, because the first
+// request may be served before the library reads the handshake.
 func (w *wireConn) onExtHandshake(body []byte) {
 	if len(body) == 0 || body[0] != 0 {
 		return
@@ -105,7 +99,7 @@ func (w *wireConn) onExtHandshake(body []byte) {
 	}
 }
 
-// newDecompressor reads what comes on the wire.
+// newDecompressor returns a decompressor for c that reports activity, savings and corrupt data to the swarm.
 func (w *wireConn) newDecompressor(c net.Conn) *decompressor {
 	var told time.Time
 	return &decompressor{
@@ -134,7 +128,7 @@ func (w *wireConn) newDecompressor(c net.Conn) *decompressor {
 	}
 }
 
-// compressedHead begins the message for a block. Its length comes later.
+// compressedHead appends the header of a compressed block. The caller fills in the message length.
 func compressedHead(b []byte, id byte, a blockRequest) []byte {
 	b = append(b, 0, 0, 0, 0, frameExtended, id)
 	b = binary.BigEndian.AppendUint32(b, a.piece)
@@ -142,15 +136,15 @@ func compressedHead(b []byte, id byte, a blockRequest) []byte {
 	return binary.BigEndian.AppendUint32(b, a.n)
 }
 
-// A compressibility is what is known of whether the bytes of a torrent shrink.
+// A compressibility tracks whether a torrent's content is worth compressing.
 type compressibility struct {
 	press.Density
 	mu         sync.Mutex
-	sniffed    bool // at how it begins
-	compressed bool // it begins as compressed files do
+	sniffed    bool // the magic number was checked
+	compressed bool // the content has the magic number of a compressed format
 }
 
-// mayShrink says whether the next block is to be tried.
+// mayShrink reports whether to try compressing the next block.
 func (d *compressibility) mayShrink(from blockSource) bool {
 	return !d.isCompressed(from) && d.MayShrink()
 }
@@ -168,7 +162,7 @@ func (d *compressibility) isCompressed(from blockSource) bool {
 	return d.compressed
 }
 
-// compressibilityOf is that of a torrent that is loaded.
+// compressibilityOf returns the compressibility state of a loaded torrent.
 func (s *Swarm) compressibilityOf(ih Infohash) *compressibility {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -2,11 +2,10 @@ package swarm
 
 import "time"
 
-// The library reads into a buffer, and copies out of it what it wants, but for long reads when
-// the buffer is empty. So the head of a piece comes alone, and then all of the piece: that is
-// copied once less.
+// The library's buffered reader skips its buffer only for large reads when the buffer is empty. So Read returns a
+// piece message's header separately from its data, which saves a copy.
 
-// Read gives the library what came, and between two messages what is put in.
+// Read returns the peer's data, with injected messages at message boundaries.
 func (w *wireConn) Read(b []byte) (int, error) {
 	switch between := w.in.atBoundary(); {
 	case w.in.kind == framePiece && w.in.skip > 0 && int(w.in.skip) <= len(b):
@@ -16,15 +15,15 @@ func (w *wireConn) Read(b []byte) (int, error) {
 		w.inject = w.inject[n:]
 		return n, nil
 	case len(w.inject) > 0:
-		b = b[:min(len(b), w.in.left())] // so that the end of the message is the end of the portion
+		b = b[:min(len(b), w.in.left())] // stop at the next message boundary
 	case between && w.pieces:
 		b = b[:min(len(b), pieceHeaderSize)]
 	}
 	return w.in.Read(b)
 }
 
-// readPiece reads the rest of a piece, or what comes of it soon: the library sets a deadline for
-// each read.
+// readPiece fills b with block data. It returns early after watchdogInterval, because the library sets a deadline per
+// read.
 func (w *wireConn) readPiece(b []byte) (n int, err error) {
 	for began := time.Now(); n < len(b) && err == nil && (n == 0 || time.Since(began) < watchdogInterval); {
 		var more int

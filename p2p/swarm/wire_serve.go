@@ -13,31 +13,28 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/superseed"
 )
 
-// By itself the library answers a request by reading the block into memory, copying it
-// behind its header into a buffer that grows anew for each connection, and writing that;
-// in a large herd this is a third of all work. So what peers of ours ask for the library
-// never hears of: the wire sends it from the file where it lies, without a copy where the
-// road can do that (sendfile(2)).
+// The library serves a block by reading it into memory and copying it into a per-connection buffer, which takes a
+// third of all CPU time in a large swarm. So wireConn serves dockchain peers itself, straight from the file, with
+// sendfile(2) where possible.
 
 const (
 	// maxQueuedRequests is how many requests of one peer wait; more are rejected.
 	maxQueuedRequests = 1024
-	// maxUnsentBytes bounds, in bytes, what waits to be said to a peer when another request is
-	// rejected: who asks on and hears nothing is hung up on. It has room for an announcement
-	// of every piece there can be.
+	// maxUnsentBytes limits the queued short messages, so that a peer that keeps requesting without reading is
+	// disconnected. It fits a "have" for every possible piece.
 	maxUnsentBytes = 2 * haveSize * maxPieces
-	// pieceHeaderSize is what stands before a block: length, type, piece and offset.
+	// pieceHeaderSize is the size of a piece message's header: length, type, index and offset.
 	pieceHeaderSize = 13
 )
 
-// A requestQueue is the requests of a peer that wait for their answers.
+// A requestQueue holds a peer's unanswered requests.
 type requestQueue struct {
 	mu      sync.Mutex
 	waiting []blockRequest
-	ready   chan struct{} // there are some
+	ready   chan struct{} // signals a new request
 }
 
-// An blockRequest is a request by a peer for n bytes.
+// A blockRequest is a request for n bytes of a piece.
 type blockRequest struct {
 	requestKey
 	n uint32
@@ -47,7 +44,7 @@ func parseBlockRequest(body []byte) blockRequest {
 	return blockRequest{parseRequestKey(body), binary.BigEndian.Uint32(body[8:])}
 }
 
-// add has a request answered. False: there are too many.
+// add queues a request. It returns false if the queue is full.
 func (s *requestQueue) add(a blockRequest) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -62,7 +59,7 @@ func (s *requestQueue) add(a blockRequest) bool {
 	return true
 }
 
-// cancel forgets a request. False: it is answered already, or was never made.
+// cancel removes a request and reports whether it was queued.
 func (s *requestQueue) cancel(a blockRequest) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -113,22 +110,22 @@ func (w *wireConn) reject(a blockRequest) {
 	unheard := len(w.haves)
 	w.mu.Unlock()
 	if unheard > maxUnsentBytes {
-		_ = w.conn.Close() // the library closes the rest when it reads on
+		_ = w.conn.Close() // the library cleans up on its next read
 	}
 }
 
-// errNotServed: the piece is not here, or not for others.
+// errNotServed means that the requested block is invalid, missing or not shared.
 var errNotServed = errors.New("piece is not served")
 
-// A blockSource has the bytes of a torrent.
+// A blockSource supplies the blocks of a torrent for upload.
 type blockSource interface {
-	// blockReader gives what n bytes of a piece that is right can be read from, and where there.
+	// blockReader returns a reader and offset for the n bytes at begin in a verified piece.
 	blockReader(piece, begin, n int64) (r io.ReaderAt, off int64, err error)
 	// markLost takes note that a piece cannot be read.
 	markLost(piece int)
 }
 
-// blockSourceOf is who has the bytes of a torrent that is loaded; nil for nobody.
+// blockSourceOf returns the storage to serve a torrent from, or nil if the torrent is not served.
 func (s *Swarm) blockSourceOf(ih Infohash) blockSource {
 	if f := s.fetchOf(ih); f != nil {
 		f.mu.Lock()
@@ -146,7 +143,8 @@ func (s *Swarm) blockSourceOf(ih Infohash) blockSource {
 	return nil
 }
 
-// inPiece says whether n bytes from begin on lie in a piece, and where its first one is.
+// inPiece reports whether n bytes at begin form a valid block of the piece, and returns the piece's offset in the
+// torrent.
 func inPiece(l *metainfo.Layout, piece, begin, n int64) (off int64, ok bool) {
 	if piece < 0 || piece >= int64(l.NumPieces()) || begin < 0 || n <= 0 || n > maxChunk {
 		return 0, false
@@ -155,16 +153,16 @@ func inPiece(l *metainfo.Layout, piece, begin, n int64) (off int64, ok bool) {
 	return off, begin+n <= size
 }
 
-// A fileSender writes some bytes, and then a part of a file. If it cannot, it says so
-// before the first one, with errors.ErrUnsupported.
+// A fileSender writes a header followed by a file range without copying. If it cannot, it writes nothing and returns
+// errors.ErrUnsupported.
 type fileSender interface {
 	SendFile(head []byte, f *os.File, off, n int64) error
 }
 
-// blockBuffers are buffers for messages with blocks, packed or not.
+// blockBuffers pools buffers for plain and compressed piece messages.
 var blockBuffers = sync.Pool{New: func() any { b := make([]byte, compressBufferSize); return &b }}
 
-// handleRequest sends the peer what it asked for, or that it will not.
+// handleRequest sends the requested block or a reject message.
 func (w *wireConn) handleRequest(a blockRequest) error {
 	from := w.s.blockSourceOf(w.addr.ih)
 	if from == nil {
@@ -196,7 +194,7 @@ func (w *wireConn) handleRequest(a blockRequest) error {
 		err = w.sendBlock(from, a, buf)
 	}
 	if errors.Is(err, io.ErrUnexpectedEOF) {
-		w.rejectLost(from, a, err) // the file is shorter than it was
+		w.rejectLost(from, a, err) // the file was truncated
 	}
 	if err != nil {
 		return err
@@ -205,7 +203,7 @@ func (w *wireConn) handleRequest(a blockRequest) error {
 	return nil
 }
 
-// pieceHead is what stands before a block.
+// pieceHead returns the header of the piece message that answers a.
 func pieceHead(a blockRequest) []byte {
 	head := binary.BigEndian.AppendUint32(make([]byte, 0, pieceHeaderSize), pieceHeaderSize-4+a.n)
 	head = append(head, framePiece)
@@ -213,15 +211,13 @@ func pieceHead(a blockRequest) []byte {
 	return binary.BigEndian.AppendUint32(head, a.begin)
 }
 
-// recordSent has the herd take a block for sent right before it is: the visitor may have
-// announced the piece before the write returns. What the herd tells the visitor of in
-// turn goes out with the block.
+// recordSent reports a block to the super-seeder. It is called before the write, because the peer may announce the
+// piece before the write returns, and so that new "have" messages go out with the block.
 func (w *wireConn) recordSent(a blockRequest) {
 	w.withVisitor(func(v *superseed.Visitor) { v.Sent(int(a.piece), int64(a.n), time.Now()) })
 }
 
-// rejectLost rejects a request for what is not there any more, or never was right, and sees that
-// nobody is told of that piece again.
+// rejectLost rejects a request for an unreadable or corrupt piece and stops advertising the piece.
 func (w *wireConn) rejectLost(from blockSource, a blockRequest, err error) {
 	w.s.log.Warn("cannot serve a piece", "infohash", w.addr.ih, "piece", a.piece, "err", err)
 	from.markLost(int(a.piece))
@@ -234,7 +230,7 @@ func (w *wireConn) rejectLost(from blockSource, a blockRequest, err error) {
 	w.reject(a)
 }
 
-// sendFromFile sends a block as it lies in a file, and what else is to be said before it.
+// sendFromFile sends the queued short messages and then a block with sendfile.
 func (w *wireConn) sendFromFile(f *os.File, off int64, a blockRequest, head []byte) error {
 	out, ok := w.Conn.(fileSender)
 	if !ok {
@@ -249,7 +245,7 @@ func (w *wireConn) sendFromFile(f *os.File, off int64, a blockRequest, head []by
 	return out.SendFile(append(w.takeHaves(), head...), f, off, int64(a.n))
 }
 
-// writeBlock writes a block, and what else is to be said before it.
+// writeBlock writes the queued short messages and then the block message b.
 func (w *wireConn) writeBlock(b []byte) error {
 	w.wmu.Lock()
 	defer w.wmu.Unlock()

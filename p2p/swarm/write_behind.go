@@ -7,35 +7,33 @@ import (
 )
 
 const (
-	// writeSize is how much of a file is written at once. For longer stretches Linux takes
-	// large folios into the page cache, out of blocks of memory that a virtual machine may
-	// have given back to its host: getting those again measured up to ten times as long as
-	// the copying.
+	// writeSize is the largest single file write. For larger writes Linux allocates large folios, from memory that a
+	// VM may have returned to its host. Faulting that back in measured up to ten times the cost of the copy.
 	writeSize = 64 << 10
-	// maxQueuedWrites is how many blocks wait to be written; who has another one waits too.
+	// maxQueuedWrites is the number of queued blocks at which writers block.
 	maxQueuedWrites = 4
 )
 
 // A writeBehind writes blocks to a file while the next ones are read from the network.
 type writeBehind struct {
 	f       *os.File
-	onError func(error)    // hears of the first block that cannot be written
-	onPiece func(*hashJob) // takes pieces that are written
+	onError func(error)    // called with the first write error
+	onPiece func(*hashJob) // called with each complete piece after it is written
 	blocks  chan writeOp
 	ending  chan struct{}
 	ended   chan struct{}
 	once    sync.Once
 
 	mu  sync.Mutex
-	err error // the first
+	err error // the first write error
 }
 
-// A writeOp is to be written, or, with no bytes, the question whether all before it are.
+// A writeOp is a queued write or, if written is set, a barrier for sync.
 type writeOp struct {
-	buf     *[]byte // of blockBuffers, or of pieceBuffers where it is a piece
+	buf     *[]byte // from pieceBuffers if piece is set, else from blockBuffers
 	n       int
 	off     int64
-	piece   *hashJob // that the block is; nil: a part of one
+	piece   *hashJob // set if the block is a complete piece
 	written chan struct{}
 }
 
@@ -45,8 +43,8 @@ func newWriteBehind(f *os.File, failed func(error)) *writeBehind {
 	return w
 }
 
-// WriteAt implements io.WriterAt. b may be changed as soon as it returns; sync says when
-// it is in the file. An error is that of an earlier block.
+// WriteAt implements io.WriterAt. It copies b and queues the write; call sync to wait for it. An error comes from an
+// earlier write.
 func (w *writeBehind) WriteAt(b []byte, off int64) (int, error) {
 	done := 0
 	for done < len(b) {
@@ -61,7 +59,7 @@ func (w *writeBehind) WriteAt(b []byte, off int64) (int, error) {
 	return done, nil
 }
 
-// writePiece writes a piece that came whole, which goes on to be hashed.
+// writePiece queues the write of a complete piece, which then goes to onPiece for hashing.
 func (w *writeBehind) writePiece(a *hashJob, off int64) error {
 	err := w.put(writeOp{buf: a.buf, n: len(a.Data), off: off, piece: a})
 	if err != nil {
@@ -70,7 +68,7 @@ func (w *writeBehind) writePiece(a *hashJob, off int64) error {
 	return err
 }
 
-// sync waits until all is in the file that was written before, and says what went wrong.
+// sync waits for all queued writes and returns the first error. It does not fsync.
 func (w *writeBehind) sync() error {
 	written := make(chan struct{})
 	if err := w.put(writeOp{written: written}); err != nil {
@@ -151,7 +149,7 @@ func (w *writeBehind) do(b writeOp) {
 	}
 }
 
-// writeAt writes in short stretches: see writeSize.
+// writeAt writes b in chunks of writeSize.
 func writeAt(f io.WriterAt, b []byte, off int64) error {
 	for len(b) > 0 {
 		n, err := f.WriteAt(b[:min(len(b), writeSize)], off)
@@ -163,7 +161,7 @@ func writeAt(f io.WriterAt, b []byte, off int64) error {
 	return nil
 }
 
-// Close writes what waits, and closes the file.
+// Close finishes the queued writes and closes the file.
 func (w *writeBehind) Close() error {
 	w.once.Do(func() { close(w.ending) })
 	<-w.ended

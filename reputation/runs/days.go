@@ -1,11 +1,11 @@
 package runs
 
-// Days are those on which an image ran, by the calendar in UTC. A day on which it ended badly
-// once is a bad one, however often it did, and on however many machines.
+// Days counts the UTC days on which an image ran. A day with any failure is one bad day, regardless of the number of
+// failures or machines.
 type Days struct {
 	Clean int `json:"clean"`
 	Bad   int `json:"bad"`
 }
 
-// Add sums up.
+// Add returns the sum of d and other.
 func (d Days) Add(other Days) Days { return Days{d.Clean + other.Clean, d.Bad + other.Bad} }

@@ -1,12 +1,11 @@
-// Package runs is what became of images that somebody runs: what happened to containers, what
-// kind of end each one had, and what that says of an image. It is pure: others watch machines,
-// keep journals, and ask people.
+// Package runs defines container events and exit classes, and scores images by how reliably they ran. It does no I/O:
+// other packages watch the Docker Engine, store events and collect reports.
 package runs
 
 import "time"
 
-// Event is an event on a machine, as its journal records it. It never contains labels, environment or
-// arguments. Texts are those of the Engine, as valid UTF-8 of at most 512 bytes.
+// Event is a Docker event as recorded in a machine's journal. It never contains labels, environment or arguments.
+// Strings come from the Engine and are valid UTF-8 of at most 512 bytes.
 type Event struct {
 	At     time.Time `json:"at"`           // on the Engine's clock, UTC, to the nanosecond
 	Kind   Kind      `json:"kind"`         //
@@ -19,11 +18,11 @@ type Event struct {
 	Digest     string `json:"digest,omitempty"`     // digest of its manifest or index, if the Engine knows it
 	Exit       *int   `json:"exit,omitempty"`       // exit code of a container, if it is known, or of a program in it
 	Class      Class  `json:"class,omitempty"`      // how a container ended
-	Privileged bool   `json:"privileged,omitempty"` // the container may do everything that its machine may
-	// Program is the file name of what was run in a container besides its own program; no arguments.
+	Privileged bool   `json:"privileged,omitempty"` // the container runs with --privileged
+	// Program is the file name, without arguments, of a command run with docker exec.
 	Program string `json:"program,omitempty"`
 	Health  string `json:"health,omitempty"` // a changed result of the health check: healthy or unhealthy
-	// Since is the beginning of a gap, which lasts until At: nothing is known about this time.
+	// Since is the start of a gap in the journal, which lasts until At.
 	Since *time.Time `json:"since,omitempty"`
 	Why   string     `json:"why,omitempty"` // the reason for a gap, or the former name of a renamed container
 }
@@ -31,23 +30,27 @@ type Event struct {
 // MaxText bounds each string of an event in bytes.
 const MaxText = 512
 
-// Kind is what an event is about.
+// Kind is the type of object that an event concerns.
 type Kind string
 
 // The kinds of events that are kept.
 const (
 	Container Kind = "container"
 	Image     Kind = "image"
-	Watch     Kind = "watch" // the watching itself
+	Watch     Kind = "watch" // events of the watcher itself, such as gaps
 )
 
-// What can happen. Of a container: Create, Start, Die, OOM, Kill, Stop, Pause, Unpause, Restart,
-// Rename, Destroy, Exec, ExecDie, Health, and StartFailed, which no Engine says; a Kill is a signal
-// that is meant to end it, and a Signal any other. Of an image: Pull, Push, Tag, Untag, Delete,
-// Load, Import. Of the watching: Gap; Seen, a mark up to where all was read, when it ended or for
-// a long time nothing was kept; and Found for each container that was there when the watching
-// began, or began again, with the state that it was found in as Why: created, running, paused,
-// exited, or gone when it should be there and is not.
+// Values of Event.Action.
+//
+// Containers have Create, Start, Die, OOM, Kill, Signal, Stop, Pause, Unpause, Restart, Rename, Destroy, Exec,
+// ExecDie, Health and StartFailed, which is inferred rather than reported by the Engine. Kill is a terminating signal,
+// and Signal is any other.
+//
+// Images have Pull, Push, Tag, Untag, Delete, Load and Import.
+//
+// The watcher has Gap, Seen and Found. Seen marks how far events were read, at shutdown or after a long quiet period.
+// Found lists each container when watching starts or resumes, with its state in Why: created, running, paused, exited,
+// or gone if it has disappeared.
 const (
 	Create      = "create"
 	Start       = "start"
@@ -77,7 +80,7 @@ const (
 	Seen        = "seen"
 )
 
-// WasCalled begins the Why of a Rename, before the name that the container had.
+// WasCalled precedes the container's former name in the Why field of a Rename event.
 const WasCalled = "was called "
 
 // Class is how a container ended.
@@ -87,16 +90,16 @@ type Class string
 const (
 	Clean       Class = "clean"
 	ChildOOM    Class = "clean, a child ran out of memory"
-	Stopped     Class = "stopped" // somebody wanted that: neither good nor bad
+	Stopped     Class = "stopped" // stopped on purpose; neither good nor bad
 	Failed      Class = "failed"
 	Crash       Class = "crash"
 	OutOfMemory Class = "out of memory"
-	Abnormal    Class = "abnormal" // killed from its machine, or by its own wish: not to be told apart
+	Abnormal    Class = "abnormal" // killed by the host or by itself, which look the same
 	NotStarted  Class = "start failure"
-	Unknown     Class = "unknown" // it ended, and nobody can say how
+	Unknown     Class = "unknown" // the exit status is not known
 )
 
-// IsBad reports whether an end counts against the image.
+// IsBad reports whether this kind of exit counts against the image.
 func (c Class) IsBad() bool {
 	switch c {
 	case Failed, Crash, OutOfMemory, Abnormal, NotStarted:

@@ -7,22 +7,22 @@ import (
 	"slices"
 )
 
-// Voice is what one person says of an image, however often and from however many machines.
+// Voice is one person's combined reports about an image, from all their machines.
 type Voice struct {
-	Weight float64 // how much the viewer heeds the person, from 0 to 1; see Weights
+	Weight float64 // the user's trust in the person, from 0 to 1; see Weights
 	Days
 	Endorsed bool // the person signed that the image is good
 }
 
 const (
-	fullMonth     = 30 // days from which on a voice counts whole
+	fullMonth     = 30 // days of use at which a report has full weight
 	endorsedDays  = 15 // clean days that an endorsement is worth
-	badDayWeight  = 3  // times as much as clean
+	badDayWeight  = 3  // weight of a bad day relative to a clean day
 	sharedWeight  = 0.5
 	largestWeight = 0.25
 )
 
-// parts are how much a voice says for an image, and against it: together at most its weight.
+// parts returns v's contributions for and against the image. Their sum is at most v.Weight.
 func (v Voice) parts() (good, bad float64) {
 	c, b := float64(max(v.Clean, 0)), float64(max(v.Bad, 0))
 	if v.Endorsed {
@@ -35,8 +35,8 @@ func (v Voice) parts() (good, bad float64) {
 	return f * c, f * b
 }
 
-// Score is the standing that voices give, from 0 to 100: one friend's clean month is 50, two are
-// 67, four 80, nine 90. More clean days never lower it, and more bad ones never raise it.
+// Score combines reports into a standing from 0 to 100. A clean month from one trusted person gives 50, from two 67,
+// from four 80 and from nine 90. More clean days never lower it, and more bad days never raise it.
 func Score(voices ...Voice) int {
 	good, bad := 0.0, 0.0
 	for _, v := range voices {
@@ -46,16 +46,15 @@ func Score(voices ...Voice) int {
 	return int(math.Round(100 * good / (1 + good + badDayWeight*bad)))
 }
 
-// Weights says how much people count for a viewer: whom she trusts 1, and those for whose
-// judgement one of these vouches share ½, at most ¼ each. Whoever has several such vouches has
-// the sum, up to ½. So a fooled friend adds half a voice, for however many he vouches. Everybody
-// else counts nothing, and is missing.
+// Weights returns the weight of each person's reports. Trusted people get 1. Each trusted person also splits ½ among
+// those they vouch for, at most ¼ each. Several vouches for one person add up to at most ½. A deceived friend thus
+// adds at most ½ in total. Everyone else is omitted.
 func Weights[P cmp.Ordered](trusted []P, vouches map[P][]P) map[P]float64 {
 	all := map[P]float64{}
 	for _, p := range trusted {
 		all[p] = 1
 	}
-	for _, by := range slices.Sorted(maps.Keys(all)) { // in order, for sums of fractions differ by it
+	for _, by := range slices.Sorted(maps.Keys(all)) { // sorted, because float sums depend on order
 		for _, p := range vouchedFor(vouches[by], trusted) {
 			all[p.who] = min(all[p.who]+p.weight, sharedWeight)
 		}
@@ -68,7 +67,7 @@ type weightedVoter[P any] struct {
 	weight float64
 }
 
-// vouchedFor are those for whom somebody vouches who are not trusted anyway, each once.
+// vouchedFor splits one voucher's weight among the distinct people in vouched who are not already trusted.
 func vouchedFor[P cmp.Ordered](vouched, trusted []P) []weightedVoter[P] {
 	vouched = slices.Compact(slices.Sorted(slices.Values(vouched)))
 	vouched = slices.DeleteFunc(vouched, func(p P) bool { return slices.Contains(trusted, p) })

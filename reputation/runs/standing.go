@@ -2,26 +2,25 @@ package runs
 
 import "fmt"
 
-// Standing is how well an image, or everything by one author, has proved itself to the people whose
-// judgement counts for a user.
+// Standing is the reputation of an image or author among the people you trust, directly or through a vouch.
 type Standing struct {
 	Score  int `json:"score"`  // 0 to 100
 	People int `json:"people"` // number of people behind the score
-	// Said is what each of them says, starting with the one who counts most; nil in lists.
+	// Said lists each person's report, highest weight first. It is omitted in listings.
 	Said []Said `json:"said,omitempty"`
 }
 
 // Said is the opinion of one person about an image.
 type Said struct {
-	Who    string  `json:"who"`    // your name for them
-	Weight float64 `json:"weight"` // how much their word counts for you, from 0 to 1
-	// VouchedBy are people you trust who vouch for the judgement of somebody you do not trust.
+	Who    string  `json:"who"`    // your name for the person
+	Weight float64 `json:"weight"` // weight of the person's report, from 0 to 1
+	// VouchedBy lists the trusted people who vouch for this person, if you do not trust the person directly.
 	VouchedBy []string `json:"vouched_by,omitempty"`
 	Days
 	Endorsed bool `json:"endorsed,omitempty"` // they signed that the image is good
 }
 
-// String is a standing as lists have it: "80  4 people".
+// String formats the standing for tables, such as "80  4 people".
 func (s *Standing) String() string {
 	switch {
 	case s == nil:

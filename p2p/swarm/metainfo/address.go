@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// CheckTracker says whether a URL is one a tracker can be asked at.
+// CheckTracker returns an error unless s is a valid HTTP(S) or UDP tracker URL.
 func CheckTracker(s string) error {
 	u, err := url.Parse(s)
 	if err != nil {
@@ -25,7 +25,7 @@ func CheckTracker(s string) error {
 	return nil
 }
 
-// CheckWebSeed says whether a URL is one that content can be asked for at.
+// CheckWebSeed returns an error unless s is a valid HTTP(S) web seed URL.
 func CheckWebSeed(s string) error {
 	u, err := url.Parse(s)
 	switch {

@@ -10,12 +10,12 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// ErrEmpty: content without a byte has no torrent; it is served otherwise.
+// ErrEmpty means that the content is empty and so cannot be a torrent. Callers serve such content by other means.
 var ErrEmpty = errors.New("nothing to share: content is empty")
 
-// BuildLayer reads exactly size bytes and gives the info dict and infohash of
-// the layer torrent. The name is the hex of the bytes' digest, which is not
-// checked here. known is the hash that gave it, where the caller has it, else nil.
+// BuildLayer reads exactly size bytes and returns the layer torrent's info dict and infohash. name is the hex digest
+// of the content and is not verified. known, if not nil, is the hash that computed the digest, and saves a hashing
+// pass.
 func BuildLayer(ctx context.Context, name string, size int64, r io.Reader, known *States) (info []byte, ih Infohash, err error) {
 	if size == 0 {
 		return nil, Infohash{}, ErrEmpty
@@ -40,8 +40,8 @@ func BuildLayer(ctx context.Context, name string, size int64, r io.Reader, known
 	return finishInfo(layerHead(name, size), hashes)
 }
 
-// BuildImage reads all files and gives the info dict and infohash of the image
-// torrent. progress may be nil; it hears of bytes hashed.
+// BuildImage reads all files and returns the image torrent's info dict and infohash. progress, if not nil, is called
+// with the bytes hashed.
 func BuildImage(ctx context.Context, name string, files []Source, progress func(done, total int64)) (info []byte, ih Infohash, err error) {
 	h, err := NewImageHasher(name, files)
 	if err != nil {
@@ -50,7 +50,7 @@ func BuildImage(ctx context.Context, name string, files []Source, progress func(
 	return h.Finish(ctx, progress)
 }
 
-// finishInfo puts an info dict together from its head and what follows.
+// finishInfo joins head and hashes into an info dict and returns it with its infohash.
 func finishInfo(head, hashes []byte) ([]byte, Infohash, error) {
 	info := append(append(head, hashes...), 'e')
 	if len(info) > MaxInfo {
@@ -59,8 +59,8 @@ func finishInfo(head, hashes []byte) ([]byte, Infohash, error) {
 	return info, InfohashOf(info), nil
 }
 
-// hashLayer reads size bytes and gives the SHA-1 of each piece. unseen sees all of them too;
-// it may be nil.
+// hashLayer reads size bytes and returns the concatenated SHA-1 piece hashes. It also writes the data to unseen, if
+// not nil.
 func hashLayer(ctx context.Context, r io.Reader, size int64, unseen *States) (sums []byte, err error) {
 	if at, ok := r.(fileLike); ok {
 		if from, err := at.Seek(0, io.SeekCurrent); err == nil {
@@ -84,7 +84,7 @@ func hashLayer(ctx context.Context, r io.Reader, size int64, unseen *States) (su
 	return sums, checkEnd(r, size)
 }
 
-// fileLike can be read at several places at once.
+// fileLike is a reader with random access, which allows parallel hashing.
 type fileLike interface {
 	io.ReaderAt
 	io.Seeker
@@ -113,7 +113,7 @@ func hashFile(ctx context.Context, r *io.SectionReader, size int64, unseen *Stat
 	return sums, checkEnd(io.NewSectionReader(r, size, 1), size)
 }
 
-// checkEnd says whether there is more than there should be.
+// checkEnd returns an error unless r is at EOF.
 func checkEnd(r io.Reader, size int64) error {
 	if n, err := io.ReadFull(r, make([]byte, 1)); n != 0 {
 		return fmt.Errorf("more than %d bytes", size)

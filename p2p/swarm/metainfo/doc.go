@@ -1,24 +1,21 @@
-// Package metainfo is what BitTorrent says about content without a byte being sent: info
-// dicts, infohashes, magnet links and .torrent files. It is pure: files are read where
-// their torrent is built, and nobody is asked anything.
+// Package metainfo builds and parses BitTorrent info dicts, infohashes, magnet links and .torrent files. It does no
+// network I/O.
 //
-// Torrents are version 1 (BEP 3) and functions of content, so every holder of
-// the same bytes joins the same swarm. A layer torrent is a single file:
+// Torrents are version 1 (BEP 3) and deterministic, so everyone with the same content joins the same swarm. A layer
+// torrent has a single file (lines are broken here for display):
 //
-//	d6:lengthi1048576e4:name64:<hex of the digest>12:piece lengthi262144e6:pieces80:<SHA-1 of each piece>6:states96:<see below>e
+//	d6:lengthi1048576e4:name64:<hex of the digest>12:piece lengthi262144e
+//	6:pieces80:<SHA-1 of each piece>6:states96:<see below>e
 //
-// An image torrent is several files in the order given, without padding:
+// An image torrent has several files in the given order, without padding:
 //
 //	d5:filesld6:lengthi30e4:pathl10:oci-layoutee…e4:name71:sha256-<hex>12:piece lengthi262144e6:pieces…e
 //
-// Nothing else is in the dict: no private flag, source, dates or trackers. The
-// infohash is the SHA-1 of these bytes, the piece length a constant of the
-// protocol ([PieceLength]).
+// The dict has no other keys: no private flag, source, dates or trackers. The infohash is its SHA-1, and the protocol
+// fixes the piece length ([PieceLength]).
 //
-// States are what SHA-256 (or SHA-512) made of all bytes up to each border between two
-// pieces, its H(i) in FIPS 180-4, one after the other. From the state before a piece its
-// bytes lead to the one after it, and from the last to the digest. So a layer is hashed
-// once, in any order and on all cores, and when its last piece is right, so is the whole:
-// the steps are those from its first byte to its digest ([Layout.Verify]). Who makes
-// states up makes pieces that never verify.
+// "states" concatenates the intermediate SHA-256 or SHA-512 states (H(i) in FIPS 180-4) at each piece boundary.
+// Hashing a piece from the state before it must yield the state after it, or the digest for the last piece. A layer is
+// therefore hashed only once, in any order and on all cores, and verifying all pieces verifies the digest
+// ([Layout.Verify]). With forged states, some piece never verifies.
 package metainfo

@@ -12,8 +12,8 @@ import (
 // maxOpenFiles bounds the files of one torrent that stay open: an image may have thousands.
 const maxOpenFiles = 128
 
-// Files reads the files of a torrent as one, in their order. The first that are read stay open,
-// others are opened each time. It is safe for concurrent use.
+// Files is an io.ReaderAt over a torrent's concatenated files. The first maxOpenFiles files that are read stay open;
+// others are opened for each read. It is safe for concurrent use.
 type Files struct {
 	files []Source
 	spans []Span
@@ -28,18 +28,18 @@ type openFile struct {
 	c io.Closer // nil: nothing to close
 }
 
-// NewFiles opens nothing yet.
+// NewFiles returns a Files that opens each file on first use.
 func NewFiles(files []Source) *Files {
 	return &Files{files: files, spans: spans(files), open: map[int]openFile{}}
 }
 
-// Only is the file of a torrent that has one. It is os.ErrClosed after Close.
+// Only returns the file of a single-file torrent. After Close it returns os.ErrClosed.
 func (f *Files) Only() (io.ReaderAt, error) {
 	o, _, err := f.file(0)
 	return o.r, err
 }
 
-// file opens one of them, and tells whether it stays open; else the caller closes it.
+// file opens file i. Unless stays is true, the caller must close it.
 func (f *Files) file(i int) (o openFile, stays bool, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -79,7 +79,7 @@ func (f *Files) ReadAt(b []byte, off int64) (n int, err error) {
 		want := min(int64(len(b)-n), s.Size-at)
 		m, err := o.r.ReadAt(b[n:n+int(want)], at)
 		if !stays && o.c != nil {
-			_ = o.c.Close() // it was read only
+			_ = o.c.Close() // read-only, so the error does not matter
 		}
 		n += m
 		if int64(m) < want {

@@ -8,26 +8,25 @@ import (
 	"github.com/dockchains/dockchain/p2p/lanes"
 )
 
-// resumeHash is a hash that came to a state by n bytes, whole blocks.
+// resumeHash returns a hash set to the state reached after n bytes, a multiple of the block size.
 func resumeHash(alg digest.Algorithm, state []byte, n int64) hash.Hash {
 	h := alg.Hash()
 	lanes.Resume(h, state, n)
 	return h
 }
 
-// stateStep is how many bytes lie between two states that States keeps: the shortest
-// piece. Longer ones are multiples of it.
+// stateStep is the distance in bytes between the states that States records. Every piece length is a multiple of it.
 const stateStep = 256 << 10
 
-// States is the hash of a layer, which keeps its states for BuildLayer.
+// States is a hash.Hash that records the intermediate states needed by BuildLayer.
 type States struct {
 	hash.Hash
 	alg    digest.Algorithm
-	n      int64 // bytes
+	n      int64 // bytes written
 	states []byte
 }
 
-// NewStates is a hash that saw nothing yet.
+// NewStates returns an empty States for alg.
 func NewStates(alg digest.Algorithm) *States { return &States{Hash: alg.Hash(), alg: alg} }
 
 func (s *States) Write(b []byte) (int, error) {
@@ -43,13 +42,13 @@ func (s *States) Write(b []byte) (int, error) {
 	return n, nil
 }
 
-// Kept is how many bytes the states take.
+// Kept returns the size of the recorded states in bytes.
 func (s *States) Kept() int { return len(s.states) }
 
-// Reset forgets everything.
+// Reset implements hash.Hash and discards the recorded states.
 func (s *States) Reset() { *s = *NewStates(s.alg) }
 
-// pieceStates are the states between the pieces of a layer that was hashed whole.
+// pieceStates returns the states at the piece boundaries. The whole layer must have been written.
 func (s *States) pieceStates() []byte {
 	pieceLen := PieceLength(s.n)
 	out := make([]byte, 0, (numPieces(s.n)-1)*int64(s.Size()))

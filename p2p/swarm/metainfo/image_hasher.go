@@ -10,10 +10,9 @@ import (
 	"sync/atomic"
 )
 
-// An ImageHasher derives an image torrent from files of which some pass by
-// while they arrive and the others are read at the end, so that an image need
-// not be read once more when it is whole. With Believe it hashes nothing. It is
-// safe for concurrent use.
+// An ImageHasher builds an image torrent. It hashes files as they are streamed through File and reads only the
+// remainder in Finish, which avoids a second pass over the image. After Believe it hashes nothing. It is safe for
+// concurrent use.
 type ImageHasher struct {
 	name  string
 	files []Source
@@ -21,14 +20,14 @@ type ImageHasher struct {
 	size  int64
 	piece int64
 
-	trustedInfo atomic.Pointer[[]byte] // an info dict
+	trustedInfo atomic.Pointer[[]byte] // the info dict passed to Believe
 
 	mu     sync.Mutex
-	hashes []byte // guarded by mu; of all pieces
-	known  []bool // guarded by mu; by piece
+	hashes []byte // concatenated piece hashes; guarded by mu
+	known  []bool // whether each piece is hashed; guarded by mu
 }
 
-// NewImageHasher takes all files of the image; their bytes are not looked at yet.
+// NewImageHasher returns an ImageHasher for the complete list of an image's files. It reads no data yet.
 func NewImageHasher(name string, files []Source) (*ImageHasher, error) {
 	if err := checkFiles(files); err != nil {
 		return nil, fmt.Errorf("building image torrent %s: %w", name, err)
@@ -41,10 +40,8 @@ func NewImageHasher(name string, files []Source) (*ImageHasher, error) {
 	}, nil
 }
 
-// Believe takes the info dict from somebody else instead of deriving it. That
-// names, sizes and order are those of the files is checked here, else it is an
-// ErrBadInfo; that its piece hashes are those of their bytes is not. Whoever
-// seeds it finds that out, piece by piece, before the first byte is served.
+// Believe adopts an info dict from another node instead of computing it. It returns ErrBadInfo unless names, sizes and
+// order match the files. Piece hashes are not checked here; a seeder checks each piece before serving it.
 func (h *ImageHasher) Believe(info []byte) error {
 	if err := checkInfo(info, imageHead(h.name, h.files), h.size, nil, 0); err != nil {
 		return err
@@ -53,31 +50,30 @@ func (h *ImageHasher) Believe(info []byte) error {
 	return nil
 }
 
-// File takes the bytes of file i, in order from the first, as they arrive. They
-// count once Keep is called.
+// File returns a writer for the content of file i. Its hashes are used only after Keep.
 func (h *ImageHasher) File(i int) *PassingFile {
 	from := h.spans[i].Offset
-	first := (from + h.piece - 1) / h.piece // that begins in this file
+	first := (from + h.piece - 1) / h.piece // first piece that starts in this file
 	return &PassingFile{
 		h: h, left: h.spans[i].Size, skip: min(first*h.piece-from, h.spans[i].Size), first: first, sum: sha1.New(),
 	}
 }
 
-// A PassingFile hashes the pieces that lie in one file whole. What it shares
-// with its neighbours is read at the end.
+// A PassingFile is a writer that hashes the pieces lying entirely within one file. ImageHasher.Finish reads the pieces
+// that span files.
 type PassingFile struct {
 	h      *ImageHasher
-	left   int64 // bytes to come
-	skip   int64 // of these, that belong to a piece which begins in an earlier file
-	first  int64 // the first piece
+	left   int64 // bytes not yet written
+	skip   int64 // leading bytes whose piece starts in an earlier file
+	first  int64 // index of the first piece that starts in this file
 	sum    hash.Hash
-	filled int64 // bytes in sum
+	filled int64 // bytes of the current piece written to sum
 	hashes []byte
 }
 
 var errPassedEnd = errors.New("more bytes than the file has")
 
-// Write never keeps b.
+// Write hashes the next bytes of the file. It does not retain b.
 func (f *PassingFile) Write(b []byte) (int, error) {
 	if int64(len(b)) > f.left {
 		return 0, errPassedEnd
@@ -101,8 +97,7 @@ func (f *PassingFile) Write(b []byte) (int, error) {
 	return n, nil
 }
 
-// Pass passes over n bytes that need not be written, for nothing is hashed once an info
-// dict is believed; false: they are wanted.
+// Pass skips n bytes if Believe has made hashing unnecessary. It returns false if they must be written.
 func (f *PassingFile) Pass(n int64) bool {
 	if n > f.left || f.h.trustedInfo.Load() == nil {
 		return false
@@ -117,8 +112,8 @@ func (f *PassingFile) flush() {
 	f.filled = 0
 }
 
-// Keep says that what passed by is what the file holds. Without it, or when less
-// than the whole passed by, the file is read at the end.
+// Keep confirms that the written data is the file's content and commits its hashes. Without Keep, or after an
+// incomplete write, ImageHasher.Finish reads the file.
 func (f *PassingFile) Keep() {
 	h := f.h
 	if f.left > 0 || h.trustedInfo.Load() != nil {
@@ -136,8 +131,8 @@ func (f *PassingFile) Keep() {
 	}
 }
 
-// Finish reads and hashes what did not pass by, and gives the info dict and
-// infohash. progress may be nil; it hears of bytes hashed.
+// Finish reads and hashes the remaining pieces and returns the info dict and infohash. progress, if not nil, is called
+// with the bytes hashed.
 func (h *ImageHasher) Finish(ctx context.Context, progress func(done, total int64)) (info []byte, ih Infohash, err error) {
 	if b := h.trustedInfo.Load(); b != nil {
 		return *b, InfohashOf(*b), nil
@@ -150,7 +145,7 @@ func (h *ImageHasher) Finish(ctx context.Context, progress func(done, total int6
 	return finishInfo(imageHead(h.name, h.files), h.hashes)
 }
 
-// readRest hashes on all cores.
+// readRest hashes the pieces that have no hash yet, on all cores.
 func (h *ImageHasher) readRest(ctx context.Context, progress func(done, total int64)) error {
 	known := h.knownPieces()
 	var done int64
@@ -177,7 +172,7 @@ func (h *ImageHasher) readRest(ctx context.Context, progress func(done, total in
 	})
 }
 
-// bytesOf is how long n pieces are.
+// bytesOf returns the total size of n pieces starting at index first.
 func (h *ImageHasher) bytesOf(first, n int) int64 {
 	return min(int64(n)*h.piece, h.size-int64(first)*h.piece)
 }

@@ -14,10 +14,10 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// ErrBadInfo says that an info dict is not one that this network writes for the content.
+// ErrBadInfo means that an info dict is malformed or is not the canonical dict for the content.
 var ErrBadInfo = errors.New("torrent does not describe this content")
 
-// Bounds of what is read from peers.
+// Limits on info dicts received from peers.
 const (
 	// MaxInfo bounds an info dict, in bytes. Pieces of 16 MiB reach 1 TiB with it.
 	MaxInfo = 4 << 20
@@ -105,8 +105,8 @@ func totalSize(files []Source) int64 {
 	return n
 }
 
-// AlgorithmOf gives the algorithm of the digest whose hex is a torrent's name, as it is of
-// a layer; false: the name is another.
+// AlgorithmOf returns the digest algorithm if name is a hex SHA-256 or SHA-512 digest, as a layer torrent's name is.
+// Otherwise it returns false.
 func AlgorithmOf(name string) (digest.Algorithm, bool) {
 	if !isLowerHex(name) {
 		return "", false
@@ -120,9 +120,8 @@ func AlgorithmOf(name string) (digest.Algorithm, bool) {
 	return "", false
 }
 
-// statesHead is what stands in the info dict of a layer between its piece hashes and
-// the states between its pieces, and the length of those: nothing where the name is no
-// digest.
+// statesHead returns the bencoded "states" key and length prefix of a layer's info dict, and the length of the value.
+// It returns nil if name is not a digest.
 func statesHead(name string, size int64) (head []byte, length int64) {
 	alg, ok := AlgorithmOf(name)
 	if !ok {
@@ -132,23 +131,20 @@ func statesHead(name string, size int64) (head []byte, length int64) {
 	return append(strconv.AppendInt(appendString(nil, "states"), length, 10), ':'), length
 }
 
-// LayerInfoSize is how long the info dict of a layer is, which a peer must claim
-// exactly.
+// LayerInfoSize returns the exact size of a layer's info dict, which a peer's claim must match.
 func LayerInfoSize(name string, size int64) int64 {
 	head, states := statesHead(name, size)
 	return int64(len(layerHead(name, size))) + numPieces(size)*sha1.Size + int64(len(head)) + states + 1
 }
 
-// CheckLayerInfo says whether info is exactly what BuildLayer would have written
-// for some bytes of this name and size: everything but the hashes and states of pieces
-// is compared. The error is an ErrBadInfo.
+// CheckLayerInfo returns ErrBadInfo unless info matches what BuildLayer writes for this name and size, ignoring piece
+// hashes and states.
 func CheckLayerInfo(info []byte, name string, size int64) error {
 	_, err := layerStates(info, name, size)
 	return err
 }
 
-// layerStates checks the info dict of a layer and gives the states in it, nil if it is
-// not named by a digest.
+// layerStates checks a layer's info dict and returns its hash states, or nil if name is not a digest.
 func layerStates(info []byte, name string, size int64) ([]byte, error) {
 	if size <= 0 {
 		return nil, fmt.Errorf("%w: size %d", ErrBadInfo, size)
@@ -170,8 +166,8 @@ func CheckImageInfo(info []byte, name string, files []Source) error {
 	return checkInfo(info, imageHead(name, files), totalSize(files), nil, 0)
 }
 
-// checkInfo compares an info dict with what it should begin with, up to the hashes of
-// pieces, and what should follow these: more, and so many bytes.
+// checkInfo checks that info consists of head, the piece hashes for size bytes, more, length further bytes and the
+// closing "e".
 func checkInfo(info, head []byte, size int64, more []byte, length int64) error {
 	after := int64(len(head)) + numPieces(size)*sha1.Size
 	if want := after + int64(len(more)) + length + 1; int64(len(info)) != want {
@@ -183,8 +179,7 @@ func checkInfo(info, head []byte, size int64, more []byte, length int64) error {
 	return nil
 }
 
-// checkFiles refuses what no image torrent of ours has and an ordinary client
-// could be led astray by.
+// checkFiles rejects file lists with unsafe or duplicate paths, invalid sizes or too many entries.
 func checkFiles(files []Source) error {
 	if len(files) == 0 || len(files) > maxFiles {
 		return fmt.Errorf("%d files", len(files))
@@ -220,7 +215,7 @@ func validPath(elems []string) bool {
 	return true
 }
 
-// A Layout is what an info dict says of the bytes of its torrent.
+// A Layout is a parsed info dict: a torrent's files, pieces and hashes.
 type Layout struct {
 	Name        string
 	Size        int64 // of all files, in bytes
@@ -228,7 +223,7 @@ type Layout struct {
 	Files       []Span
 
 	hashes []byte // SHA-1 of each piece, one after the other
-	states []byte // of the hash that names a layer, between pieces; else nil
+	states []byte // a layer's hash states at piece boundaries; nil for images
 }
 
 // Parse reads an info dict strictly: it must be byte for byte what
@@ -264,8 +259,7 @@ func Parse(info []byte) (*Layout, error) {
 	return l, nil
 }
 
-// FilesOf gives the files of a torrent that BuildLayer or BuildImage may have
-// made. Errors are ErrBadInfo.
+// FilesOf parses an info dict like Parse and returns its files. Errors are ErrBadInfo.
 func FilesOf(info []byte) ([]Span, error) {
 	l, err := Parse(info)
 	if err != nil {
@@ -292,7 +286,7 @@ func (l *Layout) Hash(piece int) [sha1.Size]byte {
 	return [sha1.Size]byte(l.hashes[piece*sha1.Size:])
 }
 
-// Extent is where a piece lies in the flat bytes of the torrent.
+// Extent returns the offset and length of a piece within the torrent.
 func (l *Layout) Extent(piece int) (off, n int64) {
 	off = int64(piece) * l.PieceLength
 	return off, min(l.PieceLength, l.Size-off)

@@ -11,44 +11,41 @@ import (
 	"strings"
 )
 
-// Why a magnet link was refused.
+// Errors returned by ParseMagnet.
 var (
-	// ErrBadMagnet: it is no magnet link, or a damaged one.
+	// ErrBadMagnet means that the text is not a valid magnet link.
 	ErrBadMagnet = errors.New("not a valid magnet link")
-	// ErrUnknownHash: it names content by something else than a BitTorrent v1
-	// infohash.
+	// ErrUnknownHash means that a link or torrent has no BitTorrent v1 infohash.
 	ErrUnknownHash = errors.New("magnet link without a BitTorrent v1 infohash (urn:btih)")
 )
 
 const (
 	maxMagnet      = 16 << 10 // bytes of a link
-	maxMagnetPeers = 64       // x.pe and x.dc each
-	maxMagnetURLs  = 16       // tr and ws each; of more, the first count
+	maxMagnetPeers = 64       // limit for each of x.pe and x.dc
+	maxMagnetURLs  = 16       // limit for each of tr and ws; further URLs are ignored
 )
 
-// A Magnet is a magnet link (BEP 9) as this network writes it:
+// A Magnet is a magnet link (BEP 9) with dockchain's extensions:
 //
-//	magnet:?xt=urn:btih:<40 hex>&x.net=<name>&dn=<name>&xl=<bytes>&x.pe=<host:port>&x.dc=<multiaddr>&x.author=<id>&tr=<URL>&ws=<URL>
+//	magnet:?xt=urn:btih:<40 hex>&x.net=<name>&dn=<name>&xl=<bytes>
+//		&x.pe=<host:port>&x.dc=<multiaddr>&x.author=<id>&tr=<URL>&ws=<URL>
 //
-// Only xt is required. Parameters that are not listed (so, kt, …) are read over,
-// and so are URLs of another kind than a fetch can use. Beside a version 1 infohash
-// a version 2 one (BEP 52, urn:btmh) may stand, which is read over too.
+// Only xt is required. Other parameters (so, kt, …), URLs with unsupported schemes and an additional version 2
+// infohash (BEP 52, urn:btmh) are ignored.
 type Magnet struct {
 	Infohash Infohash
-	Name     string   // dn: for people, promises nothing
+	Name     string   // dn: display name, not verified
 	Size     int64    // xl: total bytes, 0 when absent
 	Peers    []string // x.pe: host:port of BitTorrent clients
 	Addrs    []string // x.dc: multiaddrs of nodes, with /p2p/
-	Author   string   // x.author: id of the author whose release is meant
+	Author   string   // x.author: ID of the release's author
 	Network  string   // x.net: the private network that has the content
 	Trackers []string // tr: announce URLs, http, https or udp
 	WebSeeds []string // ws: http and https URLs of the content (BEP 19)
 }
 
-// ParseMagnet reads a magnet link as it is meant: also one with quotes, a web page's
-// markup or white space around it, broken into lines, or escaped once more than it should
-// be; and an infohash alone, as a link without addresses. Errors are ErrBadMagnet or
-// ErrUnknownHash.
+// ParseMagnet parses a magnet link leniently. It accepts surrounding quotes, markup or white space, line breaks,
+// double escaping and a bare infohash. Errors are ErrBadMagnet or ErrUnknownHash.
 func ParseMagnet(s string) (Magnet, error) {
 	if len(s) > maxMagnet {
 		return Magnet{}, badMagnet("longer than %d bytes", maxMagnet)
@@ -67,7 +64,7 @@ func ParseMagnet(s string) (Magnet, error) {
 			failed = cmp.Or(failed, err)
 		case most > 0 && m.Infohash != found.Infohash:
 			return Magnet{}, badMagnet("two links to different content; use one of them")
-		case len(link) > most: // of a text and what it leads to, one may be shortened
+		case len(link) > most: // a hyperlink's text may be a shortened form of its target
 			found, most = m, len(link)
 		}
 	}
@@ -77,7 +74,7 @@ func ParseMagnet(s string) (Magnet, error) {
 	return Magnet{}, failed
 }
 
-// readLink reads a link without what was around it.
+// readLink parses one link found by findLinks.
 func readLink(link string) (Magnet, error) {
 	link = joinLines(link)
 	if hasScheme(link) {
@@ -106,7 +103,7 @@ func badMagnet(format string, args ...any) error {
 
 type magnetParser struct {
 	Magnet
-	found bool   // an urn:btih
+	found bool   // an xt with urn:btih was seen
 	other string // an xt of another kind
 }
 
@@ -147,8 +144,8 @@ func (p *magnetParser) set(key, value string) error {
 	return nil
 }
 
-// addURL takes a URL that passes a check, once. Links of other programs have
-// many of kinds that are no use here, which is no reason to refuse them.
+// addURL appends s if it passes check, is new and fits the limit. Unsupported URLs are common in other programs'
+// links, so they are no error.
 func addURL(to []string, s string, check func(string) error) []string {
 	if len(to) == maxMagnetURLs || check(s) != nil || slices.Contains(to, s) {
 		return to
@@ -273,9 +270,8 @@ func (m Magnet) String() string {
 	return b.String()
 }
 
-// escape percent-encodes what a query may not hold, but leaves '/', ':' and '@'
-// as they are, for names and addresses to stay readable. A dot at the end would be taken
-// for that of a sentence.
+// escape percent-encodes a query value, but keeps '/', ':' and '@' for readability. It encodes a final dot, which
+// would be mistaken for the end of a sentence.
 func escape(s string) string {
 	const upper = "0123456789ABCDEF"
 	var b strings.Builder
@@ -290,7 +286,7 @@ func escape(s string) string {
 	return b.String()
 }
 
-// isAuthor is the alphabet of a CID in base32; what it means is not decided here.
+// isAuthor reports whether s looks like an author ID (lower-case base32). It does not decode s.
 func isAuthor(s string) bool {
 	return len(s) > 0 && len(s) <= 128 && !strings.ContainsFunc(s, func(r rune) bool {
 		return (r < 'a' || r > 'z') && (r < '2' || r > '7')

@@ -10,39 +10,38 @@ import (
 	"unicode/utf8"
 )
 
-// People paste links out of mails, chats, web pages, documents and terminals, which put
-// quotes around them, break their lines, and escape what is in them. What [Magnet.String]
-// writes has none of the characters that are taken for such here.
+// Users paste links from mail, chats, web pages and terminals, which add quotes, line breaks and escapes. This file
+// removes those. [Magnet.String] never emits the characters that are stripped here.
 
-// closerOf has, by what stands before a link, what ends it.
+// closerOf maps an opening quote or bracket to the characters that close it.
 var closerOf = map[rune]string{
 	'"': `"`, '\'': "'", '`': "`", '<': ">", '>': "<", '(': ")", '[': "]", '{': "}",
 	'“': "”“", '„': "“”", '‘': "’‘", '‚': "‘’", '«': "»", '»': "«", '‹': "›", '›': "‹", '「': "」",
 }
 
-// openerOf has, by what closes a pair, what opens it.
+// openerOf maps a closing bracket to its opening bracket.
 var openerOf = map[rune]rune{')': '(', ']': '[', '}': '{', '>': '<'}
 
 const (
-	surroundingChars = "\"'`<>()[]{}“”„‘’‚«»‹›「」*|" // may stand around a link, beside white space
-	trailingChars    = ".,;!?…\"'`>”“’‘»«›‹」*|\\"   // may stand after one that nothing was around
+	surroundingChars = "\"'`<>()[]{}“”„‘’‚«»‹›「」*|" // stripped from both ends of a link
+	trailingChars    = ".,;!?…\"'`>”“’‘»«›‹」*|\\"   // stripped from the end of an unquoted link
 )
 
 var (
-	// schemeRegexp begins a link anywhere in a text. A reference like me/magnet:1.0 is none.
+	// schemeRegexp matches the start of a magnet link, but not an image reference such as me/magnet:1.0.
 	schemeRegexp = lazyRegexp(`(?i)magnet:[\s/\\]*\?`)
-	// escapedSchemeRegexp begins one that is part of another URL.
+	// escapedSchemeRegexp matches the start of a magnet link that is percent-encoded inside another URL.
 	escapedSchemeRegexp = lazyRegexp(`(?i)magnet%(?:25)*3a`)
 	escapedAmpRegexp    = lazyRegexp(`^(?i:xt=urn(?::|%3a)btih(?::|%3a)[0-9a-z]+%26)`)
 	queryMarkRegexp     = lazyRegexp(`^(?i:[\s/?]|%3f)*`)
 	jsonEscapeRegexp    = lazyRegexp(`\\u00[2-7][0-9a-fA-F]`)
 	entityRegexp        = lazyRegexp(`&(?:#[0-9]{1,7}|#[xX][0-9a-fA-F]{1,6}|[a-zA-Z][a-zA-Z0-9]{1,10});`)
-	// bareHashRegexp is an infohash alone, or nearly one.
+	// bareHashRegexp matches a bare infohash, even if its length is slightly off.
 	bareHashRegexp = lazyRegexp(`^(?i:(?:(?:xt=)?urn:)?btih:[0-9a-z]*|[0-9a-f]{36,44})$|^[A-Z2-7]{32}$`)
 )
 
-// IsMagnet reports whether a text is meant as a magnet link, or as the infohash in one:
-// whether it is for [ParseMagnet] to read or to refuse.
+// IsMagnet reports whether s looks like a magnet link or bare infohash, valid or not, and so should go to
+// [ParseMagnet].
 func IsMagnet(s string) bool { return len(s) <= maxMagnet && len(findLinks(s)) > 0 || hasScheme(s) }
 
 func hasScheme(s string) bool {
@@ -50,16 +49,16 @@ func hasScheme(s string) bool {
 	return len(s) >= len(magnet) && strings.EqualFold(s[:len(magnet)], magnet)
 }
 
-// findLinks finds the magnet links in a text, each without what is around it.
+// findLinks extracts the magnet links from a text.
 func findLinks(s string) []string {
 	s = stripInvisible(s)
-	if strings.Contains(strings.ToLower(s), "xt=3durn") { // a mail as it is sent
+	if strings.Contains(strings.ToLower(s), "xt=3durn") { // quoted-printable mail source
 		if b, err := io.ReadAll(quotedprintable.NewReader(strings.NewReader(s))); err == nil {
 			s = string(b)
 		}
 	}
 	s = jsonEscapeRegexp().ReplaceAllStringFunc(s, func(s string) string { return unescape("%" + s[len(`\u00`):]) })
-	for range 3 { // &amp;amp;
+	for range 3 { // entities may be nested, as in &amp;amp;
 		s = entityRegexp().ReplaceAllStringFunc(s, html.UnescapeString)
 	}
 	if links := cutLinks(s, schemeRegexp().FindAllStringIndex(s, -1)); len(links) > 0 {
@@ -84,7 +83,7 @@ func findLinks(s string) []string {
 	return nil
 }
 
-// stripInvisible leaves out what has no width, and writes all white space as ' ' or '\n'.
+// stripInvisible removes control and zero-width characters and normalizes white space to ' ' or '\n'.
 func stripInvisible(s string) string {
 	s = strings.ReplaceAll(s, "\r\n", "\n")
 	return strings.Map(func(r rune) rune {
@@ -100,7 +99,7 @@ func stripInvisible(s string) string {
 	}, s)
 }
 
-// cutLinks cuts a text where links begin, and each link where it ends.
+// cutLinks returns the links that start at the given match positions in s, without trailing text.
 func cutLinks(s string, begins [][]int) []string {
 	var links []string
 	for i, at := range begins {
@@ -116,7 +115,8 @@ func cutLinks(s string, begins [][]int) []string {
 	return links
 }
 
-// trimTrailing cuts off what comes after a link. alone: there is nothing before its opener.
+// trimTrailing removes text and punctuation after a link. opener is the character before the link, and alone is true
+// if nothing precedes opener.
 func trimTrailing(link string, opener rune, alone bool) string {
 	closers := closerOf[opener]
 	if trimmed := strings.TrimRight(link, " \n.,;"); alone && closers != "" {
@@ -152,8 +152,8 @@ var (
 	blankLinesRegexp  = lazyRegexp(`\n+&`)
 )
 
-// joinLines puts the lines of a link together again. Breaks stay marked by '\n', for what
-// comes after the link may be taken for a part of it.
+// joinLines removes shell escapes and mail quoting from a wrapped link and drops following prose. It keeps each '\n',
+// so that the parser can still cut off trailing text.
 func joinLines(link string) string {
 	link = shellEscapeRegexp().ReplaceAllString(link, "$1$2")
 	link = lineBreakRegexp().ReplaceAllString(link, "$1\n")
@@ -177,7 +177,7 @@ func stripSpaces(s string) string {
 	}, s)
 }
 
-// unescape reads percent-encoding, and leaves a percent sign that begins none.
+// unescape decodes percent-encoding and leaves invalid escapes unchanged.
 func unescape(s string) string {
 	if !strings.Contains(s, "%") {
 		return s

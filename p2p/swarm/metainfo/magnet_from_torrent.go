@@ -10,15 +10,14 @@ import (
 	"github.com/anacrolix/torrent/metainfo"
 )
 
-// MagnetOf is the link that says what a .torrent file does: the content, its trackers and
-// its web seeds. The file may come as the text that mails carry it in. Errors are
-// ErrBadInfo, or ErrUnknownHash for one of version 2 alone.
+// MagnetOf converts a .torrent file, raw or base64-encoded, to a magnet link with its trackers and web seeds. Errors
+// are ErrBadInfo, or ErrUnknownHash for a v2-only torrent.
 func MagnetOf(torrent []byte) (Magnet, error) {
 	if len(torrent) > 2*MaxTorrentFile {
 		return Magnet{}, fmt.Errorf("%w: a .torrent file of more than %d bytes", ErrBadInfo, MaxTorrentFile)
 	}
 	torrent = bytes.TrimSpace(bytes.TrimPrefix(torrent, []byte("\ufeff")))
-	if b, err := base64.StdEncoding.DecodeString(string(torrent)); err == nil { // which passes over line ends
+	if b, err := base64.StdEncoding.DecodeString(string(torrent)); err == nil { // the decoder ignores line breaks
 		torrent = b
 	}
 	var file metainfo.MetaInfo

@@ -8,10 +8,10 @@ import (
 	"unicode/utf8"
 )
 
-// A param is a parameter of a magnet link as it stands there.
+// A param is a magnet link parameter with its undecoded value.
 type param struct{ key, raw string }
 
-// knownParams are the parameters of magnet links that may stand without a value.
+// knownParams lists the keys that count as parameters even without a value.
 var knownParams = map[string]bool{
 	"xt": true, "dn": true, "xl": true, "tr": true, "ws": true, "as": true, "xs": true, "kt": true, "mt": true, "so": true,
 	"x.pe": true, "x.dc": true, "x.author": true,
@@ -22,8 +22,8 @@ var (
 	numberedKeyRegexp = lazyRegexp(`\.[0-9]+$`) // xt.1 and x.pe.2 are the same as xt and x.pe
 )
 
-// paramsOf takes a query apart. What stands between two & and is no parameter belongs to
-// the one before: "dn=Fish & Chips".
+// paramsOf splits a query into parameters. A segment that is not a parameter continues the previous value, as in
+// "dn=Fish & Chips".
 func paramsOf(query string) []param {
 	var out []param
 	for part := range strings.SplitSeq(query, "&") {
@@ -40,7 +40,8 @@ func paramsOf(query string) []param {
 	return out
 }
 
-// valueValidators has, by key, what tells a value from one with the words after the link.
+// valueValidators maps a key to a check of its value, used to find where the last value ends and following text
+// begins.
 var valueValidators = map[string]func(string) bool{
 	"xt": func(s string) bool {
 		const btih = "urn:btih:"
@@ -52,13 +53,13 @@ var valueValidators = map[string]func(string) bool{
 	"x.author": func(s string) bool { return len(s) == authorLength },
 }
 
-// maxValue is longer than any value that [accepts] takes, escaped and broken into lines.
+// maxValue exceeds the length of any value that valueValidators accepts, even if escaped and wrapped.
 const maxValue = 1000
 
-// authorLength is that of an author's id, a CID in base32.
+// authorLength is the length of an author ID, a base32 CID.
 const authorLength = 59
 
-// value reads what a parameter says. last: there may be more text after it.
+// value returns the decoded value. If last is set, it cuts off any text that follows the link.
 func (p param) value(last bool) string {
 	if p.key == "dn" {
 		return decodeName(p.raw)
@@ -79,16 +80,16 @@ func (p param) value(last bool) string {
 	return decodeValue(raw)
 }
 
-// decodeValue reads a value that has no white space in it.
+// decodeValue strips white space from raw and percent-decodes it.
 func decodeValue(raw string) string {
 	s := unescape(stripSpaces(raw))
-	if !strings.ContainsAny(s, ":/") { // as every value has that is escaped at all: it is so twice
+	if !strings.ContainsAny(s, ":/") { // values that need escaping contain ':' or '/', so try double decoding
 		s = unescape(s)
 	}
 	return s
 }
 
-// decodeName reads a name, which is in Latin-1 when it is not in UTF-8.
+// decodeName decodes a display name, treating invalid UTF-8 as Latin-1.
 func decodeName(raw string) string {
 	s := unescape(strings.ReplaceAll(strings.ReplaceAll(raw, "\n", ""), "+", " "))
 	if !utf8.ValidString(s) {
@@ -106,8 +107,7 @@ func decodeName(raw string) string {
 	}, s))
 }
 
-// lazyRegexp compiles a regular expression when it is first needed: commands that read no magnet
-// link start sooner without.
+// lazyRegexp compiles expr on first use, which speeds up commands that parse no magnet link.
 func lazyRegexp(expr string) func() *regexp.Regexp {
 	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(expr) })
 }

@@ -13,20 +13,19 @@ import (
 	"github.com/dockchains/dockchain/p2p/lanes"
 )
 
-// pieceStep is how much of each piece is read before more of the next is, for pieces are
-// hashed several at once: little enough that the processor has all of it near.
+// pieceStep is the number of bytes read from each piece per round of parallel hashing. A round fits in the CPU cache.
 const pieceStep = 128 << 10
 
 var pieceBuffers = sync.Pool{New: func() any { b := make([]byte, lanes.Width*pieceStep); return &b }}
 
-// A pieceHasher is the bytes of a torrent, cut as it cuts them.
+// A pieceHasher computes the SHA-1 piece hashes of a torrent's content.
 type pieceHasher struct {
 	r              io.ReaderAt
 	size, pieceLen int64
 }
 
-// sums hashes all pieces but those that are known, on all cores, and hands each run of SHA-1
-// to done as it comes, one at a time.
+// sums hashes, on all cores, the pieces for which known is false. It calls done serially with each run of consecutive
+// hashes.
 func (c pieceHasher) sums(ctx context.Context, known func(piece int) bool, done func(first int, sums []byte)) error {
 	g, gctx := errgroup.WithContext(ctx)
 	g.SetLimit(max(1, runtime.GOMAXPROCS(0)))
@@ -58,7 +57,7 @@ func (c pieceHasher) sums(ctx context.Context, known func(piece int) bool, done 
 	return ctx.Err()
 }
 
-// sum is the SHA-1 of each of n pieces.
+// sum returns the concatenated SHA-1 hashes of n pieces starting at index first.
 func (c pieceHasher) sum(ctx context.Context, first, n int) (sums []byte, err error) {
 	buf := pieceBuffers.Get().(*[]byte)
 	defer pieceBuffers.Put(buf)
@@ -66,7 +65,7 @@ func (c pieceHasher) sum(ctx context.Context, first, n int) (sums []byte, err er
 	for i := range all {
 		all[i].State = lanes.StateOf(sha1.New())
 	}
-	var tail []byte // of the last piece, what is no whole block
+	var tail []byte // the last piece's final partial block
 	for at := int64(0); at < c.pieceLen; at += pieceStep {
 		if err := ctx.Err(); err != nil {
 			return nil, err

@@ -15,8 +15,8 @@ type Source struct {
 	Size int64
 	// Data holds the bytes of a small file, len(Data) == Size.
 	Data []byte
-	// Open gives the bytes where Data is nil. It is called when somebody first
-	// asks for them, and the closer when the torrent is dropped.
+	// Open opens the file if Data is nil. It is called on first use, and the closer is closed when the torrent is
+	// unloaded.
 	Open func() (io.ReaderAt, io.Closer, error)
 }
 
@@ -31,7 +31,7 @@ func (f Source) Reader() (io.ReaderAt, io.Closer, error) {
 	return f.Open()
 }
 
-// A Span is one file's place in the flat bytes of a torrent.
+// A Span is a file's byte range within a torrent.
 type Span struct {
 	Path   []string // empty for the one file of a layer
 	Offset int64

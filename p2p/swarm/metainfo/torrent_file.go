@@ -7,8 +7,7 @@ import (
 	"github.com/anacrolix/torrent/bencode"
 )
 
-// TorrentFile is a .torrent file for people whose client wants one: the info dict
-// with trackers and web seeds.
+// TorrentFile encodes a .torrent file from an info dict, trackers and web seeds.
 func TorrentFile(info []byte, trackers, webSeeds []string) []byte {
 	var b []byte
 	b = append(b, 'd')
@@ -49,8 +48,7 @@ func AddWebSeed(b []byte, webSeed string) ([]byte, error) {
 // MaxTorrentFile bounds a .torrent file that is read, in bytes.
 const MaxTorrentFile = MaxInfo + 1<<20
 
-// ParseTorrentFile gives the info dict in a .torrent file, as it stands there.
-// Errors are ErrBadInfo.
+// ParseTorrentFile returns the raw info dict of a .torrent file. Errors are ErrBadInfo.
 func ParseTorrentFile(b []byte) ([]byte, error) {
 	var t struct {
 		Info bencode.Bytes `bencode:"info"`

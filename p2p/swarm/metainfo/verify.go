@@ -14,9 +14,8 @@ import (
 	"github.com/dockchains/dockchain/p2p/lanes"
 )
 
-// ErrWrongPiece is what a piece that does not hash right ends with. That it is
-// an error, not just another hash, keeps anacrolix from banning by IP address
-// (which panics for peers that have none): blame is the swarm's own.
+// ErrWrongPiece means that a piece failed verification. Returning an error instead of a wrong hash keeps anacrolix
+// from banning by IP, which panics for peers without an IP. Package swarm bans peers itself.
 var ErrWrongPiece = errors.New("piece does not match its hash")
 
 // blockSize is how much of a file is read at once to be hashed.
@@ -24,15 +23,12 @@ const blockSize = 256 << 10
 
 var blockPool = sync.Pool{New: func() any { b := make([]byte, blockSize); return &b }}
 
-// Verify hashes the bytes of a piece; ErrWrongPiece, if they are not what the info dict
-// says.
+// Verify hashes a piece and returns ErrWrongPiece if it does not match the info dict.
 //
-// A piece of a layer is hashed by the hash that names the layer, from the state that
-// the info dict gives for its beginning to the one at its end. If all pieces are right,
-// these are the steps from the first byte to the digest, made in any order: the whole
-// needs no hashing of its own, and no SHA-1. With the last piece comes the digest. It
-// may be another than the name, of a torrent that is of something else altogether; then
-// that piece is right by its SHA-1.
+// A layer's piece is hashed with the layer's digest algorithm, from the recorded state before it to the state after
+// it. Verifying all pieces, in any order, thus verifies the digest without SHA-1 or a second pass. For the last piece,
+// Verify returns the resulting digest. If that differs from the torrent's name, the piece is checked by SHA-1 instead,
+// because the torrent may describe other content.
 func (l *Layout) Verify(piece int, b io.ReaderAt) (digest.Digest, error) {
 	if l.states == nil {
 		return "", l.VerifySHA1(piece, b)
@@ -56,7 +52,7 @@ func (l *Layout) Verify(piece int, b io.ReaderAt) (digest.Digest, error) {
 	return got, nil
 }
 
-// state is that of a layer's hash before a piece.
+// state returns the layer's hash state at the start of a piece.
 func (l *Layout) state(piece int, alg digest.Algorithm) []byte {
 	if piece == 0 {
 		return lanes.StateOf(alg.Hash())
@@ -64,8 +60,7 @@ func (l *Layout) state(piece int, alg digest.Algorithm) []byte {
 	return l.states[(piece-1)*alg.Size():][:alg.Size()]
 }
 
-// VerifySHA1 hashes the bytes of a piece as ordinary clients do; ErrWrongPiece, if they
-// are not what the info dict says.
+// VerifySHA1 checks a piece against its SHA-1 hash, as standard clients do, and returns ErrWrongPiece on a mismatch.
 func (l *Layout) VerifySHA1(piece int, b io.ReaderAt) error {
 	_, n := l.Extent(piece)
 	h := sha1.New()
@@ -78,7 +73,7 @@ func (l *Layout) VerifySHA1(piece int, b io.ReaderAt) error {
 	return nil
 }
 
-// hashAll hashes n bytes from the first on.
+// hashAll writes the first n bytes of b to h.
 func hashAll(h hash.Hash, b io.ReaderAt, n int64) error {
 	buf := blockPool.Get().(*[]byte)
 	defer blockPool.Put(buf)

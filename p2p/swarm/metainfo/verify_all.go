@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/p2p/lanes"
 )
 
-// A Whole is a piece that is in memory, and what Verify gives for it.
+// A Whole is a complete piece in memory. VerifyAll sets Digest and Err.
 type Whole struct {
 	Layout *Layout
 	Piece  int
@@ -18,7 +18,7 @@ type Whole struct {
 	Err    error
 }
 
-// VerifyAll does for several pieces what Verify does for each, and costs less.
+// VerifyAll is like calling Layout.Verify for each piece, but faster, because it uses multi-buffer hashing.
 func VerifyAll(pieces []*Whole) {
 	var together []*Whole
 	var all []lanes.Lane

@@ -1,64 +1,51 @@
-// Package superseed decides which pieces a node that holds a whole torrent lets
-// each of its visitors know of. It is pure: no I/O, no clock and no lock of its
-// own, so that a swarm and a simulation run the same rules.
+// Package superseed implements super-seeding (BEP 16): it decides which pieces a seeder reveals to each downloader
+// ([Visitor]). It has no I/O, clock or locks, so the swarm and simulations run the same code.
 //
 // # Why
 //
-// When many nodes want the same image at once from one source, plain BitTorrent
-// has all of them ask the source for the same pieces in the same order, and the
-// source, the one narrow place, sends each piece several times. A super-seeder
-// (BEP 16) pretends to have nothing, and then announces to each visitor a few
-// pieces that it announced to nobody else. So each piece leaves the source about
-// once, and the visitors give them to one another.
+// When many nodes fetch an image from one seeder at once, plain BitTorrent has them all request the same pieces, and
+// the seeder, which is the bottleneck, sends each piece several times. A super-seeder pretends to have nothing and
+// then reveals a few different pieces to each downloader. Each piece leaves the seeder about once, and the downloaders
+// trade the rest.
 //
 // # The rules
 //
-//   - A visitor is told of pieces until what it was told of and was not sent yet
-//     is worth its credit: its share of what the source sends in queueTime, at most
-//     maxQueue, and in a round trip (three where it is alone), and at least one piece.
-//     So the credit follows the rate of the source, the number of visitors and their
-//     distance. One that is alone with a quick source is told again when half is used.
-//   - The next piece is the one that fewest others have or were told of. What a
-//     visitor claims to have counts for half unless the source sent it that piece:
-//     who lies about what it has delays a piece, and cannot make it rare.
-//   - A visitor with half as many pieces again that nobody else has as the others have
-//     in the mean is told of none while the others take as much as the source can send:
-//     it passes them on more slowly than they do. So who has little upload is given
-//     little to pass on.
-//   - A visitor that takes nothing of what it was told of for stallTimeout loses
-//     these pieces to others, and is told of none until it takes or announces one.
-//   - A visitor that got nothing at all for starveTimeout, neither from the source
-//     nor from others, is told of everything: better twice than never.
-//   - A visitor where somebody reads in order (Reads) is told next of the piece that he
-//     comes to first of those that nobody was told of: so those who read the same
-//     divide what lies ahead of them. The piece that he waits for, if others were told
-//     of it, they have a while to pass on, and then he is told of it and what follows.
-//   - A visitor that is alone, and has nothing but what was sent from here, is told of
-//     pieces from the first on: it hashes the whole while it comes, in order.
+//   - Pieces are revealed until a downloader's revealed but unsent bytes reach its credit. The credit is its share of
+//     what the seeder sends in queueTime (at most maxQueue) plus one round trip (three for a sole downloader), and at
+//     least one piece. A sole downloader of a fast seeder is refilled when half its credit is used.
+//   - The rarest piece is revealed next, counting pieces already revealed to others. A claim to have a piece counts
+//     less unless the seeder sent that piece, so a liar can delay a piece but not make it rare.
+//   - While the seeder is saturated, a downloader with 1.5 times the average number of exclusive pieces gets no more.
+//     Peers with little upload bandwidth thus get little to pass on.
+//   - A downloader that ignores its revealed pieces for stallTimeout loses them to others, and gets no more until it
+//     downloads or announces a piece.
+//   - A downloader that receives nothing from anyone for starveTimeout is shown all pieces.
+//   - A downloader that reads sequentially ([Visitor.Reads]) gets the first unassigned piece after its read position,
+//     so readers divide the pieces ahead of them. If it waits for a piece assigned to others, that piece and the next
+//     few are revealed after a delay.
+//   - A sole downloader with no other source gets the pieces in order, so that it can hash the content as it arrives.
 //
-// Measured without network delay, with 256 MiB and 50 MB/s upload a node: eight
-// visitors have all of it after 1.08 times what one needs, and the source sends
-// 1.07 copies. Without super-seeding these are 2.2 and 2.0.
+// Measured with 256 MiB, 50 MB/s upload per node and no latency, eight downloaders finish in 1.08 times the time of
+// one, and the seeder sends 1.07 copies. Without super-seeding the figures are 2.2 and 2.0.
 //
-// # Sources that hide nothing
+// # Seeders that do not super-seed
 //
-// Ordinary clients and HTTP servers do not super-seed. There each downloader keeps to
-// a share of its own (Share), and for that knows the others that do the same:
+// Standard BitTorrent clients and HTTP servers offer every piece, so the downloaders divide the pieces among
+// themselves ([Share]):
 //
-//   - Stretches of pieces are dealt out to downloaders by rendezvous hashing of their
-//     peer ids, to all the same number. Who knows the same fellows deals alike.
-//   - A source is asked for the own share first, then for what nobody has, then for
-//     what few have. No source is idle while something is missing, so a fellow that is
-//     gone, slow, silent or lying costs at most some pieces that are sent twice.
-//   - Of what is not its share a node asks for little ahead, and for any piece: the
-//     one that comes next is what its owner asks for.
-//   - What somebody reads next in order is asked for at once by who has the best
-//     claim to it, by the second minRankDelay later, and so on.
+//   - Ranges of pieces are assigned evenly by rendezvous hashing of peer IDs. Nodes that know the same peers compute
+//     the same assignment.
+//   - A node requests its own share first, then pieces that no peer has, then rare pieces. No source idles while
+//     pieces are missing, so a dead, slow or lying peer costs at most some duplicate transfers.
+//   - Outside its share, a node queues few requests and picks pieces at random, because their owner fetches them in
+//     order.
+//   - A piece that readers wait for is requested immediately by the best-ranked node, minRankDelay later by the
+//     second, and so on.
 //
 // # Example
 //
 //	s := superseed.New(superseed.Shape{Pieces: 256, PieceLength: 1 << 20, Size: 256 << 20}, 17)
 //	v := s.Join(now, func(piece int) { … send HAVE piece … })
-//	v.Sent(17, 1<<20, now)  // the visitor asked for the piece and got it
-//	v.Has(17, now)          // and announced it: it is told of another
+//	v.Sent(17, 1<<20, now)  // the downloader received the piece
+//	v.Has(17, now)          // and announced it, so another is revealed
 package superseed

@@ -7,42 +7,41 @@ import (
 )
 
 const (
-	// queueTime is how much of the source's sending is handed out ahead, so that
-	// it never waits for a visitor's request. More of it has more pieces under way
-	// at once, each of which the others get later.
+	// queueTime is how much upload time's worth of pieces is revealed in advance, so that the seeder never waits for
+	// requests. A larger value puts more pieces in flight and delays each of them.
 	queueTime = 150 * time.Millisecond
-	// maxQueue bounds it in bytes: a fast source needs no more to be busy.
+	// maxQueue caps the bytes revealed for queueTime. It is enough to keep a fast seeder busy.
 	maxQueue = 8 << 20
-	// manyPieces are told of by halves to a visitor that is alone: each time it hears of
-	// some it looks for what to ask for.
+	// manyPieces is the credit, in pieces, from which a sole downloader is refilled only when half is used. Each
+	// refill makes the downloader recompute its requests.
 	manyPieces = 16
-	// minRate is how fast a source is taken to be, in bytes a second, towards a
-	// visitor that is alone, once it sent something.
+	// minRate is the least upload rate, in bytes per second, assumed for a sole downloader once data has been sent.
 	minRate = 20_000_000
-	// maxCredit bounds what one visitor is told of ahead, in bytes.
+	// maxCredit limits the revealed but unsent bytes per downloader.
 	maxCredit = 32 << 20
-	// maxUnannounced is how many pieces a visitor may have been sent without
-	// having announced them, and more where its share of queueTime is more.
+	// maxUnannounced is the base limit on pieces revealed to a downloader that it has not announced yet. The limit
+	// grows with its credit.
 	maxUnannounced = 8
-	// exclusiveSlack is told at maxExclusive, busyShare and peakWindow at isBusy.
+	// exclusiveSlack is the number of pieces added to the limit of maxExclusive. The seeder counts as saturated at
+	// busyShare of its peak rate, which decays over peakWindow.
 	exclusiveSlack = 2
 	busyShare      = 0.9
 	peakWindow     = 5 * time.Second
-	// stallTimeout and starveTimeout are told in the package comment.
-	// readAhead is how many pieces a reader that waited in vain is told of.
+	// readAhead is the number of pieces revealed to a sequential reader that has waited too long.
 	readAhead = 4
-	// minReadWait is how long others have at least to pass on what a reader waits for.
+	// minReadWait is the minimum time that peers get to forward a piece that a reader waits for. See the package
+	// comment for stallTimeout and starveTimeout.
 	minReadWait   = 500 * time.Millisecond
 	stallTimeout  = 3 * time.Second
 	starveTimeout = 3 * time.Second
-	// maxRoundTrip bounds what a visitor can make of its distance.
+	// maxRoundTrip caps the round-trip time used for credit, which a downloader could otherwise inflate.
 	maxRoundTrip = time.Second
 )
 
-// TickEvery is how often Tick wants to be called while there are visitors.
+// TickEvery is the interval at which to call Tick while there are downloaders.
 const TickEvery = 200 * time.Millisecond
 
-// A Shape is the pieces of a torrent.
+// A Shape is a torrent's piece count and sizes.
 type Shape struct {
 	Pieces      int
 	PieceLength int64 // bytes
@@ -53,25 +52,24 @@ func (s Shape) length(piece int) int64 {
 	return min(s.PieceLength, s.Size-int64(piece)*s.PieceLength)
 }
 
-// A Seeder keeps account of one torrent's pieces among its visitors. It is not
-// safe for concurrent use.
+// A Seeder assigns one torrent's pieces to its downloaders. It is not safe for concurrent use.
 type Seeder struct {
 	shape Shape
-	// By piece: visitors that have it and were sent all of it from here, that say
-	// they have it, and that were told of it and neither announced nor lost it.
+	// Downloader counts by piece. proven: announced after this seeder sent it. claimed: announced. assigned: revealed
+	// and still pending.
 	proven, claimed, assigned []int32
-	soleHolder                []*Visitor // who alone claims to have it; nil: nobody, or several
+	soleHolder                []*Visitor // by piece: its only holder, or nil if none or several
 	cursor                    int        // where the search for the next piece begins
 	visitors                  []*Visitor
-	nextVisitor               int // who is told of pieces first, next time
+	nextVisitor               int // round-robin start for fillAll
 	rate                      rateMeter
-	peakRate                  float64 // the most that was sent of late, bytes a second
+	peakRate                  float64 // recent peak upload rate in bytes per second
 	peakAt                    time.Time
 	sent                      int64
 }
 
-// New makes a seeder without visitors. Sources of the same torrent begin at
-// different pieces, so that they send different ones.
+// New returns a Seeder that starts revealing at piece begin. Seeders of one torrent should use different values, so
+// that they send different pieces.
 func New(shape Shape, begin int) *Seeder {
 	return &Seeder{
 		shape:      shape,
@@ -83,15 +81,14 @@ func New(shape Shape, begin int) *Seeder {
 	}
 }
 
-// Visitors is how many there are.
+// Visitors returns the number of connected downloaders.
 func (s *Seeder) Visitors() int { return len(s.visitors) }
 
-// Sent is the bytes of pieces that were sent to visitors.
+// Sent returns the total bytes of piece data sent.
 func (s *Seeder) Sent() int64 { return s.sent }
 
-// Join takes a visitor in and tells it of its first pieces. tell is called,
-// until Leave, from within the methods of the seeder and its visitors, and must
-// not call them.
+// Join adds a downloader and reveals its first pieces. Until Leave, tell is called for each revealed piece from within
+// Seeder and Visitor methods, and must not call them.
 func (s *Seeder) Join(now time.Time, tell func(piece int)) *Visitor {
 	v := &Visitor{
 		s: s, notify: tell,
@@ -109,7 +106,7 @@ func (s *Seeder) Join(now time.Time, tell func(piece int)) *Visitor {
 	return v
 }
 
-// Tick does what is due to time alone.
+// Tick handles timeouts and reveals more pieces. Call it every TickEvery.
 func (s *Seeder) Tick(now time.Time) {
 	for _, v := range s.visitors {
 		v.tick(now)
@@ -117,8 +114,7 @@ func (s *Seeder) Tick(now time.Time) {
 	s.fillAll(now)
 }
 
-// fillAll begins with another visitor each time, and does the same again when
-// the same happens again, which a simulation wants.
+// fillAll reveals pieces to all downloaders in round-robin order, which is fair and keeps simulations deterministic.
 func (s *Seeder) fillAll(now time.Time) {
 	n := len(s.visitors)
 	for i := range n {
@@ -127,7 +123,7 @@ func (s *Seeder) fillAll(now time.Time) {
 	s.nextVisitor++
 }
 
-// active is how many visitors take something.
+// active returns the number of downloaders that are eligible for new pieces, at least 1.
 func (s *Seeder) active(now time.Time) int {
 	n, most := 0, s.maxExclusive(now)
 	for _, v := range s.visitors {
@@ -138,10 +134,9 @@ func (s *Seeder) active(now time.Time) int {
 	return max(n, 1)
 }
 
-// maxExclusive is how many pieces a visitor may have that nobody else has: half as many
-// again as all have in the mean, and some. Who has more passes them on more slowly
-// than the others, and what it is told of would be late for all. But it may be the
-// others who take slowly: then there is no bound as long as less is sent than could be.
+// maxExclusive returns how many pieces a downloader may hold exclusively: 1.5 times the average plus exclusiveSlack. A
+// downloader above that uploads slowly and would delay any further piece. There is no limit unless the seeder is
+// saturated, because the other downloaders may be the slow ones.
 func (s *Seeder) maxExclusive(now time.Time) int {
 	if !s.isBusy(now) {
 		return math.MaxInt
@@ -159,7 +154,7 @@ func (s *Seeder) maxExclusive(now time.Time) int {
 	return 3*sum/(2*n) + exclusiveSlack
 }
 
-// isBusy says whether as much is sent as could be, by what was seen of late.
+// isBusy reports whether the upload rate is close to its recent peak.
 func (s *Seeder) isBusy(now time.Time) bool {
 	rate := s.rate.perSecond(now)
 	if d := now.Sub(s.peakAt); d > 0 {
@@ -170,7 +165,7 @@ func (s *Seeder) isBusy(now time.Time) bool {
 	return rate > 0 && rate >= busyShare*s.peakRate
 }
 
-// updateSoleHolder finds out anew who alone has a piece.
+// updateSoleHolder recomputes which downloader, if any, is the only holder of a piece.
 func (s *Seeder) updateSoleHolder(piece int) {
 	if o := s.soleHolder[piece]; o != nil {
 		o.exclusive--
@@ -184,7 +179,7 @@ func (s *Seeder) updateSoleHolder(piece int) {
 	s.visitors[i].exclusive++
 }
 
-// weight orders pieces: the less of them there are, the sooner they are told of.
+// weight estimates how widespread a piece is. Pieces with lower weight are revealed first.
 func (s *Seeder) weight(piece int) int32 {
 	w := 2 * (s.proven[piece] + s.assigned[piece])
 	if unproven := s.claimed[piece] - s.proven[piece]; unproven > 0 {
@@ -193,8 +188,8 @@ func (s *Seeder) weight(piece int) int32 {
 	return w
 }
 
-// readWait is how long a reader waits for what another visitor was told of: that one
-// gets it while all get some pieces, and then passes it on.
+// readWait returns how long a reader waits for a piece assigned to another downloader: enough for that peer to receive
+// and forward it.
 func (s *Seeder) readWait(now time.Time) time.Duration {
 	rate := s.rate.perSecond(now)
 	if rate == 0 {
@@ -204,8 +199,8 @@ func (s *Seeder) readWait(now time.Time) time.Duration {
 	return minReadWait + min(time.Duration(2*round*float64(time.Second)), starveTimeout)
 }
 
-// next is the rarest piece that a visitor has not and was not told of; of those that
-// nobody has, what a reader comes to next.
+// next returns the rarest piece that v lacks and has not been shown. A sequential reader gets the first unassigned
+// piece after its read position.
 func (s *Seeder) next(v *Visitor) (int, bool) {
 	inOrder := v.readPos >= 0 || len(s.visitors) == 1 && v.hasOnlyOurs()
 	for p := max(v.readPos, 0); inOrder && p < s.shape.Pieces; p++ {
@@ -246,7 +241,7 @@ const meterWindow = 500 * time.Millisecond
 
 func (m *rateMeter) add(n int64, now time.Time) {
 	if m.begun.IsZero() || now.Sub(m.at) > 10*meterWindow {
-		m.begun, m.at, m.sum = now, now, 0 // the time that these took is not known
+		m.begun, m.at, m.sum = now, now, 0 // skip the first sample, whose duration is unknown
 		return
 	}
 	m.decay(now)
@@ -260,7 +255,7 @@ func (m *rateMeter) decay(now time.Time) {
 	}
 }
 
-// perSecond is the rate in bytes a second, right also shortly after it began.
+// perSecond returns the rate in bytes per second, corrected for a short measuring time.
 func (m *rateMeter) perSecond(now time.Time) float64 {
 	if m.begun.IsZero() {
 		return 0

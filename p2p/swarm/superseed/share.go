@@ -8,49 +8,48 @@ import (
 )
 
 const (
-	// soloQueueTime, and sharedQueueTime and a round trip, are how much of a source's sending
-	// a node knows of ahead. In company what it knows of and has not got is what
-	// others may ask for too, in the end.
+	// soloQueueTime and sharedQueueTime, plus a round trip, are how much download time's worth of pieces is queued at
+	// a source, without and with other downloaders. The latter is shorter, because they may end up requesting the same
+	// pieces.
 	soloQueueTime   = time.Second
 	sharedQueueTime = 300 * time.Millisecond
-	// spareQueueTime is the same of pieces that are not the node's own share.
+	// spareQueueTime replaces sharedQueueTime for pieces outside this node's share.
 	spareQueueTime = 100 * time.Millisecond
-	// minSoloCredit and minLongSoloCredit bound these from below, in bytes, at first and
-	// after longSoloThreshold without fellows.
+	// Bounds on the bytes that a sole downloader queues at a source. minLongSoloCredit replaces minSoloCredit after
+	// longSoloThreshold without other downloaders.
 	minSoloCredit     = 512 << 10
 	minLongSoloCredit = 8 << 20
 	longSoloThreshold = 3 * time.Second
 	maxSoloCredit     = 64 << 20
-	// minRankDelay is how long a node that ranks second for a piece that it reads next
-	// waits for the first at least, who ranks third for both, and so on to maxWantDelay.
+	// minRankDelay is the minimum delay per rank before a node requests a piece that its reader needs but that belongs
+	// to another downloader. maxWantDelay caps that delay.
 	minRankDelay = 150 * time.Millisecond
 	maxWantDelay = time.Second
-	// maxWanted bounds the pieces that are wanted and not here.
+	// maxWanted limits the tracked pieces that a reader waits for.
 	maxWanted = 64
 )
 
-// A Share is what one downloader asks sources for that hide nothing: ordinary clients
-// that have the whole torrent, and HTTP servers. It is not safe for concurrent use.
+// A Share chooses the pieces that one downloader requests from sources that do not super-seed: standard BitTorrent
+// seeders and HTTP servers. It is not safe for concurrent use.
 type Share struct {
 	shape     Shape
 	me        uint64
 	rangeLen  int // pieces in a row that belong to the same downloader
 	have      bitset
-	claims    []int32 // by piece: fellows that have it
-	requested []int32 // by piece: sources that were asked for it, or may be now
+	claims    []int32 // by piece: number of other downloaders that have it
+	requested []int32 // by piece: number of sources at which it is pending
 	mine      bitset
-	stale     bool // mine has to be found anew
+	stale     bool // mine must be recomputed
 	cursor    int
 	rng       uint64
-	readPos   int // the piece that somebody reads next here, -1 for none
+	readPos   int // the local reader's next piece, or -1
 	fellows   []*Fellow
 	sources   []*Source
 	wanted    map[int]time.Time
-	soloSince time.Time // since when there were no fellows
+	soloSince time.Time // since when there has been no other downloader
 }
 
-// NewShare makes the share of a downloader without fellows. It and its fellows know
-// each other by ids that are the same for all of them.
+// NewShare returns a Share with no other downloaders. me must be the ID that the others pass to Meet for this node.
 func NewShare(shape Shape, me string, now time.Time) *Share {
 	s := &Share{
 		shape: shape, me: hash(me),
@@ -68,7 +67,7 @@ func NewShare(shape Shape, me string, now time.Time) *Share {
 	return s
 }
 
-// Pieces is how many there are.
+// Pieces returns the torrent's piece count.
 func (s *Share) Pieces() int { return s.shape.Pieces }
 
 func hash(id string) uint64 {
@@ -77,7 +76,7 @@ func hash(id string) uint64 {
 	return h.Sum64()
 }
 
-// rendezvousScore is how good a downloader's claim to a stretch of pieces is.
+// rendezvousScore returns a downloader's rendezvous hash for a range of pieces. The highest score wins.
 func rendezvousScore(id uint64, stretch int) uint64 {
 	x := id ^ (uint64(stretch)+1)*0x9e3779b97f4a7c15 // splitmix64
 	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
@@ -85,7 +84,7 @@ func rendezvousScore(id uint64, stretch int) uint64 {
 	return x ^ x>>31
 }
 
-// rank is how many fellows come before this downloader for a piece, or about so many.
+// rank estimates how many downloaders take precedence over this node for a piece. It is 0 for the node's own share.
 func (s *Share) rank(piece int) int {
 	if s.isMine(piece) {
 		return 0
@@ -99,9 +98,8 @@ func (s *Share) rank(piece int) int {
 	return max(n, 1)
 }
 
-// isMine says whether a piece is of this downloader's share. Each stretch belongs to
-// who has the best claim to it of those who have not got their equal part already,
-// which all who know the same fellows find alike.
+// isMine reports whether a piece belongs to this node's share. Each range goes to the highest-scoring downloader whose
+// equal share is not yet full, so nodes that know the same peers agree.
 func (s *Share) isMine(piece int) bool {
 	if !s.stale {
 		return s.mine.has(piece)
@@ -131,8 +129,8 @@ func (s *Share) isMine(piece int) bool {
 	return s.mine.has(piece)
 }
 
-// weight orders pieces: the own share first, and those that fellows have last. None
-// is left out, so whatever fellows claim or fail to do, no source stays idle.
+// weight returns a piece's request priority, lowest first: this node's share comes first and pieces that peers have
+// come last. No piece is excluded, so misbehaving peers cannot leave a source idle.
 func (s *Share) weight(piece int) int32 {
 	w := 2 * s.claims[piece]
 	if !s.isMine(piece) {
@@ -141,8 +139,7 @@ func (s *Share) weight(piece int) int32 {
 	return w
 }
 
-// Next is the first n pieces or fewer, in a row, to ask an HTTP server for. free says
-// which may be asked for.
+// Next returns a run of up to n pieces to request from an HTTP server. free reports whether a piece may be requested.
 func (s *Share) Next(n int, free func(piece int) bool) (first, count int) {
 	first, w := s.next(func(p int) bool { return s.requested[p] == 0 && free(p) })
 	if first < 0 {
@@ -159,8 +156,8 @@ func (s *Share) Next(n int, free func(piece int) bool) (first, count int) {
 	return first, count
 }
 
-// next is the piece to ask for: of the own share what comes next, from where somebody
-// reads here if somebody does; of the rest any, lest it is what its owner asks for next.
+// next returns the piece to request and its weight, or -1. It takes this node's share in order, from the read position
+// if there is one. It picks other pieces at random, to avoid colliding with their owner.
 func (s *Share) next(may func(piece int) bool) (piece int, weight int32) {
 	from := s.cursor
 	if s.readPos >= 0 {
@@ -193,7 +190,7 @@ func (s *Share) lightest(from int, may func(piece int) bool) (piece int, weight 
 	return best, least
 }
 
-// Got says that a piece is here.
+// Got records that a piece has been downloaded and verified.
 func (s *Share) Got(piece int, now time.Time) {
 	if piece < 0 || piece >= s.shape.Pieces || s.have.has(piece) {
 		return
@@ -208,9 +205,8 @@ func (s *Share) Got(piece int, now time.Time) {
 	}
 }
 
-// Reads says from which piece on somebody reads here in order, and for which pieces
-// more than before that waits. Fellows read the same, as a rule, so each piece is
-// asked for by who has the best claim to it, and by the next only if that is in vain.
+// Reads sets the local reader's position and adds the pieces that it waits for. Other downloaders usually read the
+// same pieces, so the best-ranked node requests each piece first and the others only after a delay.
 func (s *Share) Reads(from int, waits []int, now time.Time) {
 	if from >= 0 && from < s.shape.Pieces {
 		s.readPos = from
@@ -223,7 +219,7 @@ func (s *Share) Reads(from int, waits []int, now time.Time) {
 	s.grant(now)
 }
 
-// grant has sources asked for what was waited for long enough.
+// grant requests the pieces that the reader waits for once their delay has passed.
 func (s *Share) grant(now time.Time) {
 	for p, since := range s.wanted {
 		turn := s.rankDelay(now)
@@ -243,7 +239,7 @@ func (s *Share) grant(now time.Time) {
 	}
 }
 
-// rankDelay is minRankDelay, or longer if sources send so little that a piece takes more.
+// rankDelay returns the delay per rank: the download time of two pieces, clamped to [minRankDelay, maxWantDelay].
 func (s *Share) rankDelay(now time.Time) time.Duration {
 	rate := 0.0
 	for _, src := range s.sources {
@@ -256,7 +252,7 @@ func (s *Share) rankDelay(now time.Time) time.Duration {
 	return max(minRankDelay, min(2*piece, maxWantDelay))
 }
 
-// Tick does what is due to time alone.
+// Tick requests overdue pieces and refills the sources. Call it periodically.
 func (s *Share) Tick(now time.Time) {
 	s.grant(now)
 	for _, src := range s.sources {
@@ -264,7 +260,7 @@ func (s *Share) Tick(now time.Time) {
 	}
 }
 
-// A Fellow is another downloader that keeps to its share.
+// A Fellow is another downloader that takes part in dividing the pieces.
 type Fellow struct {
 	s    *Share
 	id   uint64
@@ -272,7 +268,7 @@ type Fellow struct {
 	left bool
 }
 
-// Meet takes a fellow in.
+// Meet adds another downloader.
 func (s *Share) Meet(id string) *Fellow {
 	f := &Fellow{s: s, id: hash(id), has: newBitset(s.shape.Pieces)}
 	s.fellows = append(s.fellows, f)
@@ -280,10 +276,10 @@ func (s *Share) Meet(id string) *Fellow {
 	return f
 }
 
-// shares says whether it asks sources for anything.
+// shares reports whether f still lacks pieces and so is assigned a share.
 func (f *Fellow) shares() bool { return f.has.len() < f.s.shape.Pieces }
 
-// Has says that the fellow announced a piece.
+// Has records that f announced a piece.
 func (f *Fellow) Has(piece int) {
 	if f.left || piece < 0 || piece >= f.s.shape.Pieces || f.has.has(piece) {
 		return
@@ -295,14 +291,14 @@ func (f *Fellow) Has(piece int) {
 	}
 }
 
-// HasAll says that it announced all of them.
+// HasAll records that f announced all pieces.
 func (f *Fellow) HasAll() {
 	for p := range f.s.shape.Pieces {
 		f.Has(p)
 	}
 }
 
-// Leave takes the fellow out. Its share falls to others.
+// Leave removes f and reassigns its share.
 func (f *Fellow) Leave(now time.Time) {
 	s := f.s
 	i := slices.Index(s.fellows, f)
@@ -322,18 +318,18 @@ func (f *Fellow) Leave(now time.Time) {
 	}
 }
 
-// A Source is a connection to an ordinary client that has everything, of which the
-// downloader's BitTorrent library is told piece by piece.
+// A Source is a connection to a standard BitTorrent seeder whose pieces are revealed to the local torrent library one
+// by one.
 type Source struct {
 	s         *Share
 	notify    func(piece int)
 	revealed  bitset
 	pending   map[int]*inFlightPiece
-	unsent    int64 // bytes of pending that did not come yet
+	unsent    int64 // bytes of pending pieces not yet received
 	rate      rateMeter
 	received  int64         // bytes in all
-	newBytes  int64         // bytes since fill looked
-	roundTrip time.Duration // from telling of a piece to its first byte, the least
+	newBytes  int64         // bytes received since the last fill
+	roundTrip time.Duration // minimum time from revealing a piece to its first byte
 	left      bool
 }
 
@@ -342,8 +338,8 @@ type inFlightPiece struct {
 	received   int64
 }
 
-// Open takes a source in. tell is called from within methods of the share and of what
-// belongs to it, and must not call them.
+// Open adds a source. tell is called for each piece to request, from within Share, Source and Fellow methods, and must
+// not call them.
 func (s *Share) Open(now time.Time, tell func(piece int)) *Source {
 	src := &Source{s: s, notify: tell, revealed: newBitset(s.shape.Pieces), pending: map[int]*inFlightPiece{}}
 	s.sources = append(s.sources, src)
@@ -351,7 +347,7 @@ func (s *Share) Open(now time.Time, tell func(piece int)) *Source {
 	return src
 }
 
-// Received says that n bytes of a piece came from the source.
+// Received records n bytes of a piece from the source.
 func (src *Source) Received(piece int, n int64, now time.Time) {
 	if src.left {
 		return
@@ -371,7 +367,7 @@ func (src *Source) Received(piece int, n int64, now time.Time) {
 	}
 }
 
-// Leave takes the source out. What it owes, others are asked for.
+// Leave removes the source and reassigns its pending pieces.
 func (src *Source) Leave(now time.Time) {
 	s := src.s
 	i := slices.Index(s.sources, src)
@@ -407,8 +403,8 @@ func (src *Source) reveal(piece int, now time.Time) {
 	src.notify(piece)
 }
 
-// credit is the bytes to know of ahead, of the own share and of other pieces: no more than
-// came already, but for the least, since many a source begins with a burst.
+// credit returns how many bytes to queue at the source, for this node's share and for other pieces. Above a minimum,
+// it is capped at the bytes received so far, because many sources start with a burst.
 func (src *Source) credit(now time.Time) (own, other int64) {
 	s := src.s
 	rate := src.rate.perSecond(now)
@@ -427,7 +423,7 @@ func (src *Source) credit(now time.Time) (own, other int64) {
 	return part(sharedQueueTime+trip, 2*s.shape.PieceLength, maxCredit), part(spareQueueTime+trip, s.shape.PieceLength/2, maxCredit)
 }
 
-// fill tells of pieces as far as the credit goes.
+// fill reveals pieces until the source's credit is used up.
 func (src *Source) fill(now time.Time) {
 	s := src.s
 	src.newBytes = 0

@@ -5,36 +5,36 @@ import (
 	"time"
 )
 
-// A Visitor is one connection of the torrent.
+// A Visitor is a downloader connected to a Seeder.
 type Visitor struct {
 	s        *Seeder
 	notify   func(piece int)
-	has      bitset // by its own word
-	revealed bitset // told of
+	has      bitset // pieces that the downloader claims to have
+	revealed bitset // pieces revealed to the downloader
 	pending  map[int]*pendingPiece
 	unsent   int64 // bytes of pending that were not sent yet
 	sent     int64 // bytes
-	served   int   // pieces that it has and was sent from here
+	served   int   // announced pieces that this seeder sent
 
 	progress        time.Time     // last byte sent or piece announced
-	roundTrip       time.Duration // from telling of a piece to being asked for it, the least
-	stalled         bool          // see the package comment
-	readPos         int           // the piece that somebody waits for there, -1 for none
-	waitingSince    time.Time     // since when
-	revealedAll     bool          // told of everything
+	roundTrip       time.Duration // minimum time from revealing a piece to its request
+	stalled         bool          // ignored its revealed pieces for stallTimeout
+	readPos         int           // the piece that the remote reader waits for, or -1
+	waitingSince    time.Time     // when readPos was set
+	revealedAll     bool          // all pieces were revealed after starveTimeout
 	left            bool
-	exclusive       int // pieces that it has by its word, and nobody else
-	exclusiveAtJoin int // of these, how many it had when somebody came the last time
+	exclusive       int // pieces that only this downloader claims to have
+	exclusiveAtJoin int // value of exclusive when the latest downloader joined
 }
 
-// A pendingPiece piece was told of and not announced yet.
+// A pendingPiece is a revealed piece that the downloader has not announced yet.
 type pendingPiece struct {
 	sent       int64
 	revealedAt time.Time
 	requested  bool
 }
 
-// Has says that the visitor announced a piece.
+// Has records that the downloader announced a piece.
 func (v *Visitor) Has(piece int, now time.Time) {
 	if piece < 0 || piece >= v.s.shape.Pieces || v.left {
 		return
@@ -44,7 +44,7 @@ func (v *Visitor) Has(piece int, now time.Time) {
 	v.fill(now)
 }
 
-// HasAll says that the visitor announced all of them.
+// HasAll records that the downloader announced all pieces.
 func (v *Visitor) HasAll(now time.Time) {
 	if v.left {
 		return
@@ -73,7 +73,7 @@ func (v *Visitor) claim(piece int) {
 		if pd.sent >= v.s.shape.length(piece) {
 			v.s.proven[piece]++
 			v.served++
-			v.revealed.add(piece) // it stays so: see Leave
+			v.revealed.add(piece) // Leave treats has && revealed as proven
 		} else {
 			v.revealed.remove(piece)
 		}
@@ -83,14 +83,14 @@ func (v *Visitor) claim(piece int) {
 	v.revealed.remove(piece)
 }
 
-// drop ends what is pending of a piece.
+// drop removes a piece from the downloader's pending pieces.
 func (v *Visitor) drop(piece int, pd *pendingPiece) {
 	v.unsent -= max(v.s.shape.length(piece)-pd.sent, 0)
 	v.s.assigned[piece]--
 	delete(v.pending, piece)
 }
 
-// Asked says that the visitor asked for a part of a piece.
+// Asked records a request for a piece, to measure the round-trip time.
 func (v *Visitor) Asked(piece int, now time.Time) {
 	pd := v.pending[piece]
 	if pd == nil || pd.requested {
@@ -102,8 +102,8 @@ func (v *Visitor) Asked(piece int, now time.Time) {
 	}
 }
 
-// AskedPart says that the visitor asked for a part of a piece that ends there, and is no block: it
-// has the rest, and nothing more than that part is to be waited for.
+// AskedPart records a delta request that ends at offset end of a piece. The downloader already has the rest, so the
+// piece counts as sent.
 func (v *Visitor) AskedPart(piece int, end int64, now time.Time) {
 	pd := v.pending[piece]
 	if pd == nil || end == v.s.shape.length(piece) || v.left {
@@ -115,7 +115,7 @@ func (v *Visitor) AskedPart(piece int, end int64, now time.Time) {
 	v.fill(now)
 }
 
-// Sent says that n bytes of a piece were sent to the visitor.
+// Sent records that n bytes of a piece were sent to the downloader.
 func (v *Visitor) Sent(piece int, n int64, now time.Time) {
 	v.s.sent += n
 	v.s.rate.add(n, now)
@@ -132,7 +132,7 @@ func (v *Visitor) Sent(piece int, n int64, now time.Time) {
 	v.fill(now)
 }
 
-// Leave takes the visitor out, and what it alone had is rare again.
+// Leave removes the downloader and updates the rarity of its pieces.
 func (v *Visitor) Leave(now time.Time) {
 	if v.left {
 		return
@@ -161,18 +161,18 @@ func (v *Visitor) recordProgress(now time.Time) {
 	v.stalled = false
 }
 
-// hasOnlyOurs says that nobody else sent it anything so far.
+// hasOnlyOurs reports whether all of the downloader's pieces came from this seeder.
 func (v *Visitor) hasOnlyOurs() bool { return v.served == v.has.len() }
 
 func (v *Visitor) isComplete() bool { return v.has.len() == v.s.shape.Pieces }
 
-// unshared are the pieces that nobody else has, though all could have them by now.
+// unshared returns the number of exclusive pieces gained since the latest downloader joined.
 func (v *Visitor) unshared() int {
 	v.exclusiveAtJoin = min(v.exclusiveAtJoin, v.exclusive)
 	return v.exclusive - v.exclusiveAtJoin
 }
 
-// isActive says whether it wants what it is told of.
+// isActive reports whether the downloader is incomplete, not stalled and still being super-seeded.
 func (v *Visitor) isActive() bool { return !v.stalled && !v.revealedAll && !v.isComplete() }
 
 func (v *Visitor) tick(now time.Time) {
@@ -190,7 +190,7 @@ func (v *Visitor) tick(now time.Time) {
 	}
 }
 
-// Reads says that somebody reads there in order, and waits for a piece.
+// Reads records that the downloader reads sequentially and is waiting for a piece.
 func (v *Visitor) Reads(piece int, now time.Time) {
 	if piece < 0 || piece >= v.s.shape.Pieces || piece == v.readPos || v.left {
 		return
@@ -199,8 +199,7 @@ func (v *Visitor) Reads(piece int, now time.Time) {
 	v.grant(now)
 }
 
-// grant tells of what is waited for: at once if nobody was told of it, else when those
-// who were have had time to pass it on.
+// grant reveals the piece that the reader waits for: immediately if it is unassigned, otherwise after readWait.
 func (v *Visitor) grant(now time.Time) {
 	if v.readPos < 0 || v.stalled || v.revealedAll {
 		return
@@ -224,10 +223,8 @@ func (v *Visitor) revealAll() {
 	}
 }
 
-// credit is the bytes that the visitor may know of ahead: a round trip goes by until
-// it asks. One that is alone, and whose link loses packets, would have nothing to
-// ask for until these came through, two round trips later; and the rate of its
-// source grows only if there is more to ask for.
+// credit returns how many unsent bytes may be revealed to the downloader. It includes one round trip for the request
+// to arrive. A sole downloader gets three, so that packet loss does not leave it idle and the rate can grow.
 func (v *Visitor) credit(now time.Time) int64 {
 	far, active := min(v.roundTrip, maxRoundTrip).Seconds(), v.s.active(now)
 	least := 0.0
@@ -240,7 +237,7 @@ func (v *Visitor) credit(now time.Time) int64 {
 	return max(min(int64(max(share, least)), maxCredit), 1)
 }
 
-// fill tells the visitor of pieces as far as its credit goes.
+// fill reveals pieces until the downloader's credit is used up.
 func (v *Visitor) fill(now time.Time) {
 	if v.left || !v.isActive() || v.unshared() > v.s.maxExclusive(now) {
 		return
@@ -267,7 +264,7 @@ func (v *Visitor) reveal(piece int, now time.Time) {
 	v.notify(piece)
 }
 
-// A bitset is some of a torrent's pieces.
+// A bitset is a set of piece indexes.
 type bitset struct {
 	bits []uint64
 	n    int

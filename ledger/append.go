@@ -13,8 +13,7 @@ import (
 // maxBatch bounds the entries that share one checkpoint and one commit.
 const maxBatch = 1024
 
-// Incept starts a log of the ledger's network and returns its author, durably.
-// It may be called again with the same arguments.
+// Incept durably creates a new author's log in the ledger's network and returns the author's ID. It is idempotent.
 func (l *Ledger) Incept(ctx context.Context, in Inception, key Key) (AuthorID, error) {
 	if in.Network != l.network {
 		return "", fmt.Errorf("starting log: %w: this is %q", ErrWrongNetwork, l.network)
@@ -52,7 +51,7 @@ func (l *Ledger) Incept(ctx context.Context, in Inception, key Key) (AuthorID, e
 	})
 }
 
-// appendJob is one append that waits for its turn.
+// appendJob is a queued Append call.
 type appendJob struct {
 	statement Statement
 	keys      []Key
@@ -62,25 +61,22 @@ type appendJob struct {
 	err    error
 }
 
-// AppendRelease adds a release to a log of this node that one key speaks for;
-// see Append.
+// AppendRelease is [Ledger.Append] for a release that is signed by a single key.
 func (l *Ledger) AppendRelease(ctx context.Context, author AuthorID, key Key, r Release) (*Proved, error) {
 	return l.Append(ctx, author, []Key{key}, &r)
 }
 
-// Rotate replaces the keys of an author; keys are enough of the new ones.
+// Rotate replaces the author's key set with to. keys must hold enough of the new keys to meet the threshold.
 func (l *Ledger) Rotate(ctx context.Context, author AuthorID, keys []Key, to KeySet) (*Proved, error) {
 	return l.Append(ctx, author, keys, &Rotate{to})
 }
 
-// Recover replaces the keys of an author, and takes back what the old ones
-// signed from entry voidFrom on.
+// Recover is like Rotate, but also voids the entries that the old keys signed from index voidFrom on.
 func (l *Ledger) Recover(ctx context.Context, author AuthorID, keys []Key, to KeySet, voidFrom uint64) (*Proved, error) {
 	return l.Append(ctx, author, keys, &Recover{to, voidFrom})
 }
 
-// Retire ends an author's log; keys are enough of those that were committed to
-// as the next ones.
+// Retire ends an author's log. keys must hold enough of the author's pre-committed next keys to meet their threshold.
 func (l *Ledger) Retire(ctx context.Context, author AuthorID, keys []Key) (*Proved, error) {
 	set := KeySet{Threshold: len(keys)}
 	for _, k := range keys {
@@ -89,14 +85,12 @@ func (l *Ledger) Retire(ctx context.Context, author AuthorID, keys []Key) (*Prov
 	return l.Append(ctx, author, keys, &Retire{set})
 }
 
-// Append adds what an author says to a log of this node, signed by enough keys,
-// and returns it proven, once it is durable. Concurrent calls for one author
-// share a checkpoint and a commit. When ctx ends while the statement is being
-// written, the outcome of the writing is returned, not the end of ctx.
+// Append signs st with keys, appends it to the author's log, and returns the entry with its inclusion proof once it is
+// durable. Concurrent calls for one author share a checkpoint and a commit. If ctx ends after the write has begun,
+// Append still returns the outcome of the write.
 //
-// It refuses to sign what the author is not entitled to say: ErrRetired,
-// ErrTransferred, ErrRevoked, anything in a frozen log (ErrFrozen), and what
-// Guard forbids.
+// Append refuses statements that the author may not make (ErrRetired, ErrTransferred, ErrRevoked), anything but a key
+// event in a frozen log (ErrFrozen), and appends that the [Ledger.Guard] check rejects.
 func (l *Ledger) Append(ctx context.Context, author AuthorID, keys []Key, st Statement) (*Proved, error) {
 	if err := st.Check(); err != nil {
 		return nil, fmt.Errorf("appending %s: %w", st.Type(), err)
@@ -118,7 +112,7 @@ func (l *Ledger) append(ctx context.Context, author AuthorID, j *appendJob) (*Pr
 	defer l.release(s)
 	s.enqueue(j)
 	select {
-	case <-j.done: // somebody else's turn took ours along
+	case <-j.done: // another caller's batch included this job
 	case s.lock <- struct{}{}:
 		for !j.finished() {
 			l.appendQueue(context.WithoutCancel(ctx), s)
@@ -148,7 +142,7 @@ func (s *logState) enqueue(j *appendJob) {
 	s.queue = append(s.queue, j)
 }
 
-// cancel reports whether j was still waiting, and takes it out if so.
+// cancel removes j from the queue and reports whether it was still queued.
 func (s *logState) cancel(j *appendJob) bool {
 	s.queueMu.Lock()
 	defer s.queueMu.Unlock()
@@ -170,7 +164,7 @@ func (s *logState) dequeue(limit int) []*appendJob {
 	return jobs
 }
 
-// appendQueue writes what waits, up to a batch. The caller has the turn.
+// appendQueue writes up to maxBatch queued jobs. The caller holds s.lock.
 func (l *Ledger) appendQueue(ctx context.Context, s *logState) {
 	jobs := s.dequeue(maxBatch)
 	err := l.appendJobs(ctx, s, jobs)
@@ -182,8 +176,8 @@ func (l *Ledger) appendQueue(ctx context.Context, s *logState) {
 	}
 }
 
-// appendJobs sets err of the jobs that cannot be written and proved of the
-// others. An error of its own means that none was.
+// appendJobs writes jobs as one batch and sets either err or proved on each. If it returns an error, no job was
+// written.
 func (l *Ledger) appendJobs(ctx context.Context, s *logState, jobs []*appendJob) error {
 	if err := l.load(s); err != nil {
 		return err
@@ -202,8 +196,7 @@ func (l *Ledger) appendJobs(ctx context.Context, s *logState, jobs []*appendJob)
 	return l.commit(ctx, s, b, signed)
 }
 
-// appendFrozen is appendJobs of a frozen log, which takes one key event and
-// nothing else.
+// appendFrozen is appendJobs for a frozen log. It writes the first key event and fails all other jobs with ErrFrozen.
 func (l *Ledger) appendFrozen(ctx context.Context, s *logState, jobs []*appendJob) error {
 	isEvent := func(j *appendJob) bool { _, ok := j.statement.(keyEvent); return ok }
 	at := slices.IndexFunc(jobs, isEvent)
@@ -227,8 +220,7 @@ func (l *Ledger) appendFrozen(ctx context.Context, s *logState, jobs []*appendJo
 	return l.rewrite(ctx, s, s.head.Size, b, signed)
 }
 
-// sign adds what can be written to b, proven, and returns the checkpoint over it;
-// nil, if there is nothing.
+// sign adds the valid jobs to b, sets their proofs, and returns the new signed checkpoint, or nil if no job is valid.
 func (l *Ledger) sign(s *logState, b *batch, jobs []*appendJob) ([]byte, error) {
 	past := b.history(l, s)
 	var keys []Key
@@ -267,21 +259,21 @@ func (l *Ledger) sign(s *logState, b *batch, jobs []*appendJob) ([]byte, error) 
 	return signed, nil
 }
 
-// batch is a run of new entries. It answers for all stored hashes that proofs
-// of these entries need: what the run completed, and the edge it began at.
+// batch is a run of new, uncommitted entries. It holds all hashes that their proofs need: those of newly completed
+// subtrees, and the tree's frontier before the batch.
 type batch struct {
 	first       frontier
 	frontier    frontier
 	authorState *authorState
 	jobs        []*appendJob
-	roots       []statemap.Hash // of the state after each job
-	leaves      [][]byte        // of the jobs that are signed
+	roots       []statemap.Hash // state root after each job
+	leaves      [][]byte        // encoded entries of the jobs signed so far
 	events      []KeyEvent
 	hashes      []tlog.Hash
 	broken      error // the batch cannot be used any more
 }
 
-// history reads entries of the log with the batch behind it.
+// history returns an iterator over the stored entries followed by the entries in b.
 func (b *batch) history(l *Ledger, s *logState) entryIterator {
 	return func(to uint64, fn func(*Entry) error) error {
 		if err := l.entries(s.author, 0, min(to, b.first.size), fn); err != nil {
@@ -324,8 +316,7 @@ func (b *batch) add(author AuthorID, j *appendJob, past entryIterator) error {
 	return nil
 }
 
-// sign signs, on all cores, what was added and is not signed yet, and adds it to
-// the tree.
+// sign signs the batch's unsigned jobs in parallel and adds them to the Merkle tree.
 func (b *batch) sign(author AuthorID) error {
 	from := len(b.leaves)
 	b.leaves = append(b.leaves, make([][]byte, len(b.jobs)-from)...)
@@ -336,7 +327,7 @@ func (b *batch) sign(author AuthorID) error {
 		return err
 	})
 	if err != nil {
-		b.broken = err // the facts are ahead of the log
+		b.broken = err // authorState already includes the unsigned jobs
 		return err
 	}
 	for i, leaf := range leaves {
@@ -348,8 +339,7 @@ func (b *batch) sign(author AuthorID) error {
 	return nil
 }
 
-// maySign wants keys to be enough for a statement and for the checkpoint over
-// it.
+// maySign returns an error unless keys suffice to sign both st and the checkpoint that covers it.
 func (s KeyState) maySign(st Statement, keys []Key) error {
 	signs, k := s, keyEvent(nil)
 	if k, _ = st.(keyEvent); k != nil {

@@ -37,7 +37,7 @@ func (l *Ledger) AppendAll(ctx context.Context, author AuthorID, drafts []Draft)
 	return proved, nil
 }
 
-// withGuard is withLock for appends, which Guard may forbid.
+// withGuard runs the check installed by Guard and, if it passes, calls withLock.
 func (l *Ledger) withGuard(ctx context.Context, author AuthorID, fn func(*logState) error) error {
 	if g := l.guard.Load(); g != nil && g.author == author {
 		if err := g.check(ctx); err != nil {

@@ -24,8 +24,7 @@ func AuthorIDOf(inception []byte) AuthorID {
 	return AuthorID(cid.NewCidV1(cid.Raw, mh).String())
 }
 
-// ParseAuthorID refuses whatever AuthorIDOf could not have returned, with
-// ErrBadAuthor.
+// ParseAuthorID parses an author ID. It returns ErrBadAuthor unless s has the exact form that AuthorIDOf produces.
 func ParseAuthorID(s string) (AuthorID, error) {
 	if len(s) != authorIDLen || s[0] != 'b' {
 		return "", fmt.Errorf("%w: want %d characters that begin with bafkrei", ErrBadAuthor, authorIDLen)

@@ -10,19 +10,18 @@ import (
 	"github.com/dockchains/dockchain/ledger/statemap"
 )
 
-// Item is one key of an author's state with its value, as the package comment
-// lists them.
+// Item is a key-value pair in an author's state. The package comment lists the keys.
 type Item struct {
 	Key   string
-	Value []byte // nil in a change: the key is gone
+	Value []byte // in a list of changes, nil deletes the key
 }
 
-// authorState are what the entries of a log add up to.
+// authorState is the key-value state that results from applying a log's entries in order.
 type authorState struct {
 	keys    keyLog
-	items   map[string][]byte // as committed; shared by branches, and changed by none
-	changed map[string][]byte // on top of that; nil: gone
-	tree    statemap.Map      // of both
+	items   map[string][]byte // committed items; shared by all branches, which only read them
+	changed map[string][]byte // uncommitted changes; nil marks a deletion
+	tree    statemap.Map      // Merkle map of items with the changes applied
 }
 
 // entryIterator calls fn with the entries 0 to to-1 of the log.
@@ -32,7 +31,7 @@ func newAuthorState() *authorState {
 	return &authorState{items: map[string][]byte{}, changed: map[string][]byte{}}
 }
 
-// inceptionState is how every log begins.
+// inceptionState returns the state of a log that contains only its first entry, in.
 func inceptionState(in *Inception) *authorState {
 	f := newAuthorState()
 	f.keys = keyLog{KeyState: in.KeyState(), events: []uint64{0}, spent: in.keySet().cost()}
@@ -40,7 +39,7 @@ func inceptionState(in *Inception) *authorState {
 	return f
 }
 
-// loadAuthorState is what was committed.
+// loadAuthorState rebuilds a state from its stored items.
 func loadAuthorState(items []Item) (*authorState, error) {
 	f := newAuthorState()
 	for _, it := range items {
@@ -52,12 +51,12 @@ func loadAuthorState(items []Item) (*authorState, error) {
 	return f, err
 }
 
-// branch is a copy to try entries on.
+// branch returns a copy of f to which entries can be applied without changing f.
 func (f *authorState) branch() *authorState {
 	return &authorState{keys: f.keys, items: f.items, changed: maps.Clone(f.changed), tree: f.tree}
 }
 
-// changes are what has changed since the last settle, in the order of the keys.
+// changes returns the items changed since the last commit, sorted by key.
 func (f *authorState) changes() []Item {
 	out := make([]Item, 0, len(f.changed))
 	for _, key := range slices.Sorted(maps.Keys(f.changed)) {
@@ -66,8 +65,7 @@ func (f *authorState) changes() []Item {
 	return out
 }
 
-// commit takes the changes as committed. Other branches of the same origin
-// cannot be used any more.
+// commit merges the pending changes into f.items. This invalidates the other branches that share the map.
 func (f *authorState) commit() {
 	for key, value := range f.changed {
 		if value == nil {
@@ -91,7 +89,7 @@ func (f *authorState) set(key string, value []byte) {
 	f.tree.Set([]byte(key), value)
 }
 
-// all is every key with its value.
+// all returns all items, including uncommitted changes.
 func (f *authorState) all() map[string][]byte {
 	out := maps.Clone(f.items)
 	for key, value := range f.changed {
@@ -104,9 +102,8 @@ func (f *authorState) all() map[string][]byte {
 	return out
 }
 
-// apply makes the facts those after an entry of index. Statements that the
-// author was not entitled to change nothing; an error means that no log may
-// have this entry there, and that nothing was changed.
+// apply updates the state with s, the statement at index. Statements that the author was not entitled to make have no
+// effect. An error means that the entry is invalid at this position; the state is then unchanged.
 func (f *authorState) apply(index uint64, s Statement, past entryIterator) error {
 	if f.get(itemRetired) != nil {
 		return fmt.Errorf("%w: entry %d comes after its end", ErrRetired, index)
@@ -130,8 +127,8 @@ func (f *authorState) apply(index uint64, s Statement, past entryIterator) error
 	return nil
 }
 
-// checkAllowed says why the author should not sign a statement, although the log
-// would take it.
+// checkAllowed returns an error for a statement that would be valid in the log but that the author should not sign,
+// such as a release into a transferred repository.
 func (f *authorState) checkAllowed(index uint64, s Statement) error {
 	switch s := s.(type) {
 	case *Release:
@@ -211,7 +208,7 @@ func (f *authorState) changeKeys(index uint64, s keyEvent, past entryIterator) e
 	return nil
 }
 
-// rewind makes the facts those before entry to, which no key event follows.
+// rewind resets the state to what it was before the entry at index to. There must be no key event from that index on.
 func (f *authorState) rewind(to uint64, past entryIterator) error {
 	was := newAuthorState()
 	err := past(to, func(e *Entry) error {
@@ -220,7 +217,7 @@ func (f *authorState) rewind(to uint64, past entryIterator) error {
 			return nil
 		}
 		if k, ok := e.Statement.(keyEvent); ok {
-			was.keys, _ = was.keys.after(e.Index, k) // as it was when the log took it
+			was.keys, _ = was.keys.after(e.Index, k) // validated when it was appended
 			was.set(itemKeys, was.keys.encode())
 			return nil
 		}
@@ -252,8 +249,8 @@ func (f *authorState) owns(repo string) bool {
 	return is == isOwned || is == isAccepted
 }
 
-// repo, tag and revocation read items that were written here, or that an
-// author's signature and the root cover.
+// repo returns the ownership record of a repository. Decoding errors are ignored, because items are either written
+// locally or covered by the signed state root.
 func (f *authorState) repo(name string) ownership {
 	o, _ := decodeOwnership(f.get(itemRepo + name))
 	return o
@@ -270,7 +267,7 @@ func (f *authorState) revocation(key string) (revocation, bool) {
 
 func tagItem(repo, tag string) string { return itemTag + repo + ":" + tag }
 
-// tagValue is the value of a tag.
+// tagValue is the state item that records a tag's current release.
 type tagValue struct {
 	digest   digest.Digest
 	infohash string

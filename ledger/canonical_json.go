@@ -8,11 +8,10 @@ import (
 	"unicode/utf8"
 )
 
-// The one JSON spelling of this package (see the package comment) is written
-// by the append functions and taken apart by reader, which compares instead of
-// tolerating. There is no way to say the same thing twice.
+// This file implements the canonical JSON described in the package comment. The append functions write it, and
+// jsonReader rejects any other form, so each value has exactly one encoding.
 
-const maxSafeInteger = 1<<53 - 1 // what every JSON implementation keeps exact
+const maxSafeInteger = 1<<53 - 1 // largest integer that all JSON implementations represent exactly
 
 var strictBase64 = base64.StdEncoding.Strict()
 
@@ -37,11 +36,10 @@ func appendBase64(b, raw []byte) []byte {
 	return append(b, '"')
 }
 
-// jsonReader takes canonical JSON apart from the front. Its first error sticks, and
-// everything after it reads as zero.
+// jsonReader parses canonical JSON sequentially. After the first error, all reads return zero values.
 type jsonReader struct {
 	all  []byte
-	text string // all, for strings to be parts of; empty: each is a copy
+	text string // the input as a string, to slice results from; if empty, they are copied
 	pos  int
 	err  error
 }
@@ -59,14 +57,14 @@ func (r *jsonReader) rest() []byte {
 	return r.all[r.pos:]
 }
 
-// lit takes s, which must come next.
+// lit consumes the literal s, or fails if s does not come next.
 func (r *jsonReader) lit(s string) {
 	if !r.opt(s) {
 		r.fail("want %s", s)
 	}
 }
 
-// opt takes s if it comes next.
+// opt consumes s if it comes next, and reports whether it did.
 func (r *jsonReader) opt(s string) bool {
 	rest := r.rest()
 	if len(rest) < len(s) || string(rest[:len(s)]) != s {
@@ -76,7 +74,7 @@ func (r *jsonReader) opt(s string) bool {
 	return true
 }
 
-// end wants nothing to be left.
+// end returns the reader's first error, or an error if input remains.
 func (r *jsonReader) end() error {
 	if r.err == nil && r.pos != len(r.all) {
 		r.fail("unexpected data at the end")
@@ -84,7 +82,7 @@ func (r *jsonReader) end() error {
 	return r.err
 }
 
-// str takes a string of at most limit bytes.
+// str reads a string of at most limit bytes.
 func (r *jsonReader) str(limit int) string {
 	r.lit(`"`)
 	rest := r.rest()
@@ -123,7 +121,7 @@ func (r *jsonReader) str(limit int) string {
 	return ""
 }
 
-// checked moves on by a string whose content is raw, or fails.
+// checked validates the length and encoding of the string content raw, consumes advance bytes, and returns raw.
 func (r *jsonReader) checked(raw []byte, advance, limit int) []byte {
 	switch {
 	case r.err != nil:
@@ -148,7 +146,7 @@ func hasRawControl(b []byte) bool {
 	return false
 }
 
-// num takes an integer of 0 to limit without leading zeros.
+// num reads an integer from 0 to limit without leading zeros.
 func (r *jsonReader) num(limit uint64) uint64 {
 	rest := r.rest()
 	n := 0
@@ -164,13 +162,13 @@ func (r *jsonReader) num(limit uint64) uint64 {
 	return v
 }
 
-// base64 takes a string of base64 that decodes to at most limit bytes.
+// base64 reads a base64 string that decodes to at most limit bytes.
 func (r *jsonReader) base64(limit int) []byte {
 	r.lit(`"`)
 	rest := r.rest()
 	end := bytes.IndexByte(rest, '"')
 	if end < 0 || end > base64.StdEncoding.EncodedLen(limit) ||
-		bytes.IndexByte(rest[:end], '\r') >= 0 || bytes.IndexByte(rest[:end], '\n') >= 0 { // which the decoder would pass over
+		bytes.IndexByte(rest[:end], '\r') >= 0 || bytes.IndexByte(rest[:end], '\n') >= 0 { // the decoder would skip line breaks
 		r.fail("want base64 of at most %d bytes", limit)
 		return nil
 	}
@@ -183,7 +181,7 @@ func (r *jsonReader) base64(limit int) []byte {
 	return out
 }
 
-// list takes '[' item ',' item … ']' of 1 to limit items.
+// list reads an array of 1 to limit elements, calling item to read each.
 func (r *jsonReader) list(limit int, item func(i int)) {
 	r.lit("[")
 	for i := 0; r.err == nil; i++ {
@@ -199,7 +197,7 @@ func (r *jsonReader) list(limit int, item func(i int)) {
 	r.lit("]")
 }
 
-// dict takes '{' "key": value ',' … '}' of 1 to limit members with ascending keys.
+// dict reads an object of 1 to limit members with ascending keys, calling value to read each member's value.
 func (r *jsonReader) dict(limit, maxKey int, value func(key string)) {
 	r.lit("{")
 	last := ""
@@ -221,8 +219,8 @@ func (r *jsonReader) dict(limit, maxKey int, value func(key string)) {
 	r.lit("}")
 }
 
-// any takes any canonical value and ignores it: predicates of unknown types
-// must be well-formed too. Members may come in any order but not twice.
+// any validates and skips one value, because predicates of unknown types must be well-formed too. Object members may
+// come in any order, but not twice.
 func (r *jsonReader) any(depth int) {
 	rest := r.rest()
 	if depth == 0 || len(rest) == 0 {
@@ -249,8 +247,7 @@ func (r *jsonReader) any(depth int) {
 	}
 }
 
-// members takes the rest of an object after its '{' or ',': at least one
-// member, none of which is in seen.
+// members skips the rest of an object after '{' or ','. It requires at least one member, and rejects keys in seen.
 func (r *jsonReader) members(depth int, seen map[string]bool) {
 	for r.err == nil {
 		key := r.str(MaxLeaf)

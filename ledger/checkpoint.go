@@ -8,20 +8,18 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 )
 
-// maxLogSize bounds the entries of a log, far below where tree arithmetic on
-// 64-bit integers ends.
+// maxLogSize is the maximum number of entries in a log. It keeps 64-bit tree arithmetic far from overflow.
 const maxLogSize = 1 << 40
 
-// Checkpoint is a C2SP checkpoint: what an author commits to at one size of
-// its log.
+// Checkpoint is a C2SP checkpoint: the size and Merkle root of a log, which its author signs.
 type Checkpoint struct {
 	Origin     string
-	Size       uint64 // entries
+	Size       uint64 // number of entries
 	Root       tlog.Hash
 	Extensions string // extension lines, each with its newline; logs of this program have none
 }
 
-// Origin names an author's log: network/l/author.
+// Origin returns the checkpoint origin line of an author's log: NETWORK/l/AUTHOR.
 func Origin(network string, author AuthorID) string {
 	return network + "/l/" + string(author)
 }
@@ -41,8 +39,7 @@ func SignCheckpoint(c Checkpoint, keys ...Key) ([]byte, error) {
 	return signNote(c.text(), c.Origin, keys...), nil
 }
 
-// ParseCheckpoint reads a note, wants it to be about the log of this origin and
-// signed by enough of the author's keys.
+// ParseCheckpoint parses a signed checkpoint and verifies that it has the given origin and enough signatures by keys.
 func ParseCheckpoint(signed []byte, origin string, keys KeyState) (Checkpoint, error) {
 	n, c, err := openCheckpoint(signed, origin)
 	if err != nil {
@@ -54,8 +51,7 @@ func ParseCheckpoint(signed []byte, origin string, keys KeyState) (Checkpoint, e
 	return c, nil
 }
 
-// openCheckpoint reads a note about the log of this origin, and verifies no
-// signature.
+// openCheckpoint parses a signed checkpoint and checks its origin, but not its signatures.
 func openCheckpoint(signed []byte, origin string) (note, Checkpoint, error) {
 	n, err := parseNote(signed)
 	if err != nil {

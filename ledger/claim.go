@@ -5,32 +5,32 @@ import (
 	"strings"
 )
 
-// ClaimPredicate is the type of the Attest by which an author claims a name that people know: a domain, an account
-// on GitHub, or a namespace of a registry. Its subject is the author's own first entry, and its predicate one of
+// ClaimPredicate is the predicate type of an Attest that claims a well-known name for the author: a domain, a GitHub
+// account, or a registry namespace. Its subject is the author's own first entry, and its predicate is one of
 //
 //	{"name":"alice.example"}
 //	{"name":"docker.io/alice","end":true}
 //
-// The last entry about a name counts, and the newest [MaxClaims] names of an author. A claim proves nothing until
-// the name's host names the author too. Programs that do not know the type take it for another predicate.
+// The last entry about a name wins, and only an author's newest [MaxClaims] names count. A claim proves nothing until
+// the name's host also points to the author. Programs that do not know the type treat it as a generic attestation.
 const ClaimPredicate = "https://github.com/dockchains/dockchain/claim/v1"
 
 const (
-	// MaxClaims bounds the names of an author.
+	// MaxClaims is the maximum number of names that an author can claim at a time.
 	MaxClaims = 8
-	// MaxClaimedName bounds a name in bytes, and MaxClaimedDomain one that is only a domain: it stands where
-	// references have their author.
+	// MaxClaimedName is the maximum length of a claimed name in bytes. MaxClaimedDomain is the limit for a bare
+	// domain, which can replace the author ID in image references.
 	MaxClaimedName, MaxClaimedDomain = 200, 64
 )
 
-// NameClaim says that a name is an author's, or no longer.
+// NameClaim claims Name for the author By, or withdraws the claim if End is set.
 type NameClaim struct {
 	By   AuthorID
-	Name string // as CheckClaimedName wants it
+	Name string // must pass CheckClaimedName
 	End  bool
 }
 
-// Attest is the statement that says so in the log of By.
+// Attest encodes the claim as a statement for the log of c.By.
 func (c *NameClaim) Attest() (*Attest, error) {
 	if err := errors.Join(checkAuthor("who claims a name", c.By), CheckClaimedName(c.Name)); err != nil {
 		return nil, err
@@ -46,7 +46,8 @@ const claimEnds = `,"end":true`
 
 var errNoClaim = errors.New("it claims no name")
 
-// NameClaimIn reads what Attest wrote, and nothing that can be read in another way. It counts only in the log of By.
+// NameClaimIn decodes the claim in a. It accepts only the exact encoding of [NameClaim.Attest]. The claim is valid
+// only if it was found in the log of its author, By.
 func NameClaimIn(a *Attest) (*NameClaim, error) {
 	if a.PredicateType != ClaimPredicate || a.Content != nil {
 		return nil, errNoClaim
@@ -59,8 +60,8 @@ func NameClaimIn(a *Attest) (*NameClaim, error) {
 	return c, nil
 }
 
-// CheckClaimedName says why a name cannot be claimed. It is DOMAIN or DOMAIN[:PORT]/NAMESPACE in lower-case ASCII,
-// with other letters in Punycode (RFC 3492).
+// CheckClaimedName returns an error unless name is DOMAIN or DOMAIN[:PORT]/NAMESPACE in lower-case ASCII. Other
+// letters must be in Punycode (RFC 3492).
 func CheckClaimedName(name string) error {
 	host, namespace, inside := strings.Cut(name, "/")
 	domain, port, hasPort := strings.Cut(host, ":")
@@ -81,7 +82,7 @@ func CheckClaimedName(name string) error {
 	return nil
 }
 
-// isDomain is false for addresses, whose last label is a number.
+// isDomain reports whether s is a lower-case domain name with at least two labels. IP addresses are rejected.
 func isDomain(s string) bool {
 	labels := strings.Split(s, ".")
 	for _, l := range labels {

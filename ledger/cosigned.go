@@ -7,10 +7,9 @@ import (
 	c2sp "github.com/dockchains/dockchain/ledger/note"
 )
 
-// Cosigned adds to the newest checkpoint of a log what witnesses with these keys
-// signed of it; signed is the same checkpoint with more signatures, from anybody.
-// It reports whether there was anything new. ErrConflict says that the log has
-// another newest checkpoint.
+// Cosigned merges witness cosignatures from signed, an untrusted note, into the log's latest checkpoint. It keeps only
+// valid signatures by keys, and reports whether any were new. It returns ErrConflict if signed is not the latest
+// checkpoint.
 func (l *Ledger) Cosigned(ctx context.Context, author AuthorID, signed []byte, keys ...c2sp.Key) (bool, error) {
 	more, err := c2sp.Parse(signed)
 	if err != nil {
@@ -35,7 +34,7 @@ func (l *Ledger) Cosigned(ctx context.Context, author AuthorID, signed []byte, k
 		head := s.head
 		head.Checkpoint = both.Encode()
 		if err := l.store.Commit(ctx, author, head.Size, nil, nil, nil, head); err != nil {
-			s.loaded = false // whether or not the store has it is for the store to say
+			s.loaded = false // the commit may have succeeded, so reload
 			return err
 		}
 		s.head, added = head, true

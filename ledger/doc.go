@@ -1,6 +1,5 @@
-// Package ledger owns what authors say: one append-only RFC 6962 Merkle log
-// per author, its entries, its checkpoints, its proofs, and the verdict on
-// whether a piece of content may be accepted.
+// Package ledger implements one signed, append-only RFC 6962 Merkle log per author. It defines the
+// entries, checkpoints and proofs, and decides whether published content may be accepted.
 //
 // # Author
 //
@@ -17,7 +16,7 @@
 //	{"payloadType":"application/vnd.in-toto+json","payload":"eyJfdHlwZ…","signatures":[
 //	  {"keyid":"<64 hex>","sig":"<base64 of 64 bytes>"}]}
 //
-// and the payload, shown with line breaks that are not there:
+// The payload, with line breaks added for reading, is:
 //
 //	{"_type":"https://in-toto.io/Statement/v1",
 //	 "subject":[{"name":"bafkrei…/app:1.0","digest":{"sha256":"…"}}],
@@ -38,12 +37,11 @@
 // repeated or reordered members cannot exist. A base64 is the standard one,
 // padded, with zero padding bits.
 //
-// Every predicate but that of an inception starts with "author" and "seq", the
-// log and the index it was signed for, so that no entry can be replayed
-// elsewhere, and "state", what holds after it (see State). Predicates whose type
-// this version does not know are kept and proven like any other, change no
-// state, and mean nothing to it. Those it knows are, besides the release, all
-// under https://github.com/dockchains/dockchain/…/v1:
+// Every predicate except the inception (entry 0) starts with "author", "seq" and "state". The first
+// two bind the entry to a log and an index, which prevents replay. "state" is the state root after
+// the entry (see State). Predicates of unknown types are stored and proven like any other, but do
+// not change the state. Besides release, these types are known, all under
+// https://github.com/dockchains/dockchain/…/v1:
 //
 //	inception  "network":"public", <keys>, "work":{"bits":22,"nonce":123}, "state":"…"
 //	rotate     <keys>
@@ -60,39 +58,33 @@
 //
 //	"keys":["<base64 of 0x01 || public key>"],"threshold":1,"next":["<fingerprint>"],"nextThreshold":1
 //
-// The subject is what the statement is about: the keys, the image, the author
-// (by the hash of the inception that its id is made of), and of a revoked tag
-// its name, by the SHA-256 of that.
+// The subject identifies what the statement is about: keys, an image, an author (by the hash of the
+// inception), or a revoked tag (by the SHA-256 of its name).
 //
 // # Keys
 //
-// Keys change by pre-rotation (as in KERI, arXiv:1907.02143):
-// every key event commits to the fingerprints of the next keys, which sign
-// nothing until then. A rotate, recover or retire is signed by at least
-// threshold of the keys that it brings, and among these at least nextThreshold
-// that the key event before committed to. Whoever stole the keys in use can
-// change nothing about them. Every other entry is signed by at least threshold
-// of the keys that the last key event before it brought, and by nobody else;
-// the checkpoint, by those of the last key event in its log.
+// Keys change by pre-rotation (as in KERI, arXiv:1907.02143). Every key event (inception, rotate,
+// recover or retire) commits to the fingerprints of the next keys, which stay unused until the next
+// key event. A rotate, recover or retire is signed by at least threshold of its new keys, including
+// at least nextThreshold of the pre-committed ones. A thief of the current keys therefore cannot
+// change the keys. Every other entry, and every checkpoint, is signed by at least threshold of the
+// keys from the latest key event. Entries carry no other signatures.
 //
-// A key event also decides between histories that contradict each other: the one
-// that goes on under keys that both had committed to stands, and takes the place of
-// the other from the entry where they part, whichever is longer. A history without
-// it is void, and its checkpoints prove nothing against the author. A log of which
-// two histories are proven stands up to what they have in common, until such a key
-// event comes; two different ones are a fault for good.
+// A key event also resolves forks. The history that rotates to the pre-committed keys wins,
+// regardless of length, and replaces the other from the point of divergence. The other history is
+// void, and its checkpoints prove nothing against the author. Until such a key event appears, a
+// forked log is frozen: only the common prefix is valid. Two conflicting key events freeze the log
+// permanently.
 //
-// A recover also makes the entries from voidFrom up to itself count for nothing;
-// they came after the key event before. With its own index as voidFrom it takes
-// nothing back. A log has at most 16 of them. After a
-// retire comes nothing. The key events of a log are bounded in bytes, so that
-// they fit into a proof beside the largest entry: 278 rotations of one key, 86 of sixteen.
+// A recover also voids the entries from voidFrom up to itself, which must all follow the previous
+// key event. If voidFrom is its own index, it voids nothing. A log has at most 16 recovers. No
+// entry may follow a retire. The total size of the key events is limited, so that they fit into a
+// proof along with the largest entry: 278 rotations of one key, or 86 of sixteen keys.
 //
 // # State
 //
-// What the entries of a log add up to is a map, and "state" in an entry is the
-// root of its sparse Merkle tree (package statemap) after that entry. Keys and
-// values are
+// Applying the entries of a log in order yields a key-value map. "state" in an entry is the root of
+// the map's sparse Merkle tree (package statemap) after that entry. The keys and values are
 //
 //	keys                    {"keys":[…],"threshold":1,"next":[…],"nextThreshold":1,"events":[0,5],"void":[[3,5]],"spent":7040}
 //	tag/app:1.0             {"digest":"sha256:…","infohash":"<40 hex>","index":1}
@@ -104,21 +96,18 @@
 //	revoked/tag/app:1.0     {"index":6,"lastValid":3}
 //	retired                 {"index":11}
 //
-// with index that of the entry which made it so. A revocation hits what entries
-// after lastValid say; that of a tag, only those before index. In keys, events
-// are the indexes of the key events, void the entries taken back (from the
-// first number up to, but not with, the second), and spent the sum of 3000, 420
-// for each key and 100 for each next key over the key events.
+// where index identifies the entry that set the value. A revocation affects entries after
+// lastValid; a tag revocation affects only those before its own index. In keys, events lists the
+// indexes of the key events, and void the half-open ranges of voided entries. spent is the size
+// budget used by key events: 3000 per event, 420 per key and 100 per next key.
 //
-// What an author was not entitled to say changes nothing: a release into a
-// repository that was transferred, a transfer of one that is not owned or
-// accepted, a second accept, the revocation of keys that would leave too few. A
-// second revocation of the same thing keeps the lower lastValid. Revoking a key
-// in use takes it out of keys.
+// Statements that the author was not entitled to make have no effect: a release into a transferred
+// repository, a transfer of a repository that is neither owned nor accepted, a second accept, or a
+// key revocation that would leave too few keys. A repeated revocation keeps the lower lastValid.
+// Revoking a current key removes it from keys.
 //
-// An entry with another state than this is refused by everybody who has the log
-// before it; together with that log, the entry proves that its author broke the
-// rules, and the log is frozen.
+// Every node that has the preceding entries rejects an entry with a wrong state root. Such an entry
+// proves that its author broke the rules, and freezes the log.
 //
 // # Checkpoint
 //
@@ -137,14 +126,13 @@
 //
 // # Proved entry
 //
-// What is gossiped, put into the DHT and answered: an entry with all that a
-// stranger needs to check it, at most 1,104 KiB, in the same JSON:
+// A proved entry is an entry with everything needed to verify it without the log. It is used in
+// gossip, the DHT and responses, has at most 1,104 KiB, and uses the same canonical JSON:
 //
 //	{"inception":{…leaf 0…},"keyEvents":[{"entry":{…leaf…},"index":5,"proof":[…]}],
 //	 "entry":{…leaf…},"index":1,"checkpoint":"public/l/…\n","proof":["<base64 of 32 bytes>"]}
 //
-// keyEvents are those in the log of the checkpoint, but for the inception and
-// the entry itself; they are left out when there are none. A Latest proves from
-// the last entry, its state and a few hashes that a release is the latest of its
-// tag and is not revoked.
+// keyEvents lists the key events under the checkpoint, except the inception and the entry itself,
+// and is omitted if empty. A Latest uses the state root of the last entry to prove that a release
+// is the latest of its tag and is not revoked.
 package ledger

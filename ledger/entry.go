@@ -30,17 +30,17 @@ type Entry struct {
 	Index     uint64
 	Leaf      []byte // the exact bytes that are logged
 	Type      string
-	State     statemap.Hash // root of the author's state after this entry, as it says
-	Inception *Inception    // of entry 0
-	Release   *Release      // the Statement, if it is one
-	Share     *Share        // what the Statement says, if it shares an image of another registry
-	Statement Statement     // nil of entry 0 and of types of other versions
+	State     statemap.Hash // claimed root of the author's state after this entry
+	Inception *Inception    // set for entry 0 only
+	Release   *Release      // set if Statement is a release
+	Share     *Share        // set if Statement shares an upstream registry's image
+	Statement Statement     // nil for entry 0 and for unknown types
 
 	envelope envelope
 }
 
-// DecodeEntry takes a leaf apart and checks everything but its signatures:
-// form, limits, and that it was written for this place in this log.
+// DecodeEntry parses a leaf and checks its format, its limits, and that it was written for this author and index. It
+// does not verify signatures.
 func DecodeEntry(author AuthorID, index uint64, leaf []byte) (*Entry, error) {
 	if index > maxLogSize {
 		return nil, fmt.Errorf("%w: index %d", ErrTooLarge, index)
@@ -123,14 +123,13 @@ func (e *Entry) readPredicate(r *jsonReader, head statementHead) error {
 		e.Release.Seq = seq
 	}
 	if a, ok := e.Statement.(*Attest); ok && a.PredicateType == SharePredicate {
-		e.Share, _ = ShareIn(a) // else it is a predicate like others
+		e.Share, _ = ShareIn(a) // a malformed share is treated as a generic attestation
 	}
 	return checkField(bytes.Equal(head.subject, e.Statement.subject(e.Author)), "the subject is not what the %s is about", e.Type)
 }
 
-// VerifySignatures wants enough distinct keys of the author to have signed, and
-// nobody else; keys is who spoke for the author before the entry, and of an
-// inception itself.
+// VerifySignatures checks that enough distinct keys of the author, and no others, signed e. keys is the author's key
+// state before e or, for an inception, the one that e declares.
 func (e *Entry) VerifySignatures(keys KeyState) error {
 	return e.verifySignatures(keys, PublicKey.verify)
 }
@@ -148,7 +147,7 @@ func (e *Entry) verifySignatures(keys KeyState, by verifier) error {
 	return nil
 }
 
-// signers are the fingerprints of the keys that signed.
+// signers returns the fingerprints of the keys that signed e.
 func (e *Entry) signers() []string {
 	out := make([]string, len(e.envelope.signatures))
 	for i, s := range e.envelope.signatures {
@@ -157,7 +156,7 @@ func (e *Entry) signers() []string {
 	return out
 }
 
-// keySet is what a key event establishes; nil of other entries.
+// keySet returns the keys that e establishes, or nil if e is neither an inception nor a key event.
 func (e *Entry) keySet() *KeySet {
 	if e.Inception != nil {
 		return e.Inception.keySet()

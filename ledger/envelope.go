@@ -19,8 +19,7 @@ const payloadType = "application/vnd.in-toto+json"
 
 const fingerprintLen = 64
 
-// envelope is a DSSE envelope. Its signatures are sorted by key id and by
-// distinct keys.
+// envelope is a DSSE envelope. Its signatures are sorted by key ID, with at most one per key.
 type envelope struct {
 	payload    []byte
 	signatures []signature
@@ -120,8 +119,7 @@ func (r *jsonReader) envelope() envelope {
 	return e
 }
 
-// verify wants every signature to be by one of the author's keys and to verify,
-// and enough of them.
+// verify checks that every signature is valid and made by one of keys, and that the threshold is met.
 func (e envelope) verify(keys KeyState, by verifier) error {
 	msg := pae(e.payload)
 	for _, s := range e.signatures {

@@ -5,8 +5,7 @@ import (
 	"fmt"
 )
 
-// What can be wrong with an entry, a log or a question about them. Errors of
-// this package wrap one of these.
+// Sentinel errors. Errors returned by this package wrap one of them.
 var (
 	ErrBadAuthor     = errors.New("not an author id")
 	ErrBadKey        = errors.New("not a usable key")
@@ -32,8 +31,7 @@ var (
 	ErrFork          = errors.New("author signed two histories that contradict each other")
 )
 
-// A ForkError holds the two checkpoints, both signed by the author, that cannot
-// both be true. It is ErrFork.
+// A ForkError holds two contradictory checkpoints, both signed by the author. It matches ErrFork.
 type ForkError struct {
 	Author       AuthorID
 	Ours, Theirs []byte // signed notes
@@ -43,15 +41,14 @@ func (e *ForkError) Error() string { return fmt.Sprintf("log of %s: %v", e.Autho
 
 func (e *ForkError) Is(target error) bool { return target == ErrFork }
 
-// Behind says that a proof is sound but speaks of a longer log than the one
-// this node has, so that growth cannot be checked before the entries from Have
-// to Want are read with Extend.
+// Behind is returned when a valid proof refers to a longer log than the local copy. Consistency cannot be checked
+// until the entries from Have to Want are added with Extend.
 type Behind struct {
 	Author     AuthorID
-	Have, Want uint64 // entries
+	Have, Want uint64 // log sizes, in entries
 
-	// Keys says that the other log goes on under keys that are not known here:
-	// it stands even where it contradicts the log here.
+	// Keys is set if the proof has a key event that the local log lacks. The proof's history then wins, even if it
+	// contradicts the local log.
 	Keys bool
 }
 

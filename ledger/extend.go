@@ -12,21 +12,16 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 )
 
-// Extend takes entries of an author's log from anybody, starting at index first
-// and reaching up to the size of the checkpoint. Everything is verified before
-// anything is kept, and all of it is kept or nothing: form and signatures of
-// every entry, and that the log with them has the root that the author signed.
-// Entries that are already here may come again. An unknown author's log must
-// come from entry 0. It returns the entries that were new.
+// Extend adds untrusted entries to an author's log and returns those that were new. leaves run from index first to the
+// checkpoint's size. They may overlap the local log, and must start at 0 for an unknown author. Extend verifies each
+// entry's format and signatures and the signed root, then stores all entries or none.
 //
-// Where two logs contradict each other, the one stands that goes on under keys
-// that a key event which they have in common committed to: it takes the place of
-// the one here, of a frozen one too, and all entries from where they part are new.
-// If the one here does, ErrSuperseded says so.
+// If leaves contradict the local log, the history that has rotated to the pre-committed next keys wins. If leaves win,
+// they replace the local entries from the point of divergence, even in a frozen log. If the local log wins, Extend
+// returns ErrSuperseded.
 //
-// ErrBadRange means that entries and checkpoint do not belong together, which
-// is the sender's fault; ErrFork that they do, and contradict what the author
-// signed before.
+// ErrBadRange means that leaves do not match the checkpoint, which is the sender's fault. ErrFork means that they
+// match, but contradict a history that the author signed before.
 func (l *Ledger) Extend(ctx context.Context, author AuthorID, first uint64, leaves [][]byte, checkpoint []byte) ([]*Entry, error) {
 	var added []*Entry
 	err := l.withLock(ctx, author, func(s *logState) error {
@@ -83,13 +78,13 @@ func (l *Ledger) extend(ctx context.Context, s *logState, first uint64, leaves [
 		return nil, err
 	}
 	if first == 0 {
-		s.inception = bytes.Clone(leaves[0]) // which is kept, and may be a part of much more
-		s.loaded = !s.frozen                 // of how much stands of it
+		s.inception = bytes.Clone(leaves[0]) // do not retain the caller's larger buffer
+		s.loaded = !s.frozen                 // reload a frozen log to compute its valid size
 	}
 	return entries, nil
 }
 
-// checkInception wants leaves to begin with an inception of this network.
+// checkInception checks that leaves begin with the author's inception for the ledger's network.
 func (l *Ledger) checkInception(author AuthorID, leaves [][]byte) error {
 	if len(leaves) == 0 {
 		return fmt.Errorf("%w: no log of this author is known, and no entries came", ErrGap)
@@ -104,7 +99,8 @@ func (l *Ledger) checkInception(author AuthorID, leaves [][]byte) error {
 	return nil
 }
 
-// compareOlder judges a checkpoint that is not longer than what is here.
+// compareOlder verifies a checkpoint that is no larger than the local log. It returns a *ForkError if the roots
+// conflict, and ErrShrunk if the checkpoint is consistent but smaller.
 func (l *Ledger) compareOlder(s *logState, n note, c Checkpoint, signed []byte) error {
 	keys, err := l.keysAt(s, c.Size)
 	if err != nil {
@@ -126,9 +122,8 @@ func (l *Ledger) compareOlder(s *logState, n note, c Checkpoint, signed []byte) 
 	}
 }
 
-// grow computes the tree of the entries that are here up to first and of
-// leaves, and wants it to be the one that the checkpoint commits to. The
-// signatures of the checkpoint are not yet verified, unless it is a fork.
+// grow returns a batch that continues the local log at index first with leaves, and checks that the resulting root
+// matches c. It verifies the checkpoint's signatures only before reporting a fork.
 func (l *Ledger) grow(s *logState, first uint64, leaves [][]byte, n note, c Checkpoint, signed []byte) (*batch, error) {
 	start, err := l.frontierAt(s.author, first)
 	if err != nil {
@@ -161,8 +156,8 @@ func (l *Ledger) grow(s *logState, first uint64, leaves [][]byte, n note, c Chec
 	return b, nil
 }
 
-// verify wants everything that b adds to be right, and sets its facts and key
-// events. An entry that is wrong only in its state freezes the log.
+// verify decodes and verifies the entries in b and the checkpoint n, and fills in b's state and key events. An
+// otherwise valid entry with a wrong state root freezes the log.
 func (l *Ledger) verify(ctx context.Context, s *logState, b *batch, n note) ([]*Entry, error) {
 	entries, err := decodeEntries(ctx, s.author, s.head.Size, b.leaves)
 	if err != nil {
@@ -184,8 +179,8 @@ func (l *Ledger) verify(ctx context.Context, s *logState, b *batch, n note) ([]*
 	return entries, nil
 }
 
-// replay adds entries up, and returns who spoke for the author before each of
-// them, and the first that commits to a wrong state.
+// replay applies entries to b's state. It returns the author's keys before each entry, and the first entry whose state
+// root is wrong, if any.
 func (b *batch) replay(l *Ledger, s *logState, entries []*Entry) (keys []KeyState, wrong *Entry, err error) {
 	past := func(to uint64, fn func(*Entry) error) error {
 		if err := l.entries(s.author, 0, min(to, s.head.Size), fn); err != nil {
@@ -209,7 +204,7 @@ func (b *batch) replay(l *Ledger, s *logState, entries []*Entry) (keys []KeyStat
 			continue
 		}
 		keys[i] = b.authorState.keys.KeyState
-		if e.keySet() != nil { // before anybody reads the log again for a recover that nobody signed
+		if e.keySet() != nil { // verify first, so that a forged recover cannot trigger a rescan of the log
 			if err := e.VerifySignatures(keys[i]); err != nil {
 				return nil, nil, err
 			}
@@ -227,8 +222,8 @@ func (b *batch) replay(l *Ledger, s *logState, entries []*Entry) (keys []KeyStat
 	return keys, wrong, nil
 }
 
-// recordStateFault keeps the proof that the author logged an entry with a wrong state,
-// and returns ErrWrongState.
+// recordStateFault freezes the log with proof that the entry wrong has an incorrect state root, and returns
+// ErrWrongState.
 func (l *Ledger) recordStateFault(ctx context.Context, s *logState, b *batch, wrong *Entry, n note) error {
 	if s.head.Size > 0 {
 		p, err := l.proveIn(s, b, wrong, n.encode())
@@ -242,7 +237,7 @@ func (l *Ledger) recordStateFault(ctx context.Context, s *logState, b *batch, wr
 	return fmt.Errorf("%w: entry %d", ErrWrongState, wrong.Index)
 }
 
-// proveIn proves an entry in the log as b makes it.
+// proveIn returns an inclusion proof for e in the log extended by the uncommitted batch b.
 func (l *Ledger) proveIn(s *logState, b *batch, e *Entry, signed []byte) (*Proved, error) {
 	r := l.batchReader(s, b)
 	events, err := l.proveKeyEvents(append(slices.Clip(s.events), b.events...), b.frontier.size, r)
@@ -256,7 +251,7 @@ func (l *Ledger) proveIn(s *logState, b *batch, e *Entry, signed []byte) (*Prove
 	return &Proved{Inception: s.inception, KeyEvents: withoutEvent(events, e.Index), Entry: e.Leaf, Index: e.Index, Checkpoint: signed, Proof: proof}, nil
 }
 
-// decodeEntries decodes on all cores.
+// decodeEntries decodes leaves, which start at index first, in parallel.
 func decodeEntries(ctx context.Context, author AuthorID, first uint64, leaves [][]byte) ([]*Entry, error) {
 	entries := make([]*Entry, len(leaves))
 	err := parallel(ctx, len(leaves), func(i int) (err error) {

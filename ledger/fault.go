@@ -7,19 +7,17 @@ import (
 	"slices"
 )
 
-// A log is frozen while a fault is kept against its author: its first
-// Fault.Common entries stand, and none after them. Its state is then that after
-// these. A key event from there on, which the keys that were committed to signed,
-// decides what stands, and the log is frozen no more; the fault stays on record,
-// and counts for nothing. Of a Final fault there is no way back.
+// A log is frozen while a fault is recorded against its author. Only its first Fault.Common entries are then valid,
+// and they determine its state. A later key event, signed by the pre-committed next keys, selects the valid history
+// and unfreezes the log. The fault stays on record but has no effect. A Final fault is permanent.
 //
-// Of several faults the one counts that is Final, and among such the one that
-// leaves least: so all who know the same faults freeze the log at the same size.
+// Among several faults, a Final one takes precedence, then the one with the smallest Common. Nodes that know the same
+// faults therefore freeze the log at the same size.
 
-// Final says that nothing thaws the log.
+// Final reports whether the fault freezes the log permanently.
 func (f Fault) Final() bool { return f.Kind == FaultKeys }
 
-// Worse says that f counts, and g does not.
+// Worse reports whether f takes precedence over g: a final fault wins, then the one that leaves fewer valid entries.
 func (f Fault) Worse(g Fault) bool {
 	if f.Final() != g.Final() {
 		return f.Final()
@@ -27,7 +25,7 @@ func (f Fault) Worse(g Fault) bool {
 	return f.Common < g.Common
 }
 
-// overcome says whether a log with these key events goes on although f is kept.
+// overcome reports whether a key event has resolved f. events holds the indexes of the log's key events.
 func (f Fault) overcome(events []uint64) bool {
 	return !f.Final() && events[len(events)-1] >= f.Common
 }
@@ -52,8 +50,8 @@ func (l *Ledger) Fault(author AuthorID) (Fault, error) {
 	return f, err
 }
 
-// loadStanding reads the facts of a log, and whether it is frozen. What a crash
-// left of a freezing is made up for.
+// loadStanding loads the author's state, and records in s whether the log is frozen and how many entries are valid. It
+// completes a freeze that a crash interrupted.
 func (l *Ledger) loadStanding(s *logState, head Head) (*authorState, error) {
 	f, err := l.loadAuthorState(s.author)
 	if err != nil {
@@ -97,7 +95,7 @@ func (l *Ledger) loadAuthorState(author AuthorID) (*authorState, error) {
 	return f, nil
 }
 
-// authorStateAt adds the first size entries of a log up again.
+// authorStateAt recomputes the author's state from the first size entries of the log.
 func (l *Ledger) authorStateAt(author AuthorID, size uint64) (*authorState, error) {
 	var f *authorState
 	past := func(to uint64, fn func(*Entry) error) error { return l.entries(author, 0, to, fn) }
@@ -114,7 +112,7 @@ func (l *Ledger) authorStateAt(author AuthorID, size uint64) (*authorState, erro
 	return f, nil
 }
 
-// diff are the changes that make g of what f has committed.
+// diff returns the changes that turn f's committed items into g.
 func (f *authorState) diff(g *authorState) []Item {
 	d := &authorState{changed: map[string][]byte{}}
 	want := g.all()
@@ -131,8 +129,8 @@ func (f *authorState) diff(g *authorState) []Item {
 	return d.changes()
 }
 
-// moreKeyEvents adds the key events among some entries, which a frozen log has
-// beyond those that stand.
+// moreKeyEvents appends the key events in the index range [from, to) to events. It is used for the entries after a
+// frozen log's valid prefix.
 func (l *Ledger) moreKeyEvents(events []KeyEvent, author AuthorID, from, to uint64) ([]KeyEvent, error) {
 	err := l.entries(author, from, to, func(e *Entry) error {
 		if e.keySet() != nil && e.Index > 0 {
@@ -143,11 +141,9 @@ func (l *Ledger) moreKeyEvents(events []KeyEvent, author AuthorID, from, to uint
 	return events, err
 }
 
-// Freeze keeps what proves that an author broke the rules, unless what is kept
-// already is worse: from then on its first f.Common entries count here, and
-// nothing is added to the log but a key event. It reports whether that is new.
-// ErrSuperseded says that a key event has decided the matter already. Whoever
-// calls it has verified the evidence.
+// Freeze records a fault against the author and reports whether it is new, that is, worse than any recorded fault.
+// Afterwards only the first f.Common entries are valid, and only a key event can be appended. Freeze returns
+// ErrSuperseded if a key event has already resolved the fault. The caller must have verified the evidence.
 func (l *Ledger) Freeze(ctx context.Context, author AuthorID, f Fault) (fresh bool, err error) {
 	err = l.withLock(ctx, author, func(s *logState) error {
 		old, err := l.store.Fault(author)
@@ -179,7 +175,7 @@ func (l *Ledger) freeze(ctx context.Context, s *logState, f Fault) error {
 	return l.load(s)
 }
 
-// StandingSize is how many entries of a log count: all, unless it is frozen.
+// StandingSize returns the number of valid entries in the author's log, which is all of them unless the log is frozen.
 func (l *Ledger) StandingSize(author AuthorID) (uint64, error) {
 	head, err := l.store.Head(author)
 	if err != nil {
@@ -195,9 +191,8 @@ func (l *Ledger) StandingSize(author AuthorID) (uint64, error) {
 	return min(head.Size, f.Common), nil
 }
 
-// Accuse checks the evidence of a FaultState that somebody else found, the next
-// entry of a log that is here, and freezes the log if it holds. ErrBadProof says
-// that it does not, and *Behind that entries before it are missing here.
+// Accuse checks a peer's claim that p, the next entry of a local log, has a wrong state root (FaultState), and freezes
+// the log if so. It returns ErrBadProof if the claim is false, and *Behind if earlier entries are missing locally.
 func (l *Ledger) Accuse(ctx context.Context, p *Proved) error {
 	e, c, err := p.Verify()
 	if err != nil {
@@ -214,7 +209,7 @@ func (l *Ledger) Accuse(ctx context.Context, p *Proved) error {
 			return &Behind{Author: e.Author, Have: s.head.Size, Want: e.Index}
 		case e.Index < s.head.Size:
 			if leaves, err := l.store.Leaves(s.author, e.Index, e.Index+1); err != nil || string(leaves[0]) != string(e.Leaf) {
-				return fmt.Errorf("accusing %s: %w", e.Author, errors.Join(ErrFork, err)) // in another history
+				return fmt.Errorf("accusing %s: %w", e.Author, errors.Join(ErrFork, err)) // p belongs to another history
 			}
 			return fmt.Errorf("accusing %s: %w: entry %d is here, and right", e.Author, ErrBadProof, e.Index)
 		}
@@ -230,9 +225,8 @@ func (l *Ledger) Accuse(ctx context.Context, p *Proved) error {
 	})
 }
 
-// hasEntry tells whether an entry is among those of the log here that stand,
-// whatever log its proof is of. Of a log that is not frozen and of which no
-// history was given up, it says nothing.
+// hasEntry reports whether e is among the valid local entries, whichever history its proof came from. It returns false
+// if no fault was ever recorded for the log.
 func (l *Ledger) hasEntry(e *Entry) bool {
 	_, err := l.store.Fault(e.Author)
 	size, failed := l.StandingSize(e.Author)
@@ -243,9 +237,8 @@ func (l *Ledger) hasEntry(e *Entry) bool {
 	return err == nil && string(leaves[0]) == string(e.Leaf)
 }
 
-// GivenUp tells whether a checkpoint that is not of the log here, of so many
-// entries and signed by these keys, is of a history that the author gave up: the
-// log here goes on under keys that it cannot have.
+// GivenUp reports whether a conflicting checkpoint with the given size and signers belongs to a history that the
+// author abandoned, meaning that the local log has a key event that this history lacks.
 func (l *Ledger) GivenUp(author AuthorID, size uint64, signers KeyState) (bool, error) {
 	value, err := l.store.State(author, itemKeys)
 	if err != nil {

@@ -7,8 +7,8 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 )
 
-// divergenceIndex is the index of the first entry among leaves, which begin at first,
-// that is not the one that is here; beyond the last one, if all are.
+// divergenceIndex returns the index of the first leaf that differs from the local log, or the end of their overlap if
+// none does. leaves start at index first.
 func (l *Ledger) divergenceIndex(s *logState, first uint64, leaves [][]byte) (uint64, error) {
 	for i, leaf := range leaves[:min(uint64(len(leaves)), s.head.Size-first)] {
 		at := first + uint64(i)
@@ -23,8 +23,8 @@ func (l *Ledger) divergenceIndex(s *logState, first uint64, leaves [][]byte) (ui
 	return first + min(uint64(len(leaves)), s.head.Size-first), nil
 }
 
-// resolveDivergence judges a log that parts from the one here at an index, from where leaves
-// go on, or that extends a frozen one.
+// resolveDivergence handles leaves that diverge from the local log at index at, or that extend a frozen log. It stores
+// them if their history wins, and otherwise returns an error such as ErrSuperseded, ErrFrozen or a *ForkError.
 func (l *Ledger) resolveDivergence(ctx context.Context, s *logState, at uint64, leaves [][]byte, n note, c Checkpoint, signed []byte) ([]*Entry, error) {
 	ours := len(s.events) > 0 && s.events[len(s.events)-1].Index >= at
 	theirs := firstKeyEvent(s.author, at, leaves)
@@ -50,7 +50,7 @@ func (l *Ledger) resolveDivergence(ctx context.Context, s *logState, at uint64, 
 		return nil, fork
 	}
 	entries, err := l.verify(ctx, base, b, n)
-	s.loaded = false // a wrong state freezes
+	s.loaded = false // verify may have frozen the log
 	switch {
 	case err != nil:
 		return nil, err
@@ -65,7 +65,7 @@ func (l *Ledger) resolveDivergence(ctx context.Context, s *logState, at uint64, 
 	return entries, l.rewrite(ctx, s, at, b, signed)
 }
 
-// firstKeyEvent is the first among leaves, which begin at an index.
+// firstKeyEvent returns the first key event in leaves, which start at index at, or nil.
 func firstKeyEvent(author AuthorID, at uint64, leaves [][]byte) *Entry {
 	for i, leaf := range leaves {
 		if len(leaf) > MaxLeaf {
@@ -82,7 +82,7 @@ func firstKeyEvent(author AuthorID, at uint64, leaves [][]byte) *Entry {
 	return nil
 }
 
-// stateAt is the log of s as it was at a size, to try entries on.
+// stateAt returns a scratch copy of s as it was when the log had size entries.
 func (l *Ledger) stateAt(s *logState, size uint64) (*logState, error) {
 	cut := &logState{author: s.author, inception: s.inception, validSize: size, loaded: true, head: Head{Author: s.author, Size: size}}
 	var err error
@@ -102,8 +102,7 @@ func (l *Ledger) stateAt(s *logState, size uint64) (*logState, error) {
 	return cut, nil
 }
 
-// lowerFault lets a key event at an index overcome what is kept against its
-// author.
+// lowerFault caps the recorded fault's Common at index, so that the key event at index resolves the fault.
 func (l *Ledger) lowerFault(ctx context.Context, s *logState, index uint64) error {
 	f, err := l.store.Fault(s.author)
 	if errors.Is(err, ErrNotFound) || err == nil && f.Common <= index {
@@ -116,7 +115,7 @@ func (l *Ledger) lowerFault(ctx context.Context, s *logState, index uint64) erro
 	return l.store.SetFault(ctx, s.author, f)
 }
 
-// rewrite makes the log of s that of its first at entries with b behind them.
+// rewrite replaces the log's entries from index at on with the batch b.
 func (l *Ledger) rewrite(ctx context.Context, s *logState, at uint64, b *batch, signed []byte) error {
 	s.loaded = false
 	stored, err := l.loadAuthorState(s.author)

@@ -11,15 +11,13 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// SignaturePredicate is the type of the Attest by which an author signs any image: one of
-// another registry, or of an own or another author's repository. Whoever does not know the
-// type takes it for another predicate. It is
+// SignaturePredicate is the predicate type of an Attest that signs an image from any registry or author. Programs that
+// do not know the type treat it as a generic attestation. The predicate is
 //
 //	{"repository":"quay.io/org/app","role":"qa","comment":"tested","openpgp":"<base64>"}
 //
-// where only the repository must be. Without openpgp, the author signs it with the entry.
-// With it, the owner of an OpenPGP key does, whoever's log it is in: that is a detached
-// signature on [ImageSignature.Text].
+// Only repository is required. Without openpgp, the signer is the log's author. Otherwise openpgp is a detached
+// signature of [ImageSignature.Text], and the signer is that key's owner, whichever log holds the entry.
 const SignaturePredicate = "https://github.com/dockchains/dockchain/signature/v1"
 
 // MaxRepository bounds the name of a repository, with its registry or author, in bytes.
@@ -28,19 +26,19 @@ const MaxRepository = 400
 // MaxOpenPGP bounds an OpenPGP signature in bytes.
 const MaxOpenPGP = 16 << 10
 
-// maxSignature bounds the predicate in bytes; a byte of a comment may be written with six.
+// maxSignature is the maximum size of a signature predicate in bytes. JSON escaping can expand a comment sixfold.
 const maxSignature = MaxRepository + MaxRole + 6*MaxReason + (MaxOpenPGP+2)/3*4 + 100
 
-// ImageSignature signs an image in one repository, and counts for no other.
+// ImageSignature is a signature of an image. It is valid only for the named repository.
 type ImageSignature struct {
 	Repository string // AUTHOR-ID/REPO, or HOST/REPO with docker.io for Docker Hub
 	Digest     digest.Digest
-	Role       string // as of an [Endorse]
+	Role       string // same meaning as in [Endorse]
 	Comment    string
 	OpenPGP    []byte // optional
 }
 
-// signaturePredicate has the members of the predicate in their order.
+// signaturePredicate is the JSON form of an ImageSignature. The field order is part of the format.
 type signaturePredicate struct {
 	Repository string `json:"repository"`
 	Role       string `json:"role,omitempty"`
@@ -48,23 +46,23 @@ type signaturePredicate struct {
 	OpenPGP    []byte `json:"openpgp,omitempty"`
 }
 
-// remarks are what a signer says besides, with the members in their order.
+// remarks is the "optional" object of a simple signing document. The field order is part of the format.
 type remarks struct {
 	Comment string `json:"comment,omitempty"`
 	Role    string `json:"role,omitempty"`
 }
 
-// Text is what OpenPGP keys sign: the document of simple signing, as podman and cosign
-// have it too (containers/image, docs/containers-signature.5.md).
+// Text returns the document that OpenPGP keys sign, in the simple signing format of podman and cosign
+// (containers/image, docs/containers-signature.5.md).
 func (s ImageSignature) Text() []byte {
 	optional, err := json.Marshal(remarks{s.Comment, s.Role})
 	if err != nil {
-		optional = []byte("{}") // two strings have no error
+		optional = []byte("{}") // unreachable: strings always encode
 	}
 	return fmt.Appendf(nil, `{"critical":{"identity":{"docker-reference":%q},"image":{"docker-manifest-digest":%q},"type":"atomic container signature"},"optional":%s}`, s.Repository, s.Digest, optional)
 }
 
-// Attest is the statement that says so in a log.
+// Attest encodes the signature as a log statement.
 func (s ImageSignature) Attest() (*Attest, error) {
 	if err := s.check(); err != nil {
 		return nil, err
@@ -91,7 +89,7 @@ func (s ImageSignature) check() error {
 	)
 }
 
-// isRepository: whose it is and a name, in characters that need no quotes anywhere.
+// isRepository reports whether s has the form OWNER/NAME and only characters that need no escaping.
 func isRepository(s string) bool {
 	root, name, ok := strings.Cut(s, "/")
 	return ok && root != "" && name != "" && len(s) <= MaxRepository &&
@@ -100,7 +98,7 @@ func isRepository(s string) bool {
 
 var errNoSignature = errors.New("it signs no image")
 
-// SignatureIn reads what Attest wrote, and nothing that can be read in another way.
+// SignatureIn decodes the image signature in a. It accepts only the exact encoding of [ImageSignature.Attest].
 func SignatureIn(a *Attest) (ImageSignature, error) {
 	var p signaturePredicate
 	if a.PredicateType != SignaturePredicate || a.Content != nil || len(a.Predicate) > maxSignature {

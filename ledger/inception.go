@@ -10,13 +10,13 @@ import (
 	"github.com/dockchains/dockchain/ledger/statemap"
 )
 
-// Inception is what leaf 0 of a log says: the network the author belongs to,
-// the keys that speak for it, and a commitment to the keys after those.
+// Inception is the first entry of a log. It declares the author's network and signing keys, and commits to the next
+// keys.
 type Inception struct {
 	Network       string      // lower-case letters, digits, ". _ -", at most 63
 	Keys          []PublicKey // 1 to MaxKeys, distinct
 	Threshold     int         // how many of Keys must sign
-	Next          []string    // fingerprints of the next keys; none: they can never change
+	Next          []string    // fingerprints of the next keys; if empty, Keys can never change
 	NextThreshold int         // how many of the next keys must sign; 0 without Next
 	Work          Work        // optional
 }
@@ -35,7 +35,7 @@ func (in *Inception) keySet() *KeySet {
 	return &KeySet{Keys: in.Keys, Threshold: in.Threshold, Next: in.Next, NextThreshold: in.NextThreshold}
 }
 
-// KeyState is who speaks for the author from leaf 0 on.
+// KeyState returns the author's initial keys and thresholds.
 func (in *Inception) KeyState() KeyState { return in.keySet().State() }
 
 // EncodeInception returns leaf 0, signed by keys.
@@ -46,7 +46,7 @@ func EncodeInception(in Inception, keys ...Key) ([]byte, error) {
 	return signEnvelope(statement(in.subject(), typeInception, in.predicate()), keys...)
 }
 
-// CheckNetwork wants the name of a network.
+// CheckNetwork returns an error if name is not a valid network name.
 func CheckNetwork(name string) error {
 	return checkField(isNetwork(name), "network name %q: use lower-case letters, digits and . _ -", clip(name))
 }
@@ -85,7 +85,7 @@ func (in *Inception) workBits(nonce uint64) int { return workBits(in.challenge()
 
 func (in *Inception) challenge() [32]byte { return sha256.Sum256(in.appendFields(nil)) }
 
-// workBits is the number of leading zero bits.
+// workBits returns the number of leading zero bits in SHA-256(challenge || nonce).
 func workBits(challenge [32]byte, nonce uint64) int {
 	var b [40]byte // appending to the challenge would allocate, which takes longer than the hash
 	copy(b[:], challenge[:])
@@ -107,7 +107,7 @@ func (in *Inception) state() statemap.Hash {
 	return f.tree.Root()
 }
 
-// subject lists the keys by their fingerprints.
+// subject returns the in-toto subject, which lists the keys' fingerprints.
 func (in *Inception) subject() []byte { return in.keySet().subject("") }
 
 func (in *Inception) appendFields(b []byte) []byte {
@@ -127,7 +127,7 @@ func (in *Inception) predicate() []byte {
 	return append(appendBase64(b, state[:]), '}')
 }
 
-// inception takes the predicate; the state in it is returned beside it.
+// inception reads an inception predicate and the state root that it claims.
 func (r *jsonReader) inception() (*Inception, statemap.Hash) {
 	in := &Inception{}
 	r.lit(`{"network":`)

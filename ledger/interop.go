@@ -7,37 +7,33 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 )
 
-// What the packages below this one need of it, to speak with logs and witnesses
-// that are not of this program.
+// This file exports what the subpackages need to interoperate with third-party logs and witnesses.
 
-// Sign signs a message of another format than entries and checkpoints, which
-// must not be mistakable for one of those.
+// Sign signs an arbitrary message. The caller must ensure that msg cannot be mistaken for an entry or a checkpoint.
 func (k Key) Sign(msg []byte) []byte { return k.sign(msg) }
 
-// Check refuses, with ErrBadKey, encodings of no point and points under which
-// one signature fits every message.
+// Check returns ErrBadKey for non-canonical encodings, and for small-order points, for which one signature is valid
+// for every message.
 func (k PublicKey) Check() error { return k.check() }
 
 // ParseCheckpointText reads the text of a note as a checkpoint of any log and
 // verifies nothing.
 func ParseCheckpointText(text string) (Checkpoint, error) { return parseCheckpointText(text) }
 
-// Text is what is signed: origin, size, root and extensions in lines.
+// Text returns the signed body of the checkpoint: origin, size, root and extensions, one per line.
 func (c Checkpoint) Text() string { return c.text() }
 
-// Leaves returns entries from to to-1, or ErrNotFound when the log does not
-// have all of them.
+// Leaves returns the entries in the index range [from, to), or ErrNotFound if any is missing.
 func (l *Ledger) Leaves(author AuthorID, from, to uint64) ([][]byte, error) {
 	return l.store.Leaves(author, from, to)
 }
 
-// Hashes returns the stored hashes with these numbers, as Store does.
+// Hashes returns the Merkle tree hashes at the given tlog storage indexes.
 func (l *Ledger) Hashes(author AuthorID, indexes []int64) ([]tlog.Hash, error) {
 	return l.store.Hashes(author, indexes)
 }
 
-// KeysAt returns who spoke for the author when the log had a size, as far as
-// this proof tells. The proof must have been verified.
+// KeysAt returns the author's keys at the given log size, according to the key events in p. p must have been verified.
 func (p *Proved) KeysAt(size uint64) (KeyState, error) {
 	in, err := DecodeEntry(p.Author(), 0, p.Inception)
 	if err != nil {
@@ -59,9 +55,8 @@ func (p *Proved) KeysAt(size uint64) (KeyState, error) {
 	return keys, nil
 }
 
-// VerifyOther verifies another checkpoint of the log of a proof, by the keys
-// that the proof shows to have spoken for the author at the size of that
-// checkpoint. The proof itself must have been verified.
+// VerifyOther verifies another checkpoint of the same log, using the keys that p shows for that checkpoint's size. p
+// must have been verified.
 func (p *Proved) VerifyOther(signed []byte) (Checkpoint, error) {
 	n, err := parseNote(signed)
 	if err != nil {

@@ -8,21 +8,21 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// JudgementPredicate is the type of the Attest by which an author says that somebody else judges
-// images well, until a time. Whoever trusts the one heeds the other a little. Unlike a [Vouch] it
-// gives a log no room. The last word on an author counts; one that has ended takes it back.
-// Whoever does not know the type takes it for another predicate:
+// JudgementPredicate is the predicate type of an Attest that declares trust in another author's judgement of images
+// until a given time. Users who trust the signer then give that author some weight too. Unlike a [Vouch], it grants no
+// log quota. The latest statement about an author wins, and an expired one withdraws the trust. Programs that do not
+// know the type treat it as a generic attestation. The predicate is
 //
 //	{"trusts":"bafkrei…","until":"2027-12-21T00:00:00Z"}
 const JudgementPredicate = "https://github.com/dockchains/dockchain/judgement/v1"
 
-// Judgement says that an author judges images well.
+// Judgement declares that the signer trusts the author Of to assess images, until the time Until.
 type Judgement struct {
 	Of    AuthorID
 	Until time.Time // to the second, in UTC
 }
 
-// Attest is the statement that says so in a log. Its subject is the author's first entry.
+// Attest encodes j as a log statement. Its subject is the first entry of the trusted author.
 func (j *Judgement) Attest() (*Attest, error) {
 	if err := errors.Join(checkAuthor("whose judgement is trusted", j.Of), checkYear("until", j.Until)); err != nil {
 		return nil, err
@@ -32,12 +32,12 @@ func (j *Judgement) Attest() (*Attest, error) {
 	return &Attest{Name: string(j.Of), Subject: j.Of.Inception(), PredicateType: JudgementPredicate, Predicate: b}, nil
 }
 
-// Inception is the digest of an author's first entry, which the id is made of.
+// Inception returns the digest of the author's first entry, from which the ID is derived.
 func (id AuthorID) Inception() digest.Digest { return digest.Digest("sha256:" + id.inceptionHash()) }
 
 var errNoJudgement = errors.New("it trusts nobody's judgement")
 
-// JudgementIn reads what Attest wrote, and nothing that can be read in another way.
+// JudgementIn decodes the Judgement in a. It accepts only the exact encoding of [Judgement.Attest].
 func JudgementIn(a *Attest) (*Judgement, error) {
 	if a.PredicateType != JudgementPredicate || a.Content != nil {
 		return nil, errNoJudgement
@@ -58,7 +58,7 @@ func JudgementIn(a *Attest) (*Judgement, error) {
 	return j, nil
 }
 
-// isSame compares statements that have their predicates in them.
+// isSame reports whether two attestations with inline predicates are equal.
 func (s *Attest) isSame(other *Attest) bool {
 	return s.Name == other.Name && s.Subject == other.Subject && s.PredicateType == other.PredicateType && bytes.Equal(s.Predicate, other.Predicate)
 }

@@ -22,13 +22,13 @@ const algEd25519 = 0x01
 // PublicKey is an Ed25519 public key (RFC 8032).
 type PublicKey [ed25519.PublicKeySize]byte
 
-// encoded is the key behind its type byte.
+// encoded returns the key prefixed with its algorithm byte.
 func (k PublicKey) encoded() []byte { return append([]byte{algEd25519}, k[:]...) }
 
 // Fingerprint is hex(sha256(0x01 || key)): the keyid in envelopes and the
 // commitment to a next key in an inception.
 func (k PublicKey) Fingerprint() string {
-	sum := sha256.Sum256(append([]byte{algEd25519}, k[:]...)) // as encoded, on the stack
+	sum := sha256.Sum256(append([]byte{algEd25519}, k[:]...)) // k.encoded(), without a heap allocation
 	return hex.EncodeToString(sum[:])
 }
 
@@ -49,8 +49,7 @@ var smallOrder = [...]string{
 	"ecffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f",
 }
 
-// check refuses keys that are not the one encoding of their point, and keys of
-// small order.
+// check rejects non-canonical encodings and small-order points.
 func (k PublicKey) check() error {
 	y := k
 	y[31] &= 0x7f
@@ -66,7 +65,7 @@ func (k PublicKey) check() error {
 // Key is an Ed25519 signing key. It prints as its fingerprint.
 type Key struct{ private ed25519.PrivateKey }
 
-// GenerateKey takes 32 bytes of random (crypto/rand.Reader outside of tests).
+// GenerateKey creates a key from 32 bytes read from random, which should be crypto/rand.Reader outside of tests.
 func GenerateKey(random io.Reader) (Key, error) {
 	seed := make([]byte, ed25519.SeedSize)
 	if _, err := io.ReadFull(random, seed); err != nil {
@@ -75,7 +74,7 @@ func GenerateKey(random io.Reader) (Key, error) {
 	return Key{ed25519.NewKeyFromSeed(seed)}, nil
 }
 
-// Public returns the public half; of the zero Key, the zero PublicKey.
+// Public returns the public key, or the zero PublicKey if k is the zero Key.
 func (k Key) Public() PublicKey {
 	var p PublicKey
 	if len(k.private) == ed25519.PrivateKeySize {
@@ -86,10 +85,10 @@ func (k Key) Public() PublicKey {
 
 func (k Key) String() string { return k.Public().Fingerprint() }
 
-// Format keeps the private half out of every kind of print.
+// Format prints the fingerprint for every verb, so that the private key cannot leak.
 func (k Key) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, k.String()) }
 
-// LogValue keeps the private half out of logs.
+// LogValue returns the fingerprint, to keep the private key out of logs.
 func (k Key) LogValue() slog.Value { return slog.StringValue(k.String()) }
 
 func (k Key) sign(msg []byte) []byte { return fast.Sign(k.private, msg) }
@@ -126,8 +125,8 @@ func ParsePrivate(b []byte) (Key, error) {
 	return Key{private}, nil
 }
 
-// KeyState says who speaks for an author: Threshold distinct ones of Keys, until
-// NextThreshold of the keys with the fingerprints Next say otherwise.
+// KeyState holds an author's current keys. An entry needs signatures by Threshold of Keys. Changing the keys needs
+// NextThreshold of the keys whose fingerprints are in Next.
 type KeyState struct {
 	Keys          []PublicKey
 	Threshold     int
@@ -140,8 +139,8 @@ func (s KeyState) Has(k PublicKey) bool {
 	return slices.Contains(s.Keys, k)
 }
 
-// enough refuses counts of distinct verified signatures under the threshold,
-// and a state that demands none.
+// enough returns an error if verified, the number of distinct valid signatures, is below the threshold, or if the
+// threshold is zero.
 func (s KeyState) enough(verified int) error {
 	if s.Threshold < 1 || verified < s.Threshold {
 		return fmt.Errorf("%w: signed by %d of the author's keys, but %d must sign", ErrBadSignature, verified, max(s.Threshold, 1))

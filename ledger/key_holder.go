@@ -6,12 +6,11 @@ import (
 	"strings"
 )
 
-// Holder is what somebody who holds a key of an author tells the others, who need
-// it to name the key in a key event: its public half, and a commitment to the one
-// after it.
+// Holder describes one co-signer of a multi-key author: a public key and a commitment to its successor. The other
+// co-signers need it to include the key in a key event.
 type Holder struct {
 	Key  PublicKey
-	Next string // fingerprint
+	Next string // fingerprint of the holder's next key
 }
 
 // holderPrefix begins an encoded holder.
@@ -29,7 +28,7 @@ func (h Holder) Encode() []byte {
 	return fmt.Appendf(b, "+%s\n", h.Next)
 }
 
-// ParseHolder reads what Encode wrote. A base64 may contain a plus.
+// ParseHolder parses the output of [Holder.Encode]. The base64 field may itself contain the separator "+".
 func ParseHolder(b []byte) (Holder, error) {
 	var h Holder
 	bad := fmt.Errorf("%w: use a line like %s+KEY+FINGERPRINT", ErrBadKey, holderPrefix)
@@ -56,8 +55,8 @@ func ParseHolder(b []byte) (Holder, error) {
 	return h, nil
 }
 
-// With adds holders of further keys to a set, and demands as many of all of them
-// as threshold says, now and for the next change.
+// With returns a copy of k with the holders' keys added, and with both the current and the next threshold set to
+// threshold.
 func (k KeySet) With(threshold int, holders ...Holder) KeySet {
 	k.Keys, k.Next = append([]PublicKey(nil), k.Keys...), append([]string(nil), k.Next...)
 	for _, h := range holders {

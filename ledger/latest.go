@@ -11,20 +11,18 @@ import (
 	"github.com/dockchains/dockchain/ledger/statemap"
 )
 
-// Latest proves from the last entry of a log that a release is the latest of
-// its tag, and not revoked, as of the log's checkpoint. Nobody else need be
-// asked.
+// Latest is a self-contained proof that a release is the latest of its tag and is not revoked, as of a checkpoint. It
+// relies on the state root in the log's last entry.
 type Latest struct {
-	Last    *Proved  // the last entry
-	Release KeyEvent // the release with its proof under the same checkpoint; the zero value if it is Last
+	Last    *Proved  // the log's last entry
+	Release KeyEvent // the release and its inclusion proof; zero if Last is the release
 
-	Tag, Repo          StateProof   // of the tag and of the repository
-	Digest, TagRevoked StateProof   // of what could revoke the release
-	Signers            []StateProof // of what could revoke its signers, in the order of their fingerprints
+	Tag, Repo          StateProof   // the tag's current release and the repository's ownership
+	Digest, TagRevoked StateProof   // revocation status of the image digest and of the tag
+	Signers            []StateProof // revocation status of each signing key, sorted by fingerprint
 }
 
-// StateProof is the value of a key of the state, nil if it has none, and the
-// proof that it is so.
+// StateProof is the value of one key in an author's state, or nil if the key is absent, with its Merkle proof.
 type StateProof struct {
 	Value []byte
 	Proof statemap.Proof
@@ -33,9 +31,8 @@ type StateProof struct {
 // MaxLatest bounds an encoded Latest in bytes.
 const MaxLatest = MaxProved + 128<<10
 
-// ProveLatest proves the latest release of a tag. ErrNotFound says that there is
-// none, ErrTransferred that the repository belongs to another author, and
-// ErrRevoked that the author takes the latest back.
+// ProveLatest returns a proof of the latest release of a tag. It returns ErrNotFound if there is no release,
+// ErrTransferred if the repository now belongs to another author, and ErrRevoked if the release is revoked.
 func (l *Ledger) ProveLatest(ctx context.Context, author AuthorID, repo, tag string) (*Latest, error) {
 	var p *Latest
 	err := l.withLock(ctx, author, func(s *logState) (err error) {
@@ -120,9 +117,8 @@ func (p *Latest) Verify() (*Entry, Checkpoint, error) {
 	return e, c, nil
 }
 
-// CheckLatest verifies a proof of the latest release, and against what this node
-// has seen of the log, as Check does. A proof that was true once and is not any
-// more, as far as this node knows, is ErrShrunk.
+// CheckLatest verifies p and, like [Ledger.Check], compares it with the local copy of the log. It returns ErrShrunk if
+// the local log shows that the release has since been replaced or revoked.
 func (l *Ledger) CheckLatest(p *Latest) (*Entry, error) {
 	e, c, err := p.Verify()
 	if err != nil {
@@ -138,7 +134,7 @@ func (l *Ledger) CheckLatest(p *Latest) (*Entry, error) {
 	err = l.checkConsistent(p.Last, last, c)
 	var behind *Behind
 	if errors.As(err, &behind) {
-		return e, err // it knows more than this node
+		return e, err // the proof is newer than the local log
 	}
 	if err != nil {
 		return nil, err
@@ -153,8 +149,7 @@ func (l *Ledger) CheckLatest(p *Latest) (*Entry, error) {
 	return e, nil
 }
 
-// release verifies the release itself, and returns who spoke for the author
-// then.
+// release verifies the release entry and returns it with the author's keys at its index.
 func (p *Latest) release(v *verifiedProof, c Checkpoint) (*Entry, KeyState, error) {
 	if len(p.Release.Entry) == 0 {
 		if v.entry.Release == nil {
@@ -178,7 +173,7 @@ func (p *Latest) release(v *verifiedProof, c Checkpoint) (*Entry, KeyState, erro
 	return r, keys, nil
 }
 
-// Proved is the release as an entry of its log, without the proof that it is the latest.
+// Proved returns the release with only its inclusion proof, omitting the proof that it is the latest.
 func (p *Latest) Proved() (*Proved, error) {
 	if len(p.Release.Entry) == 0 {
 		return p.Last, nil
@@ -190,7 +185,7 @@ func (p *Latest) Proved() (*Proved, error) {
 	return p.released(v), nil
 }
 
-// released is a release before the last entry.
+// released builds the Proved for a release that is not the log's last entry.
 func (p *Latest) released(v *verifiedProof) *Proved {
 	return &Proved{
 		Inception: p.Last.Inception, KeyEvents: p.Last.keyEventsWithEntry(v),
@@ -198,7 +193,7 @@ func (p *Latest) released(v *verifiedProof) *Proved {
 	}
 }
 
-// keyEventsWithEntry are all key events of the log.
+// keyEventsWithEntry returns p.KeyEvents, plus p's own entry if that is a key event.
 func (p *Proved) keyEventsWithEntry(v *verifiedProof) []KeyEvent {
 	if _, ok := v.entry.Statement.(keyEvent); !ok {
 		return p.KeyEvents
@@ -206,8 +201,8 @@ func (p *Proved) keyEventsWithEntry(v *verifiedProof) []KeyEvent {
 	return append(p.KeyEvents[:len(p.KeyEvents):len(p.KeyEvents)], KeyEvent{p.Index, p.Entry, p.Proof})
 }
 
-// verifyState wants the state to name e as the latest, and nothing in it to
-// revoke it.
+// verifyState checks that the state with the given root names e as its tag's latest release, and that e is neither
+// revoked nor in a transferred repository.
 func (p *Latest) verifyState(root statemap.Hash, e *Entry, keys KeyState) error {
 	r := e.Release
 	tag := tagValue{r.Image.Digest, r.Infohash, e.Index}.encode()
@@ -235,8 +230,7 @@ func (p *Latest) verifyState(root statemap.Hash, e *Entry, keys KeyState) error 
 	return verifySigners(root, e, keys, p.Signers)
 }
 
-// verifySigners wants enough of the keys that signed e not to be revoked; shown is what the
-// state says of each.
+// verifySigners checks that enough of the keys that signed e are unrevoked. shown proves each key's revocation status.
 func verifySigners(root statemap.Hash, e *Entry, keys KeyState, shown []StateProof) error {
 	signers := e.signers()
 	if len(shown) != len(signers) {
@@ -271,7 +265,8 @@ func (s StateProof) verify(root statemap.Hash, key string) error {
 	return nil
 }
 
-// checkUnrevoked wants nothing to revoke what entry index says.
+// checkUnrevoked verifies s as the proof for key, and returns ErrRevoked if it shows a revocation that covers the
+// entry at index.
 func (s StateProof) checkUnrevoked(root statemap.Hash, key string, index uint64, isTag bool) error {
 	if err := s.verify(root, key); err != nil || s.Value == nil {
 		return err
@@ -286,13 +281,12 @@ func (s StateProof) checkUnrevoked(root statemap.Hash, key string, index uint64,
 	return nil
 }
 
-// Encode returns JSON in the spelling of the package:
+// Encode returns p as canonical JSON:
 //
 //	{"last":{…proved…},"release":{"entry":{…},"index":1,"proof":[…]},
 //	 "tag":{"value":"{…}","proof":"<base64>"},"repo":{…},"digest":{…},"tagRevoked":{…},"signers":[{…}]}
 //
-// where release is left out when it is the last entry, and the value of what is
-// not there.
+// "release" is omitted if it is the last entry, and "value" is omitted for absent keys.
 func (p *Latest) Encode() []byte {
 	b := append([]byte(`{"last":`), p.Last.Encode()...)
 	if len(p.Release.Entry) > 0 {
@@ -376,6 +370,5 @@ func (r *jsonReader) stateProof(limit int) StateProof {
 	return s
 }
 
-// maxProofValue bounds the values that are shown here: of tags, repositories and
-// revocations.
+// maxProofValue is the maximum size in bytes of a tag, repository or revocation value in a StateProof.
 const maxProofValue = 512

@@ -13,81 +13,78 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 )
 
-// Ledger is all logs of one network that this node has, its own and other
-// authors'. Everything that reaches its store was verified, and every log in it
-// only ever grew. Its methods may be called concurrently.
+// Ledger manages this node's copies of the author logs of one network, including its own. It verifies everything
+// before storing it. It is safe for concurrent use.
 type Ledger struct {
 	store   Store
 	network string
-	// witnesses judges what they have seen, in verdicts; nil: nobody asks.
+	// witnesses checks witness cosignatures for verdicts. If nil, none are checked.
 	witnesses WitnessRule
 
 	mu             sync.Mutex
-	states         map[AuthorID]*logState // those in use and some recent ones
-	items          int                    // in the idle ones
-	sweepScheduled bool                   // sweep is going to be called
+	states         map[AuthorID]*logState // cache of active and recently used logs
+	items          int                    // number of state items in the idle logs
+	sweepScheduled bool                   // a call of evictIdle is pending
 
 	guard     atomic.Pointer[signGuard]
-	withdrawn atomic.Pointer[func(*Entry) string] // nil in an open network
+	withdrawn atomic.Pointer[func(*Entry) string] // set by WithdrawBy; nil in a public network
 }
 
-// signGuard is asked before an author signs here.
+// signGuard is a check that must pass before this node appends to the author's log.
 type signGuard struct {
 	author AuthorID
 	check  func(context.Context) error
 }
 
-// Guard has ask called before anything is appended to an author's log, which
-// its error prevents: whoever signs must know that the log here is all that the
-// author signed. ask may extend that log.
+// Guard registers ask to be called before each append to the author's log. An error from ask prevents the append. This
+// lets the caller ensure that the local log is complete, since signing on a stale copy would fork it. ask may extend
+// the log.
 func (l *Ledger) Guard(author AuthorID, ask func(context.Context) error) {
 	l.guard.Store(&signGuard{author, ask})
 }
 
-// Bounds of what is kept in memory of logs that nobody writes to: logs, about
-// 4 KB each, and items of their states, about 500 bytes each.
+// Limits on the in-memory cache of idle logs. A log takes about 4 KB, and each state item about 500 bytes.
 const (
 	maxIdleStates = 4096
 	maxIdleItems  = 1 << 17
-	// idleTTL is how long they are kept at least; none is for more than twice that.
+	// idleTTL is how long an idle log stays cached. Eviction may take up to twice as long.
 	idleTTL = 5 * time.Minute
 )
 
-// New returns the ledger of a network over a store that holds no other
-// network's.
+// New returns a Ledger for the named network. s must not hold logs of any other network.
 func New(s Store, network string) *Ledger {
 	return &Ledger{store: s, network: network, states: map[AuthorID]*logState{}}
 }
 
-// Network is the name that authors of this ledger carry in their inceptions.
+// Network returns the name of the ledger's network, which each author's inception must contain.
 func (l *Ledger) Network() string { return l.network }
 
-// logState is what writing to one log needs. Whoever has put a token into turn
-// may read and change the fields below it.
+// logState is the in-memory state needed to write to one log. Sending on the lock channel acquires the lock, which
+// guards the fields from loaded to staged.
 type logState struct {
 	author   AuthorID
-	refs     int       // under Ledger.mu
-	items    int       // under Ledger.mu; of facts, when it was last used
-	lastUsed time.Time // under Ledger.mu; last
+	refs     int       // guarded by Ledger.mu
+	items    int       // size of authorState at last use; guarded by Ledger.mu
+	lastUsed time.Time // guarded by Ledger.mu
 
 	lock        chan struct{}
 	loaded      bool
 	inception   []byte       // leaf 0; nil: unknown author
-	events      []KeyEvent   // key events after it
-	authorState *authorState // what the entries add up to; nil: unknown author
-	frozen      bool         // no more than the first stands count
-	validSize   uint64       // facts are those after so many entries; those of head, unless frozen
-	common      uint64       // of the fault that it is frozen for
-	final       bool         // frozen for good
+	events      []KeyEvent   // key events after the inception
+	authorState *authorState // nil if the author is unknown
+	frozen      bool         // only the first validSize entries are valid
+	validSize   uint64       // entries applied to authorState; head.Size unless frozen
+	common      uint64       // Fault.Common of the fault that froze the log
+	final       bool         // frozen permanently
 	head        Head         // Size 0: unknown author
 	frontier    frontier
-	staged      *logState // the log with what is staged beyond it; nil: not known
+	staged      *logState // the log including its staged entries; nil if not loaded
 
 	queueMu sync.Mutex
 	queue   []*appendJob
 }
 
-// acquire returns the state of an author, for release to take back.
+// acquire returns the author's cached logState and increments its reference count. The caller must call release.
 func (l *Ledger) acquire(author AuthorID) *logState {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -133,8 +130,7 @@ func (l *Ledger) release(s *logState) {
 	}
 }
 
-// evictIdle forgets the states that nobody used for a while: after many logs came they would
-// take up memory for good.
+// evictIdle frees the cached log states that have been unused for idleTTL, and reschedules itself while any remain.
 func (l *Ledger) evictIdle() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -149,7 +145,7 @@ func (l *Ledger) evictIdle() {
 	}
 }
 
-// withLock runs fn while nobody else writes to the log.
+// withLock locks and loads the author's log, then calls fn.
 func (l *Ledger) withLock(ctx context.Context, author AuthorID, fn func(*logState) error) error {
 	s := l.acquire(author)
 	defer l.release(s)
@@ -165,8 +161,7 @@ func (l *Ledger) withLock(ctx context.Context, author AuthorID, fn func(*logStat
 	return fn(s)
 }
 
-// load reads the state from the store unless it is known. The caller has the
-// turn.
+// load fills s from the store unless it is already loaded. The caller holds s.lock.
 func (l *Ledger) load(s *logState) error {
 	if s.loaded {
 		return nil
@@ -211,8 +206,7 @@ func (l *Ledger) load(s *logState) error {
 	return nil
 }
 
-// keyEvents reads the key events after the inception, of these indexes as far
-// as they are under size.
+// keyEvents reads the key events at indexes, skipping the inception and any index at or beyond size.
 func (l *Ledger) keyEvents(author AuthorID, indexes []uint64, size uint64) ([]KeyEvent, error) {
 	var out []KeyEvent
 	for _, index := range indexes[1:] {
@@ -228,8 +222,7 @@ func (l *Ledger) keyEvents(author AuthorID, indexes []uint64, size uint64) ([]Ke
 	return out, nil
 }
 
-// keysAt is who spoke for the author after the first size entries, as the last
-// key event says.
+// keysAt returns the keys established by the last key event among the log's first size entries.
 func (l *Ledger) keysAt(s *logState, size uint64) (KeyState, error) {
 	leaf, index := s.inception, uint64(0)
 	for _, event := range s.events {
@@ -258,7 +251,7 @@ func (l *Ledger) entry(author AuthorID, index uint64) (*Entry, error) {
 
 func (l *Ledger) inception(author AuthorID) (*Entry, error) { return l.entry(author, 0) }
 
-// frontierAt returns the right edge that the log had at a size.
+// frontierAt returns the right edge of the Merkle tree over the log's first size entries.
 func (l *Ledger) frontierAt(author AuthorID, size uint64) (frontier, error) {
 	if size == 0 {
 		return frontier{}, nil
@@ -270,7 +263,7 @@ func (l *Ledger) frontierAt(author AuthorID, size uint64) (frontier, error) {
 	return frontier{size, nodes}, nil
 }
 
-// rootAt returns the root that the log had at a size.
+// rootAt returns the Merkle root of the log's first size entries.
 func (l *Ledger) rootAt(author AuthorID, size uint64) (tlog.Hash, error) {
 	e, err := l.frontierAt(author, size)
 	if err != nil {
@@ -285,12 +278,11 @@ func (l *Ledger) hashReader(author AuthorID) tlog.HashReader {
 	})
 }
 
-// commit writes what a batch adds to the log of s, and brings s up to date. The
-// caller has the turn.
+// commit stores the batch b with its signed checkpoint and updates s. The caller holds s.lock.
 func (l *Ledger) commit(ctx context.Context, s *logState, b *batch, signed []byte) error {
 	head := Head{Author: s.author, Size: b.frontier.size, Root: b.frontier.root(), Checkpoint: bytes.Clone(signed)}
 	if err := l.store.Commit(ctx, s.author, s.head.Size, b.leaves, b.hashes, b.authorState.changes(), head); err != nil {
-		s.loaded = false // whether or not the store has it is for the store to say
+		s.loaded = false // the commit may have succeeded, so reload
 		return fmt.Errorf("committing to log of %s: %w", s.author, err)
 	}
 	b.authorState.commit()
@@ -299,9 +291,8 @@ func (l *Ledger) commit(ctx context.Context, s *logState, b *batch, signed []byt
 	return nil
 }
 
-// Forget gives up everything that is kept of an author's log, and what proves that
-// the author broke the rules. Whoever gets the log again begins with entry 0, and
-// nothing says any more that it is the same one.
+// Forget deletes an author's log and any fault recorded against it. If the log is downloaded again, it cannot be
+// checked for consistency with the deleted copy.
 func (l *Ledger) Forget(ctx context.Context, author AuthorID) error {
 	s := l.acquire(author)
 	defer l.release(s)

@@ -8,7 +8,7 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 )
 
-// memStage is what lies beyond a memLog.
+// memStage holds the staged entries that follow a memLog's committed ones.
 type memStage struct {
 	Stage
 	leaves [][]byte
@@ -51,7 +51,7 @@ func (m *Mem) Staged(author AuthorID) (Stage, error) {
 	return Stage{}, fmt.Errorf("%w: nothing of %s is staged", ErrNotFound, author)
 }
 
-// withStaged is the log of an author with what is staged. The caller has the lock.
+// withStaged returns the author's committed and staged leaves and hashes. The caller holds m.mu.
 func (m *Mem) withStaged(author AuthorID) (leaves [][]byte, hashes []tlog.Hash) {
 	if log := m.logs[author]; log != nil {
 		leaves, hashes = slices.Clip(log.leaves), slices.Clip(log.hashes)

@@ -14,7 +14,7 @@ import (
 type Mem struct {
 	mu      sync.RWMutex
 	logs    map[AuthorID]*memLog
-	authors []AuthorID // ascending, those of logs
+	authors []AuthorID // sorted keys of logs
 	faults  map[AuthorID]Fault
 	stages  map[AuthorID]*memStage
 }

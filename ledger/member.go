@@ -11,16 +11,16 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// A private network is a list of keys in the log of its founder. Two types of Attest make it, both with the subject
-// [MembersSubject]. Keys and signatures are in base64.
+// Predicate types that define the members of a private network. Both have the subject [MembersSubject]. Keys and
+// signatures are in base64.
 //
-// MemberPredicate, in the founder's log, lets a key in or puts it out. The first such entry is the founder's own.
+// MemberPredicate, in the founder's log, adds or removes a member's key. The first such entry adds the founder.
 //
 //	{"name":"ci","key":"…","read_only":true,"until":"2027-03-25T00:00:00Z"}
 //	{"name":"bob","key":"…","removed":true,"logs":{"AUTHOR-ID":7}}
 //
-// MembershipPredicate, in a member's log, says whose log it is. The member's key signs the lines "dockchain
-// membership", the founder's id, the author's id and the time.
+// MembershipPredicate, in a member's log, binds that log to the member's key. The key signs four lines: "dockchain
+// membership", the founder's ID, the author's ID and the time.
 //
 //	{"founder":"AUTHOR-ID","key":"…","since":"2026-12-25T10:00:00Z","signature":"…"}
 const (
@@ -38,18 +38,18 @@ const (
 	MaxRemovedLogs = 256
 )
 
-// Member lets a key into a private network, or puts it out for good.
+// Member is the founder's statement that adds a key to a private network, or removes it permanently.
 type Member struct {
 	Name     string            `json:"name"`
 	Key      ed25519.PublicKey `json:"key"`
-	ReadOnly bool              `json:"read_only,omitempty"` // nobody takes in its logs
+	ReadOnly bool              `json:"read_only,omitempty"` // the member cannot publish
 	Until    time.Time         `json:"until,omitzero"`
 	Removed  bool              `json:"removed,omitempty"`
-	// Logs says how many entries of a removed member's authors stay.
+	// Logs lists, for each log of a removed member, how many entries remain valid.
 	Logs map[AuthorID]uint64 `json:"logs,omitempty"`
 }
 
-// Attest is the statement that says so in the founder's log.
+// Attest encodes m as a statement for the founder's log.
 func (m Member) Attest(founder AuthorID) (*Attest, error) {
 	errs := []error{
 		checkAuthor("the founder", founder), CheckMemberName(m.Name),
@@ -64,7 +64,7 @@ func (m Member) Attest(founder AuthorID) (*Attest, error) {
 	return membersAttest(founder, MemberPredicate, m, errors.Join(errs...))
 }
 
-// MemberIn reads what Member.Attest wrote, and nothing that can be read in another way.
+// MemberIn decodes the Member statement in e. It accepts only the exact encoding of [Member.Attest].
 func MemberIn(e *Entry) (m Member, ok bool) {
 	a, ok := e.Statement.(*Attest)
 	if !ok || a.PredicateType != MemberPredicate || json.Unmarshal(a.Predicate, &m) != nil {
@@ -74,7 +74,7 @@ func MemberIn(e *Entry) (m Member, ok bool) {
 	return m, err == nil && a.Content == nil && again.isSame(a)
 }
 
-// Membership says that an author belongs to the member who has a key.
+// Membership binds an author's log to the private-network member who owns Key.
 type Membership struct {
 	Founder   AuthorID          `json:"founder"`
 	Key       ed25519.PublicKey `json:"key"`
@@ -82,7 +82,7 @@ type Membership struct {
 	Signature []byte            `json:"signature"`
 }
 
-// NewMembership has a member's key sign for an author.
+// NewMembership returns a Membership for author, signed with the member's key.
 func NewMembership(founder, author AuthorID, key ed25519.PrivateKey, now time.Time) Membership {
 	m := Membership{Founder: founder, Key: ed25519.PublicKey(key[ed25519.SeedSize:]), Since: now.UTC().Truncate(time.Second)}
 	m.Signature = ed25519.Sign(key, m.signed(author))
@@ -93,7 +93,7 @@ func (m Membership) signed(author AuthorID) []byte {
 	return fmt.Appendf(nil, "dockchain membership\n%s\n%s\n%s\n", m.Founder, author, m.Since.Format(time.RFC3339))
 }
 
-// Attest is the statement that says so in the author's log.
+// Attest verifies m's signature and encodes m as a statement for the author's log.
 func (m Membership) Attest(author AuthorID) (*Attest, error) {
 	m.Since = m.Since.UTC().Truncate(time.Second)
 	signed := len(m.Key) == ed25519.PublicKeySize && ed25519.Verify(m.Key, m.signed(author), m.Signature)
@@ -122,8 +122,8 @@ func membersAttest(by AuthorID, predicateType string, predicate any, err error) 
 	return &Attest{Name: string(by), Subject: MembersSubject, PredicateType: predicateType, Predicate: b}, nil
 }
 
-// CheckMemberName says why a member cannot have a name. It stands where references have their author, so it has no
-// dot, which would make it a registry.
+// CheckMemberName returns an error if name is not a valid member name. The name can replace the author ID in image
+// references, where a dot would make it a registry host.
 func CheckMemberName(name string) error {
 	return errors.Join(
 		checkField(len(name) <= MaxMemberName && isRepo(name) && !strings.ContainsAny(name, "./"),

@@ -10,7 +10,7 @@ import (
 // MaxNote bounds a checkpoint in bytes.
 const MaxNote = c2sp.MaxSize
 
-// note is a parsed checkpoint, with what this package says about one.
+// note is a parsed C2SP signed note that holds a checkpoint.
 type note struct {
 	text string // ends in a newline
 	sigs []c2sp.Sig
@@ -43,8 +43,8 @@ func parseNote(b []byte) (note, error) {
 	return note{n.Text, n.Sigs}, nil
 }
 
-// verify counts the distinct keys of the author that signed under this name.
-// Signatures by others are ignored; a wrong one of a known key is fatal.
+// verify checks that enough distinct keys signed the note under the key name name. It ignores signatures by unknown
+// keys, but fails on an invalid signature by a known key.
 func (n note) verify(name string, keys KeyState) error {
 	signed := map[PublicKey]bool{}
 	for _, s := range n.sigs {

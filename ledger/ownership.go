@@ -5,17 +5,16 @@ import (
 	"fmt"
 )
 
-// Ownership is what an author's log says of a repository under its name.
+// Ownership is a repository's ownership status according to one author's log.
 type Ownership struct {
-	Owned       bool     // the author may release into it and give it away
-	Transferred AuthorID // to whom it went; "": it did not
-	Accepted    AuthorID // from whom it came; "": it did not
-	Transfer    uint64   // of Accepted: index of the Transfer in the log of the giver
-	Index       uint64   // of the entry that made it so
+	Owned       bool     // the author may release into the repository and transfer it
+	Transferred AuthorID // new owner, if the author transferred the repository
+	Accepted    AuthorID // previous owner, if the author accepted the repository
+	Transfer    uint64   // index of the Transfer entry in the previous owner's log
+	Index       uint64   // index of the entry that set this status
 }
 
-// Ownership looks a repository up in the state of an author's log. Of a
-// repository, or an author, that is not known here it is the zero value.
+// Ownership returns the status of repo in the author's log, or the zero value if the repository or author is unknown.
 func (l *Ledger) Ownership(author AuthorID, repo string) (Ownership, error) {
 	value, err := l.store.State(author, itemRepo+repo)
 	if errors.Is(err, ErrNotFound) {
@@ -42,9 +41,8 @@ func (o ownership) public() Ownership {
 	return p
 }
 
-// Accepted finds the entry by which an author took a repository over that entry
-// transfer of another author's log gave to it, or ErrNotFound. What the author
-// did with the repository later is not asked.
+// Accepted returns the index of the entry in which author accepted repo, or ErrNotFound. The offer is the entry at
+// index transfer in from's log. Later transfers of the repository do not affect the result.
 func (l *Ledger) Accepted(author AuthorID, repo string, from AuthorID, transfer uint64) (uint64, error) {
 	o, err := l.Ownership(author, repo)
 	if err != nil {
@@ -53,14 +51,13 @@ func (l *Ledger) Accepted(author AuthorID, repo string, from AuthorID, transfer 
 	if o.Accepted == from && o.Transfer == transfer {
 		return o.Index, nil
 	}
-	if o.Transferred == "" { // whoever gave it on had it before
+	if o.Transferred == "" { // only a later transfer can have overwritten the acceptance
 		return 0, fmt.Errorf("%w: %s did not accept %s from %s", ErrNotFound, author, repo, from)
 	}
 	return l.acceptedBefore(author, repo, from, transfer)
 }
 
-// acceptedBefore reads the log again for an acceptance that is not in the state
-// any more.
+// acceptedBefore scans the log for an acceptance that is no longer reflected in the author's state.
 func (l *Ledger) acceptedBefore(author AuthorID, repo string, from AuthorID, transfer uint64) (uint64, error) {
 	head, err := l.store.Head(author)
 	if err != nil {

@@ -6,23 +6,22 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 )
 
-// prefixProver proves entries of a log of which only the beginning is here: from the
-// hashes up to size, and the consistency proof (RFC 6962, section 2.1.2) from
-// there to goal. That proof has every subtree after size that is needed.
+// prefixProver builds inclusion proofs for a log of goal entries when only the first size entries are stored. The
+// hashes of later subtrees come from the consistency proof between the two sizes (RFC 6962, section 2.1.2).
 type prefixProver struct {
 	size, goal uint64
-	stored     tlog.HashReader // up to size
+	stored     tlog.HashReader // hashes of the first size entries
 	after      map[subtree]tlog.Hash
 }
 
-// subtree is that of the entries from lo to hi-1.
+// subtree identifies the Merkle subtree over the entries [lo, hi).
 type subtree struct{ lo, hi uint64 }
 
-// split is where the two halves of a subtree meet.
+// split returns the index of the first entry in t's right child.
 func (t subtree) split() uint64 { return t.lo + 1<<(bits.Len64(t.hi-t.lo-1)-1) }
 
-// newPrefixProver takes the subtrees after size out of a verified consistency proof,
-// whose last hash is the nearest to the root.
+// newPrefixProver returns a prefixProver. growth is a verified consistency proof from size to goal, ordered from leaf
+// to root.
 func newPrefixProver(size, goal uint64, stored tlog.HashReader, growth []tlog.Hash) *prefixProver {
 	r := &prefixProver{size, goal, stored, map[subtree]tlog.Hash{}}
 	for t := (subtree{0, goal}); t.hi != size && len(growth) > 0; growth = growth[:len(growth)-1] {
@@ -37,8 +36,8 @@ func newPrefixProver(size, goal uint64, stored tlog.HashReader, growth []tlog.Ha
 	return r
 }
 
-// prove is the inclusion proof (RFC 6962, section 2.1.1) of an entry before size
-// in the log of goal.
+// prove returns the inclusion proof (RFC 6962, section 2.1.1) for index in the tree of r.goal entries. index must be
+// below r.size.
 func (r *prefixProver) prove(index uint64) ([]tlog.Hash, error) {
 	var proof []tlog.Hash
 	for t := (subtree{0, r.goal}); t.hi-t.lo > 1; {

@@ -22,8 +22,8 @@ func checkInclusion(proof []tlog.Hash, size uint64, root tlog.Hash, index uint64
 	return nil
 }
 
-// CheckConsistency verifies that newer has all that older has, in the same
-// places (RFC 6962, section 2.1.2). About an empty log nothing can be proven.
+// CheckConsistency verifies that older's log is a prefix of newer's (RFC 6962, section 2.1.2). It fails if older is
+// empty.
 func CheckConsistency(proof []tlog.Hash, older, newer Checkpoint) error {
 	if older.Size == 0 || older.Size > newer.Size || newer.Size > maxLogSize {
 		return fmt.Errorf("%w: growth from %d to %d entries", ErrBadProof, older.Size, newer.Size)
@@ -75,7 +75,7 @@ func (e *frontier) clone() frontier {
 	return frontier{e.size, append(make([]tlog.Hash, 0, len(e.nodes)+1), e.nodes...)}
 }
 
-// frontierIndexes are where tlog stores the nodes of the edge of a tree.
+// frontierIndexes returns the tlog storage indexes of the right-edge subtree roots of a tree with size leaves.
 func frontierIndexes(size uint64) []int64 {
 	var out []int64
 	start := uint64(0)

@@ -14,27 +14,25 @@ import (
 // ErrUnsigned says that not enough of an author's keys have signed a proposal.
 var ErrUnsigned = errors.New("not enough of the author's keys have signed")
 
-// Proposal is an entry that several people sign, each with a key of their own,
-// one after the other: first the entry, until it has enough signatures, and then
-// the checkpoint over the log with it. It is complete in itself: whoever signs
-// need not have the log. It says nothing before it is appended.
+// Proposal is a pending entry that several key holders sign in turn. They first sign the entry, until it has enough
+// signatures, and then the checkpoint that covers it. A proposal is self-contained, so signers do not need the log. It
+// has no effect until it is appended. The encoding is
 //
 //	{"last":{…proved…},"edge":["<base64 of 32 bytes>"],"entry":{…leaf…},"checkpoint":"public/l/…\n"}
 //
-// where last proves the last entry of the log, and edge are the roots of the
-// largest complete subtrees of its tree, left to right; an inception has neither.
-// The checkpoint is left out until somebody signs it.
+// where last proves the log's last entry, and edge lists the roots of the tree's largest complete subtrees, left to
+// right. A proposed inception has neither. checkpoint is omitted until someone signs it.
 type Proposal struct {
 	Last       *Proved
 	Edge       []tlog.Hash
 	Entry      []byte // a leaf, signed by one key at least
-	Checkpoint []byte // nil: signed by nobody
+	Checkpoint []byte // nil until the first key signs it
 }
 
 // MaxProposal bounds an encoded proposal in bytes.
 const MaxProposal = MaxProved + 96<<10
 
-// Propose makes a proposal of what an author is to say next, signed by keys.
+// Propose returns a proposal to append st to the author's log, signed by keys.
 func (l *Ledger) Propose(ctx context.Context, author AuthorID, st Statement, keys ...Key) (*Proposal, error) {
 	if err := st.Check(); err != nil {
 		return nil, fmt.Errorf("proposing %s: %w", st.Type(), err)
@@ -86,38 +84,38 @@ func ProposeInception(in Inception, keys ...Key) (*Proposal, error) {
 	return p, p.signCheckpoint(keys)
 }
 
-// Proposed is what a proposal says, and how far it has come.
+// Proposed describes a proposal's entry and the signatures collected so far.
 type Proposed struct {
 	Entry   *Entry
 	Network string
 	Signed  []string // fingerprints of the keys that signed the entry
-	Must    int      // how many of Keys must
-	Keys    []string // fingerprints of those that may
-	// Of a change of keys, Committed signed that the change before committed to,
-	// and MustChange must.
+	Must    int      // number of signatures required
+	Keys    []string // fingerprints of the keys allowed to sign
+	// For a key event, Committed is the number of signatures by pre-committed next keys, and MustChange is the number
+	// required.
 	Committed, MustChange int
 	Confirmed             []string // fingerprints of the keys that signed the checkpoint
 }
 
-// IsSigned says that the entry needs no more signatures.
+// IsSigned reports whether the entry has enough signatures.
 func (p *Proposed) IsSigned() bool {
 	return len(p.Signed) >= p.Must && p.Committed >= p.MustChange
 }
 
-// IsComplete says that the checkpoint does not either.
+// IsComplete reports whether both the entry and the checkpoint have enough signatures.
 func (p *Proposed) IsComplete() bool { return p.IsSigned() && len(p.Confirmed) >= p.Must }
 
-// parsedProposal is a proposal taken apart and verified.
+// parsedProposal is a decoded and verified Proposal.
 type parsedProposal struct {
 	Proposed
 	envelope envelope
-	keys     KeyState // who signs
+	keys     KeyState // keys allowed to sign
 	next     Checkpoint
-	note     note // of Checkpoint; without signatures if there is none
+	note     note // parsed Proposal.Checkpoint; unsigned if that is nil
 }
 
-// Verify checks that the proposal continues the log that its checkpoint and keys
-// make, and every signature on it. Whether its state is right, the log says.
+// Verify checks all signatures, and that the entry directly follows p.Last. It cannot check the entry's state root,
+// which needs the full log.
 func (p *Proposal) Verify() (Proposed, error) {
 	s, err := p.open()
 	if err != nil {
@@ -163,7 +161,7 @@ func (p *Proposal) open() (*parsedProposal, error) {
 	return s, s.openCheckpoint(p.Checkpoint)
 }
 
-// openLast verifies the log that the proposal continues.
+// openLast verifies p.Last and p.Edge, and returns the author's current keys and the log's size.
 func (p *Proposal) openLast(s *parsedProposal) (KeyState, uint64, error) {
 	v, err := p.Last.verifySigned()
 	if err != nil {
@@ -184,7 +182,7 @@ func (p *Proposal) openLast(s *parsedProposal) (KeyState, uint64, error) {
 	return v.log.KeyState, c.Size, nil
 }
 
-// count verifies the signatures on the entry.
+// count verifies the entry's signatures and records the signers in s.
 func (s *parsedProposal) count(before KeyState) error {
 	s.Must = s.keys.Threshold
 	for _, k := range s.keys.Keys {
@@ -207,8 +205,7 @@ func (s *parsedProposal) count(before KeyState) error {
 	return nil
 }
 
-// openCheckpoint verifies who signed the checkpoint, in an order that nobody
-// chooses: that of the keys.
+// openCheckpoint verifies the proposal's checkpoint, if any, and records its signers in s.Confirmed.
 func (s *parsedProposal) openCheckpoint(signed []byte) error {
 	s.note = note{text: s.next.text()}
 	if len(signed) == 0 {
@@ -242,9 +239,8 @@ func (s *parsedProposal) byNoteKey(sig c2sp.Sig) (PublicKey, bool) {
 	return PublicKey{}, false
 }
 
-// Sign adds the signatures that keys can give: to the entry, until it has enough,
-// and then to the checkpoint. It reports whether there were any, and refuses keys
-// that may not sign with ErrBadSignature.
+// Sign signs the entry with keys until it has enough signatures, and then signs the checkpoint. It reports whether it
+// added any signature, and returns ErrBadSignature for a key that may not sign.
 func (p *Proposal) Sign(keys ...Key) (bool, error) {
 	changed := false
 	for _, k := range keys {
@@ -271,7 +267,7 @@ func (p *Proposal) Sign(keys ...Key) (bool, error) {
 	return changed || len(p.Checkpoint) > had, nil
 }
 
-// add is the leaf with one more signature.
+// add returns the encoded envelope with an additional signature by k.
 func (e envelope) add(k Key) ([]byte, error) {
 	one, err := signEnvelope(e.payload, k)
 	if err != nil {
@@ -290,8 +286,8 @@ func (e envelope) add(k Key) ([]byte, error) {
 	return leaf, nil
 }
 
-// signCheckpoint does nothing until the entry is signed: the checkpoint is over
-// its signatures too.
+// signCheckpoint signs the checkpoint with keys. It does nothing until the entry is fully signed, because the Merkle
+// root also covers the entry's signatures.
 func (p *Proposal) signCheckpoint(keys []Key) error {
 	s, err := p.open()
 	if err != nil || !s.IsSigned() {
@@ -312,9 +308,8 @@ func (p *Proposal) signCheckpoint(keys []Key) error {
 	return nil
 }
 
-// AppendProposal adds an entry that enough people signed to a log of this node,
-// or begins one, and returns it proven, once it is durable. ErrConflict says that
-// the log has grown since it was proposed.
+// AppendProposal durably appends a fully signed proposal, which may start a new log, and returns the entry with its
+// proof. It returns ErrConflict if the log has grown since the proposal was made.
 func (l *Ledger) AppendProposal(ctx context.Context, p *Proposal) (*Proved, error) {
 	s, err := p.open()
 	if err != nil {
@@ -333,7 +328,7 @@ func (l *Ledger) AppendProposal(ctx context.Context, p *Proposal) (*Proved, erro
 	return l.Prove(ctx, author, index)
 }
 
-// Encode returns the JSON of the type's comment.
+// Encode returns p in the JSON format described at [Proposal].
 func (p *Proposal) Encode() []byte {
 	b := []byte("{")
 	if p.Last != nil {
@@ -373,8 +368,8 @@ func DecodeProposal(b []byte) (*Proposal, error) {
 	return p, nil
 }
 
-// Members are the names in the JSON of proofs and proposals, in the only order that the
-// decoders take. Whoever reads a file that another program has sorted puts them back so.
+// Members returns the JSON member names of proofs and proposals in the order that the decoders require. Use it to
+// restore the order in a file that another program has reformatted.
 func Members() []string {
 	return []string{
 		"last", "edge", "inception", "keyEvents", "release", "tag", "repo", "repository", "keys", "digest", "tagRevoked", "signers",

@@ -8,21 +8,20 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 )
 
-// MaxProved bounds an encoded proved entry in bytes. Of an author whose keys
-// never changed it has a few thousand; about 1,900 come with each change.
+// MaxProved is the maximum size of an encoded Proved in bytes. A typical one has a few thousand bytes, plus about
+// 1,900 per key change.
 const MaxProved = 1104 << 10
 
 const maxProof = 64 // hashes; a log of maxLogSize needs 40
 
-// Proved is an entry with everything that a stranger needs to check that its
-// author logged it.
+// Proved is an entry with everything needed to verify, without the log, that its author logged it.
 type Proved struct {
 	Inception  []byte      // leaf 0
-	KeyEvents  []KeyEvent  // in the log of Checkpoint, in their order; without Entry, if it is one
+	KeyEvents  []KeyEvent  // all key events under Checkpoint, in order, except Entry itself
 	Entry      []byte      // the leaf; equal to Inception when Index is 0
-	Index      uint64      // place of Entry in the log
+	Index      uint64      // index of Entry in the log
 	Checkpoint []byte      // signed note
-	Proof      []tlog.Hash // that Entry is in the log of Checkpoint
+	Proof      []tlog.Hash // inclusion proof of Entry under Checkpoint
 }
 
 // KeyEvent is a Rotate, Recover or Retire with the proof that it is in a log.
@@ -32,7 +31,7 @@ type KeyEvent struct {
 	Proof []tlog.Hash
 }
 
-const maxKeyEvents = 320 // maxKeyLog allows fewer
+const maxKeyEvents = 320 // never reached, because maxKeyLog is the tighter limit
 
 // Encode returns the JSON described in the package comment.
 func (p *Proved) Encode() []byte {
@@ -116,7 +115,7 @@ func (r *jsonReader) hashes() []tlog.Hash {
 	return out
 }
 
-// leaf takes an envelope and returns its exact bytes, in memory of their own.
+// leaf reads a DSSE envelope and returns a copy of its exact bytes.
 func (r *jsonReader) leaf() []byte {
 	start := r.pos
 	r.envelope()
@@ -136,17 +135,13 @@ func (r *jsonReader) hash() tlog.Hash {
 	return tlog.Hash(raw)
 }
 
-// Author is the author that the inception makes.
+// Author returns the author ID derived from p.Inception.
 func (p *Proved) Author() AuthorID { return AuthorIDOf(p.Inception) }
 
-// Verify checks everything that can be checked without having seen the log:
-// that the inception makes the author, that each key event was signed by keys
-// that the one before committed to, that those who spoke for the author at the
-// time signed the entry and the checkpoint, and that all of these are in the log
-// of the checkpoint.
+// Verify checks p without access to the log. Each key event must be signed by pre-committed keys, the entry and the
+// checkpoint must be signed by the author's keys at their position, and all inclusion proofs must hold.
 //
-// A key event that whoever made the proof left out cannot be missed here; a
-// Ledger that has seen it misses it in Check.
+// Verify cannot detect that a key event was omitted from p. [Ledger.Check] does, if the ledger has that event.
 func (p *Proved) Verify() (*Entry, Checkpoint, error) {
 	v, err := p.verifySigned()
 	if err != nil {
@@ -159,9 +154,8 @@ func (p *Proved) Verify() (*Entry, Checkpoint, error) {
 	return v.entry, c, nil
 }
 
-// FollowKeys verifies an inception and the key events after it, in their order
-// and without gaps, up to who speaks for the author then. That they are in a
-// log is for CheckInclusion to say.
+// FollowKeys verifies an inception and the unbroken sequence of key events after it. It returns the decoded inception
+// and the resulting keys. It does not check inclusion proofs; use CheckInclusion for that.
 func FollowKeys(inception []byte, events []KeyEvent) (*Entry, KeyState, error) {
 	p := &Proved{Inception: inception, Entry: inception, KeyEvents: events}
 	v, err := p.verifySigned()
@@ -171,17 +165,17 @@ func FollowKeys(inception []byte, events []KeyEvent) (*Entry, KeyState, error) {
 	return v.inception, v.log.KeyState, nil
 }
 
-// verifiedProof is what a Proved says, its signatures verified.
+// verifiedProof is the decoded content of a Proved whose entry signatures have been verified.
 type verifiedProof struct {
 	inception, entry *Entry
-	keys             KeyState   // who spoke for the author before the entry
-	log              keyLog     // after the last key event
-	keyStates        []KeyState // after each of the key events
-	retired          uint64     // index of the end; 0: none
+	keys             KeyState   // the author's keys before the entry
+	log              keyLog     // key history up to the last key event
+	keyStates        []KeyState // the author's keys after each key event
+	retired          uint64     // index of the Retire entry, or 0
 }
 
-// verifyEarlier verifies the signatures of an entry before the last key event too, and returns who
-// spoke for the author then.
+// verifyEarlier decodes another entry of the same log and verifies its signatures. It also returns the author's keys
+// at that entry's index.
 func (v *verifiedProof) verifyEarlier(at KeyEvent) (*Entry, KeyState, error) {
 	e, err := DecodeEntry(v.inception.Author, at.Index, at.Entry)
 	if err != nil {
@@ -257,7 +251,7 @@ func (v *verifiedProof) readEvent(author AuthorID, event KeyEvent) error {
 	return v.applyKeyEvent(e)
 }
 
-// applyKeyEvent takes a verified entry for what it does to the keys.
+// applyKeyEvent updates v's keys if the verified entry e is a key event. It rejects any entry after a Retire.
 func (v *verifiedProof) applyKeyEvent(e *Entry) error {
 	if v.retired > 0 {
 		return fmt.Errorf("%w: entry %d comes after its end", ErrRetired, e.Index)
@@ -297,12 +291,12 @@ func (p *Proved) verifyLogged(v *verifiedProof) (Checkpoint, error) {
 	return c, nil
 }
 
-// withoutEvent leaves the event of an index out.
+// withoutEvent returns a copy of events without the event at the given log index.
 func withoutEvent(events []KeyEvent, index uint64) []KeyEvent {
 	return slices.DeleteFunc(slices.Clone(events), func(e KeyEvent) bool { return e.Index == index })
 }
 
-// proveKeyEvents returns key events with their proofs in the log of a size.
+// proveKeyEvents returns the events below size, each with its inclusion proof in the tree of that size.
 func (l *Ledger) proveKeyEvents(events []KeyEvent, size uint64, r tlog.HashReader) ([]KeyEvent, error) {
 	var out []KeyEvent
 	for _, e := range events {
@@ -318,7 +312,7 @@ func (l *Ledger) proveKeyEvents(events []KeyEvent, size uint64, r tlog.HashReade
 	return out, nil
 }
 
-// batchReader reads the hashes of a log with a batch behind it.
+// batchReader returns a HashReader over the stored log followed by the uncommitted batch b.
 func (l *Ledger) batchReader(s *logState, b *batch) tlog.HashReader {
 	base := tlog.StoredHashCount(int64(s.head.Size))
 	return tlog.HashReaderFunc(func(indexes []int64) ([]tlog.Hash, error) {

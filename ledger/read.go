@@ -21,7 +21,7 @@ func (l *Ledger) Head(author AuthorID) (Head, error) { return l.store.Head(autho
 // the first), in ascending order of their ids.
 func (l *Ledger) Heads(after AuthorID, limit int) ([]Head, error) { return l.store.Heads(after, limit) }
 
-// Keys returns who speaks for an author now, or ErrUnknownAuthor.
+// Keys returns the author's current keys, or ErrUnknownAuthor.
 func (l *Ledger) Keys(author AuthorID) (KeyState, error) {
 	value, err := l.store.State(author, itemKeys)
 	if errors.Is(err, ErrNotFound) {
@@ -37,11 +37,10 @@ func (l *Ledger) Keys(author AuthorID) (KeyState, error) {
 	return keys.KeyState, nil
 }
 
-// States returns the author's state, in the order of its keys.
+// States returns all items of the author's state, sorted by key.
 func (l *Ledger) States(author AuthorID) ([]Item, error) { return l.store.States(author) }
 
-// Prove returns an entry with all that a stranger needs, under the newest
-// checkpoint.
+// Prove returns the entry at index with a self-contained inclusion proof under the latest checkpoint.
 func (l *Ledger) Prove(ctx context.Context, author AuthorID, index uint64) (*Proved, error) {
 	p, err := l.prove(author, index)
 	if err != nil {
@@ -93,8 +92,8 @@ func (l *Ledger) prove(author AuthorID, index uint64) (*Proved, error) {
 	return &Proved{Inception: inception[0], KeyEvents: withoutEvent(events, index), Entry: leaf[0], Index: index, Checkpoint: head.Checkpoint, Proof: proof}, nil
 }
 
-// ProveConsistency returns the proof that the log of size newer begins with
-// that of size older, at least 1, for CheckConsistency.
+// ProveConsistency returns the consistency proof between two sizes of the author's log, for CheckConsistency. older
+// must be at least 1.
 func (l *Ledger) ProveConsistency(ctx context.Context, author AuthorID, older, newer uint64) ([]tlog.Hash, error) {
 	head, err := l.store.Head(author)
 	if err != nil {
@@ -110,15 +109,14 @@ func (l *Ledger) ProveConsistency(ctx context.Context, author AuthorID, older, n
 	return proof, ctx.Err()
 }
 
-// RootAt returns the root that a log had at a size, at least 1.
+// RootAt returns the Merkle root of the first size entries of the author's log. size must be at least 1.
 func (l *Ledger) RootAt(author AuthorID, size uint64) (tlog.Hash, error) {
 	return l.rootAt(author, size)
 }
 
-// Range returns entries from to to-1, or as many from the first of them as fit
-// into maxBytes or as there are, but at least one, unless none is asked for. Where
-// there is none it is ErrNotFound: a log that was replaced by a shorter one ends
-// before what was seen of it.
+// Range returns the entries in [from, to), stopping early at the end of the log or at maxBytes. A non-empty range
+// yields at least one entry, or ErrNotFound if from is past the end. That can happen when a log was replaced by a
+// shorter history.
 func (l *Ledger) Range(ctx context.Context, author AuthorID, from, to uint64, maxBytes int) ([][]byte, error) {
 	head, err := l.store.Head(author)
 	if err != nil {
@@ -182,7 +180,7 @@ func (l *Ledger) EntriesOf(ctx context.Context, author AuthorID, from uint64, fn
 	})
 }
 
-// entries calls fn with the entries from to to-1.
+// entries calls fn with each entry in the index range [from, to).
 func (l *Ledger) entries(author AuthorID, from, to uint64, fn func(*Entry) error) error {
 	for from < to {
 		leaves, err := l.store.Leaves(author, from, min(to, from+readChunk))
@@ -203,9 +201,8 @@ func (l *Ledger) entries(author AuthorID, from, to uint64, fn func(*Entry) error
 	return nil
 }
 
-// Check verifies a proved entry, and against what this node has seen of the
-// log: no contradicting history, no other network. A proof about a longer log
-// than the one here comes with *Behind beside the entry.
+// Check verifies p, and checks that it belongs to this network and does not contradict the local log. If p is for a
+// longer log than the local copy, Check returns both the entry and a *Behind error.
 func (l *Ledger) Check(p *Proved) (*Entry, error) {
 	e, c, err := p.Verify()
 	if err != nil {
@@ -229,7 +226,8 @@ func (l *Ledger) checkNetwork(c Checkpoint, author AuthorID) error {
 	return nil
 }
 
-// checkConsistent compares a verified proof with the log that is here.
+// checkConsistent checks that the verified proof p does not contradict the local log. It returns *Behind if the local
+// log is too short to tell.
 func (l *Ledger) checkConsistent(p *Proved, e *Entry, c Checkpoint) error {
 	head, err := l.store.Head(e.Author)
 	if errors.Is(err, ErrUnknownAuthor) {
@@ -277,8 +275,8 @@ func (l *Ledger) checkConsistent(p *Proved, e *Entry, c Checkpoint) error {
 	return &Behind{Author: e.Author, Have: head.Size, Want: c.Size}
 }
 
-// checkKeyEvents misses key events, known here and under size, that a proof
-// leaves out: then keys that were replaced signed it.
+// checkKeyEvents returns ErrSuperseded if p omits a locally known key event below size, which means that p was signed
+// with replaced keys.
 func (l *Ledger) checkKeyEvents(p *Proved, author AuthorID, size uint64) error {
 	value, err := l.store.State(author, itemKeys)
 	if err != nil {
@@ -297,7 +295,7 @@ func (l *Ledger) checkKeyEvents(p *Proved, author AuthorID, size uint64) error {
 	return nil
 }
 
-// hasFreshKeys tells whether a proof has a key event that the log here has not.
+// hasFreshKeys reports whether p contains a key event that the local log lacks.
 func (l *Ledger) hasFreshKeys(p *Proved, e *Entry) (bool, error) {
 	value, err := l.store.State(e.Author, itemKeys)
 	if err != nil {
@@ -323,7 +321,7 @@ func (l *Ledger) hasFreshKeys(p *Proved, e *Entry) (bool, error) {
 	return false, nil
 }
 
-// KeyChanges is how often the keys of an author have changed.
+// KeyChanges returns the number of key events in the author's log, excluding the inception.
 func (l *Ledger) KeyChanges(author AuthorID) (int, error) {
 	value, err := l.store.State(author, itemKeys)
 	if err != nil {
@@ -333,7 +331,7 @@ func (l *Ledger) KeyChanges(author AuthorID) (int, error) {
 	return len(keys.events) - 1, err
 }
 
-// KeySets returns what the key events of a log established, the inception first.
+// KeySets returns every key set that the author has had, oldest first.
 func (l *Ledger) KeySets(author AuthorID) ([]KeySet, error) {
 	value, err := l.store.State(author, itemKeys)
 	if errors.Is(err, ErrNotFound) {

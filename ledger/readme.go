@@ -2,9 +2,9 @@ package ledger
 
 import "github.com/opencontainers/go-digest"
 
-// ReadmePredicate is the type of the Attest by which whoever released an image says what its
-// README is: a Markdown document of at most MaxReadme bytes, which the entry names by its
-// digest. The last one counts. Whoever does not know the type takes it for another predicate.
+// ReadmePredicate is the predicate type of an Attest by which an image's author attaches a README. The entry refers by
+// digest to a Markdown document of at most MaxReadme bytes. The latest entry wins. Programs that do not know the type
+// treat it as a generic attestation.
 const ReadmePredicate = "https://github.com/dockchains/dockchain/readme/v1"
 
 // MaxReadme bounds a README in bytes.
@@ -12,8 +12,7 @@ const MaxReadme = 64 << 10
 
 const readmeType = "text/markdown"
 
-// NewReadme is the statement that a document is the README of an image, which is named for
-// people.
+// NewReadme returns the statement that attaches document to image as its README. name is the image's display name.
 func NewReadme(image digest.Digest, name string, document []byte) *Attest {
 	return &Attest{
 		Name: name[max(len(name)-MaxTitle, 0):], Subject: image, PredicateType: ReadmePredicate,
@@ -21,7 +20,7 @@ func NewReadme(image digest.Digest, name string, document []byte) *Attest {
 	}
 }
 
-// Readme is the document that the statement names as a README; ok is false where it names none.
+// Readme returns the descriptor of the README that s attaches, or false if s is not a valid README attestation.
 func (s *Attest) Readme() (document Descriptor, ok bool) {
 	if s.PredicateType != ReadmePredicate || s.Content == nil || s.Content.MediaType != readmeType || s.Content.Size < 1 || s.Content.Size > MaxReadme {
 		return Descriptor{}, false

@@ -23,10 +23,10 @@ type Release struct {
 	Tag         string            // OCI tag
 	Seq         uint64            // index of this entry in its log; set by decoding
 	Image       Descriptor        // root manifest or index
-	Size        int64             // bytes of the image as an OCI layout, what the magnet link transfers
-	Infohash    string            // of the image torrent, 40 lower-case hex characters
-	Torrents    Descriptor        // the torrent map
-	Layers      int               // distinct layers
+	Size        int64             // size in bytes of the OCI layout that the magnet link transfers
+	Infohash    string            // infohash of the image torrent, 40 lower-case hex characters
+	Torrents    Descriptor        // the torrent map, which lists the torrents of the image's blobs
+	Layers      int               // number of distinct layers
 	Title       string            // at most MaxTitle bytes on one line
 	Description string            // at most MaxDescription bytes on one line
 	Labels      map[string]string // at most MaxLabels
@@ -37,10 +37,9 @@ type Release struct {
 // Type implements Statement.
 func (*Release) Type() string { return TypeRelease }
 
-// Check says what in the release is outside of its limits; Fit repairs what can
-// be repaired.
+// Check returns an error for the first invalid field of r. [Release.Fit] repairs the free-form fields.
 func (r *Release) Check() error {
-	switch { // and no call of want where all is well, which is paid for every entry that is read
+	switch { // runs for every entry read, so avoid calling checkField for valid fields
 	case !isRepo(r.Repo):
 		return checkField(false, "repository %q: use lower-case words joined by . _ - or /, at most %d bytes", clip(r.Repo), MaxRepo)
 	case !isTag(r.Tag):

@@ -8,10 +8,9 @@ import (
 	"unicode/utf8"
 )
 
-// Fit returns the release with what people and image builders write freely
-// brought within the limits: texts on one line and cut, labels and platforms
-// that do not fit left out, Created in whole seconds of UTC. Names, digests and
-// sizes are for Check to refuse.
+// Fit returns r with its free-form fields adjusted to the limits. Texts are put on one line and truncated, invalid or
+// excess labels and platforms are dropped, and Created is truncated to seconds in UTC. Names, digests and sizes are
+// left for Check to validate.
 func (r Release) Fit() Release {
 	r.Title = fitText(r.Title, MaxTitle)
 	r.Description = fitText(r.Description, MaxDescription)
@@ -27,8 +26,8 @@ func (r Release) Fit() Release {
 	return r
 }
 
-// fitText puts a space where a character would break the line, and cuts
-// between characters.
+// fitText collapses control characters and white space into single spaces, and truncates s to limit bytes at a rune
+// boundary.
 func fitText(s string, limit int) string {
 	s = strings.Map(func(c rune) rune {
 		if isUnprintable(c) || c == utf8.RuneError {
@@ -48,8 +47,8 @@ func fitText(s string, limit int) string {
 	return strings.TrimRight(s[:cut], " ") + ellipsis
 }
 
-// fitLabels keeps, in the order of their keys, the labels that fit. A value is
-// never cut: half of one could mean something else.
+// fitLabels returns the labels that fit the limits, chosen in key order. Long values are dropped, because truncating
+// could change their meaning.
 func fitLabels(labels map[string]string) map[string]string {
 	out := map[string]string{}
 	total := 0

@@ -9,41 +9,40 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// ReportPredicate is the type of the Attest by which an author says on how many days of four
-// weeks an image ran on its machines, and on how many of these it ended badly. It names the
-// release that the image was run as. Who says two things of one image and the same four weeks
-// means the last one. Whoever does not know the type takes it for another predicate:
+// ReportPredicate is the predicate type of an Attest that reports on how many days of a four-week period an image ran
+// on the author's machines, and on how many it failed. The latest report for an image and period wins. Programs that
+// do not know the type treat it as a generic attestation. The predicate names the release that was run:
 //
 //	{"of":"bafkrei…","repo":"nginx","release":12,"from":"2026-11-23T00:00:00Z","days":28,"bad":1}
 //
-// Of an image of another registry, which nobody released, it names the repository there:
+// For an image from an upstream registry, it names the repository instead:
 //
 //	{"repository":"docker.io/library/postgres","from":"2026-11-23T00:00:00Z","days":28,"bad":1}
 const ReportPredicate = "https://github.com/dockchains/dockchain/ran/v1"
 
-// ReportDays is how many days a report is about.
+// ReportDays is the length of a reporting period in days.
 const ReportDays = 28
 
-// Report is how an image did on an author's machines.
+// Report summarizes how reliably an image ran on the reporter's machines during one four-week period.
 type Report struct {
-	Author  AuthorID // who released the image; "": it is one of another registry
-	Repo    string   // HOST/REPO where there is no author, with docker.io for Docker Hub
-	Release uint64   // index of the release in that author's log
+	Author  AuthorID // the image's author; "" for an upstream registry's image
+	Repo    string   // repository; HOST/REPO if Author is empty, with docker.io for Docker Hub
+	Release uint64   // index of the release in Author's log
 	Digest  digest.Digest
-	From    time.Time // the first day of the four weeks, as ReportFrom gives it
-	Days    int       // on which it ran
-	Bad     int       // of them, on which it ended badly
+	From    time.Time // start of the period, as returned by ReportFrom
+	Days    int       // days on which the image ran
+	Bad     int       // days on which the image ran and failed
 }
 
-// ReportFrom is the first day of the four weeks in which a time is: a Monday, the same for
-// everybody.
+// ReportFrom returns the start of the four-week reporting period that contains t. Periods start on a Monday and are
+// the same on all nodes.
 func ReportFrom(t time.Time) time.Time {
-	const monday, length = 4 * 86400, ReportDays * 86400 // the first one of 1970
+	const monday, length = 4 * 86400, ReportDays * 86400 // the first Monday of 1970
 	s := t.Unix() - monday
 	return time.Unix(s-((s%length)+length)%length+monday, 0).UTC()
 }
 
-// Attest is the statement that says so in a log.
+// Attest encodes the report as a log statement.
 func (s *Report) Attest() (*Attest, error) {
 	if err := s.check(); err != nil {
 		return nil, err
@@ -61,7 +60,7 @@ func (s *Report) Attest() (*Attest, error) {
 	return &Attest{Name: name[max(len(name)-MaxTitle, 0):], Subject: s.Digest, PredicateType: ReportPredicate, Predicate: append(b, '}')}, nil
 }
 
-// Repository is AUTHOR-ID/REPO or HOST/REPO.
+// Repository returns the image's repository as AUTHOR-ID/REPO or HOST/REPO.
 func (s *Report) Repository() string {
 	if s.Author == "" {
 		return s.Repo
@@ -69,7 +68,7 @@ func (s *Report) Repository() string {
 	return string(s.Author) + "/" + s.Repo
 }
 
-// checkImage wants a release, or a repository of another registry.
+// checkImage checks that s names either a release or a repository in an upstream registry.
 func (s *Report) checkImage() error {
 	if s.Author == "" {
 		host, repo, _ := strings.Cut(s.Repo, "/")
@@ -98,7 +97,7 @@ func (s *Report) check() error {
 
 var errNoReport = errors.New("it reports on no image")
 
-// ReportIn reads what Attest wrote, and nothing that can be read in another way.
+// ReportIn decodes the Report in a. It accepts only the exact encoding of [Report.Attest].
 func ReportIn(a *Attest) (*Report, error) {
 	if a.PredicateType != ReportPredicate || a.Content != nil {
 		return nil, errNoReport

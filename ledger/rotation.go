@@ -6,34 +6,31 @@ import (
 	"strconv"
 )
 
-// KeySet is what a key event establishes: who speaks for the author from then
-// on, and a commitment to the keys after those.
+// KeySet is the content of a key event: the author's new signing keys, and a commitment to their successors.
 type KeySet struct {
 	Keys          []PublicKey // 1 to MaxKeys, distinct
 	Threshold     int         // how many of Keys must sign
-	Next          []string    // fingerprints of the next keys; none: they can never change
+	Next          []string    // fingerprints of the next keys; if empty, Keys can never change
 	NextThreshold int         // how many of the next keys must sign; 0 without Next
 }
 
-// State is the key state that the set makes.
+// State converts k to a KeyState.
 func (k *KeySet) State() KeyState {
 	return KeyState{Keys: k.Keys, Threshold: k.Threshold, Next: k.Next, NextThreshold: k.NextThreshold}
 }
 
-// Rotate replaces the keys. Enough of the new ones must be those that the key
-// event before committed to, and they sign it: whoever stole the keys in use
-// does not have them.
+// Rotate replaces an author's keys. It must be signed by enough of the next keys that the previous key event committed
+// to, so a thief of the current keys cannot rotate.
 type Rotate struct{ KeySet }
 
-// Recover is a Rotate that also takes back what the old keys signed from an
-// index on: those entries, up to this one, count for nothing.
+// Recover is a Rotate that also voids the entries from VoidFrom up to the Recover itself.
 type Recover struct {
 	KeySet
-	VoidFrom uint64 // after the last key event; at the latest this entry, which takes nothing back
+	VoidFrom uint64 // must follow the last key event; this entry's own index voids nothing
 }
 
-// Retire ends the log: nothing comes after it. It is signed like a Rotate, by
-// keys that sign the last checkpoint too, and commits to none.
+// Retire ends a log permanently. It is signed like a Rotate, and its keys also sign the final checkpoint. It commits
+// to no next keys.
 type Retire struct{ KeySet }
 
 // keyEvent is a statement that changes the keys.
@@ -94,7 +91,7 @@ func (e *Retire) Check() error {
 	return checkField(len(e.Next) == 0, "a retired author has no next keys")
 }
 
-// subject lists the keys by their fingerprints.
+// subject returns the in-toto subject, which lists the keys' fingerprints.
 func (k *KeySet) subject(AuthorID) []byte {
 	b := []byte("[")
 	for i, key := range k.Keys {
@@ -155,8 +152,7 @@ func (r *jsonReader) publicKey() PublicKey {
 	return k
 }
 
-// verifyKeyEvent wants the keys that the event brings to have signed it, and
-// enough of them to be those that before committed to.
+// verifyKeyEvent checks that the new keys k signed e, and that enough of the signers are listed in before.Next.
 func (e envelope) verifyKeyEvent(before KeyState, k *KeySet, by verifier) error {
 	if err := e.verify(k.State(), by); err != nil {
 		return err

@@ -7,25 +7,25 @@ import (
 	"time"
 )
 
-// SharePredicate is the type of the Attest by which an author says what a tag of another
-// registry was on a day, and gives that image to whoever wants it. It speaks for nothing else
-// about the image. Whoever does not know the type takes it for another predicate. It is a
-// registry, the index that the tag was, if the image is one platform of it, and the members
-// of a release, in their order, of which created is the day:
+// SharePredicate is the predicate type of an Attest that records which image an upstream registry's tag pointed to on
+// a given day, and offers that image to peers. It is not an endorsement. Programs that do not know the type treat it
+// as a generic attestation. The predicate holds the registry, the tag's index if the image is one of its platforms,
+// and the members of a release in their usual order, with created set to the day:
 //
-//	{"registry":"docker.io","index":{…},"repo":"library/postgres","tag":"17","image":{…},"size":…,"infohash":"…","torrents":{…},…,"created":"2026-12-21T00:00:00Z"}
+//	{"registry":"docker.io","index":{…},"repo":"library/postgres","tag":"17","image":{…},"size":…,
+//	 "infohash":"…","torrents":{…},…,"created":"2026-12-21T00:00:00Z"}
 const SharePredicate = "https://github.com/dockchains/dockchain/share/v1"
 
 const maxRegistry = 255
 
-// Share is what a tag of another registry was on a day.
+// Share records which image a tag in an upstream registry pointed to on a given day.
 type Share struct {
-	Registry string      // its host, or host:port; docker.io for Docker Hub
-	Index    *Descriptor // what the tag was, where Image is one platform of it
-	Release              // of it, Repo is the name in that registry and Created the day
+	Registry string      // host or host:port; docker.io for Docker Hub
+	Index    *Descriptor // the tag's multi-platform index, if Image is one of its platforms
+	Release              // Repo is the upstream name, and Created the day of observation
 }
 
-// Root is what the tag was.
+// Root returns the descriptor that the tag pointed to: Index if it is set, and otherwise Image.
 func (s *Share) Root() Descriptor {
 	if s.Index != nil {
 		return *s.Index
@@ -36,7 +36,7 @@ func (s *Share) Root() Descriptor {
 // Name is HOST/REPO:TAG.
 func (s *Share) Name() string { return s.Registry + "/" + s.Repo + ":" + s.Tag }
 
-// Attest is the statement that says so in a log.
+// Attest encodes the share as a log statement.
 func (s *Share) Attest() (*Attest, error) {
 	if err := s.check(); err != nil {
 		return nil, err
@@ -68,7 +68,7 @@ func (s *Share) check() error {
 	return s.Check()
 }
 
-// isRegistry wants a dot or a port, or localhost, as Docker does: else it is part of a name.
+// isRegistry reports whether s is a registry host. As in Docker, it must have a dot or a port, or be "localhost".
 func isRegistry(s string) bool {
 	return len(s) <= maxRegistry && (s == "localhost" || strings.ContainsAny(s, ".:")) &&
 		allBytes(s, func(c byte) bool { return isLower(c) || strings.IndexByte(".-:[]", c) >= 0 })
@@ -76,7 +76,7 @@ func isRegistry(s string) bool {
 
 var errNoShare = errors.New("it shares no image")
 
-// ShareIn reads what Attest wrote, and nothing that can be read in another way.
+// ShareIn decodes the Share in a. It accepts only the exact encoding of [Share.Attest].
 func ShareIn(a *Attest) (*Share, error) {
 	if a.PredicateType != SharePredicate || a.Content != nil {
 		return nil, errNoShare

@@ -12,51 +12,51 @@ import (
 	"github.com/dockchains/dockchain/ledger/statemap"
 )
 
-// Signed proves who signed an image in one repository, and of each signature whether it
-// still stood as of the checkpoint of its log. Nobody need be asked. In a log sign
+// Signed is a self-contained proof of who signed an image in one repository, and of whether each signature was still
+// valid at its log's checkpoint. These entries count as signatures:
 //
-//   - the release of the image, which makes the repository its author's;
+//   - the image's Release, by the repository's author;
 //   - an Endorse of that author, repository and digest;
-//   - an Attest that [SignatureIn] reads.
+//   - an Attest that [SignatureIn] accepts.
 type Signed struct {
-	Repository string // as of an [ImageSignature]
+	Repository string // same form as in [ImageSignature]
 	Digest     digest.Digest
-	Logs       []SignedLog // in the order of their authors, each once
+	Logs       []SignedLog // one per author, sorted by author ID
 }
 
-// SignedLog is what one log says of the image.
+// SignedLog proves one author's signatures of an image.
 type SignedLog struct {
-	Last    *Proved    // the last entry, whose state the rest is proven from
-	Keys    StateProof // who speaks for the author, and which entries were taken back
-	Digest  StateProof // of what could revoke the image
+	Last    *Proved    // the log's last entry; its state root anchors the state proofs
+	Keys    StateProof // the author's keys and voided entries
+	Digest  StateProof // revocation status of the image digest
 	Entries []SignedEntry
 }
 
-// SignedEntry is an entry that signs the image.
+// SignedEntry is a log entry that signs an image, with the state proofs that show whether it is revoked.
 type SignedEntry struct {
-	Tag, Repo, TagRevoked StateProof // of a release alone
+	Tag, Repo, TagRevoked StateProof // set only for a release
 	Signers               []StateProof
-	KeyEvent              // the entry; the zero value if it is the last one
+	KeyEvent              // the entry and its inclusion proof; zero if it is the log's last entry
 }
 
 // Signature is an entry that was proven to sign an image.
 type Signature struct {
 	Entry      *Entry
 	Image      ImageSignature
-	Revoked    string     // why it does not count any more, as the end of a sentence; "": it stands
-	Latest     bool       // it is a release, and the latest of its tag
-	Checkpoint Checkpoint // as of which this is so
-	Note       []byte     // that checkpoint with its signatures, those of witnesses too
+	Revoked    string     // why the signature is no longer valid, as a clause; "" if it is valid
+	Latest     bool       // the entry is the latest release of its tag
+	Checkpoint Checkpoint // the checkpoint at which Revoked and Latest were proven
+	Note       []byte     // Checkpoint with the author's and the witnesses' signatures
 }
 
-// Bounds of a proof of signatures.
+// Limits on the size and the number of signatures of a Signed proof.
 const (
 	MaxSigned           = 8 << 20 // bytes
 	MaxSignedSignatures = 256
 )
 
-// Verify checks everything without any store, and returns the signatures, the release
-// first. Whether what they say is revoked in a newer checkpoint is for the caller to find out.
+// Verify checks p without any store and returns its signatures, the release first. The caller must check separately
+// for revocations after the proof's checkpoints.
 func (p *Signed) Verify() ([]Signature, error) {
 	if len(p.Logs) == 0 {
 		return nil, fmt.Errorf("%w: nobody signed", ErrBadProof)
@@ -127,8 +127,7 @@ func (l *SignedLog) verify(repository string, d digest.Digest) ([]Signature, err
 	return all, nil
 }
 
-// verifyKeys wants the state to know the same changes of keys as the proof: one that was
-// left out could have taken entries back.
+// verifyKeys checks that the proven state lists the same key events as v. An omitted event could have voided entries.
 func (l *SignedLog) verifyKeys(root statemap.Hash, v *verifiedProof) error {
 	if l.Keys.Value == nil {
 		return fmt.Errorf("%w: no keys in the state", ErrBadProof)
@@ -146,7 +145,8 @@ func (l *SignedLog) verifyKeys(root statemap.Hash, v *verifiedProof) error {
 	return nil
 }
 
-// entry verifies that an entry is in the log and was signed by those who spoke for the author.
+// entry verifies the signatures and inclusion proof of l.Entries[i], and returns it with the author's keys at its
+// index.
 func (l *SignedLog) entry(i int, v *verifiedProof, c Checkpoint) (*Entry, KeyState, error) {
 	at := l.Entries[i].KeyEvent
 	if len(at.Entry) == 0 {
@@ -162,7 +162,7 @@ func (l *SignedLog) entry(i int, v *verifiedProof, c Checkpoint) (*Entry, KeySta
 	return e, keys, CheckInclusion(at.Proof, c, at.Index, at.Entry)
 }
 
-// verify finds out what of the state takes a signature back.
+// verify checks p's state proofs against root, and sets s.Revoked and s.Latest accordingly.
 func (p *SignedEntry) verify(root statemap.Hash, s *Signature, revoked StateProof, keys KeyState) error {
 	revoke := func(err error) error {
 		if !errors.Is(err, ErrRevoked) {
@@ -201,7 +201,7 @@ func (p *SignedEntry) verifyRelease(root statemap.Hash, s *Signature, revoke fun
 			return err
 		}
 	}
-	var o ownership // none, where the release was taken back
+	var o ownership // stays zero if the release was voided
 	if p.Repo.Value != nil {
 		var err error
 		if o, err = decodeOwnership(p.Repo.Value); err != nil {
@@ -219,7 +219,8 @@ func (p *SignedEntry) verifyRelease(root statemap.Hash, s *Signature, revoke fun
 	return nil
 }
 
-// SignatureOf is the image that an entry signs, and where it does, the OpenPGP signature in it.
+// SignatureOf returns the image signature that e represents. e must be a Release, an Endorse or a signature
+// attestation.
 func SignatureOf(e *Entry) (ImageSignature, error) {
 	switch s := e.Statement.(type) {
 	case *Release:
@@ -232,10 +233,11 @@ func SignatureOf(e *Entry) (ImageSignature, error) {
 	return ImageSignature{}, errNoSignature
 }
 
-// isPresent tells a proof from the zero value.
+// isPresent reports whether s is not the zero value.
 func (s StateProof) isPresent() bool { return s.Value != nil || !s.Proof.IsZero() }
 
-// revocationError is ErrRevoked where a revocation, which was verified, takes back what entry index says.
+// revocationError returns ErrRevoked if s, which must already be verified, holds a revocation that covers the entry at
+// index.
 func (s StateProof) revocationError(index uint64, isTag bool, what string) error {
 	if s.Value == nil {
 		return nil

@@ -6,14 +6,14 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// Encode returns JSON in the spelling of the package:
+// Encode returns p as canonical JSON:
 //
 //	{"repository":"quay.io/org/app","digest":"sha256:…","logs":[
 //	  {"last":{…proved…},"keys":{"value":"{…}","proof":"<base64>"},"digest":{…},"signed":[
 //	    {"signers":[{…}],"entry":{…},"index":1,"proof":[…]}]}]}
 //
-// where entry, index and proof are left out of the last entry of a log. A release has
-// "tag":{…},"repo":{…},"tagRevoked":{…} before its signers.
+// entry, index and proof are omitted for the last entry of a log. A release has "tag":{…},"repo":{…},"tagRevoked":{…}
+// before its signers.
 func (p *Signed) Encode() []byte {
 	b := appendMember(nil, "repository", p.Repository)
 	b[0] = '{'

@@ -10,8 +10,8 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 )
 
-// ProveSigned proves what entries of a log, which sign an image with this digest, say of it
-// now. ErrFrozen says that the state of the log proves nothing any more.
+// ProveSigned proves the author's entries at indexes, which sign image d, along with their current revocation status.
+// It returns ErrFrozen for a frozen log, whose state cannot be trusted.
 func (l *Ledger) ProveSigned(ctx context.Context, author AuthorID, d digest.Digest, indexes ...uint64) (*SignedLog, error) {
 	var p *SignedLog
 	err := l.withLock(ctx, author, func(s *logState) (err error) {
@@ -62,8 +62,8 @@ func (l *Ledger) proveSigned(s *logState, d digest.Digest, indexes []uint64) (_ 
 	return p, nil
 }
 
-// NewSigned puts the proofs of several logs together, each of another author, as far as
-// they fit: the first ones win. It says how many do.
+// NewSigned combines the proofs of different authors' logs in the given order, skipping those that would exceed the
+// size limits. It also returns the number of logs included.
 func NewSigned(repository string, d digest.Digest, logs ...*SignedLog) (*Signed, int) {
 	p := &Signed{Repository: repository, Digest: d}
 	room, left, n := MaxSigned-len(p.Encode()), MaxSignedSignatures, 0

@@ -5,9 +5,8 @@ import (
 	"fmt"
 )
 
-// sigstoreBundle is an entry as sigstore's tools read it
-// (https://github.com/sigstore/protobuf-specs), who want one signature in a DSSE envelope,
-// and no keyid.
+// sigstoreBundle is the JSON form of a Sigstore bundle (https://github.com/sigstore/protobuf-specs). Sigstore's tools
+// require a DSSE envelope with exactly one signature and no keyid.
 type sigstoreBundle struct {
 	MediaType string `json:"mediaType"`
 	Material  struct {

@@ -10,25 +10,21 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 )
 
-// Approach is the way of a log to a checkpoint that is far away. Entries come in
-// parts, from anybody; each is verified by itself, that it is of the log under
-// the checkpoint and all that Extend verifies, and is kept durably beyond the
-// head. With the last one the log has grown, all at once. What was kept so far
-// outlives the Approach, the process, and another one to another checkpoint of
-// the same history.
+// Approach is a resumable sync of a log to a target checkpoint that is far ahead. Entries arrive in parts from
+// untrusted peers. Each part is verified against the target, checked as in Extend, and staged durably. The last part
+// commits them all atomically. Staged entries survive restarts and are reused for other targets in the same history.
 //
-// Memory is bounded by the parts and the author's state, not by the log.
+// Memory use depends on the part size and the author's state, not on the length of the log.
 type Approach struct {
 	ledger *Ledger
 	author AuthorID
-	target []byte // encoded
+	target []byte // encoded Proved that carries the target checkpoint
 	goal   Checkpoint
 	note   note
 }
 
-// Approach begins or goes on with the way to the checkpoint of a proved entry.
-// Its errors are those of Check, but for Behind, which is what it is for;
-// ErrShrunk: the log is as long here.
+// Approach starts or resumes a staged sync to the checkpoint in to. It returns the same errors as Check, except
+// *Behind, and ErrShrunk if the local log has already reached that checkpoint.
 func (l *Ledger) Approach(ctx context.Context, to *Proved) (*Approach, error) {
 	_, err := l.Check(to)
 	var behind *Behind
@@ -45,16 +41,14 @@ func (l *Ledger) Approach(ctx context.Context, to *Proved) (*Approach, error) {
 	return &Approach{ledger: l, author: to.Author(), target: to.Encode(), goal: c, note: n}, ctx.Err()
 }
 
-// Goal is the checkpoint.
+// Goal returns the target checkpoint of the sync.
 func (a *Approach) Goal() Checkpoint { return a.goal }
 
-// Add takes entries from where the log reaches on (see Reached) and the proof of
-// how it grows from there to the goal. done: it has grown to the goal.
+// Add stages leaves, which must start at the size that [Ledger.Reached] returns. growth is the consistency proof from
+// their end to the target. done reports that the log has reached the target.
 //
-// ErrBadRange means that they are not of the log under the goal: the sender's
-// fault, or, where the author signed two histories, the sign of the other one.
-// When they are, and yet no log may have them, the author is at fault, and
-// nothing beyond the head is kept any more; ErrWrongState freezes the log.
+// ErrBadRange means that leaves do not match the target, because of a faulty sender or a fork. If they match but are
+// invalid, the author is at fault and all staged entries are dropped. ErrWrongState also freezes the log.
 func (a *Approach) Add(ctx context.Context, leaves [][]byte, growth []tlog.Hash) (done bool, err error) {
 	err = a.ledger.withLock(ctx, a.author, func(s *logState) error {
 		done, err = a.add(ctx, s, leaves, growth)
@@ -79,7 +73,7 @@ func (a *Approach) add(ctx context.Context, s *logState, leaves [][]byte, growth
 	if err := a.covers(b, growth); err != nil {
 		return false, err
 	}
-	s.staged = nil // until what it would be is known again
+	s.staged = nil // invalidate the cache until this part is stored
 	if v.head.Size == 0 {
 		if err := l.checkInception(s.author, leaves); err != nil {
 			return false, err
@@ -101,7 +95,7 @@ func (a *Approach) add(ctx context.Context, s *logState, leaves [][]byte, growth
 	return true, a.commit(ctx, s, v, b)
 }
 
-// covers wants the goal to commit to what b makes of the log.
+// covers hashes b's leaves into its tree, and checks that the result is a prefix of the target log.
 func (a *Approach) covers(b *batch, growth []tlog.Hash) error {
 	if len(b.leaves) == 0 || uint64(len(b.leaves)) > a.goal.Size || b.frontier.size+uint64(len(b.leaves)) > a.goal.Size {
 		return fmt.Errorf("%w: %d entries after %d, the checkpoint is over %d", ErrBadRange, len(b.leaves), b.frontier.size, a.goal.Size)
@@ -125,7 +119,7 @@ func (a *Approach) covers(b *batch, growth []tlog.Hash) error {
 	return nil
 }
 
-// stage stages a part.
+// stage durably stores the verified part b and advances v, the staged view of s.
 func (a *Approach) stage(ctx context.Context, s, v *logState, b *batch) error {
 	l := a.ledger
 	st, err := l.store.Staged(s.author)
@@ -166,7 +160,8 @@ func (a *Approach) commit(ctx context.Context, s, v *logState, b *batch) error {
 	return nil
 }
 
-// recordStateFault is Ledger.accuse of an entry of a part.
+// recordStateFault freezes the log with proof that wrong, an entry in part b, has an incorrect state root. It returns
+// ErrWrongState.
 func (a *Approach) recordStateFault(ctx context.Context, s, v *logState, b *batch, wrong *Entry, growth []tlog.Hash) error {
 	if s.head.Size == 0 {
 		return fmt.Errorf("%w: entry %d", ErrWrongState, wrong.Index)
@@ -197,8 +192,8 @@ func (a *Approach) recordStateFault(ctx context.Context, s, v *logState, b *batc
 	return fmt.Errorf("%w: entry %d", ErrWrongState, wrong.Index)
 }
 
-// Reached is how far a log reaches here, with what is kept beyond its head, and
-// its root there; 0 of an unknown author.
+// Reached returns the size and root of the author's log including its staged entries. The size is 0 for an unknown
+// author.
 func (l *Ledger) Reached(ctx context.Context, author AuthorID) (size uint64, root tlog.Hash, err error) {
 	err = l.withLock(ctx, author, func(s *logState) error {
 		v, err := l.stagedState(ctx, s)
@@ -211,10 +206,10 @@ func (l *Ledger) Reached(ctx context.Context, author AuthorID) (size uint64, roo
 	return size, root, err
 }
 
-// Staged returns what is kept beyond the head of a log, or ErrNotFound.
+// Staged describes the author's staged, uncommitted entries, or returns ErrNotFound.
 func (l *Ledger) Staged(author AuthorID) (Stage, error) { return l.store.Staged(author) }
 
-// Unstage drops what is kept beyond the head of a log.
+// Unstage discards the author's staged, uncommitted entries.
 func (l *Ledger) Unstage(ctx context.Context, author AuthorID) error {
 	return l.withLock(ctx, author, func(s *logState) error { return l.unstage(ctx, s) })
 }
@@ -224,7 +219,7 @@ func (l *Ledger) unstage(ctx context.Context, s *logState) error {
 	return l.store.Unstage(context.WithoutCancel(ctx), s.author)
 }
 
-// stagingStore is a store as far as its logs are staged.
+// stagingStore is a view of a Store in which Leaves and Hashes include staged entries.
 type stagingStore struct{ Store }
 
 func (s stagingStore) Leaves(author AuthorID, from, to uint64) ([][]byte, error) {
@@ -235,11 +230,11 @@ func (s stagingStore) Hashes(author AuthorID, indexes []int64) ([]tlog.Hash, err
 	return s.StagedHashes(author, indexes)
 }
 
-// staging reads what is staged too. It is for reading alone.
+// staging returns a read-only Ledger that also sees staged entries.
 func (l *Ledger) staging() *Ledger { return &Ledger{store: stagingStore{l.store}, network: l.network} }
 
-// stagedState is the log of s as far as it is staged, read again from the store where
-// it is not known. The caller has the turn.
+// stagedState returns the state of s with its staged entries applied, rebuilding it from the store if it is not
+// cached. The caller holds s.lock.
 func (l *Ledger) stagedState(ctx context.Context, s *logState) (*logState, error) {
 	if s.staged != nil {
 		return s.staged, nil
@@ -261,8 +256,7 @@ func (l *Ledger) stagedState(ctx context.Context, s *logState) (*logState, error
 	return v, nil
 }
 
-// loadStaged adds staged entries up to to. Their signatures were verified before
-// they were staged.
+// loadStaged applies the staged entries below index to to v. Their signatures were verified before staging.
 func (l *Ledger) loadStaged(ctx context.Context, v *logState, to uint64) error {
 	if err := ctx.Err(); err != nil {
 		return err
@@ -282,8 +276,8 @@ func (l *Ledger) loadStaged(ctx context.Context, v *logState, to uint64) error {
 	return nil
 }
 
-// replayPart adds a part up, whose facts are those before it, and verifies the
-// signatures if they are not known to be good.
+// replayPart applies b's entries to b.authorState and returns the first one with a wrong state root, if any. If signed
+// is set, it also verifies their signatures.
 func (l *Ledger) replayPart(ctx context.Context, v *logState, b *batch, signed bool) (wrong *Entry, err error) {
 	entries, err := decodeEntries(ctx, v.author, v.head.Size, b.leaves)
 	if err != nil {
@@ -296,7 +290,7 @@ func (l *Ledger) replayPart(ctx context.Context, v *logState, b *batch, signed b
 	return wrong, verifyEntries(ctx, entries, keys)
 }
 
-// advance makes v the log with a part behind it.
+// advance updates v to include the entries of b.
 func (v *logState) advance(b *batch) {
 	if v.head.Size == 0 && len(b.leaves) > 0 {
 		v.inception = bytes.Clone(b.leaves[0])

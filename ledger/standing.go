@@ -7,19 +7,17 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// Standing is what this node's copy of an author's log says about a release in
-// it.
+// Standing is the status of a release according to the local copy of its author's log.
 type Standing struct {
-	Known   bool   // there is a copy
-	Revoked string // why the release does not count, as the end of a sentence; "": it counts
-	Latest  uint64 // index of the latest release of the tag; 0: none that counts
+	Known   bool   // the author's log is stored locally
+	Revoked string // why the release is invalid, as a clause; "" if it is valid
+	Latest  uint64 // index of the tag's latest release, or 0 if there is none
 }
 
-// reasonVoid is why an entry that its author took back with new keys does not count.
+// reasonVoid is the reason reported for an entry that a Recover voided.
 const reasonVoid = "it was signed with compromised keys"
 
-// Standing looks a verified release up in the state of its author's log, or a [Share], of
-// which there is no latest.
+// Standing returns the status of a verified release or [Share] in the local log. Latest is always 0 for a share.
 func (l *Ledger) Standing(e *Entry) (Standing, error) {
 	s, err := l.standing(e)
 	if err != nil {
@@ -65,7 +63,7 @@ func (l *Ledger) standing(e *Entry) (Standing, error) {
 	return s, err
 }
 
-// faultReason says that an entry does not count because its author broke the rules, or "".
+// faultReason returns an explanation if e lies after the valid prefix of a frozen log, and otherwise "".
 func (l *Ledger) faultReason(e *Entry) string {
 	f, err := l.Fault(e.Author)
 	if err != nil || e.Index < f.Common {
@@ -74,7 +72,7 @@ func (l *Ledger) faultReason(e *Entry) string {
 	return fmt.Sprintf("its author provably broke the rules (%s), and only the entries before %d are valid", f.Kind, f.Common)
 }
 
-// revokedReason says why a release does not count, or "".
+// revokedReason returns why the release e is no longer valid, or "" if it is valid.
 func (l *Ledger) revokedReason(e *Entry, keys keyLog) (string, error) {
 	if why := l.faultReason(e); why != "" {
 		return why, nil
@@ -111,9 +109,8 @@ func (l *Ledger) revokedReason(e *Entry, keys keyLog) (string, error) {
 	return l.keysRevoked(e, keys)
 }
 
-// Stands looks any other statement up in the state of its author's log: why it
-// counts for nothing, as the end of a sentence, or "". What an author endorsed
-// or attested, it takes back as it does a release, by revoking the digest.
+// Stands returns why a statement other than a release is no longer valid, as a clause, or "" if it is valid. Authors
+// withdraw endorsements and attestations by revoking the digest.
 func (l *Ledger) Stands(e *Entry) (why string, err error) {
 	why, err = l.stands(e)
 	if err != nil {
@@ -153,7 +150,7 @@ func (l *Ledger) stands(e *Entry) (string, error) {
 	return l.keysRevoked(e, keys)
 }
 
-// authorReason is the reason that an author gave for a revocation, or "".
+// authorReason returns the author's stated reason for the revocation v as a message suffix, or "".
 func (l *Ledger) authorReason(author AuthorID, v revocation) string {
 	e, err := l.entry(author, v.index)
 	if err != nil {
@@ -178,7 +175,7 @@ func (l *Ledger) findRevocation(e *Entry, key string, isTag bool) (revocation, b
 	return v, v.covers(e.Index, isTag), err
 }
 
-// keysRevoked says that too few of the keys that signed are left.
+// keysRevoked returns an explanation if key revocations leave e with too few valid signatures, and otherwise "".
 func (l *Ledger) keysRevoked(e *Entry, keys keyLog) (string, error) {
 	left, by := 0, revocation{}
 	for _, fingerprint := range e.signers() {
@@ -202,7 +199,7 @@ func (l *Ledger) keysRevoked(e *Entry, keys keyLog) (string, error) {
 	return fmt.Sprintf("entry %d revokes the key that signed it%s", by.index, l.authorReason(e.Author, by)), nil
 }
 
-// thresholdAt is how many keys had to sign an entry.
+// thresholdAt returns the number of signatures that were required at e's index.
 func (l *Ledger) thresholdAt(e *Entry, keys keyLog) (int, error) {
 	at := uint64(0)
 	for _, index := range keys.events {

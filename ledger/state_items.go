@@ -7,7 +7,7 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// Keys of the state, and prefixes of such.
+// Keys and key prefixes in an author's state.
 const (
 	itemKeys          = "keys"
 	itemRetired       = "retired"
@@ -19,33 +19,31 @@ const (
 	itemRevokedTag    = "revoked/tag/"    // + repo:tag
 )
 
-// MaxItem bounds the value of an item in bytes, and its key.
+// MaxItem is the maximum size in bytes of a state item's key, and of its value.
 const MaxItem = 16 << 10
 
-// maxRecovers bounds the Recover entries of a log: each makes everybody read
-// it again from the start.
+// maxRecovers is the maximum number of Recover entries that void part of a log. Each forces every node to replay the
+// log.
 const maxRecovers = 16
 
-// maxKeyLog bounds what the key events of a log take in a Proved, in bytes as
-// KeySet.cost counts them, so that every Proved fits into MaxProved.
+// maxKeyLog is the maximum total KeySet.cost of a log's key events. It ensures that every Proved fits into MaxProved.
 const maxKeyLog = 960 << 10
 
-// cost is at least the bytes of a key event and its proof in a Proved.
+// cost returns an upper bound on the bytes that a key event and its proof take in a Proved.
 func (k *KeySet) cost() int { return 3000 + 420*len(k.Keys) + 100*len(k.Next) }
 
-// keyLog is the value of the item "keys": who speaks for the author, and how
-// that came to be.
+// keyLog is the value of the state item "keys": the author's current keys and the history of key events.
 type keyLog struct {
 	KeyState
-	events []uint64   // indexes of the key events, from 0
-	void   []interval // entries that were taken back
+	events []uint64   // indexes of the key events, starting with the inception
+	void   []interval // entries voided by a Recover
 	spent  int        // sum of the events' cost
 }
 
-// interval is of entries from to to-1.
+// interval is the range of entry indexes [from, to).
 type interval struct{ from, to uint64 }
 
-// after is the key log after a key event, if there may be one.
+// after returns k updated with the key event s at index, or an error if the event is not allowed there.
 func (k keyLog) after(index uint64, s keyEvent) (keyLog, error) {
 	next := keyLog{
 		KeyState: s.keySet().State(),
@@ -76,13 +74,13 @@ func (k *keyLog) isVoid(index uint64) bool {
 	return slices.ContainsFunc(k.void, func(v interval) bool { return index >= v.from && index < v.to })
 }
 
-// canRevoke says whether enough keys are left without one.
+// canRevoke reports whether the threshold can still be met after revoking the key with this fingerprint.
 func (k *keyLog) canRevoke(fingerprint string) bool {
 	_, in := k.byFingerprint(fingerprint)
 	return !in || len(k.Keys) > k.Threshold
 }
 
-// revoke reports whether the key was in use; it is no more.
+// revoke removes a key from the current keys and reports whether it was among them.
 func (k *keyLog) revoke(fingerprint string) bool {
 	key, ok := k.byFingerprint(fingerprint)
 	if ok {
@@ -140,8 +138,8 @@ func decodeKeyLog(value []byte) (keyLog, error) {
 	return k, set.Check()
 }
 
-// itemReader reads an object whose first member is written as if it came after
-// others.
+// itemReader returns a reader for a JSON object whose opening brace is replaced by a comma, so that all members can be
+// read alike.
 func itemReader(value []byte) *jsonReader {
 	r := &jsonReader{all: slices.Clone(value)}
 	if len(value) == 0 || value[0] != '{' {
@@ -181,11 +179,11 @@ func decodeTagValue(value []byte) (tagValue, error) {
 	return t, checkField(isDigest(t.digest) && isHex(t.infohash, infohashLen), "state of a tag: want a digest and an infohash")
 }
 
-// ownership is the value of a repository.
+// ownership is the state item that records who owns a repository.
 type ownership struct {
 	status   string // isOwned, isTransferred or isAccepted
 	other    AuthorID
-	transfer uint64 // of isAccepted: index in the log of other
+	transfer uint64 // for isAccepted: index of the Transfer in other's log
 	index    uint64
 }
 
@@ -229,14 +227,13 @@ func decodeOwnership(value []byte) (ownership, error) {
 	return o, nil
 }
 
-// revocation is the value of what is revoked.
+// revocation is the state item for a revoked digest, key or tag.
 type revocation struct {
-	index     uint64 // of the entry that revokes
+	index     uint64 // index of the Revoke entry
 	lastValid uint64
 }
 
-// covers says whether it takes back what entry index says. Of a tag, later
-// releases count again.
+// covers reports whether v revokes the entry at index. A tag revocation does not affect releases made after it.
 func (v revocation) covers(index uint64, isTag bool) bool {
 	return index > v.lastValid && (!isTag || index < v.index)
 }

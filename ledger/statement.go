@@ -12,7 +12,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/statemap"
 )
 
-// Predicate types of this version: typePrefix, the type, typeSuffix.
+// A known predicate type is typePrefix + the entry type + typeSuffix.
 const (
 	typePrefix = "https://github.com/dockchains/dockchain/"
 	typeSuffix = "/v1"
@@ -23,19 +23,19 @@ const (
 
 const (
 	maxPredicateType = 256
-	maxDepth         = 16 // of values in predicates of unknown types
+	maxDepth         = 16 // maximum JSON nesting in predicates of unknown types
 )
 
-// Statement is what an author says in an entry: *Release, *Rotate, *Recover,
-// *Retire, *Revoke, *Endorse, *Attest, *Transfer, *Accept or *Vouch.
+// Statement is the content of a log entry: *Release, *Rotate, *Recover, *Retire, *Revoke, *Endorse, *Attest,
+// *Transfer, *Accept or *Vouch.
 type Statement interface {
 	// Type is one of the Type constants.
 	Type() string
-	// Check says what is outside of its limits.
+	// Check returns an error if a field is invalid or exceeds its limit.
 	Check() error
 
 	subject(author AuthorID) []byte
-	appendFields(b []byte) []byte // members of the predicate, each after a comma
+	appendFields(b []byte) []byte // appends the predicate's members, each preceded by a comma
 	readFields(r *jsonReader)
 }
 
@@ -67,15 +67,15 @@ func newStatement(kind string) Statement {
 	}
 }
 
-// Place is where an entry stands, and what holds after it.
+// Place is an entry's position in a log, and the state root after it.
 type Place struct {
 	Author AuthorID
 	Index  uint64
 	State  statemap.Hash // root of the author's state after the entry
 }
 
-// Encode returns the leaf of a statement for a place in a log, signed by keys.
-// In a release, Created is cut to seconds, and Seq is that of the place.
+// Encode returns the log entry for s at the position at, signed by keys. For a release, Created is truncated to
+// seconds, and Seq is taken from at.Index.
 func Encode(at Place, s Statement, keys ...Key) ([]byte, error) {
 	if err := s.Check(); err != nil {
 		return nil, err
@@ -106,7 +106,7 @@ func statement(subject []byte, predicateType string, predicate []byte) []byte {
 	return append(b, '}')
 }
 
-// subjectOf is the subject of a statement about one thing.
+// subjectOf returns an in-toto subject array with a single element.
 func subjectOf(name string, d digest.Digest) []byte {
 	algorithm, hex, _ := strings.Cut(string(d), ":")
 	b := append(make([]byte, 0, 64+len(name)+len(d)), `[{"name":`...)
@@ -118,8 +118,7 @@ func subjectOf(name string, d digest.Digest) []byte {
 	return append(b, `"}}]`...)
 }
 
-// subjectAuthor is the subject of a statement about an author: its digest is
-// that of the inception, which the id is made of.
+// subjectAuthor returns the in-toto subject that identifies an author by the digest of their inception.
 func subjectAuthor(name string, author AuthorID) []byte {
 	return subjectOf(name, digest.Digest("sha256:"+author.inceptionHash()))
 }
@@ -134,9 +133,9 @@ func (id AuthorID) inceptionHash() string {
 	return hex.EncodeToString(mh[len(mh)-32:])
 }
 
-// statementHead is what comes before the predicate.
+// statementHead holds the fields of an in-toto statement that precede the predicate.
 type statementHead struct {
-	subject       []byte // as it is in the payload
+	subject       []byte // raw JSON
 	predicateType string
 }
 

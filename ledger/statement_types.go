@@ -12,14 +12,12 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// Revoke takes back what was said of exactly one of Digest, Tag of Repo and
-// Key, except in entries up to LastValid:
+// Revoke revokes exactly one of Digest, Repo:Tag or Key. Entries up to LastValid are not affected.
 //
-//   - a digest: releases of it, for good;
-//   - a tag: its releases that came before the revocation; a later one counts;
-//   - a key: what it signed, for good; entries that enough other keys signed
-//     still count. A key in use stops speaking for the author. So many keys
-//     that too few are left cannot be revoked: rotate or recover.
+//   - Revoking a digest permanently invalidates its releases.
+//   - Revoking a tag invalidates its earlier releases. The tag can be released again.
+//   - Revoking a key permanently invalidates its signatures and removes it from the current keys. Entries with enough
+//     other signatures stay valid. If too few keys would remain, use Rotate or Recover instead.
 type Revoke struct {
 	Digest    digest.Digest
 	Repo, Tag string
@@ -28,41 +26,39 @@ type Revoke struct {
 	Reason    string // at most MaxReason bytes on one line
 }
 
-// Endorse says that the author stands by an image that any author released.
+// Endorse declares the signer's approval of an image that Author released.
 type Endorse struct {
 	Author  AuthorID
 	Repo    string
 	Digest  digest.Digest
-	Role    string // as whom, optional: a lower-case word as of a repository, at most MaxRole bytes
+	Role    string // optional signer role; a repository-style word of at most MaxRole bytes
 	Comment string // optional, at most MaxReason bytes on one line
 }
 
-// Attest carries any in-toto predicate about some content: itself, when it is
-// small, or the digest of it.
+// Attest carries an arbitrary in-toto predicate about some content, either inline or by digest.
 type Attest struct {
-	Name          string        // of the subject, for people; at most MaxTitle bytes
-	Subject       digest.Digest // what it is about
+	Name          string        // display name of the subject; at most MaxTitle bytes
+	Subject       digest.Digest // digest of the attested content
 	PredicateType string        // a URI
-	Predicate     []byte        // a JSON object without white space between its parts, at most MaxPredicate bytes when quoted
-	Content       *Descriptor   // or where it is, when Predicate is empty
+	Predicate     []byte        // compact JSON object, at most MaxPredicate bytes when quoted
+	Content       *Descriptor   // refers to the predicate if Predicate is empty
 }
 
-// Transfer gives a repository to another author, who must Accept it. From then
-// on the name means nothing in this log, until it comes back by Accept.
+// Transfer hands a repository over to another author, who must Accept it. The old owner can no longer release into it,
+// unless it is transferred back and accepted.
 type Transfer struct {
 	Repo string
 	To   AuthorID
 }
 
-// Accept takes a repository over under the same name. The first acceptance of
-// a name counts.
+// Accept takes over a transferred repository under the same name. Only the first acceptance of a name has effect.
 type Accept struct {
 	Repo     string
 	From     AuthorID
 	Transfer uint64 // index of the Transfer in the log of From
 }
 
-// Vouch speaks for another author until a time.
+// Vouch raises another author's log quota on the nodes that trust the signer, until Expires.
 type Vouch struct {
 	For     AuthorID
 	Expires time.Time // to the second, in UTC
@@ -72,7 +68,7 @@ type Vouch struct {
 const (
 	MaxReason    = 200
 	MaxRole      = 32
-	MaxPredicate = 44 << 10 // with a backslash before each quote and backslash
+	MaxPredicate = 44 << 10 // measured after JSON string escaping
 )
 
 // Type implements Statement.
@@ -148,7 +144,7 @@ func (s *Revoke) readFields(r *jsonReader) {
 	}
 }
 
-// checkRemarks checks what a signer says besides.
+// checkRemarks validates a signature's optional role and comment.
 func checkRemarks(role, comment string) error {
 	return cmp.Or(
 		checkField(role == "" || len(role) <= MaxRole && isRepoComponent(role), "role %q: use lower-case words joined by . _ or -, at most %d bytes", clip(role), MaxRole),
@@ -229,7 +225,8 @@ func (s *Attest) Check() error {
 	return s.Content.check("predicate")
 }
 
-// isCompactObject: others read it as JSON, so any spelling of it is kept.
+// isCompactObject reports whether b is a JSON object without white space that fits MaxPredicate. It need not be
+// canonical, since consumers parse it as ordinary JSON.
 func isCompactObject(b []byte) bool {
 	if len(b) == 0 || b[0] != '{' || hasRawControl(b) || !utf8.Valid(b) || len(appendString(nil, string(b))) > MaxPredicate {
 		return false
@@ -364,7 +361,7 @@ func (r *jsonReader) time(what string) time.Time {
 	return t
 }
 
-// String says what is revoked.
+// String returns the revoked digest, key or tag.
 func (s *Revoke) String() string {
 	switch {
 	case s.Digest != "":

@@ -10,13 +10,13 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// Tag is one that the state of an author's log has.
+// Tag is an image tag in one of an author's repositories.
 type Tag struct {
 	Name    string
-	Revoked bool // its author takes the release back that it stands for
+	Revoked bool // the tag's current release is revoked
 }
 
-// Tagged returns the index of the release that a tag stands for, or ErrNotFound.
+// Tagged returns the log index of the tag's current release, or ErrNotFound.
 func (l *Ledger) Tagged(author AuthorID, repo, tag string) (uint64, error) {
 	value, err := l.store.State(author, tagItem(repo, tag))
 	if err != nil {
@@ -26,8 +26,8 @@ func (l *Ledger) Tagged(author AuthorID, repo, tag string) (uint64, error) {
 	return at.index, err
 }
 
-// Tags returns up to limit tags of a repository after the given one ("": from the
-// first), in ascending order of bytes. Of an unknown author there are none.
+// Tags returns up to limit tags of a repository that sort after after, in byte order. It returns none for an unknown
+// author.
 func (l *Ledger) Tags(author AuthorID, repo, after string, limit int) ([]Tag, error) {
 	tags, err := l.tags(author, repo, after, limit)
 	if err != nil {
@@ -49,7 +49,7 @@ func (l *Ledger) tags(author AuthorID, repo, after string, limit int) ([]Tag, er
 	for i, it := range items {
 		tags[i].Name = it.Key
 		if len(revoked) == 0 && l.withdrawn.Load() == nil {
-			continue // as of most authors
+			continue // common case: nothing is revoked
 		}
 		if tags[i].Revoked, err = l.isTagRevoked(author, it.Value); err != nil {
 			return nil, err
@@ -58,8 +58,8 @@ func (l *Ledger) tags(author AuthorID, repo, after string, limit int) ([]Tag, er
 	return tags, nil
 }
 
-// Newest returns the index of the last release of a repository among the tags that wanted
-// takes, of those that count, or ErrNotFound.
+// Newest returns the index of the most recent unrevoked release among the repository's tags that wanted accepts, or
+// ErrNotFound.
 func (l *Ledger) Newest(author AuthorID, repo string, wanted func(tag string) bool) (uint64, error) {
 	const page = 1000
 	var found []storedTag
@@ -91,13 +91,13 @@ func (l *Ledger) Newest(author AuthorID, repo string, wanted func(tag string) bo
 	return 0, fmt.Errorf("%w: a release of %s/%s", ErrNotFound, author, repo)
 }
 
-// storedTag is a tag's release as the state of a log has it.
+// storedTag is a tag's encoded state value and the index of its release.
 type storedTag struct {
 	index uint64
 	value []byte
 }
 
-// TagsOf returns the tags of a repository that stand for an image, by its root digest.
+// TagsOf returns the repository's tags that point to the image with root digest d.
 func (l *Ledger) TagsOf(author AuthorID, repo string, d digest.Digest) ([]string, error) {
 	const page = 1000
 	var tags []string
@@ -119,7 +119,7 @@ func (l *Ledger) TagsOf(author AuthorID, repo string, d digest.Digest) ([]string
 	}
 }
 
-// isTagRevoked says whether the release that a tag stands for is revoked.
+// isTagRevoked reports whether the release named in value, a tag's encoded state, is revoked.
 func (l *Ledger) isTagRevoked(author AuthorID, value []byte) (bool, error) {
 	at, err := decodeTagValue(value)
 	if err != nil {
@@ -133,8 +133,8 @@ func (l *Ledger) isTagRevoked(author AuthorID, value []byte) (bool, error) {
 	return s.Revoked != "", err
 }
 
-// Repos returns up to limit repositories that an author's log names, after the given
-// one ("": from the first), in ascending order of bytes: those that it gave away too.
+// Repos returns up to limit of the author's repositories that sort after after, in byte order. It includes transferred
+// repositories.
 func (l *Ledger) Repos(author AuthorID, after string, limit int) ([]string, error) {
 	items, err := l.itemsAfter(author, itemRepo, after, limit)
 	if err != nil {
@@ -147,9 +147,8 @@ func (l *Ledger) Repos(author AuthorID, after string, limit int) ([]string, erro
 	return repos, nil
 }
 
-// statePager is a Store that reads a part of a state without the rest: StatesAfter returns
-// up to limit items whose keys begin with prefix, from the first that is greater than
-// prefix+after. Their keys lack the prefix.
+// statePager is an optional Store interface for paging through a state. StatesAfter returns up to limit items whose
+// keys start with prefix and sort after prefix+after. The returned keys omit the prefix.
 type statePager interface {
 	StatesAfter(author AuthorID, prefix, after string, limit int) ([]Item, error)
 }
@@ -162,8 +161,8 @@ func (l *Ledger) itemsAfter(author AuthorID, prefix, after string, limit int) ([
 	return ItemsAfter(all, prefix, after, limit), err
 }
 
-// ItemsAfter is the part of a state, in the order of its keys, that
-// [Ledger.Tags] and [Ledger.Repos] read of it.
+// ItemsAfter returns up to limit items of the sorted list all whose keys start with prefix and sort after
+// prefix+after. The returned keys omit the prefix.
 func ItemsAfter(all []Item, prefix, after string, limit int) []Item {
 	var out []Item
 	for _, it := range all {

@@ -17,64 +17,67 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// TalkPredicate is the type of an attestation that takes part in the talk about a repository. It is about the SHA-256 of
-// AUTHOR-ID/REPO, so a thread outlives a release. Logs are for ever, so it only names a [TalkText] by its digest:
+// TalkPredicate is the predicate type of an attestation in a repository's discussion. Its subject is the SHA-256 of
+// AUTHOR-ID/REPO, so threads outlive releases. Because log entries are permanent, a comment only refers to its
+// [TalkText] by digest:
 //
-//	{"repo":"bafkrei…/app","at":"2026-12-26T10:00:00Z","text":"sha256:…","size":214,"thread":"bafkrei…/12","reply":"bafkrei…/12"}
+//	{"repo":"bafkrei…/app","at":"2026-12-26T10:00:00Z","text":"sha256:…","size":214,
+//	 "thread":"bafkrei…/12","reply":"bafkrei…/12"}
 //
-// The entry says what it answers, so that a node knows which texts it shows before it fetches any. Or it does something:
+// The entry names its thread and parent, so a node can choose which texts to show before fetching any. An entry can
+// also carry an action instead of a text:
 //
 //	{"repo":"bafkrei…/app","at":"…","act":"take-back","entries":[12,15]}
 const TalkPredicate = "https://github.com/dockchains/dockchain/talk/v1"
 
 const (
-	// MaxTalk bounds a text in bytes, and MaxTalkDocument its JSON.
+	// MaxTalk is the maximum size of a comment's text in bytes, and MaxTalkDocument that of its JSON document.
 	MaxTalk, MaxTalkDocument = 16 << 10, 34 << 10
-	// MaxTakenBack bounds the entries that one takes back.
+	// MaxTakenBack is the maximum number of comments that one entry can retract.
 	MaxTakenBack = 1000
 	maxTalkURL   = 300
 )
 
-// What an entry can do. All but the first count only in the log of the repository's author.
+// Values of Talk.Act. All but TalkTakeBack take effect only in the log of the repository's author.
 const (
-	TalkTakeBack  = "take-back" // own entries
-	TalkClose     = "close"     // a thread
-	TalkHide      = "hide"      // a thread
+	TalkTakeBack  = "take-back" // retracts the signer's own comments
+	TalkClose     = "close"     // closes a thread
+	TalkHide      = "hide"      // hides a thread
 	TalkOff       = "off"
 	TalkOn        = "on"
-	TalkElsewhere = "elsewhere" // with a URL
+	TalkElsewhere = "elsewhere" // redirects the discussion to a URL
 )
 
-// ErrBadTalk says that a text or an entry is not as it must be.
+// ErrBadTalk means that a discussion comment or entry is invalid.
 var ErrBadTalk = errors.New("it cannot be shown")
 
-// Talk is the predicate.
+// Talk is the predicate of a discussion entry: a comment or a moderation action. See [TalkPredicate].
 type Talk struct {
 	Repo   string        `json:"repo"`
-	At     time.Time     `json:"at"` // as its author claims
+	At     time.Time     `json:"at"` // time claimed by the author
 	Text   digest.Digest `json:"text,omitempty"`
 	Size   int64         `json:"size,omitempty"`
-	Thread string        `json:"thread,omitempty"` // AUTHOR-ID/ENTRY of the first text; none: this is it
-	Reply  string        `json:"reply,omitempty"`  // of the text that it answers
+	Thread string        `json:"thread,omitempty"` // AUTHOR-ID/ENTRY of the thread's first comment; empty starts a thread
+	Reply  string        `json:"reply,omitempty"`  // AUTHOR-ID/ENTRY of the comment replied to
 
 	Act     string   `json:"act,omitempty"`
 	Entries []uint64 `json:"entries,omitempty"`
 	URL     string   `json:"url,omitempty"`
 }
 
-// TalkSubject is what the talk of a repository, AUTHOR-ID/REPO, is about.
+// TalkSubject returns the subject digest of discussion entries about repo, given as AUTHOR-ID/REPO.
 func TalkSubject(repo string) digest.Digest { return digest.FromString(repo) }
 
-// Attest is its entry.
+// Attest encodes t as a log statement.
 func (t Talk) Attest() *Attest {
-	b, _ := json.Marshal(t) // of plain values
+	b, _ := json.Marshal(t) // plain values always encode
 	return &Attest{Name: "talk", Subject: TalkSubject(t.Repo), PredicateType: TalkPredicate, Predicate: b}
 }
 
-// TalkPlace names an entry for Thread and Reply.
+// TalkPlace returns the reference AUTHOR-ID/ENTRY that Talk.Thread and Talk.Reply use.
 func TalkPlace(author AuthorID, index uint64) string { return fmt.Sprintf("%s/%d", author, index) }
 
-// ParseTalkPlace reads that, in this one spelling.
+// ParseTalkPlace parses an entry reference in exactly the form that TalkPlace returns.
 func ParseTalkPlace(text string) (author AuthorID, index uint64, ok bool) {
 	name, number, _ := strings.Cut(text, "/")
 	author, err := ParseAuthorID(name)
@@ -82,7 +85,7 @@ func ParseTalkPlace(text string) (author AuthorID, index uint64, ok bool) {
 	return author, index, err == nil && nerr == nil && TalkPlace(author, index) == text
 }
 
-// TalkIn reads the predicate, and reports whether an attestation has one.
+// TalkIn decodes the discussion entry in a, and reports whether a holds a valid one.
 func TalkIn(a *Attest) (t Talk, ok bool) {
 	if a.PredicateType != TalkPredicate || json.Unmarshal(a.Predicate, &t) != nil || a.Subject != TalkSubject(t.Repo) {
 		return Talk{}, false
@@ -105,7 +108,7 @@ func TalkIn(a *Attest) (t Talk, ok bool) {
 	return t, len(t.Entries) <= MaxTakenBack && slices.Contains([]string{TalkTakeBack, TalkClose, TalkHide, TalkOff, TalkOn}, t.Act)
 }
 
-// CheckTalkURL wants the address of a tracker.
+// CheckTalkURL checks that text is a valid https, http or mailto URL for an external issue tracker.
 func CheckTalkURL(text string) error {
 	u, err := url.Parse(text)
 	isOdd := func(r rune) bool { return r <= ' ' || r > '~' }
@@ -115,31 +118,31 @@ func CheckTalkURL(text string) error {
 	return nil
 }
 
-// TalkText is the document that an entry names.
+// TalkText is the body of a discussion comment. It is stored outside the log, and referenced by digest.
 type TalkText struct {
-	// By is its author, so that nobody can sign somebody else's text, and keep it alive after it was taken back.
+	// By is the comment's author. It prevents others from signing the text to keep it available after a retraction.
 	By    AuthorID      `json:"by"`
-	Image digest.Digest `json:"image,omitempty"` // the release that it was written for
+	Image digest.Digest `json:"image,omitempty"` // the release that the comment is about
 	Repo  string        `json:"repo"`
 	Reply string        `json:"reply,omitempty"`
-	At    time.Time     `json:"at,omitzero"` // only of a private one, which has no entry
+	At    time.Time     `json:"at,omitzero"` // set only for private messages, which have no log entry
 	Text  string        `json:"text"`        // Markdown
-	// Salt keeps a deleted sentence from being guessed by its digest.
+	// Salt prevents guessing a deleted text from its digest.
 	Salt []byte `json:"salt"`
 }
 
-// Encode gives it a salt, and makes its JSON.
+// Encode returns t as JSON, with a fresh random salt.
 func (t TalkText) Encode() []byte {
 	t.Salt = make([]byte, 16)
-	_, _ = rand.Read(t.Salt) // it never fails
+	_, _ = rand.Read(t.Salt) // never fails
 	var b bytes.Buffer
 	enc := json.NewEncoder(&b)
 	enc.SetEscapeHTML(false)
-	_ = enc.Encode(t) // of plain values
+	_ = enc.Encode(t) // plain values always encode
 	return b.Bytes()
 }
 
-// DecodeTalkText reads one that can be shown.
+// DecodeTalkText parses a comment document and validates its text with CheckTalk.
 func DecodeTalkText(b []byte) (t TalkText, err error) {
 	if len(b) > MaxTalkDocument || !utf8.Valid(b) || json.Unmarshal(b, &t) != nil || t.Image != "" && t.Image.Validate() != nil {
 		return TalkText{}, fmt.Errorf("%w: it is no text in JSON and UTF-8", ErrBadTalk)
@@ -147,7 +150,7 @@ func DecodeTalkText(b []byte) (t TalkText, err error) {
 	return t, CheckTalk(t.Text)
 }
 
-// CheckTalk says why a text cannot be shown.
+// CheckTalk returns an error if a comment's text is empty, too long, or unsafe to display.
 func CheckTalk(text string) error {
 	switch {
 	case len(text) > MaxTalk:

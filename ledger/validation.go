@@ -16,12 +16,12 @@ const (
 	MaxTag         = 128
 	MaxTitle       = 200
 	MaxDescription = 2000
-	MaxLabels      = 64 // members
+	MaxLabels      = 64 // number of labels
 	MaxLabelKey    = 128
 	MaxLabelValue  = 1024
 	MaxLabelBytes  = 16 << 10 // keys and values of all labels
-	MaxPlatforms   = 64       // items
-	MaxLayers      = 20_000   // layers
+	MaxPlatforms   = 64       // number of platforms
+	MaxLayers      = 20_000   // number of layers
 	maxPlatform    = 64
 	maxMediaType   = 127
 	maxNetwork     = 63
@@ -46,14 +46,14 @@ func allBytes(s string, ok func(byte) bool) bool {
 	return true
 }
 
-// isNetwork: it becomes part of protocol names and of origins.
+// isNetwork reports whether s is a valid network name, safe to use in protocol names and checkpoint origins.
 func isNetwork(s string) bool {
 	return s != "" && len(s) <= maxNetwork && isLower(s[0]) &&
 		allBytes(s, func(c byte) bool { return isLower(c) || c == '-' || c == '.' || c == '_' })
 }
 
-// isRepo is the grammar of a repository name in the OCI distribution spec:
-// lower-case words joined by . _ __ or dashes, in components joined by /.
+// isRepo reports whether s is a repository name as in the OCI distribution spec: lower-case words joined by . _ __ or
+// dashes, in components joined by /.
 func isRepo(s string) bool {
 	if len(s) > MaxRepo {
 		return false
@@ -86,13 +86,13 @@ func isRepoComponent(s string) bool {
 	return true
 }
 
-// isTag is the grammar of a tag in the OCI distribution spec.
+// isTag reports whether s is a tag as in the OCI distribution spec.
 func isTag(s string) bool {
 	return s != "" && len(s) <= MaxTag && isWord(s[0]) &&
 		allBytes(s, func(c byte) bool { return isWord(c) || c == '.' || c == '-' })
 }
 
-// isPlatform: os/arch or os/arch/variant.
+// isPlatform reports whether s has the form os/arch or os/arch/variant.
 func isPlatform(s string) bool {
 	parts := strings.Split(s, "/")
 	if len(s) > maxPlatform || len(parts) < 2 || len(parts) > 3 {
@@ -106,7 +106,7 @@ func isPlatform(s string) bool {
 	return true
 }
 
-// isMediaType is type "/" subtype in the characters of RFC 6838.
+// isMediaType reports whether s has the form type/subtype, in the characters of RFC 6838.
 func isMediaType(s string) bool {
 	kind, sub, ok := strings.Cut(s, "/")
 	name := func(s string) bool {
@@ -117,7 +117,7 @@ func isMediaType(s string) bool {
 	return ok && len(s) <= maxMediaType && name(kind) && name(sub)
 }
 
-// isDigest: sha256 or sha512 in lower-case hex.
+// isDigest reports whether d is a sha256 or sha512 digest in lower-case hex.
 func isDigest(d digest.Digest) bool {
 	algorithm, hex, _ := strings.Cut(string(d), ":")
 	switch algorithm {
@@ -130,8 +130,8 @@ func isDigest(d digest.Digest) bool {
 	}
 }
 
-// isText: valid UTF-8 that cannot move a cursor, break a line or turn the
-// direction of what follows it on a person's screen.
+// isText reports whether s is valid UTF-8 of at most limit bytes, without control characters, line breaks or
+// bidirectional overrides.
 func isText(s string, limit int) bool {
 	return len(s) <= limit && utf8.ValidString(s) && strings.IndexFunc(s, isUnprintable) < 0
 }
@@ -141,7 +141,7 @@ func isUnprintable(r rune) bool {
 		r >= '\u202a' && r <= '\u202e' || r >= '\u2066' && r <= '\u2069'
 }
 
-// checkField makes the error for a field that is not what it should be.
+// checkField returns nil if ok, and otherwise ErrBadEntry with the formatted message.
 func checkField(ok bool, format string, args ...any) error {
 	if ok {
 		return nil
@@ -149,7 +149,7 @@ func checkField(ok bool, format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrBadEntry, fmt.Sprintf(format, args...))
 }
 
-// clip keeps an error about a hostile string short.
+// clip truncates an untrusted string for use in an error message.
 func clip(s string) string {
 	if len(s) > 40 {
 		return s[:40] + "…"

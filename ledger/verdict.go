@@ -12,14 +12,14 @@ import (
 const (
 	RuleSigned    = "signed"    // the author's keys signed the release
 	RuleLogged    = "logged"    // the release is in the log that the author signed
-	RuleGrown     = "grown"     // that log has all that this node saw of it before
-	RuleWitnessed = "witnessed" // witnesses have seen that log, as many as this node asks for
-	RuleUnrevoked = "unrevoked" // the author does not take the release back, as far as this node knows
-	RuleLatest    = "latest"    // whether there is a newer release of the tag; it fails only what was asked for by its tag
-	RuleContent   = "content"   // what was asked for, and what arrived, is what was released
+	RuleGrown     = "grown"     // the log is consistent with the local copy
+	RuleWitnessed = "witnessed" // the witness policy is satisfied
+	RuleUnrevoked = "unrevoked" // no known entry revokes the release
+	RuleLatest    = "latest"    // the tag has no newer release; enforced only for requests by tag
+	RuleContent   = "content"   // the requested and the downloaded content match the release
 )
 
-// Reason is the outcome of one rule, in a sentence for a person.
+// Reason is the outcome of one rule of a Verdict, with a human-readable explanation.
 type Reason struct {
 	Rule string `json:"rule"`
 	OK   bool   `json:"ok"`
@@ -32,26 +32,25 @@ type Verdict struct {
 	Reasons  []Reason `json:"reasons"`
 }
 
-// Content is what the bytes that are here turned out to be.
+// Content describes the downloaded data that a verdict compares with the release.
 type Content struct {
-	Digest   digest.Digest // of the root document
-	Infohash string        // derived from the bytes; "" when not derived
-	Err      error         // what was found wrong with the bytes, if anything
+	Digest   digest.Digest // digest of the root manifest or index
+	Infohash string        // computed from the data; "" if not computed
+	Err      error         // error found while verifying the data, if any
 }
 
-// Claim is what a verdict is asked about: that Proved releases what was asked
-// for, or shares it. A Claim without Content is one before the download.
+// Claim is the input to [Ledger.Verdict]: a requested image and the release or share that is supposed to authorize it.
 type Claim struct {
-	Proved   *Proved       // nil: nobody vouches for it
-	Infohash string        // asked for; "" when not
-	Digest   digest.Digest // asked for; "" when not
-	Tagged   bool          // asked for by its tag: only the latest release of it will do
-	Cosigned [][]byte      // checkpoints of the log besides those of Proved and here, which witnesses may have seen
-	Content  *Content      // nil before the bytes are here
+	Proved   *Proved       // nil if no release is known
+	Infohash string        // requested infohash, or ""
+	Digest   digest.Digest // requested digest, or ""
+	Tagged   bool          // requested by tag, so only the latest release is acceptable
+	Cosigned [][]byte      // additional checkpoints of the log that may carry cosignatures
+	Content  *Content      // nil before the download
 }
 
-// Verdict is the one function that says whether content may be accepted. Every
-// rule is reported, including those that could not be checked.
+// Verdict decides whether content may be accepted; all such decisions go through it. It reports every rule, including
+// those that could not be checked.
 func (l *Ledger) Verdict(ctx context.Context, c Claim) Verdict {
 	t := &evaluation{ledger: l, claim: c}
 	v := Verdict{Accepted: true}
@@ -77,18 +76,18 @@ func (l *Ledger) Verdict(ctx context.Context, c Claim) Verdict {
 	return v
 }
 
-// evaluation carries what a rule found out to the rules after it.
+// evaluation holds the intermediate results that one rule of a verdict passes to later rules.
 type evaluation struct {
 	ledger *Ledger
 	claim  Claim
 
-	proven     *verifiedProof // set by signed
-	entry      *Entry         // of proven
-	checkpoint Checkpoint     // set by logged
+	proven     *verifiedProof // set by checkSigned
+	entry      *Entry         // set by checkSigned
+	checkpoint Checkpoint     // set by checkLogged
 	isLogged   bool
-	isGrown    bool      // set by grown
-	seenSize   uint64    // set by witnessed: of the log that counts
-	standing   *Standing // set by unrevoked
+	isGrown    bool      // set by checkGrown
+	seenSize   uint64    // witnessed log size; set by checkWitnessed
+	standing   *Standing // set by checkUnrevoked
 }
 
 func (t *evaluation) checkSigned() (bool, string) {
@@ -113,7 +112,7 @@ func (t *evaluation) checkSigned() (bool, string) {
 	return true, fmt.Sprintf("The author %s signed the release of %s:%s.", e.Author, e.Release.Repo, e.Release.Tag)
 }
 
-// noun is what the entry is for people, and says what its author does with the image.
+// noun returns the noun and verb for the entry in messages: "release" and "released", or "share" and "shares".
 func (t *evaluation) noun() (noun, says string) {
 	if t.entry.Share != nil {
 		return "share", "shares"

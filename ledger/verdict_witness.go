@@ -7,18 +7,16 @@ import (
 	c2sp "github.com/dockchains/dockchain/ledger/note"
 )
 
-// WitnessRule says whether enough witnesses have seen a log; policy.Rule is one.
+// WitnessRule decides whether enough witnesses have cosigned a log. policy.Rule implements it.
 type WitnessRule interface {
-	// Witnessed is told signed checkpoints of one log that agree with all that is
-	// known of it here. It returns whether they will do, the size of the log at
-	// the one that counts, and why, in a sentence for a person.
+	// Witnessed evaluates signed checkpoints of one log, all consistent with the local copy. It returns whether they
+	// satisfy the rule, the size of the best checkpoint, and a human-readable explanation.
 	Witnessed(checkpoints ...[]byte) (ok bool, size uint64, text string)
-	// IsRequired reports whether it ever says no.
+	// IsRequired reports whether the rule is enforced, so that Witnessed can return false.
 	IsRequired() bool
 }
 
-// Require has all verdicts from here on ask what witnesses have seen. It is for
-// before the first one.
+// Require sets the witness rule for all verdicts. Call it before the first Verdict.
 func (l *Ledger) Require(rule WitnessRule) { l.witnesses = rule }
 
 func (t *evaluation) checkWitnessed() (bool, string) {
@@ -37,9 +35,8 @@ func (t *evaluation) checkWitnessed() (bool, string) {
 	return ok, text
 }
 
-// candidateCheckpoints are the checkpoints that witnesses may have cosigned: the one of the
-// proof, the newest here, and those that the claim brings. They have the release
-// in their log, and do not contradict what is here.
+// candidateCheckpoints returns the checkpoints to search for cosignatures: the proof's own, and the local head and
+// Claim.Cosigned if they cover the release and match the local log.
 func (t *evaluation) candidateCheckpoints() ([][]byte, error) {
 	notes := [][]byte{t.claim.Proved.Checkpoint}
 	head, err := t.ledger.Head(t.entry.Author)
@@ -53,7 +50,7 @@ func (t *evaluation) candidateCheckpoints() ([][]byte, error) {
 	for _, signed := range t.claim.Cosigned {
 		n, err := c2sp.Parse(signed)
 		if err != nil {
-			continue // nothing that counts
+			continue // ignore malformed notes
 		}
 		c, err := ParseCheckpointText(n.Text)
 		if err != nil || c.Origin != t.checkpoint.Origin || c.Size <= t.entry.Index || c.Size > head.Size {
@@ -70,8 +67,8 @@ func (t *evaluation) candidateCheckpoints() ([][]byte, error) {
 	return notes, nil
 }
 
-// isOutOfDate reports whether the witnesses saw more of the log than is here, so
-// that the tag may have been released again.
+// isOutOfDate reports whether witnesses have cosigned a longer log than the local copy, so that the tag may have a
+// newer release.
 func (t *evaluation) isOutOfDate() (bool, error) {
 	if t.ledger.witnesses == nil || !t.ledger.witnesses.IsRequired() || t.claim.Content == nil {
 		return false, nil

@@ -6,19 +6,18 @@ import (
 	fast "github.com/dockchains/dockchain/ledger/ed25519"
 )
 
-// verifier tells whether sig is a signature of msg by a key.
+// verifier reports whether sig is key's signature of msg.
 type verifier func(key PublicKey, msg, sig []byte) bool
 
-// verifyEntries wants the signatures of all entries to be right; keys is who spoke
-// for the author before each of them.
+// verifyEntries verifies the signatures of all entries. keys[i] holds the author's keys before entries[i].
 func verifyEntries(ctx context.Context, entries []*Entry, keys []KeyState) error {
 	by := prepareKeys(entries, keys)
 	return parallel(ctx, len(entries), func(i int) error { return entries[i].verifySignatures(keys[i], by) })
 }
 
-// prepareKeys makes the keys ready that signed more than one of entries.
+// prepareKeys returns a verifier that uses precomputed tables for the keys that signed more than one of entries.
 func prepareKeys(entries []*Entry, keys []KeyState) verifier {
-	signed := map[string]int{} // by fingerprint
+	signed := map[string]int{} // number of signatures per key fingerprint
 	for _, e := range entries {
 		for _, s := range e.envelope.signatures {
 			signed[s.keyID]++
@@ -32,7 +31,7 @@ func prepareKeys(entries []*Entry, keys []KeyState) verifier {
 			}
 			if key, ok := keys[i].byFingerprint(s.keyID); ok {
 				ready[key] = fast.Prepare(key[:])
-				signed[s.keyID] = 0 // once is enough
+				signed[s.keyID] = 0 // prepare each key only once
 			}
 		}
 	}

@@ -14,7 +14,7 @@ import (
 //	{"author":"AUTHOR-ID","digest":"sha256:…","through":7}
 const WithdrawalPredicate = "https://github.com/dockchains/dockchain/withdrawal/v1"
 
-// ReasonWithdrawn begins the reason why a withdrawn release is not valid.
+// ReasonWithdrawn is the prefix of the explanation given for a withdrawn release.
 const ReasonWithdrawn = "the network's founder withdrew it"
 
 // A Withdrawal revokes another author's releases of a tag or a digest, as a [Revoke] in that author's log would.
@@ -64,7 +64,7 @@ func WithdrawalIn(e *Entry) (w Withdrawal, ok bool) {
 	return w, err == nil && a.Content == nil && again.isSame(a)
 }
 
-// ApplyWithdrawals makes a release count as revoked whenever reason returns a text for it, the end of a sentence.
+// ApplyWithdrawals makes the ledger treat a release as revoked whenever reason returns a non-empty explanation for it.
 func (l *Ledger) ApplyWithdrawals(reason func(release *Entry) string) { l.withdrawn.Store(&reason) }
 
 func (l *Ledger) withdrawnReason(e *Entry) string {

@@ -5,49 +5,48 @@ import (
 	"strings"
 )
 
-// What registries have as signatures, by media type. That of a bundle may have its version
-// as a parameter.
+// Media types and annotations of cosign signatures in registries. A bundle's media type may carry its version as a
+// parameter.
 const (
 	SimpleType = "application/vnd.dev.cosign.simplesigning.v1+json"
 	bundleType = "application/vnd.dev.sigstore.bundle"
-	// Annotation of a layer of SimpleType: its signature, in base64.
+	// Annotation is the annotation key that holds the base64 signature of a SimpleType layer.
 	Annotation = "dev.cosignproject.cosign/signature"
-	// Certificate is there where no key of somebody's own signed it.
+	// Certificate is the annotation key that holds the certificate of a keyless signature.
 	Certificate = "dev.sigstore.cosign/certificate"
 )
 
-// Bounds of what is read.
+// Input size limits.
 const (
 	// MaxPayload bounds a document that is signed, in bytes.
 	MaxPayload = 16 << 10
 	// MaxBundle bounds a bundle, in bytes.
 	MaxBundle    = 256 << 10
-	maxSignature = 4 << 10 // letters of base64
+	maxSignature = 4 << 10 // base64 characters
 )
 
-// IsBundle tells the media types of sigstore's bundles.
+// IsBundle reports whether mediaType denotes a Sigstore bundle.
 func IsBundle(mediaType string) bool {
 	return strings.HasPrefix(mediaType, bundleType+".") || strings.HasPrefix(mediaType, bundleType+"+")
 }
 
-// predicateKey annotates manifests of bundles with the type of their statement.
+// predicateKey is the manifest annotation that holds the predicate type of a bundle's statement.
 const predicateKey = "dev.sigstore.bundle.predicateType"
 
-// MayBe tells of what refers to an image, as its registry lists it, whether it may be a
-// signature.
+// MayBe reports whether an OCI referrer with this artifact type and these annotations could be a signature.
 func MayBe(artifactType string, annotations map[string]string) bool {
 	if p, ok := annotations[predicateKey]; ok && p != signPredicate {
 		return false
 	}
 	switch artifactType {
 	case "", "application/vnd.oci.image.config.v1+json", "application/vnd.oci.empty.v1+json":
-		return true // some do not say what it is
+		return true // some referrers have no specific artifact type
 	}
 	return IsBundle(artifactType) || strings.HasPrefix(artifactType, "application/vnd.dev.cosign.")
 }
 
-// ReadSimple reads a signature of the old form: the document, and its signature as the layer
-// is annotated with it.
+// ReadSimple parses a signature in the older simple signing format. payload is the signed document, and annotation is
+// the base64 signature from the layer's annotations.
 func ReadSimple(payload []byte, annotation string) (Signature, error) {
 	sig, err := readSignature(annotation)
 	if err != nil {
@@ -62,8 +61,8 @@ func ReadSimple(payload []byte, annotation string) (Signature, error) {
 	return Signature{Simple, payload, sig}, nil
 }
 
-// ReadBundle reads the signatures in a sigstore bundle: those by a key, for others, by
-// certificates, are for nobody here, and neither are statements that sign no image.
+// ReadBundle returns the key-based signatures in a Sigstore bundle, unverified. It skips certificate-based signatures
+// and payloads that are oversized or are not in-toto statements.
 func ReadBundle(b []byte) ([]Signature, error) {
 	if len(b) > MaxBundle {
 		return nil, fmt.Errorf("%w: a bundle of %d bytes", ErrUnreadable, len(b))
@@ -103,7 +102,7 @@ func ReadBundle(b []byte) ([]Signature, error) {
 	}
 	payload, err := decodeBase64(doc.Envelope.Payload)
 	if err != nil || len(payload) > MaxPayload {
-		return nil, err // nothing of that size signs an image alone
+		return nil, err // an oversized payload is not a plain image signature
 	}
 	var all []Signature
 	for _, s := range doc.Envelope.Signatures {

@@ -12,8 +12,8 @@ import (
 
 const maxNesting = 32
 
-// unmarshal reads one JSON value in which no object has a key twice, in whatever case: readers
-// disagree about which of the two counts.
+// unmarshal is json.Unmarshal, but rejects duplicate object keys (ignoring case), because parsers disagree about which
+// duplicate wins.
 func unmarshal(b []byte, v any) error {
 	if !utf8.Valid(b) {
 		return fmt.Errorf("%w: not UTF-8", ErrUnreadable)
@@ -51,7 +51,7 @@ func checkValue(d *json.Decoder, depth int) error {
 			if err != nil {
 				return err
 			}
-			key, _ := t.(string) // the decoder lets nothing else stand there
+			key, _ := t.(string) // object keys are always strings
 			if key = strings.ToLower(key); seen[key] {
 				return fmt.Errorf("%.60q appears twice", key)
 			}

@@ -1,5 +1,5 @@
-// Package cosign reads and verifies what cosign (https://github.com/sigstore/cosign) signs
-// with a key of its own: no certificates, no servers.
+// Package cosign parses and verifies key-based cosign signatures (https://github.com/sigstore/cosign). It does not
+// support certificates and contacts no servers.
 package cosign
 
 import (
@@ -21,7 +21,7 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// Errors of what people take for a key.
+// Errors returned for input that is not a usable public key.
 var (
 	ErrNoKey   = errors.New("not a public key of cosign")
 	ErrPrivate = errors.New("a private key")
@@ -30,14 +30,13 @@ var (
 
 const publicKeyType = "PUBLIC KEY"
 
-// Key is what cosign generate-key-pair writes to cosign.pub: a PKIX public key in PEM, of
-// ECDSA, Ed25519 or RSA.
+// Key is an ECDSA, Ed25519 or RSA public key, as "cosign generate-key-pair" writes it to cosign.pub (PKIX in PEM).
 type Key struct {
 	public crypto.PublicKey
 	der    []byte
 }
 
-// ReadKey reads a file with one key.
+// ReadKey parses PEM data that contains exactly one public key.
 func ReadKey(b []byte) (*Key, error) {
 	block, rest := pem.Decode(b)
 	switch {
@@ -75,15 +74,15 @@ func (k *Key) Fingerprint() string {
 	return hex.EncodeToString(sum[:])
 }
 
-// PEM writes the key as cosign does.
+// PEM returns the key in the format of cosign.pub.
 func (k *Key) PEM() string {
 	var b bytes.Buffer
-	_ = pem.Encode(&b, &pem.Block{Type: publicKeyType, Bytes: k.der}) // a buffer takes all
+	_ = pem.Encode(&b, &pem.Block{Type: publicKeyType, Bytes: k.der}) // writing to a buffer cannot fail
 	return b.String()
 }
 
-// Verify tells whether the key signed a message, in one of the ways in which cosign does: with
-// SHA-256, or with the hash that goes with the curve. RSA is by PKCS #1 v1.5.
+// Verify reports whether signature is k's signature of message. Like cosign, it accepts SHA-256 or the hash that
+// matches the curve. RSA signatures use PKCS #1 v1.5.
 func (k *Key) Verify(message, signature []byte) bool {
 	sum := sha256.Sum256(message)
 	switch public := k.public.(type) {
@@ -109,8 +108,8 @@ func (k *Key) Verify(message, signature []byte) bool {
 	return false
 }
 
-// signedDigest tells whether the key signed the bytes that have a digest. Ed25519 signs bytes,
-// not their digest: those signatures cannot be told by it.
+// signedDigest reports whether signature is k's signature of the content with digest d. It is always false for
+// Ed25519, which needs the content itself.
 func (k *Key) signedDigest(d digest.Digest, signature []byte) bool {
 	sum, err := hex.DecodeString(d.Encoded())
 	if err != nil || d.Algorithm() != digest.SHA256 {

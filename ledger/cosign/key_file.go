@@ -10,12 +10,11 @@ import (
 	"github.com/dockchains/dockchain/internal/lazyregexp"
 )
 
-// pemBlockRegexp is PEM that is not OpenPGP's armor, also where its lines are indented, as in a policy in YAML,
-// or are one, as in JSON and in variables.
+// pemBlockRegexp matches a PEM block, but not OpenPGP armor. The block may be indented, as in YAML, or on a single
+// line, as in JSON and environment variables.
 var pemBlockRegexp = lazyregexp.New(`(?s)-----BEGIN (?:[A-OQ-Z0-9]|P[A-FH-Z])[A-Z0-9 ]*-----.*?(?:-----END [A-Z0-9 ]+-----|\z)`)
 
-// ReadKeys reads the keys of a file, the old one and the new one for example, and gives what else is
-// in it.
+// ReadKeys returns the distinct PEM public keys in b, and the text that remains once the PEM blocks are removed.
 func ReadKeys(b []byte) (keys []*Key, rest []byte, err error) {
 	blocks := pemBlockRegexp().FindAll(b, -1)
 	for i, text := range blocks {
@@ -32,7 +31,7 @@ func ReadKeys(b []byte) (keys []*Key, rest []byte, err error) {
 
 var pemBoundaryRegexp = lazyregexp.New(`-----[A-Z0-9 ]+-----`)
 
-// normalizePEM writes a block as strict readers want it.
+// normalizePEM removes indentation from a PEM block and restores its line breaks, so that pem.Decode accepts it.
 func normalizePEM(b []byte) []byte {
 	s := pemBoundaryRegexp().ReplaceAllString(strings.ReplaceAll(string(b), `\n`, "\n"), "\n$0\n")
 	var lines []string
@@ -44,7 +43,7 @@ func normalizePEM(b []byte) []byte {
 	return []byte(strings.Join(lines, "\n") + "\n")
 }
 
-// pkix is a key in the form in which it is kept, whichever way openssl wrote it.
+// pkix converts the contents of a PEM block of the given kind (PKIX or PKCS #1) to PKIX DER.
 func pkix(kind string, der []byte) ([]byte, error) {
 	switch kind {
 	case publicKeyType:

@@ -10,18 +10,18 @@ import (
 const (
 	claimType     = "cosign container image signature"
 	statementType = "application/vnd.in-toto+json"
-	// signPredicate is the type of statements that sign an image. All others say something
-	// of it, which need not be good: what a scan found, or what is in it.
+	// signPredicate is the predicate type of image signatures. Other types, such as scan results and SBOMs, describe
+	// an image without approving it.
 	signPredicate = "https://sigstore.dev/cosign/sign/v1"
 )
 
-// simplePayload is what a document of the old form says.
+// simplePayload is the image that a simple signing document names.
 type simplePayload struct {
 	repository string
 	digest     digest.Digest
 }
 
-// parseSimplePayload reads the document of the old form:
+// parseSimplePayload parses a simple signing document:
 //
 //	{"critical":{"identity":{"docker-reference":"quay.io/org/app"},
 //	 "image":{"docker-manifest-digest":"sha256:…"},"type":"cosign container image signature"},"optional":null}
@@ -46,7 +46,7 @@ func parseSimplePayload(b []byte) (simplePayload, error) {
 	return simplePayload{repositoryOf(doc.Critical.Identity.Reference), digest.Digest(doc.Critical.Image.Digest)}, nil
 }
 
-// readStatement tells whether an in-toto statement signs the image with a digest:
+// readStatement reports whether the in-toto statement b signs the image with digest d:
 //
 //	{"_type":"https://in-toto.io/Statement/v1","subject":[{"digest":{"sha256":"…"}}],
 //	 "predicateType":"https://sigstore.dev/cosign/sign/v1","predicate":{}}
@@ -77,7 +77,7 @@ func readStatement(b []byte, d digest.Digest) (bool, error) {
 	return false, nil
 }
 
-// pae is what is signed of a statement: the pre-authentication encoding of DSSE
+// pae returns the bytes that are signed for payload: its DSSE pre-authentication encoding
 // (https://github.com/secure-systems-lab/dsse/blob/master/protocol.md).
 func pae(payload []byte) []byte {
 	b := []byte("DSSEv1 " + strconv.Itoa(len(statementType)) + " " + statementType + " " + strconv.Itoa(len(payload)) + " ")

@@ -8,15 +8,15 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// Why a signature does not count.
+// Reasons for rejecting a signature.
 var (
 	ErrNotByKey   = errors.New("it was made with another key")
 	ErrOtherImage = errors.New("it is for another image")
-	// ErrUnreadable: it says nothing, or something else to each reader.
+	// ErrUnreadable means that the signature is malformed or ambiguous.
 	ErrUnreadable = errors.New("not a signature of cosign")
 )
 
-// Form is what a signature signs.
+// Form identifies the kind of payload that a signature covers.
 type Form string
 
 // The forms of signatures.
@@ -24,23 +24,22 @@ const (
 	// Simple is the old form: a document that names a repository and a digest
 	// (https://github.com/sigstore/cosign/blob/main/specs/SIGNATURE_SPEC.md).
 	Simple Form = "simple"
-	// Statement is the new one: an in-toto statement in a DSSE envelope, which names a
-	// digest (https://github.com/sigstore/cosign/blob/main/specs/BUNDLE_SPEC.md).
+	// Statement is cosign's newer format: an in-toto statement in a DSSE envelope, which names a digest
+	// (https://github.com/sigstore/cosign/blob/main/specs/BUNDLE_SPEC.md).
 	Statement Form = "statement"
 	// Bare signs the manifest itself.
 	Bare Form = "bare"
 )
 
-// Signature is one that a registry has beside an image. Nothing of it was verified.
+// Signature is an unverified cosign signature that is attached to an image in a registry.
 type Signature struct {
 	Form      Form   `json:"form"`
 	Payload   []byte `json:"payload,omitempty"` // the document that was signed; Bare has none
 	Signature []byte `json:"signature"`
 }
 
-// Check is why the key did not sign an image of a repository, or nil. The repository is
-// its one name, docker.io/library/debian. The old form counts for no other one; the new
-// form names none, and counts where the image's registry has it.
+// Check returns nil if s is k's signature of image d in repository, a canonical name such as docker.io/library/debian.
+// Only Simple signatures name a repository; the other forms are valid in whichever repository stores them.
 func (s Signature) Check(k *Key, repository string, d digest.Digest) error {
 	if s.Form == Bare {
 		if !k.signedDigest(d, s.Signature) {
@@ -64,16 +63,16 @@ func (s Signature) CheckDigest(k *Key, d digest.Digest) error {
 	return s.Check(k, repository, d)
 }
 
-// Names reports whether a signature can be for an image: one that is not need not be kept.
+// Names reports whether s could be a signature of image d. It does not verify the signature.
 func (s Signature) Names(d digest.Digest) bool {
 	if s.Form == Bare {
-		return true // whoever tries its key finds out
+		return true // only verifying with the key can tell
 	}
 	of, err := s.subject(d)
 	return err == nil && of != ""
 }
 
-// names says whether the document is for that image.
+// names returns an error unless the payload refers to image d in repository.
 func (s Signature) names(repository string, d digest.Digest) error {
 	of, err := s.subject(d)
 	switch {
@@ -87,10 +86,10 @@ func (s Signature) names(repository string, d digest.Digest) error {
 	return nil
 }
 
-// anyRepository is what a document names that names no repository.
+// anyRepository is returned by subject for payloads that do not name a repository.
 const anyRepository = "*"
 
-// subject gives the repository for whose image d a document is; "": it is for another digest.
+// subject returns the repository that the payload names, or "" if the payload is not about digest d.
 func (s Signature) subject(d digest.Digest) (string, error) {
 	switch s.Form {
 	case Simple:
@@ -109,8 +108,8 @@ func (s Signature) subject(d digest.Digest) (string, error) {
 	return "", fmt.Errorf("%w: its form is %.20q", ErrUnreadable, s.Form)
 }
 
-// repositoryOf is the one name of what docker calls a reference: without tag and digest, and
-// Docker Hub's as docker.io/library/debian.
+// repositoryOf returns the canonical repository name of a Docker reference, without tag or digest. For example,
+// "debian:12" becomes "docker.io/library/debian".
 func repositoryOf(reference string) string {
 	name, _, _ := strings.Cut(reference, "@")
 	if i := strings.LastIndexByte(name, ':'); i > strings.LastIndexByte(name, '/') {
@@ -122,7 +121,7 @@ func repositoryOf(reference string) string {
 	case strings.ContainsAny(host, ".:"), host == "localhost":
 		return lower + "/" + path
 	default:
-		path = name // docker's own short names
+		path = name // a Docker Hub short name
 	}
 	if path == "" {
 		return ""

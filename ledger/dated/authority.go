@@ -21,7 +21,7 @@ type Authorities struct {
 	Roots *x509.CertPool // additional roots; may be nil
 }
 
-// Request asks an authority about the text of a checkpoint. It has nothing but its hash and a random number.
+// Request returns an RFC 3161 timestamp request for a checkpoint's text. It contains only the text's hash and a nonce.
 func Request(text string) ([]byte, error) {
 	sum := sha256.Sum256([]byte(text))
 	nonce, err := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 63))
@@ -31,7 +31,8 @@ func Request(text string) ([]byte, error) {
 	return (&timestamp.Request{HashAlgorithm: crypto.SHA256, HashedMessage: sum[:], Certificates: true, Nonce: nonce}).Marshal()
 }
 
-// Stamp makes one of an authority's response, if it holds. It has only the certificates that lead to a root.
+// Stamp verifies an authority's response for text and converts it to a Stamp. Only the certificates needed to reach a
+// root are kept.
 func (a Authorities) Stamp(response []byte, text string) (_ Stamp, err error) {
 	defer catchPanic(&err)
 	t, err := timestamp.ParseResponse(response)
@@ -62,14 +63,15 @@ func (a Authorities) Check(s Stamp, text string) (before time.Time, by string, e
 	return t.Time.Add(max(t.Accuracy, 0) + time.Second - 1).Truncate(time.Second).UTC(), nameOf(chain[0]), nil
 }
 
-// catchPanic makes an error of what the library does on some broken tokens.
+// catchPanic converts a panic to an error. The timestamp library panics on some malformed tokens.
 func catchPanic(err *error) {
 	if recover() != nil {
 		*err = notDated("the token is broken")
 	}
 }
 
-// verify does what the library leaves out: it checks no signature of a token without certificates, and no chain at all.
+// verify checks that the token covers text, and returns it with its shortest trusted certificate chain. It verifies
+// the signature and chain itself: the library never checks chains, nor the signature of a token without certificates.
 func (a Authorities) verify(s Stamp, text string) (*timestamp.Timestamp, []*x509.Certificate, error) {
 	t, err := timestamp.Parse(s.Token)
 	if err != nil {
@@ -115,7 +117,7 @@ func (a Authorities) verify(s Stamp, text string) (*timestamp.Timestamp, []*x509
 	return t, slices.MinFunc(chains, func(x, y []*x509.Certificate) int { return len(x) - len(y) }), nil
 }
 
-// nameOf is a stranger's text until the chain holds.
+// nameOf returns the certificate's organization or common name, sanitized and truncated because it is untrusted.
 func nameOf(c *x509.Certificate) string {
 	name := append(c.Subject.Organization, c.Subject.CommonName)[0]
 	plain := []rune(strings.Join(strings.FieldsFunc(name, func(r rune) bool { return r == ' ' || !unicode.IsPrint(r) }), " "))

@@ -12,18 +12,19 @@ import (
 )
 
 const (
-	// HeaderSize is that of a block's header, and Blocks how many a stamp has.
+	// HeaderSize is the size of a Bitcoin block header in bytes. Blocks is the number of headers in a stamp.
 	HeaderSize, Blocks = 80, 6
-	// MinDifficulty is a quarter of 120 trillion, which Bitcoin's has been above since 2025. To forge six headers with it
-	// costs as much work as one and a half real blocks.
+	// MinDifficulty is the default minimum difficulty of a block header. It is a quarter of 120 trillion, which
+	// Bitcoin has exceeded since 2025. Forging six such headers costs as much work as mining one and a half real
+	// blocks.
 	MinDifficulty = 3e13
 	// maxBlockTimeSkew is how far the time in a header may be off.
 	maxBlockTimeSkew = 2 * time.Hour
 )
 
-// Chain checks stamps of Bitcoin.
+// Chain verifies timestamps that are anchored in the Bitcoin blockchain.
 type Chain struct {
-	// MinDifficulty is what each header must have. Default MinDifficulty.
+	// MinDifficulty is the difficulty required of each block header. Zero means the constant MinDifficulty.
 	MinDifficulty float64
 	// Has reports whether a header is in the user's own copy of the chain; height is a hint. If it is set, it takes the
 	// place of MinDifficulty.
@@ -78,7 +79,7 @@ func (c Chain) checkWork(headers []byte) error {
 	return nil
 }
 
-// targetOf reads the compact form: a byte of length, and three of digits, whose highest bit is a sign.
+// targetOf decodes Bitcoin's compact proof-of-work target: a length byte and a three-byte mantissa with a sign bit.
 func targetOf(bits uint32) *big.Int {
 	if bits&0x800000 != 0 {
 		return new(big.Int)
@@ -98,5 +99,5 @@ func reversed(b []byte) []byte {
 	return b
 }
 
-// BlockID is the hash of a block as people write it.
+// BlockID returns the block's hash in the conventional byte-reversed hex form.
 func BlockID(header []byte) string { return hex.EncodeToString(reversed(hashOf(header))) }

@@ -10,35 +10,37 @@ import (
 	"golang.org/x/crypto/ripemd160"
 )
 
-// A timestamp of OpenTimestamps is a tree. From a message, each branch is an operation and the tree of its result, or a
-// zero and an attestation. 0xff stands before all branches of a message but the last.
+// Opcodes, tags and limits of the OpenTimestamps format. A timestamp is a tree that starts at a message. Each branch
+// is either an operation followed by the tree of its result, or a zero byte followed by an attestation. 0xff precedes
+// every branch but the last.
 const (
 	opAttest, opFork    = 0x00, 0xff
 	opAppend, opPrepend = 0xf0, 0xf1
 	opSHA256, opRIPEMD  = 0x08, 0x03
 
 	bitcoinTag = "\x05\x88\x96\x0d\x73\xd7\x19\x01" // its payload is the height of a block
-	pendingTag = "\x83\xdf\xe3\x0d\x2e\xf9\x0c\x8e" // its payload is an address, which is never used
+	pendingTag = "\x83\xdf\xe3\x0d\x2e\xf9\x0c\x8e" // its payload is a calendar URL, which is ignored
 
 	maxOperations = 256
 	maxValue      = 4096
 )
 
-// Path leads from a message to an attestation.
+// Path is the sequence of operations that leads from a message to one attestation in an OpenTimestamps proof.
 type Path struct {
 	Operations []byte // encoded, without forks
-	Message    []byte // their result
-	IsPending  bool   // a calendar has promised to date it; else the result is the Merkle root of a block
-	Height     uint64 // of that block, as the calendar says. Nothing checks it
+	Message    []byte // result of the operations
+	IsPending  bool   // not yet in a block; if false, Message is a block's Merkle root
+	Height     uint64 // block height according to the calendar; unverified
 }
 
-// Token is the path as a timestamp, after the operations that led to its first message.
+// Token encodes p as an OpenTimestamps proof that ends in a Bitcoin attestation. before holds the operations that
+// precede p.
 func (p Path) Token(before []byte) []byte {
 	height := binary.AppendUvarint(nil, p.Height)
 	return slices.Concat(before, p.Operations, []byte{opAttest}, []byte(bitcoinTag), []byte{byte(len(height))}, height)
 }
 
-// ParsePaths reads a timestamp of a message. It skips attestations that it does not know.
+// ParsePaths parses an OpenTimestamps proof for message and returns a Path for each attestation of a known type.
 func ParsePaths(timestamp, message []byte) ([]Path, error) {
 	r := &pathReader{rest: timestamp}
 	if len(timestamp) > MaxStamp {

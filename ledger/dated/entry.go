@@ -9,29 +9,29 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// Predicate is the type of the attestation that has a stamp.
+// Predicate is the predicate type of attestations that carry a timestamp.
 const Predicate = "https://github.com/dockchains/dockchain/dated/v1"
 
-// Subject is what all stamps in an author's log are about.
+// Subject returns the subject digest shared by all timestamp attestations in the author's log.
 func Subject(author ledger.AuthorID) digest.Digest {
 	return digest.FromString(Predicate + "\n" + string(author))
 }
 
-// Entry is a stamp in the log that it dates.
+// Entry is the predicate that records a checkpoint's timestamp in the same log.
 type Entry struct {
-	Size  uint64 `json:"size"`  // of the checkpoint
-	Stamp []byte `json:"stamp"` // encoded
-	// Certificates is the entry whose stamp has those of this one; 0: it has them itself.
+	Size  uint64 `json:"size"`  // size of the timestamped checkpoint
+	Stamp []byte `json:"stamp"` // output of Stamp.Encode
+	// Certificates is the index of an earlier entry that holds this stamp's certificates, or 0 if Stamp includes them.
 	Certificates uint64 `json:"certificates,omitempty"`
 }
 
-// Attest is the statement for an author's log.
+// Attest encodes e as a statement for the author's log.
 func (e Entry) Attest(author ledger.AuthorID) *ledger.Attest {
 	b, _ := json.Marshal(e) // numbers and bytes always encode
 	return &ledger.Attest{Name: string(author), Subject: Subject(author), PredicateType: Predicate, Predicate: b}
 }
 
-// EntryIn reads what Attest wrote, and nothing that can be read in another way.
+// EntryIn decodes the timestamp in a. It accepts only the exact encoding of [Entry.Attest].
 func EntryIn(a *ledger.Attest) (e Entry, ok bool) {
 	if a.PredicateType != Predicate || json.Unmarshal(a.Predicate, &e) != nil {
 		return Entry{}, false

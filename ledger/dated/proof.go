@@ -13,22 +13,22 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// Proof dates the beginning of a log whose later checkpoint somebody has.
+// Proof proves the age of a prefix of a log to someone who has a later checkpoint.
 //
-// Its bytes are the origin (with one byte of length), the size (8 bytes), the root, the hashes (with two bytes of length)
-// and the stamp.
+// It is encoded as the origin (one-byte length prefix), the size (8 bytes), the root, the hashes (two-byte length
+// prefix) and the stamp.
 type Proof struct {
-	Checkpoint ledger.Checkpoint // that the stamp is about
-	Growth     []tlog.Hash       // the proof that the later one is consistent with it
-	Stamp      Stamp             // with its certificates
+	Checkpoint ledger.Checkpoint // the timestamped checkpoint
+	Growth     []tlog.Hash       // consistency proof to the later checkpoint
+	Stamp      Stamp             // includes its certificates
 }
 
 const proofPrefix = "dated:"
 
-// MaxProofs bounds those in a file.
+// MaxProofs is the maximum number of timestamp proofs read from one file.
 const MaxProofs = 1024
 
-// Line is its text, with a line end.
+// Line encodes p as a newline-terminated "dated:" line.
 func (p Proof) Line() string {
 	var b cryptobyte.Builder
 	b.AddUint8LengthPrefixed(func(b *cryptobyte.Builder) { b.AddBytes([]byte(p.Checkpoint.Origin)) })
@@ -40,12 +40,12 @@ func (p Proof) Line() string {
 		}
 	})
 	b.AddBytes(p.Stamp.Encode())
-	encoded, _ := b.Bytes() // an origin that is too long gives a line that does not read
+	encoded, _ := b.Bytes() // an overlong origin yields an unparsable line
 	return proofPrefix + " " + base64.StdEncoding.EncodeToString(encoded) + ".\n"
 }
 
-// ParseProofs reads up to MaxProofs of the lines in a text, also after a mail program has broken or quoted them. It counts
-// those that do not read.
+// ParseProofs parses up to MaxProofs "dated:" lines in text, even if a mail program has wrapped or quoted them. broken
+// is the number of malformed lines.
 func ParseProofs(text string) (all []Proof, broken int) {
 	for _, line := range strings.SplitN(text, proofPrefix, MaxProofs+1)[1:] {
 		line, _, _ = strings.Cut(line, ".")
@@ -73,7 +73,7 @@ func ParseProofs(text string) (all []Proof, broken int) {
 	return all, broken
 }
 
-// Check verifies that a later checkpoint, which the caller has verified, begins with the dated one.
+// Check verifies that later extends p.Checkpoint, then verifies the stamp with c. The caller must have verified later.
 func (p Proof) Check(later ledger.Checkpoint, c Checker) (before time.Time, by string, err error) {
 	if p.Checkpoint.Origin != later.Origin || p.Checkpoint.Size == 0 || ledger.CheckConsistency(p.Growth, p.Checkpoint, later) != nil {
 		return before, "", notDated("the stamp is about another log")

@@ -18,24 +18,24 @@ func notDated(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrNotDated, fmt.Sprintf(format, args...))
 }
 
-// Kind is who gives a date.
+// Kind identifies the type of service that issued a timestamp.
 type Kind uint8
 
-// The kinds.
+// Timestamp kinds: RFC 3161 and OpenTimestamps.
 const (
 	Authority Kind = 1
 	Bitcoin   Kind = 2
 )
 
-// Stamp is what a service gave for a checkpoint.
+// Stamp is a timestamp that an external service issued for a checkpoint.
 type Stamp struct {
 	Kind         Kind
-	Token        []byte   // a TimeStampToken in DER, or a timestamp of OpenTimestamps without the header of its file
-	Headers      []byte   // of Bitcoin's blocks, 80 bytes each
-	Certificates [][]byte // in DER: the authority's own, and those between it and a root
+	Token        []byte   // a DER TimeStampToken, or an OpenTimestamps proof without its file header
+	Headers      []byte   // Bitcoin block headers, 80 bytes each
+	Certificates [][]byte // the authority's certificate and intermediates, in DER
 }
 
-// Encode gives the form of the package comment, or nil if that would be longer than MaxStamp.
+// Encode returns the binary form described in the package comment, or nil if it would exceed MaxStamp.
 func (s Stamp) Encode() []byte {
 	var b cryptobyte.Builder
 	add := func(b *cryptobyte.Builder, part []byte) {
@@ -73,13 +73,13 @@ func DecodeStamp(b []byte) (s Stamp, err error) {
 	return s, nil
 }
 
-// Checker verifies that a stamp is about the text of a checkpoint. It gives the time before which that text existed, and
-// who says so. Its errors are ErrNotDated.
+// Checker verifies that a stamp covers a checkpoint's text. Check returns a time before which the text existed, and
+// the issuer's name. Its errors wrap ErrNotDated.
 type Checker interface {
 	Check(s Stamp, text string) (before time.Time, by string, err error)
 }
 
-// Trust is a Checker for both kinds. Its zero value has the defaults.
+// Trust is a Checker for both RFC 3161 and Bitcoin stamps. The zero value uses the defaults.
 type Trust struct {
 	Authorities Authorities
 	Chain       Chain
@@ -96,8 +96,8 @@ func (t Trust) Check(s Stamp, text string) (before time.Time, by string, err err
 	return before, "", notDated("the stamp is of a kind that this program does not know")
 }
 
-// CheckClock refuses a date that has not come by some clock, beyond what clocks differ by. It is apart from Check, whose
-// answers can be kept.
+// CheckClock returns an error if a stamp's time, before, is further ahead of now than clock skew can explain. It is
+// separate from Check so that Check's results can be cached.
 func CheckClock(kind Kind, before, now time.Time) error {
 	room := 5 * time.Minute
 	if kind == Bitcoin {

@@ -1,20 +1,14 @@
-// Package ed25519 signs and verifies Ed25519 signatures (RFC 8032) exactly as the
-// standard library does, in little more than half the time: writing and reading a
-// log is mostly that.
+// Package ed25519 signs and verifies Ed25519 signatures (RFC 8032) exactly as the standard library does, in little
+// more than half the time. Signatures dominate the cost of writing and reading a log.
 //
-// The curve is that of github.com/oasisprotocol/curve25519-voi, which has vector
-// code for amd64 and is what CometBFT chains verify with. What counts as a valid
-// signature differs between implementations where keys or signatures have small
-// order, are spelled in an unusual way, or where the equation is multiplied by
-// the cofactor (https://hdevalence.ca/blog/2020-10-04-its-25519am); nodes that
-// differ there would disagree about a log. So this takes voi's profile of the
-// standard library, and the tests compare the two on all those cases. For the
-// same reason signatures are not verified in batches, which cannot do without
-// the cofactor: a part of small order in a commitment cancels out in the sum, and
-// to rule it out for each of them costs what the batch saves.
+// It uses github.com/oasisprotocol/curve25519-voi, which has vector code for amd64 and is also used by CometBFT.
+// Implementations differ on small-order points, non-canonical encodings and cofactored verification
+// (https://hdevalence.ca/blog/2020-10-04-its-25519am), and nodes that differed would disagree about a log. This
+// package therefore uses voi's standard library profile, and the tests compare the two on all those cases. For the
+// same reason it avoids batch verification, which needs the cofactor: a small-order component of a commitment can
+// cancel out in the sum, and checking each signature for one costs as much as batching saves.
 //
-// Signatures are deterministic, and those made here are the standard library's,
-// byte by byte. The time it takes to make one does not depend on the key.
+// Signatures are deterministic and identical to the standard library's. Signing time does not depend on the key.
 package ed25519
 
 import (
@@ -31,19 +25,17 @@ func Sign(private ed25519.PrivateKey, msg []byte) []byte {
 
 var options = voi.Options{Hash: crypto.Hash(0), Verify: voi.VerifyOptionsStdLib}
 
-// Verify tells whether sig is a signature of msg by public. Of keys and
-// signatures of a wrong length it says no.
+// Verify reports whether sig is a valid signature of msg by public. It returns false if a length is wrong.
 func Verify(public, msg, sig []byte) bool {
 	return len(public) == ed25519.PublicKeySize && len(sig) == ed25519.SignatureSize &&
 		voi.VerifyWithOptions(public, msg, sig, &options)
 }
 
-// Key is a public key made ready to verify several signatures by it: that takes
-// as long as a sixth of a signature, and saves as much each time.
+// Key is a public key precomputed for repeated verification. Precomputing costs about a sixth of a verification, and
+// saves as much on each use.
 type Key struct{ expanded *voi.ExpandedPublicKey }
 
-// Prepare makes a key ready. Under one that is no point on the curve nothing
-// verifies.
+// Prepare precomputes public. If public is not a point on the curve, the returned Key rejects all signatures.
 func Prepare(public []byte) Key {
 	expanded, err := voi.NewExpandedPublicKey(public)
 	if err != nil {
@@ -52,7 +44,7 @@ func Prepare(public []byte) Key {
 	return Key{expanded}
 }
 
-// Verify is Verify with this key.
+// Verify reports whether sig is a valid signature of msg by k.
 func (k Key) Verify(msg, sig []byte) bool {
 	return k.expanded != nil && len(sig) == ed25519.SignatureSize &&
 		voi.VerifyExpandedWithOptions(k.expanded, msg, sig, &options)

@@ -10,16 +10,15 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// Log is what a proof is made of: the logs that this node has. ledger.Ledger is
-// one.
+// Log gives access to the local logs that fork proofs are built from. *ledger.Ledger implements it.
 type Log interface {
 	Head(author ledger.AuthorID) (ledger.Head, error)
 	Prove(ctx context.Context, author ledger.AuthorID, index uint64) (*ledger.Proved, error)
 	Hashes(author ledger.AuthorID, indexes []int64) ([]tlog.Hash, error)
 }
 
-// FromCheckpoint makes a proof of the log that is here and a checkpoint that
-// contradicts it and is not longer. ErrNoFork: it does not, or it is.
+// FromCheckpoint builds a fork proof from the local log and a contradicting checkpoint. It returns ErrNoFork if the
+// checkpoint is consistent with the local log, or is for a longer log.
 func FromCheckpoint(ctx context.Context, l Log, author ledger.AuthorID, theirs []byte) (*Proof, error) {
 	ours, err := l.Prove(ctx, author, 0)
 	if err != nil {
@@ -28,9 +27,8 @@ func FromCheckpoint(ctx context.Context, l Log, author ledger.AuthorID, theirs [
 	return complete(l, author, &Proof{Proved: ours, Checkpoint: theirs})
 }
 
-// FromProved makes a proof of the log that is here and a proved entry that
-// contradicts it: by its checkpoint, or by being another entry than the one
-// here. ErrNoFork: it does not, or it does in a way that it does not show.
+// FromProved builds a fork proof from the local log and theirs, whose checkpoint or entry contradicts it. It returns
+// ErrNoFork if no contradiction can be shown.
 func FromProved(ctx context.Context, l Log, theirs *ledger.Proved) (*Proof, error) {
 	author := theirs.Author()
 	head, err := l.Head(author)
@@ -48,8 +46,7 @@ func FromProved(ctx context.Context, l Log, theirs *ledger.Proved) (*Proof, erro
 	return complete(l, author, &Proof{Proved: ours, Other: theirs})
 }
 
-// complete adds the growth of the log here from the size of the other side, if
-// that is what it takes, and wants the proof to verify.
+// complete verifies p, first adding a consistency proof from the local log if that is needed to show the fork.
 func complete(l Log, author ledger.AuthorID, p *Proof) (*Proof, error) {
 	_, ours, err := p.Proved.Verify()
 	if err != nil {
@@ -70,7 +67,7 @@ func complete(l Log, author ledger.AuthorID, p *Proof) (*Proof, error) {
 	}))
 }
 
-// setConsistency sets growth and prefix out of the hashes of the longer log.
+// setConsistency computes p.Growth and p.Prefix from the longer log's hashes, then verifies p.
 func (p *Proof) setConsistency(older, newer uint64, hashes tlog.HashReader) (*Proof, error) {
 	var err error
 	if p.Prefix, err = tlog.TreeHash(int64(older), hashes); err != nil {
@@ -85,10 +82,9 @@ func (p *Proof) setConsistency(older, newer uint64, hashes tlog.HashReader) (*Pr
 	return p, nil
 }
 
-// FromRange makes a proof of the log that is here and another one, which came
-// as entries from index first on, up to the size of their checkpoint; before
-// first it is like the one here. The proof tells what they have in common.
-// ErrNoFork: it contradicts nothing.
+// FromRange builds a fork proof, including the common prefix, from the local log and another history. That history
+// matches the local log before index first, and continues with leaves up to the checkpoint theirs. FromRange returns
+// ErrNoFork if the two are consistent.
 func FromRange(ctx context.Context, l Log, author ledger.AuthorID, first uint64, leaves [][]byte, theirs []byte) (*Proof, error) {
 	ours, err := l.Prove(ctx, author, 0)
 	if err != nil {
@@ -113,7 +109,7 @@ func FromRange(ctx context.Context, l Log, author ledger.AuthorID, first uint64,
 	sides := [2]history{{here, head.Size}, {spliced, first + uint64(len(leaves))}}
 	p := &Proof{Proved: ours, Checkpoint: theirs}
 	other, err := p.verifyOther()
-	if err != nil || hasKeyEvent(author, first, leaves) { // by keys that are not known here
+	if err != nil || hasKeyEvent(author, first, leaves) { // signed by keys that the local log lacks
 		if p, err = proveOther(ours, author, first, leaves, theirs, sides[1]); err != nil {
 			return nil, fmt.Errorf("proving fork: %w", err)
 		}
@@ -147,7 +143,7 @@ func hasKeyEvent(author ledger.AuthorID, first uint64, leaves [][]byte) bool {
 	return false
 }
 
-// proveOther is a proof whose other side brings key events of its own.
+// proveOther builds a fork proof for the case that the other history has key events of its own.
 func proveOther(ours *ledger.Proved, author ledger.AuthorID, first uint64, leaves [][]byte, theirs []byte, other history) (*Proof, error) {
 	side := &ledger.Proved{Inception: ours.Inception, Entry: ours.Inception, Checkpoint: theirs}
 	var err error
@@ -177,11 +173,11 @@ func proveOther(ours *ledger.Proved, author ledger.AuthorID, first uint64, leave
 	return &Proof{Proved: ours, Other: side}, nil
 }
 
-// splicedHashes has the hashes of a log that goes on from one that is here.
+// splicedHashes serves the tree hashes of a history that consists of a prefix of the local log and further leaves.
 type splicedHashes struct {
 	log    Log
 	author ledger.AuthorID
-	first  int64 // number of the first of hashes
+	first  int64 // storage index of hashes[0]
 	hashes []tlog.Hash
 }
 

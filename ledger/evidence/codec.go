@@ -17,7 +17,7 @@ const (
 	maxGrowth = 64 // hashes; a log of 2^40 entries needs 41
 )
 
-// wireProof is the order and the names of the members.
+// wireProof is the JSON form of a Proof. The field order is part of the format.
 type wireProof struct {
 	Proved json.RawMessage `json:"proved"`
 	Other  struct {
@@ -37,7 +37,7 @@ type wireCommon struct {
 	Proofs [2][][]byte `json:"proofs"`
 }
 
-// Encode returns the JSON of the package comment.
+// Encode returns p in the JSON format described in the package comment.
 func (p *Proof) Encode() ([]byte, error) {
 	if p.Proved == nil || (p.Other == nil) == (len(p.Checkpoint) == 0) {
 		return nil, fmt.Errorf("encoding fork proof: %w: want two sides", ErrMalformed)
@@ -71,7 +71,7 @@ func (p *Proof) Encode() ([]byte, error) {
 	return bytes.TrimSuffix(b.Bytes(), []byte("\n")), nil
 }
 
-// Decode reads what Encode wrote, to the byte; it verifies nothing.
+// Decode parses a proof without verifying it. It accepts only the exact output of Encode.
 func Decode(b []byte) (*Proof, error) {
 	if len(b) > MaxSize {
 		return nil, fmt.Errorf("%w: %d bytes, the limit is %d", ErrMalformed, len(b), MaxSize)
@@ -84,8 +84,7 @@ func Decode(b []byte) (*Proof, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrMalformed, err)
 	}
-	// There is one spelling: members that are unknown, repeated or in another
-	// order, white space and other escapes do not come back.
+	// Re-encode to reject non-canonical input: unknown, repeated or reordered members, white space and other escapes.
 	if again, err := p.Encode(); err != nil || !bytes.Equal(again, b) {
 		return nil, fmt.Errorf("%w: not the one spelling of it", ErrMalformed)
 	}

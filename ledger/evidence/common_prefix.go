@@ -9,18 +9,17 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// Common proves how much two histories have in common: both began with the root
-// of Size entries, and the next entry differs. [0] is of the proved side, [1] of
-// the other one.
+// Common proves the length of two histories' common prefix: both have Root at Size entries, and the next entry
+// differs. In each pair, [0] is for Proof.Proved and [1] for the other history.
 type Common struct {
 	Size   uint64
 	Root   tlog.Hash
-	Growth [2][]tlog.Hash // from Root to the root of the side
-	Leaves [2]tlog.Hash   // hashes of entry Size
-	Proofs [2][]tlog.Hash // that they are in the log of the side
+	Growth [2][]tlog.Hash // consistency proofs from Root to each history's root
+	Leaves [2]tlog.Hash   // hash of the entry at index Size in each history
+	Proofs [2][]tlog.Hash // inclusion proofs of Leaves
 }
 
-// verify wants both verified sides to have exactly Size entries in common.
+// verify checks that the logs of two verified checkpoints have exactly c.Size entries in common.
 func (c *Common) verify(sides [2]ledger.Checkpoint) error {
 	if c.Leaves[0] == c.Leaves[1] {
 		return fmt.Errorf("%w: entry %d is the same", ErrNoFork, c.Size)
@@ -39,7 +38,7 @@ func (c *Common) verify(sides [2]ledger.Checkpoint) error {
 	return nil
 }
 
-// history is a log of some size, by its hashes.
+// history is one version of a log, given by its size and tree hashes.
 type history struct {
 	tlog.HashReader
 	size uint64
@@ -53,8 +52,8 @@ func (h history) leaf(index uint64) (tlog.Hash, error) {
 	return hashes[0], nil
 }
 
-// findCommon proves what two histories have in common that are the same up to
-// size from; nil: one is the beginning of the other.
+// findCommon proves the common prefix of two histories that are known to match below index from. It returns nil if one
+// is a prefix of the other.
 func findCommon(from uint64, sides [2]history) (*Common, error) {
 	for at := from; at < min(sides[0].size, sides[1].size); at++ {
 		c := &Common{Size: at}
@@ -91,10 +90,8 @@ func (c *Common) prove(sides [2]history) error {
 	return nil
 }
 
-// succession compares the key events of the two sides. Where one goes on under
-// keys that the last key event of the other one had committed to, that one
-// stands and the other is void (superseded). Where both do, in different ways,
-// both were signed by the keys that decide (final).
+// succession compares the key events of two histories. superseded means that one has all the key events of the other
+// and more, and therefore wins. final means that their key events conflict, so the fork cannot be resolved.
 func succession(a, b *ledger.Proved) (superseded, final bool) {
 	ours, theirs := keyEvents(a), keyEvents(b)
 	for i := range min(len(ours), len(theirs)) {
@@ -105,7 +102,7 @@ func succession(a, b *ledger.Proved) (superseded, final bool) {
 	return len(ours) != len(theirs), false
 }
 
-// keyEvents are those of the log of a proved entry, in their order.
+// keyEvents returns the key events in p in log order, including p's own entry if it is a key event.
 func keyEvents(p *ledger.Proved) []ledger.KeyEvent {
 	out := []ledger.KeyEvent{}
 	isEvent := false

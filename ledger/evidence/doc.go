@@ -1,54 +1,45 @@
-// Package evidence proves forks: that an author's keys signed two histories of
-// its log that cannot both be true. A proof contains all that a stranger needs,
-// at most 1 MiB, and takes O(log n) hashes. Nobody can make one about an author
-// that signed one history only, whatever he leaves out, repeats or invents.
+// Package evidence builds and verifies fork proofs, which show that an author's keys signed two contradictory
+// histories of a log. A proof is self-contained, has at most [MaxSize] bytes, and uses O(log n) hashes. It cannot be
+// forged against an author who signed only one history.
 //
-// What a proof cannot tell is who held the keys. Whoever steals them can sign a
-// second history too, also with keys that the author has replaced since.
-// Therefore Verify names the keys of both sides, and Fork.Replaced compares them
-// with the log that a node has seen: a history that goes on under keys that were
-// replaced there convicts nobody. Below the entry that replaced them it convicts
-// keys, and a log that goes on under those that they had committed to long before
-// has an author who deserves to be heard.
+// A proof cannot show who held the keys. A thief can sign a second history, even with keys that the author has since
+// replaced. Verify therefore returns the keys of both sides, and Fork.Replaced compares them with the local log: a
+// history that continues under replaced keys proves nothing against the author. A fork before the replacement
+// discredits only the old keys, not an author who continues under the pre-committed next keys.
 //
-// One side of a proof is a proved entry (package ledger), which brings the
-// author's inception and keys along; the other one is another proved entry, or a
-// bare checkpoint that the keys of the first side signed. They contradict each
-// other in one of three ways:
+// One side of a proof is a [ledger.Proved], which includes the author's inception and keys. The other side is a second
+// proved entry, or a bare checkpoint signed by the first side's keys. They conflict in one of three ways:
 //
-//   - The checkpoints have the same size and other roots.
-//   - The checkpoints have sizes m < n, and a consistency proof shows that the
-//     log of size n began with another root at m ("prefix") than the one signed.
-//   - Both sides prove an entry of the same index, and these differ.
+//   - The checkpoints have the same size and different roots.
+//   - The checkpoints have sizes m < n, and a consistency proof shows that the longer log's root at size m ("prefix")
+//     differs from the signed one.
+//   - Both sides prove different entries at the same index.
 //
-// The encoding is JSON in one spelling, without white space:
+// The encoding is canonical JSON without white space:
 //
 //	{"proved":{"inception":{…},"entry":{…},"index":0,"checkpoint":"public/l/…","proof":[…]},
 //	 "other":{"checkpoint":"public/l/bafkrei…\n4\n…\n\n— …\n"},
 //	 "prefix":"<base64 of 32 bytes>","growth":["<base64 of 32 bytes>"]}
 //
-// with {"proved":{…}} in place of {"checkpoint":…} for a second proved entry, and
-// prefix and growth in the second case only.
+// A second proved entry appears as {"proved":{…}} in place of {"checkpoint":…}. prefix and growth (the consistency
+// proof) are present only in the second case.
 //
-// Who has both histories adds what they have in common, so that every node freezes
-// the log at the same size: the root of that size, for each side the growth from
-// there, and the hashes of the next entry on both sides, which differ, with their
-// proofs:
+// A node that has both histories also proves their common prefix, so that every node freezes the log at the same size.
+// It adds the prefix's root and, for each side, a consistency proof and the hash and inclusion proof of the first
+// differing entry:
 //
 //	"common":{"size":3,"root":"…","growth":[["…"],["…"]],"leaves":["…","…"],"proofs":[["…"],["…"]]}
 //
-// Without it, what is proven is only that they have less than Fork.Diverged in
-// common, and the log stands up to there until somebody proves less.
+// Without "common", the proof shows only that the histories share fewer than Fork.Diverged entries. The log stays
+// valid up to there until another proof shows a shorter prefix.
 //
-// Keys that a key event had committed to decide between histories: one that goes
-// on under them stands, and the others are void from where they differ from it
-// (Fork.Superseded). Two that go on under them in different ways are a fault
-// without remedy (Fork.Final).
+// The pre-committed next keys resolve a fork: the history that rotates to them wins, and the others are void from
+// where they diverge (Fork.Superseded). Two conflicting rotations are a permanent fault (Fork.Final).
 package evidence
 
 import "errors"
 
-// What can be wrong with a proof.
+// Errors returned for invalid fork proofs.
 var (
 	ErrMalformed = errors.New("malformed fork proof")
 	ErrNoFork    = errors.New("the histories do not contradict each other")

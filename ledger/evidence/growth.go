@@ -9,9 +9,8 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// FromGrowth makes a proof of the log that is here and a longer one that did not
-// grow out of it: at the size of the one here it had the root prefix, as growth
-// proves. ErrNoFork: it did grow out of it.
+// FromGrowth builds a fork proof from the local log and a longer history, theirs. growth is a consistency proof that
+// theirs had the root prefix at the local log's size. FromGrowth returns ErrNoFork if theirs extends the local log.
 func FromGrowth(ctx context.Context, l Log, theirs *ledger.Proved, prefix tlog.Hash, growth []tlog.Hash) (*Proof, error) {
 	head, err := l.Head(theirs.Author())
 	if err != nil {
@@ -24,9 +23,8 @@ func FromGrowth(ctx context.Context, l Log, theirs *ledger.Proved, prefix tlog.H
 	return Between(ours, theirs, prefix, growth)
 }
 
-// Between makes a proof of two proved entries, the second one of a log that had
-// the root prefix at the size of the first one's, as growth proves; without
-// growth the logs have the same size.
+// Between builds a fork proof from two proved entries. growth is a consistency proof that the longer log had the root
+// prefix at the shorter log's size. It is empty if the sizes are equal.
 func Between(shorter, longer *ledger.Proved, prefix tlog.Hash, growth []tlog.Hash) (*Proof, error) {
 	p := &Proof{Proved: shorter, Other: longer, Growth: growth}
 	if len(growth) > 0 {

@@ -8,57 +8,57 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// Proof is what convicts an author. Exactly one of Other and Checkpoint is set.
+// Proof shows that an author signed two contradictory histories. Exactly one of Other and Checkpoint is set.
 type Proof struct {
 	Proved     *ledger.Proved
 	Other      *ledger.Proved
 	Checkpoint []byte // signed note
 
-	// Growth proves that the log of the longer checkpoint had the root Prefix
-	// at the size of the shorter one. Unset, unless that is the contradiction.
+	// Growth is a consistency proof that the longer log had the root Prefix at the shorter log's size. Both are set
+	// only if they are needed to show the fork.
 	Growth []tlog.Hash
 	Prefix tlog.Hash
 
-	// Common proves how much the two sides have in common, where it is known.
+	// Common proves the length of the two histories' common prefix. It is optional.
 	Common *Common
 }
 
-// Fork is what a verified proof says.
+// Fork describes the conflict that a verified Proof shows.
 type Fork struct {
 	Author       ledger.AuthorID
-	Older, Newer Side // the one of fewer entries first
+	Older, Newer Side // the shorter and the longer history
 
 	// Diverged is a size at which the histories differ: they have fewer than
 	// Diverged entries in common.
 	Diverged uint64
 
-	// Common is how many entries they have in common; 0: that is not proven.
+	// Common is the number of entries that the histories share, or 0 if it is not proven.
 	Common uint64
 
-	// Superseded: one side goes on under keys that the other one's had committed
-	// to, which decides between them. It convicts nobody.
+	// Superseded is set if one history has rotated to the pre-committed next keys. That history wins, and the author
+	// is not at fault.
 	Superseded bool
 
-	// Final: both sides go on under such keys, in different ways.
+	// Final is set if the histories have conflicting key events, so that the fork can never be resolved.
 	Final bool
 }
 
-// Stand is the most entries that can stand after the fork.
+// Stand returns the maximum number of leading log entries that remain valid after the fork.
 func (f *Fork) Stand() uint64 {
 	if f.Common > 0 {
 		return f.Common
 	}
-	return max(f.Diverged, 2) - 1 // the inception is the author
+	return max(f.Diverged, 2) - 1 // entry 0 defines the author, so it is always shared
 }
 
 // Side is a history that the author's keys signed.
 type Side struct {
 	ledger.Checkpoint
-	Keys ledger.KeyState // that signed it, as this side knows them
+	Keys ledger.KeyState // the checkpoint's signing keys, according to this history
 }
 
-// Verify checks everything, and needs nothing but the proof. ErrNoFork means
-// that both sides are sound and can both be true.
+// Verify checks the self-contained proof and returns the fork that it shows. It returns ErrNoFork if both sides are
+// valid but do not conflict.
 func (p *Proof) Verify() (*Fork, error) {
 	if p.Proved == nil || (p.Other == nil) == (p.Checkpoint == nil) {
 		return nil, fmt.Errorf("verifying fork proof: %w: want two sides", ErrMalformed)
@@ -83,7 +83,7 @@ func (p *Proof) Verify() (*Fork, error) {
 	}
 	if p.Other != nil {
 		fork.Superseded, fork.Final = succession(p.Proved, p.Other)
-	} else if len(keyEvents(p.Proved)) > 0 { // a side that the same keys signed, perhaps before the last key event
+	} else if len(keyEvents(p.Proved)) > 0 { // the bare checkpoint may predate the last key event
 		fork.Superseded = p.supersedesOther(b)
 	}
 	if a.Size > b.Size {
@@ -97,8 +97,7 @@ func (p *Proof) Verify() (*Fork, error) {
 	return fork, nil
 }
 
-// supersedesOther tells whether the proved side has a key event that the other,
-// a bare checkpoint, cannot have.
+// supersedesOther reports whether p.Proved has a key event beyond the end of other, a bare checkpoint.
 func (p *Proof) supersedesOther(other Side) bool {
 	events := keyEvents(p.Proved)
 	return other.Size <= events[len(events)-1].Index
@@ -125,8 +124,8 @@ func (p *Proof) verifyOther() (Side, error) {
 	return Side{c, keys}, err
 }
 
-// findConflict returns a size at which two verified checkpoints, the smaller one
-// first, show two histories.
+// findConflict returns a log size at which two verified checkpoints provably differ, or ErrNoFork. older must not be
+// larger than newer.
 func (p *Proof) findConflict(older, newer ledger.Checkpoint) (uint64, error) {
 	switch {
 	case older.Size == newer.Size && older.Root != newer.Root:

@@ -7,11 +7,9 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// Replaced reports whether one side goes on under keys that were replaced before
-// its end in the log that seen is of: it was signed by somebody who has the old
-// keys and not those that they committed to. Such a fork is no reason to freeze
-// the log that was seen. The proof must have been verified, and be of the newest
-// checkpoint that is known.
+// Replaced reports whether one side of the fork was signed with keys that, according to seen, had already been
+// replaced at that log size. Its signer then has only the old keys, and the fork is no reason to freeze the log. seen
+// must be verified and carry the latest known checkpoint.
 func (f *Fork) Replaced(seen *ledger.Proved) (bool, error) {
 	if seen.Author() != f.Author {
 		return false, fmt.Errorf("comparing keys with those of %s: %w", seen.Author(), ledger.ErrWrongAuthor)

@@ -8,23 +8,21 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// Faulty is a store that fails on demand. Set its functions before its first
-// use; nil ones do nothing.
+// Faulty wraps a Store to inject errors. Set its hooks before first use; nil hooks are skipped.
 type Faulty struct {
 	ledger.Store
 
-	// OnCommit decides about a commit of n leaves at first: whether it takes
-	// place, and what the caller is told. (true, err) is the store that writes
-	// and dies before it can say so.
+	// OnCommit is called before n leaves are committed at index first. It returns whether to apply the write, and the
+	// error for the caller. (true, err) simulates a crash after the write.
 	OnCommit func(author ledger.AuthorID, first uint64, n int) (apply bool, err error)
 
-	// OnFault decides about keeping a fault of an author, as OnCommit does.
+	// OnFault is like OnCommit, for calls of SetFault.
 	OnFault func(author ledger.AuthorID) (apply bool, err error)
 
-	// OnStage is OnCommit of what is staged.
+	// OnStage is like OnCommit, for calls of Stage.
 	OnStage func(author ledger.AuthorID, first uint64, n int) (apply bool, err error)
 
-	// OnRead is asked before every other method.
+	// OnRead is called before each read of committed data. Its error fails the read.
 	OnRead func() error
 }
 

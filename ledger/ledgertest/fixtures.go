@@ -14,7 +14,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// Key returns the n-th key, the same one every time.
+// Key returns a test key derived deterministically from n.
 func Key(n uint64) ledger.Key {
 	seed := append(make([]byte, 24), binary.BigEndian.AppendUint64(nil, n)...)
 	k, err := ledger.GenerateKey(bytes.NewReader(seed))
@@ -24,7 +24,7 @@ func Key(n uint64) ledger.Key {
 	return k
 }
 
-// Author starts a log for a key, the same author every time.
+// Author creates a log signed by k and returns its author ID, which is deterministic.
 func Author(t testing.TB, l *ledger.Ledger, k ledger.Key) ledger.AuthorID {
 	t.Helper()
 	in := ledger.Inception{Network: l.Network(), Keys: []ledger.PublicKey{k.Public()}, Threshold: 1}
@@ -35,8 +35,7 @@ func Author(t testing.TB, l *ledger.Ledger, k ledger.Key) ledger.AuthorID {
 	return author
 }
 
-// Release returns the n-th release of repo:tag, the same one every time, about
-// 600 bytes as an entry's payload.
+// Release returns a test release of repo:tag derived deterministically from n. Its entry payload is about 600 bytes.
 func Release(repo, tag string, n int) ledger.Release {
 	content := fmt.Sprintf("%s:%s %d", repo, tag, n)
 	infohash := sha1.Sum([]byte(content))

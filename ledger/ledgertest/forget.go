@@ -7,7 +7,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// assertGone wants nothing of a log to be there.
+// assertGone checks that s holds no data for h's log.
 func (h *history) assertGone(t *testing.T, s ledger.Store) {
 	t.Helper()
 	if head, err := s.Head(h.author); !errors.Is(err, ledger.ErrUnknownAuthor) {
@@ -36,7 +36,7 @@ func (h *history) assertGone(t *testing.T, s ledger.Store) {
 	}
 }
 
-// testForgets wants a log to be gone without a trace, and its neighbours not.
+// testForgets checks that Forget deletes a log completely and leaves other logs intact.
 func testForgets(t *testing.T, s ledger.Store) {
 	all := []*history{newHistory(t, "forgets a", 9), newHistory(t, "forgets b", 9), newHistory(t, "forgets c", 9)}
 	for _, h := range all {

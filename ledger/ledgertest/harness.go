@@ -2,17 +2,16 @@ package ledgertest
 
 import "testing"
 
-// Harness says how to get the stores under test, which are S.
+// Harness tells a conformance suite how to open the store type S under test.
 type Harness[S any] struct {
 	// Open returns an empty store that is closed when the test ends.
 	Open func(t *testing.T) S
-	// Reopen ends s as a crash or a restart would and returns a store over
-	// the same data. Nil: the store does not outlive its process.
+	// Reopen closes s, as a crash or restart would, and opens the same data again. It is nil for non-persistent
+	// stores.
 	Reopen func(t *testing.T, s S) S
 }
 
-// Run runs each test on a store of its own, and reopen where a store outlives its
-// process.
+// Run runs each of tests on a fresh store. If h.Reopen is set, it also runs the reopen test.
 func (h Harness[S]) Run(t *testing.T, tests map[string]func(*testing.T, S), reopen func(*testing.T, Harness[S])) {
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {

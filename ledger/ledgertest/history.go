@@ -16,15 +16,15 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// history is a log that a test writes, with what the store must then hold.
+// history is a synthetic log, with the hashes and states that a store is expected to hold for it.
 type history struct {
 	author ledger.AuthorID
 	leaves [][]byte
 	hashes []tlog.Hash
-	states []map[string]string // after each entry
+	states []map[string]string // state after each entry
 }
 
-// newHistory makes a log of n leaves that are like nobody else's.
+// newHistory returns a log of n leaves that are unique to name.
 func newHistory(t *testing.T, name string, n int) *history {
 	t.Helper()
 	h := &history{author: ledger.AuthorIDOf([]byte(name))}
@@ -45,8 +45,7 @@ func (h *history) add(t *testing.T, leaf []byte) {
 	h.states = append(h.states, h.nextState())
 }
 
-// nextState is a state that differs from the one before in a new key, a changed
-// one and one that is gone.
+// nextState returns the previous state with one key added, one changed and one deleted.
 func (h *history) nextState() map[string]string {
 	n := len(h.states)
 	state := map[string]string{}
@@ -66,7 +65,7 @@ func (h *history) stateAt(size int) map[string]string {
 	return h.states[size-1]
 }
 
-// changes are those between two sizes.
+// changes returns the state changes between the log sizes from and to.
 func (h *history) changes(from, to int) []ledger.Item {
 	before, after := h.stateAt(from), h.stateAt(to)
 	var out []ledger.Item
@@ -116,7 +115,7 @@ func (h *history) mustCommit(t *testing.T, s ledger.Store, from, to int) {
 	}
 }
 
-// assertStored wants the store to hold exactly the first size entries.
+// assertStored checks that s holds exactly the first size entries of h.
 func (h *history) assertStored(t *testing.T, s ledger.Store, size int) {
 	t.Helper()
 	if err := h.check(s, size); err != nil {

@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// forkAt is h with other entries from an index on.
+// forkAt returns a history of size entries that matches h before index from and differs afterwards.
 func (h *history) forkAt(t *testing.T, from, size int) *history {
 	t.Helper()
 	out := &history{

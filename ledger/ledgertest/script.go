@@ -16,31 +16,30 @@ import (
 
 const scriptNetwork = "test"
 
-// Script is everything that writes to a ledger, one step after the other, with
-// what it was told: an author who publishes, changes keys, is cosigned and
-// retires; and the logs of three others, of which one is frozen for a second
-// history, one for a wrong state, and one comes in parts. A step that failed may be done again, as a
-// caller would after a restart.
+// Script is a sequence of steps that exercises the ledger's write operations and records which writes were
+// acknowledged. A local author publishes, rotates keys, is cosigned and retires. Of three remote logs, one is frozen
+// for a fork, one is frozen for a wrong state root, and one is synced in parts. A failed step may be retried, as after
+// a restart.
 type Script struct {
 	t        testing.TB
 	l        *ledger.Ledger
 	author   ledger.AuthorID
-	remote   *remoteLog // catches up in two steps, and is accused of a fork
+	remote   *remoteLog // synced in two steps, then frozen for a fork
 	badState *remoteLog // commits to a wrong state in its last entry
-	staged   *remoteLog // comes in parts
+	staged   *remoteLog // synced in several staged parts
 
 	expected map[ledger.AuthorID]expectation
 }
 
-// expectation is what the script was told of a log.
+// expectation is the acknowledged data of one log, which must survive a crash.
 type expectation struct {
-	entries   [][]byte            // those acknowledged, by index
-	shown     []ledger.Checkpoint // those that others may have seen
-	cosigned  []byte              // a signature line that was kept
+	entries   [][]byte            // acknowledged entries, by index
+	shown     []ledger.Checkpoint // checkpoints that peers may have seen
+	cosigned  []byte              // a stored cosignature line
 	frozenFor string
 }
 
-// NewScript begins over an empty store.
+// NewScript returns a Script that writes to s, which must be empty.
 func NewScript(t testing.TB, s ledger.Store) *Script {
 	t.Helper()
 	return &Script{
@@ -49,18 +48,17 @@ func NewScript(t testing.TB, s ledger.Store) *Script {
 	}
 }
 
-// Over is the script as it stands, over what is left of its store: the process
-// has ended and begins again.
+// Over returns a copy of the script that continues on store with a new Ledger, simulating a restart.
 func (s *Script) Over(t testing.TB, store ledger.Store) *Script {
 	again := *s
 	again.t, again.l, again.expected = t, ledger.New(store, scriptNetwork), maps.Clone(s.expected)
 	return &again
 }
 
-// Steps is how many there are.
+// Steps returns the number of steps in the script.
 func (s *Script) Steps() int { return len(steps) }
 
-// Do does a step. An error is the store's.
+// Do runs the step with the given index and returns any store error.
 func (s *Script) Do(step int) error { return steps[step](s) }
 
 var steps = []func(*Script) error{
@@ -84,7 +82,7 @@ var steps = []func(*Script) error{
 	(*Script).retire,
 }
 
-// key is the n-th of the author.
+// key returns the local author's n-th key.
 func (s *Script) key(n int) ledger.Key { return Key(uint64(100 + n)) }
 
 func (s *Script) incept() error {
@@ -100,7 +98,7 @@ func (s *Script) incept() error {
 	return s.recordLog(author, func(*expectation) {})
 }
 
-// signingKey is the key that speaks for the author now.
+// signingKey returns the local author's current key.
 func (s *Script) signingKey() (ledger.Key, error) {
 	keys, err := s.l.Keys(s.author)
 	for n := range 4 {
@@ -125,7 +123,7 @@ func (s *Script) appendStatement(st ledger.Statement) error {
 	return s.acknowledged(p, err)
 }
 
-// rotate brings the n-th key, unless a step that failed has done so.
+// rotate rotates to the n-th key, unless an earlier attempt already did.
 func (s *Script) rotate(n int) error {
 	keys, err := s.l.Keys(s.author)
 	if err != nil || keys.Has(s.key(n).Public()) {
@@ -148,8 +146,7 @@ func (s *Script) retire() error {
 	return s.acknowledged(p, err)
 }
 
-// acknowledged writes an entry down that is durable now, and a checkpoint that
-// is told from now on.
+// acknowledged checks the result of an append, and records that its entry and checkpoint must survive from now on.
 func (s *Script) acknowledged(p *ledger.Proved, err error) error {
 	if err != nil {
 		return err
@@ -164,7 +161,7 @@ func (s *Script) acknowledged(p *ledger.Proved, err error) error {
 	})
 }
 
-// recordLog takes down what a log is, which is a promise from now on.
+// recordLog records the author's current log as the expectation for later checks. also may amend the expectation.
 func (s *Script) recordLog(author ledger.AuthorID, also func(*expectation)) error {
 	head, err := s.l.Head(author)
 	if err != nil {
@@ -177,7 +174,7 @@ func (s *Script) recordLog(author ledger.AuthorID, also func(*expectation)) erro
 	p := s.expected[author]
 	p.entries = leaves
 	if n := len(p.shown); n > 0 && p.shown[n-1].Size < head.Size {
-		p.cosigned = nil // it was of the checkpoint before
+		p.cosigned = nil // belonged to the previous checkpoint
 	}
 	p.shown = append(slices.Clip(p.shown), ledger.Checkpoint{Origin: ledger.Origin(scriptNetwork, author), Size: head.Size, Root: head.Root})
 	also(&p)
@@ -185,7 +182,7 @@ func (s *Script) recordLog(author ledger.AuthorID, also func(*expectation)) erro
 	return nil
 }
 
-// cosign keeps a witness's signature on the newest checkpoint.
+// cosign adds a witness cosignature to the latest checkpoint.
 func (s *Script) cosign() error {
 	head, err := s.l.Head(s.author)
 	if err != nil {
@@ -211,7 +208,7 @@ func (s *Script) cosign() error {
 	return s.recordLog(s.author, func(p *expectation) { p.cosigned = note.EncodeSigs([]note.Sig{sig}) })
 }
 
-// catchUp reads the guest's log up to a size, from where it is.
+// catchUp syncs the log s.remote up to size entries.
 func (s *Script) catchUp(size int) error {
 	if err := s.remote.extend(s, size); err != nil {
 		return err
@@ -227,7 +224,7 @@ func (s *Script) freeze() error {
 	return s.recordLog(s.remote.author, func(p *expectation) { p.frozenFor = kind })
 }
 
-// accuse reads the liar's log, the second time with the lie.
+// accuse syncs s.badState and expects the wrong state root in its last entry to freeze the log.
 func (s *Script) accuse() error {
 	if err := s.badState.extend(s, 2); err != nil {
 		return err
@@ -242,7 +239,7 @@ func (s *Script) accuse() error {
 	return s.recordLog(s.badState.author, func(p *expectation) { p.frozenFor = ledger.FaultState })
 }
 
-// syncStaged reads the log that comes in parts, from where it is.
+// syncStaged syncs the log s.staged two entries at a time, resuming where it stopped.
 func (s *Script) syncStaged() error {
 	g, ctx := s.staged, s.t.Context()
 	size := uint64(len(g.leaves))
@@ -269,17 +266,17 @@ func (s *Script) syncStaged() error {
 	return s.recordLog(g.author, func(*expectation) {})
 }
 
-// remoteLog is another author's log, as peers give it.
+// remoteLog is another author's log, as peers would serve it.
 type remoteLog struct {
 	log         *ledger.Ledger
-	last        *ledger.Proved // as newRemoteLog made it
+	last        *ledger.Proved // last entry written by newRemoteLog
 	author      ledger.AuthorID
 	leaves      [][]byte
-	checkpoints map[int][]byte // by size
+	checkpoints map[int][]byte // keyed by log size
 	key         ledger.Key
 }
 
-// newRemoteLog signs a log of so many entries.
+// newRemoteLog returns a signed log with the given number of entries.
 func newRemoteLog(t testing.TB, key uint64, entries int) *remoteLog {
 	t.Helper()
 	l := ledger.New(ledger.NewMem(), scriptNetwork)
@@ -296,7 +293,7 @@ func newRemoteLog(t testing.TB, key uint64, entries int) *remoteLog {
 	return g
 }
 
-// appendBadState adds an entry that commits to a state that is not the log's.
+// appendBadState appends an entry with a wrong state root.
 func (g *remoteLog) appendBadState(t testing.TB) *remoteLog {
 	t.Helper()
 	r := Release("guest", "lie", 0)
@@ -319,7 +316,7 @@ func (g *remoteLog) appendBadState(t testing.TB) *remoteLog {
 	return g
 }
 
-// extend gives the log up to a size to the ledger, which may have it already.
+// extend adds the first size entries of g to the script's ledger, which may already have them.
 func (g *remoteLog) extend(s *Script, size int) error {
 	_, err := s.l.Extend(s.t.Context(), g.author, 0, g.leaves[:size], g.checkpoints[size])
 	if errors.Is(err, ledger.ErrShrunk) {
@@ -328,7 +325,7 @@ func (g *remoteLog) extend(s *Script, size int) error {
 	return err
 }
 
-// treeHash is the root over leaves, computed anew.
+// treeHash computes the Merkle root of leaves from scratch.
 func treeHash(leaves [][]byte) (tlog.Hash, error) {
 	var hashes []tlog.Hash
 	read := tlog.HashReaderFunc(func(indexes []int64) ([]tlog.Hash, error) {

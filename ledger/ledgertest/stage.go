@@ -28,7 +28,7 @@ func (h *history) mustStage(t *testing.T, s ledger.Store, from, to int, target s
 	}
 }
 
-// assertStaged wants the log to be staged up to a size, and readable up to there.
+// assertStaged checks that exactly size entries are staged for target, and that they are readable.
 func (h *history) assertStaged(t *testing.T, s ledger.Store, size int, target string) {
 	t.Helper()
 	st, err := s.Staged(h.author)
@@ -59,7 +59,7 @@ func (h *history) assertNotStaged(t *testing.T, s ledger.Store) {
 	}
 }
 
-// testStage: what is staged is seen by nobody else until it is taken over.
+// testStage checks that staged entries are invisible to normal reads until they are committed.
 func testStage(t *testing.T, s ledger.Store) {
 	h := newHistory(t, "stage", 40)
 	h.assertNotStaged(t, s)
@@ -80,7 +80,7 @@ func testStage(t *testing.T, s ledger.Store) {
 	}
 	h.assertStaged(t, s, 9, "x")
 
-	h.mustCommit(t, s, 9, 12) // takes it over
+	h.mustCommit(t, s, 9, 12) // also commits the staged entries
 	h.assertStored(t, s, 12)
 	h.assertNotStaged(t, s)
 
@@ -90,10 +90,10 @@ func testStage(t *testing.T, s ledger.Store) {
 		}
 	}
 	h.mustStage(t, s, 12, 20, "y")
-	h.mustStage(t, s, 12, 16, "z") // begins again
+	h.mustStage(t, s, 12, 16, "z") // restarts staging
 	h.assertStaged(t, s, 16, "z")
 	h.assertStored(t, s, 12)
-	h.mustCommit(t, s, 12, 14) // writes over it
+	h.mustCommit(t, s, 12, 14) // discards the staged entries
 	h.assertNotStaged(t, s)
 	h.assertStored(t, s, 14)
 
@@ -101,7 +101,7 @@ func testStage(t *testing.T, s ledger.Store) {
 	if err := s.Commit(t.Context(), h.author, 14, nil, nil, nil, h.head(14)); err != nil {
 		t.Fatal(err)
 	}
-	h.assertStaged(t, s, 30, "x") // a new checkpoint changes nothing about it
+	h.assertStaged(t, s, 30, "x") // a checkpoint update keeps the staged entries
 	if err := s.Unstage(t.Context(), h.author); err != nil {
 		t.Fatal(err)
 	}
@@ -110,7 +110,7 @@ func testStage(t *testing.T, s ledger.Store) {
 	h.assertStored(t, s, 40)
 }
 
-// testStageLarge: more than a transaction of most stores holds.
+// testStageLarge stages more data than fits into one transaction of most stores.
 func testStageLarge(t *testing.T, s ledger.Store) {
 	h := newHistory(t, "stage large", 1)
 	for range 60 {

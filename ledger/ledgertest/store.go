@@ -1,5 +1,5 @@
-// Package ledgertest is the conformance suite for ledger.Store, a store that
-// fails on demand, and short ways to make keys, authors and releases.
+// Package ledgertest provides the conformance suite for ledger.Store, a fault-injecting store, and test fixtures for
+// keys, authors and releases.
 package ledgertest
 
 import (
@@ -129,8 +129,7 @@ func testRanges(t *testing.T, s ledger.Store) {
 	}
 }
 
-// testNewCheckpoint: a head may get another note over the same entries, with
-// signatures of others.
+// testNewCheckpoint checks that a checkpoint can be updated with cosignatures without adding entries.
 func testNewCheckpoint(t *testing.T, s ledger.Store) {
 	h := newHistory(t, "new checkpoint", 3)
 	h.mustCommit(t, s, 0, 3)
@@ -176,7 +175,7 @@ func testHeads(t *testing.T, s ledger.Store) {
 	}
 }
 
-// testNeighbours: logs do not bleed into each other.
+// testNeighbours checks that writes to one log do not affect another.
 func testNeighbours(t *testing.T, s ledger.Store) {
 	a, b := newHistory(t, "a", 5), newHistory(t, "b", 8)
 	a.mustCommit(t, s, 0, 2)
@@ -209,7 +208,7 @@ func testCancelled(t *testing.T, s ledger.Store) {
 	cancel()
 	size := 2
 	if err := h.commit(ctx, s, 2, 4); err == nil {
-		size = 4 // done before it looked, which is allowed
+		size = 4 // a store may finish before it notices the cancellation
 	}
 	h.assertStored(t, s, size)
 }
@@ -240,7 +239,7 @@ func testManyAuthors(t *testing.T, s ledger.Store) {
 	}
 }
 
-// testOneWinner: of several commits at the same size, exactly one takes place.
+// testOneWinner checks that exactly one of several concurrent commits at the same index succeeds.
 func testOneWinner(t *testing.T, s ledger.Store) {
 	base := newHistory(t, "one winner", 1)
 	base.mustCommit(t, s, 0, 1)
@@ -269,7 +268,7 @@ func testOneWinner(t *testing.T, s ledger.Store) {
 	winner.Load().assertStored(t, s, 2)
 }
 
-// testReadsWhileGrowing: what a head says is there can be read.
+// testReadsWhileGrowing checks that, during commits, everything covered by the current head is readable.
 func testReadsWhileGrowing(t *testing.T, s ledger.Store) {
 	h := newHistory(t, "reads", 60)
 	h.mustCommit(t, s, 0, 1)
@@ -307,7 +306,7 @@ func testReadsWhileGrowing(t *testing.T, s ledger.Store) {
 	h.assertStored(t, s, 60)
 }
 
-// testLargeState: states far bigger than a transaction, growing and shrinking.
+// testLargeState grows and shrinks a state that is far larger than one transaction.
 func testLargeState(t *testing.T, s ledger.Store) {
 	h, other := newHistory(t, "large state", 5), newHistory(t, "other", 2)
 	h.states[1] = map[string]string{}

@@ -10,10 +10,8 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// TestSweep stops a store at every write of a Script in turn: once before it
-// takes place, and once after, when nobody was told. Then the process begins
-// again over what is there. Nothing that was acknowledged may be lost, no log
-// may have two histories, and the script must come to its end.
+// TestSweep simulates a crash just before and just after each write of a Script, then restarts on the same data. No
+// acknowledged write may be lost, no log may fork, and the script must finish.
 func TestSweep(t *testing.T, h Harness[ledger.Store]) {
 	writes := 0
 	run := func(t *testing.T, stop int, apply bool) {
@@ -60,7 +58,7 @@ func TestSweep(t *testing.T, h Harness[ledger.Store]) {
 	}
 	step := 1
 	if testing.Short() && h.Reopen != nil {
-		step = 3 // a store on the disk takes its time to reopen
+		step = 3 // reopening an on-disk store is slow
 	}
 	for stop := 0; stop < writes; stop += step {
 		for _, apply := range []bool{false, true} {
@@ -71,8 +69,8 @@ func TestSweep(t *testing.T, h Harness[ledger.Store]) {
 
 var errStopped = errors.New("the process ended here")
 
-// Check wants that nothing is lost that the script was told, that each log is
-// whole, and that it continues every checkpoint that others may have seen.
+// Check verifies that no acknowledged write is lost, and that each log is intact and consistent with every checkpoint
+// that peers may have seen.
 func (s *Script) Check() {
 	s.t.Helper()
 	for author, p := range s.expected {

@@ -12,7 +12,7 @@ import (
 
 const timeSize = 8
 
-// cosignatureMessage is the message of a cosignature/v1.
+// cosignatureMessage returns the bytes that a cosignature/v1 signs for text at the Unix time at.
 func cosignatureMessage(text string, at int64) []byte {
 	b := append([]byte(nil), "cosignature/v1\ntime "...)
 	b = strconv.AppendInt(b, at, 10)
@@ -20,10 +20,9 @@ func cosignatureMessage(text string, at int64) []byte {
 	return append(b, text...)
 }
 
-// Cosign makes a cosignature/v1, or a subtree/v1 of the whole tree, with the
-// private half of k, at a POSIX time in seconds. It says: as of then, this is
-// the largest tree of this log that I have seen, and it grew out of those that I
-// saw before.
+// Cosign returns a witness cosignature of the checkpoint text at the Unix time at, in the format cosignature/v1 or
+// subtree/v1, depending on k. sign must use k's private key. The cosignature asserts that this is the largest tree of
+// the log that the witness has seen, and is consistent with all earlier ones.
 func Cosign(k Key, text string, at int64, sign func(msg []byte) []byte) (Sig, error) {
 	if !IsName(k.Name) || at < 0 {
 		return Sig{}, fmt.Errorf("cosigning: %w: want a name, and a time after 1970", ErrBadKey)
@@ -44,8 +43,7 @@ func Cosign(k Key, text string, at int64, sign func(msg []byte) []byte) (Sig, er
 	return Sig{Name: k.Name, ID: k.ID(), Raw: append(raw, sign(msg)...)}, nil
 }
 
-// Time returns the POSIX time in seconds that a cosignature carries; false: this
-// is none.
+// Time returns the Unix time in seconds of a cosignature, or false if s is not a cosignature.
 func Time(s Sig) (int64, bool) {
 	if len(s.Raw) != timeSize+ed25519.SignatureSize && len(s.Raw) != timeSize+mldsa.MLDSA44SignatureSize {
 		return 0, false

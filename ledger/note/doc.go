@@ -1,13 +1,13 @@
-// Package note is the C2SP signed note (https://c2sp.org/signed-note): a text,
-// an empty line, and lines "— name base64(key id || signature)", with the three
-// signature types that transparency logs and their witnesses use here:
+// Package note implements C2SP signed notes (https://c2sp.org/signed-note): a text, an empty line,
+// and lines "— name base64(key id || signature)". It supports three signature types used by
+// transparency logs and their witnesses:
 //
 //	0x01  Ed25519 over the text
 //	0x04  cosignature/v1 (https://c2sp.org/tlog-cosignature): Ed25519 over
-//	      "cosignature/v1\ntime T\n" and the text, behind the 8 bytes of T
+//	      "cosignature/v1\ntime T\n" and the text, preceded by the 8 bytes of T
 //	0x06  subtree/v1 (same page): ML-DSA-44 (FIPS 204) over a binary form of the
-//	      signer's name, T, and the origin, size and root in the text, behind
-//	      the 8 bytes of T. A quantum computer does not forge it. Extension
+//	      signer's name, T, and the origin, size and root in the text, preceded by
+//	      the 8 bytes of T. It is post-quantum secure. Extension
 //	      lines of the checkpoint are not signed.
 //
 // For example a checkpoint, signed by its log and cosigned by a witness:
@@ -24,7 +24,7 @@ package note
 
 import "errors"
 
-// What can be wrong with a note or a key.
+// Errors returned for invalid notes and keys.
 var (
 	ErrMalformed    = errors.New("malformed signed note")
 	ErrTooLarge     = errors.New("signed note is too large")

@@ -20,22 +20,22 @@ type Alg byte
 
 // The signature types that this package verifies.
 const (
-	Ed25519       Alg = 0x01 // how logs sign
-	CosignatureV1 Alg = 0x04 // how witnesses sign, with the time
-	MLDSA44       Alg = 0x06 // the same, with a post-quantum key
+	Ed25519       Alg = 0x01 // log signature
+	CosignatureV1 Alg = 0x04 // timestamped witness cosignature
+	MLDSA44       Alg = 0x06 // post-quantum witness cosignature
 )
 
 const maxKeyLine = 4096 // bytes of a verifier key
 
-// Key is a verifier key: a name, and what verifies the signatures under it.
+// Key is a C2SP verifier key: a public key and the name under which it signs.
 type Key struct {
 	Name   string
 	Alg    Alg
-	Public [ed25519.PublicKeySize]byte // of types 0x01 and 0x04
-	MLDSA  string                      // of type 0x06: the bytes that FIPS 204 encodes a public key in
+	Public [ed25519.PublicKeySize]byte // set for Ed25519 and CosignatureV1
+	MLDSA  string                      // set for MLDSA44: the public key in FIPS 204 encoding
 }
 
-// public is what verifies, as a vkey has it.
+// public returns the raw public key bytes.
 func (k Key) public() []byte {
 	if k.Alg == MLDSA44 {
 		return []byte(k.MLDSA)
@@ -43,14 +43,14 @@ func (k Key) public() []byte {
 	return k.Public[:]
 }
 
-// SameKey reports whether two keys wrap the same public key, under whatever
-// names: one that is listed twice must not count twice.
+// SameKey reports whether k and o have the same public key, regardless of name. Callers use it to avoid counting a key
+// twice.
 func (k Key) SameKey(o Key) bool {
 	return (k.Alg == MLDSA44) == (o.Alg == MLDSA44) && bytes.Equal(k.public(), o.public())
 }
 
-// KeyID is what the specification recommends: the first four bytes of
-// SHA-256(name || 0x0A || type || key).
+// KeyID returns the key ID that the specification recommends: the first four bytes of SHA-256(name || 0x0A || type ||
+// key).
 func KeyID(name string, alg Alg, public []byte) uint32 {
 	sum := sha256.Sum256(slices.Concat([]byte(name+"\n"), []byte{byte(alg)}, public))
 	return binary.BigEndian.Uint32(sum[:])
@@ -59,13 +59,13 @@ func KeyID(name string, alg Alg, public []byte) uint32 {
 // ID is the key's id in signature lines.
 func (k Key) ID() uint32 { return KeyID(k.Name, k.Alg, k.public()) }
 
-// String returns the vkey of the specification: name+id+base64(type || key).
+// String returns k in the C2SP verifier key format: name+id+base64(type || key).
 func (k Key) String() string {
 	return fmt.Sprintf("%s+%08x+%s", k.Name, k.ID(), strictBase64.EncodeToString(append([]byte{byte(k.Alg)}, k.public()...)))
 }
 
-// ParseKey reads a vkey, and nothing that String would not have written. A
-// well-formed one of a type not listed above is ErrUnsupported.
+// ParseKey parses a verifier key in exactly the form that String returns. It returns ErrUnsupported for a well-formed
+// key of an unknown type.
 func ParseKey(s string) (Key, error) {
 	name, rest, _ := strings.Cut(s, "+")
 	id, b64, ok := strings.Cut(rest, "+")
@@ -90,7 +90,7 @@ func ParseKey(s string) (Key, error) {
 	return k, nil
 }
 
-// setPublic takes the public key of the type that k has.
+// setPublic validates raw as a public key of type k.Alg and stores it in k.
 func (k *Key) setPublic(raw []byte) error {
 	switch k.Alg {
 	case Ed25519, CosignatureV1:
@@ -109,7 +109,7 @@ func (k *Key) setPublic(raw []byte) error {
 	return nil
 }
 
-// Made reports whether the line of a signature says that this key made it.
+// Made reports whether s carries k's name and key ID. It does not verify the signature.
 func (k Key) Made(s Sig) bool { return s.Name == k.Name && s.ID == k.ID() }
 
 // Verify reports whether the key signed the text.
@@ -135,9 +135,8 @@ func (k Key) verify(msg, sig []byte) bool {
 	return verify25519.Verify(k.Public[:], msg, sig)
 }
 
-// Find returns the first signature of the note that the key made. A signature
-// under its name and id that does not verify is ErrBadSignature, even beside a
-// good one: somebody changed the note. None at all is ok == false.
+// Find returns the note's first signature by k, or ok == false if there is none. It returns ErrBadSignature if any
+// signature with k's name and ID is invalid, because the note was then altered.
 func (n Note) Find(k Key) (s Sig, ok bool, err error) {
 	for _, candidate := range n.Sigs {
 		if !k.Made(candidate) {

@@ -13,8 +13,7 @@ import (
 )
 
 const (
-	// MaxSize bounds a note in bytes: room for 16 signatures of the
-	// post-quantum kind.
+	// MaxSize is the maximum size of a note in bytes, enough for 16 post-quantum signatures.
 	MaxSize = 64 << 10
 	// MaxSigs bounds the signature lines of a note.
 	MaxSigs = 64
@@ -28,7 +27,7 @@ var strictBase64 = base64.StdEncoding.Strict()
 type Sig struct {
 	Name string
 	ID   uint32
-	Raw  []byte // what follows the key id
+	Raw  []byte // signature bytes after the key ID
 }
 
 // Note is a text with signatures, none of them verified.
@@ -43,7 +42,7 @@ func IsName(s string) bool {
 		strings.IndexFunc(s, func(r rune) bool { return unicode.IsSpace(r) || r < 0x20 }) < 0
 }
 
-// Encode returns the note as it travels.
+// Encode returns the note in its wire format.
 func (n Note) Encode() []byte {
 	b := append([]byte(n.Text), '\n')
 	return append(b, EncodeSigs(n.Sigs)...)
@@ -60,7 +59,7 @@ func EncodeSigs(sigs []Sig) []byte {
 	return b
 }
 
-// Parse takes a note apart and verifies nothing.
+// Parse parses a signed note without verifying its signatures.
 func Parse(b []byte) (Note, error) {
 	if err := checkBytes(b); err != nil {
 		return Note{}, err
@@ -76,7 +75,7 @@ func Parse(b []byte) (Note, error) {
 	return Note{Text: string(b[:split+1]), Sigs: sigs}, nil
 }
 
-// ParseSigs reads one or more signature lines, as a witness answers with them.
+// ParseSigs parses one or more signature lines, such as a witness's response.
 func ParseSigs(b []byte) ([]Sig, error) {
 	if err := checkBytes(b); err != nil {
 		return nil, err
@@ -123,10 +122,8 @@ func parseSig(line string) (Sig, bool) {
 	return Sig{Name: name, ID: binary.BigEndian.Uint32(raw), Raw: raw[4:]}, true
 }
 
-// With returns the note with more signatures. One that has the name and key id
-// of one that is there replaces it: a cosignature of today supersedes that of
-// yesterday. Beyond MaxSigs, or if the note grew beyond MaxSize, it fails with
-// ErrTooLarge.
+// With returns a copy of n with sigs added. A signature replaces an existing one with the same name and key ID. With
+// returns ErrTooLarge if the result would exceed MaxSigs or MaxSize.
 func (n Note) With(sigs ...Sig) (Note, error) {
 	out := Note{Text: n.Text, Sigs: slices.Clone(n.Sigs)}
 	for _, s := range sigs {
@@ -143,12 +140,9 @@ func (n Note) With(sigs ...Sig) (Note, error) {
 	return out, nil
 }
 
-// Adopt returns the note with those signatures that verify under one of the
-// keys, from anybody: others are left out, and so are lines of the note under one
-// of the keys that do not verify. Of two by one key the one with the later time
-// stays. Where there is no room for them, lines make place that neither a key nor
-// the log made, whose name is the first line of the text. It reports whether
-// anything is new.
+// Adopt returns a copy of n with those untrusted sigs that verify under one of keys, and reports whether anything
+// changed. It keeps each key's newest signature, and removes invalid ones attributed to keys. If the note would be too
+// large, Adopt drops the signatures by anyone other than keys and the log itself (named in the text's first line).
 func (n Note) Adopt(sigs []Sig, keys ...Key) (Note, bool, error) {
 	var fresh []Sig
 	clean := Note{Text: n.Text, Sigs: slices.Clone(n.Sigs)}
@@ -176,7 +170,7 @@ func (n Note) Adopt(sigs []Sig, keys ...Key) (Note, bool, error) {
 	return out, changed, err
 }
 
-// known is the note without the lines that neither the log nor a key made.
+// known returns a copy of n with only the signatures attributed to the log itself or to one of keys.
 func (n Note) known(keys []Key) Note {
 	origin, _, _ := strings.Cut(n.Text, "\n")
 	out := Note{Text: n.Text}

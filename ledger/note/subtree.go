@@ -9,17 +9,16 @@ import (
 	"filippo.io/mldsa"
 )
 
-// maxSubtreeName bounds the names in a subtree/v1 message, which have a length
-// of one byte.
+// maxSubtreeName is the maximum length of a name in a subtree/v1 message, whose length prefix is one byte.
 const maxSubtreeName = 255
 
-// subtreeMessage is the message of a subtree/v1 cosignature of a whole tree:
+// subtreeMessage returns the bytes that a subtree/v1 cosignature of a complete tree signs:
 //
-//	label "subtree/v1\n\0", cosigner name (length in a byte before it), time
-//	(8 bytes), log origin (length in a byte), start 0 and end (8 bytes each),
-//	root (32 bytes)
+//	label "subtree/v1\n\0", cosigner name (one-byte length prefix), time
+//	(8 bytes), log origin (one-byte length prefix), start 0 and end (8 bytes
+//	each), root (32 bytes)
 //
-// It is not made of a text that is no checkpoint, or has a longer origin.
+// It returns false if text is not a checkpoint or a name is too long.
 func subtreeMessage(cosigner, text string, at int64) ([]byte, bool) {
 	origin, size, root, ok := treeOf(text)
 	if !ok || origin == "" || len(origin) > maxSubtreeName || len(cosigner) > maxSubtreeName {
@@ -34,7 +33,7 @@ func subtreeMessage(cosigner, text string, at int64) ([]byte, bool) {
 	return append(b, root...), true
 }
 
-// treeOf reads the lines of a checkpoint that name a tree.
+// treeOf parses the origin, size and root lines of a checkpoint.
 func treeOf(text string) (origin string, size uint64, root []byte, ok bool) {
 	lines := strings.SplitN(text, "\n", 4)
 	if len(lines) < 4 {
@@ -48,7 +47,7 @@ func treeOf(text string) (origin string, size uint64, root []byte, ok bool) {
 	return lines[0], size, root, err == nil && len(root) == sha256.Size
 }
 
-// verifySubtree reports whether an ML-DSA-44 key signed the tree in a text.
+// verifySubtree reports whether sig is k's ML-DSA-44 cosignature of the checkpoint text.
 func (k Key) verifySubtree(text string, at int64, sig []byte) bool {
 	msg, ok := subtreeMessage(k.Name, text, at)
 	if !ok || len(sig) != mldsa.MLDSA44SignatureSize {

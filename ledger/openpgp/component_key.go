@@ -8,18 +8,18 @@ import (
 	pgp "github.com/ProtonMail/go-crypto/openpgp/v2"
 )
 
-// componentKey is a primary key or a subkey, with what its owner last said of it.
+// componentKey is a primary key or a subkey, with its status according to the owner's latest self-signatures.
 type componentKey struct {
 	public  *packet.PublicKey
 	revoked bool
 	expires time.Time // zero: never
-	fault   *Fault    // whatever the time is
-	canSign bool      // files, and not only other keys
+	fault   *Fault    // a time-independent reason to reject the key
+	canSign bool      // may sign data, not only certify keys
 }
 
 func (p *componentKey) fingerprint() string { return fmt.Sprintf("%X", p.public.Fingerprint) }
 
-// state is why nothing counts that was made with it, or nil.
+// state returns why the key is unusable at the time now, or nil if it is usable.
 func (p *componentKey) state(now time.Time) *Fault {
 	switch {
 	case p.revoked:
@@ -30,9 +30,8 @@ func (p *componentKey) state(now time.Time) *Fault {
 	return p.fault
 }
 
-// componentsOf checks what a key says of itself. Time plays no part in it. A revocation holds
-// for ever, and backwards, whatever reason it gives: GnuPG does so too.
-// Nothing comes of a key that does not speak for itself.
+// componentsOf returns e's primary key and subkeys, or nil if e has no valid self-signature. The result does not
+// depend on the current time. As in GnuPG, a revocation is permanent and retroactive, whatever its reason.
 func componentsOf(e *pgp.Entity) []componentKey {
 	self := selfSignatures(e)
 	if len(self) == 0 {
@@ -47,7 +46,7 @@ func componentsOf(e *pgp.Entity) []componentKey {
 		switch {
 		case latest == nil || s.CreationTime.After(latest.CreationTime):
 			latest, primary.expires = s, expiryOf(e.PrimaryKey, s)
-		case s.CreationTime.Equal(latest.CreationTime): // the stricter one
+		case s.CreationTime.Equal(latest.CreationTime): // on a tie, the earlier expiry wins
 			if at := expiryOf(e.PrimaryKey, s); primary.expires.IsZero() || !at.IsZero() && at.Before(primary.expires) {
 				primary.expires = at
 			}
@@ -61,8 +60,8 @@ func componentsOf(e *pgp.Entity) []componentKey {
 	return parts
 }
 
-// unsignedComponents are the parts of a key that signs none of its names in a way that can be checked.
-// It is known all the same: a file with it can be read, and what it signs is told as such.
+// unsignedComponents returns the primary key and subkeys of a key without a valid self-signature, all marked Unfit.
+// This keeps the key file readable, and lets Check explain why it rejects their signatures.
 func unsignedComponents(group []*packet.OpaquePacket) (parts []componentKey) {
 	for _, p := range group {
 		if p.Tag != tagPublicKey && p.Tag != tagPublicSubkey {
@@ -77,8 +76,8 @@ func unsignedComponents(group []*packet.OpaquePacket) (parts []componentKey) {
 	return parts
 }
 
-// selfSignatures are those that say how long the primary key is good: of its names, and of
-// the key itself. The latest decides, so that a renewed key is renewed by either.
+// selfSignatures returns the valid user ID and direct-key self-signatures. The latest of either kind determines the
+// primary key's expiry.
 func selfSignatures(e *pgp.Entity) (all []*packet.Signature) {
 	for _, id := range e.Identities {
 		if s, err := id.Verify(time.Time{}, nil); err == nil {
@@ -86,7 +85,7 @@ func selfSignatures(e *pgp.Entity) (all []*packet.Signature) {
 		}
 	}
 	direct, err := e.LatestValidDirectSignature(time.Time{}, nil)
-	// GnuPG makes direct ones that only name who else may revoke.
+	// Skip the direct-key signatures that GnuPG makes only to designate a revoker.
 	if err == nil && (direct.KeyLifetimeSecs != nil || direct.FlagsValid || e.PrimaryKey.Version >= 6) {
 		all = append(all, direct)
 	}
@@ -107,7 +106,7 @@ func subkey(sub *pgp.Subkey) componentKey {
 	return p
 }
 
-// expiryOf is when a key ends by what its owner says of it; zero: never.
+// expiryOf returns k's expiry time according to the self-signature, or zero if k never expires.
 func expiryOf(k *packet.PublicKey, self *packet.Signature) time.Time {
 	if self.KeyLifetimeSecs == nil || *self.KeyLifetimeSecs == 0 {
 		return time.Time{}

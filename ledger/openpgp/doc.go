@@ -7,32 +7,32 @@
 //	_, err = io.Copy(data, archive)             // hashed once for all of them
 //	fault := keys[0].Check(signatures[0], data, time.Now())
 //
-// Whether a key counts is judged by the time of the check, and not by the one that a
-// signature claims: who has a stolen key can claim any.
+// Key validity is evaluated at the time of the check, not at the time that a signature claims,
+// because anyone with a stolen key can backdate a signature.
 package openpgp
 
 import "errors"
 
-// Errors of what people take for a key or a signature.
+// Errors returned for input that is not a public key or a detached signature.
 var (
 	ErrNoKey       = errors.New("not an OpenPGP public key")
 	ErrPrivate     = errors.New("a private OpenPGP key")
 	ErrNoSignature = errors.New("not a detached OpenPGP signature")
 )
 
-// Words of a [Fault].
+// Values of Fault.Word.
 const (
 	Expired = "expired"
 	Revoked = "revoked"
-	Weak    = "weak"    // broken by now: SHA-1, or an RSA key below 2048 bits
-	Altered = "altered" // this is not what was signed
-	Unfit   = "unfit"   // of another kind, or by a key that may not sign
+	Weak    = "weak"    // insecure: SHA-1, or an RSA key below 2048 bits
+	Altered = "altered" // the data does not match the signature
+	Unfit   = "unfit"   // wrong signature type, or a key that may not sign
 )
 
-// Fault is why a signature does not count.
+// Fault explains why a signature or key is rejected.
 type Fault struct {
-	Word string // one of the above
-	Why  string // the end of a sentence; may be empty
+	Word string // category, such as Expired or Revoked
+	Why  string // optional human-readable detail
 }
 
 func (f *Fault) Error() string {

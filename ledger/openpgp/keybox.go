@@ -6,9 +6,9 @@ import (
 	"fmt"
 )
 
-// Of a keybox, as GnuPG keeps its public keys in pubring.kbx (its kbx/keybox-blob.c): a file
-// of blobs that begin with their length and kind. The first one has a magic word, and those
-// of OpenPGP say where in them the key is.
+// Constants of GnuPG's keybox format (pubring.kbx; see kbx/keybox-blob.c in GnuPG). A keybox is a sequence of blobs,
+// each starting with its length and type. The first blob holds the magic string. OpenPGP blobs give the offset and
+// length of their key data.
 const (
 	keyboxMagic   = "KBXf"
 	keyboxMagicAt = 8
@@ -16,7 +16,7 @@ const (
 	keyboxHead    = 16
 )
 
-// readKeybox gives the packets of all OpenPGP keys of a keybox; ok is false for another file.
+// readKeybox returns the packets of all OpenPGP keys in a GnuPG keybox. ok is false if b is not a keybox.
 func readKeybox(b []byte) (packets []byte, ok bool, err error) {
 	if len(b) < keyboxHead || string(b[keyboxMagicAt:keyboxMagicAt+len(keyboxMagic)]) != keyboxMagic {
 		return nil, false, nil

@@ -19,15 +19,14 @@ import (
 // MaxKeys bounds a file of keys in bytes. The keyring of Debian's developers has 28 MB.
 const MaxKeys = 64 << 20
 
-// Key is what one person publishes: a primary key, its names and its subkeys. It is safe for
-// concurrent use.
+// Key is an OpenPGP public key with its user IDs and subkeys. It is safe for concurrent use.
 type Key struct {
 	components []componentKey // the primary key is the first
 	names      []string
-	packets    []byte // without what others certified
+	packets    []byte // without third-party certifications
 }
 
-// Numbers of packets (RFC 9580, section 5).
+// Packet tags (RFC 9580, section 5).
 const (
 	tagSignature     = 2
 	tagSecretKey     = 5
@@ -40,8 +39,8 @@ const (
 	tagPadding       = 21
 )
 
-// ReadKeys reads all keys of a file, armored or not. One that cannot be read fails all of
-// them: with it, a signature would be missing that is there.
+// ReadKeys parses all keys in an armored, binary or keybox file. It fails if any key is unreadable, because skipping a
+// key would make its signatures appear to be missing.
 func ReadKeys(b []byte) ([]*Key, error) {
 	if len(b) > MaxKeys {
 		return nil, fmt.Errorf("%w: %d bytes, the limit is %d", ErrNoKey, len(b), MaxKeys)
@@ -72,7 +71,8 @@ func ReadKeys(b []byte) ([]*Key, error) {
 	return keys, nil
 }
 
-// dearmor gives the packets of a file, of all armored blocks in it if it has any.
+// dearmor returns the packets of all armored blocks in b, or b itself if it is not armored. Blocks must be of one of
+// kinds. Errors wrap none.
 func dearmor(b []byte, none error, kinds ...string) ([]byte, error) {
 	b = decodeUTF16(b)
 	if !bytes.Contains(b, []byte("-----BEGIN PGP ")) {
@@ -109,7 +109,8 @@ func dearmor(b []byte, none error, kinds ...string) ([]byte, error) {
 	}
 }
 
-// decodeUTF16 reads UTF-16, in which the shell of Windows writes what gpg prints.
+// decodeUTF16 converts b to UTF-8 if it starts with a UTF-16 byte order mark, as gpg output redirected by PowerShell
+// does.
 func decodeUTF16(b []byte) []byte {
 	var order binary.ByteOrder = binary.LittleEndian
 	switch {
@@ -125,7 +126,7 @@ func decodeUTF16(b []byte) []byte {
 	return []byte(string(utf16.Decode(units)))
 }
 
-// keyGroups takes a file apart into the packets of each key.
+// keyGroups splits a packet stream into one group of packets per primary key.
 func keyGroups(raw []byte) (groups [][]*packet.OpaquePacket, err error) {
 	packets := packet.NewOpaqueReader(bytes.NewReader(raw))
 	for {
@@ -185,8 +186,8 @@ func readKey(group []*packet.OpaquePacket) (*Key, error) {
 	return k, nil
 }
 
-// isSelfSignature tells whether a signature in a key was made by that key. What others certify
-// would make thousands of lines of some.
+// isSelfSignature reports whether p names primary as its issuer. It is used to drop third-party certifications, which
+// can run to thousands of lines.
 func isSelfSignature(p *packet.OpaquePacket, primary *packet.PublicKey) bool {
 	parsed, err := p.Parse()
 	if err != nil {
@@ -196,11 +197,10 @@ func isSelfSignature(p *packet.OpaquePacket, primary *packet.PublicKey) bool {
 	return ok && s.CheckKeyIdOrFingerprint(primary)
 }
 
-// Fingerprint is that of the primary key, in upper-case hexadecimal digits.
+// Fingerprint returns the primary key's fingerprint in upper-case hex.
 func (k *Key) Fingerprint() string { return k.components[0].fingerprint() }
 
-// Fingerprints are those of the primary key and the subkeys: of any key that may be named
-// by a signature.
+// Fingerprints returns the fingerprints of the primary key and all subkeys.
 func (k *Key) Fingerprints() []string {
 	all := make([]string, len(k.components))
 	for i := range k.components {
@@ -209,31 +209,32 @@ func (k *Key) Fingerprints() []string {
 	return all
 }
 
-// Names are what the key calls its owner: "Alice <alice@example.org>".
+// Names returns the key's user IDs, such as "Alice <alice@example.org>".
 func (k *Key) Names() []string { return slices.Clone(k.names) }
 
-// Packets are the key, not armored, without what others certified.
+// Packets returns the key in binary form, without third-party certifications.
 func (k *Key) Packets() []byte { return k.packets }
 
-// Armor writes the key out as text, without what others certified.
+// Armor returns the key in ASCII armor, without third-party certifications.
 func (k *Key) Armor() string {
 	var b strings.Builder
 	w, err := armor.Encode(&b, pgp.PublicKeyType, nil)
 	if err == nil {
-		_, _ = w.Write(k.packets) // a strings.Builder takes all
+		_, _ = w.Write(k.packets) // writing to a strings.Builder cannot fail
 		_ = w.Close()
 	}
 	return b.String() + "\n"
 }
 
-// State is why nothing counts that the key signs, or nil. Many sign by a subkey that is renewed each
-// year: without one that is good, an old copy of a key is of no use, though the key itself never ends.
+// State returns why k cannot make valid signatures at the time now, or nil if it can. It also considers subkeys: many
+// users renew a signing subkey yearly, so an old copy of their key is unusable even though the primary key never
+// expires.
 func (k *Key) State(now time.Time) *Fault {
 	if f := k.components[0].state(now); f != nil {
 		return f
 	}
 	why := &Fault{Unfit, "it cannot sign files; ask for a key that can"}
-	var last time.Time // that a part ended, which is the one to ask for
+	var last time.Time // latest expiry among the signing keys, which is the one to report
 	for i := range k.components {
 		p := &k.components[i]
 		if !p.canSign {
@@ -250,5 +251,5 @@ func (k *Key) State(now time.Time) *Fault {
 	return why
 }
 
-// IsRevoked tells whether its owner took the whole key back, and not only a subkey.
+// IsRevoked reports whether the primary key, not just a subkey, is revoked.
 func (k *Key) IsRevoked() bool { return k.components[0].revoked }

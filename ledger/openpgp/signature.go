@@ -21,15 +21,14 @@ const (
 	maxSalted = 8
 )
 
-// Signature is a detached one. It says by itself who made it, which only [Key.Check]
-// finds out to be true.
+// Signature is a detached OpenPGP signature. Its claimed issuer is unverified until [Key.Check] succeeds.
 type Signature struct {
 	packet *packet.Signature
 	raw    []byte
 }
 
-// ReadSignatures reads the detached signatures of a file, armored or not. Those of kinds that
-// nobody makes any more, or not yet, are left out where there are others.
+// ReadSignatures parses the detached signatures in an armored or binary file. It skips unsupported signatures, and
+// fails if no others remain.
 func ReadSignatures(b []byte) ([]*Signature, error) {
 	if len(b) > MaxSignatures {
 		return nil, fmt.Errorf("%w: %d bytes, the limit is %d", ErrNoSignature, len(b), MaxSignatures)
@@ -57,7 +56,7 @@ func ReadSignatures(b []byte) ([]*Signature, error) {
 		}
 		parsed, err := p.Parse()
 		if other := pgperrors.UnsupportedError(""); errors.As(err, &other) && p.Tag == tagSignature {
-			unknown = err // which is in nobody's way
+			unknown = err // reported only if no signature is readable
 			continue
 		}
 		if err != nil {
@@ -75,10 +74,10 @@ func ReadSignatures(b []byte) ([]*Signature, error) {
 	}
 }
 
-// Bytes are the signature, not armored.
+// Bytes returns the signature in binary form.
 func (s *Signature) Bytes() []byte { return s.raw }
 
-// Signer is who made it, as it says: a whole fingerprint, or the last 16 digits of one.
+// Signer returns the claimed issuer: a full fingerprint, a 16-digit key ID, or "" if the signature names none.
 func (s *Signature) Signer() string {
 	switch {
 	case len(s.packet.IssuerFingerprint) > 0:
@@ -89,10 +88,10 @@ func (s *Signature) Signer() string {
 	return ""
 }
 
-// By tells whether a signature says that the key, or a subkey of it, made it.
+// By reports whether s names k or one of its subkeys as its issuer. It does not verify s.
 func (s *Signature) By(k *Key) bool { return k.issuer(s) != nil }
 
-// hashParams is one way to hash data. Signatures of version 6 have salt, each its own.
+// hashParams is the hash algorithm and salt that a signature uses. Only version 6 signatures have a salt.
 type hashParams struct {
 	hash crypto.Hash
 	salt string
@@ -105,7 +104,7 @@ func (s *Signature) hashParams() hashParams {
 // Data hashes the signed bytes that are written to it, once for all signatures.
 type Data struct{ sums map[hashParams]hash.Hash }
 
-// Over prepares to hash what these signatures are about.
+// Over returns a Data that computes the hashes needed to verify signatures.
 func Over(signatures ...*Signature) *Data {
 	d := &Data{map[hashParams]hash.Hash{}}
 	salted := 0
@@ -128,12 +127,12 @@ func Over(signatures ...*Signature) *Data {
 
 func (d *Data) Write(b []byte) (int, error) {
 	for _, h := range d.sums {
-		_, _ = h.Write(b) // hashes take all
+		_, _ = h.Write(b) // writing to a hash cannot fail
 	}
 	return len(b), nil
 }
 
-// sum is the hash so far, to go on with.
+// sum returns a copy of the hash state needed to verify s.
 func (d *Data) sum(s *Signature) (hash.Hash, error) {
 	h, ok := d.sums[s.hashParams()]
 	if !ok {
@@ -150,7 +149,7 @@ func weakHash(h crypto.Hash) bool {
 	return h == crypto.MD5 || h == crypto.SHA1 || h == crypto.RIPEMD160
 }
 
-// issuer finds the key that a signature says to be by: the primary one, or a subkey.
+// issuer returns the primary key or subkey that s names as its issuer, or nil.
 func (k *Key) issuer(s *Signature) *componentKey {
 	for i := range k.components {
 		if s.packet.CheckKeyIdOrFingerprint(k.components[i].public) {
@@ -160,15 +159,15 @@ func (k *Key) issuer(s *Signature) *componentKey {
 	return nil
 }
 
-// Check is why a signature by this key on what was written to data does not count now, or
-// nil where it does.
+// Check returns nil if s is k's signature of the bytes written to data and is valid at the time now. Otherwise it
+// returns the reason.
 func (k *Key) Check(s *Signature, data *Data, now time.Time) *Fault {
 	return k.check(s, data, now, now)
 }
 
-// CheckDated is Check for a signature that may have outlived its key. If the key has expired, made is asked for a time
-// before which the signature is proven to have existed. Revoked and weak keys never count, nor does a signature whose own
-// time is over.
+// CheckDated is like Check, but also accepts a signature that was made before its key expired, and then sets outlived.
+// made must return a time before which the signature provably existed. Revoked keys, weak keys and expired signatures
+// are always rejected.
 func (k *Key) CheckDated(s *Signature, data *Data, now time.Time, made func() time.Time) (f *Fault, outlived bool) {
 	if f = k.check(s, data, now, now); f == nil || f.Word != Expired || k.check(s, data, now, made()) != nil {
 		return f, false
@@ -176,7 +175,7 @@ func (k *Key) CheckDated(s *Signature, data *Data, now time.Time, made func() ti
 	return nil, true
 }
 
-// check judges the key as it was at some time.
+// check implements Check. It evaluates the key's expiry at the time then, and the signature's expiry at the time now.
 func (k *Key) check(s *Signature, data *Data, now, then time.Time) *Fault {
 	made := k.issuer(s)
 	if made == nil {

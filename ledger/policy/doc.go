@@ -1,5 +1,5 @@
-// Package policy says when a checkpoint has been seen by enough witnesses: C2SP
-// tlog-policy (https://c2sp.org/tlog-policy), k of n named keys, in groups.
+// Package policy decides whether enough witnesses have cosigned a checkpoint. It implements C2SP
+// tlog-policy (https://c2sp.org/tlog-policy), which defines nested k-of-n groups of named keys:
 //
 //	log example.com/log+67cde1a3+ATr0…
 //
@@ -12,29 +12,26 @@
 //	group both all ours eve
 //	quorum both
 //
-// Lines end in a newline; items are separated by spaces and tabs; lines that
-// begin with # are comments, and a # anywhere else is none. Names are bytes. A
-// group or the quorum names what stands above it; "quorum none" wants no
-// witness. A name is a member of at most one group, and a public key is listed
-// once among the logs and once among the witnesses, so that one key can never
-// count twice. The thresholds are decimal, or "any" (1), or "all".
+// Lines end in a newline, and items are separated by spaces and tabs. # starts a comment only at
+// the beginning of a line. Names are compared as bytes, and must be defined before use. "quorum
+// none" requires no witness. A name belongs to at most one group, and a public key appears at most
+// once among the logs and once among the witnesses, so no key counts twice. A threshold is a
+// decimal number, "any" (1) or "all".
 //
-// The keys of logs have type 0x01, 0x04 or 0x06, those of witnesses 0x04 or 0x06,
-// the post-quantum one; both kinds may stand in one policy. A key of another type
-// makes the whole policy unusable: to leave it out would be another policy.
+// Log keys have type 0x01, 0x04 or 0x06 (post-quantum), and witness keys 0x04 or 0x06. A policy may
+// mix types. A key of any other type is an error, because ignoring it would change the policy.
 //
 // # Time
 //
-// The time of a checkpoint is the lower median of the times of the cosignatures
-// that the quorum asks for: as long as fewer than half of those shown lie, it
-// is not later than what an honest one said. A checkpoint whose time lies ahead
-// of this clock by more than MaxAhead is as unusable as one that is too old:
-// with a clock that went back ten years everything would look fresh.
+// A checkpoint's time is the lower median of the cosignature times of the quorum's witnesses. If
+// fewer than half of them lie, it is no later than an honest witness's time. A checkpoint more than
+// MaxAhead ahead of the local clock is rejected; otherwise a clock that was set back would make
+// everything look fresh.
 package policy
 
 import "errors"
 
-// What can be wrong with a policy, or with a checkpoint under it.
+// Errors returned for invalid policies, and for checkpoints that do not satisfy a policy.
 var (
 	ErrMalformed = errors.New("malformed witness policy")
 	ErrNoQuorum  = errors.New("checkpoint has not been seen by enough witnesses")

@@ -9,37 +9,37 @@ import (
 	"github.com/dockchains/dockchain/ledger/note"
 )
 
-// Limits of a policy. The specification wants 32 of each at least.
+// Limits on a policy. The specification requires support for at least 32 logs, witnesses and groups.
 const (
-	MaxSize    = 1 << 20 // bytes of a file
+	MaxSize    = 1 << 20 // file size in bytes
 	maxLogs    = 1024
 	maxMembers = 1024 // witnesses and groups
 )
 
-const none = "none" // the quorum without witnesses
+const none = "none" // quorum name that requires no witnesses
 
 // Policy is a parsed policy file.
 type Policy struct {
 	Logs      []Log
 	Witnesses []Witness
-	Groups    []Group // each has only witnesses and groups before it as members
+	Groups    []Group // a group may refer only to witnesses and earlier groups
 	Quorum    string  // name of a witness or group, or "none"
 }
 
 // Log is a log whose checkpoints are accepted.
 type Log struct {
-	Key note.Key // its name is the origin
+	Key note.Key // the key's name is the log's origin
 	URL string   // may be empty
 }
 
-// Witness is a witness that counts.
+// Witness is a witness that the policy trusts.
 type Witness struct {
-	Name string // in the policy
+	Name string // name used within the policy file
 	Key  note.Key
 	URL  string // may be empty; where to ask for cosignatures
 }
 
-// Group has seen what Threshold of its members have seen.
+// Group is a set of witnesses and other groups. It is satisfied when Threshold of its members are.
 type Group struct {
 	Name      string
 	Threshold int
@@ -99,7 +99,7 @@ func Parse(b []byte) (*Policy, error) {
 	return &p.out, nil
 }
 
-// parser has what the lines so far have said.
+// parser accumulates a Policy line by line.
 type parser struct {
 	out    Policy
 	known  map[string]bool // names of witnesses and groups
@@ -205,7 +205,7 @@ func (p *parser) quorum(args []string) error {
 	return nil
 }
 
-// define takes a name for a witness or a group.
+// define reserves a unique name for a witness or group.
 func (p *parser) define(name string) error {
 	switch {
 	case name == none || p.known[name]:

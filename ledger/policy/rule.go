@@ -12,35 +12,32 @@ import (
 	"github.com/dockchains/dockchain/ledger/note"
 )
 
-// Rule is what a node asks of witnesses: its policy, and what follows when that
-// is not satisfied. The zero Rule refuses nothing.
+// Rule is a node's witness policy together with how strictly it is enforced. The zero Rule accepts everything.
 type Rule struct {
 	Policy   *Policy          // nil: no witness is known
-	Required bool             // refuse what the quorum has not seen
-	MaxAge   time.Duration    // and what it saw longer ago than this; 0: whenever that was
+	Required bool             // reject checkpoints without a quorum
+	MaxAge   time.Duration    // maximum age of the cosignatures; 0 means no limit
 	Now      func() time.Time // time.Now, if nil
 }
 
 var _ ledger.WitnessRule = Rule{}
 
-// Sighting is what witnesses have seen of a log.
+// Sighting is the result of evaluating a checkpoint's witness cosignatures against a Rule.
 type Sighting struct {
 	Checkpoint ledger.Checkpoint
-	Signed     []byte     // the checkpoint with the signatures that count
-	Seen       []Cosigned // the witnesses of the policy that have
-	Of         int        // how many the quorum asks, and
-	Asked      int        // how many of those have
-	Unknown    int        // cosignatures that nobody here can verify
-	Quorum     bool       // enough of them
-	Time       time.Time  // the median, as Result.Time; zero: none
-	Wrong      error      // why the rule is not satisfied, if it is not
+	Signed     []byte     // the checkpoint with its merged signatures
+	Seen       []Cosigned // witnesses in the policy that cosigned
+	Of         int        // number of witnesses that count toward the quorum
+	Asked      int        // number of quorum witnesses that cosigned
+	Unknown    int        // number of cosignatures by unknown keys
+	Quorum     bool       // whether the quorum is met
+	Time       time.Time  // median cosignature time (see Result.Time), or zero
+	Wrong      error      // why the rule is not satisfied, or nil
 }
 
-// Judge looks at signed checkpoints of one log, and returns the best sighting:
-// one that satisfies the rule, else the one of the most witnesses, of the
-// largest tree. Cosignatures of the same tree are put together; those that do
-// not verify are left out, for anybody may have added them. Whether the
-// checkpoints belong to the log has been checked by the caller.
+// Judge evaluates signed checkpoints of one log and returns the best result. It prefers one that satisfies the rule,
+// then the most witnesses, then the largest tree. Cosignatures of the same tree are merged. Invalid ones are dropped,
+// since anyone could have added them. The caller must have checked that the checkpoints belong to the log.
 func (r Rule) Judge(checkpoints ...[]byte) Sighting {
 	best := Sighting{Wrong: ErrNoQuorum}
 	for _, n := range r.merge(checkpoints) {
@@ -62,7 +59,7 @@ func (s Sighting) better(t Sighting) bool {
 	) > 0
 }
 
-// merge makes one note of those that have the same text.
+// merge parses checkpoints and combines the signatures of those with identical text.
 func (r Rule) merge(checkpoints [][]byte) []note.Note {
 	var out []note.Note
 	for _, signed := range checkpoints {
@@ -82,7 +79,7 @@ func (r Rule) merge(checkpoints [][]byte) []note.Note {
 	return out
 }
 
-// keys are those of the witnesses.
+// keys returns the witnesses' keys. p may be nil.
 func (p *Policy) keys() []note.Key {
 	if p == nil {
 		return nil
@@ -148,7 +145,7 @@ func (r Rule) Witnessed(checkpoints ...[]byte) (ok bool, size uint64, text strin
 // IsRequired implements ledger.WitnessRule.
 func (r Rule) IsRequired() bool { return r.Required }
 
-// describe tells a person what was seen, and what follows.
+// describe returns a human-readable summary of the cosignatures and whether they satisfy r.
 func (s Sighting) describe(r Rule) string {
 	var b strings.Builder
 	switch {
@@ -172,7 +169,7 @@ func (s Sighting) describe(r Rule) string {
 	return b.String()
 }
 
-// reason is how the sentence about the witnesses ends.
+// reason returns the closing clause of describe's sentence, which says why r is or is not satisfied.
 func (s Sighting) reason(r Rule) string {
 	at := s.Time.Format(time.RFC3339)
 	switch {

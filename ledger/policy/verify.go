@@ -11,28 +11,28 @@ import (
 	"github.com/dockchains/dockchain/ledger/note"
 )
 
-// MaxAhead is how far ahead of this clock those of witnesses may be.
+// MaxAhead is how far the witnesses' clocks may be ahead of the local clock.
 const MaxAhead = time.Hour
 
-// Result is what the policy says about a checkpoint.
+// Result is the outcome of evaluating a checkpoint against a Policy.
 type Result struct {
 	Checkpoint ledger.Checkpoint
-	Logs       []Log      // those of the policy that signed it
-	Witnesses  []Cosigned // those of the policy that cosigned it
-	Quorum     bool       // enough of them
+	Logs       []Log      // logs in the policy that signed the checkpoint
+	Witnesses  []Cosigned // witnesses in the policy that cosigned the checkpoint
+	Quorum     bool       // whether the quorum is met
 
-	times []int64 // of the witnesses that the quorum asks for, ascending
+	times []int64 // sorted cosignature times of the witnesses that count toward the quorum
 }
 
-// Cosigned is a witness that has seen a checkpoint.
+// Cosigned records that a witness cosigned a checkpoint.
 type Cosigned struct {
 	Witness Witness
-	Time    time.Time // as the witness says
+	Time    time.Time // time claimed by the witness
 }
 
 func checkKey(k note.Key) error {
 	if k.Alg == note.MLDSA44 {
-		return nil // reading it checked it
+		return nil // already validated by note.ParseKey
 	}
 	if err := ledger.PublicKey(k.Public).Check(); err != nil {
 		return fmt.Errorf("%w: %w", ErrMalformed, err)
@@ -40,9 +40,8 @@ func checkKey(k note.Key) error {
 	return nil
 }
 
-// Evaluate verifies the signatures of all logs and witnesses of the policy on a
-// checkpoint, ignores others, and counts. Its error says that the note is
-// malformed or was changed; a quorum that is not there is no error.
+// Evaluate verifies a checkpoint's signatures by the policy's logs and witnesses, ignoring all others. It returns an
+// error if the note is malformed or altered. A missing quorum is not an error.
 func (p *Policy) Evaluate(signed []byte) (*Result, error) {
 	n, err := note.Parse(signed)
 	if err != nil {
@@ -71,9 +70,9 @@ func (p *Policy) Evaluate(signed []byte) (*Result, error) {
 	return r, nil
 }
 
-// count fills in what the witnesses say.
+// count verifies the witness cosignatures on n and records them in r.
 func (r *Result) count(p *Policy, n note.Note) error {
-	seen := map[string]bool{} // witnesses and groups that have seen it
+	seen := map[string]bool{} // witnesses that cosigned, and satisfied groups
 	asked := p.quorumNames()
 	for _, w := range p.Witnesses {
 		sig, ok, err := n.Find(w.Key)
@@ -95,7 +94,7 @@ func (r *Result) count(p *Policy, n note.Note) error {
 	return nil
 }
 
-// isQuorum adds the groups to the witnesses that have seen it.
+// isQuorum reports whether the witnesses in seen form a quorum. It adds each group's result to seen.
 func (p *Policy) isQuorum(seen map[string]bool) bool {
 	for _, g := range p.Groups {
 		k := 0
@@ -109,8 +108,8 @@ func (p *Policy) isQuorum(seen map[string]bool) bool {
 	return p.Quorum == none || seen[p.Quorum]
 }
 
-// Reached reports whether witnesses, by their names in the policy, are the quorum, and how
-// many of those that it asks for are among them.
+// Reached reports whether the named witnesses form a quorum. of is the number of witnesses that count toward the
+// quorum, and asked is how many of these are in witnesses.
 func (p *Policy) Reached(witnesses map[string]bool) (quorum bool, asked, of int) {
 	below := p.quorumNames()
 	for _, w := range p.Witnesses {
@@ -124,7 +123,7 @@ func (p *Policy) Reached(witnesses map[string]bool) (quorum bool, asked, of int)
 	return p.isQuorum(maps.Clone(witnesses)), asked, of
 }
 
-// quorumNames are the names below the quorum, and the quorum itself.
+// quorumNames returns the quorum's name and the names of all its direct and indirect members.
 func (p *Policy) quorumNames() map[string]bool {
 	out := map[string]bool{p.Quorum: true}
 	for _, g := range slices.Backward(p.Groups) {
@@ -138,8 +137,7 @@ func (p *Policy) quorumNames() map[string]bool {
 	return out
 }
 
-// Verify wants a checkpoint to be signed by a log of the policy, if it lists
-// any, and to be cosigned by its quorum.
+// Verify checks that a checkpoint is cosigned by the quorum and, if the policy lists logs, signed by one of them.
 func (p *Policy) Verify(signed []byte) (*Result, error) {
 	r, err := p.Evaluate(signed)
 	if err != nil {
@@ -154,9 +152,8 @@ func (p *Policy) Verify(signed []byte) (*Result, error) {
 	return r, nil
 }
 
-// VerifyFresh is Verify that also wants the checkpoint's time to be at most
-// maxAge before now. A policy whose quorum is none has no time and is never
-// fresh.
+// VerifyFresh is like Verify, but also requires the median cosignature time to be at most maxAge before now. It always
+// fails for "quorum none", which yields no time.
 func (p *Policy) VerifyFresh(signed []byte, now time.Time, maxAge time.Duration) (*Result, error) {
 	r, err := p.Verify(signed)
 	if err != nil {
@@ -175,8 +172,7 @@ func (p *Policy) VerifyFresh(signed []byte, now time.Time, maxAge time.Duration)
 	return r, nil
 }
 
-// Time is the lower median of what the witnesses say that the quorum asks for;
-// false: none cosigned.
+// Time returns the lower median of the cosignature times of the quorum's witnesses, or false if none cosigned.
 func (r *Result) Time() (time.Time, bool) {
 	if len(r.times) == 0 {
 		return time.Time{}, false
@@ -184,7 +180,7 @@ func (r *Result) Time() (time.Time, bool) {
 	return clampTime(r.times[(len(r.times)-1)/2]), true
 }
 
-// clampTime keeps times that package time cannot hold in the far future.
+// clampTime converts Unix seconds to a time, capped at the end of the year 9999 to avoid overflow.
 func clampTime(posix int64) time.Time {
 	const endOf9999 = 253402300799
 	return time.Unix(min(posix, endOf9999), 0).UTC()

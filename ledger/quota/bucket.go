@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// Times are nanoseconds on a clock of our own that never goes back.
+// All times in this file are nanoseconds on the Quota's monotonic clock.
 
-// limit is a Rate as buckets use it.
+// limit is a Rate converted for token bucket arithmetic.
 type limit struct {
 	burst    int64
 	perToken float64 // nanoseconds
@@ -16,11 +16,11 @@ type limit struct {
 
 func (r Rate) limit() limit { return limit{r.Burst, float64(time.Second) / r.PerSecond} }
 
-// duration is how long n tokens last, n at most burst.
+// duration returns the time needed to refill n tokens. n must not exceed the burst.
 func (l limit) duration(n int64) int64 { return int64(l.perToken * float64(n)) }
 
-// take returns when a bucket that is full at the given time will be full after
-// it gave n tokens, and how long to wait before it can; never: it holds less.
+// take computes the effect of removing n tokens from a bucket that will be refilled at the time full. It returns the
+// new refill time and how long the caller must wait first. wait is never if n exceeds the burst.
 func (l limit) take(full, now, n int64) (after, wait int64) {
 	if n > l.burst {
 		return full, never
@@ -31,7 +31,7 @@ func (l limit) take(full, now, n int64) (after, wait int64) {
 
 const never = -1
 
-// The buckets of a subject. Authors have the first two.
+// Indexes of a peer's token buckets. Authors use only the first two.
 const (
 	bucketEntries = iota
 	bucketBytes
@@ -40,26 +40,26 @@ const (
 	numBuckets
 )
 
-// subject is a peer or an author with its buckets.
+// subject holds the token buckets of one peer or author.
 type subject struct {
 	id        string
-	full      [numBuckets]int64 // when each is full again
-	heapIndex int               // in the heap
+	full      [numBuckets]int64 // time at which each bucket is full again
+	heapIndex int               // position in bucketTable.fullest
 }
 
-// fullAt is when all are full.
+// fullAt returns the time at which all of s's buckets are full.
 func (s *subject) fullAt() int64 { return slices.Max(s.full[:]) }
 
-// bucketTable remembers some subjects of one kind.
+// bucketTable tracks the token buckets of a bounded number of peers or authors.
 type bucketTable struct {
 	limits   [numBuckets]limit
 	max      int
 	byID     map[string]*subject
 	fullest  subjectHeap
-	replaced uint64 // subjects that gave up a bucket that was not full
+	replaced uint64 // number of subjects evicted before their buckets were full
 }
 
-// newBucketTable has a rate for each bucket, in their order.
+// newBucketTable returns a table for up to max subjects. rates holds one rate per bucket index.
 func newBucketTable(max int, rates ...Rate) *bucketTable {
 	c := &bucketTable{max: max, byID: map[string]*subject{}}
 	for i, r := range rates {
@@ -68,8 +68,8 @@ func newBucketTable(max int, rates ...Rate) *bucketTable {
 	return c
 }
 
-// take charges a subject for all or nothing. It returns how long to wait if it
-// cannot pay now (never: not at once, ever), and which bucket is short.
+// take charges cost to the buckets of id, all or nothing. If tokens are lacking, it returns the time to wait and the
+// limiting bucket's index. wait is never if cost exceeds a burst.
 func (c *bucketTable) take(id string, now int64, cost [numBuckets]int64) (wait int64, short int) {
 	var full, after [numBuckets]int64
 	s := c.byID[id]
@@ -108,7 +108,8 @@ func (c *bucketTable) refund(id string, bucket int) {
 	}
 }
 
-// admit makes a subject known, if need be with the bucket of the fullest.
+// admit adds a subject for id. If the table is full, id replaces the subject with the fullest buckets and inherits
+// them.
 func (c *bucketTable) admit(id string, now int64) *subject {
 	if len(c.byID) < c.max {
 		s := &subject{id: id}
@@ -126,7 +127,7 @@ func (c *bucketTable) admit(id string, now int64) *subject {
 	return s
 }
 
-// subjectHeap is a heap of subjects, first the one that is full first.
+// subjectHeap is a min-heap of subjects, ordered by when their buckets are full again.
 type subjectHeap []*subject
 
 func (f subjectHeap) Len() int           { return len(f) }

@@ -7,70 +7,64 @@ import (
 	"time"
 )
 
-// Rate is a token bucket's: so many a second in the long run, and so many at once.
+// Rate configures a token bucket: its sustained rate and its burst size.
 type Rate struct {
 	PerSecond float64
 	Burst     int64
 }
 
-// Room is a bound on what is stored.
+// Room is an amount of log storage, used for both quotas and usage.
 type Room struct {
 	Entries, Bytes int64
 }
 
-// Total is a bound on everything that is stored of others.
+// Total limits the combined storage of all other authors' logs.
 type Total struct {
 	Authors, Bytes int64
 }
 
 // Config holds all limits. Fields that are zero get their defaults.
 type Config struct {
-	// PeerEntries limits the entries that one peer sends, its own and those of
-	// others that it passes on. Default 200 a second, 10,000 at once.
+	// PeerEntries limits the entries that one peer sends, including relayed ones. Default 200 a second, burst 10,000.
 	PeerEntries Rate
-	// PeerBytes limits their bytes. Default 1 MiB a second, 32 MiB at once.
+	// PeerBytes limits the entry bytes that one peer sends. Default 1 MiB a second, burst 32 MiB.
 	PeerBytes Rate
-	// AuthorEntries limits the entries that one author publishes. Default 2 a
-	// second, 1,000 at once.
+	// AuthorEntries limits the entries that one author publishes. Default 2 a second, burst 1,000.
 	AuthorEntries Rate
-	// AuthorBytes limits their bytes. Default 16 KiB a second, 4 MiB at once.
+	// AuthorBytes limits the entry bytes that one author publishes. Default 16 KiB a second, burst 4 MiB.
 	AuthorBytes Rate
-	// NewAuthors limits how many authors, of all there are, publish for the
-	// first time. Default 20 a second, 2,000 at once.
+	// NewAuthors limits how many unknown authors may start publishing, across all peers. Default 20 a second, burst
+	// 2,000.
 	NewAuthors Rate
-	// PeerAuthors limits the logs that are new here which one peer gives, when
-	// logs are compared or news is followed up. Default 100 a second, 2,000 at
-	// once.
+	// PeerAuthors limits how many unknown logs are downloaded from one peer, during sync or after gossip. Default 100
+	// a second, burst 2,000.
 	PeerAuthors Rate
-	// PeerEvidence limits the evidence of one peer that proves nothing here; what
-	// does is given back to it. Default 1 a second, 200 at once.
+	// PeerEvidence limits the invalid fault evidence that one peer sends. Valid evidence is not counted. Default 1 a
+	// second, burst 200.
 	PeerEvidence Rate
-	// MaxSubjects bounds how many peers, and how many authors, are remembered,
-	// about 150 bytes each. Default 16,384.
+	// MaxSubjects is how many peers, and how many authors, the rate limiter tracks, at about 150 bytes each. Default
+	// 16,384.
 	MaxSubjects int
 
-	// WorkBits is the least work in the inception of an author that nobody here
-	// vouches for, 0 to MaxWorkBits. Default 16; -1 for none.
+	// WorkBits is the minimum proof of work, in bits up to MaxWorkBits, for an author whom no trusted author vouches
+	// for. Default 16; -1 for none.
 	WorkBits int
-	// Base is the room of an author with just that work. Default 2,000 entries,
-	// 4 MiB.
+	// Base is the storage quota of an author with exactly the minimum proof of work. Default 2,000 entries, 4 MiB.
 	Base Room
-	// PerVouch is added for each trusted author that vouches. Default 20,000
-	// entries, 32 MiB.
+	// PerVouch is the extra storage quota that each vouch by a trusted author grants. Default 20,000 entries, 32 MiB.
 	PerVouch Room
-	// MaxVouches is how many of them count. Default 16.
+	// MaxVouches is the maximum number of vouches that add to an author's quota. Default 16.
 	MaxVouches int
-	// Max is the most room of any author. Default 2,000,000 entries, 4 GiB.
+	// Max caps the storage quota of any one author. Default 2,000,000 entries, 4 GiB.
 	Max Room
 
-	// Total bounds all logs of others together. Default 200,000 authors, 16 GiB.
+	// Total limits the combined size of all other authors' logs. Default 200,000 authors, 16 GiB.
 	Total Total
-	// Unused is how long a log that nobody here used stays when one of the same
-	// standing wants its place. Default 30 days.
+	// Unused is how long a log must be unused before a log with equal vouches and proof of work may evict it. Default
+	// 30 days.
 	Unused time.Duration
 
-	// Now is the clock. Default time.Now. Steps back are taken as no time at
-	// all, and a jump ahead fills buckets, which are full soon anyway.
+	// Now is the clock. Default time.Now. Backward jumps are ignored; forward jumps only refill the buckets early.
 	Now func() time.Time
 }
 
@@ -115,10 +109,10 @@ func (c Config) WithDefaults() Config {
 	return c
 }
 
-// work is WorkBits without the -1 that stands for none.
+// work returns the required proof of work in bits, mapping -1 (none) to 0.
 func (c *Config) work() int { return max(c.WorkBits, 0) }
 
-// Validate joins all problems of the limits that are set.
+// Validate returns the joined errors of all invalid fields. Zero fields are valid.
 func (c Config) Validate() error {
 	var errs []error
 	if c.WorkBits < -1 || c.WorkBits > MaxWorkBits {
@@ -153,23 +147,22 @@ func (c Config) Validate() error {
 	return errors.Join(errs...)
 }
 
-// year is the longest that a bucket takes to fill: times stay far from overflow.
+// year is the maximum time that a bucket may take to refill. It keeps time arithmetic from overflowing.
 const year = 365 * 24 * time.Hour
 
 func (r Rate) ok() bool {
 	return r.Burst > 0 && r.PerSecond > 0 && !math.IsInf(r.PerSecond, 0) && float64(r.Burst)/r.PerSecond <= year.Seconds()
 }
 
-// Allowance is the room of an author whose inception has so many bits of work and
-// for whom so many trusted authors vouch. It is none at all without enough work or
-// a vouch.
+// Allowance returns the storage quota of an author with the given proof of work and number of trusted vouches. It is
+// zero if the work is too low and there is no vouch.
 func (c Config) Allowance(workBits, vouches int) Room {
 	c = c.WithDefaults()
 	return c.allowance(workBits, vouches)
 }
 
-// WorkFor is the least work with which an author that nobody vouches for has room
-// for so many bytes, or false if none gives it.
+// WorkFor returns the minimum proof of work that gives an author without vouches a quota of at least bytes, or false
+// if no amount does.
 func (c Config) WorkFor(bytes int64) (bits int, ok bool) {
 	c = c.WithDefaults()
 	for bits = c.work(); bits <= MaxWorkBits; bits++ {
@@ -191,7 +184,7 @@ func (c *Config) allowance(workBits, vouches int) (r Room) {
 	return Room{min(r.Entries, c.Max.Entries), min(r.Bytes, c.Max.Bytes)}
 }
 
-// saturatingMul and plus stop at the largest number.
+// saturatingMul returns a*b, capped at math.MaxInt64.
 func saturatingMul(a, b int64) int64 {
 	if b > 0 && a > math.MaxInt64/b {
 		return math.MaxInt64

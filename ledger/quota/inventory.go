@@ -8,26 +8,25 @@ import (
 	"time"
 )
 
-// Log is what is stored of an author other than this node's own.
+// Log holds the size and usage of another author's stored log.
 type Log struct {
 	Entries, Bytes int64
 	WorkBits       int
-	Since          time.Time // when it came
-	Used           time.Time // when somebody here last asked for it; zero: never
-	Fetched        bool      // somebody here has an image of it
-	Frozen         bool      // its author is proven to have broken the rules
+	Since          time.Time // when the log was first stored
+	Used           time.Time // time of the last local request; zero if never
+	Fetched        bool      // one of the author's images was fetched locally
+	Frozen         bool      // the author provably broke the log's rules
 }
 
-// Regard is what this node thinks of an author, beside what its log says.
+// Regard holds the local information about an author that affects whether the author's log is evicted.
 type Regard struct {
-	Kept    bool // never given up: the user gave it a name
-	Asked   bool // somebody here waits for it now
-	Vouches int  // of trusted authors
+	Kept    bool // never evict, because the user named the author
+	Asked   bool // a local request is waiting for the log
+	Vouches int  // number of vouches by trusted authors
 }
 
-// Stock is all logs of others that are stored, within [Config.Total]. When there
-// is no room for one more, others are given up for it, as the package comment
-// says. Its methods may be called concurrently.
+// Stock is the inventory of other authors' stored logs. It enforces [Config.Total] by choosing logs to evict, as the
+// package comment describes. It is safe for concurrent use.
 type Stock struct {
 	cfg Config
 
@@ -37,22 +36,22 @@ type Stock struct {
 	refused lastRefusal
 }
 
-// lastRefusal is who was refused last: until something is given up nobody who is no
-// better needs to be compared with all logs again.
+// lastRefusal caches the rank of the last refused log, so that logs of no higher rank can be refused without scanning
+// the inventory again.
 type lastRefusal struct {
 	until time.Time
 	rank  rank
 }
 
-// refusalTTL is how long that is believed.
+// refusalTTL is how long a cached refusal stays valid.
 const refusalTTL = time.Second
 
-// NewStock returns an empty one. The configuration must be valid.
+// NewStock returns an empty Stock. cfg must be valid.
 func NewStock(cfg Config) *Stock {
 	return &Stock{cfg: cfg.WithDefaults(), logs: map[string]*Log{}}
 }
 
-// Get tells what is stored of an author.
+// Get returns the record for the author's log, and whether it exists.
 func (s *Stock) Get(author string) (Log, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -62,7 +61,7 @@ func (s *Stock) Get(author string) (Log, bool) {
 	return Log{}, false
 }
 
-// Set says what is stored of an author.
+// Set adds or replaces the record for the author's log.
 func (s *Stock) Set(author string, l Log) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -73,7 +72,7 @@ func (s *Stock) Set(author string, l Log) {
 	s.bytes += l.Bytes
 }
 
-// Use notes that somebody here asked for a log, or has fetched an image of it.
+// Use records a local request for the author's log. fetched means that one of the author's images was fetched.
 func (s *Stock) Use(author string, fetched bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -83,7 +82,7 @@ func (s *Stock) Use(author string, fetched bool) {
 	}
 }
 
-// Remove forgets a log that is stored no more.
+// Remove deletes the record for the author's log.
 func (s *Stock) Remove(author string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -94,14 +93,14 @@ func (s *Stock) Remove(author string) {
 	s.refused = lastRefusal{}
 }
 
-// Totals are of all logs.
+// Totals holds aggregate statistics of all stored logs.
 type Totals struct {
 	Authors, Entries, Bytes int64
 	Largest                 int64 // bytes of the largest log
-	Frozen                  int64 // logs, as far as it was noticed
+	Frozen                  int64 // number of logs known to be frozen
 }
 
-// Totals adds up what is stored.
+// Totals returns aggregate statistics of the stored logs.
 func (s *Stock) Totals() Totals {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -116,9 +115,9 @@ func (s *Stock) Totals() Totals {
 	return t
 }
 
-// Admit tells whether there is room for more of an author's log, which may be new,
-// and which logs are to be given up for it first. regard is asked about the
-// authors of those, and frozen about the few that are chosen.
+// Admit decides whether a's log may grow by cost, and returns the authors whose logs must be evicted first. asked
+// means that a local request needs the log. Admit calls regard for every stored log when it has to evict, and frozen
+// only for the chosen candidates.
 func (s *Stock) Admit(a Author, asked bool, cost Cost, regard func(author string) Regard, frozen func(author string) bool) (giveUp []string, d Decision) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -153,12 +152,11 @@ func (s *Stock) refuse(authors int64) Decision {
 	return Decision{Rule: TotalBytes, Reason: fmt.Sprintf("the logs here use %d of the %d bytes allowed, %s", s.bytes, s.cfg.Total.Bytes, none)}
 }
 
-// evictionDivisor is the part of all room, 1 in so many, that is made at once.
+// evictionDivisor sets the headroom of an eviction, which frees an extra 1/evictionDivisor of the total limit.
 const evictionDivisor = 256
 
-// chooseEvictions finds logs to give up that together free so many authors and bytes, the
-// least first, and rather more than that, so that it is not done for each one
-// anew.
+// chooseEvictions picks the lowest-ranked logs whose removal frees the given number of authors and bytes, plus
+// headroom so that evictions are batched. It reports whether enough can be freed.
 func (s *Stock) chooseEvictions(self string, mine rank, authors, bytes int64, regard func(string) Regard, frozen func(string) bool, now time.Time) ([]string, bool) {
 	order, guilty := s.candidates(self, mine, regard, now)
 	var out []string
@@ -191,8 +189,8 @@ func (s *Stock) chooseEvictions(self string, mine rank, authors, bytes int64, re
 	return out, enough(0)
 }
 
-// candidates are the logs that may be given up for somebody of a rank, the least
-// first, and how many of all logs are known to be frozen.
+// candidates returns the logs that may be evicted for a log of rank mine, lowest rank first, and the number of logs
+// known to be frozen.
 func (s *Stock) candidates(self string, mine rank, regard func(string) Regard, now time.Time) (order []string, guilty int64) {
 	ranks := map[string]rank{}
 	for id, l := range s.logs {
@@ -223,13 +221,13 @@ func (s *Stock) candidates(self string, mine rank, regard func(string) Regard, n
 
 // rank orders logs by how much they are worth keeping.
 type rank struct {
-	requested bool // somebody here asks for it, or did lately
+	requested bool // requested locally, now or recently
 	vouches   int
 	bits      int
-	last      time.Time // when it came or was used
+	last      time.Time // when the log was added or last used
 }
 
-// compare leaves out the time.
+// compare orders ranks by local demand, then vouches, then proof of work. It ignores the last field.
 func (r rank) compare(o rank) int {
 	if r.requested != o.requested {
 		if r.requested {

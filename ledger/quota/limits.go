@@ -1,12 +1,12 @@
 package quota
 
-// Limit is one number of a Config, as metrics and status show it.
+// Limit is one named value of a Config, for metrics and status output.
 type Limit struct {
-	Name  string // fit for a label: "peer_entries_per_second"
+	Name  string // usable as a metric label: "peer_entries_per_second"
 	Value float64
 }
 
-// Limits lists all of them, always in the same order.
+// Limits returns all limits of c, with defaults applied, in a fixed order.
 func (c Config) Limits() []Limit {
 	c = c.WithDefaults()
 	var out []Limit

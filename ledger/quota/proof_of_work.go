@@ -13,34 +13,33 @@ import (
 )
 
 const (
-	// DefaultWorkBits is the work that every inception needs.
+	// DefaultWorkBits is the default proof of work, in bits, that a new author needs.
 	DefaultWorkBits = 16
-	// MaxWorkBits bounds what Work is asked for: on one core more than a day.
+	// MaxWorkBits is the highest difficulty that Work accepts. It takes more than a day on one core.
 	MaxWorkBits = 40
 	// MaxNonce is the largest nonce.
 	MaxNonce = 1<<53 - 1
 
-	workPrefix = "dockchain-pow/1" // with a hash and a nonce it fills one block of SHA-256
-	workBatch  = 1 << 12           // nonces between looks at the context
+	workPrefix = "dockchain-pow/1" // sized so that prefix, hash and nonce fit one SHA-256 block
+	workBatch  = 1 << 12           // nonces tried between checks for cancellation
 )
 
-// ErrBadWork is a number of bits that nobody can want.
+// ErrBadWork means that the requested number of proof-of-work bits is out of range.
 var ErrBadWork = errors.New("not an amount of work")
 
-// CheckWork tells whether nonce is work of so many bits, or more, on payload.
+// CheckWork reports whether nonce is a proof of work on payload with at least the given number of bits.
 func CheckWork(payload []byte, nonce uint64, bits int) bool {
 	return bits >= 0 && nonce <= MaxNonce && WorkBits(payload, nonce) >= bits
 }
 
-// WorkBits is how many bits of work nonce is on payload, 0 to 256.
+// WorkBits returns the number of leading zero bits, 0 to 256, in the proof-of-work hash of payload and nonce.
 func WorkBits(payload []byte, nonce uint64) int {
 	block := workBlock(payload)
 	return zeroBits(&block, nonce)
 }
 
-// Work finds a nonce that is work of so many bits on payload, on all cores, for
-// 2^bits hashes on average. It fails with the error of ctx when that is done
-// first, and with ErrBadWork unless bits is 0 to MaxWorkBits.
+// Work searches on all cores for a nonce that gives payload a proof of work of the given bits, which takes 2^bits
+// hashes on average. It fails if ctx ends, and returns ErrBadWork unless bits is 0 to MaxWorkBits.
 func Work(ctx context.Context, payload []byte, bits int) (uint64, error) {
 	if bits < 0 || bits > MaxWorkBits {
 		return 0, fmt.Errorf("%w: %d bits, at most %d", ErrBadWork, bits, MaxWorkBits)
@@ -69,7 +68,7 @@ func Work(ctx context.Context, payload []byte, bits int) (uint64, error) {
 	return 0, fmt.Errorf("working: %w", ctx.Err())
 }
 
-// block is what is hashed, with room for the nonce at its end.
+// block is the proof-of-work hash input: prefix, payload hash and nonce.
 type block [len(workPrefix) + sha256.Size + 8]byte
 
 func workBlock(payload []byte) (b block) {
@@ -79,7 +78,7 @@ func workBlock(payload []byte) (b block) {
 	return b
 }
 
-// zeroBits hashes a block with a nonce.
+// zeroBits writes nonce into b and returns the number of leading zero bits in b's hash.
 func zeroBits(b *block, nonce uint64) (n int) {
 	binary.BigEndian.PutUint64(b[len(b)-8:], nonce)
 	sum := sha256.Sum256(b[:])

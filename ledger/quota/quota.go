@@ -7,26 +7,25 @@ import (
 	"time"
 )
 
-// Cost is what is to be charged. Negative numbers count as none.
+// Cost is the number of entries and bytes to charge against a quota. Negative values count as zero.
 type Cost struct {
 	Entries, Bytes int64
 }
 
-// Author is what a decision on an author rests on, all of it verified by the
-// caller.
+// Author holds the facts about an author that quota decisions depend on. The caller must have verified them.
 type Author struct {
 	ID       string
-	WorkBits int  // that its inception says and CheckWork confirmed
-	Vouches  int  // distinct trusted authors whose vouches for it are in force
-	Held     Room // what is stored of it here; zero: its log is new here
-	Exempt   bool // this node's own, or followed by choice: no limits
-	InUse    bool // this node uses its images, and must hear of revocations: its room is [Config.Max]
+	WorkBits int  // verified proof of work in the inception
+	Vouches  int  // number of trusted authors with an active vouch
+	Held     Room // current storage use; zero for a new log
+	Exempt   bool // no limits apply: this node's own author, or a followed one
+	InUse    bool // its images are in use, so it gets [Config.Max] to let revocations through
 }
 
-// Rule is the limit that decided. Its values are fit for labels of metrics.
+// Rule names the limit that caused a refusal. Its values are usable as metric labels.
 type Rule string
 
-// The rules.
+// Limits that can cause a refusal.
 const (
 	PeerEntries   Rule = "peer_entries"
 	PeerBytes     Rule = "peer_bytes"
@@ -49,34 +48,33 @@ func rules() []Rule {
 	}
 }
 
-// Decision is the answer to one question.
+// Decision is the result of a quota check.
 type Decision struct {
 	OK     bool
-	Rule   Rule          // that refused; "" if OK
-	Reason string        // for a person; "" if OK
-	Wait   time.Duration // after which the same may pass; 0 if OK, or if waiting does not help
+	Rule   Rule          // the exceeded limit; "" if OK
+	Reason string        // human-readable explanation; "" if OK
+	Wait   time.Duration // delay before a retry may succeed; 0 if OK or if waiting does not help
 }
 
-// Stats are for metrics. Counters count since New.
+// Stats holds a Quota's metrics. Counters are cumulative since New.
 type Stats struct {
-	Peers, Authors int             // remembered now
+	Peers, Authors int             // number currently tracked
 	Displaced      uint64          // subjects forgotten while their buckets were not full
-	Heard          Cost            // let through by Hear
-	Published      Cost            // let through by Publish
-	Kept           Cost            // let through by Keep
-	Begun          int64           // logs let through by Begin
-	Refused        map[Rule]uint64 // questions, by the limit that refused; all rules are there
+	Heard          Cost            // total allowed by Hear
+	Published      Cost            // total allowed by Publish
+	Kept           Cost            // total allowed by Keep
+	Begun          int64           // number of logs allowed by Begin
+	Refused        map[Rule]uint64 // refusals per limit; has an entry for every Rule
 }
 
-// Quota decides. Its methods may be called concurrently. It does not remember
-// what is stored: two decisions on one author at the same time both see the same
-// [Author.Held], so whoever stores asks while it holds the author's log.
+// Quota applies rate limits and per-author storage quotas. It is safe for concurrent use. It does not track storage
+// use, so callers must hold the author's log lock to keep [Author.Held] accurate.
 type Quota struct {
 	cfg Config
 
 	mu               sync.Mutex
-	last             time.Time // that cfg.Now gave
-	now              int64     // all steps ahead since New, in nanoseconds
+	last             time.Time // last value returned by cfg.Now
+	now              int64     // monotonic nanoseconds since New
 	peers            *bucketTable
 	authors          *bucketTable
 	newAuthors       limit
@@ -103,7 +101,7 @@ func New(cfg Config) (*Quota, error) {
 	return q, nil
 }
 
-// Hear charges a peer for what it sent, before any of it is verified.
+// Hear charges a peer for the entries that it sent. Call it before verifying them.
 func (q *Quota) Hear(peer string, cost Cost) Decision {
 	cost = cost.positive()
 	q.mu.Lock()
@@ -115,7 +113,7 @@ func (q *Quota) Hear(peer string, cost Cost) Decision {
 	return q.count(d, cost, &q.stats.Heard)
 }
 
-// Begin charges a peer for a log that is new here, before it is fetched.
+// Begin charges a peer for one unknown log. Call it before downloading the log.
 func (q *Quota) Begin(peer string) Decision {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -128,8 +126,8 @@ func (q *Quota) Begin(peer string) Decision {
 	return q.count(d, Cost{}, &Cost{})
 }
 
-// Accuse charges a peer for evidence, before it is verified. If it then proves
-// something, [Quota.Proven] gives that back: only what proves nothing costs.
+// Accuse charges a peer for fault evidence. Call it before verifying the evidence, and call [Quota.Proven] for a
+// refund if it is valid.
 func (q *Quota) Accuse(peer string) Decision {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -139,18 +137,18 @@ func (q *Quota) Accuse(peer string) Decision {
 	return q.count(d, Cost{}, &Cost{})
 }
 
-// Proven says that the evidence of a peer was good.
+// Proven refunds the charge made by Accuse, after the peer's evidence proved valid.
 func (q *Quota) Proven(peer string) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.peers.refund(peer, bucketEvidence)
 }
 
-// Config is what the quota goes by, with defaults filled in.
+// Config returns q's configuration, with defaults filled in.
 func (q *Quota) Config() Config { return q.cfg }
 
-// Publish charges an author for what it signed and what is new here, if there is
-// room for it.
+// Publish checks new, verified entries against the author's storage quota and rate limits, and charges them if they
+// are allowed.
 func (q *Quota) Publish(a Author, cost Cost) Decision {
 	cost = cost.positive()
 	q.mu.Lock()
@@ -183,8 +181,8 @@ func (q *Quota) publish(a Author, cost Cost) Decision {
 	return d
 }
 
-// Keep tells whether there is room for entries of an author, however fast they
-// come: this node asked for them.
+// Keep checks entries against the author's storage quota only. It applies no rate limit, because this node requested
+// them.
 func (q *Quota) Keep(a Author, cost Cost) Decision {
 	cost = cost.positive()
 	d := Decision{OK: true}
@@ -196,7 +194,7 @@ func (q *Quota) Keep(a Author, cost Cost) Decision {
 	return q.count(d, cost, &q.stats.Kept)
 }
 
-// Allowance is the room of an author.
+// Allowance returns the author's storage quota.
 func (q *Quota) Allowance(a Author) Room {
 	if a.InUse {
 		return q.cfg.Max
@@ -227,7 +225,7 @@ func (q *Quota) checkAllowance(a Author, cost Cost) Decision {
 	return Decision{OK: true}
 }
 
-// rateRule is a rate with the words for having run into it.
+// rateRule is a rate limit with the message to report when it is exceeded.
 type rateRule struct {
 	rule Rule
 	text string // with %s for the rate's numbers
@@ -245,7 +243,7 @@ func (h rateRule) refuse(wait int64) Decision {
 	return d
 }
 
-// charge takes from the buckets of a subject, for which there is a hurdle each.
+// charge takes cost from the buckets of id. rules holds the rule to report for each bucket that may run out.
 func (q *Quota) charge(c *bucketTable, id string, cost [numBuckets]int64, hurdles []rateRule) Decision {
 	if wait, short := c.take(id, q.tick(), cost); wait != 0 {
 		return hurdles[short].refuse(wait)
@@ -262,7 +260,7 @@ func (q *Quota) count(d Decision, cost Cost, passed *Cost) Decision {
 	return d
 }
 
-// Stats returns what was decided so far.
+// Stats returns a snapshot of q's counters.
 func (q *Quota) Stats() Stats {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -273,7 +271,7 @@ func (q *Quota) Stats() Stats {
 	return s
 }
 
-// tick reads the clock.
+// tick advances q's monotonic clock and returns it, in nanoseconds.
 func (q *Quota) tick() int64 {
 	now := q.cfg.Now()
 	if step := now.Sub(q.last); step > 0 {
@@ -285,7 +283,7 @@ func (q *Quota) tick() int64 {
 
 func (c Cost) positive() Cost { return Cost{max(c.Entries, 0), max(c.Bytes, 0)} }
 
-// Refuse counts a refusal that was decided elsewhere, as by [Stock.Admit].
+// Refuse adds a refusal made outside q, such as by [Stock.Admit], to the statistics.
 func (q *Quota) Refuse(d Decision) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -1,12 +1,11 @@
-// Package reconcile lets two nodes find out which logs are longer, or
-// different, at the other, in traffic proportional to the difference. It is
-// pure: frames go in and come out, whoever carries them.
+// Package reconcile implements set reconciliation of log heads. A node finds the logs that are
+// longer or different on a peer, with traffic proportional to the difference. The package does no
+// I/O; the caller transports the frames.
 //
-// It is range-based set reconciliation (A. Meyer, "Range-Based Set
-// Reconciliation", 2022, https://arxiv.org/abs/2212.13567) in the asymmetric
-// form: the initiator keeps the state and learns what the responder has; the
-// responder answers one frame with one frame and remembers nothing. A node that
-// wants to be learned from waits to be asked.
+// The algorithm is range-based set reconciliation (A. Meyer, "Range-Based Set Reconciliation",
+// 2022, https://arxiv.org/abs/2212.13567) in its asymmetric form. The initiator holds the session
+// state and learns the responder's heads. The responder is stateless, and replies to each frame
+// with one frame.
 //
 // # Items and ranges
 //
@@ -23,14 +22,13 @@
 //	print  SHA-256(salt || count || sum)[:5]   count: 8 bytes, big endian
 //	tag    SHA-256(salt || item)[:5]
 //
-// Sums can be kept up to date in place, and the sum of any range is put together
-// from few. The salt is 8 random bytes that the initiator picks for a session.
-// It is what makes prints of 5 bytes enough: nobody can prepare logs whose
-// prints collide, so that a difference is missed with probability 2^-37 or so,
-// and the next session has another salt. What a salt cannot heal is a collision
-// of sums. With 65,536 logs of one's own to choose from, generalized birthdays
-// find one in about 2^46 steps, and all it hides is a range whose only
-// differences are those very logs.
+// A print is the fingerprint of a range, and a tag that of one item. Sums are updated
+// incrementally, and the sum of any range is combined from a few stored ones. The salt is 8 random
+// bytes that the initiator picks for each session. It makes 5-byte prints sufficient: collisions
+// cannot be prepared in advance, a difference is missed with a probability of about 2^-37, and the
+// next session uses another salt. The salt does not protect against colliding sums. An attacker
+// with 65,536 logs can find one with a generalized birthday attack in about 2^46 steps, but it
+// hides only a range whose sole differences are those same logs.
 //
 // # Request
 //
@@ -47,10 +45,10 @@
 // then the prints, or for a list a uvarint with the number of tags and the tags
 // of all items that the initiator has in the range, ascending.
 //
-//	01 8899aabbccddeeff  00 1122334455              is all that you have what I have?
-//	01 8899aabbccddeeff  e7 04 01 a1a2a3a4a5        what in the range 0111… has another tag than this?
+//	01 8899aabbccddeeff  00 1122334455              do our complete sets match?
+//	01 8899aabbccddeeff  e7 04 01 a1a2a3a4a5        which heads in the range 0111… have another tag?
 //
-// # Answer
+// # Response
 //
 // At most [MaxAnswer] bytes: the version (1), then one result for each group, in
 // their order. A responder that runs out of space leaves out the results of the
@@ -69,33 +67,31 @@
 //
 // # Entries
 //
-// Once it is known which logs are longer there, their entries are asked for, of
-// up to [MaxWants] logs at a time:
+// After reconciliation, the initiator requests the entries of up to [MaxWants] logs at a time:
 //
 //	01 m WANT…    m: uvarint, the bytes of entries that are wanted, at most [MaxPull]
 //	WANT          32 bytes author, uvarint index of the first, uvarint size of the
-//	              log that they are to be proven in, 0 for as long as it is there
+//	              log that they are to be proven in, 0 for its current size
 //
-// and answered, in the same order, by one part or more; those that did not fit
-// are asked for again:
+// The response has one or more parts, in the same order. Logs that did not fit are requested again:
 //
 //	01 PART…
-//	PART          uvarint size of the log, 0 and nothing more if it is not there;
+//	PART          uvarint size of the log, 0 and nothing more if it is unknown;
 //	              uvarint n and a C2SP entry bundle (https://c2sp.org/tlog-tiles)
 //	              of n entries: 2 bytes length, the leaf; uvarint n and n hashes,
 //	              the consistency proof (RFC 6962) from the size after the last of
 //	              these entries to the size of the log, none if they are the same;
 //	              uvarint length and the checkpoint, none if the size was asked for
 //
-// Thus whoever has the edge of a log verifies each part by itself, whoever sends
-// it. How a log grows from one size to another is asked for by itself too, when
-// a part does not verify: the answer is the root at the first size and the
-// consistency proof, 32 bytes each ([EncodeGrowth]).
+// A node that has the right edge of a log's tree can thus verify each part on its own, from any
+// sender. If a part fails verification, the node can request a consistency proof separately. That
+// response is the root at the smaller size, followed by the proof's 32-byte hashes
+// ([EncodeGrowth]).
 //
 // # Measured
 //
-// By BenchmarkReconcile, 100,000 logs on each side of which some are longer there;
-// 67 bytes of each difference are the head that is told:
+// BenchmarkReconcile uses 100,000 logs on each side, some of which are longer on the responder. The
+// head itself accounts for 67 bytes of each difference:
 //
 //	differences   rounds   bytes for each
 //	          0        1   17 in all

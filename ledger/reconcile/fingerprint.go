@@ -6,8 +6,7 @@ import (
 	"math/bits"
 )
 
-// total is the count and the sum of a set of items. Its zero value is that of
-// the empty set.
+// total is the count and hash sum of a set of log heads. The zero value represents the empty set.
 type total struct {
 	sum   [8]uint64 // mod 2^512, least significant first
 	count uint64
@@ -39,10 +38,10 @@ func (t *total) merge(o *total) {
 	t.count += o.count
 }
 
-// A salt makes the prints and tags of a session unlike those of any other.
+// salt is a random per-session value that is mixed into all fingerprints and tags.
 type salt [8]byte
 
-// shortHash is a print or a tag.
+// shortHash is a truncated, salted hash of a range (a fingerprint) or of one item (a tag).
 type shortHash [shortHashLen]byte
 
 const shortHashLen = 5

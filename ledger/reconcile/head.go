@@ -14,37 +14,34 @@ import (
 )
 
 var (
-	// ErrBadHead is a head that no log can have.
+	// ErrBadHead means that a Head has an invalid author ID or size.
 	ErrBadHead = errors.New("not a head of a log")
-	// ErrBadRequest is a request that does not parse.
+	// ErrBadRequest means that a reconciliation request is malformed.
 	ErrBadRequest = errors.New("malformed reconciliation request")
-	// ErrBadAnswer is an answer that does not parse or does not fit what was
-	// asked: the fault of the responder.
+	// ErrBadAnswer means that the peer's response is malformed or does not match the request.
 	ErrBadAnswer = errors.New("malformed reconciliation answer")
-	// ErrTooMuch is a session that took more than its limits. What it brought
-	// so far stands.
+	// ErrTooMuch means that a session exceeded its round or memory limit. The heads returned so far are still usable.
 	ErrTooMuch = errors.New("reconciliation takes more than is allowed")
 )
 
-// maxSize is the most entries of a log, as in package ledger.
+// maxSize is the maximum number of entries in a log, as in package ledger.
 const maxSize = 1 << 40
 
-// Head is how far a log has come.
+// Head is the current size and Merkle root of an author's log.
 type Head struct {
 	Author ledger.AuthorID
 	Size   uint64 // entries, at least 1
 	Root   tlog.Hash
 }
 
-// item is a Head as it is kept and sent.
+// item is the compact form of a Head, used in the index and on the wire.
 type item struct {
 	id   [32]byte // the hash in the author's id
 	size uint64
 	root tlog.Hash
 }
 
-// idPrefix are the bytes of a CIDv1 before the hash: version 1, raw, sha2-256 of
-// 32 bytes.
+// idPrefix is the CIDv1 header of an author ID: version 1, raw codec, 32-byte sha2-256.
 var idPrefix = []byte{0x01, 0x55, 0x12, 0x20}
 
 var base32Lower = base32.NewEncoding("abcdefghijklmnopqrstuvwxyz234567").WithPadding(base32.NoPadding)
@@ -81,7 +78,7 @@ func itemOf(h Head) (item, error) {
 
 func (it *item) head() Head { return Head{authorOf(it.id), it.size, it.root} }
 
-// hash is what an item adds to the sum of its range.
+// hash returns the item's SHA-512, which is summed into range fingerprints.
 func (it *item) hash() [64]byte {
 	var b [72]byte
 	copy(b[:], it.id[:])

@@ -8,10 +8,9 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// Index holds the heads of all logs of a node, for sessions and answers. The
-// count and the sum of any range are found in the time of a look-up. Its methods
-// may be called concurrently. It keeps nothing on disk: a node fills it from its
-// store when it starts.
+// Index is an in-memory index of a node's log heads, used by both sides of a reconciliation. It yields the count and
+// hash sum of any range at the cost of one lookup. It is safe for concurrent use. A node fills it from its store at
+// startup.
 type Index struct {
 	mu   sync.RWMutex
 	root node
@@ -20,8 +19,7 @@ type Index struct {
 // NewIndex returns an empty index.
 func NewIndex() *Index { return &Index{} }
 
-// Set takes the head of a log. One that is shorter than what is known is
-// ignored, so that heads may arrive out of order.
+// Set adds or updates a log's head. It ignores a head smaller than the known one, so updates may arrive out of order.
 func (index *Index) Set(h Head) error {
 	it, err := itemOf(h)
 	if err != nil {
@@ -39,7 +37,7 @@ func (index *Index) Set(h Head) error {
 	return nil
 }
 
-// Remove forgets a log.
+// Remove deletes the author's head from the index.
 func (index *Index) Remove(author ledger.AuthorID) {
 	id, err := idOf(author)
 	if err != nil {
@@ -74,7 +72,7 @@ func (index *Index) Len() int {
 	return int(index.root.count)
 }
 
-// has tells whether exactly this head is known.
+// has reports whether the index has a head with the same author, size and root.
 func (index *Index) has(it *item) bool {
 	index.mu.RLock()
 	defer index.mu.RUnlock()
@@ -112,12 +110,12 @@ func (index *Index) items(s span, limit uint64) ([]item, uint64) {
 	return index.root.appendItems(make([]item, 0, n), s, 0), n
 }
 
-// node is a 16-ary trie over ids. A node at depth d holds the items whose first
-// d bits lead to it; leaves hold up to maxBucket of them in order.
+// node is a node in a 16-ary trie of author IDs. A node at depth d holds the items that share a d-bit prefix. Leaves
+// hold up to maxBucket sorted items.
 type node struct {
 	total
-	children *[16]*node // nil: a leaf
-	bucket   []item     // of a leaf
+	children *[16]*node // nil in a leaf
+	bucket   []item     // a leaf's items
 }
 
 const (
@@ -146,7 +144,7 @@ func (n *node) search(id *[32]byte) (int, bool) {
 	})
 }
 
-// insert puts in an item whose id is not there.
+// insert adds an item. Its ID must not be present yet.
 func (n *node) insert(it *item, depth uint8) {
 	n.add(it)
 	if n.children == nil {
@@ -176,8 +174,8 @@ func (n *node) child(id *[32]byte, depth uint8) *node {
 	return *c
 }
 
-// delete takes out the item with an id that is there. Small branches become
-// leaves again.
+// delete removes and returns the item with the given ID, which must be present. It collapses small subtrees into
+// leaves.
 func (n *node) delete(id [32]byte, depth uint8) item {
 	var it item
 	if n.children == nil {
@@ -195,8 +193,8 @@ func (n *node) delete(id [32]byte, depth uint8) item {
 	return it
 }
 
-// overlap tells how the items of a node at a depth lie to a range: inside, or
-// for a branch that is only partly inside, which children to look at.
+// overlap reports whether a trie node at depth, on the path to s, lies entirely inside s. first and last bound the
+// children that intersect s.
 func overlap(s span, depth uint8) (inside bool, first, last uint8) {
 	if depth >= s.depth {
 		return true, 0, 15
@@ -210,7 +208,7 @@ func overlap(s span, depth uint8) (inside bool, first, last uint8) {
 	return false, first, first | (1<<(nibble-rest) - 1)
 }
 
-// addTotal adds what n has in s. All of n's ancestors' nibbles agree with s.
+// addTotal adds n's items within s to t. The path to n must match s's prefix.
 func (n *node) addTotal(t *total, s span, depth uint8) {
 	inside, first, last := overlap(s, depth)
 	switch {

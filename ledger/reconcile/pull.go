@@ -11,16 +11,15 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// Once it is known which logs are longer elsewhere, their entries are pulled in
-// parts, of many logs in one question.
+// After reconciliation has found the logs that are longer on a peer, their entries are pulled in parts. One request
+// covers many logs.
 
 const (
-	// MaxWants bounds the logs in one question.
+	// MaxWants is the maximum number of logs in one Pull request.
 	MaxWants = 64
-	// MaxPull bounds the entries that one answer may be asked for, in bytes;
-	// the last entry may go beyond it.
+	// MaxPull is the maximum number of entry bytes that a Pull may request. The response's last entry may exceed it.
 	MaxPull = 1 << 20
-	// MaxPullAnswer bounds an answer in bytes.
+	// MaxPullAnswer is the maximum size of a response to a Pull, in bytes.
 	MaxPullAnswer = 2 << 20
 
 	maxWant   = 32 + 2*6
@@ -28,34 +27,34 @@ const (
 )
 
 var (
-	// ErrBadPull is a question for entries that does not parse.
+	// ErrBadPull means that a request for entries is malformed.
 	ErrBadPull = errors.New("malformed question for entries")
-	// ErrBadParts is an answer to one that does not parse.
+	// ErrBadParts means that a response to a request for entries is malformed.
 	ErrBadParts = errors.New("malformed answer with entries")
 )
 
-// Pull asks for entries of logs.
+// Pull is a request for entries from one or more logs.
 type Pull struct {
-	MaxBytes int // of entries in the answer, 1 to MaxPull
+	MaxBytes int // limit on the entry bytes in the response, 1 to MaxPull
 	Wants    []Want
 }
 
-// Want is one log that is asked for.
+// Want selects the entries of one log in a Pull.
 type Want struct {
 	Author ledger.AuthorID
 	From   uint64 // index of the first entry
-	Size   uint64 // of the log that they are to be proven in; 0: as long as it is there
+	Size   uint64 // log size to prove the entries against; 0 means the peer's current size
 }
 
-// Part is some of a log: entries from where they were wanted on, as many as fit.
+// Part is the response to a Want: as many consecutive entries as fit, starting at Want.From.
 type Part struct {
-	Size       uint64 // of the log that they are proven in; 0: it is not there, or not as long
+	Size       uint64 // log size that Leaves are proven against; 0 if the log is unknown or too short
 	Leaves     [][]byte
-	Growth     []tlog.Hash // how the log grows from the last of Leaves to Size; none if that is its end
-	Checkpoint []byte      // over Size; left out where the question named the size
+	Growth     []tlog.Hash // consistency proof from the end of Leaves to Size; empty if they are equal
+	Checkpoint []byte      // signed checkpoint at Size; omitted if Want.Size was set
 }
 
-// Encode returns the frame of the package comment.
+// Encode returns the request in the wire format described in the package comment.
 func (p Pull) Encode() ([]byte, error) {
 	if len(p.Wants) == 0 || len(p.Wants) > MaxWants || p.MaxBytes < 1 || p.MaxBytes > MaxPull {
 		return nil, fmt.Errorf("%w: %d logs, %d bytes", ErrBadPull, len(p.Wants), p.MaxBytes)
@@ -78,7 +77,7 @@ func (p Pull) Encode() ([]byte, error) {
 	return b, nil
 }
 
-// DecodePull reads what Encode wrote, to the byte.
+// DecodePull parses a request. It accepts only the exact output of [Pull.Encode].
 func DecodePull(b []byte) (Pull, error) {
 	var p Pull
 	if len(b) > 8+MaxWants*maxWant {
@@ -103,8 +102,8 @@ func DecodePull(b []byte) (Pull, error) {
 	return p, nil
 }
 
-// EncodeParts returns the frame of the package comment, for a question with at
-// least as many wants.
+// EncodeParts encodes the response to a Pull, as described in the package comment. There must be no more parts than
+// wants.
 func EncodeParts(parts []Part) ([]byte, error) {
 	if len(parts) == 0 || len(parts) > MaxWants {
 		return nil, fmt.Errorf("%w: %d parts", ErrBadParts, len(parts))
@@ -140,9 +139,8 @@ func EncodeParts(parts []Part) ([]byte, error) {
 	return b, nil
 }
 
-// DecodeParts reads what EncodeParts wrote, to the byte: at least one part, and
-// at most as many as were wanted. What is in them is for the ledger to verify. It
-// shares no memory with b: who keeps one entry of an answer keeps no others.
+// DecodeParts parses the exact output of EncodeParts and requires 1 to wanted parts. It does not verify their
+// contents. The entries are copies, so retaining one does not retain b.
 func DecodeParts(b []byte, wanted int) ([]Part, error) {
 	if len(b) > MaxPullAnswer {
 		return nil, fmt.Errorf("%w: %d bytes", ErrBadParts, len(b))
@@ -202,8 +200,8 @@ func (d *decoder) part() Part {
 	return p
 }
 
-// EncodeGrowth is how a log grows: the root that it had at one size, and the
-// consistency proof (RFC 6962) to another.
+// EncodeGrowth encodes prefix, a log's root at some size, followed by the consistency proof (RFC 6962) to a larger
+// size.
 func EncodeGrowth(prefix tlog.Hash, growth []tlog.Hash) []byte {
 	b := append(make([]byte, 0, tlog.HashSize*(1+len(growth))), prefix[:]...)
 	for _, h := range growth {

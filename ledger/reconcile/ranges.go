@@ -2,8 +2,8 @@ package reconcile
 
 import "encoding/binary"
 
-// maxDepth keeps children of ranges within 64 bits. Ids that share so many bits
-// do not happen.
+// maxDepth is the longest range prefix in bits, so that a child's prefix still fits in 64 bits. In practice no IDs
+// share that many bits.
 const maxDepth = 60
 
 // span is a range: all ids whose first depth bits are prefix.
@@ -14,13 +14,12 @@ type span struct {
 
 func (s span) has(id *[32]byte) bool { return prefixOf(id, s.depth) == s.prefix }
 
-// child is the i-th part of s when it is split in 1<<width.
+// child returns the i-th of the 1<<width equal subranges of s.
 func (s span) child(width, i uint8) span {
 	return span{s.depth + width, s.prefix<<width | uint64(i)}
 }
 
-// from is the number of the first range of a depth that does not begin before
-// the ranges up to and including s end; 1<<depth when there is none.
+// from returns the prefix of the first range at depth that lies entirely after s, or 1<<depth if there is none.
 func (s span) from(depth uint8) uint64 {
 	end := s.prefix + 1
 	if depth >= s.depth {
@@ -31,5 +30,5 @@ func (s span) from(depth uint8) uint64 {
 }
 
 func prefixOf(id *[32]byte, depth uint8) uint64 {
-	return binary.BigEndian.Uint64(id[:8]) >> (64 - depth) // all bits for depth 0: Go shifts them out
+	return binary.BigEndian.Uint64(id[:8]) >> (64 - depth) // at depth 0, shifting by 64 yields 0
 }

@@ -10,12 +10,12 @@ import (
 const (
 	version = 1
 
-	// MaxRequest and MaxAnswer bound frames, in bytes.
+	// MaxRequest and MaxAnswer are the maximum sizes of a reconciliation request and response, in bytes.
 	MaxRequest = 64 << 10
 	MaxAnswer  = 1 << 20
 )
 
-// kind is what a group is about.
+// kind says how a request group summarizes its range: by 1, 4 or 16 fingerprints, or by one tag per item.
 type kind uint8
 
 const (
@@ -25,17 +25,17 @@ const (
 	tagList
 )
 
-// width is the bits by which a group of prints splits its range.
+// width returns log2 of the number of fingerprints in a group of kind k.
 func (k kind) width() uint8 { return 2 * uint8(k) }
 
-// group is what a request says about one range.
+// group is the initiator's summary of one ID range in a request.
 type group struct {
 	span
 	kind   kind
-	hashes []shortHash // prints, or the tags of a list in ascending order
+	hashes []shortHash // fingerprints or, for tagList, sorted item tags
 }
 
-// request is what the initiator sends.
+// request is a reconciliation request from the initiator.
 type request struct {
 	salt   salt
 	groups []group
@@ -57,7 +57,7 @@ func (r *request) encode() []byte {
 // encoder writes a request, group by group in ascending order.
 type encoder struct {
 	frame []byte
-	depth uint8 // of the last group, at first 0
+	depth uint8 // depth of the previous group; initially 0
 	last  *span
 }
 
@@ -95,7 +95,7 @@ func (e *encoder) add(g *group) bool {
 	return true
 }
 
-// decodeRequest is strict: what it accepts, encode writes again.
+// decodeRequest parses a request and rejects non-canonical encodings.
 func decodeRequest(b []byte) (*request, error) {
 	if len(b) > MaxRequest {
 		return nil, fmt.Errorf("%w: %d bytes", ErrBadRequest, len(b))
@@ -122,8 +122,8 @@ func decodeRequest(b []byte) (*request, error) {
 	return r, nil
 }
 
-// group reads a group that comes after last, if that is not nil, with a depth
-// before it.
+// group reads the next group of a request. depth and last describe the previous group, and are 0 and nil for the
+// first.
 func (d *decoder) group(depth uint8, last *span) group {
 	header := d.byte()
 	g := group{kind: kind(header >> 5 & 3), span: span{depth: depth}}
@@ -168,7 +168,7 @@ func ascending(a, b shortHash) int {
 
 func compare(a, b shortHash) int { return bytes.Compare(a[:], b[:]) }
 
-// decoder reads a frame up to the first error, from which on it reads zeros.
+// decoder reads a binary frame. After the first error, all reads return zero values.
 type decoder struct {
 	rest []byte
 	err  error
@@ -180,7 +180,7 @@ func (d *decoder) fail(why string) {
 	}
 }
 
-// bytes returns the next n, or nil.
+// bytes returns the next n bytes, or nil on error.
 func (d *decoder) bytes(n int) []byte {
 	if d.err != nil || n > len(d.rest) {
 		d.fail("cut off")

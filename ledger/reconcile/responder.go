@@ -5,19 +5,18 @@ import (
 	"slices"
 )
 
-// headSource are those that a request is answered from.
+// headSource is the set of log heads from which a response is computed.
 type headSource interface {
 	totals(s span, width uint8) []total
 	items(s span, limit uint64) ([]item, uint64)
 }
 
-// Respond answers a request of whoever wants to know what this node has. It
-// fails only with ErrBadRequest. Nothing is remembered of a request, and what it
-// costs is bounded by its size: see BenchmarkHostileRequest.
+// Respond returns the response to a peer's reconciliation request. Its only error is ErrBadRequest. It keeps no state,
+// and its cost is bounded by the request's size (see BenchmarkHostileRequest).
 func (index *Index) Respond(req []byte) ([]byte, error) { return index.RespondWith(req) }
 
-// RespondWith is Respond for somebody who is told of a few more heads. The index
-// has none of their authors.
+// RespondWith is like Respond, but acts as if the index also held the given heads. Their authors must not be in the
+// index.
 func (index *Index) RespondWith(req []byte, also ...Head) ([]byte, error) {
 	r, err := decodeRequest(req)
 	if err != nil {
@@ -42,8 +41,8 @@ func (index *Index) RespondWith(req []byte, also ...Head) ([]byte, error) {
 	return answer, nil
 }
 
-// resultOf returns the result on a group, and false when it needs more than the
-// space that is left, in bytes, but would do with more.
+// resultOf computes the result for the group g. It returns false if the result needs more than space bytes but could
+// fit into a later response.
 func resultOf(all headSource, s salt, g *group, space int) (result, bool) {
 	if space < 0 {
 		return result{}, false
@@ -70,11 +69,12 @@ func resultOf(all headSource, s salt, g *group, space int) (result, bool) {
 	return res, true
 }
 
-// maxInlineHeads is the number of heads in a range up to which they are told at once
-// when prints differ: cheaper than to go on splitting what the initiator has.
+// maxInlineHeads is the largest range, in heads, that is listed at once when its fingerprints differ. This is cheaper
+// than splitting it further.
 const maxInlineHeads = 2
 
-// listOf has room for so many heads.
+// listOf returns the heads in g's range whose tags are not in g, or a tooMany result if there are more than room. The
+// boolean is as in resultOf.
 func listOf(all headSource, s salt, g *group, room int) (result, bool) {
 	items, n := all.items(g.span, uint64(room+len(g.hashes)))
 	if items == nil {
@@ -92,10 +92,10 @@ func listOf(all headSource, s salt, g *group, room int) (result, bool) {
 	return result{outcome: listed, heads: fresh}, true
 }
 
-// headsPerResponse is how many heads fit at least into an answer of their own.
+// headsPerResponse is the number of heads guaranteed to fit into an otherwise empty response.
 const headsPerResponse = (MaxAnswer - 1 - maxResultHead) / maxHead
 
-// withExtraHead are heads with one that they lack.
+// withExtraHead is a headSource with one additional head.
 type withExtraHead struct {
 	headSource
 	it item

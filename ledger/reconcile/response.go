@@ -6,22 +6,22 @@ import (
 	"fmt"
 )
 
-// outcome is the form of a result.
+// outcome is the type of a result in a reconciliation response.
 type outcome uint8
 
 const (
-	differing   outcome = iota // of one or four prints
-	differing16                // of sixteen
-	listed                     // of a list: all heads that are not among its tags; or all there are
-	tooMany                    // of a list: they do not fit
+	differing   outcome = iota // mismatch mask for one or four fingerprints
+	differing16                // mismatch mask for sixteen fingerprints
+	listed                     // heads missing from the tag list, or all heads of a small range
+	tooMany                    // the missing heads do not fit into the response
 )
 
-// result is what the responder says about one group.
+// result is the responder's reply to one request group.
 type result struct {
 	outcome outcome
-	mask    uint16 // the prints that differ
-	heads   []item // told
-	count   uint64 // tooMany: the items in the range, at least 1
+	mask    uint16 // one bit per mismatched fingerprint
+	heads   []item // set for the outcome listed
+	count   uint64 // for tooMany: number of items in the range, at least 1
 }
 
 const (
@@ -56,8 +56,8 @@ func encodeResponse(results []result) []byte {
 	return b
 }
 
-// decodeResponse is strict: what it accepts, encodeResponse writes again. It takes at
-// most limit results. Whether they fit the groups is for the session to see.
+// decodeResponse parses a response of at most limit results and rejects non-canonical encodings. The caller checks
+// that they match the request.
 func decodeResponse(b []byte, limit int) ([]result, error) {
 	if len(b) > MaxAnswer {
 		return nil, fmt.Errorf("%w: %d bytes", ErrBadAnswer, len(b))

@@ -10,50 +10,46 @@ import (
 )
 
 const (
-	// DefaultMaxRounds is enough for some 3,500,000 heads that are new.
+	// DefaultMaxRounds is the default limit on a session's round trips. It suffices for about 3,500,000 new heads.
 	DefaultMaxRounds = 256
 
-	// listThreshold is the number of items up to which a range is listed and not
-	// split: about where tags get cheaper than prints.
+	// listThreshold is the largest range, in items, that is listed instead of split. Up to about this size, per-item
+	// tags are cheaper than fingerprints.
 	listThreshold = 8
-	// splitsBeforeWidening is how often a range is split before more items are listed
-	// in one, twice as many with each further split. Ids that somebody ground to
-	// share a prefix can then cost bytes, but no rounds.
+	// splitsBeforeWidening is the number of splits after which the list threshold doubles with each further split. IDs
+	// crafted to share a prefix then cost extra bytes but no extra rounds.
 	splitsBeforeWidening = 12
-	// maxTags fit into a request beside a group's header.
+	// maxTags is the number of tags that fit into one request along with a group header.
 	maxTags = 13_000
-	// maxPendingRanges bounds what a session remembers, 16 bytes each.
+	// maxPendingRanges limits a session's unresolved ranges, which take 16 bytes each.
 	maxPendingRanges = 1 << 18
 )
 
-// Session is the initiator's side: it learns which heads a responder has that
-// differ from those of an index. It is not for concurrent use, the index is; what
-// the index learns meanwhile does no harm.
+// Session is the initiator's side of a reconciliation. It finds the peer's heads that differ from a local Index. A
+// Session is not safe for concurrent use, but the index may be updated while it runs.
 //
-// A responder that lies can make a session believe in heads that do not exist or
-// miss some that do, as if it had them or not, and nothing else: frames, memory
-// and rounds are bounded, and every answer must bring the session forward.
+// A dishonest peer can only invent or hide heads. Frame sizes, memory and rounds are bounded, and every response must
+// make progress.
 type Session struct {
-	// MaxRounds bounds the answers that are read; 0 means DefaultMaxRounds. Set
-	// it before First.
+	// MaxRounds limits the number of responses; 0 means DefaultMaxRounds. Set it before calling First.
 	MaxRounds int
 
 	index     *Index
 	salt      salt
 	rounds    int
-	sparse    bool // most prints matched lately: split in few
+	sparse    bool // most recent fingerprints matched, so split in 4, not 16
 	pending   []pendingRange
-	requested []group // of the first of unsettled
+	requested []group // groups of the last request, for the leading pending ranges
 	err       error
 }
 
-// pendingRange is a range that is not known to be equal, in ascending order.
+// pendingRange is an ID range that may still differ between the two nodes.
 type pendingRange struct {
 	span
 	splits uint8
 }
 
-// New returns a session that compares an index with whoever answers.
+// New returns a session that compares index with a peer's heads.
 func New(index *Index) *Session {
 	var s salt
 	rand.Read(s[:])
@@ -64,13 +60,12 @@ func newSession(index *Index, s salt) *Session {
 	return &Session{index: index, salt: s, pending: []pendingRange{{}}}
 }
 
-// First returns the request to begin with.
+// First returns the session's first request.
 func (s *Session) First() []byte { return s.buildRequest() }
 
-// Next takes the answer to the last request. It returns the heads that the
-// responder has and the index has not, or not like this, each author once in a
-// session; and the next request, unless the session is done. After an error it is
-// over.
+// Next processes the response to the last request. It returns the next request, unless done is set, and the peer's
+// heads that are missing from the index or differ from it. Each author is returned at most once per session. An error
+// ends the session.
 func (s *Session) Next(answer []byte) (request []byte, theirs []Head, done bool, err error) {
 	if s.err == nil {
 		theirs, s.err = s.applyResponse(answer)
@@ -89,7 +84,7 @@ func (s *Session) Next(answer []byte) (request []byte, theirs []Head, done bool,
 	return s.buildRequest(), theirs, false, nil
 }
 
-// buildRequest makes a request of as many unsettled ranges as fit.
+// buildRequest encodes a request for as many pending ranges as fit.
 func (s *Session) buildRequest() []byte {
 	e := newEncoder(s.salt)
 	s.requested = s.requested[:0]
@@ -103,7 +98,7 @@ func (s *Session) buildRequest() []byte {
 	return e.frame
 }
 
-// group decides what to ask about a range.
+// group builds the request group for u: item tags if the range is small, and fingerprints otherwise.
 func (s *Session) group(u *pendingRange) group {
 	g := group{span: u.span, kind: fourFingerprints}
 	few := uint64(listThreshold) << max(0, min(int(u.splits)-splitsBeforeWidening, 20))
@@ -125,8 +120,8 @@ func (s *Session) group(u *pendingRange) group {
 	return g
 }
 
-// tags returns those of the items in a range, ascending, and no more than fit:
-// the responder tells an item whose tag is left out, and take sorts it out.
+// tags returns the sorted tags of up to maxTags items in r. Omitting a tag is harmless: the peer sends that head, and
+// unknownHeads drops it.
 func (s *Session) tags(r span) []shortHash {
 	items, _ := s.index.items(r, math.MaxUint64)
 	tags := make([]shortHash, 0, len(items))
@@ -138,7 +133,7 @@ func (s *Session) tags(r span) []shortHash {
 	return tags[:min(len(tags), maxTags)]
 }
 
-// applyResponse settles what an answer settles and splits the rest.
+// applyResponse returns the new heads in a response, drops the resolved ranges, and splits those that still differ.
 func (s *Session) applyResponse(answer []byte) ([]Head, error) {
 	results, err := decodeResponse(answer, len(s.requested))
 	if err != nil {
@@ -185,7 +180,7 @@ func (s *Session) applyResponse(answer []byte) ([]Head, error) {
 	return theirs, nil
 }
 
-// fits tells whether r says of the prints of g which differ.
+// fits reports whether r is a valid mismatch mask for the fingerprints in g.
 func (r *result) fits(g *group) bool {
 	switch g.kind {
 	case oneFingerprint, fourFingerprints:
@@ -196,7 +191,7 @@ func (r *result) fits(g *group) bool {
 	return false
 }
 
-// unknownHeads returns those heads that the index has not.
+// unknownHeads returns the received heads that are not in the index. It fails if one lies outside r.
 func (s *Session) unknownHeads(r span, told []item) ([]Head, error) {
 	var news []Head
 	for i := range told {
@@ -210,8 +205,8 @@ func (s *Session) unknownHeads(r span, told []item) ([]Head, error) {
 	return news, nil
 }
 
-// split splits a range of which the responder says that it has count items there,
-// so that those of each part should fit into a quarter of an answer.
+// split divides u, in which the peer reports count items, into subranges that should each fill at most a quarter of a
+// response.
 func (u pendingRange) split(count uint64) ([]pendingRange, error) {
 	width := uint8(min(max(bits.Len64(count/(headsPerResponse/4)), 1), 10, maxDepth-int(u.depth)))
 	if width == 0 {

@@ -6,7 +6,7 @@ import (
 	"fmt"
 )
 
-// ErrBadProof says that a proof is malformed or does not show what it should.
+// ErrBadProof means that a proof is malformed or fails verification.
 var ErrBadProof = errors.New("proof about the state does not verify")
 
 const (
@@ -18,17 +18,16 @@ const (
 	MaxProof = 2 + maxDepth*sha256.Size + 2*sha256.Size
 )
 
-// Proof shows the value of a key or that there is none. The zero Proof is that
-// of every key of the empty map.
+// Proof is a Merkle proof of a key's value or absence. The zero Proof proves any key absent from the empty map.
 type Proof struct {
-	siblings []Hash // beside the way, from the root down
-	other    *leaf  // where the way ends, if in another key
+	siblings []Hash // sibling hashes along the key's path, from the root down
+	other    *leaf  // set if the path ends at a different key's leaf
 }
 
-// IsZero tells the proof of every key of the empty map.
+// IsZero reports whether p is the zero Proof.
 func (p Proof) IsZero() bool { return len(p.siblings) == 0 && p.other == nil }
 
-// VerifyMember wants the map with this root to have this value for the key.
+// VerifyMember checks that p proves that key has value in the map with the given root.
 func VerifyMember(root Hash, key, value []byte, p Proof) error {
 	if p.other != nil {
 		return fmt.Errorf("%w: it shows that the key is absent", ErrBadProof)
@@ -37,7 +36,7 @@ func VerifyMember(root Hash, key, value []byte, p Proof) error {
 	return p.verify(root, &k, hashLeaf(k, sha256.Sum256(value)))
 }
 
-// VerifyAbsent wants the map with this root not to have the key.
+// VerifyAbsent checks that p proves that key is absent from the map with the given root.
 func VerifyAbsent(root Hash, key []byte, p Proof) error {
 	k := Hash(sha256.Sum256(key))
 	if p.other == nil {
@@ -54,7 +53,7 @@ func VerifyAbsent(root Hash, key []byte, p Proof) error {
 	return p.verify(root, &k, hashLeaf(p.other.key, p.other.value))
 }
 
-// verify wants the way of a key to lead from the root to a subtree.
+// verify checks that hashing end with p's siblings along key's path yields root.
 func (p Proof) verify(root Hash, key *Hash, end Hash) error {
 	if len(p.siblings) > maxDepth {
 		return fmt.Errorf("%w: %d hashes, the limit is %d", ErrBadProof, len(p.siblings), maxDepth)
@@ -90,7 +89,7 @@ func (p Proof) Encode() []byte {
 	return b
 }
 
-// DecodeProof reads what Encode wrote and nothing else; it verifies nothing.
+// DecodeProof parses the exact output of [Proof.Encode]. It does not verify the proof.
 func DecodeProof(b []byte) (Proof, error) {
 	if len(b) < 2 || b[1] > 1 || len(b) != 2+(int(b[0])+2*int(b[1]))*sha256.Size {
 		return Proof{}, fmt.Errorf("%w: malformed, %d bytes", ErrBadProof, len(b))

@@ -1,20 +1,17 @@
-// Package statemap is a sparse Merkle map: one hash commits to a set of keys
-// and their values, and a short proof under that hash says what the value of a
-// key is, or that it has none. It is pure and knows nothing of ledgers.
+// Package statemap implements a sparse Merkle map. One root hash commits to a set of keys and
+// values, and a short proof shows the value or absence of a key. The package does no I/O and is
+// independent of the ledger.
 //
-// Keys and values are any bytes. A key stands at the place that the bits of
-// its SHA-256 name in a binary tree of depth 256, most significant bit first,
-// 0 to the left. The hash of a subtree is
+// Keys and values are arbitrary bytes. The SHA-256 of a key is its path in a binary tree of depth
+// 256, most significant bit first, with 0 to the left. The hash of a subtree is
 //
 //	nothing in it    32 zero bytes
 //	one key in it    SHA-256(0x02 || SHA-256(key) || SHA-256(value))
 //	more             SHA-256(0x03 || hash of the left half || hash of the right half)
 //
-// so that only the places where keys part cost anything: about log2(n) hashes
-// for n keys. The hash of the whole tree is the root. It depends on what is in
-// the map, never on the order in which it came there. (0x00 and 0x01 are left
-// to the logs of RFC 6962, so that no hash can be taken for one of the other
-// kind.)
+// so a path ends once it is unique, after about log2(n) hashes for n keys. The root is the hash of
+// the whole tree, and does not depend on insertion order. (The prefixes 0x00 and 0x01 are reserved
+// for RFC 6962 logs, for domain separation.)
 //
 // The map with the keys "a" and "b" and the values "1" and "2": SHA-256("a") is
 // ca97…, which begins with the bit 1; SHA-256("b") is 3e23…, which begins with
@@ -25,11 +22,11 @@
 //
 // # Proof
 //
-// A proof is the hashes of the subtrees beside the way from the root down to
-// where the way ends: in the key itself (it is a member), or in nothing or in
-// another key (it is absent). In bytes, at most MaxProof:
+// A proof lists the sibling hashes along a key's path from the root. The path ends at the key
+// itself (membership), or at an empty subtree or another key (absence). The encoding has at most
+// MaxProof bytes:
 //
-//	n      1 byte   hashes on the way
+//	n      1 byte   number of sibling hashes
 //	end    1 byte   0: the key itself or nothing; 1: another key
 //	hashes n * 32   from the root down
 //	other  64       SHA-256(key) and SHA-256(value) of the other key, if end is 1
@@ -61,13 +58,12 @@ func hashPair(tag byte, a, b Hash) Hash {
 	return sha256.Sum256(buf[:])
 }
 
-// bit returns the bit of h that says where to go at a depth.
+// bit returns the bit of h at position depth, which selects the left (0) or right (1) child.
 func bit(h *Hash, depth int) byte { return h[depth/8] >> (7 - depth%8) & 1 }
 
-// Map is a map that keeps the hashes of keys and values, not the keys and
-// values. The zero Map is empty. A copy of a Map is a snapshot: nothing that is
-// done to one of them is seen in the other, and copying costs nothing. One Map
-// may not be changed by two goroutines at once; different copies may.
+// Map is a sparse Merkle map that stores only the hashes of its keys and values. The zero Map is empty. Copying a Map
+// yields an independent snapshot in constant time. A Map must not be modified concurrently, but different copies may
+// be.
 type Map struct {
 	root *node
 	size int
@@ -76,8 +72,8 @@ type Map struct {
 // node is a subtree that is not empty. Nodes never change.
 type node struct {
 	hash     Hash
-	children [2]*node // of a node
-	leaf     *leaf    // of a subtree with one key; then half is empty
+	children [2]*node // set in an interior node
+	leaf     *leaf    // set in a subtree with one key, which has no children
 }
 
 type leaf struct{ key, value Hash }
@@ -95,7 +91,7 @@ func (n *node) sum() Hash {
 	return n.hash
 }
 
-// Set gives a key a value.
+// Set sets the value of key.
 func (m *Map) Set(key, value []byte) {
 	l := &leaf{sha256.Sum256(key), sha256.Sum256(value)}
 	added := false
@@ -105,7 +101,7 @@ func (m *Map) Set(key, value []byte) {
 	}
 }
 
-// Delete takes a key out, if it is there.
+// Delete removes key, if it is present.
 func (m *Map) Delete(key []byte) {
 	k := Hash(sha256.Sum256(key))
 	deleted := false
@@ -117,7 +113,7 @@ func (m *Map) Delete(key []byte) {
 
 func newLeaf(l *leaf) *node { return &node{hash: hashLeaf(l.key, l.value), leaf: l} }
 
-// newNode is the subtree of two halves that are not both empty.
+// newNode returns an interior node. At least one of the two children must be non-nil.
 func newNode(half [2]*node) *node {
 	return &node{hash: hashNode(half[0].sum(), half[1].sum()), children: half}
 }
@@ -167,7 +163,7 @@ func (n *node) without(depth int, key *Hash, deleted *bool) *node {
 	if !*deleted {
 		return n
 	}
-	for i, left := range half { // a leaf that is left alone moves up
+	for i, left := range half { // a leaf without a sibling replaces its parent
 		if half[1-i] == nil && (left == nil || left.leaf != nil) {
 			return left
 		}
@@ -175,8 +171,7 @@ func (n *node) without(depth int, key *Hash, deleted *bool) *node {
 	return newNode(half)
 }
 
-// Prove returns what shows the value of a key, or that it has none, to whoever
-// knows the root.
+// Prove returns a proof of key's value or absence, to be verified against Root.
 func (m *Map) Prove(key []byte) Proof {
 	k := Hash(sha256.Sum256(key))
 	var p Proof

@@ -10,8 +10,8 @@ import (
 	"github.com/dockchains/dockchain/ledger/note"
 )
 
-// OpenAuthor opens the log of an author, whose first entry says who may sign.
-// When that is not who did, it reads the whole log for those who came after.
+// OpenAuthor opens an author's log and verifies its checkpoint with the keys in the first entry. If that fails, it
+// scans the whole log for key rotations and tries again.
 func OpenAuthor(ctx context.Context, f Fetcher, author ledger.AuthorID) (*Reader, error) {
 	unverified, err := Open(ctx, f, skipVerify)
 	if err != nil {
@@ -39,7 +39,7 @@ func OpenAuthor(ctx context.Context, f Fetcher, author ledger.AuthorID) (*Reader
 	return OpenAt(f, unverified.signed, verify)
 }
 
-// skipVerify takes any checkpoint, whoever signed it.
+// skipVerify parses a checkpoint without checking its signatures.
 func skipVerify(signed []byte) (ledger.Checkpoint, error) {
 	n, err := note.Parse(signed)
 	if err != nil {
@@ -48,7 +48,7 @@ func skipVerify(signed []byte) (ledger.Checkpoint, error) {
 	return ledger.ParseCheckpointText(n.Text)
 }
 
-// maxKeyEvents is more than a log may have.
+// maxKeyEvents limits the key events collected from an unverified log. Valid logs have fewer.
 const maxKeyEvents = 1024
 
 // keyEvents reads the log for entries that change its keys.

@@ -10,7 +10,7 @@ import (
 // maxBundle bounds an entry bundle in bytes.
 const maxBundle = fullWidth * (2 + ledger.MaxLeaf)
 
-// EncodeBundle returns entries, each behind its length.
+// EncodeBundle concatenates leaves, each with a two-byte length prefix.
 func EncodeBundle(leaves [][]byte) ([]byte, error) {
 	size := 0
 	for _, leaf := range leaves {

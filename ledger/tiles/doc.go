@@ -1,22 +1,21 @@
-// Package tiles opens logs to ordinary tools, and reads those of others: C2SP
-// tlog-tiles (https://c2sp.org/tlog-tiles) over HTTP or as a directory that any
-// web server can host, and C2SP tlog-proof (https://c2sp.org/tlog-proof) for
-// one entry.
+// Package tiles serves, exports and reads logs in the C2SP tlog-tiles format
+// (https://c2sp.org/tlog-tiles), over HTTP or as static files. It also implements C2SP tlog-proof
+// (https://c2sp.org/tlog-proof) for single entries.
 //
 // # Resources
 //
 //	checkpoint                      the newest signed note
 //	tile/<L>/<N>[.p/<W>]            256 (or W) hashes of 32 bytes at level L
-//	tile/entries/<N>[.p/<W>]        256 (or W) entries, each behind its length in 2 bytes, big endian
+//	tile/entries/<N>[.p/<W>]        256 (or W) entries, each with a 2-byte big-endian length prefix
 //
 // Hash i of tile N at level L is the RFC 6962 tree hash of the 256^L entries
 // from (256·N+i)·256^L on. N is written in groups of three digits, all but the
-// last behind an x: tile 1234067 of level 0 is tile/0/x001/x234/067. A tile with
+// last prefixed with x: tile 1234067 of level 0 is tile/0/x001/x234/067. A tile with
 // fewer than 256 hashes or entries has its width in its name: of a log of 70,000
 // entries the last ones are tile/0/273.p/112, tile/1/001.p/17 and tile/2/000.p/1.
 //
-// Tiles never change, and a partial one is served as long as the log is: every
-// width that the log has outgrown.
+// Tiles change only when an author's key event replaces a forked history. Partial tiles of every
+// width stay available after the log has outgrown them.
 //
 // # Proof of an entry
 //
@@ -37,7 +36,7 @@ package tiles
 
 import "errors"
 
-// What can be wrong with a tiled log.
+// Errors returned for invalid tiles, proofs and export directories.
 var (
 	ErrBadPath   = errors.New("not the path of a tile")
 	ErrBadTile   = errors.New("tile is not what the checkpoint commits to")
@@ -47,6 +46,6 @@ var (
 )
 
 const (
-	height    = 8           // of a tile
+	height    = 8           // tree levels per tile
 	fullWidth = 1 << height // hashes or entries of a full tile
 )

@@ -14,10 +14,8 @@ import (
 	"github.com/dockchains/dockchain/ledger/note"
 )
 
-// Export writes a log into a directory that any web server can host, or brings
-// one up to date that an earlier export wrote. The checkpoint comes last: after
-// a crash the directory is what it was before, and some tiles more. Into the
-// directory of another log it writes nothing.
+// Export writes a log as static files into dir, or updates an earlier export. It writes the checkpoint last, so a
+// crash leaves the earlier export valid. It returns ErrOtherLog, and writes nothing, if dir holds a different log.
 func Export(ctx context.Context, l Log, dir string) error {
 	head, err := l.source.Head(l.author)
 	if err != nil {
@@ -41,7 +39,7 @@ func Export(ctx context.Context, l Log, dir string) error {
 	return nil
 }
 
-// exported returns the size of the log that the directory has.
+// exported returns the number of entries already exported to dir, after checking that they are a prefix of l.
 func (l Log) exported(head ledger.Head, dir string) (uint64, error) {
 	signed, err := os.ReadFile(filepath.Join(dir, "checkpoint"))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -82,8 +80,8 @@ func readCheckpoint(signed []byte) (ledger.Checkpoint, error) {
 	return ledger.ParseCheckpointText(n.Text)
 }
 
-// exportLevel writes the tiles of a level, or the bundles, that a log of done
-// entries has not all of.
+// exportLevel writes the tiles of p's level, or the entry bundles, that changed as the log grew from done to size
+// entries.
 func (l Log) exportLevel(ctx context.Context, dir string, p Path, done, size uint64) error {
 	for p.N = done >> ((p.Level + 1) * height); ; p.N++ {
 		if p.Width = widthAt(p.Level, p.N, size); p.Width == 0 {
@@ -99,8 +97,7 @@ func (l Log) exportLevel(ctx context.Context, dir string, p Path, done, size uin
 	}
 }
 
-// writeFile puts a file into its place, whole and durable, unless it is there
-// already.
+// writeFile writes a file atomically and durably, unless it already has the content b.
 func writeFile(name string, b []byte) error {
 	if old, err := os.ReadFile(name); err == nil && bytes.Equal(old, b) {
 		return nil

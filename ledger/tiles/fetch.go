@@ -12,12 +12,12 @@ import (
 
 // Fetcher gets resources of a log by their paths.
 type Fetcher interface {
-	// Fetch returns fs.ErrNotExist when the resource is not there, and an
-	// error when it has more than limit bytes.
+	// Fetch returns the resource at path. It returns fs.ErrNotExist if there is none, and fails if it exceeds limit
+	// bytes.
 	Fetch(ctx context.Context, path string, limit int64) ([]byte, error)
 }
 
-// HTTP fetches below a prefix.
+// HTTP is a Fetcher for a log that is served under the URL Prefix.
 type HTTP struct {
 	Prefix *url.URL
 	Client *http.Client // http.DefaultClient, if nil
@@ -48,7 +48,7 @@ func (h HTTP) Fetch(ctx context.Context, path string, limit int64) ([]byte, erro
 	}
 }
 
-// Dir fetches from a file system: what Export wrote, or anybody else.
+// Dir is a Fetcher for a tiled log in a file system, such as one written by Export.
 type Dir struct{ FS fs.FS }
 
 // Fetch implements Fetcher.

@@ -9,16 +9,15 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// Source has logs by their authors; ledger.Ledger is one, and every
-// ledger.Store. What it does not have is ledger.ErrUnknownAuthor or
-// ledger.ErrNotFound.
+// Source gives read access to logs by author. *ledger.Ledger and every ledger.Store implement it. Missing data is
+// reported as ledger.ErrUnknownAuthor or ledger.ErrNotFound.
 type Source interface {
 	Head(author ledger.AuthorID) (ledger.Head, error)
 	Leaves(author ledger.AuthorID, from, to uint64) ([][]byte, error)
 	Hashes(author ledger.AuthorID, indexes []int64) ([]tlog.Hash, error)
 }
 
-// Log is one log as resources.
+// Log presents one author's log as tlog-tiles resources: checkpoint, tiles and entry bundles.
 type Log struct {
 	source Source
 	author ledger.AuthorID
@@ -36,8 +35,7 @@ func (l Log) Checkpoint() ([]byte, error) {
 	return head.Checkpoint, nil
 }
 
-// Tile returns a tile or bundle, or ledger.ErrNotFound when the log is not as
-// long.
+// Tile returns the tile or entry bundle at p, or ledger.ErrNotFound if the log is too short.
 func (l Log) Tile(ctx context.Context, p Path) ([]byte, error) {
 	head, err := l.source.Head(l.author)
 	if err != nil {
@@ -80,7 +78,7 @@ func (l Log) hashes(p Path) ([]byte, error) {
 	return b, nil
 }
 
-// rootAt is the root that the log had at a size, at least 1.
+// rootAt returns the Merkle root of the first size entries. size must be at least 1.
 func (l Log) rootAt(size uint64) (tlog.Hash, error) {
 	return tlog.TreeHash(int64(size), tlog.HashReaderFunc(func(indexes []int64) ([]tlog.Hash, error) {
 		return l.source.Hashes(l.author, indexes)

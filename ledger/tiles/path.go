@@ -8,18 +8,18 @@ import (
 
 const (
 	maxLevel = 63
-	maxIndex = 1 << 40 // of a tile, beyond any log
+	maxIndex = 1 << 40 // largest tile index; more than any log needs
 )
 
 // Path names a tile or an entry bundle.
 type Path struct {
-	Entries bool   // a bundle; then Level is 0
-	Level   int    // 0: hashes of entries
+	Entries bool   // names an entry bundle; Level is then 0
+	Level   int    // level 0 holds the leaf hashes
 	N       uint64 // index in the level
-	Width   int    // 1 to 256, which is a full one
+	Width   int    // number of hashes or entries; 256 in a full tile
 }
 
-// String returns the path below the prefix of the log.
+// String returns the path relative to the log's URL prefix.
 func (p Path) String() string {
 	var b strings.Builder
 	b.WriteString("tile/")
@@ -53,8 +53,7 @@ func ParsePath(s string) (Path, error) {
 	return p, nil
 }
 
-// parsePath takes a path apart; whether it is the one spelling is for the
-// caller to see.
+// parsePath parses a tile path without checking that it is canonical.
 func parsePath(s string) (Path, bool) {
 	p := Path{Width: fullWidth}
 	rest, ok := strings.CutPrefix(s, "tile/")
@@ -89,7 +88,7 @@ func parsePath(s string) (Path, bool) {
 	return p, true
 }
 
-// widthAt is how much of tile n of a level a log of this size has; 0: nothing.
+// widthAt returns the width of tile n at level in a log of size entries, or 0 if the tile does not exist.
 func widthAt(level int, n, size uint64) int {
 	if level*height >= 64 {
 		return 0

@@ -25,10 +25,10 @@ const (
 
 var strictBase64 = base64.StdEncoding.Strict()
 
-// Proof is a tlog-proof: that some entry is in the log of a checkpoint.
+// Proof is an inclusion proof in the C2SP tlog-proof format.
 type Proof struct {
 	Extra      []byte // not authenticated; nil: none
-	Index      uint64 // of the entry
+	Index      uint64 // index of the proven entry
 	Hashes     []tlog.Hash
 	Checkpoint []byte // signed note
 }
@@ -56,8 +56,7 @@ func badProof(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrBadProof, fmt.Sprintf(format, args...))
 }
 
-// ParseProof reads what Encode wrote. Of the checkpoint it checks that it is a
-// note.
+// ParseProof parses a tlog-proof. It checks only that the checkpoint is a well-formed note.
 func ParseProof(b []byte) (*Proof, error) {
 	if len(b) > MaxProof {
 		return nil, badProof("%d bytes, the limit is %d", len(b), MaxProof)
@@ -95,7 +94,7 @@ func ParseProof(b []byte) (*Proof, error) {
 	return p, nil
 }
 
-// decode takes strict base64; the package of Go skips line ends.
+// decode decodes strict base64. It rejects line breaks, which encoding/base64 would skip.
 func decode(s string) ([]byte, error) {
 	if strings.ContainsAny(s, "\r\n") {
 		return nil, base64.CorruptInputError(0)
@@ -109,8 +108,7 @@ func parseIndex(line string) (uint64, bool) {
 	return index, ok && err == nil && strconv.FormatUint(index, 10) == digits
 }
 
-// Verify checks that leaf is the entry of the proof, in the log that verify
-// accepts the checkpoint of.
+// Verify checks p's checkpoint with verify, and then that leaf is included at p.Index.
 func (p *Proof) Verify(leaf []byte, verify Verify) (ledger.Checkpoint, error) {
 	c, err := verify(p.Checkpoint)
 	if err != nil {

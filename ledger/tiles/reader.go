@@ -14,8 +14,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/note"
 )
 
-// Reader reads a log at one checkpoint. Everything that it returns was verified
-// against that. Its methods may be called concurrently.
+// Reader reads a tiled log at a fixed checkpoint, and verifies all data against it. It is safe for concurrent use.
 type Reader struct {
 	fetcher    Fetcher
 	checkpoint ledger.Checkpoint
@@ -27,7 +26,7 @@ type Reader struct {
 // maxTiles bounds the tiles that a reader keeps, 8 KiB each.
 const maxTiles = 256
 
-// Open fetches the newest checkpoint of a log.
+// Open fetches and verifies a log's latest checkpoint, and returns a Reader for it.
 func Open(ctx context.Context, f Fetcher, verify Verify) (*Reader, error) {
 	signed, err := f.Fetch(ctx, "checkpoint", note.MaxSize)
 	if err != nil {
@@ -36,7 +35,7 @@ func Open(ctx context.Context, f Fetcher, verify Verify) (*Reader, error) {
 	return OpenAt(f, signed, verify)
 }
 
-// OpenAt reads a log at a checkpoint that came in some other way.
+// OpenAt is like Open, but uses the given checkpoint instead of fetching one.
 func OpenAt(f Fetcher, signed []byte, verify Verify) (*Reader, error) {
 	c, err := verify(signed)
 	if err != nil {
@@ -45,10 +44,10 @@ func OpenAt(f Fetcher, signed []byte, verify Verify) (*Reader, error) {
 	return &Reader{fetcher: f, checkpoint: c, signed: signed, tiles: cache.New[tlog.Tile, []byte](maxTiles)}, nil
 }
 
-// Checkpoint returns what everything is verified against, and its note.
+// Checkpoint returns the reader's checkpoint, both parsed and as a signed note.
 func (r *Reader) Checkpoint() (c ledger.Checkpoint, signed []byte) { return r.checkpoint, r.signed }
 
-// Entry returns one entry.
+// Entry returns the verified entry at index.
 func (r *Reader) Entry(ctx context.Context, index uint64) ([]byte, error) {
 	var out []byte
 	err := r.Entries(ctx, index, index+1, func(_ uint64, leaf []byte) error {
@@ -58,8 +57,8 @@ func (r *Reader) Entry(ctx context.Context, index uint64) ([]byte, error) {
 	return out, err
 }
 
-// Entries calls fn with entries from to to-1 in order, and returns its first
-// error. The leaf is not to be kept: it shares memory with its neighbours.
+// Entries calls fn with each entry in [from, to), and stops at the first error. fn must not retain leaf, which shares
+// a buffer with other entries.
 func (r *Reader) Entries(ctx context.Context, from, to uint64, fn func(index uint64, leaf []byte) error) error {
 	if from > to || to > r.checkpoint.Size {
 		return fmt.Errorf("reading entries %d to %d: %w: it has %d", from, to, ledger.ErrNotFound, r.checkpoint.Size)
@@ -85,7 +84,7 @@ func (r *Reader) Entries(ctx context.Context, from, to uint64, fn func(index uin
 	return nil
 }
 
-// bundle fetches entries that nobody has verified.
+// bundle fetches the entries of bundle n without verifying them.
 func (r *Reader) bundle(ctx context.Context, n uint64) ([][]byte, error) {
 	width := widthAt(0, n, r.checkpoint.Size)
 	p := Path{Entries: true, N: n, Width: width}
@@ -103,7 +102,7 @@ func (r *Reader) bundle(ctx context.Context, n uint64) ([][]byte, error) {
 	return leaves[:width], nil
 }
 
-// check wants leaves to be the entries from first on.
+// check verifies leaves against the log's leaf hashes, starting at index first.
 func (r *Reader) check(ctx context.Context, first uint64, leaves [][]byte) error {
 	indexes := make([]int64, len(leaves))
 	for i := range indexes {
@@ -133,8 +132,7 @@ func (r *Reader) Prove(ctx context.Context, index uint64) (*Proof, error) {
 	return &Proof{Index: index, Hashes: hashes, Checkpoint: r.signed}, nil
 }
 
-// ProveConsistency returns the proof that the log begins with what it was at
-// size older, at least 1.
+// ProveConsistency returns the consistency proof from size older, at least 1, to the reader's checkpoint.
 func (r *Reader) ProveConsistency(ctx context.Context, older uint64) ([]tlog.Hash, error) {
 	if older == 0 || older > r.checkpoint.Size {
 		return nil, fmt.Errorf("proving growth from %d: %w: it has %d", older, ledger.ErrNotFound, r.checkpoint.Size)
@@ -146,7 +144,7 @@ func (r *Reader) ProveConsistency(ctx context.Context, older uint64) ([]tlog.Has
 	return proof, nil
 }
 
-// hashes reads hashes out of tiles that it verifies.
+// hashes returns a HashReader that fetches and verifies tiles on demand.
 func (r *Reader) hashes(ctx context.Context) tlog.HashReader {
 	c := r.checkpoint
 	return tlog.HashReaderFunc(func(indexes []int64) ([]tlog.Hash, error) {
@@ -166,7 +164,7 @@ func (r *Reader) hashes(ctx context.Context) tlog.HashReader {
 type tileReader struct {
 	r   *Reader
 	ctx context.Context
-	err error // of fetching
+	err error // last fetch error
 }
 
 // Height implements tlog.TileReader.
@@ -183,14 +181,14 @@ func (t *tileReader) ReadTiles(tiles []tlog.Tile) ([][]byte, error) {
 	return out, nil
 }
 
-// SaveTiles implements tlog.TileReader: these are verified.
+// SaveTiles implements tlog.TileReader by caching the verified tiles.
 func (t *tileReader) SaveTiles(tiles []tlog.Tile, data [][]byte) {
 	for i, tile := range tiles {
 		t.r.tiles.Set(tile, data[i])
 	}
 }
 
-// tile returns a verified tile, or fetches it.
+// tile returns a tile from the cache, or fetches it for the caller to verify.
 func (r *Reader) tile(ctx context.Context, tile tlog.Tile) ([]byte, error) {
 	if known, ok := r.tiles.Get(tile); ok {
 		return known, nil
@@ -210,8 +208,7 @@ func (r *Reader) tile(ctx context.Context, tile tlog.Tile) ([]byte, error) {
 	return b[:tile.W*tlog.HashSize], nil
 }
 
-// fetch gets a tile or bundle, or, where a partial one is not kept any more,
-// the full one.
+// fetch fetches a tile or bundle. If a partial one no longer exists, it falls back to the full one.
 func (r *Reader) fetch(ctx context.Context, p Path, limit int64) (b []byte, full bool, err error) {
 	b, err = r.fetcher.Fetch(ctx, p.String(), limit)
 	if err == nil || p.Width == fullWidth || !errors.Is(err, fs.ErrNotExist) {

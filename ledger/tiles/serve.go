@@ -12,8 +12,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// Handler serves one log. Errors that are not the client's are given to report,
-// if it is not nil.
+// Handler serves one log over HTTP. Server-side errors are passed to report, if it is not nil.
 func Handler(l Log, report func(error)) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		serve(w, r, l, strings.TrimPrefix(r.URL.Path, "/"), report)
@@ -33,9 +32,8 @@ func Handlers(s Source, report func(error)) http.Handler {
 	})
 }
 
-// tileCacheControl is how long tiles may be kept without asking again. C2SP has them immutable, as
-// those of a log that only grows are; here an author who recovers from a theft replaces
-// what the thief signed.
+// tileCacheControl is the Cache-Control header for tiles. C2SP treats tiles as immutable, but these can change when an
+// author recovers from key theft and replaces the thief's entries.
 const tileCacheControl = "public, max-age=300"
 
 func serve(w http.ResponseWriter, r *http.Request, l Log, path string, report func(error)) {
@@ -83,7 +81,7 @@ func serve(w http.ResponseWriter, r *http.Request, l Log, path string, report fu
 	send(w, "application/octet-stream", b)
 }
 
-// etagOf names the bytes of an answer, so that who kept them need not get them again.
+// etagOf returns the ETag for the response body b. coded means that it is sent gzip-encoded.
 func etagOf(b []byte, coded bool) string {
 	sum := sha256.Sum256(b)
 	if coded {
@@ -106,7 +104,7 @@ func sendCompressed(w http.ResponseWriter, b []byte) {
 	_ = z.Close()
 }
 
-// acceptsGzip understands lists of encodings, with or without weights.
+// acceptsGzip reports whether r's Accept-Encoding header lists gzip with a non-zero weight.
 func acceptsGzip(r *http.Request) bool {
 	for item := range strings.SplitSeq(strings.Join(r.Header.Values("Accept-Encoding"), ","), ",") {
 		name, weight, _ := strings.Cut(item, ";")

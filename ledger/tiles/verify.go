@@ -7,12 +7,11 @@ import (
 	"github.com/dockchains/dockchain/ledger/note"
 )
 
-// Verify says whether a signed note is the checkpoint of the log that somebody
-// wants to read.
+// Verify parses a signed note, and returns an error unless it is an authentic checkpoint of the expected log.
 type Verify func(signed []byte) (ledger.Checkpoint, error)
 
-// ByKeys accepts checkpoints that one of the keys signed, whose names are the
-// origins of their logs.
+// ByKeys returns a Verify that accepts checkpoints signed by one of keys. The key's name must equal the checkpoint's
+// origin.
 func ByKeys(keys ...note.Key) Verify {
 	return func(signed []byte) (ledger.Checkpoint, error) {
 		n, err := note.Parse(signed)
@@ -35,9 +34,8 @@ func ByKeys(keys ...note.Key) Verify {
 	}
 }
 
-// ByAuthor accepts checkpoints of an author's log, signed by the keys that the
-// inception and the key events after it name. They prove themselves, so they may
-// come from anybody.
+// ByAuthor returns a Verify that accepts checkpoints signed by the author's latest keys, as derived from inception and
+// events. Both are verified, so they may come from an untrusted source.
 func ByAuthor(author ledger.AuthorID, inception []byte, events ...ledger.KeyEvent) (Verify, error) {
 	if ledger.AuthorIDOf(inception) != author {
 		return nil, fmt.Errorf("reading inception: %w", ledger.ErrWrongAuthor)

@@ -13,15 +13,15 @@ import (
 	"github.com/dockchains/dockchain/ledger/note"
 )
 
-// Transport carries the body of a request to a witness and its answer back.
+// Transport sends an add-checkpoint request body to a witness and returns the response.
 type Transport interface {
 	AddCheckpoint(ctx context.Context, body []byte) (Answer, error)
 }
 
-// Prover proves that a log of newer entries begins with that of older ones.
+// Prover returns a log's consistency proof from size older to size newer.
 type Prover func(ctx context.Context, older, newer uint64) ([]tlog.Hash, error)
 
-// Client asks one witness. Its methods may be called concurrently.
+// Client requests cosignatures from one witness. It is safe for concurrent use.
 type Client struct {
 	transport Transport
 	key       note.Key
@@ -37,11 +37,11 @@ func NewClient(key note.Key, t Transport) *Client {
 	return &Client{transport: t, key: key, sizes: cache.New[string, uint64](maxSizes)}
 }
 
-// Key verifies what the witness signs.
+// Key returns the witness's verifier key.
 func (c *Client) Key() note.Key { return c.key }
 
-// maxTries bounds the requests for one cosignature: a wrong guess of the size,
-// and a race or two that others win.
+// maxTries limits the requests for one cosignature. It allows for a wrong guess of the witness's size and a few lost
+// races.
 const maxTries = 4
 
 // Cosign gets the witness's cosignature on a signed checkpoint.
@@ -61,9 +61,8 @@ func (c *Client) Cosign(ctx context.Context, checkpoint []byte, prove Prover) (n
 	return sig, nil
 }
 
-// Seen is how many entries of the log of a signed checkpoint the witness has cosigned, 0 if
-// it knows none. Unlike Cosign it tells the witness nothing new. ErrFork means that it has
-// cosigned another root for the size of the checkpoint.
+// Seen returns the size at which the witness last cosigned checkpoint's log, or 0 if it never did. Unlike Cosign, it
+// does not advance that size. ErrFork means that the witness has cosigned a different root at the checkpoint's size.
 func (c *Client) Seen(ctx context.Context, checkpoint []byte) (uint64, error) {
 	n, head, err := readCheckpoint(checkpoint)
 	size := uint64(0)
@@ -76,8 +75,8 @@ func (c *Client) Seen(ctx context.Context, checkpoint []byte) (uint64, error) {
 	return size, nil
 }
 
-// seen says that the witness has all of the checkpoint: it cosigns again what it has, and
-// else tells its size.
+// seen implements Seen by sending the checkpoint's own size as the old size. The witness either cosigns again, or
+// responds with its actual size.
 func (c *Client) seen(ctx context.Context, n note.Note, head ledger.Checkpoint, checkpoint []byte) (uint64, error) {
 	a, err := c.transport.AddCheckpoint(ctx, Request{Old: head.Size, Checkpoint: checkpoint}.Encode())
 	if err != nil {
@@ -140,7 +139,7 @@ func (c *Client) cosign(ctx context.Context, n note.Note, head ledger.Checkpoint
 				return note.Sig{}, err
 			}
 		case http.StatusUnprocessableEntity:
-			if old == head.Size { // the sizes are the same, and there was no proof to refuse
+			if old == head.Size { // no proof was sent, so the roots must differ
 				return note.Sig{}, &SizeError{Size: old, Fork: true}
 			}
 			return note.Sig{}, a.err()
@@ -151,7 +150,7 @@ func (c *Client) cosign(ctx context.Context, n note.Note, head ledger.Checkpoint
 	return note.Sig{}, errTooManyRaces
 }
 
-// conflict returns the size to begin the next request at.
+// conflict handles a 409 response and returns the old size to retry with.
 func (c *Client) conflict(a Answer, sent uint64, head ledger.Checkpoint) (uint64, error) {
 	size, err := a.size()
 	if err != nil {
@@ -160,7 +159,7 @@ func (c *Client) conflict(a Answer, sent uint64, head ledger.Checkpoint) (uint64
 	switch {
 	case size > head.Size:
 		return 0, errors.Join(ErrAhead, &SizeError{Size: size})
-	case size == sent && size == head.Size: // as witnesses said before July 2026
+	case size == sent && size == head.Size: // how witnesses reported a fork before July 2026
 		return 0, &SizeError{Size: size, Fork: true}
 	case size == sent:
 		return 0, fmt.Errorf("%w: a conflict with the size that it has", ErrBadAnswer)
@@ -169,8 +168,7 @@ func (c *Client) conflict(a Answer, sent uint64, head ledger.Checkpoint) (uint64
 	return size, nil
 }
 
-// pick returns the cosignature of this witness among signature lines, of which
-// those of unknown keys are ignored.
+// pick finds and verifies this witness's cosignature of n in lines, ignoring other keys.
 func (c *Client) pick(n note.Note, lines []byte) (note.Sig, error) {
 	sigs, err := note.ParseSigs(lines)
 	if err != nil {
@@ -183,9 +181,9 @@ func (c *Client) pick(n note.Note, lines []byte) (note.Sig, error) {
 	return sig, nil
 }
 
-// Collect asks all witnesses at once and returns the checkpoint with their
-// cosignatures: as soon as enough says so of what is there, or when all have
-// answered. Then the error joins what went wrong. Nil enough waits for all.
+// Collect requests cosignatures from all witnesses concurrently and returns the cosigned checkpoint. It returns early
+// once enough, which may be nil, reports true. Otherwise it waits for all witnesses and also returns their joined
+// errors.
 func Collect(ctx context.Context, checkpoint []byte, prove Prover, witnesses []*Client, enough func(note.Note) bool) (note.Note, error) {
 	n, err := note.Parse(checkpoint)
 	if err != nil {

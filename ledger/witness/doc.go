@@ -1,7 +1,6 @@
-// Package witness cosigns checkpoints that it has seen grow consistently, and
-// asks others to: C2SP tlog-witness (https://c2sp.org/tlog-witness). Any node
-// can be a witness of any log, ours or other people's, and any witness of that
-// network can be ours.
+// Package witness implements the server and client of C2SP tlog-witness
+// (https://c2sp.org/tlog-witness). A witness cosigns checkpoints that are consistent with those it
+// saw before. Both sides interoperate with third-party logs and witnesses.
 //
 // # Request
 //
@@ -19,7 +18,7 @@
 //
 //	— example.com/behind-the-sofa Az3grlgtzPICa5OS8npVmf1Myq/5IZniMp+ZJurmRDeO…
 //
-// # Answer
+// # Response
 //
 //	200  signature lines: cosignature/v1 of the witness
 //	400  malformed, or old is larger than the checkpoint
@@ -28,31 +27,26 @@
 //	409  old is not what was cosigned last; the body is the size that was, with
 //	     a newline, as text/x.tlog.size
 //	422  the proof does not verify; or the size is the one that was cosigned last,
-//	     and the root is another: a fork; or a log without entries has not the
-//	     root of one
+//	     and the root differs: a fork; or an empty log has the wrong
+//	     root
 //
 // Until July 2026 the specification had 409 for a fork, with the size that was
 // sent; a Client understands both.
 //
 // # What a witness promises
 //
-// Per origin it cosigns trees that contain each other, in ascending order, at
-// times that do not descend. It writes down what it will say, durably, before
-// it says it; a crash between the two leaves a record that nobody was told of,
-// which a repeated request gets cosigned. Checking and writing is one
-// compare-and-swap of the Store, so that two requests, or two processes over
-// one store, cannot roll each other back.
+// For each origin, a witness cosigns only consistent trees, with sizes and times that never
+// decrease. It records a checkpoint durably before it responds; after a crash in between, repeating
+// the request yields the cosignature. Each update is a compare-and-swap on the Store, so concurrent
+// requests or processes cannot roll each other back.
 //
-// There is one exception, which the specification does not know: an author whose
-// key signed two histories decides between them with keys that the log had
-// committed to (package ledger). A witness that has read the log and that decision
-// gives up what it cosigned of the other history, and begins anew, with an answer
-// of 409 and size 0. To witnesses that know fixed keys only, the changed keys make
-// it a log that they do not know, until their operator says so.
+// There is one exception, which is not in the specification. An author can resolve a fork by
+// rotating to the pre-committed keys (see package ledger). A witness that has read this key event
+// discards its record of the losing history, and starts over with a response of 409 and size 0.
+// Witnesses with fixed keys reject the log until their operator adds the new keys.
 //
-// Time only goes forward: with a clock that was a day ahead and was set right,
-// a log's cosignatures keep the latest time they had until the clock gets
-// there. What a quorum of clocks says is for package policy to judge.
+// If the clock is set back, a log's cosignatures repeat their latest time until the clock catches
+// up. Package policy evaluates the times of a quorum.
 package witness
 
 import (
@@ -60,7 +54,7 @@ import (
 	"fmt"
 )
 
-// What can be wrong with a request. The answer to each is above.
+// Errors of the witness protocol. The package comment lists the corresponding status codes.
 var (
 	ErrMalformed      = errors.New("malformed request to a witness")
 	ErrUnknownLog     = errors.New("witness does not know this log")
@@ -77,11 +71,11 @@ var (
 	errProofFromEmpty = fmt.Errorf("%w: a proof from size 0 has no lines", ErrInconsistent)
 )
 
-// A SizeError is ErrStale with the size that the witness has cosigned. When
-// that is the size that was asked for, it is ErrFork too.
+// A SizeError reports the log size that the witness last cosigned. It matches ErrStale, and also ErrFork if Fork is
+// set.
 type SizeError struct {
-	Size uint64 // entries
-	Fork bool   // the size is right and the root is another
+	Size uint64 // number of entries
+	Fork bool   // the size matches, but the root differs
 }
 
 func (e *SizeError) Error() string {
@@ -91,7 +85,7 @@ func (e *SizeError) Error() string {
 	return fmt.Sprintf("%v: %d entries", ErrStale, e.Size)
 }
 
-// Is says what the error is for errors.Is.
+// Is reports whether target is ErrStale, or ErrFork when e.Fork is set.
 func (e *SizeError) Is(target error) bool {
 	return target == ErrStale || e.Fork && target == ErrFork
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/dockchains/dockchain/ledger/note"
 )
 
-// Serve answers the body of a request. The error is for the operator's eyes:
-// the answer tells no more than its kind.
+// Serve handles the body of an add-checkpoint request and always returns a response. The error has details for the
+// operator that the response omits.
 func (w *Witness) Serve(ctx context.Context, body []byte) (Answer, error) {
 	r, err := ParseRequest(body)
 	if err != nil {
@@ -32,8 +32,7 @@ func (w *Witness) Serve(ctx context.Context, body []byte) (Answer, error) {
 	return Answer{http.StatusOK, textType, note.EncodeSigs([]note.Sig{sig})}, nil
 }
 
-// Handler serves POST /add-checkpoint. Errors that are not the client's are
-// given to report, if it is not nil.
+// Handler serves POST /add-checkpoint. Server-side errors are passed to report, if it is not nil.
 func (w *Witness) Handler(report func(error)) http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST /add-checkpoint", func(rw http.ResponseWriter, r *http.Request) {
@@ -54,7 +53,7 @@ func (w *Witness) Handler(report func(error)) http.Handler {
 	return mux
 }
 
-// HTTP carries requests to a witness by its submission prefix.
+// HTTP is a Transport that posts to the witness whose submission URL is Prefix.
 type HTTP struct {
 	Prefix *url.URL
 	Client *http.Client // http.DefaultClient, if nil

@@ -10,19 +10,20 @@ import (
 	"github.com/dockchains/dockchain/ledger/note"
 )
 
-// A journal is a log of an author beside the one that the author's id stands for. Nobody
-// but its author reads it: witnesses see its checkpoints alone. Its origin is that of the
-// author's log and a number: public/l/bafkrei…/journal/5577006791947779410. Its size is
-// not that of the author's log, so that the author's newest keys sign it whatever it is.
+// journalPart separates the author's log origin from the journal number in a journal's origin:
+// public/l/bafkrei…/journal/5577006791947779410. A journal is an additional, private log of an author; witnesses see
+// only its checkpoints. Its size is unrelated to that of the main log, so it is always signed with the author's newest
+// keys.
 
 const journalPart = "/journal/"
 
-// JournalOrigin is that of a journal, after the origin of its author's log.
+// JournalOrigin returns the checkpoint origin of the journal with the given number. log is the origin of its author's
+// log.
 func JournalOrigin(log string, number uint64) string {
 	return log + journalPart + strconv.FormatUint(number, 10)
 }
 
-// ParseJournal says whose journal an origin names, and its number. False: it names none.
+// ParseJournal extracts the author and number from a journal's origin. ok is false for any other origin.
 func ParseJournal(origin string) (author ledger.AuthorID, number uint64, ok bool) {
 	_, rest, _ := strings.Cut(origin, "/l/")
 	name, digits, _ := strings.Cut(rest, journalPart)
@@ -37,8 +38,7 @@ func ParseJournal(origin string) (author ledger.AuthorID, number uint64, ok bool
 	return author, number, true
 }
 
-// VerifyJournal reads the checkpoint of a journal, which the newest keys of the author that
-// known is about must have signed.
+// VerifyJournal parses a journal's checkpoint and verifies it with the author's newest keys, as proven by known.
 func VerifyJournal(known *ledger.Proved, signed []byte) (ledger.Checkpoint, error) {
 	log, keys, err := newestKeys(known)
 	if err != nil {
@@ -62,7 +62,7 @@ func VerifyJournal(known *ledger.Proved, signed []byte) (ledger.Checkpoint, erro
 	return c, nil
 }
 
-// newestKeys are those that speak for an author, and the origin of the author's log.
+// newestKeys verifies known, and returns its log's origin and the author's keys at its checkpoint.
 func newestKeys(known *ledger.Proved) (log string, keys ledger.KeyState, err error) {
 	_, head, err := known.Verify()
 	if err != nil {
@@ -76,11 +76,11 @@ func newestKeys(known *ledger.Proved) (log string, keys ledger.KeyState, err err
 	return ledger.Origin(first.Inception.Network, first.Author), keys, err
 }
 
-// maxJournals bounds the journals of one author that are cosigned: a record stays of each,
-// and a node begins another one only where it was restored from a backup.
+// maxJournals is the maximum number of journals cosigned per author. Each needs a permanent record, and a node starts
+// a new one only after a restore from backup.
 const maxJournals = 64
 
-// BoundJournals cosigns no more than 64 journals of an author, whose records the store has.
+// BoundJournals wraps logs so that it rejects a new journal if s already has records for 64 journals of that author.
 func BoundJournals(logs Logs, s Store) Logs {
 	return LogsFunc(func(ctx context.Context, c ledger.Checkpoint, n note.Note) error {
 		if err := logs.Verify(ctx, c, n); err != nil {

@@ -14,20 +14,20 @@ import (
 	"github.com/dockchains/dockchain/ledger/note"
 )
 
-// An author may ask a witness which journals of its own it has cosigned: whoever deleted one on
-// its machine, with all that remembered it there, cannot have them forget it. The question is a
-// checkpoint without entries, signed as journals are, that says whom it is for, and when:
+// An author can ask a witness to list the author's journals that it has cosigned. This reveals a journal that was
+// deleted without a local trace. The query is an empty checkpoint, signed like a journal, with an extension line that
+// names the witness and the time:
 //
 //	public/l/bafkrei…/journals
 //	0
 //	47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=
 //	asks public/w/0123456789abcdef+cb7f1e0a+BAAA… 1795190400
 //
-// The answer has a line for each: its number, its entries and when it was cosigned last.
+// The response has one line per journal: its number, its size, and the time of the last cosignature.
 //
 //	5577006791947779410 4711 1795190399
 //
-// Witnesses of older releases, and those of others, know no such log, and say so.
+// Older and third-party witnesses respond that the log is unknown.
 
 const (
 	journalsPart = "/journals"
@@ -37,14 +37,15 @@ const (
 	maxClockSkew = time.Hour
 )
 
-// KnownJournal is one that a witness has cosigned.
+// KnownJournal describes a journal that a witness has cosigned.
 type KnownJournal struct {
 	Number uint64
-	Size   uint64    // entries
-	Time   time.Time // of the latest cosignature
+	Size   uint64    // number of cosigned entries
+	Time   time.Time // time of the latest cosignature
 }
 
-// AskJournals signs the question to a witness, by the origin of the author's log.
+// AskJournals returns a signed query that asks the witness to for its list of an author's journals. log is the origin
+// of the author's log.
 func AskJournals(log string, to note.Key, at time.Time, key ledger.Key) ([]byte, error) {
 	return ledger.SignCheckpoint(ledger.Checkpoint{
 		Origin: log + journalsPart, Root: emptyRoot(), Extensions: queryPrefix + to.String() + " " + strconv.FormatInt(at.Unix(), 10) + "\n",
@@ -58,7 +59,8 @@ func isJournalsQuery(origin string) bool {
 	return asks && err == nil
 }
 
-// isCurrentQuery reports whether the extension lines of a question name this witness and this hour.
+// isCurrentQuery reports whether a journal query's extension lines name this witness and a time within maxClockSkew of
+// now.
 func (w *Witness) isCurrentQuery(lines string) bool {
 	line, ok := strings.CutSuffix(lines, "\n")
 	to, at, cut := strings.Cut(strings.TrimPrefix(line, queryPrefix), " ")
@@ -67,7 +69,7 @@ func (w *Witness) isCurrentQuery(lines string) bool {
 		w.cfg.Now().Sub(time.Unix(int64(seconds), 0)).Abs() <= maxClockSkew
 }
 
-// handleJournals answers the question, to nobody but the author.
+// handleJournals verifies that the author signed the query, and returns the list of the author's cosigned journals.
 func (w *Witness) handleJournals(ctx context.Context, c ledger.Checkpoint, n note.Note) ([]byte, error) {
 	if err := w.cfg.Logs.Verify(ctx, c, n); err != nil {
 		return nil, fmt.Errorf("verifying question: %w", err)
@@ -89,7 +91,7 @@ func (w *Witness) handleJournals(ctx context.Context, c ledger.Checkpoint, n not
 	return b, nil
 }
 
-// ParseKnownJournals reads the answer, at most 64 journals.
+// ParseKnownJournals parses the response to a journal query, which lists at most 64 journals.
 func ParseKnownJournals(b []byte) ([]KnownJournal, error) {
 	var out []KnownJournal
 	for line := range strings.Lines(string(b)) {
@@ -107,8 +109,8 @@ func ParseKnownJournals(b []byte) ([]KnownJournal, error) {
 	return out, nil
 }
 
-// Journals sends a question of AskJournals. ErrUnknownLog: the witness does not know the author,
-// or no such question.
+// Journals sends a query made by AskJournals and returns the listed journals. It returns ErrUnknownLog if the witness
+// does not know the author or does not support the query.
 func (c *Client) Journals(ctx context.Context, question []byte) ([]KnownJournal, error) {
 	a, err := c.transport.AddCheckpoint(ctx, Request{Checkpoint: question}.Encode())
 	if err == nil && a.Status != http.StatusOK {
@@ -128,7 +130,7 @@ func (c *Client) Journals(ctx context.Context, question []byte) ([]KnownJournal,
 	return out, nil
 }
 
-// verifyJournalsQuery wants a question to be asked by the author that known is about.
+// verifyJournalsQuery checks that signed is a journal query signed by the author's newest keys, as proven by known.
 func verifyJournalsQuery(known *ledger.Proved, signed []byte) error {
 	log, keys, err := newestKeys(known)
 	if err != nil {

@@ -12,19 +12,17 @@ import (
 	"github.com/dockchains/dockchain/ledger/note"
 )
 
-// Logs says whose checkpoints are cosigned.
+// Logs decides which logs a witness cosigns, and authenticates their checkpoints.
 type Logs interface {
-	// Verify returns nil when the log of the checkpoint's origin signed it,
-	// ErrUnknownLog when no log of this origin is witnessed here, and
-	// ErrUntrusted when it did not sign. The checkpoint is that of the note.
+	// Verify checks the log's signature on the note n, whose parsed text is c. It returns ErrUnknownLog if the origin
+	// is not witnessed, and ErrUntrusted if the signature is missing or invalid.
 	Verify(ctx context.Context, c ledger.Checkpoint, n note.Note) error
 }
 
-// Keys are logs, by their origins, with fixed keys of type 0x01, any one of
-// which suffices.
+// Keys implements Logs with fixed Ed25519 keys for each origin. A signature by any one of an origin's keys suffices.
 type Keys map[string][]note.Key
 
-// NewKeys returns the logs whose origins are the names of their keys.
+// NewKeys returns a Keys that uses each key's name as the origin of its log.
 func NewKeys(keys ...note.Key) (Keys, error) {
 	out := Keys{}
 	for _, k := range keys {
@@ -61,10 +59,10 @@ func (l Keys) Verify(_ context.Context, c ledger.Checkpoint, n note.Note) error 
 	return nil
 }
 
-// Origins are the logs, in ascending order.
+// Origins returns the sorted origins of the logs.
 func (l Keys) Origins() []string { return slices.Sorted(maps.Keys(l)) }
 
-// LogsFunc makes Logs of a function.
+// LogsFunc adapts a function to the Logs interface.
 type LogsFunc func(ctx context.Context, c ledger.Checkpoint, n note.Note) error
 
 // Verify implements Logs.
@@ -72,15 +70,14 @@ func (f LogsFunc) Verify(ctx context.Context, c ledger.Checkpoint, n note.Note) 
 	return f(ctx, c, n)
 }
 
-// AuthorProver proves entries of authors' logs; ledger.Ledger is one.
+// AuthorProver proves entries of authors' logs. *ledger.Ledger implements it.
 type AuthorProver interface {
 	Prove(ctx context.Context, author ledger.AuthorID, index uint64) (*ledger.Proved, error)
 }
 
-// Authors are the logs of the authors that this node has, signed by the keys
-// that they had at the size of the checkpoint, as far as the node has read them;
-// and the journals of these authors, and questions about them, signed by the keys that they
-// have now.
+// Authors returns a Logs that accepts the authors known to p. A log checkpoint must be signed by the author's keys at
+// its size, as far as p knows them. Journal checkpoints and journal queries must be signed by the author's current
+// keys.
 func Authors(p AuthorProver) Logs {
 	return LogsFunc(func(ctx context.Context, c ledger.Checkpoint, n note.Note) error {
 		log, asks := strings.CutSuffix(c.Origin, journalsPart)

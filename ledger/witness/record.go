@@ -9,13 +9,13 @@ import (
 	"github.com/dockchains/dockchain/ledger/note"
 )
 
-// recordVersion begins an encoded record; the next format gets the next number.
+// recordVersion is the format version in the first byte of an encoded Record.
 const recordVersion = 1
 
 const recordHead = 1 + 8 + tlog.HashSize + 8
 
-// Encode returns the record for a store of bytes: version 1, size (8 bytes, big
-// endian), root, time (8 bytes, big endian), checkpoint.
+// Encode returns the record's storage format: version 1, size (8 bytes, big endian), root, time (8 bytes, big endian),
+// checkpoint.
 func (r Record) Encode() []byte {
 	b := make([]byte, 0, recordHead+len(r.Checkpoint))
 	b = append(b, recordVersion)

@@ -18,19 +18,19 @@ const (
 	// MaxRequest bounds the body of a request in bytes.
 	MaxRequest = note.MaxSize + (MaxProof+1)*64
 
-	maxDigits = 19 // of a size
+	maxDigits = 19 // decimal digits in a log size
 )
 
 var strictBase64 = base64.StdEncoding.Strict()
 
 // Request is the body of an add-checkpoint request.
 type Request struct {
-	Old        uint64      // entries of the tree that the proof begins at
-	Proof      []tlog.Hash // that the checkpoint's tree begins with that one
+	Old        uint64      // log size that the witness last cosigned
+	Proof      []tlog.Hash // consistency proof from Old to the checkpoint
 	Checkpoint []byte      // signed note
 }
 
-// Encode returns the body.
+// Encode returns r as a tlog-witness request body.
 func (r Request) Encode() []byte {
 	b := strconv.AppendUint([]byte("old "), r.Old, 10)
 	b = append(b, '\n')
@@ -42,8 +42,7 @@ func (r Request) Encode() []byte {
 	return append(b, r.Checkpoint...)
 }
 
-// ParseRequest reads what Encode wrote. Of the checkpoint it checks that it is
-// a note.
+// ParseRequest parses an add-checkpoint request body. It checks only that the checkpoint is a well-formed note.
 func ParseRequest(b []byte) (Request, error) {
 	if len(b) > MaxRequest {
 		return Request{}, fmt.Errorf("%w: %d bytes, the limit is %d", ErrMalformed, len(b), MaxRequest)
@@ -75,7 +74,7 @@ func ParseRequest(b []byte) (Request, error) {
 	return r, nil
 }
 
-// parseSize takes a decimal number without leading zeros.
+// parseSize parses a decimal number without leading zeros.
 func parseSize(s string) (uint64, bool) {
 	size, err := strconv.ParseUint(s, 10, 63)
 	return size, err == nil && len(s) <= maxDigits && strconv.FormatUint(size, 10) == s

@@ -11,9 +11,9 @@ import (
 	"github.com/dockchains/dockchain/ledger/note"
 )
 
-// Answer is what a witness says to a request, on whatever carries it.
+// Answer is a witness's response, independent of the transport.
 type Answer struct {
-	Status int    // as in HTTP
+	Status int    // HTTP status code
 	Type   string // media type of Body
 	Body   []byte
 }
@@ -39,7 +39,7 @@ func errorResponse(err error) Answer {
 	return Answer{status, textType, []byte(http.StatusText(status) + "\n")}
 }
 
-// statuses are the answers but 200 and 409.
+// statuses maps errors to HTTP status codes. 200 and 409 are handled separately.
 var statuses = []struct {
 	err    error
 	status int
@@ -51,8 +51,7 @@ var statuses = []struct {
 	{ErrFork, http.StatusUnprocessableEntity},
 }
 
-// Encode returns the answer for streams that have no HTTP: a line of status
-// and media type, and the body.
+// Encode serializes a for transports other than HTTP: a line with the status and media type, then the body.
 //
 //	409 text/x.tlog.size
 //	20852014
@@ -78,7 +77,7 @@ func ParseAnswer(b []byte) (Answer, error) {
 	return Answer{int(status), mediaType, bytes.Clone(body)}, nil
 }
 
-// size takes the size out of a 409.
+// size parses the witness's log size from a 409 response.
 func (a Answer) size() (uint64, error) {
 	size, ok := decodeSize(a.Body)
 	if mediaType, _, _ := strings.Cut(a.Type, ";"); !ok || mediaType != sizeType {
@@ -87,7 +86,7 @@ func (a Answer) size() (uint64, error) {
 	return size, nil
 }
 
-// err is what an answer other than 200 and 409 says.
+// err converts a status other than 200 and 409 to an error.
 func (a Answer) err() error {
 	for _, known := range statuses {
 		if a.Status == known.status {

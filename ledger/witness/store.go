@@ -9,12 +9,11 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 )
 
-// Record is the largest tree of a log that this witness cosigned. The zero
-// Record is that of a log of which it cosigned none.
+// Record is the latest checkpoint of a log that this witness has cosigned. The zero Record means none.
 type Record struct {
-	Size       uint64 // entries
+	Size       uint64 // number of entries
 	Root       tlog.Hash
-	Time       int64  // POSIX seconds, of the latest cosignature
+	Time       int64  // Unix time of the latest cosignature
 	Checkpoint []byte // the note as its log signed it
 }
 
@@ -22,20 +21,19 @@ func (r Record) isZero() bool {
 	return r.Size == 0 && r.Root == tlog.Hash{} && r.Time == 0 && len(r.Checkpoint) == 0
 }
 
-// same reports whether r says what s says, to the byte.
+// same reports whether r and s are identical.
 func (r Record) same(s Record) bool {
 	return r.Size == s.Size && r.Root == s.Root && r.Time == s.Time && string(r.Checkpoint) == string(s.Checkpoint)
 }
 
-// Latest is the record of a log.
+// Latest pairs a log's origin with its Record.
 type Latest struct {
 	Origin string
 	Record Record
 }
 
-// Store keeps one record per origin. All methods may be called concurrently,
-// by several processes if the store allows that at all. Byte slices that go in
-// or come out are not written to by anybody afterwards.
+// Store persists one Record per origin. It must be safe for concurrent use, also across processes if it supports them.
+// Byte slices passed in or returned must not be modified afterwards.
 //
 // The conformance suite is in witnesstest.
 type Store interface {
@@ -43,9 +41,8 @@ type Store interface {
 	// none.
 	Record(ctx context.Context, origin string) (Record, error)
 
-	// Swap replaces the record of an origin, if it still is old, or fails
-	// with ErrConflict and changes nothing. When it returns nil, the new
-	// record is durable.
+	// Swap durably replaces the origin's record with new if it still equals old. Otherwise it returns ErrConflict and
+	// changes nothing.
 	Swap(ctx context.Context, origin string, old, new Record) error
 
 	// Records returns up to limit records of the origins after the given one
@@ -53,8 +50,7 @@ type Store interface {
 	Records(ctx context.Context, after string, limit int) ([]Latest, error)
 }
 
-// Mem is a Store in memory, which forgets its promises with the process: for
-// tests.
+// Mem is an in-memory Store. It is only for tests, because a witness must remember its cosignatures across restarts.
 type Mem struct {
 	mu      sync.Mutex
 	records map[string]Record

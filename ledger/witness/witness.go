@@ -12,25 +12,24 @@ import (
 	"github.com/dockchains/dockchain/ledger/note"
 )
 
-// Config is what a witness is made of.
+// Config configures a Witness.
 type Config struct {
-	Name  string           // of the key in signature lines: a URL without scheme
-	Key   ledger.Key       // signs nothing else
-	Logs  Logs             // whose checkpoints are cosigned
-	Store Store            // what was cosigned
+	Name  string           // key name in signature lines: a URL without scheme
+	Key   ledger.Key       // cosigning key; must not be used for anything else
+	Logs  Logs             // selects and authenticates the logs to cosign
+	Store Store            // records the cosigned checkpoints
 	Now   func() time.Time // time.Now, if nil
 
-	// Fork, if not nil, is called with two notes by one log that have the same
-	// size and other roots, before the request is refused.
+	// Fork, if not nil, is called with two checkpoints of one log that have the same size but different roots, before
+	// the request is refused.
 	Fork func(origin string, ours, theirs []byte)
 
-	// GivenUp, if not nil, tells whether what was cosigned is of a history that
-	// its author gave up, by keys that had been committed to. Then the next one
-	// begins anew.
+	// GivenUp, if not nil, reports whether the cosigned record r belongs to a history that its author abandoned
+	// through a key event. The witness then starts the log again from size 0.
 	GivenUp func(ctx context.Context, origin string, r Record) bool
 }
 
-// Witness cosigns. Its methods may be called concurrently.
+// Witness cosigns checkpoints that are consistent with those it cosigned before. It is safe for concurrent use.
 type Witness struct {
 	cfg Config
 	key note.Key
@@ -53,22 +52,21 @@ func New(cfg Config) (*Witness, error) {
 	return &Witness{cfg: cfg, key: note.Key{Name: cfg.Name, Alg: note.CosignatureV1, Public: cfg.Key.Public()}}, nil
 }
 
-// Key verifies what the witness signs.
+// Key returns the verifier key for the witness's cosignatures.
 func (w *Witness) Key() note.Key { return w.key }
 
-// maxRaces bounds how often a request starts again because another one won.
+// maxRaces limits how often a request is retried after losing a compare-and-swap.
 const maxRaces = 32
 
-// AddCheckpoint verifies a request, writes down what it says and returns the
-// cosignature. Errors are those of the package comment; a *SizeError says what
-// was cosigned.
+// AddCheckpoint verifies a request, durably records its checkpoint, and returns the cosignature. It returns a
+// *SizeError if r.Old is not the size last cosigned. See the package comment for other failures.
 func (w *Witness) AddCheckpoint(ctx context.Context, r Request) (note.Sig, error) {
 	n, c, err := readCheckpoint(r.Checkpoint)
 	if err != nil {
 		return note.Sig{}, err
 	}
 	if isJournalsQuery(c.Origin) {
-		return note.Sig{}, ErrUnknownLog // it asks, and nothing of it is to stay
+		return note.Sig{}, ErrUnknownLog // a query must never be recorded or cosigned
 	}
 	if err := w.cfg.Logs.Verify(ctx, c, n); err != nil {
 		return note.Sig{}, fmt.Errorf("verifying checkpoint: %w", err)
@@ -108,7 +106,7 @@ func (w *Witness) record(ctx context.Context, r Request, c ledger.Checkpoint) (i
 	now := w.cfg.Now().Unix()
 	next := Record{Size: c.Size, Root: c.Root, Time: max(now, old.Time, 0), Checkpoint: r.Checkpoint}
 	if old.Size == next.Size && old.Root == next.Root && !old.isZero() {
-		next.Checkpoint = old.Checkpoint // the first note keeps its place
+		next.Checkpoint = old.Checkpoint // keep the note first seen for this tree
 	}
 	if next.same(old) {
 		return next.Time, nil
@@ -119,7 +117,7 @@ func (w *Witness) record(ctx context.Context, r Request, c ledger.Checkpoint) (i
 	return next.Time, nil
 }
 
-// compare wants the checkpoint to continue what is on record.
+// compare checks that the checkpoint c is consistent with the recorded one, old.
 func (w *Witness) compare(old Record, r Request, c ledger.Checkpoint) error {
 	if r.Old != old.Size {
 		return &SizeError{Size: old.Size}
@@ -139,7 +137,7 @@ func (w *Witness) compare(old Record, r Request, c ledger.Checkpoint) error {
 	return nil
 }
 
-// compareSame judges a checkpoint of the size that is on record.
+// compareSame checks that a checkpoint of the recorded size also has the recorded root.
 func (w *Witness) compareSame(old Record, r Request, c ledger.Checkpoint) error {
 	root := old.Root
 	if old.Size == 0 {

@@ -12,16 +12,15 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// batch is what one caller of Append has.
+// batch holds the records of one queued Append call.
 type batch struct {
 	records []record
 	done    chan struct{}
-	err     error // once done is closed
+	err     error // valid once done is closed
 }
 
-// Append writes events behind all others, in their order. When it returns nil, they are on the
-// disk. Callers that come while others are written go together. After an error, as of a full
-// disk, nothing of them is there, but for a batch of thousands, of which the beginning may be.
+// Append durably appends events in order. Concurrent calls are batched into one write. After an error, such as a full
+// disk, none of the events is stored, unless the batch needed several writes; then a prefix may be.
 func (j *Journal) Append(ctx context.Context, events []runs.Event) error {
 	if len(events) == 0 {
 		return nil
@@ -51,7 +50,7 @@ func (j *Journal) Append(ctx context.Context, events []runs.Event) error {
 	return nil
 }
 
-// dequeue takes a batch back that nobody has begun to write.
+// dequeue removes b from the queue and reports whether it was still queued.
 func (j *Journal) dequeue(b *batch) bool {
 	j.queueMu.Lock()
 	defer j.queueMu.Unlock()
@@ -63,7 +62,7 @@ func (j *Journal) dequeue(b *batch) bool {
 	return true
 }
 
-// writeQueue writes what is waiting, by whoever holds the writer.
+// writeQueue writes all queued batches. The caller holds j.writer.
 func (j *Journal) writeQueue() {
 	j.queueMu.Lock()
 	queue := j.queue
@@ -88,7 +87,8 @@ func (j *Journal) writeQueue() {
 	}
 }
 
-// write is under writer, as all below.
+// write appends records, creating the journal and new segments as needed. The caller holds j.writer, as for all
+// functions below.
 func (j *Journal) write(records []record) error {
 	if j.closed {
 		return ErrClosed
@@ -109,7 +109,7 @@ func (j *Journal) write(records []record) error {
 			return err
 		}
 		n := len(records)
-		if j.isFull(last) { // the next one begins at a multiple of 256
+		if j.isFull(last) { // a new segment must start at a multiple of 256
 			n = min(n, blockSize-len(last.tail))
 		}
 		if err := j.writeRecords(last, records[:min(n, maxWrite)]); err != nil {
@@ -120,7 +120,7 @@ func (j *Journal) write(records []record) error {
 	return nil
 }
 
-// maxWrite is how many records go to the disk in one piece.
+// maxWrite is the maximum number of records in one disk write.
 const maxWrite = 1 << 15
 
 // writeRecords writes and syncs records at the end of the last segment.
@@ -166,7 +166,7 @@ func (j *Journal) writeRecords(last *segment, records []record) error {
 	return nil
 }
 
-// isFull reports whether a new file is to begin after the block.
+// isFull reports whether s is large or old enough that a new segment should start after its current block.
 func (j *Journal) isFull(s *segment) bool {
 	if s.next() == s.first {
 		return false
@@ -175,7 +175,7 @@ func (j *Journal) isFull(s *segment) bool {
 	return s.end >= min(maxSegment, j.cfg.Size/8) || to-from > min(segmentAge, j.cfg.Keep/8).Milliseconds()
 }
 
-// activeSegment gives the segment to write to, with its file open.
+// activeSegment returns the segment to append to, with j.file open. It starts a new segment if the last one is full.
 func (j *Journal) activeSegment() (*segment, error) {
 	if len(j.segments) > 0 {
 		last := &j.segments[len(j.segments)-1]

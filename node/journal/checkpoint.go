@@ -19,37 +19,37 @@ import (
 )
 
 const (
-	// checkpointTTL is how long a signed checkpoint is the newest one, so that witnesses who are
-	// asked at about the same time cosign the same.
+	// checkpointTTL is how long a signed checkpoint is reused while the journal grows, so that witnesses contacted at
+	// about the same time cosign the same one.
 	checkpointTTL = 200 * time.Millisecond
-	// resignInterval is when it is signed anew though nothing grew: keys change.
+	// resignInterval is how often an unchanged checkpoint is signed again, in case the author's keys have changed.
 	resignInterval = time.Minute
-	// saveInterval is how often it is written down what witnesses cosigned. To have forgotten
-	// the last of it costs a question.
+	// saveInterval is how often cosignatures are saved to disk. Losing the latest ones costs only an extra request.
 	saveInterval = 10 * time.Second
 
 	cosignedFile = "cosigned"
 	maxCosigned  = 4 << 20 // bytes
-	// maxWitnesses bounds those that are remembered.
+	// maxWitnesses is the maximum number of witnesses whose cosignatures are stored.
 	maxWitnesses = note.MaxSigs
 )
 
-// Cosigned is what a witness cosigned last.
+// Cosigned is the latest journal checkpoint that one witness has cosigned.
 type Cosigned struct {
-	Key  string    `json:"key"`  // of the witness, a C2SP vkey
-	Size uint64    `json:"size"` // entries
+	Key  string    `json:"key"`  // the witness's C2SP verifier key
+	Size uint64    `json:"size"` // number of cosigned entries
 	Time time.Time `json:"time"`
 	Note string    `json:"note"` // the signed checkpoint, with this cosignature and maybe others
 }
 
-// cosignState is what witnesses cosigned, in memory and now and then on the disk.
+// cosignState holds the witnesses' latest cosignatures, which are saved periodically, and caches the latest signed
+// checkpoint.
 type cosignState struct {
 	mu      sync.Mutex
-	byKey   map[string]Cosigned // by key
+	byKey   map[string]Cosigned // keyed by the witness's verifier key
 	savedAt time.Time
 	changed bool
 
-	head     []byte // the newest checkpoint that was signed, and of how many entries
+	head     []byte // most recently signed checkpoint
 	headSize uint64
 	headAt   time.Time
 }
@@ -72,7 +72,7 @@ func decodeCosigned(b []byte) (map[string]Cosigned, error) {
 	return out, nil
 }
 
-// loadCosigned reads what witnesses cosigned. They say it again if it is lost.
+// loadCosigned loads the saved cosignatures. Errors are only logged, because witnesses can cosign again.
 func (j *Journal) loadCosigned() {
 	j.cosigned.byKey = map[string]Cosigned{}
 	b, err := typed.ReadFile(filepath.Join(j.dir(), cosignedFile), maxCosigned)
@@ -87,7 +87,7 @@ func (j *Journal) loadCosigned() {
 	}
 }
 
-// Origin names the journal to witnesses, "" while it has not begun.
+// Origin returns the journal's checkpoint origin, or "" if the journal has not been created yet.
 func (j *Journal) Origin() string {
 	if n := j.Number(); n != 0 {
 		return witness.JournalOrigin(j.cfg.Origin, n)
@@ -95,7 +95,7 @@ func (j *Journal) Origin() string {
 	return ""
 }
 
-// Checkpoint signs the journal as it was with so many entries.
+// Checkpoint returns a signed checkpoint over the journal's first size entries.
 func (j *Journal) Checkpoint(size uint64) ([]byte, error) {
 	root, err := j.view().root(size)
 	if err != nil {
@@ -104,10 +104,11 @@ func (j *Journal) Checkpoint(size uint64) ([]byte, error) {
 	return j.sign(j.Origin(), size, root)
 }
 
-// SealedOrigin is that of what SignSealed signs for a journal. No log has it.
+// SealedOrigin returns the origin that SignSealed uses for the journal with the given origin. It differs from that of
+// every real log.
 func SealedOrigin(origin string) string { return origin + "/sealed" }
 
-// SignSealed signs the hash of sealed entries on their way to a copy.
+// SignSealed signs sum, the hash of encrypted entries that are being sent to a replica.
 func (j *Journal) SignSealed(sum tlog.Hash) ([]byte, error) {
 	return j.sign(SealedOrigin(j.Origin()), 1, sum)
 }
@@ -120,8 +121,8 @@ func (j *Journal) sign(origin string, size uint64, root tlog.Hash) ([]byte, erro
 	return ledger.SignCheckpoint(ledger.Checkpoint{Origin: origin, Size: size, Root: root}, key)
 }
 
-// Question is a checkpoint of another journal of this author, without entries: witnesses answer
-// it with how many they cosigned.
+// Question returns a signed, empty checkpoint for the author's journal with the given number. A witness responds to it
+// with the size that it has cosigned.
 func (j *Journal) Question(number uint64) ([]byte, error) {
 	empty, err := tlog.TreeHash(0, nil)
 	if err != nil {
@@ -130,8 +131,7 @@ func (j *Journal) Question(number uint64) ([]byte, error) {
 	return j.sign(witness.JournalOrigin(j.cfg.Origin, number), 0, empty)
 }
 
-// Head signs the newest checkpoint, and says how many entries it is of: for 200 ms it is the
-// same one, whatever grows.
+// Head returns the latest signed checkpoint and its size. The result is cached for 200 ms, even if the journal grows.
 func (j *Journal) Head() (signed []byte, size uint64, err error) {
 	s := &j.cosigned
 	s.mu.Lock()
@@ -148,12 +148,12 @@ func (j *Journal) Head() (signed []byte, size uint64, err error) {
 	return signed, size, nil
 }
 
-// ProveGrowth is a witness.Prover.
+// ProveGrowth returns the consistency proof from size older to size newer. It is a witness.Prover.
 func (j *Journal) ProveGrowth(_ context.Context, older, newer uint64) ([]tlog.Hash, error) {
 	return tlog.ProveTree(int64(newer), int64(older), j.view())
 }
 
-// Note keeps a cosignature on a checkpoint that this journal signed.
+// Note records sig, the cosignature of the witness key on one of this journal's checkpoints.
 func (j *Journal) Note(key note.Key, checkpoint []byte, sig note.Sig) error {
 	n, err := note.Parse(checkpoint)
 	if err != nil {
@@ -166,7 +166,7 @@ func (j *Journal) Note(key note.Key, checkpoint []byte, sig note.Sig) error {
 	at, _ := note.Time(sig)
 	s := &j.cosigned
 	s.mu.Lock()
-	for _, other := range s.byKey { // what others said of the same
+	for _, other := range s.byKey { // merge with other cosignatures of this checkpoint
 		if o, err := note.Parse([]byte(other.Note)); err == nil && o.Text == n.Text {
 			n = o
 			break
@@ -184,7 +184,7 @@ func (j *Journal) Note(key note.Key, checkpoint []byte, sig note.Sig) error {
 	return j.saveCosigned()
 }
 
-// Cosigned is what each witness cosigned last, by key.
+// Cosigned returns each witness's latest cosigned checkpoint, keyed by verifier key.
 func (j *Journal) Cosigned() map[string]Cosigned {
 	j.cosigned.mu.Lock()
 	defer j.cosigned.mu.Unlock()
@@ -195,7 +195,7 @@ func (j *Journal) Cosigned() map[string]Cosigned {
 	return out
 }
 
-// CosignedSize is how many entries some witness has cosigned.
+// CosignedSize returns the largest journal size that any witness has cosigned.
 func (j *Journal) CosignedSize() uint64 {
 	j.cosigned.mu.Lock()
 	defer j.cosigned.mu.Unlock()
@@ -209,7 +209,8 @@ func (s *cosignState) size() (most uint64) {
 	return most
 }
 
-// saveCosigned writes down what witnesses cosigned, here and where backups have it.
+// saveCosigned saves changed cosignatures to the journal's directory, and the cosigned size to the database, which
+// backups include.
 func (j *Journal) saveCosigned() error {
 	s := &j.cosigned
 	s.mu.Lock()

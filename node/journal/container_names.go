@@ -11,21 +11,21 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// renameIndex are those of containers that were renamed, as entries say. They are read when somebody asks
-// for a container by its name, which has one history under all its names.
+// renameIndex indexes the journal's container renames, so that a query by name finds a container's events under all of
+// its names. It is updated on demand.
 type renameIndex struct {
 	mu     sync.Mutex
-	next   uint64 // entry to read
+	next   uint64 // next entry to index
 	byName map[string][]renamed
 }
 
-// renamed is a container that had a name, or has it, and what else it was called. "": nobody knows.
+// renamed is the ID of a renamed container and its name on the other side of the rename, or "" if that is unknown.
 type renamed struct{ id, other string }
 
-// renameNeedle is in the JSON of every such entry.
+// renameNeedle is a substring of every rename entry. It avoids decoding other entries.
 var renameNeedle = []byte(`"action":"` + runs.Rename + `"`)
 
-// renamedContainers gives the containers that got a name, or lost it, by being renamed.
+// renamedContainers returns the containers that were renamed to or from name.
 func (j *Journal) renamedContainers(ctx context.Context, name string) ([]renamed, error) {
 	n := &j.names
 	n.mu.Lock()

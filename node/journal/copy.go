@@ -16,23 +16,24 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// ErrOther says that entries are not those that the author signed, or do not follow those that
-// are here.
+// ErrOther means that entries do not match the signed checkpoint, or do not continue the local copy.
 var ErrOther = errors.New("it is another journal than the one that is here")
 
-// Part is a piece of a journal, to be copied.
+// Part is a run of consecutive journal entries, sent to a replica.
 type Part struct {
 	First uint64 // number of its first entry
-	// Gone are the hashes that stand for all entries before the first one, where those made room.
+	// Gone holds the subtree hashes that cover all entries before First. It is set only if requested entries were
+	// pruned.
 	Gone []tlog.Hash
-	// Entries are as the tree has them, each with its salt.
+	// Entries holds the raw Merkle leaves, each including its salt.
 	Entries [][]byte
-	// Sealed is their day if they are sealed. Each is then its hash, and after that itself, encrypted.
+	// Sealed is set if the entries are encrypted, and identifies their day's key. Each entry is then its hash followed
+	// by the ciphertext.
 	Sealed *LockedDay
 }
 
-// Part gives entries from a number on, up to so many bytes and at least one, as they are on the
-// disk. It begins later where they made room, and is empty at the end.
+// Part returns raw entries starting at number from, up to the given total bytes but at least one. It starts later if
+// from was pruned, and is empty at the end of the journal.
 func (j *Journal) Part(ctx context.Context, from uint64, bytes int) (Part, error) {
 	v := j.view()
 	p := Part{First: max(from, v.removed)}
@@ -66,12 +67,12 @@ func (j *Journal) Part(ctx context.Context, from uint64, bytes int) (Part, error
 	return Part{}, err
 }
 
-// Copy is the journal of another machine. It is in the same files, and takes only what its
-// author signed.
+// Copy is a replica of another machine's journal, in the same file format. It accepts only entries that match a signed
+// root.
 type Copy struct{ j *Journal }
 
-// OpenCopy opens the copy of the journal with a number, in a directory that has others too.
-// Without entries it has no files. By certain, a time that has come, entries are old.
+// OpenCopy opens the copy of the numbered journal in a subdirectory of dir, which is created with the first entry.
+// certain returns a lower bound on the true time, used to expire entries.
 func OpenCopy(dir string, number uint64, limits Limits, certain func() time.Time, log *slog.Logger) (*Copy, error) {
 	limits = limits.withDefaults()
 	j := &Journal{
@@ -102,37 +103,36 @@ func (l Limits) withDefaults() Limits {
 	return l
 }
 
-// Number is that of the journal.
+// Number returns the identifying number of the copied journal.
 func (c *Copy) Number() uint64 { return c.j.Number() }
 
-// Size is the number after that of the last entry.
+// Size returns the number of entries, including pruned ones.
 func (c *Copy) Size() uint64 { return c.j.Size() }
 
-// Bytes is what its entries take.
+// Bytes returns the disk space used by the entries.
 func (c *Copy) Bytes() int64 { return c.j.view().bytes() }
 
-// Dir is where its files are.
+// Dir returns the directory that holds the copy's files.
 func (c *Copy) Dir() string { return c.j.dir() }
 
-// Last is that of a Journal.
+// Last returns the copy's last entries that match f. See [Journal.Last].
 func (c *Copy) Last(ctx context.Context, f Filter, before uint64, limit int) ([]Entry, error) {
 	return c.j.Last(ctx, f, before, limit)
 }
 
-// After is that of a Journal.
+// After returns the copy's matching entries starting at number from. See [Journal.After].
 func (c *Copy) After(ctx context.Context, f Filter, from uint64, limit int, wait time.Duration) ([]Entry, uint64, error) {
 	return c.j.After(ctx, f, from, limit, wait)
 }
 
-// Close is that of a Journal.
+// Close waits for any write in progress and closes the copy.
 func (c *Copy) Close() error { return c.j.Close() }
 
-// Root is the tree's when the copy had so many entries.
+// Root returns the Merkle root of the first size entries.
 func (c *Copy) Root(size uint64) (tlog.Hash, error) { return c.j.view().root(size) }
 
-// Add takes entries in, where the tree has the given root with them, as the author signed it. When
-// it returns nil they are on the disk. Those that are here already are passed over. What begins
-// behind the end of the copy can only be the beginning of an empty one.
+// Add durably appends the entries of p if they yield root, the root that the author signed. Entries already present
+// are skipped. p may start beyond the end of the copy only if the copy is empty.
 func (c *Copy) Add(p Part, root tlog.Hash) (err error) {
 	j := c.j
 	j.writer <- struct{}{}
@@ -168,7 +168,7 @@ func (c *Copy) Add(p Part, root tlog.Hash) (err error) {
 	if err := os.MkdirAll(j.dir(), 0o700); err != nil {
 		return err
 	}
-	if v.removed > 0 && len(v.segments) == 0 { // how it begins is known to be true now
+	if v.removed > 0 && len(v.segments) == 0 { // the hashes in p.Gone are now verified
 		if err := j.removed.write(j.dir()); err != nil {
 			return err
 		}
@@ -200,7 +200,7 @@ func (c *Copy) checkRoot(tree tlog.HashReader, size uint64, want tlog.Hash) erro
 	return err
 }
 
-// beginAt has an empty copy begin with a later entry than the first.
+// beginAt initializes an empty copy to start at p.First, with p.Gone standing in for the earlier entries.
 func (j *Journal) beginAt(p Part) error {
 	places := coveringSubtrees(0, p.First)
 	if p.First%blockSize != 0 || len(places) != len(p.Gone) {
@@ -255,8 +255,8 @@ func (l extendedView) hash(p treePos) (tlog.Hash, error) {
 	return tlog.NodeHash(left, right), err
 }
 
-// prune removes the oldest files over the limits. Nothing is written about it: the entries are the
-// author's alone.
+// prune deletes the oldest segments that exceed the limits. Unlike Journal.prune it appends no entry, because a copy
+// holds only the author's entries.
 func (c *Copy) prune() error {
 	j := c.j
 	n, _ := j.prunable()
@@ -275,7 +275,7 @@ func (c *Copy) prune() error {
 	return j.dropSegments(n, r)
 }
 
-// ListCopies gives the numbers of the journals that a directory has copies of.
+// ListCopies returns the numbers of the journals that have copies in dir.
 func ListCopies(dir string) ([]uint64, error) {
 	entries, err := os.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {

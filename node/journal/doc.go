@@ -1,10 +1,10 @@
-// Package journal keeps what happened on this machine so that nobody can change it unseen, its
-// root included: a log of its own beside that of the node's author, in the same C2SP formats,
-// which the witnesses of the author's log cosign too. It is never gossiped.
+// Package journal implements a tamper-evident audit log of this machine's container and image
+// events. Not even root can alter it undetected. It is separate from the author's log, uses the
+// same C2SP formats, and is cosigned by the same witnesses. It is never gossiped.
 //
 // # Log
 //
-// The origin is that of the author's log and a random number, which a journal keeps for life:
+// A journal's origin consists of the origin of the author's log and a fixed random number:
 //
 //	public/l/bafkrei…/journal/5577006791947779410
 //
@@ -14,38 +14,37 @@
 //
 //	{"at":"2026-12-21T14:00:00.000000001Z","kind":"container","action":"die","id":"4f1c…","name":"web","image":"nginx:1.27","exit":0,"class":"clean"}
 //
-// Whoever is shown one entry with its proof sees hashes of others, and cannot guess what they
-// are hashes of, for the salt. A [Proof] is the C2SP tlog-proof of package tiles whose extra data
-// is the entry, behind what proves the author's keys.
+// A proof of one entry reveals hashes of others, and the salt prevents guessing their contents. A
+// proof is a C2SP tlog-proof (package tiles) whose extra data holds the entry and a proof of the
+// author's keys.
 //
 // # Entries of the journal itself
 //
-// They are of the kind watch. "removed": all before the entry whose number is its id made room.
-// "follows": the journal whose number is its id went before this one, and witnesses had cosigned
-// as many of its entries as its name says. "lost": they had cosigned as many as its name says of the
-// journal whose number is its id, which is not here.
+// These entries have the kind watch. "removed" records that all entries numbered below its id were
+// pruned. "follows" names the previous journal, and "lost" a journal that is missing locally. In
+// both, id is that journal's number, and name is the number of entries that witnesses had cosigned.
 //
 // # Files
 //
 // <home>/journal/<number>/ has
 //
 //	0000000000000000.entries  records from that entry on, append-only
-//	0000000000000000.blocks   written when the next file begins: of each 256 entries their tree
-//	                          hash, place and times; made anew where it is missing
-//	removed                   which entries are gone, and the hashes that the tree needs of them
+//	0000000000000000.blocks   written when the next file begins: for each 256 entries, the tree
+//	                          hash, offset and times; rebuilt if missing
+//	removed                   which entries were pruned, and the tree hashes that replace them
 //	cosigned                  the newest checkpoint with its cosignatures, and what each
 //	                          witness cosigned last
 //	dated                     all stamps of timestamp services, a line each (package dated)
 //
-// A record is the length of the entry (4 bytes, big endian; the highest bit is set at the first
-// one of a batch), the entry, and its tree hash. A batch is synced before anybody hears that it
-// is kept, and before the next one begins: so a crash leaves nothing torn but the last one, of
-// which the beginning stays that is whole.
+// A record consists of the entry's length (4 bytes, big endian, with the top bit set on the first
+// record of a batch), the entry, and its leaf hash. Each batch is synced before it is acknowledged
+// and before the next one starts. A crash can therefore tear only the last batch, whose intact
+// prefix is kept.
 package journal
 
 import "errors"
 
-// What can be wrong with a journal.
+// Errors returned by journal operations.
 var (
 	ErrSeveralKeys = errors.New("a journal is signed by one key, but several must sign for this author")
 	ErrClosed      = errors.New("the journal is closed")

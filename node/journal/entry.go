@@ -15,15 +15,14 @@ import (
 
 const (
 	saltSize = 16
-	// maxEntry is more than an event has whose strings are cut to runs.MaxText.
+	// maxEntry is the maximum entry size in bytes. Any event fits once its strings are truncated to runs.MaxText.
 	maxEntry = 64 << 10
 
 	headSize    = 4
 	batchBegins = 1 << 31
 )
 
-// encodeRecords gives the records of events, each with its hash; none says yet that a batch
-// begins with it.
+// encodeRecords converts events to salted, hashed records. It leaves startsBatch unset.
 func encodeRecords(events []runs.Event) ([]record, error) {
 	salts := make([]byte, saltSize*len(events))
 	_, _ = rand.Read(salts) // it never fails
@@ -44,13 +43,13 @@ func encodeRecords(events []runs.Event) ([]record, error) {
 				return nil, fmt.Errorf("encoding an event: %w", err)
 			}
 		}
-		leaf := bytes.Clone(buf.Bytes()[:buf.Len()-1]) // Encode ends the line
+		leaf := bytes.Clone(buf.Bytes()[:buf.Len()-1]) // drop the encoder's trailing newline
 		out[i] = record{leaf: leaf, hash: tlog.RecordHash(leaf), at: e.At.UnixMilli(), gap: e.Kind == runs.Watch && e.Action == runs.Gap}
 	}
 	return out, nil
 }
 
-// truncateEvent bounds the strings of an event whose maker did not.
+// truncateEvent truncates each string in e to runs.MaxText bytes.
 func truncateEvent(e *runs.Event) {
 	for _, s := range []*string{
 		(*string)(&e.Kind), &e.Action, &e.ID, &e.Name, &e.Image, &e.Config, &e.Digest, (*string)(&e.Class), &e.Program, &e.Health, &e.Why,
@@ -61,7 +60,7 @@ func truncateEvent(e *runs.Event) {
 	}
 }
 
-// DecodeEntry reads the event of an entry.
+// DecodeEntry parses the event in a raw journal entry.
 func DecodeEntry(leaf []byte) (runs.Event, error) {
 	var e runs.Event
 	if len(leaf) <= saltSize || len(leaf) > maxEntry || leaf[saltSize] == 0 {
@@ -73,18 +72,18 @@ func DecodeEntry(leaf []byte) (runs.Event, error) {
 	return e, nil
 }
 
-// record is an entry as it lies in a file.
+// record is a journal entry in its on-disk form.
 type record struct {
 	leaf        []byte
 	hash        tlog.Hash
-	at          int64 // milliseconds since 1970, cut; not there when it was read
-	startsBatch bool  // a batch
-	gap         bool  // it says that something was not seen; not there when it was read
+	at          int64 // event time in Unix milliseconds; not set by nextRecord
+	startsBatch bool  // first record of a synced write
+	gap         bool  // the event reports missed events; not set by nextRecord
 }
 
 func (r record) size() int { return headSize + len(r.leaf) + tlog.HashSize }
 
-// isIntact reports whether the entry is the one that was written.
+// isIntact reports whether the entry matches its stored hash or, if it is encrypted, its checksum.
 func (r record) isIntact() bool {
 	if r.isSealed() {
 		return binary.BigEndian.Uint32(r.leaf[12:]) == r.checksum()
@@ -102,8 +101,7 @@ func (r record) appendTo(b []byte) []byte {
 	return append(b, r.hash[:]...)
 }
 
-// nextRecord reads the record that b begins with, and shares memory with it. False: there is
-// no whole one.
+// nextRecord parses the record at the start of b, sharing its memory. It returns false if b has no complete record.
 func nextRecord(b []byte) (record, bool) {
 	if len(b) < headSize {
 		return record{}, false

@@ -11,18 +11,18 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// Filter says which entries are wanted; what is empty lets all through.
+// Filter selects journal entries. Zero fields match everything.
 type Filter struct {
-	// Image is a name as people type it, with a tag or without, a digest, or an image's id;
-	// of both the first 12 digits will do.
+	// Image is an image name with an optional tag, a digest, or an image ID. Digests and IDs may be shortened to 12
+	// hex digits.
 	Image string
-	// Container is its name, or the beginning of its id.
+	// Container is a container name or ID prefix.
 	Container string
-	// Since and Until bound when it happened.
+	// Since and Until are inclusive bounds on the event time.
 	Since, Until time.Time
 }
 
-// span is its time, in milliseconds since 1970.
+// span returns the filter's time range in Unix milliseconds.
 func (f Filter) span() (since, until int64) {
 	since, until = math.MinInt64, math.MaxInt64
 	if !f.Since.IsZero() {
@@ -34,20 +34,20 @@ func (f Filter) span() (since, until int64) {
 	return since, until
 }
 
-// matcher is a filter made ready.
+// matcher is a compiled Filter.
 type matcher struct {
 	Filter
 	image imageName
-	hex   string   // of the image, if it may be a digest
-	ids   []string // of containers that had the name for a time
-	// needles: one of them is in every entry that matches; nil: nothing is known of that.
+	hex   string   // Filter.Image as hex digits, if it could be a digest
+	ids   []string // IDs of containers renamed to or from Filter.Container
+	// needles is a prefilter: every matching entry contains at least one of these substrings. nil disables it.
 	needles [][]byte
 }
 
-// maxNeedles is up to how many of them it costs less to look for them than to read all entries.
+// maxNeedles is the number of prefilter substrings above which decoding every entry is cheaper.
 const maxNeedles = 16
 
-// compile prepares a search in a journal.
+// compile returns a matcher for f that also follows the container renames recorded in j.
 func (f Filter) compile(ctx context.Context, j *Journal) (matcher, error) {
 	w := f.compileSimple()
 	if f.Container == "" {
@@ -65,7 +65,7 @@ func (f Filter) compile(ctx context.Context, j *Journal) (matcher, error) {
 	return w, err
 }
 
-// compileSimple is a filter made ready, where no container was renamed.
+// compileSimple returns a matcher for f that ignores container renames.
 func (f Filter) compileSimple() matcher {
 	w := matcher{Filter: f}
 	var needle []byte
@@ -82,17 +82,17 @@ func (f Filter) compileSimple() matcher {
 		needle = []byte(strings.TrimPrefix(f.Container, "/"))
 	}
 	if !bytes.ContainsAny(needle, "\"\\") && !bytes.ContainsFunc(needle, func(r rune) bool { return r < 0x20 || r > 0x7e }) {
-		w.needles = [][]byte{needle} // else JSON may write it in another way
+		w.needles = [][]byte{needle} // safe, because JSON does not escape these bytes
 	}
 	return w
 }
 
-// mayMatch reports whether there may be something in bytes of the journal.
+// mayMatch reports whether the raw journal bytes b could contain a matching entry.
 func (w matcher) mayMatch(b []byte) bool {
 	return w.needles == nil || slices.ContainsFunc(w.needles, func(needle []byte) bool { return bytes.Contains(b, needle) })
 }
 
-// matches reports whether an event is wanted.
+// matches reports whether e satisfies the filter.
 func (w matcher) matches(e runs.Event) bool {
 	switch {
 	case !w.Since.IsZero() && e.At.Before(w.Since), !w.Until.IsZero() && e.At.After(w.Until):
@@ -137,11 +137,11 @@ func (w matcher) isImage(e runs.Event) bool {
 	return true
 }
 
-// imageName is a reference to an image taken apart.
+// imageName is a parsed image reference.
 type imageName struct{ repo, tag, digest string }
 
-// parseImageName reads one as Docker does: nginx, library/nginx and docker.io/library/nginx are the
-// same, and so is what was pulled through a registry on this machine.
+// parseImageName parses and normalizes a reference, so that nginx, library/nginx and docker.io/library/nginx are
+// equal. It also strips a localhost registry.
 func parseImageName(ref string) (n imageName) {
 	ref, n.digest, _ = strings.Cut(strings.TrimSpace(ref), "@")
 	if host, rest, ok := strings.Cut(ref, "/"); ok {

@@ -21,35 +21,36 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// Config is what a journal is made of.
+// Config configures a Journal.
 type Config struct {
-	// Dir has a directory for each journal; it is made with the first entry.
+	// Dir holds one subdirectory per journal. It is created with the first entry.
 	Dir string
-	// Origin is that of the author's log.
+	// Origin is the checkpoint origin of the author's log.
 	Origin string
-	// MaySign is ErrSeveralKeys where one key does not speak for the author.
+	// MaySign is called before each write. It returns ErrSeveralKeys if the author requires more than one signature.
 	MaySign func() error
-	// Signer gives the key that signs for the author now.
+	// Signer returns the author's current signing key.
 	Signer func() (ledger.Key, error)
-	// Notes remember which journal is this node's, where backups have it.
+	// Notes is the database bucket that records this node's current journal. Backups include it, unlike the journal
+	// itself.
 	Notes kv.Bucket
-	// Restored is when the data directory was restored from a backup, while it is marked so:
-	// what is here of a journal is an old copy, and another one begins. Zero: it was not.
+	// Restored is when the data directory was restored from a backup, or zero if it is not marked as restored. A
+	// journal from before the restore is stale, so a new one is started.
 	Restored time.Time
 	Limits
 	// Now is the clock. Default time.Now.
 	Now func() time.Time
-	// Certain is a time that has come for certain, by which entries are old: a clock that jumped
-	// ahead removes none. Default Now.
+	// Certain returns a lower bound on the true time. It is used to expire entries, so that a clock that jumps ahead
+	// deletes nothing. Default Now.
 	Certain func() time.Time
 	Log     *slog.Logger
 }
 
-// Limits say how much is kept. What goes leaves an entry.
+// Limits sets a journal's retention. Each pruning is itself recorded as an entry.
 type Limits struct {
 	// Keep is how long entries are kept. Default 400 days.
 	Keep time.Duration
-	// Size is how many bytes of them are kept. Default 1 GB, at least 1 MiB.
+	// Size is the maximum total size of the entries in bytes. Default 1 GB, at least 1 MiB.
 	Size int64
 }
 
@@ -57,40 +58,40 @@ const (
 	defaultRetention = 400 * 24 * time.Hour
 	defaultSize      = 1_000_000_000
 	minSize          = 1 << 20
-	// maxSegment is after how many bytes a new file begins, and segmentAge after how long.
+	// maxSegment and segmentAge are the size in bytes and the time span after which a new segment file starts.
 	maxSegment = 16 << 20
 	segmentAge = 30 * 24 * time.Hour
 )
 
-// Journal is open from Open to Close. Its methods may be called concurrently. Until there is
-// something to write it has no files.
+// Journal is a tamper-evident log of this machine's container and image events. It is safe for concurrent use, and
+// creates no files until the first write.
 type Journal struct {
-	stampMu sync.Mutex // held while a stamp is added
+	stampMu sync.Mutex // serializes adding timestamps
 
 	cfg Config
 
-	writer chan struct{} // held by whoever writes
-	file   *os.File      // under writer: of the last segment; nil: none is open
-	dirty  bool          // under writer: after the last record something may lie that failed
+	writer chan struct{} // write lock, acquired by sending
+	file   *os.File      // the last segment's file, or nil; guarded by writer
+	dirty  bool          // a failed write may have left trailing bytes; guarded by writer
 
 	queueMu sync.Mutex
 	queue   []*batch
 
 	mu           sync.RWMutex
-	number       uint64 // 0: it has not begun
+	number       uint64 // 0 until the journal is created
 	segments     []segment
 	removed      removal
 	prunedHashes map[treePos]tlog.Hash
 	grown        chan struct{}
-	ciphers      ciphers        // of a copy: the days that are open
-	locks        map[Day][]byte // of a copy; only the writer changes them
-	gaps         int64          // since it was opened
-	closed       bool           // under writer
+	ciphers      ciphers        // copies only: ciphers of the unlocked days
+	locks        map[Day][]byte // copies only: wrapped day keys; changed while holding writer
+	gaps         int64          // gap events appended since Open
+	closed       bool           // guarded by writer
 
 	subtrees     *subtreeCache
 	names        renameIndex
-	predecessors predecessorState // under mu
-	cosigned     cosignState      // by witnesses
+	predecessors predecessorState // guarded by mu
+	cosigned     cosignState      // witness cosignatures
 }
 
 // Open opens the journal of a node.
@@ -130,8 +131,8 @@ func Open(cfg Config) (*Journal, error) {
 	return j, nil
 }
 
-// selectJournal gives the number of the journal in a directory: the one that was noted or, where none
-// was, the last that was written to. 0: a new one is to begin.
+// selectJournal returns the number of the journal to open in dir: noted if it is non-zero, and otherwise the most
+// recently modified one. It returns 0 if that journal does not exist.
 func selectJournal(dir string, noted uint64) (uint64, error) {
 	entries, err := os.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -157,7 +158,7 @@ func selectJournal(dir string, noted uint64) (uint64, error) {
 	return last, err
 }
 
-// ParseNumber reads the number of a journal as its origin has it.
+// ParseNumber parses a journal number: a positive decimal without leading zeros.
 func ParseNumber(s string) (uint64, error) {
 	n, err := strconv.ParseUint(s, 10, 63)
 	if err != nil || n == 0 || strconv.FormatUint(n, 10) != s {
@@ -174,7 +175,7 @@ func newNumber() uint64 {
 
 func (j *Journal) dir() string { return filepath.Join(j.cfg.Dir, strconv.FormatUint(j.number, 10)) }
 
-// load reads what is on the disk, and cuts off what a crash left half written.
+// load reads the journal's segments, and truncates any partial write left by a crash.
 func (j *Journal) load() (err error) {
 	dir := j.dir()
 	if j.removed, err = readRemoval(dir); err != nil {
@@ -187,7 +188,7 @@ func (j *Journal) load() (err error) {
 	}
 	for i, first := range firsts {
 		if first < j.removed.Before {
-			if err := removeSegment(dir, first); err != nil { // it was being removed
+			if err := removeSegment(dir, first); err != nil { // finish an interrupted prune
 				return err
 			}
 			continue
@@ -212,12 +213,12 @@ func (j *Journal) loadLast(dir string, first uint64) (*segment, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := scan(first, b, j.cosigned.size()) // what witnesses saw was synced
+	s := scan(first, b, j.cosigned.size()) // cosigned entries are known to have been synced
 	if s.end == int64(len(b)) {
 		return s, nil
 	}
 	j.cfg.Log.Info("removing a part that was half written when the node ended", "file", name, "bytes", int64(len(b))-s.end)
-	if err := os.WriteFile(name+".torn", b[s.end:], 0o600); err != nil { // for whoever wonders
+	if err := os.WriteFile(name+".torn", b[s.end:], 0o600); err != nil { // kept for diagnosis
 		return nil, err
 	}
 	return s, os.Truncate(name, s.end)
@@ -230,7 +231,7 @@ func (j *Journal) setPrunedHashes() {
 	}
 }
 
-// view is the journal as it is now.
+// view returns a read-only snapshot of the journal.
 func (j *Journal) view() *view {
 	j.mu.RLock()
 	defer j.mu.RUnlock()
@@ -252,36 +253,36 @@ func (j *Journal) size() uint64 {
 	return j.segments[len(j.segments)-1].next()
 }
 
-// Size is the number after that of the last entry.
+// Size returns the number of entries ever appended, including pruned ones.
 func (j *Journal) Size() uint64 {
 	j.mu.RLock()
 	defer j.mu.RUnlock()
 	return j.size()
 }
 
-// Number is the random one that its origin ends in; 0: it has no entries yet. A restored node
-// has another journal, whose entries are counted from 0 again.
+// Number returns the random number that identifies the journal and ends its origin, or 0 if it has no entries yet. A
+// restored node starts a new journal, whose entries are numbered from 0 again.
 func (j *Journal) Number() uint64 {
 	j.mu.RLock()
 	defer j.mu.RUnlock()
 	return j.number
 }
 
-// Gaps is how many entries since it was opened say that something was not seen.
+// Gaps returns the number of gap entries, which report missed events, appended since Open.
 func (j *Journal) Gaps() int64 {
 	j.mu.RLock()
 	defer j.mu.RUnlock()
 	return j.gaps
 }
 
-// Grown is closed when the journal has grown since the call.
+// Grown returns a channel that is closed at the next append.
 func (j *Journal) Grown() <-chan struct{} {
 	j.mu.RLock()
 	defer j.mu.RUnlock()
 	return j.grown
 }
 
-// Close ends it, once what is being written is written. It is no error to close twice.
+// Close waits for any write in progress and closes the journal. It is safe to call twice.
 func (j *Journal) Close() error {
 	j.writer <- struct{}{}
 	defer func() { <-j.writer }()
@@ -294,7 +295,7 @@ func (j *Journal) Close() error {
 	return err
 }
 
-// selfEvent is an event of the journal about itself.
+// selfEvent returns an event about the journal itself, such as a pruning.
 func (j *Journal) selfEvent(action string, id uint64, why string) runs.Event {
 	return runs.Event{At: j.cfg.Now().UTC(), Kind: runs.Watch, Action: action, ID: strconv.FormatUint(id, 10), Why: why}
 }

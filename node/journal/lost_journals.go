@@ -19,16 +19,16 @@ import (
 // LostJournal is a journal of this author that is missing here, and that this node only knows of
 // because witnesses cosigned it.
 type LostJournal struct {
-	Journal  uint64    `json:"journal,string"`   // its number
+	Journal  uint64    `json:"journal,string"`   // journal number
 	Cosigned uint64    `json:"cosigned"`         // number of entries that witnesses had cosigned
-	Last     time.Time `json:"last"`             // when they last did so
+	Last     time.Time `json:"last"`             // time of the last cosignature
 	Noticed  time.Time `json:"noticed,omitzero"` // when this journal recorded the loss; absent: not yet
 }
 
-// maxFormer bounds the journals before this one that are remembered.
+// maxFormer is the maximum number of earlier journals that are remembered.
 const maxFormer = 256
 
-// AskJournals signs the question to a witness which journals of this author it has cosigned.
+// AskJournals returns a signed query that asks a witness which of this author's journals it has cosigned.
 func (j *Journal) AskJournals(to note.Key) ([]byte, error) {
 	key, err := j.cfg.Signer()
 	if err != nil {
@@ -37,8 +37,8 @@ func (j *Journal) AskJournals(to note.Key) ([]byte, error) {
 	return witness.AskJournals(j.cfg.Origin, to, j.cfg.Now(), key)
 }
 
-// Lost are those that are missing here among journals that a witness cosigned. That a node was
-// restored from a backup explains that the one before is not here, and so does its age.
+// Lost returns the journals in known, a witness's list, that are missing locally. It skips the direct predecessor, and
+// journals whose absence is explained by a restore or by the retention period.
 func (j *Journal) Lost(known []witness.KnownJournal) (out []LostJournal) {
 	j.mu.RLock()
 	defer j.mu.RUnlock()
@@ -64,8 +64,8 @@ func (b *predecessorState) find(number uint64) int {
 	return slices.IndexFunc(b.former, func(p Predecessor) bool { return p.Journal == number })
 }
 
-// NoteKnown writes down which of the journals that a witness cosigned are missing here, each once,
-// and says how many these are.
+// NoteKnown appends a "lost" entry for each journal in known that is newly found to be missing, and returns their
+// number.
 func (j *Journal) NoteKnown(ctx context.Context, known []witness.KnownJournal) (int, error) {
 	var events []runs.Event
 	for _, l := range j.Lost(known) {
@@ -87,7 +87,7 @@ func (j *Journal) NoteKnown(ctx context.Context, known []witness.KnownJournal) (
 	return len(events), j.writeMarker()
 }
 
-// addFormer reports whether it was not known.
+// addFormer adds p to the list of earlier journals, and reports whether it was new.
 func (j *Journal) addFormer(p Predecessor) bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -100,7 +100,7 @@ func (j *Journal) addFormer(p Predecessor) bool {
 
 func lastFormer(all []Predecessor) []Predecessor { return all[max(0, len(all)-maxFormer):] }
 
-// removeFormer takes back what could not be written.
+// removeFormer undoes addFormer for the journals in events, after appending them failed.
 func (j *Journal) removeFormer(events []runs.Event) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -109,7 +109,8 @@ func (j *Journal) removeFormer(events []runs.Event) {
 	})
 }
 
-// writeMarker keeps what backups are to know of this journal. Under seen.mu.
+// writeMarker saves the journal's number and cosigned size to the database, which backups include. The caller holds
+// j.cosigned.mu.
 func (j *Journal) writeMarker() error {
 	j.mu.RLock()
 	m := marker{Number: j.number, Cosigned: j.cosigned.size(), Restored: j.cfg.Restored, Former: j.predecessors.former}

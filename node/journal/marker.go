@@ -12,17 +12,17 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// markerKey is where the database has which journal is this node's. Backups have the database,
-// and not the journal.
+// markerKey is the database key of the marker that identifies this node's journal. Backups include the database, but
+// not the journal.
 const markerKey = "journal"
 
-// marker is what the database has of it.
+// marker is the database record that identifies the node's current journal.
 type marker struct {
 	Number   uint64 `json:"number"`
-	Cosigned uint64 `json:"cosigned"` // entries that witnesses had seen, some minutes ago
-	// Restored is that of the configuration when the journal began.
+	Cosigned uint64 `json:"cosigned"` // largest cosigned size at the last save
+	// Restored is the value of Config.Restored when the journal was created.
 	Restored time.Time `json:"restored,omitzero"`
-	// Former are those before it, of which witnesses may know.
+	// Former lists earlier journals, which witnesses may still remember.
 	Former []Predecessor `json:"former,omitempty"`
 }
 
@@ -48,7 +48,7 @@ func (n marker) write(b kv.Bucket) error {
 	return b.Update(func(tx kv.Txn) error { return tx.Set(markerKey, raw) })
 }
 
-// create makes a new journal, and gives its first entries: which one went before.
+// create starts a new journal. If there was a previous journal, it returns the initial record that names it.
 func (j *Journal) create() ([]record, error) {
 	before, err := readMarker(j.cfg.Notes)
 	if err != nil {

@@ -11,18 +11,18 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// Predecessor is the journal before this one.
+// Predecessor describes an earlier journal of this node, which a new one replaced.
 type Predecessor struct {
-	Journal  uint64 `json:"journal,string"` // its number
+	Journal  uint64 `json:"journal,string"` // journal number
 	Cosigned uint64 `json:"cosigned"`       // number of its entries that witnesses had cosigned
 	// The node's data came from a backup, which contains no journal. Otherwise the journal
 	// disappeared.
 	Restored bool      `json:"restored"`
-	Time     time.Time `json:"time"` // when this was noticed
+	Time     time.Time `json:"time"` // when the node noticed that the journal was gone
 }
 
-// predecessorState is that one, which witnesses were asked about it, by key, and all that are known to have
-// gone before.
+// predecessorState holds the direct predecessor, all known earlier journals, and the keys of the witnesses already
+// queried about the predecessor.
 type predecessorState struct {
 	Predecessor
 	former  []Predecessor
@@ -34,7 +34,7 @@ const (
 	reasonMissing  = "the journal before this one is missing"
 )
 
-// predecessorEvent is the entry that names the journal before.
+// predecessorEvent returns the "follows" event that records p as the previous journal.
 func (j *Journal) predecessorEvent(p Predecessor) runs.Event {
 	why := reasonMissing
 	if p.Restored {
@@ -45,7 +45,7 @@ func (j *Journal) predecessorEvent(p Predecessor) runs.Event {
 	return e
 }
 
-// Predecessor is the journal that went before this one, nil where none is known.
+// Predecessor returns the previous journal, or nil if none is known.
 func (j *Journal) Predecessor() *Predecessor {
 	j.mu.RLock()
 	defer j.mu.RUnlock()
@@ -56,25 +56,25 @@ func (j *Journal) Predecessor() *Predecessor {
 	return &p
 }
 
-// setPredecessor takes it from what the database remembers.
+// setPredecessor records the journal named in m, if any, as the predecessor.
 func (j *Journal) setPredecessor(m marker) {
 	if m.Number != 0 {
 		j.predecessors.Predecessor = Predecessor{Journal: m.Number, Cosigned: m.Cosigned, Restored: !j.cfg.Restored.IsZero(), Time: j.cfg.Now().UTC()}
 	}
 }
 
-// findPredecessor reads which one it was out of the first block of entries. What was said of it later
-// is said again, once, if a witness is asked again.
+// findPredecessor restores the predecessor from the "follows" entries in the first block. Later updates are not read,
+// so a witness's response may be recorded once more.
 func (j *Journal) findPredecessor() error {
 	v := j.view()
 	if v.removed > 0 || len(v.segments) == 0 || v.segments[0].count() == 0 {
-		return nil // witnesses were asked long ago
+		return nil // empty, or old enough to have been pruned
 	}
 	err := v.readBlock(&v.segments[0], 0, func(_ uint64, r record) error {
 		e, err := DecodeEntry(r.leaf)
 		number, bad := ParseNumber(e.ID)
 		if err != nil || bad != nil || e.Kind != runs.Watch || e.Action != Follows {
-			return nil //nolint:nilerr // Verify tells
+			return nil //nolint:nilerr // Verify reports corrupt entries
 		}
 		cosigned, err := strconv.ParseUint(e.Name, 10, 63)
 		if err == nil {
@@ -92,8 +92,8 @@ func (j *Journal) findPredecessor() error {
 	return err
 }
 
-// Before is the journal that went before this one, and how many of its entries are known to be
-// cosigned. 0: there was none, or this witness has been asked.
+// Before returns the previous journal's number and known cosigned size. It returns zeros if there is no such journal,
+// or if the witness key was already queried.
 func (j *Journal) Before(key note.Key) (number, cosigned uint64) {
 	j.mu.RLock()
 	defer j.mu.RUnlock()
@@ -103,7 +103,8 @@ func (j *Journal) Before(key note.Key) (number, cosigned uint64) {
 	return j.predecessors.Journal, j.predecessors.Cosigned
 }
 
-// NoteBefore keeps what a witness said of it, in an entry if it has seen more than was known.
+// NoteBefore records how many entries of the previous journal the witness key has cosigned. It appends an entry if
+// that is more than was known.
 func (j *Journal) NoteBefore(ctx context.Context, key note.Key, cosigned uint64) error {
 	j.mu.Lock()
 	more := cosigned > j.predecessors.Cosigned

@@ -14,38 +14,38 @@ import (
 	"github.com/dockchains/dockchain/ledger/witness"
 )
 
-// ErrBadProof: it is none of an entry of a journal, or somebody changed it.
+// ErrBadProof means that a journal proof is malformed or was tampered with.
 var ErrBadProof = errors.New("not a proof of a journal entry")
 
 // MaxProof bounds a proof in bytes.
 const MaxProof = tiles.MaxProof
 
-// proofExtra is what a proof has beside the C2SP one: all that checking it needs.
+// proofExtra is the "extra" data that makes a journal entry's C2SP tlog-proof self-contained.
 type proofExtra struct {
 	Entry     []byte   `json:"entry"`     // the leaf
-	Author    []byte   `json:"author"`    // ledger.Proved: who speaks for the author
-	Witnesses []string `json:"witnesses"` // C2SP vkeys of those that cosigned
+	Author    []byte   `json:"author"`    // encoded ledger.Proved that establishes the author's keys
+	Witnesses []string `json:"witnesses"` // C2SP verifier keys of the cosigning witnesses
 }
 
-// Proved is what a proof proves: that an author's journal has this entry.
+// Proved is a journal entry whose inclusion in an author's journal has been verified.
 type Proved struct {
 	Entry
 
 	Author  ledger.AuthorID `json:"author"`
-	Journal uint64          `json:"journal"` // its number
-	Size    uint64          `json:"size"`    // entries when it was signed
-	// Witnesses cosigned that, by keys that the proof names: whose they are, it cannot prove.
+	Journal uint64          `json:"journal"` // journal number
+	Size    uint64          `json:"size"`    // number of entries under the signed checkpoint
+	// Witnesses lists the keys that cosigned the checkpoint. The proof does not show who owns them.
 	Witnesses []ProvedWitness `json:"witnesses"`
 }
 
-// ProvedWitness is who cosigned, and when.
+// ProvedWitness is the key and time of a verified cosignature.
 type ProvedWitness struct {
-	Key  string    `json:"key"` // C2SP vkey
+	Key  string    `json:"key"` // C2SP verifier key
 	Time time.Time `json:"time"`
 }
 
-// Prove shows one entry to somebody, and none beside it. author is a proof of any entry of the
-// author's log as it is now.
+// Prove returns a self-contained proof of one entry that reveals no other entry. author is a current proof of any
+// entry in the author's log, which establishes the keys.
 func (j *Journal) Prove(number uint64, author *ledger.Proved) ([]byte, error) {
 	v := j.view()
 	if number >= v.size {
@@ -77,14 +77,14 @@ func (j *Journal) Prove(number uint64, author *ledger.Proved) ([]byte, error) {
 		return nil, err
 	}
 	b := p.Encode()
-	if _, err := CheckProof(b); err != nil { // as when somebody changed the entry
+	if _, err := CheckProof(b); err != nil { // detects an entry that was altered on disk
 		return nil, fmt.Errorf("proving entry %d: %w", number, err)
 	}
 	return b, nil
 }
 
-// bestCheckpoint gives the checkpoint with an entry that most witnesses cosigned, signed by the key
-// of now, or a new one.
+// bestCheckpoint returns the checkpoint covering entry number that has the most cosignatures, or else a new one, and
+// its size. It signs with the current key, and lists the witnesses in x.
 func (j *Journal) bestCheckpoint(v *view, number uint64, x *proofExtra) ([]byte, uint64, error) {
 	var best Cosigned
 	all := j.Cosigned()
@@ -108,7 +108,7 @@ func (j *Journal) bestCheckpoint(v *view, number uint64, x *proofExtra) ([]byte,
 	}
 	cosigned, err := note.Parse([]byte(best.Note))
 	if err != nil || cosigned.Text != fresh.Text {
-		return signed, best.Size, nil //nolint:nilerr // without them, then: Verify tells
+		return signed, best.Size, nil //nolint:nilerr // omit the cosignatures; Verify reports the mismatch
 	}
 	for key := range all {
 		k, err := note.ParseKey(key)
@@ -125,7 +125,7 @@ func (j *Journal) bestCheckpoint(v *view, number uint64, x *proofExtra) ([]byte,
 	return fresh.Encode(), best.Size, nil
 }
 
-// CheckProof reads a proof, and needs nothing else for it.
+// CheckProof parses and verifies a self-contained proof made by [Journal.Prove].
 func CheckProof(b []byte) (Proved, error) {
 	out, err := checkProof(b)
 	if err != nil {
@@ -161,7 +161,7 @@ func checkProof(b []byte) (out Proved, err error) {
 	return out, err
 }
 
-// verifyWitnesses checks that some keys cosigned a checkpoint.
+// verifyWitnesses checks that every one of keys cosigned the checkpoint, and returns their times.
 func verifyWitnesses(signed []byte, keys []string) ([]ProvedWitness, error) {
 	n, err := note.Parse(signed)
 	if err != nil {

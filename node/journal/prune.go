@@ -13,7 +13,7 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// Tidy removes entries that are older than is kept. Writing does it too.
+// Tidy prunes entries and earlier journals that exceed the retention limits. Append also prunes entries.
 func (j *Journal) Tidy() error {
 	j.writer <- struct{}{}
 	defer func() { <-j.writer }()
@@ -23,7 +23,7 @@ func (j *Journal) Tidy() error {
 	return errors.Join(j.prune(), j.pruneFormer())
 }
 
-// pruneFormer removes journals before this one that are older than is kept.
+// pruneFormer deletes earlier journals that are older than the retention period.
 func (j *Journal) pruneFormer() error {
 	dirs, err := os.ReadDir(j.cfg.Dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -40,7 +40,7 @@ func (j *Journal) pruneFormer() error {
 	return err
 }
 
-// prune removes whole files, and leaves an entry that says what went.
+// prune deletes the segments that exceed the limits, after appending an entry that records the removal.
 func (j *Journal) prune() error {
 	n, why := j.prunable()
 	if n == 0 {
@@ -62,14 +62,14 @@ func (j *Journal) prune() error {
 	r := removal{Before: before}
 	v := j.view()
 	for _, p := range j.neededHashes(before) {
-		if h, err := v.hash(p); err == nil { // else somebody else removed entries, and nothing can be proved
+		if h, err := v.hash(p); err == nil { // fails if entries were deleted by hand, which breaks proofs anyway
 			r.Pieces = append(r.Pieces, prunedHash{p, h})
 		}
 	}
 	return j.dropSegments(n, r)
 }
 
-// dropSegments removes the first files, once it is on the disk what the tree needs of them.
+// dropSegments deletes the first n segments, after saving r, which holds the tree hashes still needed from them.
 func (j *Journal) dropSegments(n int, r removal) error {
 	if err := r.write(j.dir()); err != nil {
 		return err
@@ -88,8 +88,8 @@ func (j *Journal) dropSegments(n int, r removal) error {
 	return nil
 }
 
-// neededHashes are the hashes of entries before a number that the tree goes on with, from now and
-// from where witnesses saw it last.
+// neededHashes returns the subtrees whose hashes must be kept when the entries below before are pruned. They are
+// needed for future roots, and for consistency proofs from each witness's last size.
 func (j *Journal) neededHashes(before uint64) []treePos {
 	out := coveringSubtrees(0, before)
 	for _, c := range j.Cosigned() {
@@ -100,7 +100,7 @@ func (j *Journal) neededHashes(before uint64) []treePos {
 	return out
 }
 
-// prunable is how many files may go, and why.
+// prunable returns how many of the oldest segments exceed the limits, and the reason.
 func (j *Journal) prunable() (n int, why string) {
 	total := int64(0)
 	for _, s := range j.segments {
@@ -110,7 +110,7 @@ func (j *Journal) prunable() (n int, why string) {
 	old, newest := certain.Add(-j.cfg.Keep).UnixMilli(), int64(math.MinInt64)
 	for n < len(j.segments)-1 {
 		s := &j.segments[n]
-		newest = max(newest, s.writtenUntil(certain.UnixMilli())) // later entries are not older, whatever the clock said
+		newest = max(newest, s.writtenUntil(certain.UnixMilli())) // a later segment is never older, whatever the clock said
 		switch {
 		case total > j.cfg.Size:
 			why = fmt.Sprintf("were removed to keep the journal at %d bytes", j.cfg.Size)
@@ -127,8 +127,8 @@ func (j *Journal) prunable() (n int, why string) {
 	return n, why
 }
 
-// writtenUntil is about when its last entry was written: the newest time in it that has come. Later
-// ones are of a clock that was ahead. Without any it may have been written just now.
+// writtenUntil estimates when s was last written, in Unix milliseconds. It ignores times after now, which came from a
+// fast clock, and returns now if no others exist.
 func (s *segment) writtenUntil(now int64) int64 {
 	last := int64(math.MinInt64)
 	for k := range s.count() {
@@ -152,7 +152,7 @@ func removeSegment(dir string, first uint64) error {
 	return removeIfExists(name + blocksExt)
 }
 
-// bytes is what the entries take.
+// bytes returns the total size of the segment files.
 func (v *view) bytes() (total int64) {
 	for _, s := range v.segments {
 		total += s.end

@@ -17,8 +17,8 @@ type Entry struct {
 	runs.Event
 }
 
-// Last gives the last entries that a filter lets through, of those before a number (0: of all),
-// in their order. It reads from the end, and no more than it must.
+// Last returns the last limit entries that match f and have numbers below before (0 means no bound), oldest first. It
+// reads backwards and stops as soon as it has enough.
 func (j *Journal) Last(ctx context.Context, f Filter, before uint64, limit int) ([]Entry, error) {
 	w, err := f.compile(ctx, j)
 	if err != nil {
@@ -38,7 +38,7 @@ func (j *Journal) Last(ctx context.Context, f Filter, before uint64, limit int) 
 	return q.found, nil
 }
 
-// query is one under way. It finds the last entry first.
+// query is the state of a backward search by Last. found is ordered newest first.
 type query struct {
 	matcher
 	before uint64
@@ -92,11 +92,11 @@ func (q *query) block(file *os.File, s *segment, k int, first uint64) (err error
 	return err
 }
 
-// errStopIteration ends a reading.
+// errStopIteration stops an iteration over entries early.
 var errStopIteration = errors.New("enough")
 
-// After gives the first entries from a number on that a filter lets through, and the number to
-// go on from. Where there is none yet it waits for one, as long as wait.
+// After returns up to limit entries that match f, starting at number from, and the number to continue from. If there
+// are none yet, it blocks for up to wait.
 func (j *Journal) After(ctx context.Context, f Filter, from uint64, limit int, wait time.Duration) (found []Entry, next uint64, err error) {
 	w, err := f.compile(ctx, j)
 	if err != nil {

@@ -16,35 +16,37 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// MaxStretch bounds the proof of a stretch, in bytes. That is enough for about 150,000 entries.
+// MaxStretch is the maximum size in bytes of a proof of a time range, enough for about 150,000 entries.
 const MaxStretch = 60 << 20
 
-// ErrLongStretch says that its proof would be over the limit.
+// ErrLongStretch means that the proof of a time range would exceed MaxStretch.
 var ErrLongStretch = fmt.Errorf("the proof would have more than %d MiB: prove several shorter stretches", MaxStretch>>20)
 
-// rangeProof proves entries that follow each other without a gap, as one line of JSON. A file has a line for each journal that
-// has some of the time.
+// rangeProof proves a run of consecutive entries, as one line of JSON. A proof file has one line for each journal with
+// entries in the time range.
 type rangeProof struct {
 	Version    int      `json:"journal_stretch"`
 	Checkpoint string   `json:"checkpoint"`
-	Author     []byte   `json:"author"` // ledger.Proved: who speaks for the author
+	Author     []byte   `json:"author"` // encoded ledger.Proved that establishes the author's keys
 	Witnesses  []string `json:"witnesses,omitempty"`
 	First      uint64   `json:"first"`
-	// Others are the hashes of the largest subtrees before the first entry, and then after the last.
+	// Others holds the hashes of the maximal subtrees before the range, followed by those after it.
 	Others []tlog.Hash `json:"others,omitempty"`
 	Days   []LockedDay `json:"days,omitempty"`
-	// Entries are the entry, or its hash and what a sealed copy has, or only its hash if it is of another time. A letter before each says which.
+	// Entries holds each entry after a type byte: 'e' for plain text, 's' for a hash and an encrypted entry, or 'h'
+	// for only the hash of an entry outside the time range.
 	Entries [][]byte `json:"entries"`
 }
 
 const plainEntry, sealedEntry, otherEntry = 'e', 's', 'h'
 
-// IsStretch tells the proof of a stretch from that of one entry.
+// IsStretch reports whether b is a proof of a time range rather than of a single entry.
 func IsStretch(b []byte) bool {
 	return bytes.Contains(b[:min(len(b), 64)], []byte(`"journal_stretch"`))
 }
 
-// rangeProofOf collects the entries of a time, of those below a size.
+// rangeProofOf starts a proof of the entries below size that lie in f's time range. It also returns the days of the
+// encrypted entries.
 func (v *view) rangeProofOf(ctx context.Context, f Filter, size uint64) (s rangeProof, days []Day, err error) {
 	since, until := f.span()
 	w := f.compileSimple()
@@ -96,7 +98,7 @@ func (v *view) rangeProofOf(ctx context.Context, f Filter, size uint64) (s range
 
 func (s *rangeProof) end() uint64 { return s.First + uint64(len(s.Entries)) }
 
-// finish ties a stretch to a checkpoint of some size, and gives its line.
+// finish adds the checkpoint and the surrounding hashes to s, verifies it, and returns it as a JSON line.
 func (s *rangeProof) finish(v *view, size uint64, signed []byte, author *ledger.Proved) ([]byte, error) {
 	s.Version, s.Checkpoint, s.Author = 1, string(signed), author.Encode()
 	for _, at := range append(coveringSubtrees(0, s.First), coveringSubtrees(s.end(), size)...) {
@@ -106,15 +108,15 @@ func (s *rangeProof) finish(v *view, size uint64, signed []byte, author *ledger.
 		}
 		s.Others = append(s.Others, h)
 	}
-	if _, _, err := s.verify(); err != nil { // as when somebody changed an entry
+	if _, _, err := s.verify(); err != nil { // detects an entry that was altered on disk
 		return nil, fmt.Errorf("%w: %w", ErrBadProof, err)
 	}
 	b, err := json.Marshal(s)
 	return append(b, '\n'), err
 }
 
-// ProveStretch shows somebody the entries of a time, and that none is missing between them. Nil: there are none. author is
-// as for Prove.
+// ProveStretch returns a proof of the entries between since and until that also shows that none is missing in between.
+// It returns nil if there are no such entries. author is as for Prove.
 func (j *Journal) ProveStretch(ctx context.Context, since, until time.Time, author *ledger.Proved) ([]byte, error) {
 	v := j.view()
 	s, _, err := v.rangeProofOf(ctx, Filter{Since: since, Until: until}, v.size)
@@ -130,7 +132,8 @@ func (j *Journal) ProveStretch(ctx context.Context, since, until time.Time, auth
 	return s.finish(v, size, signed, author)
 }
 
-// ProveStretch is that of a Journal, up to a checkpoint that the author signed. Days that are shut stay sealed in it.
+// ProveStretch is like [Journal.ProveStretch], but uses the author's checkpoint signed. Entries of locked days stay
+// encrypted in the proof.
 func (c *Copy) ProveStretch(ctx context.Context, since, until time.Time, author *ledger.Proved, signed []byte) ([]byte, error) {
 	at, err := witness.VerifyJournal(author, signed)
 	if err != nil {
@@ -145,7 +148,7 @@ func (c *Copy) ProveStretch(ctx context.Context, since, until time.Time, author 
 	return s.finish(v, at.Size, signed, author)
 }
 
-// Begins is about the time of the first entry that is kept, zero if there is none.
+// Begins returns the approximate time of the oldest stored entry, or zero if there is none.
 func (j *Journal) Begins() time.Time {
 	if v := j.view(); len(v.segments) > 0 && v.segments[0].count() > 0 {
 		return time.UnixMilli(v.segments[0].block(0).oldest)
@@ -153,10 +156,10 @@ func (j *Journal) Begins() time.Time {
 	return time.Time{}
 }
 
-// Begins is that of a Journal.
+// Begins returns the approximate time of the copy's oldest entry, or zero if there is none.
 func (c *Copy) Begins() time.Time { return c.j.Begins() }
 
-// verify checks that the author signed these entries at these places.
+// verify checks the checkpoint's signature, and that the entries and s.Others hash to its root.
 func (s *rangeProof) verify() (author *ledger.Proved, c ledger.Checkpoint, err error) {
 	if author, err = ledger.DecodeProved(s.Author); err != nil {
 		return nil, c, err
@@ -202,20 +205,20 @@ func (s *rangeProof) verify() (author *ledger.Proved, c ledger.Checkpoint, err e
 	return author, c, nil
 }
 
-// ProvedStretch is what the proof of a stretch proves of one journal.
+// ProvedStretch is a verified range of consecutive entries in one journal.
 type ProvedStretch struct {
 	Author    ledger.AuthorID `json:"author"`
-	Journal   uint64          `json:"journal,string"` // its number
+	Journal   uint64          `json:"journal,string"` // journal number
 	First     uint64          `json:"first"`
 	Last      uint64          `json:"last"`
-	Entries   []Entry         `json:"entries"`            // those that can be read
-	Withheld  int             `json:"withheld,omitempty"` // entries between them of which the proof has only the hash
-	Sealed    int             `json:"sealed,omitempty"`   // entries that could not be opened
-	Days      []LockedDay     `json:"days,omitempty"`     // of the entries that are sealed in the proof
+	Entries   []Entry         `json:"entries"`            // the readable entries
+	Withheld  int             `json:"withheld,omitempty"` // number of entries for which the proof has only a hash
+	Sealed    int             `json:"sealed,omitempty"`   // number of entries that could not be decrypted
+	Days      []LockedDay     `json:"days,omitempty"`     // days whose entries are encrypted in the proof
 	Witnesses []ProvedWitness `json:"witnesses"`
 }
 
-// CheckStretch reads the proof of a stretch, and needs nothing else for it. With keys, it opens sealed entries.
+// CheckStretch verifies a self-contained proof of a time range. It decrypts the entries of the days in keys.
 func CheckStretch(b []byte, keys Keys) (all []ProvedStretch, err error) {
 	for d := json.NewDecoder(bytes.NewReader(b)); len(all) == 0 || d.More(); {
 		var s rangeProof

@@ -14,10 +14,11 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// maxSince bounds what Since gives.
+// maxSince is the maximum number of events that Since returns.
 const maxSince = 100_000
 
-// readBlock gives the records of a block, the open one after the others, which f must not keep.
+// readBlock calls f with each record in block k of s, where k == len(s.blocks) is the incomplete last block. f must
+// not retain the record.
 func (v *view) readBlock(s *segment, k int, f func(n uint64, r record) error) error {
 	file, err := v.open(s)
 	if err != nil {
@@ -39,7 +40,7 @@ func (v *view) open(s *segment) (*os.File, error) {
 	return file, err
 }
 
-// read gives the bytes of a block, in buf if there is room.
+// read returns the bytes of block k, reusing buf if it is large enough.
 func (s *segment) read(file io.ReaderAt, k int, buf []byte) ([]byte, error) {
 	from, to := s.extent(k)
 	if n := int(to - from); cap(buf) < n {
@@ -47,13 +48,13 @@ func (s *segment) read(file io.ReaderAt, k int, buf []byte) ([]byte, error) {
 	}
 	buf = buf[:to-from]
 	n, err := file.ReadAt(buf, from)
-	if errors.Is(err, io.EOF) { // somebody cut it
+	if errors.Is(err, io.EOF) { // the file was truncated
 		err = nil
 	}
 	return buf[:n], err
 }
 
-// extent is where a block lies in the file.
+// extent returns the byte range of block k in the segment file.
 func (s *segment) extent(k int) (from, to int64) {
 	if k == len(s.blocks) {
 		return s.open.offset, s.end
@@ -67,7 +68,7 @@ func (s *segment) extent(k int) (from, to int64) {
 	return s.blocks[k].offset, s.end
 }
 
-// block gives what is known of a block, the open one after the others.
+// block returns the metadata of block k, where k == len(s.blocks) is the incomplete last block.
 func (s *segment) block(k int) block {
 	if k == len(s.blocks) {
 		return s.open
@@ -75,7 +76,7 @@ func (s *segment) block(k int) block {
 	return s.blocks[k]
 }
 
-// count is how many blocks there are, with the open one.
+// count returns the number of blocks, including an incomplete last one.
 func (s *segment) count() int { return len(s.blocks) + min(len(s.tail), 1) }
 
 func eachRecord(b []byte, n uint64, f func(n uint64, r record) error) error {
@@ -92,7 +93,8 @@ func eachRecord(b []byte, n uint64, f func(n uint64, r record) error) error {
 	return nil
 }
 
-// walk gives the records from a number on whose blocks have something of a time.
+// walk calls f with each record starting at number from, decrypted if possible. It skips blocks entirely outside
+// [since, until], in Unix milliseconds.
 func (v *view) walk(ctx context.Context, from uint64, since, until int64, f func(n uint64, r record) error) error {
 	var buf []byte
 	for i := range v.segments {
@@ -102,7 +104,7 @@ func (v *view) walk(ctx context.Context, from uint64, since, until int64, f func
 		}
 		file, err := v.open(s)
 		if errors.Is(err, ErrGone) {
-			continue // it made room meanwhile
+			continue // pruned in the meantime
 		}
 		if err != nil {
 			return err
@@ -134,26 +136,25 @@ func (v *view) walk(ctx context.Context, from uint64, since, until int64, f func
 	return nil
 }
 
-// Read gives the entries from a number on, in order, up to the last that there is now. Those
-// that made room are left out, and those that somebody changed: Verify names them.
+// Read calls f with each entry from number from to the current end. It skips pruned entries, and corrupted ones, which
+// Verify reports.
 func (j *Journal) Read(ctx context.Context, from uint64, f func(n uint64, e runs.Event) error) error {
 	return j.view().walk(ctx, from, math.MinInt64, math.MaxInt64, func(n uint64, r record) error {
 		e, err := DecodeEntry(r.leaf)
 		if err != nil || !r.isIntact() {
-			return nil //nolint:nilerr // Verify tells
+			return nil //nolint:nilerr // Verify reports corrupt entries
 		}
 		return f(n, e)
 	})
 }
 
-// Since gives the events that happened at a time or later, in the order of the journal: of
-// more than 100,000 the last ones.
+// Since returns the events at or after t in journal order, limited to the last 100,000.
 func (j *Journal) Since(t time.Time) ([]runs.Event, error) {
 	var out []runs.Event
 	err := j.view().walk(context.Background(), 0, t.UnixMilli(), math.MaxInt64, func(_ uint64, r record) error {
 		e, err := DecodeEntry(r.leaf)
 		if err != nil || e.At.Before(t) || !r.isIntact() {
-			return nil //nolint:nilerr // Verify tells
+			return nil //nolint:nilerr // Verify reports corrupt entries
 		}
 		if out = append(out, e); len(out) == 2*maxSince {
 			out = out[:copy(out, out[maxSince:])]

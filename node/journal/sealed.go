@@ -18,46 +18,48 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 )
 
-// A copy may hold sealed entries, beside plain ones. Such a record has the entry's true hash, and in the place of the entry
+// A copy may mix plain and sealed (encrypted) entries. A sealed record stores the plain entry's hash, and replaces the
+// entry with
 //
-//	the seal (8 bytes), the day (4), a CRC-32 of all else (4), a zero byte, and the entry in AES-CTR
+//	Day.Seal (8 bytes), Day.Day (4), a CRC-32 of the rest (4), a zero byte, the AES-CTR ciphertext
 //
-// The zero stands where the JSON of a plain entry begins. The counter begins as the hash does, which the salt makes unique, and the hash
-// shows whether the right key was used. The lock of each day is in a file lock-<seal>-<day>.
+// The zero byte is where a plain entry's JSON starts, which tells the two apart. The IV is the start of the hash,
+// which the salt makes unique. The hash also shows whether decryption used the right key. Each day's wrapped key (its
+// "lock") is in the file lock-<seal>-<day>.
 const (
 	sealedHead = saltSize + 1
 	dayLength  = 24 * time.Hour
 	lockFile   = "lock-%d-%d"
-	// maxLock bounds one in bytes, and maxLocks those of a copy.
+	// maxLock is the maximum size of a wrapped day key in bytes, and maxLocks the maximum number of them per copy.
 	maxLock, maxLocks = 2 << 10, 10_000
 )
 
-// Day names the key of sealed entries.
+// Day identifies the key that encrypts one day's journal entries.
 type Day struct {
-	Seal uint64 `json:"seal"` // the entry of the author's log that names the trustees
-	Day  uint32 `json:"day"`  // since 1970, in UTC
+	Seal uint64 `json:"seal"` // index of the entry in the author's log that names the trustees
+	Day  uint32 `json:"day"`  // days since 1970, in UTC
 }
 
-// LockedDay has what trustees need to find the key of a day.
+// LockedDay is a Day with the data from which the trustees can jointly recover its encryption key.
 type LockedDay struct {
 	Day
 	Lock []byte `json:"lock"`
 }
 
-// DayOf counts the days since 1970.
+// DayOf returns the number of UTC days from 1970 to t.
 func DayOf(t time.Time) uint32 { return uint32(min(max(t.Unix(), 0)/86400, 1<<24-1)) }
 
-// Begins is the day's first moment.
+// Begins returns the start of the day in UTC.
 func (d Day) Begins() time.Time { return time.Unix(int64(d.Day)*86400, 0).UTC() }
 
 func (d Day) overlaps(since, until int64) bool {
 	return d.Begins().Add(dayLength).UnixMilli() > since && d.Begins().UnixMilli() < until
 }
 
-// Keys open days.
+// Keys maps days to the AES keys that decrypt their entries.
 type Keys map[Day][]byte
 
-// dayOfEntry reads no more than the time, which an entry begins with.
+// dayOfEntry returns the day of a raw entry. If possible, it parses only the leading timestamp.
 func dayOfEntry(leaf []byte) uint32 {
 	if rest, ok := bytes.CutPrefix(leaf[min(len(leaf), saltSize):], []byte(`{"at":"`)); ok {
 		text, _, _ := bytes.Cut(rest, []byte(`"`))
@@ -69,7 +71,7 @@ func dayOfEntry(leaf []byte) uint32 {
 	return DayOf(e.At)
 }
 
-// Seal gives the entries of a part as far as they are of one day, sealed. keyOf has the key of a day.
+// Seal returns the leading entries of p that share one day, encrypted with the key that keyOf returns for that day.
 func (p Part) Seal(keyOf func(day uint32) (LockedDay, []byte, error)) (Part, error) {
 	if len(p.Entries) == 0 {
 		return p, nil
@@ -95,7 +97,7 @@ func (p Part) Seal(keyOf func(day uint32) (LockedDay, []byte, error)) (Part, err
 	return out, nil
 }
 
-// sealedRecord is that of an entry of a sealed part.
+// sealedRecord converts an encrypted entry from a Part to its on-disk record.
 func sealedRecord(d Day, entry []byte) (r record, err error) {
 	if n := len(entry) - tlog.HashSize; n <= saltSize || n > maxEntry-sealedHead {
 		return r, fmt.Errorf("%w: %d bytes", errBadEntry, n)
@@ -119,7 +121,7 @@ func (r record) checksum() uint32 {
 	return crc32.Update(sum, crc32.IEEETable, r.leaf[sealedHead:])
 }
 
-// ciphers are those of the days that are open.
+// ciphers holds the AES cipher of each unlocked day.
 type ciphers map[Day]cipher.Block
 
 func (k Keys) ciphers() ciphers {
@@ -132,7 +134,8 @@ func (k Keys) ciphers() ciphers {
 	return all
 }
 
-// decrypt is the plain record, or the same one if its day is shut, or it is not what its author signed.
+// decrypt returns the decrypted record. It returns r unchanged if r is plain, its day's key is unknown, or the result
+// does not match its hash.
 func (c ciphers) decrypt(r record) record {
 	if len(c) == 0 || !r.isSealed() || c[r.day()] == nil {
 		return r
@@ -145,7 +148,7 @@ func (c ciphers) decrypt(r record) record {
 	return plain
 }
 
-// Unlock has a copy show the entries of some days, from now on. The keys stay in memory.
+// Unlock sets the day keys with which the copy decrypts entries on reading. The keys are held only in memory.
 func (c *Copy) Unlock(keys Keys) {
 	j := c.j
 	j.mu.Lock()
@@ -159,7 +162,7 @@ func (c *Copy) Unlock(keys Keys) {
 	}
 }
 
-// Locked are the days of the copy's sealed entries, in order.
+// Locked returns the days for which the copy has encrypted entries, oldest first.
 func (c *Copy) Locked() (all []LockedDay) {
 	c.j.mu.RLock()
 	defer c.j.mu.RUnlock()
@@ -187,7 +190,8 @@ func (c *Copy) loadLocks() error {
 	return err
 }
 
-// saveLock comes before the entries of its day. The caller is the writer.
+// saveLock stores a day's wrapped key. It must be called before that day's entries are written. The caller holds the
+// write lock.
 func (c *Copy) saveLock(d LockedDay) error {
 	if c.j.locks[d.Day] != nil {
 		return nil
@@ -204,7 +208,7 @@ func (c *Copy) saveLock(d LockedDay) error {
 	return nil
 }
 
-// dropLocks removes those of days whose entries made room. The caller is the writer.
+// dropLocks deletes the wrapped keys of days whose entries were pruned. The caller holds the write lock.
 func (c *Copy) dropLocks() {
 	oldest := int64(math.MaxInt64)
 	for _, s := range c.j.segments {
@@ -219,7 +223,7 @@ func (c *Copy) dropLocks() {
 	})
 }
 
-// Shut counts the entries that cannot be read, of the days that a filter touches.
+// Shut counts the entries that cannot be decrypted, for each day that overlaps f's time range.
 func (c *Copy) Shut(ctx context.Context, f Filter) (map[Day]uint64, error) {
 	counts := map[Day]uint64{}
 	if len(c.Locked()) == 0 {

@@ -21,7 +21,7 @@ import (
 
 const (
 	blockBits = 8
-	blockSize = 1 << blockBits // entries of a block: those of a full tile
+	blockSize = 1 << blockBits // entries per block, as in a full C2SP tile
 
 	// maxBlock bounds the bytes of a block.
 	maxBlock = blockSize * (headSize + maxEntry + tlog.HashSize)
@@ -30,16 +30,16 @@ const (
 	blocksExt  = ".blocks"
 )
 
-// block is where 256 entries lie, and when they were: milliseconds since 1970.
+// block is the index record for 256 consecutive entries. Times are in Unix milliseconds.
 type block struct {
-	hash       tlog.Hash // of their tree
-	offset     int64     // in the file
+	hash       tlog.Hash // Merkle root of the block's entries
+	offset     int64     // byte offset in the segment file
 	oldest     int64
-	newest     int64 // cut, as oldest is
-	unreadable bool  // an entry of it has no time; it is of all times
+	newest     int64 // rounded down, like oldest
+	unreadable bool  // an entry's time is unknown, so any time range may match
 }
 
-// covers reports whether something of a time may be in the block.
+// covers reports whether the block may contain an entry between since and until.
 func (b block) covers(since, until int64) bool {
 	return b.unreadable || b.newest >= since && b.oldest <= until
 }
@@ -53,19 +53,19 @@ func (b *block) addTime(at int64, first bool) {
 	}
 }
 
-// segment is one file of entries. All but the last one have whole blocks alone.
+// segment is one file of entries. Only the last segment may end in an incomplete block.
 type segment struct {
 	first  uint64 // number of its first entry, a multiple of 256
 	blocks []block
-	end    int64 // of the last record
+	end    int64 // byte offset just past the last record
 
-	// tail are the hashes of the entries after the last whole block, and open is what will
-	// be their block. No other segment than the last has any.
+	// tail holds the leaf hashes of the incomplete last block, and open holds its metadata. Only the last segment has
+	// such a block.
 	tail []tlog.Hash
 	open block
 }
 
-// times are about those of its first and its last entries.
+// times returns the approximate times of the segment's first and last entries, in Unix milliseconds.
 func (s *segment) times() (from, to int64) {
 	if s.count() == 0 {
 		return 0, 0
@@ -73,18 +73,18 @@ func (s *segment) times() (from, to int64) {
 	return s.block(0).oldest, s.block(s.count() - 1).newest
 }
 
-// next is the number after its last entry.
+// next returns the number of the entry that follows the segment.
 func (s *segment) next() uint64 {
 	return s.first + uint64(len(s.blocks))*blockSize + uint64(len(s.tail))
 }
 
-// add takes a record in that lies at the end.
+// add updates the segment's index for a record appended to its file.
 func (s *segment) add(r record) {
 	if len(s.tail) == 0 {
 		s.open = block{offset: s.end}
-		s.tail = make([]tlog.Hash, 0, blockSize) // readers may hold the one before
+		s.tail = make([]tlog.Hash, 0, blockSize) // readers may still hold the old slice
 	}
-	if r.isSealed() { // it is of any time of its day
+	if r.isSealed() { // only the day of an encrypted entry is known
 		r.at = r.day().Begins().UnixMilli()
 		s.open.addTime(r.at+dayLength.Milliseconds()-1, len(s.tail) == 0)
 	}
@@ -98,7 +98,7 @@ func (s *segment) add(r record) {
 	}
 }
 
-// foldHashes is the tree hash of a power of two of hashes.
+// foldHashes returns the Merkle root of hashes, whose length must be a power of two.
 func foldHashes(hashes []tlog.Hash) tlog.Hash {
 	if len(hashes) == 1 {
 		return hashes[0]
@@ -109,7 +109,7 @@ func foldHashes(hashes []tlog.Hash) tlog.Hash {
 
 func segmentName(first uint64) string { return fmt.Sprintf("%016d", first) }
 
-// listSegments gives the numbers that files of entries begin at, in order.
+// listSegments returns the first entry numbers of the segment files in dir, sorted.
 func listSegments(dir string) ([]uint64, error) {
 	files, err := os.ReadDir(dir)
 	if err != nil {
@@ -127,7 +127,7 @@ func listSegments(dir string) ([]uint64, error) {
 	return out, nil
 }
 
-// readSegment opens a file that others follow.
+// readSegment loads a finished segment from its block index, and rebuilds the index if it is missing or corrupt.
 func readSegment(dir string, first uint64) (*segment, error) {
 	name := filepath.Join(dir, segmentName(first))
 	if b, err := os.ReadFile(name + blocksExt); err == nil {
@@ -144,9 +144,9 @@ func readSegment(dir string, first uint64) (*segment, error) {
 	return s, s.writeBlocks(dir)
 }
 
-// scan finds the records in a file. Of the last batch, which may be torn, it takes those up to the
-// first that is not whole; others were synced, and stay in the tree whatever became of them, as
-// do all before the number sure.
+// scan indexes the records in a segment file's contents b. In the last batch, which a crash may have torn, it stops at
+// the first corrupt record. Earlier batches, and entries numbered below sure, were synced and are kept even if
+// corrupt.
 func scan(first uint64, b []byte, sure uint64) *segment {
 	s, last := &segment{first: first}, lastBatch(b)
 	for {
@@ -163,7 +163,7 @@ func scan(first uint64, b []byte, sure uint64) *segment {
 	}
 }
 
-// markUnreadable says of the block of the last entry that its times are not known.
+// markUnreadable marks the time range of the last entry's block as unknown.
 func (s *segment) markUnreadable() {
 	if len(s.tail) == 0 {
 		s.blocks[len(s.blocks)-1].unreadable = true
@@ -172,7 +172,7 @@ func (s *segment) markUnreadable() {
 	s.open.unreadable = true
 }
 
-// lastBatch is where the last one begins.
+// lastBatch returns the offset in b at which the last batch of records starts.
 func lastBatch(b []byte) int64 {
 	last, at := 0, 0
 	for {
@@ -189,7 +189,7 @@ func lastBatch(b []byte) int64 {
 
 const blockRecord = tlog.HashSize + 3*8 + 1
 
-// encodeBlocks gives the end of the file and each block, and the SHA-256 of all that.
+// encodeBlocks returns the segment's block index: the file size, a record per block, and a SHA-256 checksum.
 func (s *segment) encodeBlocks() []byte {
 	b := binary.BigEndian.AppendUint64(nil, uint64(s.end))
 	for _, k := range s.blocks {
@@ -239,7 +239,7 @@ func (s *segment) writeBlocks(dir string) error {
 	return writeSynced(filepath.Join(dir, segmentName(s.first)+blocksExt), s.encodeBlocks())
 }
 
-// writeSynced writes a file that is there whole or not at all.
+// writeSynced writes a file atomically and durably.
 func writeSynced(path string, b []byte) error {
 	f, err := os.CreateTemp(filepath.Dir(path), ".new-*") // mode 0600
 	if err != nil {

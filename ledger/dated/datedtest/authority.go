@@ -1,5 +1,5 @@
-// Package datedtest has services that give dates, for tests: Debian's openssl as a timestamp authority, and a calendar with
-// a chain of easy blocks.
+// Package datedtest provides timestamp services for tests: an RFC 3161 authority backed by the openssl command, and an
+// OpenTimestamps calendar with a low-difficulty blockchain.
 package datedtest
 
 import (
@@ -15,7 +15,7 @@ import (
 	"sync/atomic"
 )
 
-// Authority answers requests of RFC 3161.
+// Authority is an RFC 3161 timestamp authority for tests.
 type Authority struct {
 	Dir   string // has ca.pem, tsa.pem and tsa.key
 	Asked atomic.Int64
@@ -37,7 +37,7 @@ ess_cert_id_alg = sha256
 extendedKeyUsage = critical,timeStamping
 `
 
-// NewAuthority makes a root and an authority with a name, in an empty directory.
+// NewAuthority creates a root CA and a timestamp authority called name in dir, which must be empty.
 func NewAuthority(dir, name string) (*Authority, error) {
 	a := &Authority{Dir: dir}
 	if err := os.WriteFile(filepath.Join(dir, "tsa.cnf"), []byte(opensslConfig), 0o600); err != nil {
@@ -56,7 +56,7 @@ func NewAuthority(dir, name string) (*Authority, error) {
 	return a, nil
 }
 
-// OpenSSL runs it in the directory.
+// OpenSSL runs openssl in a.Dir with the space-separated arguments in line, and returns its output.
 func (a *Authority) OpenSSL(line string) ([]byte, error) {
 	cmd := exec.Command("openssl", strings.Fields(line)...)
 	var said strings.Builder
@@ -68,18 +68,18 @@ func (a *Authority) OpenSSL(line string) ([]byte, error) {
 	return out, nil
 }
 
-// Root is the file of its root.
+// Root returns the path of the root certificate.
 func (a *Authority) Root() string { return filepath.Join(a.Dir, "ca.pem") }
 
-// Roots is the same as a pool.
+// Roots returns a pool that contains the root certificate.
 func (a *Authority) Roots() *x509.CertPool {
 	pool := x509.NewCertPool()
-	b, _ := os.ReadFile(a.Root()) // else nothing verifies
+	b, _ := os.ReadFile(a.Root()) // on error, verification fails later
 	pool.AppendCertsFromPEM(b)
 	return pool
 }
 
-// Reply answers a request.
+// Reply returns the response to a DER-encoded timestamp request.
 func (a *Authority) Reply(request []byte) ([]byte, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

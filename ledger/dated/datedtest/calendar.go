@@ -18,16 +18,17 @@ import (
 	"github.com/dockchains/dockchain/ledger/dated"
 )
 
-// Difficulty is below that of a Calendar's blocks.
+// Difficulty is a value for dated.Chain.MinDifficulty that is low enough to accept a Calendar's blocks.
 const Difficulty = 1e-7
 
-// Calendar is one of OpenTimestamps, and the Esplora server of its own chain. Every path that ends as theirs is served.
+// Calendar is a fake OpenTimestamps calendar and an Esplora server for its own blockchain. It ignores URL path
+// prefixes.
 type Calendar struct {
 	mu      sync.Mutex
-	waiting [][]byte          // commitments that no block has
-	dated   map[string][]byte // their timestamps from then on
-	blocks  [][]byte          // headers
-	in      [][][]byte        // the commitments of each
+	waiting [][]byte          // commitments not yet mined
+	dated   map[string][]byte // timestamps of mined commitments
+	blocks  [][]byte          // block headers
+	in      [][][]byte        // commitments in each block
 }
 
 func operation(op byte, value []byte) []byte {
@@ -37,7 +38,7 @@ func operation(op byte, value []byte) []byte {
 	return slices.Concat([]byte{op}, binary.AppendUvarint(nil, uint64(len(value))), value)
 }
 
-// Submit takes a digest, and gives the timestamp that is pending.
+// Submit queues digest for the next block and returns a pending timestamp.
 func (c *Calendar) Submit(digest []byte) []byte {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -47,14 +48,14 @@ func (c *Calendar) Submit(digest []byte) []byte {
 	return slices.Concat(operation(0xf0, nonce), []byte("\x08\x00\x83\xdf\xe3\x0d\x2e\xf9\x0c"), operation(0x8e, operation(0, []byte("https://never.example"))[1:]))
 }
 
-// Waiting counts the digests that no block has.
+// Waiting returns the number of submitted digests that are not yet in a block.
 func (c *Calendar) Waiting() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return len(c.waiting)
 }
 
-// Mine adds blocks. The first has all that waits.
+// Mine adds n blocks dated at. The first includes all pending digests.
 func (c *Calendar) Mine(n int, at time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -86,7 +87,8 @@ func doubleSHA256(b []byte) []byte {
 	return sum[:]
 }
 
-// Reorganise drops the last blocks, and puts as many empty ones in their place. The calendar notices it with the next.
+// Reorganise replaces the last n blocks with empty ones. Their timestamps stay stale until the next Mine includes the
+// dropped commitments again.
 func (c *Calendar) Reorganise(n int, at time.Time) {
 	c.mu.Lock()
 	keep := len(c.blocks) - n
@@ -99,14 +101,14 @@ func (c *Calendar) Reorganise(n int, at time.Time) {
 	c.waiting = append(c.waiting, dropped...)
 }
 
-// Headers are those of all blocks.
+// Headers returns the concatenated headers of all blocks.
 func (c *Calendar) Headers() []byte {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return slices.Concat(c.blocks...)
 }
 
-// Timestamp is that of a commitment in a block, or nil.
+// Timestamp returns the timestamp of commitment, or nil if it has not been mined.
 func (c *Calendar) Timestamp(commitment []byte) []byte {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -137,9 +139,9 @@ func (c *Calendar) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	http.NotFound(w, req)
 }
 
-// Stamp takes a hash all the way into the first blocks of an empty chain.
+// Stamp submits sum, mines enough blocks, and returns the complete stamp. The chain must be empty.
 func (c *Calendar) Stamp(sum [sha256.Size]byte, at time.Time) (dated.Stamp, error) {
-	c.Submit(make([]byte, sha256.Size)) // somebody else's
+	c.Submit(make([]byte, sha256.Size)) // simulate another client's digest
 	pending, err := dated.ParsePaths(c.Submit(sum[:]), sum[:])
 	if err != nil {
 		return dated.Stamp{}, err

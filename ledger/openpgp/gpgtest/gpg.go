@@ -1,4 +1,4 @@
-// Package gpgtest lets tests sign with GnuPG itself, in homes of their own.
+// Package gpgtest runs GnuPG in temporary home directories to create keys and signatures for tests.
 package gpgtest
 
 import (
@@ -13,20 +13,20 @@ import (
 	"github.com/dockchains/dockchain/internal/testenv"
 )
 
-// GPG is somebody who has keys, with GnuPG itself.
+// GPG runs the gpg command with a temporary keyring.
 type GPG struct {
 	t    testing.TB
 	Home string   // for $GNUPGHOME
-	when []string // arguments that set its clock
+	when []string // arguments that fake gpg's clock
 }
 
-// New is For a test.
+// New is like [For], for a *testing.T.
 func New(t *testing.T) GPG {
 	t.Helper()
 	return For(t)
 }
 
-// For makes a home without keys. If gpg is missing, it skips the test, or fails it with the build tag e2e.
+// For returns a GPG with an empty keyring. If gpg is missing, it skips the test, or fails it under the build tag e2e.
 func For(t testing.TB) GPG {
 	t.Helper()
 	if testenv.E2E {
@@ -34,13 +34,13 @@ func For(t testing.TB) GPG {
 	} else if _, err := exec.LookPath("gpg"); err != nil {
 		t.Skip("gpg is not installed")
 	}
-	home, err := os.MkdirTemp("", "gpg") // short: sockets lie in it
+	home, err := os.MkdirTemp("", "gpg") // short, because Unix socket paths are limited
 	if err != nil {
 		t.Fatal(err)
 	}
 	g := GPG{t: t, Home: home}
 	t.Cleanup(func() {
-		// The agent of this home alone.
+		// Stop only this home directory's gpg-agent.
 		if out, err := exec.Command("gpgconf", "--homedir", home, "--kill", "all").CombinedOutput(); err != nil {
 			t.Errorf("ending the agent: %v: %s", err, out)
 		}
@@ -51,13 +51,13 @@ func For(t testing.TB) GPG {
 	return g
 }
 
-// At is the same person at another time, as 20190101T000000.
+// At returns a copy of g whose clock is frozen at time, given in the form 20190101T000000.
 func (g GPG) At(time string) GPG {
 	g.when = []string{"--faked-system-time", time + "!"}
 	return g
 }
 
-// Run gives what gpg prints.
+// Run runs gpg with in as stdin and returns its stdout. It fails the test on error.
 func (g GPG) Run(in []byte, args ...string) []byte {
 	g.t.Helper()
 	cmd := exec.Command("gpg", append(append([]string{"--homedir", g.Home, "--batch", "--yes", "--quiet", "--pinentry-mode", "loopback", "--passphrase", ""}, g.when...), args...)...)
@@ -79,7 +79,7 @@ func (g GPG) Key(name, algorithm, usage, expires string, more ...string) (finger
 
 var fingerprintLine = regexp.MustCompile(`(?m)^fpr:+([0-9A-F]{40}):`)
 
-// Fingerprints are those of a primary key and its subkeys.
+// Fingerprints returns the fingerprints of the named primary key and its subkeys.
 func (g GPG) Fingerprints(name string) (all []string) {
 	g.t.Helper()
 	for _, m := range fingerprintLine.FindAllSubmatch(g.Run(nil, "--with-colons", "--list-keys", "="+name), -1) {
@@ -94,7 +94,7 @@ func (g GPG) Sign(data []byte, by string, more ...string) []byte {
 	return g.Run(data, append(append([]string{"--local-user", by}, more...), "--detach-sign")...)
 }
 
-// Revoke takes a key back, by the certificate that gpg made with it.
+// Revoke revokes a key by importing the revocation certificate that gpg generated for it.
 func (g GPG) Revoke(fingerprint string) {
 	g.t.Helper()
 	b, err := os.ReadFile(filepath.Join(g.Home, "openpgp-revocs.d", fingerprint+".rev"))

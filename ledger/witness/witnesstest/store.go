@@ -32,7 +32,7 @@ func TestStore(t *testing.T, h ledgertest.Harness[witness.Store]) {
 	}, testReopen)
 }
 
-// record returns the n-th record, the same one every time.
+// record returns a test record derived deterministically from n.
 func record(n int) witness.Record {
 	text := fmt.Sprintf("a\n%d\n", n)
 	return witness.Record{Size: uint64(n), Root: tlog.RecordHash([]byte(text)), Time: int64(1000 + n), Checkpoint: []byte(text)}
@@ -68,7 +68,7 @@ func testSwap(t *testing.T, s witness.Store) {
 	swap(t, s, "a", witness.Record{}, record(1))
 	swap(t, s, "b", witness.Record{}, record(7))
 	swap(t, s, "a", record(1), record(2))
-	swap(t, s, "a", record(2), record(1)) // whether it may shrink is not for the store to say
+	swap(t, s, "a", record(2), record(1)) // the store does not enforce growth
 	assertStored(t, s, "b", record(7))
 }
 
@@ -122,8 +122,7 @@ func testRecords(t *testing.T, s witness.Store) {
 	}
 }
 
-// testOddOrigins: origins are any line of text, and one that begins like
-// another is another one.
+// testOddOrigins checks that any line of text works as an origin, including prefixes of other origins.
 func testOddOrigins(t *testing.T, s witness.Store) {
 	origins := []string{"a", "a/", "a/b", "a\x7f", "Ä ö", strings.Repeat("x", 500), "~"}
 	for i, o := range origins {
@@ -146,7 +145,7 @@ func testCancelled(t *testing.T, s witness.Store) {
 	assertStored(t, s, "a", witness.Record{})
 }
 
-// testOneWinner: of many who swap the same record, one does.
+// testOneWinner checks that exactly one of several concurrent swaps succeeds.
 func testOneWinner(t *testing.T, s witness.Store) {
 	for round := range 20 {
 		old := witness.Record{}
@@ -191,14 +190,12 @@ func testReopen(t *testing.T, h ledgertest.Harness[witness.Store]) {
 	swap(t, s, "a", record(2), record(3))
 }
 
-// Faulty is a store that fails on demand. Set its function before its first
-// use.
+// Faulty wraps a Store to inject errors. Set OnSwap before first use.
 type Faulty struct {
 	witness.Store
 
-	// OnSwap decides about a swap: whether it takes place, and what the caller
-	// is told. (true, err) is the store that writes and dies before it can say
-	// so.
+	// OnSwap is called before each Swap. It returns whether to apply the write, and the error for the caller. (true,
+	// err) simulates a crash after the write.
 	OnSwap func(origin string, next witness.Record) (apply bool, err error)
 }
 

@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/node/journal"
 )
 
-// Machine is a journal of one, as it is read: its own, or a copy.
+// Machine is a readable journal, either local or a copy, with the author ID of the machine that wrote it.
 type Machine struct {
 	Author  ledger.AuthorID
 	Journal interface {
@@ -22,16 +22,16 @@ type Machine struct {
 	}
 }
 
-// Ends say how far journals were read: the number after that of the last entry, by author and number
-// of the journal, as "bafkrei…/5577006791947779410".
+// Ends is a read cursor over several journals. It maps AUTHOR/JOURNAL, such as "bafkrei…/5577006791947779410", to the
+// next entry number to read.
 type Ends map[string]uint64
 
 func (m Machine) key() string {
 	return string(m.Author) + "/" + strconv.FormatUint(m.Journal.Number(), 10)
 }
 
-// Machines are those whose journals are copied here. One has several where its journal began anew,
-// or lacks entries in between.
+// Machines returns a Machine for each stored copy. An author has several if its journal was restarted or the copy has
+// gaps.
 func (k *Keeper) Machines() (out []Machine) {
 	for _, a := range k.all() {
 		a.mu.Lock()
@@ -49,7 +49,7 @@ func (k *Keeper) all() []*author {
 	return slices.Collect(maps.Values(k.authors))
 }
 
-// Grown is closed when something has come since the call.
+// Grown returns a channel that is closed when any copy next receives entries.
 func (k *Keeper) Grown() <-chan struct{} {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -68,8 +68,8 @@ func (k *Keeper) wake() {
 	}
 }
 
-// Last gives the last entries of all machines that a filter lets through, by time, and where their
-// journals ended then.
+// Last returns the newest limit entries across all journals that match f, sorted by time, and a cursor at the
+// journals' current ends.
 func Last(ctx context.Context, all []Machine, f journal.Filter, limit int) (out []Entry, ends Ends, err error) {
 	ends = Ends{}
 	for _, m := range all {
@@ -95,8 +95,8 @@ func (m Machine) of(list []journal.Entry) []Entry {
 	return out
 }
 
-// After gives entries behind those ends, by time, and where to go on. Each machine has its turn: of
-// one to which much happened the rest comes with the next call.
+// After returns the entries past the cursor from that match f, sorted by time, and the next cursor. limit is divided
+// evenly among the machines, so a busy one cannot crowd out the rest.
 func After(ctx context.Context, all []Machine, f journal.Filter, from Ends, limit int) (out []Entry, ends Ends, err error) {
 	ends = Ends{}
 	each := max(1, limit/max(1, len(all)))
@@ -119,7 +119,7 @@ func After(ctx context.Context, all []Machine, f journal.Filter, from Ends, limi
 	return newest(out, len(out)), ends, nil
 }
 
-// newest sorts entries by time, and keeps the last ones.
+// newest sorts list by time and returns its last limit entries.
 func newest(list []Entry, limit int) []Entry {
 	slices.SortStableFunc(list, func(a, b Entry) int { return a.At.Compare(b.At) })
 	return slices.Clone(list[max(0, len(list)-limit):])

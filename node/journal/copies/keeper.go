@@ -1,11 +1,9 @@
-// Package copies keeps verified copies of the journals of other machines, and notices when one
-// falls silent.
+// Package copies stores verified replicas of other machines' journals, and detects machines that stop reporting.
 //
-// <dir>/<author>/<first entry>/<number of the journal>/ is one, in the files of package journal,
-// with the newest checkpoint that its author signed in the file checkpoint. An author has several
-// where its machine was restored from a backup, and began another journal, or where entries made
-// room there before they were copied: then the copy goes on behind them, in a directory of its
-// own. What is there is never changed, whatever the author says later.
+// Each copy lives in <dir>/<author>/<first entry>/<journal number>/, in the format of package journal. The file
+// "checkpoint" holds the author's latest signed checkpoint. An author has several copies if its machine started a new
+// journal after a restore, or pruned entries before they were copied. In the latter case, copying resumes after the
+// gap in a new directory. Copied entries are never rewritten, whatever the author signs later.
 package copies
 
 import (
@@ -28,64 +26,64 @@ import (
 	"github.com/dockchains/dockchain/node/journal"
 )
 
-// Config says where copies are, and how much of them is kept.
+// Config sets the location and retention of journal copies.
 type Config struct {
 	Dir string
-	// Limits are those of the journals of one author together.
+	// Limits apply to all of one author's copies together.
 	journal.Limits
-	// Silent is how long nothing may be heard of a machine before that is told. Default five
-	// minutes: machines tell every minute that they are there.
+	// Silent is how long a machine may go without contact before it is reported as silent. Default five minutes;
+	// machines send a heartbeat every minute.
 	Silent time.Duration
 	// Now is the clock. Default time.Now.
 	Now func() time.Time
-	// Certain is a time that has come for certain, by which entries are old. Default Now.
+	// Certain returns a lower bound on the true time, used to expire entries. Default Now.
 	Certain func() time.Time
 	Log     *slog.Logger
 }
 
 const (
 	defaultSilenceTimeout = 5 * time.Minute
-	// maxCopies bounds the copies of one author.
+	// maxCopies is the maximum number of copies per author.
 	maxCopies = 32
-	// saveInterval is how often the newest checkpoint is written down.
+	// saveInterval is how often a copy's latest checkpoint is saved to disk.
 	saveInterval   = 10 * time.Second
 	checkpointFile = "checkpoint"
 	defaultSize    = 1_000_000_000
 )
 
-// What can be wrong with a journal that is to be copied.
+// Ways in which a machine's journal can conflict with its copy.
 const (
-	Changed = "changed" // its entries are others than those that were copied
-	Shorter = "shorter" // it has fewer entries than were copied
+	Changed = "changed" // the journal's entries differ from the copied ones
+	Shorter = "shorter" // the journal has fewer entries than the copy
 )
 
-// Keeper keeps the copies. Its methods may be called concurrently.
+// Keeper stores copies of other machines' journals. It is safe for concurrent use.
 type Keeper struct {
 	cfg Config
 
 	mu      sync.Mutex
 	authors map[ledger.AuthorID]*author
 	closed  bool
-	grown   chan struct{} // nil: nobody waits
+	grown   chan struct{} // closed when entries arrive; nil if nobody is waiting
 }
 
-// author is a machine. Its copies are taken in one after another.
+// author holds one machine's journal copies. mu serializes their updates.
 type author struct {
 	mu     sync.Mutex
-	copies []*storedCopy // by the time of their checkpoints
+	copies []*storedCopy // least recently updated first
 
-	status Status // under mu of the keeper, as silent is
+	status Status // guarded by Keeper.mu
 }
 
-// storedCopy is one copy.
+// storedCopy is a journal copy with its latest signed checkpoint.
 type storedCopy struct {
 	*journal.Copy
 	first   uint64
 	signed  []byte    // the newest checkpoint
-	savedAt time.Time // when it was written down
+	savedAt time.Time // when the checkpoint was last saved
 }
 
-// Open opens the copies that there are.
+// Open returns a Keeper with the copies found in cfg.Dir.
 func Open(cfg Config) (*Keeper, error) {
 	if cfg.Silent <= 0 {
 		cfg.Silent = defaultSilenceTimeout
@@ -109,7 +107,7 @@ func Open(cfg Config) (*Keeper, error) {
 		if err != nil {
 			continue
 		}
-		a := &author{status: Status{Author: id, Heard: cfg.Now()}} // it has time to be heard
+		a := &author{status: Status{Author: id, Heard: cfg.Now()}} // start the silence timeout now
 		if err := k.load(a); err != nil {
 			return nil, errors.Join(fmt.Errorf("opening the copies of the journals of %s: %w", id, err), k.Close())
 		}
@@ -161,7 +159,7 @@ func (k *Keeper) openCopy(id ledger.AuthorID, first, number uint64) (*storedCopy
 
 func (a *author) last() *storedCopy { return a.copies[len(a.copies)-1] }
 
-// find gives the copy that goes on with a journal, which is the last one of it.
+// find returns the most recent copy of the journal with the given number, or nil.
 func (a *author) find(number uint64) *storedCopy {
 	for _, p := range slices.Backward(a.copies) {
 		if p.Number() == number {
@@ -171,18 +169,18 @@ func (a *author) find(number uint64) *storedCopy {
 	return nil
 }
 
-// Signed is what an author says of its journal. Whoever calls has checked the signature.
+// Signed is a parsed journal checkpoint. The caller must have verified the author's signature.
 type Signed struct {
 	Author     ledger.AuthorID
-	Journal    uint64 // its number
+	Journal    uint64 // journal number
 	Size       uint64
 	Root       tlog.Hash
 	Checkpoint []byte
 }
 
-// Add takes entries of a journal in, up to those that a checkpoint is of, and tells how many are
-// here. They are on the disk then. Without entries it is a sign of life. Where wrong is not empty,
-// nothing was taken: it is one of the constants.
+// Add durably stores the entries in more, which must end at the checkpoint s, and returns the copy's size. A call
+// without entries is a heartbeat. If the journal conflicts with the copy, wrong is Changed or Shorter and nothing is
+// stored.
 func (k *Keeper) Add(s Signed, more journal.Part) (have uint64, wrong string, err error) {
 	a, err := k.author(s.Author)
 	if err != nil {
@@ -225,16 +223,16 @@ func (k *Keeper) Add(s Signed, more journal.Part) (have uint64, wrong string, er
 	return have, "", k.evictOldest(a)
 }
 
-// merge compares what an author signed with what is here, and adds what is new.
+// merge checks the checkpoint s against the copy and appends the new entries in more. wrong is as in [Keeper.Add].
 func (p *storedCopy) merge(s Signed, more journal.Part) (wrong string, err error) {
 	if len(more.Entries) == 0 {
 		if s.Size > p.Size() {
-			return "", nil // entries will come
+			return "", nil // the missing entries arrive later
 		}
 		root, err := p.Root(s.Size)
 		switch {
 		case errors.Is(err, journal.ErrGone):
-			return Shorter, nil // so short that nothing of it is left here
+			return Shorter, nil // it ends before the copy's oldest retained entry
 		case err != nil:
 			return "", err
 		case root != s.Root:
@@ -254,8 +252,8 @@ func (p *storedCopy) merge(s Signed, more journal.Part) (wrong string, err error
 	return "", err
 }
 
-// setCheckpoint keeps the newest checkpoint, and writes it down now and then: it proves what the author
-// signed.
+// setCheckpoint records the latest checkpoint, as proof of what the author signed, and saves it at most once per
+// saveInterval.
 func (p *storedCopy) setCheckpoint(signed []byte, now time.Time, log *slog.Logger) {
 	p.signed = signed
 	if now.Sub(p.savedAt).Abs() < saveInterval {
@@ -275,10 +273,10 @@ func (p *storedCopy) write() error {
 	if err := durable.Write(file, p.signed, 0o600); err != nil {
 		return err
 	}
-	return os.Chtimes(file, p.savedAt, p.savedAt) // until when the copy is whole, also if its machine has long been silent
+	return os.Chtimes(file, p.savedAt, p.savedAt) // the mtime records when the copy was last known to be complete
 }
 
-// evictOldest removes the oldest copies of an author that has too much.
+// evictOldest deletes a's oldest copies while they exceed the size or count limit. It always keeps one.
 func (k *Keeper) evictOldest(a *author) error {
 	total := int64(0)
 	for _, p := range a.copies {
@@ -295,7 +293,7 @@ func (k *Keeper) evictOldest(a *author) error {
 	return nil
 }
 
-// author gives what is here of one, who may be new.
+// author returns the state for id, creating it if needed.
 func (k *Keeper) author(id ledger.AuthorID) (*author, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

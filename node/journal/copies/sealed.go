@@ -10,16 +10,16 @@ import (
 	"github.com/dockchains/dockchain/node/journal"
 )
 
-// Held is one copy, as it is at some moment.
+// Held is a journal copy with a snapshot of its latest checkpoint.
 type Held struct {
 	*journal.Copy
 	Author ledger.AuthorID
-	// Until is when its machine last showed that the copy had all entries.
+	// Until is when the source machine last confirmed that the copy was complete.
 	Until  time.Time
 	signed []byte
 }
 
-// Held are the copies of an author, or with "" of all.
+// Held returns the journal copies of the given author, or of all authors if of is "".
 func (k *Keeper) Held(of ledger.AuthorID) (all []Held) {
 	for _, a := range k.all() {
 		a.mu.Lock()
@@ -33,7 +33,8 @@ func (k *Keeper) Held(of ledger.AuthorID) (all []Held) {
 	return all
 }
 
-// Prove proves a stretch with the newest checkpoint of the copy. Nil: it has no entry of that time.
+// Prove returns a proof of the entries between since and until under the copy's latest checkpoint, or nil if there are
+// none.
 func (h Held) Prove(ctx context.Context, since, until time.Time, author *ledger.Proved) (_ []byte, err error) {
 	if h.signed == nil {
 		if h.signed, err = os.ReadFile(filepath.Join(h.Dir(), checkpointFile)); err != nil {

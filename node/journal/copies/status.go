@@ -10,23 +10,23 @@ import (
 	"github.com/dockchains/dockchain/node/journal"
 )
 
-// Status is how it stands with the copies of one machine.
+// Status is the replication status of one machine's journal.
 type Status struct {
 	Author  ledger.AuthorID
-	Journal uint64 // the newest one; 0: nothing of it has come yet
-	Entries uint64 // the number after that of the last one that is here
-	// Heard is when the machine was heard of last.
+	Journal uint64 // number of the newest journal; 0 if nothing was received yet
+	Entries uint64 // size of the copy, including pruned entries
+	// Heard is the time of the last contact with the machine.
 	Heard  time.Time
 	Silent bool
-	// Wrong is one of the constants, with the time when it was noticed. It stays until the
-	// program ends, or the author's journal is what it was.
+	// Wrong is Changed or Shorter if the journal conflicts with the copy, and Since is when that was detected. It is
+	// cleared on restart, or when the journal matches again.
 	Wrong string
 	Since time.Time
-	// Missed is how many entries made room there before they were copied.
+	// Missed is the number of entries that the machine pruned before they were copied.
 	Missed uint64
 }
 
-// recordContact notes a sign of life, and what it showed.
+// recordContact updates a's status after a message from its machine, and logs any change.
 func (k *Keeper) recordContact(a *author, number, have uint64, wrong string, missed uint64) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -57,7 +57,7 @@ func (k *Keeper) recordContact(a *author, number, have uint64, wrong string, mis
 	}
 }
 
-// List tells of all machines, by author.
+// List returns the status of every machine, sorted by author.
 func (k *Keeper) List() []Status {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -69,7 +69,7 @@ func (k *Keeper) List() []Status {
 	return out
 }
 
-// Run notices who falls silent, until ctx ends.
+// Run periodically marks machines without recent contact as silent, until ctx ends.
 func (k *Keeper) Run(ctx context.Context) {
 	tick := time.NewTicker(min(k.cfg.Silent/4, 30*time.Second))
 	defer tick.Stop()
@@ -95,7 +95,7 @@ func (k *Keeper) checkSilence() {
 	}
 }
 
-// Entry is one of the journal of some machine.
+// Entry is a journal entry with the author ID of the machine that wrote it.
 type Entry struct {
 	Author ledger.AuthorID
 	journal.Entry

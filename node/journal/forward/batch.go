@@ -10,30 +10,30 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// A batch has no more than so many entries, and ends with the one that reaches so many bytes.
+// Limits on a batch. The entry that reaches maxBytes is still included.
 const (
 	maxEntries = 256
 	maxBytes   = 256 << 10
 )
 
-// batch is what is sent at one time, encoded entry by entry.
+// batch holds the encoded entries of one request.
 type batch struct {
 	entries []json.RawMessage
-	count   int64 // entries of the journal in it; gaps are none
+	count   int64 // number of journal entries, excluding gap notices
 	after   cursor
 }
 
-// errStopIteration ends the reading of the journal.
+// errStopIteration stops Journal.Read early.
 var errStopIteration = errors.New("enough is read")
 
-// nextBatch reads what an endpoint gets next. It is empty when the endpoint has all.
+// nextBatch reads the next entries to send to ep. The batch is empty if ep is up to date.
 func (s *Service) nextBatch(ctx context.Context, ep *endpoint) (batch, error) {
 	at := ep.cursor()
 	number, size := s.cfg.Journal.Number(), s.cfg.Journal.Size()
 	if number == 0 {
 		return batch{after: at}, nil
 	}
-	if number != at.Journal { // a restored host has another one, whose first entry names the former
+	if number != at.Journal { // a restore starts a new journal, whose first entry names the old one
 		at = cursor{Journal: number}
 	}
 	b, bytes := batch{after: at}, 0
@@ -50,7 +50,7 @@ func (s *Service) nextBatch(ctx context.Context, ep *endpoint) (batch, error) {
 		b.after = cursor{Journal: number, Next: at.firstUnsent(), Cuts: at.Cuts + 1}
 		return b, err
 	}
-	missing := func(to uint64, when time.Time) error { // entries up to before a number
+	missing := func(to uint64, when time.Time) error { // adds a gap notice for missing entries below to
 		if b.after.Next == to {
 			return nil
 		}
@@ -86,15 +86,15 @@ func gapOf(at time.Time, why string) runs.Event {
 	return runs.Event{At: at.UTC(), Kind: runs.Watch, Action: runs.Gap, Why: why}
 }
 
-// id is that of an entry, the same whenever it is sent.
+// id returns the event ID of entry n, which stays the same across retries.
 func (p cursor) id(n uint64) string { return fmt.Sprintf("%d/%d%s", p.Journal, n, p.cutSuffix()) }
 
-// gapID is the id of what stands for entries up to before a number.
+// gapID returns the event ID of a gap notice for the entries [from, to).
 func (p cursor) gapID(from, to uint64) string {
 	return fmt.Sprintf("%d/%d-%d%s", p.Journal, from, to-1, p.cutSuffix())
 }
 
-// cutSuffix tells entries from others of the same number, which were cut off.
+// cutSuffix returns a suffix that keeps event IDs unique when entry numbers are reused after a truncation.
 func (p cursor) cutSuffix() string {
 	if p.Cuts == 0 {
 		return ""

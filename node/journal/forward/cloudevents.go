@@ -7,24 +7,24 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// format is how entries are written.
+// format encodes journal entries for an endpoint.
 type format interface {
 	contentType() string
-	// entry is one of them, as JSON has it.
+	// entry returns the JSON-encodable form of one event.
 	entry(id string, e runs.Event) any
-	// body has all that are sent together.
+	// body wraps encoded entries in a JSON-encodable request body.
 	body(entries []json.RawMessage) any
-	// batchLimit is how many can be sent together, of so many.
+	// batchLimit returns how many of n entries may be sent in one request.
 	batchLimit(n int) int
 }
 
-// typePrefix is before kind and action in the type of an event.
+// typePrefix precedes KIND.ACTION in a CloudEvents type.
 const typePrefix = "com.github.dockchains."
 
-// cloudEvent is an entry of the journal.
+// cloudEvent is a CloudEvent that carries a journal entry.
 type cloudEvent = cloudEventOf[runs.Event]
 
-// cloudEventOf is one of CloudEvents 1.0. Host is an extension.
+// cloudEventOf is a CloudEvents 1.0 event with data of type T. Host is an extension attribute.
 type cloudEventOf[T any] struct {
 	SpecVersion     string    `json:"specversion"`
 	ID              string    `json:"id"`
@@ -37,7 +37,7 @@ type cloudEventOf[T any] struct {
 	Data            T         `json:"data"`
 }
 
-// cloudEvents come in batches, or one by one where single is set: not every endpoint takes batches.
+// cloudEvents is the CloudEvents format. It sends batches unless single is set, for endpoints that reject them.
 type cloudEvents struct {
 	source, host string
 	single       bool
@@ -71,7 +71,7 @@ func (c cloudEvents) batchLimit(n int) int {
 	return n
 }
 
-// subject is the name of a container or image, or its id where it has none.
+// subject returns the name of the event's container or image, or its ID if it has no name.
 func subject(e runs.Event) string {
 	if e.Name != "" {
 		return e.Name

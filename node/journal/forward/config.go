@@ -14,57 +14,55 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// Config says who is told, and of what.
+// Config configures the forwarding of a journal to HTTP endpoints.
 type Config struct {
 	Journal   Journal
 	Endpoints []Endpoint
 	// Source is the origin of the author's log, which names this machine to endpoints.
 	Source string
-	// Host is what this machine is called. Default: it is not told.
+	// Host is the host name to include in events. If empty, it is omitted.
 	Host string
-	// Version is that of the program, for its name in requests.
+	// Version is the program version, sent in the User-Agent header and in OTLP metadata.
 	Version string
-	// Signer gives the key that signs for the author now.
+	// Signer returns the author's current signing key.
 	Signer func() (ledger.Key, error)
-	// Places has where each endpoint is.
+	// Places stores each endpoint's position in the journal.
 	Places kv.Bucket
 	// Now is the clock. Default time.Now.
 	Now func() time.Time
 	Log *slog.Logger
 }
 
-// The formats of what is sent.
+// Values of Endpoint.Format.
 const (
 	CloudEvents = "cloudevents"
 	OTLP        = "otlp"
-	Text        = "text" // a plain line, of a [Sender] alone
+	Text        = "text" // one line of plain text; only for a [Sender]
 )
 
-// Endpoint is somebody who is told what the journal has.
+// Endpoint configures an HTTP receiver of journal entries.
 type Endpoint struct {
-	// Name is that of its place in the journal, which it keeps through restarts.
+	// Name identifies the endpoint. Its position in the journal is saved under this name across restarts.
 	Name string
-	// URL is where batches are posted, http or https. Redirects are not followed. With the
-	// format otlp, /v1/logs is put behind it where it does not end so.
+	// URL is the http or https address that batches are posted to. Redirects are not followed. For the format otlp,
+	// /v1/logs is appended if it is missing.
 	URL string
 	// Format is "cloudevents" (default) or "otlp".
 	Format string
-	// FromStart begins a new endpoint with the oldest entry that is kept, and not with the
-	// next one to come.
+	// FromStart makes a new endpoint start with the oldest stored entry. By default it gets only new entries.
 	FromStart bool
-	// Disabled leaves it out; it keeps its place.
+	// Disabled pauses delivery. The endpoint's position is kept.
 	Disabled bool
 	// Headers are sent with each request.
 	Headers map[string][]string
 	// Token is sent as a bearer token, if there is one.
 	Token string
-	// CA holds certificates in PEM that vouch for the endpoint's, in place of the
-	// system's.
+	// CA holds PEM certificates that are trusted for this endpoint instead of the system roots.
 	CA []byte
 	// Timeout bounds one request. Default 10 s.
 	Timeout time.Duration
-	// Backoff is the pause after a failure; from the Threshold-th in a row on it
-	// doubles each time, up to five minutes. Default 1 s and 10.
+	// Backoff is the delay after a failure. After Threshold consecutive failures it doubles each time, up to five
+	// minutes. Defaults: 1 s and 10.
 	Backoff   time.Duration
 	Threshold int
 }

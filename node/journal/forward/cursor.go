@@ -8,26 +8,24 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// cursorPrefix is before the name of an endpoint in the key of its record.
+// cursorPrefix precedes an endpoint's name in the database key of its cursor.
 const cursorPrefix = "journal-endpoint/"
 
-// cursor is how far an endpoint is.
+// cursor is an endpoint's delivery position in the journal.
 type cursor struct {
-	Journal uint64 `json:"journal"` // its number; 0: there was none
+	Journal uint64 `json:"journal"` // journal number; 0 if no journal existed yet
 	Next    uint64 `json:"next"`    // first entry that was not sent
-	// Lost is how many entries before Next were gone when the journal was opened, of which the
-	// endpoint was not told yet.
+	// Lost is the number of sent entries that were missing from the journal's end at startup, until the endpoint has
+	// been notified.
 	Lost uint64 `json:"lost,omitempty"`
-	// Cuts is how often entries were gone from the journal's end that had been sent: their
-	// numbers come again, for others.
+	// Cuts counts the truncations that removed sent entries, after which entry numbers were reused.
 	Cuts int `json:"cuts,omitempty"`
 }
 
-// firstUnsent is the first entry that an endpoint does not have of the journal as it is.
+// firstUnsent returns the number of the first current entry that the endpoint lacks, allowing for truncation.
 func (p cursor) firstUnsent() uint64 { return p.Next - min(p.Lost, p.Next) }
 
-// loadCursors reads the records of the endpoints, begins those of new ones, and removes those of
-// endpoints that are configured no more.
+// loadCursors loads the endpoints' cursors, creates cursors for new endpoints, and deletes those of removed endpoints.
 func (s *Service) loadCursors() error {
 	known := map[string][]byte{}
 	err := s.cfg.Places.View(func(tx kv.Txn) error {
@@ -53,7 +51,7 @@ func (s *Service) loadCursors() error {
 			if !ep.FromStart {
 				ep.pos.Next = size
 			}
-		case ep.pos.Journal == number && size < ep.pos.firstUnsent(): // noted before others take the numbers
+		case ep.pos.Journal == number && size < ep.pos.firstUnsent(): // record the truncation before entry numbers are reused
 			ep.pos.Lost = ep.pos.Next - size
 		default:
 			continue
@@ -65,7 +63,7 @@ func (s *Service) loadCursors() error {
 	if len(changes) == 0 {
 		return nil
 	}
-	if err := s.writeRecords(changes); err != nil { // as on a full disk, which is no reason not to start
+	if err := s.writeRecords(changes); err != nil { // a full disk must not prevent startup
 		s.log.Warn("cannot save the progress of endpoints of the journal", "err", err)
 	}
 	return nil

@@ -1,10 +1,9 @@
-// Package forward tells others what the journal of this machine has: endpoints that the
-// configuration names get its entries by HTTP, in order, at least once.
+// Package forward delivers this machine's journal entries to configured HTTP endpoints, in order
+// and at least once.
 //
-// The journal is the queue. Each endpoint has a place in it, in a record of its own, which goes
-// on when an answer (2xx) has come for a batch. So an endpoint that is slow or away holds up
-// nobody and costs no memory, and nothing is given up: it waits. What the journal has not any
-// more when its turn comes, is told as a gap.
+// The journal itself is the queue. Each endpoint has a saved cursor, which advances when a batch
+// gets a 2xx response. A slow or unreachable endpoint therefore blocks nothing and uses no memory,
+// and is retried indefinitely. Entries that are pruned before delivery are reported as a gap.
 //
 // # CloudEvents
 //
@@ -20,9 +19,9 @@
 //	  "type":"com.github.dockchains.container.die","subject":"web","time":"2026-12-21T14:00:00.000000001Z",
 //	  "datacontenttype":"application/json","data":{"at":…,"kind":"container","action":"die",…}}]
 //
-// The id is the number of the journal and that of the entry: one that comes twice has the same.
-// A gap has the first and the last number that it stands for: 5577006791947779410/12-40. The data
-// are an event of package runs.
+// The id consists of the journal and entry numbers, so receivers can deduplicate by it. The id of a
+// gap has the first and last missing numbers: 5577006791947779410/12-40. data is an event of
+// package runs.
 //
 // # OpenTelemetry
 //
@@ -33,5 +32,5 @@
 //
 // Requests are signed with the key of the node's author: HTTP Message Signatures (RFC 9421) over
 // method, target and Content-Digest (RFC 9530). The keyid is the key's fingerprint, as dockchain
-// author show tells it.
+// author show prints it.
 package forward

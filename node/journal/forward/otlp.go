@@ -10,8 +10,8 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// The messages of OTLP, in the JSON that its specification gives them: names in lowerCamelCase,
-// numbers of 64 bits as text, enumerations as numbers.
+// OTLP messages in the specification's JSON encoding: lowerCamelCase names, 64-bit integers as strings, enums as
+// numbers.
 type (
 	otlpRequest struct {
 		ResourceLogs []resourceLogs `json:"resourceLogs"`
@@ -51,7 +51,7 @@ type (
 	}
 	otlpResponse struct {
 		Partial struct {
-			Rejected json.RawMessage `json:"rejectedLogRecords"` // a number, as text or not
+			Rejected json.RawMessage `json:"rejectedLogRecords"` // a JSON number or string
 			Message  string          `json:"errorMessage"`
 		} `json:"partialSuccess"`
 	}
@@ -66,7 +66,7 @@ const (
 
 type otlp struct {
 	source, host, version string
-	scope                 string // "": that of the journal
+	scope                 string // instrumentation scope; "" means "journal"
 	now                   func() time.Time
 }
 
@@ -127,7 +127,8 @@ func (o otlp) entry(id string, e runs.Event) any {
 	}
 }
 
-// levelOf follows the class of an end.
+// levelOf returns the OpenTelemetry severity of e: error for a bad container exit, warning for other anomalies, and
+// otherwise info.
 func levelOf(e runs.Event) int {
 	switch {
 	case e.Class.IsBad():
@@ -138,7 +139,7 @@ func levelOf(e runs.Event) int {
 	return levelInfo
 }
 
-// eventSummary is an event for people: container web die: crash, exit 139.
+// eventSummary returns a one-line description of e, such as "container web die: crash, exit 139".
 func eventSummary(e runs.Event) string {
 	words := []string{string(e.Kind)}
 	if s := subject(e); s != "" {
@@ -165,7 +166,7 @@ func eventSummary(e runs.Event) string {
 
 type attributes []attribute
 
-// text adds one that is not empty.
+// text adds a string attribute, unless value is empty.
 func (a *attributes) text(key, value string) {
 	if value != "" {
 		*a = append(*a, attribute{key, textValue(value)})
@@ -179,11 +180,11 @@ func intValue(n int64) anyValue {
 	return anyValue{Int: &s}
 }
 
-// nanos is a fixed64 in JSON. Times before 1970 are none.
+// nanos formats t as decimal Unix nanoseconds, OTLP's JSON form of a fixed64. Times before 1970 become 0.
 func nanos(t time.Time) string { return strconv.FormatInt(max(0, t.UnixNano()), 10) }
 
-// parseRejected tells how many records of a batch the receiver did not keep, though it took the
-// batch, and why. To send it once more is forbidden by the specification.
+// parseRejected returns the number of rejected records and the reason from an OTLP partial-success response. The
+// specification forbids retrying such a batch.
 func parseRejected(b []byte) (n int64, why string) {
 	var a otlpResponse
 	if json.Unmarshal(b, &a) != nil {

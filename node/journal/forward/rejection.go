@@ -10,14 +10,14 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// What an answer other than 2xx says of the entries that were sent.
+// Errors for responses that reject the request's content.
 var (
 	errRefused   = errors.New("it does not accept that")
 	errNoBatches = fmt.Errorf("%w: perhaps because it is a batch", errRefused)
 )
 
-// isRefused reports whether a status may be due to what was sent. The others are due to the endpoint, or
-// to what lies before it, and pass by themselves or once somebody has mended its settings.
+// isRefused reports whether an HTTP status may be caused by the request's content. Other failures come from the
+// endpoint or a proxy, and are either transient or need a configuration change.
 func isRefused(status int) bool {
 	switch status {
 	case http.StatusUnauthorized, http.StatusForbidden, http.StatusNotFound, http.StatusMethodNotAllowed, http.StatusProxyAuthRequired,
@@ -28,9 +28,9 @@ func isRefused(status int) bool {
 	return status >= http.StatusBadRequest
 }
 
-// bisectRejected finds the entry for which a batch was refused, by halves, and leaves it out: it would hold up
-// all that come after it for ever, as one that is too old for Loki. But an endpoint that refuses the
-// newest entry too refuses everything, and has to be mended first.
+// bisectRejected handles a rejected batch by halving the batch size until one entry remains, and then skipping that
+// entry. Otherwise an entry that is, say, too old for Loki would block delivery forever. If the endpoint also rejects
+// the newest entry, it is assumed to be broken and nothing is skipped.
 func (s *Service) bisectRejected(ctx context.Context, ep *endpoint, b batch, refusal error) (goOn bool, err error) {
 	if errors.Is(refusal, errNoBatches) && ep.disableBatching() {
 		return true, nil
@@ -53,7 +53,8 @@ func (s *Service) bisectRejected(ctx context.Context, ep *endpoint, b batch, ref
 	return true, nil
 }
 
-// probeNewest sends the newest entry, which comes again in its turn. There has to be one after a place.
+// probeNewest sends the newest entry out of order and reports whether ep accepts it. The entry is sent again later.
+// The result is false if no entry follows the cursor after.
 func (s *Service) probeNewest(ctx context.Context, ep *endpoint, after cursor) (bool, error) {
 	last := s.cfg.Journal.Size() - 1
 	if last < after.Next || after.Journal != s.cfg.Journal.Number() {
@@ -71,8 +72,8 @@ func (s *Service) probeNewest(ctx context.Context, ep *endpoint, after cursor) (
 	return s.post(ctx, ep, b) == nil, nil
 }
 
-// disableBatching has CloudEvents sent one by one from now on. It reports false where they are, or where the
-// format has no such way.
+// disableBatching switches ep to one CloudEvent per request. It returns false if ep has already switched or uses
+// another format.
 func (ep *endpoint) disableBatching() bool {
 	c, ok := ep.format.(cloudEvents)
 	if !ok || c.single {

@@ -10,29 +10,29 @@ import (
 	"github.com/dockchains/dockchain/internal/retry"
 )
 
-// Message is something else than an entry of the journal that an endpoint is told.
+// Message is a notification that a [Sender] delivers, as opposed to a journal entry.
 type Message struct {
-	// ID is the same whenever it is sent.
+	// ID identifies the message and stays the same across retries.
 	ID string
-	// Kind is "news.revoked" in the type com.github.dockchains.news.revoked.
+	// Kind is the suffix of the event type: "news.revoked" yields com.github.dockchains.news.revoked.
 	Kind    string
 	Subject string
 	Time    time.Time
-	Data    any    // as JSON has it
-	Line    string // the same in a line of text
-	Warning bool   // it is more than information
+	Data    any    // payload, encoded as JSON
+	Line    string // one-line text form of the message
+	Warning bool   // the severity is warning, not info
 }
 
-// Sender tells an endpoint messages as a [Service] tells it the journal: signed, and again until it takes
-// them. Who uses it keeps the queue. It is for one goroutine.
+// Sender delivers messages to one endpoint, with the same signing and retries as a [Service]. The caller is
+// responsible for queueing. A Sender is not safe for concurrent use.
 type Sender struct {
 	service  *Service
 	endpoint *endpoint
 	about    string
 }
 
-// NewSender has messages sent about something, such as "news". Of the configuration, Journal, Endpoints and
-// Places do not count.
+// NewSender returns a Sender for the endpoint e. about names the topic, such as "news". cfg.Journal, cfg.Endpoints and
+// cfg.Places are ignored.
 func NewSender(cfg Config, about string, e Endpoint) (*Sender, error) {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
@@ -42,7 +42,7 @@ func NewSender(cfg Config, about string, e Endpoint) (*Sender, error) {
 	return &Sender{service: s, endpoint: ep, about: about}, err
 }
 
-// Close ends the connections.
+// Close closes the sender's idle connections.
 func (s *Sender) Close() { s.endpoint.client.CloseIdleConnections() }
 
 // Send delivers m, retrying until the endpoint accepts or refuses it, or ctx is done.
@@ -96,7 +96,7 @@ func (s *Sender) post(ctx context.Context, m Message) error {
 	return s.service.postBody(ctx, ep, f.contentType(), body)
 }
 
-// message is one as a log record.
+// message converts m to an OTLP log record.
 func (o otlp) message(m Message) any {
 	level, text := levelInfo, "INFO"
 	if m.Warning {

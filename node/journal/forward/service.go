@@ -12,27 +12,27 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// Journal is what is told of, as package journal has it.
+// Journal is the source of the forwarded entries. *journal.Journal implements it.
 type Journal interface {
-	// Number names the journal; 0: it has no entries yet.
+	// Number returns the journal's identifying number, or 0 if it has no entries yet.
 	Number() uint64
-	// Size is the number after that of the last entry.
+	// Size returns the number of entries, including pruned ones.
 	Size() uint64
-	// Read gives the entries from a number on, in order, without those that are gone.
+	// Read calls f with each stored entry in order, starting at number from.
 	Read(ctx context.Context, from uint64, f func(n uint64, e runs.Event) error) error
-	// Grown is closed when the journal has grown since the call.
+	// Grown returns a channel that is closed at the next append.
 	Grown() <-chan struct{}
 }
 
-// Service tells endpoints. Its methods may be called concurrently.
+// Service forwards journal entries to the configured endpoints. It is safe for concurrent use.
 type Service struct {
 	cfg       Config
 	log       *slog.Logger
 	endpoints []*endpoint
 }
 
-// New finds the place of each endpoint. Those who are new begin at the end that the journal has
-// now. Nothing is sent before Run.
+// New returns a Service with each endpoint's saved position loaded. New endpoints start at the journal's end, unless
+// FromStart is set. Nothing is sent before Run.
 func New(cfg Config) (*Service, error) {
 	if err := Validate(cfg.Endpoints); err != nil {
 		return nil, fmt.Errorf("forwarding the journal: %w", err)
@@ -54,7 +54,7 @@ func New(cfg Config) (*Service, error) {
 	return s, nil
 }
 
-// Run tells the endpoints until ctx ends.
+// Run forwards entries to the enabled endpoints until ctx ends.
 func (s *Service) Run(ctx context.Context) error {
 	var wg sync.WaitGroup
 	defer wg.Wait()
@@ -96,7 +96,8 @@ func (s *Service) runEndpoint(ctx context.Context, ep *endpoint) {
 	}
 }
 
-// step sends one batch, if there is one, and notes that. After sent it goes on at once.
+// step sends ep's next batch, if any, and advances its cursor. sent means that the caller should continue without
+// waiting.
 func (s *Service) step(ctx context.Context, ep *endpoint) (sent bool, err error) {
 	b, err := s.nextBatch(ctx, ep)
 	if err != nil {
@@ -116,7 +117,7 @@ func (s *Service) step(ctx context.Context, ep *endpoint) (sent bool, err error)
 	return true, nil
 }
 
-// advance notes that an endpoint has got a batch.
+// advance moves ep's cursor past b and saves it.
 func (s *Service) advance(ep *endpoint, b batch) {
 	ep.recordSent(b)
 	if err := s.saveCursor(ep.Name, b.after); err != nil {
@@ -124,23 +125,23 @@ func (s *Service) advance(ep *endpoint, b batch) {
 	}
 }
 
-// Stats is how an endpoint does.
+// Stats holds the delivery statistics of one endpoint.
 type Stats struct {
 	Name string
-	// Behind is how many entries it does not have yet, and Oldest when the first of them
-	// happened.
+	// Behind is the number of undelivered entries, and Oldest is the time of the first of them.
 	Behind uint64
 	Oldest time.Time
-	// Delivered, Refused and Failures are since the start: entries, those of them that the
-	// endpoint said it does not keep, and attempts that failed.
+	// Delivered, Refused and Failures count delivered entries, entries that the endpoint rejected, and failed attempts
+	// since startup.
 	Delivered, Refused, Failures int64
-	// LastStatus is that of the last answer; 0: none came. LastError is empty when all is well.
+	// LastStatus is the HTTP status of the last attempt, or 0 if there was no response. LastError is empty after a
+	// success.
 	LastStatus int
 	LastError  string
 	Disabled   bool
 }
 
-// Stats tells of all endpoints.
+// Stats returns the statistics of all endpoints.
 func (s *Service) Stats() []Stats {
 	var all []Stats
 	for _, ep := range s.endpoints {

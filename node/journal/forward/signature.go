@@ -11,14 +11,13 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// signatureLabel is that of our signature, of which a request can have several.
+// signatureLabel identifies our signature in the RFC 9421 headers, which can hold several.
 const signatureLabel = "dockchain"
 
 // component is a part of a request that is signed, by the name that RFC 9421 gives it.
 type component struct{ name, value string }
 
-// signatureBase is what is signed (RFC 9421, section 2.5), and the parameters of the signature,
-// which say what that is.
+// signatureBase returns the string to sign (RFC 9421, section 2.5) and the parameters for the Signature-Input header.
 func signatureBase(parts []component, created time.Time, keyID, more string) (base, params string) {
 	var b strings.Builder
 	names := make([]string, len(parts))

@@ -10,17 +10,17 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// day counts from 1970, in UTC.
+// day is a number of UTC days since 1970.
 type day int64
 
 func dayOf(t time.Time) day { return day(t.Unix() / (24 * 60 * 60)) }
 
 func (d day) start() time.Time { return time.Unix(int64(d)*24*60*60, 0).UTC() }
 
-// windowDays is how many days are counted, as long as the journal keeps its entries by default.
+// windowDays is the number of days tracked. It equals the journal's default retention.
 const windowDays = 400
 
-// daySet are some of the last window days.
+// daySet is a circular bit set over the last windowDays days.
 type daySet [(windowDays + 63) / 64]uint64
 
 func bitPos(d day) (word, bit int) {
@@ -33,7 +33,7 @@ func (s *daySet) set(d day) {
 	s[w] |= 1 << b
 }
 
-// clearRange makes room for the days from first to last.
+// clearRange clears the bits for the days first through last, so that they can be reused.
 func (s *daySet) clearRange(first, last day) {
 	if last-first >= windowDays {
 		*s = daySet{}
@@ -59,15 +59,15 @@ func (s daySet) count() (n int) {
 	return n
 }
 
-// image is what became of one on this machine.
+// image holds the run statistics of one image on this machine.
 type image struct {
-	id       string // by which it is counted: the first of the following that was known
+	id       string // map key: the first non-empty of config, digest and name
 	config   string // digest of its configuration
-	digest   string // of its manifest or index, where the Engine knows it
-	name     string // by which containers were made of it last
+	digest   string // manifest or index digest, if Docker knows it
+	name     string // reference that the latest container was created from
 	ran, bad daySet
 	ends     map[runs.Class]int
-	last     day // on which it ran
+	last     day // last day on which the image ran
 }
 
 func keyOf(config, digest, name string) string {
@@ -85,7 +85,7 @@ func (i *image) days() runs.Days {
 	return runs.Days{Clean: i.ran.count() - bad, Bad: bad}
 }
 
-// image is that of an event, which it is noted with; the caller holds t.mu.
+// image finds or creates the record for e's image, and updates its identifiers from e. The caller holds t.mu.
 func (t *Tally) image(e runs.Event) *image {
 	i := t.find(e)
 	if i == nil {
@@ -119,7 +119,7 @@ func (t *Tally) add(i *image) {
 	t.list = append(t.list, i)
 }
 
-// indexByDigest notes an image by a digest of its manifest; it can have several.
+// indexByDigest indexes i under a manifest digest. An image can have several.
 func (t *Tally) indexByDigest(digest string, i *image) {
 	if t.byRoot[digest] == nil {
 		t.byRoot[digest] = map[*image]bool{}
@@ -127,7 +127,7 @@ func (t *Tally) indexByDigest(digest string, i *image) {
 	t.byRoot[digest][i] = true
 }
 
-// evictOldest forgets the tenth of the images that ran longest ago.
+// evictOldest evicts the least recently run tenth of the images.
 func (t *Tally) evictOldest() {
 	order := slices.SortedFunc(maps.Keys(t.images), func(a, b string) int {
 		return cmp.Or(cmp.Compare(t.images[a].last, t.images[b].last), cmp.Compare(a, b))

@@ -2,17 +2,16 @@ package tally
 
 import "github.com/dockchains/dockchain/reputation/runs"
 
-// The Engine does not always say all of an image: of one whose container was removed at once only its
-// name is known, and of one that containerd stores only the digest of its manifest. It is the same image
-// all the same.
+// Docker does not always identify an image fully. For a container that was removed immediately, only the image name is
+// known; with the containerd store, only the manifest digest. This file matches such partial identities to one record.
 
-// find gives the image of an event, nil where it is a new one. The caller holds t.mu.
+// find returns the record for e's image, or nil if there is none. The caller holds t.mu.
 func (t *Tally) find(e runs.Event) *image {
 	if i := t.images[e.Config]; e.Config != "" && i != nil {
 		return i
 	}
 	if r := t.running[e.ID]; r != nil && e.Config == "" && t.images[r.imageKey] != nil {
-		return t.images[r.imageKey] // who removed an image that runs took away what was known of it
+		return t.images[r.imageKey] // deleting a running container's image also deletes its digests
 	}
 	if e.Digest != "" {
 		for i := range t.byRoot[e.Digest] {
@@ -30,7 +29,7 @@ func (t *Tally) find(e runs.Event) *image {
 
 func (i *image) hasOnlyName() bool { return i.config == "" && i.digest == "" }
 
-// rename has an image counted under another key.
+// rename moves i, and the running containers that refer to it, to a new map key.
 func (t *Tally) rename(i *image, key string) {
 	for _, r := range t.running {
 		if r.imageKey == i.id {
@@ -42,8 +41,8 @@ func (t *Tally) rename(i *image, key string) {
 	t.images[key] = i
 }
 
-// mergeDuplicates puts images together that an earlier release counted apart, as one of them was known by its name
-// alone. The caller holds t.mu, or nobody else knows t.
+// mergeDuplicates merges name-only records, which older releases kept separately, into the full record with the same
+// name. The caller holds t.mu or has exclusive access.
 func (t *Tally) mergeDuplicates() {
 	for _, i := range t.list {
 		last, _ := t.byName.Peek(i.name)
@@ -59,14 +58,14 @@ func (t *Tally) mergeDuplicates() {
 			continue
 		}
 		same.merge(i)
-		t.rename(i, same.id) // with the containers that run
+		t.rename(i, same.id) // also repoints the running containers
 		t.images[same.id] = same
 	}
 	clear(t.list[len(kept):])
 	t.list = kept
 }
 
-// merge adds what was counted of another one.
+// merge adds other's statistics to i.
 func (i *image) merge(other *image) {
 	for w := range i.ran {
 		i.ran[w] |= other.ran[w]

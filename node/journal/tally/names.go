@@ -6,8 +6,7 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// Names are the references by which containers were made last of an image, by the digest of its
-// manifest or index.
+// Names returns the references under which the image with the given manifest or index digest was last run.
 func (t *Tally) Names(image digest.Digest) (all []string) {
 	t.countAllRunning()
 	t.mu.RLock()

@@ -15,7 +15,7 @@ import (
 
 const fileVersion = 1
 
-// errBadFile: cannot read the counts.
+// errBadFile means that the saved statistics are corrupt or outdated.
 var errBadFile = errors.New("cannot read the counts")
 
 type fileHead struct {
@@ -25,7 +25,7 @@ type fileHead struct {
 	Today   day    `json:"today"`
 }
 
-// fileLine is an image, or a container that runs.
+// fileLine is a line of the saved statistics. It describes either an image or a running container.
 type fileLine struct {
 	Image  string             `json:"image,omitempty"`
 	Config string             `json:"config,omitempty"`
@@ -41,10 +41,10 @@ type fileLine struct {
 	Since     day    `json:"since,omitempty"`
 }
 
-// save writes what was counted into a file that is there whole or not at all.
+// save writes the statistics to t.file atomically.
 func (t *Tally) save() error {
 	if t.number == 0 {
-		return nil // nothing happened yet
+		return nil // the journal is still empty
 	}
 	f, err := os.CreateTemp(filepath.Dir(t.file), ".tally-*")
 	if err != nil {

@@ -7,15 +7,15 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// Container is one that runs.
+// Container describes a running container.
 type Container struct {
 	ID, Name string // Name may be empty
-	// Image is the reference that it was made of, Digest that of the image's manifest or index where it is
-	// known, and Config that of its configuration.
+	// Image is the reference that the container was created from. Digest is the image's manifest or index digest, if
+	// known, and Config its config digest.
 	Image, Digest, Config string
 }
 
-// Running are the containers that run now, by name.
+// Running returns the running containers, sorted by name.
 func (t *Tally) Running() []Container {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -29,7 +29,7 @@ func (t *Tally) Running() []Container {
 	return all
 }
 
-// setContainerName notes what a container is called. The caller holds t.mu.
+// setContainerName updates a running container's name from e. The caller holds t.mu.
 func (t *Tally) setContainerName(e runs.Event) {
 	if r := t.running[e.ID]; r != nil && e.Name != "" {
 		r.name = e.Name

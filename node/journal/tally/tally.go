@@ -1,9 +1,8 @@
-// Package tally counts by image how it did on this machine: the days on which it ran, those on
-// which it ended badly, and how its containers ended. It folds the journal, so all of it can be
-// made anew from there.
+// Package tally computes per-image run statistics for this machine: the days on which an image ran, the days on which
+// it failed, and how its containers exited. They are derived from the journal and can be rebuilt from it.
 //
-// A day is one in UTC. What it has counted stands in one file, which begins with a line that says
-// up to which entry of which journal, and has a line for each image and each container that runs:
+// Days are in UTC. The statistics are saved as JSON lines: a header with the journal position, then a line for each
+// image and each running container:
 //
 //	{"version":1,"journal":5577006791947779410,"next":5210,"today":20808}
 //	{"image":"sha256:…","config":"sha256:…","digest":"sha256:…","name":"nginx:1.27","ran":[…],"bad":[…],"ends":{"clean":4},"last":20808}
@@ -21,25 +20,25 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// Journal is what is folded.
+// Journal is the source of the counted events. *journal.Journal implements it.
 type Journal interface {
-	Number() uint64 // 0: it has no entries yet
+	Number() uint64 // identifies the journal; 0 if it has no entries yet
 	Size() uint64
 	Grown() <-chan struct{}
 	Read(ctx context.Context, from uint64, f func(n uint64, e runs.Event) error) error
 }
 
 const (
-	// maxImages and maxRunning bound what is counted; what ran longest ago gives way.
+	// maxImages and maxRunning limit the tracked images and containers. The least recently run images are evicted.
 	maxImages, maxRunning = 100_000, 100_000
-	// saveInterval is how often the counts are written while something happens.
+	// saveInterval is how often the statistics are saved while they change.
 	saveInterval = 10 * time.Minute
 )
 
-// Tally is open from Open to the end of Run. Its methods may be called concurrently.
+// Tally maintains per-image run statistics by following a journal. It is safe for concurrent use.
 type Tally struct {
-	// Known finds the manifest of an image whose name and configuration alone Docker knows, as of
-	// one that was loaded from a file. "": nobody can say. It is set before Run, or nil.
+	// Known, if not nil, returns the manifest digest of an image that Docker knows only by name and config digest,
+	// such as one loaded from a file. It returns "" if the digest is unknown. Set it before Run.
 	Known func(name, config string) string
 
 	journal Journal
@@ -48,27 +47,27 @@ type Tally struct {
 	log     *slog.Logger
 
 	mu      sync.RWMutex
-	number  uint64 // of the journal
-	next    uint64 // entry to fold
+	number  uint64 // journal number
+	next    uint64 // next entry to count
 	today   day
-	last    day // of an event whose time can be right
+	last    day // day of the last event with a plausible time
 	images  map[string]*image
-	list    []*image            // the same, as they lie in memory: to go through them so takes a quarter of the time
-	running map[string]*running // by container
+	list    []*image            // the same images in allocation order, four times faster to iterate
+	running map[string]*running // keyed by container ID
 	byRoot  map[string]map[*image]bool
 	// byName holds the image that last ran under each name. One image can have any number of names.
 	byName *cache.LRU[string, *image]
 }
 
-// running is a container that runs.
+// running is the state of a running container.
 type running struct {
-	imageKey string // key of its image
-	seen     day    // up to which its days are counted
-	name     string // "": an earlier release did not note it
+	imageKey string // key in Tally.images
+	seen     day    // last day already counted
+	name     string // "" if saved by an older release
 }
 
-// Open reads back what was counted. Where that does not read, or is of another journal, Run counts
-// anew. By now, a time that has come for certain, days that ran are counted.
+// Open loads the statistics saved in file. If they are unreadable or belong to another journal, Run recomputes them.
+// now must return a lower bound on the true time, and is used to count running days.
 func Open(j Journal, file string, now func() time.Time, log *slog.Logger) *Tally {
 	return OpenKnown(j, file, nil, now, log)
 }
@@ -119,10 +118,10 @@ func (t *Tally) persist() {
 	}
 }
 
-// batchSize is how many events are counted while nobody else may ask.
+// batchSize is the maximum number of events counted while holding the lock.
 const batchSize = 1000
 
-// errFull ends a batch.
+// errFull stops Journal.Read when a batch is full.
 var errFull = errors.New("enough at once")
 
 // catchUp counts what the journal has that was not counted.

@@ -45,11 +45,11 @@ func (index *Index) applyBatch(l Ledger, entries []*ledger.Entry) error {
 	defer index.mu.RUnlock()
 	c := newChangeSet()
 	var shares []*ledger.Entry
-	reaches := map[ledger.AuthorID]map[entryScope]bool{}
+	scopes := map[ledger.AuthorID]map[entryScope]bool{}
 	for _, e := range entries {
-		mark, changed := c.cursors[e.Author]
+		cursor, changed := c.cursors[e.Author]
 		if !changed {
-			mark = index.logs[e.Author]
+			cursor = index.logs[e.Author]
 		}
 		if e.Release != nil {
 			if err := index.applyRelease(c.newest, l, e); err != nil {
@@ -60,19 +60,19 @@ func (index *Index) applyBatch(l Ledger, entries []*ledger.Entry) error {
 			shares = append(shares, e)
 		}
 		if in, ok := scopeOf(e); ok {
-			if reaches[e.Author] == nil {
-				reaches[e.Author] = map[entryScope]bool{}
+			if scopes[e.Author] == nil {
+				scopes[e.Author] = map[entryScope]bool{}
 			}
-			reaches[e.Author][in] = true
+			scopes[e.Author][in] = true
 		}
-		if next := mark.after(e.Index); next != mark || changed {
+		if next := cursor.after(e.Index); next != cursor || changed {
 			c.cursors[e.Author] = next
 		}
 	}
 	if err := index.applyShares(c, l, shares); err != nil {
 		return err
 	}
-	if err := index.refreshAffected(c, l, reaches); err != nil {
+	if err := index.refreshAffected(c, l, scopes); err != nil {
 		return err
 	}
 	if err := index.updateNames(c); err != nil {
@@ -158,8 +158,8 @@ func (index *Index) write(c *changeSet) error {
 			return err
 		}
 	}
-	for author, mark := range c.cursors {
-		if err := put(logID(author), mark); err != nil {
+	for author, cursor := range c.cursors {
+		if err := put(logID(author), cursor); err != nil {
 			return err
 		}
 	}
@@ -172,8 +172,8 @@ func (index *Index) write(c *changeSet) error {
 	if err := catchCorruption(func() error { return index.idx.Batch(batch) }); err != nil {
 		return err
 	}
-	for author, mark := range c.cursors {
-		index.logs[author] = mark
+	for author, cursor := range c.cursors {
+		index.logs[author] = cursor
 	}
 	return nil
 }
@@ -192,8 +192,8 @@ func (index *Index) Applied() map[ledger.AuthorID]uint64 {
 	index.applyMu.Lock()
 	defer index.applyMu.Unlock()
 	out := make(map[ledger.AuthorID]uint64, len(index.logs))
-	for author, mark := range index.logs {
-		out[author] = mark.Next
+	for author, cursor := range index.logs {
+		out[author] = cursor.Next
 	}
 	return out
 }
@@ -208,11 +208,11 @@ func (index *Index) loadLogs() (map[ledger.AuthorID]logCursor, error) {
 			return nil, err
 		}
 		for _, hit := range res.Hits {
-			var mark logCursor
-			if err := decodeRecord(hit.Fields, &mark); err != nil {
+			var cursor logCursor
+			if err := decodeRecord(hit.Fields, &cursor); err != nil {
 				return nil, err
 			}
-			logs[ledger.AuthorID(hit.ID[len("l/"):])] = mark
+			logs[ledger.AuthorID(hit.ID[len("l/"):])] = cursor
 		}
 		if len(res.Hits) < maxBatch {
 			return logs, nil

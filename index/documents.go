@@ -126,7 +126,10 @@ func newMapping() mapping.IndexMapping {
 	for _, name := range []string{fieldSharer, fieldShareRepo, fieldClaim} {
 		field(name, keyword.Name, true)
 	}
-	for _, name := range []string{fieldKind, fieldRepo, fieldShareKeys, fieldPreferredBy, fieldWords, fieldPrefixes, fieldName, fieldTitle, fieldText, fieldExtra} {
+	for _, name := range []string{
+		fieldKind, fieldRepo, fieldShareKeys, fieldPreferredBy,
+		fieldWords, fieldPrefixes, fieldName, fieldTitle, fieldText, fieldExtra,
+	} {
 		field(name, wordsAnalyzer, false)
 	}
 	doc.AddSubDocumentMapping("_all", bleve.NewDocumentDisabledMapping()) // never searched

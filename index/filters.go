@@ -80,7 +80,8 @@ func (q Query) kindOfRelease() query {
 }
 
 func (q Query) wantsReferrers() bool {
-	return q.Digest != "" || q.Infohash != "" || referrersTag().MatchString(q.Tag) || slices.ContainsFunc(strings.Fields(q.Text), referrersTag().MatchString)
+	return q.Digest != "" || q.Infohash != "" || referrersTag().MatchString(q.Tag) ||
+		slices.ContainsFunc(strings.Fields(q.Text), referrersTag().MatchString)
 }
 
 // sharedAs returns the document IDs of the names shared with the query's digest or infohash.

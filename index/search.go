@@ -219,7 +219,9 @@ func anyOf(qs ...query) query { return simplifyClauses(qs, bleve.NewDisjunctionQ
 // unscored wraps a query so that it skips reading the data needed for scoring.
 type unscored struct{ query }
 
-func (u unscored) Searcher(ctx context.Context, in blevindex.IndexReader, m mapping.IndexMapping, o blevesearch.SearcherOptions) (blevesearch.Searcher, error) {
+func (u unscored) Searcher(
+	ctx context.Context, in blevindex.IndexReader, m mapping.IndexMapping, o blevesearch.SearcherOptions,
+) (blevesearch.Searcher, error) {
 	o.Score = "none"
 	return u.query.Searcher(ctx, in, m, o)
 }

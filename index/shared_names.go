@@ -66,7 +66,7 @@ func (n *sharedName) document(x *Index) (map[string]any, error) {
 // updateNames adds to c the sharedName documents that c.shares creates, deletes or changes.
 func (index *Index) updateNames(c *changeSet) error {
 	byName := map[string][]*Word{}
-	var strange []string // IDs of names whose only changes are claims by non-preferred authors
+	var unpreferred []string // IDs of names whose only changes are claims by non-preferred authors
 	for _, w := range c.shares {
 		byName[w.Name] = append(byName[w.Name], w)
 	}
@@ -77,10 +77,10 @@ func (index *Index) updateNames(c *changeSet) error {
 			}
 			continue
 		}
-		strange = append(strange, nameID(full))
+		unpreferred = append(unpreferred, nameID(full))
 		c.names[nameID(full)] = &sharedName{full: full}
 	}
-	for ids := range slices.Chunk(strange, maxBatch) {
+	for ids := range slices.Chunk(unpreferred, maxBatch) {
 		if err := index.each(bleve.NewDocIDQuery(ids), func(r Record) error {
 			delete(c.names, nameID(r.Ref())) // already indexed and unchanged
 			return nil

@@ -130,9 +130,9 @@ func (index *Index) applyShares(c *changeSet, l Ledger, shares []*ledger.Entry) 
 
 // resolveLatest sets w's claim from the newest unrevoked entry in w.Said. Entries that are not passed in are read from
 // l.
-func (w *Word) resolveLatest(l Ledger, atHand []*ledger.Entry) error {
+func (w *Word) resolveLatest(l Ledger, loaded []*ledger.Entry) error {
 	have := func(index uint64) int {
-		return slices.IndexFunc(atHand, func(e *ledger.Entry) bool { return e.Index == index })
+		return slices.IndexFunc(loaded, func(e *ledger.Entry) bool { return e.Index == index })
 	}
 	if l == nil && have(w.Said[0]) < 0 {
 		return nil // w already reflects a newer entry
@@ -142,7 +142,7 @@ func (w *Word) resolveLatest(l Ledger, atHand []*ledger.Entry) error {
 		var e *ledger.Entry
 		var err error
 		if i := have(index); i >= 0 {
-			e = atHand[i]
+			e = loaded[i]
 		} else if e, err = entryAt(l, w.Author, index); err != nil {
 			return err
 		}

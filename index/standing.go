@@ -148,11 +148,11 @@ func eachOf[T any](x *Index, q query, f func(*T) error) error {
 
 // refreshAffected re-evaluates the releases and shares within the given scopes. A scope with all set subsumes the
 // author's other scopes.
-func (index *Index) refreshAffected(c *changeSet, l Ledger, reaches map[ledger.AuthorID]map[entryScope]bool) error {
+func (index *Index) refreshAffected(c *changeSet, l Ledger, scopes map[ledger.AuthorID]map[entryScope]bool) error {
 	if l == nil {
 		return nil
 	}
-	for author, ins := range reaches {
+	for author, ins := range scopes {
 		if ins[entryScope{all: true}] {
 			ins = map[entryScope]bool{{all: true}: true}
 		}

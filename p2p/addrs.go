@@ -48,11 +48,11 @@ func (p *addrPolicy) announced(all []ma.Multiaddr) []ma.Multiaddr {
 }
 
 // filterRemote drops private addresses learned from the DHT if this node is public, unless AllowPrivate is set.
-func (p *addrPolicy) filterRemote(told []ma.Multiaddr) []ma.Multiaddr {
+func (p *addrPolicy) filterRemote(addrs []ma.Multiaddr) []ma.Multiaddr {
 	if p.public.Load() && !p.allowPrivate {
-		return filterAddrs(told, isPublic)
+		return filterAddrs(addrs, isPublic)
 	}
-	return told
+	return addrs
 }
 
 // isPublicDirect reports whether a is public and not a relay address.

@@ -199,26 +199,26 @@ func (h *Host) reconnect(ctx context.Context, id peer.ID) {
 func (h *Host) queryCopies(ctx context.Context, q *copyQuery) {
 	defer h.copies.end(q)
 	b, err := h.Request(ctx, q.to, opCopies, q.challenge[:])
-	var told []observation
+	var observations []observation
 	if err == nil {
-		told, err = decodeObservations(b)
+		observations, err = decodeObservations(b)
 	}
 	if err != nil { // for example, an older version without this request
 		h.log.Debug("copies of this node not asked for", "peer", q.to, "err", err)
 		return
 	}
-	h.verifyCopies(Copy{By: q.to}, q.challenge, told)
+	h.verifyCopies(Copy{By: q.to}, q.challenge, observations)
 }
 
 // verifyCopies records the observations that carry a valid signature of the challenge by this node's key.
-func (h *Host) verifyCopies(as Copy, said challenge, told []observation) {
+func (h *Host) verifyCopies(as Copy, said challenge, observations []observation) {
 	mine, rank, err := h.claim()
 	if err != nil {
 		h.log.Warn("cannot detect copies of this node", "err", err)
 		return
 	}
 	found := map[instanceID]Copy{}
-	for _, s := range told {
+	for _, s := range observations {
 		ok, err := h.cfg.Key.GetPublic().Verify(s.signed(h.cfg.Network, said), s.signature)
 		if err != nil || !ok || s.instance == h.copies.instance {
 			continue

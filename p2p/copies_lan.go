@@ -66,20 +66,20 @@ func (h *Host) pollLANCopies(ctx context.Context) {
 func (h *Host) checkLANCopy(ctx context.Context, info peer.AddrInfo) {
 	ctx, cancel := context.WithTimeout(ctx, copiesTimeout)
 	defer cancel()
-	said := newChallenge()
-	told, err := h.queryLANInstance(ctx, info, said)
+	nonce := newChallenge()
+	observations, err := h.queryLANInstance(ctx, info, nonce)
 	if err != nil {
 		h.log.Debug("neighbour with this node's peer id does not answer", "err", err)
 		h.copies.mu.Lock()
 		delete(h.copies.lan, info.ID)
 		h.copies.mu.Unlock()
 	}
-	h.verifyCopies(Copy{By: info.ID, Near: true}, said, told)
+	h.verifyCopies(Copy{By: info.ID, Near: true}, nonce, observations)
 }
 
 // queryLANInstance sends an "instance" request to a suspected copy of this node. It tries the addresses one at a time,
 // because some, such as loopback, lead to this node itself.
-func (h *Host) queryLANInstance(ctx context.Context, info peer.AddrInfo, said challenge) ([]observation, error) {
+func (h *Host) queryLANInstance(ctx context.Context, info peer.AddrInfo, nonce challenge) ([]observation, error) {
 	asker, err := libp2p.New(libp2p.NoListenAddrs, libp2p.DisableRelay(), libp2p.DisableMetrics(), libp2p.Transport(tcp.NewTCPTransport))
 	if err != nil {
 		return nil, err
@@ -93,7 +93,7 @@ func (h *Host) queryLANInstance(ctx context.Context, info peer.AddrInfo, said ch
 			continue
 		}
 		for _, c := range asker.Network().ConnsToPeer(h.ID()) {
-			if found := h.queryInstance(ctx, c, said[:]); found != nil && found.instance != h.copies.instance {
+			if found := h.queryInstance(ctx, c, nonce[:]); found != nil && found.instance != h.copies.instance {
 				return []observation{*found}, nil
 			}
 		}

@@ -35,9 +35,9 @@ func (c *copyTracker) begin(to peer.ID) *copyQuery {
 	return c.beginLocked(to, newChallenge())
 }
 
-func (c *copyTracker) beginLocked(to peer.ID, said challenge) *copyQuery {
-	q := &copyQuery{to, said, make(chan struct{})}
-	c.pending[said] = q
+func (c *copyTracker) beginLocked(to peer.ID, nonce challenge) *copyQuery {
+	q := &copyQuery{to, nonce, make(chan struct{})}
+	c.pending[nonce] = q
 	return q
 }
 
@@ -92,7 +92,7 @@ func (c *copyTracker) nextReverseQuery(id peer.ID, heard challenge) (ask, wait *
 	if wait != nil {
 		return nil, wait
 	}
-	said := newChallenge()
-	copy(said[:], reverseQueryPrefix)
-	return c.beginLocked(id, said), nil
+	nonce := newChallenge()
+	copy(nonce[:], reverseQueryPrefix)
+	return c.beginLocked(id, nonce), nil
 }

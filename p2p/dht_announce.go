@@ -159,13 +159,13 @@ func (p *announcements) take(now time.Time, table, n int, values bool) []*announ
 }
 
 // done records an attempt and schedules the next. A jitter of 10% spreads out records that were published together.
-func (p *announcements) done(a *announcement, err error, now time.Time, table int, every time.Duration) {
+func (p *announcements) done(a *announcement, err error, now time.Time, table int, interval time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	a.busy, a.tableSize = false, table
 	if err == nil {
 		a.fails = 0
-		a.next = now.Add(retry.Jitter(every, 0.9, 1))
+		a.next = now.Add(retry.Jitter(interval, 0.9, 1))
 		return
 	}
 	a.next = now.Add(retry.Backoff{Min: minAnnounceRetry, Max: maxAnnounceRetry}.Delay(a.fails))
@@ -250,11 +250,11 @@ func (h *Host) put(ctx context.Context, a *announcement) error {
 
 // announce runs the announce loop, which wakes periodically, when a peer joins and on a signal. The callback announces
 // one batch and reports whether any record was due.
-func (h *Host) announce(ctx context.Context, soon <-chan struct{}, some func(ctx context.Context, table int) bool) error {
+func (h *Host) announce(ctx context.Context, wake <-chan struct{}, announceBatch func(ctx context.Context, table int) bool) error {
 	for {
 		joined := h.presence.joined.wait()
 		for ctx.Err() == nil {
-			if table := h.dht.RoutingTable().Size(); table == 0 || !some(ctx, table) {
+			if table := h.dht.RoutingTable().Size(); table == 0 || !announceBatch(ctx, table) {
 				break
 			}
 		}
@@ -268,7 +268,7 @@ func (h *Host) announce(ctx context.Context, soon <-chan struct{}, some func(ctx
 			if err := h.awaitTable(ctx); err != nil {
 				h.log.Debug("new peer did not enter the routing table", "err", err)
 			}
-		case <-soon:
+		case <-wake:
 			timer.Stop()
 		case <-timer.C:
 		}

@@ -54,8 +54,8 @@ func (p kadID) distance(o kadID) kadID {
 // countSameRegion returns how many leading records of batch, sorted by kadID, can be sent to nearest, the closest
 // peers of the first record. For each such record, at least half of these peers are among its own closest. bucketSize
 // is the size of a full lookup result.
-func countSameRegion(batch []*announcement, nearest []peer.ID, most int) int {
-	if len(nearest) < most {
+func countSameRegion(batch []*announcement, nearest []peer.ID, bucketSize int) int {
+	if len(nearest) < bucketSize {
 		return len(batch) // the network has no other peers
 	}
 	first, far := batch[0].kadID, kadID{}
@@ -85,8 +85,8 @@ func countSameRegion(batch []*announcement, nearest []peer.ID, most int) int {
 func (h *Host) provideBatch(ctx context.Context, batch []*announcement) {
 	for len(batch) > 0 {
 		table, n := h.dht.RoutingTable().Size(), 1
-		look, cancel := context.WithTimeout(ctx, announceTimeout)
-		nearest, err := h.dht.GetClosestPeers(look, string(batch[0].hash()))
+		lookupCtx, cancel := context.WithTimeout(ctx, announceTimeout)
+		nearest, err := h.dht.GetClosestPeers(lookupCtx, string(batch[0].hash()))
 		cancel()
 		if err == nil {
 			n = countSameRegion(batch, nearest, h.dht.BucketSize())

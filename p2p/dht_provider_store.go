@@ -54,8 +54,8 @@ type provider struct {
 
 var _ ds.Batching = (*providerStore)(nil)
 
-func newProviderStore(most int) *providerStore {
-	return &providerStore{maxRecords: most, records: make([]providerRecord, 1), first: map[[32]byte]int32{}, byPeer: map[string]*provider{}}
+func newProviderStore(maxRecords int) *providerStore {
+	return &providerStore{maxRecords: maxRecords, records: make([]providerRecord, 1), first: map[[32]byte]int32{}, byPeer: map[string]*provider{}}
 }
 
 // parseProviderKey splits a datastore key into hash and peer ID. It accepts only SHA-256, the only hash that this

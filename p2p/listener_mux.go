@@ -31,8 +31,8 @@ type acceptResult struct {
 	err error
 }
 
-func newListenerMux(l net.Listener, take func(net.Conn)) *listenerMux {
-	s := &listenerMux{Listener: l, onPlain: take, accepted: make(chan acceptResult), slots: make(chan struct{}, maxSniffing), closed: make(chan struct{})}
+func newListenerMux(l net.Listener, onPlain func(net.Conn)) *listenerMux {
+	s := &listenerMux{Listener: l, onPlain: onPlain, accepted: make(chan acceptResult), slots: make(chan struct{}, maxSniffing), closed: make(chan struct{})}
 	go s.run()
 	return s
 }

@@ -111,7 +111,7 @@ type handshakeConn struct {
 }
 
 // handshake exchanges membership proofs. The boolean reports whether a refusal was sent to the peer.
-func (d *authenticator) handshake(m handshakeConn) (told bool, err error) {
+func (d *authenticator) handshake(m handshakeConn) (sentRefusal bool, err error) {
 	key, shown := d.Credentials()
 	if key == nil {
 		return false, errors.New("this node has left the network")
@@ -134,12 +134,12 @@ func (d *authenticator) handshake(m handshakeConn) (told bool, err error) {
 		}
 		return false, d.verifyServer(m, they, key)
 	}
-	theirs, theyShow, err := they.receive(m)
+	theirs, theirCredentials, err := they.receive(m)
 	if err != nil {
 		d.refused.Add(1)
 		return false, err
 	}
-	if err := d.admit(m.remote, theirs, theyShow); err != nil {
+	if err := d.admit(m.remote, theirs, theirCredentials); err != nil {
 		d.refused.Add(1)
 		return we.send(m, append([]byte{msgRefusal}, printable(err.Error(), maxRefusal)...)) == nil, err
 	}

@@ -122,8 +122,8 @@ func (d *authenticator) proveQUIC(c anyConn) error {
 	}
 	streams := &uniStreamPair{ctx: ctx, conn: q, out: out}
 	isClient := out.StreamID()%2 == 0 // RFC 9000, section 2.1; after hole punching both ends think they dialled
-	told, err := d.handshake(handshakeConn{streams, q.ConnectionState().TLS, c.LocalPeer(), c.RemotePeer(), isClient})
-	if told { // closing now would discard the refusal, so let the client close
+	sentRefusal, err := d.handshake(handshakeConn{streams, q.ConnectionState().TLS, c.LocalPeer(), c.RemotePeer(), isClient})
+	if sentRefusal { // closing now would discard the refusal, so let the client close
 		<-ctx.Done()
 	}
 	return err

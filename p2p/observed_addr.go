@@ -58,14 +58,20 @@ type addrObserver struct {
 
 // transport is the QUIC constructor for libp2p.Transport, and captures the host's sockets. libp2p also calls it for
 // the AutoNAT diallers, with other keys and sockets.
-func (o *addrObserver) transport(key crypto.PrivKey, sockets *quicreuse.ConnManager, psk pnet.PSK, gater connmgr.ConnectionGater, limits network.ResourceManager) (transport.Transport, error) {
+func (o *addrObserver) transport(
+	key crypto.PrivKey, sockets *quicreuse.ConnManager, psk pnet.PSK,
+	gater connmgr.ConnectionGater, limits network.ResourceManager,
+) (transport.Transport, error) {
 	if key.Equals(o.key) {
 		o.sockets = sockets
 	}
 	return newQUIC(key, sockets, psk, gater, limits)
 }
 
-func newQUIC(key crypto.PrivKey, sockets *quicreuse.ConnManager, psk pnet.PSK, gater connmgr.ConnectionGater, limits network.ResourceManager) (transport.Transport, error) {
+func newQUIC(
+	key crypto.PrivKey, sockets *quicreuse.ConnManager, psk pnet.PSK,
+	gater connmgr.ConnectionGater, limits network.ResourceManager,
+) (transport.Transport, error) {
 	always, err := certTemplate()
 	if err != nil {
 		return nil, err

@@ -25,8 +25,8 @@ var ErrBadCard = errors.New("card of a peer is not valid")
 
 // storePeerRecord keeps the signed peer record from identify for as long as the peer's addresses are kept.
 func (h *Host) storePeerRecord(env *record.Envelope) {
-	if storedRecord, ok := peerstore.GetCertifiedAddrBook(h.base.Peerstore()); ok && env != nil {
-		if _, err := storedRecord.ConsumePeerRecord(env, peerstore.RecentlyConnectedAddrTTL); err != nil {
+	if addrBook, ok := peerstore.GetCertifiedAddrBook(h.base.Peerstore()); ok && env != nil {
+		if _, err := addrBook.ConsumePeerRecord(env, peerstore.RecentlyConnectedAddrTTL); err != nil {
 			h.log.Debug("card of a peer is not kept", "err", err)
 		}
 	}
@@ -35,11 +35,11 @@ func (h *Host) storePeerRecord(env *record.Envelope) {
 // Card returns a peer's signed peer record (libp2p RFC 0002 and 0003), which other nodes can pass to Meet. It returns
 // nil if there is none or it exceeds MaxCard.
 func (h *Host) Card(id peer.ID) []byte {
-	storedRecord, ok := peerstore.GetCertifiedAddrBook(h.base.Peerstore())
+	addrBook, ok := peerstore.GetCertifiedAddrBook(h.base.Peerstore())
 	if !ok {
 		return nil
 	}
-	env := storedRecord.GetPeerRecord(id)
+	env := addrBook.GetPeerRecord(id)
 	if env == nil {
 		return nil
 	}

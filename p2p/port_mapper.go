@@ -57,17 +57,17 @@ func (m extraPortNetwork) Notify(f network.Notifiee) {
 // Config.PortMapping or for a loopback address.
 func (h *Host) Forward(listen netip.AddrPort) {
 	p := h.relays.ports
-	also, err := manet.FromNetAddr(net.TCPAddrFromAddrPort(listen))
+	extra, err := manet.FromNetAddr(net.TCPAddrFromAddrPort(listen))
 	if p.router == nil || err != nil {
 		return
 	}
 	p.mu.Lock()
-	p.extra = also
-	heeds := slices.Clone(p.notifiees)
+	p.extra = extra
+	notifiees := slices.Clone(p.notifiees)
 	p.mu.Unlock()
 	p.changed.broadcast()
-	for _, f := range heeds {
-		f.Listen(p.listen, also)
+	for _, f := range notifiees {
+		f.Listen(p.listen, extra)
 	}
 }
 
@@ -76,12 +76,12 @@ func (h *Host) Forward(listen netip.AddrPort) {
 func (h *Host) Forwarded() netip.AddrPort {
 	p := h.relays.ports
 	p.mu.Lock()
-	also := p.extra
+	extra := p.extra
 	p.mu.Unlock()
-	if also == nil {
+	if extra == nil {
 		return netip.AddrPort{}
 	}
-	outside := p.router.GetMapping(also)
+	outside := p.router.GetMapping(extra)
 	if outside == nil || !isPublic(outside) {
 		return netip.AddrPort{}
 	}

@@ -122,7 +122,7 @@ func (p *presence) mark(id peer.ID, as role) {
 
 // next dequeues a peer whose state has changed, and returns whether it is connected and the callbacks to run. A mere
 // role change has no callbacks.
-func (p *presence) next() (id peer.ID, here bool, tell []func(peer.ID), ok bool) {
+func (p *presence) next() (id peer.ID, connected bool, callbacks []func(peer.ID), ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for len(p.queue) > 0 {
@@ -148,7 +148,7 @@ func (p *presence) next() (id peer.ID, here bool, tell []func(peer.ID), ok bool)
 // dispatchPresence runs the host's own handlers and the registered callbacks for peers that connect or disconnect.
 func (h *Host) dispatchPresence(ctx context.Context) error {
 	for {
-		id, here, callbacks, ok := h.presence.next()
+		id, connected, callbacks, ok := h.presence.next()
 		if !ok {
 			select {
 			case <-ctx.Done():
@@ -157,7 +157,7 @@ func (h *Host) dispatchPresence(ctx context.Context) error {
 			}
 			continue
 		}
-		if here {
+		if connected {
 			h.recordJoin(id)
 			h.onPeerJoined(id)
 		} else {

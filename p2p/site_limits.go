@@ -35,12 +35,12 @@ const (
 func siteLimits(conns int) []rcmgr.Option {
 	site := siteShare(conns)
 	var own4, own6 []rcmgr.NetworkPrefixLimit
-	var unhurried []rate.PrefixLimit
+	var unlimited []rate.PrefixLimit
 	for _, n := range privateNetworks() {
 		ones, _ := n.Mask.Size()
 		ip, _ := netip.AddrFromSlice(n.IP)
 		prefix := netip.PrefixFrom(ip.Unmap(), ones)
-		unhurried = append(unhurried, rate.PrefixLimit{Prefix: prefix})
+		unlimited = append(unlimited, rate.PrefixLimit{Prefix: prefix})
 		if limit := (rcmgr.NetworkPrefixLimit{Network: prefix, ConnCount: math.MaxInt}); prefix.Addr().Is4() {
 			own4 = append(own4, limit)
 		} else {
@@ -55,7 +55,7 @@ func siteLimits(conns int) []rcmgr.Option {
 			[]rcmgr.ConnLimitPerSubnet{{PrefixLength: sitePrefixIP6, ConnCount: site}, {PrefixLength: wideSitePrefixIP6, ConnCount: site}},
 		),
 		rcmgr.WithConnRateLimiters(&rate.Limiter{
-			NetworkPrefixLimits: unhurried,
+			NetworkPrefixLimits: unlimited,
 			SubnetRateLimiter: rate.SubnetLimiter{
 				IPv4SubnetLimits: []rate.SubnetLimit{{PrefixLength: sitePrefixIP4, Limit: arrivals}},
 				IPv6SubnetLimits: []rate.SubnetLimit{{PrefixLength: sitePrefixIP6, Limit: arrivals}, {PrefixLength: wideSitePrefixIP6, Limit: arrivals}},

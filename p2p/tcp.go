@@ -41,9 +41,9 @@ type tcpTransport struct {
 var _ transport.DialUpdater = (*tcpTransport)(nil)
 
 // newTCPTransport returns a constructor for libp2p.Transport.
-func newTCPTransport(behind func() bool, calls func(net.Conn)) func(transport.Upgrader, network.ResourceManager) (*tcpTransport, error) {
+func newTCPTransport(behindNAT func() bool, onPlain func(net.Conn)) func(transport.Upgrader, network.ResourceManager) (*tcpTransport, error) {
 	return func(u transport.Upgrader, limits network.ResourceManager) (_ *tcpTransport, err error) {
-		t := &tcpTransport{upgrader: u, behindNAT: behind, onPlain: calls, ports: map[bool]int{}}
+		t := &tcpTransport{upgrader: u, behindNAT: behindNAT, onPlain: onPlain, ports: map[bool]int{}}
 		t.TcpTransport, err = tcp.NewTCPTransport(u, limits, nil,
 			tcp.WithConnectionTimeout(connectTimeout),
 			tcp.WithDialerForAddr(func(ma.Multiaddr) (tcp.ContextDialer, error) { return t, nil }))
@@ -61,7 +61,9 @@ func (t *tcpTransport) Dial(ctx context.Context, addr ma.Multiaddr, p peer.ID) (
 
 // DialWithUpdates implements transport.DialUpdater. It restores the keep-alive settings, which libp2p overwrites after
 // dialling.
-func (t *tcpTransport) DialWithUpdates(ctx context.Context, addr ma.Multiaddr, p peer.ID, updates chan<- transport.DialUpdate) (transport.CapableConn, error) {
+func (t *tcpTransport) DialWithUpdates(
+	ctx context.Context, addr ma.Multiaddr, p peer.ID, updates chan<- transport.DialUpdate,
+) (transport.CapableConn, error) {
 	var socket *net.TCPConn
 	c, err := t.TcpTransport.DialWithUpdates(context.WithValue(ctx, dialledKey{}, &socket), addr, p, updates)
 	if err == nil && socket != nil {
@@ -166,7 +168,7 @@ func tune(c net.Conn) {
 	}
 	_ = tc.SetLinger(0) // skip TIME_WAIT, so that the address pair can be reused
 	_ = tc.SetKeepAliveConfig(keepAlive)
-	_ = onSocket(tc, setUp)
+	_ = onSocket(tc, setSocketOptions)
 }
 
 // onSocket runs a function on the socket of a connection or listener.

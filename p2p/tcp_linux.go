@@ -24,7 +24,7 @@ const farRoundTrip = 5 * time.Millisecond
 // setSocketOptions sets TCP_USER_TIMEOUT and, if the kernel allows, the congestion control. Distant peers get BBR,
 // because 1% packet loss leaves CUBIC a few per cent of the link. Nearby peers get CUBIC, because BBR's pacing costs a
 // quarter of the throughput and more CPU there.
-func setUp(fd uintptr) error {
+func setSocketOptions(fd uintptr) error {
 	err := unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(ackTimeout.Milliseconds()))
 	info, ierr := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO)
 	if ierr != nil {

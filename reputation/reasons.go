@@ -9,18 +9,38 @@ import (
 // phrases holds the description of each event in singular, plural and uncounted form. %s is the amount.
 var phrases = map[Kind][numEvents]phrase{
 	Peer: {
-		Verified:      {"delivered %s that verified", "delivered %s that verified", "delivered bytes that verified"},
-		BadPiece:      {"sent %s wrong piece", "sent %s wrong pieces", "sent wrong pieces"},
-		BadSignature:  {"passed on %s entry with a bad signature or proof", "passed on %s entries with bad signatures or proofs", "passed on entries with bad signatures or proofs"},
-		BrokenPromise: {"did not deliver what it announced, %s time", "did not deliver what it announced, %s times", "did not deliver what it announced"},
-		Timeout:       {"did not answer %s request", "did not answer %s requests", "did not answer requests"},
+		Verified: {"delivered %s that verified", "delivered %s that verified", "delivered bytes that verified"},
+		BadPiece: {"sent %s wrong piece", "sent %s wrong pieces", "sent wrong pieces"},
+		BadSignature: {
+			"passed on %s entry with a bad signature or proof",
+			"passed on %s entries with bad signatures or proofs",
+			"passed on entries with bad signatures or proofs",
+		},
+		BrokenPromise: {
+			"did not deliver what it announced, %s time",
+			"did not deliver what it announced, %s times",
+			"did not deliver what it announced",
+		},
+		Timeout: {"did not answer %s request", "did not answer %s requests", "did not answer requests"},
 	},
 	Author: {
-		Verified:      {"released %s that verified", "released %s that verified", "released content that verified"},
-		BadPiece:      {"released content with %s wrong piece", "released content with %s wrong pieces", "released content with wrong pieces"},
-		BadSignature:  {"signed %s invalid entry", "signed %s invalid entries", "signed invalid entries"},
-		BrokenPromise: {"released content that does not match its entry, %s time", "released content that does not match its entry, %s times", "released content that does not match its entry"},
-		Timeout:       {"content could not be found, %s time", "content could not be found, %s times", "content could not be found"},
+		Verified: {"released %s that verified", "released %s that verified", "released content that verified"},
+		BadPiece: {
+			"released content with %s wrong piece",
+			"released content with %s wrong pieces",
+			"released content with wrong pieces",
+		},
+		BadSignature: {"signed %s invalid entry", "signed %s invalid entries", "signed invalid entries"},
+		BrokenPromise: {
+			"released content that does not match its entry, %s time",
+			"released content that does not match its entry, %s times",
+			"released content that does not match its entry",
+		},
+		Timeout: {
+			"content could not be found, %s time",
+			"content could not be found, %s times",
+			"content could not be found",
+		},
 	},
 }
 

@@ -2,7 +2,7 @@ package lanes
 
 import "github.com/klauspost/cpuid/v2"
 
-var here = ways{
+var cpu = cpuFeatures{
 	pairs:   cpuid.CPU.Supports(cpuid.SHA, cpuid.SSSE3, cpuid.SSE4),
 	sixteen: cpuid.CPU.Supports(cpuid.AVX512F, cpuid.AVX512BW),
 }

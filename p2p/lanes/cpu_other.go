@@ -2,7 +2,7 @@
 
 package lanes
 
-var here ways
+var cpu cpuFeatures
 
 func sixteen256(*[8][Width]uint32, *[Width]*byte, int) { panic("not on this processor") }
 func sixteen1(*[8][Width]uint32, *[Width]*byte, int)   { panic("not on this processor") }

@@ -29,15 +29,15 @@ type Lane struct {
 }
 
 // cpuFeatures lists the multi-buffer implementations that a CPU supports.
-type ways struct{ pairs, sixteen bool }
+type cpuFeatures struct{ pairs, sixteen bool }
 
 // SHA256 hashes each lane's Data into its SHA-256 State. It is fastest when the lanes have equal length.
-func SHA256(lanes []Lane) { here.sha256(lanes) }
+func SHA256(lanes []Lane) { cpu.sha256(lanes) }
 
 // SHA1 hashes each lane's Data into its SHA-1 State.
-func SHA1(lanes []Lane) { here.sha1(lanes) }
+func SHA1(lanes []Lane) { cpu.sha1(lanes) }
 
-func (w ways) sha256(lanes []Lane) {
+func (w cpuFeatures) sha256(lanes []Lane) {
 	least := 8 // batch size from which AVX-512 beats hashing in pairs
 	if !w.pairs {
 		least = 3
@@ -58,7 +58,7 @@ func (w ways) sha256(lanes []Lane) {
 	}
 }
 
-func (w ways) sha1(lanes []Lane) {
+func (w cpuFeatures) sha1(lanes []Lane) {
 	for len(lanes) > 0 {
 		n := min(len(lanes), Width)
 		if w.sixteen && n >= 4 {

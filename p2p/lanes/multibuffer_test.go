@@ -14,20 +14,20 @@ import (
 var both = []struct {
 	name string
 	one  func() hash.Hash
-	many func(ways, []Lane)
+	many func(cpuFeatures, []Lane)
 }{
-	{"SHA-256", sha256.New, ways.sha256},
-	{"SHA-1", sha1.New, ways.sha1},
+	{"SHA-256", sha256.New, cpuFeatures.sha256},
+	{"SHA-1", sha1.New, cpuFeatures.sha1},
 }
 
 // waysHere are all that this processor can take, one after the other and together.
-func waysHere() []ways {
-	all := []ways{{}}
-	if here.pairs {
-		all = append(all, ways{pairs: true})
+func waysHere() []cpuFeatures {
+	all := []cpuFeatures{{}}
+	if cpu.pairs {
+		all = append(all, cpuFeatures{pairs: true})
 	}
-	if here.sixteen {
-		all = append(all, ways{sixteen: true}, here)
+	if cpu.sixteen {
+		all = append(all, cpuFeatures{sixteen: true}, cpu)
 	}
 	return all
 }
@@ -92,7 +92,7 @@ func BenchmarkLanes(b *testing.B) {
 				}
 				b.SetBytes(int64(n) << 18)
 				for b.Loop() {
-					kind.many(here, lanes)
+					kind.many(cpu, lanes)
 				}
 			})
 		}

@@ -45,7 +45,8 @@ func readPacket(b []byte, services []Service) (p packet) {
 		if err != nil {
 			break
 		}
-		if name := strings.ToLower(q.Name.String()); !head.Response && (q.Type == dnsmessage.TypePTR || q.Type == dnsmessage.TypeALL) && isService(name, services) {
+		name := strings.ToLower(q.Name.String())
+		if !head.Response && (q.Type == dnsmessage.TypePTR || q.Type == dnsmessage.TypeALL) && isService(name, services) {
 			p.queried = append(p.queried, name)
 		}
 	}
@@ -62,7 +63,7 @@ func readPacket(b []byte, services []Service) (p packet) {
 }
 
 // records reads one DNS section: the TXT records of a response, or the known answers of a query.
-func (p *packet) records(next func() (dnsmessage.ResourceHeader, error), skip func() error, dns *dnsmessage.Parser, told bool, services []Service) {
+func (p *packet) records(next func() (dnsmessage.ResourceHeader, error), skip func() error, dns *dnsmessage.Parser, isResponse bool, services []Service) {
 	for {
 		h, err := next()
 		if err != nil {
@@ -70,13 +71,13 @@ func (p *packet) records(next func() (dnsmessage.ResourceHeader, error), skip fu
 		}
 		name := strings.ToLower(h.Name.String())
 		switch {
-		case told && h.Type == dnsmessage.TypeTXT && h.TTL > 0 && isInstanceOf(name, services):
+		case isResponse && h.Type == dnsmessage.TypeTXT && h.TTL > 0 && isInstanceOf(name, services):
 			r, err := dns.TXTResource()
 			if err != nil {
 				return
 			}
 			p.texts[name] = r.TXT
-		case !told && h.Type == dnsmessage.TypePTR && isService(name, services):
+		case !isResponse && h.Type == dnsmessage.TypePTR && isService(name, services):
 			r, err := dns.PTRResource()
 			if err != nil {
 				return
@@ -130,14 +131,14 @@ func buildQuery(services []Service) ([]byte, error) {
 	if err := b.StartAnswers(); err != nil {
 		return nil, err
 	}
-	room := maxKnown
+	left := maxKnown
 	for _, s := range services {
 		known := []string{s.Instance}
 		if s.Known != nil {
 			known = append(known, s.Known()...)
 		}
-		known = known[:min(len(known), room)]
-		room -= len(known)
+		known = known[:min(len(known), left)]
+		left -= len(known)
 		for _, instance := range known {
 			if err := writePTR(&b, s, instance); err != nil {
 				return nil, err
@@ -186,9 +187,9 @@ func buildResponse(services []Service, addrs []netip.Addr) ([]byte, error) {
 
 // fitTexts returns the leading TXT strings that fit into a packet.
 func fitTexts(text []string) (out []string) {
-	room := maxText
+	left := maxText
 	for _, t := range text {
-		if room -= len(t) + 1; room < 0 || len(t) > 255 {
+		if left -= len(t) + 1; left < 0 || len(t) > 255 {
 			break
 		}
 		out = append(out, t)

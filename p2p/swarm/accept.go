@@ -25,14 +25,14 @@ type connGate struct {
 	handshaking int
 }
 
-func newConnGate(most int) *connGate { return &connGate{limit: most, byPeer: map[string]int{}} }
+func newConnGate(limit int) *connGate { return &connGate{limit: limit, byPeer: map[string]int{}} }
 
 // acquire admits a new connection, which counts as handshaking, unless the per-peer limit or a global limit is
 // reached.
-func (g *connGate) acquire(who string, most int) bool {
+func (g *connGate) acquire(who string, limit int) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.handshaking >= maxHandshakes || g.total >= g.limit || g.byPeer[who] >= most {
+	if g.handshaking >= maxHandshakes || g.total >= g.limit || g.byPeer[who] >= limit {
 		return false
 	}
 	g.handshaking++
@@ -107,11 +107,11 @@ func (s *Swarm) Accept(from string, c net.Conn) {
 func (s *Swarm) maxConnsPerIP() int { return max(s.gate.limit/2, maxPerPeer) }
 
 // admit reserves a slot for an inbound connection, unless the swarm is paused or full.
-func (s *Swarm) admit(who string, most int) bool {
+func (s *Swarm) admit(who string, limit int) bool {
 	if s.paused.Load() {
 		return false
 	}
-	if !s.gate.acquire(who, most) {
+	if !s.gate.acquire(who, limit) {
 		s.refused.Add(1)
 		return false
 	}

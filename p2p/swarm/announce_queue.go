@@ -136,7 +136,7 @@ func isRare(peers int) bool { return peers < 3 }
 
 // next returns the due torrent with the highest priority and whether it was removed. If none is due, it returns a
 // positive time to wait.
-func (t *announceQueue) next(now time.Time) (ih Infohash, gone bool, wait time.Duration) {
+func (t *announceQueue) next(now time.Time) (ih Infohash, removed bool, wait time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if pause := t.until.Sub(now); pause > 0 {
@@ -167,7 +167,7 @@ type announceResult struct {
 }
 
 // done records the result of an announcement and reschedules or deletes the task.
-func (t *announceQueue) done(ih Infohash, gone bool, a announceResult, err error, now time.Time) {
+func (t *announceQueue) done(ih Infohash, removed bool, a announceResult, err error, now time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	one := t.tasks[ih]
@@ -177,7 +177,7 @@ func (t *announceQueue) done(ih Infohash, gone bool, a announceResult, err error
 		t.lastResponse, t.backoff = now, 0
 	}
 	switch {
-	case gone: // no retry: the remote entry expires anyway
+	case removed: // no retry: the remote entry expires anyway
 	case err == nil:
 		one.announced, one.retry, one.peers, one.next = true, 0, a.peers, now.Add(a.interval)
 	case silent && now.Sub(t.lastResponse) > reachableTTL:
@@ -193,14 +193,14 @@ func (t *announceQueue) done(ih Infohash, gone bool, a announceResult, err error
 	if !one.removed {
 		return
 	}
-	if one.next = (time.Time{}); gone || !one.announced {
+	if one.next = (time.Time{}); removed || !one.announced {
 		delete(t.tasks, ih)
 	}
 }
 
 // run calls announce for each due torrent, with limited concurrency, until ctx is done.
-func (t *announceQueue) run(ctx context.Context, atOnce int, announce func(ctx context.Context, ih Infohash, gone bool) (announceResult, error)) error {
-	slots := make(chan struct{}, atOnce)
+func (t *announceQueue) run(ctx context.Context, concurrency int, announce func(ctx context.Context, ih Infohash, removed bool) (announceResult, error)) error {
+	slots := make(chan struct{}, concurrency)
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	for {
@@ -209,12 +209,12 @@ func (t *announceQueue) run(ctx context.Context, atOnce int, announce func(ctx c
 		case <-ctx.Done():
 			return ctx.Err()
 		}
-		ih, gone, wait := t.next(time.Now())
+		ih, removed, wait := t.next(time.Now())
 		if wait == 0 {
 			wg.Go(func() {
 				defer func() { <-slots }()
-				a, err := announce(ctx, ih, gone)
-				t.done(ih, gone, a, err, time.Now())
+				a, err := announce(ctx, ih, removed)
+				t.done(ih, removed, a, err, time.Now())
 			})
 			continue
 		}

@@ -82,10 +82,10 @@ func (h *batchHasher) add(a *hashJob) {
 	h.latest = now
 	h.waiting = append(h.waiting, a)
 	n := len(h.waiting)
-	patience := min(max(time.Duration(batchWaitFraction*float64(now.Sub(h.began))), minBatchWait), maxBatchWait)
-	alone := h.gap > min(patience/2, quickGap)
+	timeout := min(max(time.Duration(batchWaitFraction*float64(now.Sub(h.began))), minBatchWait), maxBatchWait)
+	alone := h.gap > min(timeout/2, quickGap)
 	if n == 1 {
-		h.timer.Reset(patience)
+		h.timer.Reset(timeout)
 	}
 	h.mu.Unlock()
 	if n >= lanes.Width || alone || a.urgent() {

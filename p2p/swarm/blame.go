@@ -140,7 +140,7 @@ type readAt func(off int64, b []byte) error
 // the number of bytes that came from peers.
 func (b *blame) piecePassed(piece int, read readAt) (received int64) {
 	b.mu.Lock()
-	shares, evidence, here := b.contributions[piece], b.evidence[piece], b.reused[piece]
+	shares, evidence, reused := b.contributions[piece], b.evidence[piece], b.reused[piece]
 	b.clearSenders(piece)
 	delete(b.evidence, piece)
 	sent := map[string]int64{}
@@ -157,8 +157,8 @@ func (b *blame) piecePassed(piece int, read readAt) (received int64) {
 
 	for peer, n := range sent {
 		b.onVerified(peer, n)
-		if here > 0 {
-			b.onReused(peer, here/int64(len(sent)))
+		if reused > 0 {
+			b.onReused(peer, reused/int64(len(sent)))
 		}
 	}
 	for _, e := range evidence {
@@ -183,7 +183,7 @@ func (b *blame) forget(piece int) {
 // still on disk, because the piece is not requested again until pieceFailed returns.
 func (b *blame) pieceFailed(piece int, read readAt) {
 	b.mu.Lock()
-	shares, here := b.contributions[piece], b.reused[piece]
+	shares, reused := b.contributions[piece], b.reused[piece]
 	b.mu.Unlock()
 	defer b.forget(piece) // only after the ban; see sendersOf
 
@@ -195,7 +195,7 @@ func (b *blame) pieceFailed(piece int, read readAt) {
 	switch {
 	case len(senders) == 0: // corrupted on disk or in transit
 		return
-	case len(senders) == 1 && len(certain) == len(shares) && here == 0:
+	case len(senders) == 1 && len(certain) == len(shares) && reused == 0:
 		b.ban(shares[0].peer)
 		return
 	}

@@ -129,7 +129,7 @@ func (in *clientConn) onMessage(kind int, body []byte) {
 		in.flow.onResponseStart(parseRequestKey(body), time.Now())
 	case frameReject:
 		in.flow.drop(parseRequestKey(body))
-		in.s.refuses(in, in.infohash(), parseRequestKey(body).piece)
+		in.s.recordReject(in, in.infohash(), parseRequestKey(body).piece)
 	case frameChoke: // a choking client may discard pending requests
 		in.flow.dropAll()
 	}

@@ -103,9 +103,12 @@ func (c Config) Validate() error {
 		errs = append(errs, err)
 	}
 	if c.Conns < 3 || c.ConnsPerTorrent < 1 || c.ConnsPerTorrent > c.Conns {
-		errs = append(errs, fmt.Errorf("%d connections, %d for a torrent: use at least 3 and 1, and no more for a torrent than in all", c.Conns, c.ConnsPerTorrent))
+		errs = append(errs, fmt.Errorf(
+			"%d connections, %d for a torrent: use at least 3 and 1, and no more for a torrent than in all",
+			c.Conns, c.ConnsPerTorrent))
 	} else if c.RequestMemory < int64(c.Conns)*minRequestMemory {
-		errs = append(errs, fmt.Errorf("request memory of %d bytes: use at least %d for each of %d connections", c.RequestMemory, minRequestMemory, c.Conns))
+		errs = append(errs, fmt.Errorf("request memory of %d bytes: use at least %d for each of %d connections",
+			c.RequestMemory, minRequestMemory, c.Conns))
 	}
 	if c.Idle < 0 || c.Stall < 0 || c.MaxOpen < 0 {
 		errs = append(errs, errors.New("idle, stall and max open must not be negative"))

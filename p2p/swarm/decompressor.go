@@ -77,8 +77,8 @@ func (u *decompressor) readThrough(b []byte) (int, error) {
 		if at == len(b) {
 			return at, err
 		}
-		length, whole, isPacked := peekCompressed(b[at:])
-		if !whole || isPacked {
+		length, whole, compressed := peekCompressed(b[at:])
+		if !whole || compressed {
 			u.ensureBuffer()
 			u.raw = append(u.raw, b[at:]...)
 			return at, nil // the next read repeats any error
@@ -89,7 +89,7 @@ func (u *decompressor) readThrough(b []byte) (int, error) {
 
 // peekCompressed returns the length of the message at the start of b and whether it is a compressed block. whole is
 // false if b is too short to decide.
-func peekCompressed(b []byte) (length uint64, whole, isPacked bool) {
+func peekCompressed(b []byte) (length uint64, whole, compressed bool) {
 	if len(b) < 4 {
 		return 0, false, false
 	}
@@ -144,11 +144,11 @@ func (u *decompressor) next() error {
 	if u.frame > 0 {
 		return u.decompress()
 	}
-	length, whole, isPacked := peekCompressed(u.raw)
+	length, whole, compressed := peekCompressed(u.raw)
 	switch {
 	case !whole:
 		return u.fill(len(u.raw) + 1)
-	case !isPacked:
+	case !compressed:
 		u.skip = length
 		return nil
 	case length <= compressedHeaderSize || length > compressBufferSize:

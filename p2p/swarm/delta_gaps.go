@@ -175,12 +175,12 @@ func (f *fetch) credit(name string, m *pp.Message) (sent int64) {
 	for _, part := range parts {
 		sent += int64(part.n)
 	}
-	if here := int64(all.n) - sent; here > 0 {
-		f.blame.recordReused(int(m.Index), here)
+	if reused := int64(all.n) - sent; reused > 0 {
+		f.blame.recordReused(int(m.Index), reused)
 	}
-	road := f.connOf(name)
+	sender := f.connOf(name)
 	for _, part := range parts {
-		f.blame.received(contribution{peer: name, conn: road, off: int64(part.begin), n: int64(part.n)}, int(m.Index))
+		f.blame.received(contribution{peer: name, conn: sender, off: int64(part.begin), n: int64(part.n)}, int(m.Index))
 	}
 	return sent
 }

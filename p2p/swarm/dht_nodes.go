@@ -42,8 +42,8 @@ type mainlineBootstrap struct {
 }
 
 // newMainlineBootstrap loads the saved nodes. A missing or corrupt file yields none.
-func newMainlineBootstrap(file string, places []string) *mainlineBootstrap {
-	s := &mainlineBootstrap{file: file, routers: places, opened: time.Now()}
+func newMainlineBootstrap(file string, hosts []string) *mainlineBootstrap {
+	s := &mainlineBootstrap{file: file, routers: hosts, opened: time.Now()}
 	if f, err := os.Open(file); err == nil {
 		b, _ := io.ReadAll(io.LimitReader(f, maxNodesFile))
 		s.nodes = parseNodes(b, s.by())
@@ -81,11 +81,11 @@ func (s *mainlineBootstrap) addrs() ([]dht.Addr, error) {
 	if len(out) > 0 && time.Since(s.opened) < savedNodesHeadStart {
 		return out, nil
 	}
-	places := s.routers
-	if len(places) == 0 {
-		places = dht.DefaultGlobalBootstrapHostPorts
+	hosts := s.routers
+	if len(hosts) == 0 {
+		hosts = dht.DefaultGlobalBootstrapHostPorts
 	}
-	routers, err := dht.ResolveHostPorts(places)
+	routers, err := dht.ResolveHostPorts(hosts)
 	if len(out) > 0 {
 		err = nil
 	}

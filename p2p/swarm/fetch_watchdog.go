@@ -255,7 +255,7 @@ func (f *fetch) extensionMessage(pc *torrent.PeerConn, id pp.ExtensionNumber, pa
 
 // badInfo bans a peer that served a wrong info dict. The client's lock is held.
 func (f *fetch) badInfo(peer string) {
-	if road := f.connOf(peer); road != nil && road.Doubt() {
+	if sender := f.connOf(peer); sender != nil && sender.Doubt() {
 		return
 	}
 	f.s.log.Info("peer sent a wrong info dict", "peer", peer, "infohash", f.job.Infohash)
@@ -276,12 +276,12 @@ func (f *fetch) retryInfo(alone bool) {
 func (f *fetch) checkInfo(now time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	patience := infoIdleTimeout
+	timeout := infoIdleTimeout
 	if f.job.allowsClients() {
-		patience = clientInfoIdleTimeout
+		timeout = clientInfoIdleTimeout
 	}
-	patience = min(patience, f.s.cfg.Stall)
-	if f.meta != nil && !f.meta.isolating && now.Sub(f.meta.lastProgress) > patience && f.peers.size() > 0 {
+	timeout = min(timeout, f.s.cfg.Stall)
+	if f.meta != nil && !f.meta.isolating && now.Sub(f.meta.lastProgress) > timeout && f.peers.size() > 0 {
 		f.retryInfo(true)
 	}
 }

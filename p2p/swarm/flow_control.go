@@ -74,7 +74,14 @@ type pieceProgress struct {
 
 func newFlow(a *peerAccount) *flow {
 	now := time.Now()
-	f := &flow{account: a, pending: map[requestKey]pendingRequest{}, pieces: map[uint32]*pieceProgress{}, lastActive: now, windowSize: initialWindow, meter: rateMeter{at: now}}
+	f := &flow{
+		account:    a,
+		pending:    map[requestKey]pendingRequest{},
+		pieces:     map[uint32]*pieceProgress{},
+		lastActive: now,
+		windowSize: initialWindow,
+		meter:      rateMeter{at: now},
+	}
 	a.addFlow(f)
 	return f
 }

@@ -45,8 +45,8 @@ type frameGuard struct {
 	err       error
 }
 
-func newFrameGuard(r io.Reader, ih Infohash, complain func(Kind), heard func()) *frameGuard {
-	g := &frameGuard{r: r, ih: ih, report: complain, onActivity: heard}
+func newFrameGuard(r io.Reader, ih Infohash, report func(Kind), onActivity func()) *frameGuard {
+	g := &frameGuard{r: r, ih: ih, report: report, onActivity: onActivity}
 	g.onHandshake, g.allow = g.checkHandshake, allowedFrame
 	return g
 }

@@ -226,7 +226,8 @@ func (m *meteredConn) SendFile(head []byte, f *os.File, off, n int64) error {
 // beginsWithBlock reports whether b appears to start with a block message. A false positive, as with obfuscated data,
 // only costs the write its priority.
 func beginsWithBlock(b []byte) bool {
-	return len(b) > smallWrite && (b[4] == framePiece || b[4] == frameExtended) && binary.BigEndian.Uint32(b) > smallWrite && binary.BigEndian.Uint32(b) <= 9+maxChunk
+	return len(b) > smallWrite && (b[4] == framePiece || b[4] == frameExtended) &&
+		binary.BigEndian.Uint32(b) > smallWrite && binary.BigEndian.Uint32(b) <= 9+maxChunk
 }
 
 func (m *meteredConn) Close() error {

@@ -79,10 +79,10 @@ func (d *fallbackConn) Write(b []byte) (int, error) {
 // Read implements net.Conn.
 func (d *fallbackConn) Read(b []byte) (int, error) {
 	d.mu.Lock()
-	c, knocks := d.c, d.handshake != nil
+	c, handshaking := d.c, d.handshake != nil
 	d.mu.Unlock()
 	n, err := c.Read(b)
-	if !knocks || n == 0 && isTimeout(err) {
+	if !handshaking || n == 0 && isTimeout(err) {
 		return n, err
 	}
 	like := min(n, len(protocolHeader))

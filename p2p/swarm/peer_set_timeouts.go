@@ -147,15 +147,15 @@ func (c *peerSet) retry(now time.Time) {
 // rotate disconnects the current peer when its time is up, while peers are tried one at a time.
 func (c *peerSet) rotate(now time.Time) {
 	c.mu.Lock()
-	patience := min(isolationTimeout, c.f.s.cfg.Stall)
-	if !c.isolating || now.Sub(c.switched) < patience {
+	timeout := min(isolationTimeout, c.f.s.cfg.Stall)
+	if !c.isolating || now.Sub(c.switched) < timeout {
 		c.mu.Unlock()
 		return
 	}
 	var conns []*torrent.PeerConn
 	for _, ct := range c.byName {
 		// Double the timeout on each try, since the peer may only be slow.
-		turn := retry.Backoff{Min: patience, Max: maxIsolationTimeout}.Delay(ct.failedIsolations)
+		turn := retry.Backoff{Min: timeout, Max: maxIsolationTimeout}.Delay(ct.failedIsolations)
 		if !ct.isNode {
 			turn = max(turn, min(clientInfoIdleTimeout, c.f.s.cfg.Stall))
 		}
@@ -165,7 +165,7 @@ func (c *peerSet) rotate(now time.Time) {
 		}
 		ct.failedIsolations++
 		c.switched = now
-		ct.nextDial = now.Add(patience)
+		ct.nextDial = now.Add(timeout)
 		for pc := range ct.conns {
 			conns = append(conns, pc)
 		}

@@ -205,8 +205,8 @@ func (s *peerTrust) onData(a requester, piece uint32) {
 	}
 }
 
-// refuses records that a peer rejected a request for part of a piece.
-func (s *Swarm) refuses(a requester, ih Infohash, piece uint32) {
+// recordReject records that a peer rejected a request for part of a piece.
+func (s *Swarm) recordReject(a requester, ih Infohash, piece uint32) {
 	if f := s.fetchOf(ih); f != nil {
 		f.refused.Store(true)
 	}

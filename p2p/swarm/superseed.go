@@ -25,7 +25,7 @@ type superseedGroups struct {
 
 // join adds a downloader to the torrent's group, creating the group if needed. The callback reveals a piece to the
 // downloader.
-func (hs *superseedGroups) join(ih Infohash, shape superseed.Shape, tell func(piece int)) (*superseedGroup, *superseed.Visitor) {
+func (hs *superseedGroups) join(ih Infohash, shape superseed.Shape, reveal func(piece int)) (*superseedGroup, *superseed.Visitor) {
 	hs.mu.Lock()
 	h := hs.byHash[ih]
 	if h == nil {
@@ -40,7 +40,7 @@ func (hs *superseedGroups) join(ih Infohash, shape superseed.Shape, tell func(pi
 	hs.mu.Unlock()
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return h, h.seeder.Join(time.Now(), tell)
+	return h, h.seeder.Join(time.Now(), reveal)
 }
 
 func (hs *superseedGroups) leave(h *superseedGroup, v *superseed.Visitor) {

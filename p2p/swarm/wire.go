@@ -130,7 +130,7 @@ func (w *wireConn) onMessage(kind int, body []byte) {
 		}
 	case frameReject:
 		w.flow.onReject(parseRequestKey(body))
-		w.s.refuses(w, w.addr.ih, parseRequestKey(body).piece)
+		w.s.recordReject(w, w.addr.ih, parseRequestKey(body).piece)
 	case frameRequest:
 		if a := parseBlockRequest(body); !w.requests.add(a) {
 			w.reject(a)

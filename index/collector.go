@@ -143,4 +143,4 @@ func (b *topCollector) Len() int           { return len(b.top) }
 func (b *topCollector) Less(i, j int) bool { return b.compare(&b.top[i], &b.top[j]) > 0 }
 func (b *topCollector) Swap(i, j int)      { b.top[i], b.top[j] = b.top[j], b.top[i] }
 func (b *topCollector) Push(f any)         { b.top = append(b.top, f.(candidate)) }
-func (b *topCollector) Pop() any           { panic("index: none is taken out") }
+func (b *topCollector) Pop() any           { panic("index: topCollector does not support Pop") }

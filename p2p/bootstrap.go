@@ -106,7 +106,7 @@ func (h *Host) dialCandidates(ctx context.Context, history map[peer.ID]*backoff)
 				return
 			}
 			b.failed(time.Now())
-			h.log.Debug("bootstrap peer not reached", "peer", info.ID, "err", err, "retry_in", b.delay)
+			h.log.Debug("cannot reach a bootstrap peer", "peer", info.ID, "err", err, "retry_in", b.delay)
 		})
 	}
 	wg.Wait()
@@ -126,7 +126,7 @@ func (h *Host) dialSuccessor(ctx context.Context, info peer.AddrInfo, way Way) {
 		return
 	}
 	if err := h.connectBy(ctx, info, way); err != nil {
-		h.log.Debug("successor of a bootstrap peer not reached", "peer", info.ID, "err", err)
+		h.log.Debug("cannot reach the new node at a bootstrap address", "peer", info.ID, "err", err)
 	}
 }
 

@@ -191,7 +191,7 @@ func (h *Host) reconnect(ctx context.Context, id peer.ID) {
 	}
 	info := peer.AddrInfo{ID: id, Addrs: h.base.Peerstore().Addrs(id)}
 	if err := errors.Join(h.Disconnect(id), h.connect(ctx, info)); err != nil {
-		h.log.Debug("peer that knew a copy of this node not connected anew", "peer", id, "err", err)
+		h.log.Debug("cannot reconnect to a peer that knew a copy of this node", "peer", id, "err", err)
 	}
 }
 
@@ -204,7 +204,7 @@ func (h *Host) queryCopies(ctx context.Context, q *copyQuery) {
 		observations, err = decodeObservations(b)
 	}
 	if err != nil { // for example, an older version without this request
-		h.log.Debug("copies of this node not asked for", "peer", q.to, "err", err)
+		h.log.Debug("cannot query a peer for copies of this node", "peer", q.to, "err", err)
 		return
 	}
 	h.verifyCopies(Copy{By: q.to}, q.challenge, observations)

@@ -113,7 +113,7 @@ func (h *Host) provideTo(ctx context.Context, to []peer.ID, batch []*announcemen
 		w := pbio.NewDelimitedWriter(&b)
 		for _, a := range part {
 			if err := h.dht.ProviderStore().AddProvider(ctx, a.hash(), peer.AddrInfo{ID: self.ID}); err != nil {
-				return fmt.Errorf("keeping the record here: %w", err)
+				return fmt.Errorf("storing the record locally: %w", err)
 			}
 			m := pb.NewMessage(pb.Message_ADD_PROVIDER, a.hash(), 0)
 			m.ProviderPeers = pb.RawPeerInfosToPBPeers([]peer.AddrInfo{self})
@@ -132,7 +132,7 @@ func (h *Host) provideTo(ctx context.Context, to []peer.ID, batch []*announcemen
 	for _, id := range to {
 		wg.Go(func() {
 			if err := h.sendDHTMessages(ctx, id, parts); err != nil {
-				h.log.Debug("peer did not take records", "peer", id, "err", oneLine(err))
+				h.log.Debug("cannot send provider records to a peer", "peer", id, "err", oneLine(err))
 				return
 			}
 			took.Add(1)

@@ -35,7 +35,7 @@ func (g *recordValidator) check(key string, value []byte) error {
 		return err
 	}
 	if g.app == nil {
-		return fmt.Errorf("%w: none are kept here", ErrBadRecord)
+		return fmt.Errorf("%w: this node stores no value records", ErrBadRecord)
 	}
 	return g.app.Validate(key, value)
 }

@@ -127,7 +127,7 @@ func (h *Host) dialJoinAddrs(ctx context.Context) (met int) {
 	for _, p := range h.joinState.addrs {
 		addrs, err := resolve(ctx, p)
 		if err != nil {
-			h.log.Debug("nobody to join by is found", "addr", p, "err", err)
+			h.log.Debug("cannot resolve a bootstrap address", "addr", p, "err", err)
 		}
 		found = append(found, addrs...)
 		if first, _ := ma.SplitFirst(p); first.Protocol().Code == ma.P_DNSADDR {
@@ -153,7 +153,7 @@ func (h *Host) dialJoinAddrs(ctx context.Context) (met int) {
 				way = ByDNS
 			}
 			if err := h.dialMember(ctx, a, way); err != nil {
-				h.log.Debug("nobody to join by is reached", "addr", a, "err", err)
+				h.log.Debug("cannot reach a bootstrap address", "addr", a, "err", err)
 				return
 			}
 			mu.Lock()

@@ -26,7 +26,7 @@ type Members interface {
 }
 
 // ErrNotMember means that one end of a connection rejected the other as not a member of the private network.
-var ErrNotMember = errors.New("it does not take this node for a member")
+var ErrNotMember = errors.New("the peer does not accept this node as a member")
 
 // recheckInterval is how often connected peers are checked for expired memberships.
 const recheckInterval = 2 * time.Second

@@ -39,7 +39,7 @@ const (
 	maxRefusal = 200
 )
 
-var errNoProof = errors.New("it gave no proof that it is a member")
+var errNoProof = errors.New("the peer sent no valid proof of membership")
 
 // A handshakeParty is one end of a connection.
 type handshakeParty struct {

@@ -199,7 +199,7 @@ func parseObservedAddr(b []byte) (ma.Multiaddr, error) {
 	}
 	ip, err := manet.ToIP(a)
 	if err != nil || len(a) != 3 || a[1].Protocol().Code != ma.P_UDP || !isQUIC(a) || !ip.IsGlobalUnicast() || !manet.IsPublicAddr(a) {
-		return nil, fmt.Errorf("observed address %s is not a public one of QUIC", a)
+		return nil, fmt.Errorf("observed address %s is not a public QUIC address", a)
 	}
 	return a, nil
 }

@@ -21,13 +21,13 @@ const (
 )
 
 // ErrBadCard means that a peer record is malformed, not signed by its peer, or has no usable address.
-var ErrBadCard = errors.New("card of a peer is not valid")
+var ErrBadCard = errors.New("invalid peer record")
 
 // storePeerRecord keeps the signed peer record from identify for as long as the peer's addresses are kept.
 func (h *Host) storePeerRecord(env *record.Envelope) {
 	if addrBook, ok := peerstore.GetCertifiedAddrBook(h.base.Peerstore()); ok && env != nil {
 		if _, err := addrBook.ConsumePeerRecord(env, peerstore.RecentlyConnectedAddrTTL); err != nil {
-			h.log.Debug("card of a peer is not kept", "err", err)
+			h.log.Debug("cannot store a peer record", "err", err)
 		}
 	}
 }
@@ -54,7 +54,7 @@ func (h *Host) Card(id peer.ID) []byte {
 // from the DHT. It does not dial.
 func (h *Host) Meet(id peer.ID, card []byte) error {
 	if id == h.ID() {
-		return errors.New("it is this node's own")
+		return errors.New("the peer record is this node's own")
 	}
 	if h.base.Network().Connectedness(id) == network.Connected {
 		return nil // the addresses are known, and large swarms repeat introductions often

@@ -38,7 +38,7 @@ const (
 )
 
 // errWrongPeer means that a plain connection returned the wrong reply token.
-var errWrongPeer = errors.New("the call was not answered by the peer")
+var errWrongPeer = errors.New("the plain connection returned a wrong reply token")
 
 // A plainToken is a single-use secret, shared over the encrypted stream, that authenticates a plain connection.
 type plainToken [16]byte
@@ -114,7 +114,7 @@ func (p *plainTransport) isEligible(c network.Conn) bool {
 func (h *Host) acceptOffer(o plainOffer, m *switchingStream) {
 	c, err := h.dialPlain(m.stream.Conn(), o)
 	if err != nil {
-		h.log.Debug("neighbour is reached by encrypted streams only", "peer", m.stream.Conn().RemotePeer(), "err", err)
+		h.log.Debug("cannot open a plain connection; streams stay encrypted", "peer", m.stream.Conn().RemotePeer(), "err", err)
 		h.plain.unreachable.add(m.stream.Conn().RemotePeer())
 		return
 	}

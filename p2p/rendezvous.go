@@ -168,7 +168,7 @@ func (s *memberFinder) lookup(ctx context.Context) {
 	err := s.find(ctx, RendezvousOf(s.network, time.Now()), 0, found.add)
 	found.end()
 	wg.Wait()
-	s.log.Debug("members were looked for", "heard", found.count, "dialled", found.taken, "err", err)
+	s.log.Debug("rendezvous lookup finished", "heard", found.count, "dialled", found.taken, "err", err)
 }
 
 func (s *memberFinder) probe(ctx context.Context, at netip.AddrPort) {
@@ -178,7 +178,7 @@ func (s *memberFinder) probe(ctx context.Context, at netip.AddrPort) {
 	if err == nil {
 		return
 	}
-	s.log.Debug("no member is found", "addr", at, "err", err)
+	s.log.Debug("no member at a rendezvous address", "addr", at, "err", err)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if _, is := errors.AsType[*peerDialError](err); is { // the peer may be busy, or a NAT may still track the ID probe
@@ -249,7 +249,7 @@ func (s *memberFinder) announceOnce(ctx context.Context, port uint16) error {
 		err := s.find(ctx, at, port, func(netip.AddrPort) {})
 		cancel()
 		if err != nil {
-			s.log.Debug("others are not told where this node is", "err", err)
+			s.log.Debug("cannot announce this node at the rendezvous", "err", err)
 			return err
 		}
 	}

@@ -107,7 +107,7 @@ func (h *Host) dialDirect(to peer.ID) {
 	ctx, cancel := context.WithTimeout(network.WithForceDirectDial(context.Background(), "bt"), dialAddrTimeout)
 	defer cancel()
 	if err := h.base.Connect(ctx, peer.AddrInfo{ID: to}); err != nil {
-		h.log.Debug("peer at a relay is not reached directly", "peer", to, "err", oneLine(err))
+		h.log.Debug("cannot reach a relayed peer directly", "peer", to, "err", oneLine(err))
 	}
 }
 

@@ -88,7 +88,7 @@ func (t *tlsTransport) secure(ctx context.Context, insecure net.Conn, p peer.ID,
 	default:
 	}
 	if s.key == nil {
-		return nil, errors.Join(errors.New("the other end showed no key"), insecure.Close())
+		return nil, errors.Join(errors.New("the peer presented no key"), insecure.Close())
 	}
 	var err error
 	if s.remote, err = peer.IDFromPublicKey(s.key); err != nil {

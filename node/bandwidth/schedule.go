@@ -11,7 +11,7 @@ import (
 )
 
 // ErrBadWindow means that a schedule window is invalid.
-var ErrBadWindow = errors.New("bad window of the schedule")
+var ErrBadWindow = errors.New("invalid schedule window")
 
 // Days is a set of weekdays. The zero value means every day.
 type Days uint8

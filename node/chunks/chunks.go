@@ -35,7 +35,7 @@ const (
 
 var (
 	// ErrBadList means that a chunk list is malformed or does not match the layer's size.
-	ErrBadList = errors.New("it is not a list of a layer's chunks")
+	ErrBadList = errors.New("invalid chunk list")
 	// ErrTooMany: a layer has more chunks than a list holds.
 	ErrTooMany = errors.New("the layer has too many chunks")
 )

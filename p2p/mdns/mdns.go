@@ -168,7 +168,7 @@ func (s *responder) syncInterfaces(now []lan.Interface, at time.Time) {
 		}
 		for _, socket := range s.sockets {
 			if err := socket.Leave(l.iface); err != nil {
-				s.log.Debug("multicast dns: not left", "interface", l.iface.Name, "err", err) // the interface has disappeared
+				s.log.Debug("multicast dns: cannot leave the group", "interface", l.iface.Name, "err", err) // the interface has disappeared
 			}
 		}
 	}
@@ -201,7 +201,7 @@ func (s *responder) join(i lan.Interface, now time.Time) *link {
 			continue
 		}
 		if err := socket.Join(i); err != nil {
-			s.log.Debug("multicast dns: not joined", "interface", i.Name, "err", err)
+			s.log.Debug("multicast dns: cannot join the group", "interface", i.Name, "err", err)
 			continue
 		}
 		if s.hasText(slices.DeleteFunc(l.addrs(), func(a netip.Addr) bool { return a.Is6() != socket.V6 })) {
@@ -227,13 +227,13 @@ func (s *responder) sendDue(now time.Time) time.Duration {
 		if !l.nextAnnounce.IsZero() && !l.nextAnnounce.After(now) {
 			err := s.announce(l)
 			if err != nil {
-				s.log.Debug("multicast dns: not told", "interface", l.iface.Name, "err", err)
+				s.log.Debug("multicast dns: cannot send an announcement", "interface", l.iface.Name, "err", err)
 			}
 			l.recordAnnounce(s.services, err, now)
 		}
 		if !l.nextQuery.After(now) {
 			if err := s.query(l); err != nil {
-				s.log.Debug("multicast dns: not asked", "interface", l.iface.Name, "err", err)
+				s.log.Debug("multicast dns: cannot send a query", "interface", l.iface.Name, "err", err)
 			}
 			l.scheduleQuery(s.isCrowded(), now)
 		}

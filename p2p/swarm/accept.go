@@ -118,7 +118,7 @@ func (s *Swarm) admit(who string, limit int) bool {
 	return true
 }
 
-var errUnknownTorrent = errors.New("torrent is not here")
+var errUnknownTorrent = errors.New("unknown torrent")
 
 // handlePreamble reads the rest of a stream's preamble and loads the torrent that it names. magic and err are the
 // result of reading the first bytes.

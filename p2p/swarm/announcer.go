@@ -52,7 +52,7 @@ func (h *announcer) run(ctx context.Context) error {
 		}
 		res, err := h.announce(ctx, ih, event)
 		if err != nil {
-			h.s.log.Debug("telling a tracker of a torrent", "tracker", trackerHost(h.url), "infohash", ih, "err", withoutURL(err))
+			h.s.log.Debug("cannot announce a torrent to a tracker", "tracker", trackerHost(h.url), "infohash", ih, "err", withoutURL(err))
 			return announceResult{}, err
 		}
 		if !gone && (res.Leechers > 0 || res.Seeders == 0) { // some trackers report no counts
@@ -95,7 +95,7 @@ func (h *announcer) announceStopped(ctx context.Context) {
 		wg.Go(func() {
 			defer func() { <-slots }()
 			if _, err := h.announce(ctx, ih, tracker.Stopped); errors.Is(err, errNoResponse) && ctx.Err() == nil {
-				h.s.log.Debug("tracker does not hear that this node leaves", "tracker", trackerHost(h.url), "err", withoutURL(err))
+				h.s.log.Debug("cannot send the stopped event to a tracker", "tracker", trackerHost(h.url), "err", withoutURL(err))
 			}
 		})
 	}

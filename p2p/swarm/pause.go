@@ -9,7 +9,7 @@ import (
 var ErrPaused = errors.New("the swarm is paused")
 
 // errTooManyConns means that Config.Conns connections are already open.
-var errTooManyConns = errors.New("all connections of the budget are in use")
+var errTooManyConns = errors.New("the connection limit is reached")
 
 // SetPaused pauses or resumes all traffic. Pausing closes all connections and prevents new ones; fetches wait without
 // hitting their idle timeout. SetPaused is idempotent.

@@ -40,7 +40,7 @@ type pexPeer struct {
 	ID   string `bencode:"id"`
 }
 
-var errBadPEX = errors.New("malformed introduction of peers")
+var errBadPEX = errors.New("malformed peer exchange message")
 
 func parsePEX(payload []byte) ([]pexPeer, error) {
 	if len(payload) > maxPEXPeers*(maxPeerRecordSize+200) {
@@ -140,7 +140,7 @@ func (f *fetch) handlePEX(from string, payload []byte) {
 	}
 	for _, p := range peers {
 		if err := f.s.cfg.Meet(p.ID, []byte(p.Card)); err != nil {
-			f.s.log.Debug("introduced peer is not taken", "peer", p.ID, "from", from, "err", err)
+			f.s.log.Debug("ignored a peer from peer exchange", "peer", p.ID, "from", from, "err", err)
 			continue
 		}
 		f.peers.addFromPEX(p.ID)

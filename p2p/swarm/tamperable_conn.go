@@ -50,7 +50,7 @@ func (w *wireConn) Doubt() bool {
 	if !suspectTampering(w.Conn) {
 		return false
 	}
-	w.s.log.Debug("wrong bytes may have been changed on the way", "peer", w.addr.peer, "infohash", w.addr.ih)
+	w.s.log.Debug("corrupt data may have been altered in transit", "peer", w.addr.peer, "infohash", w.addr.ih)
 	w.flow.close()
 	w.s.trusted.resetProven(w.addr.peer)
 	go func() { _ = w.Close() }() // the caller may hold locks

@@ -36,7 +36,7 @@ func (s *Swarm) handleAnnounce(c net.Conn, r io.Reader) {
 		_, err = c.Write(announceResponse(r, local, s.load))
 	}
 	if err != nil {
-		s.log.Debug("client that takes this node for a tracker gets no answer", "err", err)
+		s.log.Debug("cannot answer a tracker request", "err", err)
 	}
 }
 

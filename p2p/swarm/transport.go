@@ -29,7 +29,7 @@ const (
 	protocolHeader = "\x13BitTorrent protocol"
 )
 
-var errBadPreamble = errors.New("stream does not begin as dockchain's BitTorrent streams do")
+var errBadPreamble = errors.New("invalid stream preamble")
 
 // A peerAddr is the net.Addr of a dockchain peer within one torrent. anacrolix passes only its string to the dialer,
 // so the string encodes both.
@@ -136,7 +136,7 @@ func (d streamDialer) DialerNetwork() string { return "p2p" }
 func (d streamDialer) Dial(ctx context.Context, addr string) (net.Conn, error) {
 	a, ok := parsePeerAddr(addr)
 	if !ok || d.s.cfg.Dial == nil {
-		return nil, errors.New("not a peer of ours")
+		return nil, errors.New("not a dockchain peer")
 	}
 	if d.s.banned(a.ih, a.peer) {
 		return nil, errors.New("peer sent bad data")
@@ -171,7 +171,7 @@ func (*tcpDialer) DialerNetwork() string { return "tcp" }
 
 func (d *tcpDialer) Dial(ctx context.Context, addr string) (net.Conn, error) {
 	if _, ours := parsePeerAddr(addr); ours || !metainfo.ValidHostPort(addr) {
-		return nil, errors.New("not an ordinary client")
+		return nil, errors.New("not a BitTorrent client address")
 	}
 	if err := d.s.mayConnect(); err != nil {
 		return nil, err

@@ -94,7 +94,7 @@ func (w *wireConn) serve() {
 			continue
 		}
 		if err := w.handleRequest(a); err != nil {
-			w.s.log.Debug("peer was not sent what it asked for", "peer", w.addr.peer, "infohash", w.addr.ih, "piece", a.piece, "err", err)
+			w.s.log.Debug("cannot send a requested block", "peer", w.addr.peer, "infohash", w.addr.ih, "piece", a.piece, "err", err)
 			_ = w.Close()
 			return
 		}

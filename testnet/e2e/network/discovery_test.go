@@ -79,7 +79,7 @@ func TestSilentNodes(t *testing.T) {
 		nodes[name] = lab.findingNode(append(args, "--mainline-dht=false", "--mainline-bootstrap", dht)...)
 	}
 	loud := lab.findingNode("--mainline-dht=false", "--mainline-bootstrap", dht)
-	testnet.Await(t, "the lookup of a node that does ask", func() bool { return loud.Log("members were looked for") })
+	testnet.Await(t, "the lookup of a node that does ask", func() bool { return loud.Log("rendezvous lookup finished") })
 	if loud.place.Sent() == loud.before {
 		t.Error("what leaves a place is not counted")
 	}

@@ -6,8 +6,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// What is forgotten can be neither found nor looked up, the rest can, and it may
-// come again.
+// Forget removes only that author's documents, which can be applied again.
 func TestForget(t *testing.T) {
 	both(t, func(t *testing.T, x *Index) {
 		gone, stays := newWriter(t), newWriter(t)

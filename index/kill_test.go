@@ -47,8 +47,7 @@ func applyUntilKilled(dir string) {
 	}
 }
 
-// After kill -9 the index opens, or asks for a rebuild, and gives the answers
-// of one that was never killed once it has caught up.
+// After kill -9 the index opens or asks for a rebuild, and returns the same results once it has caught up.
 func TestKilled(t *testing.T) {
 	t.Parallel()
 	rounds := 4

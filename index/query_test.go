@@ -118,8 +118,7 @@ func FuzzWords(f *testing.F) {
 	})
 }
 
-// What a person types is parsed into a query that, said again, is the same;
-// and searching for it ends, in order, whatever it is.
+// Parsed queries round-trip, and any search terminates with sorted results.
 func FuzzSearch(f *testing.F) {
 	x := openAt(f, "")
 	apply(f, x, corpus(60)...)

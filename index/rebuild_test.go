@@ -52,8 +52,7 @@ func wantAnswers(t *testing.T, what string, want map[string][]Hit, x *Index) {
 	}
 }
 
-// However the entries came (one by one, shuffled, repeated, over a restart),
-// the answers are those of an index folded again in one go.
+// Entries applied singly, shuffled, repeatedly or across a restart give the same results as a rebuild.
 func TestRebuildGivesTheSameAnswers(t *testing.T) {
 	t.Parallel()
 	es := corpus(400)

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// TestReferrersAreNotSearched: signatures and SBOMs are found by who names them.
+// Signatures and SBOMs are found only when asked for explicitly.
 func TestReferrersAreNotSearched(t *testing.T) {
 	both(t, func(t *testing.T, x *Index) {
 		tag := "sha256-" + strings.Repeat("ab", 32)

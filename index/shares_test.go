@@ -78,7 +78,7 @@ func people(k Known) map[string]int {
 	return out
 }
 
-// TestSharedNames: however many share a name, it is one answer, and says who says what of it.
+// A name shared by many authors is one result, with each author's claim counted.
 func TestSharedNames(t *testing.T) {
 	both(t, func(t *testing.T, x *Index) {
 		for i := range 50 {
@@ -124,8 +124,7 @@ func sorted(s []string) []string {
 	return s
 }
 
-// TestPreferred: what those release and share whom the user prefers comes before what a thousand
-// made-up authors do, from the moment that she says so, and over a restart.
+// Images of preferred authors outrank a thousand fake authors, immediately and after a restart.
 func TestPreferred(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "index")
@@ -175,8 +174,7 @@ func TestPreferred(t *testing.T) {
 	}
 }
 
-// TestAlike: of the names that look like another the best known are found, however many were
-// made up to hide these.
+// The best-known lookalike names are found even among many decoys.
 func TestAlike(t *testing.T) {
 	t.Parallel()
 	x := openAt(t, "")
@@ -214,8 +212,7 @@ func TestAlike(t *testing.T) {
 	}
 }
 
-// TestSharesTakenBack: whatever authors say and take back, one by one or in one go, forgotten
-// and heard again, an index tells what those say who still stand by it.
+// The index reports exactly the unrevoked shares, regardless of batching and of Forget and reapplying.
 func TestSharesTakenBack(t *testing.T) {
 	t.Parallel()
 	rng := rand.New(rand.NewPCG(3, 4))

@@ -32,8 +32,7 @@ func owners(hits []Hit, names ...string) []string {
 	return out
 }
 
-// TestStand: of those that match as well comes first what is of whom the user trusts, and then
-// what has the higher standing, which a new release keeps.
+// Equal matches rank by preferred author, then by standing, which carries over to new releases.
 func TestStand(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "index")
@@ -78,8 +77,7 @@ func TestStand(t *testing.T) {
 	}
 }
 
-// TestStandShared: images of other registries come in the same order, each repository by its own
-// name, and a tag that moves keeps its place.
+// Shared images rank by their repository's standing, even after a tag moves.
 func TestStandShared(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "index")
@@ -115,7 +113,7 @@ func TestStandShared(t *testing.T) {
 	expect("changed", "quay.io", "one.example", "ghcr.io", "two.example")
 }
 
-// TestShuffle: equal answers are in an order that ids have no part in, and that stays.
+// Ties have a stable order that is independent of the order of IDs.
 func TestShuffle(t *testing.T) {
 	t.Parallel()
 	var es []*ledger.Entry

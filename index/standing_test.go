@@ -95,9 +95,8 @@ type at struct {
 	Revoked bool
 }
 
-// TestTakenBackIsNotFound folds a log while it grows: what it takes back is not
-// found from then on and resolves to a release that says so, and what counts
-// again is found again. Any other order of entries gives the same.
+// A revoked release leaves the search results and resolves with a reason, and a restored one returns, in any entry
+// order.
 func TestTakenBackIsNotFound(t *testing.T) {
 	both(t, func(t *testing.T, x *Index) {
 		w := newWriter(t)

@@ -124,8 +124,7 @@ func TestHintsLeadFarthest(t *testing.T) {
 	}
 }
 
-// TestWayToHolder: of the addresses of another peer a link names the one that leads to it
-// from most places.
+// bestAddr picks a peer's most widely reachable address.
 func TestWayToHolder(t *testing.T) {
 	t.Parallel()
 	const bridge, lan, public = "/ip4/172.17.0.1/tcp/1 ", "/ip4/192.168.1.5/tcp/1 ", "/ip4/8.8.8.8/tcp/1 "

@@ -13,7 +13,7 @@ import (
 	ma "github.com/multiformats/go-multiaddr"
 )
 
-// FuzzInstances: what peers tell of instances is read within its limits, in one spelling.
+// Instance observations are decoded within their limits and have a single encoding.
 func FuzzInstances(f *testing.F) {
 	one := observation{"/ip4/192.0.2.1/tcp/4747", instanceResponse{instance: instanceID{1}, claim: claim{2}, signature: []byte("signature")}}
 	f.Add(encodeObservations(nil))
@@ -39,8 +39,8 @@ func withKey(key crypto.PrivKey) func(*Config) { return func(c *Config) { c.Key 
 
 func claims(h *Host, who string, rank uint32) { h.SetClaim(func() Claim { return Claim{who, rank} }) }
 
-// Two nodes with one key learn of each other from a peer of both, whoever of them comes
-// first, and that the other has gone.
+// Two nodes with one key detect each other through a common peer, in either start order, and notice when the other
+// stops.
 func TestCopiesNoticeEachOther(t *testing.T) {
 	t.Parallel()
 	key := testKey(t)
@@ -114,7 +114,7 @@ func settledCopy(t *testing.T, key crypto.PrivKey) (hub, first *Host) {
 	return hub, first
 }
 
-// A copy that comes second and asks twice is known to the first by the time of either answer.
+// The first copy knows the second by the time that either of the second's queries returns.
 func TestFirstCopyKnowsBeforeTheSecond(t *testing.T) {
 	t.Parallel()
 	key := testKey(t)
@@ -129,7 +129,7 @@ func TestFirstCopyKnowsBeforeTheSecond(t *testing.T) {
 	}
 }
 
-// Where the way to the common peer is too slow for that, the first learns it soon after.
+// On a link too slow for a reverse query, the first copy detects the second shortly afterwards.
 func TestFirstCopyOnASlowLink(t *testing.T) {
 	t.Parallel()
 	key := testKey(t)
@@ -139,7 +139,7 @@ func TestFirstCopyOnASlowLink(t *testing.T) {
 	await(t, "the first to see the second", func() bool { return len(first.Copies()) == 1 })
 }
 
-// Copies that ask back at the same time do not wait for each other.
+// Simultaneous reverse queries do not deadlock.
 func TestAskingBackWaitsForNobody(t *testing.T) {
 	t.Parallel()
 	c, hub := newCopyTracker(), peer.ID("hub")
@@ -158,8 +158,7 @@ func TestAskingBackWaitsForNobody(t *testing.T) {
 	}
 }
 
-// Connections that a node left behind, as when it moved from Wi-Fi to a cable, are no
-// copies of it, and neither is what it was before a restart.
+// Stale connections, as after a network change or restart, are not mistaken for copies.
 func TestOneNodeIsNoCopy(t *testing.T) {
 	t.Parallel()
 	key := testKey(t)
@@ -190,9 +189,8 @@ func TestOneNodeIsNoCopy(t *testing.T) {
 	}
 }
 
-// A peer that lies cannot make a copy up: not with its own key, not with the node's own
-// answer, and not with that under another number. One that does not know the question, as
-// an older program, does no harm.
+// A peer cannot forge a copy with its own key, by replaying the node's response, or by changing the instance ID. An
+// older peer without the request does no harm.
 func TestCopiesCannotBeMadeUp(t *testing.T) {
 	t.Parallel()
 	victim, liar := startHost(t, nil), startHost(t, nil)
@@ -236,7 +234,7 @@ func TestCopiesCannotBeMadeUp(t *testing.T) {
 	}
 }
 
-// On a local network copies find each other by themselves, and forget who has gone.
+// Copies on a LAN find each other directly and forget a copy that stops.
 func TestNearCopies(t *testing.T) {
 	t.Parallel()
 	key := testKey(t)

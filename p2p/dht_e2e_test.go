@@ -10,9 +10,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 )
 
-// TestJoinerFindsRecords is 20 nodes that bootstrap from the first; one
-// publishes and leaves a value and a provider record, and one that comes later
-// finds both, and the provider by its id alone.
+// In a network of 20 nodes, a late joiner finds a value record and a provider record, and reaches the provider by ID.
 func TestJoinerFindsRecords(t *testing.T) {
 	t.Parallel()
 	const n = 19

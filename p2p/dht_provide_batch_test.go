@@ -57,8 +57,7 @@ func TestManyKeysAreFound(t *testing.T) {
 	}
 }
 
-// TestKeysThatGoTogether: those that a batch leaves to the peers nearest to its first key
-// are near at least half of them, in networks of every size.
+// For every key in a batch, at least half of the chosen peers are among its closest, at any network size.
 func TestKeysThatGoTogether(t *testing.T) {
 	t.Parallel()
 	const most = 20

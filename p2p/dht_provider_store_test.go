@@ -25,8 +25,7 @@ func hashOf(t testing.TB, key string) []byte {
 	return c.Hash()
 }
 
-// TestProviderStoreIsADatastore does the same at random to a store with room enough and to
-// the datastore that kad-dht uses by itself.
+// providerStore behaves like kad-dht's default datastore under random operations.
 func TestProviderStoreIsADatastore(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
@@ -79,8 +78,7 @@ func TestProviderStoreIsADatastore(t *testing.T) {
 	}
 }
 
-// TestProvidersShareTheStore has several nodes with many images announce them to a peer
-// that is among the nearest of all, and somebody flood it: what the others told stays.
+// A flood of provider records from one peer does not evict the records of others.
 func TestProvidersShareTheStore(t *testing.T) {
 	t.Parallel()
 	const (

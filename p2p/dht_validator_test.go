@@ -18,8 +18,7 @@ func (f *fickle) Validate(string, []byte) error { f.asked++; return f.err }
 
 func (f *fickle) Select(string, [][]byte) (int, error) { f.asked++; return 1, nil }
 
-// TestRecentRecordsPass: what was found good is not asked about again for a moment,
-// under the same key only, and what was found bad always is.
+// A successful validation is cached briefly, for the same key only. Failures are never cached.
 func TestRecentRecordsPass(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		app := &fickle{}

@@ -38,8 +38,7 @@ func keysUnder(t testing.TB, d ds.Datastore, prefix string) []string {
 	return out
 }
 
-// TestBoundedStoreIsADatastore does the same at random to a store with room enough and
-// to the datastore that kad-dht uses by itself.
+// boundedStore behaves like kad-dht's default datastore under random operations.
 func TestBoundedStoreIsADatastore(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
@@ -113,8 +112,7 @@ func TestStoreIsBounded(t *testing.T) {
 	}
 }
 
-// TestOneWriterCannotFillTheStore writes many values of one author, and sees that of
-// another stay.
+// Many values from one author do not evict another author's value.
 func TestOneWriterCannotFillTheStore(t *testing.T) {
 	t.Parallel()
 	s := newBoundedStore(80, 1<<20, writerOf)

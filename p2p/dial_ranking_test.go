@@ -174,8 +174,7 @@ func (s sink) Write(b []byte) (int, error) {
 	return s.w.Write(b)
 }
 
-// TestDeadConnectionIsClosed: a connection whose way was cut without a word is
-// closed while a stream waits on it; one that is merely quiet stays.
+// A silently broken connection with an open stream is closed, but an idle one stays open.
 func TestDeadConnectionIsClosed(t *testing.T) {
 	t.Parallel()
 	a, b, quiet := startHost(t, nil), startHost(t, nil), startHost(t, nil)

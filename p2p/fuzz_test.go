@@ -20,8 +20,7 @@ func (b bounded) Validate(key string, value []byte) error {
 
 func (b bounded) Select(string, [][]byte) (int, error) { return 1 << 20, nil }
 
-// What comes from the DHT or by gossip reaches the application within its limits
-// or not at all.
+// DHT records and gossip that exceed the limits never reach the application.
 func FuzzGates(f *testing.F) {
 	f.Add("/release/aa/bafk", []byte("value"), 5)
 	f.Add("//", []byte{}, 0)
@@ -50,7 +49,7 @@ func FuzzGates(f *testing.F) {
 	})
 }
 
-// What a peer says that it sees is a public address of QUIC, or is not believed.
+// Only public QUIC addresses are accepted as observed addresses.
 func FuzzOutsideAddr(f *testing.F) {
 	for _, a := range []string{
 		"/ip4/11.0.1.1/udp/4747/quic-v1", "/ip6/2600::1/udp/1/quic-v1", "/ip4/192.168.1.1/udp/4747/quic-v1",

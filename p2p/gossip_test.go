@@ -179,8 +179,7 @@ func TestOversizedGossipIsDropped(t *testing.T) {
 	}
 }
 
-// TestBadGossipersAreCutOff sends rejected messages until nothing of the sender
-// is looked at any more; another peer is heard all the time.
+// A peer that keeps sending invalid messages is graylisted, while another peer is unaffected.
 func TestBadGossipersAreCutOff(t *testing.T) {
 	t.Parallel()
 	h := startHost(t, nil)
@@ -218,7 +217,7 @@ func TestBadGossipersAreCutOff(t *testing.T) {
 	}
 }
 
-// TestTheApplicationCutsOff does the same by the application's score alone.
+// The application's score alone can graylist a peer.
 func TestTheApplicationCutsOff(t *testing.T) {
 	t.Parallel()
 	h := startHost(t, nil)
@@ -273,8 +272,7 @@ func TestGossipWithoutJudgeIsIgnored(t *testing.T) {
 	await(t, "message to be ignored", func() bool { return h.Stats().GossipIgnored == 1 })
 }
 
-// What is refused as an entry may be good evidence: the topics do not know of
-// each other's messages.
+// A message rejected in the entry topic can still be accepted as evidence.
 func TestEvidenceHasATopicOfItsOwn(t *testing.T) {
 	t.Parallel()
 	a, b := startHost(t, nil), startHost(t, nil)

@@ -94,8 +94,7 @@ func TestAddressesOfOnePeer(t *testing.T) {
 	}
 }
 
-// TestTLSIsPreferred: nodes encrypt with TLS among themselves, with Noise where
-// the other end knows nothing else, whoever dialled.
+// Nodes prefer TLS and fall back to Noise, whichever side dials.
 func TestTLSIsPreferred(t *testing.T) {
 	t.Parallel()
 	a, b := openHost(t, nil), openHost(t, nil)
@@ -202,8 +201,7 @@ func FuzzParseAddr(f *testing.F) {
 	})
 }
 
-// TestEventsAlternate connects and disconnects, and sees each told once. The
-// other end is a stranger: the DHT of a node of ours would connect again.
+// Each connect and disconnect is reported once. The peer is a non-member, because a member's DHT would reconnect.
 func TestEventsAlternate(t *testing.T) {
 	t.Parallel()
 	a, b := startHost(t, nil), stranger(t)
@@ -226,7 +224,7 @@ func TestEventsAlternate(t *testing.T) {
 	}
 }
 
-// TestEarlyPeersAreTold connects before Run.
+// Peers that connect before Run are reported too.
 func TestEarlyPeersAreTold(t *testing.T) {
 	t.Parallel()
 	a, b := openHost(t, nil), openHost(t, nil)

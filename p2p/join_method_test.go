@@ -46,7 +46,7 @@ func TestWayIn(t *testing.T) {
 	await(t, "the way in to be known", func() bool { return h.CameBy() == ByAddress })
 }
 
-// A node that listens on loopback alone never asks where to meet.
+// A node that listens only on loopback never calls Config.Find.
 func TestLoopbackFindsNobody(t *testing.T) {
 	t.Parallel()
 	h := openHost(t, func(c *Config) {
@@ -59,8 +59,7 @@ func TestLoopbackFindsNobody(t *testing.T) {
 	}
 }
 
-// A node that was dialled remembers who came, to find the network again from another place. Once it knows
-// many, strangers who come do not push them out.
+// Inbound peers are remembered while few peers are known, and do not displace known peers later.
 func TestCallersAreRemembered(t *testing.T) {
 	t.Parallel()
 	for _, many := range []bool{false, true} {
@@ -101,7 +100,7 @@ func TestCallersAreRemembered(t *testing.T) {
 	}
 }
 
-// A peer may name its protocols only after it has connected, as one does that dials at its start.
+// A member is remembered even if it lists its protocols only after connecting.
 func TestLateMemberIsRemembered(t *testing.T) {
 	t.Parallel()
 	seen, met := make(chan peer.ID, 2), make(chan peer.ID, 2)

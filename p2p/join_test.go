@@ -20,8 +20,7 @@ func at(t *testing.T, h *Host, host string) string {
 	return host + "/tcp/" + port
 }
 
-// Nodes are joined by an address or a name that does not say whose it is, also after they
-// came back with another id.
+// A bootstrap address without a peer ID works, even after the peer's ID changes.
 func TestJoinByPlace(t *testing.T) {
 	t.Parallel()
 	for _, host := range []string{"/ip4/127.0.0.1", "/dns/localhost"} {
@@ -43,8 +42,7 @@ func TestJoinByPlace(t *testing.T) {
 	}
 }
 
-// Of what answers at a place only nodes of this network are kept; the others cost nobody
-// anything.
+// Peers of other networks at a bootstrap address are dropped.
 func TestForeignPlaces(t *testing.T) {
 	t.Parallel()
 	silent, err := net.Listen("tcp", "127.0.0.1:0")

@@ -35,8 +35,7 @@ func (w *families) AddListenAddr(a ma.Multiaddr) error {
 	return nil
 }
 
-// A node is reached by IPv6, and by IPv4 alone where the machine has nothing else. What
-// somebody asked for by name is never left out.
+// The default addresses include IPv6 where available. An explicitly configured address is never skipped.
 func TestEveryAddressListens(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {

@@ -9,8 +9,7 @@ import (
 	ma "github.com/multiformats/go-multiaddr"
 )
 
-// TestNeighboursAreConnected calls what mdns calls; the multicast itself would
-// leave loopback.
+// The test calls the mDNS callback directly, because real multicast would leave loopback.
 func TestNeighboursAreConnected(t *testing.T) {
 	t.Parallel()
 	a, b := openHost(t, nil), openHost(t, nil)
@@ -48,7 +47,7 @@ func TestNeighboursAreToldWhereTheyAsk(t *testing.T) {
 	}
 }
 
-// What neighbours say leads to one peer, at a bounded number of addresses, or to nobody.
+// TXT strings yield at most one peer, with a limited number of addresses.
 func FuzzNeighbour(f *testing.F) {
 	const id = "/p2p/12D3KooWGRUVHcL7eHLfMQiLgDGYAQyEoJcDEWuMx2dLpLGkxzTF"
 	f.Add("dnsaddr=/ip4/192.168.1.7/tcp/4747"+id, "dnsaddr=/ip4/127.0.0.1/tcp/4747"+id)

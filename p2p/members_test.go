@@ -124,7 +124,7 @@ func TestProofIsBound(t *testing.T) {
 	}
 }
 
-// Whatever somebody says who knows the secret, only a signature for this connection makes it a proof.
+// Even with the secret, only a signature for this connection makes a valid proof.
 func FuzzProof(f *testing.F) {
 	key := (&club{}).member("", "k").key
 	s := testSpeaker(f, "secret", "connection", "bob", true)

@@ -20,7 +20,7 @@ func awaitCard(t *testing.T, h *Host, id peer.ID) []byte {
 	return card
 }
 
-// Two peers that know a third in common meet through it.
+// Two peers connect using a peer record forwarded by a third.
 func TestCardsIntroduce(t *testing.T) {
 	t.Parallel()
 	between, alice, bob := startHost(t, nil), startHost(t, nil), startHost(t, nil)
@@ -41,7 +41,7 @@ func TestCardsIntroduce(t *testing.T) {
 	}
 }
 
-// Who connects while a node still starts is as well known to it as who comes later.
+// Peer records are stored for peers that connect during startup too.
 func TestCardsOfEarlyPeers(t *testing.T) {
 	t.Parallel()
 	starting, early := openHost(t, nil), startHost(t, nil)

@@ -50,7 +50,7 @@ func portOf(t *testing.T, h *Host) string {
 	return ""
 }
 
-// What a neighbour sends comes encrypted until it is trusted, each way by itself.
+// Each direction of a LAN stream stays encrypted until its sender is trusted.
 func TestNeighboursMoveToPlainConnections(t *testing.T) {
 	t.Parallel()
 	_, _, dialled, accepted := streams(t, tcpAndQUIC[:1])
@@ -74,7 +74,7 @@ func TestNeighboursMoveToPlainConnections(t *testing.T) {
 	}
 }
 
-// It is enough that one of the two wants it encrypted.
+// EncryptLAN on either end keeps a stream encrypted.
 func TestEitherEndCanHaveStreamsEncrypted(t *testing.T) {
 	t.Parallel()
 	a := openHost(t, nil)
@@ -88,8 +88,7 @@ func TestEitherEndCanHaveStreamsEncrypted(t *testing.T) {
 	}
 }
 
-// A plain stream lives no longer than the connection over which it was agreed: who is
-// blocked has none.
+// A plain stream closes with its libp2p connection, so blocking a peer ends it.
 func TestPlainStreamsEndWithTheConnection(t *testing.T) {
 	t.Parallel()
 	a, b, dialled, accepted := streams(t, tcpAndQUIC[:1])
@@ -103,7 +102,7 @@ func TestPlainStreamsEndWithTheConnection(t *testing.T) {
 	}
 }
 
-// A part of a file goes out behind what belongs before it, however slowly it is read.
+// SendFile writes the header and the file range in order, even to a slow reader.
 func TestFilesAreSentOnPlainStreams(t *testing.T) {
 	t.Parallel()
 	content := make([]byte, 9<<20)
@@ -154,7 +153,7 @@ func isTimeout(err error) bool {
 	return errors.As(err, &e) && e.Timeout()
 }
 
-// Who was not told what to say is not let in, and what was said once is of no use.
+// A plain connection needs a valid token, and a token works only once.
 func TestPlainCallsAreAuthenticated(t *testing.T) {
 	t.Parallel()
 	b := openHost(t, nil)
@@ -192,8 +191,8 @@ func TestPlainCallsAreAuthenticated(t *testing.T) {
 	hungUp("the same once more", call)
 }
 
-// What may have been changed on the way is not the peer's fault: it is asked again where
-// nobody can, whoever dials. On an encrypted stream there is nobody else to blame.
+// After corrupt plain data, new streams in both directions stay encrypted. On an encrypted stream, Doubt returns
+// false.
 func TestDoubtedStreamsAreEncryptedNext(t *testing.T) {
 	t.Parallel()
 	a, b, dialled, accepted := streams(t, tcpAndQUIC[:1])
@@ -227,8 +226,7 @@ func TestDoubtedStreamsAreEncryptedNext(t *testing.T) {
 	}
 }
 
-// Where a neighbour cannot be called, its streams are encrypted, also the next ones,
-// without another try.
+// After a failed plain dial, streams to the peer stay encrypted without another attempt.
 func TestStreamsAreEncryptedWhereNobodyCanCall(t *testing.T) {
 	t.Parallel()
 	b, a := pair(t, nil) // b dialled, so a calls where b says
@@ -281,7 +279,7 @@ func TestStreamsAreEncryptedWhereNobodyCanCall(t *testing.T) {
 	}
 }
 
-// Connections that say nothing hold nobody up.
+// Silent connections do not block the listener.
 func TestSilentCallersAreWaitedForApart(t *testing.T) {
 	t.Parallel()
 	a, b := openHost(t, nil), openHost(t, nil)
@@ -295,7 +293,7 @@ func TestSilentCallersAreWaitedForApart(t *testing.T) {
 	connect(t, a, b)
 }
 
-// Whatever a peer says on the encrypted stream of a moving one, it is read or refused.
+// A switchingStream accepts or rejects arbitrary input without a panic.
 func FuzzMoving(f *testing.F) {
 	o := plainOffer{port: 4747, dialToken: plainToken{1}, replyToken: plainToken{2}}
 	f.Add(append([]byte{msgOffer}, o.encode()...))

@@ -9,9 +9,8 @@ import (
 	"github.com/libp2p/go-libp2p/p2p/protocol/circuitv2/relay"
 )
 
-// TestRelayKeepsPlacesForFastClocks: a peer refuses a place that is past by its own clock, so
-// that one whose clock is two hours ahead must get more than that, each of half of all places
-// that one address may have.
+// Relay reservations are valid for a peer whose clock is two hours ahead, and one IP address may hold half of all
+// slots.
 func TestRelayKeepsPlacesForFastClocks(t *testing.T) {
 	t.Parallel()
 	host := stranger(t)

@@ -32,7 +32,7 @@ func TestVia(t *testing.T) {
 	}
 }
 
-// Both ends of a stream tell where it goes, and so does the host.
+// Via reports the remote address on both ends of a stream and on the host.
 func TestStreamsTellTheirWay(t *testing.T) {
 	t.Parallel()
 	a, b, dialled, accepted := streams(t, tcpAndQUIC[:1])

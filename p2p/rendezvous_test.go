@@ -129,7 +129,7 @@ func start(t *testing.T, f func(context.Context) error) (stop func()) {
 	}
 }
 
-// A node that stays alone asks after five seconds, then less and less often.
+// A node without peers starts lookups after five seconds and then backs off.
 func TestAloneAsksLessAndLess(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -150,7 +150,7 @@ func TestAloneAsksLessAndLess(t *testing.T) {
 	})
 }
 
-// Who knows nobody has nobody to wait for but the local network.
+// A node with no known peers waits only for mDNS before its first lookup.
 func TestNewNodeAsksSoon(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -165,7 +165,7 @@ func TestNewNodeAsksSoon(t *testing.T) {
 	})
 }
 
-// Answers full of addresses where nobody is have few of them dialled, and none twice a day.
+// Few bogus addresses are dialled, and none twice in a day.
 func TestLiarsHaveFewDialled(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -209,8 +209,7 @@ func (w *world) seen() (asked, knocks []time.Time) {
 	return slices.Clone(w.asked), slices.Clone(w.knocks)
 }
 
-// A peer that said who it is, and then could not be connected to, is dialled a few times more. It may be the only
-// member there is.
+// An identified peer whose dial fails is retried a few times, since it may be the only member.
 func TestMissedPeerIsDialledAgain(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -228,8 +227,7 @@ func TestMissedPeerIsDialledAgain(t *testing.T) {
 	})
 }
 
-// Who has members does not ask, and asks soon when they are gone; one who comes and goes does
-// not make it ask all the time.
+// Lookups stop with enough members and resume when they leave. A flapping peer does not cause constant lookups.
 func TestMembersEndTheSearch(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -58,8 +58,7 @@ func TestRequest(t *testing.T) {
 	}
 }
 
-// TestRemoteErrors sends every code over the wire; texts not meant for peers
-// stay behind.
+// Every error code survives the wire, and internal error texts are not disclosed.
 func TestRemoteErrors(t *testing.T) {
 	t.Parallel()
 	a, b := pair(t, nil)
@@ -109,8 +108,7 @@ func TestAnswerOverOwnLimitIsRefused(t *testing.T) {
 	}
 }
 
-// TestConcurrencyIsBounded fills a peer's places and sees the next request
-// refused, another peer's served, and the places given back.
+// A peer at its request limit is refused while other peers are served, and its slots are freed afterwards.
 func TestConcurrencyIsBounded(t *testing.T) {
 	t.Parallel()
 	a, b := pair(t, func(c *Config) { c.RequestsPerPeer, c.Requests = 3, 5 })
@@ -164,8 +162,7 @@ func TestConcurrencyIsBounded(t *testing.T) {
 	}
 }
 
-// TestHostileRequests sends what is no request; the answerer refuses, and
-// still serves others.
+// The server rejects malformed requests and keeps serving other peers.
 func TestHostileRequests(t *testing.T) {
 	t.Parallel()
 	a, b := pair(t, nil)

@@ -10,8 +10,7 @@ import (
 	ma "github.com/multiformats/go-multiaddr"
 )
 
-// Many nodes come from one address: of an office, a cluster, a cloud's NAT. No sockets are
-// opened: the resource manager is asked that the host gets.
+// Many nodes may share one address. The test uses the host's resource manager directly and opens no sockets.
 func TestSites(t *testing.T) {
 	t.Parallel()
 	const nodes = 40
@@ -44,7 +43,7 @@ func TestSites(t *testing.T) {
 	}
 }
 
-// Somebody with one address cannot take all the room.
+// One address cannot use up all connections.
 func TestOneSiteLeavesRoom(t *testing.T) {
 	t.Parallel()
 	cfg := Config{}.withDefaults()

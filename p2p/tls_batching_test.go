@@ -73,8 +73,7 @@ func tlsPair(t *testing.T) (from, to sec.SecureConn, below *tallyConn) {
 	return from, to, below
 }
 
-// Whatever is written in whatever portions arrives, a message of the multiplexer
-// with one write of the socket.
+// Data arrives intact for any write size, and a yamux frame takes one socket write.
 func TestRecordsGoTogether(t *testing.T) {
 	t.Parallel()
 	from, to, below := tlsPair(t)

@@ -9,7 +9,7 @@ import (
 	libp2ptls "github.com/libp2p/go-libp2p/p2p/security/tls"
 )
 
-// Whatever the clock of either end says, or said when the node started, its certificate holds.
+// The certificate is valid regardless of either side's clock.
 func TestCertificateHoldsWhateverTheClockSays(t *testing.T) {
 	t.Parallel()
 	holds := func(name string, cert *x509.Certificate) {

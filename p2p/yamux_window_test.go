@@ -55,9 +55,8 @@ func pour(t *testing.T, from, to network.MuxedConn) (written *atomic.Int64, r *m
 	return written, r
 }
 
-// A window grows, and all of it is granted: who stops reading right before the next half
-// of it is due is sent another half all the same. Of windows that the multiplexer grows
-// by itself nothing is left then.
+// A grown window is granted in full: a reader that stops just before a window update still receives half a window.
+// With yamux's own growth it would receive nothing.
 func TestWindowsGrow(t *testing.T) {
 	t.Parallel()
 	from, to := muxed(t, &network.NullScope{})
@@ -83,8 +82,7 @@ func TestWindowsGrow(t *testing.T) {
 	}
 }
 
-// What windows grow by is memory of the peer whose they are, until the stream ends, and
-// where there is none they stay as they are.
+// Window growth is charged to the peer's memory until the stream ends, and stops at the limit.
 func TestWindowsAreAccountedFor(t *testing.T) {
 	t.Parallel()
 	limits, err := newLimits(testConfig(t), []protocol.ID{"raw"})

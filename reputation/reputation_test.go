@@ -103,7 +103,7 @@ func TestReasonsReadWell(t *testing.T) {
 	}
 }
 
-// history made of random events: what must hold for each of them.
+// The score's invariants hold for random event sequences.
 func TestProperties(t *testing.T) {
 	t.Parallel()
 	rng := rand.New(rand.NewPCG(1, 2))
@@ -137,7 +137,7 @@ func TestProperties(t *testing.T) {
 	}
 }
 
-// A wrong piece takes the best of peers to neutral: good bytes buy no licence.
+// One bad piece caps the best peer's score at 0.
 func TestGoodBytesBuyNoLicence(t *testing.T) {
 	t.Parallel()
 	b, _ := newBook(0)
@@ -148,8 +148,7 @@ func TestGoodBytesBuyNoLicence(t *testing.T) {
 	}
 }
 
-// The order of observations of one moment does not matter, and neither does
-// how often somebody looks in between.
+// The score depends neither on the order of simultaneous events nor on how often it is read.
 func TestOrderDoesNotMatter(t *testing.T) {
 	t.Parallel()
 	type step struct {
@@ -197,8 +196,7 @@ func TestOrderDoesNotMatter(t *testing.T) {
 	}
 }
 
-// TestThreatClockRunsBackwards: a clock that is wrong forgives no misdeed early,
-// keeps none for ever, and panics nowhere.
+// A wrong clock neither clears penalties early, keeps them forever nor causes a panic.
 func TestThreatClockRunsBackwards(t *testing.T) {
 	t.Parallel()
 	b, c := newBook(0)

@@ -152,7 +152,7 @@ func TestScheduleHolds(t *testing.T) {
 	})
 }
 
-// What the user says holds over the schedule, until reset.
+// User overrides take precedence over the schedule until reset.
 func TestUserOverSchedule(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -297,7 +297,7 @@ func TestDaysAndClocks(t *testing.T) {
 	}
 }
 
-// FuzzWindow reads what it writes as the same.
+// Window days and times round-trip through formatting and parsing.
 func FuzzWindow(f *testing.F) {
 	f.Add("mon-fri", "08:00")
 	f.Add("sat,sun", "24:00")

@@ -15,7 +15,7 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm"
 )
 
-// What the user said holds after the next start, as long as it would have.
+// User overrides survive a restart and keep their expiry.
 func TestSaidOutlivesTheNode(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -75,7 +75,7 @@ func TestUnreadableLimitsAreLeft(t *testing.T) {
 	}
 }
 
-// FuzzSaid reads what it writes as the same.
+// Stored overrides round-trip through encoding and parsing.
 func FuzzSaid(f *testing.F) {
 	f.Add([]byte(`{"change":{"upload":5000000},"hold":{"paused":true,"until":"2026-12-18T12:00:00Z"}}`))
 	f.Add([]byte(`{"change":{"classes":{"lan":{"upload":0,"download":20000}},"limit_lan":true}}`))

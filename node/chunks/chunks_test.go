@@ -122,7 +122,7 @@ func TestMissing(t *testing.T) {
 	}
 }
 
-// What is no tar is cut too, by its bytes: what is put in before them changes little.
+// Non-tar data is chunked by content, so prepending bytes changes few chunks.
 func TestNoTar(t *testing.T) {
 	t.Parallel()
 	old := noise(5, 4<<20)
@@ -135,7 +135,7 @@ func TestNoTar(t *testing.T) {
 	}
 }
 
-// How a layer is read changes nothing, nor does a broken tar.
+// Chunk boundaries do not depend on read sizes, even in a broken tar.
 func TestCutIsOne(t *testing.T) {
 	t.Parallel()
 	whole := pack(t, someFiles())
@@ -155,7 +155,7 @@ func TestCutIsOne(t *testing.T) {
 	}
 }
 
-// A layer without end is given up.
+// Cut gives up on an endless layer.
 func TestEndless(t *testing.T) {
 	t.Parallel()
 	header := pack(t, []file{{"a", noise(1, largeFile), 1}})[:tarBlock+largeFile]
@@ -226,7 +226,7 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
-// Whatever a layer has, its chunks are the whole of it, and the same bytes are found again.
+// The chunks of any input cover it exactly, and identical data is matched.
 func FuzzCut(f *testing.F) {
 	b := pack(f, []file{{"a", noise(1, 5000), 1}, {"b", nil, 2}, {"c", noise(2, 70_000), 3}})
 	f.Add(b, uint32(6000))

@@ -28,8 +28,7 @@ eth0	000011AC	00000000	0001	0	0	0	0000FFFF	0	0	0
 	}
 }
 
-// TestGatewayOfContainerIsNoNeighbour: what comes by published ports looks like it, from
-// wherever it is.
+// A container's gateway is not a LAN peer, because all traffic to published ports appears to come from it.
 func TestGatewayOfContainerIsNoNeighbour(t *testing.T) {
 	t.Parallel()
 	bridge := &net.IPNet{IP: net.IPv4(172, 17, 0, 2), Mask: net.CIDRMask(16, 32)}

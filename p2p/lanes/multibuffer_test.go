@@ -32,7 +32,7 @@ func waysHere() []cpuFeatures {
 	return all
 }
 
-// TestAsOneByOne hashes messages in two parts, at once, and compares with the standard library.
+// Multi-buffer hashing in two steps matches the standard library.
 func TestAsOneByOne(t *testing.T) {
 	t.Parallel()
 	for _, w := range waysHere() {

@@ -29,8 +29,7 @@ func written(t testing.TB) func([]byte, error) []byte {
 	}
 }
 
-// What is written is read, and has what libp2p's library wants: an address for the name in the
-// SRV record, which comes first.
+// Packets round-trip and have what libp2p needs: an SRV record followed by an address record for its target.
 func TestPackets(t *testing.T) {
 	t.Parallel()
 	both := []Service{one, two}
@@ -80,8 +79,7 @@ func TestPackets(t *testing.T) {
 	}
 }
 
-// A link tells twice and asks once in the first seconds; then it answers, once a second at
-// most, and asks ever more rarely.
+// A new link announces twice and queries once. It then responds at most once a second and backs off its queries.
 func TestLink(t *testing.T) {
 	t.Parallel()
 	v4, v6 := &lan.Group{}, &lan.Group{V6: true}
@@ -132,7 +130,7 @@ func TestLink(t *testing.T) {
 	}
 }
 
-// Whatever comes is taken in within bounds, or not at all.
+// Arbitrary packets are parsed within limits or ignored.
 func FuzzPacket(f *testing.F) {
 	both := []Service{one, two}
 	f.Add(written(f)(buildResponse(both, home)))

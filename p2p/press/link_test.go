@@ -5,9 +5,8 @@ import (
 	"time"
 )
 
-// TestLink has links of different rates take blocks that shrink to 0.4, of which 130 MB
-// can be compressed in a second, or 87 MB a little smaller. A gigabyte passes at each rate, for where others would be much
-// slower they are tried seldom.
+// TestLink simulates links of several speeds. Blocks compress to 40% at 130 MB/s, or slightly smaller at 87 MB/s. It
+// sends a gigabyte per speed, because probes are rare on slow links.
 func TestLink(t *testing.T) {
 	t.Parallel()
 	const (

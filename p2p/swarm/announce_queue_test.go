@@ -49,7 +49,7 @@ func TestTurns(t *testing.T) {
 	}
 }
 
-// A place where nobody answers is left alone, and all is told there once somebody does.
+// The queue backs off from an unreachable target and announces everything once it responds.
 func TestTurnsRest(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -75,7 +75,7 @@ func TestTurnsRest(t *testing.T) {
 	})
 }
 
-// What others were told of is taken back, and told again where it comes again.
+// A removed torrent gets a "stopped" announcement, and is announced again if it is re-added.
 func TestTurnsTakeBack(t *testing.T) {
 	t.Parallel()
 	turns, now := newAnnounceQueue(), time.Now()

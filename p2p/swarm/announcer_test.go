@@ -27,8 +27,7 @@ func (h *heardEvents) count(event string) int {
 	return n
 }
 
-// Trackers hear of all that is seeded, however few of them may be loaded, and that they
-// are gone, one by one and all together at the end.
+// Trackers get all seeded torrents, loaded or not, and "stopped" on Unseed and on Close.
 func TestTrackersHearOfAll(t *testing.T) {
 	t.Parallel()
 	heard := heardEvents{last: map[string]string{}}
@@ -60,7 +59,7 @@ func TestTrackersHearOfAll(t *testing.T) {
 	}
 }
 
-// The clients of a site have one address, and may have half of the room there is.
+// Clients that share an IP address may use half of the inbound connections.
 func TestGateTakesASite(t *testing.T) {
 	t.Parallel()
 	alice := newTown(t).node("alice", ordinary)

@@ -18,8 +18,7 @@ import (
 	"github.com/dockchains/dockchain/internal/testenv"
 )
 
-// aria2c stands for ordinary clients: it opens the magnet link and ends up with
-// the directory.
+// aria2c, a standard client, downloads the image directory from a magnet link.
 func TestOrdinaryClient(t *testing.T) {
 	t.Parallel()
 	aria2c := testenv.Program(t, "aria2c")
@@ -70,7 +69,7 @@ func TestOrdinaryClient(t *testing.T) {
 	}
 }
 
-// A blob's bytes reach ordinary clients and nodes alike; here the client seeds.
+// A node fetches a blob from a standard client.
 func TestFetchFromOrdinaryClient(t *testing.T) {
 	t.Parallel()
 	aria2c := testenv.Program(t, "aria2c")

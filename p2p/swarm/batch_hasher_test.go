@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// TestHashingWaits: a piece waits for others as long as these come quickly, and never for long.
+// Pieces are batched while they arrive quickly, with a bounded wait.
 func TestHashingWaits(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -6,8 +6,7 @@ import (
 	"testing"
 )
 
-// Nodes that ask one ordinary client at the same time give to each other what they
-// get, and it sends little more than one copy.
+// Nodes that fetch from one standard seeder trade pieces, so the seeder sends little more than one copy.
 func TestPlainHerd(t *testing.T) {
 	t.Parallel()
 	bl := newBlob(t, 96, 24<<20)

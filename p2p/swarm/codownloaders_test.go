@@ -105,8 +105,7 @@ func plainHerd(t testing.TB, bl blob, st stranger, n, limit int, change func(i i
 	return took, wasted
 }
 
-// Peers that say that they share what ordinary clients give, and give nothing or wrong
-// bytes, hold nobody up.
+// Peers that advertise extShares but send nothing or corrupt data do not stall a fetch.
 func TestHostileFellows(t *testing.T) {
 	t.Parallel()
 	bl := newBlob(t, 97, 12<<20)
@@ -136,8 +135,8 @@ func TestHostileFellows(t *testing.T) {
 	bl.check(t, job.Partial)
 }
 
-// A client that has only a beginning, which looks like all as long as nobody knows how
-// much that is, is known for what it has.
+// A bitfield with only leading pieces looks complete until the piece count is known, and yields the number of pieces
+// that it has.
 func TestAllOf(t *testing.T) {
 	t.Parallel()
 	bits := func(s string) (b []bool) {

@@ -20,8 +20,8 @@ const (
 		"3c570feb141398bb552ef5a0a82be331fea48037b8b5d71f0e332edf93ac3500eb4ddc0decc1a864790c782c76215660dd309791d06bd0af3f98cda4bc4629b1"
 )
 
-// Two blobs whose pieces have the same SHA-1: who has one of them gives it for the
-// other. The first piece tells, and whoever has the right one is asked.
+// A blob with colliding SHA-1 piece hashes is rejected at the first piece, and the real blob is fetched from another
+// peer.
 func TestCollidingPieces(t *testing.T) {
 	t.Parallel()
 	rest := newBlob(t, 90, 1<<20).data[320:]

@@ -2,7 +2,7 @@ package swarm
 
 import "testing"
 
-// The newest connection to an end counts, and when it is closed the one before it.
+// newest returns the latest connection, and the previous one after that is removed.
 func TestRoster(t *testing.T) {
 	t.Parallel()
 	var r connTable[string, int]

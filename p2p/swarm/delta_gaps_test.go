@@ -35,7 +35,7 @@ func (b blob) some(t testing.TB, job *Job) (missing int64) {
 	return missing
 }
 
-// What is missing is asked for, and no more.
+// A delta download requests only the missing ranges.
 func TestMissingBytes(t *testing.T) {
 	t.Parallel()
 	tn := newTown(t)
@@ -57,7 +57,7 @@ func TestMissingBytes(t *testing.T) {
 	}
 }
 
-// Far away parts come compressed, as whole blocks do.
+// Outside the LAN, ranges are compressed like whole blocks.
 func TestMissingPacked(t *testing.T) {
 	t.Parallel()
 	tn := newTown(t)
@@ -88,7 +88,7 @@ func TestMissingPacked(t *testing.T) {
 	}
 }
 
-// What is here and wrong is found out and fetched, and nobody is blamed for it.
+// Corrupt local data is detected and refetched without blaming a peer.
 func TestMissingBesideDamaged(t *testing.T) {
 	t.Parallel()
 	tn := newTown(t)
@@ -118,7 +118,7 @@ func TestMissingBesideDamaged(t *testing.T) {
 	}
 }
 
-// Who lies about a part of a piece is blamed, and nobody else.
+// Only the peer that sent a corrupt range is blamed.
 func TestMissingFromLiar(t *testing.T) {
 	t.Parallel()
 	tn := newTown(t)
@@ -146,7 +146,7 @@ func TestMissingFromLiar(t *testing.T) {
 	}
 }
 
-// What is no answer to a request for a part passes as it came, in whatever portions that was.
+// deltaReader passes other messages through unchanged, however the input is split.
 func FuzzMender(f *testing.F) {
 	hello := make([]byte, handshakeSize)
 	part := blockRequest{requestKey{0, 100}, 5}

@@ -9,8 +9,7 @@ import (
 	"testing"
 )
 
-// A node of the DHT that names thousands of addresses, some of them without a port, has few
-// of them heard.
+// Only a limited number of valid addresses is used from an oversized DHT response.
 func TestMainlineTalker(t *testing.T) {
 	t.Parallel()
 	c, err := net.ListenPacket("udp", "127.0.0.1:0")

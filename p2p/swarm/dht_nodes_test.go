@@ -9,8 +9,7 @@ import (
 	"testing"
 )
 
-// Nodes of the last run are asked first, so that the place they were found by may be gone;
-// those found by another place are not.
+// Saved DHT nodes work without the bootstrap router, but are ignored if the configured routers change.
 func TestMainlineIsRemembered(t *testing.T) {
 	t.Parallel()
 	tn := newTown(t)

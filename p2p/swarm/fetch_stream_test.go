@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// What arrives passes by once, in order, also what was on the disk before.
+// Job.Content receives every byte once and in order, including resumed data.
 func TestFetchContent(t *testing.T) {
 	t.Parallel()
 	tn := newTown(t)

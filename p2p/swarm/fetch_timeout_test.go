@@ -23,8 +23,7 @@ func (c slowLink) Write(b []byte) (n int, err error) {
 	return n, err
 }
 
-// On a slow link a piece takes longer than patience lasts. That is borne where enough
-// arrives, and only there.
+// A piece may take longer than the idle timeout only if data arrives at Job.LeastRate.
 func TestSlowLinks(t *testing.T) {
 	t.Parallel()
 	for name, least := range map[string]int64{"enough": 1 << 10, "too little": 1 << 20, "nothing counts": 0} {

@@ -46,7 +46,7 @@ func TestWindowFollowsTheQueue(t *testing.T) {
 	}
 }
 
-// A window that nobody makes use of says nothing of what a peer can send.
+// An underused window does not grow.
 func TestWindowOfWhoIsAskedForLittle(t *testing.T) {
 	t.Parallel()
 	f, now := newFlow(&peerAccount{}), time.Now()
@@ -62,8 +62,7 @@ func TestWindowOfWhoIsAskedForLittle(t *testing.T) {
 	}
 }
 
-// On a far link that loses packets answers are late now and then, and the window
-// stays above what is on the way.
+// On a lossy high-latency link, late responses do not shrink the window below the data in flight.
 func TestWindowOfAFarLink(t *testing.T) {
 	t.Parallel()
 	f, now := newFlow(&peerAccount{}), time.Now()
@@ -107,8 +106,7 @@ func TestQuietIsWhatWasAskedFor(t *testing.T) {
 	}
 }
 
-// The library asks for more only when it is told to; it is told when half of what
-// it asked for is left.
+// The library is prompted to request more when half of the window is drained.
 func TestAskForMoreInTime(t *testing.T) {
 	t.Parallel()
 	f, now := newFlow(&peerAccount{}), time.Now()

@@ -67,7 +67,7 @@ func TestFrameGuard(t *testing.T) {
 	}
 }
 
-// However a stream is cut up, the guard says the same of it.
+// The guard's verdict does not depend on how the input is split.
 func FuzzFrameGuard(f *testing.F) {
 	ih := InfohashOf([]byte("x"))
 	f.Add(slices.Concat(hello(ih), frame(1), frame(4, 0, 0, 0, 1)), uint16(3))

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// BenchmarkTrustedLiars is how many pieces of garbage a peer gets rid of that sends so many right
-// ones first: the mean and the most. Rounds in which it is not asked for as many do not count.
+// BenchmarkTrustedLiars reports the mean and maximum number of corrupt pieces that a peer can deliver after some valid
+// ones. Rounds in which it gets too few requests are skipped.
 //
 //	go test -run '^$' -bench TrustedLiars -benchtime 10x ./p2p/swarm
 func BenchmarkTrustedLiars(b *testing.B) {

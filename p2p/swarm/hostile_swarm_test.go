@@ -8,9 +8,8 @@ import (
 	"time"
 )
 
-// Half of the peers are hostile, each in its own way. The fetch finishes with the
-// right bytes, who sent wrong ones is found out once and credited with nothing, who sent
-// none is told of, and nobody honest is blamed.
+// With half of the peers hostile, the fetch still succeeds. Corrupt peers are reported once and get no credit, silent
+// peers are reported, and no honest peer is blamed.
 func TestHalfTheSwarmIsHostile(t *testing.T) {
 	t.Parallel()
 	tn := newTown(t)

@@ -196,7 +196,7 @@ func TestWrongBytesFromAPeerThatDialled(t *testing.T) {
 	_ = near.Close()
 }
 
-// A link so slow that a chunk takes longer than the patience with silence.
+// A peer is not treated as stalled just because one chunk takes longer than the stall timeout.
 func TestSlowIsNotSilent(t *testing.T) {
 	t.Parallel()
 	tn := newTown(t)
@@ -231,7 +231,7 @@ func (c trickle) Write(b []byte) (int, error) {
 	return n, nil
 }
 
-// The torrent is consistent, but of other bytes than the digest it is named by.
+// The torrent is valid, but its content does not match the digest in its name.
 func TestRightPiecesOfAWrongBlob(t *testing.T) {
 	t.Parallel()
 	tn := newTown(t)

@@ -102,8 +102,7 @@ func TestFetchImage(t *testing.T) {
 	}
 }
 
-// An image torrent may come with hashes that nobody compared with the bytes. The
-// pieces that they fit are served, the others never leave.
+// If an image torrent has wrong piece hashes, only the pieces that match are served.
 func TestWrongPieceOfAnImageIsNotServed(t *testing.T) {
 	t.Parallel()
 	al := newAlbum(t, 90)

@@ -2,8 +2,7 @@ package swarm
 
 import "testing"
 
-// BenchmarkMetered is what counting and an absent limit cost a message of 256 KiB,
-// beside the connection alone, which does nothing here.
+// BenchmarkMetered measures the overhead of an unlimited meteredConn on a 256 KiB write to a no-op connection.
 func BenchmarkMetered(b *testing.B) {
 	block := make([]byte, nodeChunk)
 	limits := Limits{}

@@ -207,8 +207,7 @@ func TestLimitsOfClasses(t *testing.T) {
 	}
 }
 
-// Answers to direct requests are part of the upload; a peer does not wait for one
-// without an end.
+// Responses to direct requests count towards the upload limit, with a bounded wait.
 func TestRequestsCount(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -242,7 +241,7 @@ func TestRequestsCount(t *testing.T) {
 	})
 }
 
-// Who fetches a torrent otherwise waits for each byte, however long that takes.
+// AwaitTurn waits for all bytes, without a timeout.
 func TestTurnsOfAWebSeed(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -273,7 +272,7 @@ type deafToFiles struct{ net.Conn }
 
 func (deafToFiles) SendFile([]byte, *os.File, int64, int64) error { return errors.ErrUnsupported }
 
-// Who cannot send a file and writes its bytes instead pays for them once.
+// Falling back from SendFile to Write charges the bytes only once.
 func TestUnsupportedFilesCostNothing(t *testing.T) {
 	t.Parallel()
 	l := newLimiter(Limits{Rates: Rates{Upload: MinRate}})

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Many torrents take few packets, and none is told again before its time.
+// Many torrents fit into few packets, and none is announced again early.
 func TestLocalDiscoveryTellsManyAtOnce(t *testing.T) {
 	t.Parallel()
 	l := newLSD(&Swarm{})

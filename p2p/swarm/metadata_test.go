@@ -153,7 +153,7 @@ func TestInfoDictOfSomethingElse(t *testing.T) {
 	}
 }
 
-// One who is sent away while the info dict is still on its way leaves nothing behind.
+// A peer that is disconnected before the info dict arrives leaves no state behind.
 func TestHangingUpBeforeTheInfoDict(t *testing.T) {
 	t.Parallel()
 	tn := newTown(t)

@@ -15,7 +15,7 @@ func veil(c *torrent.ClientConfig) {
 	c.HeaderObfuscationPolicy = torrent.HeaderObfuscationPolicy{Preferred: true, RequirePreferred: true}
 }
 
-// A client that insists on obfuscation is asked like others, and gets what it asks for.
+// Downloads and uploads work with a client that requires obfuscation.
 func TestObfuscatedClients(t *testing.T) {
 	t.Parallel()
 	bl := newBlob(t, 304, 8<<20)
@@ -44,7 +44,7 @@ func TestObfuscatedClients(t *testing.T) {
 	}
 }
 
-// Clients that insist on obfuscation get rid of no more garbage than others.
+// Obfuscated clients can deliver no more corrupt data than other clients.
 func TestObfuscatedGarbage(t *testing.T) {
 	t.Parallel()
 	bl := newBlob(t, 303, 24<<20)

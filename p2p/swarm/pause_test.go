@@ -115,7 +115,7 @@ func TestNodesAndClientsAreLimitedApart(t *testing.T) {
 	}
 }
 
-// The LAN is free of the rates of all: at this one it would take an hour.
+// LAN traffic is exempt from the total rate, at which this fetch would take an hour.
 func TestLANIsFree(t *testing.T) {
 	t.Parallel()
 	tn := newTown(t)
@@ -132,8 +132,7 @@ func TestLANIsFree(t *testing.T) {
 	await(t, "all to be counted as the LAN's", func() bool { return alice.Stats().Traffic[LAN].TorrentUp >= 56<<20 }) // after it went
 }
 
-// While paused nothing passes, nobody is let in, and a fetch waits, beyond its
-// patience; then it goes on where it was.
+// A pause stops traffic and new connections. A fetch outlasts its idle timeout and then resumes.
 func TestPauseAndResume(t *testing.T) {
 	t.Parallel()
 	for _, who := range []string{"giver", "taker"} {
@@ -214,7 +213,7 @@ func TestFetchBeginsPaused(t *testing.T) {
 	}
 }
 
-// The budget of connections holds, and what comes in leaves room to dial.
+// The connection limit holds, and inbound connections leave slots for dialling.
 func TestBudgetOfConnections(t *testing.T) {
 	t.Parallel()
 	tn := newTown(t)

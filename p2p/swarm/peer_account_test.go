@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// What a peer may owe grows with what it sent, and faster the farther away it is.
+// A peer's credit grows with its verified bytes, faster at higher latency.
 func TestWhatAPeerMayOwe(t *testing.T) {
 	t.Parallel()
 	const piece = 1 << 10
@@ -43,7 +43,7 @@ func TestWhatAPeerMayOwe(t *testing.T) {
 	}
 }
 
-// A piece counts until its verdict, and while the peer owes a part of it; not while others do.
+// A piece uses a peer's credit until it is verified, except while it waits for other peers.
 func TestWhatCountsAsOwed(t *testing.T) {
 	t.Parallel()
 	const piece, half = 1 << 10, 1 << 9

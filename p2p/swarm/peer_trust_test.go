@@ -19,19 +19,19 @@ func TestGarbageCostsOnePieceAPeer(t *testing.T) {
 	garbage(t, []blob{newBlob(t, 300, 24<<20), newBlob(t, 301, 8<<20)}, lies{})
 }
 
-// Peers that send two right pieces first get rid of no more garbage than that, and one piece.
+// A peer that first sends two valid pieces can deliver at most three corrupt ones.
 func TestGarbageOfTrustedPeers(t *testing.T) {
 	t.Parallel()
 	garbage(t, []blob{newBlob(t, 303, 24<<20)}, lies{after: 2}) // two fetches could each find a wrong one
 }
 
-// So do neighbours, whose wrong bytes others may have made: they are asked for one piece more.
+// A LAN peer gets one extra piece, because its corrupt data may have been altered in transit.
 func TestGarbageOfNeighbours(t *testing.T) {
 	t.Parallel()
 	garbage(t, []blob{newBlob(t, 305, 24<<20)}, lies{after: 2, plain: true})
 }
 
-// The same with ordinary clients.
+// The limit on corrupt data also applies to standard clients.
 func TestGarbageOfOrdinaryClients(t *testing.T) {
 	t.Parallel()
 	garbage(t, []blob{newBlob(t, 302, 24<<20)}, lies{clients: true})
@@ -145,8 +145,7 @@ func plainFirst(tn *town) func(ctx context.Context, peer string) (net.Conn, erro
 	}
 }
 
-// What a new peer is asked for beside its first piece waits, in its order, until the peer has
-// proven itself, or will not send that piece. Then there is one more, and so on.
+// Further requests to a peer on probation wait in order until its piece is verified or rejected.
 func TestRequestsWaitForProof(t *testing.T) {
 	t.Parallel()
 	message := func(kind byte, fields ...uint32) []byte {
@@ -205,7 +204,7 @@ func TestRequestsWaitForProof(t *testing.T) {
 	}
 }
 
-// Requests that reach a connection after its end do not keep others from asking the peer.
+// Requests on a closed connection do not block the peer's other connections.
 func TestClosedConnectionsAskForNothing(t *testing.T) {
 	t.Parallel()
 	alice := newTown(t).node("alice")

@@ -7,8 +7,7 @@ import (
 	"github.com/anacrolix/torrent"
 )
 
-// The library is to look for something to ask for among what some peer has, not among all
-// that is missing.
+// A missing piece is marked as wanted only once a peer has it.
 func TestPiecesAreWantedWhenSomebodyHasThem(t *testing.T) {
 	t.Parallel()
 	tn := newTown(t)
@@ -50,7 +49,7 @@ func TestPiecesAreWantedWhenSomebodyHasThem(t *testing.T) {
 	bl.check(t, job.Partial)
 }
 
-// What was heard before it was known what there is counts too, and what cannot be does not.
+// Pieces announced before the info dict arrives are remembered, and invalid indexes are ignored.
 func TestWantsRemember(t *testing.T) {
 	t.Parallel()
 	var w availability

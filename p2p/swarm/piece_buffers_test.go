@@ -9,8 +9,7 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// The buffer of a whole piece is taken from the library, which gets another that fits; nothing
-// else is taken, and what was not is copied.
+// Only the buffer of a complete piece is swapped out. Other data is copied.
 func TestKeepsWholePieces(t *testing.T) {
 	t.Parallel()
 	bl := newBlob(t, 500, 2*nodeChunk+1000)

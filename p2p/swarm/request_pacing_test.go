@@ -7,8 +7,7 @@ import (
 	"github.com/anacrolix/torrent"
 )
 
-// The field is where the library has it: a value written there is read by the
-// name, and nothing beside it changes.
+// The computed offset points at the library's peakRequests field and touches no other field.
 func TestPeakRequestsIsFound(t *testing.T) {
 	t.Parallel()
 	p := findPeakRequests()

@@ -14,8 +14,7 @@ import (
 	"time"
 )
 
-// Who takes a torrent back while it is being fetched does not end the fetch, and
-// has nothing of it served afterwards.
+// Unseed during a fetch lets the fetch finish, but the torrent is not served afterwards.
 func TestUnseedLeavesAFetch(t *testing.T) {
 	t.Parallel()
 	tn := newTown(t)
@@ -109,7 +108,7 @@ func TestCloseLeavesNothingBehind(t *testing.T) {
 	await(t, "all goroutines to end", func() bool { return runtime.NumGoroutine() <= before })
 }
 
-// What Config.Resolve knows is not kept in memory as well.
+// Seed does not retain an info dict that Config.Resolve can supply.
 func TestSeedKeepsNoSecondCopy(t *testing.T) {
 	t.Parallel()
 	tn := newTown(t)

@@ -60,8 +60,7 @@ func readersHerd(t testing.TB, bl blob, n, limit, uplink int) (took, first time.
 	return took, first, source.Stats().Sent
 }
 
-// Those who read the same in order at the same time divide what lies ahead of them, and
-// the source sends little more than one copy.
+// Simultaneous sequential readers divide the pieces, so the seeder sends little more than one copy.
 func TestReadersHerd(t *testing.T) {
 	t.Parallel()
 	bl := newBlob(t, 98, 16<<20)

@@ -96,8 +96,7 @@ func (v *visitor) fetch(bl blob, piece int) {
 	}
 }
 
-// Two visitors of a whole holder are told that it has nothing, and then of
-// different pieces, one after another as they take them.
+// A seeder claims to have nothing and then reveals different pieces to two downloaders.
 func TestSuperSeeding(t *testing.T) {
 	t.Parallel()
 	tn := newTown(t)
@@ -179,8 +178,7 @@ func (l *lateConn) Write(b []byte) (int, error) {
 	return n, err
 }
 
-// A visitor that is alone is told of pieces from the first on, also if it announces each
-// before the source knows that all of it was sent.
+// A sole downloader gets pieces in order, even if it announces each before the seeder's write returns.
 func TestQuickVisitorsAreToldInOrder(t *testing.T) {
 	t.Parallel()
 	tn := newTown(t)
@@ -203,7 +201,7 @@ func TestQuickVisitorsAreToldInOrder(t *testing.T) {
 	}
 }
 
-// A visitor that reads in order is told of what it waits for, and then of what follows.
+// A sequential reader is shown the piece that it waits for, then the following ones.
 func TestReadersAreToldInOrder(t *testing.T) {
 	t.Parallel()
 	tn := newTown(t)
@@ -232,7 +230,7 @@ func TestReadersAreToldInOrder(t *testing.T) {
 	}
 }
 
-// An ordinary client sees at once that all is there.
+// Standard clients are not super-seeded.
 func TestOrdinaryClientsSeeAll(t *testing.T) {
 	t.Parallel()
 	tn := newTown(t)
@@ -260,8 +258,7 @@ func TestOrdinaryClientsSeeAll(t *testing.T) {
 	}
 }
 
-// Who knows the source alone hears from it of the others, and they give to one
-// another: together they take less from the source than each would by itself.
+// Downloaders find each other by peer exchange and trade pieces, which reduces the seeder's upload.
 func TestIntroductions(t *testing.T) {
 	t.Parallel()
 	tn := newTown(t)

@@ -44,8 +44,7 @@ func (c plainConn) Doubt() bool {
 	return true
 }
 
-// Who can change the packets of a connection cannot have the peer blamed for it, nor keep
-// a fetch from its only source.
+// An attacker who alters packets can neither get a peer blamed nor cut a fetch off from its only source.
 func TestNobodyIsBlamedForWhatWasChangedOnTheWay(t *testing.T) {
 	t.Parallel()
 	bl := newBlob(t, 400, 3<<20)

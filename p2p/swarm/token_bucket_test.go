@@ -42,8 +42,7 @@ func sum(list []int64) (n int64) {
 	return n
 }
 
-// In every second there is what the rate says, within four per cent, and everybody
-// gets the same, within what is saved up at the start.
+// The rate holds within 4% in every second, and all waiters get equal shares apart from the initial burst.
 func TestBucketHoldsItsRateAndIsFair(t *testing.T) {
 	t.Parallel()
 	for _, rate := range []int64{MinRate, 100_000, 1 << 20, 50_000_000} {
@@ -84,7 +83,7 @@ func TestBucketWithoutRateLetsAllPass(t *testing.T) {
 	})
 }
 
-// Who waits feels a change at once, both ways.
+// Rate changes affect waiters immediately.
 func TestBucketChangesWhileOthersWait(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -208,7 +207,7 @@ func TestSmallMessagesGoFirst(t *testing.T) {
 	})
 }
 
-// What was not asked for beforehand is made up for, within reason.
+// Bytes charged after the fact delay later traffic, up to maxDebt.
 func TestCharge(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

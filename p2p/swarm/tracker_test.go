@@ -48,7 +48,7 @@ func serveTracker(t testing.TB, reply func(n int, infohash string) map[string]an
 	return srv.URL + "/announce"
 }
 
-// What strangers name is dialled again: the library would do so once.
+// Discovered addresses are redialled, whereas the library would dial them once.
 func TestHeardOfIsDialledAgain(t *testing.T) {
 	t.Parallel()
 	tn := newTown(t)
@@ -152,7 +152,7 @@ func TestTrackerURLs(t *testing.T) {
 	}
 }
 
-// What many strangers name is bounded, and what never answered makes room.
+// The number of discovered addresses is limited, and dead ones are evicted.
 func TestHeardOfIsBounded(t *testing.T) {
 	t.Parallel()
 	c := newPeerSet(&fetch{job: Job{Peers: []string{"alice"}}, blame: newBlame()})

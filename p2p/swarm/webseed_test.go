@@ -90,7 +90,7 @@ func (c *counting) Write(b []byte) (int, error) {
 	return n, err
 }
 
-// Web seeds that are of no use are left, for peers and better ones to do it all.
+// Failing web seeds are dropped, and other sources complete the fetch.
 func TestWebSeedsThatFail(t *testing.T) {
 	t.Parallel()
 	al := newAlbum(t, 510)
@@ -189,8 +189,7 @@ func TestWebSeedBesideAPeer(t *testing.T) {
 	}
 }
 
-// TestLinksLeadToPublicAddressesOnly: what a link names is not asked on this machine
-// or in its network, neither directly nor by way of a redirect.
+// URLs from magnet links cannot reach local or private addresses, directly or by redirect.
 func TestLinksLeadToPublicAddressesOnly(t *testing.T) {
 	t.Parallel()
 	al := newAlbum(t, 530)

@@ -93,8 +93,7 @@ func TestBlocksGoPacked(t *testing.T) {
 	}
 }
 
-// Limits hold for what passes the wire. A limit cannot be seen to hold in less time than it
-// takes; that more time passes says nothing.
+// Rate limits count compressed bytes. Only a lower bound on the duration can be asserted.
 func TestLimitsCountWhatIsPacked(t *testing.T) {
 	t.Parallel()
 	const rate = 2 << 20
@@ -116,7 +115,7 @@ func TestLimitsCountWhatIsPacked(t *testing.T) {
 	}
 }
 
-// A node that does not know of packed blocks, as released ones, gets none, and gives none.
+// Nodes without extCompressed neither receive nor send compressed blocks.
 func TestPackedBesideNodesThatDoNotKnowIt(t *testing.T) {
 	t.Parallel()
 	tn := newTown(t)
@@ -299,7 +298,7 @@ func TestUnpacker(t *testing.T) {
 	}
 }
 
-// However a stream is cut up, it unpacks to the same.
+// The decompressor's output does not depend on how the input is split.
 func FuzzUnpack(f *testing.F) {
 	p, err := newCompressor()
 	if err != nil {
@@ -319,7 +318,7 @@ func FuzzUnpack(f *testing.F) {
 	})
 }
 
-// Of a torrent that does not shrink few blocks are tried.
+// Few compression attempts are made on incompressible content.
 func TestDensity(t *testing.T) {
 	t.Parallel()
 	lib := newTown(t).node("alice")
@@ -349,7 +348,7 @@ func TestDensity(t *testing.T) {
 	}
 }
 
-// BenchmarkPack is what compressing a block costs who sends it, BenchmarkUnpack who gets it.
+// BenchmarkPack and BenchmarkUnpack measure compressing and decompressing a block.
 func BenchmarkPack(b *testing.B) {
 	p, err := newCompressor()
 	if err != nil {
@@ -376,7 +375,7 @@ func BenchmarkUnpack(b *testing.B) {
 	}
 }
 
-// BenchmarkPass is what looking for packed messages costs a block that is none.
+// BenchmarkPass measures the decompressor's overhead on an uncompressed block.
 func BenchmarkPass(b *testing.B) {
 	block := make([]byte, pieceHeaderSize+maxChunk)
 	copy(block, pieceHead(blockRequest{requestKey{}, maxChunk}))

@@ -7,8 +7,7 @@ import (
 	"testing"
 )
 
-// Behind the first piece nothing of the next ones waits in the library's buffer, from which it
-// would be copied; what comes between them is read as it is.
+// After the first piece, block data bypasses the library's read buffer, and other messages pass unchanged.
 func TestPiecesAreReadWhereTheyBelong(t *testing.T) {
 	t.Parallel()
 	bl := newBlob(t, 501, 4*nodeChunk)

@@ -10,7 +10,7 @@ import (
 	pp "github.com/anacrolix/torrent/peer_protocol"
 )
 
-// What a peer of ours asks for it gets, and what there is not is rejected.
+// Valid requests are served and invalid ones are rejected.
 func TestRequestsAreAnswered(t *testing.T) {
 	t.Parallel()
 	tn := newTown(t)
@@ -72,8 +72,7 @@ func TestWaitingRequestsAreBounded(t *testing.T) {
 	}
 }
 
-// Who asks for what there is not, and never hears that it is not there, is hung up on
-// before that fills the memory.
+// A peer that sends invalid requests and never reads the rejections is disconnected before they fill memory.
 func TestWhoAsksAndDoesNotListenIsHungUpOn(t *testing.T) {
 	t.Parallel()
 	tn := newTown(t)

@@ -8,8 +8,7 @@ import (
 	"testing"
 )
 
-// What hides a torrent, and what goes out before it, leave the bytes of who writes as
-// they are: short writes go out together with news of pieces, long ones after it.
+// Write never modifies the caller's buffer. Queued "have" messages are merged with short writes and precede long ones.
 func TestWritesAreLeftAlone(t *testing.T) {
 	t.Parallel()
 	bl := newBlob(t, 1, 1<<20)

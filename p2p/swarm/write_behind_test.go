@@ -9,8 +9,7 @@ import (
 	"testing"
 )
 
-// What was written is there after sync, and after Close, in the order of the writing, and
-// what it was written from may be changed at once.
+// Writes reach the file in order by sync or Close, and the caller may reuse its buffer immediately.
 func TestWriteBehind(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "file")
@@ -54,7 +53,7 @@ func TestWriteBehind(t *testing.T) {
 	}
 }
 
-// Where a block cannot be written that is told at once, and no later one is taken.
+// A write error is reported immediately, and later writes fail.
 func TestWriteBehindFails(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "file")

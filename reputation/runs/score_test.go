@@ -87,7 +87,7 @@ func TestWeights(t *testing.T) {
 	}
 }
 
-// A friend who is fooled into vouching for strangers adds half a voice, for however many.
+// A friend tricked into vouching for any number of strangers adds a total weight of at most ½.
 func TestThreatFooledFriendAddsHalfAVoice(t *testing.T) {
 	t.Parallel()
 	for _, n := range []int{1, 2, 3, 1_000, 10_000} {

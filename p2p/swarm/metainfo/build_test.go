@@ -27,7 +27,7 @@ func (f *lateFile) ReadAt(b []byte, off int64) (int, error) {
 	return f.Reader.ReadAt(b, off)
 }
 
-// A layer is hashed twice, side by side. Whichever is cut short, no torrent is made of half the work.
+// Cancelling either of the two concurrent hash passes fails the build.
 func TestBuildLayerIsCancelled(t *testing.T) {
 	t.Parallel()
 	layer := make([]byte, 3*blockSize)

@@ -77,7 +77,7 @@ func passBy(t *testing.T, f *PassingFile, data []byte) *PassingFile {
 	return f
 }
 
-// What passed by counts only when it was whole and kept.
+// Streamed data is used only if the file was complete and Keep was called.
 func TestImageHasherDoubts(t *testing.T) {
 	t.Parallel()
 	data, other := randomBytes(1, 3<<20), randomBytes(2, 3<<20)
@@ -109,7 +109,7 @@ func TestImageHasherDoubts(t *testing.T) {
 	}
 }
 
-// Only where an info dict is believed need nobody see the bytes, and there are as many.
+// Pass skips bytes only after Believe, and only within the file's size.
 func TestPassingFilePasses(t *testing.T) {
 	t.Parallel()
 	data := randomBytes(1, 1<<20)
@@ -134,8 +134,7 @@ func TestPassingFilePasses(t *testing.T) {
 	}
 }
 
-// An info dict that is believed ends the hashing, whenever it comes; one that is
-// not of these files is not believed.
+// Believe stops hashing at any point, and rejects an info dict for other files.
 func TestImageHasherBelieves(t *testing.T) {
 	t.Parallel()
 	data := randomBytes(1, 3<<20)
@@ -183,7 +182,7 @@ func TestImageHasherBelieves(t *testing.T) {
 	}
 }
 
-// Nothing that passed by is read, and what did not is.
+// Finish reads only the data that was not streamed.
 func TestImageHasherReads(t *testing.T) {
 	t.Parallel()
 	const size = 2 << 20 // whole pieces

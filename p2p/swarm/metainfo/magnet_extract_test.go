@@ -13,7 +13,7 @@ import (
 
 const anAuthor = "bafkreiczna5shpenkfsmotvy4sjqsr4duqcax4qexcju5g76i5ob3ly2em"
 
-// TestPastedMagnets: a link is the same however people got hold of it.
+// A link parses the same however it was quoted, wrapped or escaped.
 func TestPastedMagnets(t *testing.T) {
 	t.Parallel()
 	want := Magnet{
@@ -135,7 +135,7 @@ func TestBareInfohash(t *testing.T) {
 	}
 }
 
-// TestMagnetNames: a name may hold what a link may not.
+// A display name may contain characters that are special in links.
 func TestMagnetNames(t *testing.T) {
 	t.Parallel()
 	for raw, want := range map[string]string{
@@ -154,7 +154,7 @@ func TestMagnetNames(t *testing.T) {
 	}
 }
 
-// TestTwoMagnets: of two links none is taken at will.
+// Text with links to two different torrents is rejected.
 func TestTwoMagnets(t *testing.T) {
 	t.Parallel()
 	one, other := "magnet:?xt=urn:btih:"+someHash, "magnet:?xt=urn:btih:"+strings.Repeat("a", 40)

@@ -8,8 +8,7 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// TestVerifyAll: several pieces get the verdicts that each has alone, right ones and wrong ones,
-// of layers of any length and of images.
+// VerifyAll agrees with Verify for valid and corrupt pieces of layers and images.
 func TestVerifyAll(t *testing.T) {
 	t.Parallel()
 	var all []*Whole

@@ -10,7 +10,7 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// TestStates: hashing goes on from every state that was kept, however the bytes came.
+// Hashing can resume from every recorded state, however the writes were split.
 func TestStates(t *testing.T) {
 	t.Parallel()
 	random := rand.New(rand.NewPCG(1, 2))
@@ -37,7 +37,7 @@ func TestStates(t *testing.T) {
 	}
 }
 
-// TestKnownStates: who hashed a layer before need not hash it again for its torrent.
+// BuildLayer reuses the states of an earlier hash pass.
 func TestKnownStates(t *testing.T) {
 	t.Parallel()
 	bl := newBlob(t, 1, 2<<20+5)
@@ -52,7 +52,7 @@ func TestKnownStates(t *testing.T) {
 	}
 }
 
-// TestVerify: each piece of a layer stands for itself, and the last one gives the digest.
+// Each piece of a layer verifies independently, and the last yields the digest.
 func TestVerify(t *testing.T) {
 	t.Parallel()
 	bl, other := newBlob(t, 1, 5*stateStep+1), newBlob(t, 2, 5*stateStep+1)

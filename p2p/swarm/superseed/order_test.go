@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// The same visits have the same outcome: nothing depends on the order of a map.
+// The seeder is deterministic and does not depend on map order.
 func TestSameAgain(t *testing.T) {
 	t.Parallel()
 	const visitors, pieces = 20, 64
@@ -41,8 +41,7 @@ func TestSameAgain(t *testing.T) {
 	}
 }
 
-// Who reads in order is told of the next piece that nobody was told of; who waits for
-// one that another visitor was told of is told of it if it does not come.
+// A sequential reader gets the next unassigned piece, and an assigned piece only after waiting for it.
 func TestReadersDivideWhatLiesAhead(t *testing.T) {
 	t.Parallel()
 	h := newHerd(t, 64)

@@ -78,8 +78,7 @@ func TestDownloadersAskForDifferentPieces(t *testing.T) {
 	}
 }
 
-// A fellow that takes no part, that lies or that is gone leaves nobody without
-// anything to ask for.
+// Idle, lying or departed downloaders do not leave a node without pieces to request.
 func TestFellowsThatDoNothingHoldNobodyUp(t *testing.T) {
 	t.Parallel()
 	for name, do := range map[string]func(f *Fellow, now time.Time){
@@ -127,8 +126,7 @@ func TestAloneTheSourceIsKeptBusy(t *testing.T) {
 	}
 }
 
-// A source that begins with a burst is not taken for as fast as that: what was asked of it
-// cannot be left to fellows who come a moment later.
+// An initial burst does not inflate the credit, because queued pieces cannot be handed to downloaders that join later.
 func TestBurstsAreNotTakenForRates(t *testing.T) {
 	t.Parallel()
 	now := time.Unix(1e9, 0)
@@ -210,7 +208,7 @@ func TestHTTPServersAreAskedForTheOwnShare(t *testing.T) {
 	}
 }
 
-// Those who read the same are told of what they wait for one after another.
+// Readers that wait for the same piece request it one after another, by rank.
 func TestReadersTakeTurns(t *testing.T) {
 	t.Parallel()
 	now := time.Unix(1e9, 0)

@@ -125,8 +125,7 @@ func TestRareAgainWhenItsHolderLeaves(t *testing.T) {
 	}
 }
 
-// Who claims to have everything, or what he was not sent, must not keep others
-// from hearing of it.
+// False claims to have pieces do not keep those pieces from other downloaders.
 func TestLiarsMakeNothingCommon(t *testing.T) {
 	t.Parallel()
 	h := newHerd(t, 10)
@@ -143,8 +142,7 @@ func TestLiarsMakeNothingCommon(t *testing.T) {
 	}
 }
 
-// What one visitor says it has without having been sent it comes after what nobody
-// has, and before what was sent once.
+// A merely claimed piece ranks after pieces that nobody has and before pieces already sent once.
 func TestClaimsCountForHalf(t *testing.T) {
 	t.Parallel()
 	s := New(Shape{Pieces: 5, PieceLength: 1, Size: 5}, 0)
@@ -257,8 +255,7 @@ func TestCreditFollowsTheRate(t *testing.T) {
 	}
 }
 
-// Each time a visitor hears of pieces it looks for what to ask for: one that is alone and
-// quick hears of many at once.
+// A fast sole downloader gets pieces revealed in batches, because each reveal makes it recompute its requests.
 func TestWhoIsAloneHearsOfManyAtOnce(t *testing.T) {
 	t.Parallel()
 	h := &herd{t: t, s: New(Shape{Pieces: 4000, PieceLength: 1 << 18, Size: 1000 << 20}, 0), now: time.Unix(1e9, 0)}
@@ -293,8 +290,7 @@ func TestFarVisitorsHearEarlier(t *testing.T) {
 	}
 }
 
-// Whatever happens in whatever order, the counters stay right and nobody is told
-// of a piece twice or of one it has.
+// Under random events the counters stay consistent, and no piece is revealed twice or to a peer that has it.
 func TestAnyOrder(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(60) {
@@ -343,8 +339,7 @@ func TestAnyOrder(t *testing.T) {
 	}
 }
 
-// TestAloneInOrder: who is alone gets the pieces from the first on, wherever the
-// source begins, until somebody else gives it some or another visitor comes.
+// A sole downloader gets pieces in order until it has another source or a second downloader joins.
 func TestAloneInOrder(t *testing.T) {
 	t.Parallel()
 	h := newHerd(t, 40)

@@ -91,7 +91,7 @@ func TestWords(t *testing.T) {
 	}
 }
 
-func TestBeginnings(t *testing.T) {
+func TestPrefixTerms(t *testing.T) {
 	t.Parallel()
 	want := []string{"^ab", "^abc", "^abc.", "^abc.d", "^x.", "^x.a", "^x.ab", "^x.abc", "^x.abc.", "^x.abc.d", "~ab", "~abc", "~d", "~x"}
 	if diff := cmp.Diff(want, prefixTerms("x/abc-d", "abc-d")); diff != "" {

@@ -213,7 +213,7 @@ func TestAlike(t *testing.T) {
 }
 
 // The index reports exactly the unrevoked shares, regardless of batching and of Forget and reapplying.
-func TestSharesTakenBack(t *testing.T) {
+func TestRevokedShares(t *testing.T) {
 	t.Parallel()
 	rng := rand.New(rand.NewPCG(3, 4))
 	names := []string{postgres, "docker.io/library/debian:12", "quay.io/org/app:1"}

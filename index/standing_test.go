@@ -97,7 +97,7 @@ type at struct {
 
 // A revoked release leaves the search results and resolves with a reason, and a restored one returns, in any entry
 // order.
-func TestTakenBackIsNotFound(t *testing.T) {
+func TestRevokedIsNotFound(t *testing.T) {
 	both(t, func(t *testing.T, x *Index) {
 		w := newWriter(t)
 		for _, step := range []struct {

@@ -98,7 +98,7 @@ func TestPeerTextIsHarmless(t *testing.T) {
 	}
 }
 
-func TestHintsLeadFarthest(t *testing.T) {
+func TestHintsPreferReachableAddrs(t *testing.T) {
 	t.Parallel()
 	const (
 		loop, bridge, quic = "/ip4/127.0.0.1/tcp/1 ", "/ip4/172.17.0.1/tcp/1 ", "/ip4/192.168.1.5/udp/1/quic-v1 "
@@ -125,7 +125,7 @@ func TestHintsLeadFarthest(t *testing.T) {
 }
 
 // bestAddr picks a peer's most widely reachable address.
-func TestWayToHolder(t *testing.T) {
+func TestBestAddr(t *testing.T) {
 	t.Parallel()
 	const bridge, lan, public = "/ip4/172.17.0.1/tcp/1 ", "/ip4/192.168.1.5/tcp/1 ", "/ip4/8.8.8.8/tcp/1 "
 	for _, test := range []struct{ told, via, want string }{

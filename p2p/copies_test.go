@@ -140,7 +140,7 @@ func TestFirstCopyOnASlowLink(t *testing.T) {
 }
 
 // Simultaneous reverse queries do not deadlock.
-func TestAskingBackWaitsForNobody(t *testing.T) {
+func TestReverseQueriesDoNotDeadlock(t *testing.T) {
 	t.Parallel()
 	c, hub := newCopyTracker(), peer.ID("hub")
 	mine, _ := c.nextReverseQuery(hub, newChallenge())
@@ -235,7 +235,7 @@ func TestCopiesCannotBeMadeUp(t *testing.T) {
 }
 
 // Copies on a LAN find each other directly and forget a copy that stops.
-func TestNearCopies(t *testing.T) {
+func TestLANCopies(t *testing.T) {
 	t.Parallel()
 	key := testKey(t)
 	h, other := openHost(t, withKey(key)), openHost(t, withKey(key))

@@ -58,7 +58,7 @@ func TestManyKeysAreFound(t *testing.T) {
 }
 
 // For every key in a batch, at least half of the chosen peers are among its closest, at any network size.
-func TestKeysThatGoTogether(t *testing.T) {
+func TestCountSameRegion(t *testing.T) {
 	t.Parallel()
 	const most = 20
 	rng := rand.New(rand.NewPCG(3, 4))

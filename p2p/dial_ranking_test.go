@@ -51,7 +51,7 @@ func TestCheapestFirst(t *testing.T) {
 	}
 }
 
-func TestRoadOf(t *testing.T) {
+func TestTransportOf(t *testing.T) {
 	t.Parallel()
 	for addr, want := range map[string]Road{
 		"/ip4/8.8.8.8/tcp/1": RoadTCP, "/ip6/::1/udp/1/quic-v1": RoadQUIC, testRelay: RoadRelay,

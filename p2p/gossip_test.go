@@ -78,7 +78,7 @@ func chain(t *testing.T) (hosts [3]*Host) {
 	return hosts
 }
 
-func TestGossipIsPassedOnOnceJudged(t *testing.T) {
+func TestGossipIsForwardedAfterValidation(t *testing.T) {
 	t.Parallel()
 	hosts := chain(t)
 	own := overhear(hosts[0], acceptAll)
@@ -262,7 +262,7 @@ func TestScoreIsBounded(t *testing.T) {
 	}
 }
 
-func TestGossipWithoutJudgeIsIgnored(t *testing.T) {
+func TestGossipWithoutValidatorIsIgnored(t *testing.T) {
 	t.Parallel()
 	h := startHost(t, nil)
 	_, topic := shouter(t, h)

@@ -225,7 +225,7 @@ func TestEventsAlternate(t *testing.T) {
 }
 
 // Peers that connect before Run are reported too.
-func TestEarlyPeersAreTold(t *testing.T) {
+func TestEarlyPeersAreReported(t *testing.T) {
 	t.Parallel()
 	a, b := openHost(t, nil), openHost(t, nil)
 	arrived := make(chan peer.ID, 1)

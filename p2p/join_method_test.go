@@ -13,7 +13,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 )
 
-func TestWayIn(t *testing.T) {
+func TestJoinMethod(t *testing.T) {
 	t.Parallel()
 	first := startHost(t, nil)
 	for want, change := range map[Way]func(*Config){

@@ -21,7 +21,7 @@ func at(t *testing.T, h *Host, host string) string {
 }
 
 // A bootstrap address without a peer ID works, even after the peer's ID changes.
-func TestJoinByPlace(t *testing.T) {
+func TestJoinWithoutPeerID(t *testing.T) {
 	t.Parallel()
 	for _, host := range []string{"/ip4/127.0.0.1", "/dns/localhost"} {
 		first := openHost(t, nil)
@@ -43,7 +43,7 @@ func TestJoinByPlace(t *testing.T) {
 }
 
 // Peers of other networks at a bootstrap address are dropped.
-func TestForeignPlaces(t *testing.T) {
+func TestJoinDropsOtherNetworks(t *testing.T) {
 	t.Parallel()
 	silent, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -33,7 +33,7 @@ func TestNeighboursAreConnected(t *testing.T) {
 	}
 }
 
-func TestNeighboursAreToldWhereTheyAsk(t *testing.T) {
+func TestMDNSAdvertisesInterfaceAddrs(t *testing.T) {
 	t.Parallel()
 	listen := multiaddrs("/ip4/0.0.0.0/udp/2/quic-v1 /ip4/0.0.0.0/tcp/1 /ip6/::/tcp/1 /ip4/10.0.0.1/tcp/3 /p2p-circuit ")
 	for at, want := range map[string]string{

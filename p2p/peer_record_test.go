@@ -21,7 +21,7 @@ func awaitCard(t *testing.T, h *Host, id peer.ID) []byte {
 }
 
 // Two peers connect using a peer record forwarded by a third.
-func TestCardsIntroduce(t *testing.T) {
+func TestForwardedPeerRecords(t *testing.T) {
 	t.Parallel()
 	between, alice, bob := startHost(t, nil), startHost(t, nil), startHost(t, nil)
 	for _, h := range []*Host{alice, bob} {
@@ -42,14 +42,14 @@ func TestCardsIntroduce(t *testing.T) {
 }
 
 // Peer records are stored for peers that connect during startup too.
-func TestCardsOfEarlyPeers(t *testing.T) {
+func TestPeerRecordsOfEarlyPeers(t *testing.T) {
 	t.Parallel()
 	starting, early := openHost(t, nil), startHost(t, nil)
 	connect(t, early, starting)
 	awaitCard(t, starting, early.ID())
 }
 
-func TestBadCards(t *testing.T) {
+func TestBadPeerRecords(t *testing.T) {
 	t.Parallel()
 	h := openHost(t, nil)
 	key, other := testKey(t), testKey(t)

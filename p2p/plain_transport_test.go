@@ -280,7 +280,7 @@ func TestStreamsAreEncryptedWhereNobodyCanCall(t *testing.T) {
 }
 
 // Silent connections do not block the listener.
-func TestSilentCallersAreWaitedForApart(t *testing.T) {
+func TestSilentConnsDoNotBlockListener(t *testing.T) {
 	t.Parallel()
 	a, b := openHost(t, nil), openHost(t, nil)
 	for range maxSniffing + 10 {

@@ -33,7 +33,7 @@ func TestVia(t *testing.T) {
 }
 
 // Via reports the remote address on both ends of a stream and on the host.
-func TestStreamsTellTheirWay(t *testing.T) {
+func TestStreamsReportRemoteAddr(t *testing.T) {
 	t.Parallel()
 	a, b, dialled, accepted := streams(t, tcpAndQUIC[:1])
 	for name, c := range map[string]any{"dialled": dialled, "accepted": accepted} {

@@ -31,7 +31,7 @@ func TestRendezvous(t *testing.T) {
 	}
 }
 
-func TestWhereToKnock(t *testing.T) {
+func TestIsSafeToDial(t *testing.T) {
 	t.Parallel()
 	for s, want := range map[string]bool{
 		"93.184.216.34:4747": true, "93.184.216.34:443": true, "93.184.216.34:1024": true, "[2606:4700::1]:4747": true, "11.0.0.1:65535": true,
@@ -130,7 +130,7 @@ func start(t *testing.T, f func(context.Context) error) (stop func()) {
 }
 
 // A node without peers starts lookups after five seconds and then backs off.
-func TestAloneAsksLessAndLess(t *testing.T) {
+func TestLookupsBackOff(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		w, began := &world{}, time.Now()

@@ -16,7 +16,7 @@ import (
 )
 
 // User overrides survive a restart and keep their expiry.
-func TestSaidOutlivesTheNode(t *testing.T) {
+func TestOverrideSurvivesRestart(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		cfg := Config{Limits: swarm.Limits{Rates: swarm.Rates{Upload: 20 * mb, Download: 9 * mb}}, Kept: new(kv.Mem)}

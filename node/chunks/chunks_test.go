@@ -136,7 +136,7 @@ func TestNoTar(t *testing.T) {
 }
 
 // Chunk boundaries do not depend on read sizes, even in a broken tar.
-func TestCutIsOne(t *testing.T) {
+func TestCutIsDeterministic(t *testing.T) {
 	t.Parallel()
 	whole := pack(t, someFiles())
 	for _, b := range [][]byte{whole, whole[:len(whole)/2], whole[700:], bytes.Repeat([]byte{0}, 3<<20), {1}, nil} {

@@ -33,7 +33,7 @@ func waysHere() []cpuFeatures {
 }
 
 // Multi-buffer hashing in two steps matches the standard library.
-func TestAsOneByOne(t *testing.T) {
+func TestMatchesStandardLibrary(t *testing.T) {
 	t.Parallel()
 	for _, w := range waysHere() {
 		for _, kind := range both {

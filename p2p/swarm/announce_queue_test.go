@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-func TestTurns(t *testing.T) {
+func TestAnnounceQueue(t *testing.T) {
 	t.Parallel()
 	turns, now := newAnnounceQueue(), time.Now()
 	next := func() byte {
@@ -50,7 +50,7 @@ func TestTurns(t *testing.T) {
 }
 
 // The queue backs off from an unreachable target and announces everything once it responds.
-func TestTurnsRest(t *testing.T) {
+func TestAnnounceQueueBacksOff(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		turns := newAnnounceQueue()
@@ -76,7 +76,7 @@ func TestTurnsRest(t *testing.T) {
 }
 
 // A removed torrent gets a "stopped" announcement, and is announced again if it is re-added.
-func TestTurnsTakeBack(t *testing.T) {
+func TestAnnounceQueueRemove(t *testing.T) {
 	t.Parallel()
 	turns, now := newAnnounceQueue(), time.Now()
 	ih := Infohash{1}

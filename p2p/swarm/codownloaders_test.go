@@ -106,7 +106,7 @@ func plainHerd(t testing.TB, bl blob, st stranger, n, limit int, change func(i i
 }
 
 // Peers that advertise extShares but send nothing or corrupt data do not stall a fetch.
-func TestHostileFellows(t *testing.T) {
+func TestHostileCoDownloaders(t *testing.T) {
 	t.Parallel()
 	bl := newBlob(t, 97, 12<<20)
 	st := newStranger(t, bl, 0)
@@ -137,7 +137,7 @@ func TestHostileFellows(t *testing.T) {
 
 // A bitfield with only leading pieces looks complete until the piece count is known, and yields the number of pieces
 // that it has.
-func TestAllOf(t *testing.T) {
+func TestFullBitfieldLen(t *testing.T) {
 	t.Parallel()
 	bits := func(s string) (b []bool) {
 		for _, c := range s {

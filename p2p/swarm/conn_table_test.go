@@ -3,7 +3,7 @@ package swarm
 import "testing"
 
 // newest returns the latest connection, and the previous one after that is removed.
-func TestRoster(t *testing.T) {
+func TestConnTable(t *testing.T) {
 	t.Parallel()
 	var r connTable[string, int]
 	a, b, c := new(int), new(int), new(int)

@@ -10,7 +10,7 @@ import (
 )
 
 // Only a limited number of valid addresses is used from an oversized DHT response.
-func TestMainlineTalker(t *testing.T) {
+func TestMainlineResponseIsBounded(t *testing.T) {
 	t.Parallel()
 	c, err := net.ListenPacket("udp", "127.0.0.1:0")
 	if err != nil {

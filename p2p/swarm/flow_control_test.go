@@ -47,7 +47,7 @@ func TestWindowFollowsTheQueue(t *testing.T) {
 }
 
 // An underused window does not grow.
-func TestWindowOfWhoIsAskedForLittle(t *testing.T) {
+func TestUnderusedWindowDoesNotGrow(t *testing.T) {
 	t.Parallel()
 	f, now := newFlow(&peerAccount{}), time.Now()
 	for i := range 100 {
@@ -89,7 +89,7 @@ func TestWindowOfAFarLink(t *testing.T) {
 	}
 }
 
-func TestQuietIsWhatWasAskedFor(t *testing.T) {
+func TestStallNeedsPendingRequests(t *testing.T) {
 	t.Parallel()
 	f, now := newFlow(&peerAccount{}), time.Now()
 	if !f.idle() || f.stalledFor(now.Add(time.Hour)) != 0 {

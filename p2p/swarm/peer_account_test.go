@@ -6,7 +6,7 @@ import (
 )
 
 // A peer's credit grows with its verified bytes, faster at higher latency.
-func TestWhatAPeerMayOwe(t *testing.T) {
+func TestRequestCreditGrows(t *testing.T) {
 	t.Parallel()
 	const piece = 1 << 10
 	for name, test := range map[string]struct {
@@ -44,7 +44,7 @@ func TestWhatAPeerMayOwe(t *testing.T) {
 }
 
 // A piece uses a peer's credit until it is verified, except while it waits for other peers.
-func TestWhatCountsAsOwed(t *testing.T) {
+func TestUnverifiedBytes(t *testing.T) {
 	t.Parallel()
 	const piece, half = 1 << 10, 1 << 9
 	first, second := requestKey{5, 0}, requestKey{5, half}

@@ -50,7 +50,7 @@ func TestPiecesAreWantedWhenSomebodyHasThem(t *testing.T) {
 }
 
 // Pieces announced before the info dict arrives are remembered, and invalid indexes are ignored.
-func TestWantsRemember(t *testing.T) {
+func TestAvailabilityBeforeInfo(t *testing.T) {
 	t.Parallel()
 	var w availability
 	for _, piece := range []int{3, 3, -1, maxPieces} {

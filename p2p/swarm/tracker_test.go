@@ -49,7 +49,7 @@ func serveTracker(t testing.TB, reply func(n int, infohash string) map[string]an
 }
 
 // Discovered addresses are redialled, whereas the library would dial them once.
-func TestHeardOfIsDialledAgain(t *testing.T) {
+func TestDiscoveredPeersAreRedialled(t *testing.T) {
 	t.Parallel()
 	tn := newTown(t)
 	al := newAlbum(t, 150)
@@ -153,7 +153,7 @@ func TestTrackerURLs(t *testing.T) {
 }
 
 // The number of discovered addresses is limited, and dead ones are evicted.
-func TestHeardOfIsBounded(t *testing.T) {
+func TestDiscoveredPeersAreBounded(t *testing.T) {
 	t.Parallel()
 	c := newPeerSet(&fetch{job: Job{Peers: []string{"alice"}}, blame: newBlame()})
 	addr := func(i int) netip.AddrPort {

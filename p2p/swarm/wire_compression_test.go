@@ -42,7 +42,7 @@ func (r *resident) wireUp() (n int64) {
 	return n
 }
 
-func TestBlocksGoPacked(t *testing.T) {
+func TestBlocksAreCompressed(t *testing.T) {
 	t.Parallel()
 	var gzipped bytes.Buffer
 	z := gzip.NewWriter(&gzipped)
@@ -116,7 +116,7 @@ func TestLimitsCountWhatIsPacked(t *testing.T) {
 }
 
 // Nodes without extCompressed neither receive nor send compressed blocks.
-func TestPackedBesideNodesThatDoNotKnowIt(t *testing.T) {
+func TestCompressionWithOlderNodes(t *testing.T) {
 	t.Parallel()
 	tn := newTown(t)
 	tn.far = true

@@ -73,7 +73,7 @@ func TestWaitingRequestsAreBounded(t *testing.T) {
 }
 
 // A peer that sends invalid requests and never reads the rejections is disconnected before they fill memory.
-func TestWhoAsksAndDoesNotListenIsHungUpOn(t *testing.T) {
+func TestPeerThatNeverReadsIsDisconnected(t *testing.T) {
 	t.Parallel()
 	tn := newTown(t)
 	a := tn.node("alice")

@@ -78,7 +78,7 @@ func passBy(t *testing.T, f *PassingFile, data []byte) *PassingFile {
 }
 
 // Streamed data is used only if the file was complete and Keep was called.
-func TestImageHasherDoubts(t *testing.T) {
+func TestImageHasherNeedsKeep(t *testing.T) {
 	t.Parallel()
 	data, other := randomBytes(1, 3<<20), randomBytes(2, 3<<20)
 	files := []Source{{Path: []string{"a"}, Size: 3 << 20, Data: data}}

@@ -8,7 +8,7 @@ import (
 )
 
 // The seeder is deterministic and does not depend on map order.
-func TestSameAgain(t *testing.T) {
+func TestDeterministic(t *testing.T) {
 	t.Parallel()
 	const visitors, pieces = 20, 64
 	play := func() []string {

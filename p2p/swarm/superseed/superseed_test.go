@@ -156,7 +156,7 @@ func TestClaimsCountForHalf(t *testing.T) {
 	}
 }
 
-func TestWhoPassesOnSlowlyWaits(t *testing.T) {
+func TestSlowUploaderIsThrottled(t *testing.T) {
 	t.Parallel()
 	h := newHerd(t, 400)
 	slow, quick := h.join(), h.join()
@@ -185,7 +185,7 @@ func TestWhoPassesOnSlowlyWaits(t *testing.T) {
 	h.check()
 }
 
-func TestNobodyWaitsForWhoTakesSlowly(t *testing.T) {
+func TestSlowDownloaderThrottlesNobody(t *testing.T) {
 	t.Parallel()
 	h := newHerd(t, 400)
 	quick, slow := h.join(), h.join()
@@ -256,7 +256,7 @@ func TestCreditFollowsTheRate(t *testing.T) {
 }
 
 // A fast sole downloader gets pieces revealed in batches, because each reveal makes it recompute its requests.
-func TestWhoIsAloneHearsOfManyAtOnce(t *testing.T) {
+func TestSoleDownloaderGetsBatches(t *testing.T) {
 	t.Parallel()
 	h := &herd{t: t, s: New(Shape{Pieces: 4000, PieceLength: 1 << 18, Size: 1000 << 20}, 0), now: time.Unix(1e9, 0)}
 	a := h.join()

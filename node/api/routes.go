@@ -227,8 +227,8 @@ func Routes() []RouteGroup {
 			},
 			{
 				Pattern: "DELETE /api/v1/networks/{name}",
-				Does:    "Leaves a private network.",
-				Query:   "remove=true (also delete its images) force=true (even if this node founded it)",
+				Does:    "Leaves a private network. remove also deletes its images, and force lets the founder leave.",
+				Query:   "remove=true force=true",
 				Answer:  Left{},
 			},
 			{

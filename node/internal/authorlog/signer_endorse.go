@@ -21,7 +21,7 @@ type EndorseRequest struct {
 	Ask     bool   `json:"ask,omitempty"`     // only return the text to sign with an OpenPGP key
 	// OpenPGP is the approver's detached signature, in base64, of the text that Ask returns.
 	OpenPGP string `json:"openpgp,omitempty"`
-	// Digest, if set, is the digest that Target must still resolve to.
+	// Digest is the digest that Target must still resolve to, if set.
 	Digest string `json:"digest,omitempty"`
 	Way
 }

@@ -18,7 +18,7 @@ import (
 type DiscloseRequest struct {
 	Author string `json:"author"`          // a name or an author id
 	Entry  uint64 `json:"entry,omitempty"` // index of the sealed document in the author's log
-	// Since and Until select a time range of the author's journal, instead of Entry. Every day (UTC) that the range
+	// Since begins a time range of the author's journal, instead of Entry. Every day (UTC) that the range
 	// touches is disclosed.
 	Since  time.Time `json:"since,omitzero"`
 	Until  time.Time `json:"until,omitzero"`    // default: now

@@ -113,7 +113,7 @@ type OpenRequest struct {
 	Entry  uint64 `json:"entry,omitempty"` // index of the sealed document in the author's log
 	// Sealed requests the encrypted file, which needs no key.
 	Sealed bool `json:"sealed,omitempty"`
-	// Days, instead of Entry, requests the keys for the encrypted days in a proof from the author's journal.
+	// Days requests the keys for the encrypted days in a proof from the author's journal. It replaces Entry.
 	Days []LockedDay `json:"days,omitempty"`
 }
 
@@ -123,7 +123,7 @@ type Opened struct {
 	Name          string          `json:"name,omitempty"`
 	PredicateType string          `json:"predicate_type,omitempty"`
 	Predicate     json.RawMessage `json:"predicate,omitempty"`
-	File          []byte          `json:"file,omitempty"` // the encrypted age file, if Sealed was set
+	File          []byte          `json:"file,omitempty"` // the encrypted age file, if requested
 	Days          []OpenedDay     `json:"days,omitempty"` // in the order of the request
 }
 

@@ -23,8 +23,7 @@ type SayRequest struct {
 	Text    string `json:"text,omitempty"` // Markdown, at most 16 KiB
 	Private bool   `json:"private,omitempty"`
 
-	// Off, On and Elsewhere apply to a repository that you own.
-	Off       bool   `json:"off,omitempty"`       // stop accepting questions
+	Off       bool   `json:"off,omitempty"`       // stop accepting questions about your repository
 	On        bool   `json:"on,omitempty"`        // accept questions again
 	Elsewhere string `json:"elsewhere,omitempty"` // send people to this URL
 

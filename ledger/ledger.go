@@ -27,7 +27,7 @@ type Ledger struct {
 	sweepScheduled bool                   // a call of evictIdle is pending
 
 	guard     atomic.Pointer[signGuard]
-	withdrawn atomic.Pointer[func(*Entry) string] // set by WithdrawBy; nil in a public network
+	withdrawn atomic.Pointer[func(*Entry) string] // set by ApplyWithdrawals; nil in a public network
 }
 
 // signGuard is a check that must pass before this node appends to the author's log.

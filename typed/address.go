@@ -11,10 +11,9 @@ import (
 
 const addressHint = "use HOST:PORT, such as 127.0.0.1:5000"
 
-// Listen reads where to listen, as HOST:PORT: "127.0.0.1:5000", "localhost:5000", ":5000" for
-// all of the machine's addresses, "http://127.0.0.1:5000/", "[::1]:5000" and "::1:5000".
-// usual is where it is listened by default, which has the port of a host alone, and the
-// host of a port alone. off and none are "", which turns a listener off.
+// Listen normalizes a listen address to HOST:PORT. It accepts "127.0.0.1:5000", "localhost:5000", ":5000" (all
+// interfaces), "http://127.0.0.1:5000/", "[::1]:5000" and "::1:5000". A bare host or port is completed from usual, the
+// default address. "off" and "none" yield "", which disables the listener.
 func Listen(s, usual string) (string, error) {
 	word := Word(s)
 	if word == "" || isNone(word) || strings.EqualFold(word, "false") {
@@ -34,7 +33,7 @@ func Listen(s, usual string) (string, error) {
 		return "", syntaxError("the address", s, "it has no port: write "+net.JoinHostPort(host, "PORT"))
 	case port == "":
 		port = usualPort
-	case host == "" && !strings.Contains(rest, ":"): // a port alone
+	case host == "" && !strings.Contains(rest, ":"): // only a port was given
 		if host = usualHost; host == "" {
 			host = "127.0.0.1"
 		}
@@ -42,7 +41,7 @@ func Listen(s, usual string) (string, error) {
 	return net.JoinHostPort(strings.TrimPrefix(host, "*"), port), nil
 }
 
-// schemes begin URLs, also where one slash of them was lost.
+// schemes matches a leading URL scheme, even if one of its slashes is missing.
 var schemes = lazyregexp.New(`^(?i:(https?|tcp|udp|ws)://?)`)
 
 func cutScheme(s string) (scheme, rest string) {
@@ -60,8 +59,8 @@ var (
 	portNameRegexp = lazyregexp.New(`^[a-zA-Z][a-zA-Z0-9-]*$`)
 )
 
-// splitHostPort takes an address apart, of which either may be missing; * is each address.
-// why is what is wrong with it.
+// splitHostPort leniently splits an address in which the host or port may be missing. The host "*" means all
+// interfaces. For invalid input, why is a hint for the user.
 func splitHostPort(s string) (host, port, why string) {
 	s = strings.TrimRight(s, "/")
 	if fields := strings.Fields(s); len(fields) == 2 && digitsRegexp().MatchString(fields[1]) { // HOST PORT
@@ -100,8 +99,7 @@ func splitHostPort(s string) (host, port, why string) {
 	return host, port, ""
 }
 
-// bareIPv6 takes an address of IPv6 apart that has no brackets: the last part of it may be
-// a port, as netstat and ss write it.
+// bareIPv6 splits an IPv6 address without brackets. Its last group may be a port, as in the output of netstat and ss.
 func bareIPv6(s string) (host, port, why string) {
 	at := strings.LastIndexByte(s, ':')
 	head, tail := s[:at], s[at+1:]
@@ -120,8 +118,7 @@ func bareIPv6(s string) (host, port, why string) {
 	return "", "", addressHint
 }
 
-// Host reads the name of a host, also where it was copied out of a URL. A port after it is
-// left out.
+// Host parses a host name, dropping any URL scheme and port.
 func Host(s string) (string, error) {
 	_, rest := cutScheme(Word(s))
 	host, _, why := splitHostPort(rest)
@@ -131,7 +128,7 @@ func Host(s string) (string, error) {
 	return strings.TrimSuffix(host, "."), nil
 }
 
-// Dial reads the address of another program, HOST:PORT, with a usual port.
+// Dial normalizes a remote address to HOST:PORT, using usualPort if s has no port.
 func Dial(s, usualPort string) (string, error) {
 	_, rest := cutScheme(Word(s))
 	host, port, why := splitHostPort(rest)
@@ -144,11 +141,11 @@ func Dial(s, usualPort string) (string, error) {
 	return net.JoinHostPort(host, port), nil
 }
 
-// peerPort is where nodes listen for one another.
+// peerPort is the default port for peer-to-peer connections.
 const peerPort = "4747"
 
-// PeerListen reads where other nodes connect: a multiaddr, or HOST:PORT for TCP and QUIC
-// there.
+// PeerListen parses a peer-to-peer listen address into multiaddrs. s is a multiaddr, or HOST:PORT, which yields both
+// TCP and QUIC.
 func PeerListen(s string) ([]string, error) {
 	word := Word(s)
 	if a, ok := normalizeMultiaddr(word); ok {
@@ -173,7 +170,7 @@ func PeerListen(s string) ([]string, error) {
 	return []string{ip + "/tcp/" + port, ip + "/udp/" + port + "/quic-v1"}, nil
 }
 
-// PeerAddress reads the address of another node: a multiaddr that ends in its id, or
+// PeerAddress converts a peer's address to a multiaddr. s is a multiaddr that includes the peer ID, or
 // HOST:PORT/p2p/ID.
 func PeerAddress(s string) (string, error) {
 	word := Word(s)
@@ -200,8 +197,8 @@ func PeerAddress(s string) (string, error) {
 	return full + id, nil
 }
 
-// JoinAddress reads where other nodes are: HOST:PORT, HOST alone, or a multiaddr, with or
-// without the id of the node there.
+// JoinAddress converts the address of a node to join to a multiaddr. s is HOST, HOST:PORT or a multiaddr. The peer ID
+// is optional.
 func JoinAddress(s string) (string, error) {
 	word := Word(s)
 	if a, ok := normalizeMultiaddr(word); ok {
@@ -218,13 +215,13 @@ func JoinAddress(s string) (string, error) {
 		return "", err
 	}
 	host, port, _ := net.SplitHostPort(address)
-	if _, err := strconv.ParseUint(port, 10, 16); err != nil { // the name of a service
+	if _, err := strconv.ParseUint(port, 10, 16); err != nil { // a service name instead of a port number
 		return "", syntaxError("the address", s, addressHint)
 	}
 	return ipPart(host) + "/tcp/" + port, nil
 }
 
-// ipPart is how a multiaddr begins.
+// ipPart returns the /ip4, /ip6 or /dns multiaddr component for host.
 func ipPart(host string) string {
 	switch ip, err := netip.ParseAddr(host); {
 	case err != nil:
@@ -237,8 +234,8 @@ func ipPart(host string) string {
 
 var multiaddrRegexp = lazyregexp.New(`^/?(?i:ip4|ip6|dns|dns4|dns6|dnsaddr)/`)
 
-// normalizeMultiaddr knows a text that is meant as one, and writes its protocols in lower case. What
-// is an id stays as it is.
+// normalizeMultiaddr reports whether s looks like a multiaddr and, if so, lower-cases it up to the first peer ID or
+// certificate hash.
 func normalizeMultiaddr(s string) (string, bool) {
 	if !strings.HasPrefix(s, "/") && !multiaddrRegexp().MatchString(s) {
 		return "", false
@@ -252,7 +249,7 @@ func normalizeMultiaddr(s string) (string, bool) {
 	return "/" + strings.TrimPrefix(strings.ToLower(s[:end]), "/") + s[end:], true
 }
 
-// URL reads the address of a web server or a tracker.
+// URL cleans up a user-entered URL. It requires a scheme, lower-cases that, and escapes spaces.
 func URL(s string) (string, error) {
 	word := strings.ReplaceAll(Word(s), " ", "%20")
 	scheme, rest, ok := strings.Cut(word, "://")
@@ -262,10 +259,10 @@ func URL(s string) (string, error) {
 	return strings.ToLower(scheme) + "://" + rest, nil
 }
 
-// nextURLRegexp is where another URL begins in a list.
+// nextURLRegexp matches the separator and scheme that start the next URL in a list.
 var nextURLRegexp = lazyregexp.New(`[,; ]+[a-zA-Z][a-zA-Z0-9]*://`)
 
-// URLs is a list of URLs as it was typed into one value. A comma inside a URL ends none.
+// URLs splits a list of URLs separated by commas, semicolons or spaces. It does not split at a comma inside a URL.
 func URLs(s string) (all []string) {
 	s = Word(s)
 	for s != "" {
@@ -282,7 +279,7 @@ func URLs(s string) (all []string) {
 	return all
 }
 
-// Folder is a URL below which files lie: it ends in a slash.
+// Folder is like [URL], but adds a trailing slash unless the URL has a query or fragment.
 func Folder(s string) (string, error) {
 	u, err := URL(s)
 	if err == nil && !strings.HasSuffix(u, "/") && !strings.ContainsAny(u, "?#") {
@@ -291,8 +288,7 @@ func Folder(s string) (string, error) {
 	return u, err
 }
 
-// Site reads the name of a registry as images have it before their own: HOST or HOST:PORT,
-// also where it was copied out of a URL.
+// Site normalizes a registry's name or URL to the HOST or HOST:PORT form used in image references.
 func Site(s string) (string, error) {
 	scheme, rest := cutScheme(Word(s))
 	host, port, why := splitHostPort(strings.TrimSuffix(rest, "/v2/"))

@@ -1,7 +1,6 @@
 package typed
 
-// Distance is how many bytes are to be put in, taken out or changed to make b of a
-// (Levenshtein).
+// Distance returns the Levenshtein edit distance between a and b, counted in bytes.
 func Distance(a, b string) int {
 	row := make([]int, len(b)+1)
 	for j := range row {

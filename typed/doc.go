@@ -1,4 +1,4 @@
-// Package typed reads what people type and save: words with pasted spaces and quotes,
-// sizes, times, addresses, paths, and text files as editors leave them. What it gives is
-// what strict readers want; what can be meant in two ways is an error that says so.
+// Package typed leniently parses and normalizes user input: pasted values with stray spaces and quotes, sizes,
+// durations, addresses, and text files in various encodings. ("Typed" refers to the keyboard, not to Go types.) Its
+// results are suitable for strict parsers. Ambiguous input yields an error that explains the alternatives.
 package typed

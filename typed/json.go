@@ -6,9 +6,8 @@ import (
 	"fmt"
 )
 
-// JSON gives JSON that an editor or a formatter saved as strict readers want it: without
-// white space, and in strings no escape that is not needed. Order and numbers stay, and so
-// does what a signature over it covers.
+// JSON undoes the reformatting of a JSON file by removing white space and unnecessary string escapes. Member order and
+// numbers are preserved, so signatures over the compact form verify again.
 func JSON(b []byte) ([]byte, error) {
 	text, err := Saved(b)
 	if err != nil {
@@ -40,7 +39,7 @@ func JSON(b []byte) ([]byte, error) {
 	}
 }
 
-// appendString writes a string of JSON with the escapes that it has to have.
+// appendString appends s as a JSON string, with only the required escapes.
 func appendString(b []byte, s string) []byte {
 	b = append(b, '"')
 	for i := range len(s) {

@@ -6,11 +6,11 @@ import (
 	"slices"
 )
 
-// maxMembersDepth is how deep objects are put in order; strict formats are not deeper.
+// maxMembersDepth is the nesting depth up to which Members reorders objects. No canonical format nests deeper.
 const maxMembersDepth = 16
 
-// Members puts the members of all objects in compact JSON in the order of names, which a
-// formatter may have sorted. Others come after these. What is no JSON stays as it is.
+// Members reorders the members of every object in the compact JSON b to follow names, undoing a formatter's sorting.
+// Unlisted members come last. Invalid JSON is returned unchanged.
 func Members(b []byte, names []string) []byte { return orderMembers(b, names, maxMembersDepth) }
 
 func orderMembers(b []byte, names []string, depth int) []byte {

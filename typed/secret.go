@@ -11,14 +11,14 @@ import (
 	"github.com/dockchains/dockchain/internal/lazyregexp"
 )
 
-// ErrEncrypted: a private key that is of no use without its passphrase.
+// ErrEncrypted means that a private key is protected by a passphrase.
 var ErrEncrypted = errors.New("the key is encrypted with a passphrase")
 
-// pemBoundaryRegexp are the lines around what PEM encodes. Whoever pastes one loses line ends.
+// pemBoundaryRegexp matches a PEM BEGIN or END marker, even if pasting removed the line breaks around it.
 var pemBoundaryRegexp = lazyregexp.New(`[ \n]*(-----(BEGIN|END) [A-Z0-9 ]+-----)[ \n]*`)
 
-// PEM gives PEM as strict readers want it: also indented as YAML has it, or in one line as
-// variables and JSON have it. A key with a passphrase is ErrEncrypted.
+// PEM normalizes PEM data for strict parsers. The input may be indented, as in YAML, or on one line, as in JSON and
+// environment variables. It returns ErrEncrypted for a key with a passphrase.
 func PEM(b []byte) ([]byte, error) {
 	if why := binaryFormatHint(b); why != "" {
 		return nil, fmt.Errorf("%w: %s", ErrNotText, why)
@@ -41,9 +41,9 @@ func PEM(b []byte) ([]byte, error) {
 	return []byte(s + "\n"), nil
 }
 
-// binaryFormatHint tells what a file of a certificate or key is that is in no text, and how it becomes one.
+// binaryFormatHint returns instructions for converting b to PEM if it looks like DER or PKCS #12, and otherwise "".
 func binaryFormatHint(b []byte) string {
-	if len(b) < 8 || b[0] != 0x30 || b[1] < 0x81 || b[1] > 0x84 { // a long SEQUENCE; no text in UTF-8 begins so
+	if len(b) < 8 || b[0] != 0x30 || b[1] < 0x81 || b[1] > 0x84 { // a long ASN.1 SEQUENCE header, which is invalid UTF-8
 		return ""
 	}
 	if _, err := x509.ParseCertificate(b); err == nil {
@@ -55,10 +55,10 @@ func binaryFormatHint(b []byte) string {
 	return "it is DER: openssl pkey -inform der -in FILE -out FILE.pem writes a key as PEM"
 }
 
-// ReadPEM gives the PEM in a file.
+// ReadPEM reads a file and normalizes it with [PEM].
 func ReadPEM(name string) ([]byte, error) { return readSecret(name, PEM) }
 
-// ReadToken gives the token in a file.
+// ReadToken reads a bearer token from a file. See [Token].
 func ReadToken(name string) (string, error) { return readSecret(name, Token) }
 
 // maxSecret bounds a file with keys, certificates or a token, in bytes.
@@ -80,8 +80,7 @@ func readSecret[T any](name string, read func([]byte) (T, error)) (out T, err er
 	return out, nil
 }
 
-// Token is the bearer token in a file: one line, also in quotes, or as the header has it
-// that it is sent in.
+// Token extracts a bearer token from a one-line file. It strips quotes and an "Authorization: Bearer" prefix.
 func Token(b []byte) (string, error) {
 	text, err := Saved(b)
 	if err != nil {

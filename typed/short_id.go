@@ -9,12 +9,11 @@ import (
 // idLength is how many characters an author id has.
 const idLength = 59
 
-// shortIDRegexp is an id without its middle, or its beginning alone. All begin with bafkrei.
+// shortIDRegexp matches an author ID that is shortened by an ellipsis or to a prefix. All IDs begin with bafkrei.
 var shortIDRegexp = lazyregexp.New(`^(bafkrei[a-z2-7]+)(?:(?:…|\.\.\.)([a-z2-7]*))?$`)
 
-// ShortID reads an author id that was cut short for people: without its middle, as
-// "bafkreid…wu6y", also with three dots, or its beginning alone. marked tells that something
-// was left out for certain: a beginning alone may be a name that somebody chose.
+// ShortID parses an abbreviated author ID, such as "bafkreid…wu6y", the same with "...", or a bare prefix. marked
+// reports that s has an ellipsis; without one, s could also be a user-chosen name.
 func ShortID(s string) (begins, ends string, marked, ok bool) {
 	s = strings.ToLower(Word(s))
 	m := shortIDRegexp().FindStringSubmatch(s)

@@ -8,7 +8,7 @@ import (
 	"github.com/dockchains/dockchain/internal/lazyregexp"
 )
 
-// sizeUnits are of 1000, and with an i, as in KiB, of 1024.
+// sizeUnits maps decimal (k, m) and binary (ki, mi) unit prefixes to their multipliers.
 var sizeUnits = map[string]float64{
 	"": 1, "k": 1e3, "m": 1e6, "g": 1e9, "t": 1e12, "p": 1e15,
 	"ki": 1 << 10, "mi": 1 << 20, "gi": 1 << 30, "ti": 1 << 40, "pi": 1 << 50,
@@ -16,12 +16,11 @@ var sizeUnits = map[string]float64{
 
 const sizeHint = "use a number, such as 500kB, 5MB, 1.5GB or 64MiB"
 
-// quantityRegexp is a number and its unit.
+// quantityRegexp matches a number with an optional unit.
 var quantityRegexp = lazyregexp.New(`^\+?([0-9][0-9.,'’_ ]*(?:[eE][+-]?[0-9]{1,3})?|\.[0-9]+) ?([a-zA-Z ]*)$`)
 
-// Amount reads a number of bytes or things, with or without a unit: "5 MB", "5mb", "1.5GiB",
-// "5M", "5,000,000". kB, MB and GB are of 1000, KiB, MiB and GiB of 1024, whichever letters
-// are capitals.
+// Amount parses a byte size or count with an optional unit: "5 MB", "5mb", "1.5GiB", "5M", "5,000,000". kB, MB and GB
+// are powers of 1000, and KiB, MiB and GiB powers of 1024. Case is ignored.
 func Amount(s string) (float64, error) {
 	n, unit, err := parseAmount(s)
 	if err != nil {
@@ -34,7 +33,7 @@ func Amount(s string) (float64, error) {
 	return bounded(s, n*size)
 }
 
-// parseAmount is a number and the unit after it, without the letters for bytes.
+// parseAmount splits s into a number and a lower-case unit prefix, without the "B" or "bytes".
 func parseAmount(s string) (n float64, unit string, err error) {
 	m := quantityRegexp().FindStringSubmatch(Word(s))
 	if m == nil {
@@ -66,8 +65,8 @@ func bounded(s string, n float64) (float64, error) {
 	return n, nil
 }
 
-// Numbers as people write them. Where a comma or a point and three digits end one that has a unit,
-// it may be a fraction or thousands: half of the world writes the one so, and half the other.
+// Patterns for regional number formats. Before a unit, "1,500" and "1.500" are ambiguous: depending on the locale, the
+// separator marks decimals or thousands.
 var (
 	plainNumberRegexp       = lazyregexp.New(`^([0-9]+\.?[0-9]*|\.[0-9]+)([eE][+-]?[0-9]+)?$`)
 	ambiguousNumberRegexp   = lazyregexp.New(`^([1-9][0-9]{0,2})([.,])([0-9]{3})$`)
@@ -77,11 +76,11 @@ var (
 	decimalCommaRegexp      = lazyregexp.New(`^[0-9]+,[0-9]+$`)
 )
 
-// parseNumber reads digits with what groups them and begins their fraction. measured: a unit
-// comes after it, so that it need not be whole.
+// parseNumber parses a number with regional thousands and decimal separators. measured means that a unit follows, so a
+// fraction is plausible. For invalid input, why is a hint for the user.
 func parseNumber(s string, measured bool) (n float64, why string) {
 	if m := ambiguousNumberRegexp().FindStringSubmatch(s); m != nil && measured {
-		fraction := m[1] // in other than three digits, which nobody takes for thousands
+		fraction := m[1] // suggest a form without exactly three decimals
 		if digits := strings.TrimRight(m[3], "0"); len(digits) == 3 {
 			fraction += "." + digits + "0"
 		} else if digits != "" {
@@ -107,7 +106,7 @@ func parseNumber(s string, measured bool) (n float64, why string) {
 	return n, ""
 }
 
-// Size is Amount without a fraction. none and off are 0.
+// Size is like [Amount], but requires a whole number. "none" and "off" mean 0.
 func Size(s string) (int64, error) {
 	if isNone(s) {
 		return 0, nil
@@ -127,7 +126,7 @@ func isNone(s string) bool {
 	return false
 }
 
-// Limit is a Size of which 0 is no limit, which has words of its own.
+// Limit is like [Size], but also accepts words such as "unlimited", which yield 0.
 func Limit(s string) (int64, error) {
 	switch strings.ToLower(Word(s)) {
 	case "unlimited", "no limit", "infinity", "infinite", "inf", "∞":
@@ -137,14 +136,15 @@ func Limit(s string) (int64, error) {
 }
 
 var (
-	// perSecondRegexp ends a rate.
+	// perSecondRegexp matches a rate's suffix, such as "/s" or "per second".
 	perSecondRegexp = lazyregexp.New(`(?i) ?(?:/ ?s(?:ec(?:ond)?)?|per sec(?:ond)?|ps)\.?$`)
 	bitsRegexp      = lazyregexp.New(`(?i)bits?$`)
-	// maybeBitsRegexp are megabits for some, and megabytes for others.
+	// maybeBitsRegexp matches units such as "Mb" and "mbps", which could mean bits or bytes.
 	maybeBitsRegexp = lazyregexp.New(`^([^A-Za-z]*?) ?(?:([MGT])b|([kKmMgGtT])bps)$`)
 )
 
-// Rate reads bytes a second, as a Limit with or without "/s". Bits are to be spelled out.
+// Rate parses a [Limit] with an optional "/s", and returns bytes per second. Bits must be spelled out, as in
+// "100Mbit".
 func Rate(s string) (int64, error) {
 	word := Word(s)
 	bare := perSecondRegexp().ReplaceAllString(word, "")

@@ -13,12 +13,10 @@ import (
 	"unicode/utf8"
 )
 
-// ErrNotText: a file that is wanted as plain text, and is none, or is too long for what it
-// should be.
+// ErrNotText means that the input is not the expected plain text, or is too long.
 var ErrNotText = errors.New("this is not plain text, as it should be")
 
-// ReadFile gives the text of a file; see Saved. A file of more than limit bytes is refused
-// before it is read whole.
+// ReadFile reads a text file and normalizes it with [Saved]. It fails as soon as it has read more than limit bytes.
 func ReadFile(name string, limit int64) ([]byte, error) {
 	f, err := os.Open(name)
 	if err != nil {
@@ -32,7 +30,7 @@ func ReadFile(name string, limit int64) ([]byte, error) {
 	return text, nil
 }
 
-// Read is ReadFile for what is open already, as standard input.
+// Read is like [ReadFile], but reads from r.
 func Read(r io.Reader, limit int64) ([]byte, error) {
 	b, err := ReadRaw(r, limit)
 	if err != nil {
@@ -41,7 +39,7 @@ func Read(r io.Reader, limit int64) ([]byte, error) {
 	return Saved(b)
 }
 
-// ReadRaw gives the bytes as they are, of at most limit.
+// ReadRaw reads all of r without normalizing it, and fails if there are more than limit bytes.
 func ReadRaw(r io.Reader, limit int64) ([]byte, error) {
 	b, err := io.ReadAll(io.LimitReader(r, limit+1))
 	if err == nil && int64(len(b)) > limit {
@@ -50,9 +48,8 @@ func ReadRaw(r io.Reader, limit int64) ([]byte, error) {
 	return b, err
 }
 
-// Saved is what a text file says, whatever editor or shell saved it: in UTF-8, lines that
-// end in \n without spaces before it, no empty ones before and after. Nothing comes of an
-// empty file.
+// Saved normalizes a text file's contents to UTF-8 with \n line endings. It removes trailing spaces from lines, and
+// blank space around the text. It returns nil for a blank file.
 func Saved(b []byte) ([]byte, error) {
 	s, err := Decode(b)
 	if err != nil {
@@ -68,17 +65,16 @@ func Saved(b []byte) ([]byte, error) {
 	return []byte(s + "\n"), nil
 }
 
-// isBlank tells what nobody sees at the end of a line.
+// isBlank reports whether r is white space or an invisible zero-width character.
 func isBlank(r rune) bool {
 	return unicode.IsSpace(r) || r == '\ufeff' || r >= '\u200b' && r <= '\u200f' || r == '\u2060'
 }
 
-// Decode gives a text in UTF-8, of which each line ends in \n, and changes nothing else. It
-// comes in UTF-8 or UTF-16, with or without a byte-order mark. A comment, from # on, may be
-// in any encoding: nobody reads it but people.
+// Decode converts UTF-8 or UTF-16 text, with or without a byte order mark, to UTF-8 with \n line endings. Invalid
+// UTF-8 is tolerated only in # comments, which no program interprets.
 func Decode(b []byte) (string, error) { return decode(b, commentStart) }
 
-// Document is Decode for a text without comments, as Markdown is, whose headings begin with #.
+// Document is like [Decode], but does not treat # as a comment. Use it for formats such as Markdown.
 func Document(b []byte) (string, error) {
 	return decode(b, func(line string) int { return len(line) })
 }
@@ -88,13 +84,13 @@ func decode(b []byte, commentOf func(line string) int) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	s = strings.TrimSuffix(strings.TrimPrefix(s, "\ufeff"), "\x1a") // DOS ended texts so
+	s = strings.TrimSuffix(strings.TrimPrefix(s, "\ufeff"), "\x1a") // DOS end-of-file marker
 	if strings.ContainsRune(s, '\r') {
 		s = normalizeNewlines(s)
 	}
 	for _, k := range nonTextFormats {
 		begin := s[:min(len(s), len(k.begins))]
-		if begin == k.begins || utf8.ValidString(begin) && strings.EqualFold(begin, k.begins) { // bytes that are no letters are all alike to EqualFold
+		if begin == k.begins || utf8.ValidString(begin) && strings.EqualFold(begin, k.begins) { // EqualFold equates all invalid bytes
 			return "", fmt.Errorf("%w: it is %s; save it as plain text", ErrNotText, k.is)
 		}
 	}
@@ -115,13 +111,13 @@ func decode(b []byte, commentOf func(line string) int) (string, error) {
 	return strings.Join(lines, "\n"), nil
 }
 
-// nonTextFormats are what word processors and browsers save in place of text.
+// nonTextFormats lists the magic prefixes of formats that users may save by mistake instead of plain text.
 var nonTextFormats = []struct{ begins, is string }{
 	{`{\rtf`, "an RTF document"}, {"PK\x03\x04", "a document or archive"}, {"%PDF-", "a PDF document"},
 	{"\xd0\xcf\x11\xe0", "a Word document"}, {"<!doctype html", "a web page"}, {"<html", "a web page"}, {"\x1f\x8b", "compressed"},
 }
 
-// normalizeNewlines makes \n of \r\n, of \r alone, and of \r\r\n, which is twice converted.
+// normalizeNewlines converts \r\n, a lone \r, and the doubly converted \r\r\n to \n.
 func normalizeNewlines(s string) string {
 	var out strings.Builder
 	out.Grow(len(s))
@@ -143,8 +139,7 @@ func normalizeNewlines(s string) string {
 	}
 }
 
-// commentStart tells where the comment of a line begins: at a # after white space that is in
-// no quotes.
+// commentStart returns the index of the first unquoted # that starts the line or follows white space, or len(line).
 func commentStart(line string) int {
 	var quote byte
 	for i := range len(line) {
@@ -162,7 +157,7 @@ func commentStart(line string) int {
 	return len(line)
 }
 
-// decodeUTF16 takes UTF-16 for what it is. The rest stays.
+// decodeUTF16 converts b to UTF-8 if it is UTF-16, and otherwise returns it unchanged.
 func decodeUTF16(b []byte) (string, error) {
 	order := utf16ByteOrder(b)
 	if order == nil {
@@ -178,8 +173,8 @@ func decodeUTF16(b []byte) (string, error) {
 	return string(utf16.Decode(units)), nil
 }
 
-// utf16ByteOrder is the byte order of UTF-16, or nil for another encoding. Without a mark it is
-// known by its zeros: what this program reads is mostly ASCII.
+// utf16ByteOrder returns b's UTF-16 byte order, or nil if b is not UTF-16. Without a byte order mark, it relies on the
+// zero bytes of mostly ASCII text.
 func utf16ByteOrder(b []byte) binary.ByteOrder {
 	switch {
 	case bytes.HasPrefix(b, []byte{0xff, 0xfe}):

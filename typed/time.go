@@ -12,15 +12,15 @@ import (
 const timeHint = "use a time such as 30m, 1h30m or 2 days"
 
 var (
-	// durationPartRegexp is a number and its unit, in a time.
+	// durationPartRegexp matches one number and unit of a duration.
 	durationPartRegexp = lazyregexp.New(`^(?:,|and )? ?([0-9]+(?:[.,][0-9]+)?|[.,][0-9]+) ?([a-zµμ]*)\.? ?`)
-	// stopwatchRegexp is a time as a stopwatch has it.
+	// stopwatchRegexp matches a duration with colons, such as 1:30:00.
 	stopwatchRegexp = lazyregexp.New(`^([0-9]+):([0-5][0-9])(?::([0-5][0-9]))?$`)
-	// isoDurationRegexp is one of ISO 8601: P1DT2H30M.
+	// isoDurationRegexp matches an ISO 8601 duration, such as P1DT2H30M.
 	isoDurationRegexp = lazyregexp.New(`^P([0-9]+W|[0-9]+D)?(?:T([0-9HMS.,]+))?$`)
 )
 
-// timeUnits are units of time, by how they are abbreviated and called.
+// timeUnits lists the duration units in ascending order, with their accepted spellings.
 var timeUnits = []struct {
 	names string
 	unit  time.Duration
@@ -37,7 +37,7 @@ var timeUnits = []struct {
 	{" y yr year years ", 365 * 24 * time.Hour},
 }
 
-// timeUnitOf finds a unit by any of its names.
+// timeUnitOf returns the index of the named unit in timeUnits, or -1.
 func timeUnitOf(name string) int {
 	for i, s := range timeUnits {
 		if name != "" && strings.Contains(s.names, " "+name+" ") {
@@ -47,8 +47,8 @@ func timeUnitOf(name string) int {
 	return -1
 }
 
-// Duration reads how long something takes: "90m", "90 min", "1h30", "1 h 30 m", "1 day",
-// "2 weeks". A number alone is none but 0: it does not say of what.
+// Duration parses a duration such as "90m", "90 min", "1h30", "1 h 30 m", "1 day" or "2 weeks". A number without a
+// unit is an error, except for 0.
 func Duration(s string) (time.Duration, error) {
 	word := Word(s)
 	if d, err := time.ParseDuration(word); err == nil {
@@ -73,7 +73,7 @@ func Duration(s string) (time.Duration, error) {
 		}
 		rest = rest[len(m[0]):]
 		at := timeUnitOf(m[2])
-		if m[2] == "" && rest == "" && last >= 4 && last <= 6 { // 1h30, 1m30, 1d12
+		if m[2] == "" && rest == "" && last >= 4 && last <= 6 { // implied last unit: 1h30, 1m30, 1d12
 			at = last - 1
 		}
 		if at < 0 || at >= last {
@@ -96,11 +96,11 @@ func Duration(s string) (time.Duration, error) {
 	return time.Duration(math.Round(total)), nil
 }
 
-// clockRegexp is a time of day, with or without minutes and with or without am and pm.
+// clockRegexp matches a time of day, with optional minutes and am or pm.
 var clockRegexp = lazyregexp.New(`^([0-9]{1,2})(?:([0-9]{2})|[:.h]([0-9]{2})(?::[0-9]{2})?)?h? ?(?:(a|p)\.?m\.?|uhr|o'?clock)?$`)
 
-// Clock reads a time of day as minutes from midnight: "08:30", "8:30", "8", "8h30", "8:30 pm".
-// 24:00 is one, too.
+// Clock parses a time of day such as "08:30", "8", "8h30" or "8:30 pm", and returns minutes since midnight. It also
+// accepts 24:00.
 func Clock(s string) (int, error) {
 	word := strings.ToLower(Word(s))
 	switch word {
@@ -113,7 +113,7 @@ func Clock(s string) (int, error) {
 	if m == nil {
 		return 0, syntaxError("the time of day", s, "use HH:MM, from 00:00 to 24:00")
 	}
-	hour, _ := strconv.Atoi(m[1]) // digits
+	hour, _ := strconv.Atoi(m[1]) // the regexp guarantees digits
 	minute, _ := strconv.Atoi("0" + m[2] + m[3])
 	if m[4] != "" {
 		if hour < 1 || hour > 12 {
@@ -132,8 +132,8 @@ func Clock(s string) (int, error) {
 
 var weekdays = [7]string{"sunday", "monday", "tuesday", "wednesday", "thursday", "friday", "saturday"}
 
-// Weekdays reads days of the week: "mon", "Monday", "mon-fri", "Mon..Fri", "sat, sun",
-// "weekend". A range may go past the end of the week. None at all are all.
+// Weekdays parses a set of days such as "mon", "Monday", "mon-fri", "Mon..Fri", "sat, sun" or "weekend". The result is
+// indexed by time.Weekday. Ranges may wrap around, and "" means every day.
 func Weekdays(s string) (days [7]bool, err error) {
 	word := strings.ToLower(Word(s))
 	word = strings.NewReplacer("..", "-", " to ", "-", " - ", "-", " and ", ",", "weekdays", "mon-fri", "workdays", "mon-fri", "weekends", "sat-sun", "weekend", "sat-sun").Replace(word)
@@ -163,7 +163,7 @@ func Weekdays(s string) (days [7]bool, err error) {
 	return days, nil
 }
 
-// weekday is the index of a day by its first letters, -1 for none.
+// weekday returns the index (Sunday is 0) of the day that name abbreviates, or -1.
 func weekday(name string) int {
 	name = strings.Trim(name, ".")
 	for i, day := range weekdays {

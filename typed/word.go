@@ -8,19 +8,17 @@ import (
 	"unicode/utf8"
 )
 
-// ErrBadWord: something that was typed and that nobody can read, or that can be read in
-// two ways. Its message says what to write.
+// ErrBadWord means that a user-entered value is malformed or ambiguous. The wrapping error suggests what to write.
 var ErrBadWord = errors.New("cannot be read")
 
-// syntaxError tells what to write instead of s.
+// syntaxError returns an ErrBadWord for the input s. kind names the type of value, and why suggests a correction.
 func syntaxError(kind, s, why string) error {
 	return fmt.Errorf("%s %.200q %w: %s", kind, s, ErrBadWord, why)
 }
 
-// Word is a word as it is meant: without the white space and the quotes around it that come
-// along from chats, documents and shells, without characters that have no width, and with
-// a plain hyphen and plain letters where an editor or an input method made others. It is
-// for names, addresses and values of flags, never for text that people read.
+// Word cleans up a typed or pasted value. It strips surrounding white space and quotes, removes invisible characters,
+// and converts typographic dashes and full-width letters to ASCII. Use it for names, addresses and flag values, never
+// for prose.
 func Word(s string) string {
 	s = strings.Map(func(r rune) rune {
 		switch {
@@ -28,9 +26,9 @@ func Word(s string) string {
 			return ' '
 		case unicode.Is(unicode.Cf, r), unicode.IsControl(r), r == '\u034f':
 			return -1
-		case r == '‐', r == '‑', r == '‒', r == '–', r == '−': // an en dash is a hyphen that Word replaced
+		case r == '‐', r == '‑', r == '‒', r == '–', r == '−': // word processors turn hyphens into dashes
 			return '-'
-		case r > '\uff00' && r < '\uff5f': // full width
+		case r > '\uff00' && r < '\uff5f': // full-width forms of ASCII
 			return r - 0xfee0
 		}
 		return r
@@ -45,10 +43,10 @@ func Word(s string) string {
 	}
 }
 
-// quotes are those that go together, whichever of them opens and closes.
+// quotes lists groups of quote characters. Any two characters of a group form a pair.
 var quotes = []string{`"“”„‟«»＂`, "'‘’‚‛‹›`´", "<>"}
 
-// trimQuotes takes off one pair of quotes.
+// trimQuotes removes one pair of surrounding quotes, and reports whether it did.
 func trimQuotes(s string) (string, bool) {
 	first, width := utf8.DecodeRuneInString(s)
 	last, end := utf8.DecodeLastRuneInString(s)
@@ -63,8 +61,8 @@ func trimQuotes(s string) (string, bool) {
 	return s, false
 }
 
-// List is a list of words with commas, semicolons or white space between them, as it was
-// typed into one value. It is for words that have none of these.
+// List splits s at commas, semicolons and white space, and cleans each item with [Word]. Items cannot contain these
+// separators.
 func List(s string) []string {
 	var out []string
 	for _, one := range strings.FieldsFunc(trimBrackets(Word(s)), func(r rune) bool { return r == ',' || r == ';' || r == ' ' }) {
@@ -75,8 +73,8 @@ func List(s string) []string {
 	return out
 }
 
-// trimBrackets takes off the brackets around a list, and none of an address in it, as
-// [::1]:4747. One of the pair may have been forgotten.
+// trimBrackets removes the square brackets around a list, even if one is missing. It keeps those of an IPv6 address,
+// such as [::1]:4747.
 func trimBrackets(s string) string {
 	open := strings.Count(s, "[") - strings.Count(s, "]")
 	switch end := strings.IndexByte(s, ']'); {
@@ -90,7 +88,7 @@ func trimBrackets(s string) string {
 	return s
 }
 
-// Bool reads yes and no, in the words that programs have for them.
+// Bool parses the common spellings of a boolean, such as true, yes, on, 1 and enabled, ignoring case.
 func Bool(s string) (bool, error) {
 	switch strings.ToLower(Word(s)) {
 	case "true", "yes", "on", "1", "t", "y", "enable", "enabled":
@@ -101,8 +99,7 @@ func Bool(s string) (bool, error) {
 	return false, syntaxError("the value", s, "use true or false")
 }
 
-// Pair takes key=value apart. Of the white space around both none is meant; what is inside
-// the value stays as it is.
+// Pair splits key=value and trims the white space and quotes around both. The inside of the value is unchanged.
 func Pair(s string) (key, value string, ok bool) {
 	key, value, ok = strings.Cut(s, "=")
 	key = Word(key)
@@ -113,11 +110,10 @@ func Pair(s string) (key, value string, ok bool) {
 	return key, value, ok && key != ""
 }
 
-// isPadding tells what around a text is none of it.
+// isPadding reports whether r is a space, control or zero-width character, to be trimmed from the ends of a text.
 func isPadding(r rune) bool {
 	return unicode.IsSpace(r) || unicode.IsControl(r) || r == '\ufeff' || r == '\u200b' || r == '\u2060'
 }
 
-// Text is a text that people read, without the white space around it. Nothing in it is
-// changed.
+// Text trims white space and invisible characters from both ends of free-form text, and changes nothing else.
 func Text(s string) string { return strings.TrimFunc(s, isPadding) }

@@ -19,10 +19,11 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// timestampsFile has a line for each stamp, as in a proof (package dated). A stamp leaves out certificates that an earlier line has.
+// timestampsFile holds one timestamp per line, in the format of dated.Proof. Certificates that an earlier line has are
+// omitted.
 const timestampsFile = "dated"
 
-// Unsigned is the checkpoint of some size, as stamps are about it.
+// Unsigned returns the unsigned checkpoint over the first size entries, which is what timestamps cover.
 func (j *Journal) Unsigned(size uint64) (ledger.Checkpoint, error) {
 	root, err := j.view().root(size)
 	if err != nil || size == 0 {
@@ -31,20 +32,20 @@ func (j *Journal) Unsigned(size uint64) (ledger.Checkpoint, error) {
 	return ledger.Checkpoint{Origin: j.Origin(), Size: size, Root: root}, nil
 }
 
-// stamps reads the file.
+// stamps returns the timestamps saved in timestampsFile.
 func (j *Journal) stamps() (all []dated.Proof, err error) {
 	b, err := os.ReadFile(filepath.Join(j.dir(), timestampsFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
 	for line := range strings.Lines(string(b)) {
-		some, _ := dated.ParseProofs(line) // a crash may have torn one, whose stamp was asked for again
+		some, _ := dated.ParseProofs(line) // skip lines torn by a crash; those stamps were requested again
 		all = append(all, some...)
 	}
 	return all, err
 }
 
-// AddDate keeps a stamp for good.
+// AddDate durably stores s as a timestamp of the given checkpoint.
 func (j *Journal) AddDate(of ledger.Checkpoint, s dated.Stamp) error {
 	j.stampMu.Lock()
 	defer j.stampMu.Unlock()
@@ -66,43 +67,43 @@ func (j *Journal) AddDate(of ledger.Checkpoint, s dated.Stamp) error {
 	return nil
 }
 
-// Dated are entries that existed before some time.
+// Dated is a range of journal entries that provably existed before a given time.
 type Dated struct {
-	From   uint64    `json:"from"` // the first of them
-	To     uint64    `json:"to"`   // the last
+	From   uint64    `json:"from"` // number of the first entry
+	To     uint64    `json:"to"`   // number of the last entry
 	Before time.Time `json:"before"`
-	By     string    `json:"by"` // an authority, or a block of Bitcoin
+	By     string    `json:"by"` // the timestamp authority or Bitcoin block
 }
 
-// Dates is what the stamps of a journal prove.
+// Dates is the result of verifying a journal's timestamps.
 type Dates struct {
-	Days []Dated `json:"days,omitempty"` // a stretch for each day, in UTC, on which entries got their first date
-	// Late are entries that claim to be more than a day older than their first date.
+	Days []Dated `json:"days,omitempty"` // entry ranges, grouped by the UTC day of their earliest timestamp
+	// Late lists the entries that were first timestamped more than a day after their own recorded time.
 	Late []Dated `json:"late,omitempty"`
-	// Changed are entries of which some were others when they got a date, or are missing.
+	// Changed is a range in which entries were altered or removed after they were timestamped.
 	Changed  *Dated   `json:"changed,omitempty"`
-	NotDated []string `json:"not_dated,omitempty"` // why stamps do not count
+	NotDated []string `json:"not_dated,omitempty"` // reasons why timestamps were rejected
 }
 
-// lateAfter is how long an entry may wait for its first date.
+// lateAfter is the delay before an entry's first timestamp beyond which the entry is reported as late.
 const lateAfter = 24 * time.Hour
 
-// Dates checks all stamps. An authority remembers nothing, so root can have a rewritten journal stamped again: but only
-// with the date of that day.
+// Dates verifies all of the journal's timestamps. Authorities keep no state, so root can have a rewritten journal
+// timestamped again, but cannot backdate it.
 func (j *Journal) Dates(ctx context.Context, c dated.Checker, now time.Time) (d Dates, err error) {
 	all, err := j.stamps()
 	if err != nil {
 		return d, fmt.Errorf("reading the dates of the journal: %w", err)
 	}
 	var first []Dated
-	var chains [][][]byte // that stamps have brought
+	var chains [][][]byte // certificate chains from earlier stamps
 	for _, p := range all {
 		if len(p.Stamp.Certificates) > 0 {
 			chains = append(chains, p.Stamp.Certificates)
 		}
 		here, gone := j.Unsigned(p.Checkpoint.Size)
 		if p.Checkpoint.Size <= j.view().removed || ctx.Err() != nil {
-			continue // its entries have made room
+			continue // the stamped entries were pruned
 		}
 		p.Stamp.Certificates = slices.Concat(chains[max(0, len(chains)-16):]...)
 		one := Dated{To: p.Checkpoint.Size - 1}
@@ -133,7 +134,8 @@ func (j *Journal) Dates(ctx context.Context, c dated.Checker, now time.Time) (d 
 	return d, err
 }
 
-// firstDates gives each entry from some number on the earliest of the dates that cover it, as stretches in their order.
+// firstDates splits the entries starting at from into consecutive ranges, each with the earliest timestamp that covers
+// it.
 func firstDates(all []Dated, from uint64) (first []Dated) {
 	slices.SortFunc(all, func(a, b Dated) int { return cmp.Or(a.Before.Compare(b.Before), cmp.Compare(b.To, a.To)) })
 	for _, one := range all {

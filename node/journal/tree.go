@@ -15,19 +15,19 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// treePos is that of a hash in the tree: of the 2^Level entries from N·2^Level on.
+// treePos identifies the Merkle subtree over the 2^Level entries that start at N·2^Level.
 type treePos struct {
 	Level int    `json:"level"`
 	N     uint64 `json:"n"`
 }
 
-// prunedHash is a hash that stays of entries that are gone.
+// prunedHash is a subtree hash that is retained in place of pruned entries.
 type prunedHash struct {
 	treePos
 	Hash tlog.Hash `json:"hash"`
 }
 
-// removal is the file "removed".
+// removal is the content of the file "removed", which records the pruned prefix of a journal.
 type removal struct {
 	Before uint64       `json:"before"` // number of the first entry that is kept
 	Pieces []prunedHash `json:"pieces"`
@@ -74,8 +74,7 @@ func (r removal) write(dir string) error {
 	return writeSynced(filepath.Join(dir, removedFile), b)
 }
 
-// coveringSubtrees are the largest whole subtrees that entries from one number to before another are
-// made of.
+// coveringSubtrees returns the maximal complete subtrees that exactly cover the entries [from, to).
 func coveringSubtrees(from, to uint64) []treePos {
 	var out []treePos
 	for from < to {
@@ -86,11 +85,11 @@ func coveringSubtrees(from, to uint64) []treePos {
 	return out
 }
 
-// view is the journal at one moment. It is read without a lock.
+// view is a snapshot of a journal that can be read without locking.
 type view struct {
 	dir          string
 	segments     []segment
-	removed      uint64 // entries before this one made room
+	removed      uint64 // entries below this number were pruned
 	prunedHashes map[treePos]tlog.Hash
 	size         uint64
 	subtrees     *subtreeCache
@@ -102,10 +101,11 @@ type subtreeCache = cache.LRU[treePos, tlog.Hash]
 
 func newSubtreeCache() *subtreeCache { return cache.New[treePos, tlog.Hash](maxSubtrees) }
 
-// maxSubtrees exceeds the number of subtrees in a typical journal. Computing them again takes milliseconds.
+// maxSubtrees is the capacity of a subtreeCache, more than a typical journal needs. Recomputing the hashes takes
+// milliseconds.
 const maxSubtrees = 1 << 16
 
-// segmentOf is the one that has an entry, nil if none has.
+// segmentOf returns the segment that contains entry n, or nil.
 func (v *view) segmentOf(n uint64) *segment {
 	i, found := slices.BinarySearchFunc(v.segments, n, func(s segment, n uint64) int {
 		switch {
@@ -122,7 +122,7 @@ func (v *view) segmentOf(n uint64) *segment {
 	return &v.segments[i]
 }
 
-// hash is that of a whole subtree.
+// hash returns the hash of the complete subtree at p.
 func (v *view) hash(p treePos) (tlog.Hash, error) {
 	if h, ok := v.prunedHashes[p]; ok {
 		return h, nil
@@ -148,7 +148,7 @@ func (v *view) hash(p treePos) (tlog.Hash, error) {
 	return foldHashes(leaves[at : at+1<<p.Level]), nil
 }
 
-// subtree is the hash of several blocks.
+// subtree computes and caches the hash of a subtree that spans several blocks.
 func (v *view) subtree(p treePos) (tlog.Hash, error) {
 	if h, ok := v.subtrees.Get(p); ok {
 		return h, nil
@@ -166,7 +166,7 @@ func (v *view) subtree(p treePos) (tlog.Hash, error) {
 	return h, nil
 }
 
-// leaves are the hashes of the entries in the block that has entry n.
+// leaves returns the leaf hashes of the block that contains entry n.
 func (v *view) leaves(s *segment, n uint64) ([]tlog.Hash, error) {
 	k := int((n - s.first) / blockSize)
 	if k == len(s.blocks) {
@@ -196,5 +196,5 @@ func (v *view) ReadHashes(indexes []int64) ([]tlog.Hash, error) {
 	return out, nil
 }
 
-// root is that of the tree of the first entries.
+// root returns the Merkle root of the first size entries.
 func (v *view) root(size uint64) (tlog.Hash, error) { return tlog.TreeHash(int64(size), v) }

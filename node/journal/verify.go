@@ -11,14 +11,14 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// Fault is a fault of the entries from one number up to, but not including, another.
+// Fault is a range of changed or missing journal entries. It includes From and excludes To.
 type Fault struct {
 	From uint64 `json:"from"`
 	To   uint64 `json:"to"`
 	What string `json:"what"` // "changed" or "missing"
 }
 
-// What can be wrong with entries.
+// Values of Fault.What.
 const (
 	Changed = "changed"
 	Missing = "missing"
@@ -31,19 +31,18 @@ func (f Fault) String() string {
 	return fmt.Sprintf("entries %d to %d are %s", f.From, f.To-1, f.What)
 }
 
-// maxFaults bounds those that are told.
+// maxFaults is the maximum number of faults that Verify returns.
 const maxFaults = 100
 
-// verifier goes through a journal.
+// verifier collects faults while Verify scans a journal.
 type verifier struct {
 	v       *view
 	faults  []Fault
-	removed uint64 // entries before this one made room, as entries say
+	removed uint64 // end of the pruned prefix, according to the "removed" entries
 }
 
-// Verify reads all entries and compares them with the tree: what somebody changed or took away
-// without the means to make another tree is found so. Whether it is the tree that witnesses saw,
-// they must say.
+// Verify compares all entries with the stored Merkle tree, and returns the changed and missing ranges. It cannot
+// detect a consistently rewritten tree; only witnesses can.
 func (j *Journal) Verify(ctx context.Context) (size uint64, faults []Fault, err error) {
 	c := &verifier{v: j.view()}
 	next := c.v.removed
@@ -60,7 +59,7 @@ func (j *Journal) Verify(ctx context.Context) (size uint64, faults []Fault, err 
 		}
 		next = s.next()
 	}
-	if before := c.v.removed; before > c.removed { // no entry says that they made room
+	if before := c.v.removed; before > c.removed { // removed without an entry that records the pruning
 		c.faults = slices.Insert(c.faults, 0, Fault{c.removed, before, Missing})
 	}
 	return c.v.size, c.faults[:min(len(c.faults), maxFaults)], nil
@@ -79,7 +78,7 @@ func (c *verifier) add(from, to uint64, what string) {
 	}
 }
 
-// block compares the entries of one block with what the tree has of them.
+// block verifies the entries in block k of s against their stored hashes.
 func (c *verifier) block(s *segment, k int) error {
 	first := s.first + uint64(k)*blockSize
 	want := s.tail

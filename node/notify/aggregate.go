@@ -8,7 +8,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/views"
 )
 
-// count counts an event.
+// count adds an event to its repository's statistics. key is the event's idKey.
 func (b *batch) count(it item, key string) error {
 	e := it.event
 	r, err := b.repository(e.Target.Repository)
@@ -27,7 +27,7 @@ func (b *batch) count(it item, key string) error {
 	return b.countPull(r, it, key)
 }
 
-// repository gives the record of a repository, a new one if there is room.
+// repository returns a repository's record, creating it if needed. It returns errFull at the repository limit.
 func (b *batch) repository(name string) (*repoRecord, error) {
 	r, found, err := b.repos.get(b.tx, name)
 	if err != nil || found && r.Name != "" {
@@ -64,7 +64,7 @@ func (b *batch) tag(r *repoRecord, name string) (*tagRecord, error) {
 	return t, err
 }
 
-// actor counts what somebody did, if the registry knows who.
+// actor adds pushes and pulls to the named user's statistics. It does nothing for an empty name.
 func (b *batch) actor(r *repoRecord, name string, t time.Time, pushes, pulls int64) error {
 	if name == "" {
 		return nil
@@ -97,7 +97,7 @@ func (b *batch) countPush(r *repoRecord, e Event) error {
 	}
 	name := e.Target.tag()
 	if name == "" {
-		r.Untagged++ // as the manifests of an index are, before it
+		r.Untagged++ // such as the platform manifests pushed before an index
 		return nil
 	}
 	r.Pushes++
@@ -153,8 +153,8 @@ func (b *batch) countPull(r *repoRecord, it item, key string) error {
 	return nil
 }
 
-// addRequest puts a request for a manifest into the window of its client. Those of our own
-// registry come in order.
+// addRequest adds a manifest request to its client's window, and returns the resulting changes to the pull count.
+// inOrder is set for the local registry, whose events arrive in order.
 func (b *batch) addRequest(key string, a manifestRequest, inOrder bool) ([]pullDelta, error) {
 	_, seen := b.windows.vals[key]
 	w, found, err := b.windows.get(b.tx, key)
@@ -177,8 +177,8 @@ func (b *batch) addRequest(key string, a manifestRequest, inOrder bool) ([]pullD
 	return changes, nil
 }
 
-// queueWindows puts the windows that were changed where they belong in the queue of
-// those to be forgotten. They are moved now and then: it costs two records.
+// queueWindows updates the positions of the changed client windows in the eviction queue. A move costs two writes, so
+// a window moves at most once per requeueAfter.
 func (b *batch) queueWindows() error {
 	for key, was := range b.queued {
 		w := b.windows.vals[key]
@@ -205,7 +205,7 @@ func windowQueueKey(t time.Time, key string) string {
 	return seqKey(uint64(max(t.UnixNano(), 0))) + " " + key
 }
 
-// adjustPulls counts a request that is a pull, or no longer one.
+// adjustPulls applies c to the pull counts of the repository, day, tag and user.
 func (b *batch) adjustPulls(r *repoRecord, c pullDelta) error {
 	d, err := b.day(r, c.request.Time)
 	if err != nil {
@@ -224,8 +224,7 @@ func (b *batch) adjustPulls(r *repoRecord, c pullDelta) error {
 	return b.actor(r, c.request.Actor, c.request.Time, 0, c.delta)
 }
 
-// countDelete notes what is gone. What was counted stays: that a blob or a tag was
-// deleted does not undo that it was pulled.
+// countDelete counts a deletion and marks the affected tags as deleted. Earlier push and pull counts are kept.
 func (b *batch) countDelete(r *repoRecord, e Event) error {
 	d, err := b.day(r, e.Timestamp)
 	if err != nil {
@@ -244,7 +243,7 @@ func (b *batch) countDelete(r *repoRecord, e Event) error {
 	if e.Target.Digest == "" {
 		setIfLater(&r.Deleted, e.Timestamp)
 	}
-	if err := b.tags.flush(b.tx); err != nil { // for Each to see them
+	if err := b.tags.flush(b.tx); err != nil { // so that Each sees the changed tags
 		return err
 	}
 	var gone []string

@@ -14,28 +14,28 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// flushBytes is what a batch writes at most, about, before it is given to the
-// database, and maxBytes with what it forgets: a transaction holds 2 MB.
+// flushBytes is the approximate size at which a batch is committed, and maxBytes the limit including evictions. A
+// database transaction holds 2 MB.
 const (
 	flushBytes = 768 << 10
 	maxBytes   = 1 << 20
 )
 
-// maxEvict bounds the records that a transaction forgets at once.
+// maxEvict is the maximum number of records deleted in one eviction step.
 const maxEvict = 400
 
-// item is an event on its way into the records.
+// item is an event that is waiting to be stored.
 type item struct {
 	event    Event
-	own      bool // of our registry: it goes to the outboxes too
+	own      bool // from the local registry, so also sent to the endpoints
 	received time.Time
 
-	number uint64 // of a pull of our registry, in the order that they are written in; 0: it is known by its id
-	tried  bool   // it may have been written already
+	number uint64 // sequence number of a local pull; 0 means deduplicate by ID
+	tried  bool   // an earlier write failed but may have been applied
 }
 
-// batch is one transaction: that an event was seen, what it counts for, and that
-// it is to be sent, are written together or not at all.
+// batch is one database transaction. It atomically marks events as seen, updates the statistics, and queues the events
+// for delivery.
 type batch struct {
 	s        *Service
 	tx       kv.Txn
@@ -45,12 +45,12 @@ type batch struct {
 	tags     changedRecords[tagRecord]
 	actors   changedRecords[actorRecord]
 	windows  changedRecords[pullWindow]
-	queued   map[string]time.Time // of these windows, where they are in the queue; zero: nowhere yet
+	queued   map[string]time.Time // each changed window's time in the eviction queue; zero if not queued
 	outboxes changedRecords[outbox]
-	full     map[string]bool // repositories with more of something than they may have
-	size     int             // bytes, about
+	full     map[string]bool // repositories that may exceed a day, tag or actor limit
+	size     int             // approximate bytes written
 
-	fresh, duplicates, odds int // events that are new, that were seen before, odd ones
+	fresh, duplicates, odds int // numbers of new, duplicate and quarantined events
 }
 
 func (s *Service) newBatch(tx kv.Txn) (*batch, error) {
@@ -63,7 +63,7 @@ func (s *Service) newBatch(tx kv.Txn) (*batch, error) {
 	return b, err
 }
 
-// add takes an event in, unless it is known.
+// add records an event, unless it is a duplicate.
 func (b *batch) add(it item) error {
 	key := idKey(it.event)
 	known, err := b.isDuplicate(it, key)
@@ -75,7 +75,7 @@ func (b *batch) add(it item) error {
 		return nil
 	}
 	if t := it.event.Timestamp; t.IsZero() || t.After(it.received.Add(24*time.Hour)) {
-		it.event.Timestamp = it.received // nobody's clock is that wrong
+		it.event.Timestamp = it.received // the sender's time is missing or implausible
 	}
 	it.event.Timestamp = it.event.Timestamp.UTC()
 	switch err := b.count(it, key); {
@@ -93,7 +93,7 @@ func (b *batch) add(it item) error {
 	return nil
 }
 
-// isDuplicate tells whether an event was counted before, and notes that it is now.
+// isDuplicate reports whether the event was already counted, and otherwise marks it as seen.
 func (b *batch) isDuplicate(it item, key string) (bool, error) {
 	if it.number > 0 {
 		if b.meta.Instance == b.s.instance && it.number <= b.meta.Pulls {
@@ -117,7 +117,7 @@ func (b *batch) next() uint64 {
 	return b.meta.Seq
 }
 
-// markSeen notes that an event was seen, and forgets the oldest that were.
+// markSeen records an event's ID for deduplication and queues it for later eviction.
 func (b *batch) markSeen(key string, now time.Time) error {
 	seq := b.next()
 	b.size += 256
@@ -133,7 +133,7 @@ func (b *batch) markSeen(key string, now time.Time) error {
 	return nil
 }
 
-// evictIDs forgets ids that are too many or too old, if any were added.
+// evictIDs deletes the event IDs that exceed the count or age limit. It does nothing unless the batch added events.
 func (b *batch) evictIDs() error {
 	if b.fresh == 0 {
 		return nil
@@ -160,7 +160,7 @@ func (b *batch) evictIDs() error {
 	return b.tx.Err()
 }
 
-// addOdd keeps what cannot be counted, in place of the oldest such.
+// addOdd puts an event that cannot be counted into quarantine.
 func (b *batch) addOdd(o Odd, now time.Time) error {
 	seq := b.next()
 	b.size += len(o.Raw)*4/3 + 256
@@ -175,7 +175,7 @@ func (b *batch) addOdd(o Odd, now time.Time) error {
 	return nil
 }
 
-// evictOdd forgets the oldest odd events.
+// evictOdd deletes the oldest quarantined events beyond the limit.
 func (b *batch) evictOdd() error {
 	if b.odds == 0 || b.meta.Odd <= b.s.cfg.Quarantine {
 		return nil
@@ -203,10 +203,10 @@ type oddRecord struct {
 	Raw      []byte    `json:"raw"`
 }
 
-// errFull says that there is no room for another repository.
+// errFull means that the limit on repositories with statistics is reached.
 var errFull = errors.New("there is no room for the statistics of another repository")
 
-// finish writes what was changed.
+// finish writes the changed records and evicts those beyond the limits.
 func (b *batch) finish() error {
 	err := errors.Join(
 		b.queueWindows(),
@@ -217,7 +217,7 @@ func (b *batch) finish() error {
 	}
 	for name := range b.full {
 		if b.size > maxBytes {
-			break // it is looked at again when it next grows
+			break // the rest are pruned when they next grow
 		}
 		if err := b.prune(name); err != nil {
 			return err
@@ -229,11 +229,10 @@ func (b *batch) finish() error {
 	return errors.Join(b.repos.flush(b.tx), save(b.tx, metaKey, b.meta), b.tx.Err())
 }
 
-// needsTrim tells that a number is so far above its limit that it is worth to bring it
-// down.
+// needsTrim reports whether n exceeds limit by enough to be worth an eviction pass.
 func needsTrim(n, limit int) bool { return n > limit+min(max(limit/10, 8), 100) }
 
-// prune forgets the oldest days, tags and actors of a repository.
+// prune deletes a repository's oldest day, tag and actor records beyond their limits.
 func (b *batch) prune(name string) error {
 	r, _, err := b.repos.get(b.tx, name)
 	if err != nil {
@@ -256,8 +255,8 @@ func (b *batch) prune(name string) error {
 	return err
 }
 
-// trim leaves the newest records below a prefix, if there are too many, and tells
-// how many there are.
+// trim deletes the oldest records under prefix if their count, have, is well above limit. It returns the remaining
+// count.
 func trim[T any](b *batch, prefix string, have, limit int, when func(T) time.Time) (int, error) {
 	if !needsTrim(have, limit) {
 		return have, nil
@@ -269,7 +268,7 @@ func trim[T any](b *batch, prefix string, have, limit int, when func(T) time.Tim
 	var all []entry
 	for key, value := range b.tx.Each(prefix, "") {
 		var v T
-		_ = json.Unmarshal(value, &v) // a damaged one is the oldest
+		_ = json.Unmarshal(value, &v) // a corrupt record sorts as the oldest
 		all = append(all, entry{key, when(v)})
 	}
 	if err := b.tx.Err(); err != nil {
@@ -286,7 +285,7 @@ func trim[T any](b *batch, prefix string, have, limit int, when func(T) time.Tim
 	return len(all) - gone, nil
 }
 
-// evictWindows forgets the clients that were not heard of for longest.
+// evictWindows deletes the request windows of the least recently seen clients beyond the limit.
 func (b *batch) evictWindows() error {
 	if !needsTrim(b.meta.Windows, b.s.cfg.Windows) {
 		return nil
@@ -308,7 +307,7 @@ func (b *batch) evictWindows() error {
 	return b.tx.Err()
 }
 
-// day is that of an event, in UTC.
+// day returns t's UTC date as YYYY-MM-DD.
 func day(t time.Time) string { return t.UTC().Format(time.DateOnly) }
 
 func isHead(e Event) bool { return e.Action == views.ActionPull && e.Request.Method == "HEAD" }

@@ -7,21 +7,20 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// job is what one call wants written.
+// job holds the events of one commit call.
 type job struct {
 	items []item
 	odds  []Odd
 	err   error
-	wake  chan bool // true: it is written, or failed with err; false: you write the next group
+	wake  chan bool // true when the job is finished; false to make its caller write the next group
 }
 
 // maxGroup bounds the jobs that are written together.
 const maxGroup = 1024
 
-// commit returns when a job is durable. Jobs that come at the same time share
-// transactions, for it is the sync that takes the time: the first to come writes,
-// and those who come while it writes form the next group, which one of them
-// writes. Pulls of our registry that wait are written with every group, before it.
+// commit writes j and returns once it is durable. Because syncs are slow, it uses group commit: the first caller
+// writes, and those who arrive meanwhile form the next group, which one of them writes. Buffered local pulls are
+// written ahead of each group.
 func (s *Service) commit(j *job) error {
 	j.wake = make(chan bool, 1)
 	s.mu.Lock()
@@ -35,9 +34,9 @@ func (s *Service) commit(j *job) error {
 	return j.err
 }
 
-// lead writes one group, which j is the first of, and hands over.
+// lead writes the group of jobs that starts with j, then wakes the next group's leader.
 func (s *Service) lead(j *job) {
-	runtime.Gosched() // those the last group woke come along
+	runtime.Gosched() // let the callers woken by the last group join this one
 	s.mu.Lock()
 	n := min(len(s.waiting), maxGroup)
 	group := append([]*job(nil), s.waiting[:n]...)
@@ -61,8 +60,8 @@ func (s *Service) lead(j *job) {
 	s.busy = false
 }
 
-// write writes pulls and a group, and sets the err of each job. What was written
-// before something failed is there, and known again when it comes again.
+// write stores pulls and then group, and sets each job's err. Events written before a failure remain, and are
+// deduplicated on retry.
 func (s *Service) write(group []*job, pulls []item) {
 	early := &job{items: pulls}
 	queue := append([]*job{early}, group...)
@@ -86,11 +85,11 @@ func (s *Service) write(group []*job, pulls []item) {
 	}
 }
 
-// writer goes through jobs, a transaction at a time.
+// writer stores a list of jobs, using as many transactions as needed.
 type writer struct {
 	s         *Service
 	jobs      []*job
-	job, item int // the next one; items of a job are counted before its odd ones
+	job, item int // position of the next event; item indexes a job's items, then its odds
 }
 
 func (w *writer) done() bool {
@@ -100,7 +99,7 @@ func (w *writer) done() bool {
 	return w.job == len(w.jobs)
 }
 
-// transaction writes as much as there is room for.
+// transaction writes as many of the remaining events as fit into one transaction.
 func (w *writer) transaction() error {
 	next := *w
 	var b *batch

@@ -8,70 +8,65 @@ import (
 	"github.com/dockchains/dockchain/node/internal/webhook"
 )
 
-// Config is what the records may hold, and who is told. Zero is the default.
+// Config sets the limits on stored statistics and the webhook endpoints. Zero fields get their defaults.
 type Config struct {
-	// Endpoints are told what our registry does. At most 16.
+	// Endpoints receive notifications of the local registry's events. At most 16.
 	Endpoints []Endpoint
-	// Addr is that of our registry, as events name it.
+	// Addr is the local registry's address, reported as the source of its events.
 	Addr string
-	// IDs is how many events are remembered to be known again, and IDAge for how
-	// long. Default 1,000,000 and 30 days.
+	// IDs is how many event IDs are remembered for deduplication, and IDAge for how long. Defaults: 1,000,000 and 30
+	// days.
 	IDs   int
 	IDAge time.Duration
-	// Repositories is how many have statistics. Default 100,000. What comes for
-	// more is kept as odd.
+	// Repositories is the maximum number of repositories with statistics. Events for further ones are quarantined.
+	// Default 100,000.
 	Repositories int
-	// Days, Tags and Actors is how many of a repository are counted by name; the
-	// oldest give way. Default 730, 1,000 and 1,000.
+	// Days, Tags and Actors limit the per-day, per-tag and per-user records of each repository. The oldest are
+	// evicted. Defaults: 730, 1,000 and 1,000.
 	Days, Tags, Actors int
-	// Windows is how many clients are remembered, for requests that belong
-	// together. Default 10,000.
+	// Windows is the number of clients whose recent requests are tracked, to group them into pulls. Default 10,000.
 	Windows int
-	// Quarantine is how many odd events are kept. Default 1,000.
+	// Quarantine is the number of malformed or uncountable events that are kept. Default 1,000.
 	Quarantine int
-	// Outbox is how many events wait for one endpoint, and DeadLetters how many
-	// are kept that could not be sent; the oldest give way. Default 100,000 and
-	// 1,000.
+	// Outbox is the maximum number of queued events per endpoint, and DeadLetters that of undeliverable events kept.
+	// The oldest are dropped. Defaults: 100,000 and 1,000.
 	Outbox, DeadLetters int
-	// Pulls is how many pulls of our registry wait to be written. Default 10,000.
+	// Pulls is the maximum number of local pull events buffered in memory. Default 10,000.
 	Pulls int
 	// Now is the clock. Default time.Now.
 	Now func() time.Time
 }
 
-// Endpoint is somebody who is told what our registry does.
+// Endpoint is a webhook that receives the local registry's events.
 type Endpoint struct {
-	// Name is that of its outbox: events wait under it through restarts.
+	// Name identifies the endpoint's outbox, which persists across restarts.
 	Name string
 	// URL is where envelopes are posted, http or https. Redirects are not followed.
 	URL string
-	// Disabled leaves it out; what waits for it goes on to wait.
+	// Disabled stops queueing and delivery. Events that are already queued are kept.
 	Disabled bool
 	// Headers are sent with each request.
 	Headers map[string][]string
 	// Token is sent as a bearer token, if there is one.
 	Token string
-	// CA holds certificates in PEM that vouch for the endpoint's, in place of the
-	// system's.
+	// CA holds PEM certificates that are trusted for this endpoint instead of the system roots.
 	CA []byte
-	// Version is "v2", the content type of distribution v3 (default), or "v1", that
-	// of distribution v2.
+	// Version selects the content type: "v2" (default) as sent by CNCF Distribution v3, or "v1" as sent by
+	// Distribution v2.
 	Version string
 	// Timeout bounds one request. Default 5 s.
 	Timeout time.Duration
-	// Backoff is the pause after a failure; from the Threshold-th in a row on it
-	// doubles each time, up to five minutes. Default 1 s and 10.
+	// Backoff is the delay after a failure. After Threshold consecutive failures it doubles each time, up to five
+	// minutes. Defaults: 1 s and 10.
 	Backoff   time.Duration
 	Threshold int
-	// Attempts is how often an endpoint may answer that it does not want an event,
-	// and MaxAge how old an event that cannot be delivered may be, before it is put
-	// among the dead letters. Default 100 and 7 days.
+	// An event becomes a dead letter once the endpoint has rejected it Attempts times, or once it is undeliverable and
+	// older than MaxAge. Defaults: 100 and 7 days.
 	Attempts int
 	MaxAge   time.Duration
-	// IgnoredMediaTypes and IgnoredActions are not told.
+	// Events that match IgnoredMediaTypes or IgnoredActions are not sent.
 	IgnoredMediaTypes, IgnoredActions []string
-	// References sends the descriptors in a pushed manifest along, up to 64 KiB of
-	// them.
+	// References includes a pushed manifest's descriptors in the event, if it then has at most 32 KiB.
 	References bool
 }
 

@@ -8,8 +8,7 @@ import (
 	"io"
 )
 
-// Content types of envelopes. Their documents are the same; v2 of distribution
-// sends the first, v3 the second.
+// Content types of notification envelopes. Distribution v2 sends the first and v3 the second, with the same JSON.
 const (
 	ContentTypeV1 = "application/vnd.docker.distribution.events.v1+json"
 	ContentTypeV2 = "application/vnd.docker.distribution.events.v2+json"
@@ -20,13 +19,13 @@ const (
 	MaxBody = 8 << 20
 	// maxEvents bounds the events of one envelope.
 	maxEvents = 50_000
-	// maxRaw is what is kept of an odd event, in bytes.
+	// maxRaw is the maximum number of bytes stored of a quarantined event.
 	maxRaw = 16 << 10
 )
 
-// Odd is what came and is no event, with the reason.
+// Odd is received input that cannot be counted as an event, with the reason.
 type Odd struct {
-	Raw    []byte // up to 16 KiB of it
+	Raw    []byte // the first 16 KiB of the input
 	Reason string
 }
 
@@ -34,18 +33,19 @@ func odd(raw []byte, err error) Odd {
 	return Odd{Raw: bytes.Clone(raw[:min(len(raw), maxRaw)]), Reason: sanitizeLine(err.Error(), maxText)}
 }
 
-// DecodeEnvelope reads an envelope, or what another service posts. Whatever is odd in it,
-// an event or the whole, is given as that and hides nothing of the rest.
+// DecodeEnvelope parses a Distribution envelope or another registry's webhook. Malformed parts are returned as Odd
+// values, and do not affect the valid events.
 func DecodeEnvelope(body []byte) ([]Event, []Odd) {
 	p := parsePayload(body)
 	return p.events, p.odds
 }
 
-// payload is what a request brought.
+// payload is the parsed body of a notification request.
 type payload struct {
 	events []Event
 	odds   []Odd
-	// single: it is no envelope. refused says why nothing came of it.
+	// single is set if the body is not a Distribution envelope. refused then explains why it yielded no events, or is
+	// nil.
 	single  bool
 	refused error
 }
@@ -83,8 +83,8 @@ func parsePayload(body []byte) (p payload) {
 	return p
 }
 
-// eachEvent goes through the "events" of an envelope, if they are found. After an error it
-// tells from which byte on nothing was read.
+// eachEvent calls do with each element of an envelope's "events" array, and reports whether it found the array. On
+// error, cut is the offset of the unparsed remainder.
 func eachEvent(body []byte, do func(json.RawMessage)) (found bool, cut int, err error) {
 	d := json.NewDecoder(bytes.NewReader(body))
 	if err := expect(d, json.Delim('{')); err != nil {
@@ -145,7 +145,7 @@ func expect(d *json.Decoder, want json.Delim) error {
 	return nil
 }
 
-// EncodeEnvelope writes an envelope.
+// EncodeEnvelope returns events as a Distribution notification envelope.
 func EncodeEnvelope(events ...Event) ([]byte, error) {
 	b, err := json.Marshal(struct {
 		Events []Event `json:"events"`

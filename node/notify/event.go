@@ -34,8 +34,8 @@ type Target struct {
 	Size           int64       `json:"size,omitempty"`
 	Length         int64       `json:"length,omitempty"` // the same as Size
 	Repository     string      `json:"repository,omitempty"`
-	FromRepository string      `json:"fromRepository,omitempty"` // of a mount
-	URL            string      `json:"url,omitempty"`            // never asked for
+	FromRepository string      `json:"fromRepository,omitempty"` // source of a blob mount
+	URL            string      `json:"url,omitempty"`            // never fetched
 	Tag            string      `json:"tag,omitempty"`
 	References     []Reference `json:"references,omitempty"`
 }
@@ -47,7 +47,7 @@ type Reference struct {
 	Size      int64  `json:"size,omitempty"`
 }
 
-// Request is what the client sent.
+// Request describes the HTTP request that caused an event.
 type Request struct {
 	ID        string `json:"id"`
 	Addr      string `json:"addr,omitempty"`
@@ -56,19 +56,19 @@ type Request struct {
 	UserAgent string `json:"useragent"`
 }
 
-// Actor is who did it, as far as the registry knows.
+// Actor is the user who caused an event, if the registry knows.
 type Actor struct {
 	Name string `json:"name,omitempty"`
 }
 
-// Source is the registry.
+// Source identifies the registry instance that generated an event.
 type Source struct {
 	Addr       string `json:"addr,omitempty"`
 	InstanceID string `json:"instanceID,omitempty"`
 }
 
-// Bounds of an event's fields, in bytes. What names something must keep to them;
-// what describes is cut.
+// Limits on an event's fields, in bytes except for maxReferences. Overlong identifiers are rejected, and descriptive
+// text is truncated.
 const (
 	maxID         = 256
 	maxRepository = 255
@@ -79,8 +79,8 @@ const (
 	maxReferences = 16384
 )
 
-// The grammars of the distribution specification; the first component of a
-// repository may be a host with a port, as our own registry names others.
+// Name patterns from the distribution specification. A repository may also start with host:port, which the local
+// registry uses for upstream images.
 var (
 	repositoryRegexp = lazyregexp.New(`^(?:[a-z0-9.-]+:[0-9]{1,5}/)?[a-z0-9]+(?:(?:\.|_|__|-+)[a-z0-9]+)*(?:/[a-z0-9]+(?:(?:\.|_|__|-+)[a-z0-9]+)*)*$`)
 	tagRegexp        = lazyregexp.New(`^[a-zA-Z0-9_][a-zA-Z0-9._-]{0,127}$`)
@@ -94,7 +94,7 @@ func checkRepository(name string) error {
 	return nil
 }
 
-// unmarshalEvent reads one event. Fields that nobody knows are passed over.
+// unmarshalEvent parses and validates one event, ignoring unknown fields.
 func unmarshalEvent(raw []byte) (Event, error) {
 	var e Event
 	if err := json.Unmarshal(raw, &e); err != nil {
@@ -103,7 +103,7 @@ func unmarshalEvent(raw []byte) (Event, error) {
 	return e, e.check()
 }
 
-// check refuses what cannot be counted, and makes harmless what only describes.
+// check validates the event's identifying fields and sanitizes its descriptive ones.
 func (e *Event) check() error {
 	t := &e.Target
 	switch e.Action {
@@ -158,7 +158,7 @@ func checkContent(mediaType, digest string, size int64) error {
 func (e *Event) sanitize() {
 	e.ID = sanitizeLine(e.ID, maxID)
 	if e.Timestamp = e.Timestamp.UTC(); e.Timestamp.Year() < 2000 || e.Timestamp.Year() > 9998 {
-		e.Timestamp = time.Time{} // whoever receives it sets it
+		e.Timestamp = time.Time{} // replaced later by the time of receipt
 	}
 	e.Target.URL = sanitizeLine(e.Target.URL, maxURL)
 	for _, s := range []*string{
@@ -169,7 +169,7 @@ func (e *Event) sanitize() {
 	}
 }
 
-// sanitizeLine makes one line of a text that somebody chose, of at most max bytes.
+// sanitizeLine replaces unprintable characters in untrusted text and truncates it to max bytes.
 func sanitizeLine(s string, max int) string {
 	s = strings.Map(func(r rune) rune {
 		if unicode.IsPrint(r) {
@@ -190,10 +190,10 @@ func printable(s string) bool {
 	return !strings.ContainsFunc(s, func(r rune) bool { return r < ' ' || r > '~' })
 }
 
-// excerpt is what of a text goes into a reason.
+// excerpt sanitizes and shortens s for use in an error message.
 func excerpt(s string) string { return sanitizeLine(s, 64) }
 
-// size is that of the content.
+// size returns the content size from Size or, if that is zero, from Length.
 func (t Target) size() int64 {
 	if t.Size != 0 {
 		return t.Size
@@ -201,8 +201,7 @@ func (t Target) size() int64 {
 	return t.Length
 }
 
-// tag is the tag that the target was named by. Old registries tell it in the URL
-// alone.
+// tag returns the tag by which the target was requested, or "". Old registries report it only in the URL.
 func (t Target) tag() string {
 	if t.Tag != "" {
 		return t.Tag
@@ -214,7 +213,7 @@ func (t Target) tag() string {
 	return ref
 }
 
-// manifestIn is the last component of a manifest's URL, or nothing.
+// manifestIn returns the tag or digest that follows "/manifests/" in a URL, or "".
 func manifestIn(link string) string {
 	u, err := url.Parse(link)
 	if err != nil {
@@ -227,7 +226,7 @@ func manifestIn(link string) string {
 	return u.Path[i+len("/manifests/"):]
 }
 
-// Kinds of content.
+// kind classifies an event's target as a blob, a manifest or an index.
 type kind int
 
 const (

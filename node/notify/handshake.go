@@ -6,18 +6,17 @@ import (
 	"strings"
 )
 
-// Azure's Event Grid asks first whether events are wanted: in its own schema by an event with a code
-// that the answer repeats
-// (https://learn.microsoft.com/azure/event-grid/end-point-validation-event-grid-events-schema), in
-// that of CloudEvents by the handshake of their web hooks
+// validationType is the type of the event with which Azure Event Grid validates a new subscription. The response must
+// echo its code (https://learn.microsoft.com/azure/event-grid/end-point-validation-event-grid-events-schema). With the
+// CloudEvents schema, Event Grid uses the webhook handshake instead
 // (https://github.com/cloudevents/spec/blob/v1.0.2/cloudevents/http-webhook.md#4-abuse-protection).
 
 const validationType = "Microsoft.EventGrid.SubscriptionValidationEvent"
 
-// maxCode bounds a code that is repeated, in bytes.
+// maxCode is the maximum size in bytes of a value that a handshake echoes.
 const maxCode = 512
 
-// validationCode is the code of such an event, or "".
+// validationCode returns the code in an Event Grid subscription validation event, or "" if body is not one.
 func validationCode(body []byte) string {
 	if len(body) > maxRaw {
 		return ""
@@ -36,11 +35,11 @@ func validationCode(body []byte) string {
 
 func writeValidation(w http.ResponseWriter, code string) {
 	w.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(w).Encode(map[string]string{"validationResponse": code}) // a sender that went away asks again
+	_ = json.NewEncoder(w).Encode(map[string]string{"validationResponse": code}) // on failure, the sender retries
 }
 
-// handleHandshake answers OPTIONS. It needs no token, which the events need all the same: the handshake
-// protects others from events that they did not ask for.
+// handleHandshake responds to the CloudEvents OPTIONS handshake. It requires no token, because it only signals consent
+// to receive events. The events themselves still need one.
 func handleHandshake(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Allow", http.MethodPost)
 	if origin := strings.TrimSpace(r.Header.Get("WebHook-Request-Origin")); origin != "" && len(origin) <= maxCode {

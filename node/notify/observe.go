@@ -10,15 +10,14 @@ import (
 	"github.com/dockchains/dockchain/node/internal/views"
 )
 
-// Observe takes in what a client did at our registry. Of a push, a mount and a
-// delete it returns when the event is durable, or when it cannot be written, as
-// on a full disk: the registry goes on, and the event is tried again with the next
-// pulls. Of a pull it returns at once: pulls are written together (pull_buffer.go).
+// Observe records an event of the local registry. For a push, mount or delete, it returns once the event is durable.
+// If the write fails, as on a full disk, the event is buffered for a retry. Pulls are always buffered
+// (pull_buffer.go), so Observe returns immediately.
 func (s *Service) Observe(_ context.Context, r views.RegistryEvent) {
 	it := item{event: s.event(r), own: true, received: s.cfg.Now()}
 	s.counts.own.Add(1)
 	if err := it.event.check(); err != nil {
-		raw, _ := json.Marshal(it.event) // whatever it is, it can be shown
+		raw, _ := json.Marshal(it.event) // cannot fail for plain strings and numbers
 		if err := s.commit(&job{odds: []Odd{odd(raw, err)}}); err != nil {
 			s.counts.failed.Add(1)
 		}
@@ -36,7 +35,7 @@ func (s *Service) Observe(_ context.Context, r views.RegistryEvent) {
 	s.queue(it)
 }
 
-// event is how others are told of what our registry did.
+// event converts a local registry event to the notification format.
 func (s *Service) event(r views.RegistryEvent) Event {
 	e := Event{
 		ID: newID(), Timestamp: r.Time, Action: r.Action,
@@ -84,5 +83,5 @@ func newID() string {
 	return string(out)
 }
 
-// SetAddr names our registry, once its listener is bound. Call it before Run.
+// SetAddr sets the local registry's address for outgoing events. Call it after binding the listener and before Run.
 func (s *Service) SetAddr(addr net.Addr) { s.cfg.Addr = addr.String() }

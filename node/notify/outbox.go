@@ -12,20 +12,19 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// outbox counts what is in an outbox.
+// outbox holds the counters of one endpoint's delivery queue.
 type outbox struct {
 	Pending int64  `json:"pending"`
-	Low     uint64 `json:"low"` // no event before this one waits
+	Low     uint64 `json:"low"` // lower bound on the queued sequence numbers
 	Dropped int64  `json:"dropped"`
-	Dead    int64  `json:"dead"` // ever
-	Kept    int64  `json:"kept"` // of the dead
+	Dead    int64  `json:"dead"` // total number of dead letters
+	Kept    int64  `json:"kept"` // dead letters still stored
 }
 
-// maxSent is what an event may take up with its references, in bytes; without them
-// it is always less.
+// maxSent is the event size in bytes above which references are omitted. An event without them is always smaller.
 const maxSent = 32 << 10
 
-// addToOutboxes puts an event of our registry into the outboxes.
+// addToOutboxes queues a local registry event for each enabled endpoint that does not ignore it.
 func (b *batch) addToOutboxes(e Event) error {
 	refs := e.Target.References
 	e.Target.References = nil
@@ -79,7 +78,7 @@ func (b *batch) enqueue(name string, body []byte) error {
 	return nil
 }
 
-// dropOldest makes room in an outbox.
+// dropOldest drops the oldest event in the named endpoint's outbox.
 func dropOldest(tx kv.Txn, name string, o *outbox) error {
 	for key := range tx.Each(outPrefix+repoSubkey(name, ""), seqKey(o.Low)) {
 		o.Dropped++
@@ -88,11 +87,11 @@ func dropOldest(tx kv.Txn, name string, o *outbox) error {
 	return tx.Err()
 }
 
-// remove takes an event out of an outbox, if it is there.
+// remove deletes an event from the named endpoint's outbox, if it is still queued.
 func (o *outbox) remove(tx kv.Txn, name, key string) error {
 	full := outPrefix + repoSubkey(name, key)
 	if _, err := tx.Get(full); errors.Is(err, kv.ErrNotFound) {
-		return nil // it gave way meanwhile
+		return nil // already dropped because the outbox was full
 	} else if err != nil {
 		return fmt.Errorf("reading an outbox: %w", err)
 	}
@@ -111,7 +110,7 @@ type pendingEvent struct {
 	raw   []byte
 }
 
-// peekOutbox gives the first events of an outbox.
+// peekOutbox returns up to limit of the oldest events in the named outbox, without removing them.
 func (s *Service) peekOutbox(name string, most int) ([]pendingEvent, error) {
 	var list []pendingEvent
 	err := s.bucket.View(func(tx kv.Txn) error {
@@ -121,7 +120,7 @@ func (s *Service) peekOutbox(name string, most int) ([]pendingEvent, error) {
 		}
 		for key, raw := range tx.Each(outPrefix+repoSubkey(name, ""), seqKey(o.Low)) {
 			w := pendingEvent{key: key, raw: raw}
-			_ = json.Unmarshal(raw, &w.event) // a damaged one is refused by the endpoint, or too old
+			_ = json.Unmarshal(raw, &w.event) // a corrupt event becomes a dead letter when the endpoint rejects it
 			list = append(list, w)
 			if len(list) == most {
 				break
@@ -142,7 +141,7 @@ type deadLetter struct {
 	Event  json.RawMessage `json:"event"`
 }
 
-// ack takes out of an outbox what was delivered, and what was given up.
+// ack removes the delivered events from the named outbox, and moves dead to the dead letters with the reason why.
 func (s *Service) ack(name string, delivered []string, dead []pendingEvent, why string) error {
 	if len(delivered)+len(dead) == 0 {
 		return nil
@@ -170,7 +169,7 @@ func (s *Service) ack(name string, delivered []string, dead []pendingEvent, why 
 	return nil
 }
 
-// addDeadLetter puts an event among the dead letters.
+// addDeadLetter moves w from the outbox to the dead letters, and evicts the oldest beyond limit.
 func (o *outbox) addDeadLetter(tx kv.Txn, name string, w pendingEvent, l deadLetter, most int) error {
 	if !json.Valid(l.Event) {
 		l.Event, _ = json.Marshal(string(l.Event))
@@ -200,7 +199,7 @@ func (o *outbox) addDeadLetter(tx kv.Txn, name string, w pendingEvent, l deadLet
 	return nil
 }
 
-// dropOutboxes removes those of endpoints that are no longer configured.
+// dropOutboxes deletes the outboxes and dead letters of endpoints that are no longer configured.
 func (s *Service) dropOutboxes() error {
 	configured := map[string]bool{}
 	for _, ep := range s.endpoints {

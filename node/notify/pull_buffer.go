@@ -9,29 +9,27 @@ import (
 	"github.com/dockchains/dockchain/node/internal/views"
 )
 
-// Nobody waits for a pull of our registry to be counted, and there are many: they are
-// gathered in memory, and many of them cost one write of the records that they share.
-// A kill loses those of the time given here; a stop none, and whoever looks at the
-// statistics finds all of them.
+// Local pulls are frequent and need not be counted synchronously, so they are buffered in memory and written together.
+// A crash loses at most one flush delay's worth. A clean shutdown, and every read of the statistics, flushes the
+// buffer.
 
 const (
-	// flushDelay is how long pulls wait to be written with others, and notifyDelay the
-	// same where an endpoint is told of them.
+	// flushDelay is how long pulls are buffered. notifyDelay applies instead if an endpoint receives pull events.
 	flushDelay  = time.Minute
 	notifyDelay = time.Second
-	// flushThreshold are written at once.
+	// flushThreshold is the number of buffered pulls that triggers an immediate write.
 	flushThreshold = 2000
 )
 
-// pullBuffer are events of our registry that are not written yet.
+// pullBuffer holds local registry events that are not written yet.
 type pullBuffer struct {
 	items     []item
-	count     uint64 // of all that ever were in it
+	count     uint64 // last sequence number assigned
 	wait      time.Duration
 	threshold int
-	nonEmpty  chan struct{} // has an element once there is an event
-	flushNow  chan struct{} // has one when they are to be written now
-	noRefs    bool          // nobody is told what a manifest refers to
+	nonEmpty  chan struct{} // signalled when an event is added
+	flushNow  chan struct{} // signalled to request an immediate write
+	noRefs    bool          // no endpoint wants manifest references
 }
 
 func newPullBuffer(cfg Config) pullBuffer {
@@ -51,8 +49,7 @@ func (g *pullBuffer) drain() []item {
 	return items
 }
 
-// queue puts an event of our registry among those that are written when there is
-// time.
+// queue buffers a local event for a later write, or drops it if the buffer is full.
 func (s *Service) queue(it item) {
 	g := &s.pulls
 	if g.noRefs && it.event.Target.kind() != kindIndex {
@@ -75,8 +72,7 @@ func (s *Service) queue(it item) {
 	}
 }
 
-// requeuePulls queues pulls again that were not written, before those that came
-// meanwhile.
+// requeuePulls puts pulls back at the front of the buffer after a failed write.
 func (s *Service) requeuePulls(pulls []item) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -88,7 +84,7 @@ func (s *Service) requeuePulls(pulls []item) {
 	s.pulls.items = all
 }
 
-// flushPulls writes those that wait, if there are any.
+// flushPulls writes the buffered pulls, if any.
 func (s *Service) flushPulls() error {
 	s.mu.Lock()
 	n := len(s.pulls.items)
@@ -125,8 +121,7 @@ func (s *Service) runPullWriter(ctx context.Context) {
 	}
 }
 
-// flushForRead has the statistics complete for whoever reads them. Where nothing can be
-// written they are as they were.
+// flushForRead writes the buffered pulls so that a reader sees current statistics. A failure is only logged.
 func (s *Service) flushForRead() {
 	if err := s.flushPulls(); err != nil {
 		s.log.Warn("cannot count pulls yet", "err", err)

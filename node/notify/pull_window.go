@@ -9,50 +9,47 @@ import (
 	"time"
 )
 
-// A pull is many requests: a client asks for the tag (HEAD), for the index, for
-// the manifest of its platform, for blobs. What of it counts is told by a window:
-// the last requests for manifests of one client in one repository, in the order of
-// the times that the events carry. The same events give the same count in whatever
-// order they come.
+// One pull consists of several requests: a HEAD for the tag, then GETs for the index, a platform manifest and blobs.
+// To count it once, a window keeps a client's recent manifest requests in a repository, sorted by event time. The
+// count does not depend on the order in which events arrive.
 
 const (
-	// samePullWindow is how long after an index the manifests in it are part of the same
-	// pull, and after a HEAD the GET of what it told.
+	// samePullWindow is the longest gap between requests of one pull: from an index to its manifests, or from a HEAD
+	// to the GET of that digest.
 	samePullWindow = 60 * time.Second
-	// maxWindow bounds the requests of one window.
+	// maxWindow is the maximum number of requests in a pullWindow.
 	maxWindow = 64
-	// maxChildren bounds what is remembered of an index' references.
+	// maxChildren is the maximum number of child manifests remembered for an index.
 	maxChildren = 32
-	// reorderTolerance is how far requests that come in order may be out of it: two answers at
-	// one time.
+	// reorderTolerance is how far local events may be out of order because of concurrent requests.
 	reorderTolerance = 2 * time.Second
-	// requeueAfter is how much older than its client a window may look.
+	// requeueAfter is how stale a window's position in the eviction queue may become before it is updated.
 	requeueAfter = time.Hour
 )
 
 // manifestRequest is one request for a manifest.
 type manifestRequest struct {
 	Time   time.Time `json:"t"`
-	ID     string    `json:"id"` // breaks ties
+	ID     string    `json:"id"` // orders requests with equal times
 	Kind   kind      `json:"k"`
 	Head   bool      `json:"h,omitempty"`
 	Digest string    `json:"d,omitempty"`
 	Tag    string    `json:"tag,omitempty"`
-	Kids   []string  `json:"kids,omitempty"` // of an index, where the event tells them
+	Kids   []string  `json:"kids,omitempty"` // childKey of each manifest in an index, if the event lists them
 	Actor  string    `json:"a,omitempty"`
 
-	Counted bool   `json:"c,omitempty"` // as a pull
+	Counted bool   `json:"c,omitempty"` // counted as a pull
 	As      string `json:"as,omitempty"`
-	Fixed   bool   `json:"f,omitempty"` // what explains it may be forgotten: it stays as it was judged
+	Fixed   bool   `json:"f,omitempty"` // never reclassified, because related requests may be evicted
 }
 
-// pullWindow is the requests of a client, in the order of their times.
+// pullWindow holds one client's recent manifest requests in a repository, sorted by time.
 type pullWindow struct {
 	Asks   []manifestRequest `json:"asks"`
-	Queued time.Time         `json:"q,omitzero"` // its time in the queue; zero: that of its newest request
+	Queued time.Time         `json:"q,omitzero"` // time in the eviction queue; zero means that of the newest request
 }
 
-// queueTime is its time in the queue; zero: it is not there.
+// queueTime returns the window's time in the eviction queue, or zero if it is not queued.
 func (w *pullWindow) queueTime() time.Time {
 	if w.Queued.IsZero() {
 		return w.newest()
@@ -60,7 +57,7 @@ func (w *pullWindow) queueTime() time.Time {
 	return w.Queued
 }
 
-// newest is the time of the last of them.
+// newest returns the time of the latest request, or zero if the window is empty.
 func (w *pullWindow) newest() time.Time {
 	if len(w.Asks) == 0 {
 		return time.Time{}
@@ -68,13 +65,13 @@ func (w *pullWindow) newest() time.Time {
 	return w.Asks[len(w.Asks)-1].Time
 }
 
-// pullDelta is what becomes of a request in the eyes of later, or earlier, ones.
+// pullDelta is a change to the pull count that results from classifying or reclassifying a request.
 type pullDelta struct {
 	request manifestRequest
 	delta   int64 // +1 or -1 pulls
 }
 
-// add takes a request in and tells what counts now, and what no longer does.
+// add inserts a request, reclassifies the window, and returns the changes to the pull count.
 func (w *pullWindow) add(a manifestRequest) []pullDelta {
 	i, _ := slices.BinarySearchFunc(w.Asks, a, func(x, y manifestRequest) int {
 		return cmp.Or(x.Time.Compare(y.Time), cmp.Compare(x.ID, y.ID))
@@ -87,7 +84,7 @@ func (w *pullWindow) add(a manifestRequest) []pullDelta {
 	return changes
 }
 
-// evictOldest drops the oldest request that explains no other, or else the oldest.
+// evictOldest drops the oldest uncounted manifest GET, which no other request depends on, or else the oldest request.
 func (w *pullWindow) evictOldest() {
 	i := slices.IndexFunc(w.Asks, func(a manifestRequest) bool { return !a.Head && a.Kind == kindManifest && !a.Counted })
 	if i < 0 {
@@ -99,11 +96,11 @@ func (w *pullWindow) evictOldest() {
 	w.Asks = slices.Delete(w.Asks, i, i+1)
 }
 
-// compact forgets what explains no later request, where these come in order: all but
-// the last index and the HEADs that no GET followed yet. What stays is judged for good.
+// compact drops the requests that cannot affect future ones, assuming in-order arrival. It keeps very recent requests,
+// the last index, and HEADs still awaiting a GET, and freezes classifications that may depend on a dropped request.
 func (w *pullWindow) compact() {
 	newest, index := w.newest(), -1
-	heads := map[string]int{} // the last one of a digest that no GET followed
+	heads := map[string]int{} // per digest, the last HEAD not followed by a GET
 	for i, a := range w.Asks {
 		switch {
 		case a.Head:
@@ -115,7 +112,7 @@ func (w *pullWindow) compact() {
 		delete(heads, a.Digest)
 	}
 	kept := w.Asks[:0]
-	var gone time.Time // the time of the last that is forgotten
+	var gone time.Time // time of the last dropped request
 	for i, a := range w.Asks {
 		last, waits := heads[a.Digest]
 		explains := i == index || a.Head && waits && last == i
@@ -130,11 +127,11 @@ func (w *pullWindow) compact() {
 	w.Asks = kept
 }
 
-// classify decides which requests are pulls.
+// classify decides which requests count as pulls, and returns the changes since the last call.
 func (w *pullWindow) classify() []pullDelta {
 	var changes []pullDelta
-	heads := map[string]*manifestRequest{} // by digest, those that no GET followed yet
-	var index *manifestRequest             // the last one
+	heads := map[string]*manifestRequest{} // per digest, the HEAD not yet followed by a GET
+	var index *manifestRequest             // most recent request for an index
 	for i := range w.Asks {
 		a := &w.Asks[i]
 		if a.Head {
@@ -164,7 +161,8 @@ func (w *pullWindow) classify() []pullDelta {
 	return changes
 }
 
-// isPull tells whether a GET is a pull of its own, and by which tag.
+// isPull reports whether the GET a starts a new pull, and for which tag. head and index are the preceding HEAD of its
+// digest and the preceding index request, or nil.
 func (w *pullWindow) isPull(a, head, index *manifestRequest) (bool, string) {
 	switch {
 	case a.Tag != "":
@@ -179,13 +177,13 @@ func (w *pullWindow) isPull(a, head, index *manifestRequest) (bool, string) {
 	return a.Kind == kindIndex, ""
 }
 
-// childKey is what is remembered of a digest in an index.
+// childKey returns a short hash of a child manifest's digest, to save space.
 func childKey(digest string) string {
 	sum := sha256.Sum256([]byte(digest))
 	return hex.EncodeToString(sum[:6])
 }
 
-// childKeys are those of an index, unless there are too many.
+// childKeys returns the childKey of each manifest in an index, or nil if there are more than maxChildren.
 func childKeys(refs []Reference) []string {
 	if len(refs) > maxChildren {
 		return nil
@@ -199,8 +197,7 @@ func childKeys(refs []Reference) []string {
 	return all
 }
 
-// clientKey tells clients apart: by host, program and name. The port is another one
-// for each connection.
+// clientKey identifies a client by host, user agent and user name. It ignores the port, which differs per connection.
 func clientKey(e Event) string {
 	host, _, err := net.SplitHostPort(e.Request.Addr)
 	if err != nil {

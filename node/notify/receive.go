@@ -10,13 +10,12 @@ import (
 	"strings"
 )
 
-// Handler takes envelopes that registries post, and the notifications of other services.
-// It answers 200 once all of an envelope is durable, whatever is in it: whoever sent an
-// event that is odd would send it again for ever if it were refused, and nothing after it.
-// A notification of another service of which nothing is counted gets 422 and the reason.
-// Who shows another token than this one (where there is one), as a bearer token or as the
-// password in the URL, gets 401, a body over MaxBody 413, another method 405, and while
-// nothing can be written everybody 503. OPTIONS answers the handshake of web hooks.
+// Handler returns the HTTP handler for registry notifications. It responds 200 once an envelope is durable, even if
+// events are malformed, because a rejected sender would retry forever and send nothing else. Other webhook formats get
+// 422 with the reason if nothing can be counted.
+//
+// A non-empty token must be presented as a bearer token or basic-auth password, or the status is 401. A body over
+// MaxBody gets 413, a wrong method 405, and a storage failure 503. OPTIONS serves the CloudEvents handshake.
 func (s *Service) Handler(token string) http.Handler {
 	want := sha256.Sum256([]byte(token))
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -26,7 +25,7 @@ func (s *Service) Handler(token string) http.Handler {
 			return
 		}
 		scheme, given, _ := strings.Cut(r.Header.Get("Authorization"), " ")
-		_, password, basic := r.BasicAuth() // services that take no header take https://any:TOKEN@HOST/events
+		_, password, basic := r.BasicAuth() // senders without custom headers use https://any:TOKEN@HOST/events
 		if basic {
 			given = password
 		}
@@ -87,21 +86,20 @@ func (s *Service) receive(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(http.StatusOK)
 }
 
-// Receive takes an envelope in, and returns when it is durable. It fails only when
-// nothing can be written.
+// Receive durably records the events in a notification body. It fails only on a storage error.
 func (s *Service) Receive(body []byte) error {
 	_, err := s.ingest(body)
 	return err
 }
 
-// ingest is Receive, and tells why nothing is counted of what is no envelope.
+// ingest is like Receive, but also returns why a body that is not an envelope yielded no events.
 func (s *Service) ingest(body []byte) (refused, err error) {
 	p := parsePayload(body)
 	j := &job{odds: p.odds}
 	now := s.cfg.Now()
 	for _, e := range p.events {
 		if p.single && e.ID == "" && e.Timestamp.IsZero() {
-			e.ID = "received " + rand.Text() // Quay says the same of each push of a tag
+			e.ID = "received " + rand.Text() // Quay's payload is identical for every push of a tag
 		}
 		j.items = append(j.items, item{event: e, received: now})
 	}

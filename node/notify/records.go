@@ -12,7 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// Prefixes of keys; the package comment tells what is below them.
+// Database keys and key prefixes. The package comment describes their values.
 const (
 	metaKey          = "meta"
 	idPrefix         = "id/"
@@ -30,27 +30,27 @@ const (
 	deadPrefix       = "dead/"
 )
 
-// meta is what is counted over all records.
+// meta holds the global counters of the bucket.
 type meta struct {
-	Seq     uint64 `json:"seq"`     // the last number given to an id, an odd event or one in an outbox
-	IDs     int    `json:"ids"`     // remembered
-	IDLow   uint64 `json:"id_low"`  // none before this one is
-	Repos   int    `json:"repos"`   //
-	Windows int    `json:"windows"` //
-	Odd     int    `json:"odd"`     // kept
-	OddLow  uint64 `json:"odd_low"` //
-	Dropped int64  `json:"dropped"` // odd events that gave way to newer ones
+	Seq     uint64 `json:"seq"`     // last sequence number used for an ID, or a quarantined or queued event
+	IDs     int    `json:"ids"`     // number of remembered event IDs
+	IDLow   uint64 `json:"id_low"`  // lower bound on the remembered IDs' sequence numbers
+	Repos   int    `json:"repos"`   // number of repositories
+	Windows int    `json:"windows"` // number of client windows
+	Odd     int    `json:"odd"`     // number of quarantined events
+	OddLow  uint64 `json:"odd_low"` // lower bound on the quarantined events' sequence numbers
+	Dropped int64  `json:"dropped"` // number of events evicted from quarantine
 
-	Instance string `json:"instance,omitempty"` // that last wrote pulls of our registry
-	Pulls    uint64 `json:"pulls,omitempty"`    // the number of the last one, which it gave
+	Instance string `json:"instance,omitempty"` // the Service instance that last wrote local pulls
+	Pulls    uint64 `json:"pulls,omitempty"`    // sequence number of the last pull that Instance wrote
 }
 
 func seqKey(n uint64) string { return fmt.Sprintf("%020d", n) }
 
-// repoSubkey joins the name of a repository and what is of it. Names have no spaces.
+// repoSubkey joins a repository name and a subkey with a space, which names cannot contain.
 func repoSubkey(repo, what string) string { return repo + " " + what }
 
-// idKey is under which an event is known: its id, or where it has none, all of it.
+// idKey returns an event's deduplication key: a hash of its ID, or of the whole event if it has none.
 func idKey(e Event) string {
 	b := []byte("id\x00" + e.ID)
 	if e.ID == "" {
@@ -61,8 +61,8 @@ func idKey(e Event) string {
 	return hex.EncodeToString(sum[:16])
 }
 
-// load reads a record. One that is damaged is as good as none: statistics that
-// stop for it would block whoever sends.
+// load decodes the JSON record at key. It treats a corrupt record as missing, because an error would block the sending
+// registry.
 func load[T any](tx kv.Txn, key string, into *T) (found bool, err error) {
 	b, err := tx.Get(key)
 	if errors.Is(err, kv.ErrNotFound) {
@@ -90,7 +90,7 @@ func save(tx kv.Txn, key string, v any) error {
 	return nil
 }
 
-// changedRecords are the records of one prefix that a transaction changes.
+// changedRecords is a transaction's write-back cache for the records under one key prefix.
 type changedRecords[T any] struct {
 	prefix string
 	vals   map[string]*T
@@ -100,7 +100,7 @@ func newChangedRecords[T any](prefix string) changedRecords[T] {
 	return changedRecords[T]{prefix, map[string]*T{}}
 }
 
-// get gives a record to change, and whether there was one.
+// get returns the record at key for modification, creating it if needed, and reports whether it existed.
 func (s *changedRecords[T]) get(tx kv.Txn, key string) (v *T, found bool, err error) {
 	if v, found = s.vals[key]; found {
 		return v, true, nil
@@ -113,7 +113,7 @@ func (s *changedRecords[T]) get(tx kv.Txn, key string) (v *T, found bool, err er
 	return v, found, nil
 }
 
-// flush writes what get gave, and forgets it.
+// flush writes all records returned by get, and clears the cache.
 func (s *changedRecords[T]) flush(tx kv.Txn) error {
 	for key, v := range s.vals {
 		if err := save(tx, s.prefix+key, v); err != nil {
@@ -124,7 +124,7 @@ func (s *changedRecords[T]) flush(tx kv.Txn) error {
 	return nil
 }
 
-// The records of a repository. Names are in the keys.
+// Stored statistics of a repository and of its days, tags and users. The database key holds the repository's name.
 type (
 	repoRecord  = views.RepositoryStats
 	dayRecord   = views.StatsDay

@@ -14,30 +14,29 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// Service takes events in, counts them, and tells others. Its methods may be
-// called concurrently.
+// Service receives registry events, maintains statistics, and delivers webhooks. It is safe for concurrent use.
 type Service struct {
 	cfg       Config
 	log       *slog.Logger
 	bucket    kv.Bucket
 	endpoints []*endpoint
-	instance  string // of the source of our events, another one after each start
+	instance  string // random Source.InstanceID of local events, new on each start
 	bodies    *semaphore.Weighted
 
 	mu      sync.Mutex
-	waiting []*job // for the next group
-	busy    bool   // somebody writes
+	waiting []*job // jobs for the next group commit
+	busy    bool   // a group commit is in progress
 	pulls   pullBuffer
 
 	counts counts
 }
 
-// counts are since the start.
+// counts holds the event counters since startup.
 type counts struct {
 	received, duplicates, odd, own, dropped, failed atomic.Int64
 }
 
-// New opens the records in a bucket. Nothing is sent before Run.
+// New returns a Service that stores its records in bucket. Nothing is sent before Run.
 func New(cfg Config, bucket kv.Bucket, log *slog.Logger) (*Service, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("notifications: %w", err)
@@ -57,7 +56,7 @@ func New(cfg Config, bucket kv.Bucket, log *slog.Logger) (*Service, error) {
 	return s, nil
 }
 
-// Run writes pulls and tells the endpoints until ctx ends.
+// Run flushes buffered pulls and delivers events to the endpoints until ctx ends.
 func (s *Service) Run(ctx context.Context) error {
 	if err := s.dropOutboxes(); err != nil {
 		s.log.Warn("cannot remove the outboxes of former endpoints", "err", err)
@@ -81,30 +80,30 @@ func (s *Service) Run(ctx context.Context) error {
 // Close writes the pulls that were observed after Run ended.
 func (s *Service) Close() error { return s.flushPulls() }
 
-// Stats is what was done since the start, and what waits.
+// Stats holds the event counters since startup and the state of each endpoint.
 type Stats struct {
-	Received   int64 // events posted here
-	Duplicates int64 // of those, known before
-	Odd        int64 // put aside
-	Own        int64 // of our registry
-	Dropped    int64 // pulls of our registry that there was no room for
+	Received   int64 // events received from other registries
+	Duplicates int64 // events ignored as duplicates
+	Odd        int64 // events quarantined
+	Own        int64 // events of the local registry
+	Dropped    int64 // local events dropped because the buffer was full
 	Failed     int64 // events that could not be written
 	Endpoints  []EndpointStats
 }
 
-// EndpointStats is an outbox.
+// EndpointStats holds the delivery statistics of one endpoint.
 type EndpointStats struct {
 	Name       string
-	Pending    int64 // events that wait
+	Pending    int64 // queued events
 	Delivered  int64
 	Failures   int64 // attempts that failed
-	Dropped    int64 // events that gave way to newer ones
-	Dead       int64 // events given up
-	LastStatus int   // of the last answer; 0: none came
+	Dropped    int64 // events dropped because the outbox was full
+	Dead       int64 // events that became dead letters
+	LastStatus int   // HTTP status of the last attempt; 0 if there was no response
 	LastError  string
 }
 
-// Stats counts.
+// Stats returns a snapshot of the service's counters.
 func (s *Service) Stats() Stats {
 	c := &s.counts
 	st := Stats{

@@ -15,13 +15,13 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// Bounds of a page.
+// Default and maximum number of repositories per page.
 const (
 	defaultLimit = 100
 	maxLimit     = 1000
 )
 
-// Repositories gives a page of the statistics of repositories.
+// Repositories returns one page of repository statistics, filtered and sorted as req specifies.
 func (s *Service) Repositories(_ context.Context, req views.StatsRequest) (views.StatsPage, error) {
 	less, err := order(req)
 	if err != nil {
@@ -47,7 +47,7 @@ func (s *Service) Repositories(_ context.Context, req views.StatsRequest) (views
 				return fmt.Errorf("the page after it: %w", err)
 			}
 			from, _ = slices.BinarySearchFunc(list, last, func(x, y repoRecord) int {
-				return cmp.Or(less(x, y), -1) // the first that comes after it
+				return cmp.Or(less(x, y), -1) // find the first record after last
 			})
 		}
 		page.Repositories = append(page.Repositories, list[from:min(from+req.Limit, len(list))]...)
@@ -82,7 +82,7 @@ func repositoriesIn(tx kv.Txn, query string) ([]repoRecord, error) {
 	return list, tx.Err()
 }
 
-// repositoryIn gives the record of a repository, or ErrNotFound.
+// repositoryIn returns the statistics of the named repository, or ErrNotFound.
 func repositoryIn(tx kv.Txn, name string) (repoRecord, error) {
 	var r repoRecord
 	if err := checkRepository(name); err != nil {
@@ -95,7 +95,7 @@ func repositoryIn(tx kv.Txn, name string) (repoRecord, error) {
 	return publicStats(r), err
 }
 
-// publicStats is a record as others see it: what was pushed again is not deleted.
+// publicStats prepares r for display by clearing Deleted if the repository was pushed to afterwards.
 func publicStats(r repoRecord) repoRecord {
 	if r.LastPush.After(r.Deleted) {
 		r.Deleted = time.Time{}
@@ -103,7 +103,7 @@ func publicStats(r repoRecord) repoRecord {
 	return r
 }
 
-// order gives the comparison that a request asks for; names settle ties.
+// order returns the comparison function for req's sort order. Ties are broken by name.
 func order(req views.StatsRequest) (func(x, y repoRecord) int, error) {
 	by := map[string]func(x, y repoRecord) int{
 		views.SortPulls:    func(x, y repoRecord) int { return cmp.Compare(x.Pulls, y.Pulls) },
@@ -135,7 +135,7 @@ func order(req views.StatsRequest) (func(x, y repoRecord) int, error) {
 	}, nil
 }
 
-// Repository gives all that is known of one.
+// Repository returns the named repository's statistics, with breakdowns by day, tag and user.
 func (s *Service) Repository(_ context.Context, name string) (views.RepositoryDetail, error) {
 	s.flushForRead()
 	d := views.RepositoryDetail{History: []views.StatsDay{}, ByTag: []views.StatsTag{}, ByActor: []views.StatsActor{}}
@@ -167,7 +167,7 @@ func (s *Service) Repository(_ context.Context, name string) (views.RepositoryDe
 	return d, err
 }
 
-// loadPrefix gives the records below a prefix that can be read.
+// loadPrefix appends the records under prefix to list, skipping corrupt ones.
 func loadPrefix[T any](tx kv.Txn, prefix string, list []T) []T {
 	for _, value := range tx.Each(prefix, "") {
 		var v T
@@ -178,10 +178,10 @@ func loadPrefix[T any](tx kv.Txn, prefix string, list []T) []T {
 	return list
 }
 
-// localUser is who sets stars here.
+// localUser is the user name under which this node's stars are stored.
 const localUser = "me"
 
-// Star gives a repository the star of this node's user, or takes it back.
+// Star adds or removes the local user's star on a repository.
 func (s *Service) Star(_ context.Context, name string, on bool) error {
 	if err := checkRepository(name); err != nil {
 		return fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)

@@ -11,11 +11,10 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// maxEventsPage bounds a page of events; each of them has up to 32 KiB.
+// maxEventsPage is the maximum number of events per page. Each can have up to 32 KiB.
 const maxEventsPage = 100
 
-// KeptEvents gives a page of the events that were put aside or given up, the oldest
-// first; those given up by endpoint.
+// KeptEvents returns a page of quarantined events or dead letters, oldest first. Dead letters are grouped by endpoint.
 func (s *Service) KeptEvents(_ context.Context, req views.KeptEventsRequest) (views.KeptEventsPage, error) {
 	page := views.KeptEventsPage{Events: []views.KeptEvent{}}
 	prefix, read := quarantinePrefix, readOdd
@@ -51,7 +50,7 @@ func (s *Service) KeptEvents(_ context.Context, req views.KeptEventsRequest) (vi
 	return page, err
 }
 
-// readOdd and readDead read records; a damaged one has no more than its key.
+// readOdd decodes a quarantine record. It returns a placeholder for a corrupt one.
 
 func readOdd(_ string, value []byte) views.KeptEvent {
 	var r oddRecord
@@ -59,7 +58,7 @@ func readOdd(_ string, value []byte) views.KeptEvent {
 		return damagedEvent
 	}
 	raw := json.RawMessage(r.Raw)
-	if !json.Valid(raw) { // or cut off
+	if !json.Valid(raw) { // malformed or truncated, so show it as a string
 		raw, _ = json.Marshal(string(r.Raw))
 	}
 	return views.KeptEvent{At: r.Received, Reason: r.Reason, Event: raw}

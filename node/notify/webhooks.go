@@ -15,8 +15,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/views"
 )
 
-// Registries that are not built on distribution post one notification at a time, each in a
-// form of its own. A field that only one of them has tells whose it is.
+// webhookFormats returns the parsers for registries that have their own webhook format. Each format
+// is recognized by a top-level field that only it has.
 //
 // They are specified at:
 //   - https://goharbor.io/docs/main/working-with-projects/project-configuration/configure-webhooks/
@@ -45,14 +45,14 @@ type webhookFormat struct {
 
 var (
 	errUnknownFormat = errors.New("its format is unknown: use the notifications of distribution, GitLab, Harbor, Quay, Docker Hub, GitHub, Gitea, Azure Container Registry or Amazon ECR")
-	// errPing: a service tries whether anybody is there.
+	// errPing means that the notification only tests connectivity.
 	errPing = errors.New("there is nothing to count in it")
 )
 
-// readHook reads what one of the services posts. What tells of no push, pull or deletion
-// is an error that says so.
+// readHook converts a vendor-specific webhook body to events. It returns an error if the body reports anything but
+// pushes, pulls or deletions.
 func readHook(body []byte) ([]Event, error) {
-	if text, ok := bytes.CutPrefix(body, []byte("payload=")); ok { // a form, as GitHub and Gitea may send it
+	if text, ok := bytes.CutPrefix(body, []byte("payload=")); ok { // GitHub and Gitea may form-encode the JSON
 		if s, err := url.QueryUnescape(string(text)); err == nil {
 			body = []byte(s)
 		}
@@ -101,19 +101,19 @@ func readNotice(body []byte) ([]Event, error) {
 	return nil, errUnknownFormat
 }
 
-// notCounted tells what a notification is about, where that is no image that came or went.
+// notCounted returns the error for a notification whose type, what, is not an image push, pull or deletion.
 func notCounted(what string) error {
 	return fmt.Errorf("%q is not counted: only pushes, pulls and deletions of images are", excerpt(what))
 }
 
-// webhookEvent makes an event of what a service told. A tag may be a digest in its place.
+// webhookEvent builds an Event from a vendor's webhook fields. A digest passed as tag is treated as the digest.
 func webhookEvent(action, repository, tag, digest string) Event {
 	if strings.Contains(tag, ":") {
 		tag, digest = "", tag
 	}
 	e := Event{Action: action, Target: Target{Repository: strings.ToLower(repository), Tag: tag, Digest: digest}}
 	if action != views.ActionDelete {
-		e.Target.MediaType = "application/vnd.oci.image.manifest.v1+json" // none tells, and blobs are not told of
+		e.Target.MediaType = "application/vnd.oci.image.manifest.v1+json" // vendors omit it, and report only manifests
 	}
 	return e
 }
@@ -126,7 +126,7 @@ func unixTime(seconds json.Number) time.Time {
 	return time.Unix(int64(n), 0).UTC()
 }
 
-// harborData is what both forms of Harbor's have.
+// harborData is the payload common to Harbor's native and CloudEvents webhooks.
 type harborData struct {
 	Resources []struct {
 		Digest string `json:"digest"`
@@ -139,7 +139,7 @@ type harborData struct {
 	} `json:"repository"`
 }
 
-// harborActions are those of Harbor 2, of its CloudEvents, and of Harbor 1.
+// harborActions maps the event types of Harbor 2, its CloudEvents format, and Harbor 1 to actions.
 var harborActions = map[string]string{
 	"PUSH_ARTIFACT": views.ActionPush, "PULL_ARTIFACT": views.ActionPull, "DELETE_ARTIFACT": views.ActionDelete,
 	"harbor.artifact.pushed": views.ActionPush, "harbor.artifact.pulled": views.ActionPull, "harbor.artifact.deleted": views.ActionDelete,
@@ -180,8 +180,7 @@ func readHarbor(body []byte) ([]Event, error) {
 	return n.Data.events(n.Type, n.Operator, unixTime(n.Time))
 }
 
-// readCloudEvent reads the envelopes of CloudEvents and of Azure's Event Grid, in which
-// Harbor and Azure tell the same as without.
+// readCloudEvent parses a Harbor or Azure notification that is wrapped in a CloudEvents or Event Grid envelope.
 func readCloudEvent(body []byte) ([]Event, error) {
 	var n struct {
 		ID       string          `json:"id"`
@@ -200,7 +199,7 @@ func readCloudEvent(body []byte) ([]Event, error) {
 	}
 	var data struct {
 		harborData
-		Custom harborData `json:"customData"` // of CDEvents
+		Custom harborData `json:"customData"` // used by the CDEvents format
 	}
 	if !strings.HasPrefix(kind, "harbor.") {
 		return nil, notCounted(kind)
@@ -218,7 +217,7 @@ func readCloudEvent(body []byte) ([]Event, error) {
 	return events, err
 }
 
-// idOf joins what tells one event from all others; without the first of it there is no id.
+// idOf joins parts into an event ID. It returns "" if the first part is empty or "0".
 func idOf(parts ...string) string {
 	if parts[0] == "" || parts[0] == "0" {
 		return ""
@@ -299,7 +298,7 @@ func readECR(body []byte) ([]Event, error) {
 	return []Event{e}, nil
 }
 
-// readAzure reads one event in the form of distribution, without an envelope.
+// readAzure parses an Azure Container Registry webhook, which is a single Distribution event without an envelope.
 func readAzure(body []byte) ([]Event, error) {
 	var e Event
 	if err := json.Unmarshal(body, &e); err != nil {

@@ -9,8 +9,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/views"
 )
 
-// packagePayload is an image among the packages of GitHub, which tells of its version, or of
-// Gitea and Forgejo, which are a version each.
+// packagePayload is the package object in a GitHub, Gitea or Forgejo webhook. GitHub nests the version in
+// package_version; the others have it at the top level.
 type packagePayload struct {
 	ID        json.Number `json:"id"`
 	Name      string      `json:"name"`
@@ -19,11 +19,11 @@ type packagePayload struct {
 		Login string `json:"login"`
 	} `json:"owner"`
 
-	Type    string    `json:"type"` // of Gitea
+	Type    string    `json:"type"` // Gitea only
 	Version string    `json:"version"`
 	Created time.Time `json:"created_at"`
 
-	PackageType string `json:"package_type"` // of GitHub
+	PackageType string `json:"package_type"` // GitHub only
 	Latest      struct {
 		ID       json.Number `json:"id"`
 		Version  string      `json:"version"`
@@ -86,7 +86,8 @@ func (p *packagePayload) event(action string) Event {
 		return e
 	}
 	v := p.Latest
-	// What a pull wants: ghcr.io/owner/name:tag, also where a package belongs to a repository.
+	// Take the name from the pull URL, ghcr.io/owner/name:tag. It is also correct for packages that belong to a
+	// repository.
 	if _, path, ok := strings.Cut(strings.TrimPrefix(v.URL, "https://"), "/"); ok {
 		path, _, _ = strings.Cut(path, "@")
 		name, _, _ = strings.Cut(path, ":")
@@ -95,13 +96,13 @@ func (p *packagePayload) event(action string) Event {
 	switch byDigest := strings.Contains(v.Version, ":"); {
 	case byDigest && e.Target.Digest == "":
 		e.Target.Digest = v.Version
-	case !byDigest && e.Target.Tag == "": // of docker.pkg.github.com
+	case !byDigest && e.Target.Tag == "": // docker.pkg.github.com uses the tag as the version
 		e.Target.Tag = v.Version
 	}
 	if t, err := time.Parse(time.RFC3339, v.Updated); err == nil {
 		e.Timestamp = t
 	}
-	// GitHub tells the same as a package and as a registry_package.
+	// GitHub reports a change as both package and registry_package, so give both the same ID.
 	e.ID = idOf(v.ID.String(), "github", action, e.Target.Tag, v.Updated)
 	return e
 }

@@ -124,11 +124,11 @@ const batchSize = 1000
 // errFull stops Journal.Read when a batch is full.
 var errFull = errors.New("enough at once")
 
-// catchUp counts what the journal has that was not counted.
+// catchUp counts the journal entries added since the last call, and reports whether there were any.
 func (t *Tally) catchUp(ctx context.Context) (changed bool, err error) {
 	if n := t.journal.Number(); n != t.number {
 		t.mu.Lock()
-		if t.number != 0 { // the machine was restored, and its journal begins anew: its days stay
+		if t.number != 0 { // a restore started a new journal; keep the counted days
 			t.running = map[string]*running{}
 		}
 		t.number, t.next = n, 0
@@ -145,7 +145,7 @@ func (t *Tally) catchUp(ctx context.Context) (changed bool, err error) {
 		})
 		switch {
 		case err == nil:
-			next = max(next, t.next+1) // what is left out at the end was damaged
+			next = max(next, t.next+1) // skip corrupt entries at the end
 		case !errors.Is(err, errFull):
 			return changed, err
 		}
@@ -193,14 +193,15 @@ func (t *Tally) count(e runs.Event) {
 }
 
 const (
-	// maxClockLead is how far an event may be ahead of what is certain: the machine may have slept for so long.
+	// maxClockLead is how many days an event may be ahead of Tally.now and still be trusted. The machine may have been
+	// suspended that long.
 	maxClockLead day = 30
-	// firstDay is before all journals, 2026-01-01.
+	// firstDay is 2026-01-01. No journal is older, so earlier times come from a wrong clock.
 	firstDay day = 20_454
 )
 
-// dayOf is the day of an event. One whose clock was years ahead, or began in 1970, counts on the day of
-// the event before it: it must neither push out days that were counted nor add some that never were.
+// dayOf returns the day on which to count an event. An implausible time, such as 1970 or the far future, maps to the
+// previous event's day, so that it neither expires counted days nor invents new ones.
 func (t *Tally) dayOf(at time.Time) day {
 	d, now := dayOf(at), dayOf(t.now())
 	if d >= firstDay && d <= now+maxClockLead {
@@ -213,13 +214,13 @@ func (t *Tally) dayOf(at time.Time) day {
 	return t.last
 }
 
-// onFound takes over in which state a container was, of which nobody saw how it got there.
+// onFound records the state of a container that was discovered without its start or exit being observed.
 func (t *Tally) onFound(e runs.Event, today day) {
 	switch e.Why {
-	case "running", "paused", "restarting": // as engines call it
+	case "running", "paused", "restarting": // Docker's state names
 		t.onRunning(e, today)
 	default:
-		delete(t.running, e.ID) // when it ended is not known: its days count up to the last one seen
+		delete(t.running, e.ID) // exit time unknown, so count no further days
 	}
 }
 
@@ -232,7 +233,7 @@ func (t *Tally) onRunning(e runs.Event, today day) {
 	t.setContainerName(e)
 }
 
-// onEnded counts the days of a container up to its last one.
+// onEnded counts a container's running days through today, and stops tracking it.
 func (t *Tally) onEnded(container string, today day) {
 	if r := t.running[container]; r != nil {
 		t.countRunningDays(r, today)
@@ -240,7 +241,7 @@ func (t *Tally) onEnded(container string, today day) {
 	}
 }
 
-// countRunningDays counts the days on which a container ran since it was looked at last.
+// countRunningDays marks the days from r.seen through today as days on which r's image ran.
 func (t *Tally) countRunningDays(r *running, today day) {
 	if i := t.images[r.imageKey]; i != nil {
 		for d := max(r.seen, today-windowDays); d <= today; d++ {
@@ -251,7 +252,7 @@ func (t *Tally) countRunningDays(r *running, today day) {
 	r.seen = max(r.seen, today)
 }
 
-// advance begins a new day: what ran before more than the window is forgotten.
+// advance moves the current day forward to today, and forgets the days that leave the window.
 func (t *Tally) advance(today day) {
 	if today <= t.today {
 		return
@@ -263,7 +264,7 @@ func (t *Tally) advance(today day) {
 	t.today = today
 }
 
-// countAllRunning counts the days of what runs up to now.
+// countAllRunning brings the day counts of all running containers up to today.
 func (t *Tally) countAllRunning() {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -15,7 +15,7 @@ import (
 // Image shows how an image ran on this machine.
 type Image struct {
 	Name    string `json:"name,omitempty"`    // the reference from which its last containers were made
-	Digest  string `json:"digest,omitempty"`  // digest of its manifest or index, if the Engine knows it
+	Digest  string `json:"digest,omitempty"`  // digest of its manifest or index, if Docker knows it
 	Config  string `json:"config,omitempty"`  // digest of its configuration
 	Release string `json:"release,omitempty"` // AUTHOR/REPOSITORY:TAG if somebody released it
 	runs.Days
@@ -24,17 +24,17 @@ type Image struct {
 	Last    time.Time          `json:"last"` // the last day on which it ran
 }
 
-// Request asks for images.
+// Request filters and orders the results of [Tally.Top].
 type Request struct {
-	// Worst begins with those that ended badly on the most days; else those come first that ran
-	// well on the most.
+	// Worst lists only images with failures, those with the most failed days first. By default, the most clean days
+	// come first.
 	Worst bool
-	// Image is what a name, digest or reference has to have in it. "": all.
+	// Image filters by a substring of the name or a prefix of a digest. Empty matches all images.
 	Image string
-	Limit int // 0: all
+	Limit int // maximum number of results; 0 means no limit
 }
 
-// Top gives images in their order, and how many there are.
+// Top returns the highest-ranked images that match req, and the total number of matches.
 func (t *Tally) Top(req Request) ([]Image, int) {
 	t.countAllRunning()
 	t.mu.RLock()
@@ -67,10 +67,10 @@ type rankedImage struct {
 	runs.Days
 }
 
-// ranking keeps the first of many images.
+// ranking collects the top limit images and counts all candidates.
 type ranking struct {
 	worst bool
-	limit int // 0: all
+	limit int // 0 means no limit
 	total int
 	top   []rankedImage
 }
@@ -115,7 +115,7 @@ func (r *ranking) sorted() []rankedImage {
 	return r.top
 }
 
-// matches reports whether somebody means an image so: by a digest, its beginning, or words of its name.
+// matches reports whether the query is a substring of the image's name, or a digest prefix of at least six digits.
 func (i *image) matches(typed string) bool {
 	if typed == "" {
 		return true
@@ -129,11 +129,11 @@ func (i *image) matches(typed string) bool {
 	return strings.Contains(i.name, typed)
 }
 
-// OwnDays are those of an image by the digest of its manifest or index.
+// OwnDays returns the clean and failed days, on this machine, of the image with the given manifest or index digest.
 func (t *Tally) OwnDays(image digest.Digest) runs.Days { return t.Days(string(image)) }
 
-// Ran are the days of all images that ran from a day on, and before another, by the digest of
-// their manifest or index.
+// Ran returns the clean and failed days within [from, to) of every image that ran then, keyed by manifest or index
+// digest.
 func (t *Tally) Ran(from, to time.Time) map[digest.Digest]runs.Days {
 	t.countAllRunning()
 	t.mu.RLock()
@@ -155,7 +155,7 @@ func (t *Tally) Ran(from, to time.Time) map[digest.Digest]runs.Days {
 	return out
 }
 
-// Days are those of an image by the digest of its manifest or index, or of its configuration.
+// Days returns the clean and failed days of the image with the given manifest, index or config digest.
 func (t *Tally) Days(digest string) (d runs.Days) {
 	t.countAllRunning()
 	t.mu.RLock()

@@ -32,7 +32,7 @@ type NameClaim struct {
 
 // Attest encodes the claim as a statement for the log of c.By.
 func (c *NameClaim) Attest() (*Attest, error) {
-	if err := errors.Join(checkAuthor("who claims a name", c.By), CheckClaimedName(c.Name)); err != nil {
+	if err := errors.Join(checkAuthor("claiming author", c.By), CheckClaimedName(c.Name)); err != nil {
 		return nil, err
 	}
 	b := appendString([]byte(`{"name":`), c.Name)

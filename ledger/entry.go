@@ -111,7 +111,7 @@ func (e *Entry) readPredicate(r *jsonReader, head statementHead) error {
 		return fmt.Errorf("%w: it was written for another log", ErrWrongAuthor)
 	}
 	if seq != e.Index {
-		return fmt.Errorf("%w: it was written as entry %d and stands at %d", ErrBadEntry, seq, e.Index)
+		return fmt.Errorf("%w: it was written as entry %d but is at index %d", ErrBadEntry, seq, e.Index)
 	}
 	if e.Statement == nil {
 		return checkField(isText(e.Type, maxPredicateType) && strings.Contains(e.Type, "://"), "the predicate type is not a URI")

@@ -45,7 +45,7 @@ func (l *Ledger) Fault(author AuthorID) (Fault, error) {
 	}
 	keys, err := decodeKeyLog(value)
 	if err == nil && f.overcome(keys.events) {
-		err = fmt.Errorf("%w: the fault of %s is overcome", ErrNotFound, author)
+		err = fmt.Errorf("%w: the fault of %s is resolved", ErrNotFound, author)
 	}
 	return f, err
 }
@@ -107,7 +107,7 @@ func (l *Ledger) authorStateAt(author AuthorID, size uint64) (*authorState, erro
 		return f.apply(e.Index, e.Statement, past)
 	})
 	if err != nil {
-		return nil, fmt.Errorf("adding up the log of %s: %w", author, err)
+		return nil, fmt.Errorf("replaying the log of %s: %w", author, err)
 	}
 	return f, nil
 }
@@ -211,7 +211,7 @@ func (l *Ledger) Accuse(ctx context.Context, p *Proved) error {
 			if leaves, err := l.store.Leaves(s.author, e.Index, e.Index+1); err != nil || string(leaves[0]) != string(e.Leaf) {
 				return fmt.Errorf("accusing %s: %w", e.Author, errors.Join(ErrFork, err)) // p belongs to another history
 			}
-			return fmt.Errorf("accusing %s: %w: entry %d is here, and right", e.Author, ErrBadProof, e.Index)
+			return fmt.Errorf("accusing %s: %w: entry %d is stored and valid", e.Author, ErrBadProof, e.Index)
 		}
 		if err := l.checkKeyEvents(p, e.Author, s.head.Size); err != nil {
 			return err

@@ -24,7 +24,7 @@ type Judgement struct {
 
 // Attest encodes j as a log statement. Its subject is the first entry of the trusted author.
 func (j *Judgement) Attest() (*Attest, error) {
-	if err := errors.Join(checkAuthor("whose judgement is trusted", j.Of), checkYear("until", j.Until)); err != nil {
+	if err := errors.Join(checkAuthor("trusted author", j.Of), checkYear("until", j.Until)); err != nil {
 		return nil, err
 	}
 	b := appendString([]byte(`{"trusts":`), string(j.Of))

@@ -29,7 +29,7 @@ func CheckConsistency(proof []tlog.Hash, older, newer Checkpoint) error {
 		return fmt.Errorf("%w: growth from %d to %d entries", ErrBadProof, older.Size, newer.Size)
 	}
 	if err := tlog.CheckTree(proof, int64(newer.Size), newer.Root, int64(older.Size), older.Root); err != nil {
-		return fmt.Errorf("%w: the log of %d entries is not how the one of %d began", ErrBadProof, older.Size, newer.Size)
+		return fmt.Errorf("%w: the log of %d entries is not a prefix of the log of %d", ErrBadProof, older.Size, newer.Size)
 	}
 	return nil
 }

@@ -138,7 +138,7 @@ func (p *Proposal) open() (*parsedProposal, error) {
 		}
 		author = p.Last.Author()
 	} else if len(p.Edge) > 0 {
-		return nil, fmt.Errorf("%w: an inception comes after nothing", ErrBadEntry)
+		return nil, fmt.Errorf("%w: an inception cannot have earlier entries", ErrBadEntry)
 	}
 	if s.Entry, err = DecodeEntry(author, at.size, p.Entry); err != nil {
 		return nil, err

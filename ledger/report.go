@@ -72,18 +72,18 @@ func (s *Report) Repository() string {
 func (s *Report) checkImage() error {
 	if s.Author == "" {
 		host, repo, _ := strings.Cut(s.Repo, "/")
-		return checkField(isRegistry(host) && repo != "" && isRepository(s.Repo) && s.Release == 0, "what ran: use an author, or HOST/REPO")
+		return checkField(isRegistry(host) && repo != "" && isRepository(s.Repo) && s.Release == 0, "reported image: use an author, or HOST/REPO")
 	}
-	if err := checkAuthor("who released what ran", s.Author); err != nil {
+	if err := checkAuthor("author of the reported image", s.Author); err != nil {
 		return err
 	}
-	return checkField(isRepo(s.Repo) && s.Release >= 1 && s.Release <= maxLogSize, "what ran: use a repository and an entry")
+	return checkField(isRepo(s.Repo) && s.Release >= 1 && s.Release <= maxLogSize, "reported image: use a repository and an entry")
 }
 
 func (s *Report) check() error {
 	for _, err := range []error{
 		s.checkImage(),
-		checkField(isDigest(s.Digest), "what ran: use a digest"),
+		checkField(isDigest(s.Digest), "reported image: use a digest"),
 		checkYear("from", s.From),
 		checkField(s.From.Equal(ReportFrom(s.From)), "the four weeks of a report begin on %s, not %s", ReportFrom(s.From).Format(time.DateOnly), s.From.Format(timeLayout)),
 		checkField(s.Days >= 1 && s.Days <= ReportDays && s.Bad >= 0 && s.Bad <= s.Days, "%d bad days of %d", s.Bad, s.Days),

@@ -58,7 +58,7 @@ func (s *Share) check() error {
 		return checkField(false, "registry %q: use a host, or host:port, in lower-case letters", clip(s.Registry))
 	}
 	if !s.Created.Equal(s.Created.UTC().Truncate(24 * time.Hour)) {
-		return checkField(false, "the day that an image was seen has no time: %s", s.Created.Format(timeLayout))
+		return checkField(false, "the date of a share must be midnight UTC: %s", s.Created.Format(timeLayout))
 	}
 	if s.Index != nil {
 		if err := s.Index.check("index"); err != nil {

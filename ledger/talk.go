@@ -145,7 +145,7 @@ func (t TalkText) Encode() []byte {
 // DecodeTalkText parses a comment document and validates its text with CheckTalk.
 func DecodeTalkText(b []byte) (t TalkText, err error) {
 	if len(b) > MaxTalkDocument || !utf8.Valid(b) || json.Unmarshal(b, &t) != nil || t.Image != "" && t.Image.Validate() != nil {
-		return TalkText{}, fmt.Errorf("%w: it is no text in JSON and UTF-8", ErrBadTalk)
+		return TalkText{}, fmt.Errorf("%w: it is not a valid comment in JSON and UTF-8", ErrBadTalk)
 	}
 	return t, CheckTalk(t.Text)
 }

@@ -37,7 +37,7 @@ func (a Authorities) Stamp(response []byte, text string) (_ Stamp, err error) {
 	defer catchPanic(&err)
 	t, err := timestamp.ParseResponse(response)
 	if err != nil {
-		return Stamp{}, notDated("the answer is no valid token: %.200q", err)
+		return Stamp{}, notDated("the response is not a valid token: %.200q", err)
 	}
 	_, chain, err := a.verify(Stamp{Token: t.RawToken}, text)
 	if err != nil {

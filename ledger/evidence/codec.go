@@ -86,7 +86,7 @@ func Decode(b []byte) (*Proof, error) {
 	}
 	// Re-encode to reject non-canonical input: unknown, repeated or reordered members, white space and other escapes.
 	if again, err := p.Encode(); err != nil || !bytes.Equal(again, b) {
-		return nil, fmt.Errorf("%w: not the one spelling of it", ErrMalformed)
+		return nil, fmt.Errorf("%w: non-canonical encoding", ErrMalformed)
 	}
 	return p, nil
 }

@@ -136,7 +136,7 @@ func (d *Data) Write(b []byte) (int, error) {
 func (d *Data) sum(s *Signature) (hash.Hash, error) {
 	h, ok := d.sums[s.hashParams()]
 	if !ok {
-		return nil, errors.New("nothing was hashed in the way that it needs")
+		return nil, errors.New("the data was not hashed with its algorithm and salt")
 	}
 	again, ok := h.(hash.Cloner)
 	if !ok {

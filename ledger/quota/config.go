@@ -130,19 +130,19 @@ func (c Config) Validate() error {
 		{"new authors of a peer", c.PeerAuthors}, {"evidence of a peer", c.PeerEvidence},
 	} {
 		if r.Rate != (Rate{}) && !r.ok() {
-			errs = append(errs, fmt.Errorf("rate of %s: use at least one at once, and one in a year", r.name))
+			errs = append(errs, fmt.Errorf("rate of %s: the burst must be at least 1 and must refill within a year", r.name))
 		}
 	}
 	for _, r := range []Room{c.Base, c.PerVouch, c.Max} {
 		if r.Entries < 0 || r.Bytes < 0 {
-			errs = append(errs, errors.New("negative room"))
+			errs = append(errs, errors.New("storage quotas must not be negative"))
 		}
 	}
 	if c.Total != (Total{}) && (c.Total.Authors < 1 || c.Total.Bytes < 1) {
-		errs = append(errs, errors.New("all logs: use room for at least one author and one byte"))
+		errs = append(errs, errors.New("all logs: allow at least one author and one byte"))
 	}
 	if c.Unused < 0 {
-		errs = append(errs, errors.New("a negative time without use"))
+		errs = append(errs, errors.New("the time after which a log counts as unused must not be negative"))
 	}
 	return errors.Join(errs...)
 }

@@ -25,7 +25,7 @@ const (
 )
 
 // ErrBadWork means that the requested number of proof-of-work bits is out of range.
-var ErrBadWork = errors.New("not an amount of work")
+var ErrBadWork = errors.New("invalid proof-of-work difficulty")
 
 // CheckWork reports whether nonce is a proof of work on payload with at least the given number of bits.
 func CheckWork(payload []byte, nonce uint64, bits int) bool {

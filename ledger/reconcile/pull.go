@@ -28,9 +28,9 @@ const (
 
 var (
 	// ErrBadPull means that a request for entries is malformed.
-	ErrBadPull = errors.New("malformed question for entries")
+	ErrBadPull = errors.New("malformed request for entries")
 	// ErrBadParts means that a response to a request for entries is malformed.
-	ErrBadParts = errors.New("malformed answer with entries")
+	ErrBadParts = errors.New("malformed response with entries")
 )
 
 // Pull is a request for entries from one or more logs.
@@ -97,7 +97,7 @@ func DecodePull(b []byte) (Pull, error) {
 		return Pull{}, fmt.Errorf("%w: %w", ErrBadPull, d.err)
 	}
 	if again, err := p.Encode(); err != nil || !bytes.Equal(again, b) {
-		return Pull{}, errors.Join(fmt.Errorf("%w: not the one form of it", ErrBadPull), err)
+		return Pull{}, errors.Join(fmt.Errorf("%w: non-canonical encoding", ErrBadPull), err)
 	}
 	return p, nil
 }
@@ -116,7 +116,7 @@ func EncodeParts(parts []Part) ([]byte, error) {
 		b = binary.AppendUvarint(b, p.Size)
 		if p.Size == 0 {
 			if len(p.Leaves)+len(p.Growth)+len(p.Checkpoint) > 0 {
-				return nil, fmt.Errorf("%w: part of no log", ErrBadParts)
+				return nil, fmt.Errorf("%w: data for an empty log", ErrBadParts)
 			}
 			continue
 		}
@@ -159,7 +159,7 @@ func DecodeParts(b []byte, wanted int) ([]Part, error) {
 		return nil, fmt.Errorf("%w: %w", ErrBadParts, d.err)
 	}
 	if again, err := EncodeParts(parts); err != nil || !bytes.Equal(again, b) {
-		return nil, errors.Join(fmt.Errorf("%w: not the one form of it", ErrBadParts), err)
+		return nil, errors.Join(fmt.Errorf("%w: non-canonical encoding", ErrBadParts), err)
 	}
 	return parts, nil
 }

@@ -99,7 +99,7 @@ func (d *decoder) result() result {
 	case header == 0x30:
 		r := result{outcome: tooMany, count: d.uvarint()}
 		if r.count == 0 {
-			d.fail("too many of none")
+			d.fail("an empty range is reported as too large")
 		}
 		return r
 	}
@@ -120,7 +120,7 @@ func (d *decoder) heads() []item {
 		it.size = d.uvarint()
 		copy(it.root[:], d.bytes(32))
 		if it.size == 0 || it.size > maxSize {
-			d.fail("a log of no possible size")
+			d.fail("invalid log size")
 		}
 		if i > 0 && bytes.Compare(out[i-1].id[:], it.id[:]) >= 0 {
 			d.fail("heads out of order")

@@ -47,7 +47,7 @@ func VerifyAbsent(root Hash, key []byte, p Proof) error {
 	}
 	for depth := range p.siblings {
 		if depth < maxDepth && bit(&k, depth) != bit(&p.other.key, depth) {
-			return fmt.Errorf("%w: the other key stands elsewhere", ErrBadProof)
+			return fmt.Errorf("%w: the other key is not on this path", ErrBadProof)
 		}
 	}
 	return p.verify(root, &k, hashLeaf(p.other.key, p.other.value))

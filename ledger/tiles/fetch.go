@@ -64,7 +64,7 @@ func (d Dir) Fetch(ctx context.Context, path string, limit int64) ([]byte, error
 	return readAll(f, path, limit)
 }
 
-var errTooLong = errors.New("more than a log has there")
+var errTooLong = errors.New("the resource exceeds its size limit")
 
 func readAll(r io.Reader, path string, limit int64) ([]byte, error) {
 	b, err := io.ReadAll(io.LimitReader(r, limit+1))

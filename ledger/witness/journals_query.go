@@ -72,10 +72,10 @@ func (w *Witness) isCurrentQuery(lines string) bool {
 // handleJournals verifies that the author signed the query, and returns the list of the author's cosigned journals.
 func (w *Witness) handleJournals(ctx context.Context, c ledger.Checkpoint, n note.Note) ([]byte, error) {
 	if err := w.cfg.Logs.Verify(ctx, c, n); err != nil {
-		return nil, fmt.Errorf("verifying question: %w", err)
+		return nil, fmt.Errorf("verifying journal query: %w", err)
 	}
 	if !w.isCurrentQuery(c.Extensions) {
-		return nil, fmt.Errorf("%w: the question is for another witness, or another time", ErrUntrusted)
+		return nil, fmt.Errorf("%w: the query is for another witness, or another time", ErrUntrusted)
 	}
 	all := strings.TrimSuffix(c.Origin, journalsPart) + journalPart
 	records, err := w.cfg.Store.Records(ctx, all, maxJournals)
@@ -138,7 +138,7 @@ func verifyJournalsQuery(known *ledger.Proved, signed []byte) error {
 	}
 	c, err := ledger.ParseCheckpoint(signed, log+journalsPart, keys)
 	if err == nil && (c.Size != 0 || c.Root != emptyRoot()) {
-		err = errors.New("a question has no entries")
+		err = errors.New("a journal query must have no entries")
 	}
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrUntrusted, err)

@@ -99,7 +99,7 @@ func (j *Journal) write(records []record) error {
 	if j.number == 0 {
 		first, err := j.create()
 		if err != nil {
-			return fmt.Errorf("beginning it: %w", err)
+			return fmt.Errorf("creating the journal: %w", err)
 		}
 		records = append(first, records...)
 	}

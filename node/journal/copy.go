@@ -17,7 +17,7 @@ import (
 )
 
 // ErrOther means that entries do not match the signed checkpoint, or do not continue the local copy.
-var ErrOther = errors.New("it is another journal than the one that is here")
+var ErrOther = errors.New("the journal does not match the local copy")
 
 // Part is a run of consecutive journal entries, sent to a replica.
 type Part struct {

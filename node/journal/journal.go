@@ -217,7 +217,7 @@ func (j *Journal) loadLast(dir string, first uint64) (*segment, error) {
 	if s.end == int64(len(b)) {
 		return s, nil
 	}
-	j.cfg.Log.Info("removing a part that was half written when the node ended", "file", name, "bytes", int64(len(b))-s.end)
+	j.cfg.Log.Info("truncating an incomplete write in the journal", "file", name, "bytes", int64(len(b))-s.end)
 	if err := os.WriteFile(name+".torn", b[s.end:], 0o600); err != nil { // kept for diagnosis
 		return nil, err
 	}

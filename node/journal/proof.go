@@ -141,7 +141,7 @@ func checkProof(b []byte) (out Proved, err error) {
 	}
 	var x proofExtra
 	if err := json.Unmarshal(p.Extra, &x); err != nil {
-		return out, fmt.Errorf("reading what came with it: %w", err)
+		return out, fmt.Errorf("reading its extra data: %w", err)
 	}
 	author, err := ledger.DecodeProved(x.Author)
 	if err != nil {

@@ -224,13 +224,13 @@ func decodeBlocks(b []byte) (*segment, error) {
 			oldest: int64(binary.BigEndian.Uint64(times[8:])), newest: int64(binary.BigEndian.Uint64(times[16:])), unreadable: times[24] != 0,
 		}
 		if k.offset < before || k.offset-before > maxBlock {
-			return nil, fmt.Errorf("%w: a block lies nowhere", errBadFile)
+			return nil, fmt.Errorf("%w: invalid block offset", errBadFile)
 		}
 		before = k.offset
 		s.blocks = append(s.blocks, k)
 	}
 	if last := s.blocks[len(s.blocks)-1].offset; s.end <= last || s.end-last > maxBlock {
-		return nil, fmt.Errorf("%w: it ends nowhere", errBadFile)
+		return nil, fmt.Errorf("%w: invalid end offset", errBadFile)
 	}
 	return s, nil
 }

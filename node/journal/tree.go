@@ -46,7 +46,7 @@ func decodeRemoval(b []byte) (removal, error) {
 	}
 	for _, p := range r.Pieces {
 		if p.Level < 0 || p.Level > maxLevel || p.N >= 1<<(maxLevel-p.Level) {
-			return r, fmt.Errorf("%w: a hash is of no possible place", errBadFile)
+			return r, fmt.Errorf("%w: invalid tree position", errBadFile)
 		}
 	}
 	if r.Before%blockSize != 0 || r.Before > 1<<maxLevel {

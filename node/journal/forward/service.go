@@ -157,7 +157,7 @@ func (s *Service) Stats() []Stats {
 				return errStopIteration
 			})
 			if err != nil && !errors.Is(err, errStopIteration) {
-				s.log.Debug("journal is not read", "err", err)
+				s.log.Debug("cannot read the journal", "err", err)
 			}
 		}
 		all = append(all, st)

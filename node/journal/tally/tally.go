@@ -79,7 +79,7 @@ func OpenKnown(
 	t := &Tally{Known: known, journal: j, file: file, now: now, log: log}
 	t.reset()
 	if err := t.load(); err != nil {
-		log.Warn("counting again from the journal what images did here", "err", err)
+		log.Warn("rebuilding image run statistics from the journal", "err", err)
 		t.reset()
 	}
 	return t
@@ -98,7 +98,7 @@ func (t *Tally) Run(ctx context.Context) {
 		grown := t.journal.Grown()
 		changed, err := t.catchUp(ctx)
 		if err != nil && ctx.Err() == nil {
-			t.log.Warn("cannot count the journal", "err", err)
+			t.log.Warn("cannot update image run statistics", "err", err)
 		}
 		if changed && t.now().Sub(saved) >= saveInterval {
 			t.persist()
@@ -114,7 +114,7 @@ func (t *Tally) Run(ctx context.Context) {
 
 func (t *Tally) persist() {
 	if err := t.save(); err != nil {
-		t.log.Warn("cannot save what images did here; it will be counted again after a restart", "err", err)
+		t.log.Warn("cannot save image run statistics; they will be rebuilt after a restart", "err", err)
 	}
 }
 

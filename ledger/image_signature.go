@@ -59,7 +59,10 @@ func (s ImageSignature) Text() []byte {
 	if err != nil {
 		optional = []byte("{}") // unreachable: strings always encode
 	}
-	return fmt.Appendf(nil, `{"critical":{"identity":{"docker-reference":%q},"image":{"docker-manifest-digest":%q},"type":"atomic container signature"},"optional":%s}`, s.Repository, s.Digest, optional)
+	return fmt.Appendf(nil,
+		`{"critical":{"identity":{"docker-reference":%q},"image":{"docker-manifest-digest":%q},`+
+			`"type":"atomic container signature"},"optional":%s}`,
+		s.Repository, s.Digest, optional)
 }
 
 // Attest encodes the signature as a log statement.

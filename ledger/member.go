@@ -97,7 +97,11 @@ func (m Membership) signed(author AuthorID) []byte {
 func (m Membership) Attest(author AuthorID) (*Attest, error) {
 	m.Since = m.Since.UTC().Truncate(time.Second)
 	signed := len(m.Key) == ed25519.PublicKeySize && ed25519.Verify(m.Key, m.signed(author), m.Signature)
-	err := errors.Join(checkAuthor("the founder", m.Founder), checkAuthor("the author", author), checkField(signed, "the member's key did not sign for this author"))
+	err := errors.Join(
+		checkAuthor("the founder", m.Founder),
+		checkAuthor("the author", author),
+		checkField(signed, "the member's key did not sign for this author"),
+	)
 	return membersAttest(author, MembershipPredicate, m, err)
 }
 

@@ -316,7 +316,8 @@ func (l *Ledger) AppendProposal(ctx context.Context, p *Proposal) (*Proved, erro
 		return nil, fmt.Errorf("appending proposal: %w", err)
 	}
 	if !s.IsComplete() {
-		return nil, fmt.Errorf("appending proposal: %w: the entry has %d of %d signatures, the checkpoint %d", ErrUnsigned, len(s.Signed), s.Must, len(s.Confirmed))
+		return nil, fmt.Errorf("appending proposal: %w: the entry has %d of %d signatures, the checkpoint %d",
+			ErrUnsigned, len(s.Signed), s.Must, len(s.Confirmed))
 	}
 	author, index := s.Entry.Author, s.Entry.Index
 	if head, err := l.store.Head(author); err == nil && head.Size != index {

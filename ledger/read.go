@@ -89,7 +89,14 @@ func (l *Ledger) prove(author AuthorID, index uint64) (*Proved, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Proved{Inception: inception[0], KeyEvents: withoutEvent(events, index), Entry: leaf[0], Index: index, Checkpoint: head.Checkpoint, Proof: proof}, nil
+	return &Proved{
+		Inception:  inception[0],
+		KeyEvents:  withoutEvent(events, index),
+		Entry:      leaf[0],
+		Index:      index,
+		Checkpoint: head.Checkpoint,
+		Proof:      proof,
+	}, nil
 }
 
 // ProveConsistency returns the consistency proof between two sizes of the author's log, for CheckConsistency. older

@@ -85,7 +85,8 @@ func (s *Report) check() error {
 		s.checkImage(),
 		checkField(isDigest(s.Digest), "reported image: use a digest"),
 		checkYear("from", s.From),
-		checkField(s.From.Equal(ReportFrom(s.From)), "the four weeks of a report begin on %s, not %s", ReportFrom(s.From).Format(time.DateOnly), s.From.Format(timeLayout)),
+		checkField(s.From.Equal(ReportFrom(s.From)), "the four weeks of a report begin on %s, not %s",
+			ReportFrom(s.From).Format(time.DateOnly), s.From.Format(timeLayout)),
 		checkField(s.Days >= 1 && s.Days <= ReportDays && s.Bad >= 0 && s.Bad <= s.Days, "%d bad days of %d", s.Bad, s.Days),
 	} {
 		if err != nil {

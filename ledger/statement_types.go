@@ -147,7 +147,8 @@ func (s *Revoke) readFields(r *jsonReader) {
 // checkRemarks validates a signature's optional role and comment.
 func checkRemarks(role, comment string) error {
 	return cmp.Or(
-		checkField(role == "" || len(role) <= MaxRole && isRepoComponent(role), "role %q: use lower-case words joined by . _ or -, at most %d bytes", clip(role), MaxRole),
+		checkField(role == "" || len(role) <= MaxRole && isRepoComponent(role),
+			"role %q: use lower-case words joined by . _ or -, at most %d bytes", clip(role), MaxRole),
 		checkField(isText(comment, MaxReason), "comment: use one line of at most %d bytes", MaxReason),
 	)
 }
@@ -213,7 +214,8 @@ func (s *Attest) Check() error {
 		checkField(isDigest(s.Subject), "attested content: use a digest"),
 		checkField(isText(s.PredicateType, maxPredicateType) && strings.Contains(s.PredicateType, "://"), "the attested predicate type is not a URI"),
 		checkField((len(s.Predicate) > 0) != (s.Content != nil), "want the predicate itself or its digest"),
-		checkField(s.Content != nil || isCompactObject(s.Predicate), "predicate: use a JSON object of at most %d bytes when quoted, without white space", MaxPredicate),
+		checkField(s.Content != nil || isCompactObject(s.Predicate),
+			"predicate: use a JSON object of at most %d bytes when quoted, without white space", MaxPredicate),
 	} {
 		if err != nil {
 			return err

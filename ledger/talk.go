@@ -112,7 +112,8 @@ func TalkIn(a *Attest) (t Talk, ok bool) {
 func CheckTalkURL(text string) error {
 	u, err := url.Parse(text)
 	isOdd := func(r rune) bool { return r <= ' ' || r > '~' }
-	if err != nil || len(text) > maxTalkURL || strings.ContainsFunc(text, isOdd) || u.User != nil || u.Scheme != "mailto" && (u.Host == "" || u.Scheme != "https" && u.Scheme != "http") {
+	if err != nil || len(text) > maxTalkURL || strings.ContainsFunc(text, isOdd) || u.User != nil ||
+		u.Scheme != "mailto" && (u.Host == "" || u.Scheme != "https" && u.Scheme != "http") {
 		return fmt.Errorf("%w: want an https, http or mailto URL of at most %d ASCII characters", ErrBadTalk, maxTalkURL)
 	}
 	return nil

@@ -160,13 +160,15 @@ func (t *evaluation) growth() (bool, string) {
 	case errors.As(err, &behind) && t.entry.Index < behind.Have:
 		return true, fmt.Sprintf("This node read the %s in its author's log before; the log has grown since.", noun)
 	case errors.As(err, &behind):
-		return false, fmt.Sprintf("The log has grown to %d entries, and this node has only %d. It cannot rule out that older entries were changed until it has read the others.", behind.Want, behind.Have)
+		return false, fmt.Sprintf("The log has grown to %d entries, and this node has only %d. "+
+			"It cannot rule out that older entries were changed until it has read the others.", behind.Want, behind.Have)
 	case t.ledger.hasEntry(t.entry):
 		return true, fmt.Sprintf("The proof belongs to an abandoned history, but this node has the %s in its copy of the log.", noun)
 	case errors.Is(err, ErrSuperseded):
 		return false, fmt.Sprintf("The author %s abandoned this history of the log, with keys that the log had committed to.", t.entry.Author)
 	case errors.Is(err, ErrFork):
-		return false, fmt.Sprintf("The author %s signed two histories that contradict each other: this log differs from the one that this node saw before.", t.entry.Author)
+		return false, fmt.Sprintf("The author %s signed two histories that contradict each other: "+
+			"this log differs from the one that this node saw before.", t.entry.Author)
 	default:
 		return false, fmt.Sprintf("Cannot check whether older entries of the log were changed: %v.", err)
 	}
@@ -207,7 +209,8 @@ func (t *evaluation) checkLatest() (bool, string) {
 	if old, err := t.isOutOfDate(); err != nil {
 		return !t.claim.Tagged, fmt.Sprintf("Cannot check whether the author released the tag again: %v.", err)
 	} else if old {
-		return !t.claim.Tagged, fmt.Sprintf("Witnesses saw %d entries of the author's log, more than this node has, so the tag may have been released again.", t.seenSize)
+		return !t.claim.Tagged, fmt.Sprintf("Witnesses saw %d entries of the author's log, more than this node has, "+
+			"so the tag may have been released again.", t.seenSize)
 	}
 	switch {
 	case t.standing.Latest == 0:

@@ -136,7 +136,10 @@ var weekdays = [7]string{"sunday", "monday", "tuesday", "wednesday", "thursday",
 // indexed by time.Weekday. Ranges may wrap around, and "" means every day.
 func Weekdays(s string) (days [7]bool, err error) {
 	word := strings.ToLower(Word(s))
-	word = strings.NewReplacer("..", "-", " to ", "-", " - ", "-", " and ", ",", "weekdays", "mon-fri", "workdays", "mon-fri", "weekends", "sat-sun", "weekend", "sat-sun").Replace(word)
+	word = strings.NewReplacer(
+		"..", "-", " to ", "-", " - ", "-", " and ", ",",
+		"weekdays", "mon-fri", "workdays", "mon-fri", "weekends", "sat-sun", "weekend", "sat-sun",
+	).Replace(word)
 	switch word {
 	case "", "daily", "every day", "everyday", "all", "*":
 		return [7]bool{true, true, true, true, true, true, true}, nil

@@ -98,19 +98,19 @@ func (a Authorities) verify(s Stamp, text string) (*timestamp.Timestamp, []*x509
 	if !slices.Equal(signer.ExtKeyUsage, []x509.ExtKeyUsage{x509.ExtKeyUsageTimeStamping}) {
 		return nil, nil, notDated("the certificate of %s is not for timestamps", nameOf(signer))
 	}
-	how := x509.VerifyOptions{Roots: a.Roots, Intermediates: x509.NewCertPool(), CurrentTime: t.Time, KeyUsages: signer.ExtKeyUsage}
+	opts := x509.VerifyOptions{Roots: a.Roots, Intermediates: x509.NewCertPool(), CurrentTime: t.Time, KeyUsages: signer.ExtKeyUsage}
 	for _, c := range signed.Certificates {
-		how.Intermediates.AddCert(c)
+		opts.Intermediates.AddCert(c)
 	}
 	var chains [][]*x509.Certificate
 	if a.Roots != nil {
-		chains, _ = signer.Verify(how) // on failure, try the built-in roots
+		chains, _ = signer.Verify(opts) // on failure, try the built-in roots
 	}
 	if len(chains) == 0 {
-		if how.Roots, err = builtinRoots(); err != nil {
+		if opts.Roots, err = builtinRoots(); err != nil {
 			return nil, nil, notDated("%v", err)
 		}
-		if chains, err = signer.Verify(how); err != nil {
+		if chains, err = signer.Verify(opts); err != nil {
 			return nil, nil, notDated("%s is no authority that this machine trusts for that time; --timestamp-ca FILE adds its root", nameOf(signer))
 		}
 	}

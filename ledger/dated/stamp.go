@@ -99,11 +99,11 @@ func (t Trust) Check(s Stamp, text string) (before time.Time, by string, err err
 // CheckClock returns an error if a stamp's time, before, is further ahead of now than clock skew can explain. It is
 // separate from Check so that Check's results can be cached.
 func CheckClock(kind Kind, before, now time.Time) error {
-	room := 5 * time.Minute
+	tolerance := 5 * time.Minute
 	if kind == Bitcoin {
-		room += 2 * maxBlockTimeSkew
+		tolerance += 2 * maxBlockTimeSkew
 	}
-	if before.Sub(now) > room {
+	if before.Sub(now) > tolerance {
 		return notDated("its time, %s, is ahead of this machine's clock", before.UTC().Format(time.DateTime))
 	}
 	return nil

@@ -27,7 +27,10 @@ type Faulty struct {
 }
 
 // Commit implements ledger.Store.
-func (f *Faulty) Commit(ctx context.Context, author ledger.AuthorID, first uint64, leaves [][]byte, hashes []tlog.Hash, changes []ledger.Item, head ledger.Head) error {
+func (f *Faulty) Commit(
+	ctx context.Context, author ledger.AuthorID, first uint64,
+	leaves [][]byte, hashes []tlog.Hash, changes []ledger.Item, head ledger.Head,
+) error {
 	apply, fault := true, error(nil)
 	if f.OnCommit != nil {
 		apply, fault = f.OnCommit(author, first, len(leaves))
@@ -41,7 +44,10 @@ func (f *Faulty) Commit(ctx context.Context, author ledger.AuthorID, first uint6
 }
 
 // Replace implements ledger.Store.
-func (f *Faulty) Replace(ctx context.Context, author ledger.AuthorID, was ledger.Head, first uint64, leaves [][]byte, hashes []tlog.Hash, changes []ledger.Item, head ledger.Head) error {
+func (f *Faulty) Replace(
+	ctx context.Context, author ledger.AuthorID, was ledger.Head, first uint64,
+	leaves [][]byte, hashes []tlog.Hash, changes []ledger.Item, head ledger.Head,
+) error {
 	apply, fault := true, error(nil)
 	if f.OnCommit != nil {
 		apply, fault = f.OnCommit(author, first, len(leaves))

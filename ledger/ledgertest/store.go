@@ -243,14 +243,14 @@ func testManyAuthors(t *testing.T, s ledger.Store) {
 func testOneWinner(t *testing.T, s ledger.Store) {
 	base := newHistory(t, "one winner", 1)
 	base.mustCommit(t, s, 0, 1)
-	rivals := make([]*history, 8)
-	for i := range rivals {
-		rivals[i] = newHistory(t, "one winner", 1)
-		rivals[i].add(t, fmt.Appendf(nil, "%x", sha256.Sum256([]byte{byte(i)})))
+	forks := make([]*history, 8)
+	for i := range forks {
+		forks[i] = newHistory(t, "one winner", 1)
+		forks[i].add(t, fmt.Appendf(nil, "%x", sha256.Sum256([]byte{byte(i)})))
 	}
 	var winner atomic.Pointer[history]
 	var group sync.WaitGroup
-	for _, h := range rivals {
+	for _, h := range forks {
 		group.Go(func() {
 			err := h.commit(t.Context(), s, 1, 2)
 			switch {

@@ -69,7 +69,9 @@ func unsignedComponents(group []*packet.OpaquePacket) (parts []componentKey) {
 		}
 		if parsed, err := p.Parse(); err == nil {
 			if public, ok := parsed.(*packet.PublicKey); ok {
-				parts = append(parts, componentKey{public: public, fault: &Fault{Unfit, "the key does not sign its own name, or only with a broken hash; ask its owner for the complete key"}})
+				parts = append(parts, componentKey{public: public, fault: &Fault{
+					Unfit, "the key does not sign its own name, or only with a broken hash; ask its owner for the complete key",
+				}})
 			}
 		}
 	}

@@ -157,8 +157,11 @@ const evictionDivisor = 256
 
 // chooseEvictions picks the lowest-ranked logs whose removal frees the given number of authors and bytes, plus
 // headroom so that evictions are batched. It reports whether enough can be freed.
-func (s *Stock) chooseEvictions(self string, mine rank, authors, bytes int64, regard func(string) Regard, frozen func(string) bool, now time.Time) ([]string, bool) {
-	order, guilty := s.candidates(self, mine, regard, now)
+func (s *Stock) chooseEvictions(
+	self string, mine rank, authors, bytes int64,
+	regard func(string) Regard, frozen func(string) bool, now time.Time,
+) ([]string, bool) {
+	order, numFrozen := s.candidates(self, mine, regard, now)
 	var out []string
 	var freed, freedBytes int64
 	enough := func(more int64) bool {
@@ -173,17 +176,17 @@ func (s *Stock) chooseEvictions(self string, mine rank, authors, bytes int64, re
 		if is := frozen(id); is != l.Frozen {
 			l.Frozen = is
 			if is {
-				guilty++
+				numFrozen++
 			} else {
-				guilty--
+				numFrozen--
 			}
 		}
-		if l.Frozen && guilty <= s.cfg.Total.Authors/2 {
+		if l.Frozen && numFrozen <= s.cfg.Total.Authors/2 {
 			continue
 		}
 		out, freed, freedBytes = append(out, id), freed+1, freedBytes+l.Bytes
 		if l.Frozen {
-			guilty--
+			numFrozen--
 		}
 	}
 	return out, enough(0)
@@ -191,11 +194,11 @@ func (s *Stock) chooseEvictions(self string, mine rank, authors, bytes int64, re
 
 // candidates returns the logs that may be evicted for a log of rank mine, lowest rank first, and the number of logs
 // known to be frozen.
-func (s *Stock) candidates(self string, mine rank, regard func(string) Regard, now time.Time) (order []string, guilty int64) {
+func (s *Stock) candidates(self string, mine rank, regard func(string) Regard, now time.Time) (order []string, numFrozen int64) {
 	ranks := map[string]rank{}
 	for id, l := range s.logs {
 		if l.Frozen {
-			guilty++
+			numFrozen++
 		}
 		r := regard(id)
 		if id == self || r.Kept || l.Fetched {
@@ -216,7 +219,7 @@ func (s *Stock) candidates(self string, mine rank, regard func(string) Regard, n
 	slices.SortFunc(order, func(a, b string) int {
 		return cmp.Or(ranks[a].compare(ranks[b]), ranks[a].last.Compare(ranks[b].last), cmp.Compare(a, b))
 	})
-	return order, guilty
+	return order, numFrozen
 }
 
 // rank orders logs by how much they are worth keeping.

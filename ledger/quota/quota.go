@@ -244,9 +244,9 @@ func (h rateRule) refuse(wait int64) Decision {
 }
 
 // charge takes cost from the buckets of id. rules holds the rule to report for each bucket that may run out.
-func (q *Quota) charge(c *bucketTable, id string, cost [numBuckets]int64, hurdles []rateRule) Decision {
+func (q *Quota) charge(c *bucketTable, id string, cost [numBuckets]int64, rules []rateRule) Decision {
 	if wait, short := c.take(id, q.tick(), cost); wait != 0 {
-		return hurdles[short].refuse(wait)
+		return rules[short].refuse(wait)
 	}
 	return Decision{OK: true}
 }

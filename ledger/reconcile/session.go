@@ -192,17 +192,17 @@ func (r *result) fits(g *group) bool {
 }
 
 // unknownHeads returns the received heads that are not in the index. It fails if one lies outside r.
-func (s *Session) unknownHeads(r span, told []item) ([]Head, error) {
-	var news []Head
-	for i := range told {
-		if !r.has(&told[i].id) {
+func (s *Session) unknownHeads(r span, received []item) ([]Head, error) {
+	var unknown []Head
+	for i := range received {
+		if !r.has(&received[i].id) {
 			return nil, fmt.Errorf("%w: a head that was not asked for", ErrBadAnswer)
 		}
-		if !s.index.has(&told[i]) {
-			news = append(news, told[i].head())
+		if !s.index.has(&received[i]) {
+			unknown = append(unknown, received[i].head())
 		}
 	}
-	return news, nil
+	return unknown, nil
 }
 
 // split divides u, in which the peer reports count items, into subranges that should each fill at most a quarter of a

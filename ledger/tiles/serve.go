@@ -63,8 +63,8 @@ func serve(w http.ResponseWriter, r *http.Request, l Log, path string, report fu
 		writeError(w, err, report)
 		return
 	}
-	coded := p.Entries && acceptsGzip(r)
-	tag := etagOf(b, coded)
+	gzipped := p.Entries && acceptsGzip(r)
+	tag := etagOf(b, gzipped)
 	w.Header().Set("Cache-Control", tileCacheControl)
 	w.Header().Set("ETag", tag)
 	if p.Entries {
@@ -74,17 +74,17 @@ func serve(w http.ResponseWriter, r *http.Request, l Log, path string, report fu
 		w.WriteHeader(http.StatusNotModified)
 		return
 	}
-	if coded {
+	if gzipped {
 		sendCompressed(w, b)
 		return
 	}
 	send(w, "application/octet-stream", b)
 }
 
-// etagOf returns the ETag for the response body b. coded means that it is sent gzip-encoded.
-func etagOf(b []byte, coded bool) string {
+// etagOf returns the ETag for the response body b. gzipped means that it is sent gzip-encoded.
+func etagOf(b []byte, gzipped bool) string {
 	sum := sha256.Sum256(b)
-	if coded {
+	if gzipped {
 		return fmt.Sprintf(`"%x-gzip"`, sum[:16])
 	}
 	return fmt.Sprintf(`"%x"`, sum[:16])

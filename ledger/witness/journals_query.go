@@ -64,8 +64,8 @@ func isJournalsQuery(origin string) bool {
 func (w *Witness) isCurrentQuery(lines string) bool {
 	line, ok := strings.CutSuffix(lines, "\n")
 	to, at, cut := strings.Cut(strings.TrimPrefix(line, queryPrefix), " ")
-	seconds, bad := parseSize(at)
-	return ok && cut && bad && strings.HasPrefix(line, queryPrefix) && to == w.key.String() &&
+	seconds, validTime := parseSize(at)
+	return ok && cut && validTime && strings.HasPrefix(line, queryPrefix) && to == w.key.String() &&
 		w.cfg.Now().Sub(time.Unix(int64(seconds), 0)).Abs() <= maxClockSkew
 }
 

@@ -70,7 +70,9 @@ func (j *Journal) NoteKnown(ctx context.Context, known []witness.KnownJournal) (
 	var events []runs.Event
 	for _, l := range j.Lost(known) {
 		if p := (Predecessor{Journal: l.Journal, Cosigned: l.Cosigned, Time: j.cfg.Now().UTC()}); j.addFormer(p) {
-			e := j.selfEvent(Lost, l.Journal, fmt.Sprintf("a journal is missing: number %d, of which witnesses had cosigned %d entries, the last on %s", l.Journal, l.Cosigned, l.Last.Format(time.RFC3339)))
+			e := j.selfEvent(Lost, l.Journal, fmt.Sprintf(
+				"a journal is missing: number %d, of which witnesses had cosigned %d entries, the last on %s",
+				l.Journal, l.Cosigned, l.Last.Format(time.RFC3339)))
 			e.Name = strconv.FormatUint(l.Cosigned, 10)
 			events = append(events, e)
 		}

@@ -56,7 +56,12 @@ func (j *Journal) create() ([]record, error) {
 	}
 	former := before.Former
 	if before.Number != 0 {
-		former = lastFormer(append(former, Predecessor{Journal: before.Number, Cosigned: before.Cosigned, Restored: !j.cfg.Restored.IsZero(), Time: j.cfg.Now().UTC()}))
+		former = lastFormer(append(former, Predecessor{
+			Journal:  before.Number,
+			Cosigned: before.Cosigned,
+			Restored: !j.cfg.Restored.IsZero(),
+			Time:     j.cfg.Now().UTC(),
+		}))
 	}
 	number := newNumber()
 	j.mu.Lock()

@@ -56,8 +56,12 @@ type batch struct {
 func (s *Service) newBatch(tx kv.Txn) (*batch, error) {
 	b := &batch{
 		s: s, tx: tx, full: map[string]bool{}, queued: map[string]time.Time{},
-		repos: newChangedRecords[repoRecord](repoPrefix), days: newChangedRecords[dayRecord](dayPrefix), tags: newChangedRecords[tagRecord](tagPrefix),
-		actors: newChangedRecords[actorRecord](actorPrefix), windows: newChangedRecords[pullWindow](windowPrefix), outboxes: newChangedRecords[outbox](outboxPrefix),
+		repos:    newChangedRecords[repoRecord](repoPrefix),
+		days:     newChangedRecords[dayRecord](dayPrefix),
+		tags:     newChangedRecords[tagRecord](tagPrefix),
+		actors:   newChangedRecords[actorRecord](actorPrefix),
+		windows:  newChangedRecords[pullWindow](windowPrefix),
+		outboxes: newChangedRecords[outbox](outboxPrefix),
 	}
 	_, err := load(tx, metaKey, &b.meta)
 	return b, err
@@ -138,14 +142,14 @@ func (b *batch) evictIDs() error {
 	if b.fresh == 0 {
 		return nil
 	}
-	most := 2*b.fresh + 16
+	limit := 2*b.fresh + 16
 	oldest := b.s.cfg.Now().Add(-b.s.cfg.IDAge).Unix()
 	type entry struct{ queued, key string }
 	var gone []entry
 	for queued, value := range b.tx.Each(idQueuePrefix, seqKey(b.meta.IDLow)) {
 		at, key, _ := strings.Cut(string(value), " ")
 		seen, _ := strconv.ParseInt(at, 10, 64)
-		if len(gone) == most || b.meta.IDs-len(gone) <= b.s.cfg.IDs && seen >= oldest {
+		if len(gone) == limit || b.meta.IDs-len(gone) <= b.s.cfg.IDs && seen >= oldest {
 			break
 		}
 		gone = append(gone, entry{queued, key})

@@ -42,7 +42,8 @@ func (b *batch) addToOutboxes(e Event) error {
 		}
 	}
 	for _, ep := range b.s.endpoints {
-		if ep.Disabled || slices.Contains(ep.IgnoredActions, e.Action) || e.Target.MediaType != "" && slices.Contains(ep.IgnoredMediaTypes, e.Target.MediaType) {
+		if ep.Disabled || slices.Contains(ep.IgnoredActions, e.Action) ||
+			e.Target.MediaType != "" && slices.Contains(ep.IgnoredMediaTypes, e.Target.MediaType) {
 			continue
 		}
 		body := plain
@@ -111,7 +112,7 @@ type pendingEvent struct {
 }
 
 // peekOutbox returns up to limit of the oldest events in the named outbox, without removing them.
-func (s *Service) peekOutbox(name string, most int) ([]pendingEvent, error) {
+func (s *Service) peekOutbox(name string, limit int) ([]pendingEvent, error) {
 	var list []pendingEvent
 	err := s.bucket.View(func(tx kv.Txn) error {
 		var o outbox
@@ -122,7 +123,7 @@ func (s *Service) peekOutbox(name string, most int) ([]pendingEvent, error) {
 			w := pendingEvent{key: key, raw: raw}
 			_ = json.Unmarshal(raw, &w.event) // a corrupt event becomes a dead letter when the endpoint rejects it
 			list = append(list, w)
-			if len(list) == most {
+			if len(list) == limit {
 				break
 			}
 		}
@@ -170,7 +171,7 @@ func (s *Service) ack(name string, delivered []string, dead []pendingEvent, why 
 }
 
 // addDeadLetter moves w from the outbox to the dead letters, and evicts the oldest beyond limit.
-func (o *outbox) addDeadLetter(tx kv.Txn, name string, w pendingEvent, l deadLetter, most int) error {
+func (o *outbox) addDeadLetter(tx kv.Txn, name string, w pendingEvent, l deadLetter, limit int) error {
 	if !json.Valid(l.Event) {
 		l.Event, _ = json.Marshal(string(l.Event))
 	}
@@ -182,7 +183,7 @@ func (o *outbox) addDeadLetter(tx kv.Txn, name string, w pendingEvent, l deadLet
 		return err
 	}
 	o.Dead, o.Kept = o.Dead+1, o.Kept+1
-	for n := 0; o.Kept > int64(most) && n < 2; n++ {
+	for n := 0; o.Kept > int64(limit) && n < 2; n++ {
 		oldest := ""
 		for key := range tx.Each(prefix, "") {
 			oldest = key

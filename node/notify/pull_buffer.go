@@ -33,7 +33,13 @@ type pullBuffer struct {
 }
 
 func newPullBuffer(cfg Config) pullBuffer {
-	g := pullBuffer{wait: flushDelay, threshold: max(min(flushThreshold, cfg.Pulls/2), 1), nonEmpty: make(chan struct{}, 1), flushNow: make(chan struct{}, 1), noRefs: true}
+	g := pullBuffer{
+		wait:      flushDelay,
+		threshold: max(min(flushThreshold, cfg.Pulls/2), 1),
+		nonEmpty:  make(chan struct{}, 1),
+		flushNow:  make(chan struct{}, 1),
+		noRefs:    true,
+	}
 	for _, ep := range cfg.Endpoints {
 		if !ep.Disabled && !slices.Contains(ep.IgnoredActions, views.ActionPull) {
 			g.wait = notifyDelay

@@ -44,7 +44,8 @@ type webhookFormat struct {
 }
 
 var (
-	errUnknownFormat = errors.New("its format is unknown: use the notifications of distribution, GitLab, Harbor, Quay, Docker Hub, GitHub, Gitea, Azure Container Registry or Amazon ECR")
+	errUnknownFormat = errors.New("its format is unknown: use the notifications of distribution, GitLab, Harbor, " +
+		"Quay, Docker Hub, GitHub, Gitea, Azure Container Registry or Amazon ECR")
 	// errPing means that the notification only tests connectivity.
 	errPing = errors.New("there is nothing to count in it")
 )

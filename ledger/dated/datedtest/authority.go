@@ -59,11 +59,11 @@ func NewAuthority(dir, name string) (*Authority, error) {
 // OpenSSL runs openssl in a.Dir with the space-separated arguments in line, and returns its output.
 func (a *Authority) OpenSSL(line string) ([]byte, error) {
 	cmd := exec.Command("openssl", strings.Fields(line)...)
-	var said strings.Builder
-	cmd.Dir, cmd.Stderr = a.Dir, &said
+	var stderr strings.Builder
+	cmd.Dir, cmd.Stderr = a.Dir, &stderr
 	out, err := cmd.Output()
 	if err != nil {
-		return nil, fmt.Errorf("openssl %s: %w: %s%s", line, err, out, &said)
+		return nil, fmt.Errorf("openssl %s: %w: %s%s", line, err, out, &stderr)
 	}
 	return out, nil
 }

@@ -45,7 +45,8 @@ func (c *Calendar) Submit(digest []byte) []byte {
 	nonce := []byte(rand.Text()[:16])
 	sum := sha256.Sum256(slices.Concat(digest, nonce))
 	c.waiting = append(c.waiting, sum[:])
-	return slices.Concat(operation(0xf0, nonce), []byte("\x08\x00\x83\xdf\xe3\x0d\x2e\xf9\x0c"), operation(0x8e, operation(0, []byte("https://never.example"))[1:]))
+	return slices.Concat(operation(0xf0, nonce), []byte("\x08\x00\x83\xdf\xe3\x0d\x2e\xf9\x0c"),
+		operation(0x8e, operation(0, []byte("https://never.example"))[1:]))
 }
 
 // Waiting returns the number of submitted digests that are not yet in a block.
@@ -66,7 +67,10 @@ func (c *Calendar) Mine(n int, at time.Time) {
 		body, height := slices.Concat(append([][]byte{[]byte(rand.Text())}, c.waiting...)...), uint64(len(c.blocks))
 		for _, commitment := range c.waiting {
 			before, after, _ := bytes.Cut(body, commitment)
-			c.dated[string(commitment)] = dated.Path{Operations: slices.Concat(operation(0xf1, before), operation(0xf0, after), []byte{8, 8}), Height: height}.Token(nil)
+			c.dated[string(commitment)] = dated.Path{
+				Operations: slices.Concat(operation(0xf1, before), operation(0xf0, after), []byte{8, 8}),
+				Height:     height,
+			}.Token(nil)
 		}
 		last := make([]byte, 32)
 		if height > 0 {

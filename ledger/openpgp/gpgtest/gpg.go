@@ -60,12 +60,14 @@ func (g GPG) At(time string) GPG {
 // Run runs gpg with in as stdin and returns its stdout. It fails the test on error.
 func (g GPG) Run(in []byte, args ...string) []byte {
 	g.t.Helper()
-	cmd := exec.Command("gpg", append(append([]string{"--homedir", g.Home, "--batch", "--yes", "--quiet", "--pinentry-mode", "loopback", "--passphrase", ""}, g.when...), args...)...)
+	cmd := exec.Command("gpg", append(append([]string{
+		"--homedir", g.Home, "--batch", "--yes", "--quiet", "--pinentry-mode", "loopback", "--passphrase", "",
+	}, g.when...), args...)...)
 	cmd.Stdin = bytes.NewReader(in)
-	var out, said bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &out, &said
+	var out, stderr bytes.Buffer
+	cmd.Stdout, cmd.Stderr = &out, &stderr
 	if err := cmd.Run(); err != nil {
-		g.t.Fatalf("gpg %s: %v\n%s", strings.Join(args, " "), err, said.Bytes())
+		g.t.Fatalf("gpg %s: %v\n%s", strings.Join(args, " "), err, stderr.Bytes())
 	}
 	return out.Bytes()
 }

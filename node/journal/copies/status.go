@@ -51,7 +51,8 @@ func (k *Keeper) recordContact(a *author, number, have uint64, wrong string, mis
 	case Changed:
 		log.Warn("a journal that is copied here was changed on its machine: the copy stays, and gets no more entries", "journal", number, "copied", have)
 	case Shorter:
-		log.Warn("a journal that is copied here lacks entries on its machine, as after restoring an old backup: the copy stays", "journal", number, "copied", have)
+		log.Warn("a journal that is copied here lacks entries on its machine, as after restoring an old backup: the copy stays",
+			"journal", number, "copied", have)
 	default:
 		log.Info("a journal that is copied here matches its copy again", "journal", s.Journal)
 	}

@@ -46,7 +46,9 @@ func (s *Service) nextBatch(ctx context.Context, ep *endpoint) (batch, error) {
 		return nil
 	}
 	if at.Lost > 0 {
-		err := add(at.gapID(at.firstUnsent(), at.Next), gapOf(s.cfg.Now(), fmt.Sprintf("entries %d to %d of the journal were sent, but are no longer in it: somebody cut off its end", at.firstUnsent(), at.Next-1)))
+		err := add(at.gapID(at.firstUnsent(), at.Next), gapOf(s.cfg.Now(), fmt.Sprintf(
+			"entries %d to %d of the journal were sent, but are no longer in it: somebody cut off its end",
+			at.firstUnsent(), at.Next-1)))
 		b.after = cursor{Journal: number, Next: at.firstUnsent(), Cuts: at.Cuts + 1}
 		return b, err
 	}

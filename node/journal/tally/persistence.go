@@ -69,7 +69,11 @@ func (t *Tally) write(to io.Writer) error {
 		return err
 	}
 	for _, i := range t.list {
-		if err := enc.Encode(fileLine{Image: i.id, Config: i.config, Digest: i.digest, Name: i.name, Ran: i.ran, Bad: i.bad, Ends: i.ends, Last: i.last}); err != nil {
+		line := fileLine{
+			Image: i.id, Config: i.config, Digest: i.digest, Name: i.name,
+			Ran: i.ran, Bad: i.bad, Ends: i.ends, Last: i.last,
+		}
+		if err := enc.Encode(line); err != nil {
 			return err
 		}
 	}

@@ -34,10 +34,8 @@ func randomStatement(random *rand.Rand, at uint64) ledger.Statement {
 	}
 }
 
-// TestRandomHistories: authors of all kinds of statements, with rotations and
-// recoveries. Every entry commits to the state that adding up from the start
-// makes; nodes that read the log in any pieces come to the same state, as do
-// those that stop and start again.
+// In random histories with rotations and recoveries, each entry's state root equals that of a full replay. Nodes reach
+// the same state however the log is split, and across restarts.
 func TestRandomHistories(t *testing.T) {
 	t.Parallel()
 	seeds := uint64(6)
@@ -117,7 +115,7 @@ func catchUp(t testing.TB, from, to *ledger.Ledger, author ledger.AuthorID) {
 	}
 }
 
-// TestStateIsChecked: a store that lost part of the state is not built on.
+// The ledger refuses to build on a store that lost part of the state.
 func TestStateIsChecked(t *testing.T) {
 	t.Parallel()
 	store := ledger.NewMem()

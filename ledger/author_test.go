@@ -52,8 +52,7 @@ func TestParseAuthorIDRefuses(t *testing.T) {
 	}
 }
 
-// TestAuthorIDSpareBits: 36 bytes leave two bits of the last character unused;
-// only zeros are an id.
+// The two unused bits in an ID's last character must be zero.
 func TestAuthorIDSpareBits(t *testing.T) {
 	t.Parallel()
 	good := string(AuthorIDOf([]byte("x")))

@@ -24,7 +24,7 @@ func BenchmarkDecodeEntry(b *testing.B) {
 	}
 }
 
-// BenchmarkEd25519 is what one signature costs here: the measure for the others.
+// BenchmarkEd25519 measures one signature, as a baseline for the other benchmarks.
 func BenchmarkEd25519(b *testing.B) {
 	private := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
 	public := private.Public().(ed25519.PublicKey)
@@ -70,7 +70,7 @@ func BenchmarkExtend(b *testing.B) {
 	b.ReportMetric(float64(b.N*n)/b.Elapsed().Seconds(), "entries/s")
 }
 
-// BenchmarkReplay reads logs of ten entries each, as most are.
+// BenchmarkReplay syncs logs of ten entries, a typical length.
 func BenchmarkReplay(b *testing.B) {
 	const logs, entries = 50, 10
 	type log struct {
@@ -110,8 +110,8 @@ func ownCPU(b *testing.B) time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// BenchmarkAppend is 1,024 writers in one log and spread over a thousand, in
-// memory: what the ledger itself costs.
+// BenchmarkAppend runs 1,024 writers on one log and on a thousand logs. It uses an in-memory store to isolate the
+// ledger's own cost.
 func BenchmarkAppend(b *testing.B) {
 	for _, logs := range []int{1, 1000} {
 		b.Run(fmt.Sprintf("logs=%d", logs), func(b *testing.B) {
@@ -139,8 +139,8 @@ func BenchmarkAppend(b *testing.B) {
 	}
 }
 
-// BenchmarkVerifySigned checks proofs of who signed an image, each in a log of its own that
-// went on since, beside the signatures in them alone.
+// BenchmarkVerifySigned compares verifying a Signed proof, with one log per signer, to verifying only its raw
+// signatures.
 func BenchmarkVerifySigned(b *testing.B) {
 	for _, n := range []uint64{3, 16} {
 		l := ledger.New(ledger.NewMem(), "public")

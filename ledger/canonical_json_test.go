@@ -108,7 +108,7 @@ func TestReaderDict(t *testing.T) {
 	}
 }
 
-// FuzzReader: what is accepted is JSON, and strings come back as they were.
+// Accepted input is valid JSON, and strings round-trip.
 func FuzzReader(f *testing.F) {
 	for _, s := range []string{`{"a":[1,"x\n",{"b":null}]}`, `""`, `"\\\""`, `[true,false]`, `12`} {
 		f.Add([]byte(s))

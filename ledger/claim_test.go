@@ -34,7 +34,7 @@ func TestNameClaim(t *testing.T) {
 	}
 }
 
-// A claim has one spelling.
+// A claim has exactly one accepted encoding.
 func FuzzNameClaimIn(f *testing.F) {
 	for _, s := range []string{`{"name":"a.example"}`, `{"name":"a.example","end":true}`, `{"name":"a.example","end":false}`, `{"name":"\u0061.example"}`, `{"name":"a.example","name":"b.example"}`, `a.example`} {
 		f.Add(s)

@@ -112,8 +112,7 @@ func TestInceptionRoundTrip(t *testing.T) {
 	}
 }
 
-// TestGolden: the formats are what they were. A fixed key signs
-// deterministically, so the bytes are fixed too.
+// The encodings match the golden files. Signing with a fixed key is deterministic.
 func TestGolden(t *testing.T) {
 	t.Parallel()
 	k := testKey(t, 1)

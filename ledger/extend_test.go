@@ -67,7 +67,7 @@ func TestExtend(t *testing.T) {
 	mustBeSound(t, l, author)
 }
 
-// TestExtendHostile: what must not be taken, why, and that nothing of it is.
+// Extend rejects invalid input with the right error, and stores none of it.
 func TestExtendHostile(t *testing.T) {
 	t.Parallel()
 	k, other := ledgertest.Key(1), ledgertest.Key(2)
@@ -158,7 +158,7 @@ func wantForkProof(t *testing.T, fork *ledger.ForkError, base *forgery, theirs [
 	}
 }
 
-// TestExtendUnknownHostile: the same for the log of an author that is not known.
+// Extend also rejects invalid input for an unknown author.
 func TestExtendUnknownHostile(t *testing.T) {
 	t.Parallel()
 	k, other := ledgertest.Key(1), ledgertest.Key(2)
@@ -208,7 +208,7 @@ func TestExtendUnknownHostile(t *testing.T) {
 	}
 }
 
-// TestExtendMultiSigned: an author of two keys who both must sign.
+// Extend enforces an author's two-of-two signature threshold.
 func TestExtendMultiSigned(t *testing.T) {
 	t.Parallel()
 	a, b := ledgertest.Key(1), ledgertest.Key(2)
@@ -267,8 +267,7 @@ func TestExtendFaults(t *testing.T) {
 	}
 }
 
-// TestConcurrentExtend: the same ranges from many peers, while the author of
-// another log writes.
+// Many peers deliver the same ranges while another log is being appended to.
 func TestConcurrentExtend(t *testing.T) {
 	t.Parallel()
 	k := ledgertest.Key(1)

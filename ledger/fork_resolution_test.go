@@ -79,7 +79,7 @@ func forked(t *testing.T, common, ours, theirs int) (author ledger.AuthorID, own
 	return author, owner, thief
 }
 
-// TestFrozenAboveTheCommonSize: what both histories have stands, and nothing else.
+// After a fork, only the common prefix stays valid.
 func TestFrozenAboveTheCommonSize(t *testing.T) {
 	t.Parallel()
 	const common = 4
@@ -122,8 +122,7 @@ func TestFrozenAboveTheCommonSize(t *testing.T) {
 	}
 }
 
-// TestRecoverThaws: the keys that were committed to decide which history stands,
-// wherever they do so, and every copy has it then, whichever it had before.
+// A recover selects the valid history at any position, and every copy converges on it.
 func TestRecoverThaws(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct{ ours, theirs int }{
@@ -177,8 +176,7 @@ func TestRecoverThaws(t *testing.T) {
 	}
 }
 
-// TestTwoRecoveries: of two decisions by the same keys neither stands, and there
-// is no third one.
+// Two conflicting recovers freeze the log permanently.
 func TestTwoRecoveries(t *testing.T) {
 	t.Parallel()
 	const common = 4

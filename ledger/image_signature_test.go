@@ -64,8 +64,7 @@ func TestImageSignatureWrong(t *testing.T) {
 	}
 }
 
-// What OpenPGP keys sign names the repository, the digest and the remarks, and never changes:
-// there are signatures of it.
+// The text that OpenPGP keys sign must never change, because existing signatures depend on it.
 func TestImageSignatureText(t *testing.T) {
 	t.Parallel()
 	d := "sha256:" + strings.Repeat("0", 64)
@@ -80,7 +79,7 @@ func TestImageSignatureText(t *testing.T) {
 	}
 }
 
-// FuzzSignatureIn: what is read was written so, and is signed under one spelling.
+// Accepted signature predicates re-encode to the same bytes.
 func FuzzSignatureIn(f *testing.F) {
 	for _, predicate := range []string{
 		`{"repository":"quay.io/org/app"}`, `{"repository":"quay.io/org/app","openpgp":"AAEC"}`, `{"repository":"quay.io/org/app","role":"qa","comment":"\u003c"}`,

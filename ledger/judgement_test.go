@@ -37,7 +37,7 @@ func TestJudgement(t *testing.T) {
 	}
 }
 
-// A log that has one is read as before, and says the same.
+// A Judgement round-trips through a log as an ordinary attestation.
 func TestJudgementInLog(t *testing.T) {
 	t.Parallel()
 	l := ledger.New(ledger.NewMem(), "test")
@@ -60,7 +60,7 @@ func TestJudgementInLog(t *testing.T) {
 	}
 }
 
-// FuzzJudgementIn: what is read was written so.
+// Accepted predicates re-encode to the same bytes.
 func FuzzJudgementIn(f *testing.F) {
 	a, err := judged().Attest()
 	if err != nil {

@@ -99,8 +99,7 @@ func TestKeyPrintsNoSecret(t *testing.T) {
 	}
 }
 
-// TestWeakKeys: under these keys one signature is good for every message; the
-// test makes such a signature, so that the list is not taken on faith.
+// For each rejected small-order key, the test forges a signature to confirm that the key is weak.
 func TestWeakKeys(t *testing.T) {
 	t.Parallel()
 	universal := func(k PublicKey) bool {

@@ -74,8 +74,7 @@ func TestProveLatest(t *testing.T) {
 	}
 }
 
-// TestTagRollback: an old release is in the log for ever, and still is not the
-// latest. (Threat table.)
+// An old release stays in the log, but cannot be proven to be the latest. (Threat table.)
 func TestTagRollback(t *testing.T) {
 	t.Parallel()
 	l, author := latestHistory(t)
@@ -113,7 +112,7 @@ func TestTagRollback(t *testing.T) {
 	}
 }
 
-// TestRollback: what was the latest once is served again. (Threat table.)
+// An outdated proof of the latest release is rejected. (Threat table.)
 func TestRollback(t *testing.T) {
 	t.Parallel()
 	l, author := latestHistory(t)
@@ -160,8 +159,7 @@ func TestRollback(t *testing.T) {
 	}
 }
 
-// TestAccuse: the evidence of a wrong state convinces whoever has the log, and
-// nothing else does.
+// Accuse accepts only real evidence of a wrong state root.
 func TestAccuse(t *testing.T) {
 	t.Parallel()
 	base := rotatingForgery(t).release(t, "1").release(t, "2")
@@ -241,8 +239,7 @@ func TestTransfer(t *testing.T) {
 	mustBeSound(t, l, bob)
 }
 
-// TestWrongState: the author signs an entry that lies about what it makes. It is
-// not taken, what proves the lie is kept, and the log grows no further.
+// An entry with a wrong state root is rejected and kept as evidence, and the log is frozen.
 func TestWrongState(t *testing.T) {
 	t.Parallel()
 	base := rotatingForgery(t).release(t, "1").release(t, "2")

@@ -239,9 +239,8 @@ func TestAppendCancelled(t *testing.T) {
 
 var errDisk = errors.New("disk is on fire")
 
-// TestCommitFaults stops at every commit in turn, before and after it took
-// place. Whatever was acknowledged stays, the log stays sound, and the same
-// ledger and a new one over the same store go on.
+// A failure before or after any commit loses no acknowledged entry. Both the same ledger and a new one can continue on
+// the store.
 func TestCommitFaults(t *testing.T) {
 	t.Parallel()
 	k := ledgertest.Key(1)
@@ -291,8 +290,7 @@ func TestCommitFaults(t *testing.T) {
 	}
 }
 
-// TestTwoLedgersOneStore: the second writer finds out that it was not alone,
-// and no history is overwritten.
+// A second ledger on the same store detects the conflict and overwrites nothing.
 func TestTwoLedgersOneStore(t *testing.T) {
 	t.Parallel()
 	k := ledgertest.Key(1)

@@ -37,9 +37,8 @@ func edits(good []byte, f func(bad []byte)) {
 	}
 }
 
-// TestThreatMalleableEncodings: there is one spelling of everything. Whatever is
-// one edit from a sound note or entry is refused, or means something else and
-// re-encodes to itself; and of notes, x/mod and transparency-dev say the same.
+// Any single edit of a valid note or entry is either rejected, or is the canonical encoding of a different value. For
+// notes, x/mod and transparency-dev agree.
 func TestThreatMalleableEncodings(t *testing.T) {
 	t.Parallel()
 	t.Run("checkpoint", func(t *testing.T) {

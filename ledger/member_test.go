@@ -40,7 +40,7 @@ func TestMembershipIsForOneAuthor(t *testing.T) {
 	}
 }
 
-// A predicate that is read as a member is the only way to write that member.
+// A Member has exactly one accepted encoding.
 func FuzzMemberIn(f *testing.F) {
 	founder, key := ledger.AuthorIDOf([]byte("founder")), ed25519.PublicKey(memberKey()[ed25519.SeedSize:])
 	for _, m := range []ledger.Member{

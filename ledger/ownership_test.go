@@ -57,8 +57,7 @@ func TestOwnershipFollowsTransfers(t *testing.T) {
 	}
 }
 
-// TestSecondTransferChangesNothing: the first index wins, even where the author
-// signs a second one by hand.
+// Only the first transfer of a repository has effect, even if the author signs a second.
 func TestSecondTransferChangesNothing(t *testing.T) {
 	t.Parallel()
 	ka := ledgertest.Key(1)
@@ -100,7 +99,7 @@ func TestSecondTransferChangesNothing(t *testing.T) {
 
 func released(r ledger.Release) ledger.Statement { return &r }
 
-// TestStands: what an author says counts until it, or its key, takes it back.
+// A statement stays valid until its subject or its signing key is revoked.
 func TestStands(t *testing.T) {
 	t.Parallel()
 	old, next := ledgertest.Key(1), ledgertest.Key(2)

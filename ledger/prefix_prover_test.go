@@ -8,8 +8,7 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 )
 
-// TestThrough wants entries to be proven, from the beginning of a log and how it
-// grows, as they are from the whole of it.
+// Inclusion proofs built from a log's prefix and a consistency proof equal those built from the full log.
 func TestThrough(t *testing.T) {
 	t.Parallel()
 	rnd := rand.New(rand.NewPCG(1, 2))

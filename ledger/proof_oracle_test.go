@@ -209,9 +209,8 @@ func agree(t *testing.T, c claim, changes []change) {
 	}
 }
 
-// TestProofsAsOthers compares our judgement of proofs, good and damaged, with that of
-// transparency-dev: of all in small trees, and of some in trees around powers of two and
-// of others.
+// Verification of valid and corrupted proofs agrees with transparency-dev. The test is exhaustive for small trees, and
+// samples larger ones, including sizes near powers of two.
 func TestProofsAsOthers(t *testing.T) {
 	t.Parallel()
 	r := rand.New(rand.NewPCG(6962, 9162))
@@ -248,7 +247,7 @@ func TestProofsAsOthers(t *testing.T) {
 	}
 }
 
-// TestGrowthFromNothing: about an empty log nothing can be proven, whatever is said of it.
+// No consistency proof from an empty log is accepted.
 func TestGrowthFromNothing(t *testing.T) {
 	t.Parallel()
 	tr := newTree(3)
@@ -266,7 +265,7 @@ func TestGrowthFromNothing(t *testing.T) {
 	}
 }
 
-// TestGoldenProofs: trees are hashed, and proofs made, as they were.
+// Tree hashes and proofs match the golden values.
 func TestGoldenProofs(t *testing.T) {
 	t.Parallel()
 	tr := newTree(257)

@@ -133,8 +133,7 @@ func TestProposals(t *testing.T) {
 	mustBeSound(t, l, author)
 }
 
-// TestProposalsOfStrangers: what does not continue the author's log, or is signed
-// by others, is refused by whoever is asked to sign it.
+// Signers reject a proposal that does not continue the author's log or has foreign signatures.
 func TestProposalsOfStrangers(t *testing.T) {
 	t.Parallel()
 	l, author, keys, _ := newTeam(t)

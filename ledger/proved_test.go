@@ -108,7 +108,7 @@ func TestProvedEveryCut(t *testing.T) {
 	}
 }
 
-// TestProvedSwaps: parts of sound proofs, put together wrongly.
+// Mismatched parts of valid proofs do not verify.
 func TestProvedSwaps(t *testing.T) {
 	t.Parallel()
 	la, a := newLog(t, ledgertest.Key(1), 6)
@@ -190,7 +190,7 @@ func TestDecodeProvedRefuses(t *testing.T) {
 	}
 }
 
-// TestLargestProvedFits: what may be logged may be gossiped.
+// The proof of the largest allowed entry is small enough to gossip.
 func TestLargestProvedFits(t *testing.T) {
 	t.Parallel()
 	line := "— " + strings.Repeat("w", 1013) + "\n"

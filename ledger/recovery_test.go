@@ -9,8 +9,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 )
 
-// TestRecover: a thief releases, revokes and gives away; the author takes it
-// back and all is as before.
+// A recover undoes a thief's releases, revocations and transfers.
 func TestRecover(t *testing.T) {
 	t.Parallel()
 	stolen := ledgertest.Key(1)
@@ -78,7 +77,7 @@ func states(t testing.TB, s ledger.Store, author ledger.AuthorID) map[string]str
 	return out
 }
 
-// TestManyRecoveries: there is an end to what others must read again.
+// The number of recovers in a log is limited.
 func TestManyRecoveries(t *testing.T) {
 	t.Parallel()
 	l := ledger.New(ledger.NewMem(), "public")

@@ -86,7 +86,7 @@ func TestReportFrom(t *testing.T) {
 	}
 }
 
-// FuzzReportIn: what is read was written so.
+// Accepted predicates re-encode to the same bytes.
 func FuzzReportIn(f *testing.F) {
 	a, err := reported().Attest()
 	if err != nil {

@@ -67,7 +67,7 @@ func TestRetire(t *testing.T) {
 	}
 }
 
-// TestKeyEventsOfProved: the chain cannot be cut, reordered or filled up.
+// A proof's key events cannot be truncated, reordered or padded.
 func TestKeyEventsOfProved(t *testing.T) {
 	t.Parallel()
 	l := ledger.New(ledger.NewMem(), "public")

@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 )
 
-// TestRevoked: by digest, by tag and by key, each from an index on.
+// Revocations by digest, tag and key take effect from the given index.
 func TestRevoked(t *testing.T) {
 	t.Parallel()
 	first := ledgertest.Release("app", "1", 0)
@@ -58,8 +58,7 @@ func TestRevoked(t *testing.T) {
 	}
 }
 
-// TestRevokedForGood: a later, milder revocation takes nothing back, and what is
-// revoked is not signed again.
+// A later, narrower revocation does not undo an earlier one, and revoked content cannot be signed again.
 func TestRevokedForGood(t *testing.T) {
 	t.Parallel()
 	l := ledger.New(ledger.NewMem(), "public")
@@ -83,7 +82,7 @@ func TestRevokedForGood(t *testing.T) {
 	mustBeSound(t, l, author)
 }
 
-// TestRevokedKeyStopsSigning: the key of two that is revoked signs no more.
+// After one of two keys is revoked, it can no longer sign.
 func TestRevokedKeyStopsSigning(t *testing.T) {
 	t.Parallel()
 	a, b := ledgertest.Key(1), ledgertest.Key(2)
@@ -113,8 +112,7 @@ func TestRevokedKeyStopsSigning(t *testing.T) {
 	}
 }
 
-// TestBackdating: times that whoever has a stolen key writes into a release
-// mean nothing; the place in the log does. (Threat table.)
+// Revocation depends on the log index, so a thief gains nothing by backdating a release. (Threat table.)
 func TestBackdating(t *testing.T) {
 	t.Parallel()
 	l := ledger.New(ledger.NewMem(), "public")

@@ -117,8 +117,8 @@ func TestRotate(t *testing.T) {
 	}
 }
 
-// TestThreatStolenSigningKeyCannotRotate: nor recover, retire, or bring its own
-// checkpoint. (Threat table: stolen signing key.)
+// A stolen signing key cannot rotate, recover, retire, or supply its own checkpoint. (Threat table: stolen signing
+// key.)
 func TestThreatStolenSigningKeyCannotRotate(t *testing.T) {
 	t.Parallel()
 	stolen, mine := ledgertest.Key(1), ledgertest.Key(66)
@@ -165,8 +165,7 @@ func release(tag string) *ledger.Release {
 	return &r
 }
 
-// TestReplacedKeyCannotSignOn: whoever has the old key makes up a log that goes
-// on without the rotation. A node that read the rotation is not fooled.
+// A node that has seen a rotation rejects a history that continues under the old key.
 func TestReplacedKeyCannotSignOn(t *testing.T) {
 	t.Parallel()
 	base := rotatingForgery(t).release(t, "1")
@@ -202,7 +201,7 @@ func TestReplacedKeyCannotSignOn(t *testing.T) {
 	}
 }
 
-// TestOneKeyCountedOnce: many signatures of one key are one. (Threat table.)
+// Repeated signatures by one key count once. (Threat table.)
 func TestOneKeyCountedOnce(t *testing.T) {
 	t.Parallel()
 	a, b, c, d := ledgertest.Key(1), ledgertest.Key(2), ledgertest.Key(3), ledgertest.Key(4)
@@ -258,8 +257,7 @@ func TestOneKeyCountedOnce(t *testing.T) {
 	}
 }
 
-// TestManyRotations: until the log may have no more, every proof can be
-// gossiped.
+// Proofs stay small enough to gossip up to the maximum number of rotations.
 func TestManyRotations(t *testing.T) {
 	t.Parallel()
 	l := ledger.New(ledger.NewMem(), "public")
@@ -302,7 +300,7 @@ func TestManyRotations(t *testing.T) {
 	}
 }
 
-// TestRotateFaults stops at every commit, before and after it took place.
+// TestRotateFaults injects a failure before and after each commit.
 func TestRotateFaults(t *testing.T) {
 	t.Parallel()
 	for stop := range 8 {

@@ -71,7 +71,7 @@ func TestShareWrong(t *testing.T) {
 	}
 }
 
-// A log that has one is read as before, and knows it for what it is.
+// A Share round-trips through a log and is recognized on decoding.
 func TestShareInLog(t *testing.T) {
 	t.Parallel()
 	l := ledger.New(ledger.NewMem(), "test")
@@ -91,7 +91,7 @@ func TestShareInLog(t *testing.T) {
 	}
 }
 
-// FuzzShareIn: what is read was written so.
+// Accepted predicates re-encode to the same bytes.
 func FuzzShareIn(f *testing.F) {
 	a, err := shared(1).Attest()
 	if err != nil {
@@ -114,7 +114,7 @@ func FuzzShareIn(f *testing.F) {
 	})
 }
 
-// What is shared has a verdict as releases have, and none that says it was released.
+// A share gets a verdict like a release, but its texts never call it a release.
 func TestShareVerdict(t *testing.T) {
 	t.Parallel()
 	l := ledger.New(ledger.NewMem(), "test")

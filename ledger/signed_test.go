@@ -113,7 +113,7 @@ func TestSigned(t *testing.T) {
 	}
 }
 
-// TestSignedRevoked: what was taken back says so, each in its way, and the others stand.
+// Each kind of revocation is reported, and unaffected signatures stay valid.
 func TestSignedRevoked(t *testing.T) {
 	t.Parallel()
 	image := ledgertest.Release("app", "1", 0).Image.Digest
@@ -149,8 +149,7 @@ func TestSignedRevoked(t *testing.T) {
 	}
 }
 
-// TestSignedVoid: an author takes back what a thief signed. Who leaves that change of keys
-// out of a proof is found out.
+// A recover voids a thief's signatures, and a proof that omits the recover is rejected.
 func TestSignedVoid(t *testing.T) {
 	t.Parallel()
 	l := ledger.New(ledger.NewMem(), "public")
@@ -220,8 +219,8 @@ func TestSignedElsewhere(t *testing.T) {
 	}
 }
 
-// TestSignedFlipped: with any bit flipped, a proof is refused, or means the same. Of the long
-// proof, with a release and changed keys, it is one bit of each byte.
+// A flipped bit either invalidates a proof or leaves its meaning unchanged. For the long proof, one bit per byte is
+// tried.
 func TestSignedFlipped(t *testing.T) {
 	t.Parallel()
 	l := ledger.New(ledger.NewMem(), "public")

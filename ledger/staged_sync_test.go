@@ -86,9 +86,7 @@ func longForgery(t testing.TB) (f *forgery, events []int) {
 	return f, events
 }
 
-// A log that came in parts is the log that came at once, wherever the parts
-// begin and end, whether it begins here or goes on, and however often the
-// process ended in between.
+// A staged sync yields the same log as a single Extend, for any split, for new and existing logs, and across restarts.
 func TestApproach(t *testing.T) {
 	t.Parallel()
 	f, events := longForgery(t)
@@ -144,7 +142,7 @@ func TestApproach(t *testing.T) {
 	}
 }
 
-// What peers make up leaves nothing, and what was kept before stays.
+// Forged parts are not stored, and earlier staged entries are kept.
 func TestApproachHostile(t *testing.T) {
 	t.Parallel()
 	f, events := longForgery(t)
@@ -197,7 +195,7 @@ func TestApproachHostile(t *testing.T) {
 	}
 }
 
-// An author who signs what no log may have gets no room for it.
+// Invalid entries are not staged, even if the author signed them.
 func TestApproachBadAuthor(t *testing.T) {
 	t.Parallel()
 	base := rotatingForgery(t).release(t, "1").release(t, "2").release(t, "3")
@@ -258,8 +256,7 @@ func TestApproachBadAuthor(t *testing.T) {
 	}
 }
 
-// Whatever write fails, whether or not it took place, what is here is part of
-// the log, and the rest can be had afterwards.
+// After any failed write, the stored entries are a valid prefix and the sync can resume.
 func TestApproachFaults(t *testing.T) {
 	t.Parallel()
 	f, events := longForgery(t)

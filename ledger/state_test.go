@@ -8,8 +8,7 @@ import (
 	"time"
 )
 
-// TestStatesAreBounded: logs that nobody writes to any more are forgotten,
-// those in use are not.
+// Idle log states are evicted at the count limit, and those in use are kept.
 func TestStatesAreBounded(t *testing.T) {
 	t.Parallel()
 	l := New(NewMem(), "public")
@@ -25,7 +24,7 @@ func TestStatesAreBounded(t *testing.T) {
 	}
 }
 
-// TestIdleItemsAreBounded: so are those with large states.
+// Idle log states are evicted when their total item count exceeds the limit.
 func TestIdleItemsAreBounded(t *testing.T) {
 	t.Parallel()
 	f := newAuthorState()
@@ -57,7 +56,7 @@ func TestIdleItemsAreBounded(t *testing.T) {
 	}
 }
 
-// After many logs came their states are given up again, those in use are not.
+// Idle log states expire after a while, and those in use do not.
 func TestIdleStatesAreForgotten(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -79,7 +78,7 @@ func TestIdleStatesAreForgotten(t *testing.T) {
 	})
 }
 
-// What is kept of a log that came is no part of the answer that it came in.
+// Cached log states do not share memory with the response that they came from.
 func TestStatesShareNoMemory(t *testing.T) {
 	t.Parallel()
 	from := New(NewMem(), "public")

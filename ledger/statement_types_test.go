@@ -103,7 +103,7 @@ func golden(t *testing.T, name string, got []byte) {
 	}
 }
 
-// TestSaidStrictness changes payloads and signs them properly.
+// Malformed statements are rejected even if they are properly signed.
 func TestSaidStrictness(t *testing.T) {
 	t.Parallel()
 	other := string(AuthorIDOf([]byte("other")))
@@ -169,7 +169,7 @@ func TestSaidStrictness(t *testing.T) {
 	}
 }
 
-// TestSaidFits: whatever Check allows fits into an entry.
+// Every statement that passes Check fits into an entry.
 func TestSaidFits(t *testing.T) {
 	t.Parallel()
 	var keys []Key

@@ -9,7 +9,7 @@ import (
 
 const talker = "bafkreihdwdcefgh4dqkjv67uzcmw7ojee6xedzdetojuzjevtenxquvyku"
 
-// What can be written can be read, and nothing else gives a terminal an escape sequence.
+// Valid comments round-trip, and no accepted text contains a terminal escape sequence.
 func FuzzTalkText(f *testing.F) {
 	for _, text := range []string{"It does not start", "שלום\u200f\n\t<b>", strings.Repeat("\"", MaxTalk), strings.Repeat("\u2028", MaxTalk/3), "\x1b[2J", "\u009b", "a\u202eb", "\xff", " ", `{"text":"\u001b"}`} {
 		f.Add(text)

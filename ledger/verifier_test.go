@@ -5,8 +5,7 @@ import (
 	"testing"
 )
 
-// Entries verified together are judged as each of them alone, whichever of
-// them is wrong and however often its key signed.
+// verifyEntries agrees with verifying each entry alone, whichever entry is invalid and however often its key signed.
 func TestVerifyEntries(t *testing.T) {
 	t.Parallel()
 	a, b, stranger := testKey(t, 1), testKey(t, 2), testKey(t, 3)
@@ -43,8 +42,7 @@ func TestVerifyEntries(t *testing.T) {
 	}
 }
 
-// A key that signed several entries, and speaks for the author at some of them
-// only, counts at those.
+// A precomputed key is accepted only for the entries at which it was one of the author's keys.
 func TestVerifyEntriesChangedKeys(t *testing.T) {
 	t.Parallel()
 	a, b := testKey(t, 1), testKey(t, 2)

@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 )
 
-// TestWork: a proof of work is what it claims, and belongs to its keys.
+// A proof of work must have the claimed bits, and is bound to the inception's keys.
 func TestWork(t *testing.T) {
 	t.Parallel()
 	k := ledgertest.Key(1)

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestShape: names that the eye takes for each other have one shape, and no others.
+// Look-alike names have the same Shape, and other names do not.
 func TestShape(t *testing.T) {
 	t.Parallel()
 	for _, test := range []struct {
@@ -31,8 +31,7 @@ func TestShape(t *testing.T) {
 	}
 }
 
-// TestShapeOfDisguises: whatever disguises a name for the eye, however often and wherever,
-// leaves its shape; any other letter in it does not.
+// Any number of look-alike substitutions preserves a name's Shape, and other changes do not.
 func TestShapeOfDisguises(t *testing.T) {
 	t.Parallel()
 	rng := rand.New(rand.NewPCG(1, 2))

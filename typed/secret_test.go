@@ -45,7 +45,7 @@ func TestPEM(t *testing.T) {
 	}
 }
 
-// Certificates and keys in binary are told as what they are: whoever saves them as text destroys them.
+// Binary certificates and keys get a conversion hint, because saving them as text would corrupt them.
 func TestBinarySecrets(t *testing.T) {
 	t.Parallel()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)

@@ -18,7 +18,7 @@ func wide(s string, order binary.AppendByteOrder) string {
 	return string(b)
 }
 
-// TestText: one text, as editors and shells save it.
+// Saved yields the same text for the encodings and line endings that editors and shells produce.
 func TestSaved(t *testing.T) {
 	t.Parallel()
 	const text = "one 1\n\ntwo “ü”\n"
@@ -80,7 +80,7 @@ func TestOtherEncodings(t *testing.T) {
 	}
 }
 
-// What comes of any bytes is a text that reads as itself.
+// Saved is idempotent on any input that it accepts.
 func FuzzSaved(f *testing.F) {
 	for _, seed := range []string{"", "a\r\nb", "\ufeffa", "\xff\xfea\x00", "# \xfc", "a\x00b\x00", "\r\r\n\r", "\u200b", "a # '\xff"} {
 		f.Add([]byte(seed))
@@ -99,7 +99,7 @@ func FuzzSaved(f *testing.F) {
 	})
 }
 
-// In a document # begins a heading, and what nobody can read there is told.
+// Document treats # as ordinary text, and reports invalid UTF-8 after it.
 func TestDocument(t *testing.T) {
 	t.Parallel()
 	if got, err := Document([]byte("\ufeff# Über  \r\n\r\nx\t\r\n")); got != "# Über  \n\nx\t\n" || err != nil {

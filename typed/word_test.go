@@ -215,8 +215,7 @@ func TestURL(t *testing.T) {
 	}
 }
 
-// FuzzTyped: whatever is typed, what is read is what strict readers want, and reads as the
-// same once more.
+// For any input, parsed results are valid for strict parsers, and parse to themselves again.
 func FuzzTyped(f *testing.F) {
 	for _, s := range []string{" “5 MB/s” ", "1,5GB", "1 h 30 m", "8:30 pm", "Mon..Fri", "::1:5000", "http://a:1/", "1.2.3.4:4747/p2p/x", "https://a/b c", "team = blue", "yes", "/"} {
 		f.Add(s)

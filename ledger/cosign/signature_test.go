@@ -68,7 +68,7 @@ func envelopeOf(payload string, sig []byte) string {
 	return fmt.Sprintf(`"dsseEnvelope":{"payload":%q,"payloadType":%q,"signatures":[{"sig":%q}]}`, base64.StdEncoding.EncodeToString([]byte(payload)), statementType, base64.StdEncoding.EncodeToString(sig))
 }
 
-// A signature counts for one repository and one digest, by whatever kind of key.
+// With every key type, a signature is valid for only one repository and digest.
 func TestSignatureCheck(t *testing.T) {
 	t.Parallel()
 	ec, _ := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)

@@ -67,7 +67,8 @@ func TestAuthority(t *testing.T) {
 	}
 }
 
-// Some bits are not signed, or only say the height. No flipped bit gives another time or signer.
+// No flipped bit changes the reported time or signer. Some flips still verify, because those bits are unsigned or hold
+// only the block height.
 func TestFlippedBits(t *testing.T) {
 	t.Parallel()
 	_, authorities, token := signed(t)

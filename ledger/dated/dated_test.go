@@ -79,7 +79,7 @@ func TestProofsSurviveMail(t *testing.T) {
 	}
 }
 
-// Whatever reads is written as it was read, and nothing made up is a date.
+// Decoded stamps round-trip, and forged ones never verify.
 func FuzzStamps(f *testing.F) {
 	s := inBlock()
 	f.Add(s.Encode())

@@ -113,8 +113,8 @@ func torsion(t *testing.T) [][]byte {
 	return out
 }
 
-// Keys and commitments of small order, in all their spellings, with sums that
-// make the equation hold with and without the cofactor.
+// TestSmallOrder covers all encodings of small-order keys and commitments, with signatures that are valid with and
+// without the cofactor.
 func TestSmallOrder(t *testing.T) {
 	t.Parallel()
 	points, accepted := torsion(t), 0
@@ -135,8 +135,8 @@ func TestSmallOrder(t *testing.T) {
 	}
 }
 
-// Keys and commitments with a part of small order, signed by somebody who knows
-// the rest: valid with the cofactor, and only by chance without it.
+// TestMixedOrder covers keys and commitments with a small-order component. Their signatures are valid with the
+// cofactor, and only by chance without it.
 func TestMixedOrder(t *testing.T) {
 	t.Parallel()
 	accepted, refused := 0, 0

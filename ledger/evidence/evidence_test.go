@@ -44,8 +44,7 @@ func convicts(t *testing.T, what string, p *evidence.Proof, author ledger.Author
 	}
 }
 
-// TestEveryFork: of two histories, every two checkpoints that cannot both be
-// true are proven, and no others.
+// Every pair of conflicting checkpoints from two histories yields a fork proof, and no other pair does.
 func TestEveryFork(t *testing.T) {
 	t.Parallel()
 	size := 9
@@ -76,7 +75,7 @@ func TestEveryFork(t *testing.T) {
 	}
 }
 
-// TestForkOfEntries: a proved entry that is another one than that here.
+// A proved entry that differs from the local entry at its index yields a fork proof.
 func TestForkOfEntries(t *testing.T) {
 	t.Parallel()
 	a, b := newHistory(t, 1, "a", 4, 8), newHistory(t, 1, "b", 4, 12)
@@ -108,8 +107,7 @@ func TestForkOfEntries(t *testing.T) {
 	}
 }
 
-// TestThreatFalseForkProof puts proofs together from all that honest authors have
-// signed, and from invented hashes: none convicts.
+// No combination of honestly signed data and invented hashes verifies as a fork proof.
 func TestThreatFalseForkProof(t *testing.T) {
 	t.Parallel()
 	const size = 8
@@ -164,7 +162,7 @@ func TestThreatFalseForkProof(t *testing.T) {
 	}
 }
 
-// TestMadeUp: sides that the author did not sign.
+// A fork proof is rejected unless the author signed both sides.
 func TestMadeUp(t *testing.T) {
 	t.Parallel()
 	honest, thief := newHistory(t, 1, "a", 4, 8), newHistory(t, 2, "b", 4, 8)
@@ -209,7 +207,7 @@ func TestMadeUp(t *testing.T) {
 	}
 }
 
-// TestFromForkError: what a ledger finds becomes a proof.
+// A ledger.ForkError can be turned into a fork proof.
 func TestFromForkError(t *testing.T) {
 	t.Parallel()
 	a, b := newHistory(t, 1, "a", 4, 8), newHistory(t, 1, "b", 4, 8)

@@ -81,8 +81,7 @@ func TestForkAcrossRotation(t *testing.T) {
 	}
 }
 
-// TestThreatStolenSigningKeyConvictsNobody: with keys that were replaced, no history can be made up
-// that goes on after that, in the eyes of anybody who has seen them replaced.
+// A history forged with replaced keys does not discredit the author on nodes that have seen the rotation.
 func TestThreatStolenSigningKeyConvictsNobody(t *testing.T) {
 	t.Parallel()
 	const size, at = 7, 4
@@ -123,8 +122,7 @@ func replaced(t *testing.T, p *evidence.Proof, seen *ledger.Proved, want bool) {
 	}
 }
 
-// TestReplacedByNobody: an author who forks and changes keys in both histories,
-// or in none, has no such excuse.
+// Replaced is false if the author rotates keys in both histories, or in neither.
 func TestReplacedByNobody(t *testing.T) {
 	t.Parallel()
 	for _, at := range []int{4, 100} {

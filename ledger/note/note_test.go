@@ -277,7 +277,7 @@ func FuzzParseKey(f *testing.F) {
 	})
 }
 
-// TestAdopt: of what strangers send, good signatures by known keys stay.
+// Adopt keeps only valid signatures by known keys.
 func TestAdopt(t *testing.T) {
 	t.Parallel()
 	a, a7 := cosign(t, 1, "a", text, 7)

@@ -98,7 +98,7 @@ func TestWeReadOthersSubtreeCosignature(t *testing.T) {
 	}
 }
 
-// TestSubtreeCosignatureIsOfOneTree: nothing that it says can be changed.
+// Changing any signed field invalidates a subtree cosignature.
 func TestSubtreeCosignatureIsOfOneTree(t *testing.T) {
 	t.Parallel()
 	k, s := quantumCosign(t, 1, "w", text, 7)
@@ -144,8 +144,7 @@ func TestSubtreeCosignatureIsOfOneTree(t *testing.T) {
 	}
 }
 
-// FuzzCosignature: no signature but one of the key verifies, whatever its bytes
-// and the text are, and what is read of it re-encodes to the same bytes.
+// Only the key's real cosignature verifies, and parsed signatures re-encode to the same bytes.
 func FuzzCosignature(f *testing.F) {
 	k, s := cosign(f, 1, "w", text, 7)
 	q, qs := quantumCosign(f, 1, "w", text, 7)

@@ -132,7 +132,7 @@ func TestSubkeys(t *testing.T) {
 	}
 }
 
-// A key whose owner renews the subkey that signs is of no use from the day on which the old one ends.
+// A copy of a key becomes unusable when its signing subkey expires.
 func TestStateOfSubkeys(t *testing.T) {
 	t.Parallel()
 	g := gpgtest.New(t)
@@ -164,7 +164,7 @@ func TestStateOfSubkeys(t *testing.T) {
 	}
 }
 
-// Old keys sign themselves by SHA-1, and GnuPG takes them.
+// Old keys with SHA-1 self-signatures are accepted, as in GnuPG.
 func TestKeysThatSignThemselvesBySHA1(t *testing.T) {
 	t.Parallel()
 	g := gpgtest.New(t)

@@ -243,7 +243,7 @@ func TestOracle(t *testing.T) {
 	}
 }
 
-// FuzzParse: what is accepted has one canonical spelling that says the same.
+// An accepted policy has a canonical encoding with the same meaning.
 func FuzzParse(f *testing.F) {
 	f.Add([]byte(kOfN(2, 3)))
 	f.Add([]byte("# x\n\twitness a " + witnessKey(0).String() + " https://w/\ngroup g all a\nquorum g\n"))

@@ -98,8 +98,7 @@ func (a *authored) judge(t testing.TB, name string, c ledger.Claim, failed, rule
 	}
 }
 
-// TestVerdictAsksForWitnesses: with a policy that is required, nothing is
-// accepted before its quorum has seen the log, whoever else has.
+// With a required policy, nothing is accepted until its quorum has cosigned the log.
 func TestVerdictAsksForWitnesses(t *testing.T) {
 	t.Parallel()
 	rule := required(t, 0)
@@ -139,8 +138,7 @@ func TestVerdictAsksForWitnesses(t *testing.T) {
 	a.judge(t, "the new one", ledger.Claim{Proved: second, Cosigned: [][]byte{enough}}, "witnessed", "witnessed", "0 of 3 witnesses cosigned the log at size 3")
 }
 
-// TestVerdictOfAnotherTree: cosignatures of a history that is not here count
-// for nothing.
+// Cosignatures of a different history are ignored.
 func TestVerdictOfAnotherTree(t *testing.T) {
 	t.Parallel()
 	a, b := newAuthored(t, required(t, 0)), newAuthored(t, required(t, 0))
@@ -152,8 +150,7 @@ func TestVerdictOfAnotherTree(t *testing.T) {
 	a.judge(t, "fork", ledger.Claim{Proved: p, Cosigned: [][]byte{seen}}, "witnessed", "witnessed", "0 of 3")
 }
 
-// TestRuleNotRequired: without a policy, or with one that is a note, what was
-// seen is told and nothing is refused.
+// Without a policy, or with an optional one, cosignatures are reported and nothing is rejected.
 func TestRuleNotRequired(t *testing.T) {
 	t.Parallel()
 	rule := required(t, day)
@@ -176,9 +173,7 @@ func TestRuleNotRequired(t *testing.T) {
 	a.judge(t, "required without a policy", ledger.Claim{Proved: p}, "witnessed", "witnessed", "")
 }
 
-// TestThreatRollbackFreezeVerdict: an old checkpoint that is served for ever is
-// refused once it is too old, to who has the log and to who has not, with a good
-// clock and with a bad one.
+// A replayed checkpoint is rejected once it is too old, with or without a local log, and with a right or wrong clock.
 func TestThreatRollbackFreezeVerdict(t *testing.T) {
 	t.Parallel()
 	rule := required(t, day)
@@ -207,8 +202,7 @@ func TestThreatRollbackFreezeVerdict(t *testing.T) {
 	}
 }
 
-// TestThreatClockStepsBack: a reader whose clock goes back does not take an old
-// log for the newest, for it has the longer one.
+// Setting the clock back does not make a node accept a checkpoint older than its local log.
 func TestThreatClockStepsBack(t *testing.T) {
 	t.Parallel()
 	rule := required(t, day)
@@ -230,8 +224,7 @@ func TestThreatClockStepsBack(t *testing.T) {
 	}
 }
 
-// TestThreatTagRollbackCVE202423332: an older release of a tag, with a valid inclusion in
-// the newest log, is not what the tag names.
+// A tag does not resolve to an older release, even with a valid inclusion proof in the newest log.
 func TestThreatTagRollbackCVE202423332(t *testing.T) {
 	t.Parallel()
 	rule := required(t, day)
@@ -292,8 +285,7 @@ func checkpointOf(t testing.TB, a *authored, size uint64) ledger.Checkpoint {
 	return ledger.Checkpoint{Origin: ledger.Origin("public", author), Size: size, Root: head.Root}
 }
 
-// TestThreatBackdatingEntries: what an entry says of its time counts for
-// nothing; the median of the cosignatures does.
+// Freshness depends on the median cosignature time, not on the time in the entry.
 func TestThreatBackdatingEntries(t *testing.T) {
 	t.Parallel()
 	rule := required(t, day)
@@ -313,8 +305,7 @@ func TestThreatBackdatingEntries(t *testing.T) {
 	}
 }
 
-// TestThreatPostQuantum: a policy names witnesses of both kinds, and both kinds
-// of cosignatures count.
+// A policy can mix Ed25519 and ML-DSA witnesses.
 func TestThreatPostQuantum(t *testing.T) {
 	t.Parallel()
 	private, err := mldsa.NewPrivateKey(mldsa.MLDSA44(), bytes.Repeat([]byte{7}, mldsa.PrivateKeySize))

@@ -80,8 +80,7 @@ func TestEveryBit(t *testing.T) {
 	}
 }
 
-// TestThreatOneKeyCountedKTimes: many cosignatures of one witness are one, and
-// no policy lists one key under two names.
+// Repeated cosignatures by one witness count once, and a policy cannot list a key twice.
 func TestThreatOneKeyCountedKTimes(t *testing.T) {
 	t.Parallel()
 	renamed := witnessKey(0)
@@ -107,7 +106,7 @@ func TestThreatOneKeyCountedKTimes(t *testing.T) {
 	}
 }
 
-// TestThreatSybilWitnesses: cosigners that nobody named count for nothing.
+// Cosigners that are not in the policy are ignored.
 func TestThreatSybilWitnesses(t *testing.T) {
 	t.Parallel()
 	p := parse(t, kOfN(2, 3))
@@ -130,8 +129,7 @@ func TestThreatSybilWitnesses(t *testing.T) {
 	}
 }
 
-// TestThreatBackdating: what a minority of witnesses says about the time changes
-// nothing.
+// A minority of witnesses cannot shift a checkpoint's time.
 func TestThreatBackdating(t *testing.T) {
 	t.Parallel()
 	p := parse(t, kOfN(3, 5))
@@ -160,8 +158,7 @@ func TestThreatBackdating(t *testing.T) {
 	}
 }
 
-// TestTimeOfQuorum: witnesses that the quorum does not ask for say nothing
-// about the time.
+// Witnesses outside the quorum do not affect a checkpoint's time.
 func TestTimeOfQuorum(t *testing.T) {
 	t.Parallel()
 	text := ""
@@ -178,8 +175,7 @@ func TestTimeOfQuorum(t *testing.T) {
 	}
 }
 
-// TestThreatRollbackFreeze: an old checkpoint, or one that is served for ever, is
-// refused, whatever the clock here shows.
+// An old or replayed checkpoint is rejected, whatever the local clock shows.
 func TestThreatRollbackFreeze(t *testing.T) {
 	t.Parallel()
 	p := parse(t, kOfN(2, 3))
@@ -295,7 +291,7 @@ func splitView(t *testing.T, p *policy.Policy, n, f, left int) (a, b bool) {
 	return verdicts[0], verdicts[1]
 }
 
-// Witnesses that were heard otherwise than by a cosignature are counted in the same way.
+// Reached applies the same quorum rules to a plain set of witness names.
 func TestReached(t *testing.T) {
 	t.Parallel()
 	p := parse(t, kOfN(2, 3))

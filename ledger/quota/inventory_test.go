@@ -52,8 +52,7 @@ func TestStockGivesUpTheLeast(t *testing.T) {
 	}
 }
 
-// A log of the same standing has to have gone unused for long: whoever makes many
-// authors pushes nobody out by it.
+// A log of equal rank is evicted only after long disuse, so mass-created authors displace nobody.
 func TestStockIsNotFlushed(t *testing.T) {
 	t.Parallel()
 	c := newClock()
@@ -106,8 +105,7 @@ func TestStockCountsBytes(t *testing.T) {
 	}
 }
 
-// Frozen logs stay, for others have to hear of the evidence; but they never take
-// more than half of the places.
+// Frozen logs are kept so that peers can get the evidence, but only up to half of the author limit.
 func TestStockKeepsEvidence(t *testing.T) {
 	t.Parallel()
 	c := newClock()

@@ -30,8 +30,7 @@ func TestWork(t *testing.T) {
 	}
 }
 
-// TestWorkAsDocumented computes the hash once more, by the words of the package
-// comment.
+// The proof-of-work hash matches the formula in the package comment.
 func TestWorkAsDocumented(t *testing.T) {
 	t.Parallel()
 	for nonce := range uint64(3000) {

@@ -79,8 +79,7 @@ func TestPeerRate(t *testing.T) {
 	want(t, q.Hear("a", Cost{math.MaxInt64, math.MaxInt64}), PeerEntries)
 }
 
-// TestLongRun wants what passes in a long time to be burst + rate * time, never
-// more, whatever the pattern.
+// Total throughput never exceeds burst + rate * time, for any request pattern.
 func TestLongRun(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(20) {
@@ -108,7 +107,7 @@ func TestLongRun(t *testing.T) {
 	}
 }
 
-// TestWaitIsEnough wants a second try after Wait to pass, and a bit before it not.
+// A retry succeeds after Decision.Wait, but not slightly earlier.
 func TestWaitIsEnough(t *testing.T) {
 	t.Parallel()
 	r := rand.New(rand.NewPCG(1, 1))
@@ -161,9 +160,8 @@ func TestThreatClockSteps(t *testing.T) {
 	}
 }
 
-// TestCrowdMakesNoTokens lets a flood come under ever new names. What all of them
-// together get is what the remembered buckets give, and who was drained before
-// stays so.
+// A flood under ever-changing identities gets only the tokens of the tracked buckets, and exhausted subjects stay
+// exhausted.
 func TestCrowdMakesNoTokens(t *testing.T) {
 	t.Parallel()
 	const most, burst = 50, 10
@@ -199,8 +197,7 @@ func TestCrowdMakesNoTokens(t *testing.T) {
 	}
 }
 
-// TestFullBucketsAreForgottenFirst wants a crowd that comes and goes quietly to
-// cost nobody anything.
+// Subjects with full buckets are evicted first, so many light users do not affect others.
 func TestFullBucketsAreForgottenFirst(t *testing.T) {
 	t.Parallel()
 	c := newClock()
@@ -214,8 +211,7 @@ func TestFullBucketsAreForgottenFirst(t *testing.T) {
 	}
 }
 
-// TestThreatLedgerSpam is the row of the threat table: a flood at a hundred times the
-// rate takes nothing from honest authors and peers.
+// A flood at a hundred times the rate limit does not affect honest authors and peers. (Threat table.)
 func TestThreatLedgerSpam(t *testing.T) {
 	t.Parallel()
 	c := newClock()

@@ -130,8 +130,7 @@ func seedFrames(t testing.TB) (requests, answers [][]byte) {
 	return requests, answers
 }
 
-// FuzzRequest wants requests to be spelled in one way, and every one that is
-// taken to be answered with what an initiator can read.
+// Accepted requests are canonical, and each yields a response that decodes.
 func FuzzRequest(f *testing.F) {
 	requests, _ := seedFrames(f)
 	for _, r := range requests {
@@ -193,7 +192,7 @@ func FuzzAnswer(f *testing.F) {
 	})
 }
 
-// FuzzSession lets a responder say anything in any order.
+// FuzzSession feeds arbitrary responses to a session.
 func FuzzSession(f *testing.F) {
 	_, answers := seedFrames(f)
 	f.Add(bytes.Join(answers, []byte("|")))

@@ -8,8 +8,7 @@ import (
 	"testing"
 )
 
-// TestLyingResponder lets a responder lie in its own way until the session has
-// had enough.
+// A session with a dishonest responder terminates.
 func TestLyingResponder(t *testing.T) {
 	t.Parallel()
 	mine, _ := differ(rand.New(rand.NewPCG(5, 5)), 20_000, 0)

@@ -35,8 +35,7 @@ func moved(it item, s span) item {
 	return it
 }
 
-// TestAnswersThatDoNotFit answers the first request with what does not belong
-// there.
+// A response that does not match the first request is rejected.
 func TestAnswersThatDoNotFit(t *testing.T) {
 	t.Parallel()
 	many, _ := differ(rand.New(rand.NewPCG(5, 5)), 100, 0)
@@ -77,8 +76,7 @@ func TestAnswersThatDoNotFit(t *testing.T) {
 	}
 }
 
-// TestGroundIDs puts authors beside each other whose ids somebody ground to share
-// a prefix, which takes more rounds, and not many more.
+// Author IDs crafted to share a prefix cost only a few extra rounds.
 func TestGroundIDs(t *testing.T) {
 	t.Parallel()
 	for _, n := range []int{100, 2_000, 20_000} {
@@ -111,8 +109,7 @@ func TestGroundIDs(t *testing.T) {
 	}
 }
 
-// TestRoundsAreBounded stops an honest session early: what it has found stands,
-// and another goes on from there.
+// A session that hits MaxRounds keeps its results, and a new session continues from them.
 func TestRoundsAreBounded(t *testing.T) {
 	t.Parallel()
 	var theirs []Head

@@ -11,8 +11,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// TestIndexIsASet compares an index that lives through random changes with a map,
-// and all totals with those of an index that was made at once.
+// After random changes, an index matches a plain map, and its totals match those of a freshly built index.
 func TestIndexIsASet(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(20) {
@@ -112,7 +111,7 @@ func TestIndexRefuses(t *testing.T) {
 	}
 }
 
-// TestAuthorIDs wants our reading of author ids to be that of package ledger.
+// Author IDs are parsed in the same way as in package ledger.
 func TestAuthorIDs(t *testing.T) {
 	t.Parallel()
 	for i := range 1000 {
@@ -124,8 +123,7 @@ func TestAuthorIDs(t *testing.T) {
 	}
 }
 
-// TestConcurrentUse changes both indexes while sessions run, for the race
-// detector, and wants whatever differs all the while to be found.
+// Sessions find all lasting differences while both indexes change concurrently. Meant for the race detector.
 func TestConcurrentUse(t *testing.T) {
 	t.Parallel()
 	var heads []Head

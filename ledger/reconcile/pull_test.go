@@ -52,7 +52,7 @@ func TestPullRoundTrip(t *testing.T) {
 	}
 }
 
-// Whoever keeps one entry of an answer does not keep the whole answer.
+// Decoded entries do not share memory with the response.
 func TestPartsStandAlone(t *testing.T) {
 	t.Parallel()
 	b, err := EncodeParts(someParts())

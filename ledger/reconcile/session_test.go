@@ -168,7 +168,7 @@ func TestEmptyAndFull(t *testing.T) {
 	}
 }
 
-// TestTraffic holds the session to what the package promises.
+// A session's traffic stays within the documented bounds.
 func TestTraffic(t *testing.T) {
 	t.Parallel()
 	n, d := 100_000, 1_000
@@ -224,8 +224,7 @@ func BenchmarkReconcile(b *testing.B) {
 	}
 }
 
-// TestOtherHistory wants a log of the same size with another root, a fork, to be
-// told like a longer one.
+// A log with the same size but a different root is reported as a difference.
 func TestOtherHistory(t *testing.T) {
 	t.Parallel()
 	var mine []Head
@@ -240,7 +239,7 @@ func TestOtherHistory(t *testing.T) {
 	}
 }
 
-// TestSaltsDiffer wants no two sessions to be predictable from each other.
+// Each session gets a different salt.
 func TestSaltsDiffer(t *testing.T) {
 	t.Parallel()
 	x := indexOf(t, headOf(1, 1))
@@ -249,7 +248,7 @@ func TestSaltsDiffer(t *testing.T) {
 	}
 }
 
-// TestWhatIsKnownIsNoNews lets a responder that has little tell all of it.
+// Known heads are not reported, even if a responder with few heads lists them all.
 func TestWhatIsKnownIsNoNews(t *testing.T) {
 	t.Parallel()
 	var mine []Head
@@ -263,7 +262,7 @@ func TestWhatIsKnownIsNoNews(t *testing.T) {
 	}
 }
 
-// TestSaltChangesEverything wants prints and tags to be different in each session.
+// Fingerprints and tags depend on the session's salt.
 func TestSaltChangesEverything(t *testing.T) {
 	t.Parallel()
 	h := headOf(1, 1)
@@ -282,7 +281,7 @@ func TestSaltChangesEverything(t *testing.T) {
 	}
 }
 
-// Somebody who is told of a few more heads learns the same as from an index that has them.
+// RespondWith behaves like an index that contains the extra heads.
 func TestRespondWith(t *testing.T) {
 	t.Parallel()
 	for _, n := range []int{0, 1, 5, 40, 3000} {

@@ -55,8 +55,7 @@ func check(t *testing.T, v *verify.Verifier, text []byte, image digest.Digest) (
 	return v.Verify(&b, verify.NewPolicy(verify.WithArtifactDigest("sha256", sum), verify.WithKey()))
 }
 
-// TestBundles: releases, endorsements and signatures on images of other registries, by an
-// author with one key and by one for whom two speak.
+// sigstore-go verifies releases, endorsements and upstream image signatures by authors with one and two keys.
 func TestBundles(t *testing.T) {
 	t.Parallel()
 	one, two, stranger := ledgertest.Key(1), ledgertest.Key(2), ledgertest.Key(3)

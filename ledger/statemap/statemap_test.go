@@ -147,7 +147,7 @@ func TestOrderDoesNotMatter(t *testing.T) {
 	}
 }
 
-// TestNearKeys: places that part only far down.
+// TestNearKeys covers keys whose hashes share a long prefix.
 func TestNearKeys(t *testing.T) {
 	t.Parallel()
 	for _, shared := range []int{0, 1, 7, 8, 100, 254} {

@@ -9,8 +9,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/tiles"
 )
 
-// TestOpenRotated: the log of an author who has changed keys, and who has ended
-// it, is read by nothing but its id too.
+// OpenAuthor needs only the author ID, even after a rotation or retirement.
 func TestOpenRotated(t *testing.T) {
 	t.Parallel()
 	l := ledger.New(ledger.NewMem(), "public")

@@ -111,8 +111,7 @@ func (f *failing) Hashes(author ledger.AuthorID, indexes []int64) ([]tlog.Hash, 
 	return f.source.Hashes(author, indexes)
 }
 
-// TestExportCrash stops an export at every read. The directory stays the log
-// that it was, and the next export completes it.
+// An export that fails at any read leaves the previous export valid, and the next export completes it.
 func TestExportCrash(t *testing.T) {
 	t.Parallel()
 	for steps := 0; ; steps++ {
@@ -153,8 +152,7 @@ func TestExportCancelled(t *testing.T) {
 	}
 }
 
-// FuzzExportOver: whatever lies in a directory as its checkpoint, an export leaves it
-// there, or makes the directory that of the log.
+// For any existing checkpoint file, Export either leaves it untouched or exports the log completely.
 func FuzzExportOver(f *testing.F) {
 	l := newPlainLog(f, "a", 5)
 	f.Add(newPlainLog(f, "a", 3).head.Checkpoint)

@@ -14,12 +14,10 @@ import (
 
 var update = flag.Bool("update", false, "write the golden files anew")
 
-// TestGolden: a log of 258 entries is exported, and an entry of it proven, to the very files
-// under testdata/golden, which read as that log. After a change that is meant,
+// The export of a 258-entry log and a proof match testdata/golden, and read back correctly. After an intended change,
+// run
 //
 //	go test ./ledger/tiles -run Golden -update
-//
-// writes them.
 func TestGolden(t *testing.T) {
 	t.Parallel()
 	const golden, size, proven = "testdata/golden", 258, 256

@@ -56,8 +56,7 @@ func TestProof(t *testing.T) {
 	}
 }
 
-// TestProofEveryBit: no bit of a proof can be flipped without being noticed,
-// but those of the extra data, which say so.
+// Every flipped bit is detected, except in the unauthenticated extra data.
 func TestProofEveryBit(t *testing.T) {
 	t.Parallel()
 	l := newPlainLog(t, "a", 5)

@@ -75,7 +75,7 @@ func TestServe(t *testing.T) {
 	}
 }
 
-// TestHostileHTTP: answers without end and of every status.
+// The HTTP fetcher copes with endless responses and any status code.
 func TestHostileHTTP(t *testing.T) {
 	t.Parallel()
 	l := newPlainLog(t, "a", 10)

@@ -51,7 +51,7 @@ func TestReadServed(t *testing.T) {
 	}
 }
 
-// TestNamesOfSpecification: the log of 70,000 entries that it describes.
+// Tile names match the specification's example of a log with 70,000 entries.
 func TestNamesOfSpecification(t *testing.T) {
 	t.Parallel()
 	got := newPlainLog(t, "a", 70_000).resources(t)
@@ -164,8 +164,7 @@ func FuzzParseBundle(f *testing.F) {
 	})
 }
 
-// TestHostileServer changes every resource in turn: the reader says so or reads
-// the truth.
+// When any resource is corrupted, the reader either fails or returns correct data.
 func TestHostileServer(t *testing.T) {
 	t.Parallel()
 	l := newPlainLog(t, "a", 700)
@@ -211,8 +210,7 @@ func TestHostileServer(t *testing.T) {
 	}
 }
 
-// TestPartialGone: where the partial tiles of an old checkpoint are not kept,
-// the full ones do.
+// The reader falls back to full tiles when an old checkpoint's partial tiles are gone.
 func TestPartialGone(t *testing.T) {
 	t.Parallel()
 	l := newPlainLog(t, "a", 300)

@@ -62,8 +62,7 @@ func TestClientOverHTTP(t *testing.T) {
 	}
 }
 
-// TestRestoreFromBackup: a log that was restored learns that it is behind, one
-// that went on from the backup that it forked.
+// A restored log is reported as behind the witness, or as forked if it has grown since the restore.
 func TestRestoreFromBackup(t *testing.T) {
 	t.Parallel()
 	log, restored := newLog(t, "example.com/log", "a", 20), newLog(t, "example.com/log", "a", 10)
@@ -87,7 +86,7 @@ func TestRestoreFromBackup(t *testing.T) {
 	}
 }
 
-// TestSeen: a witness says how much it has cosigned, and learns nothing by being asked.
+// Seen returns the cosigned size without advancing it.
 func TestSeen(t *testing.T) {
 	t.Parallel()
 	log := newLog(t, "example.com/log", "a", 20)
@@ -114,8 +113,7 @@ func TestSeen(t *testing.T) {
 	}
 }
 
-// TestHostileWitness: nothing but a cosignature by the expected key is taken
-// for one, and no answer makes the client ask for ever.
+// The client accepts only a cosignature by the expected key, and never retries forever.
 func TestHostileWitness(t *testing.T) {
 	t.Parallel()
 	log := newLog(t, "example.com/log", "a", 20)

@@ -14,7 +14,7 @@ import (
 	"github.com/dockchains/dockchain/ledger/witness"
 )
 
-// A witness tells an author which journals of the author's it knows, and tells nobody else.
+// A witness lists an author's journals only for that author.
 func TestJournalsAreTold(t *testing.T) {
 	t.Parallel()
 	j, l, author := journalOf(t, 9)
@@ -73,7 +73,7 @@ func TestJournalsAreTold(t *testing.T) {
 	}
 }
 
-// Whatever a witness answers is told from a list of journals.
+// Other responses are never mistaken for a list of journals.
 func TestOtherAnswersToJournals(t *testing.T) {
 	t.Parallel()
 	key := note.Key{Name: "w", Alg: note.CosignatureV1, Public: ledgertest.Key(2).Public()}

@@ -22,8 +22,7 @@ func journalOf(t *testing.T, size int64) (*foreignLog, *ledger.Ledger, ledger.Au
 	return newLog(t, witness.JournalOrigin(ledger.Origin("test", author), 7), "event", size), l, author
 }
 
-// Whoever witnesses an author's log witnesses the author's journals, which have sizes of
-// their own, and only what the author's keys of now signed.
+// A witness of an author's log also cosigns the author's journals, but only if the current keys signed them.
 func TestJournalIsWitnessed(t *testing.T) {
 	t.Parallel()
 	j, l, author := journalOf(t, 5000)
@@ -60,7 +59,7 @@ func TestJournalIsWitnessed(t *testing.T) {
 	}
 }
 
-// One author cannot fill a witness with journals, and those that are there go on.
+// The number of journals per author is limited, and existing journals keep working at the limit.
 func TestManyJournals(t *testing.T) {
 	t.Parallel()
 	j, l, author := journalOf(t, 2)
@@ -81,8 +80,7 @@ func TestManyJournals(t *testing.T) {
 	}
 }
 
-// The checkpoint of a journal says nothing of its author's log, neither that it grew nor that
-// there are two of it.
+// A journal's checkpoint is not mistaken for growth or a fork of the author's log.
 func TestJournalIsNoFork(t *testing.T) {
 	t.Parallel()
 	j, l, author := journalOf(t, 10)

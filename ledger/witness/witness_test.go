@@ -168,8 +168,7 @@ func TestForkIsReported(t *testing.T) {
 	}
 }
 
-// TestThreatClock: whatever the clock does, no rollback is cosigned, nothing panics,
-// and what one log was told never descends.
+// With any clock behaviour, no rollback is cosigned, nothing panics, and a log's cosignature times never decrease.
 func TestThreatClock(t *testing.T) {
 	t.Parallel()
 	const day = 24 * time.Hour
@@ -241,8 +240,7 @@ func TestNoRollbackUnderRaces(t *testing.T) {
 	all.Wait()
 }
 
-// TestCrashSweep stops at every write: before it, and after it before anybody
-// was told. Whatever was cosigned must be on record afterwards.
+// After a crash before or after any write, every cosigned checkpoint is on record.
 func TestCrashSweep(t *testing.T) {
 	t.Parallel()
 	errCrash := errors.New("crash")

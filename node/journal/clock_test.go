@@ -30,8 +30,7 @@ func count(t *testing.T, j *Journal) (n uint64) {
 	return n
 }
 
-// A clock that was two years ahead for some seconds removes nothing, neither then nor later. What is old
-// for certain goes.
+// A clock that briefly jumps two years ahead never causes pruning. Entries that are really old are still pruned.
 func TestClockThatWasAheadRemovesNothing(t *testing.T) {
 	t.Parallel()
 	cfg := testConfig(t)
@@ -69,7 +68,7 @@ func TestClockThatWasAheadRemovesNothing(t *testing.T) {
 	}
 }
 
-// Entries of a board whose clock began in 1970 are as old as those before them.
+// Entries written while the clock showed 1970 expire no earlier than the entries before them.
 func TestClockThatBeganIn1970RemovesNothing(t *testing.T) {
 	t.Parallel()
 	j := open(t, testConfig(t))

@@ -7,7 +7,7 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// A container that was renamed has one history, by each of its names, and so has one that was found.
+// A query by any of a container's names returns its full history, including discovery events.
 func TestOneHistoryUnderAllNames(t *testing.T) {
 	t.Parallel()
 	j := open(t, testConfig(t))

@@ -36,8 +36,7 @@ func send(t *testing.T, j *Journal, c *Copy, bytes int) error {
 	return nil
 }
 
-// A copy has the entries and the tree of the journal, also when it was closed between, and when
-// it has files enough to remove some.
+// A copy matches the journal's entries and tree, also after reopening and pruning.
 func TestCopy(t *testing.T) {
 	t.Parallel()
 	j, dir := open(t, testConfig(t)), t.TempDir()
@@ -68,8 +67,7 @@ func TestCopy(t *testing.T) {
 	}
 }
 
-// A copy can begin with entries whose predecessors made room, and believes nothing before the
-// root proves it.
+// A copy can start after pruned entries, but accepts their hashes only if the root matches.
 func TestCopyBeginsLater(t *testing.T) {
 	t.Parallel()
 	cfg := testConfig(t)
@@ -103,7 +101,7 @@ func TestCopyBeginsLater(t *testing.T) {
 	}
 }
 
-// Another history is not taken, nor one that begins behind the end.
+// A copy rejects a different history, and a part that leaves a gap.
 func TestCopyOfAnotherHistory(t *testing.T) {
 	t.Parallel()
 	j, other := open(t, testConfig(t)), open(t, testConfig(t))

@@ -7,8 +7,7 @@ import (
 	"testing"
 )
 
-// Files that somebody wrote into are read without harm, and what is taken says the same when
-// it is written again.
+// Arbitrary file contents cause no panic, and accepted contents round-trip.
 func FuzzFiles(f *testing.F) {
 	records, err := encodeRecords(events(0, 300))
 	if err != nil {

@@ -86,8 +86,7 @@ func check(t *testing.T, j *Journal, from uint64, first, last int) {
 	}
 }
 
-// The tree is that of package tlog over all entries, at each size, also when files
-// were begun anew and the journal was opened again.
+// The root matches package tlog's at every size, across segments and after reopening.
 func TestTree(t *testing.T) {
 	t.Parallel()
 	cfg := testConfig(t)
@@ -151,7 +150,7 @@ func TestTree(t *testing.T) {
 	}
 }
 
-// Many callers go to the disk together, each with its events in order.
+// Concurrent appends are written together, and each caller's events stay in order.
 func TestManyCallers(t *testing.T) {
 	t.Parallel()
 	j := open(t, testConfig(t))
@@ -182,7 +181,7 @@ func TestManyCallers(t *testing.T) {
 	}
 }
 
-// What is too much goes, leaves an entry that says so, and the tree stays what it was.
+// Pruning by size appends a "removed" entry and leaves the tree unchanged.
 func TestRemoved(t *testing.T) {
 	t.Parallel()
 	cfg := testConfig(t)
@@ -236,7 +235,7 @@ func TestRemoved(t *testing.T) {
 	}
 }
 
-// Old entries go by themselves.
+// Entries older than the retention period are pruned.
 func TestRemovedByAge(t *testing.T) {
 	t.Parallel()
 	cfg := testConfig(t)
@@ -263,7 +262,7 @@ func TestRemovedByAge(t *testing.T) {
 	}
 }
 
-// An author for whom several must sign has no journal, and no files of one.
+// An author who needs several signatures gets no journal, and no files are created.
 func TestSeveralKeys(t *testing.T) {
 	t.Parallel()
 	cfg := testConfig(t)
@@ -277,8 +276,7 @@ func TestSeveralKeys(t *testing.T) {
 	}
 }
 
-// A node whose database was restored from a backup, without its journal, begins another one,
-// which names it.
+// After a restore from backup, a new journal starts and names its predecessor.
 func TestFollows(t *testing.T) {
 	t.Parallel()
 	cfg := testConfig(t)
@@ -296,8 +294,7 @@ func TestFollows(t *testing.T) {
 	}
 }
 
-// A batch of which a crash left the first records whole goes on after them. Entries that were
-// synced before stay where they are, also when somebody changed them.
+// The intact prefix of a torn batch is kept. Earlier synced entries keep their positions, even if they were altered.
 func TestTorn(t *testing.T) {
 	t.Parallel()
 	cfg := testConfig(t)

@@ -71,8 +71,7 @@ func child(dir string) error {
 	return nil
 }
 
-// A node that is killed at any moment while it writes has all that it said to be durable, whole
-// and in order, and goes on after it.
+// After a kill at any moment, all acknowledged entries are intact and in order, and appending continues.
 func TestKill(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "journal")
@@ -141,7 +140,7 @@ func TestKill(t *testing.T) {
 	}
 }
 
-// A disk that takes nothing costs what it did not take, and no more.
+// A disk failure loses only the events whose write failed.
 func TestDiskFails(t *testing.T) {
 	t.Parallel()
 	cfg := testConfig(t)

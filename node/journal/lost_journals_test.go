@@ -12,8 +12,7 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// A journal that was deleted with all that names it is written down once, as soon as a witness
-// tells of it, also across restarts.
+// A journal deleted without a local trace is recorded exactly once when a witness reports it, also across restarts.
 func TestLost(t *testing.T) {
 	t.Parallel()
 	cfg := testConfig(t)
@@ -59,7 +58,7 @@ func TestLost(t *testing.T) {
 	}
 }
 
-// The journals that went before restored ones are no loss, however many there were.
+// Journals replaced by any number of restores are not reported as lost.
 func TestRestoredIsNotLost(t *testing.T) {
 	t.Parallel()
 	cfg := testConfig(t)

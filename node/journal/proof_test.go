@@ -47,7 +47,7 @@ func proving(t testing.TB) (j *Journal, author *ledger.Proved, proof []byte) {
 	return j, author, proof
 }
 
-// A proof holds by itself, tells nothing of other entries, and no bit of it can be changed.
+// A proof is self-contained, reveals no other entries, and fails if any bit changes.
 func TestProof(t *testing.T) {
 	t.Parallel()
 	j, author, proof := proving(t)

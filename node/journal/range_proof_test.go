@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// Any stretch is proven, wherever it lies in the tree.
+// Any range of entries can be proven, wherever it lies in the tree.
 func TestStretches(t *testing.T) {
 	t.Parallel()
 	j, author, _ := proving(t)
@@ -27,7 +27,7 @@ func TestStretches(t *testing.T) {
 	}
 }
 
-// A sealed copy finds what is torn, and reads nothing with a wrong key.
+// An encrypted copy detects torn records, and reveals nothing with a wrong key.
 func TestSealedCopy(t *testing.T) {
 	t.Parallel()
 	j, _, _ := proving(t)
@@ -62,7 +62,7 @@ func TestSealedCopy(t *testing.T) {
 	}
 }
 
-// Whatever is changed in a proof, it shows no entry that the journal lacks.
+// No modified proof yields an entry that the journal lacks.
 func FuzzCheckStretch(f *testing.F) {
 	j, author, _ := proving(f)
 	proof, err := j.ProveStretch(f.Context(), event(255).At, event(257).At, author)

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// What made room is no fault. What somebody took away or changed is one, also while the journal
-// is open, and the rest can be read and written on.
+// Verify reports deleted and altered entries, also in an open journal, but not pruned ones. The rest stays readable
+// and writable.
 func TestVerify(t *testing.T) {
 	t.Parallel()
 	cfg := testConfig(t)

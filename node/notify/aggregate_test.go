@@ -16,7 +16,7 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// What of the requests of clients counts, whatever the order they come in.
+// Requests are grouped into the same pulls in any order of arrival.
 func TestPullsThatCount(t *testing.T) {
 	t.Parallel()
 	pull := views.ActionPull
@@ -101,7 +101,7 @@ func TestPullsThatCount(t *testing.T) {
 	}
 }
 
-// An index that tells what is in it explains those manifests, and no others.
+// If an index lists its manifests, only those count as part of its pull.
 func TestPullsOfAnIndexWithReferences(t *testing.T) {
 	t.Parallel()
 	s := open(t, &kv.Mem{}, Config{})
@@ -113,7 +113,7 @@ func TestPullsOfAnIndexWithReferences(t *testing.T) {
 	}
 }
 
-// A client that never rests has one bounded window, and counts right.
+// A continuously active client keeps a bounded window and correct counts.
 func TestBusyClient(t *testing.T) {
 	t.Parallel()
 	b := &kv.Mem{}
@@ -181,7 +181,7 @@ func TestPushesAndDeletes(t *testing.T) {
 	}
 }
 
-// The ancestor's own test: an envelope of old, without tags and with short digests.
+// The predecessor project's test envelope, without tags and with short digests, is accepted.
 func TestAncestorsEnvelope(t *testing.T) {
 	t.Parallel()
 	old := func(n int, mediaType, digest string) string {

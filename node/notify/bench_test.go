@@ -10,8 +10,7 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// BenchmarkReceive is one event an envelope, of many registries at once, each
-// durable before it is answered.
+// BenchmarkReceive measures concurrent single-event envelopes, each durable before its response.
 func BenchmarkReceive(b *testing.B) {
 	st, err := store.Open(b.TempDir(), slog.New(slog.DiscardHandler))
 	if err != nil {

@@ -75,7 +75,7 @@ func TestEndpointDownThenUp(t *testing.T) {
 	}
 }
 
-// What is sent is what was observed, with the headers that were configured.
+// The delivered event matches the observed one, and has the configured headers.
 func TestWhatIsSent(t *testing.T) {
 	t.Parallel()
 	k := newSink(t, nil)
@@ -124,7 +124,7 @@ func TestWhatIsSent(t *testing.T) {
 	}
 }
 
-// An endpoint with a certificate of a CA that was given is told, over TLS alone.
+// An endpoint whose certificate comes from a configured CA is notified, only over TLS.
 func TestEndpointWithItsOwnCA(t *testing.T) {
 	t.Parallel()
 	k := &sink{}
@@ -147,7 +147,6 @@ func TestEndpointWithItsOwnCA(t *testing.T) {
 	}
 }
 
-// Where an endpoint redirects to is not asked.
 func TestRedirectsAreNotFollowed(t *testing.T) {
 	t.Parallel()
 	k := newSink(t, func(int) int { return 307 })

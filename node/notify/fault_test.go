@@ -193,8 +193,7 @@ func (k *sink) distinct() []string {
 	return tags
 }
 
-// A crash between any two writes of the sender delivers everything, in order, and
-// little twice.
+// After a crash between any two writes, all events are delivered in order, with few duplicates.
 func TestCrashWhileSending(t *testing.T) {
 	t.Parallel()
 	const events = 70 // more than a page, and than two
@@ -243,7 +242,7 @@ func TestCrashWhileSending(t *testing.T) {
 	}
 }
 
-// With a full disk the registry goes on, and nothing is answered that is not there.
+// With a full disk, the registry keeps working, and no unstored event is acknowledged.
 func TestFullDisk(t *testing.T) {
 	t.Parallel()
 	var full atomic.Bool

@@ -12,8 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// Whatever is posted is taken: as events that are written again as they were read,
-// or as something odd; and what cannot be read by us can still be counted.
+// Any posted body yields events that round-trip or is quarantined, and never breaks counting.
 func FuzzEnvelope(f *testing.F) {
 	b, _ := EncodeEnvelope(ev("push", manifestType, "a/b", "1", "m", 0), ev("pull", indexType, "a/b", "", "i", 1), ev("delete", "", "a", "", "x", 2))
 	for _, seed := range []string{
@@ -79,7 +78,7 @@ func counted(t testing.TB, s *Service) map[string]string {
 	return all
 }
 
-// Whatever is on the disk, what is listed of it can be written as JSON.
+// Any stored record can be listed as valid JSON.
 func FuzzKept(f *testing.F) {
 	for _, seed := range []string{
 		`{"received":"2026-01-02T03:04:05Z","reason":"odd","raw":"eyJhIjoxfQ=="}`, `{"raw":"eyJhIjox"}`, `{"raw":"/w=="}`,

@@ -120,8 +120,7 @@ func (p *process) kill() {
 	<-p.ended
 }
 
-// A node that is killed while it takes events in and sends others loses nothing
-// that it answered, counts nothing twice, and sends in order.
+// A node killed while receiving and sending loses no acknowledged event, counts none twice, and delivers in order.
 func TestKill(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -48,8 +48,7 @@ func pullOf(s *Service, client int, at time.Time) {
 	s.Observe(context.Background(), e)
 }
 
-// Pulls share what they write, those of many clients too, and all are counted after a
-// stop.
+// Pulls by many clients share writes, and all are counted after a shutdown.
 func TestPullsAreWrittenTogether(t *testing.T) {
 	t.Parallel()
 	for _, clients := range []int{1, 100} {
@@ -80,8 +79,7 @@ func TestPullsAreWrittenTogether(t *testing.T) {
 	}
 }
 
-// Whoever looks at the statistics sees the pulls that are not written yet, and an
-// endpoint hears of them soon.
+// Buffered pulls appear in the statistics, and reach endpoints promptly.
 func TestPullsThatWait(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -16,7 +16,7 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// Only who must not, or sends too much, is refused.
+// Only unauthorized or oversized requests are rejected.
 func TestWhatIsAnswered(t *testing.T) {
 	t.Parallel()
 	s := open(t, &kv.Mem{}, Config{})
@@ -88,7 +88,7 @@ func TestWhatIsAnswered(t *testing.T) {
 	}
 }
 
-// 1,000 registries at once, each sending what it sent before.
+// 1,000 concurrent registries each resend their events.
 func TestConcurrentEvents(t *testing.T) {
 	t.Parallel()
 	s := open(t, &kv.Mem{}, Config{})
@@ -139,7 +139,7 @@ func TestConcurrentEvents(t *testing.T) {
 	}
 }
 
-// Ids are forgotten by number and by age, and not before.
+// Event IDs are evicted only at the count or age limit.
 func TestIDsAreBounded(t *testing.T) {
 	t.Parallel()
 	now := noon
@@ -232,7 +232,7 @@ func TestHostileEvents(t *testing.T) {
 	}
 }
 
-// Both content types are one document.
+// Both content types carry the same JSON document.
 func TestEncodingsAreOne(t *testing.T) {
 	t.Parallel()
 	e := ev(views.ActionPush, manifestType, "a", "1", "m", 0)

@@ -65,7 +65,7 @@ func postNotice(s *Service, token, body string) *httptest.ResponseRecorder {
 	return w
 }
 
-// TestNotices: what another service posts is counted, or refused with the reason.
+// Vendor webhooks are either counted or rejected with a reason.
 func TestNotices(t *testing.T) {
 	t.Parallel()
 	for _, n := range notices {
@@ -94,7 +94,7 @@ func TestNotices(t *testing.T) {
 	}
 }
 
-// Who sends again has its notification counted once, as far as it can be told from another.
+// A resent vendor webhook is counted once, if it can be identified as a duplicate.
 func TestNoticesAgain(t *testing.T) {
 	t.Parallel()
 	got := map[string]int64{}

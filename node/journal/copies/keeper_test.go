@@ -90,8 +90,7 @@ func openKeeper(t *testing.T, cfg Config) *Keeper {
 	return k
 }
 
-// Who is not heard of for a while is silent, also when the keeper began anew meanwhile, and not
-// any more once it is heard of.
+// A machine is marked silent after the timeout, also across a restart, and cleared on its next contact.
 func TestSilence(t *testing.T) {
 	t.Parallel()
 	now := start
@@ -138,8 +137,8 @@ func TestSilence(t *testing.T) {
 	}
 }
 
-// Entries that made room on their machine before they were copied are missing, and the copy goes on
-// behind them, also after the next start. Of one author no more is kept than is allowed.
+// Copying resumes after entries that were pruned at the source, also after a restart, and respects the per-author
+// limit.
 func TestMissedEntries(t *testing.T) {
 	t.Parallel()
 	cfg := Config{Dir: t.TempDir(), Limits: journal.Limits{Size: 3 << 20}}
@@ -182,8 +181,7 @@ func TestMissedEntries(t *testing.T) {
 	}
 }
 
-// Another history under the number of one that is here is not taken, nor one whose beginning is
-// made up.
+// The keeper rejects a different history with a known journal number, and a forged prefix.
 func TestAnotherHistory(t *testing.T) {
 	t.Parallel()
 	k := openKeeper(t, Config{Dir: t.TempDir()})

@@ -71,8 +71,8 @@ func child(dir, url string) error {
 	}
 }
 
-// A node that is killed after an endpoint has a batch, and before that is noted, tells it once
-// more: nothing is missing, the order is kept, and ids tell what came twice.
+// A node killed between sending a batch and saving its cursor sends the batch again. Nothing is lost or reordered, and
+// duplicates have the same IDs.
 func TestKilledBetweenSendingAndNoting(t *testing.T) {
 	t.Parallel()
 	rounds := 8

@@ -46,7 +46,7 @@ func TestRefusedEntriesAreLeftOut(t *testing.T) {
 	}
 }
 
-// An endpoint that refuses everything is waited for: nothing is lost to a wrong setting there.
+// If an endpoint rejects everything, no entry is skipped, so a misconfiguration loses nothing.
 func TestEndpointThatRefusesAll(t *testing.T) {
 	t.Parallel()
 	for _, status := range []int{http.StatusBadRequest, http.StatusUnauthorized, http.StatusNotFound, http.StatusServiceUnavailable} {
@@ -69,7 +69,7 @@ func TestEndpointThatRefusesAll(t *testing.T) {
 	}
 }
 
-// An endpoint that takes no batches gets single events, and one's own headers come before the usual ones.
+// An endpoint that rejects batches gets single events, and configured headers override the defaults.
 func TestSingleEvents(t *testing.T) {
 	t.Parallel()
 	var mu sync.Mutex

@@ -20,8 +20,7 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// An endpoint that was away gets everything once it is there, in order, also after a restart,
-// and the one beside it did not wait.
+// An unreachable endpoint catches up in order, also after a restart, and does not delay other endpoints.
 func TestDeadBesideLive(t *testing.T) {
 	t.Parallel()
 	var down atomic.Bool
@@ -68,7 +67,7 @@ func TestDeadBesideLive(t *testing.T) {
 	}
 }
 
-// What is sent is an event of CloudEvents 1.0, with the headers that were configured.
+// Requests carry CloudEvents 1.0 and the configured headers.
 func TestCloudEvents(t *testing.T) {
 	t.Parallel()
 	r := newReceiver(t, nil)
@@ -88,8 +87,7 @@ func TestCloudEvents(t *testing.T) {
 	}
 }
 
-// A new endpoint begins with what comes, or with what is there. One that is configured no more
-// is forgotten.
+// A new endpoint starts at the journal's end, or at its start with FromStart. A removed endpoint's cursor is deleted.
 func TestWhereItBegins(t *testing.T) {
 	t.Parallel()
 	r, all := newReceiver(t, nil), newReceiver(t, nil)
@@ -116,7 +114,7 @@ func TestWhereItBegins(t *testing.T) {
 	}
 }
 
-// What made room before it was told is a gap.
+// Entries pruned before delivery are reported as a gap.
 func TestGap(t *testing.T) {
 	t.Parallel()
 	r := newReceiver(t, nil)
@@ -143,7 +141,7 @@ func TestGap(t *testing.T) {
 	}
 }
 
-// Somebody who cuts off the end of the journal does not have what follows taken for what was told.
+// After a truncation, new entries with reused numbers are not mistaken for delivered ones.
 func TestCutOffJournal(t *testing.T) {
 	t.Parallel()
 	r := newReceiver(t, nil)
@@ -184,7 +182,7 @@ func TestCutOffJournal(t *testing.T) {
 	}
 }
 
-// A restored host has another journal, which is told from its beginning.
+// After a restore, the new journal is forwarded from its start.
 func TestAnotherJournal(t *testing.T) {
 	t.Parallel()
 	r := newReceiver(t, nil)
@@ -202,7 +200,7 @@ func TestAnotherJournal(t *testing.T) {
 	}
 }
 
-// An endpoint that takes small batches alone gets small ones.
+// The batch size shrinks for an endpoint that rejects large batches.
 func TestTooLarge(t *testing.T) {
 	t.Parallel()
 	r := newReceiver(t, func(_ int, body []byte) int {
@@ -221,7 +219,6 @@ func TestTooLarge(t *testing.T) {
 	}
 }
 
-// Where an endpoint redirects to is not asked.
 func TestRedirectsAreNotFollowed(t *testing.T) {
 	t.Parallel()
 	var elsewhere atomic.Int64
@@ -242,7 +239,7 @@ func TestRedirectsAreNotFollowed(t *testing.T) {
 	}
 }
 
-// An endpoint with a certificate of a CA that was given is told.
+// Delivery works with an endpoint whose certificate comes from a configured CA.
 func TestEndpointWithItsOwnCA(t *testing.T) {
 	t.Parallel()
 	r := &receiver{t: t}

@@ -7,7 +7,7 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// Times of a clock that was wrong neither push out days that were counted nor add some that never were.
+// Events with a wrong clock neither expire counted days nor add false ones.
 func TestDaysOfAClockThatWasWrong(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)
@@ -34,7 +34,7 @@ func TestDaysOfAClockThatWasWrong(t *testing.T) {
 	}
 }
 
-// An image of which the Engine says now more, now less is one image.
+// Events that identify an image in varying detail are counted in one record.
 func TestOneRowForAnImage(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t)
@@ -62,7 +62,7 @@ func TestOneRowForAnImage(t *testing.T) {
 	}
 }
 
-// What an earlier release counted in two rows becomes one.
+// Duplicate records saved by an older release are merged.
 func TestRowsAreJoined(t *testing.T) {
 	t.Parallel()
 	x := &Tally{now: func() time.Time { return begin }}

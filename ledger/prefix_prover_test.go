@@ -9,7 +9,7 @@ import (
 )
 
 // Inclusion proofs built from a log's prefix and a consistency proof equal those built from the full log.
-func TestThrough(t *testing.T) {
+func TestPrefixProver(t *testing.T) {
 	t.Parallel()
 	rnd := rand.New(rand.NewPCG(1, 2))
 	for range 300 {

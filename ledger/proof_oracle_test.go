@@ -211,7 +211,7 @@ func agree(t *testing.T, c claim, changes []change) {
 
 // Verification of valid and corrupted proofs agrees with transparency-dev. The test is exhaustive for small trees, and
 // samples larger ones, including sizes near powers of two.
-func TestProofsAsOthers(t *testing.T) {
+func TestProofsMatchTransparencyDev(t *testing.T) {
 	t.Parallel()
 	r := rand.New(rand.NewPCG(6962, 9162))
 	const small, large = 24, 1<<16 + 2

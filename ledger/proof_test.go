@@ -38,7 +38,7 @@ func (t *tree) ReadHashes(indexes []int64) ([]tlog.Hash, error) {
 	return out, nil
 }
 
-func TestEdgeIsTlog(t *testing.T) {
+func TestFrontierMatchesTlog(t *testing.T) {
 	t.Parallel()
 	const n = 300
 	tr := &tree{}

@@ -134,7 +134,7 @@ func TestProposals(t *testing.T) {
 }
 
 // Signers reject a proposal that does not continue the author's log or has foreign signatures.
-func TestProposalsOfStrangers(t *testing.T) {
+func TestForeignProposalsAreRejected(t *testing.T) {
 	t.Parallel()
 	l, author, keys, _ := newTeam(t)
 	r := ledgertest.Release("app", "1.0", 0)

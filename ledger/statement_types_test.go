@@ -50,7 +50,7 @@ func sayAt(t testing.TB, s Statement) (AuthorID, []byte) {
 	return author, leaf
 }
 
-func TestSaid(t *testing.T) {
+func TestStatements(t *testing.T) {
 	t.Parallel()
 	for name, s := range said(t) {
 		author, leaf := sayAt(t, s)
@@ -104,7 +104,7 @@ func golden(t *testing.T, name string, got []byte) {
 }
 
 // Malformed statements are rejected even if they are properly signed.
-func TestSaidStrictness(t *testing.T) {
+func TestStatementStrictness(t *testing.T) {
 	t.Parallel()
 	other := string(AuthorIDOf([]byte("other")))
 	fingerprint := testKey(t, 1).Public().Fingerprint()
@@ -170,7 +170,7 @@ func TestSaidStrictness(t *testing.T) {
 }
 
 // Every statement that passes Check fits into an entry.
-func TestSaidFits(t *testing.T) {
+func TestStatementsFitEntry(t *testing.T) {
 	t.Parallel()
 	var keys []Key
 	full := KeySet{Threshold: MaxKeys, NextThreshold: MaxKeys}

@@ -163,7 +163,7 @@ func TestThreatFalseForkProof(t *testing.T) {
 }
 
 // A fork proof is rejected unless the author signed both sides.
-func TestMadeUp(t *testing.T) {
+func TestUnsignedSidesAreRejected(t *testing.T) {
 	t.Parallel()
 	honest, thief := newHistory(t, 1, "a", 4, 8), newHistory(t, 2, "b", 4, 8)
 	origin := ledger.Origin("public", honest.author)

@@ -15,7 +15,7 @@ func admit(s *Stock, a Author, asked bool, bytes int64, regards map[string]Regar
 	return s.Admit(a, asked, Cost{1, bytes}, func(id string) Regard { return regards[id] }, func(string) bool { return false })
 }
 
-func TestStockGivesUpTheLeast(t *testing.T) {
+func TestStockEvictsLowestRank(t *testing.T) {
 	t.Parallel()
 	c := newClock()
 	s := newStock(c, Total{Authors: 6, Bytes: 1 << 30})

@@ -162,7 +162,7 @@ func TestThreatClockSteps(t *testing.T) {
 
 // A flood under ever-changing identities gets only the tokens of the tracked buckets, and exhausted subjects stay
 // exhausted.
-func TestCrowdMakesNoTokens(t *testing.T) {
+func TestNewIdentitiesGainNoTokens(t *testing.T) {
 	t.Parallel()
 	const most, burst = 50, 10
 	c := newClock()
@@ -259,7 +259,7 @@ func TestNewAuthors(t *testing.T) {
 	want(t, q.Publish(Author{ID: "late", WorkBits: 16}, Cost{1, 1}), "")
 }
 
-func TestRoom(t *testing.T) {
+func TestStorageQuota(t *testing.T) {
 	t.Parallel()
 	cfg := Config{
 		WorkBits: 10, Base: Room{100, 1000}, PerVouch: Room{50, 5000}, MaxVouches: 3, Max: Room{1000, 1 << 30},

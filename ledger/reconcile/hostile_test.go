@@ -77,7 +77,7 @@ func TestAnswersThatDoNotFit(t *testing.T) {
 }
 
 // Author IDs crafted to share a prefix cost only a few extra rounds.
-func TestGroundIDs(t *testing.T) {
+func TestIDsWithSharedPrefix(t *testing.T) {
 	t.Parallel()
 	for _, n := range []int{100, 2_000, 20_000} {
 		for _, depth := range []uint8{24, 40, maxDepth} {

@@ -53,7 +53,7 @@ func TestPullRoundTrip(t *testing.T) {
 }
 
 // Decoded entries do not share memory with the response.
-func TestPartsStandAlone(t *testing.T) {
+func TestPartsShareNoMemory(t *testing.T) {
 	t.Parallel()
 	b, err := EncodeParts(someParts())
 	if err != nil {

@@ -249,7 +249,7 @@ func TestSaltsDiffer(t *testing.T) {
 }
 
 // Known heads are not reported, even if a responder with few heads lists them all.
-func TestWhatIsKnownIsNoNews(t *testing.T) {
+func TestKnownHeadsAreNotReported(t *testing.T) {
 	t.Parallel()
 	var mine []Head
 	for i := range 100 {

@@ -15,7 +15,7 @@ import (
 )
 
 // A witness lists an author's journals only for that author.
-func TestJournalsAreTold(t *testing.T) {
+func TestJournalsQuery(t *testing.T) {
 	t.Parallel()
 	j, l, author := journalOf(t, 9)
 	log := ledger.Origin("test", author)

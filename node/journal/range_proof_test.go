@@ -10,7 +10,7 @@ import (
 )
 
 // Any range of entries can be proven, wherever it lies in the tree.
-func TestStretches(t *testing.T) {
+func TestRangeProofs(t *testing.T) {
 	t.Parallel()
 	j, author, _ := proving(t)
 	for _, from := range []int{0, 1, 255, 256, 511, 699} {

@@ -182,7 +182,7 @@ func TestPushesAndDeletes(t *testing.T) {
 }
 
 // The predecessor project's test envelope, without tags and with short digests, is accepted.
-func TestAncestorsEnvelope(t *testing.T) {
+func TestLegacyEnvelope(t *testing.T) {
 	t.Parallel()
 	old := func(n int, mediaType, digest string) string {
 		return fmt.Sprintf(`{"id":"asdf-%d","timestamp":"2006-01-02T15:04:05Z","action":"push",

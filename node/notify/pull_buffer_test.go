@@ -80,7 +80,7 @@ func TestPullsAreWrittenTogether(t *testing.T) {
 }
 
 // Buffered pulls appear in the statistics, and reach endpoints promptly.
-func TestPullsThatWait(t *testing.T) {
+func TestBufferedPullsAreVisible(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		b := &metered{}

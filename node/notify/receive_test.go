@@ -17,7 +17,7 @@ import (
 )
 
 // Only unauthorized or oversized requests are rejected.
-func TestWhatIsAnswered(t *testing.T) {
+func TestHandlerStatusCodes(t *testing.T) {
 	t.Parallel()
 	s := open(t, &kv.Mem{}, Config{})
 	h := s.Handler("secret")
@@ -233,7 +233,7 @@ func TestHostileEvents(t *testing.T) {
 }
 
 // Both content types carry the same JSON document.
-func TestEncodingsAreOne(t *testing.T) {
+func TestContentTypesAreEquivalent(t *testing.T) {
 	t.Parallel()
 	e := ev(views.ActionPush, manifestType, "a", "1", "m", 0)
 	e.Target.References = []Reference{{MediaType: layerType, Digest: digestOf("l"), Size: 5}}

@@ -66,7 +66,7 @@ func postNotice(s *Service, token, body string) *httptest.ResponseRecorder {
 }
 
 // Vendor webhooks are either counted or rejected with a reason.
-func TestNotices(t *testing.T) {
+func TestVendorWebhooks(t *testing.T) {
 	t.Parallel()
 	for _, n := range notices {
 		t.Run(n.name, func(t *testing.T) {
@@ -95,7 +95,7 @@ func TestNotices(t *testing.T) {
 }
 
 // A resent vendor webhook is counted once, if it can be identified as a duplicate.
-func TestNoticesAgain(t *testing.T) {
+func TestVendorWebhooksAreDeduplicated(t *testing.T) {
 	t.Parallel()
 	got := map[string]int64{}
 	for _, n := range notices {

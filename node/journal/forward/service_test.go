@@ -21,7 +21,7 @@ import (
 )
 
 // An unreachable endpoint catches up in order, also after a restart, and does not delay other endpoints.
-func TestDeadBesideLive(t *testing.T) {
+func TestDownEndpointDoesNotBlockOthers(t *testing.T) {
 	t.Parallel()
 	var down atomic.Bool
 	down.Store(true)
@@ -88,7 +88,7 @@ func TestCloudEvents(t *testing.T) {
 }
 
 // A new endpoint starts at the journal's end, or at its start with FromStart. A removed endpoint's cursor is deleted.
-func TestWhereItBegins(t *testing.T) {
+func TestInitialCursor(t *testing.T) {
 	t.Parallel()
 	r, all := newReceiver(t, nil), newReceiver(t, nil)
 	places := &kv.Mem{}

@@ -30,7 +30,11 @@ func Amount(s string) (float64, error) {
 	if !ok {
 		return 0, syntaxError("the size", s, sizeHint)
 	}
-	return bounded(s, n*size)
+	n *= size
+	if whole := math.Round(n); math.Abs(n-whole) <= whole*1e-15 {
+		n = whole // 4.1 × 1e9 is 4099999999.9999995 in binary floating point
+	}
+	return bounded(s, n)
 }
 
 // parseAmount splits s into a number and a lower-case unit prefix, without the "B" or "bytes".

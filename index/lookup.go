@@ -41,19 +41,19 @@ func (index *Index) record(ref string) (Record, error) {
 	return r, err
 }
 
-// ByInfohash gives the releases whose image torrent has this infohash, ordered
+// ByInfohash returns the releases whose image torrent has this infohash, ordered
 // by ref, at most 1,000; none is no error.
 func (index *Index) ByInfohash(infohash string) ([]Record, error) {
 	return index.list(exact(fieldInfohash, infohash))
 }
 
-// ByDigest gives the releases of the image with this root digest, ordered by
+// ByDigest returns the releases of the image with this root digest, ordered by
 // ref, at most 1,000; none is no error.
 func (index *Index) ByDigest(d digest.Digest) ([]Record, error) {
 	return index.list(exact(fieldDigest, d.String()))
 }
 
-// Tags gives the releases of author/repo, ordered by tag, at most 1,000.
+// Tags returns the releases of author/repo, ordered by tag, at most 1,000.
 func (index *Index) Tags(author ledger.AuthorID, repo string) ([]Record, error) {
 	return index.list(exact(fieldAuthor, string(author)), exact(fieldRepo, repo))
 }

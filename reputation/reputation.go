@@ -116,7 +116,7 @@ func (b *Book) ObserveLatency(s Subject, d time.Duration) {
 	b.touch(s)
 }
 
-// Score gives the present score in [-1, 1]; 0 for a subject never seen.
+// Score returns the present score in [-1, 1]; 0 for a subject never seen.
 func (b *Book) Score(s Subject) float64 {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -213,7 +213,7 @@ func (b *Book) now() int64 {
 	return b.lastTime
 }
 
-// getOrCreate gives the history of s, decayed to now, making one where there is none.
+// getOrCreate returns the history of s, decayed to now, making one where there is none.
 func (b *Book) getOrCreate(s Subject, now int64) *history {
 	h := b.byKind[s.Kind][s.ID]
 	if h == nil {

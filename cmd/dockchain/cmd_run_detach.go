@@ -60,7 +60,7 @@ func runDetached(ctx context.Context, g *global, o *runOptions) error {
 	return g.printWebHint()
 }
 
-// runningAddresses gives the addresses of the node that runs with this data directory.
+// runningAddresses returns the addresses of the node that runs with this data directory.
 func (g *global) runningAddresses(ctx context.Context) (a api.Addresses, runs bool) {
 	err := g.withNode(ctx, func(c *api.Client) error {
 		s, err := c.Status(ctx)

@@ -25,7 +25,7 @@ func (d Door) applyForwarded(r *http.Request) *http.Request {
 	return &out
 }
 
-// hasHost tells whether a host[:port] is one of Hosts.
+// hasHost reports whether a host[:port] is one of Hosts.
 func (d Door) hasHost(hostport string) bool {
 	host := hostOnly(hostport)
 	return host != "" && slices.ContainsFunc(d.Hosts, func(h string) bool { return strings.EqualFold(hostOnly(h), host) })

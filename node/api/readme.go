@@ -40,7 +40,7 @@ func (s *server) readmesRoutes(mux *router) {
 
 var _ Readmes = (*Client)(nil)
 
-// Readme gives the README of an image, which need not be on the node.
+// Readme returns the README of an image, which need not be on the node.
 func (c *Client) Readme(ctx context.Context, target string) (Readme, error) {
 	var res readmeResponse
 	err := c.call(ctx, http.MethodGet, "readme?"+url.Values{"ref": {target}}.Encode(), nil, &res)

@@ -16,7 +16,7 @@ import (
 // Neighbours knows which addresses are on the local network. Its zero value is ready,
 // and may be used by many goroutines at once.
 type Neighbours struct {
-	// Interfaces gives the addresses of this machine, net.InterfaceAddrs by default.
+	// Interfaces returns the addresses of this machine, net.InterfaceAddrs by default.
 	Interfaces func() ([]net.Addr, error)
 	// Hosts returns the addresses of the container's host. Default: HostOfContainer.
 	Hosts func() []netip.Addr

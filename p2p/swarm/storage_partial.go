@@ -126,7 +126,7 @@ func (p *partialStorage) OpenTorrent(context.Context, *anacrolix.Info, anacrolix
 	}, nil
 }
 
-// progress gives the bytes verified, and how many of them were found on disk.
+// progress returns the bytes verified, and how many of them were found on disk.
 func (p *partialStorage) progress() (done, resumed int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -42,7 +42,7 @@ func (o *TrackedPull) record(now time.Time) PullRecord {
 	return r
 }
 
-// slowReason tells what a slow pull spent most of its time on.
+// slowReason reports what a slow pull spent most of its time on.
 func (r *PullRecord) slowReason() (why []string) {
 	type cause struct {
 		seconds float64

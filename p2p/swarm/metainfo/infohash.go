@@ -25,7 +25,7 @@ func ParseInfohash(s string) (Infohash, error) {
 	return ih, nil
 }
 
-// String gives 40 lower-case hexadecimal digits.
+// String returns 40 lower-case hexadecimal digits.
 func (ih Infohash) String() string { return hex.EncodeToString(ih[:]) }
 
 // InfohashOf is the infohash of a bencoded info dict.

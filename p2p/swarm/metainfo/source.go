@@ -20,7 +20,7 @@ type Source struct {
 	Open func() (io.ReaderAt, io.Closer, error)
 }
 
-// Reader gives the bytes of one file; the closer is nil for inline data.
+// Reader returns the bytes of one file; the closer is nil for inline data.
 func (f Source) Reader() (io.ReaderAt, io.Closer, error) {
 	if f.Open == nil {
 		if int64(len(f.Data)) != f.Size {

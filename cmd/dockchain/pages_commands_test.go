@@ -101,7 +101,7 @@ func (p *page) command(c *cobra.Command, level string) {
 		for _, l := range lists[1:] {
 			var names []string
 			for _, r := range l.rows {
-				names = append(names, code(strings.Fields(r.name)[0]))
+				names = append(names, code(strings.Fields(r.name[strings.Index(r.name, "--"):])[0]))
 			}
 			rows = append(rows, []string{"[" + l.title + "](configuration.md" + anchor(l.title) + ")", strings.Join(names, " ")})
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/exchange"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
@@ -116,4 +117,28 @@ func TestThreatDamagedBlobSentToPeer(t *testing.T) {
 		t.Fatal("bob accepts a damaged layer")
 	}
 	testnet.Await(t, "the layer to be set aside", func() bool { return !fixture.NewPuller(t, alice).Has(layer) })
+}
+
+// Damage to the files that list an image's layers must not let the collector delete those layers.
+func TestCollectorKeepsLayersOfDamagedImage(t *testing.T) {
+	t.Parallel()
+	n := testnet.New(t, 1).Configure(func(_ int, c *node.Config) { c.Storage.Settle = time.Nanosecond }).Start().Node(0)
+	l := testnet.Image{Seed: 88, Layers: []int64{90_000}}.Lay(t)
+	n.PublishLayout("app:1", l)
+	layer, store := fixture.LargestBlob(l), fixture.Services(n.Exchange()).Blobs
+	err := store.Walk(func(d digest.Digest, _ int64) error {
+		if d != layer {
+			damageBlob(t, n, d)
+			_ = store.Check(t.Context(), d) // sets it aside
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	n.Restart()
+	fixture.Collect(t, n, -1)
+	if !fixture.NewPuller(t, n).Has(layer) {
+		t.Error("the intact layer was collected")
+	}
 }

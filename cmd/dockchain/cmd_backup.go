@@ -89,9 +89,14 @@ func runBackup(cmd *cobra.Command, g *global, o *backupOptions, file string) err
 	}
 	if stdout {
 		g.ui.note("dockchain: wrote %s; nobody can open the backup without the passphrase", units.Bytes(size))
-		return nil
+	} else if err := g.ui.print(backupView(backupResult{file, size, s})); err != nil {
+		return err
 	}
-	return g.ui.print(backupView(backupResult{file, size, s}))
+	if s.Damaged > 0 {
+		return fmt.Errorf("%w: the backup lacks %s; keep your previous backup",
+			errPartial, plural(s.Damaged, "damaged file"))
+	}
+	return nil
 }
 
 // warnSecondaryNetworks names the networks that a backup lacks.

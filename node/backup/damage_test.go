@@ -17,7 +17,7 @@ func TestDamagedBlobIsLeftOut(t *testing.T) {
 		t.Fatal(err)
 	}
 	got, err := Unpack(t.Context(), bytes.NewReader(archiveOf(t, s)), t.TempDir(), quiet())
-	if err != nil || got.Files != 0 {
-		t.Errorf("restored %d files: %v", got.Files, err)
+	if err != nil || got.Files != 0 || got.Damaged != 1 {
+		t.Errorf("restored %d files, %d damaged: %v", got.Files, got.Damaged, err)
 	}
 }

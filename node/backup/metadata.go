@@ -39,8 +39,9 @@ type Contents = store.Contents
 // Total counts a backup's contents. It is stored as the last file.
 type Total struct {
 	Contents
-	Files int   `json:"files"` // number of image blobs
-	Bytes int64 `json:"bytes"` // total size of the blobs
+	Files   int   `json:"files"`             // number of image blobs
+	Bytes   int64 `json:"bytes"`             // total size of the blobs
+	Damaged int   `json:"damaged,omitempty"` // number of blobs that the backup found damaged and left out
 }
 
 // Summary is a backup's metadata and totals.

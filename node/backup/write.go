@@ -200,6 +200,7 @@ func (a *archiveWriter) addBlob(d digest.Digest, size int64) error {
 		return err
 	}
 	if errors.Is(a.Blobs.Check(a.ctx, d), blobs.ErrDigestMismatch) {
+		a.total.Damaged++
 		return nil // it would make the whole backup fail to restore
 	}
 	f, err := a.Blobs.Open(d)

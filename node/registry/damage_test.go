@@ -44,3 +44,16 @@ func TestPushReplacesDamage(t *testing.T) {
 	f.push("a/b", "v1", img)
 	f.want(f.do("HEAD", "/v2/a/b/manifests/v1", nil), 200)
 }
+
+func TestIndexWithLostLayerNeedsPush(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	img := makeImage(t, "layer")
+	f.push("a/b", "amd64", img)
+	f.push("a/b", "v1", indexOf(t, img.descriptor()))
+	for d, b := range img.blobs {
+		f.damage(t, d, len(b))
+		f.want(f.do("HEAD", "/v2/a/b/blobs/"+d.String(), nil), 404)
+	}
+	f.want(f.do("HEAD", "/v2/a/b/manifests/v1", nil), 404)
+}

@@ -29,14 +29,19 @@ func (r *Registry) needsPush(x *requestState, m manifestInfo) bool {
 	if at, ok := r.intact.Get(key); ok && time.Since(at) < intactTTL {
 		return false
 	}
-	lost := r.hasLostContent(x, m)
+	lost := r.hasLostContent(x, m, map[digest.Digest]bool{})
 	if !lost {
 		r.intact.Set(key, time.Now())
 	}
 	return lost
 }
 
-func (r *Registry) hasLostContent(x *requestState, m manifestInfo) bool {
+// hasLostContent checks m and the manifests below it, except those in seen.
+func (r *Registry) hasLostContent(x *requestState, m manifestInfo, seen map[digest.Digest]bool) bool {
+	if seen[m.digest] {
+		return false
+	}
+	seen[m.digest] = true
 	if !r.documents.TryAcquire(m.Size) {
 		return false // a HEAD request does not wait for memory
 	}
@@ -54,6 +59,12 @@ func (r *Registry) hasLostContent(x *requestState, m manifestInfo) bool {
 			continue
 		}
 		if _, linked, _, _ := r.repositories.linked(x.repo.name, ref.Digest); linked { // else a client deleted it
+			return true
+		}
+	}
+	for _, d := range doc.Manifests {
+		child, ok, _, _ := r.repositories.manifest(x.repo.name, reference{digest: d.Digest})
+		if ok && r.hasLostContent(x, child, seen) {
 			return true
 		}
 	}

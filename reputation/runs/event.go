@@ -18,7 +18,7 @@ type Event struct {
 	Digest     string `json:"digest,omitempty"`     // digest of its manifest or index, if the Engine knows it
 	Exit       *int   `json:"exit,omitempty"`       // exit code of a container, if it is known, or of a program in it
 	Class      Class  `json:"class,omitempty"`      // how a container ended
-	Privileged bool   `json:"privileged,omitempty"` // the container runs with --privileged
+	Privileged bool   `json:"privileged,omitempty"` // the container runs in privileged mode
 	// Program is the file name, without arguments, of a command run with docker exec.
 	Program string `json:"program,omitempty"`
 	Health  string `json:"health,omitempty"` // a changed result of the health check: healthy or unhealthy

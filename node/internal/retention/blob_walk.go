@@ -1,14 +1,20 @@
 package retention
 
 import (
+	"io"
+	"os"
+	"time"
+
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/lazyregexp"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
 // WalkBlobs calls visit with the digest and size of root and of each blob that it refers to, stored or not. A missing
 // or invalid manifest refers to nothing. An unreadable one is an error, because its blobs must not be collected.
+// A damaged one that was set aside refers to the stored blobs whose digests it still shows.
 func (pn *Pinner) WalkBlobs(root digest.Digest, visit func(d digest.Digest, size int64)) error {
 	seen := map[digest.Digest]bool{}
 	var walk func(d digest.Digest, size int64, depth int) error
@@ -20,6 +26,11 @@ func (pn *Pinner) WalkBlobs(root digest.Digest, visit func(d digest.Digest, size
 		have, err := pn.deps.Blobs.Stat(d)
 		if errdefs.IsNotFound(err) {
 			visit(d, size)
+			for _, ref := range pn.salvageReferences(d) {
+				if err := walk(ref, 0, depth+1); err != nil {
+					return err
+				}
+			}
 			return nil
 		}
 		if err != nil {
@@ -57,4 +68,26 @@ func (pn *Pinner) WalkBlobs(root digest.Digest, visit func(d digest.Digest, size
 		return nil
 	}
 	return walk(root, 0, 0)
+}
+
+var digestPattern = lazyregexp.New(`sha256:[0-9a-f]{64}|sha512:[0-9a-f]{128}`)
+
+// salvageReferences returns the stored blobs that the set-aside file of manifest d names. They may be the last copies.
+func (pn *Pinner) salvageReferences(d digest.Digest) (stored []digest.Digest) {
+	f, err := os.Open(pn.deps.Blobs.Partial(d))
+	if err != nil {
+		return nil
+	}
+	defer f.Close()
+	b, _ := io.ReadAll(io.LimitReader(f, image.MaxManifest)) // whatever is still readable
+	for _, match := range digestPattern().FindAll(b, -1) {
+		if _, err := pn.deps.Blobs.Stat(digest.Digest(match)); err == nil {
+			stored = append(stored, digest.Digest(match))
+		}
+	}
+	if len(stored) > 0 {
+		now := time.Now()
+		_ = os.Chtimes(f.Name(), now, now) // restarts the file's grace period
+	}
+	return stored
 }

@@ -195,11 +195,13 @@ func (gc *Collector) markPartial(ctx context.Context, s *liveSet, rec store.Held
 		s.stale = append(s.stale, rec)
 		return nil
 	}
-	if m, err := gc.deps.Seeder.ReadMap(rec.Map); err == nil {
-		s.loose[rec.Map] = true
-		for _, b := range m.Blobs {
-			s.loose[b.Digest] = true
-		}
+	m, err := gc.deps.Seeder.ReadMap(rec.Map)
+	if err != nil { // the manifests list the same blobs
+		return gc.deps.Pinner.WalkBlobs(rec.Root.Digest, func(d digest.Digest, _ int64) { s.loose[d] = true })
+	}
+	s.loose[rec.Map] = true
+	for _, b := range m.Blobs {
+		s.loose[b.Digest] = true
 	}
 	return nil
 }

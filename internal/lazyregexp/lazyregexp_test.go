@@ -14,6 +14,7 @@ import (
 func TestEveryExpressionCompiles(t *testing.T) {
 	t.Parallel()
 	call := regexp.MustCompile("(?:lazyregexp\\.New|lazyRegexp)\\(`([^`]*)`")
+	lineBreak := regexp.MustCompile("` \\+\\s+`") // between the parts of a long expression
 	found := 0
 	err := filepath.WalkDir("../..", func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() || !strings.HasSuffix(path, ".go") {
@@ -23,7 +24,7 @@ func TestEveryExpressionCompiles(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		for _, m := range call.FindAllStringSubmatch(string(source), -1) {
+		for _, m := range call.FindAllStringSubmatch(lineBreak.ReplaceAllString(string(source), ""), -1) {
 			found++
 			if _, err := regexp.Compile(m[1]); err != nil {
 				t.Errorf("%s: %v", path, err)

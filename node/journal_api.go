@@ -26,7 +26,7 @@ func (d journalAPI) disabledReason() (string, error) {
 	return "", err
 }
 
-// JournalEntries implements api.Journal.
+// JournalEntries returns the page of this machine's journal entries that req selects.
 func (d journalAPI) JournalEntries(ctx context.Context, req api.JournalRequest) (page api.JournalPage, err error) {
 	j := d.n.journal
 	if page.Refused, err = d.disabledReason(); err != nil || page.Refused != "" {
@@ -45,7 +45,7 @@ func (d journalAPI) JournalEntries(ctx context.Context, req api.JournalRequest) 
 	return page, err
 }
 
-// ProveJournal implements api.Journal.
+// ProveJournal returns a proof that the entry with the given number is in this machine's journal.
 func (d journalAPI) ProveJournal(ctx context.Context, entry uint64) (api.JournalProof, error) {
 	id := d.n.me.ID
 	head, err := d.n.ledger.Head(id)
@@ -63,7 +63,7 @@ func (d journalAPI) ProveJournal(ctx context.Context, entry uint64) (api.Journal
 	return api.JournalProof{Entry: entry, Proof: string(b)}, err
 }
 
-// VerifyJournal implements api.Journal.
+// VerifyJournal checks this machine's journal for changed or missing entries.
 func (d journalAPI) VerifyJournal(ctx context.Context) (c api.JournalCheck, err error) {
 	j := d.n.journal
 	if c.Refused, err = d.disabledReason(); err != nil || c.Refused != "" {

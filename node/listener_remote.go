@@ -54,7 +54,8 @@ func (n *Node) listenShared(addr, host string) (net.Listener, error) {
 	return d.Listen(s.Local()), nil
 }
 
-// remoteTasks returns the servers for machines without a node.
+// remoteTasks returns the tasks that serve the registry and mirror to other machines, which run no dockchain node
+// themselves.
 func (n *Node) remoteTasks() (tasks []services.Task) {
 	if len(n.remoteListeners) == 0 {
 		return nil

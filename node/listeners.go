@@ -133,7 +133,7 @@ func certificate(cert, key string) (*api.Certificate, error) {
 	return api.LoadCertificate(cert, key)
 }
 
-// listen binds a TCP address guarded by d. It returns nil if addr is empty.
+// listen binds the TCP address addr with the TLS and authentication settings in d. It returns nil if addr is empty.
 func (n *Node) listen(addr string, d api.Door) (net.Listener, error) {
 	if addr == "" {
 		return nil, nil
@@ -191,7 +191,8 @@ func (c Config) forContainer(addr string) string {
 	return net.JoinHostPort("0.0.0.0", port)
 }
 
-// loginPolicy returns nil if every client may use this node's logins.
+// loginPolicy returns the rules for which clients may use this node's credentials for upstream registries. It returns
+// nil if every client may.
 func (c Config) loginPolicy() (*listeners.LoginPolicy, error) {
 	return listeners.ParseLoginPolicy(c.LoginsFor, c.RegistryHtpasswd != "" || c.RegistryReaders != "")
 }

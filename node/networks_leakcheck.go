@@ -11,7 +11,9 @@ import (
 	"github.com/dockchains/dockchain/node/internal/leakcheck"
 )
 
-// layerList returns the directory with the layer lists of all networks, and the name of this network's list.
+// layerList locates the file that lists the layer digests seen in this network. It returns the directory, which all
+// networks share, and the name of this network's list. The lists keep private layers from being published in another
+// network.
 func (n *Node) layerList() (dir, name string) {
 	if isSecondary(n.cfg.Home) {
 		return filepath.Split(filepath.Clean(n.cfg.Home))

@@ -78,9 +78,9 @@ type Node struct {
 	ledger     *ledger.Ledger
 	index      *index.Index
 	reputation *reputation.Book
-	host       *p2p.Host           // nil offline
-	swarm      bitTorrent          // nil offline
-	bandwidth  *bandwidth.Governor // nil offline
+	host       *p2p.Host           // nil if the node was opened without networking
+	swarm      bitTorrent          // nil if the node was opened without networking
+	bandwidth  *bandwidth.Governor // nil if the node was opened without networking
 	witness    *witness.Witness
 	notify     *notify.Service
 	journal    *journal.Journal
@@ -88,7 +88,7 @@ type Node struct {
 	forwarding *forward.Service // forwards journal entries; nil offline
 	keyring    authorkeys.Keyring
 	watcher    *watch.Watcher // nil: the Docker Engine is not watched
-	records    *recordGate    // nil offline
+	records    *recordGate    // nil if the node was opened without networking
 	services   *services.Services
 	exchange   *exchange.Exchange
 	registry   *registry.Registry
@@ -101,15 +101,15 @@ type Node struct {
 	secondaries *secondaries
 
 	token            string
-	apiTCP           net.Listener // nil when off
+	apiTCP           net.Listener // the API's TCP listener; nil if disabled
 	apiSocket        net.Listener
 	groupSocket      net.Listener     // Config.GroupSocket; nil when off
-	registryListener net.Listener     // nil when off
+	registryListener net.Listener     // nil if the local registry is disabled
 	mirrorListener   net.Listener     // the docker.io mirror; nil when off
-	events           *eventsServer    // nil when off
+	events           *eventsServer    // receives registry notifications; nil if disabled
 	remoteListeners  []remoteListener // serve the machines in Config.Serve
 
-	metricsServer *metricsServer // nil when off
+	metricsServer *metricsServer // nil if no metrics address is configured
 
 	stopSignal stopSignal
 
@@ -121,11 +121,12 @@ type Node struct {
 // known before Run.
 func New(cfg Config, log *slog.Logger) (*Node, error) { return open(cfg, log, true, nil) }
 
-// OpenOffline opens a data directory without any network, for commands while no
-// node runs. It takes the same lock.
+// OpenOffline opens a data directory without networking, for commands that run while the node is stopped. It locks the
+// directory just as a running node does.
 func OpenOffline(cfg Config, log *slog.Logger) (*Node, error) { return open(cfg, log, false, nil) }
 
-// open opens a node from the bottom up. In a secondary network, primary is the node whose listeners it shares.
+// open opens a node's components in dependency order, with networking only if online is set. Each additional network
+// that the machine joins has its own Node. For such a node, primary is the main node, whose listeners it shares.
 func open(cfg Config, log *slog.Logger, online bool, primary *Node) (_ *Node, err error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err

@@ -116,7 +116,8 @@ type recordGate struct {
 
 func newRecordGate() *recordGate { return &recordGate{ready: make(chan struct{})} }
 
-// open releases the waiting records. Only the first call has an effect.
+// open unblocks the validation of DHT records that arrived while the node was starting. forks is the service that
+// validates them, or nil if startup failed. Only the first call has an effect.
 func (g *recordGate) open(forks *authorlog.Forks) {
 	g.once.Do(func() {
 		g.forks = forks

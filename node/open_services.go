@@ -174,7 +174,8 @@ func (n *Node) newsSources() news.Sources {
 	}
 }
 
-// guestsEnvironment loads the certificate and the users for guests. It returns nil if guests are off.
+// guestsEnvironment loads the TLS certificate and htpasswd users of the guest registry, which serves clients that run
+// no dockchain node. It returns nil if that registry is not configured or the node is offline.
 func (n *Node) guestsEnvironment() (*guests.Environment, error) {
 	cfg := n.cfg.Guests
 	if cfg.Name == "" || n.host == nil {

@@ -21,7 +21,7 @@ import (
 	"github.com/dockchains/dockchain/reputation"
 )
 
-// networkAdapter implements [peers.Network] on the host.
+// networkAdapter implements [peers.Network], through which the services talk to peers, using the node's libp2p host.
 type networkAdapter struct {
 	*p2p.Host
 	node *Node
@@ -63,7 +63,8 @@ func (n networkAdapter) PeerInfos() []peers.PeerInfo {
 	return out
 }
 
-// neighbourAdapter implements mirror.SiteNetwork on the host and the swarm.
+// neighbourAdapter implements mirror.SiteNetwork using the node's libp2p host and BitTorrent client. It connects the
+// registry mirror to the other nodes of its site, a group of machines that share downloads.
 type neighbourAdapter struct{ n *Node }
 
 func (a neighbourAdapter) IsNear(p peer.ID) bool { return a.n.host.IsNear(p) }
@@ -86,7 +87,9 @@ func (a neighbourAdapter) OpenStream(ctx context.Context, p peer.ID) (net.Conn, 
 	return a.n.swarm.OpenBeside(ctx, p.String())
 }
 
-// routeSideStream routes a non-torrent stream by its first byte.
+// routeSideStream reads the first byte of a non-BitTorrent stream from the peer with ID from. It hands the stream to
+// the lazy-pull service if the byte is lazypull.StreamMagic, and otherwise to the Site service. On error it closes the
+// stream.
 func (n *Node) routeSideStream(from string, c net.Conn) {
 	p, err := peer.Decode(from)
 	first := make([]byte, 1)
@@ -195,7 +198,7 @@ func remoteError(err error) error {
 	return err
 }
 
-// reachOf converts Config.Reach.
+// reachOf converts the reachability setting Config.Reach to a p2p.Reach, mapping "auto" to p2p.ReachAuto.
 func reachOf(s string) p2p.Reach {
 	if s == "auto" {
 		return p2p.ReachAuto

@@ -76,7 +76,8 @@ func writePrivate(home string, i members.Invitation, localName string) error {
 	return nil
 }
 
-// placeholderFounder stands for the founder in the invitation of a new network, until its data directory has an author.
+// placeholderFounder returns a dummy author ID for the invitation to a newly created private network. It is used until
+// the network's data directory has an author, who is the real founder.
 func placeholderFounder() ledger.AuthorID {
 	return ledger.AuthorIDOf([]byte("the author of this data directory"))
 }

@@ -24,7 +24,7 @@ func (c Config) validateTrustees() error {
 	return nil
 }
 
-// ProveStretch implements api.Stretches.
+// ProveStretch returns a proof of the journal entries in the time range that req selects.
 func (d journalAPI) ProveStretch(ctx context.Context, req api.StretchRequest) (api.Stretch, error) {
 	return d.n.services.Copier.Prove(ctx, d.n.journal, req)
 }

@@ -41,7 +41,7 @@ func (n *Node) openWitness() error {
 // WitnessKey returns the public key that identifies this node in a witness policy.
 func (n *Node) WitnessKey() note.Key { return n.witness.Key() }
 
-// witnessRule reads the policy of witnesses, if there is one.
+// witnessRule reads the configured witness policy, if there is one. The policy says which witnesses must cosign a log.
 func (c Config) witnessRule() (policy.Rule, error) {
 	r := policy.Rule{Required: c.RequireWitnesses, MaxAge: c.WitnessMaxAge, Now: c.Now}
 	if c.Policy == "" {

@@ -19,7 +19,8 @@ type addrPolicy struct {
 	public       atomic.Bool // the node has a public address
 }
 
-// newAddrPolicy expects a validated configuration.
+// newAddrPolicy returns the policy for which addresses the node announces and accepts from peers. cfg must already be
+// validated.
 func newAddrPolicy(cfg Config) *addrPolicy {
 	p := &addrPolicy{allowPrivate: cfg.AllowPrivate}
 	for _, s := range cfg.Announce {

@@ -119,8 +119,9 @@ func (h *Host) dialCandidates(ctx context.Context, history map[peer.ID]*backoff)
 	return wait
 }
 
-// dialSuccessor connects to the node that answered at another peer's address, if the network is private. A restored
-// node has a new peer id, while invitations name the old one. The handshake checks its membership as usual.
+// dialSuccessor connects to a node that answered at a known peer's address with a different peer ID. It does so only
+// in a private network, where invitations may still name the ID that a member had before it was restored from a
+// backup. The handshake checks membership as usual. way is how the address was discovered.
 func (h *Host) dialSuccessor(ctx context.Context, info peer.AddrInfo, way Way) {
 	if h.cfg.Members == nil || info.ID == h.ID() {
 		return
@@ -130,8 +131,8 @@ func (h *Host) dialSuccessor(ctx context.Context, info peer.AddrInfo, way Way) {
 	}
 }
 
-// candidates lists the unconnected peers of the bootstrap list and of earlier
-// runs, with all their addresses.
+// candidates returns the peers to dial, with all their addresses: the configured bootstrap peers and those remembered
+// from earlier runs, unless they are already connected.
 func (h *Host) candidates() map[peer.ID]peer.AddrInfo {
 	addrs := h.cfg.Bootstrap
 	if h.cfg.Known != nil {

@@ -68,8 +68,8 @@ type Config struct {
 	// Bootstrap holds the multiaddrs of bootstrap nodes. For an address without /p2p/ID, the peer ID is discovered on
 	// every attempt.
 	Bootstrap []string
-	// Known returns multiaddrs ending in /p2p/ID of peers met before, best
-	// first; asked when the node has too few peers. May be nil.
+	// Known returns the multiaddrs (ending in /p2p/ID) of previously connected peers, best first. It is called when
+	// the node has too few peers. May be nil.
 	Known func() []string
 	// Seen is called with the addresses (ending in /p2p/ID) of each successfully dialled peer, and of inbound peers
 	// while few peers are known. May be nil.
@@ -97,8 +97,7 @@ type Config struct {
 	// Reannounce is the time after which provider and value records are put
 	// into the DHT again. Default 12 h; the DHT forgets them after 48 h.
 	Reannounce time.Duration
-	// JoinWait is how long lookups wait for the first peer of the routing
-	// table. Default 5 s.
+	// JoinWait is how long a DHT lookup waits for a peer if the routing table is still empty. Default 5 s.
 	JoinWait time.Duration
 
 	// Reach says whether peers can dial this node. Default: detected with AutoNAT.
@@ -110,7 +109,8 @@ type Config struct {
 	// RelayBytes limits the bytes per hour that raw streams send and receive through relays. Default 64 MiB; a
 	// negative value allows none.
 	RelayBytes int64
-	// EncryptLAN also encrypts the raw streams of the local network.
+	// EncryptLAN encrypts data streams (see DialStream) to peers on the local network, which may otherwise be
+	// unencrypted.
 	EncryptLAN bool
 	// DirectPatience is how long a new raw stream waits for a direct connection before it uses an existing relayed
 	// connection. Default 4 s.

@@ -45,8 +45,8 @@ type trackedConn struct {
 
 func newConnTracker() *connTracker { return &connTracker{m: map[network.Conn]*trackedConn{}} }
 
-// attach wraps s in a tracked streamConn that does its I/O on bytes. done is called on close; it is nil for inbound
-// streams.
+// attach wraps the libp2p stream s in a streamConn, and registers its connection for liveness checks. The streamConn
+// reads and writes through bytes. done is called on close; it is nil for inbound streams.
 func (ws *connTracker) attach(h *Host, s network.Stream, bytes byteStream, done func()) *streamConn {
 	road := transportOf(s.Conn().RemoteMultiaddr())
 	c := &streamConn{stream: s, bytes: bytes, plain: h.plain, count: h.stats.forTransport(road), done: done, dialed: done != nil}

@@ -30,14 +30,15 @@ const (
 	opCopies   = "copies"
 	opInstance = "instance"
 
-	// copiesTimeout limits a "copies" request, and instanceTimeout the "instance" requests that its handler makes.
+	// copiesTimeout limits a "copies" request, which asks a peer for other nodes that run with this node's key.
+	// instanceTimeout limits the "instance" requests with which that peer makes each such node identify itself.
 	copiesTimeout   = 5 * time.Second
 	instanceTimeout = 2 * time.Second
-	// copyPollInterval is how often peers are polled while a Copy is known. copyTTL is how long a Copy is remembered
-	// after its last report.
+	// copyPollInterval is how often peers are asked again while another node is known to run with this node's key.
+	// copyTTL is how long such a node is remembered after it was last reported.
 	copyPollInterval = 20 * time.Second
 	copyTTL          = 10 * time.Minute
-	// maxCopyQueries limits concurrent "copies" requests.
+	// maxCopyQueries limits the concurrent requests that ask peers for other nodes running with this node's key.
 	maxCopyQueries = 16
 )
 
@@ -47,8 +48,8 @@ type Copy struct {
 	Addr   string    // the copy's multiaddr, as seen by peer By
 	By     peer.ID   // the reporting peer; if Near, the copy's per-process alias
 	Near   bool      // this node found the copy on the LAN
-	Speaks bool      // the copy claims the same identity with equal or higher rank; see Claim
-	Above  bool      // like Speaks, but with a higher rank
+	Speaks bool      // it signs as this node's identity, with equal or higher Claim rank
+	Above  bool      // it signs as this node's identity, with a higher Claim rank
 	Seen   time.Time // time of the last report
 }
 
@@ -64,7 +65,8 @@ type copyTracker struct {
 	lan     map[peer.ID]peer.AddrInfo // copies on the LAN, by alias
 }
 
-// alias returns a peer ID unique to this process, derived from the instance ID.
+// alias returns a substitute peer ID, derived from the random ID that this process picked at startup. It distinguishes
+// nodes that run with the same key, and so have the same real peer ID.
 func (c *copyTracker) alias() peer.ID {
 	id, err := multihash.Sum(c.instance[:], multihash.SHA2_256, -1)
 	if err != nil {
@@ -81,8 +83,9 @@ func newCopyTracker() *copyTracker {
 	}
 }
 
-// Claim names the identity that a node signs as, and the node's rank among copies of its data directory. Two copies
-// must not sign at the same time; the higher rank may continue. Rank 0 means that the node does not sign.
+// Claim decides which node may sign when several run from copies of one data directory, since they must not sign at
+// the same time. It holds the identity that a node signs as, and the node's rank. The node with the higher rank may
+// keep signing. Rank 0 means that the node does not sign.
 type Claim struct {
 	Who  string
 	Rank uint32
@@ -123,7 +126,8 @@ func (h *Host) SeekCopies(ctx context.Context) []Copy {
 	return h.Copies()
 }
 
-// copyObservers returns the peers to query for copies, starting with those that already reported one.
+// copyObservers returns the peers to ask whether another node runs with this node's key. Peers that already reported
+// such a node come first.
 func (h *Host) copyObservers() []peer.ID {
 	var ids []peer.ID
 	for _, c := range h.Copies() {
@@ -139,7 +143,7 @@ func (h *Host) copyObservers() []peer.ID {
 	return ids[:min(len(ids), maxCopyQueries)]
 }
 
-// enqueue schedules a "copies" request to a peer.
+// enqueue schedules a request that asks peer id whether another node runs with this node's key.
 func (c *copyTracker) enqueue(id peer.ID) {
 	select {
 	case c.toQuery <- id:
@@ -147,7 +151,8 @@ func (c *copyTracker) enqueue(id peer.ID) {
 	}
 }
 
-// watchCopies queries each new peer for copies of this node, and keeps polling while a copy is known.
+// watchCopies asks each new peer whether another node runs with this node's key, as happens when a data directory is
+// copied. It keeps asking while such a node is known.
 func (h *Host) watchCopies(ctx context.Context) error {
 	var wg sync.WaitGroup
 	defer wg.Wait()
@@ -195,7 +200,8 @@ func (h *Host) reconnect(ctx context.Context, id peer.ID) {
 	}
 }
 
-// queryCopies sends a "copies" request and records the verified results.
+// queryCopies asks the peer in q for other nodes that run with this node's key, and records those whose signatures are
+// valid.
 func (h *Host) queryCopies(ctx context.Context, q *copyQuery) {
 	defer h.copies.end(q)
 	b, err := h.Request(ctx, q.to, opCopies, q.challenge[:])
@@ -210,7 +216,9 @@ func (h *Host) queryCopies(ctx context.Context, q *copyQuery) {
 	h.verifyCopies(Copy{By: q.to}, q.challenge, observations)
 }
 
-// verifyCopies records the observations that carry a valid signature of the challenge by this node's key.
+// verifyCopies records the other nodes that have proved that they hold this node's key. observations are their
+// responses, each of which must have a valid signature over the nonce said. The parameter as is the template for the
+// new records, and says who reported them.
 func (h *Host) verifyCopies(as Copy, said challenge, observations []observation) {
 	mine, rank, err := h.claim()
 	if err != nil {
@@ -233,7 +241,7 @@ func (h *Host) verifyCopies(as Copy, said challenge, observations []observation)
 	}
 }
 
-// seenBy reports whether the peer has reported a copy of this node.
+// seenBy reports whether peer id has told this node about another node that runs with the same key.
 func (c *copyTracker) seenBy(id peer.ID) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -245,7 +253,8 @@ func (c *copyTracker) seenBy(id peer.ID) bool {
 	return false
 }
 
-// update replaces the copies reported by a peer and returns those that were not known before.
+// update stores found as the nodes that, according to the peer by, run with this node's key. This replaces that peer's
+// previous report. It returns the nodes that were not known before.
 func (c *copyTracker) update(by peer.ID, found map[instanceID]Copy) (fresh []Copy) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -259,7 +268,8 @@ func (c *copyTracker) update(by peer.ID, found map[instanceID]Copy) (fresh []Cop
 	return fresh
 }
 
-// handleInstance responds to a challenge with this process's signed instance ID.
+// handleInstance responds with the random ID that this process picked at startup, signed together with the nonce in
+// req. The ID distinguishes nodes that run with the same key.
 func (h *Host) handleInstance(ctx context.Context, from network.Conn, req []byte) ([]byte, error) {
 	if len(req) != challengeSize {
 		return nil, fmt.Errorf("%w: a challenge of %d bytes", ErrBadRequest, len(req))
@@ -276,7 +286,8 @@ func (h *Host) handleInstance(ctx context.Context, from network.Conn, req []byte
 	return a.encode(), nil
 }
 
-// handleCopies forwards a challenge over all other connections with the requester's peer ID and returns the responses.
+// handleCopies helps the requester detect other nodes that run with its key. It forwards the nonce in req over the
+// other connections that have the requester's peer ID, and returns the signed responses.
 func (h *Host) handleCopies(ctx context.Context, from network.Conn, req []byte) ([]byte, error) {
 	if len(req) != challengeSize {
 		return nil, fmt.Errorf("%w: a challenge of %d bytes", ErrBadRequest, len(req))
@@ -303,7 +314,8 @@ func (h *Host) handleCopies(ctx context.Context, from network.Conn, req []byte) 
 	return encodeObservations(all), nil
 }
 
-// queryInstance sends an "instance" request over c. It returns nil if there is no valid response.
+// queryInstance asks the node at the other end of c for its random per-process ID, signed together with the nonce
+// said. It returns nil if there is no valid response.
 func (h *Host) queryInstance(ctx context.Context, c network.Conn, said []byte) *observation {
 	b, err := h.requestOnConn(ctx, c, opInstance, said)
 	if err != nil {

@@ -51,7 +51,7 @@ func newChallenge() (c challenge) {
 type instanceResponse struct {
 	instance  instanceID
 	claim     claim
-	rank      uint32 // see SetClaim
+	rank      uint32 // signing priority among nodes with the same key; see Claim
 	signature []byte
 }
 
@@ -95,7 +95,8 @@ func sealClaim(key crypto.PrivKey, text string) (c claim, err error) {
 	return c, nil
 }
 
-// observation is an instance response and the address from which a peer received it.
+// observation is the signed response with which a node process identified itself, and the address from which it came.
+// It is used to detect nodes that run with the same key.
 type observation struct {
 	addr string
 	instanceResponse

@@ -53,7 +53,8 @@ func (n lanCopyFinder) HandlePeerFound(info peer.AddrInfo) {
 	n.host.checkLANCopy(n.ctx, info)
 }
 
-// pollLANCopies rechecks the known copies on the LAN and forgets those that do not respond.
+// pollLANCopies rechecks the nodes on the LAN that are known to run with this node's key, and forgets those that do
+// not respond.
 func (h *Host) pollLANCopies(ctx context.Context) {
 	h.copies.mu.Lock()
 	near := slices.Collect(maps.Values(h.copies.lan))
@@ -77,8 +78,8 @@ func (h *Host) checkLANCopy(ctx context.Context, info peer.AddrInfo) {
 	h.verifyCopies(Copy{By: info.ID, Near: true}, nonce, observations)
 }
 
-// queryLANInstance sends an "instance" request to a suspected copy of this node. It tries the addresses one at a time,
-// because some, such as loopback, lead to this node itself.
+// queryLANInstance asks a LAN node that seems to run with this node's key to prove it, by signing nonce and its
+// per-process ID. It tries the addresses one at a time, because some, such as loopback, lead to this node itself.
 func (h *Host) queryLANInstance(ctx context.Context, info peer.AddrInfo, nonce challenge) ([]observation, error) {
 	asker, err := libp2p.New(libp2p.NoListenAddrs, libp2p.DisableRelay(), libp2p.DisableMetrics(), libp2p.Transport(tcp.NewTCPTransport))
 	if err != nil {

@@ -8,18 +8,21 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 )
 
-// A peer that forwards a challenge is about to report this node to a copy. Before responding, the node sends that peer
-// its own "copies" request (a reverse query), so it knows the copy by the time the copy knows it.
+// When two nodes run with the same key, one may find out by having a common peer forward a challenge to the other.
+// Before the challenged node responds, it asks that peer the same question. This is called a reverse query. It lets
+// both nodes learn of each other at the same time.
 
 const (
-	// reverseQueryTimeout limits how long a reverse query may delay an "instance" response.
+	// reverseQueryTimeout limits how long this node delays its response to a peer's check for duplicate nodes (nodes
+	// with the same key), while it runs the same check through that peer.
 	reverseQueryTimeout = time.Second
-	// reverseQueryPrefix marks the challenge of a reverse query. The response to such a challenge never waits for a
-	// pending query, or copies would deadlock.
+	// reverseQueryPrefix starts the nonce of a check for duplicate nodes (nodes with the same key) that was triggered
+	// by another node's check. The receiver answers it without waiting for its own pending check, or the two nodes
+	// would deadlock.
 	reverseQueryPrefix = "back"
 )
 
-// copyQuery is a pending "copies" request.
+// copyQuery is a pending request that asks a peer for other nodes running with this node's key.
 type copyQuery struct {
 	to        peer.ID
 	challenge challenge
@@ -48,7 +51,8 @@ func (c *copyTracker) end(q *copyQuery) {
 	close(q.done)
 }
 
-// reverseQuery sends a "copies" request to the peer that forwarded a challenge, or waits for such a request in flight.
+// reverseQuery asks peer id whether another node runs with this node's key, or waits for such a request in flight. It
+// is called when that peer has forwarded the challenge heard, which suggests that such a node exists.
 func (h *Host) reverseQuery(ctx context.Context, id peer.ID, heard challenge) {
 	ctx, cancel := context.WithTimeout(ctx, reverseQueryTimeout)
 	defer cancel()
@@ -66,9 +70,12 @@ func (h *Host) reverseQuery(ctx context.Context, id peer.ID, heard challenge) {
 	}
 }
 
-// nextReverseQuery returns either a newly registered query to send to the peer, or a pending query to wait for. It
-// returns neither if the challenge is this node's own, if the peer recently reported a copy, or if an ordinary query
-// is pending, whose response the copy may be delaying.
+// nextReverseQuery decides how to react when peer id forwards the challenge heard, which may come from a duplicate:
+// another node with this node's key. It returns either ask, a new query for duplicates to send to that peer, or wait,
+// a pending query to wait for.
+//
+// Both are nil if the challenge is this node's own, or if the peer recently reported a duplicate. They are also nil if
+// waiting could deadlock, because the duplicate may be delaying its response to the pending query.
 func (c *copyTracker) nextReverseQuery(id peer.ID, heard challenge) (ask, wait *copyQuery) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

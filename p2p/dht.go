@@ -86,9 +86,8 @@ func (h *Host) FindProviders(ctx context.Context, key []byte, max int) <-chan pe
 	return out
 }
 
-// GetValue looks a record up and returns the best of those found first, checked
-// by the validator; ErrNotFound if there is none, ErrNoPeers if nobody could be
-// asked.
+// GetValue looks up a record in the DHT. Of the first valid values that arrive, it returns the one that the validator
+// prefers. It returns ErrNotFound if there is none, and ErrNoPeers if there is no peer to ask.
 func (h *Host) GetValue(ctx context.Context, key string) ([]byte, error) {
 	if err := checkRecord(key, nil); err != nil {
 		return nil, fmt.Errorf("looking up record: %w", err)
@@ -109,8 +108,8 @@ func (h *Host) GetValue(ctx context.Context, key string) ([]byte, error) {
 	}
 }
 
-// awaitTable waits a little for the first peer of the routing table, so that
-// lookups right after the start do not fail.
+// awaitTable waits briefly until the DHT routing table has at least one peer, so that lookups right after startup do
+// not fail.
 func (h *Host) awaitTable(ctx context.Context) error {
 	if h.dht.RoutingTable().Size() > 0 {
 		return nil
@@ -156,9 +155,8 @@ func (f peerRouter) FindPeer(ctx context.Context, id peer.ID) (peer.AddrInfo, er
 	return peer.AddrInfo{}, err
 }
 
-// Refresh fills the routing table by looking up keys near this node and far
-// from it. It happens by itself when the first peers are met; Refresh waits for
-// another round.
+// Refresh fills the DHT routing table by looking up keys both near to and far from this node's ID, and waits for the
+// result. The same refresh runs automatically when the first peers connect.
 func (h *Host) Refresh(ctx context.Context) error {
 	if err := h.awaitTable(ctx); err != nil {
 		return fmt.Errorf("refreshing routing table: %w", err)

@@ -53,7 +53,7 @@ func (p *announcements) len() int {
 	return len(p.items)
 }
 
-// forget removes this announcement, unless a newer one took its place.
+// forget stops republishing the DHT record a, unless a newer record for the same key has replaced it.
 func (p *announcements) forget(a *announcement) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -69,7 +69,8 @@ func announcementID(key string, isValue bool) string {
 	return "p" + key
 }
 
-// add registers an announcement and marks it busy, because the caller makes the first attempt.
+// add schedules a DHT record for periodic republishing. A nil value means a provider record. The caller must publish
+// it the first time, so add marks it as in progress, and the background loop skips it.
 func (p *announcements) add(key string, value []byte) (*announcement, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -127,13 +128,15 @@ func (p *announcements) remove(key string, isValue bool) {
 	delete(p.items, announcementID(key, isValue))
 }
 
-// due returns up to n provider records to announce, sorted by Kademlia ID, and marks them busy. A record is due at its
-// scheduled time, or once the routing table has doubled, because other peers are then closest to its key.
+// due returns up to n DHT provider records to republish, sorted by Kademlia ID, and marks them as in progress. table
+// is the size of the routing table. A record is due at its scheduled time, or once the table has doubled since it was
+// last published, because other peers are then closest to its key.
 func (p *announcements) due(now time.Time, table, n int) []*announcement {
 	return p.take(now, table, n, false)
 }
 
-// dueValues returns up to n value records that are due, in any order, and marks them busy.
+// dueValues returns up to n DHT value records that need republishing, in any order, and marks them as in progress.
+// table is the size of the routing table.
 func (p *announcements) dueValues(now time.Time, table, n int) []*announcement {
 	return p.take(now, table, n, true)
 }
@@ -158,7 +161,8 @@ func (p *announcements) take(now time.Time, table, n int, values bool) []*announ
 	return out
 }
 
-// done records an attempt and schedules the next. A jitter of 10% spreads out records that were published together.
+// done records err as the result of publishing a in the DHT, and schedules the next attempt. table is the size of the
+// routing table. A jitter of 10% spreads out records that were published together.
 func (p *announcements) done(a *announcement, err error, now time.Time, table int, interval time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -248,8 +252,9 @@ func (h *Host) put(ctx context.Context, a *announcement) error {
 	return h.dht.Provide(ctx, c, true)
 }
 
-// announce runs the announce loop, which wakes periodically, when a peer joins and on a signal. The callback announces
-// one batch and reports whether any record was due.
+// announce republishes DHT records until ctx is done. It wakes periodically, when a peer joins, and when wake is
+// signalled. announceBatch gets the size of the routing table, publishes one batch, and reports whether any record was
+// due.
 func (h *Host) announce(ctx context.Context, wake <-chan struct{}, announceBatch func(ctx context.Context, table int) bool) error {
 	for {
 		joined := h.presence.joined.wait()

@@ -51,9 +51,9 @@ func (p kadID) distance(o kadID) kadID {
 	return p
 }
 
-// countSameRegion returns how many leading records of batch, sorted by kadID, can be sent to nearest, the closest
-// peers of the first record. For each such record, at least half of these peers are among its own closest. bucketSize
-// is the size of a full lookup result.
+// countSameRegion returns how many records at the start of batch can share one DHT lookup. batch is sorted by Kademlia
+// ID, and nearest holds the peers that the lookup found for batch[0]. A later record qualifies if at least half of
+// these peers are also among the closest to its own key. bucketSize is the number of peers in a full lookup result.
 func countSameRegion(batch []*announcement, nearest []peer.ID, bucketSize int) int {
 	if len(nearest) < bucketSize {
 		return len(batch) // the network has no other peers

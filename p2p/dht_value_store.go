@@ -16,7 +16,7 @@ import (
 const (
 	maxValueEntries   = 20_000
 	maxValueBytes     = 24 << 20
-	ownerShareDivisor = 8 // one owner may fill at most an eighth
+	ownerShareDivisor = 8 // one owner's records may use at most 1/8 of the store
 )
 
 // boundedStore is an in-memory datastore limited in entries and bytes, which evicts the oldest entry first. Anyone can

@@ -14,7 +14,7 @@ type Road string
 // The transports, cheapest first.
 const (
 	RoadTCP   Road = "tcp"
-	RoadQUIC  Road = "quic"  // half the rate of TCP for twice the CPU
+	RoadQUIC  Road = "quic"  // QUIC: half the throughput of TCP, at twice the CPU cost
 	RoadRelay Road = "relay" // through a third node, bounded: see Config.RelayBytes
 )
 

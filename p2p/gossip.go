@@ -66,7 +66,7 @@ type gossipTopic struct {
 }
 
 const (
-	gossipQueue          = 1024 // messages; the default of 32 loses some under load
+	gossipQueue          = 1024 // queue length in messages; the default of 32 drops some under load
 	maxGossipValidations = 256  // validations at once
 	validateTimeout      = 10 * time.Second
 	rpcOverhead          = 64 << 10 // topic names and control messages beside the data
@@ -142,8 +142,9 @@ func gossipParams() pubsub.GossipSubParams {
 	return p
 }
 
-// messageID is the hash of topic and content: messages carry no sender, and what
-// was refused in one topic may be right in the other.
+// messageID returns a gossip message's deduplication ID, a hash of its topic and content. It cannot use the sender,
+// because messages carry none. It includes the topic, because content that was rejected in one topic may be valid in
+// another.
 func messageID(m *pb.Message) string {
 	sum := sha256.Sum256(append([]byte(m.GetTopic()+"\x00"), m.GetData()...))
 	return string(sum[:])
@@ -159,8 +160,8 @@ func (h *Host) SetGossip(
 	h.gossip.handlers.Store(&gossipHandlers{validate, receive})
 }
 
-// SetEvidence is SetGossip for the topic of evidence against authors; receive may
-// be nil.
+// SetEvidence sets the callbacks that validate and receive gossiped proofs of an author's misbehaviour. They work as
+// in [Host.SetGossip], but receive may be nil.
 func (h *Host) SetEvidence(
 	validate func(ctx context.Context, from peer.ID, data []byte) Judgement,
 	receive func(ctx context.Context, from peer.ID, data []byte),
@@ -179,7 +180,8 @@ func (h *Host) Publish(ctx context.Context, data []byte) error {
 	return h.gossip.publish(ctx, data)
 }
 
-// PublishEvidence is Publish for evidence; at most MaxEvidence bytes.
+// PublishEvidence gossips proof of an author's misbehaviour, of at most MaxEvidence bytes. Like [Host.Publish], it
+// does not wait for delivery.
 func (h *Host) PublishEvidence(ctx context.Context, data []byte) error {
 	return h.gossip.evidence.publish(ctx, data)
 }

@@ -36,7 +36,7 @@ type joinState struct {
 	named map[peer.ID]bool // bootstrap peers, configured by ID or found at addrs
 }
 
-// newJoinState expects a validated configuration.
+// newJoinState returns the joinState for the given bootstrap multiaddrs, which must already be validated.
 func newJoinState(bootstrap []string) *joinState {
 	j := &joinState{named: map[peer.ID]bool{}}
 	for _, s := range bootstrap {

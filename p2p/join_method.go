@@ -69,7 +69,8 @@ func (a *joinTracker) take(id peer.ID) Way {
 	return way
 }
 
-// recordJoin sets the node's join method if id is the first connected member.
+// recordJoin notes how peer id was discovered, such as by mDNS or a bootstrap address, if it is the first connected
+// peer of this network. [Host.CameBy] returns that method.
 func (h *Host) recordJoin(id peer.ID) {
 	if !h.isMember(id) {
 		return
@@ -93,7 +94,8 @@ func (h *Host) recordJoin(id peer.ID) {
 	}
 }
 
-// recordLeave clears the node's join method when the last member disconnects.
+// recordLeave handles the disconnection of peer id. If no peer of this network remains, it clears the discovery method
+// that [Host.CameBy] returns.
 func (h *Host) recordLeave(id peer.ID) {
 	h.joinTracker.take(id)
 	if h.memberCount() > 0 {

@@ -70,7 +70,8 @@ func parseKey(b []byte) (crypto.PrivKey, error) {
 	return crypto.UnmarshalEd25519PrivateKey(key)
 }
 
-// createKey writes a new key; fs.ErrExist if another process was faster.
+// createKey generates a private key and writes it to path. It returns fs.ErrExist if another process created the file
+// first.
 func createKey(path string) (err error) {
 	_, key, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {

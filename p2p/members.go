@@ -21,7 +21,8 @@ type Members interface {
 	// Admit returns nil if key belongs to a member. The error text is sent to the peer, which has proved that it knows
 	// the secret.
 	Admit(key ed25519.PublicKey, shown []byte) error
-	// Heard is called with a member's verdict on this node's key: the reason for refusal, or "" if accepted.
+	// Heard is called when another member has accepted or rejected this node's proof of membership. own is the key
+	// that this node used. refusal is the reason for the rejection, or "" if the proof was accepted.
 	Heard(own ed25519.PrivateKey, refusal string)
 }
 
@@ -74,7 +75,8 @@ func (d *authenticator) admit(p peer.ID, key ed25519.PublicKey, shown []byte) er
 	return nil
 }
 
-// proofsOf returns the proofs of connected peers and prunes other proofs that are older than a minute.
+// proofsOf returns the membership proofs of the peers for which connected returns true. It deletes other peers' proofs
+// once they are a minute old.
 func (d *authenticator) proofsOf(connected func(peer.ID) bool) map[peer.ID]memberProof {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -35,7 +35,7 @@ const (
 	proofTimeout = 5 * time.Second
 	// maxCredentials limits the size of the credentials in a proof. Larger credentials are omitted.
 	maxCredentials = 60 << 10
-	// maxRefusal bounds the text of a refusal.
+	// maxRefusal limits the length of the message that tells a peer why its proof of membership was rejected.
 	maxRefusal = 200
 )
 

@@ -95,7 +95,7 @@ func (t *rejectingTransport) SecureInbound(_ context.Context, c net.Conn, _ peer
 	return nil, errors.Join(errNoProof, c.Close())
 }
 
-// SecureOutbound implements sec.SecureTransport.
+// SecureOutbound closes c and always returns an error, because the peer is not in a private network.
 func (t *rejectingTransport) SecureOutbound(_ context.Context, c net.Conn, _ peer.ID) (sec.SecureConn, error) {
 	return nil, errors.Join(errors.New("it is a node of an open network"), c.Close())
 }

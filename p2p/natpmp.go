@@ -104,7 +104,7 @@ func (p *natPMP) HasDiscoveredNAT() bool {
 	return len(p.external) > 0 || p.NATManager.HasDiscoveredNAT()
 }
 
-// GetMapping implements basichost.NATManager: nil where nothing is forwarded to the address.
+// GetMapping returns the external address that the router forwards to the listen address a, or nil if there is none.
 func (p *natPMP) GetMapping(a ma.Multiaddr) ma.Multiaddr {
 	of, rest, ok := internalPortOf(a)
 	p.mu.Lock()
@@ -124,7 +124,7 @@ func (p *natPMP) GetMapping(a ma.Multiaddr) ma.Multiaddr {
 	return append(outside, rest...)
 }
 
-// Close implements basichost.NATManager. The router forgets the ports by itself.
+// Close stops the NAT manager. It does not remove NAT-PMP port mappings, which expire on the router.
 func (p *natPMP) Close() error {
 	p.stop()
 	<-p.done

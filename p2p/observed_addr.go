@@ -38,7 +38,7 @@ const (
 	observeTimeout = 3 * time.Second
 	// observeWaitTimeout is how long hole punching waits for a pending address query.
 	observeWaitTimeout = time.Second
-	// maxObservers is the number of members tried in turn for the observed address.
+	// maxObservers is how many peers are asked, one after another, at which public address they see this node.
 	maxObservers = 2
 	// maxIdentify is libp2p's size limit for an identify response, in bytes.
 	maxIdentify = 8 << 10
@@ -105,7 +105,8 @@ func (h *Host) refreshObservedAddr() {
 	}()
 }
 
-// await returns the observed address, or nil if it is unknown or expired. It waits briefly for a pending query.
+// await returns the public address at which a peer saw this node's QUIC socket, or nil if it is unknown or expired. It
+// waits briefly if a query for the address is in progress.
 func (o *addrObserver) await() ma.Multiaddr {
 	o.mu.Lock()
 	asking := o.inFlight
@@ -215,5 +216,5 @@ func (o *addrObserver) FilterLocal(_ peer.ID, addrs []ma.Multiaddr) []ma.Multiad
 	return addrs
 }
 
-// FilterRemote implements holepunch.AddrFilter.
+// FilterRemote implements holepunch.AddrFilter. It returns the peer's addresses unchanged.
 func (o *addrObserver) FilterRemote(_ peer.ID, addrs []ma.Multiaddr) []ma.Multiaddr { return addrs }

@@ -87,8 +87,7 @@ func (j *Journal) writeQueue() {
 	}
 }
 
-// write appends records, creating the journal and new segments as needed. The caller holds j.writer, as for all
-// functions below.
+// write appends records, creating the journal and new segment files as needed. The caller holds j.writer.
 func (j *Journal) write(records []record) error {
 	if j.closed {
 		return ErrClosed
@@ -166,7 +165,8 @@ func (j *Journal) writeRecords(last *segment, records []record) error {
 	return nil
 }
 
-// isFull reports whether s is large or old enough that a new segment should start after its current block.
+// isFull reports whether the segment file s is large or old enough that a new file should be started, once the current
+// block of 256 entries is complete.
 func (j *Journal) isFull(s *segment) bool {
 	if s.next() == s.first {
 		return false

@@ -104,8 +104,9 @@ func (j *Journal) Checkpoint(size uint64) ([]byte, error) {
 	return j.sign(j.Origin(), size, root)
 }
 
-// SealedOrigin returns the origin that SignSealed uses for the journal with the given origin. It differs from that of
-// every real log.
+// SealedOrigin returns origin with "/sealed" appended. An origin is the log name in a signed checkpoint.
+// [Journal.SignSealed] signs the hash of encrypted entries under this name, so that the signature cannot be mistaken
+// for a checkpoint of a real log.
 func SealedOrigin(origin string) string { return origin + "/sealed" }
 
 // SignSealed signs sum, the hash of encrypted entries that are being sent to a replica.
@@ -121,8 +122,8 @@ func (j *Journal) sign(origin string, size uint64, root tlog.Hash) ([]byte, erro
 	return ledger.SignCheckpoint(ledger.Checkpoint{Origin: origin, Size: size, Root: root}, key)
 }
 
-// Question returns a signed, empty checkpoint for the author's journal with the given number. A witness responds to it
-// with the size that it has cosigned.
+// Question returns a request that asks a witness how many entries it has cosigned of this author's journal with the
+// given number. The request is a signed checkpoint of size 0.
 func (j *Journal) Question(number uint64) ([]byte, error) {
 	empty, err := tlog.TreeHash(0, nil)
 	if err != nil {

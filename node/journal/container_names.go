@@ -19,7 +19,8 @@ type renameIndex struct {
 	byName map[string][]renamed
 }
 
-// renamed is the ID of a renamed container and its name on the other side of the rename, or "" if that is unknown.
+// renamed describes one container rename, as found under the old or the new name. id is the container's ID. other is
+// the other of the two names, or "" if that is unknown.
 type renamed struct{ id, other string }
 
 // renameNeedle is a substring of every rename entry. It avoids decoding other entries.

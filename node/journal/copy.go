@@ -131,8 +131,9 @@ func (c *Copy) Close() error { return c.j.Close() }
 // Root returns the Merkle root of the first size entries.
 func (c *Copy) Root(size uint64) (tlog.Hash, error) { return c.j.view().root(size) }
 
-// Add durably appends the entries of p if they yield root, the root that the author signed. Entries already present
-// are skipped. p may start beyond the end of the copy only if the copy is empty.
+// Add durably appends the entries of p, provided that the resulting Merkle root equals root, which the journal's
+// author signed. Entries already present are skipped. p may start beyond the end of the copy only if the copy is
+// empty.
 func (c *Copy) Add(p Part, root tlog.Hash) (err error) {
 	j := c.j
 	j.writer <- struct{}{}
@@ -200,7 +201,8 @@ func (c *Copy) checkRoot(tree tlog.HashReader, size uint64, want tlog.Hash) erro
 	return err
 }
 
-// beginAt initializes an empty copy to start at p.First, with p.Gone standing in for the earlier entries.
+// beginAt initializes an empty copy of a journal to start at entry number p.First. The Merkle subtree hashes in p.Gone
+// replace the earlier entries, which the source has pruned.
 func (j *Journal) beginAt(p Part) error {
 	places := coveringSubtrees(0, p.First)
 	if p.First%blockSize != 0 || len(places) != len(p.Gone) {
@@ -221,7 +223,8 @@ func (j *Journal) setRemoved(r removal) {
 	j.setPrunedHashes()
 }
 
-// extendedView is a journal with entries that are not written yet.
+// extendedView is a journal snapshot plus entries that are not written yet. It is used to check the new Merkle root
+// before the entries are stored.
 type extendedView struct {
 	*view
 	pending []record

@@ -83,8 +83,8 @@ type Journal struct {
 	removed      removal
 	prunedHashes map[treePos]tlog.Hash
 	grown        chan struct{}
-	ciphers      ciphers        // copies only: ciphers of the unlocked days
-	locks        map[Day][]byte // copies only: wrapped day keys; changed while holding writer
+	ciphers      ciphers        // in a replica: the cipher of each day whose key is known
+	locks        map[Day][]byte // in a replica: each day's encrypted key; changes need writer
 	gaps         int64          // gap events appended since Open
 	closed       bool           // guarded by writer
 
@@ -131,8 +131,8 @@ func Open(cfg Config) (*Journal, error) {
 	return j, nil
 }
 
-// selectJournal returns the number of the journal to open in dir: noted if it is non-zero, and otherwise the most
-// recently modified one. It returns 0 if that journal does not exist.
+// selectJournal returns the ID number of the journal to open in dir, or 0 if that journal does not exist. noted is the
+// number saved in the database. If noted is 0, the most recently modified journal is chosen.
 func selectJournal(dir string, noted uint64) (uint64, error) {
 	entries, err := os.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -268,7 +268,7 @@ func (j *Journal) Number() uint64 {
 	return j.number
 }
 
-// Gaps returns the number of gap entries, which report missed events, appended since Open.
+// Gaps returns how many entries appended since Open report that events were missed.
 func (j *Journal) Gaps() int64 {
 	j.mu.RLock()
 	defer j.mu.RUnlock()

@@ -37,8 +37,9 @@ func (j *Journal) AskJournals(to note.Key) ([]byte, error) {
 	return witness.AskJournals(j.cfg.Origin, to, j.cfg.Now(), key)
 }
 
-// Lost returns the journals in known, a witness's list, that are missing locally. It skips the direct predecessor, and
-// journals whose absence is explained by a restore or by the retention period.
+// Lost returns the journals that a witness has cosigned, listed in known, but that are missing on this machine. It
+// skips the journal that the current one directly replaced, and journals whose absence is explained by a restore or by
+// the retention period.
 func (j *Journal) Lost(known []witness.KnownJournal) (out []LostJournal) {
 	j.mu.RLock()
 	defer j.mu.RUnlock()
@@ -64,8 +65,8 @@ func (b *predecessorState) find(number uint64) int {
 	return slices.IndexFunc(b.former, func(p Predecessor) bool { return p.Journal == number })
 }
 
-// NoteKnown appends a "lost" entry for each journal in known that is newly found to be missing, and returns their
-// number.
+// NoteKnown takes the list of this author's journals that a witness has cosigned. It appends a "lost" entry for each
+// one that is missing on this machine and not yet recorded, and returns how many entries it appended.
 func (j *Journal) NoteKnown(ctx context.Context, known []witness.KnownJournal) (int, error) {
 	var events []runs.Event
 	for _, l := range j.Lost(known) {

@@ -21,8 +21,8 @@ type Predecessor struct {
 	Time     time.Time `json:"time"` // when the node noticed that the journal was gone
 }
 
-// predecessorState holds the direct predecessor, all known earlier journals, and the keys of the witnesses already
-// queried about the predecessor.
+// predecessorState tracks the journals that this node had before the current one. It holds the most recent of them,
+// the list of all known ones, and the keys of the witnesses that were already asked about the most recent one.
 type predecessorState struct {
 	Predecessor
 	former  []Predecessor
@@ -63,8 +63,9 @@ func (j *Journal) setPredecessor(m marker) {
 	}
 }
 
-// findPredecessor restores the predecessor from the "follows" entries in the first block. Later updates are not read,
-// so a witness's response may be recorded once more.
+// findPredecessor finds out which journal this one replaced, by reading the entries with the action "follows" among
+// the first 256. It misses later such entries, so the size that a witness reports for the old journal may be recorded
+// a second time.
 func (j *Journal) findPredecessor() error {
 	v := j.view()
 	if v.removed > 0 || len(v.segments) == 0 || v.segments[0].count() == 0 {
@@ -92,8 +93,9 @@ func (j *Journal) findPredecessor() error {
 	return err
 }
 
-// Before returns the previous journal's number and known cosigned size. It returns zeros if there is no such journal,
-// or if the witness key was already queried.
+// Before returns the ID number of the journal that this one replaced, and how many of its entries are known to be
+// cosigned. It returns zeros if there is no such journal, or if the witness identified by key was already asked about
+// it.
 func (j *Journal) Before(key note.Key) (number, cosigned uint64) {
 	j.mu.RLock()
 	defer j.mu.RUnlock()

@@ -83,8 +83,9 @@ func (j *Journal) Prove(number uint64, author *ledger.Proved) ([]byte, error) {
 	return b, nil
 }
 
-// bestCheckpoint returns the checkpoint covering entry number that has the most cosignatures, or else a new one, and
-// its size. It signs with the current key, and lists the witnesses in x.
+// bestCheckpoint returns a signed checkpoint that includes the entry with the given number, and the checkpoint's entry
+// count. It picks the one that the most witnesses cosigned, or creates one if there is none. It signs with the
+// author's current key, and adds the witnesses' keys to x.
 func (j *Journal) bestCheckpoint(v *view, number uint64, x *proofExtra) ([]byte, uint64, error) {
 	var best Cosigned
 	all := j.Cosigned()

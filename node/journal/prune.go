@@ -88,8 +88,9 @@ func (j *Journal) dropSegments(n int, r removal) error {
 	return nil
 }
 
-// neededHashes returns the subtrees whose hashes must be kept when the entries below before are pruned. They are
-// needed for future roots, and for consistency proofs from each witness's last size.
+// neededHashes returns the Merkle subtrees whose hashes must be kept when the oldest entries are pruned. before is the
+// number of the first entry that remains. The hashes are needed to compute future roots, and to prove consistency with
+// the checkpoint that each witness last cosigned.
 func (j *Journal) neededHashes(before uint64) []treePos {
 	out := coveringSubtrees(0, before)
 	for _, c := range j.Cosigned() {

@@ -45,8 +45,8 @@ func IsStretch(b []byte) bool {
 	return bytes.Contains(b[:min(len(b), 64)], []byte(`"journal_stretch"`))
 }
 
-// rangeProofOf starts a proof of the entries below size that lie in f's time range. It also returns the days of the
-// encrypted entries.
+// rangeProofOf builds the entry list of a proof for f's time range, considering only the journal's first size entries.
+// [rangeProof.finish] completes the proof. days identifies the daily keys of any encrypted entries in it.
 func (v *view) rangeProofOf(ctx context.Context, f Filter, size uint64) (s rangeProof, days []Day, err error) {
 	since, until := f.span()
 	w := f.compileSimple()
@@ -115,8 +115,9 @@ func (s *rangeProof) finish(v *view, size uint64, signed []byte, author *ledger.
 	return append(b, '\n'), err
 }
 
-// ProveStretch returns a proof of the entries between since and until that also shows that none is missing in between.
-// It returns nil if there are no such entries. author is as for Prove.
+// ProveStretch returns a proof that the entries between since and until are in the journal, and that none in between
+// was left out. It returns nil if there are no such entries. author is a current proof of any entry in the author's
+// log, and establishes the signing keys.
 func (j *Journal) ProveStretch(ctx context.Context, since, until time.Time, author *ledger.Proved) ([]byte, error) {
 	v := j.view()
 	s, _, err := v.rangeProofOf(ctx, Filter{Since: since, Until: until}, v.size)
@@ -132,8 +133,9 @@ func (j *Journal) ProveStretch(ctx context.Context, since, until time.Time, auth
 	return s.finish(v, size, signed, author)
 }
 
-// ProveStretch is like [Journal.ProveStretch], but uses the author's checkpoint signed. Entries of locked days stay
-// encrypted in the proof.
+// ProveStretch returns a proof of the copy's entries between since and until, like [Journal.ProveStretch]. signed is
+// the checkpoint to prove against, signed by the journal's author. Encrypted entries whose daily key the copy lacks
+// stay encrypted in the proof.
 func (c *Copy) ProveStretch(ctx context.Context, since, until time.Time, author *ledger.Proved, signed []byte) ([]byte, error) {
 	at, err := witness.VerifyJournal(author, signed)
 	if err != nil {

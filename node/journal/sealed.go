@@ -40,7 +40,8 @@ type Day struct {
 	Day  uint32 `json:"day"`  // days since 1970, in UTC
 }
 
-// LockedDay is a Day with the data from which the trustees can jointly recover its encryption key.
+// LockedDay identifies the key that encrypts one day's journal entries, and holds the data needed to recover that key.
+// Recovery takes the cooperation of the trustees, the key holders that the author has named.
 type LockedDay struct {
 	Day
 	Lock []byte `json:"lock"`
@@ -121,7 +122,7 @@ func (r record) checksum() uint32 {
 	return crc32.Update(sum, crc32.IEEETable, r.leaf[sealedHead:])
 }
 
-// ciphers holds the AES cipher of each unlocked day.
+// ciphers holds the AES ciphers that decrypt journal entries, one for each day whose key is known.
 type ciphers map[Day]cipher.Block
 
 func (k Keys) ciphers() ciphers {
@@ -190,8 +191,8 @@ func (c *Copy) loadLocks() error {
 	return err
 }
 
-// saveLock stores a day's wrapped key. It must be called before that day's entries are written. The caller holds the
-// write lock.
+// saveLock stores, in encrypted form, the key that encrypts one day's entries. It must be called before that day's
+// entries are written. The caller holds the journal's write lock.
 func (c *Copy) saveLock(d LockedDay) error {
 	if c.j.locks[d.Day] != nil {
 		return nil

@@ -35,7 +35,7 @@ type block struct {
 	hash       tlog.Hash // Merkle root of the block's entries
 	offset     int64     // byte offset in the segment file
 	oldest     int64
-	newest     int64 // rounded down, like oldest
+	newest     int64 // latest entry time, in Unix milliseconds, rounded down
 	unreadable bool  // an entry's time is unknown, so any time range may match
 }
 
@@ -144,8 +144,10 @@ func readSegment(dir string, first uint64) (*segment, error) {
 	return s, s.writeBlocks(dir)
 }
 
-// scan indexes the records in a segment file's contents b. In the last batch, which a crash may have torn, it stops at
-// the first corrupt record. Earlier batches, and entries numbered below sure, were synced and are kept even if
+// scan builds the index of a segment file from its contents b. first is the number of the file's first entry.
+//
+// A crash may have left the last write incomplete, so within that write scan stops at the first corrupt record.
+// Earlier writes were synced to disk, as were all entries with a number less than sure. Those are kept even if
 // corrupt.
 func scan(first uint64, b []byte, sure uint64) *segment {
 	s, last := &segment{first: first}, lastBatch(b)

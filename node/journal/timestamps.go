@@ -85,11 +85,13 @@ type Dates struct {
 	NotDated []string `json:"not_dated,omitempty"` // reasons why timestamps were rejected
 }
 
-// lateAfter is the delay before an entry's first timestamp beyond which the entry is reported as late.
+// lateAfter is how long a journal entry may wait for its first timestamp from a timestamp service. An entry that
+// waited longer is reported as late.
 const lateAfter = 24 * time.Hour
 
-// Dates verifies all of the journal's timestamps. Authorities keep no state, so root can have a rewritten journal
-// timestamped again, but cannot backdate it.
+// Dates verifies the third-party timestamps on the journal's checkpoints, and returns by when the entries provably
+// existed. Timestamp authorities keep no state, so the root user can rewrite the journal and have it timestamped
+// again, but cannot backdate it.
 func (j *Journal) Dates(ctx context.Context, c dated.Checker, now time.Time) (d Dates, err error) {
 	all, err := j.stamps()
 	if err != nil {

@@ -16,11 +16,11 @@ import (
 	"github.com/dockchains/dockchain/node/transport"
 )
 
-// errGone means that the command exited while the node still needed its files.
+// errGone means that the CLI command that opens the user's files for the node exited while the node still needed them.
 var errGone = errors.New("the command that has the files has ended")
 
-// Disk is the node's side of the protocol: a transport.Disk whose files the command opens. Each call uses a new
-// connection.
+// Disk is a transport.Disk through which the node accesses a user's files. The user's CLI command opens each file and
+// passes the descriptor over a unix socket. Each call uses a new connection.
 type Disk struct {
 	// Dial connects to the command. It must return a *net.UnixConn.
 	Dial func(context.Context) (net.Conn, error)

@@ -151,7 +151,8 @@ func (s *serverConn) split(text string) (path, name string) {
 	return transport.SplitPath(text)
 }
 
-// allows reports whether q is for s.Path, or reads the layout directory whose index.json or oci-layout file is s.Path.
+// allows reports whether the node may access the path in q. It may access s.Path, which the user named. If s.Path is
+// the index.json or oci-layout file of an OCI layout, it may also read that layout's directory.
 func (s *serverConn) allows(q request) bool {
 	dir, ok := transport.LayoutOf(s.Path)
 	return q.Path == s.Path || ok && q.Do == "dir" && !s.Write && q.Path == dir

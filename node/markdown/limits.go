@@ -67,7 +67,8 @@ func (s depthLimitedParser) Open(parent ast.Node, r text.Reader, pc parser.Conte
 	return s.BlockParser.Open(parent, r, pc)
 }
 
-// addUsage adds more to the per-document counter with the key on, and returns the new total.
+// addUsage increases a counter that pc keeps for the current document, and returns the new total. on is the counter's
+// key, and more is the amount to add.
 func addUsage(pc parser.Context, on parser.ContextKey, more int) int {
 	n, _ := pc.Get(on).(int)
 	n += more

@@ -18,22 +18,22 @@ package markdown
 
 // Kinds of nodes, with the children that each has: first blocks, then inline nodes.
 const (
-	Heading   = "heading"   // of a level from 1 to 6, with inline nodes
-	Paragraph = "paragraph" // with inline nodes
-	List      = "list"      // with items
-	Item      = "item"      // with blocks
-	Quote     = "quote"     // with blocks
+	Heading   = "heading"   // a heading of level 1 to 6; children are inline nodes
+	Paragraph = "paragraph" // children are inline nodes
+	List      = "list"      // children are Item nodes
+	Item      = "item"      // a list item; children are block nodes
+	Quote     = "quote"     // a block quote; children are block nodes
 	Code      = "code"      // a code block, in Node.Text
 	Rule      = "rule"      // a horizontal rule
-	Table     = "table"     // with rows; the first is the header
-	Row       = "row"       // with cells, equally many in each row
-	Cell      = "cell"      // with inline nodes
+	Table     = "table"     // children are Row nodes; the first is the header
+	Row       = "row"       // children are Cell nodes, equally many in each row
+	Cell      = "cell"      // a table cell; children are inline nodes
 
-	Text     = "text"     // in Node.Text; a newline counts as a space
-	Strong   = "strong"   // with inline nodes
-	Emphasis = "emphasis" // with inline nodes
+	Text     = "text"     // plain text, in Node.Text; a newline counts as a space
+	Strong   = "strong"   // bold text; children are inline nodes
+	Emphasis = "emphasis" // italic text; children are inline nodes
 	Span     = "span"     // inline code, in Node.Text
-	Link     = "link"     // with inline nodes, none of them a link
+	Link     = "link"     // children are inline nodes other than links
 	Break    = "break"    // a hard line break
 )
 

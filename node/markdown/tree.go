@@ -22,7 +22,7 @@ type treeBuilder struct {
 	nodes, text int // remaining budget of nodes and text bytes
 }
 
-// reserve deducts n from the budget, and reports whether it fit.
+// reserve counts n against the tree's limits on nodes and text bytes, and reports whether n fits.
 func (t *treeBuilder) reserve(n Node) bool {
 	if t.nodes < 1 || t.text < len(n.Text)+len(n.Link) {
 		return false

@@ -153,8 +153,9 @@ func (b *batch) countPull(r *repoRecord, it item, key string) error {
 	return nil
 }
 
-// addRequest adds a manifest request to its client's window, and returns the resulting changes to the pull count.
-// inOrder is set for the local registry, whose events arrive in order.
+// addRequest adds the manifest request a to the recent requests of the client identified by key. These requests are
+// grouped into pulls, and addRequest returns the resulting changes to the pull count. inOrder is set for the local
+// registry, whose events arrive in order.
 func (b *batch) addRequest(key string, a manifestRequest, inOrder bool) ([]pullDelta, error) {
 	_, seen := b.windows.vals[key]
 	w, found, err := b.windows.get(b.tx, key)
@@ -177,8 +178,8 @@ func (b *batch) addRequest(key string, a manifestRequest, inOrder bool) ([]pullD
 	return changes, nil
 }
 
-// queueWindows updates the positions of the changed client windows in the eviction queue. A move costs two writes, so
-// a window moves at most once per requeueAfter.
+// queueWindows updates the eviction queue for each client whose list of recent requests (its window) changed in this
+// batch. Moving a client in the queue costs two writes, so each moves at most once per requeueAfter.
 func (b *batch) queueWindows() error {
 	for key, was := range b.queued {
 		w := b.windows.vals[key]

@@ -164,7 +164,8 @@ func (b *batch) evictIDs() error {
 	return b.tx.Err()
 }
 
-// addOdd puts an event that cannot be counted into quarantine.
+// addOdd stores a malformed or otherwise uncountable registry event in the quarantine, a bounded list kept apart from
+// the statistics.
 func (b *batch) addOdd(o Odd, now time.Time) error {
 	seq := b.next()
 	b.size += len(o.Raw)*4/3 + 256

@@ -34,7 +34,8 @@ func (s *Service) commit(j *job) error {
 	return j.err
 }
 
-// lead writes the group of jobs that starts with j, then wakes the next group's leader.
+// lead performs one group commit: it writes j together with the jobs queued behind it. It then wakes the goroutine
+// that must write the next group.
 func (s *Service) lead(j *job) {
 	runtime.Gosched() // let the callers woken by the last group join this one
 	s.mu.Lock()
@@ -89,7 +90,7 @@ func (s *Service) write(group []*job, pulls []item) {
 type writer struct {
 	s         *Service
 	jobs      []*job
-	job, item int // position of the next event; item indexes a job's items, then its odds
+	job, item int // indexes of the next job, and of the next event within that job
 }
 
 func (w *writer) done() bool {

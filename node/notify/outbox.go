@@ -142,7 +142,9 @@ type deadLetter struct {
 	Event  json.RawMessage `json:"event"`
 }
 
-// ack removes the delivered events from the named outbox, and moves dead to the dead letters with the reason why.
+// ack removes finished events from the delivery queue of the endpoint called name. delivered lists the keys of the
+// events that were sent successfully. The events in dead are stored as undeliverable (dead letters), with why as the
+// reason.
 func (s *Service) ack(name string, delivered []string, dead []pendingEvent, why string) error {
 	if len(delivered)+len(dead) == 0 {
 		return nil

@@ -23,7 +23,8 @@ const (
 	maxChildren = 32
 	// reorderTolerance is how far local events may be out of order because of concurrent requests.
 	reorderTolerance = 2 * time.Second
-	// requeueAfter is how stale a window's position in the eviction queue may become before it is updated.
+	// requeueAfter is the minimum interval between updates of a client's position in the queue that evicts the least
+	// recently seen clients. It saves database writes.
 	requeueAfter = time.Hour
 )
 
@@ -49,7 +50,8 @@ type pullWindow struct {
 	Queued time.Time         `json:"q,omitzero"` // time in the eviction queue; zero means that of the newest request
 }
 
-// queueTime returns the window's time in the eviction queue, or zero if it is not queued.
+// queueTime returns the timestamp under which w is listed in the queue that evicts the least recently seen clients, or
+// zero if w is not listed.
 func (w *pullWindow) queueTime() time.Time {
 	if w.Queued.IsZero() {
 		return w.newest()
@@ -71,7 +73,8 @@ type pullDelta struct {
 	delta   int64 // +1 or -1 pulls
 }
 
-// add inserts a request, reclassifies the window, and returns the changes to the pull count.
+// add inserts a into the client's recent requests, decides again which of them count as pulls, and returns the changes
+// to the pull count.
 func (w *pullWindow) add(a manifestRequest) []pullDelta {
 	i, _ := slices.BinarySearchFunc(w.Asks, a, func(x, y manifestRequest) int {
 		return cmp.Or(x.Time.Compare(y.Time), cmp.Compare(x.ID, y.ID))
@@ -96,8 +99,9 @@ func (w *pullWindow) evictOldest() {
 	w.Asks = slices.Delete(w.Asks, i, i+1)
 }
 
-// compact drops the requests that cannot affect future ones, assuming in-order arrival. It keeps very recent requests,
-// the last index, and HEADs still awaiting a GET, and freezes classifications that may depend on a dropped request.
+// compact drops the requests that cannot affect whether a future request counts as a pull, assuming that requests
+// arrive in order. It keeps very recent requests, the last request for an image index, and HEADs that no GET has
+// followed yet. If a kept request's status as a pull may depend on a dropped one, that status becomes final.
 func (w *pullWindow) compact() {
 	newest, index := w.newest(), -1
 	heads := map[string]int{} // per digest, the last HEAD not followed by a GET

@@ -36,7 +36,7 @@ type meta struct {
 	IDs     int    `json:"ids"`     // number of remembered event IDs
 	IDLow   uint64 `json:"id_low"`  // lower bound on the remembered IDs' sequence numbers
 	Repos   int    `json:"repos"`   // number of repositories
-	Windows int    `json:"windows"` // number of client windows
+	Windows int    `json:"windows"` // number of stored per-client lists of recent requests
 	Odd     int    `json:"odd"`     // number of quarantined events
 	OddLow  uint64 `json:"odd_low"` // lower bound on the quarantined events' sequence numbers
 	Dropped int64  `json:"dropped"` // number of events evicted from quarantine

@@ -31,7 +31,7 @@ var (
 	ErrTaken = errors.New("the key belongs to somebody else")
 	// ErrUnfulfillable means that too few of a rule's signers have a valid key.
 	ErrUnfulfillable = errors.New("the rule cannot be fulfilled")
-	// ErrUnknown: a person or a rule that is not in the file.
+	// ErrUnknown means that the trust file has no such person or rule.
 	ErrUnknown = errors.New("not in the file")
 	// ErrBadName means that a person's name, an image pattern or a role is invalid.
 	ErrBadName = errors.New("this name cannot be used")

@@ -81,8 +81,9 @@ func sections(text string) (people, rules []section, ok bool) {
 	return people, rules, true
 }
 
-// merge returns a section for each rendered table in now. Tables that are also in old keep their original text, which
-// stood has at the same index.
+// merge returns the sections of an updated trust file, preserving the user's formatting and comments. old and now are
+// the generated TOML tables before and after the update, and stood[i] is the file's actual text for old[i]. An
+// unchanged table keeps that text. A changed table keeps only the comments above it.
 func merge(stood []section, old, now []string) []section {
 	out := make([]section, 0, len(now))
 	for _, text := range now {

@@ -2,8 +2,8 @@ package people
 
 import "strings"
 
-// A generated trust file announces its last line in its first line, so that truncation can be detected. A copy cut
-// between two sections would otherwise parse, and silently lose rules.
+// The first line of a generated trust file says what its last line must be, so that truncation can be detected. A copy
+// cut between two sections would otherwise parse, and silently lose rules.
 const (
 	firstLine     = `# This file is whole if its last line is "# end of trust.toml".`
 	lastLine      = `# end of trust.toml`

@@ -95,7 +95,8 @@ func (t *Trust) Require(r Rule, now time.Time) (err error) {
 	return nil
 }
 
-// Forget removes the rule for an image pattern that has no role.
+// Forget removes the signature rule for the pattern images. It does not affect rules that require a signer role; see
+// [Trust.ForgetAs].
 func (t *Trust) Forget(images string) error { return t.ForgetAs(images, "") }
 
 // ForgetAs removes the rule for an image pattern and role.

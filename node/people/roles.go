@@ -20,7 +20,8 @@ func normalizeRole(text string) (string, error) {
 	return role, nil
 }
 
-// RulesFor returns all rules that a repository must satisfy: the most specific one for each role, and for no role.
+// RulesFor returns the signature rules that a repository must satisfy. Matching rules are grouped by the signer role
+// that they require, and the most specific rule of each group applies. Rules without a role form one group.
 func (t *Trust) RulesFor(repository string) (all []Rule) {
 	roles := []string{""}
 	for _, r := range t.Rules {
@@ -45,8 +46,8 @@ func (p Person) Owns(repository string) bool {
 	return slices.Contains(p.Authors(), ledger.AuthorID(author))
 }
 
-// AsPublisher returns a rejected signature to use in place of p's signatures on p's own image. Publishers cannot
-// satisfy a rule with a role.
+// AsPublisher returns a verification result that marks p's signature as missing for the rule r, because p published
+// the image. If a rule requires signers to act in a role, the publisher's own signature does not count.
 func (p Person) AsPublisher(r Rule) Said {
 	return Said{Key: p.Keys[0].ID(), Role: r.As, Fault: &Fault{Word: Missing, Why: p.Name + " published it"}}
 }

@@ -43,7 +43,8 @@ type Answer struct {
 // Enough reports whether the image has the required number of signatures.
 func (a Answer) Enough() bool { return a.Got >= a.Need }
 
-// Answer counts signatures for a rule, each person once.
+// Answer checks an image's signatures against the rule r. said holds the verification result of each signature. A
+// person who signed several times counts once.
 func (t *Trust) Answer(r Rule, said []Said, now time.Time) Answer {
 	a := Answer{Need: r.Signatures, As: r.As}
 	asked := t.PeopleOf(r)

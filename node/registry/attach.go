@@ -17,8 +17,9 @@ import (
 // maxReplaced limits the older attachments that one call of Attach deletes.
 const maxReplaced = 100
 
-// Attach stores content as a referrer of subject, like oras attach, and releases it. name must be a repository of this
-// node's author, such as "me/app". Older referrers of the same artifact type are deleted.
+// Attach stores content as an OCI artifact that refers to the manifest subject, like oras attach, and publishes it.
+// name must be a repository of this node's author, such as "me/app". Older referrers of the same artifact type are
+// deleted.
 func (r *Registry) Attach(ctx context.Context, name string, subject image.Descriptor, artifactType string, content []byte) (digest.Digest, error) {
 	repo, err := r.parseRepository(name)
 	if err != nil || repo.owner != ownMine {

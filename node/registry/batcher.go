@@ -49,7 +49,8 @@ func (b *batcher) run(c *change) error {
 	return c.err
 }
 
-// lead writes the batch that starts with c, and then wakes the leader of the next batch.
+// lead performs one group commit: it writes c together with the changes queued behind it. It then wakes the goroutine
+// that must write the next batch.
 func (b *batcher) lead(c *change) {
 	runtime.Gosched() // let the callers that the last batch woke join this one
 	b.mu.Lock()

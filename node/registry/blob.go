@@ -107,8 +107,8 @@ func (w *watchedReader) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// countServed starts counting the bytes of a response with pulled (not pushed) content. The flag says whether the
-// content was already cached.
+// countServed makes the response x add the bytes that it sends to the node's statistics. It is for content from peers
+// or upstream registries, not for content that was pushed here. cached says whether the content was already on disk.
 func (r *Registry) countServed(x *requestState, cached bool) {
 	if r.counter != nil {
 		x.w.count = r.counter.Gives(x.repo.name, cached)

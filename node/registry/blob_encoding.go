@@ -283,7 +283,8 @@ func (r *Registry) sendEncoded(x *requestState, f *os.File, size int64, c *codin
 	return nil
 }
 
-// encodedResponse is the adaptive compression state of one blob response.
+// encodedResponse decides, block by block, whether to compress one blob response, depending on whether compression
+// speeds up the transfer.
 type encodedResponse struct {
 	*coding
 	link    press.Link

@@ -119,8 +119,9 @@ func (p *rangeReaders) isReading(who readerKey, now time.Time) bool {
 	return ok && now.Sub(at) < rangeReaderTTL
 }
 
-// begin waits for the first byte of a requested range. If that fails while the client is reading other ranges, it
-// returns nil, so that the response is started and then aborted.
+// begin waits until the byte of c at offset from is available for a range request. If that fails while the same client
+// is downloading other ranges of the blob, begin still returns nil, so that the response is started and then aborted.
+// containerd resumes after an aborted response, whereas an error status fails its pull.
 func (p *rangeReaders) begin(ctx context.Context, who readerKey, c io.ReadSeeker, from int64, now time.Time, idle *idleTimer) error {
 	if idle != nil && p.wasAborted(who, now) {
 		return errBroken // or docker would retry forever, and fail at the same offset
@@ -152,8 +153,9 @@ func (p *rangeReaders) recordStart(who readerKey, now time.Time) {
 // abortSpacing is the delay between aborting consecutive ranges of a blob.
 const abortSpacing = 200 * time.Millisecond
 
-// wait registers a range that waits for data. Call leave with the result. After an error, leave delays so that ranges
-// are aborted in order of offset, unless the client disconnects.
+// wait records that a client's range request, starting at offset from, is waiting for data. When the wait ends, call
+// leave with its error or nil. After an error, leave sleeps so that the client's requests are aborted in order of
+// offset, which lets containerd resume. It stops sleeping if the client disconnects.
 func (p *rangeReaders) wait(who readerKey, from int64) (leave func(ctx context.Context, err error)) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

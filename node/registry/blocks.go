@@ -14,17 +14,17 @@ import (
 
 var _ blockChecker = (*pull.Service)(nil)
 
-// A blockChecker is a puller or Exchange that knows what the user has blocked. It checks pulled images itself, so the
-// registry only asks it about pushed ones.
+// A blockChecker looks up images on the user's blocklist. A puller or an Exchange may implement it. Those already
+// check the images that they pull, so the registry uses it only for pushed images.
 type blockChecker interface {
-	// BlockOf returns the user's block on an author's repository or on image d, or nil.
+	// BlockOf returns the blocklist entry that covers the named repository of an author or the image d, or nil.
 	BlockOf(name string, d digest.Digest) *authorlog.Block
-	// BlockOfPart returns the user's block on an image that contains blob d, or nil.
+	// BlockOfPart returns the blocklist entry of an image that contains blob d, or nil.
 	BlockOfPart(d digest.Digest) *authorlog.Block
 }
 
-// refuseBlocked returns an error if a pushed manifest or blob is blocked. A blob of a blocked image is still served if
-// an unblocked image in the repository contains it.
+// refuseBlocked returns an error if the pushed manifest or blob d belongs to an image on the user's blocklist. A blob
+// is still served if the repository also has it in an image that is not on the list.
 func (r *Registry) refuseBlocked(repo repository, d digest.Digest) error {
 	blocks, ok := r.Pulls.(blockChecker)
 	if !ok {
@@ -43,7 +43,8 @@ func (r *Registry) refuseBlocked(repo repository, d digest.Digest) error {
 	return b.Refusal(repo.requested)
 }
 
-// inUnblockedImage reports whether an unblocked image in the pushed repository contains blob d.
+// inUnblockedImage reports whether blob d is part of an image that was pushed to the named repository and is not on
+// the user's blocklist.
 func (r *Registry) inUnblockedImage(blocks blockChecker, name string, d digest.Digest, depth int) bool {
 	var all []digest.Digest
 	err := r.Bucket.View(func(tx kv.Txn) error {

@@ -66,8 +66,8 @@ func (r *Registry) untagReleases(x *requestState, d digest.Digest) error {
 	return err
 }
 
-// Released clears the tombstones for name (REPO:TAG of this node's author) and image d, so that a new release is
-// served even if that tag was deleted earlier.
+// Released tells the registry that this node's author has published image d as name (REPO:TAG). It removes any
+// deletion markers for that tag and image, which would otherwise keep the registry from serving them.
 func (r *Registry) Released(name string, d digest.Digest) error {
 	name, tag, ok := strings.Cut(name, ":")
 	if !ok {

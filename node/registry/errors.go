@@ -102,8 +102,8 @@ func toRegistryError(err error) *Error {
 	return nil
 }
 
-// isVerdict reports whether sentinel is a refusal that a mirror's client must see, and not as a reason to ask the
-// upstream registry.
+// isVerdict reports whether sentinel means that an image failed verification or the user's trust rules. A client that
+// uses the node as a mirror must be shown such an error, instead of a 404 that sends it to the upstream registry.
 func isVerdict(sentinel error) bool {
 	return sentinel == errdefs.ErrRejected || sentinel == errdefs.ErrChangedHands || sentinel == errdefs.ErrUnproven
 }

@@ -29,15 +29,15 @@ func NewKeeper(bucket kv.Bucket, b *blobs.Store) *Keeper {
 	return &Keeper{repositories: newRepoStore(bucket, time.Now), blobs: b}
 }
 
-// maxUnlink limits the links or manifests deleted in one transaction.
+// maxUnlink is the maximum number of blobs or manifests that one transaction removes from a repository.
 const maxUnlink = 500
 
-// Needs calls need for each blob that the repositories require: all manifests (including untagged ones, unless
-// s.Untagged is set), the blobs they reference, and recent uploads whose manifest may still arrive. It removes all
-// other links and reports them to gone. A dry run only reports them.
+// Needs tells the garbage collector which blobs to keep, by calling need for each. These are all pushed manifests
+// (including untagged ones, unless s.Untagged is set), the blobs they reference, and recent uploads whose manifest may
+// still arrive. It removes all other blobs from their repositories and calls gone for them. A dry run only calls gone.
 //
-// A client that found a blob can rely on it, because every request calls blobs.Store.Use. Removal cannot race with a
-// manifest push, because both are transactions.
+// A blob that a client has just found is not collected, because every request marks it with blobs.Store.Use. Removal
+// cannot race with a manifest push, because both are transactions.
 func (k *Keeper) Needs(ctx context.Context, s retention.Sweep, need func(digest.Digest), gone func(retention.CollectedItem)) error {
 	repos, err := k.repositoryNames()
 	if err != nil {
@@ -119,7 +119,8 @@ func (k *Keeper) needsOf(name string, s retention.Sweep, need func(digest.Digest
 	return nil
 }
 
-// unlink removes the links to ds, except those that were used or renewed meanwhile.
+// unlink removes the blobs ds from the named repository during garbage collection. It keeps those that clients have
+// used or pushed again in the meantime.
 func (k *Keeper) unlink(name string, ds []digest.Digest, s retention.Sweep, need func(digest.Digest), gone func(retention.CollectedItem)) error {
 	going := ds
 	if !s.DryRun {
@@ -182,8 +183,8 @@ func (k *Keeper) addReferences(d digest.Digest, referred map[digest.Digest]bool)
 	return nil
 }
 
-// encodeLink is the value of a link: the size of the blob in bytes, and when it was
-// linked in seconds since 1970.
+// encodeLink encodes the database value that records a blob as part of a repository. The value holds the blob's size
+// in bytes, and the time at which it was added in Unix seconds.
 func encodeLink(size int64, at time.Time) []byte {
 	return strconv.AppendInt(append(strconv.AppendInt(nil, size, 10), ' '), at.Unix(), 10)
 }

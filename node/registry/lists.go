@@ -193,7 +193,8 @@ type sortedLister func(after string, limit int) ([]string, error)
 
 func emptyLister(string, int) ([]string, error) { return nil, nil }
 
-// union returns up to limit sorted names that follow after and are in pushed, or in released but not in gone.
+// union merges the sorted lists pushed and released into one page of at most limit names, all greater than after. A
+// name from released is omitted if it is also in gone, the list of deleted names.
 func union(after string, limit int, pushed, released, gone sortedLister) ([]string, error) {
 	var out []string
 	for len(out) < limit {

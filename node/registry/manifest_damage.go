@@ -11,9 +11,10 @@ import (
 )
 
 const (
-	// intactTTL is how long needsPush reuses a negative answer, so that a burst of HEAD requests parses a manifest once.
+	// intactTTL is how long the registry remembers that a pushed manifest and all its blobs are on disk, so that a
+	// burst of HEAD requests parses the manifest only once.
 	intactTTL = 100 * time.Millisecond
-	// maxIntact bounds the number of such answers.
+	// maxIntact is the capacity of the cache of pushed manifests that were recently found complete on disk.
 	maxIntact = 1024
 )
 
@@ -36,7 +37,8 @@ func (r *Registry) needsPush(x *requestState, m manifestInfo) bool {
 	return lost
 }
 
-// hasLostContent checks m and the manifests below it, except those in seen.
+// hasLostContent reports whether the pushed manifest m is missing or corrupt on disk, or one of its blobs is missing.
+// For an index, it checks the child manifests too. seen holds the manifests already visited, which are skipped.
 func (r *Registry) hasLostContent(x *requestState, m manifestInfo, seen map[digest.Digest]bool) bool {
 	if seen[m.digest] {
 		return false

@@ -85,8 +85,9 @@ func (r *Registry) touchReferences(doc *image.Document) error {
 	return nil
 }
 
-// adopt returns the sizes of the blobs that doc references and that exist only in this node's releases, so that the
-// push can link them.
+// adopt finds the blobs that the manifest doc references and that were never pushed to the repository, but are on disk
+// as part of an image that this node published under its name. Clients skip uploading such blobs. It returns their
+// sizes by digest, so that the push can add them to the repository.
 func (r *Registry) adopt(x *requestState, doc *image.Document) (map[digest.Digest]int64, error) {
 	if x.repo.owner != ownMine {
 		return nil, nil

@@ -128,7 +128,8 @@ func references(doc *image.Document) []image.Descriptor {
 	return append(append(all, doc.Layers...), doc.Manifests...)
 }
 
-// untag deletes a tag and reports whether it existed. A tombstone also hides any release with that tag.
+// untag deletes a tag and reports whether it existed. If tombstone is set, it leaves a deletion marker, so that the
+// registry does not serve a published image with that tag instead.
 func (s *repoStore) untag(name, tag string, tombstone bool) (ok bool, err error) {
 	err = s.writes.free(func(tx kv.Txn) error {
 		if ok, err = has(tx, tagKey(name, tag)); err != nil || !ok && !tombstone {

@@ -170,7 +170,8 @@ func (r *Registry) newIdleTimer(x *requestState) *idleTimer {
 	return p
 }
 
-// restart resets the timer to the given multiple of Config.First.
+// restart resets the timer to fire after times × Config.First, the first-byte timeout. Despite its type, times is a
+// plain factor.
 func (p *idleTimer) restart(times time.Duration) {
 	if p != nil {
 		p.timer.Reset(times * p.first)

@@ -36,8 +36,8 @@ func (r *Registry) setPrivateHeader(w http.ResponseWriter) {
 	}
 }
 
-// setAudienceWarning tells a client who will see a push that is published. The OCI distribution
-// specification asks clients to show such warnings.
+// setAudienceWarning adds a warning header that says who will be able to see the pushed image once it is published.
+// The OCI distribution specification asks clients to show such warnings.
 func (r *Registry) setAudienceWarning(w http.ResponseWriter) {
 	audience := "everybody"
 	if r.Prefix != "" {

@@ -7,8 +7,9 @@ import (
 	"github.com/dockchains/dockchain/internal/pushredirect"
 )
 
-// withPushRedirects sends strict clients' pushes on to their registries, and passes other requests to next. A
-// redirect takes one of slots. See package pushredirect.
+// withPushRedirects returns a handler that redirects a push to the registry named in its pushredirect.Header, and
+// passes other requests to next. The header comes from clients that are set up to use only this node (setup --strict).
+// slots is a semaphore that limits concurrent redirects.
 func (r *Registry) withPushRedirects(next http.Handler, slots chan struct{}) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		registry := req.Header.Get(pushredirect.Header)

@@ -27,7 +27,8 @@ type remoteHandler struct {
 }
 
 // Served returns a read-only /v2/ handler for unauthenticated clients on other machines. They can pull published
-// images and the upstream images that guests admits, but not images that were only pushed. host is as for Mirror.
+// images, and upstream images if guests.AdmitGuest allows it, but not images that were only pushed. If host is not
+// empty, all names refer to repositories of that upstream registry.
 func (r *Registry) Served(host string, guests Guests) http.Handler {
 	requests := make(chan struct{}, r.Requests)
 	return r.withPushRedirects(&remoteHandler{r, host, guests, requests}, requests)

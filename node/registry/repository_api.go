@@ -67,8 +67,8 @@ func (r *Registry) SetRepo(ctx context.Context, name string, set views.Repositor
 	return r.Repo(ctx, name)
 }
 
-// RemoveRepo deletes a repository's pushed content and its tombstones. Releases are kept, and any that a tombstone hid
-// become visible again.
+// RemoveRepo deletes everything that was pushed to a repository, and its deletion markers. Published images are kept.
+// Any that such a marker was hiding are served again.
 func (r *Registry) RemoveRepo(ctx context.Context, name string) error {
 	parsed, err := r.localName(name)
 	if err != nil {

@@ -41,7 +41,8 @@ type (
 	}
 )
 
-// Kinds of tombstones.
+// Kinds of deletion markers (tombstones). A marker keeps the registry from serving published content in place of a
+// tag, manifest or blob that a client deleted.
 const (
 	tombstoneTag      = ":tag:"
 	tombstoneManifest = ":manifest:"
@@ -205,7 +206,8 @@ func (s *repoStore) mountSources(tx kv.Txn, from string, d digest.Digest) []stri
 	return nil
 }
 
-// unlink removes a blob from a repository. A tombstone also hides the same blob in the repository's releases.
+// unlink removes blob d from the named repository. If tombstone is set, it leaves a deletion marker, so that the
+// registry does not serve the same blob from the repository's published images instead.
 func (s *repoStore) unlink(name string, d digest.Digest, tombstone bool) (ok bool, err error) {
 	err = s.writes.free(func(tx kv.Txn) error {
 		if ok, err = has(tx, linkKey(name, d)); err != nil || !ok && !tombstone {

@@ -156,7 +156,8 @@ func (r *Registry) route(x *requestState) (err error) {
 	return do(r, x)
 }
 
-// admit checks that a guest's request to an upstream registry is for public content. Other requests always pass.
+// admit returns an error if a client that may not use this node's registry credentials requests non-public content
+// from an upstream registry. All other requests pass.
 func (r *Registry) admit(x *requestState, verb string) error {
 	if x.repo.owner != ownUpstream || r.Guests == nil || !r.Guests.IsGuest(x.req) {
 		return nil

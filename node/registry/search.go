@@ -123,7 +123,7 @@ func (s *search) repositories(ctx context.Context, found []authorlog.Found, n in
 	return results
 }
 
-// repositoryIn cuts tag and digest from a reference of the catalogue.
+// repositoryIn returns the image reference ref without its tag and digest.
 func repositoryIn(ref string) string {
 	ref, _, _ = strings.Cut(ref, "@")
 	if i := strings.LastIndexByte(ref, ':'); i > strings.LastIndexByte(ref, '/') {

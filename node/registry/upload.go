@@ -147,7 +147,8 @@ func (r *Registry) cancelUpload(x *requestState) error {
 	return nil
 }
 
-// finishUpload writes what is left of a blob, and links it to the repository.
+// finishUpload appends the request body to the upload id at offset from, and stores the result as blob d. It then adds
+// the blob to the repository and responds with 201 Created.
 func (r *Registry) finishUpload(x *requestState, id string, from int64, d digest.Digest) error {
 	ctx, cancel := context.WithTimeout(x.req.Context(), uploadWait)
 	defer cancel()

@@ -27,7 +27,9 @@ import (
 // therefore write the file first.
 const (
 	currentFormat = 1
-	// privateFormat is currentFormat in a private network. Older programs would open that data as an open network.
+	// privateFormat is the format version of a private network's data directory. The layout is the same as for
+	// currentFormat. The higher number makes older programs refuse the data, which they would otherwise treat as
+	// public.
 	privateFormat = 2
 	versionKey    = "meta/version"
 	formatFile    = "format"
@@ -139,7 +141,8 @@ type versionRecord struct {
 	Version int `json:"version"`
 }
 
-// MarkPrivate gives the data the format of a private network, which programs without private networks refuse.
+// MarkPrivate sets the data's format version to the one for private networks. Older programs that do not support
+// private networks then refuse to open it.
 func (s *Store) MarkPrivate() error { return s.setFormat(privateFormat) }
 
 // DataFormat returns the format version of the data directory.

@@ -29,7 +29,7 @@ func newGroupCommitter[T any](write func(group []*T)) *groupCommitter[T] {
 	return g
 }
 
-// do returns when v is written, or with ErrClosed.
+// do queues v for the next batched write and waits until that write has finished. It returns ErrClosed if g is closed.
 func (g *groupCommitter[T]) do(v *T) error {
 	c := &call[T]{value: v, wake: make(chan bool, 1)}
 	g.mu.Lock()
@@ -47,7 +47,8 @@ func (g *groupCommitter[T]) do(v *T) error {
 	return nil
 }
 
-// lead writes the group that starts with c, then wakes the next group's leader.
+// lead performs one group commit: it writes c together with the calls queued behind it. It then wakes the goroutine
+// that must write the next group.
 func (g *groupCommitter[T]) lead(c *call[T]) {
 	runtime.Gosched() // let the previous group's callers join this one
 	g.mu.Lock()

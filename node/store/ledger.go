@@ -48,7 +48,7 @@ var _ ledger.Store = Ledgers{}
 // Ledgers returns the storage for all authors' logs.
 func (s *Store) Ledgers() Ledgers { return Ledgers{s} }
 
-// Head implements ledger.Store.
+// Head returns the size, Merkle root and signed checkpoint of author's log.
 func (l Ledgers) Head(author ledger.AuthorID) (ledger.Head, error) {
 	var h ledger.Head
 	err := l.s.view(func(txn *badger.Txn) (err error) {
@@ -93,7 +93,7 @@ func size(txn *badger.Txn, author ledger.AuthorID) (uint64, error) {
 	return h.Size, err
 }
 
-// Leaves implements ledger.Store.
+// Leaves returns the raw committed entries of author's log with indexes in [from, to).
 func (l Ledgers) Leaves(author ledger.AuthorID, from, to uint64) ([][]byte, error) {
 	return l.leaves(author, from, to, size)
 }
@@ -134,7 +134,7 @@ func (l Ledgers) leaves(author ledger.AuthorID, from, to uint64, extent extent) 
 	return leaves, err
 }
 
-// Hashes implements ledger.Store.
+// Hashes returns the Merkle tree hashes of author's log at the given tlog storage indexes.
 func (l Ledgers) Hashes(author ledger.AuthorID, indexes []int64) ([]tlog.Hash, error) {
 	return l.hashes(author, indexes, size)
 }
@@ -164,7 +164,7 @@ func (l Ledgers) hashes(author ledger.AuthorID, indexes []int64, extent extent) 
 	return hashes, nil
 }
 
-// Heads implements ledger.Store.
+// Heads returns the size, Merkle root and checkpoint of up to limit logs, whose author IDs sort after the given one.
 func (l Ledgers) Heads(after ledger.AuthorID, limit int) ([]ledger.Head, error) {
 	var heads []ledger.Head
 	err := l.s.view(func(txn *badger.Txn) error {
@@ -190,7 +190,7 @@ func (l Ledgers) Heads(after ledger.AuthorID, limit int) ([]ledger.Head, error) 
 	return heads, err
 }
 
-// Commit implements ledger.Store; see [committer].
+// Commit atomically and durably appends entries to an author's log. Concurrent calls share a write; see [committer].
 func (l Ledgers) Commit(
 	ctx context.Context, author ledger.AuthorID, first uint64, leaves [][]byte, hashes []tlog.Hash,
 	changes []ledger.Item, head ledger.Head,

@@ -39,7 +39,7 @@ type commit struct {
 	leaves [][]byte
 	hashes []tlog.Hash
 
-	changes []ledger.Item // of the author's state
+	changes []ledger.Item // changes to the key-value state derived from the log
 	head    ledger.Head
 
 	err  error
@@ -72,7 +72,8 @@ func (c *committer) commit(ctx context.Context, r *commit) error {
 	return r.err
 }
 
-// lead writes the group that starts with r, then wakes the next group's leader.
+// lead writes r together with the commits queued behind it, as one group. It then wakes the goroutine that must write
+// the next group.
 func (c *committer) lead(r *commit) {
 	c.mu.Lock()
 	if len(c.waiting) < maxGroup/2 {
@@ -186,7 +187,7 @@ func (g *groupWrite) write(group []*commit) error {
 	return g.finish()
 }
 
-// admit checks that r continues its log, including earlier commits in the group.
+// admit checks that the entries of r start where its author's log ends, counting the earlier commits in this group.
 func (g *groupWrite) admit(r *commit) error {
 	if err := r.ctx.Err(); err != nil {
 		return err
@@ -224,8 +225,9 @@ func (g *groupWrite) matchesCachedSize(r *commit) bool {
 	return g.heads[r.author].Size == 0 && g.sizes != nil && g.sizes.matches(r.author, r.first)
 }
 
-// admitStaged checks that r starts after either the have committed entries or the staged ones. It marks staged entries
-// as adopted, or drops them if r overwrites them.
+// admitStaged checks where the commit r starts, in a log that may have staged entries (stored, but not yet committed).
+// have is the number of committed entries. If r starts right after the staged entries, they are committed with it. If
+// it starts at have, it overwrites them, and they are dropped. Any other start is an error.
 func (g *groupWrite) admitStaged(r *commit, have uint64) error {
 	if g.heads[r.author].Size > 0 { // an earlier commit in the group has dealt with staged entries
 		if have != r.first {

@@ -22,8 +22,8 @@ func logPrefixes(author ledger.AuthorID) []string {
 	return out
 }
 
-// Forget implements ledger.Store. It first replaces the head with a deletion marker, so that the next Open can finish
-// the deletion after a crash.
+// Forget deletes author's log. It first replaces the log's head record with a deletion marker, so that the next Open
+// can finish the deletion after a crash.
 func (l Ledgers) Forget(ctx context.Context, author ledger.AuthorID) error {
 	if err := ctx.Err(); err != nil {
 		return err
@@ -62,7 +62,8 @@ func (s *Store) forgetHead(author ledger.AuthorID) error {
 	})
 }
 
-// delete runs a transaction that deletes up to a few hundred records. It works on a full disk, by using the reserve.
+// delete runs a transaction that deletes up to a few hundred records. It works on a full disk, by using the disk space
+// that the store sets aside for this purpose.
 func (s *Store) delete(fn func(*badger.Txn) error) error {
 	const atMost = 256 << 10
 	s.writeMu.Lock()
@@ -138,7 +139,7 @@ func (s *Store) finishForgetAll() error {
 	return nil
 }
 
-// ForgetReleases undoes NoteReleases.
+// ForgetReleases removes the given log entries from the lookup indexes that [Store.NoteReleases] added them to.
 func (s *Store) ForgetReleases(entries ...*ledger.Entry) error {
 	defer s.acquire()()
 	if s.closed {

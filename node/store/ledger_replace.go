@@ -11,9 +11,12 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// Replace implements ledger.Store. A small replacement is a single transaction. A large one is first written under
-// swapPrefix. The head is then removed while the records move into place, so readers never see a mix of two logs. A
-// crash before the removal leaves the old log; after it, the next Open finishes the replacement.
+// Replace overwrites the last entries of an author's log with different ones. A small replacement is a single
+// transaction.
+//
+// A large one is first written to temporary keys under swapPrefix. The log's head record is then removed while the
+// entries move into place, so readers never see a mix of two logs. A crash before that removal leaves the old log.
+// After it, the next Open finishes the replacement.
 func (l Ledgers) Replace(
 	ctx context.Context, author ledger.AuthorID, was ledger.Head, first uint64, leaves [][]byte,
 	hashes []tlog.Hash, changes []ledger.Item, head ledger.Head,
@@ -64,7 +67,8 @@ func (g *groupWrite) replace(r *commit, was ledger.Head) error {
 	return g.finish()
 }
 
-// isLarge reports whether a replacement exceeds one transaction.
+// isLarge reports whether the replacement log entries in r, together with the state changes in changed, are too large
+// for one transaction.
 func (g *groupWrite) isLarge(r *commit, changed map[string][]byte) bool {
 	bytes := changesSize(changed)
 	for _, leaf := range r.leaves {
@@ -75,7 +79,8 @@ func (g *groupWrite) isLarge(r *commit, changed map[string][]byte) bool {
 	return bytes > txnFlushBytes || count > txnFlushRecords || len(changed) > maxDirect || changesSize(changed) > maxDirectBytes
 }
 
-// swap performs a replacement that exceeds one transaction.
+// swap replaces the last entries of a log with those in r, when they are too large for one transaction. It writes them
+// to temporary keys first, and then moves them into place.
 func (g *groupWrite) swap(r *commit, changed map[string][]byte) error {
 	if err := g.clear(swapPrefix + string(r.author) + "/"); err != nil { // leftovers of a crash
 		return err

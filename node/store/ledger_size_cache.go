@@ -8,8 +8,8 @@ import (
 // maxCachedSizes bounds the number of logs in a sizeCache. Each takes about 250 bytes.
 const maxCachedSizes = 1 << 14
 
-// sizeCache holds the sizes of settled logs: those whose last commit left no staged entries and no pending change of
-// state. The next commit to such a log needs no reads. Other logs are read from the database.
+// sizeCache caches the entry counts of authors' logs, so that the next commit to a log needs no database reads. A log
+// is cached only if its last commit left no uncommitted entries and no unapplied state changes.
 type sizeCache struct {
 	sizes *cache.LRU[ledger.AuthorID, uint64]
 }
@@ -26,7 +26,8 @@ func (s *sizeCache) set(author ledger.AuthorID, size uint64) {
 	s.sizes.Set(author, size)
 }
 
-// invalidate is called before anybody but the committer writes to a log.
+// invalidate removes the cached size of author's log. Call it before any write to that log that bypasses the
+// committer.
 func (s *sizeCache) invalidate(author ledger.AuthorID) {
 	s.sizes.Delete(author)
 }

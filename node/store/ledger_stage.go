@@ -12,14 +12,16 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// Staged entries are stored under their final keys, so committing them rewrites nothing. A commit that does not adopt
-// them overwrites some. The rest are ignored, like any records beyond the head.
+// Staged entries are log entries that are stored but not yet committed. They have their final keys, so committing them
+// rewrites nothing. A commit of different entries overwrites some of them. The rest are ignored, like any records
+// beyond the committed size of the log.
 
 func encodeStage(st ledger.Stage) []byte {
 	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, st.Size), uint64(st.Bytes))
 }
 
-// readStage returns ErrNotFound when nothing is staged.
+// readStage returns the record that describes the staged (stored but uncommitted) entries of author's log, or
+// ErrNotFound if there are none.
 func readStage(txn *badger.Txn, author ledger.AuthorID) (ledger.Stage, error) {
 	b, err := getBytes(txn, stagePrefix+string(author))
 	if err != nil {
@@ -59,7 +61,8 @@ func (l Ledgers) beginExclusive(ctx context.Context, author ledger.AuthorID) (g 
 	return g, func() { g.txn.Discard(); release() }, nil
 }
 
-// Stage implements ledger.Stager. A crash during the call leaves the previously staged entries.
+// Stage stores entries of author's log, starting at index first, and their Merkle hashes, without committing them. A
+// crash during the call leaves the entries of earlier calls intact.
 func (l Ledgers) Stage(ctx context.Context, author ledger.AuthorID, first uint64, leaves [][]byte, hashes []tlog.Hash, st ledger.Stage) error {
 	g, end, err := l.beginExclusive(ctx, author)
 	if err != nil {
@@ -115,7 +118,7 @@ func (g *groupWrite) unstage(author ledger.AuthorID) error {
 	return errors.Join(g.delete(stagePrefix+string(author)), g.delete(targetPrefix+string(author)))
 }
 
-// Staged implements ledger.Stager.
+// Staged describes the entries of author's log that are stored but not yet committed.
 func (l Ledgers) Staged(author ledger.AuthorID) (ledger.Stage, error) {
 	var st ledger.Stage
 	err := l.s.view(func(txn *badger.Txn) (err error) {
@@ -134,17 +137,19 @@ func (l Ledgers) Staged(author ledger.AuthorID) (ledger.Stage, error) {
 	return st, err
 }
 
-// StagedLeaves implements ledger.Stager.
+// StagedLeaves returns the raw entries of author's log in [from, to), including those that are stored but not yet
+// committed.
 func (l Ledgers) StagedLeaves(author ledger.AuthorID, from, to uint64) ([][]byte, error) {
 	return l.leaves(author, from, to, stagedSize)
 }
 
-// StagedHashes implements ledger.Stager.
+// StagedHashes returns the Merkle hashes of author's log at the given tlog storage indexes, including those of entries
+// that are not yet committed.
 func (l Ledgers) StagedHashes(author ledger.AuthorID, indexes []int64) ([]tlog.Hash, error) {
 	return l.hashes(author, indexes, stagedSize)
 }
 
-// Unstage implements ledger.Stager.
+// Unstage discards the entries of author's log that are stored but not yet committed.
 func (l Ledgers) Unstage(ctx context.Context, author ledger.AuthorID) error {
 	if err := ctx.Err(); err != nil {
 		return err

@@ -14,7 +14,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// State implements ledger.Store.
+// State returns the value of key in the key-value state that is derived from author's log.
 func (l Ledgers) State(author ledger.AuthorID, key string) ([]byte, error) {
 	var value []byte
 	err := l.s.view(func(txn *badger.Txn) error {
@@ -46,7 +46,7 @@ func (l Ledgers) State(author ledger.AuthorID, key string) ([]byte, error) {
 	return value, nil
 }
 
-// States implements ledger.Store.
+// States returns all items of the key-value state that is derived from author's log.
 func (l Ledgers) States(author ledger.AuthorID) ([]ledger.Item, error) {
 	items := map[string][]byte{}
 	err := l.s.view(func(txn *badger.Txn) error {
@@ -138,7 +138,8 @@ func decodeChange(b []byte) ([]byte, error) {
 	}
 }
 
-// Limits on the state changes written in the head's transaction, in records and bytes. Larger sets go through spill.
+// Limits, in records and bytes, on the changes to an author's state that are written in the transaction that commits
+// the log. Larger sets are first written to temporary keys; see [groupWrite.spill].
 const (
 	maxDirect      = 4096
 	maxDirectBytes = 512 << 10
@@ -152,8 +153,8 @@ func changesSize(changes map[string][]byte) int {
 	return n
 }
 
-// spill writes state changes under redoPrefix, if they do not fit in the head's transaction. They take effect when the
-// head is committed.
+// spill writes changes to an author's key-value state to temporary keys under redoPrefix. It is for changes that do
+// not fit into the transaction that commits the log's new head. They take effect when that transaction commits.
 func (g *groupWrite) spill(author ledger.AuthorID, changes map[string][]byte) error {
 	prefix := redoPrefix + string(author) + "/"
 	if err := g.clear(prefix); err != nil { // leftovers of a crash
@@ -237,7 +238,7 @@ func (g *groupWrite) clear(prefix string) error {
 	return nil
 }
 
-// SetFault implements ledger.Store.
+// SetFault stores f, the evidence that author's log is invalid beyond some entry.
 func (l Ledgers) SetFault(ctx context.Context, author ledger.AuthorID, f ledger.Fault) error {
 	if err := ctx.Err(); err != nil {
 		return err
@@ -254,7 +255,7 @@ func (l Ledgers) SetFault(ctx context.Context, author ledger.AuthorID, f ledger.
 	return nil
 }
 
-// Fault implements ledger.Store.
+// Fault returns the stored evidence that author's log is invalid beyond some entry.
 func (l Ledgers) Fault(author ledger.AuthorID) (ledger.Fault, error) {
 	var f ledger.Fault
 	err := l.s.view(func(txn *badger.Txn) error {

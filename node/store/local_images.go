@@ -11,13 +11,13 @@ import (
 
 const localImagePrefix = "held/" // + infohash -> Held
 
-// Held records a complete local image that an accepted release covers. The node seeds these images. Their names are in
-// the ledger.
+// Held records an image that is completely stored on this node, and whose signed release the node has accepted. The
+// node seeds these images. Their names are not stored here, but in the authors' logs.
 type Held struct {
-	Infohash string             `json:"infohash"` // of the image torrent
+	Infohash string             `json:"infohash"` // BitTorrent infohash of the image's torrent
 	Root     ocispec.Descriptor `json:"root"`     // top-level index or manifest
 	Map      digest.Digest      `json:"map"`      // digest of the torrent map
-	Size     int64              `json:"size"`     // of the layout in bytes
+	Size     int64              `json:"size"`     // size of the image's OCI layout in bytes
 	Added    time.Time          `json:"added"`
 }
 

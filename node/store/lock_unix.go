@@ -60,8 +60,8 @@ func readPID(f *os.File) int {
 	return pid
 }
 
-// release unlocks before it closes: a child that is being forked meanwhile has
-// a copy of the file, and would hold the lock until it execs.
+// release unlocks the lock file and then closes it. Closing alone is not enough: a child process that is being forked
+// has a copy of the descriptor, and would hold the lock until it execs.
 func (l *dirLock) release() error {
 	var err error
 	if l.wrotePID {

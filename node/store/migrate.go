@@ -141,7 +141,7 @@ func (s *Store) backupDB(format int) error {
 	return err
 }
 
-// copyDatabase copies all but the lock and the reserve.
+// copyDatabase copies a database directory, except for the lock file and the file that reserves disk space.
 func copyDatabase(from, to string) error {
 	err := filepath.WalkDir(from, func(path string, d fs.DirEntry, err error) error {
 		if err != nil {

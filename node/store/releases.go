@@ -17,8 +17,9 @@ import (
 // digests do not expire.
 const releasePrefix = "release-of/"
 
-// ReleasesOf returns up to maxReleases results, and beyond that the minReleasesPerAuthor newest of each author. So a
-// stranger who releases an image many times cannot hide its author's release, and with it a revocation.
+// Limits on the results of ReleasesOf. Once it has maxReleases results, it adds only the minReleasesPerAuthor newest
+// releases of each author. An attacker who republishes an image many times therefore cannot push the real author's
+// release out of the results, which would hide its revocation.
 const (
 	maxReleases          = 1000
 	minReleasesPerAuthor = 4
@@ -30,8 +31,8 @@ type ReleaseAt struct {
 	Index  uint64
 }
 
-// NoteReleases indexes the releases among entries by infohash and digest, and adds shares to their own index. It is
-// idempotent.
+// NoteReleases indexes the log entries that publish an image, by infohash and digest. Entries that share an image from
+// another registry go into a separate index. It is idempotent.
 func (s *Store) NoteReleases(entries ...*ledger.Entry) error {
 	if s.disk.checkSpace() != nil {
 		var keys [][]byte

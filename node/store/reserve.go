@@ -102,7 +102,8 @@ func (d *diskReserve) tableBytes() (bytes int64) {
 	return bytes
 }
 
-// release shrinks the reserve until need bytes are free. It returns ENOSPC if the reserve is too small.
+// release shrinks the file that reserves disk space until need bytes are free on the disk. It returns ENOSPC if the
+// file is too small for that.
 func (d *diskReserve) release(need int64) error {
 	free, known := d.freeBytes()
 	if kept := d.size(); known && free < need && kept > 0 {

@@ -35,7 +35,8 @@ func SignedBy(fingerprint string, d digest.Digest) string {
 	return "openpgp:" + fingerprint + "@" + string(d)
 }
 
-// subjectOf returns the subjects under which an endorsement, attestation or vouch is indexed.
+// subjectOf returns the lookup keys under which the log entry e is indexed, such as the digest of the image that it
+// endorses or the ID of the author that it vouches for.
 func subjectOf(e *ledger.Entry) (subjects []string) {
 	switch s := e.Statement.(type) {
 	case *ledger.Endorse:
@@ -65,7 +66,8 @@ func subjectOf(e *ledger.Entry) (subjects []string) {
 	return nil
 }
 
-// NoteAbout indexes the endorsements, attestations and vouches among entries by subject. It is idempotent.
+// NoteAbout indexes the log entries that endorse or attest to an image, or vouch for an author, so that [Store.About]
+// finds them by that image or author. It is idempotent.
 func (s *Store) NoteAbout(entries ...*ledger.Entry) error {
 	var keys [][]byte
 	for _, e := range entries {

@@ -31,9 +31,9 @@ const maxInfo = 16 << 20
 type Torrent struct {
 	Infohash string        // 40 lower-case hex characters
 	Info     []byte        // the bencoded info dictionary whose SHA-1 is Infohash
-	Digest   digest.Digest // of the blob, or of the image's root document
+	Digest   digest.Digest // digest of the blob, or of the image's top manifest or index
 	Kind     TorrentKind
-	Size     int64 // of the content in bytes
+	Size     int64 // size of the content in bytes
 }
 
 type torrentRecord struct {

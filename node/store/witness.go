@@ -22,7 +22,7 @@ type Witness struct{ s *Store }
 
 var _ witness.Store = Witness{}
 
-// Witness returns the records of this node as a witness.
+// Witness returns the storage for the checkpoints of other logs that this node has cosigned as a witness.
 func (s *Store) Witness() Witness { return Witness{s} }
 
 // swap is a pending call of Witness.Swap.
@@ -33,7 +33,7 @@ type swap struct {
 	err       error
 }
 
-// Record implements witness.Store.
+// Record returns the record of the latest checkpoint that this node cosigned for the log named origin.
 func (w Witness) Record(ctx context.Context, origin string) (witness.Record, error) {
 	if err := ctx.Err(); err != nil {
 		return witness.Record{}, err
@@ -61,7 +61,8 @@ func decodeWitness(origin string, b []byte) (witness.Record, error) {
 	return r, nil
 }
 
-// Swap implements witness.Store.
+// Swap replaces the witness record of the log named origin with next, if it still equals old. Otherwise it returns
+// witness.ErrConflict.
 func (w Witness) Swap(ctx context.Context, origin string, old, next witness.Record) error {
 	if origin == "" || len(origin) > maxOrigin {
 		return fmt.Errorf("recording what was cosigned: %w: origin of %d bytes", ErrInvalid, len(origin))
@@ -76,7 +77,7 @@ func (w Witness) Swap(ctx context.Context, origin string, old, next witness.Reco
 	return r.err
 }
 
-// Records implements witness.Store.
+// Records returns the latest cosigned checkpoints of up to limit logs, whose names sort after the given one.
 func (w Witness) Records(ctx context.Context, after string, limit int) ([]witness.Latest, error) {
 	from := after
 	if after != "" {

@@ -76,7 +76,7 @@ func (it *archiveItem) configDigest() digest.Digest {
 	return ""
 }
 
-// rootFS is what this package needs to know of an image config.
+// rootFS is the part of an image config that lists the digests of the uncompressed layers.
 type rootFS struct {
 	RootFS struct {
 		Type    string          `json:"type"`

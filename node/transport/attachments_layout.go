@@ -15,9 +15,9 @@ import (
 // cosign save, and cosign tags.
 type layoutAttachments struct {
 	tree
-	root      digest.Digest // of the image
+	root      digest.Digest // digest of the image's top manifest or index
 	entries   []image.Descriptor
-	bySubject map[digest.Digest][]image.Descriptor // by subject
+	bySubject map[digest.Digest][]image.Descriptor // attachments, by the digest they refer to
 }
 
 // cosignKinds maps the "kind" annotations of cosign save to tag suffixes.
@@ -38,8 +38,9 @@ func isAttachment(d image.Descriptor) bool {
 	return true
 }
 
-// withoutChildren returns all with each unnamed child of a listed index replaced by that index. oras lists such
-// children in index.json. Replacing rather than removing them keeps positions valid.
+// withoutChildren returns the index.json entries in all, changed so that the platforms of a multi-platform image do
+// not look like separate images. oras lists both an index and its child manifests there. Each unnamed child is
+// replaced by its index rather than removed, so that references by position, such as "@1", stay valid.
 func withoutChildren(ctx context.Context, t tree, all []image.Descriptor) []image.Descriptor {
 	part := map[digest.Digest]image.Descriptor{}
 	for _, d := range all {

@@ -16,7 +16,7 @@ import (
 // Disk is the file system in which source and target paths are resolved. The default is [OwnDisk]; use [On] to
 // override it.
 type Disk interface {
-	// Split is [SplitPath].
+	// Split splits "PATH[:NAME]" into a path on this disk and an image name, like [SplitPath].
 	Split(ctx context.Context, s string) (path, name string)
 	Stat(ctx context.Context, path string) (fs.FileInfo, error)
 	Open(ctx context.Context, path string) (*os.File, error)

@@ -83,9 +83,12 @@ func checkOnlyPartials(r Dir) error {
 	return nil
 }
 
-// with returns index.json with root added, replacing any image of the same name. For a single image, it matches the
-// image torrent's index.json apart from the name. Refs stay unique: if two repositories have the same tag, the new
-// image uses its full name as its ref. If the user chose the name, the existing image is renamed instead.
+// with returns the contents of index.json with the image root added under the name n, replacing any image of that
+// name. For a single image, the result equals the index.json in the image's torrent, apart from the name.
+//
+// The ref.name annotation, normally just the tag, must be unique. If an image of another repository has the same one,
+// the new image gets its full name there. If chosen is set, the user picked n, and the existing image gets its full
+// name instead.
 func (l *layoutIndex) with(root image.Descriptor, n imageName, chosen bool) ([]byte, error) {
 	if l == nil {
 		return image.IndexJSON(root, n.annotations()), nil
@@ -144,7 +147,8 @@ func (l *layoutIndex) plain() bool {
 	return true
 }
 
-// rename changes e's ref to its full name, freeing the ref for another image.
+// rename sets e's ref.name annotation, normally just a tag, to the image's full name, so that another image can use
+// that tag.
 func (e *layoutEntry) rename() error {
 	var fields map[string]json.RawMessage
 	if err := json.Unmarshal(e.raw, &fields); err != nil {

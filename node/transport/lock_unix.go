@@ -12,7 +12,7 @@ import (
 	"github.com/dockchains/dockchain/internal/retry"
 )
 
-// lockRetryInterval is the pause between two tries.
+// lockRetryInterval is the pause between attempts to lock an OCI layout directory.
 const lockRetryInterval = 25 * time.Millisecond
 
 // lockLayout waits for an exclusive flock on the directory itself. This leaves no lock file, and the kernel releases

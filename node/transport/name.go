@@ -65,8 +65,9 @@ func nameAsSaved(name string) imageName {
 	return imageName{ref: name}
 }
 
-// nameAsChosen uses a user-chosen name verbatim as the ref, for skopeo. It also sets Docker's full name if name has
-// the form repository:tag.
+// nameAsChosen returns the index.json annotations for an image name that the user chose. The ref.name annotation,
+// which skopeo reads, is name unchanged. The full name, which Docker reads, is set only if name has the form
+// repository:tag.
 func nameAsChosen(name string) imageName {
 	n := imageName{ref: name}
 	if i := strings.LastIndexByte(name, ':'); i > 0 {

@@ -16,7 +16,7 @@ const (
 // nil.
 type Progress func(item string, done, total int64)
 
-// meter serializes the reports of concurrent copies.
+// meter passes progress updates from concurrent blob copies to a Progress callback, one call at a time.
 type meter struct {
 	report Progress
 	mu     sync.Mutex

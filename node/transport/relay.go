@@ -43,7 +43,7 @@ func Relay(ctx context.Context, r io.Reader, w io.Writer) (*Relayed, error) {
 type relay struct {
 	tar       *tar.Writer
 	buffer    []byte
-	documents map[string][]byte // the documents that name images
+	documents map[string][]byte // contents of the archive's files that list image names
 	holes     int64
 }
 

@@ -29,7 +29,7 @@ func sameName(a, b string) bool {
 // localName reports whether a is b with the prefix localhost/, which Podman gives to local images.
 func localName(a, b string) bool { return sameName(a, "localhost/"+b) }
 
-// fullName is the name with registry and tag, "" when Docker would refuse it.
+// fullName expands the image name s to include its registry and tag. It returns "" if s is not a valid Docker name.
 func fullName(s string) string {
 	n, err := reference.ParseDockerRef(s)
 	if err != nil {

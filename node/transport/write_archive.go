@@ -17,12 +17,13 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// WriteArchive writes an image as a hybrid tar; see the package comment. refName, such as "app:1.0", is the name that
-// docker load gives the image; it may be empty.
+// WriteArchive writes an image as a tar that has both an OCI layout and Docker's manifest.json. refName, such as
+// "app:1.0", is the name that docker load gives the image; it may be empty.
 //
-// The OCI layout holds the whole image. manifest.json, which older Dockers use, describes one platform, which must
-// exist. If platform is nil, it is this machine's, or else the first. manifest.json is omitted for artifacts and for
-// images that lack non-distributable layers (see ErrElsewhere), so it never names a missing file.
+// The OCI layout holds the whole image. manifest.json, which older Dockers use, describes only the given platform,
+// which the image must have. If platform is nil, it describes this machine's platform, or else the first.
+// manifest.json is omitted for artifacts and for images whose non-distributable layers are missing (see ErrElsewhere),
+// so it never names a missing file.
 //
 // After an error, the output is unusable.
 func WriteArchive(ctx context.Context, w io.Writer, root image.Descriptor, refName string, platform *ocispec.Platform, src Source, p Progress) error {
@@ -104,7 +105,7 @@ func writeArchive(
 	return a.tar.Close()
 }
 
-// dockerItem is an archiveItem as Docker writes it.
+// dockerItem is one image's entry in an archive's manifest.json, in the form that docker save writes.
 type dockerItem struct {
 	Config   string
 	RepoTags []string
@@ -118,8 +119,9 @@ type dockerEntry struct {
 	foreign    []image.Descriptor
 }
 
-// describeForDocker builds the manifest.json entry for img. For an artifact it returns nil, or ErrArtifact if
-// elsewhere is set, as it is for Docker-only archives.
+// describeForDocker builds the manifest.json entry for img. An OCI artifact cannot have one, so the result is then
+// nil. If the callback elsewhere is not nil, the archive is meant only for Docker, and an artifact causes ErrArtifact
+// instead.
 func describeForDocker(
 	ctx context.Context, img *image.Image, n imageName, platform *ocispec.Platform, src Source,
 	elsewhere foreignLayersFunc,
@@ -186,7 +188,7 @@ func (p *dockerEntry) writeExtraLayers(ctx context.Context, a *archiveWriter, sr
 // runnableImage is the manifest of an image that can be run.
 type runnableImage struct {
 	*image.Document
-	diffIDs []digest.Digest // of the layers, in their order
+	diffIDs []digest.Digest // digests of the uncompressed layers, in order
 }
 
 // Loadable returns the manifest and config that docker load would use, selecting the platform as WriteArchive does. It
@@ -261,8 +263,8 @@ func isImageConfig(mediaType string) bool {
 	return mediaType == ocispec.MediaTypeImageConfig || mediaType == image.MediaTypeDockerConfig
 }
 
-// archiveWriter writes each file once, without times and owners, after the
-// directories above it.
+// archiveWriter writes a reproducible tar, without timestamps or owners. It writes each file only once, after the
+// entries for its parent directories.
 type archiveWriter struct {
 	tar     *tar.Writer
 	written map[string]bool

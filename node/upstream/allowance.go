@@ -37,7 +37,7 @@ type allowanceKey struct {
 	anonymous bool
 }
 
-// maxAllowances bounds the registries remembered.
+// maxAllowances limits the number of registry pull quotas that are tracked.
 const maxAllowances = 64
 
 // record updates a quota from the response headers. A rate limit error sets the remaining pulls to 0.

@@ -120,7 +120,7 @@ type sharedState struct {
 	requests, transfers, bytes, rateLimited atomic.Uint64
 }
 
-// maxHosts bounds the registries remembered.
+// maxHosts limits the number of per-registry clients that are cached.
 const maxHosts = 256
 
 // New returns a Client with the given configuration.

@@ -120,8 +120,8 @@ func (c Config) Validate(node ...string) error {
 	return errors.Join(errs...)
 }
 
-// isAt reports whether p points to the pull-through cache of the local listener (host:port). A prefix that names the
-// listener's own repositories does not count.
+// isAt reports whether the mirror address p points back at this node's own pull-through cache on listener (host:port),
+// which would cause a request loop. It is false if p's path prefix selects repositories that the node hosts itself.
 func (p endpoint) isAt(listener string) bool {
 	first, _, _ := strings.Cut(p.prefix, "/")
 	_, port, err := net.SplitHostPort(listener)

@@ -104,8 +104,9 @@ func (c *idleTimeoutConn) Read(p []byte) (int, error) {
 	return c.Conn.Read(p)
 }
 
-// recordOrigin is a dial hook that records how private the registry's address is. It rejects link-local addresses, and
-// any address more private than earlier ones (DNS rebinding).
+// recordOrigin is a dial hook that records whether the registry's address is public, on a private network or on
+// loopback. To prevent DNS rebinding, it rejects an address that is more local than the registry's earlier ones. It
+// always rejects link-local addresses.
 func (s *hostClient) recordOrigin(_ context.Context, _, address string, _ syscall.RawConn) error {
 	ap, err := netip.ParseAddrPort(address)
 	if err != nil {

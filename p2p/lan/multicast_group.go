@@ -108,7 +108,7 @@ func addrOf(a net.Addr) netip.AddrPort {
 // Join joins the multicast group on interface i.
 func (g *Group) Join(i Interface) error { return g.join(&i.Interface, g.to) }
 
-// Leave undoes Join, also where the interface is gone.
+// Leave leaves the multicast group on interface i. It works even if the interface no longer exists.
 func (g *Group) Leave(i Interface) error { return g.leave(&i.Interface, g.to) }
 
 // Read waits for a packet.

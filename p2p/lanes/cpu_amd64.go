@@ -7,8 +7,8 @@ var cpu = cpuFeatures{
 	sixteen: cpuid.CPU.Supports(cpuid.AVX512F, cpuid.AVX512BW),
 }
 
-// sixteen256 advances sixteen SHA-256 states by blocks (at least 1) blocks of their messages. states[j][i] is word j
-// of the state of message i.
+// sixteen256 runs SHA-256 on sixteen messages in parallel, updating states. blocks is the number of 64-byte blocks to
+// hash from each message, and must be at least 1. states[j][i] is word j of the state of message i.
 //
 //go:noescape
 func sixteen256(states *[8][Width]uint32, messages *[Width]*byte, blocks int)
@@ -18,7 +18,8 @@ func sixteen256(states *[8][Width]uint32, messages *[Width]*byte, blocks int)
 //go:noescape
 func sixteen1(states *[8][Width]uint32, messages *[Width]*byte, blocks int)
 
-// pair256 advances the SHA-256 states s and t by blocks (at least 1) blocks of messages a and b.
+// pair256 runs SHA-256 on the messages a and b in parallel, updating their states s and t. blocks is the number of
+// 64-byte blocks to hash from each message, and must be at least 1.
 //
 //go:noescape
 func pair256(s, t *[8]uint32, a, b *byte, blocks int)

@@ -102,7 +102,8 @@ func (l *link) recordAnnounce(services []Service, err error, now time.Time) {
 	}
 }
 
-// scheduleQuery sets the time of the next query.
+// scheduleQuery sets the time of the next mDNS query on this interface, with exponential backoff. crowded means that
+// the known peers do not fit into one query, and raises the maximum interval.
 func (l *link) scheduleQuery(crowded bool, now time.Time) {
 	most := maxQueryInterval
 	if crowded {

@@ -95,8 +95,9 @@ func (m Machine) of(list []journal.Entry) []Entry {
 	return out
 }
 
-// After returns the entries past the cursor from that match f, sorted by time, and the next cursor. limit is divided
-// evenly among the machines, so a busy one cannot crowd out the rest.
+// After returns the entries of all journals that match f, sorted by time. It starts at the per-journal positions in
+// from, and returns the positions for the next call as ends. limit is divided evenly among the machines, so a busy one
+// cannot crowd out the rest.
 func After(ctx context.Context, all []Machine, f journal.Filter, from Ends, limit int) (out []Entry, ends Ends, err error) {
 	ends = Ends{}
 	each := max(1, limit/max(1, len(all)))

@@ -223,7 +223,9 @@ func (k *Keeper) Add(s Signed, more journal.Part) (have uint64, wrong string, er
 	return have, "", k.evictOldest(a)
 }
 
-// merge checks the checkpoint s against the copy and appends the new entries in more. wrong is as in [Keeper.Add].
+// merge checks the signed checkpoint s against this copy of a journal, and appends the new entries in more. wrong is
+// Changed if the source journal's entries differ from the copy, Shorter if it has fewer entries than the copy, and
+// otherwise empty.
 func (p *storedCopy) merge(s Signed, more journal.Part) (wrong string, err error) {
 	if len(more.Entries) == 0 {
 		if s.Size > p.Size() {

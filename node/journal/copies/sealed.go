@@ -33,8 +33,9 @@ func (k *Keeper) Held(of ledger.AuthorID) (all []Held) {
 	return all
 }
 
-// Prove returns a proof of the entries between since and until under the copy's latest checkpoint, or nil if there are
-// none.
+// Prove returns a proof that the entries between since and until belong to the copied journal, or nil if there are no
+// such entries. It uses the latest checkpoint that the source machine signed. author is a proof from that machine's
+// author log, and establishes the signing keys.
 func (h Held) Prove(ctx context.Context, since, until time.Time, author *ledger.Proved) (_ []byte, err error) {
 	if h.signed == nil {
 		if h.signed, err = os.ReadFile(filepath.Join(h.Dir(), checkpointFile)); err != nil {

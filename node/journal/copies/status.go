@@ -26,7 +26,9 @@ type Status struct {
 	Missed uint64
 }
 
-// recordContact updates a's status after a message from its machine, and logs any change.
+// recordContact updates a's replication status after a message from its machine, and logs any change. number
+// identifies the journal, and have is the number of entries in the local copy. wrong is Changed or Shorter if the two
+// conflict. missed counts entries that were pruned before they could be copied.
 func (k *Keeper) recordContact(a *author, number, have uint64, wrong string, missed uint64) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -15,14 +15,15 @@ const cursorPrefix = "journal-endpoint/"
 type cursor struct {
 	Journal uint64 `json:"journal"` // journal number; 0 if no journal existed yet
 	Next    uint64 `json:"next"`    // first entry that was not sent
-	// Lost is the number of sent entries that were missing from the journal's end at startup, until the endpoint has
-	// been notified.
+	// Lost counts entries that were already sent, but were missing from the end of the journal at startup. It is reset
+	// once the endpoint has been notified of the loss.
 	Lost uint64 `json:"lost,omitempty"`
 	// Cuts counts the truncations that removed sent entries, after which entry numbers were reused.
 	Cuts int `json:"cuts,omitempty"`
 }
 
-// firstUnsent returns the number of the first current entry that the endpoint lacks, allowing for truncation.
+// firstUnsent returns the number of the first journal entry that the endpoint has not received. If entries that were
+// already sent have been truncated from the journal, their numbers are reused, so the result is p.Next minus p.Lost.
 func (p cursor) firstUnsent() uint64 { return p.Next - min(p.Lost, p.Next) }
 
 // loadCursors loads the endpoints' cursors, creates cursors for new endpoints, and deletes those of removed endpoints.

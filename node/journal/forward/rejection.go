@@ -53,8 +53,9 @@ func (s *Service) bisectRejected(ctx context.Context, ep *endpoint, b batch, ref
 	return true, nil
 }
 
-// probeNewest sends the newest entry out of order and reports whether ep accepts it. The entry is sent again later.
-// The result is false if no entry follows the cursor after.
+// probeNewest sends the journal's newest entry out of order and reports whether ep accepts it. This distinguishes one
+// bad entry from an endpoint that rejects everything. The entry is sent again later. The result is false if the
+// journal has no entry beyond the position given as after.
 func (s *Service) probeNewest(ctx context.Context, ep *endpoint, after cursor) (bool, error) {
 	last := s.cfg.Journal.Size() - 1
 	if last < after.Next || after.Journal != s.cfg.Journal.Number() {

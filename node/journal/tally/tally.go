@@ -52,7 +52,7 @@ type Tally struct {
 	today   day
 	last    day // day of the last event with a plausible time
 	images  map[string]*image
-	list    []*image            // the same images in allocation order, four times faster to iterate
+	list    []*image            // all tracked images; four times faster to iterate than a map
 	running map[string]*running // keyed by container ID
 	byRoot  map[string]map[*image]bool
 	// byName holds the image that last ran under each name. One image can have any number of names.

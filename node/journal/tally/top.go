@@ -129,11 +129,12 @@ func (i *image) matches(typed string) bool {
 	return strings.Contains(i.name, typed)
 }
 
-// OwnDays returns the clean and failed days, on this machine, of the image with the given manifest or index digest.
+// OwnDays returns on how many days an image ran on this machine with and without failures. image is its manifest or
+// index digest.
 func (t *Tally) OwnDays(image digest.Digest) runs.Days { return t.Days(string(image)) }
 
-// Ran returns the clean and failed days within [from, to) of every image that ran then, keyed by manifest or index
-// digest.
+// Ran returns on how many days within [from, to) each image ran with and without failures. The map is keyed by
+// manifest or index digest, and omits images that did not run then.
 func (t *Tally) Ran(from, to time.Time) map[digest.Digest]runs.Days {
 	t.countAllRunning()
 	t.mu.RLock()
@@ -155,7 +156,8 @@ func (t *Tally) Ran(from, to time.Time) map[digest.Digest]runs.Days {
 	return out
 }
 
-// Days returns the clean and failed days of the image with the given manifest, index or config digest.
+// Days returns on how many days an image ran with and without failures. digest is its manifest, index or config
+// digest.
 func (t *Tally) Days(digest string) (d runs.Days) {
 	t.countAllRunning()
 	t.mu.RLock()

@@ -20,8 +20,9 @@ import (
 // maxShares limits the share entries in a response about one image.
 const maxShares = 8
 
-// HandleReleases serves proofs of all known releases of an infohash, followed by its share entries. Older versions
-// skip the shares, like any entry that is not a release.
+// HandleReleases answers a peer's request for the log entries about a torrent's infohash. It returns all known
+// releases, then the entries that share the torrent as an upstream image, each with its proof. Older dockchain
+// versions ignore entries that are not releases.
 func (r *Reader) HandleReleases(ctx context.Context, _ peer.ID, req []byte) ([]byte, error) {
 	var q peers.ReleasesRequest
 	if err := peers.DecodeStrict(req, &q); err != nil {

@@ -9,20 +9,22 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// rejectedHeadKey + author -> the encoded ledger.Proved of a head that a quota rejected.
+// rejectedHeadKey is a database key prefix, followed by an author id. The value is the newest entry of that author's
+// log that a quota rejected, as an encoded ledger.Proved.
 const rejectedHeadKey = "rejected-head/"
 
-// rejectedHeads remembers the stored logs that a quota keeps incomplete. Their missing entries may be revocations.
+// rejectedHeads tracks the authors' logs whose local copy is incomplete because a quota rejected newer entries. This
+// matters because the missing entries may be revocations.
 //
-// It keeps the signed head and not only its size, so a head signed with a stolen key stops counting once the author
-// has replaced that key.
+// For each log it stores the newest rejected entry (the head) with its signature, not just the log's size. A head
+// signed with a stolen key is then ignored once the author has replaced that key.
 type rejectedHeads struct {
 	bucket kv.Bucket
 	ledger *ledger.Ledger
 
 	writeMu sync.Mutex // serializes changes; readers do not wait for the disk
-	// unsaved has a key for each author with a rejected head. The value is the encoded head if the bucket refused
-	// it, and a nil []byte otherwise.
+	// unsaved has a key for each author whose newest log entry was rejected by a quota. The value is that entry,
+	// encoded, if writing it to the database failed, and a nil []byte otherwise.
 	unsaved sync.Map
 }
 
@@ -50,7 +52,8 @@ func (r *rejectedHeads) gapTo(head *ledger.Proved) *ledger.Behind {
 	return nil
 }
 
-// gap returns how far author's log is behind its rejected head, or nil.
+// gap returns how far the local copy of author's log is behind the newest entry that a quota rejected, or nil if it is
+// not behind.
 func (r *rejectedHeads) gap(author ledger.AuthorID) (*ledger.Behind, error) {
 	value, ok := r.unsaved.Load(author)
 	if !ok {
@@ -76,8 +79,9 @@ func (r *rejectedHeads) gap(author ledger.AuthorID) (*ledger.Behind, error) {
 	return r.gapTo(head), nil
 }
 
-// add records head if it is valid and the newest so far. It reports whether the log counted as complete until now.
-// After an error, the head still counts until the node stops.
+// add records head, a log entry that a quota rejected, if it is valid and newer than any recorded for that log. first
+// is true if the log was not known to be incomplete before. If the database write fails, head stays in memory until
+// the node stops.
 func (r *rejectedHeads) add(head *ledger.Proved) (first bool, err error) {
 	r.writeMu.Lock()
 	defer r.writeMu.Unlock()
@@ -98,7 +102,8 @@ func (r *rejectedHeads) add(head *ledger.Proved) (first bool, err error) {
 	return old == nil, err
 }
 
-// prune forgets author's rejected head if the log is no longer behind it, and reports whether it did.
+// prune deletes the record that a quota rejected entries of author's log, if they are no longer missing. It reports
+// whether it deleted the record.
 func (r *rejectedHeads) prune(author ledger.AuthorID) (bool, error) {
 	if _, ok := r.unsaved.Load(author); !ok {
 		return false, nil
@@ -112,7 +117,8 @@ func (r *rejectedHeads) prune(author ledger.AuthorID) (bool, error) {
 	return true, r.bucket.Update(func(tx kv.Txn) error { return tx.Delete(rejectedHeadKey + string(author)) })
 }
 
-// addToVerdict fails the rule "unrevoked" if author's log is incomplete.
+// addToVerdict returns v with its "unrevoked" check marked as failed if a quota has rejected entries of author's log,
+// because one of them may be a revocation. Otherwise it returns v unchanged.
 func (r *rejectedHeads) addToVerdict(v ledger.Verdict, author ledger.AuthorID) ledger.Verdict {
 	var text string
 	switch gap, err := r.gap(author); {
@@ -139,7 +145,8 @@ func (j *Validator) HasRejectedHead(author ledger.AuthorID) bool {
 	return gap != nil || err != nil
 }
 
-// recordRejectedHead makes verdicts refuse an author's releases until the log reaches head.
+// recordRejectedHead records that a quota rejected the log entry head. Its author's releases are then refused until
+// the local log includes that entry, because the missing entries may be revocations.
 func (j *Validator) recordRejectedHead(head *ledger.Proved) {
 	first, err := j.rejected.add(head)
 	if err != nil {
@@ -150,7 +157,8 @@ func (j *Validator) recordRejectedHead(head *ledger.Proved) {
 	}
 }
 
-// pruneRejectedHead is called after author's log grew or was removed.
+// pruneRejectedHead stops treating author's log as incomplete once the entries that a quota rejected are no longer
+// missing. Call it after the log grew or was removed.
 func (j *Validator) pruneRejectedHead(author ledger.AuthorID) {
 	pruned, err := j.rejected.prune(author)
 	if err != nil {

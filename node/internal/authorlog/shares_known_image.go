@@ -193,8 +193,8 @@ func (k *KnownImage) View(name string, link Linker) *Shared {
 	return &s
 }
 
-// HasPlatform reports whether the image with the preferred digest is shared for platform, os/arch[/variant]. ""
-// matches any.
+// HasPlatform reports whether the image is shared for platform, given as os/arch[/variant]. If sharers report several
+// digests for the tag, only the top-ranked one is checked. An empty platform always matches.
 func (k *KnownImage) HasPlatform(platform string) bool {
 	return platform == "" || len(k.Said) > 0 && slices.ContainsFunc(k.Said[0].Platforms, func(p string) bool {
 		return p == platform || strings.HasPrefix(p, platform+"/")

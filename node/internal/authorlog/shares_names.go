@@ -9,8 +9,9 @@ import (
 // maxSharesPerAuthor limits how many of an author's shares of one image Names reads.
 const maxSharesPerAuthor = 16
 
-// Names returns the result of Of, followed by the same authors' other shares of image. An image can have several tags,
-// such as postgres:17 and postgres:latest, and an index several shared platforms. limit caps the number of results.
+// Names returns up to limit log entries that share image: first each author's latest, as from [Shares.Of], then those
+// authors' other ones. An author can have several, because an image can have several tags (postgres:17 and
+// postgres:latest) and an index several platforms.
 func (shares Shares) Names(image string, limit int) ([]Sharer, error) {
 	all, _, err := shares.Of(image)
 	if err != nil {

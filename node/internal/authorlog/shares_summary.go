@@ -12,8 +12,8 @@ type Shared struct {
 	People int `json:"people"` // number of people who share it
 	// Trusted lists the sharers whom you trust, by your names for them; "me" is you.
 	Trusted []string `json:"trusted,omitempty"`
-	// Since is the day on which the first of Digests was first reported by someone you trust or, if no such person
-	// shares the tag, by anyone.
+	// Since is the day on which someone you trust first reported the tag's top-ranked digest. If nobody you trust
+	// shares the tag, it is the day of anyone's first report.
 	Since    time.Time `json:"since,omitzero"`
 	Disputed bool      `json:"disputed,omitempty"` // trusted sharers (without any, all sharers) disagree
 	// Digests are the digests reported for the tag, best first: by trusted sharers, then number of sharers, then age.

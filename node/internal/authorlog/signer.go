@@ -31,8 +31,9 @@ type SignerDeps struct {
 	CopyFinder *CopyFinder
 	Syncer     *Syncer
 	Witnesses  *Witnesses
-	// Membership returns the statement to sign before any other, if there is one, or an error if the other members
-	// would reject this author's log. It is nil in an open network.
+	// Membership returns the membership statement that this author must append to its log before anything else, if one
+	// is needed. It returns an error if the private network's other members would reject the log. The field is nil in
+	// an open network.
 	Membership func(context.Context) (ledger.Statement, error)
 	FounderKey FounderKey // nil in an open network
 }

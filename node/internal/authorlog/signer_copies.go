@@ -9,11 +9,13 @@ import (
 	"github.com/dockchains/dockchain/node/internal/identity"
 )
 
-// ignoreCopyKey is a context key that allows signing although a copy of this node also signs. Key changes set it.
+// ignoreCopyKey is a context key that skips the check that no other node signs with this author's key. Key rotation
+// sets it, so that it works while a clone of this node is running.
 type ignoreCopyKey struct{}
 
-// SigningIdentity is the author that a node signs for. Rank is 1 plus the number of key changes up to the node's key,
-// or 0 if the node cannot sign. Of two copies of a node, the higher rank wins.
+// SigningIdentity identifies the author that a node signs for, and how recent the node's key is. Rank is 1 for the
+// author's first key, rises by 1 with each key change, and is 0 if the node cannot sign. If two nodes run on copies of
+// one data directory, the higher rank takes precedence.
 type SigningIdentity struct {
 	Who  string
 	Rank uint32
@@ -40,7 +42,7 @@ func (signer *Signer) UpdateIdentity() {
 	signer.deps.CopyFinder.SetKey(signer.deps.Me.Key, v.Rank > 0)
 }
 
-// findCopies asks who else runs with this node's keys.
+// findCopies searches the network, for up to ownLogTimeout, for other nodes that use this node's keys.
 func (signer *Signer) findCopies(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, ownLogTimeout)
 	defer cancel()

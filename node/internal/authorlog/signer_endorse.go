@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// EndorseRequest asks to sign that an image is good.
+// EndorseRequest is a request to sign an approval of an image.
 type EndorseRequest struct {
 	// Target is a reference, a magnet link or a digest, a name in another registry, or the name under
 	// which the image was pushed here.

@@ -14,7 +14,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/peers"
 )
 
-// AuthorStatus shows who signs for an author, as far as this node knows the log.
+// AuthorStatus describes an author's signing keys, log and quota, according to this node's copy of the log.
 type AuthorStatus struct {
 	Author string   `json:"author"`
 	Names  []Name   `json:"names,omitempty"` // the author's verified domains and accounts
@@ -42,7 +42,8 @@ type AuthorStatus struct {
 	VouchesFor  []Voucher    `json:"vouches_for,omitempty"` // authors for whom this one vouches
 }
 
-// RevokedKey is a key whose signatures no longer count after an entry.
+// RevokedKey is a revoked signing key of an author. Its signatures are valid only up to a given entry of the author's
+// log.
 type RevokedKey struct {
 	Key       string `json:"key"`        // fingerprint
 	Entry     uint64 `json:"entry"`      // the entry that revokes it

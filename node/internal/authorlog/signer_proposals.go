@@ -71,8 +71,8 @@ func (signer *Signer) Propose(ctx context.Context, st ledger.Statement, key ledg
 	return out, nil
 }
 
-// CheckSingleKey returns ErrNeedsOthers if this author needs several keys to sign or, if change is set, to change its
-// keys. Without change it also fails if the log is frozen.
+// CheckSingleKey returns ErrNeedsOthers if one key alone cannot sign for this node's author. If change is true, it
+// checks for a key change. Otherwise it checks for an ordinary log entry, and also fails if the log is frozen.
 func (signer *Signer) CheckSingleKey(change bool) error {
 	if f, err := signer.deps.Ledger.Fault(signer.deps.Me.ID); err == nil && !change && !f.Final() {
 		return fmt.Errorf("%w: its first %d entries stay valid", errdefs.ErrOwnFrozen, f.Common)

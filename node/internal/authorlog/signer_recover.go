@@ -11,7 +11,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// RecoverRequest asks to change the keys after the signing key was stolen, or signed two histories.
+// RecoverRequest is a request to replace the author's keys after the signing key was stolen or the author's log has
+// forked.
 type RecoverRequest struct {
 	// VoidFrom is the first entry to revoke. If nil, a frozen log is revoked from the point where it forked;
 	// otherwise, with WithoutMissing or Alone, nothing is revoked.
@@ -20,18 +21,20 @@ type RecoverRequest struct {
 	WithoutMissing bool `json:"without_missing,omitempty"`
 	// Alone also gives this node a new peer id, which no copy of its data directory has.
 	Alone bool `json:"alone,omitempty"`
-	// SignAgain lists the protective entries to sign again. Nil: all of them.
+	// SignAgain selects, by log index, which revocations, member removals and similar entries the new key signs again
+	// after the recovery invalidates them. If omitted, all are signed again.
 	SignAgain *[]uint64 `json:"sign_again,omitempty"`
 	// DryRun only lists the entries, and leaves the keys as they are.
 	DryRun bool `json:"dry_run,omitempty"`
 }
 
-// Recovered shows who signs for the author now, and what was revoked.
+// Recovered is the result of a key recovery: the author's new keys, and the log entries that are no longer valid.
 type Recovered struct {
 	AuthorStatus
 	VoidFrom uint64     `json:"void_from"`
 	Dropped  []LogEntry `json:"dropped"` // entries that no longer count, the first 1,000 of them
-	// Protective are the voided entries that took something away, such as revocations and removals of members.
+	// Protective lists the log entries invalidated by the recovery that had withdrawn trust or access, such as
+	// revocations and removals of members.
 	Protective []LogEntry `json:"protective,omitempty"`
 	// SignedAgain are the indexes of the voided entries that the new key has signed again.
 	SignedAgain []uint64 `json:"signed_again,omitempty"`
@@ -40,8 +43,10 @@ type Recovered struct {
 // maxDropped bounds the list in Recovered.
 const maxDropped = 1000
 
-// RecoverKeys replaces the keys as RotateKeys does, voids entries, and signs the protective ones again in the same
-// commit. It also thaws a frozen log: the key that the author had committed to decides which history counts.
+// RecoverKeys replaces the author's keys, like RotateKeys, and invalidates the log entries that req selects.
+// Invalidated entries that withdrew trust or access, such as revocations, are signed again in the same commit. It also
+// unfreezes a forked log: the valid branch is the one signed with the successor key that the author declared in
+// advance.
 func (signer *Signer) RecoverKeys(ctx context.Context, req RecoverRequest) (Recovered, error) {
 	if req.WithoutMissing {
 		ctx = context.WithValue(ctx, ignoreMissingKey{}, true)
@@ -117,7 +122,8 @@ func (signer *Signer) planRecovery(ctx context.Context, req RecoverRequest) (Rec
 	return out, plan, nil
 }
 
-// recordGrant adds e to granted, if it is a grant that counts.
+// recordGrant adds the permission that the log entry e grants to granted, with its expiry time. It does nothing if e
+// grants none or is no longer valid.
 func (signer *Signer) recordGrant(granted map[grant]time.Time, e *ledger.Entry) error {
 	g, until, ok := grantIn(e.Statement)
 	if !ok {

@@ -42,8 +42,9 @@ func (signer *Signer) RetireAuthor(ctx context.Context) (AuthorStatus, error) {
 	})
 }
 
-// rekey changes the keys twice. Only the next key can sign the first change, and every copy of the data directory has
-// that key. It calls makePlan once the log is complete, with AppendMu held.
+// rekey replaces the author's keys with keys that no copy of the data directory has. That takes two rotations: the
+// first must use the successor key declared in advance, which every copy has, and the second switches to a fresh key.
+// rekey calls makePlan with AppendMu held, once the local log is up to date.
 func (signer *Signer) rekey(ctx context.Context, makePlan func() (rekeyPlan, error)) (AuthorStatus, error) {
 	ctx = context.WithValue(ctx, ignoreCopyKey{}, true) // the copy that changes the keys continues
 	stager, ok := signer.deps.Me.Files.(identity.KeyStager)
@@ -120,8 +121,8 @@ func signedBy(key ledger.Key, statements ...ledger.Statement) []ledger.Draft {
 	return drafts
 }
 
-// A keyChangeFunc returns the entries of a change of keys. The first is a key event that next signs, and the key of
-// the last becomes the signing key.
+// A keyChangeFunc builds the log entries for a key change. The first entry must change the keys and be signed with
+// next, the author's declared successor key. The key that signs the last entry becomes the node's signing key.
 type keyChangeFunc func(next ledger.Key) ([]ledger.Draft, error)
 
 // changeKeys appends and announces a change of keys. After a crash, the next start makes the key files match the log.
@@ -136,7 +137,8 @@ func (signer *Signer) changeKeys(ctx context.Context, change keyChangeFunc) (Aut
 	return signer.Author(ctx, SelfAuthor)
 }
 
-// commitKeyChange returns the first key event once it is in the log, even with an error.
+// commitKeyChange appends the entries that change builds to this node's log, and switches to the new signing key. Once
+// the first entry is committed it returns that entry, even if a later step fails.
 func (signer *Signer) commitKeyChange(ctx context.Context, change keyChangeFunc) (*ledger.Proved, error) {
 	signer.AppendMu.Lock()
 	defer signer.AppendMu.Unlock()
@@ -171,7 +173,8 @@ func (signer *Signer) commitKeyChange(ctx context.Context, change keyChangeFunc)
 	return proved[0], errors.Join(append(errs, err)...)
 }
 
-// nextKey returns the next key, if this node may change the keys with it alone. The caller holds AppendMu.
+// nextKey returns the author's declared successor key, or an error if that key alone cannot authorize a key change.
+// The caller must hold AppendMu.
 func (signer *Signer) nextKey(ctx context.Context) (ledger.Key, error) {
 	if err := signer.EnsureReady(ctx); err != nil {
 		return ledger.Key{}, err

@@ -208,7 +208,8 @@ func statementsAbout(x *Signer, d digest.Digest) ([]store.EntryAt, error) {
 	return append(said, shared...), errors.Join(err, serr)
 }
 
-// isRevoked reports whether the log has such a revocation already, and where.
+// isRevoked reports whether this node's log already has a revocation that makes st redundant, and returns its index.
+// For a tag, the revocation must come after released, the index of the tag's last release.
 func (signer *Signer) isRevoked(st *ledger.Revoke, released uint64) (entry uint64, is bool, err error) {
 	key := "revoked/digest/" + string(st.Digest) // key format of the log state in package ledger
 	switch {

@@ -62,7 +62,8 @@ func (syncer *Syncer) retryRefused(author ledger.AuthorID) {
 	}
 }
 
-// RecordVouches remembers for whom trusted authors vouch.
+// RecordVouches passes the vouches by trusted authors among entries to the quota system. Since a vouch can raise an
+// author's quota, it requests that author's log again if it was refused.
 func (syncer *Syncer) RecordVouches(entries []*ledger.Entry) error {
 	for _, e := range entries {
 		v, ok := e.Statement.(*ledger.Vouch)

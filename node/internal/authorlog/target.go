@@ -42,7 +42,7 @@ func (t Target) Infohash() string {
 	return t.Magnet.Infohash.String()
 }
 
-// Claim returns the input for a verdict on whether the release p satisfies t.
+// Claim builds the ledger.Claim with which the ledger checks that p is a valid release of the image that t refers to.
 func (t Target) Claim(p *ledger.Proved) ledger.Claim {
 	return ledger.Claim{
 		Proved: p, Infohash: t.Infohash(), Digest: t.Ref.Digest,

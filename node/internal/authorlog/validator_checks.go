@@ -28,7 +28,8 @@ func (j *Validator) Verdict(ctx context.Context, c ledger.Claim) ledger.Verdict 
 	return j.Blocks.addToVerdict(j.ledgerVerdict(ctx, c), c)
 }
 
-// ledgerVerdict returns the ledger's verdict, corrected for the entries that a quota kept from it.
+// ledgerVerdict returns the ledger's verdict on the release in c. It also rejects the release if a quota has kept out
+// newer entries of the author's log, which may be revocations.
 func (j *Validator) ledgerVerdict(ctx context.Context, c ledger.Claim) ledger.Verdict {
 	v := j.deps.Ledger.Verdict(ctx, c)
 	if c.Proved == nil {

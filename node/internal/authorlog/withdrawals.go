@@ -21,7 +21,8 @@ type Withdrawals interface {
 	AffectedAuthors(entries []*ledger.Entry) []ledger.AuthorID
 }
 
-// withdrawalFor returns the withdrawal that req asks for, or nil if it names no release of a former member.
+// withdrawalFor builds the statement with which a private network's founder revokes the release that req names. It
+// returns nil unless that release is by a former member.
 func (signer *Signer) withdrawalFor(ctx context.Context, req RevokeRequest) (*ledger.Withdrawal, error) {
 	catalog := signer.deps.Catalog
 	if req.Key != "" || !catalog.IsPrivate() {
@@ -42,8 +43,9 @@ func (signer *Signer) withdrawalFor(ctx context.Context, req RevokeRequest) (*le
 	return w, nil
 }
 
-// withdrawalByDigest completes w with the former member who released its digest. It returns nil if there is none, or
-// if this author signed anything about the digest: then a bare digest means those statements.
+// withdrawalByDigest sets w.Author to the former network member who released w.Digest, and returns w. It returns nil
+// if no former member did. It also returns nil if this node's author has signed entries about the digest, because
+// revoking the digest then applies to those entries.
 func (signer *Signer) withdrawalByDigest(ctx context.Context, w *ledger.Withdrawal) (*ledger.Withdrawal, error) {
 	if _, err := signer.lastReleased(ctx, &ledger.Revoke{Digest: w.Digest}); !errdefs.IsNotFound(err) {
 		return nil, err
@@ -68,7 +70,8 @@ func (signer *Signer) withdrawalByDigest(ctx context.Context, w *ledger.Withdraw
 	return w, nil
 }
 
-// withdraw signs w for the matching releases that this node knows.
+// withdraw appends w, the network founder's revocation of a former member's releases, to this node's log. It covers
+// only the matching releases that this node knows now, and returns ErrNotFound if there are none.
 func (signer *Signer) withdraw(ctx context.Context, w ledger.Withdrawal, way Way) (Revoked, error) {
 	unbounded := w
 	unbounded.Through = math.MaxUint64
@@ -102,8 +105,9 @@ func (signer *Signer) withdraw(ctx context.Context, w ledger.Withdrawal, way Way
 	}, err
 }
 
-// applyWithdrawals replays the logs that withdrawals in entries affect, which updates search, seeding and news. It
-// runs before entries are indexed, so that it runs again after a crash.
+// applyWithdrawals reindexes the log of each former member whose releases the network's founder revokes or reinstates
+// in entries. That updates search, seeding and news. Call it before entries are indexed, so that it is repeated after
+// a crash.
 func (c *Catalog) applyWithdrawals(entries []*ledger.Entry) error {
 	for _, author := range c.Members().AffectedAuthors(entries) {
 		c.deps.Validator.InvalidateAuthor(author)

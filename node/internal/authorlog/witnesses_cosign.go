@@ -112,7 +112,7 @@ func (m *WitnessSet) currentRound(head ledger.Head, now time.Time) (*cosignRound
 	return m.round, nil
 }
 
-// pending are the witnesses that have not signed in a round.
+// pending returns the witnesses in all that have not yet cosigned this round's checkpoint.
 func (r *cosignRound) pending(all []*witness.Client) []*witness.Client {
 	return slices.DeleteFunc(slices.Clone(all), func(c *witness.Client) bool {
 		return slices.ContainsFunc(r.note.Sigs, c.Key().Made)

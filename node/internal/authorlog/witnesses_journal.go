@@ -46,8 +46,8 @@ type JournalQuerySigner interface {
 const (
 	// journalBatchDelay is how long journal entries accumulate before witnesses are asked to cosign them.
 	journalBatchDelay = 200 * time.Millisecond
-	// journalHeartbeatInterval is how often an unchanged journal is cosigned, so that silence shows that the journal
-	// was stopped.
+	// journalHeartbeatInterval is how often witnesses cosign the audit journal even if it is unchanged. A longer gap
+	// between cosignatures thus shows that journaling was stopped.
 	journalHeartbeatInterval = 10 * time.Minute
 	// journalMaxBackoff caps the delay between retries to a failing witness.
 	journalMaxBackoff = time.Minute

@@ -20,7 +20,8 @@ type claim struct {
 	Entry uint64 `json:"entry"`
 }
 
-// OnEntries implements [authorlog.Claims]. A log that was frozen or recovered is indexed again from its beginning.
+// OnEntries reloads the name claims of each author whose claims the new log entries may change. This includes a log
+// that was frozen or recovered, because all its entries are then passed in again. It implements [authorlog.Claims].
 func (r *Resolver) OnEntries(entries []*ledger.Entry) {
 	changed := map[ledger.AuthorID]bool{}
 	for _, e := range entries {
@@ -50,7 +51,7 @@ func isRecovery(s ledger.Statement) bool {
 	return false
 }
 
-// OnLogRemoved implements [authorlog.Claims].
+// OnLogRemoved drops author's cached name claims after the author's log was deleted. It implements [authorlog.Claims].
 func (r *Resolver) OnLogRemoved(author ledger.AuthorID) { r.reload(author) }
 
 func (r *Resolver) claimsOf(author ledger.AuthorID) []claim {

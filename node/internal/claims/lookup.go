@@ -56,7 +56,8 @@ func (n *Names) Lookup(ctx context.Context, text string) (ledger.AuthorID, error
 	}
 }
 
-// snapshot returns a copy of a name's state. Its claimants include only the author that the host names.
+// snapshot returns a copy of the state of the claimed name text. The copy's claimants map has only the author listed
+// in the name's ownership proof.
 func (r *Resolver) snapshot(text string) nameState {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -81,9 +82,9 @@ func (n *Names) syncLog(ctx context.Context, author ledger.AuthorID) {
 	}
 }
 
-// WithDomainLookup calls use, which fetches or pulls target. If target starts with an unresolved domain that has no
-// registry, it checks the domain's proof: before use if an author claims the domain, and otherwise after use has
-// failed, followed by a retry.
+// WithDomainLookup calls use, which fetches or pulls the image target. If target starts with a domain that runs no
+// registry and has no verified owner yet, it also looks up the owner. If some author claims the domain, the lookup
+// comes first. Otherwise it runs only after use has failed, and use is then retried.
 func (n *Names) WithDomainLookup(ctx context.Context, target string, use func() error) error {
 	domain, _, several := strings.Cut(n.deps.Catalog.Normalize(target), "/")
 	if !n.deps.Resolver.cfg.Check || !several || !strings.Contains(domain, ".") {
@@ -111,7 +112,7 @@ func (n *Names) WithDomainLookup(ctx context.Context, target string, use func() 
 	return use()
 }
 
-// isNoRegistry reports whether an error is what a host without a registry causes.
+// isNoRegistry reports whether a pull that failed with err may have addressed a host that runs no registry.
 func isNoRegistry(err error) bool {
 	return errors.Is(err, errdefs.ErrNotFound) || errors.Is(err, errdefs.ErrUpstream) || errors.Is(err, errdefs.ErrOtherRegistry)
 }

@@ -40,10 +40,10 @@ type nameState struct {
 	due       time.Time
 }
 
-// isConfirmed reports whether the author that the host names also claims the name.
+// isConfirmed reports whether the author listed in the name's ownership proof also claims the name in their log.
 func (n *nameState) isConfirmed() bool { return n.claimants[n.HostAuthor] }
 
-// ownerChanged reports whether the host names an author other than the pinned owner.
+// ownerChanged reports whether the name's ownership proof now lists an author other than the recorded owner.
 func (n *nameState) ownerChanged() bool {
 	return n.Owner != "" && n.HostAuthor != "" && n.HostAuthor != n.Owner
 }
@@ -53,8 +53,8 @@ func (n *nameState) isValid(now time.Time) bool {
 	return n.isConfirmed() && n.HostAuthor == n.Owner && now.Sub(n.Answered) < confirmationTTL
 }
 
-// namesImages reports whether the name can prefix image names: it is a domain that has had a proof and runs no
-// registry.
+// namesImages reports whether the name can stand for an author in image references, as in example.com/app. It must be
+// a domain that runs no registry and has served an ownership proof.
 func (n *nameState) namesImages() bool {
 	return nameproof.KindOf(n.text) == nameproof.Domain && !n.Registry && !n.Since.IsZero()
 }

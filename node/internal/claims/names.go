@@ -37,23 +37,23 @@ func New(deps Deps, log *slog.Logger) *Names {
 	return &Names{deps: deps, log: log.With("component", "claims")}
 }
 
-// Run calls [Resolver.Run].
+// Run verifies claimed names in the background until ctx is done. See [Resolver.Run].
 func (n *Names) Run(ctx context.Context) { n.deps.Resolver.Run(ctx) }
 
-// Results calls [Resolver.Results].
+// Results returns the number of name ownership checks by outcome. See [Resolver.Results].
 func (n *Names) Results() map[string]uint64 { return n.deps.Resolver.Results() }
 
-// Changed calls [Resolver.Changed].
+// Changed lists the claimed names whose owner has changed. See [Resolver.Changed].
 func (n *Names) Changed() []ChangedName { return n.deps.Resolver.Changed() }
 
-// CheckSoon calls [Resolver.CheckSoon].
+// CheckSoon schedules an immediate check of the names that author claims, unless they have been checked before.
 func (n *Names) CheckSoon(author ledger.AuthorID) { n.deps.Resolver.CheckSoon(author) }
 
-// HasNoRegistry calls [Resolver.HasNoRegistry].
+// HasNoRegistry reports whether domain is known to run no container registry.
 func (n *Names) HasNoRegistry(domain string) bool { return n.deps.Resolver.HasNoRegistry(domain) }
 
-// SetOwner calls [Resolver.SetOwner].
+// SetOwner records which author the user accepts as the owner of name. See [Resolver.SetOwner].
 func (n *Names) SetOwner(name string, author ledger.AuthorID) { n.deps.Resolver.SetOwner(name, author) }
 
-// Forget calls [Resolver.Forget].
+// Forget clears the recorded owner of a name that is no longer verified, and reports whether it did.
 func (n *Names) Forget(name string) bool { return n.deps.Resolver.Forget(name) }

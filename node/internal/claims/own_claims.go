@@ -85,7 +85,7 @@ func (n *Names) Claim(ctx context.Context, req ClaimRequest) (Claimed, error) {
 	return out, err
 }
 
-// EndClaim signs the end of a claim.
+// EndClaim appends a log entry that withdraws this author's claim to req.Name.
 func (n *Names) EndClaim(ctx context.Context, req ClaimRequest) (authorlog.Appended, error) {
 	_, said, err := n.sign(ctx, req, true)
 	return said, err

@@ -58,8 +58,8 @@ func (r *Resolver) HasNoRegistry(domain string) bool {
 	return name.namesImages()
 }
 
-// SetOwner records the user's choice of author for a name. Choosing the author that the host names accepts that owner;
-// any other choice declines it.
+// SetOwner records which author the user accepts as the owner of the name text. If the name's current ownership proof
+// lists author, author becomes the owner. Otherwise the author in the proof is marked as declined.
 func (r *Resolver) SetOwner(text string, author ledger.AuthorID) {
 	r.update(text, func(name *nameState) {
 		if name.HostAuthor == author && name.isConfirmed() {

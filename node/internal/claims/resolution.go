@@ -11,8 +11,9 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// AuthorOf implements [authorlog.Claims]. A used domain that is no longer valid yields an error, so that pulls cannot
-// fall back to a registry run by its next owner.
+// AuthorOf returns the author that domain stands for in image names, or "" if there is none. It returns an error if
+// the owner has changed, or if this node has used the domain and it is no longer verified. The error keeps pulls from
+// falling back to a registry run by the domain's next owner. It implements [authorlog.Claims].
 func (r *Resolver) AuthorOf(domain string) (ledger.AuthorID, error) {
 	r.mu.Lock()
 	name := r.names[domain]
@@ -39,7 +40,8 @@ func (r *Resolver) AuthorOf(domain string) (ledger.AuthorID, error) {
 	return "", nil
 }
 
-// DomainOf implements [authorlog.Claims]. It skips domains that equal or resemble the user's name for another author.
+// DomainOf returns a verified domain to display as author's name, or "". It skips domains that run a registry, or that
+// equal or resemble the user's name for another author. It implements [authorlog.Claims].
 func (r *Resolver) DomainOf(author ledger.AuthorID) string {
 	for _, name := range r.NamesOf(author) {
 		if nameproof.KindOf(name.Name) != nameproof.Domain || name.Registry || name.LooksLike != "" {
@@ -52,7 +54,8 @@ func (r *Resolver) DomainOf(author ledger.AuthorID) string {
 	return ""
 }
 
-// NamesOf implements [authorlog.Claims].
+// NamesOf returns author's verified domains, accounts and registry namespaces. If the user does not know author, names
+// that resemble a known name are flagged. It implements [authorlog.Claims].
 func (r *Resolver) NamesOf(author ledger.AuthorID) []authorlog.Name {
 	r.mu.Lock()
 	all := r.validNames(author)
@@ -78,7 +81,9 @@ func (r *Resolver) validNames(author ledger.AuthorID) (all []authorlog.Name) {
 	return all
 }
 
-// NamespaceOf implements [authorlog.Claims]. The longest namespace decides.
+// NamespaceOf returns the verified owner of the registry namespace that contains repository, and the repository's path
+// below that namespace. If namespaces are nested, the longest verified one is used; if there is none, both results are
+// empty. If ask is true, it may contact the registry to verify a pending claim. It implements [authorlog.Claims].
 func (r *Resolver) NamespaceOf(ctx context.Context, repository string, ask bool) (author ledger.AuthorID, rest string) {
 	for text := repository; strings.Count(text, "/") > 1; {
 		text = text[:strings.LastIndexByte(text, '/')]
@@ -118,7 +123,7 @@ type knownNames struct {
 
 func (f *knownNames) looksLike(name string) string { return f.skeletons[typed.Shape(name)] }
 
-// OnTrustChanged implements [authorlog.Claims].
+// OnTrustChanged invalidates the cache of the authors and names that the user knows. It implements [authorlog.Claims].
 func (r *Resolver) OnTrustChanged() {
 	r.mu.Lock()
 	defer r.mu.Unlock()

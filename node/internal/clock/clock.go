@@ -25,10 +25,11 @@ import (
 const (
 	// tolerance is the largest clock correction that does not count as a jump.
 	tolerance = time.Minute
-	// A clock jump is accepted after a probation of its size divided by probationDivisor, clamped to the bounds below.
+	// probationDivisor sets how long the clock must run steadily after a jump before the new time is trusted: the size
+	// of the jump divided by this value, clamped to a minimum and a maximum.
 	probationDivisor           = 16
 	minProbation, maxProbation = 10 * time.Minute, 7 * 24 * time.Hour
-	agreedProbation            = time.Hour // longest probation if other nodes confirm the time
+	agreedProbation            = time.Hour // longest wait to trust a clock jump that peers confirm
 	// queryInterval is how often other nodes are asked for the time while a clock jump is unconfirmed.
 	queryInterval = time.Minute
 	// saveInterval is how often the time is saved. After a crash, up to this much time looks like a clock jump.
@@ -164,8 +165,9 @@ func (c *Clock) check() time.Duration {
 	return ahead
 }
 
-// Heard records the time on another machine, such as a witness that has just cosigned. If that time matches the wall
-// clock, a jump is accepted sooner. If it is closer to the time expected without the jump, the probation restarts.
+// Heard uses another machine's current time, theirs, to judge a jump of the local clock. After a jump, the Clock waits
+// for a while before it trusts the new time. If theirs matches the local clock, the wait is shortened. If theirs is
+// closer to the time before the jump, the wait starts over.
 func (c *Clock) Heard(theirs time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -22,9 +22,9 @@ var (
 	ErrHalfRestored = errors.New("restoring a backup was interrupted here")
 )
 
-// RestoringDir exists in a data directory for the whole of a restore. While it does, everything next to it came from
-// the backup and is not in use. Unpacking inside the data directory lets that be a mount point, or have a read-only
-// parent.
+// RestoringDir is the subdirectory of a data directory into which a backup is unpacked. While it exists, the restore
+// is unfinished, and the other files in the data directory came from the backup and are not in use. Unpacking there
+// works even if the data directory is a mount point or has a read-only parent.
 const RestoringDir = ".restoring"
 
 // CheckComplete returns [ErrHalfRestored] if a restore into home has not finished.

@@ -8,7 +8,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 )
 
-// hedgeDelay is how long a silent peer delays the request to the next one.
+// hedgeDelay is how long to wait for a peer's response before also asking the next peer.
 const hedgeDelay = 150 * time.Millisecond
 
 // Hedged asks the candidates in order, so that the document is usually sent only once. It moves on when a peer fails

@@ -18,8 +18,8 @@ func isLog(name string) bool {
 		name == "var/log/alternatives.log" || name == "var/cache/ldconfig/aux-cache"
 }
 
-// isScripts reports whether name is Alpine's tar archive of package scripts. Its entries carry the build time, but it
-// cannot be ignored like a log, because the scripts run during upgrades.
+// isScripts reports whether name is Alpine's tar archive of package scripts. The archive's timestamps differ in every
+// build, but its content must still be compared, because the scripts run during upgrades.
 func isScripts(name string) bool { return strings.TrimPrefix(name, "usr/") == "lib/apk/db/scripts.tar" }
 
 const maxScripts = 16 << 20

@@ -147,7 +147,8 @@ func (t *tree) link(parent *node, name string, e *entry) error {
 	return nil
 }
 
-// applyOpaque removes what lower layers have put into a directory.
+// applyOpaque applies an OCI opaque whiteout to the directory n: it removes the contents that come from layers below
+// layer.
 func (n *node) applyOpaque(layer int) {
 	maps.DeleteFunc(n.children, func(_ string, child *node) bool { return child.layer < layer })
 	for _, child := range n.children {

@@ -14,8 +14,8 @@ import (
 
 // Images is the guest server's only view of the node. Its methods take repository names as guests write them.
 type Images interface {
-	// List returns the newest image of up to n repositories whose names sort after the given name, in order. Each
-	// repository has all the words in its name or description.
+	// List returns the newest image of each of up to n repositories, sorted by name and starting after the name after.
+	// It includes only repositories whose name or description contains all of words.
 	List(ctx context.Context, words []string, after string, n int) ([]Image, error)
 	// Repository returns the named repository, or errHidden if guests may not see it.
 	Repository(ctx context.Context, name string) (Repository, error)

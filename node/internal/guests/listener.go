@@ -17,7 +17,8 @@ import (
 )
 
 const (
-	// maxConns and maxConnsPerAddress bound connections, most of which are idle, or wait.
+	// maxConns and maxConnsPerAddress limit open connections, in total and per client address. They exceed the request
+	// limits because most connections are idle or queued.
 	maxConns, maxConnsPerAddress = 4 * maxRequests, 16 * maxRequestsPerAddress
 	// maintenanceInterval is how often the daily usage is saved, and a failed listen is retried.
 	maintenanceInterval = 5 * time.Second

@@ -133,8 +133,8 @@ func (d *Server) handleBlob(q *request) error {
 	return nil
 }
 
-// handleReferrers lists referrers from the index that publish released with the image. For upstream images, clients
-// fall back to the tag schema.
+// handleReferrers serves the OCI referrers API from the referrers index that was published with the image. Upstream
+// images have no such index, so clients fall back to the OCI referrers tag schema.
 func (d *Server) handleReferrers(q *request) error {
 	subject := digest.Digest(q.lastSegment)
 	repo, err := d.repository(q)

@@ -14,8 +14,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/mirror"
 )
 
-// pulledCache briefly caches the exposed upstream repositories. Its lifetime is 20 times the duration of a reload, so
-// reloading takes at most 5% of the time.
+// pulledCache caches the list of upstream repositories that guests may pull. The list expires after 20 times as long
+// as it took to load, so reloading uses at most 5% of the time.
 type pulledCache struct {
 	mu      sync.Mutex
 	repos   map[string]*pulledRepo
@@ -107,7 +107,8 @@ func (p *pulledRepo) visibleImage(img mirror.PublicImage, file digest.Digest) (I
 	return Image{Name: p.name, Tag: img.Tag, Root: img.Root, Created: img.Checked, Local: p.name}, nil
 }
 
-// ByTag implements Repository. It hides tags that were only resolved, and whose layers are not stored.
+// ByTag returns the cached upstream image with the given tag. A tag whose digest is known but whose layers are not
+// stored is treated as missing.
 func (p *pulledRepo) ByTag(_ context.Context, tag string) (Image, error) {
 	i := slices.IndexFunc(p.images, func(img mirror.PublicImage) bool { return img.Tag == tag })
 	if i < 0 {
@@ -120,7 +121,7 @@ func (p *pulledRepo) ByTag(_ context.Context, tag string) (Image, error) {
 	return img, err
 }
 
-// ByBlob implements Repository.
+// ByBlob returns a cached upstream image that contains blob d and that guests may pull.
 func (p *pulledRepo) ByBlob(_ context.Context, d digest.Digest) (Image, error) {
 	why := errHidden
 	for _, with := range p.files()[d] {
@@ -133,7 +134,7 @@ func (p *pulledRepo) ByBlob(_ context.Context, d digest.Digest) (Image, error) {
 	return Image{}, why
 }
 
-// Tags implements Repository.
+// Tags returns up to n tags that guests may pull, in ascending order, starting after the tag after.
 func (p *pulledRepo) Tags(ctx context.Context, after string, n int) (tags []string) {
 	for _, img := range p.images {
 		if img.Tag <= after {
@@ -147,7 +148,7 @@ func (p *pulledRepo) Tags(ctx context.Context, after string, n int) (tags []stri
 	return tags[:min(n, len(tags))]
 }
 
-// Newest implements Repository.
+// Newest returns up to n tagged images that guests may pull, newest first. If there are none, the error says why.
 func (p *pulledRepo) Newest(ctx context.Context, n int) (found []Image, why error) {
 	why = errHidden
 	for _, one := range p.images {

@@ -74,7 +74,7 @@ func (r *releasedRepo) all() []*release {
 	return r.releases.all
 }
 
-// ByTag implements Repository.
+// ByTag returns the image currently released under tag, if guests may pull it.
 func (r *releasedRepo) ByTag(ctx context.Context, tag string) (Image, error) {
 	one, err := r.releaseByTag(tag)
 	if err != nil {
@@ -107,7 +107,7 @@ func (r *releasedRepo) releaseByTag(tag string) (*release, error) {
 	return all[i], nil
 }
 
-// ByBlob implements Repository.
+// ByBlob returns a released image that contains blob d and that guests may pull.
 func (r *releasedRepo) ByBlob(ctx context.Context, d digest.Digest) (Image, error) {
 	if b := r.deps.Blocks.OfRepository(r.author, r.repo); b != nil {
 		return Image{}, &blockedError{b.Reason}
@@ -133,7 +133,7 @@ func (r *releasedRepo) ByBlob(ctx context.Context, d digest.Digest) (Image, erro
 	return Image{}, why
 }
 
-// Tags implements Repository.
+// Tags returns up to n tags that guests may pull, in ascending order, starting after the tag after.
 func (r *releasedRepo) Tags(ctx context.Context, after string, n int) (tags []string) {
 	r.catalogue.mu.RLock()
 	all := slices.Collect(maps.Keys(r.releases.tags))
@@ -153,7 +153,7 @@ func (r *releasedRepo) Tags(ctx context.Context, after string, n int) (tags []st
 	return tags
 }
 
-// Newest implements Repository.
+// Newest returns up to n tagged releases that guests may pull, newest first. If there are none, the error says why.
 func (r *releasedRepo) Newest(ctx context.Context, n int) (found []Image, why error) {
 	if b := r.deps.Blocks.OfRepository(r.author, r.repo); b != nil {
 		return nil, &blockedError{b.Reason}
@@ -208,8 +208,8 @@ func (r *releasedRepo) visibleImage(ctx context.Context, one *release, byTag boo
 	}, nil
 }
 
-// cachedVerdict is a release's cached validation result. It expires when the validator's epoch changes, or after
-// verdictTTL because cosignatures age.
+// cachedVerdict is a release's cached validation result. It expires when the validator invalidates its own cache, or
+// after verdictTTL because witness cosignatures can become too old.
 type cachedVerdict struct {
 	accepted bool
 	epoch    int

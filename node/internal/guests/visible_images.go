@@ -49,7 +49,8 @@ type VisibleImages struct {
 	pulled  pulledCache
 }
 
-// Repository implements Images. The owner's repositories take precedence, even with a name such as bob/app.
+// Repository returns the repository that guests know as name. If a name such as bob/app matches both a repository of
+// the node's owner and one of another author, it returns the owner's.
 func (s *VisibleImages) Repository(ctx context.Context, name string) (Repository, error) {
 	first, rest, _ := strings.Cut(name, "/")
 	repo, err := s.releasedRepository(ctx, s.deps.Me.ID, name, name)
@@ -81,7 +82,8 @@ func (s *VisibleImages) showsPulled(name string) bool {
 	return slices.ContainsFunc(s.patterns, func(p pattern) bool { return p.first == host && p.matches(repo) }) && s.deps.Puller.IsThirdParty(name)
 }
 
-// List implements Images.
+// List returns the newest image of each of up to n repositories that guests may pull, sorted by name and starting
+// after the name after. A repository's name or description must contain all of words.
 func (s *VisibleImages) List(ctx context.Context, words []string, after string, n int) ([]Image, error) {
 	all, err := s.listReleased(ctx, s.deps.Me.ID, "", pattern{isPrefix: true}, words, after, n)
 	if err != nil {
@@ -111,7 +113,7 @@ func matchesAllWords(words []string, name, about string) bool {
 	return !slices.ContainsFunc(words, func(w string) bool { return !strings.Contains(name, w) && !strings.Contains(about, w) })
 }
 
-// Open implements Images.
+// Open opens the local blob d for serving to a guest.
 func (s *VisibleImages) Open(d digest.Digest) (*os.File, error) {
 	s.deps.Blobs.CheckLater(d)
 	return s.deps.Blobs.Open(d)
@@ -120,7 +122,8 @@ func (s *VisibleImages) Open(d digest.Digest) (*os.File, error) {
 // maxSigners limits the signers shown on an image's page.
 const maxSigners = 20
 
-// About implements Images. It lists only endorsers whom the owner trusts, because anyone can endorse an image.
+// About returns the README and signers for img's web page. It lists only endorsers whom the node's owner trusts,
+// because anyone can endorse an image.
 func (s *VisibleImages) About(img Image) (a About, err error) {
 	if img.Author == "" {
 		return a, nil

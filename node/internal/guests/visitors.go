@@ -44,7 +44,7 @@ func newVisitors(pulls int) *visitors {
 }
 
 type visitor struct {
-	alias    string        // stands for the address in statistics; it is random
+	alias    string        // random id that replaces the IP address in statistics
 	slots    chan struct{} // a token for each request that is being answered
 	limiter  *rate.Limiter
 	limit    int
@@ -119,8 +119,9 @@ func (v *visitor) allowRequest(cost int) (wait time.Duration) {
 	return time.Duration(cost) * time.Second / requestsPerSecond
 }
 
-// allowPull records a manifest request, and reports whether it begins a new pull and for which tag. If the hourly
-// limit is reached, it returns the time to wait. A HEAD begins no pull, but supplies the tag for the following GET.
+// allowPull counts a manifest request against the visitor's hourly pull limit. begins is true if the request starts a
+// new pull, and tag is then the tag being pulled. If the limit is reached, wait is the time until the next pull is
+// allowed. A HEAD request is not counted, but its tag is remembered for the GET by digest that follows.
 func (v *visitor) allowPull(p pullKey, isRoot, isHead bool) (begins bool, tag string, wait time.Duration) {
 	v.mu.Lock()
 	defer v.mu.Unlock()

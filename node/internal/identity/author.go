@@ -10,7 +10,8 @@ type Author struct {
 	Files AuthorFiles
 	// Again is set if the local log was lost and recreated from the first keys. Later entries must come from peers.
 	Again bool
-	// Given is set if peers may have the log from its first entry on, because the data was backed up.
+	// Given is set if peers may already have a copy of this author's log, even if it has only its first entry, because
+	// the data directory was backed up.
 	Given bool
 	// Restored is non-nil if the keys come from a backup. They must not sign until [Restored.Settle] is called.
 	Restored *Restored
@@ -19,7 +20,7 @@ type Author struct {
 // AuthorFiles stores the keys of this node's author. Each key is written to disk before any entry that names it is
 // signed, so Settle can recover from a crash at any point.
 type AuthorFiles interface {
-	// Next returns the key that the last key event committed to for the next key rotation.
+	// Next returns the successor key: the key that the author's log has declared in advance for the next key rotation.
 	Next() (ledger.Key, error)
 	// Upcoming returns the key that will follow Next. It returns the same key until Settle promotes that key to Next.
 	Upcoming() (ledger.Key, error)
@@ -27,8 +28,9 @@ type AuthorFiles interface {
 	Settle(ledger.KeyState) (ledger.Key, error)
 }
 
-// A KeyStager is an AuthorFiles that can replace both keys at once.
+// A KeyStager is an AuthorFiles that can replace the signing key and its successor key in one step.
 type KeyStager interface {
-	// Stage saves two new keys, in place of any that were staged before. Settle installs them once the log names them.
+	// Stage creates and saves a new signing key and its successor, without using them yet. They replace any keys from
+	// an earlier call. Settle activates them once the author's log records the key change.
 	Stage() (signing, next ledger.Key, err error)
 }

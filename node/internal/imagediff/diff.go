@@ -39,7 +39,7 @@ type DiffRequest struct {
 
 // Diff describes how the second of two images differs from the first.
 type Diff struct {
-	Answer    string         `json:"answer"` // the worst of all platforms: same, same files, same but for logs, or different
+	Answer    string         `json:"answer"` // overall result: same, same files, same but for logs, or different
 	From      string         `json:"from"`   // digest of the first image
 	To        string         `json:"to"`     // digest of the second image
 	Platforms []PlatformDiff `json:"platforms"`

@@ -21,9 +21,9 @@ import (
 // maxStatements limits how many attestation manifests, and how many layers of each, are searched for provenance.
 const maxStatements = 8
 
-// recipeOf returns how an image was built, from the first of these that names a source repository: embedded
-// provenance, referrers, logs, labels. Build arguments in embedded provenance apply even if it names no source. Unless
-// useNetwork is set, only local data is read.
+// recipeOf returns how an image was built. It tries the image's embedded provenance, its OCI referrers, attestations
+// in authors' logs and its labels, and uses the first that names a source repository. Build arguments from embedded
+// provenance apply even if it names no repository. Unless useNetwork is set, only local data is read.
 func (c *Comparer) recipeOf(ctx context.Context, img openImage, p platform, m manifest, useNetwork bool) recipe {
 	inside := img.provenanceIn(ctx, p.attestations)
 	inside.claimedBy = "BuildKit's provenance in the image"

@@ -8,7 +8,8 @@ import (
 	"github.com/dockchains/dockchain/node/transport"
 )
 
-// withClientFiles returns a context in which the API client opens paths for the node, if the client offers that.
+// withClientFiles returns a context in which files are opened through the API client instead of by the node's process,
+// if the client supports that.
 func withClientFiles(ctx context.Context) context.Context {
 	if dial, ok := api.LentFiles(ctx); ok {
 		ctx = transport.On(ctx, lent.Disk{Dial: dial})

@@ -112,7 +112,8 @@ func attachFunc(req images.PublishRequest) transport.Attach {
 	}
 }
 
-// registryAttachFunc is attachFunc in the form that transport.RegistryOptions takes.
+// registryAttachFunc returns a pointer to the callback that passes an image's attachments, such as signatures, to
+// req.Attach. transport.RegistryOptions takes it in this form.
 func registryAttachFunc(req images.PublishRequest) *transport.Attach {
 	if attach := attachFunc(req); attach != nil {
 		return &attach

@@ -63,7 +63,7 @@ func copyCheckpoint(ctx context.Context, from, to string) error {
 	return os.WriteFile(filepath.Join(to, checkpointFile), b, 0o600)
 }
 
-// copyLog writes the files of a log, the checkpoint last, as tiles.Export does.
+// copyLog copies an exported log from one directory to another. Like tiles.Export, it writes the checkpoint file last.
 func copyLog(ctx context.Context, from, to string) error {
 	d, err := transport.DiskOf(ctx).OpenDir(ctx, to, true)
 	if err != nil {

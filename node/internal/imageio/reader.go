@@ -55,7 +55,8 @@ func (r Reader) Read(
 	return img, errors.Join(err, h.Close())
 }
 
-// hashResult separates an altered image, which is a result, from an unreadable one, which is an error.
+// hashResult converts the outcome of hashing an image into a trustpolicy.Image. If err means that the image was
+// tampered with, it goes into the Altered field. Any other error is returned.
 func hashResult(p transport.Passed, err error) (trustpolicy.Image, error) {
 	if transport.IsAltered(err) {
 		return trustpolicy.Image{Altered: err}, nil
@@ -101,7 +102,8 @@ func fromEngine(ctx context.Context, ref string, report progressFunc) (trustpoli
 	return out, err
 }
 
-// engineResult converts the outcome of hashing an image in the Engine.
+// engineResult converts the outcome of hashing a Docker Engine image into a trustpolicy.Image. err goes into Altered
+// if the image was tampered with, and into Unread otherwise.
 func engineResult(img engine.Image, p transport.Passed, err error) trustpolicy.Image {
 	out := trustpolicy.Image{ID: img.ID, Names: img.Names, Origins: img.Origins, Root: p.Root.Digest, Configs: p.Configs}
 	if engine.IsAltered(err) {

@@ -18,7 +18,7 @@ import (
 // Timeouts for fetching a manifest or config. Both grow by the document's transfer time at minDocumentRate.
 const (
 	documentTimeout     = 5 * time.Second         // for one document, from any holder
-	documentPeerTimeout = 1500 * time.Millisecond // for one holder: others have the document too
+	documentPeerTimeout = 1500 * time.Millisecond // per peer; short, since another peer can be asked
 	minDocumentRate     = 256 << 10               // bytes a second
 )
 

@@ -66,8 +66,8 @@ func (f *Fetcher) newDelivery(s *preview, manifest digest.Digest) *delivery {
 	return d
 }
 
-// joinDelivery joins the delivery of image s that includes layer, or creates one. Call the returned function to leave
-// it.
+// joinDelivery returns the shared download of the platform of image s that contains layer, creating it if necessary.
+// The caller must call the returned function when it no longer needs the download.
 func (f *Fetcher) joinDelivery(s *preview, layer digest.Digest) (*transfers.Task[*delivery], func(), error) {
 	t, leave, ok := f.deliveries.Find(func(d *delivery) bool {
 		_, has := d.blobs[layer]
@@ -82,8 +82,8 @@ func (f *Fetcher) joinDelivery(s *preview, layer digest.Digest) (*transfers.Task
 		func(ctx context.Context, t *transfers.Task[*delivery]) error { return t.Value.run(ctx) })
 }
 
-// isStale reports whether d has finished and the image was requested again since d began. The new request needs a new
-// delivery, because an error of d may have been temporary.
+// isStale reports whether the download d has ended and a client has requested image s again since d began. That
+// request needs a new download, because d may have failed with a temporary error.
 func (d *delivery) isStale(s *preview) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -121,8 +121,8 @@ func ignoreMissing(err error) error {
 	return err
 }
 
-// Referenced returns the digests of attached documents by image, for the images that isKept accepts. For other images,
-// it deletes the records of documents whose blobs are gone.
+// Referenced maps each image for which isKept returns true to the digests of its attached documents, such as READMEs.
+// For all other images, it deletes the database records of documents whose blobs no longer exist.
 func (r *Documents) Referenced(isKept func(image digest.Digest) bool) (map[digest.Digest][]digest.Digest, error) {
 	needs := map[digest.Digest][]digest.Digest{}
 	for _, kind := range documentKinds {

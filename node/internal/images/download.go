@@ -107,7 +107,8 @@ func (d *download) fetchTorrentMap(ctx context.Context, c *Candidate) (image.Tor
 	return m, want.Digest, nil
 }
 
-// fetchMetadata gets what is needed to know an image: its torrent map, and its author's log.
+// fetchMetadata downloads the image's torrent map, which lists its blobs, and syncs its author's log. It returns the
+// map and the map's digest.
 func (d *download) fetchMetadata(ctx context.Context, c *Candidate) (image.TorrentMap, digest.Digest, error) {
 	m, mapDigest, err := d.fetchTorrentMap(ctx, c)
 	if err != nil {

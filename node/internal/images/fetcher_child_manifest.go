@@ -25,9 +25,9 @@ const (
 	torrentMapTimeout = 5 * time.Second
 )
 
-// platformOf handles a target that names a platform manifest by digest, and so has no release of its own. It returns
-// the released image that contains the manifest, and the manifest's platform. cause is the error of the failed release
-// lookup.
+// platformOf finds the released multi-platform image that contains the manifest which t names by digest. It returns
+// that image and the manifest's platform. Such a manifest has no release of its own, so the caller's lookup of t has
+// already failed with cause.
 func (f *Fetcher) platformOf(
 	ctx context.Context, t authorlog.Target, cause error,
 ) (in authorlog.Target, platform string, ok bool) {

@@ -265,7 +265,7 @@ func (f *Fetcher) findAmongPeers(
 	}
 }
 
-// queryDHT reads the record that the link's author put into the DHT.
+// queryDHT looks up the release for t's magnet link in the DHT, where its author stores it, and validates it.
 func (f *Fetcher) queryDHT(ctx context.Context, t authorlog.Target) (*Candidate, error) {
 	value, err := f.deps.Net.GetValue(ctx, peers.RecordKey(t.Magnet.Infohash, t.Author))
 	if err != nil {

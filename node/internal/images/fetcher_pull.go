@@ -16,7 +16,8 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// TrackPull adds req to the list of pulls. It returns nil for a peek.
+// TrackPull adds req to the node's list of recent pulls and returns the new entry. It returns nil if req only inspects
+// the image (req.Peek).
 func (f *Fetcher) TrackPull(req transfers.PullRequest, repo string) *transfers.TrackedPull {
 	if req.Peek {
 		return nil
@@ -24,7 +25,8 @@ func (f *Fetcher) TrackPull(req transfers.PullRequest, repo string) *transfers.T
 	return f.deps.Transfers.PullList.Begin(req, repo)
 }
 
-// RecordResolved records the answer to req in the list of pulls.
+// RecordResolved stores the outcome of resolving req's image name, got or err, in o, the request's entry in the list
+// of recent pulls. A successful request that only inspects the image is recorded as a tag lookup.
 func (f *Fetcher) RecordResolved(
 	req transfers.PullRequest, repo string, o *transfers.TrackedPull, got transfers.Pulled, err error,
 ) {
@@ -34,9 +36,9 @@ func (f *Fetcher) RecordResolved(
 	f.deps.Transfers.PullList.SetResolved(o, got, err)
 }
 
-// PullReleased resolves an author's image. It returns as soon as the manifests are stored and the release's verdict
-// accepts it. OpenReleased reads the layers while they arrive. Once they are complete the verdict is checked on the
-// content, and a refused image is no longer kept, seeded or opened.
+// PullReleased resolves a registry client's pull of an image that an author released. It returns once the manifests
+// are stored and the release is validated. The client then streams the layers through OpenReleased. When the layers
+// are complete they are verified against the release, and an image that fails is no longer kept, seeded or served.
 //
 // Concurrent pulls of an image share one download, which continues for a while after the last client leaves.
 func (f *Fetcher) PullReleased(ctx context.Context, req transfers.PullRequest) (transfers.Pulled, error) {
@@ -66,7 +68,8 @@ func (f *Fetcher) pullLatest(
 	}
 }
 
-// pullCurrent pulls the release that a name has now. Its layers come when the client asks for them.
+// pullCurrent resolves a name to its current release and fetches the manifests. Layers are downloaded only when the
+// client requests them.
 func (f *Fetcher) pullCurrent(
 	ctx context.Context, req transfers.PullRequest, t authorlog.Target, o *transfers.TrackedPull,
 ) (image.Descriptor, error) {
@@ -151,8 +154,9 @@ func (f *Fetcher) localRoot(ctx context.Context, t authorlog.Target, c *Candidat
 	return RootOf(held.Map), true, nil
 }
 
-// localDocument returns the descriptor of the manifest that t names by digest, if it is part of a local or previewed
-// image. This finds platform manifests, which have no release of their own.
+// localDocument returns the descriptor of the manifest that t names by digest, if it belongs to an image whose
+// manifests this node has fetched. This finds the per-platform manifests of an index, which have no release of their
+// own.
 func (f *Fetcher) localDocument(ctx context.Context, t authorlog.Target) (image.Descriptor, bool) {
 	if t.Magnet != nil || t.Ref.Digest == "" {
 		return image.Descriptor{}, false
@@ -176,8 +180,8 @@ func (f *Fetcher) localDocument(ctx context.Context, t authorlog.Target) (image.
 	return image.Descriptor{MediaType: doc.MediaType, Digest: t.Ref.Digest, Size: int64(len(b))}, true
 }
 
-// recordPullSource attributes the bytes of a pull by digest. A local image counts as read from disk. Otherwise o is
-// attached to the image's preview, to be credited with the layer downloads that follow.
+// recordPullSource records, in the statistics of pull o, where the image with manifest d comes from. A stored image
+// counts as read from disk. Otherwise, the image's upcoming layer downloads are counted towards o.
 func (f *Fetcher) recordPullSource(o *transfers.TrackedPull, name string, d digest.Digest) {
 	if o == nil {
 		return
@@ -243,8 +247,8 @@ func (f *Fetcher) OpenReleased(
 	return c, nil
 }
 
-// openDocument opens a manifest or config of a previewed image, if the release is still valid. It downloads the
-// document again if it was evicted.
+// openDocument opens the manifest or config d of image s, if the image's release is still valid. It downloads d again
+// if it was evicted.
 func (f *Fetcher) openDocument(ctx context.Context, s *preview, d digest.Digest) (transfers.Content, error) {
 	t, c := s.release()
 	ih, err := infohashOf(c.Release)

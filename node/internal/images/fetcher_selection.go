@@ -89,9 +89,9 @@ func (f *Fetcher) selectLocal(
 	return f.deps.Seeder.localSubset(ctx, ih, d)
 }
 
-// registerSelection adds a downloaded platform to the inventory. The blob digests are already verified; it also checks
-// the layers' infohashes against m, because peers request layers by them. It returns nil if the whole image is now
-// local, which the caller must register.
+// registerSelection adds the downloaded platform p of an image to the inventory. The caller has verified the blobs'
+// digests. registerSelection also checks their infohashes against m, because peers request layers by infohash. If all
+// platforms are now stored, it returns nil and the caller must register the whole image.
 func (f *Fetcher) registerSelection(
 	ctx context.Context, c *Candidate, m image.TorrentMap, mapDigest digest.Digest, p *selection,
 ) (*LocalImage, error) {

@@ -30,8 +30,8 @@ func (f *Fetcher) localShares(t authorlog.Target) (places []store.EntryAt, err e
 	return places, err
 }
 
-// fetchParentIndex handles a share of one platform of an upstream tag. It downloads the tag's index and checks that it
-// lists the shared manifest, because anyone could claim that it does.
+// fetchParentIndex verifies a log entry that shares one platform of a multi-platform upstream image. It downloads the
+// image's index and checks that it lists the shared manifest, because the entry's author could be lying.
 func (f *Fetcher) fetchParentIndex(ctx context.Context, c *Candidate, report func(transfers.Progress)) error {
 	if c.Share == nil || c.Share.Index == nil {
 		return nil

@@ -148,7 +148,8 @@ type Previewed struct {
 	Holders []peer.ID // peers known to have the image
 }
 
-// Previewed returns the previewed or local release of name (AUTHOR-ID/REPO) that contains manifest.
+// Previewed returns the release in the repository name (AUTHOR-ID/REPO) that contains manifest. It considers stored
+// images, and images whose manifests a registry client has recently read.
 func (f *Fetcher) Previewed(ctx context.Context, name string, manifest digest.Digest) (Previewed, bool) {
 	if s, ok := f.previews.find(name, manifest); ok {
 		_, c := s.release()

@@ -45,8 +45,8 @@ type PingableEngine interface {
 type Loading struct {
 	Name     string // REPO:TAG; empty to load the image untagged
 	Platform string // empty for the Engine's native platform
-	// Yields reports whether Name may be taken from the image that has it now, which digests identify. Nil always
-	// allows it.
+	// Yields reports whether the tag Name may be moved away from the Docker image that currently has it. digests
+	// identify that image. If Yields is nil, the tag may always be moved.
 	Yields   func(digests []digest.Digest) bool
 	Progress func(done, total int64)
 }
@@ -83,7 +83,7 @@ type LoaderDeps struct {
 	Seeder  *Seeder
 }
 
-// A Loader loads images into the Docker Engine without taking a name from an unrelated image.
+// A Loader loads images into the Docker Engine. It avoids overwriting a Docker tag that belongs to an unrelated image.
 type Loader struct {
 	deps LoaderDeps
 	Log  *slog.Logger

@@ -13,7 +13,7 @@ import (
 type NamedImage struct {
 	Author  ledger.AuthorID // signer of the release or share
 	Release *ledger.Release
-	Share   *ledger.Share // nil for a release; otherwise Release is the share's
+	Share   *ledger.Share // nil for a release; if set, Release is derived from it
 	// ByName is set if the user requested the shared image by its upstream name, rather than by magnet link.
 	ByName bool
 }

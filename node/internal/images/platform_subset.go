@@ -52,7 +52,8 @@ func decodeSubset(b []byte) (rec subsetRecord, err error) {
 	return rec, err
 }
 
-// subsetOf returns a partial LocalImage that covers the given manifests, even if they make up the whole image.
+// subsetOf returns a LocalImage with only the blobs that the given platform manifests need. The result is marked as
+// partial even if manifests includes every platform.
 func subsetOf(rec store.Held, m image.TorrentMap, all []platformManifest, manifests []digest.Digest) *LocalImage {
 	p := &PlatformSubset{FullMap: m, platformManifests: all, manifests: manifests}
 	hold := &LocalImage{Record: rec, Map: m, Subset: p}

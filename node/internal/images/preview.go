@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// maxPreviews is the capacity of the preview cache.
+	// maxPreviews limits the cache of images whose manifests and configs were fetched for registry clients.
 	maxPreviews = 256
 	// samePullWindow is how long after a manifest request a layer request counts as part of the same pull.
 	samePullWindow = 30 * time.Second

@@ -74,8 +74,8 @@ func (p *Publisher) appendProposalLocked(
 	return out, proved, errors.Join(err, p.deps.Signer.IndexOwn(ctx, proved))
 }
 
-// announceRelease registers and announces the image of a proposed release that is now signed. The image was imported
-// with the proposal.
+// announceRelease registers and announces the image of release e, once enough key holders have signed it. The image's
+// blobs were already imported when the release was proposed.
 func (p *Publisher) announceRelease(ctx context.Context, e *ledger.Entry, proved *ledger.Proved) error {
 	defer p.deps.Blobs.Lease()()
 	if err := p.deps.Seeder.RestoreOwnReleases(ctx); err != nil {

@@ -99,8 +99,9 @@ func (p *Publisher) isManifestReleased(ctx context.Context, ref image.Ref, d dig
 	return false, nil
 }
 
-// releaseAttached releases the direct and indirect referrers of subjects, taken from ref's repository and from others.
-// It returns their number. The caller holds referrersMu, and must wait on announcing.
+// releaseAttached publishes the referrers of subjects, such as signatures, and their referrers in turn. It collects
+// them from ref's repository and the other given sources, and returns their number. The caller must hold referrersMu,
+// and must wait on announcing for the background announcements.
 func (p *Publisher) releaseAttached(
 	ctx context.Context, ref image.Ref, others referrerSources, subjects []digest.Digest, announcing *sync.WaitGroup,
 ) (n int, err error) {
@@ -197,9 +198,9 @@ func (p *Publisher) isReleased(ctx context.Context, repo string, t Tagged) bool 
 	return err == nil && rec.Revoked == "" && rec.Digest == t.Root.Digest && len(p.deps.Seeder.Inventory.WithBlob(rec.Digest)) > 0
 }
 
-// buildReferrersIndex builds the referrers index of subject. It lists the previous index's entries that were not
-// deleted, even if the registry no longer has them, followed by pushed. Root is empty if there never were any
-// referrers.
+// buildReferrersIndex builds the OCI index that lists the referrers of subject. It keeps the previous index's entries
+// unless they were explicitly deleted, even if the local registry no longer has them, and appends pushed. The result's
+// Root is empty if subject never had referrers.
 func (p *Publisher) buildReferrersIndex(
 	ctx context.Context, ref image.Ref, subject digest.Digest, pushed []image.Descriptor,
 ) (attachment, error) {

@@ -18,7 +18,7 @@ import (
 
 type localCheckKey struct{}
 
-// WithLocalCheck makes a fetch hash the blobs that are already stored, so that its verdict covers them too.
+// WithLocalCheck returns a context that makes a fetch also verify the digests of blobs that are already stored.
 func WithLocalCheck(ctx context.Context) context.Context {
 	return context.WithValue(ctx, localCheckKey{}, true)
 }
@@ -72,8 +72,9 @@ func (s *Seeder) OnTorrentRequested(ih metainfo.Infohash) {
 	}
 }
 
-// WithdrawBlob closes the torrents that have a damaged blob open. It returns the images that were complete, for
-// [Fetcher.Refetch]. They stay in the inventory, so their other blobs are still served.
+// WithdrawBlob closes the torrents that have the damaged blob d open. It returns the formerly complete images that
+// contain d, for [Fetcher.Refetch] to repair. Those images stay in the inventory, so their other blobs are still
+// served.
 func (s *Seeder) WithdrawBlob(d digest.Digest) (incomplete []metainfo.Infohash) {
 	if s.deps.Swarm == nil {
 		return nil
@@ -116,8 +117,8 @@ func (f *Fetcher) refetch(ctx context.Context, ih metainfo.Infohash) error {
 	return err
 }
 
-// canDeliver reports whether the blobs below a stored manifest are on the disk, or will be fetched when a client reads
-// them. t names the manifest by digest.
+// canDeliver reports whether this node can serve all blobs of the stored manifest that t names by digest, either from
+// disk or by downloading them on demand.
 func (f *Fetcher) canDeliver(t authorlog.Target) bool {
 	seeder := f.deps.Seeder
 	all := seeder.Inventory.WithBlob(t.Ref.Digest)

@@ -103,8 +103,9 @@ func (s *Seeder) Run(ctx context.Context) {
 	wg.Wait()
 }
 
-// CheckLeak returns an error if publishing root would leak layers of a private network. layers lists the allowed
-// digests, separated by commas. If it is empty, allowAll skips the check.
+// CheckLeak returns an error if publishing the image root would expose layers of a private network. layers is a
+// comma-separated list of digests that the user allows anyway. The check is skipped if allowAll is true and layers is
+// empty.
 func (s *Seeder) CheckLeak(ctx context.Context, root digest.Digest, allowAll bool, layers string) error {
 	if allowAll && layers == "" || s.deps.LeakCheck == nil {
 		return nil

@@ -29,7 +29,8 @@ func (s *Seeder) Touch(root digest.Digest) {
 	s.accessTimes.at[root] = s.deps.Clock.Now()
 }
 
-// LastAccess returns when an image was last used. It returns otherwise if no later use is recorded.
+// LastAccess returns the later of two times: the last recorded use of the image root, and the argument named
+// otherwise.
 func (s *Seeder) LastAccess(root digest.Digest, otherwise time.Time) time.Time {
 	s.accessTimes.mu.Lock()
 	at, ok := s.accessTimes.at[root]

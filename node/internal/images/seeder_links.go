@@ -12,7 +12,7 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// ErrMapMismatch: the torrent map does not describe the image.
+// ErrMapMismatch means that the blobs listed in a release's torrent map differ from those in the image.
 var ErrMapMismatch = errors.New("its torrent map lists other blobs than the image has")
 
 // Swarm is the part of the BitTorrent client that seeding and fetching use.
@@ -37,7 +37,7 @@ type holderLister interface {
 	Holders(key []byte, max int) []string
 }
 
-// HoldersOf are addresses of up to max other nodes that are known to have an image.
+// HoldersOf returns the addresses of up to max other nodes that are known to have image ih.
 func (s *Seeder) HoldersOf(ih metainfo.Infohash, max int) []string {
 	if net, ok := s.deps.Net.(holderLister); ok {
 		return net.Holders(peers.InfohashKey(ih), max)

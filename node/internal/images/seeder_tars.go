@@ -30,8 +30,8 @@ import (
 const maxCompressionRatio = 50
 
 // Tar describes the uncompressed content of a gzip layer. Computing it takes a full decompression, so it is cached in
-// a file that may be deleted at any time. The file holds the windows of package gzipat, the Tar as JSON, and the
-// JSON's offset (8 bytes).
+// a file that may be deleted at any time. The file has three parts: the deflate windows that package gzipat needs to
+// seek in the layer, the Tar as JSON, and the JSON's offset (8 bytes).
 type Tar struct {
 	Digest digest.Digest       `json:"digest"`
 	Size   int64               `json:"size"`

@@ -37,7 +37,7 @@ func (s *Seeder) ReadBlob(d digest.Digest, limit int64) ([]byte, error) {
 	return b, nil
 }
 
-// ReadDocument is the image.Getter over the blob store.
+// ReadDocument reads the manifest, index or config d from the blob store. It is an image.Getter.
 func (s *Seeder) ReadDocument(_ context.Context, d image.Descriptor) ([]byte, error) {
 	return s.ReadBlob(d.Digest, image.MaxManifest)
 }
@@ -223,8 +223,8 @@ func (s *Seeder) RegisterSigned(ctx context.Context, m image.TorrentMap, mapDige
 	}
 }
 
-// seed opens a held image to ordinary BitTorrent clients; nodes find its layers
-// through ResolveTorrent.
+// seed starts seeding a local image's torrent to ordinary BitTorrent clients. Dockchain nodes do not need this: they
+// request single layers, which ResolveTorrent finds on demand.
 func (s *Seeder) seed(ctx context.Context, hold *LocalImage) error {
 	if hold.Subset != nil {
 		return nil // only nodes ask for single layers

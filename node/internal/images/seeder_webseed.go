@@ -74,7 +74,7 @@ type memoryFile struct{ *bytes.Reader }
 
 func (memoryFile) Close() error { return nil }
 
-// TorrentFile is the .torrent file of an image that is seeded.
+// TorrentFile returns the .torrent file of the seeded image with the given torrent name.
 func (s *Seeder) TorrentFile(ctx context.Context, name string) ([]byte, error) {
 	hold, err := s.servableImage(ctx, name)
 	if err != nil {

@@ -82,7 +82,8 @@ func (u *Updater) chunkList(ctx context.Context, d digest.Digest) (chunks.List, 
 	return l, nil
 }
 
-// requeueIfCanceled queues layer d for background chunking if ctx was canceled, except by errNoCommonChunks.
+// requeueIfCanceled queues layer d to have its chunk list computed in the background if ctx was canceled. It does not
+// if the cause is errNoCommonChunks, which means that d is useless for the current download.
 func (u *Updater) requeueIfCanceled(ctx context.Context, d digest.Digest) {
 	if ctx.Err() != nil && !errors.Is(context.Cause(ctx), errNoCommonChunks) {
 		u.enqueueChunking(d)

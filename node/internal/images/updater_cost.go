@@ -12,9 +12,9 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// Cost returns how many bytes of img a user of the previous release must download. That is the repository's last
-// release stored before the given time, preferably of the same tag. Cost returns 0 if there is none or ctx ends. The
-// chunk lists that it computes are cached for peers.
+// Cost returns how many bytes someone who has the previous release must download to update to img. The previous
+// release is the repository's last one stored before the given time, preferably with the same tag. Cost returns 0 if
+// there is none or ctx ends. It caches the chunk lists that it computes, to serve them to peers.
 func (u *Updater) Cost(
 	ctx context.Context, author ledger.AuthorID, repo, tag string, img *image.Image, before time.Time,
 ) (n int64) {
@@ -57,8 +57,9 @@ func (u *Updater) Cost(
 	return n
 }
 
-// previousImage returns the newest local image of tag other than current, or else the newest image of the repository.
-// It ignores images stored after before, and returns nil rather than current.
+// previousImage returns the local image that current most likely replaces: the newest other image with the same tag,
+// or else the repository's newest image. Images stored later than the time before are ignored. It returns nil if the
+// result would be current itself.
 func (u *Updater) previousImage(
 	ctx context.Context, author ledger.AuthorID, repo, tag string, current digest.Digest, before time.Time,
 ) (last *LocalImage) {

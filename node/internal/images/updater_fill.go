@@ -89,8 +89,8 @@ func (u *Updater) hasLists() bool {
 	return len(u.sketches) > 0
 }
 
-// orderBases returns the layers to copy chunks from: first old, the repository's layers, then others similar to
-// wanted.
+// orderBases returns the local layers to copy chunks from, in order. The layers in old, from the same repository, come
+// first. Other layers whose content resembles wanted follow.
 func (u *Updater) orderBases(old []digest.Digest, wanted chunks.Sketch) []digest.Digest {
 	for _, d := range u.similarLayers(wanted) {
 		if !slices.Contains(old, d) {
@@ -112,7 +112,7 @@ type layerFiller struct {
 	buf     []byte
 }
 
-// copyFromLayers copies out of one layer after another until nothing is missing.
+// copyFromLayers copies matching chunks from each of the given local layers in turn, until the new layer is complete.
 func (f *layerFiller) copyFromLayers(ctx context.Context, layers []digest.Digest) error {
 	for _, d := range layers {
 		if f.wanted.Left() == 0 || ctx.Err() != nil {
@@ -193,7 +193,7 @@ func (f *layerFiller) copyChunks(ctx context.Context, d digest.Digest, all []chu
 	return nil
 }
 
-// maxReadSize is how much is read at one time, at most.
+// maxReadSize limits a single read when copying chunks from a local layer, in bytes.
 const maxReadSize = 1 << 20
 
 // contiguousChunks returns how many leading chunks are adjacent in both source and destination, up to maxReadSize

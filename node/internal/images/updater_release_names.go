@@ -16,8 +16,8 @@ type taggedImage struct {
 	tags []string
 }
 
-// releaseNames caches the names under which one author, the one queried last, released the local images. Without it,
-// each release would cost one log read per local image.
+// releaseNames caches the repositories and tags under which an author released the local images. It holds only the
+// most recently queried author. Without it, each new release would need one log read per local image.
 type releaseNames struct {
 	mu         sync.Mutex
 	author     ledger.AuthorID

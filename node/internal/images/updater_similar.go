@@ -14,8 +14,9 @@ import (
 const (
 	// maxBaseImages is how many of a repository's newest images are searched for reusable chunks.
 	maxBaseImages = 4
-	// maxBaseLayers limits the local layers that one delta update copies from. minSimilarity is how many of the 64
-	// sketch hashes a layer of another repository must share with the new layer.
+	// maxBaseLayers limits the local layers that one delta update copies from. A layer from another repository
+	// qualifies only if its similarity sketch, a sample of 64 hashes, shares at least minSimilarity with the new
+	// layer's.
 	maxBaseLayers = 16
 	minSimilarity = 4
 )

@@ -89,7 +89,7 @@ type documentGetter interface {
 	Get(ctx context.Context, doc images.SignedDocument, infohash string) ([]byte, error)
 }
 
-// A fetcher downloads whole images.
+// A fetcher downloads complete images, as opposed to the single pieces that containers wait for.
 type fetcher interface {
 	Fetch(context.Context, images.FetchRequest, pull.Options) (images.Fetched, error)
 }

@@ -89,7 +89,8 @@ func newDownloader(s *Starter) *downloader {
 	}
 }
 
-// enqueue queues a piece. If waits is set, the caller must call leave afterwards. Otherwise enqueue returns nil when
+// enqueue queues a piece of layer c for download. waits is true if a reader is blocked on the piece; the caller must
+// then call leave when it stops waiting. If waits is false, the piece is only a prefetch, and enqueue returns nil when
 // the queue is full.
 func (d *downloader) enqueue(c *pendingLayer, piece int, waits bool) *wantedPiece {
 	d.mu.Lock()
@@ -252,7 +253,8 @@ func (d *downloader) downloadFrom(p peer.ID) error {
 	return nil
 }
 
-// next chooses further pieces to request from p. Pieces that containers wait for may exceed the window.
+// next chooses further pieces to request from p, keeping the outstanding bytes within requestWindow. Pieces that a
+// container is waiting for may exceed that limit.
 func (d *downloader) next(
 	p peer.ID, asked []*wantedPiece,
 ) (more []*wantedPiece, requests []request, changed <-chan struct{}) {

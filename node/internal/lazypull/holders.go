@@ -70,8 +70,8 @@ func (s *Starter) prepareFetch(ctx context.Context, p *mountPlan, missing []*lay
 	return st, nil
 }
 
-// findHolders probes peers until enough of them have all the layers, or none are left. It also returns the first
-// read order that a peer sends.
+// findHolders probes peers until it has found enough that have all the layers, or has asked them all. It also returns
+// the first prefetch hint that a peer sends: the pieces that a container of this image read at startup.
 func (s *Starter) findHolders(
 	ctx context.Context, infohash string, manifest digest.Digest, layers []digest.Digest, enough int,
 ) (holders []peer.ID, order []byte) {

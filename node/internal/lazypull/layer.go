@@ -128,8 +128,8 @@ func (s *Starter) put(all ...*layer) error {
 	return nil
 }
 
-// replan publishes a new version of the mount plan after s.layers has changed, and cancels unneeded downloads. The
-// caller holds mu.
+// replan notifies the mount service that the set of layers to mount has changed, and cancels downloads that are no
+// longer needed. The caller must hold mu.
 func (s *Starter) replan() {
 	s.version++
 	s.cancelUnneeded()

@@ -24,8 +24,8 @@ type layerMetadata struct {
 	seekPoints []gzipat.Checkpoint
 }
 
-// metadataOf computes the metadata of a local layer and caches it. It works on at most one tar and one gzip file at
-// a time.
+// metadataOf indexes the local layer d and caches the result. At most one uncompressed layer and one gzip layer are
+// indexed at a time.
 func (ps *pieceServer) metadataOf(ctx context.Context, d digest.Digest) (layerMetadata, error) {
 	if m, ok := ps.cachedMetadata(d); ok {
 		return m, m.err

@@ -22,7 +22,8 @@ import (
 const (
 	// maxReadAhead limits the read-ahead for a container's sequential reads, in bytes.
 	maxReadAhead = 8 << 20
-	// shortReadTimeout is the timeout for a layer's reads after one has timed out, until a peer sends a piece again.
+	// shortReadTimeout makes reads of a layer fail fast once one read has timed out. It replaces the normal timeout
+	// until a peer sends a piece again.
 	shortReadTimeout = 2 * time.Second
 )
 
@@ -156,7 +157,8 @@ func (s *Starter) refreshHolders(c *pendingLayer) {
 	})
 }
 
-// failRead logs and records that a container's read of layer c timed out. It does so once until a piece arrives.
+// failRead logs and records that a container's read of layer c timed out. Further timeouts are not reported until a
+// piece has arrived.
 func (s *Starter) failRead(c *pendingLayer, waited time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -36,9 +36,9 @@ type mountPlan struct {
 	layers   []*layer // base layer first
 }
 
-// Prepare mounts the layers of a released image while podman waits for its manifest. If that is not possible, podman
-// pulls normally, and Fetches reports why. Prepare fails only if podman would reuse a mounted layer that is not
-// verified yet, and this image may not rely on it.
+// Prepare mounts the layers of a released image while podman waits for its manifest, so that containers can start
+// before the download ends. If mounting is not possible, podman pulls normally and Fetches reports why. Prepare
+// returns an error only to keep podman from reusing a layer that is mounted for another image and not yet verified.
 func (s *Starter) Prepare(ctx context.Context, name string, manifest image.Descriptor) error {
 	s.mu.Lock()
 	idle := !s.service.isRunning() && len(s.layers) == 0
@@ -184,7 +184,9 @@ func (s *Starter) signedIndexes(ctx context.Context, p *mountPlan) (images.Index
 	return images.DecodeIndexes(b)
 }
 
-// checkAuthorSuffices returns an error unless containers may read layers that only the author's signature covers.
+// checkAuthorSuffices returns an error unless the author's signature is enough to run the image in p lazily.
+// Containers then read layers before their digests can be verified, relying only on piece hashes that the author
+// signed.
 func (s *Starter) checkAuthorSuffices(p *mountPlan) error {
 	if !s.deps.Approver.AuthorSuffices(p.name, p.Author) {
 		return errors.New("your rules need the signatures of others, which count only for the whole image")
@@ -226,8 +228,8 @@ func (s *Starter) addMounts(all []*layer, st *lazyFetch) (err error) {
 	return s.put(all...)
 }
 
-// conflicts reports whether the mounted layer known has the digest of l, but may show other contents than l's author
-// signed. The caller holds mu.
+// conflicts reports whether the already mounted layer known is unsafe to reuse for l: both claim the same digest, but
+// known's content may differ from what l's author signed. The caller must hold mu.
 func (s *Starter) conflicts(known, l *layer) bool {
 	if known.Digest != l.Digest || known.Broken != "" {
 		return false
@@ -259,8 +261,9 @@ func (s *Starter) awaitMounts(ctx context.Context, all []*layer) error {
 	return cmp.Or(err, failed)
 }
 
-// awaitVerified waits until podman can reuse no unverified layer for p's remaining layers, those above the mounted
-// ones. Layers of the same author are exempt if that author may be pulled lazily.
+// awaitVerified keeps podman from reusing another image's unverified layer for the image in p. It skips the first
+// mounted layers of p, and for the others waits until no unverified mount matches them. Mounts from the same author
+// are exempt if lazy pulls are allowed for that author.
 func (s *Starter) awaitVerified(ctx context.Context, p *mountPlan, mounted int) error {
 	mayRely := s.checkAuthorSuffices(p) == nil
 	other := ""

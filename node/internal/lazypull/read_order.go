@@ -20,14 +20,16 @@ import (
 const orderKey = "order/"
 
 const (
-	// maxOrderPieces and maxOrderBytes limit the length and the encoded size of a read order.
+	// maxOrderPieces and maxOrderBytes limit the length and encoded size of the list of pieces that a container read
+	// at startup.
 	maxOrderPieces = 2048
 	maxOrderBytes  = maxOrderPieces * 6
-	// startupWindow is how long after podman's pull a container's reads are recorded in the read order.
+	// startupWindow is how long after podman's pull a container's reads count as startup reads, which are recorded for
+	// later pulls to prefetch.
 	startupWindow = 30 * time.Second
-	// maxPrefetchBytes limits the bytes prefetched for one read order.
+	// maxPrefetchBytes limits the bytes prefetched because an earlier container of the image read them at startup.
 	maxPrefetchBytes = 512 << 20
-	// maxOrders limits the number of stored read orders.
+	// maxOrders limits the number of images whose containers' startup reads are stored.
 	maxOrders = 1000
 )
 
@@ -40,7 +42,7 @@ func encodeOrder(all []pieceRef) (b []byte) {
 	return b
 }
 
-// decodeOrder parses a read order, stopping at the first invalid entry.
+// decodeOrder parses the list of pieces that a container read at startup. It stops at the first invalid entry.
 func decodeOrder(b []byte) (all []pieceRef) {
 	for len(all) < maxOrderPieces {
 		layer, n := binary.Uvarint(b)
@@ -56,7 +58,8 @@ func decodeOrder(b []byte) (all []pieceRef) {
 	return all
 }
 
-// orderOf returns the read order recorded for an image. It hides images that this node may not serve.
+// orderOf returns the encoded list of pieces that a container of the image read at startup. It reveals nothing about
+// images that this node may not serve.
 func (s *Starter) orderOf(manifest digest.Digest) (order []byte, err error) {
 	s.mu.Lock()
 	isComing := s.active[manifest] != nil
@@ -100,8 +103,8 @@ func (s *Starter) prefetch(ctx context.Context, st *lazyFetch) {
 	}
 }
 
-// recordReads adds the pieces that containers read for the first time to their images' read orders. The caller holds
-// mu.
+// recordReads adds pieces that containers read for the first time to each image's list of startup reads, which later
+// pulls prefetch. The caller must hold mu.
 func (s *Starter) recordReads(all []PieceRequest) {
 	for manifest, st := range s.active {
 		before, isRead := len(st.read), false

@@ -104,8 +104,8 @@ func (c Checker) privateLayers(root digest.Digest) (leaks []leak, _ error) {
 	return slices.DeleteFunc(leaks, func(l leak) bool { return len(l.networks) == 0 }), nil
 }
 
-// availableLayers returns the digests and diff IDs of the layers that the target's audience can get already: from
-// releases in that network or an open one, or from public registries.
+// availableLayers returns the digests and diff IDs of the layers that members of the network c.Target can already
+// download: from releases in that network or an open one, or from public registries.
 func (c Checker) availableLayers(ctx context.Context) (map[digest.Digest]bool, error) {
 	available := map[digest.Digest]bool{}
 	open := slices.DeleteFunc(slices.Clone(c.Others), func(n Network) bool { return n.Private })

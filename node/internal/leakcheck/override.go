@@ -12,8 +12,8 @@ import (
 // minDigits is the length of the shortest digest that names a layer, as Docker prints it.
 const minDigits = 12
 
-// withoutAllowed removes the leaks that the user allowed: digests or diff IDs of layers, separated by commas.
-// A name that matches no leak allows nothing, so one list can serve several images.
+// withoutAllowed returns leaks without the layers in allowed, a comma-separated list of digests or diff IDs. Items
+// that match no leak are ignored, so one list can be used for several images.
 func withoutAllowed(leaks []leak, allowed string) ([]leak, error) {
 	if allowed == "" {
 		return leaks, nil

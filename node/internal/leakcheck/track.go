@@ -14,7 +14,8 @@ import (
 // layersSuffix is appended to a network's name to form the file name of its members.LayerFile.
 const layersSuffix = ".layers"
 
-// Track lists the current and future layers of a private network's store, in a file in dir.
+// Track records the layers in a private network's blob store in a file in dir, and keeps adding new ones. Other
+// networks check that file before they publish an image.
 func Track(dir, network string, store *blobs.Store, log *slog.Logger) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err

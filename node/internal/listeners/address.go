@@ -9,9 +9,9 @@ import (
 	"github.com/dockchains/dockchain/p2p"
 )
 
-// ServedAddr returns the address to listen on so that other machines can use the registry configured at addr, or "" if
-// its port cannot be shared with them. The result keeps is true if addr itself stays reserved for users who log in
-// over TLS, and only the machine's other addresses serve anonymous clients.
+// ServedAddr returns the address to listen on so that other machines can reach the registry configured at addr. It
+// returns "" if the port cannot be shared with them. If keeps is true, addr itself continues to require TLS and a
+// login, and anonymous clients must use the machine's other addresses.
 func ServedAddr(addr string, hasTLS bool) (where string, keeps bool) {
 	host, port, err := net.SplitHostPort(addr)
 	if err != nil {

@@ -37,7 +37,7 @@ func ParseLoginPolicy(loginsFor string, hasUsers bool) (*LoginPolicy, error) {
 	}
 }
 
-// IsGuest reports whether the client of req may not use the logins.
+// IsGuest reports whether the client of req is barred from using this node's credentials for upstream registries.
 func (p *LoginPolicy) IsGuest(req *http.Request) bool {
 	return !api.IsLoader(req.Context()) && (p.denyAll || !slices.Contains(p.allowed, api.UserOf(req.Context())))
 }
@@ -51,7 +51,8 @@ type Guests struct {
 	Admit AdmitFunc
 }
 
-// AdmitGuest calls g.Admit.
+// AdmitGuest checks, by calling g.Admit, that an image can be pulled without this node's registry credentials. It
+// returns the context for the pull.
 func (g Guests) AdmitGuest(ctx context.Context, name, reference string) (context.Context, error) {
 	return g.Admit(ctx, name, reference)
 }

@@ -15,7 +15,7 @@ import (
 // maxRefused limits how many refused addresses are logged.
 const maxRefused = 1000
 
-// RangeFilter admits clients from the served ranges, from this machine and from its containers.
+// RangeFilter restricts registry access to clients in the configured IP ranges, on this machine, or in its containers.
 type RangeFilter struct {
 	ranges     Ranges
 	containers func() Ranges
@@ -30,7 +30,8 @@ func NewRangeFilter(ranges Ranges, log *slog.Logger) *RangeFilter {
 	return &RangeFilter{ranges: ranges, containers: containerNetworks, log: log}
 }
 
-// Guard returns a handler that refuses browsers and clients that are not served, and passes the rest to next.
+// Guard returns a handler that rejects web browsers and clients whose IP address is not allowed. It passes other
+// requests to next.
 func (f *RangeFilter) Guard(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		client, err := netip.ParseAddrPort(r.RemoteAddr)
@@ -49,9 +50,9 @@ func (f *RangeFilter) Guard(next http.Handler) http.Handler {
 	})
 }
 
-// isBrowser reports whether a web page may have made r. A page could otherwise read the images of a private network.
-// The Host header is no help, because clients may know this machine by any name. Browsers send a language with every
-// request, and registry clients never do.
+// isBrowser reports whether r may come from a web browser. Browsers must be rejected, or any web page could read a
+// private network's images. It looks for a language header, which browsers always send and registry clients never do.
+// Checking the Host header would not work, because clients may know this machine by any name.
 func isBrowser(r *http.Request) bool {
 	return slices.ContainsFunc([]string{"Origin", "Sec-Fetch-Site", "Accept-Language"}, func(name string) bool {
 		return r.Header.Get(name) != ""
@@ -66,7 +67,7 @@ func (f *RangeFilter) isServed(r *http.Request, from netip.Addr) bool {
 	return ok && addrOf(at) == from || f.containers().has(from)
 }
 
-// logRefusal logs each address once.
+// logRefusal logs that a client was rejected, at most once per IP address.
 func (f *RangeFilter) logRefusal(from netip.Addr) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -63,7 +63,7 @@ func isPublic(p netip.Prefix) bool {
 	})
 }
 
-// privateRanges returns the ranges that "private" stands for.
+// privateRanges returns the IP ranges that the option --serve private selects.
 func privateRanges() []netip.Prefix {
 	return []netip.Prefix{
 		netip.MustParsePrefix("10.0.0.0/8"),
@@ -74,7 +74,8 @@ func privateRanges() []netip.Prefix {
 	}
 }
 
-// otherPrivateRanges returns the other ranges that are not routed on the internet.
+// otherPrivateRanges returns the carrier-grade NAT, link-local and loopback IPv4 ranges, which are not routed on the
+// internet.
 func otherPrivateRanges() []netip.Prefix {
 	return []netip.Prefix{
 		netip.MustParsePrefix("100.64.0.0/10"),

@@ -19,10 +19,12 @@ type RemoteClients struct {
 	Admit    AdmitFunc
 }
 
-// IsGuest implements registry.Guests.
+// IsGuest always returns true: clients on other machines never use this node's registry credentials. It implements
+// registry.Guests.
 func (RemoteClients) IsGuest(*http.Request) bool { return true }
 
-// AdmitGuest implements registry.Guests.
+// AdmitGuest returns the context in which a client on another machine pulls an upstream image. It fails if the image
+// needs a login, or if its registry is in an IP network that this node does not serve. It implements registry.Guests.
 func (c RemoteClients) AdmitGuest(ctx context.Context, name, reference string) (context.Context, error) {
 	host, _, _ := strings.Cut(name, "/")
 	ref, err := upstream.ParseRef(name + ":latest") // any tag will do: only the registry matters

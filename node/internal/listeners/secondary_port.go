@@ -17,9 +17,10 @@ import (
 
 const (
 	portFile = "port"
-	// firstSecondaryPort is where the search for a new network's port begins.
+	// firstSecondaryPort is the first peer port tried when the node joins an additional network.
 	firstSecondaryPort = 4750
-	// maxPortAttempts allows four attempts for each secondary network that a node may have.
+	// maxPortAttempts limits the ports tried in search of a free one. It is four times the number of additional
+	// networks that a node may join.
 	maxPortAttempts = 128
 )
 
@@ -36,8 +37,9 @@ func SecondaryPort(home string) (int, error) {
 	return int(port), nil
 }
 
-// SecondaryAddrs returns the multiaddrs in first with the port of the secondary network in home. The first
-// call picks a port that is not taken, and saves it, because invitations contain it.
+// SecondaryAddrs returns the listen addresses for the additional network whose data directory is home. They are the
+// main network's multiaddrs, first, with a different port. The initial call picks a free port that is not in taken,
+// and saves it because invitations contain it.
 func SecondaryAddrs(home string, first []string, taken []int) ([]string, error) {
 	port, err := SecondaryPort(home)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -66,8 +68,9 @@ func WithPort(multiaddr string, port int) string {
 	return strings.Join(parts, "/")
 }
 
-// freePort returns a port that is free for TCP and UDP, a random one if anyPort is set. It stays below the ephemeral
-// range, where an outgoing connection could hold it at the next start.
+// freePort returns a port that is free for TCP and UDP and is not in taken. It tries random ports if anyPort is set,
+// and consecutive ones otherwise. It avoids the ephemeral range, where an outgoing connection might occupy the port
+// when the node restarts.
 func freePort(anyPort bool, taken []int) (port int, err error) {
 	for next := firstSecondaryPort; next < firstSecondaryPort+maxPortAttempts; next++ {
 		if port = next; anyPort {

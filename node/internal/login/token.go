@@ -61,8 +61,8 @@ func (k *Authorizer) fetchToken(asked *http.Request, u tokenKey, params map[stri
 	return token{header: "Bearer " + text, expires: k.cfg.Now().Add(ttl)}, nil
 }
 
-// Upgrade reports whether the http URL u, received from the https URL by, points to the same server and should use
-// HTTPS too. A registry behind a TLS proxy may generate such URLs.
+// Upgrade reports whether the http URL u should be switched to https. That is so if u came in a response from the
+// https URL by, and points to the same server. A registry behind a TLS proxy may generate such URLs.
 func Upgrade(u, by *url.URL) bool {
 	return strings.EqualFold(u.Scheme, "http") && by.Scheme == "https" && strings.EqualFold(u.Hostname(), by.Hostname()) &&
 		(u.Port() == "" || u.Port() == "80" || u.Port() == by.Port())
@@ -86,9 +86,10 @@ func sendTokenRequest(req *http.Request, send Send) (*http.Response, error) {
 	return nil, errors.New("its token server redirects too many times")
 }
 
-// scopes returns the scopes to request a token for: first, from the original request, and named, from the challenge.
-// Some registries know the repository by another name, and Azure needs metadata_read to list tags. Write actions are
-// dropped. Unless own is set, named replaces first.
+// scopes returns the scopes for a token request. first is the original request's scope, and named has the scopes from
+// the registry's challenge, whose write actions are dropped. If own is set, the two are merged; otherwise named, if
+// not empty, replaces first. The challenge matters because some registries know the repository by another name, and
+// Azure needs metadata_read to list tags.
 func scopes(first, named string, own bool) (out []string) {
 	if own || named == "" {
 		out = append(out, first)
@@ -124,8 +125,9 @@ func withActions(scopes []string, repository string, actions []string) []string 
 	return scopes
 }
 
-// checkCleartext returns an error if the token server realm uses plain HTTP although the registry by uses HTTPS, or if
-// secret would travel unencrypted to a host that is not allowed to receive it.
+// checkCleartext returns an error if a token request would use plain HTTP unsafely. realm is the token server, and by
+// is the registry that named it. Plain HTTP is unsafe if the registry uses HTTPS, or if secret would go to a host that
+// may not receive credentials unencrypted.
 func (k *Authorizer) checkCleartext(realm, by origin, secret Secret) error {
 	switch {
 	case realm.scheme == "https":

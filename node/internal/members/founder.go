@@ -25,14 +25,16 @@ type InviteRequest struct {
 	authorlog.Way
 }
 
-// Invited is a new member.
+// Invited is the result of inviting someone to a private network.
 type Invited struct {
 	authorlog.Appended
 	Name string `json:"name"`
-	// Invitation is the line for the newcomer. It is a secret, and the node does not keep it.
+	// Invitation is the one-line text that the new member needs to join. It is a secret, and the node does not store
+	// it.
 	Invitation string `json:"invitation"`
 	Addresses  int    `json:"addresses"` // number of addresses in the invitation
-	// NameKeptBy is the id of the author who keeps the name, if this invitation extends an earlier one.
+	// NameKeptBy is set if the member's name was invited before and not removed. It is the id of the author that the
+	// name continues to refer to.
 	NameKeptBy string `json:"name_kept_by,omitempty"`
 }
 
@@ -73,7 +75,8 @@ func (s *Service) sign(
 	return s.deps.Signer.AppendStatement(ctx, st, way, func() (uint64, bool, error) { return 0, false, check() })
 }
 
-// Invite adds a new key to the list, and returns its invitation.
+// Invite generates a key for a new member, adds it to the network's member list, and returns the invitation that
+// contains it.
 func (s *Service) Invite(ctx context.Context, req InviteRequest) (Invited, error) {
 	if err := s.checkMayEdit(); err != nil {
 		return Invited{}, err
@@ -124,7 +127,8 @@ func (s *Service) addressesFor(asked []string) ([]string, error) {
 	return asked, nil
 }
 
-// Remove removes all keys with the requested name. Their logs stay valid up to the sizes that they have on this node.
+// Remove removes the named member from the network by revoking all of the member's keys. The member's log entries that
+// this node already has stay valid; later ones are rejected.
 func (s *Service) Remove(ctx context.Context, req RemoveRequest) (appended authorlog.Appended, err error) {
 	if err := s.checkMayEdit(); err != nil {
 		return appended, err
@@ -151,7 +155,8 @@ func (s *Service) Remove(ctx context.Context, req RemoveRequest) (appended autho
 	return appended, nil
 }
 
-// removableKeys returns the keys that a removal of name would end, at least one.
+// removableKeys returns the member keys to revoke when the member called name is removed. It returns an error if there
+// are none.
 func (s *Service) removableKeys(name string) ([]*member, error) {
 	snap, network := s.list.snapshot.Load(), s.list.cfg.LocalName
 	all := slices.DeleteFunc(slices.Clone(snap.members), func(m *member) bool { return m.Name != name || m.Removed })

@@ -13,14 +13,16 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// stagedSuffix marks the file with the founder's next invitation. It replaces the current one as soon as the log
-// lists its key, so a crash cannot lock the founder out.
+// stagedSuffix is appended to the invitation file's name to store the network founder's new key during a key rotation.
+// That file replaces the current one once the founder's log lists the new key, so a crash cannot lock the founder out.
 const stagedSuffix = ".staged"
 
 // isFounder reports whether m is one of the founder's keys. Nobody else can be invited under the founder's name.
 func (s *snapshot) isFounder(m *member) bool { return m.Name == s.members[0].Name }
 
-// StageFounderKey implements authorlog.FounderKey. It returns nothing on the node of another member.
+// StageFounderKey generates and saves a new member key for the network's founder, without using it yet. It returns the
+// log statements that add the new key and remove the old ones, or nil if this node is not the founder's. It implements
+// authorlog.FounderKey.
 func (l *List) StageFounderKey() ([]ledger.Statement, error) {
 	l.reloadMu.Lock()
 	defer l.reloadMu.Unlock()
@@ -50,8 +52,9 @@ func (l *List) StageFounderKey() ([]ledger.Statement, error) {
 	return statements, durable.Write(l.cfg.InvitationFile+stagedSuffix, []byte(staged.Encode()+"\n"), 0o600)
 }
 
-// founderRemoval returns the removal of one of the founder's keys. It lists the founder's log, because nodes name only
-// the listed authors of a removed key. The listed size does not limit that log.
+// founderRemoval builds the record that removes one of the network founder's member keys. The record lists the
+// founder's log, because an author of a removed key keeps its member name only if it is listed. Unlike other members'
+// logs, the founder's may still grow beyond the listed size.
 func (l *List) founderRemoval(snap *snapshot, key ed25519.PublicKey) ledger.Member {
 	i := l.Invitation()
 	logs := map[ledger.AuthorID]uint64{i.Founder: snap.size}
@@ -65,7 +68,9 @@ func (l *List) founderRemoval(snap *snapshot, key ed25519.PublicKey) ledger.Memb
 	return ledger.Member{Name: i.Member, Key: key, Removed: true, Logs: logs}
 }
 
-// RemovesFounderKey implements authorlog.FounderKey. It goes by the key, since a thief can put any name in a removal.
+// RemovesFounderKey reports whether the log entry e removes a member key of the network's founder. It checks the key
+// and not the name in e, because someone who stole the signing key could put any name there. It implements
+// authorlog.FounderKey.
 func (l *List) RemovesFounderKey(e *ledger.Entry) bool {
 	removal, ok := ledger.MemberIn(e)
 	snap := l.snapshot.Load()
@@ -73,7 +78,8 @@ func (l *List) RemovesFounderKey(e *ledger.Entry) bool {
 	return ok && removal.Removed && listed != nil && snap.isFounder(listed)
 }
 
-// adoptStagedKey switches to the staged invitation, if snap lists its key. The caller holds reloadMu.
+// adoptStagedKey completes a rotation of the founder's member key: it switches to the saved new key if the member list
+// snap contains it. The caller must hold reloadMu.
 func (l *List) adoptStagedKey(snap *snapshot) error {
 	path := l.cfg.InvitationFile + stagedSuffix
 	b, err := os.ReadFile(path)

@@ -24,7 +24,8 @@ const (
 	Scheme = "dockchain:"
 	// MaxText is the maximum size of the text, such as a whole email, that Parse searches for an invitation.
 	MaxText = 64 << 10
-	// MaxName limits the length of a network's name, so that protocol names can hold the suffix of WireName.
+	// MaxName limits the length of a network's name. It leaves room in protocol names for the suffix that
+	// [Invitation.WireName] appends.
 	MaxName = 24
 	// MaxAddresses bounds the addresses in an invitation.
 	MaxAddresses = 3
@@ -48,12 +49,14 @@ type Invitation struct {
 	key     ed25519.PrivateKey
 }
 
-// Format keeps secret and key out of every log and message.
+// Format implements fmt.Formatter. It omits the network secret and the member key, so that they never appear in logs
+// or messages.
 func (i Invitation) Format(f fmt.State, _ rune) {
 	_, _ = io.WriteString(f, "the invitation of "+i.Member+" to "+i.Network)
 }
 
-// NewNetwork makes the secret of a new network, and the founder's own invitation. The founder is set later.
+// NewNetwork generates the secret of a new private network and returns the invitation for its founder, who is called
+// member. The caller must fill in the founder's author id.
 func NewNetwork(network, member string) (Invitation, error) {
 	if err := CheckName(network); err != nil {
 		return Invitation{}, err
@@ -104,7 +107,8 @@ func (i Invitation) WireName() string {
 	return i.Network + "-" + hex.EncodeToString(i.derive("network", 10))
 }
 
-// SiteSecret derives from the network secret the secret that the nodes of a site share.
+// SiteSecret returns the secret with which nodes at one location (a site) authenticate each other. It is derived from
+// the network's secret.
 func (i Invitation) SiteSecret() []byte { return i.derive("site", secretSize) }
 
 func (i Invitation) derive(purpose string, size int) []byte {

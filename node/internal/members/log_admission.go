@@ -12,8 +12,9 @@ import (
 // maxOffered limits the partly downloaded logs whose memberships are cached.
 const maxOffered = 4096
 
-// CheckAppend returns an error unless author's log may grow by leaves, which start at index from. It accepts the log
-// of an expired member: new members need it, and its author can no longer connect to extend it.
+// CheckAppend returns an error unless the member list allows appending leaves to author's log at index from. An
+// expired member's log is still accepted: new members need to download it, and its author can no longer connect to add
+// entries.
 func (l *List) CheckAppend(author ledger.AuthorID, from uint64, leaves [][]byte) error {
 	i, snap := l.Invitation(), l.snapshot.Load()
 	if author == l.cfg.Me || l.IsMember(author) {
@@ -34,8 +35,8 @@ func (l *List) CheckAppend(author ledger.AuthorID, from uint64, leaves [][]byte)
 	return fmt.Errorf("%w: the log of %s is rejected: %s", errdefs.ErrNotMember, author, why)
 }
 
-// recordOffered caches the memberships in one batch of a log, and returns the keys of all found so far. Their
-// signatures can be verified without the rest of the log.
+// recordOffered caches the membership statements in leaves, a batch of author's log that is being downloaded. It
+// returns the member keys found in that log so far. These statements can be verified without the rest of the log.
 func (l *List) recordOffered(author ledger.AuthorID, from uint64, leaves [][]byte) []keyID {
 	var found []keyID
 	for n, leaf := range leaves {

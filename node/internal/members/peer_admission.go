@@ -11,10 +11,11 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// Secret implements p2p.Members.
+// Secret returns the secret that all members of the private network share. It implements p2p.Members.
 func (l *List) Secret() []byte { return l.Invitation().secret }
 
-// Credentials implements p2p.Members.
+// Credentials returns this node's member key and the proof of membership to present to peers. Both are nil once the
+// node has left the network. It implements p2p.Members.
 func (l *List) Credentials() (ed25519.PrivateKey, []byte) {
 	if l.left.Load() {
 		return nil, nil
@@ -22,10 +23,13 @@ func (l *List) Credentials() (ed25519.PrivateKey, []byte) {
 	return l.Invitation().key, *l.credentials.Load()
 }
 
-// errUnlisted is the only temporary refusal: the refusing node's list may be out of date.
+// errUnlisted means that a peer's key is not in this node's member list. Unlike other refusals it may be temporary,
+// because the list may be out of date.
 var errUnlisted = errors.New("its key is not in the list of members here")
 
-// Admit implements p2p.Members.
+// Admit returns an error unless a peer with the given member key may connect. proof is the peer's entry in the
+// founder's log, which is used if the local member list lacks the key. A new node that has no list yet admits every
+// peer that knows the network secret. It implements p2p.Members.
 func (l *List) Admit(key ed25519.PublicKey, proof []byte) error {
 	snap, i := l.snapshot.Load(), l.Invitation()
 	if l.left.Load() {
@@ -47,8 +51,9 @@ func (l *List) Admit(key ed25519.PublicKey, proof []byte) error {
 	return errUnlisted
 }
 
-// readNewerEntry verifies a proof of a founder's entry that is newer than snap. An older entry that snap lacks has
-// been voided.
+// readNewerEntry verifies proof, an entry of the founder's log sent by a peer, and returns the member that it lists.
+// It accepts only entries newer than the local member list snap, because an older entry that snap lacks has been
+// invalidated.
 func (l *List) readNewerEntry(proof []byte, snap *snapshot) (ledger.Member, bool) {
 	p, err := ledger.DecodeProved(proof)
 	if err != nil || p.Author() != l.Invitation().Founder || !l.isNewer(p, snap) {
@@ -61,8 +66,10 @@ func (l *List) readNewerEntry(proof []byte, snap *snapshot) (ledger.Member, bool
 	return ledger.MemberIn(e)
 }
 
-// isNewer reports whether p continues the founder's log. It must have every known key event, or it may come from a
-// lost machine. After a further key event its index does not matter: the log here may be a thief's, and longer.
+// isNewer reports whether the entry p of the founder's log is newer than the local member list snap. p must include
+// all key changes known here, or it could have been signed with an old key on a lost machine. If p follows an
+// additional key change, it is newer even with a lower index, because a key thief may have extended the local copy of
+// the log.
 func (l *List) isNewer(p *ledger.Proved, snap *snapshot) bool {
 	if snap.size == 0 {
 		return true
@@ -98,7 +105,9 @@ func expiredError(member, network string, until time.Time) error {
 		member, network, until.UTC().Format("2006-01-02 15:04 UTC"))
 }
 
-// Heard implements p2p.Members. An answer to the key of an earlier invitation may arrive late, and does not count.
+// Heard records a member's answer to this node's attempt to connect with the key own. refusal is the reason for a
+// rejection, or "" if the node was admitted. Late answers about a key that this node no longer uses are ignored. It
+// implements p2p.Members.
 func (l *List) Heard(own ed25519.PrivateKey, refusal string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -112,7 +121,8 @@ func (l *List) Heard(own ed25519.PrivateKey, refusal string) {
 	l.notify()
 }
 
-// listedTimeout is how long a new node waits for the list before it signs.
+// listedTimeout is how long a node that has just joined a private network waits for the member list before it signs a
+// log entry.
 const listedTimeout = 10 * time.Second
 
 // AwaitListed waits until the list has this node's key, a member refuses the key permanently, listedTimeout passes or

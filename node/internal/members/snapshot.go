@@ -19,7 +19,8 @@ type member struct {
 	ledger.Member        // from the invitation; Removed and Logs come from the removal
 	entry         uint64 // index of the invitation in the founder's log
 	authors       []author
-	// joined is the entry of the first invitation that this one extends, or else equals entry.
+	// joined is the index, in the founder's log, of the member's original invitation. It differs from entry if the
+	// same name was invited again without having been removed.
 	joined uint64
 }
 
@@ -36,7 +37,8 @@ type snapshot struct {
 	names   map[ledger.AuthorID]string
 	authors map[string]ledger.AuthorID
 	size    uint64 // of the founder's log
-	// withdrawals has the valid withdrawals. Authors who have only void ones are present, with none.
+	// withdrawals holds the founder's valid revocations of former members' releases, by author. If all revocations for
+	// an author were invalidated, the author maps to an empty slice.
 	withdrawals map[ledger.AuthorID][]withdrawal
 }
 
@@ -109,8 +111,9 @@ func entryAt(l *ledger.Ledger, at store.EntryAt) (*ledger.Entry, error) {
 	return ledger.DecodeEntry(at.Author, at.Index, leaves[0])
 }
 
-// add applies an entry of the founder. Entries signed with a stolen key are ignored once the founder has recovered.
-// While the log is only frozen, removals still apply, so that a fork readmits nobody.
+// add applies m, the invitation or removal in the founder's log entry e, to the member list. It ignores entries that
+// the founder invalidated after a key theft. If the log is frozen because of a fork, removals still apply, so that a
+// fork cannot readmit anyone.
 func (s *snapshot) add(led *ledger.Ledger, e *ledger.Entry, m ledger.Member) error {
 	why, err := led.Stands(e)
 	if err != nil {
@@ -139,9 +142,10 @@ func (s *snapshot) add(led *ledger.Ledger, e *ledger.Entry, m ledger.Member) err
 // suffixSize is the length of the ID suffix that distinguishes a member's additional authors.
 const suffixSize = 8
 
-// assignNames gives each name to the earliest author of the newest member who has that name and an author. An author
-// that belongs to several members is shown under the newest one's name, but all their names resolve to it.
-// An invitation that extends another does not make a newer member, so it never moves a name.
+// assignNames builds the maps between member names and author ids. A name refers to its member's first author; further
+// authors get an id suffix. If a name was reused after a removal, the newest member with an author gets it. Inviting a
+// current member again does not change what the name refers to. An author that belongs to several members is displayed
+// under the newest one's name, but all their names resolve to it.
 func (s *snapshot) assignNames() {
 	s.names, s.authors = map[ledger.AuthorID]string{}, map[string]ledger.AuthorID{}
 	newestFirst := func(a, b *member) int { return cmp.Compare(b.joined, a.joined) }
@@ -172,7 +176,7 @@ func (s *snapshot) current(name string) *member {
 	return nil
 }
 
-// mayResolveLater reports whether logs that are not here yet may give a name an author.
+// mayResolveLater reports whether the member name could still resolve to an author once more logs are downloaded.
 func (s *snapshot) mayResolveLater(name string) bool {
 	if len(s.members) == 0 {
 		return ledger.CheckMemberName(name) == nil

@@ -47,8 +47,8 @@ type Member struct {
 	Seen    time.Time `json:"seen,omitzero"` // when a node of the member was last connected
 }
 
-// state returns this node's state and, unless that is StateMember, the reason. A refusal counts only while host is
-// nil or connected to no member.
+// state returns this node's membership state and, unless that is StateMember, the reason. A peer's refusal of this
+// node is reported only if host is nil or no member is connected.
 func (l *List) state(host Host) (state, why string) {
 	i := l.Invitation()
 	own := l.snapshot.Load().member(i.publicKey())

@@ -13,7 +13,8 @@ type withdrawal struct {
 	entry uint64 // in the founder's log
 }
 
-// addWithdrawal applies an entry of the founder. Like a removal, it stays in force while the log is only frozen.
+// addWithdrawal records w, the founder's revocation of a former member's releases in log entry e, unless e was
+// invalidated. The revocation still applies while the founder's log is frozen because of a fork.
 func (s *snapshot) addWithdrawal(l *ledger.Ledger, e *ledger.Entry, w ledger.Withdrawal) error {
 	why, err := l.Stands(e)
 	if err != nil {
@@ -42,7 +43,8 @@ func (l *List) WithdrawnReason(release *ledger.Entry) string {
 	return ""
 }
 
-// FindWithdrawal implements authorlog.Withdrawals.
+// FindWithdrawal returns the index of the founder's log entry that revokes the same releases as w, if there is one. It
+// implements authorlog.Withdrawals.
 func (l *List) FindWithdrawal(w ledger.Withdrawal) (entry uint64, ok bool) {
 	for _, old := range l.snapshot.Load().withdrawals[w.Author] {
 		if w.Reason = old.Reason; w == old.Withdrawal {
@@ -52,7 +54,8 @@ func (l *List) FindWithdrawal(w ledger.Withdrawal) (entry uint64, ok bool) {
 	return 0, false
 }
 
-// MayWithdraw implements authorlog.Withdrawals.
+// MayWithdraw reports whether this node may revoke author's releases: it must be the founder's node, and author must
+// no longer be able to publish. It implements authorlog.Withdrawals.
 func (l *List) MayWithdraw(author ledger.AuthorID) bool {
 	snap := l.snapshot.Load()
 	publishes := func(key keyID) bool {
@@ -63,7 +66,8 @@ func (l *List) MayWithdraw(author ledger.AuthorID) bool {
 	return l.cfg.Me == l.Invitation().Founder && len(keys) > 0 && !slices.ContainsFunc(keys, publishes)
 }
 
-// AffectedAuthors implements authorlog.Withdrawals.
+// AffectedAuthors returns the authors whose releases the founder may have revoked or reinstated in entries. It
+// implements authorlog.Withdrawals.
 func (l *List) AffectedAuthors(entries []*ledger.Entry) []ledger.AuthorID {
 	founder := l.Invitation().Founder
 	var authors []ledger.AuthorID

@@ -22,7 +22,8 @@ func pullsTable(read func() transfers.PullOutcomes) prometheus.Collector {
 	)
 }
 
-// savingsTable reports pulls by registry. The source limits that label to 102 values.
+// savingsTable returns a collector of pull statistics, labelled by registry. The label's cardinality is bounded,
+// because read returns at most 102 keys.
 func savingsTable(read func() map[string]transfers.PullFigures) prometheus.Collector {
 	return newTable(read,
 		counterVec("pulls_total", "Images that clients pulled, by registry.",

@@ -19,7 +19,8 @@ func buildTable(version string) prometheus.Collector {
 	)
 }
 
-// statusTable omits its metrics while status fails. Zeros would be wrong, and a failed scrape would end all alerts.
+// statusTable returns a collector of the node's status metrics. If status fails, it omits them: zeros would be
+// misleading, and failing the whole scrape would clear all alerts.
 func statusTable(status func(context.Context) (views.Status, error)) prometheus.Collector {
 	read := func() (views.Status, error) { return status(context.Background()) }
 	return newOptionalTable(read,
@@ -36,7 +37,8 @@ func statusTable(status func(context.Context) (views.Status, error)) prometheus.
 	)
 }
 
-// newsTable reports every kind of news, even if its count is zero. An error from counts fails the scrape.
+// newsTable returns a collector of the number of user notifications (news) of each kind, including kinds with none. An
+// error from counts fails the scrape.
 func newsTable(counts func(context.Context) (*news.Counts, error)) prometheus.Collector {
 	read := func() (news.Counts, error) {
 		c, err := counts(context.Background())

@@ -25,8 +25,8 @@ type GrantsDeps struct {
 	Seeder *images.Seeder
 }
 
-// Grants records which images were pulled under each name of another registry. A client may read a blob under a
-// name only if one of those images contains it, and no block applies.
+// Grants controls access to cached upstream blobs. It records which images were pulled from each upstream repository.
+// A client may read a blob through a repository only if one of those images contains it and the blocklist allows it.
 type Grants struct {
 	deps GrantsDeps
 	log  *slog.Logger
@@ -36,7 +36,7 @@ type Grants struct {
 	size  int
 }
 
-// A grant is a blob that may be read under a name.
+// A grant records that clients may read a blob through an upstream repository.
 type grant struct {
 	desc   image.Descriptor
 	direct bool // the blob was pulled itself, or a pulled manifest or index lists it

@@ -44,7 +44,8 @@ func (g *Grants) isInUnblockedImage(name string, d digest.Digest, depth int) boo
 	})
 }
 
-// isOnlyInBlocked reports whether only blocked images contain d. Neighbours request blobs without a name.
+// isOnlyInBlocked reports whether every image that contains blob d is on the blocklist. It checks all repositories,
+// because nearby nodes request blobs by digest alone.
 func (g *Grants) isOnlyInBlocked(d digest.Digest) bool {
 	if g.deps.Blocks.OfBlob(d) == nil || g.deps.Seeder.MayServeBlob(context.Background(), d) {
 		return false

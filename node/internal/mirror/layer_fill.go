@@ -241,8 +241,9 @@ func (l *layerDownload) fillOnce(
 	return done, err
 }
 
-// backgroundReadDelay is the pause between reads of a background download while client pulls are active. It allows 1.3
-// MB/s, enough that neighbours do not consider the transfer stalled.
+// backgroundReadDelay is the pause between reads of a background download while client pulls are active. It throttles
+// the download to about 1.3 MB/s, which is still fast enough that nearby nodes receiving the blob do not consider it
+// stalled.
 const backgroundReadDelay = 50 * time.Millisecond
 
 func (l *layerDownload) yieldToClients() {

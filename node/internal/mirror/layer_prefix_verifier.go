@@ -14,14 +14,16 @@ import (
 )
 
 const (
-	// prefixDelay is how long a client may go without data during a download from neighbours, before a small range is
-	// verified against the registry and released. Clients give up after 15 to 30 seconds.
+	// prefixDelay is how long a client may go without data while unverified bytes from nearby nodes are withheld from
+	// it. After that, a small range is checked against the registry and sent, because clients give up after 15 to 30
+	// seconds.
 	prefixDelay = 8 * time.Second
-	// prefixSize is the number of bytes verified per registry request. They are released to clients prefixStep at a
-	// time.
+	// prefixSize is how many bytes from nearby nodes are checked against the registry in one request. Waiting clients
+	// receive them prefixStep bytes at a time.
 	prefixSize = 16 << 10
 	prefixStep = 1 << 10
-	// prefixStepInterval is the pause between releases of verified bytes. prefixTimeout limits the registry request.
+	// prefixStepInterval is the pause between the small portions of verified data that keep a waiting client from
+	// timing out. prefixTimeout limits the registry request that verifies them.
 	prefixStepInterval = 4 * time.Second
 	prefixTimeout      = 10 * time.Second
 )

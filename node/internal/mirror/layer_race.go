@@ -16,8 +16,8 @@ const (
 	slowRate = 512 << 10
 	// raceSize is the number of bytes requested to measure the registry's speed. They count towards the download.
 	raceSize = 512 << 10
-	// raceCooldown is how long a registry is not raced again after losing to a neighbour. Twenty nodes probing a slow
-	// registry would only make it slower.
+	// raceCooldown is how long to wait before measuring a registry's speed again, after it proved no better than a
+	// nearby node. Many nodes probing a slow registry would only make it slower.
 	raceCooldown = time.Minute
 )
 
@@ -35,8 +35,9 @@ func (l *layerDownload) isTooSlow(body io.Reader, missing int64) bool {
 	return true
 }
 
-// race downloads the next raceSize bytes from the registry, and returns how many arrived. If the registry is at least
-// twice as fast as the slow neighbour, the neighbour is marked as slow and avoided.
+// race measures whether the registry is faster than the slow nearby node that is sending the layer. It downloads the
+// next raceSize bytes from the registry, and returns how many arrived. If the registry is at least twice as fast, the
+// node is marked as slow and avoided.
 func (l *layerDownload) race(ctx context.Context, f *os.File, gap swarm.Extent, tee *sequentialWriter, stall *transfers.Stall) int64 {
 	slow := l.lan.slow
 	l.lan.slow = nil

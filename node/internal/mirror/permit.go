@@ -26,7 +26,8 @@ import (
 const permitKey = "permit/"
 
 const (
-	// permitTTL is how long a permit is used before access is checked with the registry again.
+	// permitTTL is how long a successful check that this node's login can read a manifest is reused before the
+	// registry is asked again.
 	permitTTL = 10 * time.Second
 	// permitTimeout limits the access check for a manifest. byteProbeTimeout limits the one-byte request for a layer.
 	permitTimeout    = 5 * time.Second
@@ -45,8 +46,9 @@ type permit struct {
 	at   time.Time
 }
 
-// loginVisibility returns the Visibility for a repository for which this node has a login. Unless the image proves to
-// be public, it presents a permit to site members before they are queried.
+// loginVisibility returns the Visibility that decides whether nearby nodes may be asked for blobs of ref, a repository
+// for which this node has a login. Unless the image turns out to be public, the node first confirms its access with
+// the registry and reports that to the members of its site.
 func (p *Puller) loginVisibility(ref upstream.Ref) *Visibility {
 	o := NewVisibility()
 	o.host = hostOf(ref)
@@ -67,14 +69,15 @@ func (p *Puller) loginVisibility(ref upstream.Ref) *Visibility {
 	return o
 }
 
-// needsLogin reports whether permits apply to ref: this node has a login for the registry and a site secret.
+// needsLogin reports whether this node must confirm its registry access before it asks site members for ref's blobs.
+// That is so if it has both a login for the registry and a site secret.
 func (p *Puller) needsLogin(ref upstream.Ref) bool {
 	u, ok := p.deps.Upstream.(visibilityUpstream)
 	return ok && p.deps.Site.HasSecret() && u.HasLogin(ref)
 }
 
-// presentPermit checks that the registry lets this node read a blob, and sends the resulting permit to members. It
-// reports whether there was a permit.
+// presentPermit checks that the registry lets this node read the blob in q, and sends a record of that (a permit) to
+// members, so that they serve the blob. It reports whether it obtained a permit.
 func (p *Puller) presentPermit(ctx context.Context, ref upstream.Ref, q blobAccess, members []peer.ID) bool {
 	if q.isDocument && !q.upstreamDown {
 		return false // checking access costs as much as downloading the manifest
@@ -100,7 +103,8 @@ func (p *Puller) presentPermit(ctx context.Context, ref upstream.Ref, q blobAcce
 
 var errNoPermit = errors.New("the registry has not recently granted this node access to the image")
 
-// permitFor returns a fresh permit for a blob. If the registry is unreachable, it accepts an older permit.
+// permitFor returns a recent record that the registry lets this node's login read the blob in q. If the registry is
+// unreachable, it accepts an older record.
 func (p *Puller) permitFor(ctx context.Context, ref upstream.Ref, q blobAccess) (permit, error) {
 	candidates, unreachable := p.candidatePermits(ref, q), q.upstreamDown
 	if len(candidates) == 0 {
@@ -136,9 +140,9 @@ func (p *Puller) permitFor(ctx context.Context, ref upstream.Ref, q blobAccess) 
 	return permit{}, errNoPermit
 }
 
-// candidatePermits returns a permit for each manifest that contains the layer in q, or for q's blob itself if that is
-// a manifest or index, newest first. Each has the time at which the registry last served the manifest, or a parent
-// index, to this node's login.
+// candidatePermits returns the records of registry access that could cover the blob in q, newest first. For a layer,
+// there is one for each manifest that contains it; for a manifest or index, one for the blob itself. Each records when
+// the registry last served that manifest, or its parent index, to this node's login.
 func (p *Puller) candidatePermits(ref upstream.Ref, q blobAccess) (all []permit) {
 	kept := p.storedPermits(ref)
 	add := func(root digest.Digest) {

@@ -261,9 +261,9 @@ func (s *Starter) awaitMounts(ctx context.Context, all []*layer) error {
 	return cmp.Or(err, failed)
 }
 
-// awaitVerified keeps podman from reusing another image's unverified layer for the image in p. It skips the first
-// mounted layers of p, and for the others waits until no unverified mount matches them. Mounts from the same author
-// are exempt if lazy pulls are allowed for that author.
+// awaitVerified keeps podman from reusing another image's unverified layer for the image in p. mounted is the number
+// of p's layers that are already mounted. For each remaining layer, it waits until no unverified mount matches it.
+// Mounts from the same author are exempt if lazy pulls are allowed for that author.
 func (s *Starter) awaitVerified(ctx context.Context, p *mountPlan, mounted int) error {
 	mayRely := s.checkAuthorSuffices(p) == nil
 	other := ""

@@ -104,8 +104,9 @@ func (m logCursor) after(index uint64) logCursor {
 	return m
 }
 
-// considerNewest adds r to newest unless newest or the index has a later release of the tag. Entries from the cursor's
-// Top on need no index lookup, which speeds up rebuilds.
+// considerNewest stores r in newest under the document ID id, unless newest or the index already has a later release
+// of the same tag. It skips the index lookup if r comes after every indexed entry of its author's log, which speeds up
+// rebuilds.
 func (index *Index) considerNewest(newest map[string]Record, id string, r Record) error {
 	if other, ok := newest[id]; ok {
 		if other.Index <= r.Index {
@@ -186,8 +187,8 @@ func (m logCursor) document(*Index) (map[string]any, error) {
 func releaseID(ref string) string         { return "r/" + ref }
 func logID(author ledger.AuthorID) string { return "l/" + string(author) }
 
-// Applied returns, for each author, the number of leading log entries that are indexed without a gap. Apply the log
-// from there to catch up.
+// Applied returns, for each author, the number of leading log entries that are indexed without a gap. To catch up,
+// pass each log's entries from that position on to [Index.Apply].
 func (index *Index) Applied() map[ledger.AuthorID]uint64 {
 	index.applyMu.Lock()
 	defer index.applyMu.Unlock()

@@ -72,7 +72,7 @@ const (
 	fieldAuthor   = "author"
 	fieldRepo     = "repo"
 	fieldTag      = "tag"
-	fieldWords    = "words"    // the words of repo, and of its last component, as one term each
+	fieldWords    = "words"    // whole-phrase terms for the repository name and its last component
 	fieldOrder    = "order"    // sort key and name length; see sortKey.put
 	fieldDigest   = "digest"   // digest of the root manifest or index
 	fieldInfohash = "infohash" // of the image torrent
@@ -90,11 +90,13 @@ const (
 	// tag, digest or infohash finds it.
 	kindReferrers = "referrers"
 	kindLog       = "log"
-	// kindSearchable is an extra kind on the documents that searches return: releases and shared names.
+	// kindSearchable is an extra value of fieldKind that marks the documents a search may return: releases, and images
+	// shared from other registries.
 	kindSearchable = "found"
 )
 
-// kinds returns the value of fieldKind, adding kindSearchable for releases and shared names.
+// kinds returns the fieldKind value for a document of the given kind. It adds kindSearchable for releases and for
+// images shared from other registries, so that searches return them.
 func kinds(kind string) string {
 	if kind == kindRelease || kind == kindShared {
 		return joinTerms(kind, kindSearchable)

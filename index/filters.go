@@ -84,7 +84,8 @@ func (q Query) wantsReferrers() bool {
 		slices.ContainsFunc(strings.Fields(q.Text), referrersTag().MatchString)
 }
 
-// sharedAs returns the document IDs of the names shared with the query's digest or infohash.
+// sharedAs returns the document IDs of the external image names (HOST/REPO:TAG) under which someone shares the image
+// with q's digest or infohash.
 func (index *Index) sharedAs(ctx context.Context, q Query) ([]string, error) {
 	var clauses []query
 	for _, value := range []string{q.Digest, q.Infohash} {

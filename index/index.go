@@ -77,8 +77,8 @@ type Index struct {
 	idx    bleve.Index
 	closed bool
 
-	preferredSet atomic.Pointer[map[ledger.AuthorID]bool] // see Prefer; written under applyMu
-	standings    atomic.Pointer[map[Repo]int]             // see Stand; written under applyMu
+	preferredSet atomic.Pointer[map[ledger.AuthorID]bool] // trusted authors, ranked first; written under applyMu
+	standings    atomic.Pointer[map[Repo]int]             // reputation scores; written under applyMu
 
 	applyMu sync.Mutex                    // serializes updates; acquired before mu
 	logs    map[ledger.AuthorID]logCursor // guarded by applyMu

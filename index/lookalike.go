@@ -20,9 +20,9 @@ type Sharers struct {
 	Preferred []ledger.AuthorID
 }
 
-// Alike returns the sharers of repo, followed by those of repositories with confusingly similar names (see
-// [typed.Shape]): the few most shared, and any that a preferred author shares. It returns nil if there is no
-// lookalike.
+// Alike finds repositories whose names could be mistaken for repo (see [typed.Shape]), and returns who shares each.
+// The first element is for repo itself. The others are the few most shared lookalikes, plus any shared by an author
+// whom the user trusts. Alike returns nil if there is no lookalike.
 func (index *Index) Alike(ctx context.Context, repo string) ([]Sharers, error) {
 	others, err := index.lookalikes(ctx, repo)
 	if err != nil {
@@ -79,8 +79,9 @@ func (index *Index) lookalikes(ctx context.Context, repo string) ([]string, erro
 	return most, err
 }
 
-// hasNoLookalike is a fast path that reports whether no other repository has the same visual shape, which is usually
-// true. It compares the document counts of the shape and the name.
+// hasNoLookalike cheaply reports whether no other repository name looks like repo, which is the usual case. It
+// compares two document counts: those with exactly this name, and those whose name is equal once similar-looking
+// characters are normalized.
 func (index *Index) hasNoLookalike(repo string) (alone bool, err error) {
 	index.mu.RLock()
 	defer index.mu.RUnlock()

@@ -73,7 +73,8 @@ func (index *Index) list(all ...query) ([]Record, error) {
 	return records, nil
 }
 
-// Len is the number of images that can be found: releases, and names that somebody shares.
+// Len returns the number of searchable images: published releases, plus the names of images that someone shares from
+// other registries.
 func (index *Index) Len() (int, error) {
 	req := bleve.NewSearchRequestOptions(exact(fieldKind, kindSearchable), 0, 0, false)
 	req.Score = "none"

@@ -9,7 +9,8 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// preferredKey is the internal key of the preferred authors that documents were ranked with, stored as JSON.
+// preferredKey is the key in Bleve's internal storage for the authors last passed to [Index.Prefer], as JSON. The
+// documents' stored sort keys reflect that set.
 var preferredKey = []byte("dockchain/preferred")
 
 // Prefer sets the authors that the user trusts. Their releases and shares rank first within each tier of search

@@ -17,8 +17,8 @@ type rankCache struct {
 }
 
 type segmentRanks struct {
-	sortBits []uint16 // see parseSortBits
-	ties     []uint64 // see tiebreaker
+	sortBits []uint16 // packed ranking key of each document; higher ranks first
+	ties     []uint64 // tie-break key of each document; lower ranks first
 }
 
 // forSegment returns the sort keys of s, loading them if needed, and then evicts segments not listed in inUse.

@@ -13,18 +13,20 @@ import (
 	"github.com/blevesearch/bleve/v2"
 )
 
-// Known summarizes the claims of everyone who shares an image name from another registry.
+// Known summarizes who shares an image name from another registry (HOST/REPO:TAG), and which digests they say the tag
+// points to.
 type Known struct {
 	People int // number of authors who share the name
-	// Said has one element per claimed digest, sorted by most preferred authors, then most authors, then oldest. More
-	// is the number of digests omitted.
+	// Said has one element for each digest that sharers report for the image name. Digests reported by more trusted
+	// authors come first, then those with more authors overall, then older ones. The More field counts the digests
+	// omitted.
 	Said      []Said
 	More      int
 	Preferred []*Word // the shares of preferred authors, sorted by author ID
 }
 
-// Said groups the authors who claim the same digest for a name. If their torrents differ, Claim is a preferred
-// author's, or else the most common.
+// Said groups the authors who report the same digest for a tag in another registry. They may offer different torrents
+// of that image. Claim then holds the torrent of an author whom the user trusts, or else the most common one.
 type Said struct {
 	Claim               // Since is the day of the earliest claim
 	Last      time.Time // day of the latest claim
@@ -32,8 +34,8 @@ type Said struct {
 	Preferred int // how many of People are preferred authors
 }
 
-// Known returns the claims about each name (HOST/REPO:TAG), with the number of digests per name limited to most. Names
-// that nobody shares are omitted.
+// Known returns, for each image name (HOST/REPO:TAG), who shares it and which digests they report. The most argument
+// caps the digests returned per name. Names that nobody shares are omitted.
 func (index *Index) Known(ctx context.Context, most int, names ...string) (map[string]*Known, error) {
 	all := map[string]*Known{}
 	for part := range slices.Chunk(names, maxBatch) {
@@ -51,7 +53,8 @@ func (index *Index) Known(ctx context.Context, most int, names ...string) (map[s
 	return all, nil
 }
 
-// shareCounts aggregates the claims about one name by digest.
+// shareCounts counts the authors who share one image name from another registry, grouped by the digest that they
+// report for it.
 type shareCounts struct {
 	authors   int
 	groups    map[string]*digestGroup // keyed by shortHash of the digest
@@ -59,7 +62,7 @@ type shareCounts struct {
 	sorted    []*digestGroup
 }
 
-// digestGroup aggregates the claims of one digest for a name.
+// digestGroup counts the authors who report the same digest for one image name from another registry.
 type digestGroup struct {
 	digest             string // shortHash of the digest
 	authors, preferred int
@@ -122,7 +125,9 @@ func (t *shareCounts) prefer(w *Word) {
 	}
 }
 
-// loadSampleClaims loads the most common claim of each top digest group that has no representative claim yet.
+// loadSampleClaims fills in the claim field of each digestGroup that lacks one, by loading the Claim that the group's
+// authors make most often. all is keyed by image name. Only each name's leading groups are filled; the most argument
+// says how many.
 func (index *Index) loadSampleClaims(ctx context.Context, all map[string]*shareCounts, most int) error {
 	wanted := map[string]*digestGroup{}
 	for _, t := range all {

@@ -63,7 +63,8 @@ func (n *sharedName) document(x *Index) (map[string]any, error) {
 	return doc, nil
 }
 
-// updateNames adds to c the sharedName documents that c.shares creates, deletes or changes.
+// updateNames keeps the search documents of external image names in step with c.shares, the changed records of who
+// shares them. It adds the resulting creations, updates and deletions to c.
 func (index *Index) updateNames(c *changeSet) error {
 	byName := map[string][]*Word{}
 	var unpreferred []string // IDs of names whose only changes are claims by non-preferred authors
@@ -91,7 +92,9 @@ func (index *Index) updateNames(c *changeSet) error {
 	return nil
 }
 
-// updateName recomputes a name's document from the changed shares in now and the other indexed shares.
+// updateName rebuilds in c the search document for the image name full (HOST/REPO:TAG), or deletes it if nobody shares
+// that image any more. The now argument holds the authors' share records that this batch changes. The others are read
+// from the index.
 func (index *Index) updateName(c *changeSet, full string, now []*Word) error {
 	by, shared := map[ledger.AuthorID]bool{}, false
 	hear := func(w *Word) {

@@ -44,7 +44,8 @@ func (c *Claim) term(name string) string {
 	return strings.Join([]string{name, shortHash(string(c.Digest)), given[:6], c.Since.Format(time.DateOnly)}, " ")
 }
 
-// Word is one author's current share of an image name from another registry.
+// Word records that one author shares an image from another registry, and which digest and torrent that author
+// currently gives for its name.
 type Word struct {
 	Author ledger.AuthorID `json:"author"`
 	Name   string          `json:"name"` // HOST/REPO:TAG
@@ -57,7 +58,8 @@ type Word struct {
 	Description string `json:"description,omitempty"`
 }
 
-// maxShareHistory is the number of share entries kept per author and name, as fallbacks for revocations.
+// maxShareHistory is how many of an author's log entries that share the same image name are remembered. If the newest
+// is revoked, the previous one applies again.
 const maxShareHistory = 4
 
 func shareID(author ledger.AuthorID, name string) string { return "w/" + string(author) + "/" + name }
@@ -90,7 +92,8 @@ func (w *Word) document(*Index) (map[string]any, error) {
 	return doc, nil
 }
 
-// applyShares merges share entries into their authors' Word documents in c.
+// applyShares records in c the log entries in shares, each of which announces that its author shares an image from
+// another registry. It updates one Word document per author and image name.
 func (index *Index) applyShares(c *changeSet, l Ledger, shares []*ledger.Entry) error {
 	var ids []string // documents that may already be indexed
 	heard := map[string][]*ledger.Entry{}
@@ -128,8 +131,8 @@ func (index *Index) applyShares(c *changeSet, l Ledger, shares []*ledger.Entry) 
 	return nil
 }
 
-// resolveLatest sets w's claim from the newest unrevoked entry in w.Said. Entries that are not passed in are read from
-// l.
+// resolveLatest sets w.Claim from the newest unrevoked log entry among the indexes in w.Said. It takes entries from
+// loaded if they are there, and reads the others from l.
 func (w *Word) resolveLatest(l Ledger, loaded []*ledger.Entry) error {
 	have := func(index uint64) int {
 		return slices.IndexFunc(loaded, func(e *ledger.Entry) bool { return e.Index == index })
@@ -161,7 +164,8 @@ func (w *Word) resolveLatest(l Ledger, loaded []*ledger.Entry) error {
 	return nil
 }
 
-// refreshShares rechecks the author's shares within the scope for revocation and adds them to c.
+// refreshShares rechecks whether the author's log entries that share external images are revoked, and adds the updated
+// documents to c. The in argument selects the entries to recheck.
 func (index *Index) refreshShares(c *changeSet, l Ledger, author ledger.AuthorID, in entryScope) error {
 	q := exact(fieldSharer, string(author))
 	switch {

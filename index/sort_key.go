@@ -10,7 +10,8 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// sortKey orders documents within a tier: preferred authors first, then higher standing. See tiebreaker for ties.
+// sortKey orders search results that match a query equally well: images of authors whom the user trusts come first,
+// then those with a higher reputation score. A tiebreaker orders the rest.
 type sortKey struct {
 	preferred bool
 	standing  int // 0 to 100
@@ -60,8 +61,8 @@ func sortKeyFromBits(bits uint16) sortKey {
 	return sortKey{preferred: bits&byPreferred != 0, standing: int(bits & byStanding >> 8)}
 }
 
-// standingKey is the internal key of the standings that documents were ranked with: a JSON object keyed by AUTHOR/REPO
-// or /HOST/REPO.
+// standingKey is the key in Bleve's internal storage for the reputation scores last passed to [Index.Stand]. The value
+// is a JSON object keyed by AUTHOR/REPO or /HOST/REPO.
 var standingKey = []byte("dockchain/standing")
 
 // Repo identifies an author's repository or, if Author is empty, HOST/REPO in another registry.
@@ -94,7 +95,8 @@ func (index *Index) Stand(all map[Repo]int) error {
 	return nil
 }
 
-// reindexStandings rewrites the releases and shared names of repositories whose standing changed.
+// reindexStandings rewrites the search documents of every repository whose reputation score differs between was (old
+// scores) and now (new scores).
 func (index *Index) reindexStandings(was, now map[Repo]int) error {
 	c := newChangeSet()
 	flush := func(size int) error {
@@ -146,12 +148,14 @@ func (index *Index) saveStandings() error {
 	return index.idx.SetInternal(standingKey, stored)
 }
 
-// saveSortState persists the preferred authors and the standings.
+// saveSortState persists the inputs of search ranking: the authors whom the user trusts, and the repositories'
+// reputation scores.
 func (index *Index) saveSortState() error {
 	return errors.Join(index.savePreferred(), index.saveStandings())
 }
 
-// loadSortState loads the standings and the preferred authors.
+// loadSortState loads the persisted inputs of search ranking: the repositories' reputation scores, and the authors
+// whom the user trusts.
 func (index *Index) loadSortState() error {
 	now := map[Repo]int{}
 	index.standings.Store(&now)

@@ -93,7 +93,8 @@ func scopeOf(e *ledger.Entry) (entryScope, bool) {
 	return entryScope{}, false
 }
 
-// refreshReleases re-evaluates the author's indexed releases within the scope and stores the results in newest.
+// refreshReleases asks l again which release of each of the author's indexed tags is the latest and whether it is
+// revoked. It stores the resulting records in newest. The in argument selects the releases to recheck.
 func (index *Index) refreshReleases(newest map[string]Record, l Ledger, author ledger.AuthorID, in entryScope) error {
 	var q query
 	switch {
@@ -146,8 +147,9 @@ func eachOf[T any](x *Index, q query, f func(*T) error) error {
 	}
 }
 
-// refreshAffected re-evaluates the releases and shares within the given scopes. A scope with all set subsumes the
-// author's other scopes.
+// refreshAffected rechecks which indexed releases and shared images are revoked, and adds the changes to c. scopes
+// selects, per author, the tags or digests to recheck. If a scope's all field is set, that author's other scopes are
+// skipped as redundant.
 func (index *Index) refreshAffected(c *changeSet, l Ledger, scopes map[ledger.AuthorID]map[entryScope]bool) error {
 	if l == nil {
 		return nil

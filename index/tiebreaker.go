@@ -20,7 +20,8 @@ func (index *Index) Shuffle(secret []byte) {
 	index.ranks.Store(&rankCache{cipher: block})
 }
 
-// tiebreaker orders tied results by a keyed hash of their owner. Preferred authors are exempt; see topCollector.add.
+// tiebreaker orders equally ranked search results by a keyed hash of their author or external repository, so that
+// publishers cannot pick a name that sorts first. Authors whom the user trusts are exempt; see topCollector.add.
 type tiebreaker struct {
 	cipher cipher.Block
 	mac    [aes.BlockSize]byte

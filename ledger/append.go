@@ -76,7 +76,8 @@ func (l *Ledger) Recover(ctx context.Context, author AuthorID, keys []Key, to Ke
 	return l.Append(ctx, author, keys, &Recover{to, voidFrom})
 }
 
-// Retire ends an author's log. keys must hold enough of the author's pre-committed next keys to meet their threshold.
+// Retire appends a final entry that closes the author's log for good. It must be signed with the successor keys, whose
+// fingerprints the log announced in advance. keys must hold enough of those to meet their signature threshold.
 func (l *Ledger) Retire(ctx context.Context, author AuthorID, keys []Key) (*Proved, error) {
 	set := KeySet{Threshold: len(keys)}
 	for _, k := range keys {
@@ -196,7 +197,9 @@ func (l *Ledger) appendJobs(ctx context.Context, s *logState, jobs []*appendJob)
 	return l.commit(ctx, s, b, signed)
 }
 
-// appendFrozen is appendJobs for a frozen log. It writes the first key event and fails all other jobs with ErrFrozen.
+// appendFrozen handles queued appends for a log that is frozen because of a fork or an invalid entry. Only a change of
+// keys can unfreeze it, so appendFrozen writes the first job that changes the keys and fails all others with
+// ErrFrozen.
 func (l *Ledger) appendFrozen(ctx context.Context, s *logState, jobs []*appendJob) error {
 	isEvent := func(j *appendJob) bool { _, ok := j.statement.(keyEvent); return ok }
 	at := slices.IndexFunc(jobs, isEvent)

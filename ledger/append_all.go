@@ -11,8 +11,8 @@ type Draft struct {
 	Keys      []Key
 }
 
-// AppendAll is like [Ledger.Append], but adds several entries under one checkpoint: all of them, or none. A frozen
-// log takes them if the first is a key event.
+// AppendAll is like [Ledger.Append], but atomically adds several entries under one checkpoint. If the log is frozen,
+// for example after a fork, it succeeds only if the first draft changes the author's keys.
 func (l *Ledger) AppendAll(ctx context.Context, author AuthorID, drafts []Draft) ([]*Proved, error) {
 	if len(drafts) == 0 {
 		return nil, nil
@@ -37,7 +37,8 @@ func (l *Ledger) AppendAll(ctx context.Context, author AuthorID, drafts []Draft)
 	return proved, nil
 }
 
-// withGuard runs the check installed by Guard and, if it passes, calls withLock.
+// withGuard calls fn with the author's log locked, provided that the check installed with [Ledger.Guard] allows
+// appending to that log.
 func (l *Ledger) withGuard(ctx context.Context, author AuthorID, fn func(*logState) error) error {
 	if g := l.guard.Load(); g != nil && g.author == author {
 		if err := g.check(ctx); err != nil {

@@ -65,7 +65,8 @@ func (f *authorState) changes() []Item {
 	return out
 }
 
-// commit merges the pending changes into f.items. This invalidates the other branches that share the map.
+// commit merges the pending changes into f.items. Copies made with authorState.branch share that map, and must not be
+// used afterwards.
 func (f *authorState) commit() {
 	for key, value := range f.changed {
 		if value == nil {
@@ -208,7 +209,8 @@ func (f *authorState) changeKeys(index uint64, s keyEvent, past entryIterator) e
 	return nil
 }
 
-// rewind resets the state to what it was before the entry at index to. There must be no key event from that index on.
+// rewind resets f to the state after the log's entries [0, to), which it reads through past. The entries being undone
+// must not include a change of keys.
 func (f *authorState) rewind(to uint64, past entryIterator) error {
 	was := newAuthorState()
 	err := past(to, func(e *Entry) error {

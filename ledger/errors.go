@@ -47,8 +47,8 @@ type Behind struct {
 	Author     AuthorID
 	Have, Want uint64 // log sizes, in entries
 
-	// Keys is set if the proof has a key event that the local log lacks. The proof's history then wins, even if it
-	// contradicts the local log.
+	// Keys is true if the proof contains a change of the author's keys that the local log lacks. The proof's version
+	// of the log then takes precedence, even if it contradicts the local copy.
 	Keys bool
 }
 

@@ -25,7 +25,8 @@ func (f Fault) Worse(g Fault) bool {
 	return f.Common < g.Common
 }
 
-// overcome reports whether a key event has resolved f. events holds the indexes of the log's key events.
+// overcome reports whether the author has changed keys after the fault f, which unfreezes the log. events holds the
+// indexes of the log entries that change keys.
 func (f Fault) overcome(events []uint64) bool {
 	return !f.Final() && events[len(events)-1] >= f.Common
 }
@@ -129,8 +130,8 @@ func (f *authorState) diff(g *authorState) []Item {
 	return d.changes()
 }
 
-// moreKeyEvents appends the key events in the index range [from, to) to events. It is used for the entries after a
-// frozen log's valid prefix.
+// moreKeyEvents appends to events the entries that change the author's keys in the log range [from, to), and returns
+// the result. It is needed for a frozen log, whose stored state covers only the entries before the fault.
 func (l *Ledger) moreKeyEvents(events []KeyEvent, author AuthorID, from, to uint64) ([]KeyEvent, error) {
 	err := l.entries(author, from, to, func(e *Entry) error {
 		if e.keySet() != nil && e.Index > 0 {
@@ -225,8 +226,8 @@ func (l *Ledger) Accuse(ctx context.Context, p *Proved) error {
 	})
 }
 
-// hasEntry reports whether e is among the valid local entries, whichever history its proof came from. It returns false
-// if no fault was ever recorded for the log.
+// hasEntry reports whether e is in the still valid part of a local log that has had a fault, such as a fork. It does
+// not matter from which side of the fork e came. For a log with no recorded fault it always returns false.
 func (l *Ledger) hasEntry(e *Entry) bool {
 	_, err := l.store.Fault(e.Author)
 	size, failed := l.StandingSize(e.Author)
@@ -237,8 +238,9 @@ func (l *Ledger) hasEntry(e *Entry) bool {
 	return err == nil && string(leaves[0]) == string(e.Leaf)
 }
 
-// GivenUp reports whether a conflicting checkpoint with the given size and signers belongs to a history that the
-// author abandoned, meaning that the local log has a key event that this history lacks.
+// GivenUp reports whether a checkpoint that conflicts with the local log comes from a branch that the author has
+// abandoned. A branch is abandoned if the local log has a change of keys that the branch lacks. size and signers are
+// the checkpoint's entry count and signing keys.
 func (l *Ledger) GivenUp(author AuthorID, size uint64, signers KeyState) (bool, error) {
 	value, err := l.store.State(author, itemKeys)
 	if err != nil {

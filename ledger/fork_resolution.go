@@ -23,8 +23,9 @@ func (l *Ledger) divergenceIndex(s *logState, first uint64, leaves [][]byte) (ui
 	return first + min(uint64(len(leaves)), s.head.Size-first), nil
 }
 
-// resolveDivergence handles leaves that diverge from the local log at index at, or that extend a frozen log. It stores
-// them if their history wins, and otherwise returns an error such as ErrSuperseded, ErrFrozen or a *ForkError.
+// resolveDivergence handles received entries (leaves) that differ from the local log starting at index at, or that
+// extend a frozen log. If they take precedence because they change the author's keys, it stores them and returns them
+// decoded. Otherwise it returns an error such as ErrSuperseded, ErrFrozen or a *ForkError.
 func (l *Ledger) resolveDivergence(ctx context.Context, s *logState, at uint64, leaves [][]byte, n note, c Checkpoint, signed []byte) ([]*Entry, error) {
 	ours := len(s.events) > 0 && s.events[len(s.events)-1].Index >= at
 	theirs := firstKeyEvent(s.author, at, leaves)
@@ -102,7 +103,8 @@ func (l *Ledger) stateAt(s *logState, size uint64) (*logState, error) {
 	return cut, nil
 }
 
-// lowerFault caps the recorded fault's Common at index, so that the key event at index resolves the fault.
+// lowerFault reduces Fault.Common, the number of entries that stay valid in the frozen log s, to at most index. The
+// change of keys at that index then counts as coming after the fault, and unfreezes the log.
 func (l *Ledger) lowerFault(ctx context.Context, s *logState, index uint64) error {
 	f, err := l.store.Fault(s.author)
 	if errors.Is(err, ErrNotFound) || err == nil && f.Common <= index {

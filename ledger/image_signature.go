@@ -46,7 +46,8 @@ type signaturePredicate struct {
 	OpenPGP    []byte `json:"openpgp,omitempty"`
 }
 
-// remarks is the "optional" object of a simple signing document. The field order is part of the format.
+// remarks is the JSON object under the key "optional" in a simple signing document, the signature format of podman and
+// cosign. The field order is part of the format.
 type remarks struct {
 	Comment string `json:"comment,omitempty"`
 	Role    string `json:"role,omitempty"`

@@ -10,8 +10,8 @@ import (
 	"github.com/dockchains/dockchain/ledger/statemap"
 )
 
-// Inception is the first entry of a log. It declares the author's network and signing keys, and commits to the next
-// keys.
+// Inception is the first entry of an author's log. It declares the author's network and signing keys. It also lists
+// the fingerprints of the successor keys, which alone can authorize the next change of keys.
 type Inception struct {
 	Network       string      // lower-case letters, digits, ". _ -", at most 63
 	Keys          []PublicKey // 1 to MaxKeys, distinct
@@ -101,7 +101,7 @@ func workBits(challenge [32]byte, nonce uint64) int {
 	return n
 }
 
-// state is the root of the state after the inception.
+// state returns the Merkle root of the author's key-value state for a log that contains only this first entry.
 func (in *Inception) state() statemap.Hash {
 	f := inceptionState(in)
 	return f.tree.Root()
@@ -127,7 +127,8 @@ func (in *Inception) predicate() []byte {
 	return append(appendBase64(b, state[:]), '}')
 }
 
-// inception reads an inception predicate and the state root that it claims.
+// inception parses the JSON predicate of a log's first entry. It also returns the Merkle root that the entry gives for
+// the author's key-value state.
 func (r *jsonReader) inception() (*Inception, statemap.Hash) {
 	in := &Inception{}
 	r.lit(`{"network":`)

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// Holder describes one co-signer of a multi-key author: a public key and a commitment to its successor. The other
-// co-signers need it to include the key in a key event.
+// Holder describes one of several people who sign jointly as one author. It has that person's public key and the
+// fingerprint of the key that will replace it. The other signers need both to add the person to the author's keys.
 type Holder struct {
 	Key  PublicKey
 	Next string // fingerprint of the holder's next key
@@ -55,8 +55,8 @@ func ParseHolder(b []byte) (Holder, error) {
 	return h, nil
 }
 
-// With returns a copy of k with the holders' keys added, and with both the current and the next threshold set to
-// threshold.
+// With returns a copy of k with the holders' keys added. threshold becomes the number of signatures required both for
+// ordinary entries and for the next change of keys.
 func (k KeySet) With(threshold int, holders ...Holder) KeySet {
 	k.Keys, k.Next = append([]PublicKey(nil), k.Keys...), append([]string(nil), k.Next...)
 	for _, h := range holders {

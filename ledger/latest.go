@@ -185,7 +185,8 @@ func (p *Latest) Proved() (*Proved, error) {
 	return p.released(v), nil
 }
 
-// released builds the Proved for a release that is not the log's last entry.
+// released returns p's release entry as a standalone inclusion proof, for the case that the release is not the log's
+// last entry. v is the result of verifying p.Last.
 func (p *Latest) released(v *verifiedProof) *Proved {
 	return &Proved{
 		Inception: p.Last.Inception, KeyEvents: p.Last.keyEventsWithEntry(v),
@@ -193,7 +194,8 @@ func (p *Latest) released(v *verifiedProof) *Proved {
 	}
 }
 
-// keyEventsWithEntry returns p.KeyEvents, plus p's own entry if that is a key event.
+// keyEventsWithEntry returns all entries in p that change the author's keys: p.KeyEvents, plus p.Entry if it changes
+// them too.
 func (p *Proved) keyEventsWithEntry(v *verifiedProof) []KeyEvent {
 	if _, ok := v.entry.Statement.(keyEvent); !ok {
 		return p.KeyEvents

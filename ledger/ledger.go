@@ -18,16 +18,17 @@ import (
 type Ledger struct {
 	store   Store
 	network string
-	// witnesses checks witness cosignatures for verdicts. If nil, none are checked.
+	// witnesses decides whether enough witnesses have cosigned a log's checkpoint when a release is verified. If it is
+	// nil, cosignatures are not checked.
 	witnesses WitnessRule
 
 	mu             sync.Mutex
 	states         map[AuthorID]*logState // cache of active and recently used logs
-	items          int                    // number of state items in the idle logs
+	items          int                    // key-value pairs cached for logs not in use
 	sweepScheduled bool                   // a call of evictIdle is pending
 
 	guard     atomic.Pointer[signGuard]
-	withdrawn atomic.Pointer[func(*Entry) string] // set by ApplyWithdrawals; nil in a public network
+	withdrawn atomic.Pointer[func(*Entry) string] // says why a release was withdrawn; nil in a public network
 }
 
 // signGuard is a check that must pass before this node appends to the author's log.
@@ -74,11 +75,11 @@ type logState struct {
 	authorState *authorState // nil if the author is unknown
 	frozen      bool         // only the first validSize entries are valid
 	validSize   uint64       // entries applied to authorState; head.Size unless frozen
-	common      uint64       // Fault.Common of the fault that froze the log
+	common      uint64       // entries still valid after the fault that froze the log
 	final       bool         // frozen permanently
 	head        Head         // Size 0: unknown author
 	frontier    frontier
-	staged      *logState // the log including its staged entries; nil if not loaded
+	staged      *logState // state including downloaded but uncommitted entries; nil if not loaded
 
 	queueMu sync.Mutex
 	queue   []*appendJob
@@ -206,7 +207,8 @@ func (l *Ledger) load(s *logState) error {
 	return nil
 }
 
-// keyEvents reads the key events at indexes, skipping the inception and any index at or beyond size.
+// keyEvents reads the entries at the given indexes of the author's log, each of which changes the author's keys. It
+// skips entry 0 and any index at or beyond size.
 func (l *Ledger) keyEvents(author AuthorID, indexes []uint64, size uint64) ([]KeyEvent, error) {
 	var out []KeyEvent
 	for _, index := range indexes[1:] {

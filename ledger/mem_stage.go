@@ -15,7 +15,8 @@ type memStage struct {
 	hashes []tlog.Hash
 }
 
-// Stage implements Stager.
+// Stage implements [Stager]. It stores leaves and their hashes at index first without committing them, so normal reads
+// do not see them yet.
 func (m *Mem) Stage(ctx context.Context, author AuthorID, first uint64, leaves [][]byte, hashes []tlog.Hash, st Stage) error {
 	if err := ctx.Err(); err != nil {
 		return err
@@ -41,7 +42,7 @@ func (m *Mem) Stage(ctx context.Context, author AuthorID, first uint64, leaves [
 	return nil
 }
 
-// Staged implements Stager.
+// Staged implements [Stager]. It describes the author's stored but uncommitted entries, or returns ErrNotFound.
 func (m *Mem) Staged(author AuthorID) (Stage, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
@@ -62,7 +63,7 @@ func (m *Mem) withStaged(author AuthorID) (leaves [][]byte, hashes []tlog.Hash) 
 	return leaves, hashes
 }
 
-// StagedLeaves implements Stager.
+// StagedLeaves implements [Stager]. It returns the author's entries in [from, to), including uncommitted ones.
 func (m *Mem) StagedLeaves(author AuthorID, from, to uint64) ([][]byte, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
@@ -73,7 +74,8 @@ func (m *Mem) StagedLeaves(author AuthorID, from, to uint64) ([][]byte, error) {
 	return slices.Clone(leaves[from:to]), nil
 }
 
-// StagedHashes implements Stager.
+// StagedHashes implements [Stager]. It returns the Merkle tree hashes at the given storage indexes, including those of
+// uncommitted entries.
 func (m *Mem) StagedHashes(author AuthorID, indexes []int64) ([]tlog.Hash, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
@@ -88,7 +90,7 @@ func (m *Mem) StagedHashes(author AuthorID, indexes []int64) ([]tlog.Hash, error
 	return out, nil
 }
 
-// Unstage implements Stager.
+// Unstage implements [Stager]. It discards the author's uncommitted entries.
 func (m *Mem) Unstage(ctx context.Context, author AuthorID) error {
 	if err := ctx.Err(); err != nil {
 		return err

@@ -33,7 +33,7 @@ func NewMem() *Mem {
 	return &Mem{logs: map[AuthorID]*memLog{}, faults: map[AuthorID]Fault{}, stages: map[AuthorID]*memStage{}}
 }
 
-// Head implements Store.
+// Head implements [Store]. It returns the latest committed head of the author's log, or ErrUnknownAuthor.
 func (m *Mem) Head(author AuthorID) (Head, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
@@ -44,7 +44,8 @@ func (m *Mem) Head(author AuthorID) (Head, error) {
 	return log.head, nil
 }
 
-// Commit implements Store.
+// Commit implements [Store]. It atomically appends leaves and their hashes at index first, applies changes to the
+// author's key-value state, and replaces the log's head.
 func (m *Mem) Commit(ctx context.Context, author AuthorID, first uint64, leaves [][]byte, hashes []tlog.Hash, changes []Item, head Head) error {
 	if err := ctx.Err(); err != nil {
 		return err
@@ -85,7 +86,7 @@ func (m *Mem) Commit(ctx context.Context, author AuthorID, first uint64, leaves 
 	return nil
 }
 
-// Leaves implements Store.
+// Leaves implements [Store]. It returns the author's entries in [from, to), or ErrNotFound if any is missing.
 func (m *Mem) Leaves(author AuthorID, from, to uint64) ([][]byte, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
@@ -96,7 +97,7 @@ func (m *Mem) Leaves(author AuthorID, from, to uint64) ([][]byte, error) {
 	return slices.Clone(log.leaves[from:to]), nil
 }
 
-// Hashes implements Store.
+// Hashes implements [Store]. It returns the Merkle tree hashes at the given storage indexes, or ErrNotFound.
 func (m *Mem) Hashes(author AuthorID, indexes []int64) ([]tlog.Hash, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
@@ -111,7 +112,7 @@ func (m *Mem) Hashes(author AuthorID, indexes []int64) ([]tlog.Hash, error) {
 	return out, nil
 }
 
-// State implements Store.
+// State implements [Store]. It returns the value of key in the author's key-value state, or ErrNotFound.
 func (m *Mem) State(author AuthorID, key string) ([]byte, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
@@ -123,7 +124,7 @@ func (m *Mem) State(author AuthorID, key string) ([]byte, error) {
 	return nil, fmt.Errorf("%w: state %q of %s", ErrNotFound, clip(key), author)
 }
 
-// States implements Store.
+// States implements [Store]. It returns the author's whole key-value state, sorted by key.
 func (m *Mem) States(author AuthorID) ([]Item, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
@@ -138,7 +139,8 @@ func (m *Mem) States(author AuthorID) ([]Item, error) {
 	return out, nil
 }
 
-// Replace implements Store.
+// Replace implements [Store]. It discards the author's entries from index first on and commits leaves in their place.
+// It returns ErrConflict unless the was argument is the log's current head.
 func (m *Mem) Replace(ctx context.Context, author AuthorID, was Head, first uint64, leaves [][]byte, hashes []tlog.Hash, changes []Item, head Head) error {
 	if err := ctx.Err(); err != nil {
 		return err
@@ -163,7 +165,8 @@ func (m *Mem) Replace(ctx context.Context, author AuthorID, was Head, first uint
 	return nil
 }
 
-// SetFault implements Store.
+// SetFault implements [Store]. It records f, evidence that the author broke the log's rules, in place of any earlier
+// record.
 func (m *Mem) SetFault(ctx context.Context, author AuthorID, f Fault) error {
 	if err := ctx.Err(); err != nil {
 		return err
@@ -174,7 +177,7 @@ func (m *Mem) SetFault(ctx context.Context, author AuthorID, f Fault) error {
 	return nil
 }
 
-// Fault implements Store.
+// Fault implements [Store]. It returns the recorded evidence that the author broke the log's rules, or ErrNotFound.
 func (m *Mem) Fault(author AuthorID) (Fault, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
@@ -185,7 +188,7 @@ func (m *Mem) Fault(author AuthorID) (Fault, error) {
 	return f, nil
 }
 
-// Forget implements Store.
+// Forget implements [Store]. It deletes everything stored for the author.
 func (m *Mem) Forget(ctx context.Context, author AuthorID) error {
 	if err := ctx.Err(); err != nil {
 		return err
@@ -201,7 +204,7 @@ func (m *Mem) Forget(ctx context.Context, author AuthorID) error {
 	return nil
 }
 
-// Heads implements Store.
+// Heads implements [Store]. It returns up to limit log heads in order of author ID, starting after the given ID.
 func (m *Mem) Heads(after AuthorID, limit int) ([]Head, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()

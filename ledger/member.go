@@ -28,13 +28,15 @@ const (
 	MembershipPredicate = "https://github.com/dockchains/dockchain/membership/v1"
 )
 
-// MembersSubject is the SHA-256 of "dockchain members".
+// MembersSubject is the fixed subject digest of all log entries about membership in a private network. It is the
+// SHA-256 of "dockchain members".
 const MembersSubject digest.Digest = "sha256:d446c554358d3d55ae7b0329b6e2dcecb8e04b39707e75248eeee7fc9e1076aa"
 
 const (
 	// MaxMemberName bounds the name of a member, in bytes.
 	MaxMemberName = 32
-	// MaxRemovedLogs bounds the logs that one removal lists.
+	// MaxRemovedLogs is the maximum length of [Member.Logs], the author logs listed in an entry that removes a member
+	// from a private network.
 	MaxRemovedLogs = 256
 )
 

@@ -41,8 +41,9 @@ func (o ownership) public() Ownership {
 	return p
 }
 
-// Accepted returns the index of the entry in which author accepted repo, or ErrNotFound. The offer is the entry at
-// index transfer in from's log. Later transfers of the repository do not affect the result.
+// Accepted returns the index of the log entry in which author accepted ownership of repo, or ErrNotFound. The from
+// argument is the previous owner, and transfer is the index of the entry in that owner's log that offered the
+// repository. Later transfers do not affect the result.
 func (l *Ledger) Accepted(author AuthorID, repo string, from AuthorID, transfer uint64) (uint64, error) {
 	o, err := l.Ownership(author, repo)
 	if err != nil {
@@ -57,7 +58,9 @@ func (l *Ledger) Accepted(author AuthorID, repo string, from AuthorID, transfer 
 	return l.acceptedBefore(author, repo, from, transfer)
 }
 
-// acceptedBefore scans the log for an acceptance that is no longer reflected in the author's state.
+// acceptedBefore scans the author's log for the entry that accepted a transfer of repo, and returns its index. The
+// scan is needed when later entries have overwritten the repository's ownership record. The from and transfer
+// arguments identify the offer: the previous owner, and the index in that owner's log.
 func (l *Ledger) acceptedBefore(author AuthorID, repo string, from AuthorID, transfer uint64) (uint64, error) {
 	head, err := l.store.Head(author)
 	if err != nil {

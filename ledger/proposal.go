@@ -91,8 +91,8 @@ type Proposed struct {
 	Signed  []string // fingerprints of the keys that signed the entry
 	Must    int      // number of signatures required
 	Keys    []string // fingerprints of the keys allowed to sign
-	// For a key event, Committed is the number of signatures by pre-committed next keys, and MustChange is the number
-	// required.
+	// Committed and MustChange apply to an entry that changes the author's keys. Committed counts its signatures by
+	// the successor keys that the log announced in advance. MustChange is the number of such signatures required.
 	Committed, MustChange int
 	Confirmed             []string // fingerprints of the keys that signed the checkpoint
 }

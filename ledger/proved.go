@@ -31,7 +31,7 @@ type KeyEvent struct {
 	Proof []tlog.Hash
 }
 
-const maxKeyEvents = 320 // never reached, because maxKeyLog is the tighter limit
+const maxKeyEvents = 320 // per proof; the size budget maxKeyLog is always reached first
 
 // Encode returns the JSON described in the package comment.
 func (p *Proved) Encode() []byte {

@@ -14,7 +14,7 @@ const (
 	headsChunk = 1000 // heads read from the store at a time
 )
 
-// Head returns the newest state of a log, or ErrUnknownAuthor.
+// Head returns the latest size and signed checkpoint of the author's log, or ErrUnknownAuthor.
 func (l *Ledger) Head(author AuthorID) (Head, error) { return l.store.Head(author) }
 
 // Heads returns up to limit heads of the authors after the given one ("": from
@@ -282,8 +282,8 @@ func (l *Ledger) checkConsistent(p *Proved, e *Entry, c Checkpoint) error {
 	return &Behind{Author: e.Author, Have: head.Size, Want: c.Size}
 }
 
-// checkKeyEvents returns ErrSuperseded if p omits a locally known key event below size, which means that p was signed
-// with replaced keys.
+// checkKeyEvents returns ErrSuperseded if the proof p omits a change of keys that the local log has among its first
+// size entries. Such a proof was signed with keys that the author has replaced.
 func (l *Ledger) checkKeyEvents(p *Proved, author AuthorID, size uint64) error {
 	value, err := l.store.State(author, itemKeys)
 	if err != nil {
@@ -302,7 +302,7 @@ func (l *Ledger) checkKeyEvents(p *Proved, author AuthorID, size uint64) error {
 	return nil
 }
 
-// hasFreshKeys reports whether p contains a key event that the local log lacks.
+// hasFreshKeys reports whether the proof p contains a change of the author's keys that the local log lacks.
 func (l *Ledger) hasFreshKeys(p *Proved, e *Entry) (bool, error) {
 	value, err := l.store.State(e.Author, itemKeys)
 	if err != nil {
@@ -328,7 +328,8 @@ func (l *Ledger) hasFreshKeys(p *Proved, e *Entry) (bool, error) {
 	return false, nil
 }
 
-// KeyChanges returns the number of key events in the author's log, excluding the inception.
+// KeyChanges returns how many entries in the author's log rotate, recover or retire the author's keys. The first
+// entry, which sets the initial keys, is not counted.
 func (l *Ledger) KeyChanges(author AuthorID) (int, error) {
 	value, err := l.store.State(author, itemKeys)
 	if err != nil {

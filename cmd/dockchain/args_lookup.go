@@ -16,7 +16,8 @@ import (
 type idArgs struct {
 	values  []string // part of the command's arguments, so that a lookup can replace them
 	purpose api.Purpose
-	// areImages is set for a list of images. A name among them stays in the default network.
+	// areImages is true if the arguments are images. An image given by name, rather than by digest or id, is taken to
+	// be in the default network.
 	areImages bool
 }
 
@@ -69,7 +70,9 @@ func (g *global) lookUpNetwork(cmd *cobra.Command, args []string) error {
 	return err
 }
 
-// locateAll returns the one network of all ids, or "" if none decides it.
+// locateAll asks the node which network each digest or id in ids belongs to, and returns that network's name, or "" if
+// no argument is tied to a network. It fails if the arguments belong to different networks. fallback is the default
+// network's name. Each of ids.values is replaced by the target that the node resolved it to.
 func (g *global) locateAll(ctx context.Context, c api.Locator, ids idArgs, fallback string) (chosen string, _ error) {
 	for i, id := range ids.values {
 		loc, err := c.Locate(ctx, api.LocateRequest{Target: id, Purpose: ids.purpose, Default: fallback})
@@ -97,7 +100,9 @@ func (g *global) locateAll(ctx context.Context, c api.Locator, ids idArgs, fallb
 	return chosen, nil
 }
 
-// isNameInNetwork reports whether the meaning of an image's name depends on the network.
+// isNameInNetwork reports whether name is an image name that must be looked up in one of the node's networks. It is
+// false for file paths, for sources with a transport prefix such as docker-daemon:, and for magnet links of
+// non-private networks.
 func isNameInNetwork(name string) bool {
 	return isInEngine(name) && !strings.HasPrefix(name, "docker-daemon:") && !isOpenLink(name) &&
 		!strings.HasPrefix(name, ".") && !strings.HasPrefix(name, "/")

@@ -42,7 +42,7 @@ const (
 	shortImage                  // an image name with a short author id
 	bareImage                   // like shortImage, but the author may be omitted
 	bareFetched                 // like bareImage, but fetching from an unknown author needs confirmation
-	shortEither                 // a bareImage with a tag, or a short author id
+	shortEither                 // an image name with a tag (author optional), or a short author id
 )
 
 // nameArgs maps commands to the kinds of their positional arguments. The last kind applies to all remaining arguments.

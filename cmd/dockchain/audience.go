@@ -15,18 +15,20 @@ import (
 
 const publicNetwork = "public"
 
-// errAudienceDeclined means that the user chose not to write to an open network.
+// errAudienceDeclined means that the user answered no when asked whether to publish in a network that anyone can join.
 var errAudienceDeclined = errors.New("nothing was signed")
 
 // audience describes who can read the log entries and images that a command publishes.
 type audience struct {
 	network string // the network's local name
 	private bool
-	// alternatives are the node's private networks, if network is an open one.
+	// alternatives names the node's private networks, in which the user could publish instead. It is empty if the
+	// chosen network is itself private.
 	alternatives []string
 }
 
-// newAudience returns the audience of the named network. An empty name means the first network.
+// newAudience describes who can read data published in the network called name, one of networks. An empty name selects
+// the node's first network.
 func newAudience(networks []api.Network, name string) (audience, error) {
 	i := slices.IndexFunc(networks, func(n api.Network) bool { return n.Name == name || name == "" && n.First })
 	if i < 0 {
@@ -58,8 +60,9 @@ func (a audience) subject() string {
 	return strings.ToUpper(s[:1]) + s[1:]
 }
 
-// announceAudience prints the audience of the command's network on stderr, and returns it.
-// Every command that writes to a log or offers an image calls it first, mostly through confirmAudience.
+// announceAudience prints on stderr who can read data published in the command's network, and returns that
+// description. Every command that appends to an author's log or offers an image to peers calls it first, mostly
+// through confirmAudience.
 func (g *global) announceAudience(ctx context.Context, c *api.Client) (audience, error) {
 	networks, err := c.Networks(ctx)
 	if err != nil { // nodes of early releases have one open network, and lack the route
@@ -84,7 +87,8 @@ func (u *ui) noteAudience(a audience) {
 	u.note("Audience: %s, not only the members of %s.", a, strings.Join(a.alternatives, " or "))
 }
 
-// confirmAudience prints the audience, and asks if the user may have meant a private one.
+// confirmAudience prints who will be able to read what the command publishes. If anyone can, and the node also belongs
+// to a private network, it asks a user at a terminal to confirm. It returns an error if the user declines.
 func (g *global) confirmAudience(ctx context.Context, c *api.Client, way api.Way) error {
 	a, err := g.announceAudience(ctx, c)
 	if err != nil {
@@ -93,7 +97,8 @@ func (g *global) confirmAudience(ctx context.Context, c *api.Client, way api.Way
 	return g.askAudience(a, way)
 }
 
-// askAudience asks the user to confirm the audience if shouldAsk reports true.
+// askAudience asks the user to confirm publishing to the readers that a describes, and returns an error if the user
+// declines. It does nothing if shouldAsk reports false.
 func (g *global) askAudience(a audience, way api.Way) error {
 	if !g.shouldAsk(a, way) {
 		return nil
@@ -101,8 +106,9 @@ func (g *global) askAudience(a audience, way api.Way) error {
 	return a.ask("This becomes public, for good. Continue?", errAudienceDeclined)
 }
 
-// shouldAsk reports whether a person at a terminal is about to write to an open network, on a node
-// that has a private one. Proposals need no question: they reach no log before ledger append.
+// shouldAsk reports whether to ask for confirmation before publishing. It is true if a user at a terminal, without
+// --yes, is about to publish in a non-private network although the node also has a private one. It is false with
+// --propose, which only writes a file: nothing is published until "ledger append".
 func (g *global) shouldAsk(a audience, way api.Way) bool {
 	if len(a.alternatives) == 0 || way.Propose || g.yes {
 		return false
@@ -129,7 +135,8 @@ func (a audience) ask(question string, declined error) error {
 	return &nameError{declined, fmt.Sprintf(hint, a.alternatives[0])}
 }
 
-// logWriters returns the commands that can write to the log of an open network.
+// logWriters returns the names of the commands that can append to the user's signed log in a non-private network,
+// where anyone can read the entry.
 func logWriters() []string {
 	return []string{
 		"publish", "share", "repo set", "revoke", "revoke key", "endorse", "attest", "disclose", "talk",
@@ -138,7 +145,8 @@ func logWriters() []string {
 	}
 }
 
-// addYesFlags adds --yes to the logWriters that do not have it for a question of their own.
+// addYesFlags adds a --yes flag, which skips the confirmation before publishing, to each command listed by logWriters
+// that does not already define one.
 func addYesFlags(root *cobra.Command) {
 	for _, path := range logWriters() {
 		cmd, rest, err := root.Find(strings.Fields(path))

@@ -129,7 +129,9 @@ func runRotate(ctx context.Context, g *global) error {
 // newPeerIDHint is printed after a key rotation if a cloned node is still using this node's peer id.
 const newPeerIDHint = "restart this node: it then gets a peer id of its own"
 
-// proposeKeys proposes a change of keys for others to sign.
+// proposeKeys writes a log entry that changes the author's keys to the --propose file, for the other key holders to
+// sign. If voidFrom is not 0, the change also invalidates the log entries from that index on. If err is not nil,
+// proposeKeys only returns it.
 func (g *global) proposeKeys(ctx context.Context, s multisigFlags, voidFrom uint64, err error) error {
 	if err != nil {
 		return err

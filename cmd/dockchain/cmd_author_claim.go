@@ -126,8 +126,9 @@ func requestClaim(ctx context.Context, g *global, req api.ClaimRequest) (res api
 	return res, err
 }
 
-// recheckClaim checks a claim's proof again. It uses proposal mode to avoid renewing a claim that was ended in the
-// meantime.
+// recheckClaim asks the node to check again the proof that the user owns req.Name, such as a domain. It sets
+// req.Propose so that the node appends nothing to the log. If the user withdrew the claim in the meantime, the call
+// therefore fails instead of renewing the claim.
 func recheckClaim(ctx context.Context, g *global, req api.ClaimRequest) (api.Claimed, error) {
 	req.Propose = true
 	res, err := requestClaim(ctx, g, req)

@@ -13,8 +13,9 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// askSignAgain asks the user which of the protective entries (such as revocations) voided by req to sign again. If
-// there are none, it returns nil, which means all.
+// askSignAgain previews the key recovery req, which invalidates recent log entries. For each such entry that protects
+// users, such as a revocation, it asks whether to sign it again with the new keys. It returns the chosen log indexes.
+// If there is nothing to ask about, it returns nil, which the node reads as "sign all again".
 func askSignAgain(ctx context.Context, c *api.Client, req api.RecoverRequest) (*[]uint64, error) {
 	req.DryRun = true
 	preview, err := c.RecoverKeys(ctx, req)
@@ -81,7 +82,10 @@ func (g *global) keyChangeAdvice(ctx context.Context, c *api.Client) []string {
 	return append(lines, backupReminder)
 }
 
-// noteProposalLimits says what a proposed change of keys leaves undone, because a proposal is a single entry.
+// noteProposalLimits prints warnings for a key change made with --propose, which is a single log entry with no
+// follow-up steps. Old copies of the data directory hold the new key, and the private-network member key is not
+// replaced. If voidFrom is not 0, it also lists entries such as revocations that become invalid and must be proposed
+// again.
 func (g *global) noteProposalLimits(ctx context.Context, c *api.Client, voidFrom uint64) error {
 	g.ui.note("Earlier copies of this data directory have the key that takes over. " +
 		"If one is lost, rotate once more. A proposal does not replace a member key.")

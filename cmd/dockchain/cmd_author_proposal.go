@@ -24,8 +24,9 @@ func (p *proposeFlag) addFlag(cmd *cobra.Command) {
 
 func (p proposeFlag) mode() api.Way { return api.Way{Propose: p.file != ""} }
 
-// appendOrPropose confirms the audience and calls do to create a log entry. It prints the appended entry, or saves the
-// proposal if --propose is set. what prefixes errors.
+// appendOrPropose tells the user who will be able to read a new log entry, asks for confirmation if needed, and calls
+// do to create the entry. It prints the appended entry or, with --propose, saves it to a file for others to sign. The
+// what argument, such as "changing keys", prefixes errors.
 func (g *global) appendOrPropose(ctx context.Context, p proposeFlag, what string, do func(context.Context, *api.Client) (api.Said, error)) error {
 	return g.withData(ctx, func(c *api.Client) error {
 		if err := g.confirmAudience(ctx, c, p.mode()); err != nil {

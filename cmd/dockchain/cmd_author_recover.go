@@ -76,7 +76,8 @@ revoked, unless the log is frozen or you add --void-from.`,
 	return cmd
 }
 
-// selectedEntries returns the indexes in the value of --sign-again, or nil for all.
+// selectedEntries parses the value of --sign-again, a list of log entry indexes such as "4,7". It returns nil for ""
+// or "all", and an empty list for "none".
 func selectedEntries(value string) (*[]uint64, error) {
 	indexes := []uint64{}
 	switch value {

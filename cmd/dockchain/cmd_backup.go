@@ -99,7 +99,8 @@ func runBackup(cmd *cobra.Command, g *global, o *backupOptions, file string) err
 	return nil
 }
 
-// warnSecondaryNetworks names the networks that a backup lacks.
+// warnSecondaryNetworks warns that a backup made without --network covers only the node's first network. It prints the
+// backup command for each other network.
 func (g *global) warnSecondaryNetworks(ctx context.Context, c *api.Client) {
 	all, _ := c.Networks(ctx) // older nodes lack the route, and have only one network
 	for _, n := range all {

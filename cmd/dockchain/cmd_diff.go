@@ -111,7 +111,8 @@ func withImages(ctx context.Context, c *api.Client, targets []*string, do func(*
 	return withEngine(ctx, c, inEngine, do)
 }
 
-// diffView lists up to limit differences of each platform; 0: all.
+// diffView formats the differences between two images, per platform. limit caps each list of differing image settings;
+// 0 means no limit.
 func diffView(d api.Diff, limit int) view {
 	v := view{value: d, list: anyList(d.Platforms), noWrap: true}
 	for _, p := range d.Platforms {

@@ -111,7 +111,8 @@ func (g *global) clients() []doctor.Client {
 	return all
 }
 
-// bypasses returns the clients on this machine that can get images which the node refuses. c may be nil.
+// bypasses returns the container runtimes on this machine that can pull an image directly from its registry even if
+// the node refuses it. c may be nil.
 func (g *global) bypasses(ctx context.Context, c *api.Client) []setup.Bypass {
 	o := setup.Options{Root: systemRoot, Look: exec.LookPath}
 	if c != nil {

@@ -13,7 +13,8 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// errNoJournal means that the node cannot keep a journal with its kind of author.
+// errNoJournal means that the node keeps no journal (its signed record of container events), because its type of
+// author identity does not support one.
 var errNoJournal = errors.New("this node has no journal")
 
 type journalOptions struct {

@@ -36,8 +36,8 @@ func followJournal(ctx context.Context, g *global, c *api.Client, req api.Journa
 
 const (
 	reconnectInterval = 500 * time.Millisecond
-	// shutdownPolls is the number of reconnectIntervals for which a node that is shutting down may still respond after
-	// it aborted a request.
+	// shutdownPolls is how many times, reconnectInterval apart, to check whether a node has gone down after it aborted
+	// a request. A node that is shutting down may keep responding for that long.
 	shutdownPolls = 4
 )
 

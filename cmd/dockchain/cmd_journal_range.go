@@ -28,8 +28,8 @@ func runProveRange(ctx context.Context, g *global, host string, o journalOptions
 	})
 }
 
-// runCheckRange verifies the proof of a range of journal entries in b, and prints the entries. It needs a node only
-// for the keys of encrypted days.
+// runCheckRange verifies b, a proof for a range of journal entries, and prints the entries. It contacts the node only
+// if entries are encrypted, to get the per-day decryption keys.
 func runCheckRange(ctx context.Context, g *global, b []byte) error {
 	all, err := api.CheckStretch(b, nil)
 	if err != nil {
@@ -59,8 +59,8 @@ func runCheckRange(ctx context.Context, g *global, b []byte) error {
 	return g.ui.print(v)
 }
 
-// rangeKeys returns the user's decryption keys for the encrypted days in a proof. why explains why any remaining
-// entries cannot be read.
+// rangeKeys returns the keys that the user has for decrypting the journal entries in all. Each day's entries have
+// their own key. If some entries stay unreadable, why gives the reason.
 func rangeKeys(ctx context.Context, g *global, all []api.ProvedStretch) (keys api.JournalKeys, why string) {
 	req := api.OpenRequest{Author: string(all[0].Author)}
 	for _, p := range all {

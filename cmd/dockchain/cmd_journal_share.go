@@ -73,7 +73,8 @@ func runJournalShare(ctx context.Context, g *global, o journalShareOptions) erro
 	})
 }
 
-// confirmReports names the audience of the reports, and asks before they are turned on.
+// confirmReports tells the user who will be able to read the image usage reports that "journal share" publishes, and
+// asks for confirmation before they are enabled.
 func confirmReports(ctx context.Context, g *global, c *api.Client, r api.Reports) error {
 	a, err := g.announceAudience(ctx, c)
 	if err != nil || g.yes || r.On {
@@ -120,7 +121,8 @@ func reportsView(r api.Reports) view {
 	return v
 }
 
-// reportedName is AUTHOR-ID/REPO, or HOST/REPO of an image of another registry.
+// reportedName returns the name of the repository that the usage report r is about: AUTHOR-ID/REPO, or HOST/REPO for
+// an image from an external registry.
 func reportedName(r api.RanReport) string {
 	if r.Author == "" {
 		return r.Repo

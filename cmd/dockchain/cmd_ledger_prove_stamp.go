@@ -14,7 +14,8 @@ var stampVerifiers = map[string]string{
 	"ots": "ots verify -d %x FILE",
 }
 
-// runLedgerExportStamp writes the timestamp that dates target to stdout.
+// runLedgerExportStamp writes to stdout the third-party timestamp, in the given format, that proves by when the log
+// entry for target existed.
 func runLedgerExportStamp(ctx context.Context, g *global, target, format string) error {
 	return g.withData(ctx, func(c *api.Client) error {
 		proof, err := c.ProveReleaseAs(ctx, target, "dockchain")

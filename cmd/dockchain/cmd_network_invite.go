@@ -88,7 +88,8 @@ func runInvite(ctx context.Context, g *global, o inviteOptions) error {
 	})
 }
 
-// chooseFoundedNetwork sets g.network to the result of foundedNetwork.
+// chooseFoundedNetwork sets g.network to the private network whose members the command manages. Unless --network names
+// one, it prefers a network that this node created.
 func (g *global) chooseFoundedNetwork(ctx context.Context, c *api.Client) (err error) {
 	g.network, err = g.foundedNetwork(ctx, c)
 	return err

@@ -12,7 +12,8 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// memberFetchTimeout is how long network rm waits for an image that makes no progress.
+// memberFetchTimeout is how long "network rm" waits on a stalled download when it fetches the images of the member
+// being removed.
 const memberFetchTimeout = 15 * time.Second
 
 type networkRemoveOptions struct {
@@ -75,7 +76,8 @@ func runNetworkRemove(ctx context.Context, g *global, o networkRemoveOptions) er
 	return nil
 }
 
-// offerMemberImages lists the member's images that this node lacks, and pins them if the user wants that.
+// offerMemberImages lists the images that this node lacks among those published by the member whom "network rm" is
+// removing. If the user agrees, it downloads and pins them.
 func offerMemberImages(ctx context.Context, g *global, c *api.Client, o networkRemoveOptions) error {
 	missing, err := c.MissingImages(ctx, g.network, o.name)
 	if err != nil && !o.fetch && !errors.Is(err, api.ErrNoMember) && !errors.Is(err, api.ErrNotFounder) {

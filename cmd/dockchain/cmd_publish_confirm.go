@@ -29,8 +29,9 @@ func isFirstPublicRelease(ctx context.Context, c *api.Client, a audience) (bool,
 	return !released && err == nil, err
 }
 
-// confirmPublish names the audience of a release. On a terminal it asks before the first public
-// release, and before every one if the node has a private network.
+// confirmPublish prints who will be able to download the image about to be published. On a terminal, it asks for
+// confirmation before the user's first public release. If the node also has a private network, it asks before every
+// public release.
 func (o *publishOptions) confirmPublish(ctx context.Context, g *global, c *api.Client, name, source string) error {
 	a, err := g.announceAudience(ctx, c)
 	if err != nil {
@@ -53,8 +54,8 @@ func (o *publishOptions) confirmPublish(ctx context.Context, g *global, c *api.C
 	return a.ask(sanitize(what)+" becomes public under your name, for good. Publish?", errNotPublished)
 }
 
-// confirmPublishOnPush prints, and if needed confirms, the audience when --publish-on-push is enabled, because later
-// pushes cannot prompt.
+// confirmPublishOnPush prints who will be able to download images pushed to the repository name, and asks for
+// confirmation if needed. It runs when --publish-on-push is turned on, because a later docker push cannot prompt.
 func (g *global) confirmPublishOnPush(ctx context.Context, c *api.Client, name string) error {
 	a, err := g.announceAudience(ctx, c)
 	if err != nil {

@@ -66,7 +66,8 @@ func runPulls(ctx context.Context, g *global, o pullsOptions) error {
 	})
 }
 
-// runSitePulls lists the recent pulls of all nodes in the site.
+// runSitePulls lists the recent pulls of all nodes in this node's site, the group of nodes with which it shares
+// upstream images.
 func runSitePulls(ctx context.Context, g *global, c *api.Client, number int) error {
 	list, silent, err := c.SitePulls(ctx, api.PullsRequest{Limit: number})
 	if err != nil {

@@ -98,8 +98,8 @@ func runRestore(cmd *cobra.Command, g *global, o *restoreOptions, file string) e
 	return nil
 }
 
-// noteInvitations lists the invitations that a restored founder has issued, since they may contain the node's old
-// address.
+// noteInvitations lists, after a restore from backup, the invitations that this node issued for a private network that
+// it created. They may still contain the node's old address.
 func noteInvitations(u *ui, r restoreResult) {
 	names, err := node.InvitedBy(r.Home, r.Author, slog.New(slog.DiscardHandler))
 	if err != nil {

@@ -121,7 +121,8 @@ func (g *global) addFlags(f *pflag.FlagSet) {
 	bindSettings(f, "home", "output")
 }
 
-// prepare resolves flags, environment and file once, before a command runs.
+// prepare runs once before a command. It determines the settings from the command-line flags, the environment
+// variables and the configuration file.
 func (g *global) prepare(cmd *cobra.Command) error {
 	if g.configErr = g.resolveSettings(cmd); g.configErr != nil && cmd.Annotations[allowBadConfig] == "" {
 		return g.configErr
@@ -175,8 +176,8 @@ func newGroupCommand(cmd *cobra.Command, children ...*cobra.Command) *cobra.Comm
 	return cmd
 }
 
-// forEach calls do for every item and joins the errors, prefixed with doing. The result wraps errPartial if only some
-// items failed.
+// forEach calls do for every item in all and returns the joined errors. The doing argument names the action and
+// prefixes the error text. The result wraps errPartial if only some items failed.
 func (g *global) forEach(all []string, doing string, do func(string) error) error {
 	var errs []error
 	for _, one := range all {

@@ -196,8 +196,8 @@ func (v findPeersValue) Set(s string) (err error) {
 func (v findPeersValue) String() string { return "false" }
 func (v findPeersValue) Type() string   { return "bool" }
 
-// checkNamesValue is the pflag.Value of --check-names. If the flag is unset, names are checked only in the public
-// network.
+// checkNamesValue is the pflag.Value of --check-names, which controls whether the node verifies the domains and
+// accounts that authors claim to own. If the flag is unset, it does so only in the public network.
 type checkNamesValue struct{ c *node.NamesConfig }
 
 func (v checkNamesValue) Set(s string) (err error) {

@@ -225,7 +225,8 @@ func (g *global) setupEnvironment() setup.Surroundings {
 	return s
 }
 
-// setupView lists the files of a plan, including their contents if whole is true.
+// setupView lists the configuration files that "dockchain setup" changes according to p, including their contents if
+// whole is true.
 func setupView(p setup.Plan, whole bool) view {
 	v := view{value: p, list: anyList(p.Files)}
 	for _, f := range p.Files {

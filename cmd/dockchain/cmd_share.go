@@ -181,8 +181,8 @@ func confirmShare(question, command string) error {
 	return confirm(question, "nothing was shared", command)
 }
 
-// confirm asks a yes/no question on the terminal. Unless the answer is yes, it returns an error whose text is the
-// nothing argument. Without a terminal, the error suggests --yes.
+// confirm asks a yes/no question on the terminal and returns nil for yes. Otherwise it returns an error with the text
+// of the parameter called nothing, such as "nothing was shared". Without a terminal, the error suggests --yes.
 func confirm(question, nothing, command string) error {
 	tty, err := os.OpenFile("/dev/tty", os.O_RDWR, 0)
 	if err != nil {

@@ -89,7 +89,7 @@ func authorStandingView(u *ui, s api.Standings, author string) view {
 	return v
 }
 
-// weightText formats a person's weight as a percentage of one vote.
+// weightText formats w, how much one person counts toward an image's reputation score, as a percentage of a full vote.
 func weightText(w float64) string {
 	if w > 0 && w < 0.01 {
 		return "under 1%"

@@ -222,7 +222,8 @@ func addAuthorProblems(add func(name, value string), s api.Status) {
 	}
 }
 
-// refusalsSummary formats the number of rejections per quota, and the number of logs dropped.
+// refusalsSummary formats, for the status command, how often each quota made the node reject data from peers, and how
+// many authors' logs the node dropped.
 func refusalsSummary(l *api.LimitStatus) string {
 	var out []string
 	for _, limit := range slices.Sorted(maps.Keys(l.Refused)) {

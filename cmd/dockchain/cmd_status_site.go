@@ -10,7 +10,8 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// runMembers shows all members of the site.
+// runMembers implements "status --site". It lists the nodes of this node's site, the group that shares upstream
+// images.
 func runMembers(ctx context.Context, g *global) error {
 	return g.withNode(ctx, func(c *api.Client) error {
 		all, err := c.SiteMembers(ctx)

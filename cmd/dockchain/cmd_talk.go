@@ -130,7 +130,8 @@ func readTextArg(cmd *cobra.Command, arg string) (string, error) {
 	return api.TidyTalk(string(b))
 }
 
-// confirm names the audience of what the command is about to write, and asks if needed.
+// confirm prints who will be able to read the message that "dockchain talk" is about to send, and asks for
+// confirmation if needed.
 func (o talkOptions) confirm(ctx context.Context, g *global, c *api.Client, name, text string) error {
 	if o.say.Mute+o.say.Unmute != "" {
 		return nil // muting is local

@@ -107,7 +107,8 @@ func runVerify(ctx context.Context, g *global, o verifyOptions, target string) e
 	})
 }
 
-// verifyTarget verifies target as a release if one has that name, and otherwise as any source that publish accepts.
+// verifyTarget verifies the published image named target. If there is none, it treats target as an image source of the
+// kind that "dockchain publish" accepts, such as a Docker image or an archive.
 func verifyTarget(ctx context.Context, g *global, c *api.Client, o verifyOptions, target string) (res api.Verified, err error) {
 	if _, _, _, isPath := splitPath(target); isPath {
 		if _, err := c.Show(ctx, target); err != nil { // a release takes precedence over a local file

@@ -49,7 +49,8 @@ func (f *configDecoder) errorf(path, format string, args ...any) {
 	f.errs = append(f.errs, fmt.Errorf("%s%s", f.lines.Prefix(path), fmt.Sprintf(format, args...)))
 }
 
-// decodeTable normalizes the TOML table in according to the fields of struct type t, and stores the result in out.
+// decodeTable normalizes the keys and values of a parsed TOML table (the in parameter) to match the fields of struct
+// type t, and stores them in out. path is the table's name in the file.
 func (f *configDecoder) decodeTable(path string, in map[string]any, t reflect.Type, out map[string]any) {
 	fields := tomlFields(t)
 	for _, given := range slices.Sorted(maps.Keys(in)) {
@@ -161,8 +162,8 @@ func tomlFields(t reflect.Type) map[string]reflect.Type {
 	return fields
 }
 
-// decodeValue converts v to the form that a field of type t expects. For tables, had holds keys that were already
-// decoded, and is extended.
+// decodeValue converts the TOML value v to the form that a field of type t expects. If v is a table, its keys are
+// merged into the had argument, which holds the keys already decoded for that table.
 func (f *configDecoder) decodeValue(path string, v any, t reflect.Type, had any) (any, error) {
 	if t.Kind() == reflect.Pointer {
 		t = t.Elem()

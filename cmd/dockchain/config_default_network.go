@@ -35,8 +35,9 @@ func (g *global) applyDefaultNetwork(cmd *cobra.Command, args []string) {
 	}
 }
 
-// usesDefaultNetwork reports whether default_network applies to a command, such as "author show".
-// It does not to those that manage the whole node, or a service that only the first network has.
+// usesDefaultNetwork reports whether the default_network setting applies to command, a name such as "author show". It
+// is false for commands that manage the whole node, and for commands whose feature exists only in the node's first
+// network.
 func usesDefaultNetwork(command string) bool {
 	group, _, _ := strings.Cut(command, " ")
 	return command != "author create" && !slices.Contains([]string{
@@ -45,7 +46,8 @@ func usesDefaultNetwork(command string) bool {
 	}, group)
 }
 
-// isOpenLink reports whether arg is a magnet link of an open network. Private links name their network.
+// isOpenLink reports whether arg is a magnet link that does not belong to a private network. Links of private networks
+// are recognizable because they name their network.
 func isOpenLink(arg string) bool {
 	return strings.HasPrefix(strings.ToLower(arg), "magnet:") && api.NetworkOfLink(arg) == ""
 }

@@ -15,7 +15,8 @@ type journalConfig struct {
 	Endpoints []journalEndpointConfig `toml:"endpoints"`
 }
 
-// journalEndpointConfig is one [[journal.endpoints]].
+// journalEndpointConfig is one [[journal.endpoints]] table of the configuration file: a destination to which the node
+// sends journal entries.
 type journalEndpointConfig struct {
 	Name      string              `toml:"name" example:"siem" about:"name under which its position in the journal is saved; required"`
 	URL       string              `toml:"url" example:"https://siem.example/hook" about:"URL to post to; redirects are not followed; required"`

@@ -139,7 +139,8 @@ func (k fileKey) sampleValue() string {
 	return k.value
 }
 
-// configTableHelp shows a table in a help text, with each key and what it means.
+// configTableHelp returns help text for one table of the configuration file: header, followed by each key of the
+// struct table with its description.
 func configTableHelp(header string, table any) string {
 	var b strings.Builder
 	width := 0

@@ -25,7 +25,8 @@ type notificationsConfig struct {
 	Endpoints    []endpointsConfig `toml:"endpoints"`
 }
 
-// endpointsConfig is one [[notifications.endpoints]].
+// endpointsConfig is one [[notifications.endpoints]] table of the configuration file: a webhook to which the node
+// sends events.
 type endpointsConfig struct {
 	Name              string              `toml:"name" example:"ci" about:"name of the endpoint's queue; required"`
 	URL               string              `toml:"url" example:"https://ci.example/hook" about:"URL to post to; redirects are not followed; required"`

@@ -42,7 +42,8 @@ func (v *fromPrivateFlag) Set(s string) error {
 	return nil
 }
 
-// checkArgs refuses --from-private DIGEST with a space, which would allow all layers.
+// checkArgs returns an error if the user wrote "--from-private DIGEST" instead of "--from-private=DIGEST". With a
+// space, the flag gets no value, which would allow publishing all private layers instead of one.
 func (v *fromPrivateFlag) checkArgs(args []string) error {
 	for _, arg := range args {
 		isHex := len(arg) >= 12 && strings.Trim(arg, "0123456789abcdef,") == ""

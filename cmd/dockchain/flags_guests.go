@@ -65,7 +65,7 @@ func addGuests(add func(name, value string), s api.Status) {
 	}
 }
 
-// guestLines returns the line of publish output that shows how guests can pull the image.
+// guestLines returns the line of "dockchain publish" output that shows how people without a node can pull the image.
 func guestLines(g *api.ForGuests) []string {
 	if g == nil {
 		return nil

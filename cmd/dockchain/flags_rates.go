@@ -50,7 +50,8 @@ func formatRate(n int64) string {
 	return formatSize(n)
 }
 
-// parseClassRate reads "client=1MB:2MB", up and down, or "lan=0" for both ways.
+// parseClassRate parses the bandwidth limits of a class of peers, written CLASS=UPLOAD:DOWNLOAD, such as
+// "client=1MB:2MB". A single rate, as in "lan=0", applies to both directions.
 func parseClassRate(s string) (class string, r node.Rates, err error) {
 	class, rates, ok := typed.Pair(s)
 	class = strings.ToLower(class)
@@ -72,9 +73,9 @@ func classNames() []string { return append(node.ClassNames(), node.GuestClass) }
 
 // classRates is a repeatable CLASS=UP[:DOWN] flag that sets the bandwidth limits of peer classes.
 type classRates struct {
-	limits    *node.Limits          // destination for "dockchain run"
-	guests    *int64                // destination of the guest rate for "dockchain run"
-	overrides map[string]node.Rates // destination if limits is nil
+	limits    *node.Limits          // where "dockchain run" stores the parsed rates
+	guests    *int64                // where "dockchain run" stores the guest class's rate
+	overrides map[string]node.Rates // receives the parsed rates if limits is nil
 }
 
 func (v *classRates) Type() string   { return "class" }
@@ -120,7 +121,8 @@ type limitsConfig struct {
 	Schedule              []windowConfig `toml:"schedule"`
 }
 
-// windowConfig is one [[limits.schedule]].
+// windowConfig is one [[limits.schedule]] table of the configuration file: a recurring time window with its own
+// bandwidth limits.
 type windowConfig struct {
 	From     string   `toml:"from" example:"08:00" about:"start, in local time"`
 	To       string   `toml:"to" example:"18:00" about:"end, in local time; on the next day if before the start"`

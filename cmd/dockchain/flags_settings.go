@@ -7,8 +7,9 @@ import "github.com/spf13/pflag"
 // use the same name for different things: --site is a name for run, and a switch for status.
 const settingAnnotation = "dockchain_setting"
 
-// bindSettings makes the named flags fall back to the settings of the same names.
-// Use it only for flags that mean the same as those of run.
+// bindSettings marks the named flags so that, if absent from the command line, they take their value from the matching
+// environment variable or configuration key. Use it only for flags that mean the same as the flag of that name on
+// "dockchain run".
 func bindSettings(flags *pflag.FlagSet, names ...string) {
 	for _, name := range names {
 		if err := flags.SetAnnotation(name, settingAnnotation, []string{"true"}); err != nil {
@@ -17,10 +18,12 @@ func bindSettings(flags *pflag.FlagSet, names ...string) {
 	}
 }
 
-// bindAllSettings calls bindSettings for every flag in flags, which must all be flags of run.
+// bindAllSettings makes every flag in flags fall back to the environment and the configuration file. All of them must
+// be flags of "dockchain run".
 func bindAllSettings(flags *pflag.FlagSet) {
 	flags.VisitAll(func(f *pflag.Flag) { bindSettings(flags, f.Name) })
 }
 
-// isSetting reports whether f falls back to a setting.
+// isSetting reports whether f takes its value from the environment or the configuration file when the command line
+// does not set it.
 func isSetting(f *pflag.Flag) bool { return f.Annotations[settingAnnotation] != nil }

@@ -53,7 +53,8 @@ func addTimestamps(add func(name, value string), s api.Status, now time.Time, al
 	}
 }
 
-// withDates adds a BEFORE column with timestamps to a log table, if any entry has one or is waiting for one.
+// withDates adds a BEFORE column to v, a table of log entries. It shows the time before which each entry provably
+// existed. The column is omitted if no entry has a timestamp or is waiting for one.
 func withDates(v view, entries []api.LogEntry) view {
 	if !slices.ContainsFunc(entries, func(e api.LogEntry) bool { return e.Dated != nil || e.DatePending }) {
 		return v

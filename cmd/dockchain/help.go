@@ -18,7 +18,7 @@ type heading struct {
 
 func newHeading(title, names string) heading { return heading{title, strings.Fields(names)} }
 
-// commandHeadings group the commands of dockchain.
+// commandHeadings returns the headings under which the help lists dockchain's commands.
 func commandHeadings() []heading {
 	return []heading{
 		newHeading("Start here", "quickstart run web publish search fetch verify status doctor"),
@@ -31,8 +31,8 @@ func commandHeadings() []heading {
 	}
 }
 
-// runHeadings group the flags of dockchain run, and the keys of the configuration
-// file. What most people need is first.
+// runHeadings returns the headings under which the help lists the flags of "dockchain run" and the configuration keys.
+// The most commonly needed come first.
 func runHeadings() []heading {
 	return []heading{
 		newHeading("Start here", "bootstrap network registry mirror api peer bittorrent storage-quota upload-limit download-limit"),

@@ -15,7 +15,7 @@ import (
 	"os/signal"
 	"syscall"
 
-	_ "github.com/dockchains/dockchain/cmd/dockchain/internal/start" // before other packages
+	_ "github.com/dockchains/dockchain/cmd/dockchain/internal/start" // delays the first GC
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"

@@ -257,8 +257,8 @@ func shorten(s string, max int) string {
 	return string([]rune(s)[:max-1]) + "…"
 }
 
-// truncateForPipe shortens s in piped output, for compatibility with released versions. On a terminal it returns s,
-// and the table truncates as needed.
+// truncateForPipe truncates s to max runes if the output is not a terminal, because earlier dockchain versions did and
+// scripts may rely on it. On a terminal it returns s unchanged, and the table is fitted to the width later.
 func (u *ui) truncateForPipe(s string, max int) string {
 	if u.isTTY() {
 		return s
@@ -266,7 +266,8 @@ func (u *ui) truncateForPipe(s string, max int) string {
 	return shorten(s, max)
 }
 
-// age formats the approximate time since t. Piped output keeps the wording of released versions.
+// age formats the approximate time since t. If the output is not a terminal, it keeps the wording of earlier dockchain
+// versions, which scripts may parse.
 func (u *ui) age(t time.Time) string {
 	if t.IsZero() {
 		return "-"

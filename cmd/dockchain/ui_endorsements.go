@@ -60,7 +60,8 @@ func opinionLines(o api.Opinions) []string {
 	return lines
 }
 
-// knownCountText returns a suffix with the number of endorsers that the user trusts, or else has aliases for.
+// knownCountText returns a text suffix saying how many of the endorsements in all come from people whom the user
+// trusts. If there are none, it counts the people to whom the user has given an alias.
 func knownCountText(all []api.Endorsement) string {
 	trusted, named := 0, 0
 	for _, e := range all {

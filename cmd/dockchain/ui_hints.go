@@ -81,7 +81,8 @@ type notListedError struct {
 
 func (e *notListedError) Unwrap() error { return e.error }
 
-// withListHint adds a hint to run the command list if err is a not-found error.
+// withListHint wraps a not-found error with a hint to run list, the command that shows the existing items. Other
+// errors are returned unchanged.
 func withListHint(list string, err error) error {
 	if errors.Is(err, api.ErrNotFound) || errors.Is(err, api.ErrNoAlias) {
 		return &notListedError{err, list}

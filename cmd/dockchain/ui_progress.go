@@ -18,8 +18,8 @@ import (
 // the output is for a program. Call the returned stop before you print anything else.
 func (u *ui) progress() (show func(api.Progress), stop func()) { return u.progressWithWait(nil) }
 
-// progressWithWait is like progress, but on a terminal shows the message first until there are bytes to count. If
-// first is nil, it shows the step's name.
+// progressWithWait is like ui.progress, but on a terminal it shows a status message until there are bytes to count.
+// The parameter named first supplies that message. If it is nil, the name of the current step is shown.
 func (u *ui) progressWithWait(first waitMessage) (show func(api.Progress), stop func()) {
 	u.stopSpinner()
 	switch {

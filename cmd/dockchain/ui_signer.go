@@ -49,7 +49,9 @@ func signedBy(signer, name string) (string, tone) {
 	return "signed by nobody", toneWarn
 }
 
-// signersText names the trusted people who signed an image, and its publisher if that is somebody else.
+// signersText returns the "signed by …" text for an image, and its colour. trusted lists the signers whom the user
+// trusts. publisher is the user's relationship to the image's author, such as signerUnknown, and name is the user's
+// name for that author. An author outside trusted is added as "published by …".
 func signersText(publisher, name string, trusted []string) (string, tone) {
 	if len(trusted) == 0 {
 		return signedBy(publisher, name)
@@ -71,7 +73,8 @@ func signersText(publisher, name string, trusted []string) (string, tone) {
 	return text, tonePlain
 }
 
-// signedOrSharedBy returns signersText for f, followed by "shared by …" for an upstream image.
+// signedOrSharedBy returns the "signed by …" text for the search result f, and its colour. For an image from an
+// upstream registry it adds "shared by …".
 func signedOrSharedBy(f api.Found) (string, tone) {
 	signer, name := f.Signer, f.SignerName
 	if signer == "" { // older nodes do not set Signer

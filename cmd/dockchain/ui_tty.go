@@ -21,7 +21,8 @@ func (u *ui) isTTY() bool {
 	return u.format == formatTable && (u.forceTTY || terminalWidth(u.out) > 0)
 }
 
-// reword returns words on a terminal, and otherwise released, the older wording that scripts may depend on.
+// reword chooses between two versions of a message. On a terminal it returns words, the current wording. Otherwise it
+// returns released, the wording of earlier dockchain versions, which scripts may depend on.
 func (u *ui) reword(words, released string) string {
 	if u.isTTY() {
 		return words

@@ -20,7 +20,7 @@ const sourceTimeout = 30 * time.Second
 func imagePath(dir, id string) string { return filepath.Join(dir, "layers", id+".erofs") }
 func infoPath(dir, id string) string  { return filepath.Join(dir, "layers", id+".info") }
 
-// update mounts, remounts or unmounts l so that it matches m, its entry in the node's plan.
+// update mounts, remounts or unmounts the layer l so that it matches m, the state that the node requests for it.
 func (s *service) update(ctx context.Context, l *layer, m api.Mount) error {
 	isNew, isOther := m.Offered != l.Offered, m.Index != l.Index || m.Size != l.Size
 	if isNew {

@@ -17,7 +17,7 @@ func Run(context.Context, Node, Config, *slog.Logger) error { return Check() }
 // CheckUnused returns nil, because no layers are mounted on this platform.
 func CheckUnused(_, _ string) error { return nil }
 
-// Remove only calls first, because no layers are mounted on this platform.
+// Remove runs the callback named first and returns its error. There is nothing to unmount on this platform.
 func Remove(_ string, first func() error) error { return first() }
 
 // MakeStore returns [ErrCannot] on this platform.

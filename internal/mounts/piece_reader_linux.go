@@ -23,7 +23,8 @@ const (
 	maxCacheBytes = 48 << 20
 	// shortReadTimeout replaces the read timeout after a read has timed out, until the node responds again.
 	shortReadTimeout = 2 * time.Second
-	// maxFirstReads limits how many first accesses to pieces are queued for the next report to the node.
+	// maxFirstReads limits the queue that records the first read of each torrent piece. The queue is emptied with each
+	// report to the node.
 	maxFirstReads = 4096
 )
 
@@ -49,7 +50,7 @@ type cachedPiece struct {
 // other writers to the node's partial file cannot inject data.
 type pieceReader struct {
 	*readState
-	layer     layer // a copy
+	layer     layer // snapshot of the state of the layer being read
 	layout    *metainfo.Layout
 	withdrawn atomic.Bool
 	loading   singleflight.Group

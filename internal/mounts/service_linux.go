@@ -28,8 +28,8 @@ type service struct {
 	log            *slog.Logger
 	reads          *readState
 	layers         map[string]*layer // by ID
-	released       map[string]uint64 // pruned layers that are still in the plan: ID to Mount.Offered
-	version        uint64            // version of the last applied plan
+	released       map[string]uint64 // Mount.Offered by ID, for removed layers that the node still lists
+	version        uint64            // version of the last api.MountsPlan applied
 	lastUsageCheck time.Time         // when prune last checked which layers podman uses
 }
 
@@ -256,8 +256,8 @@ func CheckUnused(dir, podman string) error {
 	return err
 }
 
-// Remove calls first, unmounts all layers in dir and deletes dir. It fails without calling first if the service is
-// running there.
+// Remove unmounts all layers in the state directory dir and deletes it. Before that, it runs the callback named first.
+// If the mount service is running in dir, Remove fails without running the callback.
 func Remove(dir string, first func() error) error {
 	if _, err := os.Stat(filepath.Join(StoreDir(dir), layersFile)); err != nil {
 		return first() // dir is missing, or is not the service's directory

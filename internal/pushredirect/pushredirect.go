@@ -22,9 +22,11 @@ import (
 )
 
 const (
-	// Header holds the registry's scheme and host.
+	// Header is the HTTP request header that tells the node where to redirect a push. Its value is the registry's
+	// scheme and host, such as https://quay.io.
 	Header = "dockchain-push"
-	// Prefix precedes the registry's path. It keeps a node that does not know Header from storing the push.
+	// Prefix is prepended to the URL path of a push that the node should redirect to another registry. Without it, an
+	// older node that ignores [Header] would store the pushed image itself.
 	Prefix = "/_push"
 )
 

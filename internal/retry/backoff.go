@@ -20,7 +20,8 @@ type Backoff struct {
 	Min, Max time.Duration
 }
 
-// Delay returns Min doubled n times, but at most Max. A negative n counts as zero, and no n overflows.
+// Delay returns Min doubled n times, but at most Max. A negative n counts as zero. The calculation does not overflow,
+// however large n is.
 func (b Backoff) Delay(n int) time.Duration {
 	n = max(n, 0)
 	if b.Min > b.Max>>n {

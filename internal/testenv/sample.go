@@ -10,8 +10,9 @@ import (
 // Nightly reports whether tests should run at full size, however long that takes. DOCKCHAIN_NIGHTLY=1 turns it on.
 func Nightly() bool { return os.Getenv("DOCKCHAIN_NIGHTLY") == "1" }
 
-// Sample returns n of the cases in their order, one from each of n equal parts. The choice depends only on the test's
-// name, so every run makes the same one. If [Nightly] is on, Sample returns all cases.
+// Sample picks n test cases to keep a test short. It splits cases into n equal parts and takes one from each, in
+// order. The choice depends only on the test's name, so it is the same on every run. If [Nightly] is on, Sample
+// returns all cases.
 func Sample[T any](t testing.TB, cases []T, n int) []T {
 	t.Helper()
 	if Nightly() || n >= len(cases) {

@@ -27,7 +27,7 @@ const (
 	// Statement is cosign's newer format: an in-toto statement in a DSSE envelope, which names a digest
 	// (https://github.com/sigstore/cosign/blob/main/specs/BUNDLE_SPEC.md).
 	Statement Form = "statement"
-	// Bare signs the manifest itself.
+	// Bare is a signature made directly over the image manifest, with no separate payload document.
 	Bare Form = "bare"
 )
 
@@ -57,7 +57,8 @@ func (s Signature) Check(k *Key, repository string, d digest.Digest) error {
 	return s.names(repository, d)
 }
 
-// CheckDigest is Check for an image in any repository, as cosign verify does it.
+// CheckDigest returns nil if s is k's signature of the image with digest d. Like "cosign verify", and unlike
+// [Signature.Check], it ignores which repository the signature names.
 func (s Signature) CheckDigest(k *Key, d digest.Digest) error {
 	repository, _ := s.subject(d) // Check reports errors
 	return s.Check(k, repository, d)

@@ -53,7 +53,8 @@ func (a Authorities) Stamp(response []byte, text string) (_ Stamp, err error) {
 	return s, nil
 }
 
-// Check implements Checker.
+// Check verifies that s is an RFC 3161 timestamp of text from a trusted authority. It returns a time before which text
+// existed, and the authority's name. It implements [Checker].
 func (a Authorities) Check(s Stamp, text string) (before time.Time, by string, err error) {
 	defer catchPanic(&err)
 	t, chain, err := a.verify(s, text)

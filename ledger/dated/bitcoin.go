@@ -14,9 +14,9 @@ import (
 const (
 	// HeaderSize is the size of a Bitcoin block header in bytes. Blocks is the number of headers in a stamp.
 	HeaderSize, Blocks = 80, 6
-	// MinDifficulty is the default minimum difficulty of a block header. It is a quarter of 120 trillion, which
-	// Bitcoin has exceeded since 2025. Forging six such headers costs as much work as mining one and a half real
-	// blocks.
+	// MinDifficulty is the default minimum proof-of-work difficulty of a Bitcoin block header in a timestamp.
+	// Bitcoin's real difficulty has exceeded 1.2e14 since 2025, and this is a quarter of that. A timestamp needs six
+	// headers, so forging one costs as much work as mining 6/4 = 1.5 real blocks.
 	MinDifficulty = 3e13
 	// maxBlockTimeSkew is how far the time in a header may be off.
 	maxBlockTimeSkew = 2 * time.Hour
@@ -31,7 +31,8 @@ type Chain struct {
 	Has func(header []byte, height uint64) (bool, error)
 }
 
-// Check implements Checker.
+// Check verifies that s is an OpenTimestamps proof that anchors text in a Bitcoin block. It returns a time before
+// which text existed, and a name for the timestamp's source. It implements [Checker].
 func (c Chain) Check(s Stamp, text string) (before time.Time, by string, err error) {
 	sum := sha256.Sum256([]byte(text))
 	paths, err := ParsePaths(s.Token, sum[:])

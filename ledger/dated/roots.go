@@ -12,8 +12,9 @@ import (
 	"time"
 )
 
-// rootList has one trustAnchor a line. Lines are only ever appended: browsers retire a root long before the stamps
-// below it stop mattering. The names and keys are those of Mozilla's root program (https://wiki.mozilla.org/CA).
+// rootList holds the built-in root CAs for RFC 3161 timestamps, one JSON trustAnchor per line. Lines are only ever
+// appended, because timestamps must stay verifiable long after browsers retire their root. The names and keys are
+// those of Mozilla's root program (https://wiki.mozilla.org/CA).
 //
 //go:embed roots.jsonl
 var rootList string

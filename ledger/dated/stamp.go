@@ -85,7 +85,8 @@ type Trust struct {
 	Chain       Chain
 }
 
-// Check implements Checker.
+// Check verifies that s is a valid RFC 3161 or Bitcoin timestamp of text. It returns a time before which text existed,
+// and the issuer's name. It implements [Checker].
 func (t Trust) Check(s Stamp, text string) (before time.Time, by string, err error) {
 	switch s.Kind {
 	case Authority:

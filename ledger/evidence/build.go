@@ -143,7 +143,9 @@ func hasKeyEvent(author ledger.AuthorID, first uint64, leaves [][]byte) bool {
 	return false
 }
 
-// proveOther builds a fork proof for the case that the other history has key events of its own.
+// proveOther builds a proof that the author signed two conflicting versions of a log, for the case that the other
+// version changes the author's keys. ours is an entry of the local version. leaves are the other version's entries
+// from index first, and theirs is its signed checkpoint.
 func proveOther(ours *ledger.Proved, author ledger.AuthorID, first uint64, leaves [][]byte, theirs []byte, other history) (*Proof, error) {
 	side := &ledger.Proved{Inception: ours.Inception, Entry: ours.Inception, Checkpoint: theirs}
 	var err error

@@ -90,8 +90,9 @@ func (c *Common) prove(sides [2]history) error {
 	return nil
 }
 
-// succession compares the key events of two histories. superseded means that one has all the key events of the other
-// and more, and therefore wins. final means that their key events conflict, so the fork cannot be resolved.
+// succession compares the key changes in a and b, which come from two conflicting versions of an author's log.
+// superseded is true if one version has all key changes of the other and more, which makes it the valid one. final is
+// true if their key changes conflict, so the fork can never be resolved.
 func succession(a, b *ledger.Proved) (superseded, final bool) {
 	ours, theirs := keyEvents(a), keyEvents(b)
 	for i := range min(len(ours), len(theirs)) {

@@ -9,8 +9,9 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// FromGrowth builds a fork proof from the local log and a longer history, theirs. growth is a consistency proof that
-// theirs had the root prefix at the local log's size. FromGrowth returns ErrNoFork if theirs extends the local log.
+// FromGrowth builds a proof that the local log conflicts with theirs, which comes from a longer version of the same
+// log. prefix is the Merkle root that the longer version had at the local log's size, and growth is the consistency
+// proof for that root. It returns ErrNoFork if theirs merely extends the local log.
 func FromGrowth(ctx context.Context, l Log, theirs *ledger.Proved, prefix tlog.Hash, growth []tlog.Hash) (*Proof, error) {
 	head, err := l.Head(theirs.Author())
 	if err != nil {
@@ -23,8 +24,9 @@ func FromGrowth(ctx context.Context, l Log, theirs *ledger.Proved, prefix tlog.H
 	return Between(ours, theirs, prefix, growth)
 }
 
-// Between builds a fork proof from two proved entries. growth is a consistency proof that the longer log had the root
-// prefix at the shorter log's size. It is empty if the sizes are equal.
+// Between builds a proof that shorter and longer come from conflicting versions of one log. prefix is the Merkle root
+// that the longer version had at the shorter one's size, and growth is the consistency proof for that root. growth is
+// empty if the sizes are equal.
 func Between(shorter, longer *ledger.Proved, prefix tlog.Hash, growth []tlog.Hash) (*Proof, error) {
 	p := &Proof{Proved: shorter, Other: longer, Growth: growth}
 	if len(growth) > 0 {

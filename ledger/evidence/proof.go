@@ -35,8 +35,8 @@ type Fork struct {
 	// Common is the number of entries that the histories share, or 0 if it is not proven.
 	Common uint64
 
-	// Superseded is set if one history has rotated to the pre-committed next keys. That history wins, and the author
-	// is not at fault.
+	// Superseded is true if one version of the log has rotated to the successor keys that the author announced in
+	// advance. That version is the valid one, and the author is not blamed for the fork.
 	Superseded bool
 
 	// Final is set if the histories have conflicting key events, so that the fork can never be resolved.
@@ -51,7 +51,7 @@ func (f *Fork) Stand() uint64 {
 	return max(f.Diverged, 2) - 1 // entry 0 defines the author, so it is always shared
 }
 
-// Side is a history that the author's keys signed.
+// Side is one of the two conflicting versions of a log in a [Fork]. Both were signed with the author's keys.
 type Side struct {
 	ledger.Checkpoint
 	Keys ledger.KeyState // the checkpoint's signing keys, according to this history
@@ -97,7 +97,8 @@ func (p *Proof) Verify() (*Fork, error) {
 	return fork, nil
 }
 
-// supersedesOther reports whether p.Proved has a key event beyond the end of other, a bare checkpoint.
+// supersedesOther reports whether the version of the log in p.Proved changes the author's keys after the point where
+// other ends, and so takes precedence. other is the conflicting version, known only by its checkpoint.
 func (p *Proof) supersedesOther(other Side) bool {
 	events := keyEvents(p.Proved)
 	return other.Size <= events[len(events)-1].Index

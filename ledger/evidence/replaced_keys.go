@@ -7,9 +7,9 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// Replaced reports whether one side of the fork was signed with keys that, according to seen, had already been
-// replaced at that log size. Its signer then has only the old keys, and the fork is no reason to freeze the log. seen
-// must be verified and carry the latest known checkpoint.
+// Replaced reports whether one of the two conflicting versions of the log was signed with keys that the author had
+// already rotated out at that log size. Its signer then has only the old keys, and the fork is no reason to freeze the
+// log. seen supplies the author's key history. It must be verified and carry the latest known checkpoint.
 func (f *Fork) Replaced(seen *ledger.Proved) (bool, error) {
 	if seen.Author() != f.Author {
 		return false, fmt.Errorf("comparing keys with those of %s: %w", seen.Author(), ledger.ErrWrongAuthor)

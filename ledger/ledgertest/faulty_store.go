@@ -26,7 +26,7 @@ type Faulty struct {
 	OnRead func() error
 }
 
-// Commit implements ledger.Store.
+// Commit calls the wrapped store's Commit. The OnCommit hook can skip the write or inject an error.
 func (f *Faulty) Commit(
 	ctx context.Context, author ledger.AuthorID, first uint64,
 	leaves [][]byte, hashes []tlog.Hash, changes []ledger.Item, head ledger.Head,
@@ -43,7 +43,7 @@ func (f *Faulty) Commit(
 	return fault
 }
 
-// Replace implements ledger.Store.
+// Replace calls the wrapped store's Replace. The OnCommit hook can skip the write or inject an error.
 func (f *Faulty) Replace(
 	ctx context.Context, author ledger.AuthorID, was ledger.Head, first uint64,
 	leaves [][]byte, hashes []tlog.Hash, changes []ledger.Item, head ledger.Head,
@@ -60,7 +60,7 @@ func (f *Faulty) Replace(
 	return fault
 }
 
-// SetFault implements ledger.Store.
+// SetFault calls the wrapped store's SetFault. The OnFault hook can skip the write or inject an error.
 func (f *Faulty) SetFault(ctx context.Context, author ledger.AuthorID, fault ledger.Fault) error {
 	apply, stop := true, error(nil)
 	if f.OnFault != nil {
@@ -74,7 +74,7 @@ func (f *Faulty) SetFault(ctx context.Context, author ledger.AuthorID, fault led
 	return stop
 }
 
-// Stage implements ledger.Store.
+// Stage calls the wrapped store's Stage. The OnStage hook can skip the write or inject an error.
 func (f *Faulty) Stage(ctx context.Context, author ledger.AuthorID, first uint64, leaves [][]byte, hashes []tlog.Hash, st ledger.Stage) error {
 	apply, fault := true, error(nil)
 	if f.OnStage != nil {
@@ -95,7 +95,7 @@ func (f *Faulty) read() error {
 	return f.OnRead()
 }
 
-// Head implements ledger.Store.
+// Head calls the wrapped store's Head, unless the OnRead hook returns an error.
 func (f *Faulty) Head(author ledger.AuthorID) (ledger.Head, error) {
 	if err := f.read(); err != nil {
 		return ledger.Head{}, err
@@ -103,7 +103,7 @@ func (f *Faulty) Head(author ledger.AuthorID) (ledger.Head, error) {
 	return f.Store.Head(author)
 }
 
-// Leaves implements ledger.Store.
+// Leaves calls the wrapped store's Leaves, unless the OnRead hook returns an error.
 func (f *Faulty) Leaves(author ledger.AuthorID, from, to uint64) ([][]byte, error) {
 	if err := f.read(); err != nil {
 		return nil, err
@@ -111,7 +111,7 @@ func (f *Faulty) Leaves(author ledger.AuthorID, from, to uint64) ([][]byte, erro
 	return f.Store.Leaves(author, from, to)
 }
 
-// Hashes implements ledger.Store.
+// Hashes calls the wrapped store's Hashes, unless the OnRead hook returns an error.
 func (f *Faulty) Hashes(author ledger.AuthorID, indexes []int64) ([]tlog.Hash, error) {
 	if err := f.read(); err != nil {
 		return nil, err
@@ -119,7 +119,7 @@ func (f *Faulty) Hashes(author ledger.AuthorID, indexes []int64) ([]tlog.Hash, e
 	return f.Store.Hashes(author, indexes)
 }
 
-// State implements ledger.Store.
+// State calls the wrapped store's State, unless the OnRead hook returns an error.
 func (f *Faulty) State(author ledger.AuthorID, key string) ([]byte, error) {
 	if err := f.read(); err != nil {
 		return nil, err
@@ -127,7 +127,7 @@ func (f *Faulty) State(author ledger.AuthorID, key string) ([]byte, error) {
 	return f.Store.State(author, key)
 }
 
-// States implements ledger.Store.
+// States calls the wrapped store's States, unless the OnRead hook returns an error.
 func (f *Faulty) States(author ledger.AuthorID) ([]ledger.Item, error) {
 	if err := f.read(); err != nil {
 		return nil, err
@@ -135,7 +135,7 @@ func (f *Faulty) States(author ledger.AuthorID) ([]ledger.Item, error) {
 	return f.Store.States(author)
 }
 
-// Fault implements ledger.Store.
+// Fault calls the wrapped store's Fault, unless the OnRead hook returns an error.
 func (f *Faulty) Fault(author ledger.AuthorID) (ledger.Fault, error) {
 	if err := f.read(); err != nil {
 		return ledger.Fault{}, err
@@ -143,7 +143,7 @@ func (f *Faulty) Fault(author ledger.AuthorID) (ledger.Fault, error) {
 	return f.Store.Fault(author)
 }
 
-// Heads implements ledger.Store.
+// Heads calls the wrapped store's Heads, unless the OnRead hook returns an error.
 func (f *Faulty) Heads(after ledger.AuthorID, limit int) ([]ledger.Head, error) {
 	if err := f.read(); err != nil {
 		return nil, err

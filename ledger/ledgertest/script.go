@@ -161,7 +161,8 @@ func (s *Script) acknowledged(p *ledger.Proved, err error) error {
 	})
 }
 
-// recordLog records the author's current log as the expectation for later checks. also may amend the expectation.
+// recordLog records the author's current log as the data that later checks expect to survive a crash. The callback
+// named also can add to that expectation.
 func (s *Script) recordLog(author ledger.AuthorID, also func(*expectation)) error {
 	head, err := s.l.Head(author)
 	if err != nil {

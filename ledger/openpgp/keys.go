@@ -71,8 +71,8 @@ func ReadKeys(b []byte) ([]*Key, error) {
 	return keys, nil
 }
 
-// dearmor returns the packets of all armored blocks in b, or b itself if it is not armored. Blocks must be of one of
-// kinds. Errors wrap none.
+// dearmor returns the OpenPGP packets of all ASCII-armored blocks in b, or b itself if it is not armored. kinds lists
+// the allowed block types. Returned errors wrap the sentinel passed as the none argument.
 func dearmor(b []byte, none error, kinds ...string) ([]byte, error) {
 	b = decodeUTF16(b)
 	if !bytes.Contains(b, []byte("-----BEGIN PGP ")) {

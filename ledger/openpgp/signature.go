@@ -17,7 +17,8 @@ import (
 const (
 	// MaxSignatures bounds a file of detached signatures in bytes.
 	MaxSignatures = 1 << 20
-	// maxSalted bounds how many times data is hashed for signatures with salt.
+	// maxSalted is the maximum number of salted (version 6) signatures verified for the same data. Each salt requires
+	// hashing the data once more.
 	maxSalted = 8
 )
 
@@ -165,9 +166,9 @@ func (k *Key) Check(s *Signature, data *Data, now time.Time) *Fault {
 	return k.check(s, data, now, now)
 }
 
-// CheckDated is like Check, but also accepts a signature that was made before its key expired, and then sets outlived.
-// made must return a time before which the signature provably existed. Revoked keys, weak keys and expired signatures
-// are always rejected.
+// CheckDated is like [Key.Check], but also accepts a signature made before its key expired. The outlived result is
+// true in that case. The made callback must return a time before which the signature provably existed. Revoked keys,
+// weak keys and expired signatures are always rejected.
 func (k *Key) CheckDated(s *Signature, data *Data, now time.Time, made func() time.Time) (f *Fault, outlived bool) {
 	if f = k.check(s, data, now, now); f == nil || f.Word != Expired || k.check(s, data, now, made()) != nil {
 		return f, false

@@ -136,13 +136,16 @@ func (r Rule) now() time.Time {
 	return r.Now()
 }
 
-// Witnessed implements ledger.WitnessRule.
+// Witnessed evaluates the witness cosignatures on checkpoints of one log. ok is true if one checkpoint satisfies r, or
+// if r is not enforced. size is the entry count of the best checkpoint, and text explains the result to the user. It
+// implements ledger.WitnessRule.
 func (r Rule) Witnessed(checkpoints ...[]byte) (ok bool, size uint64, text string) {
 	s := r.Judge(checkpoints...)
 	return s.Wrong == nil || !r.Required, s.Checkpoint.Size, s.describe(r)
 }
 
-// IsRequired implements ledger.WitnessRule.
+// IsRequired reports whether checkpoints without enough witness cosignatures are rejected. It implements
+// ledger.WitnessRule.
 func (r Rule) IsRequired() bool { return r.Required }
 
 // describe returns a human-readable summary of the cosignatures and whether they satisfy r.

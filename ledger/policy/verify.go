@@ -108,8 +108,9 @@ func (p *Policy) isQuorum(seen map[string]bool) bool {
 	return p.Quorum == none || seen[p.Quorum]
 }
 
-// Reached reports whether the named witnesses form a quorum. of is the number of witnesses that count toward the
-// quorum, and asked is how many of these are in witnesses.
+// Reached reports whether the named witnesses satisfy the policy's quorum. It also returns two counts: "of" is the
+// number of witnesses in the policy that can contribute to the quorum, and "asked" is how many of those are in the
+// witnesses argument.
 func (p *Policy) Reached(witnesses map[string]bool) (quorum bool, asked, of int) {
 	below := p.quorumNames()
 	for _, w := range p.Witnesses {

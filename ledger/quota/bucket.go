@@ -19,8 +19,9 @@ func (r Rate) limit() limit { return limit{r.Burst, float64(time.Second) / r.Per
 // duration returns the time needed to refill n tokens. n must not exceed the burst.
 func (l limit) duration(n int64) int64 { return int64(l.perToken * float64(n)) }
 
-// take computes the effect of removing n tokens from a bucket that will be refilled at the time full. It returns the
-// new refill time and how long the caller must wait first. wait is never if n exceeds the burst.
+// take computes the effect of removing n tokens from a token bucket. The full argument is the time at which the bucket
+// will be full again, and the after result is its new value. wait is how long the caller must wait for the tokens, or
+// the constant never if n exceeds the burst size. Times are in nanoseconds.
 func (l limit) take(full, now, n int64) (after, wait int64) {
 	if n > l.burst {
 		return full, never
@@ -56,7 +57,7 @@ type bucketTable struct {
 	max      int
 	byID     map[string]*subject
 	fullest  subjectHeap
-	replaced uint64 // number of subjects evicted before their buckets were full
+	replaced uint64 // peers or authors evicted before their buckets had refilled
 }
 
 // newBucketTable returns a table for up to max subjects. rates holds one rate per bucket index.
@@ -68,8 +69,9 @@ func newBucketTable(max int, rates ...Rate) *bucketTable {
 	return c
 }
 
-// take charges cost to the buckets of id, all or nothing. If tokens are lacking, it returns the time to wait and the
-// limiting bucket's index. wait is never if cost exceeds a burst.
+// take removes cost[i] tokens from each bucket i of the peer or author id, all or nothing. If a bucket has too few, it
+// returns the nanoseconds to wait and that bucket's index. wait is the constant never if the cost exceeds a burst
+// size.
 func (c *bucketTable) take(id string, now int64, cost [numBuckets]int64) (wait int64, short int) {
 	var full, after [numBuckets]int64
 	s := c.byID[id]
@@ -108,8 +110,8 @@ func (c *bucketTable) refund(id string, bucket int) {
 	}
 }
 
-// admit adds a subject for id. If the table is full, id replaces the subject with the fullest buckets and inherits
-// them.
+// admit starts tracking token buckets for the peer or author id. If the table is full, it evicts the entry with the
+// fullest buckets, and id inherits their levels. Switching to a new identity thus creates no extra tokens.
 func (c *bucketTable) admit(id string, now int64) *subject {
 	if len(c.byID) < c.max {
 		s := &subject{id: id}

@@ -39,8 +39,8 @@ type Config struct {
 	// PeerAuthors limits how many unknown logs are downloaded from one peer, during sync or after gossip. Default 100
 	// a second, burst 2,000.
 	PeerAuthors Rate
-	// PeerEvidence limits the invalid fault evidence that one peer sends. Valid evidence is not counted. Default 1 a
-	// second, burst 200.
+	// PeerEvidence limits how many invalid proofs of an author's misbehaviour, such as a forked log, one peer may
+	// send. Valid proofs are not counted. Default 1 a second, burst 200.
 	PeerEvidence Rate
 	// MaxSubjects is how many peers, and how many authors, the rate limiter tracks, at about 150 bytes each. Default
 	// 16,384.
@@ -60,8 +60,8 @@ type Config struct {
 
 	// Total limits the combined size of all other authors' logs. Default 200,000 authors, 16 GiB.
 	Total Total
-	// Unused is how long a log must be unused before a log with equal vouches and proof of work may evict it. Default
-	// 30 days.
+	// Unused is how long a stored log must go without a local request before it can be evicted for an equally ranked
+	// log, one whose author has as many vouches and as much proof of work. Default 30 days.
 	Unused time.Duration
 
 	// Now is the clock. Default time.Now. Backward jumps are ignored; forward jumps only refill the buckets early.

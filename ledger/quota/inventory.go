@@ -36,14 +36,15 @@ type Stock struct {
 	refused lastRefusal
 }
 
-// lastRefusal caches the rank of the last refused log, so that logs of no higher rank can be refused without scanning
-// the inventory again.
+// lastRefusal caches the eviction rank of the last author log that was refused for lack of storage. Logs that rank no
+// higher can then be refused without scanning all stored logs again.
 type lastRefusal struct {
 	until time.Time
 	rank  rank
 }
 
-// refusalTTL is how long a cached refusal stays valid.
+// refusalTTL is how long Stock reuses a decision to refuse a log for lack of storage, before it scans for logs to
+// evict again.
 const refusalTTL = time.Second
 
 // NewStock returns an empty Stock. cfg must be valid.
@@ -115,9 +116,12 @@ func (s *Stock) Totals() Totals {
 	return t
 }
 
-// Admit decides whether a's log may grow by cost, and returns the authors whose logs must be evicted first. asked
-// means that a local request needs the log. Admit calls regard for every stored log when it has to evict, and frozen
-// only for the chosen candidates.
+// Admit decides whether the log of author a may grow by cost within the total storage limit. giveUp lists the authors
+// whose logs the caller must evict first. Set asked if a local request needs the log.
+//
+// The callbacks are used only when Admit has to evict. regard says how much the node values an author, and is called
+// for every stored log. frozen reports whether an author provably broke the log's rules, and is called only for the
+// chosen candidates.
 func (s *Stock) Admit(a Author, asked bool, cost Cost, regard func(author string) Regard, frozen func(author string) bool) (giveUp []string, d Decision) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -192,8 +196,9 @@ func (s *Stock) chooseEvictions(
 	return out, enough(0)
 }
 
-// candidates returns the logs that may be evicted for a log of rank mine, lowest rank first, and the number of logs
-// known to be frozen.
+// candidates returns the authors whose logs may be evicted to make space for the log of author self, least valuable
+// first. mine is the rank of self's log. numFrozen is the number of stored logs known to be frozen for a rule
+// violation.
 func (s *Stock) candidates(self string, mine rank, regard func(string) Regard, now time.Time) (order []string, numFrozen int64) {
 	ranks := map[string]rank{}
 	for id, l := range s.logs {
@@ -230,7 +235,8 @@ type rank struct {
 	last      time.Time // when the log was added or last used
 }
 
-// compare orders ranks by local demand, then vouches, then proof of work. It ignores the last field.
+// compare orders two logs by how much they are worth keeping: first by whether they were requested locally, then by
+// vouches, then by proof of work. It ignores the time of last use.
 func (r rank) compare(o rank) int {
 	if r.requested != o.requested {
 		if r.requested {

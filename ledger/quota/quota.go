@@ -19,7 +19,7 @@ type Author struct {
 	Vouches  int  // number of trusted authors with an active vouch
 	Held     Room // current storage use; zero for a new log
 	Exempt   bool // no limits apply: this node's own author, or a followed one
-	InUse    bool // its images are in use, so it gets [Config.Max] to let revocations through
+	InUse    bool // its images are in use; gets [Config.Max] so that its revocations still fit
 }
 
 // Rule names the limit that caused a refusal. Its values are usable as metric labels.
@@ -59,11 +59,11 @@ type Decision struct {
 // Stats holds a Quota's metrics. Counters are cumulative since New.
 type Stats struct {
 	Peers, Authors int             // number currently tracked
-	Displaced      uint64          // subjects forgotten while their buckets were not full
-	Heard          Cost            // total allowed by Hear
-	Published      Cost            // total allowed by Publish
-	Kept           Cost            // total allowed by Keep
-	Begun          int64           // number of logs allowed by Begin
+	Displaced      uint64          // peers and authors evicted before their token buckets refilled
+	Heard          Cost            // entries and bytes that passed the per-peer rate limit
+	Published      Cost            // new entries and bytes that passed the per-author limits
+	Kept           Cost            // requested entries and bytes that passed the storage quota
+	Begun          int64           // downloads of unknown logs that were allowed
 	Refused        map[Rule]uint64 // refusals per limit; has an entry for every Rule
 }
 
@@ -101,7 +101,8 @@ func New(cfg Config) (*Quota, error) {
 	return q, nil
 }
 
-// Hear charges a peer for the entries that it sent. Call it before verifying them.
+// Hear counts log entries received from peer against that peer's rate limit, and returns whether to process them. Call
+// it before verifying the entries.
 func (q *Quota) Hear(peer string, cost Cost) Decision {
 	cost = cost.positive()
 	q.mu.Lock()
@@ -113,7 +114,8 @@ func (q *Quota) Hear(peer string, cost Cost) Decision {
 	return q.count(d, cost, &q.stats.Heard)
 }
 
-// Begin charges a peer for one unknown log. Call it before downloading the log.
+// Begin decides whether the log of a previously unknown author may be downloaded from peer, and counts it against that
+// peer's rate limit. Call it before the download.
 func (q *Quota) Begin(peer string) Decision {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -126,8 +128,8 @@ func (q *Quota) Begin(peer string) Decision {
 	return q.count(d, Cost{}, &Cost{})
 }
 
-// Accuse charges a peer for fault evidence. Call it before verifying the evidence, and call [Quota.Proven] for a
-// refund if it is valid.
+// Accuse applies the rate limit for a peer that sends evidence of an author's misbehaviour, such as a forked log. Call
+// it before verifying the evidence. If the evidence is valid, call [Quota.Proven] to refund the token.
 func (q *Quota) Accuse(peer string) Decision {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -8,8 +8,8 @@ import (
 	"github.com/dockchains/dockchain/node/people"
 )
 
-// CanBypass reports whether a client could evade rule r by pulling directly from an upstream registry. Rules for
-// authors' images cannot be evaded, because only nodes serve those.
+// CanBypass reports whether a container runtime could evade trust rule r by pulling directly from an upstream
+// registry. Rules for images published on dockchain cannot be evaded, because only nodes serve those images.
 func CanBypass(r api.TrustRule) bool { return restrictsRegistry(r, isRegistry) }
 
 func restrictsRegistry(r api.TrustRule, matches func(host string) bool) bool {

@@ -61,8 +61,8 @@ func describeNonNode(ctx context.Context, p *Patient, addr string) string {
 	return strings.TrimSpace("GET /v2/ returns " + res.Status + " from " + cmp.Or(res.Header.Get("Server"), "an unknown program"))
 }
 
-// describeRule describes the first trust rule that restricts images from a host matched by registry, or returns "". It
-// ignores rules for authors' images, which no upstream registry serves.
+// describeRule returns a description of the first trust rule that restricts images from a host for which the registry
+// callback returns true, or "". It ignores rules for images published on dockchain, which no upstream registry serves.
 func describeRule(ctx context.Context, p *Patient, registry func(host string) bool) string {
 	node, ok := p.Node.(interface {
 		Trusted(context.Context) (api.TrustStatus, error)

@@ -49,8 +49,8 @@ type Client struct {
 	Name string
 	Node string // host:port
 	Undo string // command that reverts the setup
-	// Only is the command that makes the node the client's only image source. It is empty if that is already so, or if
-	// Patient.Bypasses covers the client.
+	// Only is the command line that configures this runtime to pull from the node alone. It is empty if the runtime is
+	// already configured that way, or is already reported in Patient.Bypasses.
 	Only string
 }
 
@@ -59,7 +59,7 @@ type Patient struct {
 	Home string // the data directory
 	// Closed is true if this user cannot read the data directory, as with the system service.
 	Closed bool
-	// Start is the command that starts the node. Default dockchain run.
+	// Start is the command line that suggested fixes give for starting the node. Empty means "dockchain run".
 	Start string
 	// Listeners are the node's configured listen addresses, by flag name.
 	Listeners map[string]string
@@ -77,7 +77,7 @@ type Patient struct {
 	// Notes are the warnings logged while opening the data directory.
 	Notes []string
 
-	// Samples is how many blobs are hashed.
+	// Samples is the number of randomly chosen stored blobs whose digests are verified to detect corruption.
 	Samples int
 	// OpenEngine opens the Docker Engine.
 	OpenEngine func(context.Context) (Engine, error)
@@ -87,7 +87,8 @@ type Patient struct {
 	StartsEarly bool
 	// Clients are the container runtimes that are configured to use a node as their mirror.
 	Clients []Client
-	// Bypasses are the clients that can get images which the node refuses.
+	// Bypasses lists the container runtimes that can pull an image directly from its registry even if the node refuses
+	// it.
 	Bypasses []setup.Bypass
 	// Room returns the free bytes and inodes of the file system that contains dir.
 	Room func(dir string) (bytes, files uint64, err error)

@@ -2,7 +2,8 @@ package doctor
 
 import "context"
 
-// checkReaders warns about missing encryption keys of the readers and trustees of sealed documents.
+// checkReaders warns if the node lacks the encryption key of someone for whom it encrypts documents: a reader, or a
+// trustee who holds a share of the decryption key.
 func checkReaders(ctx context.Context, p *Patient) (lines []Line) {
 	if p.Node == nil {
 		return nil

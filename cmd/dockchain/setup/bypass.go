@@ -7,12 +7,13 @@ import (
 	"strings"
 )
 
-// A Bypass is a client that can get images which the node refuses.
+// A Bypass describes a container runtime that can still download an image from elsewhere when the node refuses it.
 type Bypass struct {
 	Client string
 	Cause  string
-	Fix    string // a command, or what to do if there is none
-	// Broken reports whether the client was set up with --strict, so that its user relies on it.
+	Fix    string // command that closes the bypass, or manual instructions
+	// Broken is true if the runtime was set up with --strict, so its user wrongly believes that it pulls only from the
+	// node.
 	Broken bool
 }
 
@@ -24,8 +25,8 @@ var clientPrograms = map[string][]string{
 	"buildkit":   {"buildkitd"},
 }
 
-// Bypasses returns the installed or configured clients that have other sources than the node at o.Registry, which is
-// empty if the address is unknown.
+// Bypasses returns the installed or configured container runtimes that can pull images without going through the node.
+// o.Registry is the node's address, or empty if that is unknown.
 func (s Surroundings) Bypasses(o Options) []Bypass {
 	var setups []Standing
 	for _, place := range s.Both(o) {
@@ -98,13 +99,15 @@ func isInstalled(client string, o Options) bool {
 	})
 }
 
-// hasClassicStore reports whether Docker ignores hosts.toml.
+// hasClassicStore reports whether Docker uses its classic image store rather than containerd's. The classic store
+// ignores hosts.toml.
 func hasClassicStore(o Options) bool {
 	o.Strict = true
 	return errors.Is(planDocker(&Plan{}, o, record{}), ErrNotHeld)
 }
 
-// usesOtherNode reports whether the client certainly asks another node than the one that listens on registry.
+// usesOtherNode reports whether the container runtime is configured to pull from a different node than the one
+// listening at the address registry. It returns false if the addresses do not settle the question.
 func (s Standing) usesOtherNode(registry string) bool {
 	host, port, _ := net.SplitHostPort(s.Node)
 	if s.Plain && !s.User && net.ParseIP(host) != nil { // rootless clients have their own address for this machine
@@ -113,7 +116,8 @@ func (s Standing) usesOtherNode(registry string) bool {
 	return IsLocal(s.Node) && IsLocal(registry) && !strings.HasSuffix(registry, ":"+port)
 }
 
-// Command returns the setup command for the client's files, without flags.
+// Command returns the "dockchain setup" command line for the container runtime that s describes. Callers append flags
+// such as --undo.
 func (s Standing) Command() string {
 	if s.User {
 		return "dockchain setup " + s.Client

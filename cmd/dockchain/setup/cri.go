@@ -164,8 +164,8 @@ func (c criConfig) filesMissingPath() []criFile {
 	return all
 }
 
-// criCerts lists hosts.toml directories: read are those that the CRI plugin uses after the change, and before are
-// those that the change drops.
+// criCerts lists the directories in which containerd's CRI plugin looks for hosts.toml files. The read field holds
+// those searched after the setup. The before field holds those that were searched previously but no longer will be.
 type criCerts struct{ read, before []string }
 
 // planCRI makes the CRI plugin, which Kubernetes pulls with, read hosts.toml files. It returns their directories.

@@ -130,7 +130,8 @@ func (c configPathEditor) remove(text, before []byte) ([]byte, error) {
 	return withoutVersion(strings.Join(lines, ""), before), nil
 }
 
-// withoutVersion removes configHeader from text if the file originally had no settings and has gained no others.
+// withoutVersion removes the "version = 2" line that setup added to containerd's config.toml. It does so only if the
+// original content, before, had no settings, and that line is the only setting left in text.
 func withoutVersion(text string, before []byte) []byte {
 	was, err := parseTOML(before)
 	is, err2 := parseTOML([]byte(text))
@@ -164,8 +165,9 @@ func (c configPathEditor) removeUnmarked(text, before []byte) []byte {
 	return slices.Concat(text[:ours.from], was, text[ours.to:])
 }
 
-// sameSettings reports whether every setting in left is also in text. That fails if the user added keys under a
-// heading that setup wrote, since removing the heading moves them to another table.
+// sameSettings reports whether every TOML setting in left, the file with setup's lines removed, is also in text, the
+// file before the removal. It is false if the user added keys under a table heading that setup wrote, since removing
+// the heading moves them to another table.
 func sameSettings(left, text []byte) bool {
 	is, err := parseTOML(left)
 	was, err2 := parseTOML(text)

@@ -21,7 +21,8 @@ const hostsTOML = "hosts.toml"
 type hostDirs struct {
 	read  []string // searched by containerd, in this order
 	extra []string // also searched by other clients: nerdctl uses Docker's certificates
-	// skipDefault ignores _default. It is set for the node's own address, whose images no other mirror has.
+	// skipDefault disables the fallback to the _default directory. It is set when configuring the node's own registry
+	// address, because the mirrors listed in _default do not have the node's images.
 	skipDefault bool
 	// inherited, if set, returns the daemon.json settings for host. They stop applying once its hosts.toml names a
 	// mirror, so they must be copied there.
@@ -39,7 +40,8 @@ type hostEntry struct {
 	settings map[string]any
 }
 
-// edit puts the node into the hosts.toml of a registry.
+// edit adds to p a change to the hosts.toml of the registry host, which makes the node at url its first mirror. old is
+// the undo record of the previous setup.
 func (d hostDirs) edit(p *Plan, host, url string, old record) error {
 	from, err := d.find(host, old)
 	if err != nil {
@@ -138,8 +140,9 @@ func (r record) onlyOurs(dir string) (bool, error) {
 	}), nil
 }
 
-// configIn renders the settings of the directory from, which may be "", for a new hosts.toml in dir. above holds the
-// top-level keys and below the [host] tables. Settings already in said are omitted.
+// configIn returns the TOML that a new hosts.toml in dir needs in order to keep host's existing settings. It reads
+// those from the directory named by from, which may be "". The result above holds the top-level keys, and below holds
+// the [host] tables. The said argument holds the settings that the file already has; they are omitted.
 func (d hostDirs) configIn(from, dir, host string, said map[string]any, old record) (above, below string, err error) {
 	h, err := loadHostsConfig(from, from != dir, old)
 	if err != nil {
@@ -240,8 +243,9 @@ func (d hostDirs) migrate(p *Plan, before []string, old record) error {
 	return nil
 }
 
-// lines renders h, which was read in from, for a hosts.toml in dir. above holds the top-level keys and below the
-// [host] tables. Settings already in said are omitted.
+// lines renders h as TOML for a hosts.toml in dir. The from argument is the directory where h was loaded. The result
+// above holds the top-level keys, and below holds the [host] tables. The said argument holds the settings that the
+// file already has; they are omitted.
 func (h hostsConfig) lines(from, dir string, said map[string]any) (above, below string) {
 	for _, x := range h.hosts {
 		if lookup(said, "host", x.url) == nil {
@@ -320,8 +324,8 @@ func rebasePaths(value any, from, to string) any {
 	return value
 }
 
-// hostsFile returns an editor that inserts url as the first [host] of a hosts.toml, between the text above and below.
-// containerd tries hosts in file order.
+// hostsFile returns an editor that inserts url as the first [host] table of a hosts.toml, because containerd tries
+// hosts in file order. The above and below arguments are extra TOML to write before and after that table.
 func hostsFile(url, above, below string) tomlBlock {
 	said := func(doc map[string]any) bool { return lookup(doc, "host", url) != nil }
 	return tomlBlock{

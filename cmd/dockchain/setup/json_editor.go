@@ -33,7 +33,7 @@ func (l jsonContainer) find(key string) (jsonElement, bool) {
 	return jsonElement{}, false
 }
 
-// index finds a URL among the elements, with or without a slash at its end.
+// index returns the position of url among the elements of l, a JSON array within text. A trailing slash is ignored.
 func (l jsonContainer) index(text []byte, url string) int {
 	return slices.IndexFunc(l.elements, func(p jsonElement) bool {
 		var v string

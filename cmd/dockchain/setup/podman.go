@@ -93,8 +93,8 @@ func findRegistryEntry(taken map[string]registryEntry, host string) (registryEnt
 	}
 }
 
-// collectRegistries adds the registries that already have podman settings to taken. A second [[registry]] table for
-// one of them would replace those settings.
+// collectRegistries fills the map taken with the registries that podman's existing configuration already has settings
+// for. Setup needs to know them, because a second [[registry]] table for one would replace those settings.
 func collectRegistries(o Options, taken map[string]registryEntry) error {
 	var files []string
 	for _, dir := range podmanDirs(o) { // podman reads only the first registries.conf that exists

@@ -58,7 +58,8 @@ func loadStorageConf(root string) (text []byte, err error) {
 	return text, err
 }
 
-// StorageOf fills the empty fields of said from storage.conf, or else with podman's defaults.
+// StorageOf returns podman's effective storage settings. It starts with said, the values that "podman info" reported,
+// and fills empty fields from storage.conf under root, or else with podman's defaults.
 func StorageOf(root string, said Storage) (Storage, error) {
 	text, err := loadStorageConf(root)
 	if err != nil {

@@ -95,8 +95,8 @@ func absolutePath(path, root string) string {
 	return ""
 }
 
-// editorFor returns the editor that can revert a recorded file. In records of earlier releases, Added is empty or
-// "config_path" instead of the directory.
+// editorFor returns the editor that can revert setup's changes to the file w. It also handles undo records written by
+// older dockchain versions, in which w.Added is empty or holds the literal "config_path" instead of a directory.
 func editorFor(w recordedFile) editor {
 	switch {
 	case filepath.Base(w.Path) == policyFile:

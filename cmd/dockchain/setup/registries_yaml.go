@@ -128,8 +128,9 @@ func splitYAMLLines(text []byte) []string {
 type yamlPatch struct {
 	text []byte
 	url  string
-	// at is the line before which new mirrors entries are inserted, and open is false if the layout does not allow
-	// that. head is the "mirrors:" line, if it must be added. Undo keeps it if others have added entries below it.
+	// at is the number of the line before which new entries of the "mirrors" mapping are inserted. The open field is
+	// false if the YAML layout, such as flow style, allows no insertion. The head field holds the "mirrors:" line if
+	// the file lacks one. Undo keeps that line if others have added entries below it.
 	at           int
 	head, indent string
 	open         bool

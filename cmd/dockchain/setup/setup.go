@@ -188,7 +188,8 @@ func newPlan(client string, o *Options) (Plan, record, error) {
 	return p, p.old, err
 }
 
-// edit plans the change of one file.
+// edit adds to p the change that editor k makes to the file at path, without writing it. old is the undo record of the
+// previous setup.
 func (p *Plan) edit(path string, k editor, old record) error {
 	f := File{Path: path, editor: k}
 	var err error

@@ -11,7 +11,8 @@ import (
 	"strings"
 )
 
-// checkStrict returns an error if the files of a strict setup, as they are now, allow another source than node.
+// checkStrict rereads the files that "setup --strict" wrote. It returns an error if they now let the container runtime
+// pull from anywhere but the address node.
 func (r record) checkStrict(node string) error {
 	if !r.refusesOthers() {
 		return errors.New(policyFile + " accepts other registries")
@@ -35,8 +36,8 @@ func (r record) checkStrict(node string) error {
 	return nil
 }
 
-// checkOnlyHost returns an error unless node is the server and every host of a hosts.toml. Capabilities do not
-// matter: containerd downloads blobs from all hosts.
+// checkOnlyHost returns an error unless the server setting and every [host] table in the hosts.toml at path point to
+// node. It ignores each host's capabilities list, because containerd downloads blobs from all hosts regardless.
 func checkOnlyHost(path, node string) error {
 	text, err := readConfig(path)
 	if errors.Is(err, fs.ErrPermission) {

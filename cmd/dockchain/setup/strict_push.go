@@ -10,8 +10,9 @@ import (
 	"github.com/dockchains/dockchain/internal/pushredirect"
 )
 
-// pushHost returns the entry that containerd would push to without the node: the first host with that capability,
-// or else the server. Its url is empty if it depends on the image.
+// pushHost returns where containerd would push images for registry if the dockchain node at the URL node were not
+// configured. That is the first [host] table that allows pushes, or else the registry's server. The url is empty for a
+// _default configuration without a server, where the image name decides.
 func (h hostsConfig) pushHost(registry, node string) hostEntry {
 	for _, e := range h.hosts {
 		can := stringList(e.settings["capabilities"])
@@ -32,9 +33,9 @@ func (h hostsConfig) pushHost(registry, node string) hostEntry {
 	return hostEntry{server, h.topLevel}
 }
 
-// redirectedVia returns the entry that sends pushes to e through the node's redirects. The client uses one TLS
-// configuration for both, so it has the certificates of both. tlsFirst says that the client tries TLS before plain
-// HTTP if an entry has skip_verify.
+// redirectedVia returns a hosts.toml entry that sends pushes to node, which redirects them to the registry e. The
+// container runtime uses one TLS configuration for both requests, so the entry lists the certificates of both. Set
+// tlsFirst if the runtime tries TLS before plain HTTP for entries with skip_verify.
 func (e hostEntry) redirectedVia(node hostEntry, tlsFirst bool) (hostEntry, error) {
 	if !strings.Contains(e.url, "://") {
 		e.url = "https://" + e.url
@@ -61,7 +62,8 @@ func (e hostEntry) redirectedVia(node hostEntry, tlsFirst bool) (hostEntry, erro
 	return hostEntry{node.url + path.Join(pushredirect.Prefix, base), settings}, nil
 }
 
-// notePushLimits says which settings of a registry work differently once its pushes are redirected by node.
+// notePushLimits adds to p a warning for each hosts.toml setting of registry that behaves differently once pushes go
+// to the node and are redirected from there.
 func (p *Plan) notePushLimits(registry hostEntry, node string) {
 	hasCertificates := registry.settings["ca"] != nil || registry.settings["client"] != nil
 	if hasCertificates && strings.HasPrefix(node, "http://") {

@@ -101,8 +101,7 @@ func findEntry(all []tomlEntry, is func(tomlEntry) bool) (tomlEntry, bool) {
 	return all[i], true
 }
 
-// lineStart and lineEnd are the bounds of the line that has the byte at i; the end is
-// after its line break.
+// lineStart returns the offset of the start of the line that contains byte offset i.
 func (o tomlOutline) lineStart(i int) int { return bytes.LastIndexByte(o.text[:i], '\n') + 1 }
 
 func (o tomlOutline) lineEnd(i int) int {

@@ -15,7 +15,7 @@ import (
 //go:embed sandbox.sh
 var script string
 
-// marker is a file that only sandboxes have. It holds the name of the release.
+// marker is the path of a file that exists only inside a sandbox. It holds the name of the sandbox's Debian release.
 const marker = "/etc/dockchain-sandbox"
 
 const systemPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"

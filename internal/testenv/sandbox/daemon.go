@@ -78,7 +78,8 @@ func StartDocker(t testing.TB) {
 	})
 }
 
-// DockerFlags returns the flags that give dockerd the image store of its generation.
+// DockerFlags returns the dockerd flags that select the image store to test with Debian release r: the classic store
+// for old Docker, and containerd's for current Docker.
 func (r Release) DockerFlags() []string {
 	if r == Sid {
 		return []string{"--feature", "containerd-snapshotter=true"}

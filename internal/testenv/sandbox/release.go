@@ -16,13 +16,15 @@ import (
 	"syscall"
 )
 
-// A Release is a Debian suite, which stands for a generation of clients.
+// A Release is the Debian suite that a sandbox runs. It determines the versions of Docker, containerd and podman under
+// test.
 type Release string
 
 const (
 	// Bookworm has the clients of 2022: Docker 20.10, containerd 1.6 and podman 4.3.
 	Bookworm Release = "bookworm"
-	// Sid has today's clients. Its Docker uses the containerd image store.
+	// Sid is Debian unstable, with current versions of Docker, containerd and podman. Its Docker uses the containerd
+	// image store.
 	Sid Release = "sid"
 )
 
@@ -69,7 +71,8 @@ func (r Release) Tree(ctx context.Context) (string, error) {
 	return tree, nil
 }
 
-// build creates the tree under another name first, so that an interrupted build is never used.
+// build creates the root file system of Debian release r at the path tree. It builds under a temporary name first, so
+// that an interrupted build is never used.
 func (r Release) build(ctx context.Context, tree string) error {
 	if _, err := exec.LookPath("mmdebstrap"); err != nil {
 		return errors.New("mmdebstrap is missing: apt-get install mmdebstrap")

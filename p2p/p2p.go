@@ -102,7 +102,7 @@ import (
 // Message size limits, in bytes.
 const (
 	MaxGossip   = 1104 << 10 // one gossip message
-	MaxEvidence = 2304 << 10 // one message of evidence
+	MaxEvidence = 2304 << 10 // one gossip message with evidence against an author
 	MaxValue    = 256 << 10  // the value of a DHT record
 	MaxKey      = 256        // the key of a DHT record
 	MaxRequest  = 64 << 10   // the payload of a direct request

@@ -26,17 +26,18 @@ const (
 	maxCoalescedData = 16 << 10
 )
 
-// errPlainProtocol: the peer does not keep to the protocol of plain streams.
+// errPlainProtocol means that the peer sent an invalid message on a stream that can switch to unencrypted TCP.
 var errPlainProtocol = errors.New("peer broke the protocol of plain streams")
 
-// A switchingStream is a raw stream that starts encrypted. Each direction switches to a plain TCP connection once that
-// connection exists and the receiver trusts the sender.
+// A switchingStream is a byte stream to a peer that starts encrypted and can move to a separate, unencrypted TCP
+// connection to save CPU time. Each direction switches once that connection exists and the receiver trusts the sender.
 type switchingStream struct {
 	stream network.Stream
 	in     *bufio.Reader // buffers stream
 	left   int           // unread bytes of the current data message
 
-	// onOffer is called in a new goroutine with the peer's offer. It is nil on the offering side.
+	// onOffer is called in a new goroutine when the peer offers an unencrypted TCP connection. It is nil on the side
+	// that makes the offer.
 	onOffer func(plainOffer)
 	// onBroken is called if the encrypted stream ends after reads have switched to the plain connection.
 	onBroken func()
@@ -226,7 +227,8 @@ func (m *switchingStream) Write(b []byte) (written int, err error) {
 	return written, nil
 }
 
-// sendFile writes head and a part of a file; see streamConn.SendFile.
+// sendFile writes head, then n bytes of f from offset off, to the unencrypted TCP connection. It returns
+// errors.ErrUnsupported while writes are still encrypted.
 func (m *switchingStream) sendFile(head []byte, f *os.File, off, n int64) (sent int64, err error) {
 	m.writeMu.Lock()
 	defer m.writeMu.Unlock()

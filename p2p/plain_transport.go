@@ -62,7 +62,8 @@ func parseOffer(b []byte) plainOffer {
 	return plainOffer{binary.BigEndian.Uint16(b), plainToken(b[2:]), plainToken(b[2+len(plainToken{}):])}
 }
 
-// plainTransport tracks the pending offers of plain connections and the peers excluded from them.
+// plainTransport sets up unencrypted TCP connections with LAN peers. It tracks the connections that this node has
+// offered and still awaits, and the peers whose streams must stay encrypted for now.
 type plainTransport struct {
 	off bool
 	lan lan.Neighbours
@@ -164,8 +165,8 @@ func plainHandshake(c net.Conn, o plainOffer) error {
 	return c.SetDeadline(time.Time{})
 }
 
-// acceptSwitching handles an inbound stream of the plain protocol and offers a plain connection if the peer is
-// eligible.
+// acceptSwitching handles an inbound stream that can switch to unencrypted TCP. It offers the switch only if that is
+// enabled and the peer is connected directly over loopback or the LAN.
 func (h *Host) acceptSwitching(s network.Stream) {
 	if h.streams.f.Load() == nil {
 		s.Reset()
@@ -203,7 +204,8 @@ func (p *plainTransport) await(o plainOffer, called <-chan net.Conn, m *switchin
 	}
 }
 
-// expect registers an offer and returns the channel that will receive its connection.
+// expect registers o, an invitation to a peer to connect over unencrypted TCP. The returned channel receives the
+// connection when the peer dials in.
 func (p *plainTransport) expect(o plainOffer) <-chan net.Conn {
 	called := make(chan net.Conn, 1)
 	p.mu.Lock()
@@ -270,7 +272,7 @@ func (h *Host) portFor(c network.Conn) uint16 {
 // covers reports whether a listener on the wildcard address also listens on ip.
 func covers(unspecified, ip netip.Addr) bool { return unspecified.Is4() == ip.Is4() }
 
-// allowsPlain says whether streams to a peer may move to plain connections.
+// allowsPlain reports whether streams to the peer may switch to unencrypted TCP connections.
 func (h *Host) allowsPlain(to peer.ID) bool {
 	return slices.ContainsFunc(h.base.Network().ConnsToPeer(to), h.plain.isEligible) && !h.plain.unreachable.has(to) && !h.plain.suspect.has(to)
 }

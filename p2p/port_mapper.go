@@ -71,8 +71,8 @@ func (h *Host) Forward(listen netip.AddrPort) {
 	}
 }
 
-// Forwarded is the public address that the router forwards to the port of Forward, the zero
-// value where there is none.
+// Forwarded returns the public address that the router maps to the local port passed to Forward. It returns the zero
+// value if there is no such mapping.
 func (h *Host) Forwarded() netip.AddrPort {
 	p := h.relays.ports
 	p.mu.Lock()

@@ -120,8 +120,9 @@ func (p *presence) mark(id peer.ID, as role) {
 	}
 }
 
-// next dequeues a peer whose state has changed, and returns whether it is connected and the callbacks to run. A mere
-// role change has no callbacks.
+// next dequeues a peer whose state has changed. It returns whether the peer is connected, and the connect or
+// disconnect callbacks to run. There are no callbacks if only the peer's network membership changed. ok is false if no
+// change is queued.
 func (p *presence) next() (id peer.ID, connected bool, callbacks []func(peer.ID), ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -94,7 +94,8 @@ func relayResources() relay.Resources {
 	return res
 }
 
-// source gives candidates to libp2p's autorelay.
+// source returns a channel with up to n random peers that offer relaying. libp2p's autorelay chooses this node's
+// relays from them.
 func (r *relayManager) source(ctx context.Context, n int) <-chan peer.AddrInfo {
 	out := make(chan peer.AddrInfo)
 	go func() {
@@ -163,7 +164,7 @@ func (r *relayManager) AllowConnect(src peer.ID, _ ma.Multiaddr, _ peer.ID) bool
 	return true
 }
 
-// Trace implements holepunch.EventTracer.
+// Trace implements holepunch.EventTracer. It records the peers with which NAT hole punching succeeded.
 func (r *relayManager) Trace(e *holepunch.Event) {
 	if end, ok := e.Evt.(*holepunch.EndHolePunchEvt); ok && end.Success {
 		r.mu.Lock()

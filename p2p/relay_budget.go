@@ -43,7 +43,8 @@ func (b *relayBudget) renew(now time.Time) {
 	}
 }
 
-// take waits until n bytes, at most relayBurst, may pass.
+// take charges n relayed bytes to the budget and waits until the rate limit allows them. n must not exceed relayBurst.
+// It returns ErrRelayBudget if the budget is exhausted.
 func (b *relayBudget) take(ctx context.Context, n int) error {
 	b.mu.Lock()
 	b.renew(time.Now())

@@ -22,8 +22,8 @@ func (h *Host) Via(id peer.ID) (addr netip.Addr, relayed bool) {
 	return addr, relayed
 }
 
-// IsNear reports whether a peer is connected directly from this machine or a network that it
-// is attached to.
+// IsNear reports whether the peer is connected without a relay, over loopback or from one of this machine's local
+// networks.
 func (h *Host) IsNear(id peer.ID) bool {
 	addr, relayed := h.Via(id)
 	return !relayed && (addr.IsLoopback() || h.plain.lan.Has(addr))

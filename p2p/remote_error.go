@@ -28,7 +28,7 @@ func (e *RemoteError) Error() string {
 	return fmt.Sprintf("peer %s answers %s: %q", e.Peer, e.Code, e.Text)
 }
 
-// Unwrap returns the sentinel of the code.
+// Unwrap returns the sentinel error for e.Code, such as ErrNotFound for "not-found".
 func (e *RemoteError) Unwrap() error { return sentinelOf(e.Code) }
 
 func sentinelOf(code string) error {

@@ -25,7 +25,7 @@ const (
 	probeTimeout          = 5 * time.Second
 	maxProbes             = 64 // dials per probeWindow
 	probeWindow           = time.Hour
-	probeCooldown         = 24 * time.Hour // before redialling an address without a member
+	probeCooldown         = 24 * time.Hour // wait before redialling an address where no node was found
 	maxMisses             = 4              // failed dials of an identified peer before probeCooldown applies
 	lookupTimeout         = 90 * time.Second
 	minLookupInterval     = time.Second // between the first two lookups; twice as long each time
@@ -57,7 +57,7 @@ type memberFinder struct {
 	mu     sync.Mutex
 	probes []time.Time                     // recent dial times, oldest first; guarded by mu
 	failed map[netip.AddrPort]time.Time    // addresses in probeCooldown; guarded by mu
-	missed *cache.LRU[netip.AddrPort, int] // guarded by mu
+	missed *cache.LRU[netip.AddrPort, int] // number of failed dials per address; guarded by mu
 }
 
 // findMembers uses Config.Find to discover members and announce this node.
@@ -98,7 +98,7 @@ func (p *lookupBackoff) reset(now time.Time) {
 	}
 }
 
-// run looks for members while the node has few.
+// run searches the BitTorrent DHT for other nodes of this network whenever few are connected.
 func (s *memberFinder) run(ctx context.Context) error {
 	var p lookupBackoff
 	few, met := time.Now(), false // when members became too few; whether any was connected

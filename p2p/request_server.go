@@ -11,9 +11,9 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 )
 
-// Handler answers one kind of direct request. An error that wraps one of the
-// package's coded sentinels reaches the peer as code and text; any other
-// reaches it as "internal" and nothing more.
+// Handler answers one kind of request from a peer. If its error wraps a sentinel that has a protocol code, such as
+// ErrNotFound, the peer receives that code and the error text. For any other error the peer receives only the code
+// "internal".
 type Handler func(ctx context.Context, from peer.ID, req []byte) ([]byte, error)
 
 type operation struct {
@@ -37,8 +37,8 @@ func newRequestServer(cfg Config, log *slog.Logger, stats *counters) *requestSer
 	return &requestServer{cfg: cfg, log: log, stats: stats, ops: map[string]operation{}, inFlight: map[peer.ID]int{}}
 }
 
-// Handle sets the handler of an operation, whose answers are at most max bytes
-// (and at most MaxAnswer): longer ones are refused on both sides.
+// Handle registers f as the handler of requests named op. Responses are limited to max bytes or MaxAnswer, whichever
+// is smaller. Both the sender and the receiver reject a longer response.
 func (h *Host) Handle(op string, max int, f func(ctx context.Context, from peer.ID, req []byte) ([]byte, error)) {
 	h.server.add(op, max, func(ctx context.Context, from network.Conn, req []byte) ([]byte, error) {
 		return f(ctx, from.RemotePeer(), req)
@@ -79,7 +79,7 @@ func (s *requestServer) release(from peer.ID) {
 	}
 }
 
-// serve handles one stream.
+// serve reads one request from the stream, runs its handler and writes the response.
 func (s *requestServer) serve(stream network.Stream) {
 	from := stream.Conn().RemotePeer()
 	if !s.acquire(from) {
@@ -124,7 +124,8 @@ func (s *requestServer) handle(from network.Conn, name string, req []byte) ([]by
 	return res, err
 }
 
-// respond writes the answer and ends the stream.
+// respond writes res, or an error response if err is not nil, and closes the stream. It reports whether both steps
+// succeeded.
 func (s *requestServer) respond(stream network.Stream, res []byte, err error) bool {
 	code := codeOK
 	if err != nil {

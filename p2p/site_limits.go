@@ -21,7 +21,8 @@ const minSiteConns = 16
 // siteShare returns the connection limit per public address, given the total limit.
 func siteShare(conns int) int { return max(conns/2, minSiteConns) }
 
-// Sites are told apart by prefixes of their addresses: IPv6 gives a site a /56 or a /48.
+// Prefix lengths by which IP addresses are grouped for connection limits. One IPv6 site, such as an office, usually
+// has a /56 or a /48.
 const (
 	sitePrefixIP4, sitePrefixIP6, wideSitePrefixIP6 = 32, 56, 48
 

@@ -20,7 +20,7 @@ type Stats struct {
 	EvidencePublished, EvidenceAccepted, EvidenceIgnored, EvidenceRejected uint64
 
 	RequestsServed  uint64 // answered, with a result or an error of the application
-	RequestsRefused uint64 // over a limit
+	RequestsRefused uint64 // requests rejected because they exceeded a limit
 	RequestsBroken  uint64 // malformed, too slow or cut off
 	RequestsSent    uint64
 	RequestsFailed  uint64 // sent, and not answered with a result

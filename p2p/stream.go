@@ -205,8 +205,8 @@ func (c *streamConn) Trust() {
 	}
 }
 
-// Doubt is called after corrupt data. It reports whether the data was unencrypted and so may have been altered in
-// transit. If so, it resets the peer's switching streams and keeps new streams encrypted for plainCooldown.
+// Doubt reports whether corrupt data just received was unencrypted, so that a third party could have altered it. If
+// so, it resets the peer's streams that can drop encryption, and keeps new streams encrypted for plainCooldown.
 func (c *streamConn) Doubt() bool {
 	if m, ok := c.bytes.(*switchingStream); !ok || !m.hasSwitched() {
 		return false

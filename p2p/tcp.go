@@ -72,7 +72,8 @@ func (t *tcpTransport) DialWithUpdates(
 	return c, err
 }
 
-// DialContext opens a connection; see tcpTransport.
+// DialContext opens a TCP connection. It dials from the listening port if NAT traversal needs that, and otherwise from
+// an ephemeral port.
 func (t *tcpTransport) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
 	if port := t.sourcePort(ctx, address); port != 0 {
 		d := net.Dialer{LocalAddr: &net.TCPAddr{Port: port}, Control: sharePort, KeepAliveConfig: keepAlive}

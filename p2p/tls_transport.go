@@ -108,7 +108,7 @@ type tlsConn struct {
 	state        network.ConnectionState
 }
 
-// LocalPeer and the others implement sec.SecureConn.
+// LocalPeer returns this node's peer ID. It implements sec.SecureConn.
 func (c *tlsConn) LocalPeer() peer.ID                 { return c.self }
 func (c *tlsConn) RemotePeer() peer.ID                { return c.remote }
 func (c *tlsConn) RemotePublicKey() crypto.PubKey     { return c.key }

@@ -6,10 +6,12 @@ import (
 	"slices"
 )
 
-// evict drops an eighth of the subjects of kind k, which amortizes the sorting.
+// evict forgets peers or authors, as k selects, until an eighth of the MaxSubjects slots is free. Evicting in batches
+// amortizes the sorting.
 //
-// Subjects with positive and negative scores form two groups, and the larger group loses those closest to neutral. A
-// flood of throwaway identities therefore displaces only other newcomers, not known offenders or proven peers.
+// Entries with negative scores form one group, and the rest another. The larger group loses the entries closest to
+// zero. A flood of throwaway identities therefore displaces only other newcomers, not known offenders or reliable
+// peers.
 func (b *Book) evict(k Kind) {
 	shelf := b.byKind[k]
 	now := b.now()

@@ -6,21 +6,21 @@ import (
 	"time"
 )
 
-// Event is something a subject did.
+// Event is a kind of good or bad behaviour that changes the score of a peer or author.
 type Event int
 
 // The events, with the penalty weight of each negative event.
 const (
-	// Verified: bytes arrived from the subject (a peer), or of its releases
-	// (an author), and matched their digest or piece hash.
+	// Verified means that downloaded bytes matched their digest or piece hash. It credits the peer that sent them or
+	// the author who published them.
 	Verified Event = iota
-	// BadPiece (weight 1): bytes that did not match their hash.
+	// BadPiece means that downloaded bytes did not match their hash. Its penalty weight is 1.
 	BadPiece
 	// BadSignature (weight 2) is an entry, checkpoint or record with an invalid signature or proof. It came over an
 	// authenticated channel, so unlike a bad piece it cannot be an accident.
 	BadSignature
-	// BrokenPromise (weight 0.5): announced or signed something and did not
-	// deliver it.
+	// BrokenPromise means that a peer or author announced or signed content and did not deliver it. Its penalty weight
+	// is 0.5.
 	BrokenPromise
 	// Timeout (weight 0.1) is a missed response. The weight is low because honest peers time out too.
 	Timeout
@@ -43,7 +43,7 @@ type decayingSum struct {
 	last   int64   // time of the last event in Unix seconds; 0 for never
 }
 
-// history is all that is known of one subject.
+// history holds the observed events and response times of one peer or author.
 type history struct {
 	at        int64 // the time the weights are decayed to, unix seconds
 	sums      [numEvents]decayingSum

@@ -46,7 +46,8 @@ var phrases = map[Kind][numEvents]phrase{
 
 type phrase struct{ one, many, some string }
 
-// minReasonWeight is the decayed weight below which an event is left out of the reasons.
+// minReasonWeight is the threshold for mentioning an event in the explanation of a score. Events whose weight has
+// decayed below it are left out.
 const minReasonWeight = 0.01
 
 // reasonOrder is the order in which reasons are listed, worst first.
@@ -81,8 +82,8 @@ func (h *history) lastDay(e Event) int64 {
 	return n
 }
 
-// weightOrByte returns the weight of one unit of e, for comparison with minReasonWeight. A verified byte weighs
-// 1/halfGood.
+// weightOrByte returns the weight of one occurrence of e, used to decide whether e is worth mentioning when a score is
+// explained. For Verified it is the weight of one byte, 1/halfGood. For other events it is the penalty weight.
 func weightOrByte(e Event) float64 {
 	if e == Verified {
 		return 1.0 / halfGood

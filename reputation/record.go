@@ -10,13 +10,14 @@ import (
 	"slices"
 )
 
-// ErrBadRecord says that bytes are not a record this package wrote.
+// ErrBadRecord means that a stored reputation record is malformed.
 var ErrBadRecord = errors.New("bad reputation record")
 
 // maxRecord bounds an encoded record in bytes; a full one has about 2,500.
 const maxRecord = 8 << 10
 
-// Change is a subject's updated record to persist. A nil Record means that the subject should be deleted.
+// Change holds the updated reputation record of a peer or author, for the caller to store. A nil Record means that the
+// stored record should be deleted.
 type Change struct {
 	Subject Subject
 	Record  []byte

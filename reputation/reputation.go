@@ -36,7 +36,7 @@ import (
 	"time"
 )
 
-// Kind says what sort of subject is observed.
+// Kind distinguishes the two things that have a reputation: peers and authors.
 type Kind string
 
 // The kinds of subjects.
@@ -56,7 +56,7 @@ type Config struct {
 	// HalfLife is the time in which an observation loses half of its weight.
 	// Default 24 hours.
 	HalfLife time.Duration
-	// MaxSubjects bounds the subjects remembered, of each kind. Default 4096.
+	// MaxSubjects limits how many peers have a stored score, and separately how many authors. Default 4096.
 	MaxSubjects int
 	// Now is the clock. Default time.Now.
 	Now func() time.Time
@@ -72,7 +72,7 @@ type Book struct {
 	lastTime int64                        // latest clock reading in Unix seconds; keeps now monotonic
 }
 
-// New returns an empty book.
+// New returns an empty table of reputation scores.
 func New(cfg Config) *Book {
 	if cfg.HalfLife <= 0 {
 		cfg.HalfLife = 24 * time.Hour
@@ -128,25 +128,25 @@ func (b *Book) Score(s Subject) float64 {
 	return h.score()
 }
 
-// Standing is the score of a subject with its reasons.
+// Standing is the reputation score of a peer or author, with readable reasons for it.
 type Standing struct {
 	Subject
 	Score   float64       `json:"score"`
 	Latency time.Duration `json:"latency,omitempty"` // average; 0 when never measured
 	Reasons []string      `json:"reasons"`           // worst first; empty when nothing is known
-	LastDay int64         `json:"last_day"`          // bytes that verified in the last day
+	LastDay int64         `json:"last_day"`          // bytes that passed verification in the last day
 }
 
-// Standing explains the present score. A subject never seen is neutral,
-// without reasons.
+// Standing returns the current score of the peer or author s, with readable reasons. An unknown s has a score of 0 and
+// no reasons.
 func (b *Book) Standing(s Subject) Standing {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.standing(s, b.now())
 }
 
-// Standings lists every remembered subject of a kind, best score first, ties
-// by id.
+// Standings returns the scores of all known peers or authors, as k selects. They are sorted by descending score, then
+// by ID.
 func (b *Book) Standings(k Kind) []Standing {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -200,7 +200,7 @@ func (b *Book) Rank(k Kind, ids []string) []string {
 	return out
 }
 
-// Len is the number of remembered subjects of a kind.
+// Len returns the number of known peers or authors, as k selects.
 func (b *Book) Len(k Kind) int {
 	b.mu.Lock()
 	defer b.mu.Unlock()

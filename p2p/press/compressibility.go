@@ -31,7 +31,8 @@ func (d *Density) MayShrink() bool {
 	return true
 }
 
-// Tried records that block bytes compressed to small bytes, and reports whether that saved at least an eighth.
+// Tried records a compression attempt: block is the original size and small the compressed size, in bytes. It reports
+// whether compression saved at least an eighth.
 func (d *Density) Tried(small, block int) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// defaultRate is how many bytes a second one core compresses, about.
+	// defaultRate is the approximate compression throughput of one core, in bytes per second.
 	defaultRate = 130 << 20
 	// highLevelCost is the CPU time of the high compression level relative to the fast level.
 	highLevelCost = 1.5

@@ -5,8 +5,9 @@ import "time"
 const (
 	// sampleBlocks is the number of blocks per measurement of a link's speed.
 	sampleBlocks = 16
-	// maxCompressedRun limits the compressed blocks between two probes with uncompressed blocks. longCompressedRun
-	// applies instead if the last probe was much slower.
+	// maxCompressedRun is the most blocks sent compressed before the link's speed is measured again with uncompressed
+	// blocks. longCompressedRun applies instead if the last measurement found the link much slower than the
+	// compressor.
 	maxCompressedRun  = 256
 	longCompressedRun = 1024
 	// The high compression level is used if sending takes more than slowLink times as long as compressing, or if the
@@ -31,8 +32,9 @@ type Link struct {
 	compressedRun int // blocks to compress before the next probe
 }
 
-// Wrote records a block that took n bytes on the wire and the time pressed to compress, and updates Quick. pace is the
-// result of Press.Pace.
+// Wrote records a sent block and, after enough blocks, decides again whether the link is too fast for compression
+// (l.Quick). n is the block's size on the wire and pressed the time spent compressing it. pace is the compressor's
+// throughput in bytes per second, from Press.Pace.
 func (l *Link) Wrote(n int, pressed time.Duration, now time.Time, pace float64) {
 	if l.since.IsZero() {
 		l.since = now

@@ -71,16 +71,17 @@ func unwrapAddr(a netip.Addr) netip.Addr {
 	return a
 }
 
-// Origin records the scope of the first address that a request connected to. Redirects and links from there may not
-// lead to a more restricted scope. The zero value allows only Public. An Origin is safe for concurrent use.
+// Origin records the scope (link-local, loopback, private or public) of the first address that a request connected to.
+// Redirects and links from there may not lead to a more local scope. The zero value allows only public addresses. An
+// Origin is safe for concurrent use.
 type Origin struct {
 	mu    sync.Mutex
 	near  Distance
 	found bool
 }
 
-// Found records d on the first call, and reports whether d is allowed. This prevents DNS rebinding to a more
-// restricted scope.
+// Found reports whether a request may connect to an address of scope d. The first call fixes the origin's scope at d.
+// Later calls refuse a more local scope, such as loopback after a public address, which prevents DNS rebinding.
 func (o *Origin) Found(d Distance) bool {
 	o.mu.Lock()
 	if !o.found {

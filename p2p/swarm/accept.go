@@ -27,8 +27,8 @@ type connGate struct {
 
 func newConnGate(limit int) *connGate { return &connGate{limit: limit, byPeer: map[string]int{}} }
 
-// acquire admits a new connection, which counts as handshaking, unless the per-peer limit or a global limit is
-// reached.
+// acquire reserves a connection slot and a handshake slot for the peer who. It returns false if that peer already has
+// limit connections, or if all slots of either kind are taken.
 func (g *connGate) acquire(who string, limit int) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -131,7 +131,7 @@ func (e *announceTask) before(o *announceTask) bool {
 	return e.next.Before(o.next)
 }
 
-// isRare says whether a torrent is hard to find without this node.
+// isRare reports whether a torrent with this many other peers would be hard to find without this node.
 func isRare(peers int) bool { return peers < 3 }
 
 // next returns the due torrent with the highest priority and whether it was removed. If none is due, it returns a

@@ -54,7 +54,8 @@ func newBatchHasher() *batchHasher {
 	return h
 }
 
-// wait returns the piece's verification result, or os.ErrClosed if closed is closed first.
+// wait blocks until the piece is hashed and returns the result. It returns os.ErrClosed if the given channel is closed
+// first.
 func (a *hashJob) wait(closed <-chan struct{}) (digest.Digest, error) {
 	select {
 	case <-a.hashed:

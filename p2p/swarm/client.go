@@ -135,7 +135,8 @@ func (s *Swarm) callbacks() torrent.Callbacks {
 	}
 }
 
-// loadObfuscated finds the torrent an obfuscated handshake is for, and loads it.
+// loadObfuscated loads the torrent that a Message Stream Encryption handshake asks for. The handshake hides the
+// infohash, so each known infohash is passed to matches, which returns false for the right one.
 func (s *Swarm) loadObfuscated(matches func(skey []byte) (more bool)) {
 	for _, ih := range s.known() {
 		if !matches(ih[:]) {

@@ -106,7 +106,7 @@ func (in *clientConn) resume() {
 	}
 }
 
-// isStalled reports whether the download of a piece has stalled on this connection. See Swarm.isStalled.
+// isStalled reports whether this connection has been idle since the given time while the piece is still incomplete.
 func (in *clientConn) isStalled(piece uint32, since time.Time) bool {
 	return in.s.isStalled(in.flow, in.infohash(), piece, since)
 }
@@ -198,8 +198,9 @@ func (in *clientConn) injectHave(piece int) {
 	_ = in.conn.SetReadDeadline(time.Unix(1, 0))
 }
 
-// hide puts the client's pieces under the control of c. It returns false if the connection is closed, cannot be parsed
-// or is already hidden.
+// hide lets c decide when the torrent library learns of each of the remote client's pieces, so that nodes request
+// different pieces from it. It returns false if the connection is closed, cannot be parsed or is already controlled
+// this way.
 func (in *clientConn) hide(c *coDownloaders) bool {
 	in.mu.Lock()
 	defer in.mu.Unlock()

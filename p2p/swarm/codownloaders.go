@@ -33,7 +33,8 @@ type coDownloader struct {
 	*superseed.Fellow // nil until the info dict is known
 }
 
-// hiddenSeed is a standard BitTorrent seeder whose pieces are hidden from the library.
+// hiddenSeed is a standard BitTorrent seeder whose pieces are announced to the local torrent library only one by one.
+// This makes concurrent downloaders request different pieces from it.
 type hiddenSeed struct {
 	pieces int // number of leading pieces that it has; 0 means all
 	source *superseed.Source
@@ -82,8 +83,8 @@ func (c *coDownloaders) end() {
 	clear(c.sources)
 }
 
-// open starts revealing a hidden seeder's pieces to the library, all at once if the client is incomplete after all.
-// The caller holds mu.
+// open starts telling the torrent library, one by one, about the pieces of the seeder h on connection in. If h turns
+// out to lack some pieces, the library is told about all its pieces at once. The caller holds mu.
 func (c *coDownloaders) open(in *clientConn, h hiddenSeed, now time.Time) {
 	if h.pieces > 0 && h.pieces < c.share.Pieces() {
 		for p := range h.pieces {
@@ -132,8 +133,9 @@ func (c *coDownloaders) remove(pc *torrent.PeerConn) {
 	}
 }
 
-// onMessage records the pieces of other downloaders. If a standard client claims all pieces, it rewrites m to claim
-// none.
+// onMessage inspects an incoming message before the torrent library handles it, and records which pieces other
+// downloaders have. If a standard client announces all pieces, m is rewritten to announce none. The pieces are then
+// revealed one by one, so that the downloaders request different ones.
 func (c *coDownloaders) onMessage(pc *torrent.PeerConn, m *pp.Message, in *clientConn) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

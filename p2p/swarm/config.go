@@ -26,7 +26,8 @@ type Config struct {
 	// Meet is called with a peer and its record from peer exchange, before the peer is dialled. An error rejects the
 	// peer. Default: accept all.
 	Meet func(peer string, card []byte) error
-	// Beside handles and closes the side streams that peers open with OpenBeside. If it is nil, they are refused.
+	// Beside handles and closes the non-BitTorrent streams that peers open with OpenBeside. If it is nil, such streams
+	// are refused.
 	Beside func(peer string, c net.Conn)
 	// Observe receives events about peers, identified by peer ID or host:port. It is called concurrently and must not
 	// block. May be nil.
@@ -53,8 +54,8 @@ type Config struct {
 	// LSD finds ordinary clients on the local network, and is found by them
 	// (BEP 14, multicast).
 	LSD bool
-	// LocalLinks lets trackers and web seeds of a Job be on this machine and in
-	// private networks. Those of Trackers may be anywhere.
+	// LocalLinks allows a Job's trackers and web seeds to have loopback or private addresses. The trackers in
+	// Config.Trackers are never restricted.
 	LocalLinks bool
 	// PEX exchanges addresses of ordinary clients with ordinary clients.
 	PEX bool
@@ -69,9 +70,8 @@ type Config struct {
 	Conns int
 	// ConnsPerTorrent limits the connections of one torrent. Default: 50.
 	ConnsPerTorrent int
-	// RequestMemory bounds the bytes of blocks that are read and not yet sent, over
-	// all connections: each has an equal part, between 256 KiB and 1 MiB. Default:
-	// 1 MiB for each of Conns.
+	// RequestMemory limits the total bytes of blocks that were read for upload but not yet sent. Each connection gets
+	// an equal share, between 256 KiB and 1 MiB. Default: Conns times 1 MiB.
 	RequestMemory int64
 	// Idle is how long a torrent loaded on demand stays loaded after its last peer leaves. Default: 2 minutes.
 	Idle time.Duration

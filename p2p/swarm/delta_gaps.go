@@ -27,7 +27,7 @@ const (
 	minGap = 512
 )
 
-// gaps tracks the byte ranges that a delta download still needs.
+// gaps tracks the byte ranges that must still be downloaded into a file that was prefilled with reusable local data.
 type gaps struct {
 	mu      sync.Mutex
 	missing []Extent
@@ -138,7 +138,8 @@ func (g *gaps) takeSent(from blockSender) []blockRequest {
 	return parts
 }
 
-// gapsOf returns the gaps and storage of a running fetch. The gaps are nil unless it is a delta download.
+// gapsOf returns the missing byte ranges and the storage of the torrent's running download. The ranges are nil unless
+// the file was prefilled with local data (Job.Missing).
 func (s *Swarm) gapsOf(ih Infohash) (*gaps, *partialStorage) {
 	f := s.fetchOf(ih)
 	if f == nil {

@@ -138,8 +138,8 @@ func (m *deltaReader) expectedLen(r requestKey) int64 {
 	return 0
 }
 
-// expectedLen returns the length of the pending request at r, or 0. It checks range requests first, because the flow
-// tracks only whole blocks.
+// expectedLen returns the length of the pending request for the piece and offset in r, or 0 if there is none. It
+// checks requests for parts of a block first, because w.flow knows only the lengths of whole blocks.
 func (w *wireConn) expectedLen(r requestKey) int64 {
 	if n := w.delta.expectedLen(r); n > 0 {
 		return n
@@ -217,7 +217,8 @@ func (m *deltaReader) consume(b []byte) {
 	}
 }
 
-// begin dispatches the next message once m.head is long enough to identify it.
+// begin decides what to do with the next incoming message once m.head holds enough of its header. It intercepts
+// responses to requests for parts of a block, and passes other messages through.
 func (m *deltaReader) begin() {
 	if len(m.head) < 4 {
 		return

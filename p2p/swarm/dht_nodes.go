@@ -56,7 +56,8 @@ func (s *mainlineBootstrap) by() string {
 	return strings.Join(append([]string{"by"}, s.routers...), " ")
 }
 
-// parseNodes returns the valid addresses in a nodes file, or nil if its first line is not by.
+// parseNodes returns the valid addresses in b, a file of saved DHT nodes. The argument by is the expected first line,
+// which names the bootstrap routers. If the first line differs, the result is nil.
 func parseNodes(b []byte, by string) []netip.AddrPort {
 	first, rest, _ := strings.Cut(string(b), "\n")
 	if first != by {

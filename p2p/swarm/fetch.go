@@ -266,7 +266,7 @@ func (f *fetch) awaitInfo(ctx context.Context) ([]byte, *metainfo.Layout, error)
 	return info, l, err
 }
 
-// start opens the partial file and asks for everything that is not in it.
+// start opens the partly downloaded file and requests the pieces that it lacks.
 func (f *fetch) start(ctx context.Context, l *metainfo.Layout) (*partialStorage, error) {
 	p, err := openPartial(f.job.Partial, l, f.cannotWrite)
 	if err != nil {
@@ -310,7 +310,8 @@ func (f *fetch) progressed(piece int, done int64) {
 	}
 }
 
-// await waits for a stage of the fetch, or for what ends it early.
+// await returns nil once the stage channel is closed. It returns an error if the fetch fails, the torrent or swarm is
+// closed, or ctx is done first.
 func (f *fetch) await(ctx context.Context, stage <-chan struct{}) error {
 	select {
 	case <-stage:

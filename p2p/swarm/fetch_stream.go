@@ -6,7 +6,8 @@ import (
 	"io"
 )
 
-// A Passer is a writer that may not need the data. Pass skips n bytes, or returns false if they must be written.
+// A Passer is a writer that can skip data it does not need. Pass advances it by n bytes without their content. If Pass
+// returns false, the caller must write those bytes.
 type Passer interface{ Pass(n int64) bool }
 
 // streamBufferSize is the size of streamVerified's copy buffer, in bytes.

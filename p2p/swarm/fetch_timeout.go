@@ -51,7 +51,7 @@ func (c *peerSet) takeNewBytes() (n int64) {
 	return n
 }
 
-// flows returns the flow of each connection to a peer.
+// flows returns the flow-control state (pending requests and latency) of each connection to the peer.
 func (f *fetch) flows(peer string) (flows []*flow) {
 	for _, w := range f.s.wires.all(peerAddr{f.job.Infohash, peer}) {
 		flows = append(flows, w.flow)

@@ -75,8 +75,9 @@ func (f *fetch) watchdog(ctx context.Context) {
 	}
 }
 
-// reassignRequests lets idle peers take over requests that other peers leave unanswered. The library does that only on
-// an event, and not before stealGrace, so this toggles one piece's priority to cause an event.
+// reassignRequests lets idle peers take over requests that other peers leave unanswered. The torrent library reassigns
+// requests only when its state changes, and not before stealGrace, so this toggles one piece's priority. If the
+// argument named nothing is true, the check for an idle peer is skipped.
 func (f *fetch) reassignRequests(now time.Time, nothing bool) {
 	f.mu.Lock()
 	p := f.partial
@@ -96,7 +97,7 @@ func (f *fetch) reassignRequests(now time.Time, nothing bool) {
 	f.t.Piece(i).SetPriority(again)
 }
 
-// hasBegun says whether any piece verified.
+// hasBegun reports whether at least one piece has passed verification.
 func (f *fetch) hasBegun() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -158,8 +159,8 @@ func (f *fetch) report() {
 	f.reportRate(rate)
 }
 
-// connected, disconnected, received, extendedHandshake and extensionMessage are
-// called by the client under its lock.
+// connected registers a new peer connection with the fetch, or closes it if the peer is banned. The torrent client
+// holds its lock while it calls this method, and also disconnected, received, extendedHandshake and extensionMessage.
 func (f *fetch) connected(pc *torrent.PeerConn) {
 	if f.isBanned(peerName(pc.RemoteAddr)) {
 		f.s.closeConns([]*torrent.PeerConn{pc})
@@ -272,7 +273,8 @@ func (f *fetch) retryInfo(alone bool) {
 	f.peers.disconnectAll()
 }
 
-// checkInfo switches to one peer at a time if the download of the info dict has stalled.
+// checkInfo checks whether the download of the torrent's info dict has stalled. If so, the fetch starts asking one
+// peer at a time, to find the peer at fault.
 func (f *fetch) checkInfo(now time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

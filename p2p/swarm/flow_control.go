@@ -130,7 +130,8 @@ func (f *flow) addOutstanding(n int64) {
 	}
 }
 
-// flushHashes hashes queued pieces now if requests are held back and little data is in flight. The caller holds mu.
+// flushHashes hashes the queued pieces without waiting for a full batch if little data is in flight and new requests
+// must wait for those pieces to be verified. The caller holds mu.
 func (f *flow) flushHashes() {
 	if f.throttled > 0 && f.account.hasher != nil && f.account.hasher.outstanding.Load() <= hashFlushThreshold {
 		f.account.hasher.flush()
@@ -160,8 +161,8 @@ func (f *flow) onResponseStart(r requestKey, now time.Time) (askMore bool) {
 	return false
 }
 
-// onAccepted records that the library accepted n bytes of a piece, and releases the piece once this peer has nothing
-// more to send for it.
+// onAccepted records that the torrent library accepted n bytes of a piece. Once this peer has nothing more to send for
+// the piece, the flow stops tracking it.
 func (f *flow) onAccepted(piece uint32, n int64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -202,7 +203,8 @@ func (f *flow) onReject(r requestKey) {
 	f.drop(r)
 }
 
-// takeUnresponsive reports whether the peer missed a request and has never sent data. It returns true at most once.
+// takeUnresponsive reports whether the peer failed to serve a request and has never sent data. It returns true at most
+// once, so that the peer is reported only once.
 func (f *flow) takeUnresponsive(now time.Time) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -248,7 +250,8 @@ func (f *flow) dropAll() {
 	}
 }
 
-// close drops all requests and detaches the flow from its account.
+// close forgets the connection's pending requests and unregisters it from the peerAccount that counts the peer's
+// unverified bytes.
 func (f *flow) close() {
 	f.mu.Lock()
 	f.closed = true
@@ -263,7 +266,8 @@ func (f *flow) isClosed() bool {
 	return f.closed
 }
 
-// sweep releases the pieces of an idle flow whose blocks the library discarded as duplicates.
+// sweep stops tracking pieces without open requests once the connection is idle. Otherwise, blocks that the torrent
+// library discarded as duplicates would keep counting against the peer's limit of unverified bytes.
 func (f *flow) sweep(now time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -348,9 +352,9 @@ func (f *flow) window() int64 {
 	return f.windowSize
 }
 
-// requestLimit returns how many bytes the library may request at once, given the piece length: the peer's credit plus
-// one piece held back by requestThrottle. It is at least two pieces, because the library makes no new request after a
-// rejection.
+// requestLimit returns how many bytes the torrent library may request at once; piece is the piece length. The limit is
+// the peer's allowance of unverified data, plus one piece that requestThrottle delays. It is at least two pieces,
+// because the library makes no new request after a rejection.
 func (f *flow) requestLimit(piece int64) int64 {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -364,7 +368,9 @@ func (f *flow) requestLimit(piece int64) int64 {
 	return max((f.outstanding+mine+f.account.available(piece, creditRatio(f.minDelay)))/piece, 1)*piece + piece
 }
 
-// allow reports whether n more bytes may be requested now. See peerAccount.allow.
+// allow reports whether requesting n more bytes keeps the peer within its limit of unverified data. others is the
+// bytes already about to be requested, and piece is the piece length. After a refusal, on.resume is called when there
+// is room again.
 func (f *flow) allow(on requester, n, others, piece int64) bool {
 	f.mu.Lock()
 	share := creditRatio(f.minDelay)

@@ -19,8 +19,8 @@ var (
 	ErrNoPeers = errors.New("no peer has it")
 	// ErrStalled means that peers were connected, but the fetch made no progress for Job.Patience.
 	ErrStalled = errors.New("peers send nothing")
-	// ErrWrongContent: all pieces matched the torrent, but the whole does not
-	// have the digest it is named by. See ContentError.
+	// ErrWrongContent means that every piece matched the torrent's hashes, but the complete content does not have the
+	// expected digest. See ContentError.
 	ErrWrongContent = errors.New("the content does not match its digest")
 	// ErrBusy: a fetch of the same torrent is under way.
 	ErrBusy = errors.New("the torrent is already being fetched")
@@ -58,7 +58,8 @@ type Job struct {
 	Name string
 	// Size is the total size in bytes. Required for layers; 0 = not known.
 	Size int64
-	// Check may refuse the info dict (of an image torrent, see CheckImageInfo).
+	// Check validates the torrent's info dict and returns an error to reject it. For image torrents, see
+	// CheckImageInfo.
 	Check func(info []byte) error
 	// Partial is the path of the file to write. Valid pieces in an existing file are kept.
 	Partial string
@@ -72,8 +73,8 @@ type Job struct {
 
 	// Peers are ids for Config.Dial, best first.
 	Peers []string
-	// Addrs are host:port of BitTorrent clients. With any, requests are 16 KiB
-	// long, as ordinary clients want them.
+	// Addrs lists standard BitTorrent clients to download from, as host:port. If it is not empty, the fetch requests
+	// 16 KiB blocks, as those clients require.
 	Addrs []string
 	// MorePeers supplies additional peer IDs during the fetch. May be nil.
 	MorePeers <-chan string

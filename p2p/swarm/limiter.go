@@ -15,7 +15,7 @@ import (
 // MinRate is the lowest allowed rate limit, in bytes per second. Below it, a block takes so long that peers time out.
 const MinRate = 16 << 10
 
-// Rates are bytes a second each way, 0 for no limit.
+// Rates holds upload and download limits in bytes per second. 0 means unlimited.
 type Rates struct {
 	Upload   int64 `json:"upload"`
 	Download int64 `json:"download"`
@@ -57,7 +57,8 @@ type directionLimiter struct {
 // countsTowardTotal reports whether class c is subject to the total rate.
 func (w *directionLimiter) countsTowardTotal(c Class) bool { return c != LAN || !w.exemptLAN.Load() }
 
-// quantum returns the maximum bytes per grant for class c, or 0 if c is unlimited.
+// quantum returns the most bytes that a connection of class c may take from the rate limiter at once, or 0 if the
+// class is unlimited.
 func (w *directionLimiter) quantum(c Class) int {
 	n := w.class[c].quantum()
 	if w.countsTowardTotal(c) {

@@ -50,7 +50,8 @@ func newMetadata(job Job, now time.Time) *metadata {
 	return m
 }
 
-// restart discards all parts and length claims. alone selects one peer at a time.
+// restart discards the received parts of the info dict and the sizes that peers advertised for it. If alone is true,
+// the new attempt asks one peer at a time.
 func (m *metadata) restart(alone bool, now time.Time) {
 	m.isolating, m.lastProgress = alone, now
 	m.size = m.want
@@ -60,8 +61,8 @@ func (m *metadata) restart(alone bool, now time.Time) {
 	m.claimants, m.parts = map[string]bool{}, map[int]metadataPart{}
 }
 
-// claimed records the info dict size that a peer claims. ok reports whether to request the dict from the peer, and lie
-// whether the size is impossible.
+// claimed records the size that a peer advertises for the torrent's info dict. The result ok is true if the dict
+// should be requested from that peer. The result lie is true if the size cannot be valid.
 func (m *metadata) claimed(peer string, size int64) (ok, lie bool) {
 	if size < 0 || size > MaxInfo {
 		return false, true

@@ -14,9 +14,11 @@ import (
 // distant peer a round trip.
 
 const (
-	// minCreditRatio is the result of creditRatio for the lowest latencies.
+	// minCreditRatio limits the unverified data requested from a peer with very low latency, as a fraction of the
+	// valid bytes that the peer has sent.
 	minCreditRatio = 1. / 32
-	// fullCreditDelay is the latency at which a peer's credit equals all the valid bytes that it has sent.
+	// fullCreditDelay is the latency at which a peer may have as many unverified bytes outstanding as it has sent
+	// valid bytes. Peers with lower latency get a smaller fraction.
 	fullCreditDelay = 64 * time.Millisecond
 )
 
@@ -36,7 +38,8 @@ type peerAccount struct {
 	flows      []*flow     // one per open connection
 }
 
-// available returns how many more bytes may be requested, given the piece length and credit ratio.
+// available returns how many more bytes may be requested from the peer. piece is the piece length. share is the
+// fraction of the peer's verified bytes that may be outstanding in addition to one piece.
 func (a *peerAccount) available(piece int64, share float64) int64 {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -47,8 +50,9 @@ func (a *peerAccount) free(piece int64, share float64) int64 {
 	return piece + int64(share*float64(a.verified)) - a.unverified
 }
 
-// allow reports whether n bytes may be requested on top of others, the bytes about to be requested. If not, on is
-// resumed when credit is freed.
+// allow reports whether requesting n more bytes keeps the peer within its limit of unverified data. The limit derives
+// from the piece length (piece) and a fraction (share) of the peer's verified bytes. others is the bytes already about
+// to be requested. After a refusal, on.resume is called when there is room again.
 func (a *peerAccount) allow(on requester, n, others, piece int64, share float64) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -75,7 +79,7 @@ func (a *peerAccount) addUnverified(n int64) {
 	a.waiting = nil
 }
 
-// addFlow registers the flow of a new connection.
+// addFlow registers f, which tracks the pending requests of a new connection to the peer.
 func (a *peerAccount) addFlow(f *flow) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -88,7 +92,8 @@ func (a *peerAccount) removeFlow(f *flow) {
 	a.flows = slices.DeleteFunc(a.flows, func(other *flow) bool { return other == f })
 }
 
-// sweep frees the credit held by discarded duplicate blocks on all of the peer's connections.
+// sweep stops counting blocks that were discarded as duplicates against the peer's limit of unverified bytes. It
+// covers all connections to the peer.
 func (a *peerAccount) sweep(now time.Time) {
 	a.mu.Lock()
 	flows := slices.Clone(a.flows)
@@ -98,7 +103,8 @@ func (a *peerAccount) sweep(now time.Time) {
 	}
 }
 
-// sweep frees the credit held by discarded duplicate blocks for all connected peers.
+// sweep stops counting blocks that were discarded as duplicates against each connected peer's limit of unverified
+// bytes.
 func (c *peerSet) sweep(now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -109,7 +115,8 @@ func (c *peerSet) sweep(now time.Time) {
 	}
 }
 
-// resetCredit revokes the request credit that the peer has earned.
+// resetCredit forgets the valid data that the peer has sent, so that its limit of unverified data returns to that of a
+// new peer.
 func (a *peerAccount) resetCredit() {
 	a.mu.Lock()
 	defer a.mu.Unlock()

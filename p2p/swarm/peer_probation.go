@@ -9,8 +9,9 @@ import (
 // The library hashes pieces in order, which can take seconds when CPUs are busy. A peer on probation (see peerTrust)
 // is idle until its piece is verified, so this file verifies such pieces early.
 
-// verifyProbationPiece hashes a complete piece immediately if a sender is on probation, and trusts the senders if it
-// is valid. The library's later check still decides about the piece itself.
+// verifyProbationPiece hashes a complete piece immediately if one of its senders has yet to deliver valid data. Such a
+// peer gets no further requests until then. If the piece is valid, its senders become trusted. The torrent library
+// still verifies the piece itself later.
 func (f *fetch) verifyProbationPiece(piece int) {
 	f.mu.Lock()
 	p := f.partial
@@ -36,8 +37,8 @@ func (f *fetch) verifyProbationPiece(piece int) {
 	}()
 }
 
-// isStalled reports whether a peer's flow has been idle since the given time while the piece is not awaiting
-// verification, because other peers had to supply the rest.
+// isStalled reports whether the connection tracked by asked has been idle since the given time while the piece is
+// still incomplete. That happens when other peers have to supply the rest of the piece.
 func (s *Swarm) isStalled(asked *flow, ih Infohash, piece uint32, since time.Time) bool {
 	return asked.idleSince(since) && !s.isPieceComplete(ih, int(piece))
 }

@@ -21,8 +21,8 @@ const (
 	// maxKnownPeers bounds the peers a fetch has heard of.
 	maxKnownPeers = 500
 
-	// slowPeerTimeout is how long a peer may leave requests unanswered, at first, while
-	// others send.
+	// slowPeerTimeout is the initial timeout for a peer that leaves requests unanswered while other peers deliver
+	// data.
 	slowPeerTimeout = 3 * time.Second
 
 	minRedialDelay = time.Second
@@ -42,7 +42,7 @@ type peerSet struct {
 	mu         sync.Mutex
 	peers      []*peerState // best first
 	byName     map[string]*peerState
-	isolating  bool // one peer at a time, see blame
+	isolating  bool // use one peer at a time, to find who sends corrupt data
 	switched   time.Time
 	limitDirty bool // isolating changed, so the connection limit needs updating
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/internal/retry"
 )
 
-// silent returns the dockchain peers that have missing data but have sent nothing for Config.Stall.
+// silent returns the dockchain peers that have data this fetch needs, but have sent nothing for Config.Stall.
 func (c *peerSet) silent(now time.Time) []*peerState {
 	stall := c.f.s.cfg.Stall
 	c.mu.Lock()
@@ -124,8 +124,9 @@ func (c *peerSet) hasIdlePeer(now time.Time) bool {
 	return idle && late
 }
 
-// retry assigns another piece to peers whose probation piece is stuck. While peers are tried one at a time it does so
-// sooner, because no other peer will finish the piece.
+// retry unblocks new peers, which are asked for only one piece until it is verified. If that piece has stalled, the
+// peer may be asked for another. The wait is shorter while the fetch uses one peer at a time, because no other peer
+// will finish the piece.
 func (c *peerSet) retry(now time.Time) {
 	c.mu.Lock()
 	since := now.Add(-probationTimeout)

@@ -15,10 +15,11 @@ import (
 const (
 	// banTTL is how long a dockchain peer stays banned after sending corrupt data.
 	banTTL = time.Hour
-	// probationTimeout is how long an idle peer on probation waits for other peers to finish its piece before it is
-	// asked for another.
+	// probationTimeout applies to new peers, which are asked for only one piece until it is verified. It is how long
+	// such a peer stays idle while others finish that piece, before it is asked for another.
 	probationTimeout = time.Second
-	// maxTrusted bounds the number of proven peers, of bans and of accounts.
+	// maxTrusted limits the entries in each of three tables: peers that sent valid data, banned peers, and per-peer
+	// byte counters.
 	maxTrusted = 10_000
 )
 
@@ -42,7 +43,8 @@ func (s *Swarm) banned(ih Infohash, peer string) bool {
 	return s.trusted.isBanned(peer, time.Now()) || f != nil && f.blame.isBanned(peer)
 }
 
-// trust ends a peer's probation after valid data and lets its LAN streams switch to plain TCP.
+// trust records that a peer sent valid data. The peer may then be asked for more than one piece, and its LAN streams
+// may switch to unencrypted TCP.
 func (s *Swarm) trust(peer string) {
 	if s.trusted.markProven(peer) {
 		for _, w := range s.wiresTo(peer) {
@@ -64,7 +66,9 @@ func (s *Swarm) ban(peer string) {
 	}
 }
 
-// peerTrust tracks the probation, request credit and bans of peers across all torrents.
+// peerTrust limits how much corrupt data a peer can deliver, across all torrents. A new peer is asked for only one
+// piece (its probation). After that, its limit of unverified data grows with the valid data that it sends. peerTrust
+// also tracks bans.
 type peerTrust struct {
 	hasher *batchHasher
 
@@ -75,7 +79,7 @@ type peerTrust struct {
 	probations map[string]*probation
 }
 
-// A probation is the one piece that a new peer is asked for.
+// A probation tracks the test of a new peer, which is asked for only one piece until that piece passes verification.
 type probation struct {
 	conn    requester // the connection that requested the piece; nil if none has
 	piece   uint32
@@ -93,7 +97,8 @@ func newPeerTrust(h *batchHasher) *peerTrust {
 	}
 }
 
-// allow reports whether probation allows a to request the piece now. If not, a is resumed when that may have changed.
+// allow reports whether connection a may request the piece now. A peer that has not yet sent valid data may be asked
+// for only one piece. After a refusal, a.resume is called when the answer may have changed.
 func (s *peerTrust) allow(a requester, piece uint32) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -121,7 +126,7 @@ func (s *peerTrust) allow(a requester, piece uint32) bool {
 	return false
 }
 
-// restart abandons the probation piece, so that another can be requested.
+// restart gives up on the single test piece requested from a new peer, so that another piece can be requested.
 func (t *probation) restart() {
 	t.conn = nil
 	t.resume()
@@ -135,7 +140,8 @@ func (t *probation) resume() {
 	t.waiting = nil
 }
 
-// markProven ends a peer's probation. It returns false if the peer was already proven.
+// markProven records that a peer sent valid data, which lifts the one-piece limit for new peers. It returns false if
+// that was already recorded.
 func (s *peerTrust) markProven(peer string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -157,7 +163,8 @@ func (s *peerTrust) isProven(peer string) bool {
 	return ok
 }
 
-// resetProven puts a peer back on probation and revokes its credit.
+// resetProven forgets that a peer has sent valid data. Like a new peer, it is then asked for only one piece until that
+// piece is verified.
 func (s *peerTrust) resetProven(peer string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -189,14 +196,15 @@ func (s *peerTrust) isBanned(peer string, now time.Time) bool {
 	return banned
 }
 
-// hasProbation reports whether any peer is on probation.
+// hasProbation reports whether any peer is still limited to one piece because it has not yet sent valid data.
 func (s *peerTrust) hasProbation() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return len(s.probations) > 0
 }
 
-// onData records that a peer has started sending its probation piece.
+// onData records that data of a piece arrived on connection a, if that is the single piece with which a new peer is
+// being tested.
 func (s *peerTrust) onData(a requester, piece uint32) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -213,8 +221,9 @@ func (s *Swarm) recordReject(a requester, ih Infohash, piece uint32) {
 	s.trusted.onReject(a, piece)
 }
 
-// onReject restarts a probation if the peer rejects the piece before sending any of it. Otherwise other peers finish
-// the piece, which then shows whether the data was valid.
+// onReject handles a new peer's rejection of the single piece with which it is being tested. If the peer has sent none
+// of it, another piece may be requested. Otherwise other peers finish the piece, whose hash then shows whether the
+// peer's part was valid.
 func (s *peerTrust) onReject(a requester, piece uint32) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -223,9 +232,10 @@ func (s *peerTrust) onReject(a requester, piece uint32) {
 	}
 }
 
-// onSuspect handles a corrupt probation piece that had several senders. Normally a proven peer resends it, which
-// identifies the culprit. If no peer is proven, the probation restarts, because the library may make no requests
-// besides those held back.
+// onSuspect handles a corrupt piece with several senders, if it was the single piece with which the new peer was being
+// tested. Normally a trusted peer resends the piece, which identifies the culprit. If no peer is trusted yet, the test
+// restarts with another piece. Otherwise the download could hang, with all of the torrent library's requests held
+// back.
 func (s *peerTrust) onSuspect(peer string, piece int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -234,7 +244,8 @@ func (s *peerTrust) onSuspect(peer string, piece int) {
 	}
 }
 
-// retry restarts a peer's probation if its piece has been stalled since the given time.
+// retry lets a new peer be asked for another piece if the single piece with which it is being tested has been stalled
+// since the given time.
 func (s *peerTrust) retry(peer string, since time.Time) {
 	s.mu.Lock()
 	t := s.probations[peer]
@@ -271,7 +282,7 @@ func (s *peerTrust) removeConn(a requester) {
 	}
 }
 
-// account returns a peer's account, creating it if needed.
+// account returns the counters of the peer's verified and unverified bytes, creating them if needed.
 func (s *peerTrust) account(peer string) *peerAccount {
 	s.mu.Lock()
 	defer s.mu.Unlock()

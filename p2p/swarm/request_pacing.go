@@ -11,8 +11,9 @@ import (
 // every "have", often with nothing to request, so a distant super-seeder would never get more than one or two requests
 // at a time. This file overwrites that unexported field, peakRequests, with the full request window.
 
-// maxThrottledBytes is how far the library may request beyond a peer's credit. A larger value means fewer request
-// updates in the library, but a longer queue for requestThrottle to scan.
+// maxThrottledBytes is how many bytes the torrent library may request beyond a peer's limit of unverified data.
+// requestThrottle queues the excess. A larger value makes the library recompute its requests less often, but lengthens
+// that queue.
 const maxThrottledBytes = 4 << 20
 
 // peakRequests locates the unexported field of that name in torrent.PeerConn.
@@ -70,8 +71,8 @@ func (s *Swarm) setMaxRequests(pc *torrent.PeerConn, requests int) {
 	}
 }
 
-// paceClient limits the pending requests to a standard client. A client with little credit gets all its requests at
-// once, so that each piece has a single sender.
+// paceClient limits the pending requests to a standard BitTorrent client. A client that has sent little valid data so
+// far gets all its requests at once, so that each piece has a single sender.
 func (s *Swarm) paceClient(pc *torrent.PeerConn) {
 	t := pc.Torrent()
 	if t == nil {

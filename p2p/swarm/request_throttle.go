@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// A requestThrottle holds back requests that a peer's probation or credit does not allow yet; see peerTrust and
-// peerAccount. The connection's write lock guards it.
+// A requestThrottle delays outgoing block requests while a peer is at its limit of unverified data. peerTrust and
+// peerAccount set that limit. The connection's write lock guards the throttle.
 type requestThrottle struct {
 	trusted  *peerTrust
 	conn     requester

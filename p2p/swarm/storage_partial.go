@@ -176,8 +176,7 @@ func (p *partialStorage) firstMissing() (int, bool) {
 	return 0, false
 }
 
-// waitPrefix blocks until more than off bytes are verified from the start of the
-// file, and says how many are.
+// waitPrefix blocks until the verified data at the start of the file is longer than off bytes, and returns its length.
 func (p *partialStorage) waitPrefix(ctx context.Context, off int64) (int64, error) {
 	for {
 		p.mu.Lock()
@@ -318,7 +317,8 @@ func (p *partialStorage) setWrong(piece int) {
 	}
 }
 
-// blockReader implements blockSource.
+// blockReader returns a reader, and the offset in it, for the n bytes at begin in a verified piece. It implements
+// blockSource.
 func (p *partialStorage) blockReader(piece, begin, n int64) (io.ReaderAt, int64, error) {
 	off, ok := inPiece(p.layout, piece, begin, n)
 	if !ok || !p.isVerified(int(piece)) {

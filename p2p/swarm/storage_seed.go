@@ -94,7 +94,7 @@ func (l *seedStorage) blockReader(piece, begin, n int64) (io.ReaderAt, int64, er
 	return r, off + begin, err
 }
 
-// markLost implements blockSource.
+// markLost records that a piece is corrupt or unreadable. It implements blockSource.
 func (l *seedStorage) markLost(piece int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

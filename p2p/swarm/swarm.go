@@ -73,8 +73,8 @@ type Swarm struct {
 	fetches map[Infohash]*fetch
 }
 
-// A seed holds the arguments of Seed. It is empty if Config.Resolve can supply them, because the info dicts of many
-// images take megabytes.
+// A seed holds the info dict and files of a torrent passed to Swarm.Seed. It is left empty if Config.Resolve can
+// supply them on demand, because the info dicts of many images take megabytes.
 type seed struct {
 	info  []byte
 	files []Source

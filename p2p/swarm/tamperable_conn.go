@@ -30,22 +30,23 @@ func (s *Swarm) reportPeer(c net.Conn, peer string, e Event) {
 	}
 }
 
-// Trust implements tamperable.
+// Trust tells the wrapped connection that the peer sent valid data and may send unencrypted. It implements tamperable.
 func (v *inboundConn) Trust() { trustConn(v.Conn) }
 
-// Doubt implements tamperable.
+// Doubt reports whether corrupt data could have been altered in transit by a third party. It implements tamperable.
 func (v *inboundConn) Doubt() bool { return suspectTampering(v.Conn) }
 
-// Trust implements tamperable.
+// Trust tells the wrapped connection that the peer sent valid data and may send unencrypted. It implements tamperable.
 func (m *meteredConn) Trust() { trustConn(m.Conn) }
 
-// Doubt implements tamperable.
+// Doubt reports whether corrupt data could have been altered in transit by a third party. It implements tamperable.
 func (m *meteredConn) Doubt() bool { return suspectTampering(m.Conn) }
 
-// Trust implements tamperable.
+// Trust tells the wrapped connection that the peer sent valid data and may send unencrypted. It implements tamperable.
 func (w *wireConn) Trust() { trustConn(w.Conn) }
 
-// Doubt implements tamperable. If tampering is possible, it closes the connection, so that the peer is redialled.
+// Doubt reports whether corrupt data could have been altered in transit by a third party. If so, it closes the
+// connection, so that the peer is redialled. It implements tamperable.
 func (w *wireConn) Doubt() bool {
 	if !suspectTampering(w.Conn) {
 		return false

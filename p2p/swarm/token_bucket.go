@@ -15,8 +15,9 @@ const (
 	urgentShare = 8
 	urgentBurst = 16 << 10
 
-	// minQuantum and maxQuantum bound the bytes per grant. Each grant costs a TLS record and two wake-ups, so it
-	// covers 1/50 s of traffic, shrinking to 1/180 s above largeQuantum.
+	// minQuantum and maxQuantum bound the chunk of bytes that a connection takes from the rate limiter at once. Each
+	// chunk costs a TLS record and two wake-ups, so it should not be tiny. A chunk holds 1/50 s of traffic, shrinking
+	// to 1/180 s once it exceeds largeQuantum bytes.
 	minQuantum   = 2 << 10
 	largeQuantum = 64 << 10
 	maxQuantum   = nodeChunk + smallWrite
@@ -48,7 +49,7 @@ type bucketWaiter struct {
 	granted chan struct{} // closed when it is granted
 }
 
-// quantum returns the maximum bytes per grant, or 0 if the bucket is unlimited.
+// quantum returns the most bytes that a caller should take from the bucket at once, or 0 if the bucket is unlimited.
 func (b *tokenBucket) quantum() int {
 	rate := b.rate.Load()
 	if rate == 0 {
@@ -121,7 +122,8 @@ func (b *tokenBucket) take(n int, urgent bool, stop <-chan struct{}) bool {
 	}
 }
 
-// charge counts bytes that have passed already, up to what maxDebt allows.
+// charge deducts n bytes that were already transferred, without waiting. The resulting deficit delays later traffic by
+// at most maxDebt.
 func (b *tokenBucket) charge(n int64) {
 	if b.rate.Load() == 0 {
 		return

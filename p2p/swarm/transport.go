@@ -18,7 +18,7 @@ import (
 const (
 	preambleMagic   = "dcbt"
 	preambleVersion = 1
-	preambleReader  = 2 // version 1, sent by a sequential reader; see wireConn
+	preambleReader  = 2 // replaces version byte 1 if the dialler reads the content in order
 	preambleSize    = len(preambleMagic) + 1 + len(Infohash{})
 
 	// handshakeTimeout bounds the preamble and the handshake, both ways.

@@ -22,7 +22,7 @@ const (
 	maxWebSeeds = 8
 	// webRangeSize is the size of a range request in bytes, or one piece if that is larger.
 	webRangeSize = 4 << 20
-	// maxWebFailures is how often in a row a web seed may fail without giving a piece.
+	// maxWebFailures limits the consecutive requests to a web seed that fail without delivering a piece.
 	maxWebFailures = 5
 	// webStale is how long a fetch may go without a verified piece before web seeds take over pieces that peers have
 	// started.

@@ -243,7 +243,7 @@ func (w *wireConn) Write(b []byte) (int, error) {
 
 func (w *wireConn) peerKey() string { return w.addr.peer }
 
-// pieceLength implements requester.
+// pieceLength returns the torrent's piece length, or 0 if it is not being fetched. It implements requester.
 func (w *wireConn) pieceLength() int64 { return w.s.pieceLength(w.addr.ih) }
 
 func (w *wireConn) isClosed() bool {
@@ -252,7 +252,7 @@ func (w *wireConn) isClosed() bool {
 	return w.closed
 }
 
-// resume implements requester.
+// resume sends the throttled block requests that are now allowed. It implements requester.
 func (w *wireConn) resume() {
 	w.wmu.Lock()
 	defer w.wmu.Unlock()
@@ -263,7 +263,8 @@ func (w *wireConn) resume() {
 	}
 }
 
-// isStalled implements requester.
+// isStalled reports whether the connection has been idle since the given time while the piece is still incomplete. It
+// implements requester.
 func (w *wireConn) isStalled(piece uint32, since time.Time) bool {
 	return w.s.isStalled(w.flow, w.addr.ih, piece, since)
 }

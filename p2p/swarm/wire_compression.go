@@ -162,7 +162,8 @@ func (d *compressibility) isCompressed(from blockSource) bool {
 	return d.compressed
 }
 
-// compressibilityOf returns the compressibility state of a loaded torrent.
+// compressibilityOf returns the tracker that remembers whether a loaded torrent's blocks shrink when compressed.
+// Uploads use it to avoid wasting CPU time on incompressible content.
 func (s *Swarm) compressibilityOf(ih Infohash) *compressibility {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -22,7 +22,8 @@ const (
 	largestWeight = 0.25
 )
 
-// parts returns v's contributions for and against the image. Their sum is at most v.Weight.
+// parts returns how much one person's reports count for the image (days without failures, endorsement) and against it
+// (days with failures). The sum is at most v.Weight.
 func (v Voice) parts() (good, bad float64) {
 	c, b := float64(max(v.Clean, 0)), float64(max(v.Bad, 0))
 	if v.Endorsed {
@@ -35,8 +36,9 @@ func (v Voice) parts() (good, bad float64) {
 	return f * c, f * b
 }
 
-// Score combines reports into a standing from 0 to 100. A clean month from one trusted person gives 50, from two 67,
-// from four 80 and from nine 90. More clean days never lower it, and more bad days never raise it.
+// Score combines people's reports about an image into a score from 0 to 100. A month without failures gives 50 if one
+// trusted person reports it, 67 for two people, 80 for four and 90 for nine. More days without failures never lower
+// the score, and more days with failures never raise it.
 func Score(voices ...Voice) int {
 	good, bad := 0.0, 0.0
 	for _, v := range voices {
@@ -46,9 +48,10 @@ func Score(voices ...Voice) int {
 	return int(math.Round(100 * good / (1 + good + badDayWeight*bad)))
 }
 
-// Weights returns the weight of each person's reports. Trusted people get 1. Each trusted person also splits ½ among
-// those they vouch for, at most ¼ each. Several vouches for one person add up to at most ½. A deceived friend thus
-// adds at most ½ in total. Everyone else is omitted.
+// Weights returns how much each person's reports count. Trusted people get weight 1. vouches lists the people whom
+// each person recommends. Each trusted person splits a weight of ½ among those, giving each at most ¼. So a trusted
+// person who is fooled by fake identities gives them at most ½ in total. Someone with several recommendations gets at
+// most ½. Everyone else is omitted.
 func Weights[P cmp.Ordered](trusted []P, vouches map[P][]P) map[P]float64 {
 	all := map[P]float64{}
 	for _, p := range trusted {

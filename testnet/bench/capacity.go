@@ -122,7 +122,7 @@ func (r *rig) countedBy(ctx context.Context, at endpoint, role string, to *nodeP
 	return strconv.ParseInt(string(b), 10, 64)
 }
 
-// startVisitor starts a libp2p host in DHT client mode and connects it to the multiaddr to.
+// startVisitor starts a libp2p host in DHT client mode and connects it to the peer whose multiaddr is given as "to".
 func startVisitor(ctx context.Context, network, to string, listen ...string) (*p2p.Host, error) {
 	key, _, err := crypto.GenerateEd25519Key(rand.Reader)
 	if err != nil {

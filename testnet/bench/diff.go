@@ -42,8 +42,8 @@ func diffRows() []plannedRow {
 	}
 }
 
-// gzipLayer returns a gzip layer with the files that write adds. The root directory's mtime is second, so different
-// values give different digests for the same files.
+// gzipLayer returns a gzip layer with the files that write adds. The argument second sets the root directory's
+// modification time, so the same files can yield different digests.
 func gzipLayer(second int64, write func(*tar.Writer) error) (testnet.Blob, error) {
 	var b bytes.Buffer
 	z, diffID := gzip.NewWriter(&b), digest.SHA256.Digester()

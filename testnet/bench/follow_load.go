@@ -143,7 +143,7 @@ func (f *follower) round(ctx context.Context, r *rig, releases [2]string, s seri
 	return nil
 }
 
-// load follows the image, and waits until Docker has its newest release.
+// load pins me/app:1 with --follow and --load, and waits until the node has loaded its newest release into Docker.
 func (f *follower) load(ctx context.Context) error {
 	p, err := f.Pin(ctx, api.PinRequest{Target: "me/app:1", Follow: true, Load: true}, nil)
 	for d := p.Docker; err == nil; {

@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// dhtNodes is the size of the simulated mainline DHT. A new node joins a network that has members nodes, and must
-	// find enough of them.
+	// dhtNodes is the size of the simulated mainline DHT. The constant members is the number of dockchain nodes
+	// already running, and the constant enough is how many of them a new node must find.
 	dhtNodes = 12
 	members  = 6
 	enough   = 4

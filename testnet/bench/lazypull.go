@@ -105,8 +105,9 @@ func (r *rig) early(ctx context.Context, plan []plannedRow, s series) (err error
 	return l.measureImage(ctx, earlyImage, plan, s, runs)
 }
 
-// measureImage publishes an image of the given size and runs it on one host, which then becomes the only seeder. It then
-// repeats each named measurement as often as runs specifies.
+// measureImage runs the lazy-pull benchmarks on an image of the given size. One host first runs and fully downloads
+// the image, and becomes its only seeder. runs maps the name of each measurement to its number of repetitions. The
+// samples go to s.
 func (l *lazyPullLab) measureImage(ctx context.Context, size int64, plan []plannedRow, s series, runs map[string]int) error {
 	if err := l.publish(ctx, l.r.scaled(size), runs["gzip"] > 0); err != nil {
 		return err

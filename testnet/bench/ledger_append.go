@@ -29,8 +29,8 @@ const (
 	maxConcurrency = 256
 )
 
-// appendTo measures durable appends of signed releases, whose payload has about
-// 600 bytes, on the store of a node.
+// appendTo measures how many signed releases per second a node's database in dir can append durably, spread over the
+// given number of logs. Each payload has about 600 bytes.
 func appendTo(ctx context.Context, dir string, logs int) (_ series, err error) {
 	st, err := store.Open(dir, slog.New(slog.DiscardHandler))
 	if err != nil {

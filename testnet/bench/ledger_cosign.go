@@ -135,7 +135,8 @@ func introduce(ctx context.Context, author ledger.AuthorID, nodes []*cosigner) e
 	return nil
 }
 
-// collect gets a quorum of cosignatures, each of which the client verified.
+// collect asks the witness nodes to cosign a checkpoint of the author's log. It returns an error unless it gets a
+// quorum of valid signatures.
 func collect(ctx context.Context, l *ledger.Ledger, author ledger.AuthorID, checkpoint []byte, nodes []*cosigner) error {
 	signed, err := note.Parse(checkpoint)
 	if err != nil {

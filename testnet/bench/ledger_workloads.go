@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// Workloads of the ledger.
+// Names of the ledger benchmarks, each of which runs in its own process.
 const (
 	loadAppend1    = "append-1"
 	loadAppend1000 = "append-1000"

@@ -28,7 +28,8 @@ const (
 	statuses = 50
 )
 
-// newsRows returns the benchmark rows that compare a node with and without news about its many pinned images.
+// newsRows returns the benchmark rows for the cost of notifications about pinned images (--news). They compare a node
+// with many pins with the feature on and off.
 func newsRows() []plannedRow {
 	row := func(name, what, unit string, bound float64) plannedRow {
 		return plannedRow{

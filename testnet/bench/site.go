@@ -131,8 +131,8 @@ func (o *siteLab) singlePull(ctx context.Context, s series, round int) error {
 	return nil
 }
 
-// registryDown measures how site members pull an image for the first time while the registry is down and another
-// member has the image.
+// registryDown measures a node's first pull of an image while the registry is down and another trusted node on the LAN
+// has the image.
 func (o *siteLab) registryDown(ctx context.Context, s series) error {
 	flags, err := o.membership(ctx)
 	if err != nil {

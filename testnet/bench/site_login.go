@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	// teamImage is the size of the image that site members preheat, in teamLayers layers. The registry requires a
-	// login and serves teamRate bytes per second.
+	// teamImage is the size of the image that the LAN's nodes download in advance (preheat), in teamLayers layers. The
+	// registry requires a login and serves teamRate bytes per second.
 	teamImage  = 1000 * oneMB
 	teamLayers = 10
 	teamRate   = 12.5 * oneMB
@@ -62,7 +62,8 @@ func (o *siteLab) logIn(dir string) (string, error) {
 	return dir, os.WriteFile(filepath.Join(dir, "config.json"), []byte(text), 0o600)
 }
 
-// team measures the members of a site pulling one private image and preheating another.
+// team measures nodes on one LAN that use a registry with a login. They pull one image, and download another in
+// advance (preheat).
 func (r *rig) team(ctx context.Context, s series) error {
 	o, err := r.openTeam(ctx)
 	if err != nil {

@@ -115,8 +115,8 @@ func newLiar(keyFile, network string, share resolver) (*liar, error) {
 	return l, nil
 }
 
-// falseLayer returns a resolver with the real torrent info of the layer at path, but whose reads misbehave as how
-// specifies. It adds the requested bytes to count.
+// falseLayer returns a torrent lookup function for a malicious peer. It supplies the real info dict of the layer at
+// path, but reads return garbage, hang or fail, as the argument how selects. The requested bytes are added to count.
 func falseLayer(ctx context.Context, path string, how lie, count *atomic.Int64) (resolver, error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -175,7 +175,8 @@ type liarProcess struct {
 	dir, state string
 }
 
-// startLiars starts count peers that connect to the node to and falsely announce the first layer of img.
+// startLiars starts count malicious peers and connects them to the given node. They announce the first layer of img
+// but never serve correct data.
 func (r *rig) startLiars(ctx context.Context, count int, how lie, img imageDir, to *nodeProcess) (*liarProcess, error) {
 	dir, err := os.MkdirTemp(r.dir, "liars-")
 	if err != nil {

@@ -48,7 +48,8 @@ func (p *nodeGroup) remove() {
 	}
 }
 
-// start starts a node at the topology's endpoint number at. A positive limit caps its upload in bytes per second.
+// start starts a node. The argument at is the index of its address in the simulated network. A positive limit caps its
+// upload in bytes per second.
 func (p *nodeGroup) start(ctx context.Context, at int, limit int64, args ...string) (*nodeProcess, error) {
 	if limit > 0 {
 		args = append(args, "--lan-limited", "--upload-limit", strconv.FormatInt(limit, 10)) // the nodes may share a LAN
@@ -218,8 +219,9 @@ func (p *nodeGroup) fetchAll(ctx context.Context, magnet string, size int64) (la
 	return last, first, nil
 }
 
-// injectChurn waits for a third of the ideal transfer time, then kills and replaces nodes, and permanently suspends
-// one more.
+// injectChurn simulates node failures after a third of the ideal transfer time. steady is the number of nodes to leave
+// alone, and killed the number to kill and replace. One more node is suspended for good. The replacements fetch magnet
+// until the context doomed ends.
 func (p *nodeGroup) injectChurn(ctx, doomed context.Context, magnet string, steady, killed int) error {
 	if !retry.Sleep(ctx, time.Duration(p.f.ideal()/3*float64(time.Second))) {
 		return ctx.Err()

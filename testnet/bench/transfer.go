@@ -137,7 +137,8 @@ func (r *rig) ours(ctx context.Context, img imageDir) (fetch result, publish *re
 	return fetch, publish, err
 }
 
-// timed calls transfer, and returns its duration and the CPU time that the processes to and from used meanwhile.
+// timed calls transfer and returns its duration, with the CPU time that the downloader (to) and the seeder (from) used
+// meanwhile.
 func timed(to, from *process, transfer func() error) (result, error) {
 	toBefore, err := to.cpu()
 	if err != nil {
@@ -162,7 +163,7 @@ func timed(to, from *process, transfer func() error) (result, error) {
 }
 
 // runTransfer starts a downloading process and waits for it to exit. It returns the duration, and the CPU and memory
-// usage of that process and of the server from.
+// usage of both the downloader and the server process (from).
 func (r *rig) runTransfer(ctx context.Context, from *process, start func() (*process, error)) (result, error) {
 	if err := r.warm.settle(); err != nil {
 		return result{}, err

@@ -118,8 +118,8 @@ func (r *rig) trustRound(ctx context.Context, from, signer, ruled, free *nodePro
 	return r.refusedAndAccepted(ctx, ruled, free, repo+"manifests/"+tags[1], s)
 }
 
-// refusedAndAccepted times requests for the manifest of an image with one signature. The node ruled must refuse it,
-// and the node free must serve it.
+// refusedAndAccepted times requests to two nodes for the manifest of an image with one signature. The first node
+// (ruled) requires two signatures and must refuse it. The second (free) requires none and must serve it.
 func (r *rig) refusedAndAccepted(ctx context.Context, ruled, free *nodeProcess, url string, s series) error {
 	for _, one := range []struct {
 		n      *nodeProcess

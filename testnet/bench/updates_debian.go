@@ -154,8 +154,9 @@ func changedFiles(tree string, packages int) (map[string]bool, error) {
 	return changed, nil
 }
 
-// changedPackages chooses n packages of representative sizes: the median of each of n size classes. Forty packages
-// thus make up about a quarter of the image, whatever its exact packages are.
+// changedPackages chooses the n Debian packages that a simulated update changes. It sorts all packages by size, splits
+// them into n equal groups and takes the median of each. The changed share of the image thus depends little on which
+// packages are installed: it is about a quarter in the 40-package benchmark. For n = 1 it chooses updatedAlone.
 func changedPackages(files map[string][]string, sizes map[string]int64, n int) (chosen []string) {
 	if n == 1 {
 		names := slices.Sorted(maps.Keys(files))

@@ -131,7 +131,7 @@ func Invent(repo, tag string) ledger.Release {
 	}
 }
 
-// Vouch appends an entry that vouches for the author who and expires after a day.
+// Vouch appends a log entry in which this author recommends another author (who). The entry expires after a day.
 func (h *History) Vouch(who ledger.AuthorID) *ledger.Proved {
 	t := h.author.t
 	t.Helper()
@@ -279,8 +279,8 @@ func (h *History) Serve(peer *Hostile, releases ...*ledger.Proved) *History {
 	return h
 }
 
-// Refuses retries fetching target until the node finds and rejects it, and returns the verdict's reason for the given
-// rule. The test fails if the node accepts the image.
+// Refuses retries fetching the image target until the node finds and rejects it. It returns the node's explanation of
+// why the named verification rule failed. The test fails if the node accepts the image.
 func (n *Node) Refuses(target, rule string) string {
 	n.t.Helper()
 	var verdict error

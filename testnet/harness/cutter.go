@@ -24,7 +24,7 @@ type Cutter struct {
 	target string // host:port
 }
 
-// NewCutter starts a Cutter that closes every connection once it has carried each bytes.
+// NewCutter starts a TCP proxy that closes every connection after it has carried the given number of bytes.
 func NewCutter(t testing.TB, each int64) *Cutter {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")

@@ -105,7 +105,8 @@ func (o *Offer) LieAboutImage() *Offer {
 	return o.Squat(ih.String())
 }
 
-// sign fills in o.Release for img and the current torrent map.
+// sign sets o.Release to a release of img under name (REPO:TAG) that refers to the offer's current torrents. It
+// computes no signature.
 func (o *Offer) sign(img *image.Image, name string) {
 	encoded := o.Map.Encode()
 	o.docs[digest.FromBytes(encoded)] = encoded

@@ -47,8 +47,8 @@ func (w *simulation) refill(i int32, steal bool) {
 	}
 }
 
-// refillOf is a faster refill for when one piece has just become available on link i. Any other available piece would
-// already have filled the pipeline.
+// refillOf requests the missing chunks of a piece that has just become available on link i, up to the link's request
+// limit. Unlike refill, it skips all other pieces: if the link had room, they were already requested.
 func (w *simulation) refillOf(i, piece int32) {
 	l := &w.links[i]
 	d := &w.nodes[l.down]

@@ -51,8 +51,8 @@ const (
 	maxSimTime = time.Hour
 )
 
-// DefaultScenario is the scenario that is measured with real nodes: 256 MiB in pieces of 1
-// MiB, 50 MB/s for everybody.
+// DefaultScenario returns the settings that were also benchmarked with real nodes: a 256 MiB image in 1 MiB pieces,
+// and 50 MB/s of upload per node.
 func DefaultScenario(nodes int) Scenario {
 	return Scenario{
 		Nodes: nodes, Size: 256 << 20, Piece: 1 << 20, Chunk: 256 << 10, Source: 50e6, Uplinks: []float64{50e6},

@@ -19,13 +19,15 @@ import (
 // inner.File is Open#2, and its method Close is Open#2.Close. A route contains neither the
 // name of the type nor the path of its package, so both may change.
 
-// existenceOnly lists the names whose types are not promised, nor anything that only they reach.
+// existenceOnly lists the exported names that must keep existing but whose types may change. Types reachable only
+// through these names may change too.
 var existenceOnly = []string{"node/exchange.Exchange.Rooms"}
 
-// routeKinds are the kinds of names at which a route can start.
+// routeKinds lists the kinds of exported declarations whose types can expose an internal type to other modules.
 var routeKinds = []string{"const", "var", "func", "field", "promoted", "method", "valuemethod", "type", "alias"}
 
-// addIndirect records every indirect type under one of its shortest routes.
+// addIndirect records every type that other modules can use but cannot name. Each is recorded under one of the
+// shortest references of the form NAME#N, which means the Nth defined type in the type of NAME.
 func (n *Names) addIndirect() {
 	for found := true; found; {
 		found = false
@@ -46,8 +48,9 @@ func (n *Names) addIndirect() {
 	}
 }
 
-// follow returns the type at the end of a route, or nil. It also makes the type's fields and
-// methods known under that route, because a release may have chosen another one than addIndirect.
+// follow resolves a route of the form NAME#N to the Nth defined type in the type of NAME, or nil. It also registers
+// that type's fields and methods under the route, because an earlier release may have recorded the type under a
+// different route than addIndirect chooses now.
 func (n *Names) follow(route string) *types.TypeName {
 	if t := n.routes[route]; t != nil {
 		return t
@@ -68,7 +71,8 @@ func (n *Names) follow(route string) *types.TypeName {
 	return nil
 }
 
-// lookup returns the promise for a name and its kind. The name may start with a route.
+// lookup returns the type and details recorded for key, which is a name and its kind, such as "node/api.Status.Peers
+// field". The name may start with NAME#N, the Nth defined type in the type of NAME.
 func (n *Names) lookup(key string) (promise, bool) {
 	if route := routePattern.FindString(key); route != "" {
 		n.follow(route)

@@ -23,7 +23,7 @@ const module = "github.com/dockchains/dockchain"
 type Names struct {
 	imports types.Importer
 	public  map[*types.TypeName]string // what other modules call a type
-	routes  map[string]*types.TypeName // indirect types, by route
+	routes  map[string]*types.TypeName // types without a public name, by reference such as Open#2
 	of      map[string]promise         // by name and kind, such as "node/api.Status.Peers field"
 	reader  *types.Package             // scope in which recorded type expressions are evaluated
 }
@@ -187,7 +187,8 @@ var (
 	notName      = regexp.MustCompile(`\W`)
 )
 
-// text formats t, replacing internal type names with their public aliases or NAME#N routes.
+// text formats t for the API listing. An internal type appears as its public alias or, if it has none, as NAME#N: the
+// Nth defined type in the type of NAME.
 func (n *Names) text(t types.Type) string {
 	if t == nil {
 		return ""
@@ -220,7 +221,9 @@ func (n *Names) is(t types.Type, text string) bool {
 	return err == nil && v.IsType() && types.Identical(v.Type, t)
 }
 
-// declare returns a Go expression for a qualified name or a route, and declares in n.reader what it needs.
+// declare turns a name from the API listing into a Go expression that can be evaluated in the package n.reader, and
+// adds the needed import or type there. The name is either package-qualified or NAME#N, the Nth defined type in the
+// type of NAME.
 func (n *Names) declare(name string) string {
 	scope := n.reader.Scope()
 	if routePattern.MatchString(name) {

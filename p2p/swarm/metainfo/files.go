@@ -89,7 +89,7 @@ func (f *Files) ReadAt(b []byte, off int64) (n int, err error) {
 	return n, nil
 }
 
-// Close closes what was opened.
+// Close closes all files that are still open.
 func (f *Files) Close() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -11,8 +11,8 @@ import (
 )
 
 // An ImageHasher builds an image torrent. It hashes files as they are streamed through File and reads only the
-// remainder in Finish, which avoids a second pass over the image. After Believe it hashes nothing. It is safe for
-// concurrent use.
+// remainder in Finish, which avoids a second pass over the image. It hashes nothing once another node's info dict has
+// been adopted with the Believe method. It is safe for concurrent use.
 type ImageHasher struct {
 	name  string
 	files []Source
@@ -50,7 +50,8 @@ func (h *ImageHasher) Believe(info []byte) error {
 	return nil
 }
 
-// File returns a writer for the content of file i. Its hashes are used only after Keep.
+// File returns a writer that computes piece hashes from the content of file i. The hashes enter the torrent only after
+// the caller confirms them with PassingFile.Keep.
 func (h *ImageHasher) File(i int) *PassingFile {
 	from := h.spans[i].Offset
 	first := (from + h.piece - 1) / h.piece // first piece that starts in this file
@@ -97,7 +98,8 @@ func (f *PassingFile) Write(b []byte) (int, error) {
 	return n, nil
 }
 
-// Pass skips n bytes if Believe has made hashing unnecessary. It returns false if they must be written.
+// Pass skips the next n bytes of the file if the piece hashes are already known from another node (see
+// ImageHasher.Believe). Otherwise it returns false, and the caller must write the bytes.
 func (f *PassingFile) Pass(n int64) bool {
 	if n > f.left || f.h.trustedInfo.Load() == nil {
 		return false

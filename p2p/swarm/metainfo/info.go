@@ -19,14 +19,15 @@ var ErrBadInfo = errors.New("torrent does not describe this content")
 
 // Limits on info dicts received from peers.
 const (
-	// MaxInfo bounds an info dict, in bytes. Pieces of 16 MiB reach 1 TiB with it.
+	// MaxInfo is the maximum size of a torrent's info dict in bytes. It leaves room for the hashes of 1 TiB of content
+	// in 16 MiB pieces.
 	MaxInfo = 4 << 20
 	// maxFiles bounds the files of an image torrent.
 	maxFiles = 20_100
 )
 
-// PieceLength is the length of a torrent's pieces for a total size in bytes. It
-// is a constant of the protocol: it decides infohashes.
+// PieceLength returns the piece length for a torrent of size bytes. All nodes must use the same formula, because the
+// piece length affects the infohash.
 func PieceLength(size int64) int64 {
 	switch {
 	case size <= 1<<30:
@@ -157,8 +158,8 @@ func layerStates(info []byte, name string, size int64) ([]byte, error) {
 	return info[end-int(length) : end], nil
 }
 
-// CheckImageInfo is CheckLayerInfo for an image torrent: files give the paths
-// and sizes, their bytes are not looked at.
+// CheckImageInfo returns ErrBadInfo unless info matches what BuildImage writes for this name and these files, ignoring
+// piece hashes. It uses only the files' paths and sizes.
 func CheckImageInfo(info []byte, name string, files []Source) error {
 	if err := checkFiles(files); err != nil {
 		return fmt.Errorf("%w: %w", ErrBadInfo, err)
@@ -166,8 +167,8 @@ func CheckImageInfo(info []byte, name string, files []Source) error {
 	return checkInfo(info, imageHead(name, files), totalSize(files), nil, 0)
 }
 
-// checkInfo checks that info consists of head, the piece hashes for size bytes, more, length further bytes and the
-// closing "e".
+// checkInfo checks the layout of a bencoded info dict. It must start with the bytes in head, followed by the piece
+// hashes for size bytes of content. Then come the bytes in more, a value whose size is length, and the closing "e".
 func checkInfo(info, head []byte, size int64, more []byte, length int64) error {
 	after := int64(len(head)) + numPieces(size)*sha1.Size
 	if want := after + int64(len(more)) + length + 1; int64(len(info)) != want {

@@ -7,7 +7,7 @@ import (
 	"fmt"
 )
 
-// ErrBadInfohash says that a string is no BitTorrent v1 infohash.
+// ErrBadInfohash means that a string is not a valid BitTorrent v1 infohash.
 var ErrBadInfohash = errors.New("not an infohash of 40 lower-case hexadecimal digits")
 
 // An Infohash names a torrent: the SHA-1 of its bencoded info dict.

@@ -30,8 +30,8 @@ func TorrentFile(info []byte, trackers, webSeeds []string) []byte {
 	return append(b, 'e')
 }
 
-// AddWebSeed puts a URL before the web seeds of a file that TorrentFile wrote. Errors are
-// ErrBadInfo.
+// AddWebSeed returns the .torrent file b with webSeed added as its first web seed. b must come from TorrentFile.
+// Errors are ErrBadInfo.
 func AddWebSeed(b []byte, webSeed string) ([]byte, error) {
 	var t struct {
 		Trackers [][]string    `bencode:"announce-list"`

@@ -7,23 +7,27 @@ import (
 )
 
 const (
-	// queueTime is how much upload time's worth of pieces is revealed in advance, so that the seeder never waits for
-	// requests. A larger value puts more pieces in flight and delays each of them.
+	// queueTime sets how far ahead the seeder advertises pieces: as many as it can upload in this time, so that it
+	// never waits for requests. A larger value puts more pieces in flight and delays each of them.
 	queueTime = 150 * time.Millisecond
-	// maxQueue caps the bytes revealed for queueTime. It is enough to keep a fast seeder busy.
+	// maxQueue caps the bytes of pieces that the seeder advertises ahead of sending them (see queueTime). It is enough
+	// to keep a fast seeder busy.
 	maxQueue = 8 << 20
-	// manyPieces is the credit, in pieces, from which a sole downloader is refilled only when half is used. Each
-	// refill makes the downloader recompute its requests.
+	// manyPieces is the threshold for advertising pieces in batches. If the only downloader may have at least this
+	// many pieces outstanding, more are advertised only once half have been sent. Each batch makes the downloader
+	// recompute its requests.
 	manyPieces = 16
 	// minRate is the least upload rate, in bytes per second, assumed for a sole downloader once data has been sent.
 	minRate = 20_000_000
 	// maxCredit limits the revealed but unsent bytes per downloader.
 	maxCredit = 32 << 20
-	// maxUnannounced is the base limit on pieces revealed to a downloader that it has not announced yet. The limit
-	// grows with its credit.
+	// maxUnannounced is the base limit on pieces that the seeder has advertised to a downloader and that the
+	// downloader has not yet confirmed with a "have". The limit grows with the bytes that the downloader may have
+	// outstanding.
 	maxUnannounced = 8
-	// exclusiveSlack is the number of pieces added to the limit of maxExclusive. The seeder counts as saturated at
-	// busyShare of its peak rate, which decays over peakWindow.
+	// exclusiveSlack is added to the limit on pieces that only one downloader has (see maxExclusive). That limit
+	// applies while the seeder uploads at busyShare of its peak rate or more. The recorded peak decays over
+	// peakWindow.
 	exclusiveSlack = 2
 	busyShare      = 0.9
 	peakWindow     = 5 * time.Second
@@ -34,7 +38,8 @@ const (
 	minReadWait   = 500 * time.Millisecond
 	stallTimeout  = 3 * time.Second
 	starveTimeout = 3 * time.Second
-	// maxRoundTrip caps the round-trip time used for credit, which a downloader could otherwise inflate.
+	// maxRoundTrip caps a downloader's measured round-trip time. A longer round trip earns it more pieces in advance,
+	// so it could otherwise gain by answering slowly.
 	maxRoundTrip = time.Second
 )
 
@@ -55,8 +60,9 @@ func (s Shape) length(piece int) int64 {
 // A Seeder assigns one torrent's pieces to its downloaders. It is not safe for concurrent use.
 type Seeder struct {
 	shape Shape
-	// Downloader counts by piece. proven: announced after this seeder sent it. claimed: announced. assigned: revealed
-	// and still pending.
+	// Each slice counts downloaders, by piece. claimed counts those that say they have the piece, and proven those
+	// that say so after this seeder sent it to them. assigned counts those that were offered the piece and do not have
+	// it yet.
 	proven, claimed, assigned []int32
 	soleHolder                []*Visitor // by piece: its only holder, or nil if none or several
 	cursor                    int        // where the search for the next piece begins

@@ -8,12 +8,13 @@ import (
 )
 
 const (
-	// soloQueueTime and sharedQueueTime, plus a round trip, are how much download time's worth of pieces is queued at
-	// a source, without and with other downloaders. The latter is shorter, because they may end up requesting the same
-	// pieces.
+	// soloQueueTime sets how many pieces a lone downloader requests from a seeder in advance: as many as arrive in
+	// this time plus a round trip. sharedQueueTime applies when there are other downloaders. It is shorter, because
+	// they may end up requesting the same pieces.
 	soloQueueTime   = time.Second
 	sharedQueueTime = 300 * time.Millisecond
-	// spareQueueTime replaces sharedQueueTime for pieces outside this node's share.
+	// spareQueueTime limits requests for pieces that are assigned to other downloaders: only as many are queued as
+	// arrive in this time. It replaces sharedQueueTime for those pieces.
 	spareQueueTime = 100 * time.Millisecond
 	// Bounds on the bytes that a sole downloader queues at a source. minLongSoloCredit replaces minSoloCredit after
 	// longSoloThreshold without other downloaders.
@@ -21,8 +22,8 @@ const (
 	minLongSoloCredit = 8 << 20
 	longSoloThreshold = 3 * time.Second
 	maxSoloCredit     = 64 << 20
-	// minRankDelay is the minimum delay per rank before a node requests a piece that its reader needs but that belongs
-	// to another downloader. maxWantDelay caps that delay.
+	// minRankDelay staggers requests for a piece that several downloaders need at once. The downloaders are ranked for
+	// each piece, and each waits at least this much longer than the one before it. maxWantDelay caps the delay.
 	minRankDelay = 150 * time.Millisecond
 	maxWantDelay = time.Second
 	// maxWanted limits the tracked pieces that a reader waits for.
@@ -239,7 +240,8 @@ func (s *Share) grant(now time.Time) {
 	}
 }
 
-// rankDelay returns the delay per rank: the download time of two pieces, clamped to [minRankDelay, maxWantDelay].
+// rankDelay returns the time between the turns of downloaders that need the same piece, so that they do not all
+// request it at once. It is the download time of two pieces, clamped to [minRankDelay, maxWantDelay].
 func (s *Share) rankDelay(now time.Time) time.Duration {
 	rate := 0.0
 	for _, src := range s.sources {
@@ -276,7 +278,8 @@ func (s *Share) Meet(id string) *Fellow {
 	return f
 }
 
-// shares reports whether f still lacks pieces and so is assigned a share.
+// shares reports whether the downloader f still lacks pieces. Only such downloaders are assigned pieces to fetch from
+// seeders.
 func (f *Fellow) shares() bool { return f.has.len() < f.s.shape.Pieces }
 
 // Has records that f announced a piece.
@@ -403,8 +406,9 @@ func (src *Source) reveal(piece int, now time.Time) {
 	src.notify(piece)
 }
 
-// credit returns how many bytes to queue at the source, for this node's share and for other pieces. Above a minimum,
-// it is capped at the bytes received so far, because many sources start with a burst.
+// credit returns how many bytes of requests to queue at the seeder: own for pieces assigned to this node, and other
+// for the remaining pieces. Above a minimum, the amount is capped at the bytes received so far, because many seeders
+// start with a burst.
 func (src *Source) credit(now time.Time) (own, other int64) {
 	s := src.s
 	rate := src.rate.perSecond(now)
@@ -423,7 +427,8 @@ func (src *Source) credit(now time.Time) (own, other int64) {
 	return part(sharedQueueTime+trip, 2*s.shape.PieceLength, maxCredit), part(spareQueueTime+trip, s.shape.PieceLength/2, maxCredit)
 }
 
-// fill reveals pieces until the source's credit is used up.
+// fill selects more pieces to request from this seeder, until the pending bytes reach the limit returned by
+// src.credit.
 func (src *Source) fill(now time.Time) {
 	s := src.s
 	src.newBytes = 0

@@ -102,8 +102,8 @@ func (v *Visitor) Asked(piece int, now time.Time) {
 	}
 }
 
-// AskedPart records a delta request that ends at offset end of a piece. The downloader already has the rest, so the
-// piece counts as sent.
+// AskedPart records a request for only part of a piece, ending at offset end. The downloader already has the rest
+// locally, so the piece counts as sent.
 func (v *Visitor) AskedPart(piece int, end int64, now time.Time) {
 	pd := v.pending[piece]
 	if pd == nil || end == v.s.shape.length(piece) || v.left {
@@ -166,7 +166,7 @@ func (v *Visitor) hasOnlyOurs() bool { return v.served == v.has.len() }
 
 func (v *Visitor) isComplete() bool { return v.has.len() == v.s.shape.Pieces }
 
-// unshared returns the number of exclusive pieces gained since the latest downloader joined.
+// unshared returns by how much the number of pieces that only v has grew since the newest downloader joined.
 func (v *Visitor) unshared() int {
 	v.exclusiveAtJoin = min(v.exclusiveAtJoin, v.exclusive)
 	return v.exclusive - v.exclusiveAtJoin
@@ -199,7 +199,8 @@ func (v *Visitor) Reads(piece int, now time.Time) {
 	v.grant(now)
 }
 
-// grant reveals the piece that the reader waits for: immediately if it is unassigned, otherwise after readWait.
+// grant advertises the piece that a downloader reading in order needs next. If that piece was offered to another
+// downloader, grant first allows readWait for that peer to forward it.
 func (v *Visitor) grant(now time.Time) {
 	if v.readPos < 0 || v.stalled || v.revealedAll {
 		return
@@ -237,7 +238,8 @@ func (v *Visitor) credit(now time.Time) int64 {
 	return max(min(int64(max(share, least)), maxCredit), 1)
 }
 
-// fill reveals pieces until the downloader's credit is used up.
+// fill advertises more pieces to the downloader, until the advertised but unsent bytes reach the limit returned by
+// v.credit.
 func (v *Visitor) fill(now time.Time) {
 	if v.left || !v.isActive() || v.unshared() > v.s.maxExclusive(now) {
 		return

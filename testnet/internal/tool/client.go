@@ -17,7 +17,7 @@ import (
 type Client struct {
 	T    *testing.T
 	Path string
-	Args []string // before all others
+	Args []string // passed before each call's own arguments
 	Env  []string
 }
 

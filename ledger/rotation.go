@@ -26,7 +26,7 @@ type Rotate struct{ KeySet }
 // Recover is a Rotate that also voids the entries from VoidFrom up to the Recover itself.
 type Recover struct {
 	KeySet
-	VoidFrom uint64 // must follow the last key event; this entry's own index voids nothing
+	VoidFrom uint64 // index of the first voided entry, after the last key change; own index: none
 }
 
 // Retire ends a log permanently. It is signed like a Rotate, and its keys also sign the final checkpoint. It commits
@@ -152,7 +152,9 @@ func (r *jsonReader) publicKey() PublicKey {
 	return k
 }
 
-// verifyKeyEvent checks that the new keys k signed e, and that enough of the signers are listed in before.Next.
+// verifyKeyEvent checks the signatures on e, a log entry that replaces the author's keys with k. The new keys must
+// have signed it. At least before.NextThreshold of the signers must be keys that the author announced in advance, in
+// before.Next.
 func (e envelope) verifyKeyEvent(before KeyState, k *KeySet, by verifier) error {
 	if err := e.verify(k.State(), by); err != nil {
 		return err

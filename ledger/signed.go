@@ -26,7 +26,7 @@ type Signed struct {
 
 // SignedLog proves one author's signatures of an image.
 type SignedLog struct {
-	Last    *Proved    // the log's last entry; its state root anchors the state proofs
+	Last    *Proved    // the log's last entry; state proofs are verified against its state root
 	Keys    StateProof // the author's keys and voided entries
 	Digest  StateProof // revocation status of the image digest
 	Entries []SignedEntry
@@ -127,7 +127,9 @@ func (l *SignedLog) verify(repository string, d digest.Digest) ([]Signature, err
 	return all, nil
 }
 
-// verifyKeys checks that the proven state lists the same key events as v. An omitted event could have voided entries.
+// verifyKeys checks that the proof v omits none of the author's key changes, because an omitted one could have
+// invalidated entries. It compares them with the list in l.Keys, which it first verifies against root, the Merkle root
+// of the author's state.
 func (l *SignedLog) verifyKeys(root statemap.Hash, v *verifiedProof) error {
 	if l.Keys.Value == nil {
 		return fmt.Errorf("%w: no keys in the state", ErrBadProof)
@@ -236,8 +238,9 @@ func SignatureOf(e *Entry) (ImageSignature, error) {
 // isPresent reports whether s is not the zero value.
 func (s StateProof) isPresent() bool { return s.Value != nil || !s.Proof.IsZero() }
 
-// revocationError returns ErrRevoked if s, which must already be verified, holds a revocation that covers the entry at
-// index.
+// revocationError returns ErrRevoked if s, which must already be verified, holds a revocation that applies to the log
+// entry at index. isTag says that s is about a tag, whose revocation does not affect later releases. what names the
+// revoked item in the error message.
 func (s StateProof) revocationError(index uint64, isTag bool, what string) error {
 	if s.Value == nil {
 		return nil

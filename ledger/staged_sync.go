@@ -23,8 +23,9 @@ type Approach struct {
 	note   note
 }
 
-// Approach starts or resumes a staged sync to the checkpoint in to. It returns the same errors as Check, except
-// *Behind, and ErrShrunk if the local log has already reached that checkpoint.
+// Approach starts or resumes a sync, in several parts, of an author's log up to the checkpoint in to. It returns
+// ErrShrunk if the local log has already reached that checkpoint. It also returns any error of [Ledger.Check] for to,
+// except *Behind, which is the expected case.
 func (l *Ledger) Approach(ctx context.Context, to *Proved) (*Approach, error) {
 	_, err := l.Check(to)
 	var behind *Behind
@@ -119,7 +120,8 @@ func (a *Approach) covers(b *batch, growth []tlog.Hash) error {
 	return nil
 }
 
-// stage durably stores the verified part b and advances v, the staged view of s.
+// stage durably stores the verified entries in b without committing them to the log. s is the log's committed state. v
+// is its state including uncommitted entries, and is updated to include b.
 func (a *Approach) stage(ctx context.Context, s, v *logState, b *batch) error {
 	l := a.ledger
 	st, err := l.store.Staged(s.author)
@@ -143,7 +145,8 @@ func (a *Approach) stage(ctx context.Context, s, v *logState, b *batch) error {
 	return nil
 }
 
-// commit commits the last part, and with it all that is staged.
+// commit ends the sync. It verifies the target checkpoint's signatures, then commits the final batch b together with
+// the batches stored earlier. s is the log's committed state, and v its state including those earlier batches.
 func (a *Approach) commit(ctx context.Context, s, v *logState, b *batch) error {
 	l := a.ledger
 	if err := a.note.verifyCheckpoint(a.goal.Origin, b.authorState.keys.KeyState); err != nil {
@@ -256,7 +259,8 @@ func (l *Ledger) stagedState(ctx context.Context, s *logState) (*logState, error
 	return v, nil
 }
 
-// loadStaged applies the staged entries below index to to v. Their signatures were verified before staging.
+// loadStaged updates v with the log entries that an unfinished sync has stored but not committed, stopping before the
+// index given by to. Their signatures were verified before they were stored.
 func (l *Ledger) loadStaged(ctx context.Context, v *logState, to uint64) error {
 	if err := ctx.Err(); err != nil {
 		return err

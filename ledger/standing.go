@@ -17,7 +17,8 @@ type Standing struct {
 // reasonVoid is the reason reported for an entry that a Recover voided.
 const reasonVoid = "it was signed with compromised keys"
 
-// Standing returns the status of a verified release or [Share] in the local log. Latest is always 0 for a share.
+// Standing looks up e, a verified release or [Share], in the local copy of its author's log. The result says whether e
+// is revoked, and which release of its tag is the latest. Latest is always 0 for a share.
 func (l *Ledger) Standing(e *Entry) (Standing, error) {
 	s, err := l.standing(e)
 	if err != nil {
@@ -63,7 +64,8 @@ func (l *Ledger) standing(e *Entry) (Standing, error) {
 	return s, err
 }
 
-// faultReason returns an explanation if e lies after the valid prefix of a frozen log, and otherwise "".
+// faultReason returns why e is invalid if its author has provably misbehaved, such as by forking the log, and e is
+// beyond the part of the log that stays valid. Otherwise it returns "".
 func (l *Ledger) faultReason(e *Entry) string {
 	f, err := l.Fault(e.Author)
 	if err != nil || e.Index < f.Common {

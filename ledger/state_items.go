@@ -11,12 +11,12 @@ import (
 const (
 	itemKeys          = "keys"
 	itemRetired       = "retired"
-	itemTag           = "tag/"            // + repo:tag
-	itemRepo          = "repo/"           // + repo
-	itemRevoked       = "revoked/"        // prefix of the next three
-	itemRevokedDigest = "revoked/digest/" // + digest
-	itemRevokedKey    = "revoked/key/"    // + fingerprint
-	itemRevokedTag    = "revoked/tag/"    // + repo:tag
+	itemTag           = "tag/"            // key prefix of a tag's current release; followed by repo:tag
+	itemRepo          = "repo/"           // key prefix of a repository's ownership; followed by its name
+	itemRevoked       = "revoked/"        // common key prefix of revoked digests, keys and tags
+	itemRevokedDigest = "revoked/digest/" // key prefix; followed by the revoked digest
+	itemRevokedKey    = "revoked/key/"    // key prefix; followed by the revoked key's fingerprint
+	itemRevokedTag    = "revoked/tag/"    // key prefix; followed by the revoked repo:tag
 )
 
 // MaxItem is the maximum size in bytes of a state item's key, and of its value.
@@ -26,7 +26,8 @@ const MaxItem = 16 << 10
 // log.
 const maxRecovers = 16
 
-// maxKeyLog is the maximum total KeySet.cost of a log's key events. It ensures that every Proved fits into MaxProved.
+// maxKeyLog limits the bytes that all key changes in a log, with their proofs, may take, as estimated by KeySet.cost.
+// The proof of an entry (a Proved) carries these key changes, and must fit into MaxProved bytes.
 const maxKeyLog = 960 << 10
 
 // cost returns an upper bound on the bytes that a key event and its proof take in a Proved.
@@ -37,7 +38,7 @@ type keyLog struct {
 	KeyState
 	events []uint64   // indexes of the key events, starting with the inception
 	void   []interval // entries voided by a Recover
-	spent  int        // sum of the events' cost
+	spent  int        // upper bound on the bytes that all key changes add to an entry's proof
 }
 
 // interval is the range of entry indexes [from, to).
@@ -74,7 +75,8 @@ func (k *keyLog) isVoid(index uint64) bool {
 	return slices.ContainsFunc(k.void, func(v interval) bool { return index >= v.from && index < v.to })
 }
 
-// canRevoke reports whether the threshold can still be met after revoking the key with this fingerprint.
+// canRevoke reports whether the author would still have enough keys to sign entries after revoking the key with this
+// fingerprint.
 func (k *keyLog) canRevoke(fingerprint string) bool {
 	_, in := k.byFingerprint(fingerprint)
 	return !in || len(k.Keys) > k.Threshold
@@ -138,8 +140,8 @@ func decodeKeyLog(value []byte) (keyLog, error) {
 	return k, set.Check()
 }
 
-// itemReader returns a reader for a JSON object whose opening brace is replaced by a comma, so that all members can be
-// read alike.
+// itemReader returns a reader for the JSON object in value. It replaces the opening brace with a comma, so that the
+// first member, like all others, follows a comma and needs no special case.
 func itemReader(value []byte) *jsonReader {
 	r := &jsonReader{all: slices.Clone(value)}
 	if len(value) == 0 || value[0] != '{' {
@@ -254,7 +256,8 @@ func decodeRevocation(value []byte) (revocation, error) {
 	return v, itemEnd(r, "a revocation")
 }
 
-// retiredValue is the value of the item "retired".
+// retiredValue records, under the key "retired" in an author's state, the index of the entry that permanently closed
+// the log.
 type retiredValue struct{ index uint64 }
 
 func (v retiredValue) encode() []byte {

@@ -118,12 +118,13 @@ func subjectOf(name string, d digest.Digest) []byte {
 	return append(b, `"}}]`...)
 }
 
-// subjectAuthor returns the in-toto subject that identifies an author by the digest of their inception.
+// subjectAuthor returns the in-toto subject that identifies an author by the digest of the first entry in the author's
+// log.
 func subjectAuthor(name string, author AuthorID) []byte {
 	return subjectOf(name, digest.Digest("sha256:"+author.inceptionHash()))
 }
 
-// inceptionHash is hex(sha256(leaf 0)).
+// inceptionHash returns the hex SHA-256 of the first entry in the author's log, from which id is derived.
 func (id AuthorID) inceptionHash() string {
 	c, err := cid.Decode(string(id))
 	if err != nil {

@@ -6,8 +6,8 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 )
 
-// Head is the newest committed state of a log. A committed log has at least
-// its inception, so Size is never 0 in what a Store returns.
+// Head is the newest committed state of a log. A Store never returns a Size of 0, because every log begins with the
+// entry that creates its author.
 type Head struct {
 	Author     AuthorID
 	Size       uint64 // number of entries
@@ -27,8 +27,9 @@ const MaxEvidence = 2304 << 10
 
 const maxFaultKind = 64
 
-// Fault kinds whose Evidence is a fork proof (package evidence). FaultFork is an ordinary fork. In a FaultKeys fork,
-// both histories rotated to the pre-committed keys, so it cannot be resolved.
+// Fault kinds for an author who signed two conflicting histories of a log. Their Evidence is a fork proof (package
+// evidence). The author can resolve a FaultFork by rotating to the next keys, which were announced in advance. A
+// FaultKeys fork cannot be resolved, because both histories have already rotated to those keys.
 const (
 	FaultFork = "two histories"
 	FaultKeys = "two successions of keys"

@@ -58,8 +58,8 @@ func (l *Ledger) tags(author AuthorID, repo, after string, limit int) ([]Tag, er
 	return tags, nil
 }
 
-// Newest returns the index of the most recent unrevoked release among the repository's tags that wanted accepts, or
-// ErrNotFound.
+// Newest returns the log index of the repository's most recent unrevoked release, or ErrNotFound. It considers only
+// tags for which wanted returns true.
 func (l *Ledger) Newest(author AuthorID, repo string, wanted func(tag string) bool) (uint64, error) {
 	const page = 1000
 	var found []storedTag

@@ -121,7 +121,8 @@ func CheckTalkURL(text string) error {
 
 // TalkText is the body of a discussion comment. It is stored outside the log, and referenced by digest.
 type TalkText struct {
-	// By is the comment's author. It prevents others from signing the text to keep it available after a retraction.
+	// By is the comment's author. Naming the author here prevents anyone else from posting the same document as their
+	// own, which would keep it available after the author retracts it.
 	By    AuthorID      `json:"by"`
 	Image digest.Digest `json:"image,omitempty"` // the release that the comment is about
 	Repo  string        `json:"repo"`

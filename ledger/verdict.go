@@ -81,13 +81,13 @@ type evaluation struct {
 	ledger *Ledger
 	claim  Claim
 
-	proven     *verifiedProof // set by checkSigned
-	entry      *Entry         // set by checkSigned
-	checkpoint Checkpoint     // set by checkLogged
+	proven     *verifiedProof // the release's proof, once checkSigned has verified it
+	entry      *Entry         // the log entry being judged; set by checkSigned
+	checkpoint Checkpoint     // the checkpoint that includes the entry; set by checkLogged
 	isLogged   bool
-	isGrown    bool      // set by checkGrown
-	seenSize   uint64    // witnessed log size; set by checkWitnessed
-	standing   *Standing // set by checkUnrevoked
+	isGrown    bool      // checkGrown found the log consistent with the local copy
+	seenSize   uint64    // number of log entries that witnesses have cosigned
+	standing   *Standing // the entry's revocation status; set by checkUnrevoked
 }
 
 func (t *evaluation) checkSigned() (bool, string) {

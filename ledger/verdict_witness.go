@@ -35,8 +35,9 @@ func (t *evaluation) checkWitnessed() (bool, string) {
 	return ok, text
 }
 
-// candidateCheckpoints returns the checkpoints to search for cosignatures: the proof's own, and the local head and
-// Claim.Cosigned if they cover the release and match the local log.
+// candidateCheckpoints returns the signed checkpoints in which to look for witnesses' cosignatures. The checkpoint in
+// the release's proof is always included. The local log's latest checkpoint and those in Claim.Cosigned are included
+// if they cover the release and match the local log.
 func (t *evaluation) candidateCheckpoints() ([][]byte, error) {
 	notes := [][]byte{t.claim.Proved.Checkpoint}
 	head, err := t.ledger.Head(t.entry.Author)

@@ -28,9 +28,10 @@ func (c Config) HasAuthor() bool { return c.authorDir().HasAuthor() }
 // IsProposed reports whether the author's first entry is waiting for signatures.
 func (c Config) IsProposed() bool { return c.authorDir().IsProposed() }
 
-// ProposeAuthor creates keys in a data directory without an author, and returns the proposed first entry of a
-// multisig author. Each of lines is another key holder, encoded by [ledger.Holder]. The directory cannot be opened
-// until [Config.BeginAuthor] gets the signed entry.
+// ProposeAuthor starts creating an author whose log entries need threshold signatures from several key holders. It
+// creates this node's keys in a data directory that has no author yet, and returns the log's first entry for the
+// others to sign. Each element of lines is another holder's public keys, encoded by [ledger.Holder]. The directory
+// cannot be opened until [Config.BeginAuthor] gets the signed entry.
 func (c Config) ProposeAuthor(ctx context.Context, threshold int, lines []string) (string, error) {
 	return c.authorDir().Propose(ctx, authorkeys.Multisig{
 		Holders:   lines,
@@ -58,6 +59,7 @@ func SignProposal(name string, keyFiles []string) (SignedProposal, error) {
 // LoadHolder reads and validates a NAME.pub file.
 func LoadHolder(name string) (string, error) { return authorkeys.LoadHolder(name) }
 
-// MakeHolder creates a key in NAME.key, its successor in NAME.next.key, and NAME.pub for the other holders. If after
-// is not empty, the key is copied from AFTER.next.key.
+// MakeHolder creates the key files for one of several people who sign for an author together. NAME.key is the signing
+// key, NAME.next.key replaces it at the next key rotation, and NAME.pub is for the other signers. If after is not
+// empty, it names earlier key files, and the signing key is copied from AFTER.next.key.
 func MakeHolder(name, after string) (MadeHolder, error) { return authorkeys.MakeHolder(name, after) }

@@ -47,8 +47,10 @@ func (n *Node) shareLog(ctx context.Context) error {
 // MayRestore returns [ErrHasData] if home holds anything but an interrupted restore.
 func MayRestore(home string) error { return datadir.MayRestore(home) }
 
-// Restore unpacks a backup into the data directory home, or leaves nothing behind. The restored author signs nothing
-// until the current size of its log is known, unless nobodyElse states that no one else has the log.
+// Restore unpacks a backup into the data directory home. On failure it leaves nothing behind.
+//
+// The author's log may have grown since the backup, so the restored node signs nothing until it has learned the log's
+// current size. Set nobodyElse to skip that wait if no other node has a copy of the log.
 func Restore(
 	ctx context.Context, archive io.Reader, home string, nobodyElse bool, log *slog.Logger,
 ) (backup.Summary, error) {

@@ -19,7 +19,8 @@ import (
 // NamesConfig controls the verification of names, such as domains, that authors claim.
 type NamesConfig = claims.Config
 
-// Pin pins an image. If the name starts with a domain that hosts no registry, Pin looks up the domain's author.
+// Pin protects an image from garbage collection. If the image's name starts with a domain that hosts no registry, Pin
+// first looks up the author who claims that domain.
 func (b backend) Pin(
 	ctx context.Context, req retention.PinRequest, report func(transfers.Progress),
 ) (got retention.Pin, err error) {
@@ -69,7 +70,8 @@ func (n *Node) setAlias(ctx context.Context, a authorlog.Alias) error {
 	return n.services.SetAlias(ctx, a)
 }
 
-// RemoveAlias removes an alias. If there is no such alias, it forgets the recorded owner of a lapsed name claim.
+// RemoveAlias removes a local name for an author. If name is not an alias but a name, such as a domain, whose claim is
+// no longer valid, the node forgets which author had claimed it.
 func (b backend) RemoveAlias(ctx context.Context, name string) error {
 	err := b.node.services.Syncer.RemoveAlias(ctx, name)
 	if errors.Is(err, errdefs.ErrNoAlias) && b.node.services.Names.Forget(name) {

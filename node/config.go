@@ -134,9 +134,9 @@ type Config struct {
 	FindPeersIfPrivate bool
 	// MainlineDHT announces image torrents to the BitTorrent mainline DHT, for ordinary clients. Default false.
 	MainlineDHT bool
-	// MainlineByHome implies MainlineDHT if the data directory has the "mainline" marker file. New directories on the
-	// public network get the marker; directories from older versions lack it. The setting has no effect if Peer or
-	// BitTorrent is loopback-only. Default true.
+	// MainlineByHome announces image torrents to the BitTorrent mainline DHT, even without MainlineDHT, if the data
+	// directory contains a file named "mainline". New directories on the public network get that file; those from
+	// older versions lack it. The setting has no effect if Peer or BitTorrent is loopback-only. Default true.
 	MainlineByHome bool
 	// MainlineListen is the UDP host:port for the mainline DHT. Default: any port.
 	MainlineListen string
@@ -170,9 +170,9 @@ type Config struct {
 	// MiB of memory per connection.
 	Budget Budget
 
-	// WorkBits is the difficulty of the one-time proof of work that starts the author's log: 2^WorkBits hashes. Each
-	// extra bit doubles the author's quota on other nodes. Below their Quota.WorkBits (16), the quota is zero. Default
-	// 18, which takes a few tenths of a second; -1 for no work; at most 40.
+	// WorkBits is the difficulty of the one-time proof of work that starts the author's log: 2^WorkBits hashes. It
+	// determines how much of the log other nodes accept. They accept nothing below their own Quota.WorkBits (16), and
+	// each extra bit doubles the quota. Default 18, which takes a few tenths of a second; -1 for no work; at most 40.
 	WorkBits int
 	// Quota limits the data that this node accepts from peers and other authors. See its fields for defaults.
 	Quota quota.Config
@@ -230,7 +230,8 @@ type Config struct {
 	Now func() time.Time
 }
 
-// defaultWorkBits is four times the minimum proof of work that other nodes require.
+// defaultWorkBits is the default proof-of-work difficulty for a new author. Each bit doubles the work, so this is four
+// times the minimum work that other nodes require.
 const defaultWorkBits = quota.DefaultWorkBits + 2
 
 func (c Config) workBits() int {

@@ -8,8 +8,9 @@ import (
 	"github.com/dockchains/dockchain/p2p"
 )
 
-// announcesToMainline reports whether images are announced to the mainline DHT: on request, or by default if the
-// data directory has the marker and other machines can connect.
+// announcesToMainline reports whether images are announced to the BitTorrent mainline DHT. They are if MainlineDHT is
+// set. With MainlineByHome, they also are if the data directory has a file named "mainline" and the node listens on
+// more than loopback.
 func (c Config) announcesToMainline() bool {
 	if c.MainlineDHT || !c.MainlineByHome {
 		return c.MainlineDHT

@@ -38,10 +38,12 @@ func (t *total) merge(o *total) {
 	t.count += o.count
 }
 
-// salt is a random per-session value that is mixed into all fingerprints and tags.
+// salt is a random value, chosen per reconciliation session, that is mixed into the short hashes by which two nodes
+// compare their log heads.
 type salt [8]byte
 
-// shortHash is a truncated, salted hash of a range (a fingerprint) or of one item (a tag).
+// shortHash is a truncated, salted hash by which two nodes compare log heads. It is called a fingerprint if it covers
+// all heads in a range of author IDs, and a tag if it covers one head.
 type shortHash [shortHashLen]byte
 
 const shortHashLen = 5

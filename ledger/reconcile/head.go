@@ -78,7 +78,7 @@ func itemOf(h Head) (item, error) {
 
 func (it *item) head() Head { return Head{authorOf(it.id), it.size, it.root} }
 
-// hash returns the item's SHA-512, which is summed into range fingerprints.
+// hash returns the SHA-512 of this log head. Nodes compare a whole range of heads by the sum of these hashes.
 func (it *item) hash() [64]byte {
 	var b [72]byte
 	copy(b[:], it.id[:])

@@ -80,7 +80,8 @@ func (index *Index) has(it *item) bool {
 	return mine != nil && *mine == *it
 }
 
-// totals returns the totals of the 1<<width children of a range.
+// totals splits the author ID range s into 1<<width equal parts, and returns the count and hash sum of the log heads
+// in each.
 func (index *Index) totals(s span, width uint8) []total {
 	out := make([]total, 1<<width)
 	index.mu.RLock()
@@ -98,8 +99,8 @@ func (index *Index) count(s span) uint64 {
 	return index.root.countIn(s, 0)
 }
 
-// items returns the items of a range in order, or nil and their number when
-// there are more than limit.
+// items returns the log heads in the author ID range s, in order, and their number. If there are more than limit, it
+// returns nil and the number.
 func (index *Index) items(s span, limit uint64) ([]item, uint64) {
 	index.mu.RLock()
 	defer index.mu.RUnlock()
@@ -193,8 +194,9 @@ func (n *node) delete(id [32]byte, depth uint8) item {
 	return it
 }
 
-// overlap reports whether a trie node at depth, on the path to s, lies entirely inside s. first and last bound the
-// children that intersect s.
+// overlap compares the author ID range s with a trie node that is depth bits below the root and whose prefix agrees
+// with s. inside reports whether all of the node's IDs are in s. The node's children first through last (0 to 15) are
+// those that intersect s.
 func overlap(s span, depth uint8) (inside bool, first, last uint8) {
 	if depth >= s.depth {
 		return true, 0, 15
@@ -208,7 +210,8 @@ func overlap(s span, depth uint8) (inside bool, first, last uint8) {
 	return false, first, first | (1<<(nibble-rest) - 1)
 }
 
-// addTotal adds n's items within s to t. The path to n must match s's prefix.
+// addTotal adds to t the count and hash sum of the log heads below n that are in the author ID range s. n is depth
+// bits below the trie's root, and its ID prefix must agree with that of s.
 func (n *node) addTotal(t *total, s span, depth uint8) {
 	inside, first, last := overlap(s, depth)
 	switch {

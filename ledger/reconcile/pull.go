@@ -23,7 +23,7 @@ const (
 	MaxPullAnswer = 2 << 20
 
 	maxWant   = 32 + 2*6
-	maxGrowth = 64 // hashes; a log of maxSize entries needs 41
+	maxGrowth = 64 // most hashes in a consistency proof; a log of maxSize entries needs 41
 )
 
 var (

@@ -19,7 +19,8 @@ func (s span) child(width, i uint8) span {
 	return span{s.depth + width, s.prefix<<width | uint64(i)}
 }
 
-// from returns the prefix of the first range at depth that lies entirely after s, or 1<<depth if there is none.
+// from returns the smallest ID prefix of depth bits whose IDs all sort after the range s, or 1<<depth if there is
+// none.
 func (s span) from(depth uint8) uint64 {
 	end := s.prefix + 1
 	if depth >= s.depth {

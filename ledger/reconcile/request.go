@@ -15,7 +15,8 @@ const (
 	MaxAnswer  = 1 << 20
 )
 
-// kind says how a request group summarizes its range: by 1, 4 or 16 fingerprints, or by one tag per item.
+// kind says how a reconciliation request summarizes the log heads in a range of author IDs: by one hash (fingerprint)
+// for each of 1, 4 or 16 equal subranges, or by one hash (tag) for each head.
 type kind uint8
 
 const (
@@ -28,11 +29,12 @@ const (
 // width returns log2 of the number of fingerprints in a group of kind k.
 func (k kind) width() uint8 { return 2 * uint8(k) }
 
-// group is the initiator's summary of one ID range in a request.
+// group is one element of a reconciliation request: a range of author IDs, and hashes of the sender's log heads in
+// that range.
 type group struct {
 	span
 	kind   kind
-	hashes []shortHash // fingerprints or, for tagList, sorted item tags
+	hashes []shortHash // one per subrange; for kind tagList, one per log head, sorted
 }
 
 // request is a reconciliation request from the initiator.
@@ -66,7 +68,7 @@ func newEncoder(s salt) *encoder {
 	return &encoder{frame: append(frame, s[:]...)}
 }
 
-// add appends a group unless the frame grows beyond MaxRequest.
+// add appends g to the request and returns true, or returns false if the request would then exceed MaxRequest bytes.
 func (e *encoder) add(g *group) bool {
 	skipped := g.prefix
 	if e.last != nil {
@@ -158,7 +160,8 @@ func (d *decoder) group(depth uint8, last *span) group {
 	return g
 }
 
-// ascending makes slices.IsSortedFunc refuse equal neighbours too.
+// ascending is a comparison function with which slices.IsSortedFunc accepts only strictly ascending hashes, without
+// duplicates.
 func ascending(a, b shortHash) int {
 	if c := compare(a, b); c != 0 {
 		return c

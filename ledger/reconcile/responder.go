@@ -41,8 +41,8 @@ func (index *Index) RespondWith(req []byte, also ...Head) ([]byte, error) {
 	return answer, nil
 }
 
-// resultOf computes the result for the group g. It returns false if the result needs more than space bytes but could
-// fit into a later response.
+// resultOf compares a peer's hashes of one author ID range, g, with the local log heads in all, and returns the reply
+// for that range. It returns false if the reply needs more than space bytes but could fit into a later response.
 func resultOf(all headSource, s salt, g *group, space int) (result, bool) {
 	if space < 0 {
 		return result{}, false
@@ -69,12 +69,13 @@ func resultOf(all headSource, s salt, g *group, space int) (result, bool) {
 	return res, true
 }
 
-// maxInlineHeads is the largest range, in heads, that is listed at once when its fingerprints differ. This is cheaper
-// than splitting it further.
+// maxInlineHeads is the most log heads that an author ID range may hold for the responder to send them as soon as the
+// range's hash differs from the peer's. For so few heads, that is cheaper than comparing subranges.
 const maxInlineHeads = 2
 
-// listOf returns the heads in g's range whose tags are not in g, or a tooMany result if there are more than room. The
-// boolean is as in resultOf.
+// listOf returns the local log heads in g's author ID range that the peer lacks, judging by the per-head hashes in g.
+// If there are more than room, the result is tooMany instead. It returns false if the heads do not fit now but might
+// fit into a later response.
 func listOf(all headSource, s salt, g *group, room int) (result, bool) {
 	items, n := all.items(g.span, uint64(room+len(g.hashes)))
 	if items == nil {

@@ -12,7 +12,7 @@ type outcome uint8
 const (
 	differing   outcome = iota // mismatch mask for one or four fingerprints
 	differing16                // mismatch mask for sixteen fingerprints
-	listed                     // heads missing from the tag list, or all heads of a small range
+	listed                     // carries the log heads that the peer lacks, or all in a small range
 	tooMany                    // the missing heads do not fit into the response
 )
 

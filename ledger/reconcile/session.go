@@ -13,13 +13,16 @@ const (
 	// DefaultMaxRounds is the default limit on a session's round trips. It suffices for about 3,500,000 new heads.
 	DefaultMaxRounds = 256
 
-	// listThreshold is the largest range, in items, that is listed instead of split. Up to about this size, per-item
-	// tags are cheaper than fingerprints.
+	// listThreshold is the most log heads in an author ID range for which a request sends one hash per head. Larger
+	// ranges get one hash per subrange, which is cheaper above about this size.
 	listThreshold = 8
-	// splitsBeforeWidening is the number of splits after which the list threshold doubles with each further split. IDs
-	// crafted to share a prefix then cost extra bytes but no extra rounds.
+	// splitsBeforeWidening limits the round trips that author IDs crafted to share a long prefix can cause. Normally
+	// an ID range is split until it has at most listThreshold log heads, which are then compared one by one. After
+	// this many splits, that threshold doubles with each further split, so such IDs cost extra bytes instead of
+	// rounds.
 	splitsBeforeWidening = 12
-	// maxTags is the number of tags that fit into one request along with a group header.
+	// maxTags is the number of per-head hashes (tags) that fit into one reconciliation request, along with the header
+	// of their ID range.
 	maxTags = 13_000
 	// maxPendingRanges limits a session's unresolved ranges, which take 16 bytes each.
 	maxPendingRanges = 1 << 18
@@ -37,9 +40,9 @@ type Session struct {
 	index     *Index
 	salt      salt
 	rounds    int
-	sparse    bool // most recent fingerprints matched, so split in 4, not 16
+	sparse    bool // over half of the last round's ranges matched, so split in 4, not 16
 	pending   []pendingRange
-	requested []group // groups of the last request, for the leading pending ranges
+	requested []group // what the last request sent; requested[i] summarizes pending[i]
 	err       error
 }
 
@@ -98,7 +101,8 @@ func (s *Session) buildRequest() []byte {
 	return e.frame
 }
 
-// group builds the request group for u: item tags if the range is small, and fingerprints otherwise.
+// group summarizes the local log heads in the author ID range u for a request: one hash per head if there are few, and
+// otherwise one hash per subrange.
 func (s *Session) group(u *pendingRange) group {
 	g := group{span: u.span, kind: fourFingerprints}
 	few := uint64(listThreshold) << max(0, min(int(u.splits)-splitsBeforeWidening, 20))
@@ -120,8 +124,8 @@ func (s *Session) group(u *pendingRange) group {
 	return g
 }
 
-// tags returns the sorted tags of up to maxTags items in r. Omitting a tag is harmless: the peer sends that head, and
-// unknownHeads drops it.
+// tags returns the sorted short hashes of up to maxTags local log heads in the author ID range r. Leaving a head out
+// is harmless: the peer then sends it, and the session ignores it as already known.
 func (s *Session) tags(r span) []shortHash {
 	items, _ := s.index.items(r, math.MaxUint64)
 	tags := make([]shortHash, 0, len(items))
@@ -205,8 +209,9 @@ func (s *Session) unknownHeads(r span, received []item) ([]Head, error) {
 	return unknown, nil
 }
 
-// split divides u, in which the peer reports count items, into subranges that should each fill at most a quarter of a
-// response.
+// split divides the author ID range u, whose log heads the peer could not fit into one response. count is the number
+// of heads that the peer reports in u. The subranges are sized so that the heads of each should fill at most a quarter
+// of a response.
 func (u pendingRange) split(count uint64) ([]pendingRange, error) {
 	width := uint8(min(max(bits.Len64(count/(headsPerResponse/4)), 1), 10, maxDepth-int(u.depth)))
 	if width == 0 {

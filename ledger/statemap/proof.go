@@ -10,8 +10,8 @@ import (
 var ErrBadProof = errors.New("proof about the state does not verify")
 
 const (
-	// maxDepth bounds the hashes of a proof. Two keys whose hashes share 255
-	// bits cannot be found.
+	// maxDepth is the maximum number of sibling hashes in a proof. A longer proof would need two keys whose SHA-256
+	// hashes share the first 255 bits, which is infeasible to find.
 	maxDepth = 255
 
 	// MaxProof is the largest proof in bytes.

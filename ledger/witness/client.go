@@ -40,8 +40,8 @@ func NewClient(key note.Key, t Transport) *Client {
 // Key returns the witness's verifier key.
 func (c *Client) Key() note.Key { return c.key }
 
-// maxTries limits the requests for one cosignature. It allows for a wrong guess of the witness's size and a few lost
-// races.
+// maxTries limits the requests for one cosignature. A request must state the log size that the witness last cosigned.
+// Retries are needed if the client guesses that size wrong, or a concurrent request changes it.
 const maxTries = 4
 
 // Cosign gets the witness's cosignature on a signed checkpoint.
@@ -75,8 +75,8 @@ func (c *Client) Seen(ctx context.Context, checkpoint []byte) (uint64, error) {
 	return size, nil
 }
 
-// seen implements Seen by sending the checkpoint's own size as the old size. The witness either cosigns again, or
-// responds with its actual size.
+// seen returns the log size that the witness last cosigned, without advancing it. It submits checkpoint and claims
+// that the witness is already at that size. The witness either cosigns again, or responds with the size it really has.
 func (c *Client) seen(ctx context.Context, n note.Note, head ledger.Checkpoint, checkpoint []byte) (uint64, error) {
 	a, err := c.transport.AddCheckpoint(ctx, Request{Old: head.Size, Checkpoint: checkpoint}.Encode())
 	if err != nil {
@@ -150,7 +150,8 @@ func (c *Client) cosign(ctx context.Context, n note.Note, head ledger.Checkpoint
 	return note.Sig{}, errTooManyRaces
 }
 
-// conflict handles a 409 response and returns the old size to retry with.
+// conflict handles a 409 response, by which a witness says that sent is not the log size it last cosigned. It returns
+// the size to send in the retry.
 func (c *Client) conflict(a Answer, sent uint64, head ledger.Checkpoint) (uint64, error) {
 	size, err := a.size()
 	if err != nil {
@@ -182,8 +183,8 @@ func (c *Client) pick(n note.Note, lines []byte) (note.Sig, error) {
 }
 
 // Collect requests cosignatures from all witnesses concurrently and returns the cosigned checkpoint. It returns early
-// once enough, which may be nil, reports true. Otherwise it waits for all witnesses and also returns their joined
-// errors.
+// if the optional callback enough accepts the signatures collected so far. Otherwise it waits for all witnesses and
+// also returns their joined errors.
 func Collect(ctx context.Context, checkpoint []byte, prove Prover, witnesses []*Client, enough func(note.Note) bool) (note.Note, error) {
 	n, err := note.Parse(checkpoint)
 	if err != nil {

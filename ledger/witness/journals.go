@@ -76,11 +76,13 @@ func newestKeys(known *ledger.Proved) (log string, keys ledger.KeyState, err err
 	return ledger.Origin(first.Inception.Network, first.Author), keys, err
 }
 
-// maxJournals is the maximum number of journals cosigned per author. Each needs a permanent record, and a node starts
-// a new one only after a restore from backup.
+// maxJournals is the maximum number of journals (an author's additional, private logs) that a witness cosigns per
+// author. Each costs the witness a permanent record. Few are needed, because a node starts a new journal only after a
+// restore from backup.
 const maxJournals = 64
 
-// BoundJournals wraps logs so that it rejects a new journal if s already has records for 64 journals of that author.
+// BoundJournals returns a Logs that acts like logs, but limits each author to 64 journals (additional, private logs).
+// It rejects a new journal if s already has that many records for the author.
 func BoundJournals(logs Logs, s Store) Logs {
 	return LogsFunc(func(ctx context.Context, c ledger.Checkpoint, n note.Note) error {
 		if err := logs.Verify(ctx, c, n); err != nil {

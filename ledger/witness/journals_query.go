@@ -44,8 +44,8 @@ type KnownJournal struct {
 	Time   time.Time // time of the latest cosignature
 }
 
-// AskJournals returns a signed query that asks the witness to for its list of an author's journals. log is the origin
-// of the author's log.
+// AskJournals returns a query, signed with key, that asks a witness which of an author's journals (private logs) it
+// has cosigned. The parameter to is the witness's key, and log is the checkpoint origin of the author's main log.
 func AskJournals(log string, to note.Key, at time.Time, key ledger.Key) ([]byte, error) {
 	return ledger.SignCheckpoint(ledger.Checkpoint{
 		Origin: log + journalsPart, Root: emptyRoot(), Extensions: queryPrefix + to.String() + " " + strconv.FormatInt(at.Unix(), 10) + "\n",

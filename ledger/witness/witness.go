@@ -24,8 +24,8 @@ type Config struct {
 	// the request is refused.
 	Fork func(origin string, ours, theirs []byte)
 
-	// GivenUp, if not nil, reports whether the cosigned record r belongs to a history that its author abandoned
-	// through a key event. The witness then starts the log again from size 0.
+	// GivenUp, if not nil, reports whether the cosigned checkpoint r is on a branch of a forked log that the author
+	// has abandoned by rotating keys. The witness then forgets r and treats the log as empty.
 	GivenUp func(ctx context.Context, origin string, r Record) bool
 }
 

@@ -163,7 +163,8 @@ type (
 		// Author is an author's id, or a name that the author claims. It may be empty if the alias itself is a claimed
 		// domain.
 		Author string `json:"author"`
-		// Force sets the alias even if repositories were pushed under that name, or a registry has that name.
+		// Force sets the alias even if its name is already in use, by repositories pushed to this node or by a
+		// registry.
 		Force bool `json:"force,omitempty"`
 	}
 	connectRequest struct {

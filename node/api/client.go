@@ -23,8 +23,8 @@ const maxResponseSize = 64 << 20
 type Client struct {
 	base    string
 	token   string
-	engine  string // id under which the client proxies its Docker Engine; empty: none
-	files   string // id under which the client passes files; empty: none
+	engine  string // id under which the node can use this client's Docker Engine; empty: none
+	files   string // id under which the node can ask this client for open files; empty: none
 	network string // network that requests apply to; empty: the primary network
 	http    *http.Client
 }
@@ -74,7 +74,7 @@ func dialSocket(ctx context.Context, path string) (net.Conn, error) {
 	return d.DialContext(ctx, "unix", short)
 }
 
-// Publish releases an image under a name of the node's author.
+// Publish publishes an image as a signed release in one of the repositories of the node's author.
 func (c *Client) Publish(ctx context.Context, req PublishRequest, progress func(Progress)) (Published, error) {
 	var res Published
 	err := c.stream(ctx, "publish", req, progress, &res)
@@ -219,7 +219,8 @@ func (c *Client) do(ctx context.Context, method, path string, body any) (*http.R
 	return res, nil
 }
 
-// dialError wraps a transport error, in ErrNotRunning if nothing is listening.
+// dialError wraps an error from the HTTP transport. The result matches ErrNotRunning if nothing listens at the node's
+// address.
 func dialError(err error) error {
 	var u *url.Error
 	if errors.As(err, &u) {

@@ -45,14 +45,16 @@ type clientEngine struct {
 	requests chan connRequest
 }
 
-// connRequest asks a client for a connection, to be sent on to before ctx is done.
+// connRequest asks an API client for a connection to its Docker Engine or files. The connection must be delivered on
+// the request's channel before ctx is done.
 type connRequest struct {
 	ctx context.Context
 	to  chan net.Conn
 }
 
-// acquire returns the entry for id and a function that releases it. It creates a missing entry, because a request may
-// arrive before the client offers a connection.
+// acquire returns the reference-counted record of the Docker Engine or files that a client offers under id. done drops
+// the reference. A missing record is created, because an API request may use id before the client has offered a
+// connection.
 func (l *clientEngines) acquire(id string) (e *clientEngine, done func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -92,8 +94,8 @@ func (e *clientEngine) dial(ctx context.Context) (net.Conn, error) {
 	}
 }
 
-// handleConnOffer holds a client's request until the node needs a connection, then hijacks the connection and hands it
-// to the waiting dial.
+// handleConnOffer serves a long poll by which a client offers access to its Docker Engine or files. It waits until the
+// node needs that access, then hijacks the HTTP connection and hands it to the waiting clientEngine.dial call.
 func (s *server) handleConnOffer(w http.ResponseWriter, r *http.Request) {
 	e, done := s.engines.acquire(r.PathValue("id"))
 	defer done()

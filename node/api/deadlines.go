@@ -39,7 +39,7 @@ func (b *deadlineBody) Read(p []byte) (int, error) {
 	return n, err
 }
 
-func (b *deadlineBody) lift() { _ = b.rc.SetReadDeadline(time.Time{}) } // unsupported in process
+func (b *deadlineBody) lift() { _ = b.rc.SetReadDeadline(time.Time{}) } // error ignored: in-process requests have no deadlines
 
 // resetWriteDeadline gives the client writeTimeout from now to read the response.
 func resetWriteDeadline(w http.ResponseWriter) {

@@ -18,7 +18,8 @@ var (
 	ErrNotYours = errdefs.ErrNotYours
 	// ErrSiteSecret means that a site lacks a usable secret for its members to authenticate each other.
 	ErrSiteSecret = errdefs.ErrSiteSecret
-	// ErrNeedsOthers means that an entry needs other people's signatures too.
+	// ErrNeedsOthers means that a log entry cannot be appended until other holders of the author's keys have signed it
+	// too.
 	ErrNeedsOthers  = errdefs.ErrNeedsOthers
 	ErrNotGiven     = errdefs.ErrNotGiven
 	ErrNotOpen      = errdefs.ErrNotOpen

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// LoaderUser is the user name that Docker logs in with to pull followed images, if the node's registry requires a
-// login.
+// LoaderUser is the user name with which Docker logs in to the node's registry, if that requires a login, when the
+// node makes Docker pull the new image of a tag that the node follows.
 const LoaderUser = "dockchain-load"
 
 type loaderKey struct{}

@@ -25,54 +25,55 @@ const MaxBody = 1 << 20
 // Options of a handler.
 type Options struct {
 	Version string
-	Metrics http.Handler // nil: /metrics is not found
+	Metrics http.Handler // serves /metrics; if nil, that route returns 404
 	Checks  []Check      // run by /readyz
-	Logs    tiles.Source // nil: /ledger/ is not found
+	Logs    tiles.Source // the logs served below /ledger/; if nil, those routes return 404
 	Witness http.Handler // serves add-checkpoint; nil: /witness/ is not found
-	WebSeed WebSeed      // nil: /webseed/ is not found
+	WebSeed WebSeed      // serves /webseed/; if nil, those routes return 404
 	Turn    Turn         // rate-limits the web seed; nil: no limits
-	Shelf   Shelf        // nil: /api/v1/repositories is not found
+	Shelf   Shelf        // serves /api/v1/repositories; if nil, that route returns 404
 	// IsRegistry reports whether a host:port is the local registry's address, which is then stripped from repository
 	// names. It may be nil.
 	IsRegistry func(host string) bool
-	Limits     Limits       // nil: the node is offline
+	Limits     Limits       // reads and sets bandwidth limits; nil if the node is offline
 	Log        *slog.Logger // nil: silent
 
-	Networks Networks // nil: /api/v1/networks is not found
-	Locator  Locator  // nil: /api/v1/networks/locate is not found, and statements are not rerouted
-	// MemberImages may be nil: then its route is not found.
+	Networks Networks // serves /api/v1/networks; if nil, that route returns 404
+	Locator  Locator  // finds an image's or author's network, to route signing requests; may be nil
+	// MemberImages lists the images that could be lost if a member leaves a private network. If it is nil, its route
+	// returns 404.
 	MemberImages MemberImages
 	// Further returns the API handler of the named secondary network, or nil, nil for the primary network.
 	Further func(network string) (http.Handler, error)
 
 	Page   *Page  // nil: no web page is served
-	Looker Looker // nil: images are described from the local logs only
+	Looker Looker // asks peers about unknown images; if nil, only local logs are used
 
-	Images     Images       // nil: only releases can be verified
-	Trust      Trust        // nil: /api/v1/trust is not found
-	Judgements Judgements   // nil: /api/v1/standing is not found
-	Claims     Claims       // nil: /api/v1/author/claims is not found
-	Talk       Talk         // nil: /api/v1/talk is not found
-	Sealer     Sealer       // nil: /api/v1/seal, open and disclose are not found
-	Blocks     Blocks       // nil: /api/v1/blocks is not found
-	Comparer   Comparer     // nil: /api/v1/diff and /api/v1/rebuild are not found
-	Restored   Restored     // nil: /api/v1/author/restored is not found
-	Statistics Statistics   // nil: /api/v1/stats/ is not found
-	Savings    Savings      // nil: /api/v1/stats/registries is not found
-	Site       SiteView     // nil: requests with site=true fail
-	Stock      Stock        // nil: /api/v1/images is not found
-	Remover    Remover      // nil: DELETE /api/v1/images is not found
-	FullNames  FullNames    // nil: /api/v1/names is not found
-	Fetches    Fetches      // nil: /api/v1/fetches is not found
-	Preheating Preheating   // nil: /api/v1/preheat is not found
-	Loads      Loads        // nil: /api/v1/loads/ is not found
-	Mounts     Mounts       // nil: /api/v1/mounts is not found
-	Readmes    Readmes      // nil: /api/v1/readme is not found
-	Journal    Journal      // nil: /api/v1/journal is not found
-	Shares     Shares       // nil: /api/v1/shares is not found
-	News       News         // nil: /api/v1/news is not found
-	Top        Top          // nil: /api/v1/top is not found
-	Backups    Backups      // nil: /api/v1/backup is not found
+	Images     Images       // verifies images in archives or Docker; if nil, only releases are verified
+	Trust      Trust        // serves /api/v1/trust; if nil, that route returns 404
+	Judgements Judgements   // serves /api/v1/standing; if nil, that route returns 404
+	Claims     Claims       // serves /api/v1/author/claims; if nil, that route returns 404
+	Talk       Talk         // serves /api/v1/talk; if nil, that route returns 404
+	Sealer     Sealer       // serves /api/v1/seal, open and disclose; if nil, they return 404
+	Blocks     Blocks       // serves /api/v1/blocks; if nil, that route returns 404
+	Comparer   Comparer     // serves /api/v1/diff and /api/v1/rebuild; if nil, they return 404
+	Restored   Restored     // serves /api/v1/author/restored; if nil, that route returns 404
+	Statistics Statistics   // serves /api/v1/stats/; if nil, those routes return 404
+	Savings    Savings      // serves /api/v1/stats/registries; if nil, that route returns 404
+	Site       SiteView     // serves requests with site=true; if nil, they fail
+	Stock      Stock        // serves /api/v1/images; if nil, that route returns 404
+	Remover    Remover      // serves DELETE /api/v1/images; if nil, that route is not served
+	FullNames  FullNames    // serves /api/v1/names; if nil, that route returns 404
+	Fetches    Fetches      // serves /api/v1/fetches; if nil, that route returns 404
+	Preheating Preheating   // serves /api/v1/preheat; if nil, that route returns 404
+	Loads      Loads        // serves /api/v1/loads/; if nil, those routes return 404
+	Mounts     Mounts       // serves /api/v1/mounts; if nil, that route returns 404
+	Readmes    Readmes      // serves /api/v1/readme; if nil, that route returns 404
+	Journal    Journal      // serves /api/v1/journal; if nil, that route returns 404
+	Shares     Shares       // serves /api/v1/shares; if nil, that route returns 404
+	News       News         // serves /api/v1/news; if nil, that route returns 404
+	Top        Top          // serves /api/v1/top; if nil, that route returns 404
+	Backups    Backups      // serves /api/v1/backup; if nil, that route returns 404
 	Stop       func()       // starts the node's shutdown without waiting; nil: /api/v1/stop is not found
 	Events     http.Handler // receives registry notifications and limits their size; nil: /events is not found
 }

@@ -59,7 +59,8 @@ type JournalRequest struct {
 	From      *uint64       // index of the first entry; nil: the latest entries
 	Wait      time.Duration // with From or Ends, how long to wait for a new entry; at most a minute
 
-	// Ends is the Next cursor of an earlier AllJournals response. If nil, the latest entries are returned.
+	// Ends resumes reading the journals of several machines where an earlier AllJournals call stopped. Set it to the
+	// Next field of that call's response. If it is nil, the latest entries are returned.
 	Ends map[string]uint64
 }
 
@@ -67,7 +68,8 @@ type JournalRequest struct {
 type JournalPage struct {
 	Entries []JournalEntry `json:"entries"`
 	Next    uint64         `json:"next"` // the "from" of the next request, to continue after these entries
-	// Journal is the journal's number; a restored node begins another one. 0: the journal is empty.
+	// Journal is the number that identifies this journal, or 0 if it is empty. A node that is restored from a backup
+	// starts a new journal with a different number.
 	Journal uint64 `json:"journal,string"`
 	Refused string `json:"refused,omitempty"` // why this node keeps no journal; empty: it keeps one
 }

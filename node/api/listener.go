@@ -28,7 +28,8 @@ type Door struct {
 	Users, Readers *Users
 	// LoaderPassword is the password of [LoaderUser]. If it is empty, that login is disabled.
 	LoaderPassword string
-	// Private requires the token for logs and images too, as a private network needs.
+	// Private requires the API token even for reading logs and images, which otherwise need none. Set it for a private
+	// network.
 	Private bool
 	// Only reports whether to serve a connection, given its remote and local addresses. If nil, all are served.
 	Only func(client, own netip.Addr) bool

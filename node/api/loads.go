@@ -30,7 +30,8 @@ const (
 	LoadNoEngine  = retention.LoadNoEngine
 )
 
-// LoadReportEvery is the interval at which a loader reports that it is still unpacking.
+// LoadReportEvery is how often the program that loads an image into Docker tells the node that the load is still in
+// progress.
 const LoadReportEvery = retention.LoadReportInterval
 
 // Loads is the queue of images to load into Docker. [Client] implements it.

@@ -27,7 +27,7 @@ const (
 	ToTalk   = multinet.ToTalk
 )
 
-// A Locator finds the network that a digest or an id belongs to. A [Client] is one.
+// A Locator finds which of the node's networks knows a given image digest or author ID. [Client] implements it.
 type Locator interface {
 	Locate(context.Context, LocateRequest) (Location, error)
 }
@@ -84,8 +84,9 @@ func (s *server) withSubjectNetwork(r *http.Request) (*http.Request, error) {
 	return r, nil
 }
 
-// statementBody returns an empty body for a route that signs a statement, and its field for the statement's subject.
-// For other routes, body is nil.
+// statementBody prepares for decoding a request to an API route that signs a log entry, such as /api/v1/endorse. body
+// is a new request struct for path. subject points to its field that names the image or author concerned. The Purpose
+// is ToRevoke or ToSign. For other routes, body is nil.
 func statementBody(path string) (body any, subject *string, _ Purpose) {
 	switch path {
 	case "/api/v1/endorse":

@@ -33,7 +33,8 @@ func (s *server) memberImagesRoutes(mux *router) {
 	})
 }
 
-// MissingImages lists a member's valid releases that are not completely on the founder's node.
+// MissingImages lists the valid releases by one member of a private network that the network's founder has not fully
+// downloaded. They could be lost if that member leaves.
 func (c *Client) MissingImages(ctx context.Context, network, member string) ([]MissingImage, error) {
 	path, err := namePath(member)
 	if err != nil {

@@ -94,8 +94,8 @@ type networkMembersResponse struct {
 // NetworkHeader selects the network that a request applies to. The default is the node's primary network.
 const NetworkHeader = "Dockchain-Network"
 
-// routeToNetwork dispatches a request to the secondary network named in NetworkHeader. Process-wide routes, and
-// requests without the header, go to first.
+// routeToNetwork returns a handler that dispatches each request to the network named in its NetworkHeader. Requests
+// without the header, and those that concern the whole process, go to first, the handler of the primary network.
 func (s *server) routeToNetwork(first http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		route, isAPI := strings.CutPrefix(r.URL.Path, "/api/v1/")

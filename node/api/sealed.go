@@ -84,7 +84,8 @@ var (
 	_ Stretches = (*Client)(nil)
 )
 
-// ReaderKey generates the key that the node's author decrypts sealed documents with, and publishes the public half.
+// ReaderKey generates an encryption key pair for the node's author and publishes the public key, so that others can
+// encrypt documents for this author.
 func (c *Client) ReaderKey(ctx context.Context, req ReaderKeyRequest) (res Said, err error) {
 	err = c.call(ctx, http.MethodPost, "author/reader-key", req, &res)
 	return res, err
@@ -102,7 +103,7 @@ func (c *Client) Open(ctx context.Context, req OpenRequest) (res Opened, err err
 	return res, err
 }
 
-// Disclose lets more people read a sealed document, or days of a journal.
+// Disclose gives more people the means to decrypt an encrypted document, or selected days of an encrypted journal.
 func (c *Client) Disclose(ctx context.Context, req DiscloseRequest) (res Disclosed, err error) {
 	err = c.call(ctx, http.MethodPost, "disclose", req, &res)
 	return res, err

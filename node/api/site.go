@@ -17,8 +17,8 @@ type (
 	RateLimit    = mirror.RateLimit
 )
 
-// SiteView aggregates data from all members of the site. The silent results list the members that did not respond
-// within two seconds. [Client] implements it.
+// SiteView aggregates data from all nodes of the site, the group of nodes that share cached images. Where a method has
+// a result named silent, it lists the nodes that did not respond within two seconds. [Client] implements it.
 type SiteView interface {
 	SitePulls(context.Context, PullsRequest) (list []PullRecord, silent []SiteMember, err error)
 	SiteFigures(context.Context, FiguresRequest) (list []RegistryFigures, silent []SiteMember, err error)

@@ -33,7 +33,7 @@ func (c *Client) Attest(ctx context.Context, req AttestRequest) (Said, error) {
 	return c.postStatement(ctx, "attest", req)
 }
 
-// Vouch signs a statement that vouches for another author.
+// Vouch signs a log entry that raises another author's log quota on the nodes that trust this node's author.
 func (c *Client) Vouch(ctx context.Context, req VouchRequest) (Said, error) {
 	return c.postStatement(ctx, "vouch", req)
 }

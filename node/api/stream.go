@@ -44,7 +44,7 @@ type progressWriter struct {
 	queued    []Progress          // guarded by mu
 	positions map[progressKey]int // guarded by mu; indexes into queued
 
-	active  map[progressKey]bool // guarded by mu
+	active  map[progressKey]bool // items that have reported nonzero progress; guarded by mu
 	started chan struct{}        // signals an item's first nonzero progress
 }
 

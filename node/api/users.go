@@ -53,7 +53,7 @@ type Users struct {
 
 	mu        sync.Mutex
 	hashes    map[string][]byte
-	dummyHash []byte // see dummyHashLike
+	dummyHash []byte // checked for unknown users, so that timing does not reveal who exists
 	modTime   time.Time
 }
 

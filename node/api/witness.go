@@ -20,7 +20,7 @@ func (s *server) witness(w http.ResponseWriter, r *http.Request) {
 	})
 }
 
-// WitnessStatus describes the node's work as a witness, and the witnesses of its own log.
+// WitnessStatus reports which logs the node has cosigned as a witness, and which witnesses cosign the node's own log.
 func (c *Client) WitnessStatus(ctx context.Context, req CosignedRequest) (WitnessStatus, error) {
 	q := url.Values{}
 	if req.After != "" {

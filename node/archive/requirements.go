@@ -17,7 +17,7 @@ import (
 type trustedSigner struct {
 	name        string
 	keys        []*openpgp.Key
-	fromKeyring bool // by --keyring
+	fromKeyring bool // trusted because the --keyring file has their key
 }
 
 // trustedSigners merges the people in t with the owners of the keyring's keys. Keyring keys are grouped by email
@@ -81,8 +81,9 @@ type requirement struct {
 	signers    []string // empty: any trusted signer
 }
 
-// requirements returns the requirements for an archive with the given image names. Without a rule or an explicit
-// number, one signature is required if any signature or keyring is present.
+// requirements returns how many signatures, and whose, an archive with the given image names needs. signatures is the
+// number that came with it. If no trust rule matches and the user gave no number, one signature is required, unless
+// there are neither signatures nor a keyring.
 func (l *Loading) requirements(names []string, signatures int) (all []requirement) {
 	for _, r := range l.rules(names) {
 		if r.As != "" { // checkRoles handles rules with roles
@@ -107,7 +108,8 @@ func (l *Loading) requirements(names []string, signatures int) (all []requiremen
 	return nil
 }
 
-// rules returns the trust rules that apply to any interpretation of the image names.
+// rules returns the trust rules that match the given Docker image names. A name such as alice/app may refer to several
+// repositories, and the rules for all of them apply.
 func (l *Loading) rules(names []string) (all []people.Rule) {
 	add := func(repository string) {
 		for _, r := range l.Trust.RulesFor(repository) {

@@ -77,7 +77,8 @@ func check(s signatureFile, k *openpgp.Key, file string, now time.Time, data []*
 	return f
 }
 
-// count returns how many of n's signers have a valid signature. Signers from the keyring always count.
+// count returns the number of people whose valid signatures count toward the requirement n. These are the people that
+// n lists, or all trusted people if it lists none. Anyone in the user's extra keyring counts too.
 func (l verification) count(n requirement) (got int) {
 	for _, b := range l.trusted {
 		if l.good[b.name] && (b.fromKeyring || len(n.signers) == 0 || slices.Contains(n.signers, b.name)) {

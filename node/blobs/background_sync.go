@@ -13,8 +13,8 @@ import (
 const (
 	// syncStep is the number of unsynced bytes that triggers a background sync.
 	syncStep = 32 << 20
-	// slowSyncStep bytes trigger a sync once slowSyncAfter has passed, so that many slow downloads that finish
-	// together do not all wait for the disk.
+	// slowSyncStep is the number of unsynced bytes that triggers a background sync if the last sync began at least
+	// slowSyncAfter ago. Without it, many slow downloads that finish together would all wait for the disk at once.
 	slowSyncStep  = 4 << 20
 	slowSyncAfter = time.Second
 )

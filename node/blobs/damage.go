@@ -24,9 +24,10 @@ const (
 
 // A Monitor schedules checks of blobs and repairs damaged ones. Its methods must not wait for either.
 type Monitor interface {
-	// Sending receives the calls of [Store.Sending].
+	// Sending is called when the blob d starts being served to a registry client without being hashed. done is called
+	// when the transfer ends.
 	Sending(d digest.Digest, client string) (done func())
-	// CheckLater receives the calls of [Store.CheckLater].
+	// CheckLater schedules a background check that the blob d still matches its digest.
 	CheckLater(d digest.Digest)
 	// Damaged is called after a corrupt blob was removed from the store.
 	Damaged(d digest.Digest)
@@ -54,8 +55,9 @@ func (s *Store) CheckLater(d digest.Digest) {
 	s.monitor.CheckLater(d)
 }
 
-// Check hashes a blob. If it has other content, or the disk cannot read it, Check sets it aside and returns
-// [ErrDigestMismatch]. The blob is then missing, and its file is a partial download whose good pieces can be reused.
+// Check verifies a stored blob against its digest. If it does not match, or the disk cannot read it, Check removes the
+// blob from the store and returns [ErrDigestMismatch]. The file is kept as a partial download, so that a repair can
+// reuse its intact pieces.
 func (s *Store) Check(ctx context.Context, d digest.Digest) error {
 	return s.CheckPaced(ctx, d, nil)
 }
@@ -97,7 +99,8 @@ func (s *Store) CheckPaced(ctx context.Context, d digest.Digest, pace func(n int
 	return err
 }
 
-// verifyContent compares r with d, and returns its size. A repeated I/O error is a bad sector, and so a mismatch.
+// verifyContent checks that r's content has the digest d, and returns its size. An I/O error that recurs on retry is
+// taken for a bad disk sector, and is reported as a digest mismatch.
 func verifyContent(ctx context.Context, d digest.Digest, r io.ReaderAt) (int64, error) {
 	for retried := false; ; retried = true {
 		got, size, err := hash(ctx, d.Algorithm(), io.NewSectionReader(r, 0, math.MaxInt64))

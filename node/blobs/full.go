@@ -6,21 +6,22 @@ import (
 )
 
 const (
-	// refusalTTL is how long a refused write keeps the store full. Without a limit, one blob that is larger than the
-	// disk would do so for ever.
+	// refusalTTL is how long the store reports itself as full after it rejected a write for lack of space. Without a
+	// time limit, one attempt to store a blob larger than the disk would mark it as full forever.
 	refusalTTL = time.Hour
 	// minFreeBytes is the free space below which a disk is full regardless of Limits. The database needs that much.
 	minFreeBytes = 4 << 20
 )
 
-// A refusal is the last write for which no space could be freed.
+// A refusal records the most recent write that the store rejected because it could not free enough space.
 type refusal struct {
 	at   time.Time
-	need int64 // the headroom at which it would have fit
+	need int64 // bytes that must be available for the rejected write to fit
 }
 
-// headroom returns how many bytes would fit if nothing were staged. So it does not grow when a refused upload is
-// dropped.
+// headroom returns how many more bytes of blobs fit within the quota and on the disk. Space taken by unfinished
+// uploads and downloads counts as available, so discarding an upload that did not fit does not make the store seem
+// less full.
 func (u Usage) headroom() int64 {
 	room := int64(math.MaxInt64)
 	if u.Quota > 0 {
@@ -32,7 +33,8 @@ func (u Usage) headroom() int64 {
 	return room
 }
 
-// recordRefusal records that a write lacked shortfall bytes.
+// recordRefusal remembers, for IsFull, that a write was rejected because it needed shortfall more bytes than were
+// available.
 func (s *Store) recordRefusal(shortfall int64) {
 	room := s.Usage().headroom()
 	s.mu.Lock()

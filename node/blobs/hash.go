@@ -6,7 +6,7 @@ import (
 	stdhash "hash"
 	"io"
 
-	// The hashes behind the algorithms of go-digest.
+	// Register the hash functions that go-digest needs for sha256 and sha512 digests.
 	_ "crypto/sha256"
 	_ "crypto/sha512"
 

@@ -88,7 +88,8 @@ func (s *Store) stage(ctx context.Context, alg digest.Algorithm, r io.Reader, ch
 	return d, n, nil
 }
 
-// fill hashes r, which must tee into f, and calls check. It closes f, after syncing it on success.
+// fill reads r to the end and returns the digest and size of its content, if check accepts them. r must copy what it
+// reads into f, as an io.TeeReader does. On success, fill syncs f and makes it read-only. It always closes f.
 func fill(
 	ctx context.Context, f file, alg digest.Algorithm, h stdhash.Hash, r io.Reader,
 	check func(digest.Digest, int64) error,

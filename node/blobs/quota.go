@@ -209,8 +209,9 @@ func (s *Store) unreserve(wants []Want) {
 	}
 }
 
-// checkSpace returns a fullError if adding more bytes would exceed the quota, or writing disk bytes would violate
-// KeepFree. The caller holds mu.
+// checkSpace returns a *fullError if a write would exceed the quota or leave less than KeepFree bytes on the disk. The
+// parameter more is the number of bytes to count against the quota, and disk is the number still to be written to the
+// disk. The caller holds mu.
 func (s *Store) checkSpace(more, disk int64) error {
 	if s.limits.Quota > 0 {
 		used := s.bytes + s.stagedBytes()

@@ -16,10 +16,13 @@ const (
 	minUploadIdle = time.Second
 )
 
-// appendWhenFull continues an upload whose next chunk, piece, did not fit. The total length may be unknown, and
-// evicting images for an upload that fails anyway would be wasteful. So it first buffers up to maxTail bytes. If that
-// reaches EOF, it frees space for the buffer. Otherwise it requires space for the buffer plus the upload's current
-// size. rerr and read are r's last error before and after the call.
+// appendWhenFull continues an upload after its next chunk, piece, did not fit into the store. The upload's length may
+// be unknown, and evicting images for an upload that then fails would be wasteful. So it first reads up to maxTail
+// bytes from r into memory. If r ends there, it frees space for just those bytes. Otherwise it also requires space for
+// as many bytes again as the upload already has. It then writes the buffered bytes to f.
+//
+// rerr is the error from the caller's last read of r. The result read is the error from the latest read of r, such as
+// io.EOF.
 func (u *Uploads) appendWhenFull(ctx context.Context, up *upload, f file, piece []byte, r io.Reader, rerr error) (read, err error) {
 	select {
 	case u.tail <- struct{}{}:
@@ -68,7 +71,8 @@ func (u *Uploads) evictIdle(empty bool) (ok bool, err error) {
 	return true, u.drop(up)
 }
 
-// oldest locks and returns the upload that evictIdle should drop, or nil.
+// oldest locks and returns the unlocked upload that has been idle longest, or nil if none can be evicted. Uploads
+// without data are preferred if empty is set, and skipped otherwise.
 func (u *Uploads) oldest(empty bool) (oldest *upload) {
 	u.mu.Lock()
 	defer u.mu.Unlock()

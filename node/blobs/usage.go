@@ -52,15 +52,17 @@ func (s *Store) Lease() (release func()) {
 	}
 }
 
-// Oldest returns the start of the oldest lease, or the current time if there is none.
+// Oldest returns when the oldest active [Store.Lease] began, or the current time if there is none. Blobs used since
+// then are safe from garbage collection.
 func (s *Store) Oldest() time.Time {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.cutoff(time.Now())
 }
 
-// Cutoff returns the earlier of before and the start of the oldest lease, for passing to Collect. Call it before
-// determining which blobs are needed: a lease holder may add a reference and release its lease in between.
+// Cutoff returns the time to pass to Collect, which keeps all blobs used since then. It is the given time, or the
+// start of the oldest active [Store.Lease] if that is earlier. Call Cutoff before listing the blobs that are needed.
+// Otherwise an operation could add a reference and end its lease after the listing, and its blobs would be collected.
 func (s *Store) Cutoff(before time.Time) time.Time {
 	s.mu.Lock()
 	defer s.mu.Unlock()

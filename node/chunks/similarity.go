@@ -7,7 +7,8 @@ import (
 )
 
 const (
-	// Resembles reads sampleCount samples of sampleSize bytes from an old layer.
+	// sampleCount is the number of samples, each of sampleSize bytes, that Resembles reads from a local layer to guess
+	// whether it shares data with the layer being downloaded.
 	sampleCount = 32
 	sampleSize  = 256 << 10
 	// minSampledSize is the layer size from which sampling is much faster than chunking the whole layer.
@@ -16,8 +17,9 @@ const (
 
 var errSeen = errors.New("there is one")
 
-// Resembles samples an old layer and reports whether it may contain wanted chunks. It usually detects a common range
-// longer than 1/30 of the old layer. It returns true for small layers and on read errors.
+// Resembles reads a few samples of the local layer old, and reports whether it may contain chunks of the layer being
+// downloaded. A shared byte range longer than 1/30 of old usually contains a sample and is detected. Resembles returns
+// true for small layers and on read errors.
 func (w *Wanted) Resembles(old io.ReaderAt, size int64) bool {
 	if size < minSampledSize {
 		return true

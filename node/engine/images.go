@@ -99,8 +99,8 @@ func (img Image) IsPulled() bool {
 	})
 }
 
-// Named is a much cheaper Images that omits layer information. known holds earlier IsPulled results by image ID; these
-// images are not inspected again.
+// Named lists the Engine's images like [Engine.Images], but omits layer information, which makes it much faster. known
+// holds earlier results of [Image.IsPulled] by image ID; those images are not inspected again.
 func (e *Engine) Named(ctx context.Context, known map[digest.Digest]bool) ([]Image, error) {
 	list, err := e.api.ImageList(ctx, client.ImageListOptions{})
 	if err != nil {

@@ -30,8 +30,9 @@ type Loading struct {
 	Name string
 	// Platform is the platform to load. If nil, the image must support the Engine's own platform.
 	Platform *ocispec.Platform
-	// Yields reports whether Name may be taken from the image that currently has it. digests are that image's ID and
-	// repository digests. If nil, the name is always taken.
+	// Yields is called if another image in the Engine already has Name, and reports whether the name may be moved to
+	// the new image. digests are the other image's ID and repository digests. If Yields is nil, the name is always
+	// moved.
 	Yields func(digests []digest.Digest) bool
 	// Progress may be nil.
 	Progress transport.Progress
@@ -88,8 +89,8 @@ func (e *Engine) load(ctx context.Context, root image.Descriptor, src transport.
 	return "", fmt.Errorf("the Engine does not have the image after loading it: %w", ErrRefused)
 }
 
-// checkNameFree returns ErrNameTaken if l.Name belongs to an image that has none of the digests in same, and l.Yields
-// refuses to replace it.
+// checkNameFree returns ErrNameTaken if the Engine has a different image under l.Name, and l.Yields does not allow
+// replacing it. same holds the digests that identify the image being loaded.
 func (e *Engine) checkNameFree(ctx context.Context, l Loading, same []digest.Digest) error {
 	if l.Name == "" || l.Yields == nil {
 		return nil
@@ -113,7 +114,8 @@ func (e *Engine) checkNameFree(ctx context.Context, l Loading, same []digest.Dig
 	return fmt.Errorf("%s is %.19s: %w", l.Name, got.ID, ErrNameTaken)
 }
 
-// minUnpackCheckSize is the content size above which an unpacked size of 0 means that unpacking failed.
+// minUnpackCheckSize is the image size, in bytes, above which an image cannot plausibly be empty. If the Engine
+// reports an unpacked size of 0 for such an image, unpacking has failed.
 const minUnpackCheckSize = 1 << 20
 
 // checkUnpacked returns ErrRefused if the Engine stored an image but failed to unpack it. Only the Engine's own

@@ -38,7 +38,8 @@ type (
 	Way             = authorlog.Way
 )
 
-// NewRestored returns the state of an author whose keys are marked as restored.
+// NewRestored returns the state that tracks an author whose keys were restored from a backup. Such an author must not
+// sign until the current size of its log is known.
 var NewRestored = identity.NewRestored
 
 // AcceptRepository accepts a repository that another author transferred to this one.
@@ -74,13 +75,14 @@ func (x *Exchange) ProposeKeys(ctx context.Context, req KeyChange) (Said, error)
 	return x.services().Signer.ProposeKeys(ctx, req)
 }
 
-// RecoverKeys replaces the keys after a compromise and voids the log entries selected by req. It signs protective
-// entries among them, such as revocations, again.
+// RecoverKeys replaces the author's keys after a compromise, and invalidates the log entries that req selects. Those
+// among them that protect users, such as revocations, are signed again so that they stay in effect.
 func (x *Exchange) RecoverKeys(ctx context.Context, req RecoverRequest) (Recovered, error) {
 	return x.services().Signer.RecoverKeys(ctx, req)
 }
 
-// NobodyElse records the user's statement that no one else has the log of a restored author.
+// NobodyElse records the user's confirmation, after restoring a backup, that no other node has a copy of the author's
+// log. The node may then sign without first asking peers for newer entries.
 func (x *Exchange) NobodyElse(ctx context.Context) (AuthorStatus, error) {
 	return x.services().Signer.Restoration.NobodyElse(ctx)
 }
@@ -90,13 +92,15 @@ func (x *Exchange) RetireAuthor(ctx context.Context) (AuthorStatus, error) {
 	return x.services().Signer.RetireAuthor(ctx)
 }
 
-// Revoke revokes a tag until its next release. It can also permanently revoke a digest, including an endorsed or
-// attested one, or what a key signed.
+// Revoke revokes a tag, an image digest or a signing key. A tag stays revoked until it is published again. Revoking a
+// digest is permanent, and also works for images that this author only endorsed or attested. Revoking a key
+// permanently invalidates its signatures.
 func (x *Exchange) Revoke(ctx context.Context, req RevokeRequest) (Revoked, error) {
 	return x.services().Signer.Revoke(ctx, req)
 }
 
-// RotateKeys replaces the keys with ones that no copy of the data directory has.
+// RotateKeys replaces the author's signing keys with new ones, so that existing copies of the data directory can no
+// longer sign.
 func (x *Exchange) RotateKeys(ctx context.Context) (AuthorStatus, error) {
 	return x.services().Signer.RotateKeys(ctx)
 }
@@ -106,7 +110,8 @@ func (x *Exchange) Transfer(ctx context.Context, req TransferRequest) (Said, err
 	return x.services().Signer.Transfer(ctx, req)
 }
 
-// Vouch vouches for another author until a given time, replacing any earlier vouch.
+// Vouch raises another author's log quota, until a given time, on the nodes that trust this node's author. It replaces
+// any earlier vouch for that author.
 func (x *Exchange) Vouch(ctx context.Context, req VouchRequest) (Said, error) {
 	return x.services().Signer.Vouch(ctx, req)
 }

@@ -71,8 +71,9 @@ type Config struct {
 	// ChunkLists is a cache directory for the chunk lists of layers, which let an update download only the changes. It
 	// is safe to delete. "" disables the cache.
 	ChunkLists string
-	// Join opens the network, whose host, swarm and witness may call x from then on. If it is nil, the fields Net,
-	// Swarm, Paused and Witness are used. Call Rooms and JournalCopier only after New has returned.
+	// Join is called by New to start networking: the libp2p host, the BitTorrent swarm and the witness. These may call
+	// x at once, except for x.Rooms and x.JournalCopier, which work only after New has returned. If Join is nil, the
+	// fields Net, Swarm, Paused and Witness are used instead.
 	Join func(x *Exchange) (Outside, error)
 	// Now is the clock. Default time.Now.
 	Now func() time.Time

@@ -71,7 +71,7 @@ func (x *Exchange) services() *services.Services { return x.current.Load() }
 // Run runs the services until ctx ends.
 func (x *Exchange) Run(ctx context.Context) error { return x.services().Run(ctx) }
 
-// Rooms returns the services under their released field names.
+// Rooms returns the node's internal services in a struct that keeps the field names of earlier versions of this API.
 //
 // Deprecated: The services are internal and may change. Use the methods of Exchange.
 func (x *Exchange) Rooms() *compat.Rooms { return compat.NewRooms(x.services()) }

@@ -38,8 +38,9 @@ func (x *Exchange) KnownJournals(ctx context.Context, j authorlog.JournalQuerySi
 	return x.services().Witnesses.KnownJournals(ctx, j)
 }
 
-// JournalCosignedBy returns how many journal entries at least two witnesses have cosigned (or one, if no other has),
-// and how many witnesses have cosigned that many.
+// JournalCosignedBy summarizes the witnesses' responses in seen. size is the largest number of journal entries that at
+// least two witnesses have cosigned. If only one witness has cosigned, it is that witness's number. by is how many
+// witnesses have cosigned at least size entries.
 func JournalCosignedBy(seen []JournalSeen) (size uint64, by int) { return authorlog.CosignedBy(seen) }
 
 // HasWitnesses reports whether any witnesses are configured.

@@ -24,7 +24,9 @@ func (x *Exchange) CopyJournal(ctx context.Context, j *journal.Journal, to []str
 	return x.services().Copier.Bring(ctx, j, to)
 }
 
-// JournalsCopied returns the nodes that copy this node's journal, which has size entries, and the copies kept here.
+// JournalsCopied returns the status of journal replication. The result to lists the nodes that hold a copy of this
+// node's journal, and here lists the other nodes' journals stored on this one. size is the current number of entries
+// in this node's journal.
 func (x *Exchange) JournalsCopied(size uint64) (to []JournalCopiedTo, here []JournalCopy) {
 	return x.services().StatusReader.JournalCopies(size)
 }
@@ -35,8 +37,8 @@ type (
 	HostEntries = journalcopies.HostEntries
 )
 
-// AllJournals returns the latest entries of this node's journal and of the copies here, ordered by time. With from,
-// it continues an earlier call, and waits for a new entry.
+// AllJournals returns the latest entries of this node's journal and of its copies of other nodes' journals, ordered by
+// time. If from holds the cursor of an earlier call, it returns the entries added since, waiting for one if necessary.
 func (x *Exchange) AllJournals(
 	ctx context.Context, own *journal.Journal, f journal.Filter, from copies.Ends, limit int, wait time.Duration,
 ) (HostEntries, error) {

@@ -23,11 +23,12 @@ func (x *Exchange) SavingsSince() map[string]PullFigures {
 	return x.services().Transfers.Savings.Totals()
 }
 
-// Gives returns a function that counts the bytes of pulled content served to a client under name. If here is set,
-// the client did not have to wait for them.
+// Gives returns a callback that adds n bytes, served to a registry client, to the pull statistics for the image name.
+// Set here if the content was already on this node, so that the client did not wait for a download.
 func (x *Exchange) Gives(name string, here bool) (count func(n int64)) {
 	return x.services().Puller.ServedCounter(name, here)
 }
 
-// Found returns how many bytes of fetched layers were copied from local layers since the start.
+// Found returns how many bytes, since the node started, did not have to be downloaded because they could be copied
+// from similar local layers.
 func (x *Exchange) Found() int64 { return x.services().Updater.ReusedBytes.Load() }

@@ -57,8 +57,8 @@ func (x *Exchange) LoadedAs(name, config string) string {
 	return images.LoadedManifest(x.Store.Storage(), x.Index, name, config)
 }
 
-// ReleasedAs returns the name under which this node's author, or else a trusted or aliased one, released the digest
-// root. It returns "" if none of them did.
+// ReleasedAs returns the name under which the image with the digest root was published. It prefers this node's author,
+// then tries authors who are trusted or have a local alias. It returns "" if none of them published it.
 func (x *Exchange) ReleasedAs(root string) string {
 	return x.services().Catalog.ReleasedAs(root)
 }

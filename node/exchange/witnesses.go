@@ -39,7 +39,8 @@ func (x *Exchange) ExplainPolicy(ctx context.Context, req PolicyRequest) (Policy
 	return x.services().Witnesses.ExplainPolicy(ctx, req)
 }
 
-// Sighting returns what witnesses have seen of a release, or of a log if text names an author.
+// Sighting reports what the witnesses have cosigned of an author's log. text names either the author or one of the
+// author's releases.
 func (x *Exchange) Sighting(ctx context.Context, text string) (Sighted, error) {
 	return x.services().Witnesses.Observe(ctx, text)
 }

@@ -49,9 +49,9 @@ func BlobPath(d digest.Digest) []string {
 	return []string{ocispec.ImageBlobsDir, d.Algorithm().String(), d.Encoded()}
 }
 
-// IndexJSON returns the index.json of a layout with this one root. Only media
-// type, digest and size of the root are written, and the annotations (such as
-// org.opencontainers.image.ref.name) given; the image torrent has none.
+// IndexJSON returns the index.json of an OCI layout that contains only root. It writes root's media type, digest and
+// size, and the given annotations, such as org.opencontainers.image.ref.name. The index.json in an image's torrent has
+// no annotations.
 func IndexJSON(root Descriptor, annotations map[string]string) []byte {
 	index := struct {
 		SchemaVersion int          `json:"schemaVersion"`

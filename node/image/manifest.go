@@ -1,7 +1,7 @@
 package image
 
 import (
-	// Digests of both algorithms are computed wherever images are read.
+	// Register the hash functions that go-digest needs for sha256 and sha512 digests.
 	_ "crypto/sha256"
 	_ "crypto/sha512"
 	"encoding/json"
@@ -213,7 +213,7 @@ func CheckDescriptor(d Descriptor) error {
 	return nil
 }
 
-// checkContent validates a digest and a size, which must be 0 exactly for the digest of the empty blob.
+// checkContent validates a blob's digest and size. The size must be 0 if and only if d is the digest of empty content.
 func checkContent(d digest.Digest, size int64) error {
 	if err := CheckDigest(d); err != nil {
 		return badManifest("%w", err)

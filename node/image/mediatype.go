@@ -87,8 +87,8 @@ func isSchema1(mediaType string) bool {
 	return strings.HasPrefix(baseMediaType(mediaType), "application/vnd.docker.distribution.manifest.v1+")
 }
 
-// IsBuildCache reports whether a document is a cache that BuildKit keeps in a registry: all stages of a
-// build, with its sources and whatever was in them.
+// IsBuildCache reports whether doc describes a BuildKit build cache instead of an image. Such a cache can contain
+// every stage of a build, including its source files.
 func IsBuildCache(doc *Document) bool {
 	isCache := func(d Descriptor) bool {
 		return strings.HasPrefix(baseMediaType(d.MediaType), "application/vnd.buildkit.cacheconfig.")

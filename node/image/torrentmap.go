@@ -11,7 +11,8 @@ import (
 // MediaTypeTorrents is the media type of a torrent map.
 const MediaTypeTorrents = "application/vnd.dockchain.torrents.v1+json"
 
-// TorrentMap ties an image to its torrents; see the package comment.
+// TorrentMap lists the BitTorrent infohashes of an image: one for the whole image, and one for each blob. The package
+// comment describes its JSON format.
 type TorrentMap struct {
 	MediaType string        `json:"mediaType"`
 	Image     TorrentImage  `json:"image"`
@@ -20,7 +21,7 @@ type TorrentMap struct {
 	Blobs     []TorrentBlob `json:"blobs"`    // in walk order
 }
 
-// TorrentImage is the root of the image.
+// TorrentImage identifies the top-level manifest or index of the image that a [TorrentMap] describes.
 type TorrentImage struct {
 	Digest    digest.Digest `json:"digest"`
 	MediaType string        `json:"mediaType"`
@@ -34,9 +35,9 @@ type TorrentBlob struct {
 	Infohash string        `json:"infohash,omitempty"` // none when Size is 0
 }
 
-// NewTorrentMap makes the map of an image, given the infohash of its image
-// torrent and those of its blobs. Errors wrap [ErrBadManifest] when one is
-// missing, [ErrTooLarge] when the map would exceed [MaxManifest].
+// NewTorrentMap returns the TorrentMap of img. infohash identifies the torrent of the whole image, and blobs maps each
+// blob's digest to the infohash of its own torrent. Errors wrap [ErrBadManifest] if an infohash is missing, and
+// [ErrTooLarge] if the encoded map would exceed [MaxManifest].
 func NewTorrentMap(img *Image, infohash string, blobs map[digest.Digest]string) (TorrentMap, error) {
 	m := TorrentMap{
 		MediaType: MediaTypeTorrents,

@@ -13,7 +13,7 @@ import (
 // Role is the part a blob plays in its image.
 type Role string
 
-// Roles of blobs. Whatever is neither document nor config is a layer.
+// Roles of blobs. Any blob that is not an index, a manifest or a config counts as a layer.
 const (
 	RoleIndex    Role = "index"
 	RoleManifest Role = "manifest"
@@ -183,7 +183,8 @@ func (w *walker) addPlatform(p ocispec.Platform) {
 	}
 }
 
-// inherit adds the annotations that the root does not set.
+// inherit copies a manifest's annotations to the resulting Image, except for keys that the top-level index or manifest
+// has already set.
 func (w *walker) inherit(annotations map[string]string) {
 	for k, v := range annotations {
 		if _, ok := w.img.Annotations[k]; ok {

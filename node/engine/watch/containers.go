@@ -21,11 +21,12 @@ type container struct {
 	// healthAt is the time of the last health event. Older events, replayed after a reconnect, are ignored.
 	healthAt int64
 
-	killed, signalled, oom bool // since it was started
+	killed, signalled, oom bool // whether each has happened since the container last started
 	starting               bool // has joined a network, which precedes a start
 
-	// labels are the event attributes that the container's labels override. It is valid only for the attributes in
-	// knownLabels.
+	// Docker mixes a container's labels into its events, so a label such as "exitCode" overwrites the real attribute.
+	// labels is the set of attributes that are overwritten for this container. knownLabels is the set for which that
+	// has been determined, one way or the other.
 	labels, knownLabels attributes
 
 	inspected      bool
@@ -45,13 +46,14 @@ func (c *container) learnLabels(s *engineEvent) {
 	c.labels |= s.attrs.has & others
 }
 
-// hasLabel reports whether a label overwrites an attribute, or may do so.
+// hasLabel reports whether the container has, or might have, a label with the same name as the event attribute a. Such
+// a label overwrites the attribute in Docker's events, so its value cannot be trusted.
 func (c *container) hasLabel(a attributes) bool { return c.knownLabels&a != a || c.labels&a != 0 }
 
 // containerCache holds the state of the most recently seen containers.
 type containerCache struct {
 	byID  *cache.LRU[string, *container]
-	count int64 // calls of get
+	count int64 // number of lookups so far; serves as a logical clock
 }
 
 func newContainerCache() containerCache {

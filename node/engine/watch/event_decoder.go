@@ -19,7 +19,7 @@ const maxLine = 64 << 20
 type engineEvent struct {
 	at          int64 // nanoseconds since 1970, on the Engine's clock
 	kind        string
-	action      string // without what follows a colon
+	action      string // the event's action up to the first colon, such as "exec_start"
 	id          string
 	name        string
 	image       string

@@ -123,8 +123,9 @@ func (r *eventStream) listen(h *eventDecoder, past int64) error {
 	}
 }
 
-// checkResume checks that the Engine replays the previous connection's last event. If a later event arrives first, the
-// Engine has lost history, and a gap is queued. recorder.reconcile handles the case where no event arrives.
+// checkResume detects events lost during a reconnect. at is the time of an event that has just arrived. The Engine
+// should replay the last event of the previous connection. If a later event comes first, the Engine has lost history,
+// and checkResume queues a record of the gap. recorder.reconcile handles the case where no event arrives.
 func (r *eventStream) checkResume(at int64) {
 	switch last := r.expected.Load(); {
 	case last == 0:

@@ -29,7 +29,7 @@ type inspection struct {
 	tty, stdin bool
 	stop       int        // stop signal; 0: SIGTERM
 	labels     attributes // event attributes that the container's labels override
-	probe      uint64     // engineEvent.command of its health check
+	probe      uint64     // hash of the health check's command, to recognize its exec events
 }
 
 // matchesExit reports whether i shows the state after the exit at the time end, rather than a later run.

@@ -63,8 +63,8 @@ func (q *queue) push(i item) {
 	}
 }
 
-// extendGap extends the overflow gap at the end of the queue, or appends one. The queue is not empty, so no signal is
-// needed.
+// extendGap records that the event with time at was dropped because the queue is full. It extends the period of lost
+// events at the end of the queue, or starts one. The consumer need not be woken, since the queue is not empty.
 func (q *queue) extendGap(at int64) {
 	if n := len(q.items); n > 0 && q.items[n-1].gap != nil && q.items[n-1].gap.reason == reasonFull {
 		q.items[n-1].gap.until = at

@@ -17,11 +17,13 @@ const (
 	maxWriteBackoff = 5 * time.Second
 	// maxReplayed is the number of recent journal events that are read at startup.
 	maxReplayed = 100_000
-	// markInterval is how long only irrelevant events may arrive before the read position is written to the journal.
+	// markInterval is how long, in nanoseconds, the Engine may send only events that are not worth recording before
+	// the watcher saves its position in the event stream to the journal. A restart resumes from that position.
 	markInterval = int64(10 * time.Minute)
 	// listDelay is how long a container listing is held back, so that earlier events can arrive first.
 	listDelay = time.Second
-	// gapGrace is how long after a gap an exit may be due to a kill event that was lost in the gap.
+	// gapGrace is a duration in nanoseconds. If a container exits within this time after a period of lost events, it
+	// may have been stopped on purpose: the kill event could be among those lost.
 	gapGrace = int64(30 * time.Second)
 )
 
@@ -36,9 +38,9 @@ type recorder struct {
 
 	lastRead, lastRecorded, gapAt int64 // Engine times: last event read, last recorded, end of the last gap
 
-	inspections map[string]*inspection // of this batch
+	inspections map[string]*inspection // container details fetched for the current batch of events, by ID
 	slow        bool                   // an image inspection failed; skip the rest in this batch
-	out         []runs.Event           // of this batch
+	out         []runs.Event           // journal events of the current batch, not yet written
 	warned      bool
 }
 

@@ -11,9 +11,10 @@ import (
 
 const maxConcurrentInspects = 8
 
-// inspectBatch inspects the containers that items refer to, in parallel because an exited container may be removed at
-// any moment. If one is already gone, it waits briefly for more items, since the destroy event reveals its labels. It
-// returns items with these appended.
+// inspectBatch asks the Engine for the details of the containers that items refer to. It does so in parallel, because
+// an exited container may be removed at any moment. If one is already gone, inspectBatch waits briefly for its destroy
+// event, which reveals the container's labels. It returns items, followed by any that it took from the queue while
+// waiting.
 func (k *recorder) inspectBatch(ctx context.Context, items []item) []item {
 	ctx, cancel := context.WithTimeout(ctx, k.cfg.Patience)
 	defer cancel()
@@ -41,7 +42,8 @@ func (k *recorder) inspectBatch(ctx context.Context, items []item) []item {
 	return items
 }
 
-// isExitUnknown reports whether s is a die event for which neither an inspection nor the container's labels are known.
+// isExitUnknown reports whether s is a container's die event whose exit code cannot be determined yet: the container
+// could not be inspected, and a label may have overwritten the code in the event.
 func (k *recorder) isExitUnknown(s *engineEvent) bool {
 	return s != nil && s.kind == string(runs.Container) && s.action == runs.Die &&
 		k.containers.get(s.id).knownLabels&exitAttribute == 0 && !k.inspections[s.id].matchesExit(s.time())

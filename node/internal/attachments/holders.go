@@ -39,7 +39,8 @@ type Holders struct {
 	last peer.ID // sender of the previous attachment
 }
 
-// Holders returns the peers that announce key in the DHT.
+// Holders returns a fetcher that downloads attachments from connected peers and from the peers that announce key in
+// the DHT.
 func (s *Store) Holders(key []byte) *Holders { return &Holders{store: s, key: key} }
 
 // Announce advertises this node as a provider of key in the DHT until the node stops.

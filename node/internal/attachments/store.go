@@ -29,7 +29,9 @@ import (
 // ErrCorrupt means that an attachment's file does not match its digest.
 var ErrCorrupt = errors.New("the file was changed")
 
-// maxOwnServes is how many times a node serves an attachment that it wrote before requests need the "insist" flag.
+// maxOwnServes is how many times a node freely serves an attachment that it wrote. Later peers should get it from
+// those who already have it. The node serves them only if they set the request's "insist" flag, which means that they
+// found it nowhere else.
 const maxOwnServes = 3
 
 // Config configures a [Store].

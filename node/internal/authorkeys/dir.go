@@ -23,9 +23,9 @@ const (
 	stagedNextKeyFile    = "staged-next.key"
 	readerKeyFile        = "reader.key"
 	authorIDFile         = "id"
-	restartedFile        = "again" // the log was lost with the database, and restarted
-	sharedFile           = "given" // others have the log, even if it is still empty
-	workFile             = "work"  // bits and nonce: the proof of work in the inception
+	restartedFile        = "again" // marker file: the log was lost with the database and was started again
+	sharedFile           = "given" // marker file: other nodes may have a copy of the log, even an empty one
+	workFile             = "work"  // holds the bits and nonce of the proof of work in the log's first entry
 )
 
 // A Dir is the directory that holds an author's keys. It implements [identity.AuthorFiles] and [identity.KeyStager].
@@ -36,9 +36,10 @@ func In(home string) Dir { return Dir{filepath.Join(home, "author")} }
 
 func (d Dir) path(name string) string { return filepath.Join(d.dir, name) }
 
-// Open returns the author, and starts its log in l if necessary. The first call creates the keys, a proof of
-// work of the given bits (0 for none), and the ID, which stays the same when keys change. A crash loses nothing,
-// because network, keys and work determine the first entry.
+// Open returns the author whose keys are in d, and starts the author's log in l if necessary. The first call creates
+// the keys, a proof of work with the difficulty bits (0 for none), and the author ID, which survives key changes.
+// After a crash, Open recreates the same first log entry from the network name, the saved keys and the saved proof of
+// work.
 func (d Dir) Open(ctx context.Context, network string, bits int, l *ledger.Ledger) (identity.Author, error) {
 	if err := os.MkdirAll(d.dir, 0o700); err != nil {
 		return identity.Author{}, err

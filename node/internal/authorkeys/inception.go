@@ -31,8 +31,9 @@ func (d Dir) initLog(ctx context.Context, network string, bits int, l *ledger.Le
 	return id, durable.Write(d.path(authorIDFile), []byte(id+"\n"), 0o600)
 }
 
-// initialKeys loads or creates the first two keys. It creates the next key first, so a signing key without one means
-// that the next key was lost.
+// initialKeys loads or creates a new author's signing key, and the next key that replaces it at the first rotation. It
+// creates the next key first. If only the signing key exists, the next key was therefore lost, not left unwritten by a
+// crash.
 func (d Dir) initialKeys() (next, signing ledger.Key, err error) {
 	signing, found, err := loadKey(d.path(signingKeyFile))
 	if err != nil {
@@ -95,8 +96,9 @@ func inception(network string, next, key ledger.Key) ledger.Inception {
 	}
 }
 
-// withWork adds the saved proof of work to in, or computes and saves one. It adds none if the log has already
-// started without one.
+// withWork returns in, the first entry of an author's log, with a proof of work added. It uses the saved proof, or
+// computes and saves a new one. It computes none if bits is 0, or if l already has a log that starts with this entry
+// without a proof.
 func (d Dir) withWork(
 	ctx context.Context, in ledger.Inception, key ledger.Key, bits int, l *ledger.Ledger,
 ) (ledger.Inception, error) {

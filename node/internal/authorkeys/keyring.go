@@ -26,7 +26,8 @@ func (k Keyring) MaySign() error {
 	return err
 }
 
-// Current is like Local, but fails if the key cannot sign alone.
+// Current returns the author's signing key on this machine. It fails if the author's entries need signatures from more
+// than one key.
 func (k Keyring) Current() (ledger.Key, error) {
 	if err := k.MaySign(); err != nil {
 		return ledger.Key{}, err

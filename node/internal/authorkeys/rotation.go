@@ -20,10 +20,12 @@ func (d Dir) Next() (ledger.Key, error) {
 	return key, err
 }
 
-// Upcoming returns the successor of the next key, creating it if necessary.
+// Upcoming returns the key that will become the signing key two rotations from now, creating it if necessary.
 func (d Dir) Upcoming() (ledger.Key, error) { return LoadOrCreateKey(d.path(upcomingKeyFile)) }
 
-// Stage implements identity.KeyStager. It never reuses the keys of a failed attempt, which a backup may have.
+// Stage prepares a key rotation. It generates a new signing key and its successor, and saves them in temporary key
+// files. It never reuses the keys of a failed rotation, because a backup may contain those. It implements
+// identity.KeyStager.
 func (d Dir) Stage() (signing, next ledger.Key, err error) {
 	if signing, err = createKey(d.path(stagedSigningKeyFile)); err != nil {
 		return signing, next, err
@@ -32,8 +34,9 @@ func (d Dir) Stage() (signing, next ledger.Key, err error) {
 	return signing, next, err
 }
 
-// Settle renames the key files to match keys, and returns the signing key. A missing or unknown signing key is not
-// an error: fetching needs none, and the next key can replace it.
+// Settle completes a key rotation on disk. It renames the key files to match keys, the author's current keys according
+// to the log, and returns the signing key. It is not an error if that key is missing or not in keys: fetching images
+// needs no key, and another rotation can replace it.
 func (d Dir) Settle(keys ledger.KeyState) (ledger.Key, error) {
 	if err := d.installStaged(keys); err != nil {
 		return ledger.Key{}, err
@@ -62,7 +65,8 @@ func (d Dir) Settle(keys ledger.KeyState) (ledger.Key, error) {
 	return signing, err
 }
 
-// installStaged moves the staged key files into place if the log's key state lists them.
+// installStaged renames the key files that [Dir.Stage] prepared to signing.key and next.key, if keys shows that the
+// log has rotated to them.
 func (d Dir) installStaged(keys ledger.KeyState) error {
 	signing, found, err := loadKey(d.path(stagedSigningKeyFile))
 	if found && keys.Has(signing.Public()) {

@@ -8,7 +8,8 @@ import (
 	"github.com/dockchains/dockchain/ledger/witness"
 )
 
-// IsHistoryAbandoned reports whether the author of the cosigned checkpoint r has replaced it with the history in l.
+// IsHistoryAbandoned reports whether r, a checkpoint that this node cosigned as a witness, is on a branch of a forked
+// log that the author has since abandoned by changing keys. origin names the log, and l holds its current history.
 func IsHistoryAbandoned(ctx context.Context, l *ledger.Ledger, origin string, r witness.Record) bool {
 	_, name, _ := strings.Cut(origin, "/l/")
 	author, err := ledger.ParseAuthorID(name)

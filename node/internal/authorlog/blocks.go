@@ -20,7 +20,8 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// blockKey + Block.ID -> BlockRecord, in the bucket store.Storage.
+// blockKey is the key prefix of blocklist entries in the bucket store.Storage. It is followed by Block.ID, and the
+// value is a BlockRecord.
 const blockKey = "block/"
 
 // maxBlocks limits the size of the blocklist.
@@ -43,7 +44,7 @@ type Block struct {
 	Since  time.Time `json:"since"`
 }
 
-// Refusal is the error for a request that the block stops.
+// Refusal returns the error for a request for the image ref that this blocklist entry forbids.
 func (b Block) Refusal(ref string) error {
 	return &errdefs.RejectedError{Ref: ref, Verdict: ledger.Verdict{Reasons: []ledger.Reason{errdefs.BlockedReason(b.Name, b.Reason)}}}
 }
@@ -162,7 +163,8 @@ func (b *Blocks) All() []BlockRecord {
 // IsEmpty reports whether nothing is blocked.
 func (b *Blocks) IsEmpty() bool { return len(b.snapshot().records) == 0 }
 
-// Of returns the first block that covers one of ids, or nil.
+// Of returns the first blocklist entry that matches one of ids, or nil. An id is a digest, an infohash, a repository
+// name or an author ID.
 func (b *Blocks) Of(ids ...string) *Block {
 	s := b.snapshot()
 	for _, id := range ids {
@@ -173,15 +175,17 @@ func (b *Blocks) Of(ids ...string) *Block {
 	return nil
 }
 
-// OfBlob returns the block of an image that contains blob d, or nil. Unblocked images may contain d too.
+// OfBlob returns the blocklist entry for an image that contains the blob d, or nil. Images that are not blocked may
+// contain d too.
 func (b *Blocks) OfBlob(d digest.Digest) *Block { return b.snapshot().byBlob[d] }
 
-// OfRepository finds the block of an author's repository, or nil.
+// OfRepository returns the blocklist entry that applies to an author's repository, or nil.
 func (b *Blocks) OfRepository(author ledger.AuthorID, repo string) *Block {
 	return b.Of(string(author)+"/"+repo, string(author))
 }
 
-// OfUpstream returns the block of an upstream repository, or nil. It normalizes name first.
+// OfUpstream returns the blocklist entry that applies to a repository in an upstream registry, or nil. It normalizes
+// name first.
 func (b *Blocks) OfUpstream(name string) *Block {
 	if b.IsEmpty() {
 		return nil
@@ -193,10 +197,11 @@ func (b *Blocks) OfUpstream(name string) *Block {
 	return b.Of(ref.Repository())
 }
 
-// OfEntry returns the block that covers the image released or shared by e, or nil.
+// OfEntry returns the blocklist entry that applies to the image that the log entry e publishes or shares, or nil.
 func (b *Blocks) OfEntry(e *ledger.Entry) *Block { return b.OfImage(e.Author, e.Release, e.Share) }
 
-// OfImage returns the block that covers author's share s or, if s is nil, release r. It returns nil if there is none.
+// OfImage returns the blocklist entry that applies to an image in author's log, or nil. The image is given either by
+// s, an upstream registry's image that the author shares, or, if s is nil, by the author's own release r.
 func (b *Blocks) OfImage(author ledger.AuthorID, r *ledger.Release, s *ledger.Share) *Block {
 	switch {
 	case s != nil:

@@ -21,15 +21,16 @@ type Name struct {
 
 // Claims resolves the domains and accounts that authors claim. Only NamespaceOf may use the network.
 type Claims interface {
-	// AuthorOf returns the author that domain resolves to, or "". If this node has used the domain and it no longer
-	// resolves, the error says why.
+	// AuthorOf returns the author who has proved control of domain, or "". If this node has used the domain as an
+	// author's name before and the claim no longer holds, the error says why.
 	AuthorOf(domain string) (ledger.AuthorID, error)
 	// DomainOf returns the domain to show in the names of an author's images, or "".
 	DomainOf(ledger.AuthorID) string
 	// NamesOf returns an author's verified names.
 	NamesOf(ledger.AuthorID) []Name
-	// NamespaceOf returns the verified owner of the namespace in HOST/REPO, and the part of REPO after the namespace.
-	// If ask is set, it queries the registry about unverified claims.
+	// NamespaceOf returns the author who has proved ownership of the registry namespace that contains repository,
+	// given as HOST/REPO. rest is the part of REPO after the namespace. If ask is set, it contacts the registry to
+	// check claims that are not verified yet.
 	NamespaceOf(ctx context.Context, repository string, ask bool) (author ledger.AuthorID, rest string)
 	// OnEntries is called with newly indexed entries, and OnLogRemoved after a log was deleted.
 	OnEntries([]*ledger.Entry)

@@ -69,8 +69,9 @@ func (c *Catalog) apply(entries []*ledger.Entry) error {
 	return errors.Join(errs...)
 }
 
-// ResetRewrittenLogs drops from the index all logs that were frozen or replaced, so that they are indexed again. The
-// node may have stopped before the index saw the change.
+// ResetRewrittenLogs removes from the search index all logs that were frozen for their author's misbehavior, or whose
+// history was replaced, so that they are indexed again. This is needed because the node may have stopped before it
+// updated the index.
 func (c *Catalog) ResetRewrittenLogs() error {
 	authors, err := c.deps.Store.Refolded()
 	if err != nil {

@@ -19,8 +19,8 @@ type Move struct {
 	From     string `json:"from"`     // author
 	To       string `json:"to"`       // author
 	Transfer uint64 `json:"transfer"` // entry in the log of From
-	// Accept is the entry in the log of To. 0: not accepted yet, as far as this node knows, so the
-	// name keeps its old meaning.
+	// Accept is the index of the entry in which the new owner accepted the transfer. It is 0 if this node knows of no
+	// acceptance; the repository's name then still refers to the previous owner's images.
 	Accept uint64 `json:"accept,omitempty"`
 }
 
@@ -62,8 +62,9 @@ func (c *Catalog) moves(author ledger.AuthorID, repo string) ([]Move, error) {
 	return nil, fmt.Errorf("%w: %s was transferred more than %d times", ledger.ErrTransferred, repo, MaxMoves)
 }
 
-// FollowMoves returns t with the repository's current owner as its author, and with the transfers recorded. A previous
-// owner's release still applies if no later owner has released that tag.
+// FollowMoves follows the ownership transfers of t's repository. It returns a copy of t with Author set to the current
+// owner and Moved to the list of transfers. The copy also remembers the previous owners, whose release of a tag still
+// applies if no later owner has published that tag.
 func (c *Catalog) FollowMoves(t Target) (Target, error) {
 	if t.Magnet != nil {
 		return t, nil

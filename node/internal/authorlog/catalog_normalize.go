@@ -62,8 +62,8 @@ func (c *Catalog) parseName(text string) (t Target, err error) {
 	return t, err
 }
 
-// byDigest resolves the given digest prefix, which must match exactly one image, to the first release of that image.
-// It prefers releases that are not revoked.
+// byDigest finds the image whose digest starts with prefix, and returns t with the author and reference of that
+// image's first release. It prefers releases that are not revoked. It fails unless exactly one known image matches.
 func byDigest(x *Catalog, t Target, prefix string) (Target, error) {
 	all, err := x.deps.Store.DigestsFrom(prefix)
 	switch {

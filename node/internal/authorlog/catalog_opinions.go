@@ -72,7 +72,8 @@ type Voucher struct {
 	Until   time.Time `json:"until"`
 }
 
-// EntryAt calls [ReadEntry] with the catalog's ledger.
+// EntryAt returns the log entry at the given position. If the entry is no longer valid, why explains the reason. See
+// [ReadEntry].
 func (c *Catalog) EntryAt(at store.EntryAt) (e *ledger.Entry, why string, err error) {
 	return ReadEntry(c.deps.Ledger, at)
 }

@@ -35,7 +35,8 @@ func (c *Catalog) LocalRecords(ctx context.Context, t Target) ([]index.Record, e
 	return nil, nil
 }
 
-// recordsOf is LocalRecords without the fallback to previous owners.
+// recordsOf returns the releases in the local ledger that match t. Unlike LocalRecords, it does not fall back to the
+// repository's previous owners.
 func (c *Catalog) recordsOf(ctx context.Context, t Target) ([]index.Record, error) {
 	if t.Magnet == nil && t.Ref.Digest == "" {
 		rec, err := c.Resolve(ctx, t.Author, t.Ref.Repo, t.Ref.Tag)
@@ -203,7 +204,7 @@ type Shown struct {
 	Readme    *AttestedContent `json:"readme,omitempty"`     // the README that its author signed
 	BuiltFrom string           `json:"built_from,omitempty"` // one line on the image's source and who attests to it
 	Before    string           `json:"before,omitempty"`     // the previous release in the repository
-	// AuthorStanding is the standing of everything that its author released.
+	// AuthorStanding is the reliability score of all images by this image's author, based on run reports.
 	AuthorStanding *runs.Standing `json:"author_standing,omitempty"`
 	Opinions
 }
@@ -220,6 +221,6 @@ type ShownBlob struct {
 type Alias struct {
 	Name   string `json:"name"`
 	Author string `json:"author"`
-	// Force sets the name even if it means something else on this node. Only requests have it.
+	// Force sets the alias even if its name is already in use on this node. It appears only in requests.
 	Force bool `json:"force,omitempty"`
 }

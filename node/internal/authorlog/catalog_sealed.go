@@ -39,8 +39,8 @@ type Disclosure struct {
 // read per author and subject.
 const maxDisclosers, maxAttests = 128, 1024
 
-// EachAttest calls f for the recent attestations about subject by one author, newest first, until f returns false.
-// stands is false for a void entry.
+// EachAttest calls f for the recent attestations that the given author made about subject, newest first, until f
+// returns false. f gets each attestation's log index, and stands reports whether it is still valid.
 func (c *Catalog) EachAttest(subject digest.Digest, by ledger.AuthorID, f func(a *ledger.Attest, index uint64, stands bool) bool) error {
 	var places []store.EntryAt
 	err := c.deps.Store.EachAbout(string(subject), by, func(at store.EntryAt) bool {
@@ -62,8 +62,9 @@ func (c *Catalog) EachAttest(subject digest.Digest, by ledger.AuthorID, f func(a
 	return nil
 }
 
-// DisclosuresOf returns the disclosures of seal s, and the people who may hold its key or a key share. Disclosures by
-// anyone else are ignored.
+// DisclosuresOf returns the log entries that pass on the key, or a key share, of the encrypted document s, which is
+// recorded at the position at. people lists everyone who may hold the key or a share: the document's author, readers
+// and trustees, and anyone to whom it was passed on. Entries by anyone else are ignored.
 func (c *Catalog) DisclosuresOf(at store.EntryAt, s sealed.Seal) (all []Disclosure, people []ledger.AuthorID, err error) {
 	add := func(more ...ledger.AuthorID) {
 		for _, a := range more {

@@ -18,14 +18,16 @@ import (
 //   - everyone once there is a backup, since a restored node learns the log's length from peers
 //   - everyone if a witness is reached over HTTP, since that witness could be any peer
 
-// logAudience is the set of peers that may fetch this node's log while it has only its inception entry.
+// logAudience is the set of peers that may fetch this node's log while it has only its initial entry. Such a log is
+// hidden from other peers, which would otherwise store it forever.
 type logAudience struct {
 	mu    sync.Mutex
 	peers map[peer.ID]bool
 	all   bool
 }
 
-// ExposeLogTo lets p fetch this node's log even if it has only its inception entry.
+// ExposeLogTo lets p fetch this node's log even while it has only its initial entry. Such a log is normally hidden
+// from peers.
 func (c *Catalog) ExposeLogTo(p peer.ID) {
 	c.audience.mu.Lock()
 	defer c.audience.mu.Unlock()
@@ -35,7 +37,8 @@ func (c *Catalog) ExposeLogTo(p peer.ID) {
 	c.audience.peers[p] = true
 }
 
-// ExposeLog lets all peers fetch this node's log even if it has only its inception entry.
+// ExposeLog lets all peers fetch this node's log even while it has only its initial entry. Such a log is normally
+// hidden from them.
 func (c *Catalog) ExposeLog() error {
 	c.audience.mu.Lock()
 	c.audience.all = true

@@ -24,11 +24,11 @@ import (
 const (
 	// MaxCopyResponse is the maximum size in bytes of a response to peers.OpCopy.
 	MaxCopyResponse = 256
-	// copyQueryTimeout limits one round of queries. maxCopyQueryPeers limits the connected peers that SeekCopies
-	// queries.
+	// copyQueryTimeout limits one round of asking peers whether they hold this node's signing key. maxCopyQueryPeers
+	// limits how many connected peers SeekCopies asks.
 	copyQueryTimeout  = 5 * time.Second
 	maxCopyQueryPeers = 16
-	// copyPollInterval is how often known copies of this node are queried again.
+	// copyPollInterval is how often the peers known to hold this node's signing key are queried again.
 	copyPollInterval = 20 * time.Second
 )
 
@@ -76,7 +76,7 @@ func (f *CopyFinder) SetKey(key ledger.Key, signs bool) {
 	f.credential.Store(&copyCredential{sha256.Sum256(append([]byte("dockchain copy\n"), pem...)), signs})
 }
 
-// Copies implements identity.Copies.
+// Copies returns the other nodes that are known to run with this node's keys. It implements identity.Copies.
 func (f *CopyFinder) Copies() []identity.Copy {
 	var all []identity.Copy
 	if f.deps.Copies != nil {
@@ -87,8 +87,8 @@ func (f *CopyFinder) Copies() []identity.Copy {
 	return append(all, slices.SortedFunc(maps.Values(f.seen), func(a, b identity.Copy) int { return a.Seen.Compare(b.Seen) })...)
 }
 
-// SeekCopies implements identity.Copies: it asks the connected peers, and those that were
-// copies before.
+// SeekCopies searches for other nodes that run with this node's keys, and returns them. It asks the connected peers,
+// and the peers that had the keys before. It implements identity.Copies.
 func (f *CopyFinder) SeekCopies(ctx context.Context) []identity.Copy {
 	if f.deps.Net == nil {
 		return nil
@@ -196,8 +196,8 @@ func (f *CopyFinder) addrOf(p peer.ID) string {
 	return "/p2p/" + p.String()
 }
 
-// OnRemoteAppend triggers a search for copies. Call it when another node has appended to this node's log, since that
-// node may still be running.
+// OnRemoteAppend triggers a search for other nodes that hold this node's signing key. Call it when another node has
+// appended to this node's log, since that node may still be running.
 func (f *CopyFinder) OnRemoteAppend() {
 	select {
 	case f.grew <- struct{}{}:
@@ -205,7 +205,8 @@ func (f *CopyFinder) OnRemoteAppend() {
 	}
 }
 
-// Run polls known copies of this node, and searches for new ones after OnRemoteAppend, until ctx is done.
+// Run polls the other nodes known to hold this node's signing key, until ctx is done. After each OnRemoteAppend call,
+// it also searches for new ones.
 func (f *CopyFinder) Run(ctx context.Context) {
 	tick := time.NewTicker(copyPollInterval)
 	defer tick.Stop()
@@ -223,7 +224,8 @@ func (f *CopyFinder) Run(ctx context.Context) {
 	}
 }
 
-// LogProviders returns the peers that announce this node's log in the DHT. Copies of this node do so too.
+// LogProviders returns the peers that announce this node's log in the DHT. They are candidates in the search for nodes
+// that run with this node's keys, because such nodes announce the log too.
 func (f *CopyFinder) LogProviders(ctx context.Context) []peer.ID {
 	ctx, cancel := context.WithTimeout(ctx, copyQueryTimeout)
 	defer cancel()

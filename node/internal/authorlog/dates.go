@@ -61,8 +61,8 @@ type Dates struct {
 
 // logStamps caches the timestamps in one log, up to head.
 type logStamps struct {
-	// isStale is set when a new timestamp has been indexed. Comparing heads is not enough, because indexing happens
-	// just after the head moves.
+	// isStale is set when a new timestamp entry has been indexed, so that the cache is reloaded. Checking whether the
+	// log has grown is not enough, because an entry is indexed only after it is appended.
 	isStale atomic.Bool
 
 	mu   sync.Mutex
@@ -290,8 +290,9 @@ func (d *Dates) describe(author ledger.AuthorID, entries []LogEntry) {
 	}
 }
 
-// prove returns the timestamp lines for a proof of entry index against the checkpoint of the given size. It includes
-// authorities that this node does not trust, because the proof's reader may.
+// prove returns the timestamps that date the entry at index in author's log, as text lines for a proof file. Each line
+// has a consistency proof to the log's checkpoint of the given size. Timestamp authorities that this node does not
+// trust are included, because the proof's reader may trust them.
 func (d *Dates) prove(ctx context.Context, author ledger.AuthorID, index, size uint64) (lines []string) {
 	d.withStamps(author, func(s *logStamps) {
 		holds := map[uint64]bool{}
@@ -311,8 +312,9 @@ func (d *Dates) prove(ctx context.Context, author ledger.AuthorID, index, size u
 	return lines
 }
 
-// witnessedKey + AUTHOR/SIZE -> witnessedRecord, in the bucket store.Storage. These records are needed because a log
-// keeps only its newest cosignatures, while the oldest give the best dates.
+// witnessedKey is the key prefix of witnessedRecord values in the bucket store.Storage. It is followed by AUTHOR/SIZE.
+// These records are needed because a log keeps only its newest cosignatures, but the oldest ones best prove how early
+// an entry existed.
 const witnessedKey = "seen/"
 
 // witnessedRecord records when witnesses cosigned the first Size entries of a log.

@@ -140,8 +140,8 @@ func (forks *Forks) freeze(ctx context.Context, fork *evidence.Fork, data []byte
 	return forks.deps.Catalog.Reindex(ctx, fork.Author)
 }
 
-// isReplaced reports whether the local log resolves fork: each side either is part of the local log or was abandoned
-// by a key change.
+// isReplaced reports whether the author has already resolved fork. That is so if each of its two conflicting histories
+// either matches the local log or was abandoned when the author changed keys.
 func (forks *Forks) isReplaced(ctx context.Context, fork *evidence.Fork) (bool, error) {
 	head, err := forks.deps.Ledger.Head(fork.Author)
 	if err != nil {
@@ -205,7 +205,9 @@ func (forks *Forks) hasEvidence(author ledger.AuthorID, data []byte) bool {
 	return err == nil && bytes.Equal(f.Evidence, data)
 }
 
-// verifyStateEvidence is verifyEvidence for evidence that an author signed an incorrect state commitment.
+// verifyStateEvidence verifies gossiped evidence that an author signed a log entry with a wrong state root, and
+// freezes the log if it is valid. It returns whether to forward the message. known is true if the log was already
+// frozen.
 func (forks *Forks) verifyStateEvidence(ctx context.Context, from peer.ID, data []byte) (_ Judgement, known bool) {
 	p, err := ledger.DecodeProved(data)
 	if err == nil {

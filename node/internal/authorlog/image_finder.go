@@ -22,7 +22,8 @@ type Sources struct {
 	Local      LocalRegistry // nil if the node accepts no pushes
 }
 
-// SourcesOf returns Sources for r and, if it implements LocalRegistry, for pushed.
+// SourcesOf returns a Sources that looks up upstream images in r and locally pushed images in pushed. pushed is
+// ignored unless it implements LocalRegistry.
 func SourcesOf(r Registries, pushed any) Sources {
 	shelf, _ := pushed.(LocalRegistry) // may be nil
 	return Sources{Registries: r, Local: shelf}
@@ -122,8 +123,9 @@ func upstreamImage(ctx context.Context, name string, r Registries) (signTarget, 
 	return signTarget{root: root, name: repo, digest: d}, nil
 }
 
-// findOwn resolves name among this author's releases and the locally pushed images. A pushed image is signed under the
-// name that it will have once published.
+// findOwn resolves name, a reference without an author, among this author's releases and the images pushed to the
+// local registry. shelf is the prefix of the repository's name in that registry. A pushed image is returned under the
+// name that it will have once published. It is an error if the release and the pushed image differ.
 func (i imageFinder) findOwn(ctx context.Context, shelf, name string) (signTarget, error) {
 	ref, err := image.ParseRef(SelfAuthor + "/" + name)
 	if err != nil {

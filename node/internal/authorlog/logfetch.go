@@ -24,9 +24,9 @@ import (
 const (
 	// catchUpTimeout bounds one catch-up of one log with one peer.
 	catchUpTimeout = 10 * time.Minute
-	// FirstPartSize is the number of bytes first requested of a log of unknown length. Parts of a long log start at
-	// firstBatchSize and grow to 1/batchDivisor of the bytes received so far, which bounds the share that a disconnect
-	// wastes.
+	// FirstPartSize is the number of bytes in the first request for a log of unknown length. If the log is longer,
+	// further requests start at firstBatchSize bytes and grow to 1/batchDivisor of the bytes received so far. A
+	// disconnect then wastes only a small fraction of the download.
 	FirstPartSize  = 64 << 10
 	firstBatchSize = 32 << 10
 	batchDivisor   = 8
@@ -50,7 +50,8 @@ func (syncer *Syncer) CatchUp(ctx context.Context, author ledger.AuthorID, from 
 	return syncer.catchUp(ctx, author, from, nil)
 }
 
-// catchUp is CatchUp with an optional prefetched first part.
+// catchUp fetches, verifies and indexes the missing entries of author's log from a peer. first, if not nil, holds the
+// first batch of entries, which was already received.
 func (syncer *Syncer) catchUp(ctx context.Context, author ledger.AuthorID, from peer.ID, first *prefetchedPart) error {
 	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
 	defer cancel()
@@ -258,8 +259,8 @@ func (p *LogFetch) requestHead(ctx context.Context) (*ledger.Proved, error) {
 	return proved, nil
 }
 
-// resume continues a fetch from the staged entries. It aims for the checkpoint that they were verified against, and
-// falls back to this peer's newest.
+// resume continues an interrupted download of a log. st describes the entries that were stored but not committed. It
+// tries to reach the checkpoint that they were verified against, and otherwise this peer's newest checkpoint.
 func (p *LogFetch) resume(ctx context.Context, st ledger.Stage) error {
 	target, err := ledger.DecodeProved(st.Target)
 	if err != nil {
@@ -358,7 +359,10 @@ func (p *LogFetch) batchSize() int {
 	return min(max(firstBatchSize, p.received/batchDivisor), reconcile.MaxPull)
 }
 
-// ensureSpace checks membership, and that the quota allows the log's final entry count and the bytes received so far.
+// ensureSpace checks that leaves, the next downloaded entries from index reached on, may be stored. In a private
+// network, the author's membership must allow them. The author's quota must allow a log of size entries, and the bytes
+// received so far. For the last batch, ensureSpace also evicts other logs if space is needed. inception is the log's
+// first entry.
 func (p *LogFetch) ensureSpace(ctx context.Context, inception []byte, reached, size uint64, leaves [][]byte) error {
 	if err := p.Syncer.deps.Catalog.Members().CheckAppend(p.Author, reached, leaves); err != nil {
 		return err

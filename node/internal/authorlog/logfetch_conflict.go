@@ -90,7 +90,8 @@ type growthProof struct {
 	proof  []tlog.Hash
 }
 
-// requestGrowthProof requests and verifies a consistency proof from size from to target's checkpoint.
+// requestGrowthProof asks the peer for its log's root hash at the size given by from, and for a consistency proof
+// between that root and target's checkpoint. It penalizes the peer if the proof is invalid.
 func (p *LogFetch) requestGrowthProof(ctx context.Context, target *ledger.Proved, from uint64) (growthProof, error) {
 	_, c, err := target.Verify()
 	if err != nil {

@@ -17,8 +17,9 @@ const maxForkBytes = 64 << 20
 // errForkTooLarge means that a conflicting log exceeds maxForkBytes.
 var errForkTooLarge = errors.New("the conflicting log is too large to compare with the local one")
 
-// needsFullCompare reports whether err, from appending a peer's entries, is a conflict that only the peer's whole log
-// can resolve.
+// needsFullCompare reports whether err, from appending a peer's entries, suggests that the peer has a different
+// history of the log. Its whole log must then be downloaded and compared. entries is the number of entries that the
+// peer sent.
 func needsFullCompare(err error, entries int) bool {
 	return errors.Is(err, ledger.ErrBadRange) || errors.Is(err, ledger.ErrFork) || errors.Is(err, ledger.ErrFrozen) && entries > 0 ||
 		entries == 0 && errors.Is(err, ledger.ErrBadSignature)

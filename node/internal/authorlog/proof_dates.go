@@ -40,7 +40,8 @@ type proofDates struct {
 	broken int
 }
 
-// parseProofDates extracts the timestamps from a proof file. They follow the JSON, where older releases ignore them.
+// parseProofDates returns the timestamps in a proof file, and the number of malformed ones. They come after the JSON
+// document, where older versions of dockchain ignore them.
 func parseProofDates(proof []byte) (all []dated.Proof, broken int) {
 	text := toUTF8(proof)
 	if !strings.Contains(text, "dated:") {
@@ -78,7 +79,8 @@ func (by Checking) datesOf(index uint64, c ledger.Checkpoint) (all []Date, wrong
 	return earliestOfEach(all), wrong
 }
 
-// provenAt returns the earliest of dates, the time at which a witness quorum cosigned note, and the current time.
+// provenAt returns the earliest time at which a log entry is proven to have existed. The candidates are its timestamps
+// in dates, the time at which a quorum of witnesses cosigned the checkpoint note, and the current time.
 func (by Checking) provenAt(dates []Date, note []byte) time.Time {
 	times := []time.Time{by.Now}
 	for _, d := range dates {

@@ -117,7 +117,8 @@ func CheckSignatures(proof []byte, by Checking) (CheckedSignatures, error) {
 	return out, nil
 }
 
-// verifySigned decodes and verifies a signature proof. It returns all nil if the input is not of that kind.
+// verifySigned decodes and verifies a proof of who signed an image. It returns nil, nil, nil if the input is not that
+// kind of proof.
 func verifySigned(proof []byte) (*ledger.Signed, []ledger.Signature, error) {
 	if len(proof) > MaxSignaturesFile {
 		return nil, nil, fmt.Errorf("%w: %w: a proof has at most %d bytes", ErrNoProof, ledger.ErrTooLarge, ledger.MaxSigned)

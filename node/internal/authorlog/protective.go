@@ -7,13 +7,15 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// A grant is a vouch for an author, or trust in an author's judgement.
+// A grant identifies a time-limited privilege that one author gives another: a higher log quota (a vouch), or trust in
+// that author's reports about images.
 type grant struct {
 	kind string
 	to   ledger.AuthorID
 }
 
-// grantIn returns the grant that st makes, and its expiry. A later statement about the same grant overrides it.
+// grantIn returns the privilege, a higher log quota or trust in image reports, that st gives another author, and when
+// it expires. ok is false if st gives none. A later statement about the same privilege overrides st.
 func grantIn(st ledger.Statement) (g grant, until time.Time, ok bool) {
 	switch s := st.(type) {
 	case *ledger.Vouch:
@@ -26,8 +28,9 @@ func grantIn(st ledger.Statement) (g grant, until time.Time, ok bool) {
 	return grant{}, time.Time{}, false
 }
 
-// isProtective reports whether e revokes, removes or shortens something that voiding e would restore. granted maps the
-// grants that apply without e to their expiry.
+// isProtective reports whether the log entry e takes something away: for example, it revokes an image, removes a
+// member, or ends trust in an author early. Invalidating such an entry during key recovery would undo that protection.
+// granted holds the expiry that each privilege given to other authors would have without e.
 func isProtective(e *ledger.Entry, granted map[grant]time.Time) bool {
 	if g, until, ok := grantIn(e.Statement); ok {
 		return until.Before(granted[g])

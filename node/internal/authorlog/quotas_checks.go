@@ -116,8 +116,9 @@ func (q *Quotas) EnsureSpace(ctx context.Context, author ledger.AuthorID, incept
 	return q.reclaim(ctx, a, cost)
 }
 
-// AdmitLog counts a new log against the rate limit of the peer that offers it, and rejects logs that were refused
-// recently. Trusted and awaited authors are exempt.
+// AdmitLog returns an error if this node should not download a new author's log from a peer. It counts the log against
+// that peer's rate limit, and rejects logs that were refused recently. Trusted authors are exempt, as are logs that a
+// local operation is waiting for.
 func (q *Quotas) AdmitLog(author ledger.AuthorID, from peer.ID) error {
 	trusted, err := q.deps.Catalog.Trusts(author)
 	if err != nil || trusted || q.deps.Catalog.IsPrivate() || q.State.isAwaited(author) {

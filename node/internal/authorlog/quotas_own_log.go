@@ -12,7 +12,8 @@ import (
 // warnRatio is the fraction of the quota at which an author is warned.
 const warnRatio = 0.8
 
-// ownUsage caches the size of this node's own log. That log is not in the inventory, whose logs may be evicted.
+// ownUsage caches the size of this node's own log. It is tracked apart from other authors' logs, because those may be
+// evicted and this one may not.
 type ownUsage struct {
 	mu  sync.Mutex
 	log quota.Log

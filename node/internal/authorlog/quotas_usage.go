@@ -157,7 +157,8 @@ func (q *Quotas) FlushUsage() {
 	}
 }
 
-// reclaim evicts other logs if adding cost to a's log would exceed the total limit for all logs.
+// reclaim makes room for author a's log to grow by cost. If that would exceed the storage limit for all logs together,
+// it evicts other authors' logs, or returns a quota error if it cannot.
 func (q *Quotas) reclaim(ctx context.Context, a quota.Author, cost quota.Cost) error {
 	giveUp, d := q.State.inventory.Admit(a, q.State.isAwaited(ledger.AuthorID(a.ID)), cost, q.authorPriority,
 		func(author string) bool { return q.deps.Validator.IsFrozen(ledger.AuthorID(author)) })
@@ -173,8 +174,9 @@ func (q *Quotas) reclaim(ctx context.Context, a quota.Author, cost quota.Cost) e
 	return nil
 }
 
-// authorPriority returns the facts that rank an author's log for eviction. Merely storing one of the author's images
-// does not count, because anyone can release someone else's image.
+// authorPriority returns the facts that protect an author's log from eviction: whether the user trusts the author, how
+// many trusted authors vouch for them, and whether a local operation is waiting for the log. Storing one of the
+// author's images does not count, because anyone can republish someone else's image.
 func (q *Quotas) authorPriority(author string) quota.Regard {
 	id := ledger.AuthorID(author)
 	r := quota.Regard{Asked: q.State.isAwaited(id)}
@@ -186,8 +188,8 @@ func (q *Quotas) authorPriority(author string) quota.Regard {
 	return r
 }
 
-// evict deletes author's log, unless it is being synced or indexed. The ledger is deleted last, so that the next start
-// can recover from a crash midway.
+// evict deletes author's log and the data derived from it, unless the log is being synced or indexed. The log itself
+// is deleted last, so that the next start can recover from a crash midway.
 func (q *Quotas) evict(ctx context.Context, author ledger.AuthorID) error {
 	unlock, ok := q.LogLock.TryLock(string(author))
 	if !ok {

@@ -15,7 +15,8 @@ import (
 	"github.com/dockchains/dockchain/reputation"
 )
 
-// Copier is a journalcopies.Copier with the fields that were released with it.
+// Copier wraps the service that replicates journals between nodes. For backward compatibility, it adds the fields that
+// earlier versions of the API exported.
 type Copier struct {
 	*Domains
 	*copier

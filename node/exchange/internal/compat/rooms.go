@@ -1,5 +1,5 @@
-// Package compat has the result types of two released methods, Exchange.Rooms and Exchange.JournalCopier. They are
-// snapshots: the program does not read them.
+// Package compat keeps the result types of Exchange.Rooms and Exchange.JournalCopier compatible with earlier versions
+// of the API. Their fields are copies, so assigning to them does not affect the node.
 package compat
 
 import (
@@ -13,7 +13,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/trustpolicy"
 )
 
-// Rooms lists the services under their released field names.
+// Rooms holds a node's internal services under the field names that earlier versions of the API exported, for backward
+// compatibility.
 type Rooms struct {
 	*Domains
 	Peers       *peers.Peers
@@ -51,7 +52,8 @@ type Rooms struct {
 	Loads       *retention.Loads
 }
 
-// NewRooms returns the Rooms of s.
+// NewRooms copies the services in s into a Rooms, which exposes them under the field names of earlier versions of the
+// API.
 func NewRooms(s *services.Services) *Rooms {
 	return &Rooms{
 		Domains:     newDomains(s.Deps),

@@ -142,8 +142,8 @@ func (n *Node) joinInvited(ctx context.Context, text string) error {
 	return err
 }
 
-// InvitedBy returns the names with a valid invitation, if author founded the private network of the data directory
-// home. No node may be using home.
+// InvitedBy returns the names of the people who have a valid invitation to the private network of the data directory
+// home. It returns none unless author founded that network. Do not call it while a node is using home.
 func InvitedBy(home, author string, log *slog.Logger) (_ []string, err error) {
 	p, err := readPrivate(home)
 	if err != nil || p == nil || string(p.Founder) != author {

@@ -22,11 +22,13 @@ const (
 	MaxPermitResponse = 64
 	// maxPermitDocument is the size of the largest manifest that fits in a permit message, in bytes.
 	maxPermitDocument = 45_000
-	// peerPermitTTL is how long this node honours a member's permit before the member must send it again.
+	// peerPermitTTL is how long this node honours a site member's permit, its claim that a registry lets it read a
+	// private image. After that the member must send the permit again.
 	peerPermitTTL = 10 * time.Minute
 	// permitResendInterval is the minimum time before the same permit is sent to a member again.
 	permitResendInterval = time.Minute
-	// maxPermitsPerPeer limits the permits remembered for each member.
+	// maxPermitsPerPeer limits the permits (claims of access to a private image) that are remembered for each site
+	// member.
 	maxPermitsPerPeer = 256
 )
 
@@ -39,7 +41,8 @@ type permitMessage struct {
 	Age      int64         `json:"age"`                // milliseconds since the registry granted access
 }
 
-// A peerPermit lets a member download the blobs of a manifest or index, if this node got them from the same registry.
+// A peerPermit is a site member's claim that a registry lets it read a manifest or index. The member may then download
+// that image's blobs from this node, if this node got them from the same registry.
 type peerPermit struct {
 	host  string
 	root  digest.Digest
@@ -81,7 +84,8 @@ func blobsIn(b []byte) (all []digest.Digest, err error) {
 	return all, nil
 }
 
-// sendPermit sends a permit to the members that have not received it recently, and waits for their responses.
+// sendPermit tells members that the registry lets this node read the image in a, and waits for their responses. It
+// skips members that were told recently.
 func (s *Site) sendPermit(ctx context.Context, a permitMessage, members []peer.ID) {
 	question := peers.Encode(a)
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.AnswerWithin)
@@ -148,7 +152,8 @@ func (b *privateBlobs) removePeer(p peer.ID) {
 	delete(b.sentPermits, p)
 }
 
-// markSent reports whether the permit with the given key is due to be sent to p, and if so records it as sent.
+// markSent rate-limits the sending of permits (claims of access to a private image). It reports whether the permit
+// identified by key should be sent to peer p now, and if so records it as sent.
 func (b *privateBlobs) markSent(p peer.ID, key string) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -170,8 +175,9 @@ func (b *privateBlobs) unmarkSent(p peer.ID, key string) {
 	delete(b.sentPermits[p], key)
 }
 
-// hasPermit reports whether member p has a valid permit for blob d. The permit must be for a registry from which this
-// node got the blob, or for the given host, from which it is downloading the blob now.
+// hasPermit reports whether site member p has a valid permit for blob d, that is, a recent claim that a registry lets
+// p read it. That registry must be one from which this node got d, or downloadHost, from which it is downloading d
+// now.
 func (s *Site) hasPermit(p peer.ID, d digest.Digest, downloadHost string) bool {
 	if !s.HasSecret() || !s.IsMember(p) {
 		return false

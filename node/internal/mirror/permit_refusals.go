@@ -47,7 +47,8 @@ func (p *Puller) requestBlob(
 	return body, err
 }
 
-// recordBlobAccess saves a registry's refusal of a blob, or lifts it if answer is nil.
+// recordBlobAccess records whether ref's registry lets this node read blob d. answer is the result of the request: a
+// refusal is saved, and nil deletes an earlier refusal.
 func (p *Puller) recordBlobAccess(ref upstream.Ref, d digest.Digest, answer error) error {
 	records, now := p.deps.Store.Upstream(), p.deps.Clock.Now()
 	switch {
@@ -65,7 +66,8 @@ func (p *Puller) recordBlobAccess(ref upstream.Ref, d digest.Digest, answer erro
 	return nil
 }
 
-// isWithdrawn reports whether a refusal covers blob d. If the records cannot be read, it assumes so.
+// isWithdrawn reports whether ref's registry is recorded as having denied this node access to blob d or to its
+// repository. It returns true if the records cannot be read.
 func (p *Puller) isWithdrawn(ref upstream.Ref, d digest.Digest) bool {
 	var refused []string
 	err := p.deps.Store.Upstream().View(func(tx kv.Txn) error {
@@ -92,7 +94,9 @@ func (p *Puller) isWithdrawn(ref upstream.Ref, d digest.Digest) bool {
 	return false
 }
 
-// expiredRefusals returns the keys of old refusals whose repositories have no permit left to override.
+// expiredRefusals returns the database keys of the access-denied records that can be deleted. Such a record overrides
+// access that the registry granted earlier (a permit), so it is kept until it is old and its repository has no saved
+// permit.
 func (p *Puller) expiredRefusals(tx kv.Txn) (keys []string) {
 	permitted := map[string]bool{}
 	for key := range kv.Keys(tx, permitKey, "") {

@@ -12,7 +12,8 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// storedPermits returns the times of the saved permits for ref's repository, keyed by manifest or index digest.
+// storedPermits returns when the registry last let this node's login read each manifest or index of ref's repository,
+// keyed by digest.
 func (p *Puller) storedPermits(ref upstream.Ref) map[digest.Digest]time.Time {
 	all := map[digest.Digest]time.Time{}
 	err := p.deps.Store.Upstream().View(func(tx kv.Txn) error {
@@ -33,7 +34,8 @@ func permitPrefix(ref upstream.Ref) string { return permitKey + ref.Repository()
 
 func decodePermit(b []byte) (time.Time, error) { return time.Parse(time.RFC3339Nano, string(b)) }
 
-// setPermit saves a permit, and clears any repository-wide refusal of manifests.
+// setPermit records that ref's registry let this node read the manifest in a. It deletes any record that the registry
+// denies access to all manifests of the repository.
 func setPermit(tx kv.Txn, ref upstream.Ref, a permit) error {
 	if err := tx.Delete(refusalPrefix(ref) + allManifests); err != nil {
 		return err
@@ -41,7 +43,8 @@ func setPermit(tx kv.Txn, ref upstream.Ref, a permit) error {
 	return tx.Set(permitPrefix(ref)+a.root.String(), []byte(a.at.UTC().Format(time.RFC3339Nano)))
 }
 
-// recordAccess saves or revokes permits according to the result of a manifest request made with this node's login.
+// recordAccess records whether this node's login may read ref. result is the outcome of a manifest request made with
+// that login.
 func (p *Puller) recordAccess(ref upstream.Ref, result error) {
 	var err error
 	switch {
@@ -64,8 +67,8 @@ func (p *Puller) savePermit(ref upstream.Ref, a permit) error {
 	return nil
 }
 
-// revokePermit deletes the permit for root. If root is "", it deletes all permits for the repository and records a
-// refusal.
+// revokePermit deletes the record that this node's login may read manifest root in ref's repository. If root is "", it
+// deletes all such records for the repository, and records that the registry denied access.
 func (p *Puller) revokePermit(ref upstream.Ref, root digest.Digest) error {
 	return p.deps.Store.Upstream().Update(func(tx kv.Txn) error { return dropPermits(tx, ref, root, p.deps.Clock.Now()) })
 }
@@ -83,7 +86,7 @@ func dropPermits(tx kv.Txn, ref upstream.Ref, root digest.Digest, now time.Time)
 	return errors.Join(tx.Err(), setRefusal(tx, ref, allManifests, now))
 }
 
-// prunePermits deletes expired permits and refusals.
+// prunePermits deletes the expired records of registries granting or denying access to private images.
 func (p *Puller) prunePermits() {
 	err := p.deps.Store.Upstream().Update(func(tx kv.Txn) error {
 		gone := p.expiredRefusals(tx)

@@ -48,7 +48,7 @@ type Puller struct {
 	tags             *Tags
 	log              *slog.Logger
 	layers           *transfers.Tasks[*layerDownload]
-	slowHosts        transfers.Cooldown // registries that lost a race against a slow neighbour
+	slowHosts        transfers.Cooldown // registries that proved even slower than a slow nearby node
 	stalledHosts     transfers.Cooldown // registries that failed to respond before peers did
 	available        availabilityCache
 	heads            headCache

@@ -15,14 +15,17 @@ import (
 // maxChildDownloads bounds the manifests downloaded in search of one blob. Registries count them as pulls.
 const maxChildDownloads = 32
 
-// DiscoverBlob looks for blob d in the unblocked children of the indexes that were pulled as name, and records the
-// child that contains it as pulled. Clients with a content store skip the manifests that they already have, and
-// request only the index and the layers.
+// DiscoverBlob finds the platform manifest that references blob d, and records that manifest as pulled so that d can
+// be served. It searches the multi-platform indexes pulled from repository name, and skips manifests on the blocklist.
+//
+// This is needed for clients with a content store. They skip manifests that they already have, and request only the
+// index and the layers.
 func (p *Puller) DiscoverBlob(ctx context.Context, name string, d digest.Digest) {
 	p.discoverBlob(ctx, name, d, func(digest.Digest) bool { return true })
 }
 
-// discoverBlob is DiscoverBlob for the indexes that satisfy search. It returns the child that it recorded.
+// discoverBlob finds the platform manifest that references blob d, records it as pulled, and returns its digest. Of
+// the indexes pulled from repository name, it examines only those for which search returns true.
 func (p *Puller) discoverBlob(
 	ctx context.Context, name string, d digest.Digest, search func(index digest.Digest) bool,
 ) (manifest digest.Digest, ok bool) {
@@ -55,8 +58,9 @@ func (p *Puller) discoverBlob(
 	return "", false
 }
 
-// unblockedChildren returns the manifests of the indexes that were pulled as name and satisfy search. Those for this
-// machine's architecture come first.
+// unblockedChildren returns the platform manifests listed in the indexes pulled from repository name. It skips
+// anything on the blocklist, and indexes for which search returns false. Manifests for this machine's architecture
+// come first.
 func (g *Grants) unblockedChildren(name string, search func(index digest.Digest) bool) []image.Descriptor {
 	var native, others []image.Descriptor
 	for _, root := range g.imagesOf(name) {

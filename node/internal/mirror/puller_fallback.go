@@ -19,8 +19,9 @@ import (
 // registryCooldown is how long a registry counts as unreachable after peers served a manifest and it did not respond.
 const registryCooldown = 30 * time.Second
 
-// publicImagesWith returns the infohashes of released or shared images that contain blob d, which was pulled under
-// name. For privacy, peers other than neighbours are queried only for blobs of such images.
+// publicImagesWith returns the infohashes of the images published in the peer-to-peer network that contain blob d.
+// name is the repository from which d was pulled. For privacy, peers outside the local network and site are asked only
+// for blobs of such images.
 func (p *Puller) publicImagesWith(name string, d digest.Digest) []metainfo.Infohash {
 	roots := append([]digest.Digest{d}, p.deps.Grants.IndexesWith(name, d)...)
 	for _, m := range p.deps.Grants.ManifestsWith(name, d) {
@@ -119,8 +120,8 @@ func describeDocument(d digest.Digest, b []byte) (image.Descriptor, error) {
 	return image.Descriptor{MediaType: doc.MediaType, Digest: d, Size: int64(len(b))}, nil
 }
 
-// fromUpstream records the result of a manifest request in the permits and statistics. It returns err as an upstream
-// error.
+// fromUpstream does the bookkeeping after a manifest request for ref returned b and err. It records whether the
+// registry granted access, updates the download statistics, and returns err marked as a registry error.
 func (p *Puller) fromUpstream(ref upstream.Ref, b []byte, err error) error {
 	if ref.Digest != "" && p.needsLogin(ref) {
 		p.recordAccess(ref, err)

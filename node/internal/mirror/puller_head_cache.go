@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// headTTL is how long after its HEAD a client's GET belongs to the same pull.
+	// headTTL is the longest gap between a client's HEAD and GET of a manifest for both to count as one pull.
 	headTTL        = 5 * time.Second
 	maxCachedHeads = 256
 )

@@ -29,9 +29,10 @@ type referrersLister interface {
 	Referrers(ctx context.Context, ref upstream.Ref, artifactType string) ([]image.Descriptor, error)
 }
 
-// Referrers lists the referrers of a digest, apart from those pushed to the local registry. For an upstream name it
-// queries the registry. For an author's name it reads the release that publish made of the referrers (package images),
-// which is verified and fetched like any other.
+// Referrers lists the OCI referrers of a digest, such as signatures and SBOMs, except those pushed to the local
+// registry. For an image of another registry, it queries that registry. For a dockchain author's image, it reads the
+// index of referrers that the author published as a separate release (see package images). That release is verified
+// and fetched like any other.
 //
 // If no source is available it returns errdefs.ErrNotFound, so that clients fall back to the tag schema. If the
 // author's log is stored and has no such release, the list is empty.

@@ -2,8 +2,8 @@ package mirror
 
 import "github.com/dockchains/dockchain/node/internal/transfers"
 
-// ServedCounter returns a function that counts the bytes served to a client under name. If cached is set, the client
-// did not have to wait for them.
+// ServedCounter returns a function that adds n bytes served from repository name to the pull statistics. cached says
+// that the bytes were already stored, so the client did not wait for a download.
 func (p *Puller) ServedCounter(name string, cached bool) (count func(n int64)) {
 	registry := transfers.ReleasedLabel
 	if p.IsThirdParty(name) {

@@ -52,7 +52,8 @@ func (ts *Tags) recordSuccess(ref upstream.Ref) {
 	delete(ts.unreachable.failing, hostOf(ref))
 }
 
-// list appends the registries that failed recently to the slice. Their times are relative to now, the node's clock.
+// list appends the registries that failed recently to the slice to, and returns it. It computes the start of each
+// failure by subtracting the elapsed time from now.
 func (h failingHosts) list(to []UnreachableRegistry, now time.Time) []UnreachableRegistry {
 	for host, f := range h {
 		if time.Since(f.last) <= unreachableIdleTTL {

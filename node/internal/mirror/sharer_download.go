@@ -26,7 +26,8 @@ type imageDownload struct {
 	report func(transfers.Progress)
 }
 
-// read is the image.Getter. It downloads a damaged document again.
+// read returns the content of the manifest, index or config d, and downloads it again if the stored copy is damaged.
+// It is used as an image.Getter.
 func (b *imageDownload) read(ctx context.Context, d image.Descriptor) ([]byte, error) {
 	_ = b.sharer.deps.Blobs.Check(ctx, d.Digest) // the caller verifies the result
 	c, err := b.sharer.deps.Puller.OpenUpstream(ctx, b.ref.Name(), d.Digest)

@@ -24,7 +24,8 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// sharedTagTimeout is how long to wait for a registry to resolve a tag before falling back to the sharers' records.
+// sharedTagTimeout is how long to wait for a registry to resolve a tag. After that, the node uses the digest signed by
+// the authors who share the image.
 const sharedTagTimeout = 8 * time.Second
 
 // maxTagStatements limits the share statements examined for one image.
@@ -126,8 +127,9 @@ func (s *Sharer) resolve(ctx context.Context, ref upstream.Ref, sharers []author
 	return agreed, false, nil
 }
 
-// fromSharers tries the shared variants of an image in order until one does not time out, because the sharers of the
-// smallest may be offline. The boolean argument says whether the caller can fall back to the registry.
+// fromSharers fetches an image from the peers that share it. The image may be shared in several variants, such as one
+// platform or all. It tries the next variant after a timeout, because the peers that seed the smallest may be offline.
+// The boolean argument says whether the caller can fall back to the registry.
 func (s *Sharer) fromSharers(
 	ctx context.Context, shared []authorlog.Target, registryUp bool, req images.FetchRequest,
 	approve images.Approve, report func(transfers.Progress),

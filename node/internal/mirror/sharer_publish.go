@@ -18,15 +18,17 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// taggedImage holds the root that a tag points to, and the image selected from it for sharing.
+// taggedImage holds the manifest or index that a tag points to, and the part of it that is to be shared: one platform
+// or all.
 type taggedImage struct {
 	root     image.Descriptor
 	img      *image.Image
 	platform string
 }
 
-// publish signs a share statement for t, then seeds and announces the image. If co-signers are needed, it creates a
-// proposal instead and retains the image until the proposal is signed.
+// publish signs a log entry stating that this node's author shares image t, then seeds and announces the image. If the
+// entry needs other people's signatures, publish saves it as a proposal instead, and keeps the image stored until they
+// have signed.
 func (s *Sharer) publish(ctx context.Context, b imageDownload, t taggedImage, req ShareRequest) (out Shared, err error) {
 	d, err := s.deps.Seeder.DeriveTorrents(ctx, t.img, nil, func(done, total int64) {
 		b.report(transfers.Progress{Step: "hash", Item: t.img.Root.Digest.String(), Done: done, Total: total})
@@ -82,8 +84,8 @@ func (s *Sharer) publish(ctx context.Context, b imageDownload, t taggedImage, re
 	return out, err
 }
 
-// OnSigned is called with the log index of each proposal that co-signers have completed. If the entry is a share,
-// OnSigned seeds and announces the image.
+// OnSigned is called when a proposed entry has collected its co-signatures and is in the author's log at index. If the
+// entry shares an image of another registry, OnSigned seeds and announces that image.
 func (s *Sharer) OnSigned(ctx context.Context, index uint64) error {
 	p, err := s.deps.Ledger.Prove(ctx, s.deps.Me.ID, index)
 	if err != nil {
@@ -116,7 +118,8 @@ func (s *Sharer) OnSigned(ctx context.Context, index uint64) error {
 	return nil
 }
 
-// statement builds the share statement for the author's log.
+// statement builds the unsigned log entry which states that the author shares img as ref. root is the manifest or
+// index that the tag points to.
 func (s *Sharer) statement(ref upstream.Ref, root image.Descriptor, img *image.Image, d *images.DerivedTorrents, mapDigest digest.Digest) *ledger.Share {
 	label := func(key string) string { return authorlog.FirstNonEmpty(img.Annotations[key], img.Labels[key]) }
 	r := ledger.Release{

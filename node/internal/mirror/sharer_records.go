@@ -29,7 +29,7 @@ type shareRecord struct {
 	Previous []seededImage `json:"before,omitempty"` // earlier images of the tag that are still seeded
 }
 
-// seededImage is an image that is seeded for a name.
+// seededImage identifies an image that this node seeds because a shared tag points to it, or did so earlier.
 type seededImage struct {
 	Infohash string        `json:"infohash"`
 	Root     digest.Digest `json:"root"`           // the digest that the tag pointed to
@@ -51,7 +51,7 @@ func decodeShareRecord(b []byte) (r shareRecord, err error) {
 	return r, nil
 }
 
-// shareEntry is a record with its key.
+// shareEntry is the stored state of a shared tag, together with the name and platform that form its database key.
 type shareEntry struct {
 	name, platform string
 	shareRecord

@@ -35,8 +35,9 @@ type ReleasedSignaturesDeps struct {
 	}
 }
 
-// ReleasedSignatures is the counterpart of [SignatureFinder] for authors' images. Authors release cosign's signatures
-// beside an image, under the tags that a registry without a referrers API would have.
+// ReleasedSignatures finds the cosign signatures of images that dockchain authors publish; [SignatureFinder] does so
+// for other registries. An author publishes signatures as separate releases, under the tags that cosign would use in a
+// registry without a referrers API.
 type ReleasedSignatures struct {
 	deps ReleasedSignaturesDeps
 }
@@ -92,7 +93,7 @@ func (s *ReleasedSignatures) find(
 	return w.found, w.err
 }
 
-// download returns a blob of the release root.
+// download returns the content of one blob of the published image whose manifest or index is root.
 func (s *ReleasedSignatures) download(
 	ctx context.Context, repository string, root, blob digest.Digest, limit int64,
 ) ([]byte, error) {
@@ -119,7 +120,8 @@ type signatureWalk struct {
 	err    error // the most recent error
 }
 
-// visit collects the signatures in a manifest, or returns the entries of an index.
+// visit reads the manifest or index d. It adds a manifest's signatures to w.found. For an index, it returns the listed
+// manifests for the caller to visit.
 func (w *signatureWalk) visit(mediaType string, d digest.Digest) []image.Descriptor {
 	doc, err := image.Parse(mediaType, w.blob(d, image.MaxManifest))
 	if err != nil {

@@ -82,7 +82,8 @@ func NewSite(cfg Config, deps SiteDeps, log *slog.Logger) (_ *Site, err error) {
 	return s, err
 }
 
-// isEnabled reports whether the exchange with neighbours is turned on, online and not paused.
+// isEnabled reports whether this node exchanges blobs with nearby nodes now: the feature is on, the node is online,
+// and transfers are not paused.
 func (s *Site) isEnabled() bool {
 	return !s.cfg.Off && s.deps.SiteNetwork != nil && s.deps.Net != nil && !s.deps.Pause.Active()
 }
@@ -100,7 +101,8 @@ func (s *Site) isOnIntranet(p peer.ID) bool {
 	return s.IsMember(p) || ok && local.IsHere(p)
 }
 
-// neighbours returns the connected neighbours that are not in a cooldown.
+// neighbours returns the connected peers on the local network or in the site, except those that are temporarily
+// skipped after a failure.
 func (s *Site) neighbours() (out []peer.ID) {
 	if !s.isEnabled() {
 		return nil

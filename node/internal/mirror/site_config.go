@@ -30,8 +30,9 @@ type Config struct {
 	// AnswerWithin is the timeout for neighbours' responses. A stalled download times out after three times as long,
 	// and at least 3 s. Default 1 s: with less, busy machines would each go to the registry.
 	AnswerWithin time.Duration
-	// LoginValid is how long after the last successful access members keep exchanging an image that requires a login,
-	// while its registry is unreachable. Default 24 h, at most a year. A negative value disables this.
+	// LoginValid applies to images that require a login, while their registry is unreachable. Site members keep
+	// exchanging such an image for this long after the registry last granted access. Default 24 h, at most a year. A
+	// negative value disables this.
 	LoginValid time.Duration
 	// NoPreheat rejects members' requests to prefetch images.
 	NoPreheat bool

@@ -19,7 +19,8 @@ const (
 	// accusedCooldown is how long a neighbour is skipped if a relay named it as the source of corrupt data, or if it
 	// sent only part of a corrupt blob. It is short to limit the effect of false accusations.
 	accusedCooldown = 10 * time.Minute
-	// unsupportedCooldown is how long a neighbour is skipped after an invalid response to a seek request.
+	// unsupportedCooldown is how long a nearby node is skipped after it sent an invalid response when asked whether it
+	// has a blob.
 	unsupportedCooldown = 10 * time.Minute
 
 	maxPeerHealthEntries = 4096
@@ -62,7 +63,7 @@ func (s *peerHealth) skipFor(p peer.ID, d time.Duration) {
 	s.unresponsive.Set(p, time.Now().Add(d))
 }
 
-// markResponsive undoes skipFor.
+// markResponsive clears the mark that p is unresponsive, so that it is no longer skipped for that reason.
 func (s *peerHealth) markResponsive(p peer.ID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -106,10 +107,10 @@ func (s *peerHealth) isVerified(p peer.ID) bool {
 	return time.Now().Before(expiry(s.verified, p))
 }
 
-// expiries maps peers to the time at which a state ends.
+// expiries maps each peer to the time at which a temporary mark on it, such as unresponsive or suspect, expires.
 type expiries = cache.LRU[peer.ID, time.Time]
 
-// expiry returns the time for p, or the zero time.
+// expiry returns the expiry time that m holds for peer p, or the zero time if there is none.
 func expiry(m *expiries, p peer.ID) time.Time {
 	until, _ := m.Get(p)
 	return until

@@ -8,7 +8,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/peers"
 )
 
-// probeOffset is the seekRequest.Offset of a node that only checks for a blob, and is not about to download it.
+// probeOffset is sent as seekRequest.Offset to say that the sender only wants to know whether the peer has a blob, and
+// is not about to download it.
 const probeOffset = -1
 
 // NeighbourHas reports whether a neighbour has blob d or is downloading it.

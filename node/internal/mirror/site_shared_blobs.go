@@ -49,8 +49,8 @@ func (s *Site) ShareWithMembers(blobs ...digest.Digest) { s.shareAs(AudienceIntr
 // Unshare withdraws neighbours' access to the given blobs.
 func (s *Site) Unshare(blobs ...digest.Digest) { s.share(AudienceUnknown, blobs) }
 
-// shareAs makes blobs available to an audience, if that is AudiencePublic or AudienceIntranet. A public blob is never
-// downgraded.
+// shareAs lets nearby nodes download blobs: all of them if to is AudiencePublic, or only those on the intranet if it
+// is AudienceIntranet. Other values do nothing. A blob that is already public stays public.
 func (s *Site) shareAs(to Audience, blobs ...digest.Digest) {
 	if to == AudiencePublic || to == AudienceIntranet {
 		s.share(to, blobs)
@@ -152,7 +152,7 @@ func (s *Site) canServe(d digest.Digest, p peer.ID) (size int64, ok bool) {
 	return size, err == nil
 }
 
-// IsShared reports whether neighbours may have a blob.
+// IsShared reports whether nearby nodes are allowed to download blob d from this node.
 func (s *Site) IsShared(d digest.Digest) bool {
 	s.shared.lock()
 	defer s.shared.mu.Unlock()

@@ -140,8 +140,8 @@ func (s *Site) acquireUploadSlot(d digest.Digest, p peer.ID) (leave func(), othe
 	}, nil
 }
 
-// findSource returns the stored or partial blob that q requests. If this node cannot serve it, the source is nil and
-// any returned peers are redirect targets.
+// findSource returns the stored or partly downloaded blob that peer to requests in q. If this node cannot serve it,
+// findSource returns nil, possibly with other peers for the requester to try.
 func (s *Site) findSource(ctx context.Context, to peer.ID, q downloadRequest) (*uploadSource, []peer.ID) {
 	if size, ok := s.canServe(q.Digest, to); ok {
 		return &uploadSource{s: s, digest: q.Digest, size: size}, nil

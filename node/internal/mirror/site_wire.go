@@ -22,8 +22,9 @@ const (
 	blobAbsent      = "no"
 )
 
-// seekRequest asks a neighbour whether it has a blob. Offset is how many bytes the sender already has, or probeOffset
-// if it is only checking. Among concurrent seekers, the node with the largest Offset downloads from the registry.
+// seekRequest asks a nearby node whether it has a blob. Offset is how many bytes the sender already has, or
+// probeOffset if it does not plan to download. If several nodes want the blob at once, the one with the largest Offset
+// downloads it from the registry.
 type seekRequest struct {
 	Digest digest.Digest `json:"digest"`
 	Offset int64         `json:"at"`

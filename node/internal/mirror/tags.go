@@ -31,8 +31,9 @@ type Documents interface {
 	Document(ctx context.Context, ref upstream.Ref) (image.Descriptor, error)
 }
 
-// TrustedTagLookup returns the image on which all trusted authors who share a tag (HOST/REPO:TAG) agree, or nil if
-// there are none or they disagree. The string describes each sharer's claim, and is "" if nobody shares the tag.
+// TrustedTagLookup resolves a tag (HOST/REPO:TAG) without its registry, from the digests that trusted authors signed
+// when they shared it. agreed is nil if no trusted author shares the tag, or if they disagree. said describes what
+// each sharing author signed, and is "" if nobody shares the tag.
 type TrustedTagLookup func(tag string) (agreed *TagRecord, said string)
 
 // Members is the part of [Site] that Tags uses. Site members are trusted to resolve tags.

@@ -80,8 +80,8 @@ func (ts *Tags) save(ref upstream.Ref, a TagRecord) error {
 	return nil
 }
 
-// recordRefusal records that the registry denied access to a tag. If isGone is set, it deletes the cached tag and its
-// permit instead.
+// recordRefusal records that the registry denied access to tag ref. If isGone is set, the tag no longer exists: it
+// then deletes the cached digest and the record of this node's access instead.
 func (ts *Tags) recordRefusal(ref upstream.Ref, isGone bool) error {
 	last, known := ts.Cached(ref)
 	return ts.deps.Records.Update(func(tx kv.Txn) error {

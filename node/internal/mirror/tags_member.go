@@ -24,8 +24,8 @@ const (
 	memberShortTimeout = 300 * time.Millisecond
 	// delegatedQueryTimeout is how long this node waits for the registry when it refreshes a tag for a member.
 	delegatedQueryTimeout = 200 * time.Millisecond
-	// cachedVisibilityTimeout limits a check of whether a repository is public. It is just long enough for a cached
-	// result.
+	// cachedVisibilityTimeout is the timeout for checking whether a repository is public. It is deliberately so short
+	// that only a cached answer arrives in time.
 	cachedVisibilityTimeout = 100 * time.Millisecond
 	// memberCooldown is how long a member is skipped after a tag request to it timed out.
 	memberCooldown = 30 * time.Second
@@ -79,8 +79,9 @@ func (ts *Tags) rankedMembers(host string) []peer.ID {
 	return all
 }
 
-// queryMembers collects the members' cached records for a tag, and asks the leader to refresh its record from the
-// registry. known means that this node has a cached record, which shortens the timeout.
+// queryMembers returns the digests that site members have cached for tag ref. The member that queries the registry for
+// the whole site is asked to refresh its record first. known means that this node has a cached record too, which
+// shortens the timeout.
 func (ts *Tags) queryMembers(ctx context.Context, ref upstream.Ref, known bool) (all []TagRecord) {
 	timeout := memberTimeout
 	if known {
@@ -124,8 +125,9 @@ func (ts *Tags) queryMember(ctx context.Context, p peer.ID, ref upstream.Ref, re
 	return TagRecord{Root: root, Checked: ts.deps.Clock.Now().Add(-age).UTC(), FromMember: p.String()}, err
 }
 
-// shouldProbe reports whether this node should probe an unreachable registry: either no responsive member ranks above
-// it, or that member has reached the registry since the outage began.
+// shouldProbe reports whether this node should test if the registry of outage a is back. Site members normally leave
+// that to the first responsive member in an agreed order. It is true if that is this node, or if that member has
+// reached the registry since the outage began.
 func (ts *Tags) shouldProbe(ctx context.Context, a *outage) bool {
 	for _, p := range ts.rankedMembers(hostOf(a.ref)) {
 		if p == ts.deps.Net.ID() {

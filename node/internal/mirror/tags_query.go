@@ -31,7 +31,7 @@ type tagQuery struct {
 
 	failFast   bool          // do not retry, because a stale result may be available
 	busy       chan struct{} // closed when the query switches to waiting and retrying
-	noFallback atomic.Bool   // no stale result existed when sent, so any found later is in fact fresh
+	noFallback atomic.Bool   // the tag was not cached at send time, so a record found later is fresh
 	root       image.Descriptor
 }
 
@@ -99,8 +99,8 @@ func (s *queryQueue) markSent(t *querySlot) {
 	t.sent = true
 }
 
-// markAnswered marks a query as answered, and reports whether a newer query was answered first. In that case its
-// result is valid for its own callers, but must not be cached.
+// markAnswered records that the registry answered tag query t. It reports whether a newer query for the tag was
+// answered first. If so, t's result is valid for t's callers, but must not be cached.
 func (s *queryQueue) markAnswered(t *querySlot) (overtaken bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -22,7 +22,8 @@ const (
 	maxRetryAfter = 24 * time.Hour
 )
 
-// recentRequest asks the site's leader for a recent resolution of a tag. Unknown fields are ignored.
+// recentRequest asks for a tag's recently confirmed digest. It goes to the member that queries the registry for the
+// whole site. Unknown fields are ignored.
 type recentRequest struct {
 	Ref string `json:"ref"`
 	Age int64  `json:"age"` // maximum age of the result, in milliseconds
@@ -34,8 +35,8 @@ type recentResponse struct {
 	RetryAfter int64             `json:"limited,omitempty"` // milliseconds until the rate limit ends
 }
 
-// Recent returns a resolution of ref that is younger than age, and ensures that its manifest is stored. In a site, one
-// member queries the registry for all. A rate limit results in an [upstream.RateError].
+// Recent returns the digest of tag ref as the registry confirmed it less than age ago, and ensures that its manifest
+// is stored. In a site, one member queries the registry for all. A rate limit results in an [upstream.RateError].
 func (ts *Tags) Recent(ctx context.Context, ref upstream.Ref, age time.Duration) (TagRecord, error) {
 	if last, ok := ts.cachedWithin(ref, age); ok {
 		return last, nil

@@ -72,8 +72,8 @@ func awaitQuery(ctx context.Context, q *queryTask) (image.Descriptor, error) {
 	}
 }
 
-// awaitResponse waits a limited time for q. It returns false if q has no definitive result, so that the caller should
-// try a stale result.
+// awaitResponse waits up to timeout for the registry to answer tag query q. It returns false if the registry is slow
+// or unavailable; the caller should then try the tag's last known digest.
 func (ts *Tags) awaitResponse(ctx context.Context, q *queryTask, timeout time.Duration) bool {
 	late := time.NewTimer(timeout)
 	defer late.Stop()

@@ -10,8 +10,9 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// fallBackToTrusted returns the record on which trusted authors agree, or else a description of the sharers' claims.
-// It returns nothing unless PullConfig.TrustPeople is set.
+// fallBackToTrusted resolves tag ref from the digests that trusted authors signed when they shared it. If they agree
+// on no digest, claims describes what each sharing author signed. Both results are empty unless PullConfig.TrustPeople
+// is set.
 func (ts *Tags) fallBackToTrusted(ref upstream.Ref) (agreed *TagRecord, claims string) {
 	if !ts.pullConfig.TrustPeople {
 		return nil, ""

@@ -17,8 +17,8 @@ const (
 	// unreachableIdleTTL is how long an unreachable registry is probed after the last pull from it. Then the outage is
 	// forgotten, and the next pull tests the registry again.
 	unreachableIdleTTL = 10 * time.Minute
-	// roundsPerOwnProbe makes a node probe the registry itself every this many rounds, in case the leader's route to
-	// the registry is broken.
+	// roundsPerOwnProbe is how often, in retry rounds, a node tests an unreachable registry itself. It otherwise
+	// leaves that to one site member, whose own route to the registry may be broken.
 	roundsPerOwnProbe = 4
 	// maxUnreachable limits the registries tracked as unreachable.
 	maxUnreachable = 128

@@ -38,8 +38,8 @@ type Visibility struct {
 	callbacks []func(Audience)
 }
 
-// blobAccess describes a blob whose access is to be checked. Private manifests and indexes come from neighbours only
-// if the registry is down.
+// blobAccess is the input for deciding whether nearby nodes may be asked for a blob. They are asked for manifests and
+// indexes of private images only while the registry is down.
 type blobAccess struct {
 	blob         image.Descriptor
 	isDocument   bool
@@ -87,13 +87,14 @@ func (o *Visibility) unlessPrivate(g Audience) Audience {
 
 func (o *Visibility) isPrivateNetwork() bool { return o.isPrivate != nil && o.isPrivate() }
 
-// MayQuery reports whether neighbours may be queried for the repository's blobs. An unknown audience allows it,
-// because a query reveals only a digest.
+// MayQuery reports whether nearby nodes may be asked for the repository's blobs. That is allowed even before the
+// repository is known to be public, because a query reveals only a digest.
 func (o *Visibility) MayQuery() bool {
 	return o.current() != AudienceAuthenticated && !o.isPrivateNetwork()
 }
 
-// mayQueryBlob reports whether neighbours may be queried for a blob. It presents a permit to them if necessary.
+// mayQueryBlob reports whether nearby nodes may be asked for the blob in q. If the blob needs a login, it first tells
+// site members that the registry grants this node access.
 func (o *Visibility) mayQueryBlob(ctx context.Context, q blobAccess) bool {
 	if o.authorize == nil || o.isPrivateNetwork() {
 		return o.MayQuery()
@@ -101,7 +102,8 @@ func (o *Visibility) mayQueryBlob(ctx context.Context, q blobAccess) bool {
 	return o.authorize(ctx, q)
 }
 
-// wait waits a limited time for Resolve, and returns the current audience.
+// wait waits up to timeout for the background check of who can download the repository, and returns its result. That
+// is AudienceUnknown if the check has not finished.
 func (o *Visibility) wait(ctx context.Context, timeout time.Duration) Audience {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()

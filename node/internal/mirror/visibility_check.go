@@ -131,7 +131,8 @@ func (p *Puller) pulled() pulledStore {
 	}
 }
 
-// checkPublic requests ref without a login, and records the resulting audience for the repository's pulled images.
+// checkPublic requests ref without a login to learn who can download it. It saves the result for the images pulled
+// from that repository, and returns it.
 func (pl pulledStore) checkPublic(ctx context.Context, u visibilityUpstream, ref upstream.Ref) (Audience, error) {
 	open, err := u.IsOpen(ctx, ref)
 	switch {
@@ -147,8 +148,8 @@ func (pl pulledStore) checkPublic(ctx context.Context, u visibilityUpstream, ref
 	return AudienceAuthenticated, pl.setPublic(ref.Name(), "", AudienceAuthenticated)
 }
 
-// setPublic records the audience of the images pulled under name, or just of image only if that is set. It then shares
-// or unshares their blobs accordingly.
+// setPublic records that the images pulled from repository name can be downloaded by the audience to. If the digest
+// only is not empty, just that image is updated. It then grants or withdraws nearby nodes' access to the blobs.
 func (pl pulledStore) setPublic(name string, only digest.Digest, to Audience) error {
 	open := to != AudienceAuthenticated
 	news := map[string]pulledImage{}
@@ -309,7 +310,8 @@ func (p *Puller) TouchServed() {
 	})
 }
 
-// touch sets an image's record to the current time, because the oldest records of a name are evicted first.
+// touch saves the record of pulled image a with the current time. This delays its eviction, because a repository's
+// oldest records are deleted first.
 func (pl pulledStore) touch(name string, a pulledImage) {
 	a.Checked = pl.clock.Now().UTC()
 	key := ImageKey + name + "@" + a.Root.Digest.String()

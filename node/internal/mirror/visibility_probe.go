@@ -24,9 +24,10 @@ const (
 	maxVisibilityProbes = 10_000
 )
 
-// visibilityProbes rate-limits the probes for upstream blobs that arrived by another route, such as a push of a
-// derived image. Such a blob is shared only after the registry proves that it serves it anonymously. Otherwise an
-// attacker could list a private blob in a public manifest to obtain it from this node.
+// visibilityProbes rate-limits the requests that test whether a registry serves a blob without a login. The test is
+// for blobs that this node got in another way, such as a push of a derived image. Nearby nodes may download such a
+// blob only after it passes. Otherwise an attacker could list a private blob in a public manifest to obtain it from
+// this node.
 type visibilityProbes struct {
 	mu        sync.Mutex                    // makes tryBegin atomic
 	lastProbe *cache.LRU[string, time.Time] // by name and digest

@@ -23,7 +23,7 @@ type Want struct {
 	visibility *Visibility            // decides to whom the blob may be served
 	partial    *transfers.PartialBlob // nil for manifests, which are buffered in memory
 
-	failures     int                      // consecutive stalled neighbours; only the downloader uses this group
+	failures     int                      // peers that stalled in a row; only the downloader uses these fields
 	upstreamDown bool                     // the registry is unreachable
 	corruptPeers []peer.ID                // peers that definitely sent corrupt data
 	misled       []peer.ID                // peers that redirected to one of corruptPeers
@@ -42,8 +42,8 @@ type wantStatus struct {
 	from         peer.ID // the neighbour that is sending the blob
 	ended        bool
 	failed       bool    // the download failed, so any stored copy is not from this registry
-	offset       int64   // bytes already downloaded when the seek began
-	leader       peer.ID // a concurrent seeker that has priority over this node
+	offset       int64   // bytes already downloaded when this node began asking neighbours
+	leader       peer.ID // a peer that also wants the blob and should fetch it from the registry
 	leaderOffset int64
 }
 
@@ -59,8 +59,8 @@ func (s *Site) Want(blob image.Descriptor, open *Visibility, part *transfers.Par
 	return w
 }
 
-// End finishes the Want. If the blob was stored, it becomes available to neighbours once its visibility is known.
-// Until then the Want stays registered, so that neighbours wait instead of going to the registry.
+// End marks the download of the blob as finished. A stored blob is offered to nearby nodes only once the node knows
+// whether it needs a login. Until then w stays registered, so that those nodes wait instead of going to the registry.
 func (w *Want) End() {
 	w.update(func() { w.ended = true })
 	forget := func() {
@@ -135,13 +135,14 @@ func (w *Want) beginSeek(at int64) {
 	w.update(func() { w.wantStatus = wantStatus{state: blobSeeking, offset: at} })
 }
 
-// setSource records that the blob is being downloaded from p. If p is relaying, by is its claimed source.
+// setSource records that the blob is being downloaded from peer p. If p is forwarding another peer's data, by is the
+// peer that p names as its source; otherwise by is "".
 func (w *Want) setSource(p, by peer.ID) {
 	w.update(func() { w.state, w.from, w.origin = blobAbsent, p, cmp.Or(by, p) })
 }
 
-// claimDownload returns the concurrent seeker that has priority. If there is none, it marks this node as downloading
-// from the registry and returns "".
+// claimDownload decides who downloads the blob from the registry when several nearby nodes want it. It returns the
+// peer that has priority over this node. If there is none, it marks this node as the downloader and returns "".
 func (w *Want) claimDownload() (first peer.ID) {
 	w.update(func() {
 		if first = w.leader; first == "" {
@@ -151,8 +152,8 @@ func (w *Want) claimDownload() (first peer.ID) {
 	return first
 }
 
-// onPeerSeek handles neighbour p seeking the same blob from offset at. It makes p the leader if p has priority, and
-// returns this node's state.
+// onPeerSeek answers peer p, which wants the same blob and already has at bytes of it, with this node's download
+// state. If p has priority, it records that p, not this node, is to download the blob from the registry.
 func (w *Want) onPeerSeek(p peer.ID, at int64) seekResponse {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -176,7 +177,8 @@ func (w *Want) hasPriority(p peer.ID, at int64, other peer.ID, otherAt int64) bo
 	return comparePeers(w.blob.Digest, p, other) < 0
 }
 
-// comparePeers orders peers by a hash of their ID and d, so that different blobs get different leaders.
+// comparePeers orders peers by a hash of their ID and blob digest d. The order picks the peer that downloads d from
+// the registry, and hashing d spreads that work across peers.
 func comparePeers(d digest.Digest, a, b peer.ID) int {
 	of := func(p peer.ID) [sha256.Size]byte { return sha256.Sum256([]byte(string(p) + string(d))) }
 	x, y := of(a), of(b)

@@ -51,8 +51,9 @@ func (w *Want) OnVerified() {
 	w.resetSources()
 }
 
-// OnCorrupt assigns blame after data from neighbours proved corrupt. A sole sender that vouched for the data gets a
-// long cooldown. A relay, or one of several senders, may be innocent, and gets the long cooldown only the second time.
+// OnCorrupt penalizes the nearby nodes that sent a blob which failed verification. A sole sender that named no other
+// source is avoided for a long time. A node that only forwarded the data, or was one of several senders, may be
+// innocent. It gets that penalty only the second time.
 func (w *Want) OnCorrupt() {
 	health := w.site.health
 	for p, g := range w.sources {
@@ -94,8 +95,9 @@ func (w *Want) candidates() []peer.ID {
 	return slices.DeleteFunc(all, func(p peer.ID) bool { return w.failedPeers[p] })
 }
 
-// isMisled reports whether p redirected to a peer that sent this node corrupt data. It is true at most once per
-// neighbour. p deserves another try: it will detect the corruption too, and may then download from the registry.
+// isMisled reports whether names, the peers to which p redirected this node, include one that sent corrupt data. If
+// so, p is worth asking again: it will detect the corruption too, and may then download from the registry. It returns
+// true at most once for each p.
 func (w *Want) isMisled(p peer.ID, names []peer.ID) bool {
 	if slices.Contains(w.misled, p) || !slices.ContainsFunc(names, func(named peer.ID) bool { return slices.Contains(w.corruptPeers, named) }) {
 		return false

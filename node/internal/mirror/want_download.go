@@ -20,8 +20,8 @@ const (
 	// minIdleTimeout is the minimum time to wait for data from a neighbour. The neighbour may be waiting for the
 	// registry's first byte, and a shorter timeout would send several nodes to the registry.
 	minIdleTimeout = 3 * time.Second
-	// relayGrace is the extra idle time for a relaying neighbour, which needs it to time out its own source and find
-	// another.
+	// relayGrace is added to the idle timeout when the sending peer is itself still downloading the blob. It gives
+	// that peer time to give up on a stalled source and find another.
 	relayGrace = time.Second
 	// minProgressBytes is how much a neighbour must send per idle timeout to not count as stalled.
 	minProgressBytes = 64 << 10
@@ -61,8 +61,8 @@ type rateMeter struct {
 	rate        int64     // bytes per second in the last interval; 0 if unknown
 }
 
-// measure updates the rate once the interval over has passed. Callers pass the idle timeout, so that a shorter pause
-// does not make a neighbour look slow.
+// measure recomputes the download rate if the duration over has passed since the last sample. Callers pass the idle
+// timeout as over, so that a shorter pause does not make the sender look slow.
 func (p *rateMeter) measure(now time.Time, over time.Duration) {
 	if took := now.Sub(p.sampleTime); took >= over {
 		p.rate = max(1, int64(float64(p.received-p.sampleBytes)/took.Seconds()))

@@ -43,7 +43,7 @@ func (w *Want) OpenFromNeighbour(ctx context.Context, at int64) *NeighbourReader
 	return nil
 }
 
-// seekResult is a neighbour's response to a seek request.
+// seekResult is a nearby node's answer to the question whether it has a blob.
 type seekResult struct {
 	peer peer.ID
 	seekResponse
@@ -75,7 +75,8 @@ func (w *Want) seek(ctx context.Context, neighbours []peer.ID, at int64) []peer.
 	return downloading
 }
 
-// querySeek sends a seek request to p. A timeout or an invalid response puts p in a cooldown.
+// querySeek asks peer p whether it has a blob; question is the encoded seekRequest. After a timeout or an invalid
+// response, p is skipped for a while.
 func (s *Site) querySeek(ctx context.Context, p peer.ID, question []byte) seekResponse {
 	b, err := s.deps.Net.Request(ctx, p, peers.OpSeek, question)
 	if err == nil {

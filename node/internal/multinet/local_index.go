@@ -33,7 +33,8 @@ type LocalIndex struct {
 	Talk      *talk.Talk
 }
 
-// Image implements [Index].
+// Image returns what this network knows locally about the image id, which is a digest, a digest prefix or a magnet
+// link.
 func (x LocalIndex) Image(ctx context.Context, id string) (p Presence, err error) {
 	if p.Listed, err = x.Collector.HasImage(ctx, id); err != nil {
 		return p, err
@@ -78,7 +79,7 @@ func (x LocalIndex) addDigest(p *Presence, d digest.Digest) error {
 	return err
 }
 
-// HasAuthor implements [Index].
+// HasAuthor reports whether this network knows the author with the given full or short ID.
 func (x LocalIndex) HasAuthor(ctx context.Context, id string) (bool, error) {
 	if author, err := ledger.ParseAuthorID(id); err == nil {
 		_, err := x.Ledger.Head(author)
@@ -88,19 +89,21 @@ func (x LocalIndex) HasAuthor(ctx context.Context, id string) (bool, error) {
 	return len(matches) > 0, ignoreUnknown(err)
 }
 
-// HasThread implements [Index].
+// HasThread reports whether this network knows the discussion thread with the given ID.
 func (x LocalIndex) HasThread(ctx context.Context, id string) (bool, error) {
 	_, err := x.Talk.Threads(ctx, talk.Request{Thread: id})
 	return err == nil, ignoreUnknown(err)
 }
 
-// Unreleased implements [Index].
+// Unreleased returns the digest of the image that was pushed to the local registry as name but not published, or "" if
+// there is none.
 func (x LocalIndex) Unreleased(ctx context.Context, name string) (digest.Digest, error) {
 	d, err := x.Signer.Unreleased(ctx, name, x.Pushed)
 	return d, ignoreUnknown(err)
 }
 
-// ignoreUnknown drops the errors of unknown and malformed names. The request that follows a lookup reports them.
+// ignoreUnknown returns nil if err means that an image name is unknown or malformed, and err otherwise. Such errors
+// are left for the user's actual request to report, after its network has been chosen.
 func ignoreUnknown(err error) error {
 	if errdefs.IsNoRelease(err) {
 		return nil

@@ -13,7 +13,8 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// A Purpose is what the caller will do with a target. It decides between networks that all know an image.
+// A Purpose is what the caller will do with the image or ID that it looks up. [Locate] uses it to choose among several
+// networks that know the same image.
 type Purpose string
 
 // The purposes of a lookup.
@@ -95,9 +96,9 @@ func isAuthorID(s string) bool {
 	return isShort || err == nil
 }
 
-// locatePushed finds the network of an image that was pushed as name to the open network's local registry, but may
-// have been published in a private network. A push alone discloses nothing. The name may mean another image in that
-// network, so the result uses the digest.
+// locatePushed finds the network of an image that was pushed as name to the local registry of the open network.
+// Pushing does not make an image public, so the user may have published it in a private network. The result then
+// identifies the image by digest, because name may mean another image there.
 func (l locator) locatePushed(ctx context.Context, name string) (Location, error) {
 	d, err := l.fallback.Index.Unreleased(ctx, name)
 	if d == "" || err != nil {
@@ -150,7 +151,8 @@ func (l locator) locateImage(ctx context.Context, id string) (Location, error) {
 	return Location{Network: names[i], Also: slices.Concat(names[:i], names[i+1:])}, nil
 }
 
-// locateID finds an author or a thread. Each exists in one network, so two matches are different things.
+// locateID returns the network that has the author or discussion thread id; has tests one network. An author or thread
+// exists in only one network, so id is ambiguous if two networks match.
 func (l locator) locateID(id string, has func(Index) (bool, error)) (Location, error) {
 	names, err := l.best(func(n Network) (rank, error) {
 		if ok, err := has(n.Index); !ok {

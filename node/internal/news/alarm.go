@@ -10,15 +10,17 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// alarmCache holds the last result of [News.RevokedRunning], for a time proportional to its cost.
+// alarmCache caches the result of [News.RevokedRunning]. The longer the result took to compute, the longer it is
+// cached.
 type alarmCache struct {
 	mu      sync.Mutex
 	items   []Item
 	expires time.Time
 }
 
-// RevokedRunning returns an item for each revoked image that a container runs. It does not use the scan for news, so
-// it also reports images whose news is muted, read, turned off, or replaced by that of a frozen log.
+// RevokedRunning returns a notification for each revoked image that a container is running. Unlike the regular news
+// list, it hides nothing. It includes images whose notifications are muted, read, turned off, or replaced by a
+// notification that the author's log is frozen.
 func (n *News) RevokedRunning(ctx context.Context) ([]Item, error) {
 	c := &n.alarms
 	c.mu.Lock()
@@ -87,7 +89,8 @@ func (n *News) runningInventory(ctx context.Context) (inventory, error) {
 	return b.inventory, ctx.Err()
 }
 
-// InNetwork returns an item of a secondary network with the names and the command that work outside that network.
+// InNetwork adapts notification i from the named network for display outside that network. It prefixes the image names
+// with "network/" and adds --network to the suggested command.
 func InNetwork(i Item, network string) Item {
 	i.Ref = network + "/" + i.Ref
 	if i.Newer != "" {

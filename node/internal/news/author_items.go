@@ -16,7 +16,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/images"
 )
 
-// authorItem returns the most urgent item for an author's repository, or nil if there is none.
+// authorItem returns the most urgent notification about list, the local images of an author's repository repo. It
+// returns nil if there is nothing to report.
 func (n *News) authorItem(ctx context.Context, repo images.Repo, list []*localImage) (*Item, error) {
 	var revoked, retagged []imageStatus
 	for _, h := range list {
@@ -64,8 +65,8 @@ type imageStatus struct {
 	current       *index.Record // the tag's valid release, if it is now another image
 }
 
-// replacement returns the tag to use instead of a revoked image: its own if that was released again, or else the
-// newest version in tags. It is empty if there is neither.
+// replacement returns the tag to recommend instead of a revoked image. That is the same tag if the author has
+// published a new image under it, or else the newest version in tags. It returns "" if there is neither.
 func (s imageStatus) replacement(tags []string) string {
 	if s.current != nil {
 		return s.image.tag
@@ -93,8 +94,8 @@ func (n *News) statusOf(ctx context.Context, repo images.Repo, h *localImage) (s
 	return s, err
 }
 
-// revokedReason returns why the author revoked an image in repo, or "" if a release of it is still valid. If it was
-// ever released under its tag, releases under other tags do not count.
+// revokedReason returns why the author of repo revoked local image h, or "" if one of h's releases is still valid. If
+// h was ever published under h.tag, only the releases under that tag are considered.
 func (n *News) revokedReason(ctx context.Context, repo images.Repo, h *localImage) (string, error) {
 	var releases, tagged []index.Record
 	for _, root := range h.roots {
@@ -191,8 +192,8 @@ func revocationReason(why string) string {
 
 func fetchCommand(ref string) string { return "dockchain fetch " + ref + " --load" }
 
-// newerItem returns an item for the newest version that follows a running image or, if none is running, the newest
-// local image. It returns nil if there is no such version.
+// newerItem returns a notification that tags contains a newer version of a local image in list, or nil if it does not.
+// It compares with the running images or, if none is running, with the newest local ones.
 func (n *News) newerItem(ctx context.Context, repo images.Repo, list []*localImage, tags []string) (*Item, error) {
 	for at, h := range list {
 		if at > 0 && len(h.containers) == 0 && (len(list[0].containers) > 0 || !isFirstOfKind(list[:at], h)) {
@@ -217,8 +218,8 @@ func (n *News) newerItem(ctx context.Context, repo images.Repo, list []*localIma
 	return nil, nil
 }
 
-// isFirstOfKind reports whether h's tag is a version, and no image in before has a version of the same kind (see
-// version.kind).
+// isFirstOfKind reports whether h's tag is a version number, and no image in before has a version of the same variant.
+// For example, 1.2-alpine and 1.2 are different variants.
 func isFirstOfKind(before []*localImage, h *localImage) bool {
 	v, ok := parseVersion(h.tag)
 	return ok && !slices.ContainsFunc(before, func(b *localImage) bool {
@@ -248,8 +249,8 @@ func (n *News) newerThan(repo images.Repo, h *localImage, rec index.Record) *Ite
 	return i
 }
 
-// retaggedItem returns the item for a tag that its author released again. The kind is Newer if the local image was
-// revoked, and Moved otherwise.
+// retaggedItem returns a notification that the author has published another image under a local image's tag. Its kind
+// is Newer if the local image was revoked, and Moved otherwise.
 func (n *News) retaggedItem(repo images.Repo, s imageStatus) *Item {
 	ref := n.refOf(repo, s.image.tag)
 	i := &Item{

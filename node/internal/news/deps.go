@@ -40,7 +40,8 @@ type Deps struct {
 	Tags func(author ledger.AuthorID, repo, after string, limit int) ([]ledger.Tag, error)
 	// FrozenReason returns why an author's log is frozen, or "" if it is not.
 	FrozenReason func(ledger.AuthorID) (string, error)
-	// Standing returns the standing of a repository and of all its author's images. Either may be nil.
+	// Standing returns the reputation, based on run reports, of one repository and of all its author's images. Either
+	// may be nil.
 	Standing func(author ledger.AuthorID, repo string) (image, all *runs.Standing)
 	// Fetched returns the infohashes of local images by name, AUTHOR-ID/REPO:TAG.
 	Fetched func() (map[string]string, error)

@@ -25,8 +25,8 @@ type endpoint struct {
 	next   uint64 // number of the next item to send
 }
 
-// openEndpoints loads each endpoint's cursor and deletes those of endpoints that are no longer configured. A new
-// endpoint starts at the next item, or at the first if FromStart is set.
+// openEndpoints loads, for each webhook, the number of the next notification to send. It deletes the saved numbers of
+// webhooks that are no longer configured. A new webhook gets only future notifications, unless its FromStart is set.
 func (n *News) openEndpoints() error {
 	names := map[string]bool{}
 	for _, e := range n.cfg.Endpoints {
@@ -62,7 +62,8 @@ func (n *News) saveCursor(e *endpoint) {
 	}
 }
 
-// deliver sends each item to e once, until ctx is done. It skips items that are read or obsolete by their turn.
+// deliver sends each notification to webhook e once, until ctx is done. It skips those that the user has read, or that
+// no longer apply, by the time they would be sent.
 func (n *News) deliver(ctx context.Context, e *endpoint) {
 	defer e.sender.Close()
 	for ctx.Err() == nil {
@@ -122,7 +123,7 @@ func (k *stateStore) setCursor(name string, next uint64) error {
 	return k.bucket.Update(func(tx kv.Txn) error { return tx.Set(cursorKey+name, strconv.AppendUint(nil, next, 10)) })
 }
 
-// pruneCursors deletes the cursors of all endpoints except the given ones.
+// pruneCursors deletes the saved delivery position of every webhook whose name is not in but.
 func (k *stateStore) pruneCursors(but map[string]bool) error {
 	var gone []string
 	err := k.bucket.View(func(tx kv.Txn) error {

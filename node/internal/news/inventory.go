@@ -51,7 +51,7 @@ type inventoryBuilder struct {
 	inventory inventory
 	named     map[string]string // infohashes of fetched images, by AUTHOR-ID/REPO:TAG
 	since     time.Time
-	prefix    string // see Sources.Prefix
+	prefix    string // network name that precedes repositories; "" in the primary network
 }
 
 func (n *News) newInventoryBuilder() (*inventoryBuilder, error) {
@@ -69,7 +69,8 @@ func (n *News) newInventoryBuilder() (*inventoryBuilder, error) {
 	}, nil
 }
 
-// buildInventory returns the images that the news covers.
+// buildInventory returns the local images to check for revocations and updates: those that are running, in Docker,
+// pinned, or recently fetched or pulled.
 func (n *News) buildInventory(ctx context.Context) (inventory, error) {
 	b, err := n.newInventoryBuilder()
 	if err != nil {
@@ -181,8 +182,9 @@ func (b *inventoryBuilder) addDocker(ctx context.Context, list []DockerImage) {
 	}
 }
 
-// addImage adds an image by its digests, or by its name if nobody released them. It adds an image of another
-// registry only if the image is known to come from there, because polling discloses the name to that registry.
+// addImage adds a local image to the inventory. It identifies the image by its digests, or by its name if no author
+// published those digests. It adds an image of another registry only if the image is known to come from there, because
+// polling for updates discloses the name to that registry.
 func (b *inventoryBuilder) addImage(
 	ctx context.Context, name string, runs []string, isUpstream bool, digests ...digest.Digest,
 ) {
@@ -206,8 +208,8 @@ func (b *inventoryBuilder) addImage(
 	}
 }
 
-// isInNetwork reports whether a client's image name can refer to this network. A secondary network requires its
-// prefix.
+// isInNetwork reports whether a client's image name can refer to this dockchain network. Except in the node's primary
+// network, the repository must be prefixed with the network's name.
 func (b *inventoryBuilder) isInNetwork(name string) bool {
 	if b.isOwnRegistry(name) {
 		_, name, _ = strings.Cut(name, "/")

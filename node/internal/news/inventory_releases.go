@@ -41,7 +41,8 @@ func (b *inventoryBuilder) findRelease(
 	return repo, localImage{tag: best.Tag, roots: []digest.Digest{best.Digest}}, rank > 0
 }
 
-// rank returns how likely it is that the user means rec by t. Zero rules rec out.
+// rank scores how likely it is that a local image named t came from release rec. Higher is more likely, and zero rules
+// rec out.
 func (b *inventoryBuilder) rank(rec index.Record, t authorlog.Target, isUpstream bool) int {
 	name, ref := t.Text, rec.Repo+":"+rec.Tag
 	sameRepo := t.Author == rec.Author && t.Ref.Repo == rec.Repo

@@ -59,8 +59,8 @@ func (n *News) items() []Item {
 	return slices.Clone(n.current)
 }
 
-// Counts returns the counts of the last scan and the revoked images that run, or nil if there are none. Only offline
-// does it wait for a scan.
+// Counts returns the numbers of unread notifications and the revoked images that are running, or nil if there are
+// none. An online node answers from its last scan of the local images. An offline node scans first.
 func (n *News) Counts(ctx context.Context) (*Counts, error) {
 	n.mu.Lock()
 	looked := n.current != nil

@@ -54,9 +54,11 @@ type Sources struct {
 	Grown func() <-chan struct{}
 	// Docker lists the images in the local Docker. It is nil if there is no Docker.
 	Docker func(context.Context) ([]DockerImage, error)
-	// Prefix is the name of a secondary network, which clients put before its repositories. It is empty in the first.
+	// Prefix is the network name that clients put before repository names in this network. It is empty for the node's
+	// primary network.
 	Prefix string
-	// Sending identifies this node to endpoints. Its Endpoints are those of Config.
+	// Sending configures webhook delivery, including how this node identifies itself. Its list of webhooks is taken
+	// from Config.Endpoints.
 	Sending forward.Config
 }
 
@@ -138,8 +140,8 @@ const (
 	scanInterval = time.Minute
 	// scanDebounce is how long a scan waits for further changes.
 	scanDebounce = 200 * time.Millisecond
-	// cacheTTLFactor is how long a scan's result is reused, as a multiple of the scan's duration. It limits scans
-	// to a twentieth of a core on a machine whose containers change constantly.
+	// cacheTTLFactor is how long a scan's result is reused, as a multiple of the scan's duration. With 19 parts of
+	// rest to 1 of work, scans use at most 5% of a core even if containers change constantly.
 	cacheTTLFactor = 19
 )
 

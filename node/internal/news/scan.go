@@ -12,7 +12,8 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// findItems returns the items for all repositories, most urgent first. It reuses findings that are not stale.
+// findItems returns the notifications for the local images in have, most urgent first. It may reuse a repository's
+// cached result unless the repository is in stale.
 func (n *News) findItems(ctx context.Context, have inventory, stale map[images.Repo]bool) (now []Item, err error) {
 	now = []Item{}
 	found := make(map[images.Repo]finding, len(have))
@@ -91,7 +92,8 @@ func urgentFirst(a, b Item) int {
 	)
 }
 
-// addFrozen adds the images of repo to the single item about their author's frozen log.
+// addFrozen adds list, the local images of repo, to the notification that their author's log is frozen (no longer
+// accepted) for the reason why. frozen holds one such notification per author.
 func (n *News) addFrozen(frozen map[ledger.AuthorID]*Item, repo images.Repo, list []*localImage, why string) {
 	i := frozen[repo.Author]
 	if i == nil || len(i.RunsAs) == 0 && len(list[0].containers) > 0 {

@@ -25,7 +25,8 @@ const (
 	budgetKey = "news/asked"
 )
 
-// maxRecords is the number of records above which old records without a current item are pruned.
+// maxRecords is how many records of past notifications are kept before pruning starts. Records of notifications that
+// still apply are never pruned.
 const maxRecords = 20_000
 
 // record is the stored state of the last item reported for a repository or author.
@@ -43,8 +44,8 @@ func decodeRecord(b []byte) (r record, err error) {
 	return r, err
 }
 
-// cooldownOf returns the minimum time between two items of one kind about the same subject. An author who releases
-// every minute causes only one item a day.
+// cooldownOf returns the minimum time between two notifications of the given kind about one repository or author. It
+// keeps an author who publishes every minute from causing more than one notification a day.
 func cooldownOf(kind string) time.Duration {
 	if kind == Revoked || kind == Frozen {
 		return 10 * time.Minute

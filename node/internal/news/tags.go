@@ -130,8 +130,8 @@ func (n *News) movedItem(repo images.Repo, list []*localImage) *Item {
 	return nil
 }
 
-// currentDigest returns the last known digest of an upstream tag, or "". After a restart it falls back to the last
-// reported item.
+// currentDigest returns the last known digest of a tag in another registry, or "". A restart empties the tag cache, so
+// it then uses the digest saved with the last notification about repo.
 func (n *News) currentDigest(repo images.Repo, tag string) digest.Digest {
 	if a, ok := n.cachedTag(repo.String() + ":" + tag); ok && a.digest != "" {
 		return a.digest

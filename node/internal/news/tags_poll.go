@@ -118,7 +118,8 @@ func (n *News) tagsToPoll(ctx context.Context) (all []polledTag) {
 	return all
 }
 
-// queryTag resolves a tag through the site's leader for it, and falls back to the registry.
+// queryTag returns the current digest of tag ref. It asks the member that queries the registry for the whole site, and
+// falls back to querying the registry itself.
 func (n *News) queryTag(ctx context.Context, ref upstream.Ref) (digest.Digest, error) {
 	if p := n.deps.Site.Leader(ctx, ref); p != "" {
 		asking, cancel := context.WithTimeout(ctx, queryTimeout+time.Second)

@@ -166,8 +166,8 @@ func (v version) isUpgradeOf(w version) bool {
 	return v.kind == w.kind && (v.stage == finalStage || w.stage != finalStage) && v.compare(w) > 0
 }
 
-// newest returns the highest of tags that is an upgrade of the tag than, or "". Among equals such as 2 and 2.0, it
-// prefers the one with the same number of components as that tag.
+// newest returns the highest version in tags that is newer than the version given as than, or "". If several are
+// equal, such as 2 and 2.0, it prefers the one with as many components as the given version.
 func newest(than string, tags []string) string {
 	mine, ok := parseVersion(than)
 	if !ok {

@@ -8,7 +8,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/images"
 )
 
-// A watchList tracks which local repositories new log entries affect. Other entries cost only a map lookup.
+// A watchList records which repositories with local images have new entries in their authors' logs. An entry about any
+// other repository costs only a map lookup.
 type watchList struct {
 	changed chan struct{} // signalled when a repository becomes stale
 
@@ -21,7 +22,7 @@ func newWatchList() *watchList {
 	return &watchList{changed: make(chan struct{}, 1), stale: map[images.Repo]bool{}}
 }
 
-// onEntries marks the repositories that entries affect as stale.
+// onEntries marks the watched repositories that the new log entries affect, so that the next scan rechecks them.
 func (w *watchList) onEntries(entries []*ledger.Entry) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -67,7 +68,7 @@ func (w *watchList) set(have inventory) {
 	w.byAuthor = of
 }
 
-// drainStale returns the stale repositories and clears the set.
+// drainStale returns the repositories that have had new log entries since the previous call, and clears that set.
 func (w *watchList) drainStale() map[images.Repo]bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -122,8 +122,8 @@ func (l *MemLogs) NameOf(id ledger.AuthorID) string {
 	return string(id)
 }
 
-// FetchLog reports that no peer has another log.
+// FetchLog is a stub that downloads nothing and returns false, as if no peer had the author's log.
 func (*MemLogs) FetchLog(context.Context, ledger.AuthorID) bool { return false }
 
-// Refresh reports that the log is complete.
+// Refresh is a stub that always reports the author's log as up to date.
 func (*MemLogs) Refresh(context.Context, ledger.AuthorID) (bool, error) { return true, nil }

@@ -15,7 +15,8 @@ import (
 const (
 	// MaxParallelQueries bounds the peers asked at once.
 	MaxParallelQueries = 8
-	// MaxConnectedQueries bounds the connected peers asked besides the DHT's providers.
+	// MaxConnectedQueries limits how many already connected peers a search asks, in addition to the peers that it
+	// finds in the DHT.
 	MaxConnectedQueries = 16
 	// QueryTimeout is the timeout of one request to a peer.
 	QueryTimeout = 10 * time.Second

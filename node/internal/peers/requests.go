@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	// AnnounceWait is how long publishing waits for its announcement. The rest continues in the background, and is
-	// repeated at each start.
+	// AnnounceWait is how long publishing waits for the image to be announced to the network. After that, announcing
+	// continues in the background. It is repeated each time the node starts.
 	AnnounceWait = 10 * time.Second
 )
 

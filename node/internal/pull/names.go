@@ -8,9 +8,9 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// resolve runs try. For an interactive request whose target starts with a domain that hosts no registry, it also looks
-// up the author who claims the domain. The missing registry often shows only when try fails, so try may run a second
-// time, with all its checks.
+// resolve calls try, which performs a pull or fetch, and returns its result. An image name may begin with a domain
+// that belongs to a dockchain author and hosts no registry. For interactive requests, resolve looks up that author.
+// Often only a failure of try reveals that there is no registry, so try may run a second time, with all its checks.
 func resolve[T any](
 	ctx context.Context, domains Domains, target string, opts Options, try func() (T, error),
 ) (got T, err error) {

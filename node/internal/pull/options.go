@@ -8,7 +8,8 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// Options describe the caller of a pull or fetch. The zero value applies the user's rules and contacts no domain.
+// Options control one pull or fetch. The zero value applies the user's trust rules, and does not look up which author
+// owns a domain in the image name.
 type Options struct {
 	// Interactive marks a request that a user waits for. An unknown domain in the name is looked up at once, and a
 	// fetch fails before the download if the image could not be loaded afterwards.
@@ -35,8 +36,8 @@ func (o Options) notifyFetched(got images.Fetched) {
 type Blob struct {
 	Name   string // the repository: "alice/app" or "quay.io/org/app"
 	Digest digest.Digest
-	// Resolved says that Name comes from authorlog.RepoName and is not parsed again. For a magnet link, such a
-	// name is not a valid reference.
+	// Resolved means that Name is already the output of authorlog.RepoName and must not be parsed again. Parsing would
+	// fail for an image that was requested by magnet link.
 	Resolved bool
 	// Peek keeps the read of a released image from counting as a pull.
 	Peek bool

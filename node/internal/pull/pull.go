@@ -48,10 +48,11 @@ func (s *Service) pull(ctx context.Context, req transfers.PullRequest, opts Opti
 	return s.deps.Releases.PullReleased(ctx, req)
 }
 
-// Open opens a blob of an image that was pulled by the same name, or of an accepted local image. It refuses a blocked
-// name even if another image has the same blob. Reads fail once ctx is done.
+// Open opens a blob for reading. The blob must belong to an image that was pulled from repository blob.Name, or to a
+// local image that passed validation. Open fails if that repository is on the blocklist, even if another image has the
+// same blob. Reads fail once ctx is done.
 //
-// Open never looks up a domain: the pull of the manifest has done that.
+// Open never looks up which author owns a domain in the name: the pull of the manifest has done that.
 func (s *Service) Open(ctx context.Context, blob Blob, opts Options) (transfers.Content, error) {
 	if b := s.BlockOf(blob.Name, blob.Digest); b != nil {
 		return nil, b.Refusal(blob.Name)

@@ -13,13 +13,13 @@ import (
 type Exemption int
 
 const (
-	// StoreOnly is for pins, follows and replicas. They store and seed an image without using it. The rules apply
-	// when a client pulls it or the node loads it.
+	// StoreOnly skips the trust rules for images that are only stored and seeded: pinned or followed images, and
+	// replicas kept for peers. The rules still apply when a client pulls the image or the node loads it into Docker.
 	StoreOnly Exemption = iota + 1
 	// InspectOnly is for verify and diff. Users run them to decide whether to trust an image.
 	InspectOnly
-	// AlreadyApproved is for the rest of a lazy pull. The rules accepted its manifest, and a running container may
-	// be waiting for the layers.
+	// AlreadyApproved skips the trust rules when downloading the remaining layers of a lazily pulled image. The rules
+	// have accepted its manifest, and a running container may be waiting for the layers.
 	AlreadyApproved
 )
 

@@ -40,7 +40,8 @@ type Catalog interface {
 
 // Domains finds the authors of claimed domains. It is implemented by claims.Names.
 type Domains interface {
-	// WithDomainLookup calls use, and looks up target's domain if that has no registry. It may call use twice.
+	// WithDomainLookup calls use. If the image name target begins with a domain that hosts no registry, it looks up
+	// the author who owns the domain, and may then call use a second time.
 	WithDomainLookup(ctx context.Context, target string, use func() error) error
 }
 

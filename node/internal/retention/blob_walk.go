@@ -12,9 +12,10 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// WalkBlobs calls visit with the digest and size of root and of each blob that it refers to, stored or not. A missing
-// or invalid manifest refers to nothing. An unreadable one is an error, because its blobs must not be collected.
-// A damaged one that was set aside refers to the stored blobs whose digests it still shows.
+// WalkBlobs calls visit with the digest and size of manifest or index root, and of each blob that it references,
+// stored or not. It does not descend into a missing or invalid manifest. A read error fails the walk, so that the
+// manifest's blobs are not garbage collected. For a manifest that was quarantined as damaged, it visits the stored
+// blobs whose digests are still legible in the file.
 func (pn *Pinner) WalkBlobs(root digest.Digest, visit func(d digest.Digest, size int64)) error {
 	seen := map[digest.Digest]bool{}
 	var walk func(d digest.Digest, size int64, depth int) error
@@ -72,7 +73,8 @@ func (pn *Pinner) WalkBlobs(root digest.Digest, visit func(d digest.Digest, size
 
 var digestPattern = lazyregexp.New(`sha256:[0-9a-f]{64}|sha512:[0-9a-f]{128}`)
 
-// salvageReferences returns the stored blobs that the set-aside file of manifest d names. They may be the last copies.
+// salvageReferences scans the quarantined, damaged copy of manifest d for digests, and returns those of stored blobs.
+// They must be kept, because no other node may have them.
 func (pn *Pinner) salvageReferences(d digest.Digest) (stored []digest.Digest) {
 	f, err := os.Open(pn.deps.Blobs.Partial(d))
 	if err != nil {

@@ -191,8 +191,9 @@ func (c *collection) cutoff(d time.Duration) time.Time {
 	return c.began.Add(-d)
 }
 
-// uploadCutoff returns the time since which an upload must have been idle to be deleted. An active upload is idle
-// between chunks, so it gets the settle time too, unless the request sets a grace period.
+// uploadCutoff returns the time before which an unfinished upload must have been last active to be deleted. It starts
+// from before, the cutoff for unused files. Unless the request sets a grace period, it also spares very recent
+// uploads, which may only be pausing between chunks.
 func (c *collection) uploadCutoff(before time.Time) time.Time {
 	if c.req.Grace != nil {
 		return before
@@ -220,7 +221,8 @@ func (c *collection) target() (bytes int64, overLimit bool) {
 	return max(bytes, 0), bytes < used
 }
 
-// dropStale deletes the records of incomplete, unprotected images. They can be fetched again.
+// dropStale deletes the records of images that have lost files and are not exempt from eviction. They can be fetched
+// again.
 func (c *collection) dropStale(s *liveSet) {
 	for _, rec := range s.stale {
 		if !c.gc.deps.Blobs.IsIdle(rec.Root.Digest, c.began) {

@@ -21,7 +21,7 @@ import (
 
 const (
 	maxReason = 500 // characters
-	// maxParts limits the files listed in a block, so that its record fits in one transaction.
+	// maxParts limits the files listed in one blocklist entry, so that the entry fits in one database transaction.
 	maxParts = 16_000
 )
 
@@ -32,10 +32,11 @@ type BlockRequest struct {
 	Reason string `json:"reason"` // one line of at most 500 characters, which guests can read
 }
 
-// BlockRecords returns all blocks, newest first.
+// BlockRecords returns all blocklist entries, newest first.
 func (gc *Collector) BlockRecords() []authorlog.BlockRecord { return gc.deps.Blocks.All() }
 
-// Block stops the node from serving and fetching the target. When it returns, the swarm has dropped it too.
+// Block adds req.Target to the blocklist, so that the node neither serves nor fetches it. BitTorrent seeding of it has
+// stopped when Block returns.
 func (gc *Collector) Block(ctx context.Context, req BlockRequest) (authorlog.Block, error) {
 	reason := strings.Join(strings.Fields(req.Reason), " ")
 	isHidden := func(r rune) bool { return unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) }
@@ -55,7 +56,8 @@ func (gc *Collector) Block(ctx context.Context, req BlockRequest) (authorlog.Blo
 	return r.Block, nil
 }
 
-// AdoptBlock applies a block that was made in another network to the files that this one has.
+// AdoptBlock copies blocklist entry r from another of the node's networks, and applies it to the files stored in this
+// network.
 func (gc *Collector) AdoptBlock(ctx context.Context, r authorlog.BlockRecord) (err error) {
 	r.Parts = nil
 	if root, ok := image.MeantDigest(r.ID); ok {
@@ -78,7 +80,8 @@ func (gc *Collector) saveBlock(ctx context.Context, r authorlog.BlockRecord) err
 	return nil
 }
 
-// Unblock removes the block that is listed as target, or else the one that Block would create for target.
+// Unblock removes and returns a blocklist entry. target is either the entry's listed name, or an image, repository or
+// author as [Collector.Block] accepts it.
 func (gc *Collector) Unblock(ctx context.Context, target string) (authorlog.Block, error) {
 	all := gc.deps.Blocks.All()
 	target = typed.Word(target)
@@ -106,7 +109,8 @@ func (gc *Collector) Unblock(ctx context.Context, target string) (authorlog.Bloc
 	return all[i].Block, nil
 }
 
-// resolveBlock returns the block that text describes. A name without a tag means the whole repository.
+// resolveBlock builds the blocklist entry for the image, repository or author named by text. A name without a tag
+// means the whole repository.
 func (gc *Collector) resolveBlock(ctx context.Context, text string) (r authorlog.BlockRecord, err error) {
 	text = strings.TrimSuffix(text, "/*")
 	_, isDigest := image.BareDigest(text)

@@ -21,7 +21,7 @@ type RevokedImage struct {
 // maxRevoked bounds the result of [Collector.Revoked].
 const maxRevoked = 100
 
-// revokedCache caches the revoked images, for a time proportional to the cost of listing them.
+// revokedCache caches the list of revoked local images. The longer the list took to build, the longer it is cached.
 type revokedCache struct {
 	mu      sync.Mutex
 	all     []RevokedImage

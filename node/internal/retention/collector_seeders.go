@@ -11,13 +11,13 @@ import (
 )
 
 const (
-	// unpinnedCountsPerRound is how many evictable images have their holders counted in each round when the quota is
-	// nearly full. The least recently used come first.
+	// unpinnedCountsPerRound limits the unpinned images for which one replication pass counts the copies on other
+	// nodes. They are counted only when the disk quota is nearly full, least recently used first.
 	unpinnedCountsPerRound = 16
 )
 
-// runReplication maintains pinned images until ctx is done. It repairs them and counts their holders. Images with too
-// few are checked more often, announced again and offered to peers.
+// runReplication keeps pinned images available until ctx is done. It downloads their missing files and counts the
+// nodes that have them. An image with too few copies is checked more often, announced again and offered to peers.
 func (gc *Collector) runReplication(ctx context.Context) {
 	cfg := gc.deps.PinState.Cfg
 	tries := map[metainfo.Infohash]int{}
@@ -52,7 +52,8 @@ func (gc *Collector) runReplication(ctx context.Context) {
 	}
 }
 
-// countUnpinned counts the holders of the next images to be evicted, if space is nearly exhausted.
+// countUnpinned counts how many other nodes have each of the images that would be evicted next. It does so only when
+// space is nearly exhausted.
 func (gc *Collector) countUnpinned(ctx context.Context) {
 	u := gc.deps.Blobs.Usage()
 	if (u.Quota == 0 || u.Used() < u.Quota/10*8) && (u.Free == 0 || u.Free > 2*u.KeepFree) {

@@ -53,13 +53,14 @@ type Donor struct {
 	donations map[metainfo.Infohash]donation
 }
 
-// NewDonor returns a Donor with the donations saved in deps.Records.
+// NewDonor returns a Donor. It loads the list of images already stored in donated disk space from deps.Records.
 func NewDonor(deps DonorDeps, log *slog.Logger) (*Donor, error) {
 	d := &Donor{deps: deps, log: log, donations: map[metainfo.Infohash]donation{}}
 	return d, d.load()
 }
 
-// Run fills the donated space until ctx is done. If none is configured, it drops all donations and returns.
+// Run fills the disk space that the user donates with rare shared images, until ctx is done. If the user donates no
+// space, Run gives up the images stored earlier and returns.
 func (d *Donor) Run(ctx context.Context) {
 	for {
 		d.prune(ctx)

@@ -11,15 +11,17 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// Authors and holders are cheap to forge, so a large number of them earns an image nothing. An image without a
-// trusted sharer needs two authors, and holders in two subnets. It is charged to them, and each has a quota.
+// These limits protect donated disk space from abuse. Author and peer identities are cheap to forge, so having many
+// gives an image no priority. An image that no trusted author shares must be shared by two authors and seeded from two
+// subnets. Its size counts against a quota for each of those authors and subnets.
 const (
 	// enoughHolders is the number of holders at which an image needs no further copy.
 	enoughHolders = 8
-	// trustedQuotaDivisor limits one trusted author to a fraction of the space. untrustedQuotaDivisor does the same
-	// for any other author, and for a subnet.
+	// One trusted author's images may use 1/trustedQuotaDivisor of the donated disk space. Those of any other author,
+	// or of one subnet, may use 1/untrustedQuotaDivisor.
 	trustedQuotaDivisor, untrustedQuotaDivisor = 2, 8
-	// minSponsors is how many authors and subnets an image needs if no trusted author shares it.
+	// minSponsors is how many authors must share an image, and from how many subnets it must be seeded, before it gets
+	// donated disk space. It does not apply if a trusted author shares the image.
 	minSponsors = 2
 )
 
@@ -34,8 +36,9 @@ type candidate struct {
 	orderKey  []byte   // tie-breaker that differs between nodes
 }
 
-// chooseCandidates returns the images to add to held, and the donation record for each. It prefers the rarest, and
-// then those with the most trusted sharers.
+// chooseCandidates selects images from all to store in donated disk space of capacity bytes, which already contains
+// held. as[i] is the record to save for chosen[i]. It prefers images that the fewest nodes have, and then those that
+// the most trusted authors share.
 func chooseCandidates(all []candidate, held []donation, capacity int64) (chosen []candidate, as []donation) {
 	used, spent := int64(0), map[string]int64{}
 	charge := func(r donation) {

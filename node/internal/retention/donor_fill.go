@@ -17,24 +17,28 @@ import (
 )
 
 const (
-	// countsPerRound and fetchesPerRound bound how many images a round counts the holders of, and fetches.
+	// In one pass over the images that could fill donated space, the Donor counts the existing copies of at most
+	// countsPerRound images, and downloads at most fetchesPerRound.
 	countsPerRound, fetchesPerRound = 32, 4
-	// recountsPerRound bounds how many donations have their holders counted again when the space is full.
+	// recountsPerRound applies when the donated disk space is full. It limits the stored images for which one pass
+	// recounts the copies on other nodes.
 	recountsPerRound = 8
 	// busyPollInterval is how often the Donor checks for other transfers.
 	busyPollInterval = time.Second
-	// donorIdleTimeout is how long an image may make no progress.
+	// donorIdleTimeout is how long a download into donated disk space may stall before it is abandoned.
 	donorIdleTimeout = time.Minute
-	// headroom makes donations leave a margin of 1/headroom of the quota and of the space to keep free.
+	// headroom sets the safety margin for downloads into donated space. They leave 1/headroom of the disk quota
+	// unused, and stay above the minimum free disk space by 1/headroom of that minimum.
 	headroom = 10
 )
 
-// awaitRound waits for the next round, and reports whether ctx is still live.
+// awaitRound sleeps until the Donor should next look for images to store. It returns false if ctx ends first.
 func (d *Donor) awaitRound(ctx context.Context) bool {
 	return retry.Sleep(ctx, d.deps.PinState.Cfg.CheckEvery)
 }
 
-// prune drops donations that are revoked or rejected, or exceed the space. Those with the most holders go first.
+// prune removes images from donated disk space if they are revoked, are rejected by the user's rules, or no longer
+// fit. Those that the most other nodes have are removed first.
 func (d *Donor) prune(ctx context.Context) {
 	held := d.all()
 	order := slices.SortedFunc(maps.Keys(held), func(a, b metainfo.Infohash) int {
@@ -60,7 +64,8 @@ func (d *Donor) prune(ctx context.Context) {
 	}
 }
 
-// drop ends a donation and reports whether it did. The image stays seeded if the user has pinned it.
+// drop removes image ih from donated disk space, and reports whether it did. The image stays seeded if the user has
+// pinned it.
 func (d *Donor) drop(ctx context.Context, ih metainfo.Infohash) bool {
 	if img, ok := d.deps.Inventory.Get(ih); ok && !d.deps.PinState.IsPinned(img.Record.Root.Digest) {
 		if err := d.deps.Seeder.Unregister(ctx, ih); err != nil {
@@ -103,8 +108,8 @@ func (d *Donor) fill(ctx context.Context) {
 	}
 }
 
-// evictReplicated drops one donation that has enough holders, if that makes space for a rarer image. The next round
-// fetches that image.
+// evictReplicated removes from donated space one image in held that enough other nodes have, if that makes room for a
+// rarer image in wanted. The Donor's next pass fetches the rarer image.
 func (d *Donor) evictReplicated(ctx context.Context, held map[metainfo.Infohash]donation, wanted []candidate) {
 	oldest := slices.SortedFunc(maps.Keys(held), func(a, b metainfo.Infohash) int {
 		i, _ := d.deps.PinState.counts.Get(a)
@@ -172,7 +177,8 @@ func (d *Donor) candidates(ctx context.Context) []candidate {
 	return out
 }
 
-// describe fills in the current sharers and holders of c, and reports whether c is eligible.
+// describe fills in which authors share image c and which nodes have it. It reports whether c qualifies for donated
+// disk space.
 func (d *Donor) describe(ctx context.Context, c *candidate) bool {
 	sharers, _, err := d.deps.Shares.Of(c.infohash.String())
 	if err != nil || len(sharers) == 0 {
@@ -216,8 +222,8 @@ func (d *Donor) fits(size int64) bool {
 // errBusy cancels a donation's fetch when another transfer starts.
 var errBusy = errors.New("another transfer has priority")
 
-// fetchWhileIdle fetches an image until another transfer starts. A later round resumes the download. The record is
-// saved first, so that whatever a crash leaves counts as a donation.
+// fetchWhileIdle downloads image c into donated disk space. It stops if another transfer starts, and a later pass
+// resumes the download. It saves r first, so that files left by a crash count against the donated space.
 func (d *Donor) fetchWhileIdle(ctx context.Context, c candidate, r donation) error {
 	r.At = d.deps.Clock.Now().UTC().Truncate(time.Second)
 	if err := d.save(c.infohash, r); err != nil {

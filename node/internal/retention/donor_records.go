@@ -13,7 +13,8 @@ import (
 
 const donationKey = "spare/"
 
-// donation records an image in donated space, and the authors and subnets that it is charged to.
+// donation records an image stored in the disk space that the user donates to the network. It names the authors and
+// subnets against whose quotas the image's size counts.
 type donation struct {
 	Size     int64             `json:"size"`
 	At       time.Time         `json:"at"`
@@ -47,7 +48,7 @@ func (d *Donor) load() error {
 	return nil
 }
 
-// Has reports whether an image is a donation.
+// Has reports whether image ih is stored in the disk space that the user donates to the network.
 func (d *Donor) Has(ih metainfo.Infohash) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -55,7 +56,7 @@ func (d *Donor) Has(ih metainfo.Infohash) bool {
 	return is
 }
 
-// Usage returns the number and total size of the donations.
+// Usage returns the number and total size of the images in donated disk space.
 func (d *Donor) Usage() (images int, bytes int64) {
 	for _, r := range d.all() {
 		images++
@@ -84,7 +85,8 @@ func (d *Donor) save(ih metainfo.Infohash, r donation) error {
 	return nil
 }
 
-// Forget stops treating an image as a donation, because it is gone or the user wants it.
+// Forget stops counting image ih as part of the donated disk space. Call it when the image was deleted, or the user
+// wants it for their own use.
 func (d *Donor) Forget(ih metainfo.Infohash) {
 	if !d.Has(ih) {
 		return

@@ -22,7 +22,8 @@ import (
 const (
 	// lowWater makes eviction free an extra 1/lowWater of the quota, so that the next fetch need not evict again.
 	lowWater = 10
-	// reclaimCooldown is how long reclaim fails fast after it could not free enough space.
+	// reclaimCooldown is the pause after a failed attempt to free disk space. During it, further attempts fail
+	// immediately.
 	reclaimCooldown = 10 * time.Second
 )
 
@@ -83,7 +84,8 @@ type evictionPlan struct {
 	frees    map[*storedImage]int64
 }
 
-// newPlan returns a plan that starts from the disk usage without unused files.
+// newPlan returns an eviction plan with no images chosen yet. Its initial disk usage excludes the unused files that
+// the collection deletes anyway.
 func (c *collection) newPlan(s *liveSet, before time.Time) (*evictionPlan, error) {
 	p := &evictionPlan{
 		sizes:    map[digest.Digest]int64{},
@@ -117,8 +119,9 @@ func (c *collection) newPlan(s *liveSet, before time.Time) (*evictionPlan, error
 	}))
 }
 
-// choose returns the images to evict to reach target, ordered by class and then by score. It skips protected images
-// and those used since settled.
+// choose returns the images among units to evict so that disk usage falls to target bytes, least valuable first (by
+// evictionClass, then evictionScore). It skips images that are exempt from eviction, or were used after the time
+// settled.
 func (p *evictionPlan) choose(units []*storedImage, keep int, now, settled time.Time, target int64) []*storedImage {
 	var may []*storedImage
 	for _, u := range units {
@@ -151,7 +154,8 @@ func (p *evictionPlan) choose(units []*storedImage, keep int, now, settled time.
 	return out
 }
 
-// evictionClass ranks images regardless of age: rejected and donated ones go first, under-replicated ones last.
+// evictionClass returns u's primary sort key for eviction, which ignores age. Images that fail validation or fill
+// donated space are evicted first. Images with too few copies in the network, as set by keep, are evicted last.
 func (u *storedImage) evictionClass(keep int) int {
 	switch {
 	case u.refused, u.reason == donatedImage:
@@ -162,7 +166,8 @@ func (u *storedImage) evictionClass(keep int) int {
 	return 1
 }
 
-// evictionScore grows with an image's idle time and its number of holders. Its upstream registry counts as one.
+// evictionScore returns how expendable image u is. The score grows with the time since its last use and with the
+// number of copies elsewhere. A registry from which it was pulled counts as one copy.
 func (u *storedImage) evictionScore(now time.Time) float64 {
 	holders := float64(u.holders)
 	if u.reason == upstreamImage {
@@ -171,8 +176,8 @@ func (u *storedImage) evictionScore(now time.Time) float64 {
 	return math.Max(now.Sub(u.lastUsed).Seconds(), 0) * (1 + holders)
 }
 
-// evict drops an image unless it was pinned, or used since settled, and reports whether it did. After a crash, the
-// next collection finishes the work.
+// evict removes image u and reports whether it did. It keeps an image that has been pinned, or was used after the time
+// settled. After a crash, the next garbage collection finishes the removal.
 func (gc *Collector) evict(ctx context.Context, u *storedImage, settled time.Time) bool {
 	if gc.deps.PinState.IsPinned(u.root) {
 		return false
@@ -243,7 +248,8 @@ func (gc *Collector) evictUpstream(u *storedImage, settled time.Time) error {
 	return err
 }
 
-// reclaim tries to free need bytes. It is the node's blobs.MakeRoom.
+// reclaim tries to free need bytes of disk space. The blob store calls it, as its blobs.MakeRoom callback, when a
+// write does not fit.
 func (gc *Collector) reclaim(ctx context.Context, need int64) {
 	st := gc.disk
 	st.mu.Lock()

@@ -15,7 +15,8 @@ import (
 const (
 	// maxActiveFetches is how many images are downloaded at a time.
 	maxActiveFetches = 3
-	// maxRunningFetches also counts stalled fetches, which let others start.
+	// maxRunningFetches limits all running fetches, including stalled ones. Stalled fetches do not count against
+	// maxActiveFetches, so that they cannot block the queue.
 	maxRunningFetches = 2 * maxActiveFetches
 	// stallThreshold is how long a fetch may make no progress before it counts as stalled.
 	stallThreshold = 10 * time.Second

@@ -63,7 +63,8 @@ func (f *Fetches) schedule() time.Duration {
 	return max(wait, 10*time.Millisecond)
 }
 
-// priority returns 0 before the first attempt, and 1 afterwards.
+// priority returns the sort key that schedules new fetches before retries: 0 before e's first attempt, and 1
+// afterwards.
 func (e *fetchEntry) priority() int {
 	if e.lastAttempt.IsZero() {
 		return 0

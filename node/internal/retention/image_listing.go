@@ -32,7 +32,8 @@ const (
 	KindDatabase   = "database"   // records, logs and the index
 )
 
-// imageKinds returns the kinds of images. A file that several kinds share counts for the first.
+// imageKinds returns the disk usage categories of images, in order of precedence. A file used by images of several
+// categories is counted under the earliest.
 func imageKinds() []string {
 	return []string{KindPublished, KindPinned, KindFetched, KindLent, KindRegistry, KindSpare}
 }
@@ -52,7 +53,7 @@ type ImagesRequest struct {
 // ImageHere is an image on this node.
 type ImageHere struct {
 	Ref       string    `json:"ref"`              // its first name, or its digest
-	Signer    string    `json:"signer,omitempty"` // signer of the release in Ref, as in a search
+	Signer    string    `json:"signer,omitempty"` // who signed the release named in ref, in the format of search results
 	Names     []string  `json:"names,omitempty"`  // its other names, also in other registries
 	Digest    string    `json:"digest"`
 	Magnet    string    `json:"magnet,omitempty"`
@@ -101,7 +102,8 @@ type inventory struct {
 	sums   ImagesHere
 }
 
-// inventoryCache caches the inventory, for a time proportional to the cost of building it.
+// inventoryCache caches the list of local images and their disk usage. The longer the list took to build, the longer
+// it is cached.
 type inventoryCache struct {
 	mu      sync.Mutex
 	value   *inventory
@@ -166,7 +168,7 @@ func (gc *Collector) newInventory(ctx context.Context) (*inventory, error) {
 	return inv, err
 }
 
-// kinds returns the kind that each needed file counts for.
+// kinds maps each file in use to the disk usage category, such as KindPinned, under which its size is reported.
 func (s *liveSet) kinds(images []*storedImage) map[digest.Digest]string {
 	of := map[digest.Digest]string{}
 	claim := func(kind string, d digest.Digest) {

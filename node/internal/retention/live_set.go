@@ -86,7 +86,8 @@ func (s *liveSet) needed() map[digest.Digest]bool {
 	return all
 }
 
-// protected returns a function that reports whether any record exempts an image from eviction.
+// protected returns a function that reports whether the image with digest root is exempt from eviction. An image may
+// appear in s several times, and one exempt entry is enough.
 func (s *liveSet) protected() func(root digest.Digest) bool {
 	roots := map[digest.Digest]bool{}
 	for _, u := range s.images {
@@ -95,7 +96,8 @@ func (s *liveSet) protected() func(root digest.Digest) bool {
 	return func(root digest.Digest) bool { return roots[root] || s.loose[root] }
 }
 
-// buildLiveSet marks the files in use. The blob store protects those that are added meanwhile.
+// buildLiveSet is the mark phase of garbage collection: it returns the files that are in use. The blob store itself
+// keeps files added during the scan from being deleted.
 func (gc *Collector) buildLiveSet(ctx context.Context, sweep Sweep, gone func(CollectedItem)) (*liveSet, error) {
 	gc.deps.Puller.TouchServed()
 	s := newLiveSet()
@@ -125,7 +127,8 @@ func (gc *Collector) markLive(ctx context.Context, s *liveSet, sweep Sweep, gone
 	return nil
 }
 
-// markLocalImages marks the seeded images, and notes the records of incomplete ones.
+// markLocalImages adds the files of the seeded images to s, the set of files in use. It lists images that have lost
+// files in s.stale.
 func (gc *Collector) markLocalImages(ctx context.Context, s *liveSet) error {
 	records, err := gc.deps.Store.AllHeld()
 	if err != nil {
@@ -158,7 +161,7 @@ func (gc *Collector) markLocalImages(ctx context.Context, s *liveSet) error {
 	return ctx.Err()
 }
 
-// markLocalImage marks the stored platforms of a seeded image.
+// markLocalImage marks the files of one seeded image as in use, for the platforms that this node stores.
 func (gc *Collector) markLocalImage(
 	ctx context.Context, s *liveSet, ih metainfo.Infohash, hold *images.LocalImage,
 ) (err error) {
@@ -184,7 +187,8 @@ func (gc *Collector) markLocalImage(
 	return nil
 }
 
-// markPartial handles an image that has lost files. If it is protected, the rest is kept: no other node may have it.
+// markPartial handles an image that has lost some files. If the image is exempt from eviction, its remaining files are
+// marked as in use, because they may be the only copies.
 func (gc *Collector) markPartial(ctx context.Context, s *liveSet, rec store.Held, ih metainfo.Infohash) error {
 	why, err := gc.retentionReason(ih, rec.Root.Digest)
 	if err != nil {
@@ -253,7 +257,7 @@ func (gc *Collector) imageName(ctx context.Context, ih metainfo.Infohash, root d
 	return root.String()
 }
 
-// markUpstreamImages marks the images that were pulled from other registries.
+// markUpstreamImages adds the images pulled from other registries to s, the set of files in use.
 func (gc *Collector) markUpstreamImages(s *liveSet) error {
 	byRoot := map[digest.Digest]*storedImage{}
 	err := gc.deps.Upstream.View(func(tx kv.Txn) error {
@@ -296,7 +300,8 @@ func (gc *Collector) markUpstreamImages(s *liveSet) error {
 	return nil
 }
 
-// markLoose marks files that may belong to no storedImage: those of pins, of proposals and of podman's mounts.
+// markLoose adds to s the files that must be kept even if no listed image uses them. These are the files of pins, of
+// releases that await co-signatures, and of podman's mounts.
 func (gc *Collector) markLoose(s *liveSet) error {
 	roots := map[digest.Digest]bool{}
 	for _, p := range gc.deps.PinState.Pins.List() {

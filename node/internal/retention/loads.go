@@ -18,8 +18,9 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// loadKey is the key prefix of loadRecords, followed by the key of the follow. They are separate from followRecord,
-// because earlier releases reject unknown fields there. The load queue is derived from both, so it survives a restart.
+// loadKey is the database key prefix of loadRecords; the rest of the key is the followed repository or tag. The data
+// is not part of followRecord, because earlier versions of dockchain reject unknown fields there. The queue of images
+// to load into Docker is derived from both records, so it survives a restart.
 const loadKey = "load/"
 
 const (
@@ -179,7 +180,8 @@ func NewLoads(deps LoadsDeps, log *slog.Logger) (*Loads, error) {
 	return l, nil
 }
 
-// enable turns on loading for a followed name, and makes its newest release due at once.
+// enable turns on automatic loading into Docker for the followed repository or tag key, and schedules its newest
+// release immediately.
 func (l *Loads) enable(key string) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -199,7 +201,8 @@ func (l *Loads) put(key string, rec loadRecord) error {
 	return nil
 }
 
-// forget stops loading a name that is no longer followed. The caller deletes its record. Its images stay in Docker.
+// forget stops loading new releases into Docker for key, a repository or tag that is no longer followed. The caller
+// deletes the database record. Images that are already loaded stay in Docker.
 func (l *Loads) forget(key string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -223,7 +226,8 @@ func (l *Loads) notifyLocked() {
 	l.changed = make(chan struct{})
 }
 
-// describe returns the load state of a followed name, or nil if loading is off for it.
+// describe returns the status of loading newest, the latest image of the followed repository or tag key, into Docker.
+// It returns nil if loading is off for key.
 func (l *Loads) describe(key string, newest digest.Digest) *InDocker {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -24,8 +24,8 @@ const (
 	LoadReportInterval = 2 * time.Second
 	// loaderHeartbeatTimeout is how long a loader may go without reporting before its job counts as failed.
 	loaderHeartbeatTimeout = 30 * time.Second
-	// loaderReconnectTimeout is the time within which a running loader polls for its next job, even after a node
-	// restart.
+	// loaderReconnectTimeout is how long to wait for the program that loads images into Docker to ask for a job. If it
+	// is running, it asks within this time, even after a node restart.
 	loaderReconnectTimeout = 2 * time.Second
 	// jobPollTimeout is how long a loader waits for a job before it asks again.
 	jobPollTimeout = 25 * time.Second
@@ -150,7 +150,8 @@ func (l *Loads) nextJob(ctx context.Context, by Loader) (job LoadJob, waits bool
 	return l.startJob("", LoadJob{}), waits
 }
 
-// due returns the names that may be loaded now, longest waiting first.
+// due returns the followed repositories and tags whose newest release may be loaded into Docker now, longest waiting
+// first. waits reports whether others may become due later.
 func (l *Loads) due() (keys []string, waits bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -176,8 +177,8 @@ func (l *Loads) due() (keys []string, waits bool) {
 	return keys, waits
 }
 
-// prepare builds the job that loads the newest release of a follow, if the user's rules allow it. job.Name is empty
-// while an even newer release is being fetched.
+// prepare builds the job that loads the newest release of the followed repository or tag key into Docker, if the
+// user's trust rules allow it. job.Name is empty while an even newer release is being fetched.
 func (l *Loads) prepare(ctx context.Context, by Loader, key string) (job LoadJob, err error) {
 	f, _ := l.deps.PinState.Pins.followed(key)
 	job.Digest = f.Digest.String()

@@ -11,7 +11,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 )
 
-// markRevoked checks, for each name with a release to load, whether the release in Docker was revoked.
+// markRevoked records whether the image now in Docker was revoked, for each followed repository or tag that has a
+// newer release waiting to be loaded.
 func (l *Loads) markRevoked(ctx context.Context) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

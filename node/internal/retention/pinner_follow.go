@@ -67,7 +67,7 @@ func (pn *Pinner) parseFollow(name string) (key string, err error) {
 	return key, nil
 }
 
-// followName returns the display name for the key of a follow.
+// followName returns the display name of the followed repository or tag that is stored under key.
 func followName(catalog releaseCatalog, key string) string {
 	if isThirdPartyKey(key) {
 		return key
@@ -151,7 +151,8 @@ func (pn *Pinner) pinFollowedRepo(
 	return rec, err
 }
 
-// checkReleased rejects a name that has no release, because that is more often a typo than an early follow.
+// checkReleased returns an error if the repository or tag to follow has no release yet, because that is usually a
+// typo. key is its canonical name, and typed is what the user entered.
 func (pn *Pinner) checkReleased(ctx context.Context, key, typed string) error {
 	author, rest, _ := strings.Cut(key, "/")
 	repo, tag, tagged := strings.Cut(rest, ":")
@@ -183,7 +184,8 @@ func (pn *Pinner) checkReleased(ctx context.Context, key, typed string) error {
 	return pn.deps.Catalog.NotFoundError(t)
 }
 
-// follow saves a follow for key, or adds platforms to an existing follow.
+// follow records that the newest release of the repository or tag key is to be kept pinned for the wanted platforms.
+// If key is already followed, it adds those platforms.
 func (pn *Pinner) follow(key string, wanted platforms) error {
 	p := &pn.deps.PinState.Pins
 	p.mu.Lock()
@@ -202,7 +204,8 @@ func (pn *Pinner) follow(key string, wanted platforms) error {
 
 var errNotFollowed = fmt.Errorf("%w: it is not followed", errdefs.ErrNotFound)
 
-// updateFollow applies change to a follow and saves it. It returns errNotFollowed if there is none.
+// updateFollow applies change to the record of the followed repository or tag key, and saves it. It returns
+// errNotFollowed if key is not followed.
 func (pn *Pinner) updateFollow(key string, change func(*followRecord)) error {
 	p := &pn.deps.PinState.Pins
 	p.mu.Lock()
@@ -247,7 +250,8 @@ func (pn *Pinner) unfollow(key string) error {
 	return nil
 }
 
-// newestRelease returns the latest unrevoked release of a followed repository or tag. Signatures do not count.
+// newestRelease returns the latest unrevoked release of the followed repository or tag key. It ignores releases that
+// only hold signatures of other images.
 func newestRelease(ctx context.Context, catalog releaseCatalog, key string) (index.Record, error) {
 	author, rest, _ := strings.Cut(key, "/")
 	repo, tag, tagged := strings.Cut(rest, ":")
@@ -327,8 +331,8 @@ func (pn *Pinner) movePin(key string, rec pinRecord) (pinRecord, error) {
 	return rec, err
 }
 
-// dropFollowPins removes the pins of a followed name, except for the given digest. An image that is also the newest of
-// another followed name stays pinned for that name.
+// dropFollowPins removes the pins created by following the repository or tag key, but keeps that of image except. An
+// image that is also the newest of another followed repository or tag stays pinned for that one.
 func (pn *Pinner) dropFollowPins(key string, except digest.Digest) error {
 	follows := pn.deps.PinState.Pins.allFollowed()
 	for _, old := range pn.deps.PinState.Pins.List() {

@@ -30,7 +30,7 @@ func isThirdPartyKey(key string) bool {
 	return upstream.IsHost(host)
 }
 
-// followStoreKey returns the database key of a follow.
+// followStoreKey returns the database key for the followed repository or tag whose canonical name is key.
 func followStoreKey(key string) string {
 	if isThirdPartyKey(key) {
 		return followTagKey + key
@@ -93,7 +93,8 @@ func (pn *Pinner) pinFollowedTag(
 	return rec, pn.recordCheck(key, now.Checked, nil)
 }
 
-// fetchTag downloads the wanted platforms of root, from neighbours first.
+// fetchTag downloads the wanted platforms of image root, to which a followed tag points. It tries nearby nodes before
+// the registry.
 func (pn *Pinner) fetchTag(
 	ctx context.Context, ref upstream.Ref, root image.Descriptor, wanted platforms, noFetch bool,
 	report func(transfers.Progress),

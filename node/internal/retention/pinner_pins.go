@@ -24,7 +24,7 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// maxPins limits the number of pins, and separately the number of follows.
+// maxPins limits the number of pinned images, and separately the number of followed repositories and tags.
 const maxPins = 10_000
 
 // PinRequest asks to keep an image, regardless of the quota.

@@ -25,7 +25,8 @@ import (
 const (
 	// replicaRequestInterval is how soon the same peer may ask for another image.
 	replicaRequestInterval = 5 * time.Second
-	// replicaIdleTimeout is how long an image that was asked for may make no progress.
+	// replicaIdleTimeout is how long the download of an image that a peer asked this node to store may stall before it
+	// is abandoned.
 	replicaIdleTimeout = time.Minute
 	// maxReplicaRequesters bounds the number of peers whose last request time is remembered.
 	maxReplicaRequesters = 1024
@@ -135,8 +136,9 @@ func (pn *Pinner) HandleKeep(ctx context.Context, from peer.ID, req []byte) ([]b
 	return peers.Encode(keepResponse{New: true}), nil
 }
 
-// acquireReplicaSlot checks the peer's score and request rate, and takes the only download slot. Work for the peer
-// must use ctx, and call done when it ends.
+// acquireReplicaSlot admits a peer's request that this node store a copy of an image. It fails if the peer has a poor
+// reputation or asks too often, or if another such request is in progress. The caller must do the work under ctx, and
+// then call done.
 func (pn *Pinner) acquireReplicaSlot(from peer.ID) (ctx context.Context, done func(), err error) {
 	l := &pn.replicas
 	now := time.Now()
@@ -160,7 +162,8 @@ func (pn *Pinner) acquireReplicaSlot(from peer.ID) (ctx context.Context, done fu
 	}, nil
 }
 
-// resolveReplica finds the release and checks that it fits into the lent space.
+// resolveReplica finds the release t that a peer asked this node to store, and checks that it fits into the disk space
+// lent to peers.
 func (pn *Pinner) resolveReplica(ctx context.Context, t authorlog.Target) (*images.Candidate, error) {
 	ctx, cancel := context.WithTimeout(ctx, peers.QueryTimeout/2)
 	defer cancel()
@@ -171,7 +174,8 @@ func (pn *Pinner) resolveReplica(ctx context.Context, t authorlog.Target) (*imag
 	return c, err
 }
 
-// fetchReplica downloads a replica. The record is saved first, so that whatever a crash leaves counts as lent.
+// fetchReplica downloads an image that a peer asked this node to store. It records the image first, so that files left
+// by a crash count against the space lent to peers.
 func (pn *Pinner) fetchReplica(ctx context.Context, ih metainfo.Infohash, t authorlog.Target, size int64) error {
 	l := &pn.replicas
 	if err := pn.deps.Records.Update(func(tx kv.Txn) error {

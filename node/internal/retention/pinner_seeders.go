@@ -47,8 +47,8 @@ func (s *PinState) otherHolders(ih metainfo.Infohash) (others int, counted bool)
 	return n.others, ok
 }
 
-// isUnderReplicated reports whether fewer nodes than there should be hold a pinned image, as far
-// as is known.
+// isUnderReplicated reports whether the last count found fewer nodes with the pinned image than the configured
+// minimum.
 func (pn *Pinner) isUnderReplicated(rec pinRecord) bool {
 	ih, err := metainfo.ParseInfohash(rec.Infohash)
 	if err != nil || pn.deps.PinState.Cfg.KeepSeeders <= 0 || rec.platforms != nil {

@@ -37,8 +37,8 @@ func (pn *Pinner) sharedAs(name string) (ref upstream.Ref, sharers []authorlog.S
 	return ref, sharers
 }
 
-// pinThirdParty pins an image of another registry. It uses the shared copy if that is the same image, or if the
-// registry does not resolve the name.
+// pinThirdParty pins an image of another registry. It uses the copy that authors share in the peer-to-peer network if
+// that matches the registry's image, or if the registry does not resolve the name.
 func (pn *Pinner) pinThirdParty(
 	ctx context.Context, rec pinRecord, req PinRequest, report func(transfers.Progress),
 ) (pinRecord, error) {
@@ -74,8 +74,9 @@ func (pn *Pinner) pinShared(
 	return rec, true, err
 }
 
-// findLocalShared finds the local copy of a shared image. If any sharers are trusted, only they count. It finds
-// nothing if the sharers disagree.
+// findLocalShared finds the stored copy of another registry's image that authors share in the peer-to-peer network. If
+// the user trusts some of those authors, the others are ignored. It finds nothing if the authors disagree on the
+// image.
 func (pn *Pinner) findLocalShared(
 	rec pinRecord, ref upstream.Ref, sharers []authorlog.Sharer,
 ) (here pinRecord, ok bool) {

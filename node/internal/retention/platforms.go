@@ -16,8 +16,9 @@ import (
 // platforms lists the pinned platforms of an image. Nil means all platforms.
 type platforms []string
 
-// platformsKey is the key prefix for the comma-separated platforms of a pin or follow. They are stored separately
-// because earlier releases reject unknown fields. Those releases keep all platforms.
+// platformsKey is the database key prefix for the comma-separated platforms of a pinned image or followed repository.
+// They have their own record because earlier versions of dockchain reject unknown fields. Those versions keep all
+// platforms.
 const platformsKey = "platforms/"
 
 var errOnlyAuthors = fmt.Errorf("%w: only an author's image can be pinned for one platform; "+

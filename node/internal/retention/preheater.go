@@ -18,7 +18,8 @@ import (
 )
 
 const (
-	// maxParallelPreheats bounds the running fetches. maxPreheats also counts the queued ones.
+	// maxParallelPreheats limits the image prefetches that run at once. maxPreheats limits the running and queued ones
+	// together.
 	maxParallelPreheats = 3
 	maxPreheats         = 256
 	// preheatIdleTimeout is how long a fetch continues after its requester stops polling.
@@ -63,7 +64,8 @@ func NewPreheater(deps PreheaterDeps, log *slog.Logger) *Preheater {
 	}
 }
 
-// Stop cancels all fetches. Members that still poll start them again after a restart.
+// Stop cancels all prefetches. After the node restarts, the next poll from the requesting site member starts its
+// prefetch again.
 func (h *Preheater) Stop() { h.tasks.StopAll() }
 
 // preheatTask is the fetch of one image, shared by all its requesters.
@@ -79,7 +81,7 @@ type preheatTask struct {
 	took    time.Duration
 }
 
-// preheatWaiter is one command's interest in a task.
+// preheatWaiter records that one preheat command is waiting for an image download, which several commands may share.
 type preheatWaiter struct {
 	task  *transfers.Task[*preheatTask]
 	leave func()

@@ -31,7 +31,7 @@ type preheatQuery struct {
 }
 
 type preheatResponse struct {
-	State  string  `json:"state"` // as in Record
+	State  string  `json:"state"` // waiting, running, done or failed
 	Done   int64   `json:"done"`  // bytes
 	Total  int64   `json:"total"`
 	Digest string  `json:"digest,omitempty"`

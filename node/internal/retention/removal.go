@@ -64,7 +64,7 @@ func (gc *Collector) Remove(ctx context.Context, req RemoveRequest) (Removed, er
 	return out, errdefs.SpaceError(err)
 }
 
-// run performs the removal. Shares and pins go first, so that nothing fetches the image again meanwhile.
+// run removes the image. It unshares and unpins the image first, so that nothing fetches it again meanwhile.
 func (r *removal) run(ctx context.Context) (out Removed, err error) {
 	before := r.gc.deps.Blobs.Cutoff(time.Now())
 	had, err := r.buildLiveSet(ctx)
@@ -111,7 +111,8 @@ func (r *removal) unshare(ctx context.Context) error {
 	return nil
 }
 
-// recordRemoved saves the tombstones. It runs before unpin, so that a follow that misses its pin finds them.
+// recordRemoved records that the user removed the image. It must run before unpin: otherwise the sync of a followed
+// repository could find the pin missing and fetch the image again.
 func (r *removal) recordRemoved(context.Context) error {
 	for _, rec := range r.removed {
 		if err := r.gc.deps.Seeder.MarkRemoved(rec.Infohash); err != nil {
@@ -121,7 +122,8 @@ func (r *removal) recordRemoved(context.Context) error {
 	return nil
 }
 
-// unpin removes the image's pins. It runs twice, because a follow may be pinning the image concurrently.
+// unpin removes the image's pins. A removal calls it twice, because the sync of a followed repository may be pinning
+// the image concurrently.
 func (r *removal) unpin(context.Context) error {
 	r.findPins()
 	for _, root := range r.pinned {
@@ -179,7 +181,8 @@ func (r *removal) untag(context.Context) error {
 	return nil
 }
 
-// free deletes the files that are in had but not in has. Those used since before are left for a later collection.
+// free deletes the files that were in use before the removal (had) but no longer are (has). Files accessed after the
+// time before are left for a later garbage collection.
 func (r *removal) free(before time.Time, had, has map[digest.Digest]bool) (freed, later int64, err error) {
 	err = r.gc.deps.Blobs.Collect(before, false, func(d digest.Digest) bool {
 		if !had[d] || has[d] {
@@ -195,7 +198,8 @@ func (r *removal) free(before time.Time, had, has map[digest.Digest]bool) (freed
 	return freed, later, errors.Join(err, r.gc.pruneTorrents(has, time.Now()))
 }
 
-// describe reports what was removed and what stays.
+// describe builds the result that the user sees: the removed names, the remaining names, and notes on side effects.
+// has is the set of files still in use after the removal.
 func (r *removal) describe(has *liveSet) Removed {
 	out := Removed{Ref: r.names[0], Digest: r.digest.String(), Left: r.otherNames}
 	if slices.Contains(r.names, r.name) {

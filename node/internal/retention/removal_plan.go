@@ -50,7 +50,8 @@ func (gc *Collector) newRemoval(ctx context.Context, c selection) (*removal, err
 	return r, nil
 }
 
-// inspect decides whether a seeded image is removed, and notes whether the user published or shares it.
+// inspect adds the seeded image rec to the removal plan. It decides whether to delete the image or only one of its
+// names, and records whether the user published or shares it.
 func (r *removal) inspect(ctx context.Context, rec store.Held) error {
 	noted, err := r.gc.deps.Seeder.NamesOf(rec.Infohash)
 	if err != nil {
@@ -78,7 +79,9 @@ func (r *removal) inspect(ctx context.Context, rec store.Held) error {
 	return nil
 }
 
-// dropName plans to remove one name of an image that keeps others. A name that exists only in logs cannot be removed.
+// dropName plans to remove the requested name from an image that stays under the names in others. noted holds the
+// locally recorded forms of the requested name, and shared the names under which the user shares the image. It returns
+// ErrNotFound if the name was neither recorded nor pulled here, and only appears in an author's log.
 func (r *removal) dropName(noted, others, shared []string) error {
 	for _, name := range others {
 		r.otherNames = append(r.otherNames, r.gc.displayName(name))
@@ -141,7 +144,7 @@ func (r *removal) findOtherNames(ctx context.Context) error {
 	return err
 }
 
-// removedRoots returns the images that will be gone under all their names.
+// removedRoots returns the digests of the images that will have no name left after the removal.
 func (r *removal) removedRoots() (roots []digest.Digest) {
 	if len(r.otherNames) > 0 {
 		return nil
@@ -157,7 +160,7 @@ func (r *removal) removedRoots() (roots []digest.Digest) {
 	return roots
 }
 
-// findPins finds the pins that would fetch the image again.
+// findPins records the image's pins in r. They must be removed too, or the node would fetch the image again.
 func (r *removal) findPins() {
 	going := r.removedRoots()
 	r.pinned = nil

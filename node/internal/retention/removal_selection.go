@@ -27,15 +27,15 @@ import (
 // selection is the set of local images that a name, digest or magnet link refers to.
 type selection struct {
 	name    string                 // display name; "" for a digest or link
-	matches func(name string) bool // matches name among the names that images.Seeder stores
+	matches func(name string) bool // reports whether a name stored by images.Seeder is the selected one
 	local   []store.Held
 	pulled  []pulledImage
 }
 
 func (c selection) isEmpty() bool { return len(c.local)+len(c.pulled) == 0 }
 
-// root returns the digest of the selected image. If both a pulled index and a shared platform of it are selected, it
-// returns the platform's digest.
+// root returns the digest of the selected image. The selection may hold both a multi-platform index pulled from a
+// registry and one of its platforms that is shared with peers. root then returns the platform's digest.
 func (c selection) root() digest.Digest {
 	if len(c.local) > 0 {
 		return c.local[0].Root.Digest
@@ -43,7 +43,7 @@ func (c selection) root() digest.Digest {
 	return c.pulled[0].root
 }
 
-// pulledImage is an image under the name of a repository in another registry.
+// pulledImage is an image that was pulled from a repository of another registry, with its tags there.
 type pulledImage struct {
 	name      string // HOST/REPO
 	root      digest.Digest
@@ -65,8 +65,9 @@ func (p pulledImage) withAllTags() pulledImage {
 	return p
 }
 
-// selectImage finds the local image that text names. It never selects one platform of a pulled index, although clients
-// request those by digest, because the index would be left incomplete.
+// selectImage finds the local image that text, a name, digest or magnet link, refers to. It never selects a single
+// platform's manifest of a pulled multi-platform index, even though clients pull those by digest. Removing one would
+// leave the index incomplete.
 func (gc *Collector) selectImage(ctx context.Context, text string) (selection, error) {
 	c, err := gc.find(ctx, text)
 	if err != nil || len(c.pulled) == 0 {
@@ -86,7 +87,8 @@ func (gc *Collector) selectImage(ctx context.Context, text string) (selection, e
 	return c, err
 }
 
-// childManifests returns the untagged images among all that are part of whole, in the same repository.
+// childManifests returns the elements of all that are platform manifests of the index whole. It includes only those
+// that are in the same repository and have no tag of their own.
 func (gc *Collector) childManifests(whole pulledImage, all []pulledImage) (parts []pulledImage, err error) {
 	below := map[digest.Digest]bool{}
 	for _, p := range all {
@@ -182,7 +184,8 @@ func (gc *Collector) filterLocal(is func(store.Held) bool) ([]store.Held, error)
 	return slices.DeleteFunc(all, func(rec store.Held) bool { return !is(rec) }), err
 }
 
-// pulledImages returns all images of other registries, with no tag selected.
+// pulledImages returns all images that were pulled from other registries. None of their tags is selected for removal
+// yet.
 func (gc *Collector) pulledImages() (all []pulledImage, err error) {
 	err = gc.deps.Upstream.View(func(tx kv.Txn) error {
 		for key, b := range tx.Each(mirror.ImageKey, "") {
@@ -239,7 +242,8 @@ func hasTag(name, tag string) bool {
 	return err == nil && ref.Tag == authorlog.FirstNonEmpty(tag, image.DefaultTag)
 }
 
-// isSharedAs reports whether an image has no release, and someone shares it as ref.
+// isSharedAs reports whether some author shares local image rec as ref, a name in another registry. It is false if an
+// author has published the image as their own release.
 func (gc *Collector) isSharedAs(rec store.Held, ref upstream.Ref) bool {
 	if places, err := gc.deps.Store.ReleasesOf(rec.Infohash); err != nil || len(places) > 0 {
 		return false
@@ -262,8 +266,9 @@ func (gc *Collector) localByName(name string) ([]store.Held, error) {
 	return gc.filterLocal(func(rec store.Held) bool { return rec.Infohash == infohash })
 }
 
-// byRelease returns the image recorded under a name. It falls back to the name's current release, and then to the
-// newest local image that once had the name.
+// byRelease finds the local image that t, such as alice/app:1.0, refers to. It returns the first of these that exists:
+// the image that the user published or fetched under that tag; the local copy of the release that t resolves to now;
+// the newest local image that was ever released under that tag.
 func (gc *Collector) byRelease(ctx context.Context, t authorlog.Target) ([]store.Held, error) {
 	if t.Ref.Digest == "" {
 		if mine, err := gc.localByName(authorlog.RepoName(t) + ":" + t.Ref.Tag); err != nil || len(mine) > 0 {

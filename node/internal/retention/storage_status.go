@@ -11,8 +11,8 @@ import (
 	"github.com/dockchains/dockchain/node/blobs"
 )
 
-// Shelf is the local registry's part in garbage collection: it reports the files it needs and drops the rest. See
-// registry.Keeper.
+// Shelf lets the garbage collector clean up the local registry. The registry reports the files that it still needs,
+// and drops its references to the rest. See registry.Keeper.
 type Shelf interface {
 	Needs(ctx context.Context, s Sweep, need func(digest.Digest), gone func(CollectedItem)) error
 }

@@ -9,16 +9,19 @@ import (
 )
 
 const (
-	// A slow check pauses after each burst, and so reads at most 8 MiB a second.
+	// A throttled integrity check pauses for burstPause after every burstSize bytes. With 4 MiB and 500 ms, it reads
+	// at most 8 MiB a second.
 	burstSize  = 4 << 20
 	burstPause = 500 * time.Millisecond
-	// minReadCost is charged for a short read, because small files cost seeks.
+	// minReadCost is the least number of bytes that one read counts for in the rate limit, because even a small file
+	// costs a disk seek.
 	minReadCost = 32 << 10
 	// quietPeriod is how long clients still count as active after a request, to cover the gaps between requests.
 	quietPeriod = 500 * time.Millisecond
 )
 
-// newPacer returns a function for one goroutine to call after each read. It limits the rate while slow returns true.
+// newPacer returns a rate limiter for disk reads. Call it with the byte count after each read, from one goroutine. It
+// sleeps to limit the rate only while slow returns true.
 func newPacer(ctx context.Context, slow func() bool) func(n int) {
 	read := 0
 	return func(n int) {

@@ -14,17 +14,19 @@ import (
 
 const (
 	passInterval = 7 * 24 * time.Hour
-	// startDelay keeps the disk free while the machine starts.
+	// startDelay postpones the integrity check of all blobs after startup, so that it does not compete for the disk
+	// while the machine boots.
 	startDelay = time.Minute
-	// pollInterval is how often the wall clock is read. Timers stop while a laptop sleeps.
+	// pollInterval is how often the wall clock is read to see whether the next check of all blobs is due. One long
+	// timer would not work, because timers stop while a laptop sleeps.
 	pollInterval = time.Hour
-	// saveInterval bounds the work that a crash loses.
+	// saveInterval is how often the check of all blobs saves its position, so that little is repeated after a crash.
 	saveInterval = 5 * time.Minute
 
 	progressKey = "scrub"
 )
 
-// progress is the saved state of the passes over all blobs.
+// progress is the saved position of the periodic integrity check of all blobs.
 type progress struct {
 	Finished time.Time     `json:"finished,omitzero"` // the end of the last pass, unless one is under way
 	After    digest.Digest `json:"after,omitempty"`   // the last blob that the current pass has checked
@@ -40,7 +42,8 @@ func (s *Scrubber) runPasses(ctx context.Context) {
 	}
 }
 
-// pass checks all blobs whose digests sort after the given one, and returns how far it came.
+// pass verifies the hash of every blob whose digest sorts after the given one. It returns the time at which it
+// finished or, if it was interrupted, the last digest that it checked.
 func (s *Scrubber) pass(ctx context.Context, after digest.Digest) progress {
 	pace, saved := newPacer(ctx, always), time.Now()
 	err := s.deps.Blobs.Walk(func(d digest.Digest, _ int64) error {

@@ -26,15 +26,19 @@ import (
 )
 
 const (
-	// maxTracked bounds each queue and table. The weekly pass covers the blobs that do not fit.
+	// maxTracked limits the entries in each of the Scrubber's queues and caches. Blobs that do not fit are still
+	// verified by the weekly check of all blobs.
 	maxTracked = 4096
-	// servedDelay lets a short transfer end before its blob is checked.
+	// servedDelay is how long to wait before verifying a blob that is being sent to a client, so that a short transfer
+	// can finish first.
 	servedDelay = time.Second
-	// repairDelay lets the request that found the damage repair it.
+	// repairDelay is how long to wait before downloading a damaged blob again. The request that found the damage may
+	// repair it in that time.
 	repairDelay = 2 * time.Second
-	// recheckRate, in bytes a second, limits the average hashing of one blob that is requested all the time.
+	// recheckRate, in bytes per second, limits how much hashing a frequently requested blob can cause. After a check,
+	// the blob is not checked again for at least size/recheckRate seconds.
 	recheckRate = 32 << 20
-	// maxDoublings bounds the backoff between the checks of a served blob.
+	// maxDoublings limits how many times the delay between integrity checks of a repeatedly served blob is doubled.
 	maxDoublings = 10
 )
 
@@ -51,7 +55,8 @@ type Deps struct {
 	FailPulls func(d digest.Digest, since time.Time)
 }
 
-// A Scrubber is the [blobs.Monitor] of a node.
+// A Scrubber hashes stored blobs in the background to find disk corruption, and has damaged blobs downloaded again. It
+// implements [blobs.Monitor].
 type Scrubber struct {
 	deps Deps
 	log  *slog.Logger
@@ -116,7 +121,8 @@ func (s *Scrubber) Sending(d digest.Digest, client string) (done func()) {
 // CheckLater schedules a slow check of a blob.
 func (s *Scrubber) CheckLater(d digest.Digest) { s.served.add(d) }
 
-// Damaged withdraws a quarantined blob and schedules its repair.
+// Damaged is called when blob d has been quarantined as corrupt. It stops offering the blob, and schedules a new
+// download.
 func (s *Scrubber) Damaged(d digest.Digest) {
 	s.log.Warn("a damaged blob was set aside and will be fetched again", "digest", d)
 	if since, ok := s.firstSent.Get(d); ok {
@@ -142,7 +148,8 @@ func (s *Scrubber) checkQueued(ctx context.Context, q *queue, pace func(int)) {
 	}
 }
 
-// check hashes a blob, and reports whether it is still stored.
+// check verifies the hash of blob d, and reports whether d is still stored afterwards; a corrupt blob is quarantined.
+// pace is called with each read's size, to throttle the check.
 func (s *Scrubber) check(ctx context.Context, d digest.Digest, pace func(int)) bool {
 	err := s.deps.Blobs.CheckPaced(ctx, d, pace)
 	if err == nil {

@@ -27,17 +27,19 @@ const (
 	MaxDays = 366
 )
 
-// KeySubject returns the subject digest of the attestations that announce author's reader key.
+// KeySubject returns the subject digest of the attestations in which author announces the public key that others use
+// to encrypt documents for them.
 func KeySubject(author ledger.AuthorID) digest.Digest {
 	return digest.FromString("dockchain reader key " + string(author))
 }
 
-// JournalSubject returns the subject digest of author's journal seals.
+// JournalSubject returns the subject digest of the attestations that list who can decrypt copies of author's journal.
 func JournalSubject(author ledger.AuthorID) digest.Digest {
 	return digest.FromString("dockchain sealed journal " + string(author))
 }
 
-// SealSubject returns the subject digest for disclosures of the seal at the given entry of author's log.
+// SealSubject returns the subject digest of attestations that reveal the key to an encrypted document or journal.
+// author and entry locate the [Seal] that describes the encrypted data.
 func SealSubject(author ledger.AuthorID, entry uint64) digest.Digest {
 	return digest.FromString(fmt.Sprintf("dockchain sealed %s/%d", author, entry))
 }
@@ -56,7 +58,7 @@ func KeyAnnouncement(author ledger.AuthorID, recipient string) *ledger.Attest {
 	return attest("reader key", KeySubject(author), KeyPredicate, announcement{recipient})
 }
 
-// ParseRecipient returns the reader key that a announces, or "".
+// ParseRecipient returns the public encryption key ("age1…") that attestation a announces, or "" if it announces none.
 func ParseRecipient(a *ledger.Attest) string {
 	var k announcement
 	if a.PredicateType != KeyPredicate || json.Unmarshal(a.Predicate, &k) != nil {
@@ -80,7 +82,8 @@ type Seal struct {
 	Lock     Lock              `json:"lock,omitzero"`
 }
 
-// Trustee is a holder of a key share. Box is the share, or the seed for a journal, encrypted to Recipient.
+// Trustee is a person who holds one share of an encryption key. Box is that share, encrypted to the public key
+// Recipient. For a journal, Box holds a seed from which each day's share is derived.
 type Trustee struct {
 	Author    ledger.AuthorID `json:"author"`
 	Recipient string          `json:"recipient"`
@@ -90,7 +93,8 @@ type Trustee struct {
 // IsJournal reports whether s seals a journal rather than a document.
 func (s Seal) IsJournal() bool { return s.Document == "" }
 
-// Context returns the string that binds s.Lock to its author and document; see NewLock.
+// Context returns a string that identifies author and the encrypted document. [NewLock] hashes it with each key share,
+// so that a share is not valid for another document.
 func (s Seal) Context(author ledger.AuthorID) string {
 	return string(author) + " " + string(s.Document)
 }
@@ -135,7 +139,8 @@ func validAuthors(all []ledger.AuthorID) bool {
 	return true
 }
 
-// Disclosure is the log entry that reveals a seal's key, or a trustee's key share.
+// Disclosure is a log entry that reveals the key to an encrypted document or journal, or one trustee's share of that
+// key.
 type Disclosure struct {
 	Author ledger.AuthorID   `json:"author"` // Author and Entry locate the seal
 	Entry  uint64            `json:"entry"`

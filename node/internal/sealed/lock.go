@@ -12,7 +12,8 @@ import (
 const (
 	// KeySize is the size in bytes of keys, key shares and seeds.
 	KeySize = 16
-	// MaxTrustees limits the trustees of a seal. A Lock has a mask for each possible quorum, so at most 35.
+	// MaxTrustees limits the people among whom a key is split. A Lock stores one masked copy of the key for each
+	// possible quorum, so 7 trustees need at most 35 copies (7 choose 3).
 	MaxTrustees = 7
 )
 
@@ -46,7 +47,8 @@ func groups(n, need int) (all []uint) {
 	return all
 }
 
-// masked returns b XORed with a hash of each key share in group, or nil if one of the shares is missing.
+// masked returns b XORed with a hash of each key share in parts that the bit mask group selects. It returns nil if one
+// of those shares is missing.
 func masked(b []byte, parts [][]byte, group uint) []byte {
 	out := append([]byte(nil), b...)
 	for i, part := range parts {
@@ -61,8 +63,9 @@ func masked(b []byte, parts [][]byte, group uint) []byte {
 	return out
 }
 
-// NewLock returns a Lock from which any need of the key shares in parts recover key. If key is nil, the Lock only
-// verifies shares. context is included in the hashes, so that a share is not valid for another lock.
+// NewLock returns a Lock from which a quorum of the key shares in parts can recover key; need is the size of the
+// quorum. If key is nil, the Lock only verifies shares. context is included in the hashes, so that a share is not
+// valid for another lock.
 func NewLock(key []byte, parts [][]byte, need int, context string) (l Lock) {
 	for _, part := range parts {
 		l.Hashes = append(l.Hashes, Derive(part, "hash", context)...)

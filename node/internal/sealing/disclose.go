@@ -33,7 +33,8 @@ type Disclosed struct {
 	Need  int       `json:"need,omitempty"` // key shares needed to decrypt, if you disclose as a trustee
 	Since time.Time `json:"since,omitzero"` // for a journal, the range rounded to whole days
 	Until time.Time `json:"until,omitzero"`
-	// Entries are the new entries in your log. A journal needs one for each of its trustee lists that includes you.
+	// Entries are the new entries in your log. If a journal's trustees have changed over time, there is one entry for
+	// each set of trustees that includes you.
 	Entries []authorlog.Appended `json:"entries,omitempty"`
 }
 
@@ -71,7 +72,8 @@ func (s *Sealer) Disclose(ctx context.Context, req DiscloseRequest) (out Disclos
 	return out, nil
 }
 
-// audience returns the named authors and their reader's keys, or nil for "all".
+// audience resolves names to author IDs and their public encryption keys. Both results are nil for the name "all",
+// which means everyone.
 func (s *Sealer) audience(ctx context.Context, names []string) (to []ledger.AuthorID, recipients []string, err error) {
 	switch names = splitNames(names); {
 	case len(names) == 1 && strings.EqualFold(names[0], "all"):
@@ -87,8 +89,9 @@ func (s *Sealer) audience(ctx context.Context, names []string) (to []ledger.Auth
 	return to, recipients, err
 }
 
-// findPublicDisclosure returns the index of an identical public disclosure in this node's log. Disclosures to named
-// people never match, and are repeated because their keys may have changed.
+// findPublicDisclosure reports whether this node's log already reveals the same key as d to everyone, and returns that
+// entry's index. It never matches a disclosure to named people. Those are signed again, because the recipients'
+// encryption keys may have changed.
 func (s *Sealer) findPublicDisclosure(d sealed.Disclosure) (entry uint64, is bool, err error) {
 	want := d.Attest()
 	err = s.deps.Catalog.EachAttest(want.Subject, s.deps.Me.ID, func(a *ledger.Attest, index uint64, stands bool) bool {

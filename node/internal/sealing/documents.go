@@ -113,7 +113,8 @@ type OpenRequest struct {
 	Entry  uint64 `json:"entry,omitempty"` // index of the sealed document in the author's log
 	// Sealed requests the encrypted file, which needs no key.
 	Sealed bool `json:"sealed,omitempty"`
-	// Days requests the keys for the encrypted days in a proof from the author's journal. It replaces Entry.
+	// Days requests the decryption keys for these days of the author's journal, as a journal proof lists them. Set it
+	// instead of entry.
 	Days []LockedDay `json:"days,omitempty"`
 }
 
@@ -211,7 +212,8 @@ func (s *Sealer) unseal(ctx context.Context, of seal) (key []byte, st statement,
 	return nil, st, errors.Join(append(wrong, why)...)
 }
 
-// parseStatement decodes a statement, and checks that its author and image match the seal.
+// parseStatement decodes the decrypted document plain. It checks that the document names the same author and image as
+// the log entry that refers to it.
 func (of seal) parseStatement(plain []byte) (st statement, err error) {
 	about := of.attest.Subject
 	if json.Unmarshal(plain, &st) != nil || st.Author != of.at.Author ||

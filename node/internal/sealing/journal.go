@@ -16,7 +16,8 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// LockedDay identifies one encrypted day of a journal copy, with the lock from which trustees recover its key.
+// LockedDay identifies one encrypted day of a journal copy. It includes the data with which enough holders of key
+// shares can recover that day's key.
 type LockedDay = journal.LockedDay
 
 // OpenedDay holds the key for one journal day, or the reason why it is not available.
@@ -28,7 +29,8 @@ type OpenedDay struct {
 // trusteeCheckInterval is how often the node checks whether a trustee's key has changed.
 const trusteeCheckInterval = time.Minute
 
-// ownJournal caches the seal and master secret that encrypt the copies of this node's journal.
+// ownJournal caches the master secret that encrypts copies of this node's journal, and the log entry that lists who
+// can decrypt them.
 type ownJournal struct {
 	mu      sync.Mutex
 	checked time.Time
@@ -44,13 +46,15 @@ func dayKey(secret []byte, day uint32) []byte  { return sealed.Derive(secret, "d
 
 func dayContext(author ledger.AuthorID, day uint32) string { return fmt.Sprint(author, " day ", day) }
 
-// dayLock is the lock for one journal day, plus a hash of the day's key for verifying disclosed keys.
+// dayLock holds the data with which trustees recover one journal day's encryption key from their key shares. It also
+// holds a hash of that key, to verify a key that someone reveals.
 type dayLock struct {
 	sealed.Lock
 	Check []byte `json:"check"`
 }
 
-// SealDay returns the lock and the encryption key for copies of one day of this node's journal.
+// SealDay returns the key that encrypts copies of one day of this node's journal, and the LockedDay with which the
+// journal's trustees can recover that key.
 func (s *Sealer) SealDay(ctx context.Context, day uint32) (LockedDay, []byte, error) {
 	own := &s.journal
 	own.mu.Lock()
@@ -71,7 +75,7 @@ func (s *Sealer) SealDay(ctx context.Context, day uint32) (LockedDay, []byte, er
 	return LockedDay{Day: journal.Day{Seal: own.seal.at.Index, Day: day}, Lock: lock}, key, err
 }
 
-// sealsOf returns the journal seals in author's log, newest first.
+// sealsOf returns the entries in author's log that list who can decrypt copies of the author's journal, newest first.
 func (s *Sealer) sealsOf(author ledger.AuthorID) (all []seal, err error) {
 	err = s.deps.Catalog.EachAttest(sealed.JournalSubject(author), author, func(a *ledger.Attest, index uint64, _ bool) bool {
 		if found, ok := sealed.ParseSeal(a); ok && found.IsJournal() {
@@ -82,8 +86,8 @@ func (s *Sealer) sealsOf(author ledger.AuthorID) (all []seal, err error) {
 	return all, err
 }
 
-// sealJournal returns the journal's seal and master secret. It signs a new seal if the trustees or their keys have
-// changed.
+// sealJournal returns the log entry that lists who can decrypt copies of this node's journal, and the journal's master
+// secret. It signs a new entry if those people or their keys have changed.
 func (s *Sealer) sealJournal(ctx context.Context) (seal, []byte, error) {
 	trustees, need, err := s.trustees(s.cfg.Journal)
 	if err != nil {
@@ -124,7 +128,8 @@ func (s *Sealer) sealJournal(ctx context.Context) (seal, []byte, error) {
 	return seal{Seal: made, at: store.EntryAt{Author: s.deps.Me.ID, Index: said.Entry}}, secret, err
 }
 
-// OpenDays finds the keys of days of an author's journal. With fresh, it asks peers for disclosures if one is missing.
+// OpenDays returns the decryption key for each of the given days of author's journal, or the reason why it is
+// unavailable. If a key is missing and fresh is set, it asks peers for new log entries that reveal it.
 func (s *Sealer) OpenDays(ctx context.Context, author ledger.AuthorID, days []LockedDay, fresh bool) []OpenedDay {
 	out := s.openDays(ctx, author, days, false)
 	if fresh && slices.ContainsFunc(out, func(d OpenedDay) bool { return d.Key == nil }) {
@@ -177,8 +182,10 @@ func (sc secrets) openDay(d LockedDay) ([]byte, error) {
 	return nil, why
 }
 
-// journalDisclosures builds the disclosures for a time range of author's journal, one for each seal whose key or key
-// share this node holds.
+// journalDisclosures builds the unsigned log entries that reveal the daily keys of author's journal from since to
+// until. If this node is a trustee rather than the author, they reveal only its key shares. There is one entry for
+// each of the journal's [sealed.Seal] entries that this node has a secret for. It sets out's time range to the whole
+// days covered.
 func (s *Sealer) journalDisclosures(ctx context.Context, author ledger.AuthorID, since, until time.Time, out *Disclosed) (all []sealed.Disclosure, err error) {
 	if until.IsZero() || until.After(s.deps.Clock.Now()) {
 		until = s.deps.Clock.Now()

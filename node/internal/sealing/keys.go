@@ -24,7 +24,7 @@ type ReaderKeyRequest struct {
 	authorlog.Way
 }
 
-// identity loads this author's private reader key.
+// identity loads the private key with which this node's author decrypts documents.
 func (s *Sealer) identity() (*age.X25519Identity, error) {
 	b, err := os.ReadFile(s.cfg.KeyFile)
 	if err != nil {
@@ -37,7 +37,8 @@ func (s *Sealer) identity() (*age.X25519Identity, error) {
 	return id, nil
 }
 
-// announcedKey returns the latest reader key in author's log, or "", and the index of its entry.
+// announcedKey returns the newest public encryption key that author's log announces, and the index of that entry.
+// recipient is "" if there is none.
 func (s *Sealer) announcedKey(author ledger.AuthorID) (recipient string, entry uint64, err error) {
 	err = s.deps.Catalog.EachAttest(sealed.KeySubject(author), author, func(a *ledger.Attest, index uint64, stands bool) bool {
 		if stands {
@@ -115,8 +116,8 @@ func (s *Sealer) formatNames(authors []ledger.AuthorID) string {
 	return strings.Join(s.deps.Catalog.NamesOf(authors), ", ")
 }
 
-// Problems describes the missing reader keys of this author and of the journal's trustees. It does not use the
-// network.
+// Problems returns warnings about missing encryption keys: that of this node's author, and those of the people who
+// hold shares of the journal's key. It does not use the network.
 func (s *Sealer) Problems() (all []string) {
 	if err := s.checkOwnKey(); err != nil {
 		all = append(all, err.Error())

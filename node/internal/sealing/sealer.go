@@ -33,7 +33,8 @@ type Config struct {
 	Journal Trustees // without trustees, copies of the journal are not encrypted
 }
 
-// A Sealer seals, opens and discloses documents and journal days on behalf of this node's author.
+// A Sealer encrypts and decrypts documents and journal copies, and reveals their keys to other people, on behalf of
+// this node's author.
 type Sealer struct {
 	deps  Deps
 	cfg   Config
@@ -66,7 +67,8 @@ func New(cfg Config, deps Deps, log *slog.Logger) (*Sealer, error) {
 // Operations returns the peer requests that s serves.
 func (s *Sealer) Operations() []peers.Operation { return []peers.Operation{s.files.Operation()} }
 
-// A seal is a parsed seal with its log entry.
+// A seal is a decoded [sealed.Seal], which lists who can decrypt a document or journal, with the log entry that
+// contains it.
 type seal struct {
 	sealed.Seal
 	at     store.EntryAt

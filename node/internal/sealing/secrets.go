@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/sealed"
 )
 
-// secrets holds the key material that this author has for one seal.
+// secrets holds the keys and key shares that this node's author has for one encrypted document or journal.
 type secrets struct {
 	sealer    *Sealer
 	seal      seal
@@ -19,8 +19,9 @@ type secrets struct {
 	disclosed []authorlog.Disclosure // with Secret decrypted
 }
 
-// secretsOf collects this author's own key share and the disclosures that it can read. If fresh is set, it first
-// refreshes the logs of possible disclosers.
+// secretsOf collects the key material available for an encrypted document or journal: this author's own key share, and
+// the keys and shares that others have revealed to this author. If fresh is set, it first updates the logs of those
+// who could have revealed any.
 func (s *Sealer) secretsOf(ctx context.Context, of seal, fresh bool) (secrets, error) {
 	all, people, err := s.deps.Catalog.DisclosuresOf(of.at, of.Seal)
 	if fresh && err == nil {
@@ -61,8 +62,9 @@ func secretIn(d authorlog.Disclosure, day *uint32) (secret []byte, covers bool) 
 	return secret, true
 }
 
-// candidateKeys returns the keys that may open lock: first the one recovered from the trustees' parts, then those
-// that were disclosed whole. If the parts do not suffice, why says which are missing.
+// candidateKeys returns the decryption keys to try: first the one recovered from lock with the trustees' key shares,
+// then any keys that were revealed directly. If there are too few shares, why says which are missing. day selects a
+// journal day, and is nil for a document.
 func (sc secrets) candidateKeys(lock sealed.Lock, context string, day *uint32) (keys []candidateKey, why error) {
 	of, me := sc.seal, sc.sealer.deps.Me.ID
 	parts := make([][]byte, len(of.Trustees))
@@ -92,7 +94,8 @@ func (sc secrets) candidateKeys(lock sealed.Lock, context string, day *uint32) (
 	return keys, sc.describeMissing(parts, wrong)
 }
 
-// describeMissing returns an error that names the people who could open the seal for this author.
+// describeMissing returns an error for data that this author cannot decrypt. The error names the people who could
+// reveal the key or the missing key shares.
 func (sc secrets) describeMissing(parts [][]byte, wrong map[ledger.AuthorID]bool) error {
 	s, of := sc.sealer, sc.seal
 	var says []string

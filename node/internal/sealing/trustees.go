@@ -49,8 +49,8 @@ func (s *Sealer) trustees(t Trustees) (all []ledger.AuthorID, need int, err erro
 	return all, min(cmp.Or(t.Need, len(all)/2+1), len(all)), nil
 }
 
-// splitKey adds to seal an encrypted secret for each trustee, and a lock from which seal.Need of the secrets recover
-// key.
+// splitKey splits key among trustees, so that any seal.Need of them can recover it. secret(i) returns the share of
+// trustee i. It stores the shares in seal, each encrypted to its trustee, along with the lock that combines them.
 func (s *Sealer) splitKey(seal *sealed.Seal, trustees []ledger.AuthorID, key []byte, secret func(i int) []byte) error {
 	recipients, err := s.recipients(trustees)
 	if err != nil || len(trustees) == 0 {
@@ -69,8 +69,8 @@ func (s *Sealer) splitKey(seal *sealed.Seal, trustees []ledger.AuthorID, key []b
 	return nil
 }
 
-// ownPart decrypts this author's key share in a seal, or its seed for a journal. It returns nil if this author is not
-// a trustee.
+// ownPart decrypts this author's share of the key to an encrypted document. For a journal it returns the seed from
+// which the daily shares derive. It returns nil if this author holds no share.
 func (s *Sealer) ownPart(of seal) ([]byte, error) {
 	i := of.TrusteeIndex(s.deps.Me.ID)
 	if i < 0 {

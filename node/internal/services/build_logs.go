@@ -182,7 +182,8 @@ func (s *Services) buildMembers(_ Config, deps Deps) error {
 	return nil
 }
 
-// founderKey returns the member list, or nil in an open network.
+// founderKey returns the private network's member list as an authorlog.FounderKey. In an open network, which has no
+// member list, it returns a nil interface.
 func founderKey(deps Deps) authorlog.FounderKey {
 	if deps.Members == nil {
 		return nil
@@ -190,7 +191,8 @@ func founderKey(deps Deps) authorlog.FounderKey {
 	return deps.Members
 }
 
-// membership returns the signer's membership check, or nil in an open network.
+// membership returns the function that the log signer calls to check this node's membership in a private network. It
+// returns nil in an open network.
 func membership(deps Deps) func(context.Context) (ledger.Statement, error) {
 	if deps.Members == nil {
 		return nil

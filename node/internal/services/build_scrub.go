@@ -9,7 +9,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/scrub"
 )
 
-// buildScrubber builds the service that finds damaged blobs, and connects it to both sources of images.
+// buildScrubber builds the service that finds damaged blobs. It sets up repairs both for authors' images and for
+// images cached from other registries.
 func (s *Services) buildScrubber(_ Config, deps Deps) error {
 	s.Scrubber = scrub.New(scrub.Deps{
 		Blobs:     deps.Blobs,

@@ -35,7 +35,8 @@ func (s *Services) SetAlias(ctx context.Context, a authorlog.Alias) error {
 	return s.Syncer.SetAlias(ctx, a)
 }
 
-// AppendProposal signs and appends a multisig entry, and notifies the Sharer if it is an attestation.
+// AppendProposal signs a proposed log entry that needs several signatures, and appends it. If the entry is an
+// attestation it notifies the Sharer, because the entry may share an image that must now be seeded.
 func (s *Services) AppendProposal(ctx context.Context, proposal string) (authorlog.Appended, error) {
 	out, err := s.Publisher.AppendProposal(ctx, proposal)
 	if err == nil && out.Type == "attest" {

@@ -48,7 +48,7 @@ type Config struct {
 	TrustFile string
 	// CacheDir is for chunk lists and unpacked layers, which can be recreated. If it is empty, none are kept.
 	CacheDir string
-	// Features is nil in an Exchange that was opened without a node.
+	// Features configures the optional services of a full node. It is nil if the services back a standalone Exchange.
 	Features *Features
 }
 

@@ -13,7 +13,8 @@ import (
 // damage, they are indexed in the background.
 const maxIndexedAtStart = 1000
 
-// subscribe passes newly indexed log entries to the services, in this order.
+// subscribe registers the services to receive newly indexed log entries. They are notified in the order of
+// registration.
 func (s *Services) subscribe() {
 	s.Catalog.OnEntries(
 		s.Syncer.UpdateHeads,
@@ -31,8 +32,8 @@ func (s *Services) subscribe() {
 	)
 }
 
-// Restore rebuilds the state that is derived from the ledger. It may seed images, so the callbacks of the swarm must
-// already reach s.
+// Restore rebuilds the state that is derived from the ledger. It may start seeding images, so the caller must first
+// connect the BitTorrent swarm's callbacks to s.
 func (s *Services) Restore(ctx context.Context) error {
 	if err := s.Syncer.LoadVouches(ctx, ""); err != nil {
 		return err

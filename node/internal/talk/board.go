@@ -28,10 +28,11 @@ const (
 	rankOwn = iota
 	rankTrusted
 	rankPublic
-	rankUntrusted // only in the inbox
+	rankUntrusted // from an untrusted author; shown only in the owner's inbox
 )
 
-// message is a talk entry in a log: a reference to a text, or an action such as closing a thread.
+// message is a discussion entry in an author's log. It either refers to a separately stored message body, or records
+// an action such as closing a thread.
 type message struct {
 	ledger.Talk
 	at   store.EntryAt
@@ -68,7 +69,8 @@ func idOf(place string) string {
 
 func (x *message) entryKey() string { return ledger.TalkPlace(x.at.Author, x.at.Index) }
 
-// applyEvents invalidates the boards that new entries or a changed circle affect. The caller holds mu.
+// applyEvents marks a repository's cached discussion threads as stale if new log entries, or a change in whom the user
+// trusts, affect them. The caller holds mu.
 func (t *Talk) applyEvents() {
 	t.eventsMu.Lock()
 	events := t.events
@@ -92,7 +94,7 @@ func (t *Talk) applyEvents() {
 	}
 }
 
-// invalidateBoards marks all boards as stale. The caller holds mu.
+// invalidateBoards marks the cached discussion threads of all repositories as stale. The caller holds mu.
 func (t *Talk) invalidateBoards() {
 	for _, b := range t.boards.matching("") {
 		b.isStale = true
@@ -112,7 +114,7 @@ func (t *Talk) track(repo string) {
 	t.inbox = nil
 }
 
-// board returns the current board of repo. The caller holds mu and has called applyEvents.
+// board returns the up-to-date discussion threads about repo. The caller holds mu and has called applyEvents.
 func (t *Talk) board(repo string) (*board, error) {
 	b := t.boards.get(repo)
 	if t.flags.has(aboutKey + repo) {
@@ -215,7 +217,9 @@ func (b *board) applyModeration(said []*message) map[string]*moderation {
 	return all
 }
 
-// participants returns the authors whose entries are read. Only the repository's author reads everyone's.
+// participants returns the authors whose logs are searched for messages about b's repository: its owner, the user,
+// trusted people, and anyone whom the owner has answered. If the user owns the repository, it includes everyone who
+// has written about it.
 func (t *Talk) participants(b *board, decided map[string]*moderation) (map[ledger.AuthorID]bool, error) {
 	owner, _ := ownerOf(b.repo)
 	all := map[ledger.AuthorID]bool{owner: true, t.deps.Me.ID: true}
@@ -279,7 +283,8 @@ func (t *Talk) readBoard(b *board) error {
 	return nil
 }
 
-// rank sets x.rank and x.published, and reports whether x is visible on this node.
+// rank reports whether message x is visible on this node, given the owner's moderation d of the thread with key place.
+// It sets x.rank to the reason why x is visible, and x.published to whether everyone can see it.
 func (t *Talk) rank(b *board, x *message, place string, d *moderation) bool {
 	owner, _ := ownerOf(b.repo)
 	asker, _, _ := ledger.ParseTalkPlace(place)

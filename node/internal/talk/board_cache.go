@@ -8,11 +8,13 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// maxBoards limits the cached boards of untracked repositories.
+// maxBoards limits the repositories whose discussion threads are cached. Repositories whose threads the node keeps up
+// to date do not count.
 const maxBoards = 1000
 
-// A boardCache holds boards by AUTHOR-ID/REPO. The boards of tracked repositories are pinned, because every sync reads
-// them and the inbox points to their messages. It is not safe for concurrent use.
+// A boardCache caches each repository's discussion threads, by AUTHOR-ID/REPO. Repositories whose threads the node
+// keeps up to date are never evicted, because every sync reads them and the inbox points to their messages. It is not
+// safe for concurrent use.
 type boardCache struct {
 	pinned map[string]*board
 	recent *cache.LRU[string, *board]
@@ -22,7 +24,8 @@ func newBoardCache() *boardCache {
 	return &boardCache{pinned: map[string]*board{}, recent: cache.New[string, *board](maxBoards)}
 }
 
-// get returns the board of repo. If there is none, it adds an empty one that is marked as stale.
+// get returns the cached discussion threads of repo. If repo is not cached, it adds an empty entry that is marked as
+// stale.
 func (c *boardCache) get(repo string) *board {
 	if b, ok := c.pinned[repo]; ok {
 		return b
@@ -35,13 +38,13 @@ func (c *boardCache) get(repo string) *board {
 	return b
 }
 
-// pin protects the board of repo from eviction.
+// pin keeps the discussion threads of repo from being evicted from the cache.
 func (c *boardCache) pin(repo string) {
 	c.pinned[repo] = c.get(repo)
 	c.recent.Delete(repo)
 }
 
-// matching returns the board of repo if it is cached, or all boards if repo is "".
+// matching returns the cached discussion threads of repo, if any, or those of all cached repositories if repo is "".
 func (c *boardCache) matching(repo string) []*board {
 	if repo == "" {
 		all := slices.Collect(maps.Values(c.pinned))

@@ -8,7 +8,8 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// Key prefixes of the flags. The package comment describes them.
+// Database key prefixes that mark, in order: repositories whose threads are kept up to date, read messages, muted
+// authors, messages written here, and delivered private messages.
 const aboutKey, readKey, mutedKey, ownKey, sentKey = "about/", "read/", "muted/", "own/", "sent/"
 
 // A flagStore is a persistent set of keys, with a copy in memory.

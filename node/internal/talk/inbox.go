@@ -23,8 +23,9 @@ type question struct {
 	isLocal       bool
 }
 
-// fillInbox admits the open questions whose authors have the most vouches and proof of work. The caller holds mu and
-// has called applyEvents.
+// fillInbox selects up to maxUntrusted open questions from untrusted authors to show to the repository owner. It
+// prefers authors for whom more people vouch, and then those with more proof of work. The result is cached. The caller
+// holds mu and has called applyEvents.
 func (t *Talk) fillInbox() (*inbox, error) {
 	if t.inbox != nil {
 		return t.inbox, nil
@@ -87,7 +88,8 @@ func (t *Talk) workOf(author ledger.AuthorID) int {
 	return t.workBits[author]
 }
 
-// boardView is a copy of the part of a board that the user sees. It can be used without a lock.
+// boardView is a snapshot of the discussion threads about one repository that the user can see. It can be used without
+// a lock.
 type boardView struct {
 	repo        string
 	threads     []threadView
@@ -103,7 +105,8 @@ type threadView struct {
 	closed, hidden bool
 }
 
-// viewsOf applies pending events and returns the views of the given repositories.
+// viewsOf returns a snapshot of the visible discussion threads of each repository in repos, after processing any new
+// log entries.
 func (t *Talk) viewsOf(repos ...string) (all []boardView, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -118,7 +121,8 @@ func (t *Talk) viewsOf(repos ...string) (all []boardView, err error) {
 	return all, nil
 }
 
-// trackedViews returns the views of all tracked repositories.
+// trackedViews returns a snapshot of the visible discussion threads of every repository whose threads this node keeps
+// up to date.
 func (t *Talk) trackedViews() ([]boardView, error) {
 	t.mu.Lock() // applyEvents must not be midway between events and flags
 	t.eventsMu.Lock()

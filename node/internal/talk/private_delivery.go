@@ -40,7 +40,9 @@ type delivery struct {
 	Signed string `json:"signed,omitempty"`
 }
 
-// token returns the pseudo-checkpoint that author signs to authenticate the given values for one purpose.
+// token returns the data that author signs to authenticate the given values during the delivery of a private message.
+// It has the format of a log checkpoint, with a hash of the values as its root. Its origin includes purpose, so it
+// cannot be mistaken for a real checkpoint.
 func (t *Talk) token(author ledger.AuthorID, purpose string, of ...any) ledger.Checkpoint {
 	return ledger.Checkpoint{
 		Origin: ledger.Origin(t.deps.Ledger.Network(), author) + "/talk-" + purpose,
@@ -158,7 +160,8 @@ func (t *Talk) handlePrivate(_ context.Context, from peer.ID, req []byte) ([]byt
 	return nil, t.acceptPrivate(doc, q.Text)
 }
 
-// acceptPrivate stores a private text, unless its writer is muted or a limit is reached. The sender then retries.
+// acceptPrivate stores a received private message; b is the encoded form of doc. It does not store it if the writer is
+// muted or a limit is reached. In that case the sender retries later.
 func (t *Talk) acceptPrivate(doc ledger.TalkText, b []byte) error {
 	t.writeMu.Lock()
 	defer t.writeMu.Unlock()

@@ -15,7 +15,7 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// fetchTimeout is how long a reader waits for texts that are not here.
+// fetchTimeout is how long a request for discussion threads waits for missing message bodies to download.
 const fetchTimeout = 4 * time.Second
 
 // Request selects the threads of a repository, or one thread. With neither, it selects the inbox.
@@ -33,14 +33,14 @@ type Threads struct {
 	Off       bool     `json:"off,omitempty"`       // the repository's owner has turned questions off
 	Elsewhere string   `json:"elsewhere,omitempty"` // URL where the owner accepts questions instead
 	Muted     []string `json:"muted,omitempty"`     // in the inbox: the people whom you muted
-	HasSpoken bool     `json:"has_spoken"`          // you have written a public text before
+	HasSpoken bool     `json:"has_spoken"`          // you have posted a public message before
 	Version   uint64   `json:"version"`
 }
 
 // Thread is a question with its replies.
 type Thread struct {
 	ID        string `json:"id"`
-	About     string `json:"about"`            // the repository, with the tag that the first text was written for
+	About     string `json:"about"`            // the repository, with the tag that the first message is about
 	Newest    string `json:"newest,omitempty"` // the repository's newest tag, if the thread is about an older image
 	IsYours   bool   `json:"yours,omitempty"`  // you own the repository
 	Published bool   `json:"published"`        // everybody sees the thread

@@ -19,17 +19,18 @@ import (
 const (
 	// syncDebounce is how long new entries are collected into one sync.
 	syncDebounce = 200 * time.Millisecond
-	// trustPollInterval is how often the user's circle is checked for changes.
+	// trustPollInterval is how often the node checks whether the set of people whom the user trusts has changed.
 	trustPollInterval = 5 * time.Second
 	// minRetryDelay and maxRetryDelay bound the backoff for downloading or delivering a text.
 	minRetryDelay, maxRetryDelay = time.Second, 5 * time.Minute
-	// roundTimeout limits one round of downloads, so that unavailable texts do not block others.
+	// roundTimeout limits one batch of message downloads, so that unavailable messages do not delay the others.
 	roundTimeout = 20 * time.Second
 	// maxLogRequests bounds the logs that are asked for at once.
 	maxLogRequests = 8
 )
 
-// header holds the fields of a text document that must match its log entry. The zero value marks an invalid document.
+// header holds the fields of a message body that must match the log entry that refers to it. The zero value marks an
+// invalid body.
 type header struct {
 	by   ledger.AuthorID
 	repo string
@@ -67,7 +68,8 @@ func (t *Talk) document(x *message) (ledger.TalkText, bool) {
 	return t.check(x, b)
 }
 
-// withinQuota returns the texts that fit into maxStoredBytes, most trusted first.
+// withinQuota returns the messages in all whose bodies fit into maxStoredBytes together, those of the most trusted
+// authors first. The user's own messages are always included.
 func withinQuota(all []boardView) (texts []*message) {
 	for _, s := range all {
 		for _, th := range s.threads {
@@ -86,7 +88,8 @@ func withinQuota(all []boardView) (texts []*message) {
 	return texts
 }
 
-// prune deletes the texts that are no longer visible, and returns the views of the tracked repositories.
+// prune deletes the stored bodies of messages that are no longer visible. It returns the visible threads of each
+// repository whose threads this node keeps up to date.
 func (t *Talk) prune() ([]boardView, error) {
 	t.writeMu.Lock()
 	defer t.writeMu.Unlock()
@@ -113,7 +116,8 @@ func (t *Talk) prune() ([]boardView, error) {
 	return all, errors.Join(err, t.deleteTakenBack())
 }
 
-// Prune deletes the texts that were taken back or are no longer shown, without waiting for Run.
+// Prune immediately deletes the stored bodies of messages that were retracted or are no longer visible. [Talk.Run]
+// does the same in the background.
 func (t *Talk) Prune() error {
 	_, err := t.prune()
 	return err
@@ -175,7 +179,8 @@ func (t *Talk) requestLogs(ctx context.Context, authors []ledger.AuthorID) {
 	}
 }
 
-// Run downloads visible texts, deletes the others and delivers private texts, until ctx ends.
+// Run downloads the bodies of visible discussion messages, deletes those that are no longer visible, and delivers
+// private messages, until ctx ends.
 func (t *Talk) Run(ctx context.Context) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
@@ -216,7 +221,8 @@ type fetchAttempt struct {
 	delay time.Duration
 }
 
-// runFetch downloads the texts missing from the latest views, with retries, and announces their repositories.
+// runFetch receives snapshots of discussion threads on work, and downloads the message bodies that the latest one
+// lacks, with retries. It also announces that this node has messages about those repositories.
 func (t *Talk) runFetch(ctx context.Context, work chan []boardView) {
 	var all []boardView
 	var again <-chan time.Time

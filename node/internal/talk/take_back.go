@@ -9,7 +9,8 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// ownTextsTakenBack returns the user's texts that x retracts, including those whose entries are void.
+// ownTextsTakenBack returns the digests of the user's messages that log entry x retracts. It includes messages whose
+// own log entries are no longer valid.
 func (t *Talk) ownTextsTakenBack(x *message) (texts []digest.Digest) {
 	if x.Act != ledger.TalkTakeBack || x.at.Author != t.deps.Me.ID {
 		return nil

@@ -28,7 +28,7 @@ import (
 )
 
 const (
-	// maxStoredBytes bounds the bytes of all texts.
+	// maxStoredBytes limits the total size of the discussion messages stored on this node.
 	maxStoredBytes = 256 << 20
 	// maxPerDay limits the messages that an author can post per day about someone else's repository.
 	maxPerDay = 20

@@ -49,7 +49,8 @@ func (t *Talk) release(ctx context.Context, repo, tag string) (index.Record, err
 	return t.deps.Catalog.Newest(ctx, owner, name, func(has string) bool { return has == tag || tag == "" && !strings.HasPrefix(has, "sha256-") })
 }
 
-// subjectName returns the display name of repo, with the tag of the latest release of image in it.
+// subjectName returns the name to display for a thread about image: repo's display name, plus the tag under which
+// image was last released there.
 func (t *Talk) subjectName(repo string, image digest.Digest) string {
 	owner, name := ownerOf(repo)
 	text := t.deps.Catalog.NameOf(owner) + "/" + name
@@ -135,7 +136,7 @@ func (t *Talk) describe(ctx context.Context, s boardView, wanted func(threadView
 	return all
 }
 
-// isInvalid reports whether a text was fetched, and cannot be shown.
+// isInvalid reports whether the body of message x was downloaded but failed validation, and so cannot be shown.
 func (t *Talk) isInvalid(x *message) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()

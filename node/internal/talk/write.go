@@ -240,9 +240,9 @@ func (t *Talk) Reply(ctx context.Context, id string, req ReplyRequest) (done Don
 	return done, t.flags.set(true, readKey, read...)
 }
 
-// reply answers the message in f or, by default, the last one. For the repository's owner the default is the last
-// message by the thread's starter. The owner's answer publishes only that person's messages up to that one, so spam
-// that others add stays unpublished.
+// reply posts an answer to the message that f names or, if f names a thread, to its last message. For the repository's
+// owner, that default is the last message by whoever started the thread. An owner's answer makes public only the
+// answered person's messages, up to the answered one. Spam that others add to the thread stays hidden.
 func (t *Talk) reply(ctx context.Context, f threadMatch, req ReplyRequest) (_ Done, err error) {
 	isMine := t.isMine(f.repo)
 	if f.thread.closed && !isMine {
@@ -268,8 +268,9 @@ func (t *Talk) reply(ctx context.Context, f threadMatch, req ReplyRequest) (_ Do
 	return done, err
 }
 
-// lastRead returns the message that the owner's reply answers, or nil. It stops before the writer's first text that is
-// not downloaded; otherwise a writer could withhold a text and have it published unread.
+// lastRead returns the message in f's thread that the repository owner's reply should answer, or nil. An owner's
+// answer makes the writer's messages public up to the answered one. So lastRead stops before the first message whose
+// body has not arrived; otherwise a writer could withhold a body and have it published unread.
 func (t *Talk) lastRead(f threadMatch) (to *message, err error) {
 	writer, _, _ := ledger.ParseTalkPlace(f.thread.rootKey)
 	if f.named != nil {

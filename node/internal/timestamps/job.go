@@ -18,8 +18,8 @@ const (
 	authorityInterval, calendarInterval = time.Hour, 24 * time.Hour // minimum time between requests
 	// retryInterval is the delay after a failed request, and between two polls of pending timestamps.
 	retryInterval = 20 * time.Minute
-	// pendingTTL is how long a pending calendar timestamp is polled. Dropping it is safe, since a later timestamp
-	// covers the same entries.
+	// pendingTTL is how long an OpenTimestamps calendar is polled for a timestamp that awaits Bitcoin confirmation.
+	// Giving up is safe, because a later timestamp covers the same log entries.
 	pendingTTL = 30 * 24 * time.Hour
 )
 
@@ -146,7 +146,8 @@ func (j *job) recordResult(err error) {
 	j.count(j.service, "failed")
 }
 
-// finishPending upgrades pending calendar timestamps, stores the complete ones and drops the obsolete ones.
+// finishPending asks the OpenTimestamps calendars whether pending timestamps have reached a Bitcoin block. It stores
+// the completed timestamps and drops the obsolete ones.
 func (j *job) finishPending(ctx context.Context) {
 	var failed error
 	began := j.deps.Clock.Now()

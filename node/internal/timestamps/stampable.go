@@ -19,8 +19,8 @@ type stampable interface {
 	// there is nothing to timestamp.
 	latest() (c ledger.Checkpoint, said uint64)
 	hasPrefix(ledger.Checkpoint) bool
-	// saveStamp stores a timestamp permanently. certificates is the index of the entry with the previous timestamp's
-	// certificates; the result is the index to pass next time.
+	// saveStamp permanently stores timestamp s of a checkpoint. certificates is the index of the log entry that holds
+	// the timestamp authority's certificates from the previous call. saveStamp returns the index to pass next time.
 	saveStamp(ctx context.Context, of ledger.Checkpoint, s dated.Stamp, certificates uint64) (uint64, error)
 }
 

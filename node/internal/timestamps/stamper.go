@@ -87,8 +87,8 @@ func (c Config) services() (all []string) {
 	return all
 }
 
-// calendars returns the calendar URLs. The defaults are calendars and not pools: a pool's response names the calendar
-// to poll later, and this package never follows a URL from a response.
+// calendars returns the URLs of the OpenTimestamps servers to use. The defaults are individual calendar servers rather
+// than pool addresses. A pool responds with another URL to poll, and this package never follows a URL from a response.
 func (c Config) calendars() []string {
 	if len(c.Calendars) > 0 {
 		return c.Calendars

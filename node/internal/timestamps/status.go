@@ -27,7 +27,7 @@ func (d *Stamper) Status() (all []views.TimestampService) {
 	return all
 }
 
-// Results counts the requests since the start.
+// Results returns the number of timestamp requests since the node started, by service and outcome.
 func (d *Stamper) Results() map[Result]int64 {
 	d.mu.Lock()
 	defer d.mu.Unlock()

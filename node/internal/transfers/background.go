@@ -22,7 +22,7 @@ func (p *PullList) HasActiveClients() bool {
 	return slices.ContainsFunc(p.list, func(o *TrackedPull) bool { return o.progress.requests > 0 })
 }
 
-// UntrackedTransfer is a transfer that belongs to no pull.
+// UntrackedTransfer returns a PullTransfer for a download from repo that is not attributed to any client's pull.
 func (p *PullList) UntrackedTransfer(repo string) *PullTransfer {
 	return &PullTransfer{list: p, registry: RegistryOf(repo)}
 }

@@ -33,8 +33,8 @@ type PullConfig struct {
 	Linger time.Duration
 	// Follow is the polling interval for upstream tags that this node shares and follows. Default 6 h.
 	Follow time.Duration
-	// TrustPeople resolves the tags of an unreachable registry from the shares that trusted people have signed. By
-	// default, only digests cached by this node or its site are used.
+	// TrustPeople resolves the tags of an unreachable registry to the digests that trusted people signed when they
+	// shared those tags. By default, only digests cached by this node or its site are used.
 	TrustPeople bool
 }
 
@@ -98,8 +98,8 @@ type Pulled struct {
 	Stale time.Time
 	// Whose is the peer ID of the site member that cached the stale response, or "" for this node.
 	Whose string
-	// People lists the trusted people whose signed shares resolved the tag, if any did. Stale is then the day they
-	// signed.
+	// People names the trusted people whose signed statements supplied the tag's digest in place of the registry. If
+	// it is not empty, Stale is the day on which they signed.
 	People []string
 	// Said describes the conflicting digests that others reported for the tag, if any.
 	Said string

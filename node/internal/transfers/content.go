@@ -98,7 +98,7 @@ func (c *partialReader) DisablePriority() {
 // OnFirstRead registers begin, which starts the download, to be called when a read first waits for data.
 func (c *partialReader) OnFirstRead(begin func()) { c.onFirstRead = sync.OnceFunc(begin) }
 
-// Rests reports whether the download starts only when the blob is read.
+// Rests reports whether the blob is downloaded on demand, that is, only once a read needs its data.
 func (c *partialReader) Rests() bool { return c.onFirstRead != nil }
 
 func (c *partialReader) Size() int64 { return c.blob.size }

@@ -5,13 +5,15 @@ import (
 	"sync"
 )
 
-// KeyedMutex is a lock for each key in use. Waiting ends with the context.
+// KeyedMutex provides a separate mutex for each string key. A caller stops waiting for the lock when its context is
+// canceled.
 type KeyedMutex struct {
 	mu   sync.Mutex
-	held map[string]chan struct{} // closed when the holder lets go
+	held map[string]chan struct{} // each channel is closed when its key is unlocked
 }
 
-// Lock waits for key and returns the function that lets go of it.
+// Lock blocks until it has locked key, and returns the function that unlocks it. It returns an error if ctx ends
+// first.
 func (k *KeyedMutex) Lock(ctx context.Context, key string) (unlock func(), err error) {
 	for {
 		k.mu.Lock()

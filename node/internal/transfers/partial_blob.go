@@ -67,8 +67,8 @@ func (bs *PartialBlobs) Release(b *PartialBlob) {
 	}
 }
 
-// ForgetComplete detaches a finished download from its digest, because the blob has left the store. Otherwise a
-// reader that is still open would make the next download look complete.
+// ForgetComplete removes the entry for the finished download of d. Call it when the blob is deleted from the store.
+// Otherwise an open reader would keep the entry alive, and the next download of d would appear to be complete already.
 func (bs *PartialBlobs) ForgetComplete(d digest.Digest) {
 	bs.mu.Lock()
 	defer bs.mu.Unlock()
@@ -143,7 +143,8 @@ func (b *PartialBlob) notify() {
 	b.changed = make(chan struct{})
 }
 
-// SetVerified makes the first verified bytes readable, except for the blob's last withheldTail bytes.
+// SetVerified records that the blob is verified up to the given byte offset, and lets readers read that far. The
+// blob's last withheldTail bytes stay unreadable until the whole digest matches.
 func (b *PartialBlob) SetVerified(verified int64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -154,7 +155,7 @@ func (b *PartialBlob) SetVerified(verified int64) {
 	}
 }
 
-// MarkComplete says that the blob is in the store.
+// MarkComplete records that the download has finished and the blob is in the blob store.
 func (b *PartialBlob) MarkComplete() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -216,8 +217,8 @@ func (b *PartialBlob) canResume(attempt int) bool {
 	return attempt >= b.lastRestart
 }
 
-// VerifiedWriter returns a writer that makes bytes readable. Write the blob's verified bytes to it in order, from the
-// start.
+// VerifiedWriter returns a writer that reports verification progress to b. Write the blob's verified bytes to it in
+// order, from the start; b's readers may then read that many bytes.
 func (b *PartialBlob) VerifiedWriter() *VerifiedWriter { return &VerifiedWriter{blob: b} }
 
 // A VerifiedWriter counts the bytes written to it, and marks that many bytes of a PartialBlob as verified.
@@ -231,7 +232,8 @@ func (f *VerifiedWriter) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// Pass implements swarm.Passer. It advances by n bytes without the data, which readers get from the file.
+// Pass marks the next n bytes of the blob as verified without receiving them, because readers get the data from the
+// file. It implements swarm.Passer.
 func (f *VerifiedWriter) Pass(n int64) bool {
 	f.n += n
 	f.blob.SetVerified(f.n)

@@ -41,7 +41,7 @@ type PullRecord struct {
 	Client    string    `json:"client,omitempty"` // user agent
 	State     string    `json:"state"`            // running, done, failed
 	FromPeers int64     `json:"bytes_from_peers"`
-	// FromNeighbours is the part of the bytes from peers that neighbours sent.
+	// FromNeighbours is how many of the bytes from peers came from nodes on the local network or in the same site.
 	FromNeighbours int64   `json:"bytes_from_neighbours"`
 	FromUpstream   int64   `json:"bytes_from_upstream"`
 	FromDisk       int64   `json:"bytes_from_disk"`
@@ -199,7 +199,8 @@ func (p *PullList) Update(o *TrackedPull, f func(*TrackedPull)) {
 // SelfClient is the client name of pulls that the node starts itself.
 const SelfClient = "dockchain"
 
-// count adds o to the statistics once its image is resolved, and counts once that it used the upstream registry.
+// count updates the daily statistics for pull o. It counts the pull once its digest is known, and counts a use of the
+// upstream registry once bytes have come from there. Repeated calls count neither twice.
 func (p *PullList) count(o *TrackedPull) {
 	if o.repo == "" || o.Client == SelfClient {
 		return // counted before a restart, or not a client's pull

@@ -32,7 +32,7 @@ type span struct{ from, to time.Time }
 // phaseTimer measures the time that a pull spends in one phase. Overlapping intervals count once.
 type phaseTimer struct {
 	open int
-	from time.Time // when open became 1
+	from time.Time // start of the interval that is still running
 	past []span    // finished intervals, disjoint and sorted
 }
 
@@ -114,7 +114,7 @@ func (p *PullList) StartPhase(o *TrackedPull, phase int) (done func()) {
 	return func() { note((*phaseTimer).end) }
 }
 
-// AddPhase records that o has just spent the duration last in the given phase.
+// AddPhase adds time to a phase of pull o, such as PhaseQueue. The interval has the length last and ends now.
 func (p *PullList) AddPhase(o *TrackedPull, phase int, last time.Duration) {
 	if o == nil {
 		return

@@ -40,8 +40,8 @@ func (t *Transfers) loadPulls() error {
 	})
 }
 
-// restoredPull converts a saved record to a TrackedPull. A client can resume it only for an upstream image, because
-// other names do not identify the repository.
+// restoredPull converts a record saved before a restart to a TrackedPull. A client's later requests can join that pull
+// only if the image is from another registry. For other images, the saved name does not identify the repository.
 func restoredPull(r PullRecord) *TrackedPull {
 	o := &TrackedPull{
 		PullRecord:      r,

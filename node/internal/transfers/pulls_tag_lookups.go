@@ -27,8 +27,8 @@ func (p *PullList) RecordTagLookup(req PullRequest, repo string, got digest.Dige
 	p.tagLookups = p.tagLookups[max(0, len(p.tagLookups)-maxTagLookups):]
 }
 
-// lookedUpTag returns the tagged name that the client recently resolved to target's digest, or else target. The caller
-// holds mu.
+// lookedUpTag returns the name to display for a pull of target by digest. If client who recently resolved a tag of
+// repo to that digest, it returns the name with that tag, and otherwise target. The caller holds mu.
 func (p *PullList) lookedUpTag(who clientID, repo, target string, now time.Time) string {
 	d := targetDigest(target)
 	for i := len(p.tagLookups) - 1; i >= 0 && d != ""; i-- {
@@ -43,8 +43,9 @@ func (l tagLookup) matches(who clientID, repo string, now time.Time) bool {
 	return l.client == who && l.repo == repo && now.Sub(l.at) <= samePullWindow
 }
 
-// beginFromLookup lists the pull of a client that already has an image's manifests, and so reads blob d right after
-// its lookup. It returns nil if there was no such lookup.
+// beginFromLookup starts tracking a pull when a client requests blob d without having downloaded a manifest. A client
+// that has the manifests cached only sends a HEAD request for the tag first. It returns nil if the client sent no such
+// request recently.
 func (p *PullList) beginFromLookup(who clientID, repo string, d digest.Digest) *TrackedPull {
 	p.mu.Lock()
 	defer p.mu.Unlock()

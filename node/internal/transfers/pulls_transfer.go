@@ -43,7 +43,8 @@ func (l *PullTransfer) StartPhase(phase int) (done func()) {
 	return l.list.StartPhase(l.list.successorOf(l.pull), phase)
 }
 
-// AddPhase records that the transfer's pull has just spent the duration last in the given phase.
+// AddPhase adds time to a phase, such as PhaseQueue, of the pull that this download belongs to. The interval has the
+// length last and ends now.
 func (l *PullTransfer) AddPhase(phase int, last time.Duration) {
 	l.list.AddPhase(l.list.successorOf(l.pull), phase, last)
 }
@@ -56,8 +57,8 @@ func (l *PullTransfer) AddBytes(s Sources) {
 	l.list.AddBytes(l.list.successorOf(l.pull), s)
 }
 
-// JoinTransfer records that pull o is waiting for a download that the pull began started. If that pull's client has
-// left, the remaining bytes count for o.
+// JoinTransfer records that pull o is waiting for a download that another pull started; began is that other pull. If
+// its client has disconnected, the remaining bytes are attributed to o.
 func (p *PullList) JoinTransfer(o, began *TrackedPull) {
 	if o == nil || o == began {
 		return
@@ -84,8 +85,9 @@ func (p *PullList) successorOf(o *TrackedPull) *TrackedPull {
 	return o
 }
 
-// End records the end of the transfer. err fails the pull only if the client's reads are not tracked. Otherwise the
-// reads decide, because the client may have left or resumed.
+// End records that the download has ended with err. If the registry reports whether the client's reads completed,
+// those reports decide whether the pull failed, because the client may have left or resumed. Otherwise a non-nil err
+// marks the pull as failed.
 func (l *PullTransfer) End(why string, err error) {
 	l.list.Update(l.pull, func(o *TrackedPull) {
 		o.Active = max(o.Active-1, 0)
@@ -101,8 +103,9 @@ func (l *PullTransfer) End(why string, err error) {
 	})
 }
 
-// AddDocumentBytes records the download of a manifest of repo. Clients send HEAD first, so the pull may not exist yet.
-// The bytes are then held for the next pull, and bytes from peers are counted only once it starts.
+// AddDocumentBytes attributes the downloaded bytes of a manifest to the current pull of repo. There may be none yet,
+// because a client's initial HEAD request starts no pull. The bytes are then kept for the next pull, and those from
+// peers enter the statistics only when it starts.
 func (p *PullList) AddDocumentBytes(repo string, s Sources) {
 	o, now := p.latest(repo), p.now()
 	if o != nil && p.isActive(o, now) {

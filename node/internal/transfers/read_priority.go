@@ -33,7 +33,8 @@ type fetchSlot struct {
 	cancel context.CancelCauseFunc
 }
 
-// MarkMounted says that containers may read a blob while it is fetched.
+// MarkMounted records that layer d is lazily mounted until end is called, so containers may read it while it is still
+// downloading.
 func (r *ReadPriority) MarkMounted(d digest.Digest) (end func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -67,8 +68,9 @@ func (r *ReadPriority) BeginRead() (served func()) {
 	})
 }
 
-// Acquire blocks until blob d may be downloaded, calling meanwhile periodically. The returned context is canceled with
-// [ErrPreempted] when the download must pause again.
+// Acquire blocks while the download of blob d is paused in favour of a container's read. While it waits, it
+// periodically calls the callback meanwhile. The returned context is canceled with [ErrPreempted] when the download
+// must pause again.
 func (r *ReadPriority) Acquire(
 	ctx context.Context, d digest.Digest, meanwhile func(),
 ) (_ context.Context, done func()) {

@@ -22,7 +22,7 @@ const (
 	recentKey = "recent/"
 )
 
-// A RecentImage is the image that a name meant when it was last pulled or fetched.
+// A RecentImage records the digest to which an image name resolved when it was last pulled or fetched.
 type RecentImage struct {
 	// Name is what the client asked for. For a fetch, it is AUTHOR-ID/REPO:TAG or HOST/REPO:TAG.
 	Name     string        `json:"name"`

@@ -25,7 +25,7 @@ type PullFigures struct {
 	Pulls          int64 `json:"pulls"`                 // images pulled by clients, however many requests each one took
 	Asked          int64 `json:"asked"`                 // pulls that downloaded from the upstream registry
 	FromPeers      int64 `json:"bytes_from_peers"`      // sent by peers to this node for these pulls
-	FromNeighbours int64 `json:"bytes_from_neighbours"` // the part of the bytes from peers that neighbours sent
+	FromNeighbours int64 `json:"bytes_from_neighbours"` // bytes from peers that came from the local network or the same site
 	FromUpstream   int64 `json:"bytes_from_upstream"`   // sent by registries to this node
 	FromDisk       int64 `json:"bytes_from_disk"`       // sent to clients from this node's disk
 	Saved          int64 `json:"bytes_saved"`           // sent to clients without a registry having to send them

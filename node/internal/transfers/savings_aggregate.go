@@ -28,8 +28,8 @@ func sortedRows(sums map[statsKey]PullFigures) []RegistryFigures {
 	return rows
 }
 
-// CollapseRows reduces rows to at most limit, or two per day if that is more. It merges the registries with the fewest
-// pulls under OthersLabel.
+// CollapseRows shortens per-registry statistics by merging the registries with the fewest pulls into rows labelled
+// OthersLabel. It returns at most limit rows, or two rows per day if that is more.
 func CollapseRows(rows []RegistryFigures, limit int) []RegistryFigures {
 	if len(rows) <= limit {
 		return rows

@@ -43,7 +43,8 @@ func decodeStats(b []byte) (f PullFigures, err error) {
 	return f, nil
 }
 
-// decodeStatsKey reads the key of a record, without dayKey.
+// decodeStatsKey parses DAY/REGISTRY, the database key of a statistics record after the prefix dayKey has been
+// removed.
 func decodeStatsKey(key string) (statsKey, error) {
 	day, registry, ok := strings.Cut(key, "/")
 	if _, err := time.Parse(time.DateOnly, day); err != nil || !ok || registry == "" {

@@ -19,7 +19,8 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// RuleTrusted is the rule name under which a verdict reports the user's signature rules.
+// RuleTrusted is the name of the check, in a verification result, that says whether an image meets the user's
+// signature rules.
 const RuleTrusted = "trusted"
 
 // ThirdPartyImages looks up images that were pulled from upstream registries.
@@ -71,8 +72,8 @@ type Approver struct {
 	// forged caches invalid signatures. Anyone can write thousands, so each is verified only once.
 	forged  *cache.LRU[forgery, struct{}]
 	parents parentIndexes
-	// approved caches the blobs of approved images, which clients request next. An entry is valid only in the state
-	// that approved it.
+	// approved caches the configs and layers of images that passed the rules, because clients request them next. An
+	// entry is valid only while its policyState equals the current one.
 	approved *cache.LRU[repoBlob, policyState]
 }
 

@@ -19,8 +19,8 @@ type repoBlob struct {
 // maxApprovedBlobs bounds the cache of approved blobs.
 const maxApprovedBlobs = 50_000
 
-// A policyState identifies what a decision rests on. It changes with the policy file, and with every log entry that
-// may withdraw a signature.
+// A policyState is a version stamp for cached approvals of images. It changes when the policy file changes, and with
+// every log entry that may withdraw a signature.
 type policyState struct{ version, generation int }
 
 func (ap *Approver) state() policyState {
@@ -30,7 +30,8 @@ func (ap *Approver) state() policyState {
 	return policyState{version, ap.decisions.generation}
 }
 
-// recordApproved caches the blobs of an approved image. The caller must have read state before it decided.
+// recordApproved caches that the config and layers of image root have passed the rules. The caller must read state
+// before it evaluates the rules, so that a concurrent policy change invalidates the cache entries.
 func (ap *Approver) recordApproved(u Use, root image.Descriptor, state policyState) {
 	b, err := ap.deps.Seeder.ReadBlob(root.Digest, image.MaxManifest)
 	if err != nil {

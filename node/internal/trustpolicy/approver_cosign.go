@@ -12,7 +12,8 @@ import (
 	"github.com/dockchains/dockchain/node/people"
 )
 
-// A signatureLookup is a method of [Signatures].
+// A signatureLookup selects how cosign signatures are found: Signatures.CosignSignatures may use the network, and
+// Signatures.CachedSignatures does not.
 type signatureLookup func(Signatures, context.Context, string, digest.Digest) ([]cosign.Signature, error)
 
 // cosignSignatures returns the cosign signatures of signers on an image. An error means that there may be more.

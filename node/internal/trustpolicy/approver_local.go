@@ -10,8 +10,9 @@ import (
 	"github.com/dockchains/dockchain/node/people"
 )
 
-// CheckLocal applies the rules to an already downloaded image in the repository name, AUTHOR/REPO or HOST/REPO. All
-// digests identify the same image, so a signature on any of them counts. ok is as for Evaluate.
+// CheckLocal applies the user's signature rules to an already downloaded image in the repository name, AUTHOR/REPO or
+// HOST/REPO. All digests identify the same image, so a signature on any of them counts. reason.OK says whether the
+// image is allowed. ok is false if no rule applies and no trusted person signed the image.
 func (ap *Approver) CheckLocal(ctx context.Context, name string, digests []digest.Digest) (reason ledger.Reason, ok bool, err error) {
 	u, ok, err := ap.localUse(ctx, name, digests)
 	if err != nil || !ok {
@@ -54,8 +55,9 @@ func (ap *Approver) Trusts(author ledger.AuthorID) bool {
 	return ok
 }
 
-// AuthorSuffices reports whether the rules accept an image on its author's signature alone. Other people sign only the
-// digest, which cannot vouch for a partly downloaded image.
+// AuthorSuffices reports whether the user's rules for repository name are met by author's signature alone. That
+// matters for using a partly downloaded image: other people sign only its digest, which cannot be checked until the
+// download is complete.
 func (ap *Approver) AuthorSuffices(name string, author ledger.AuthorID) bool {
 	u, own, err := ap.repositories(name)
 	trust, _, _ := ap.file.read()

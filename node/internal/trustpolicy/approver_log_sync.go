@@ -42,8 +42,9 @@ type logSync struct {
 	found bool // the fetch succeeded; set before done is closed
 }
 
-// start returns the fetch of author's log to wait for, and starts a new one if one is due. After a failed fetch the
-// new one runs in the background, and callers do not wait.
+// start calls fetch in the background to update author's log, unless a fetch began within logRefreshInterval. It
+// returns the fetch that the caller should wait for. If the previous fetch failed, it returns that finished one, so
+// that callers do not wait for a retry.
 func (a *logSyncs) start(author ledger.AuthorID, now time.Time, fetch func(context.Context, ledger.AuthorID) bool) *logSync {
 	a.mu.Lock()
 	defer a.mu.Unlock()

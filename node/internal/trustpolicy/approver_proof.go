@@ -15,11 +15,13 @@ import (
 )
 
 const (
-	// maxUntrustedEntries limits the entries of untrusted authors that are examined for a proof.
+	// maxUntrustedEntries limits the log entries of untrusted authors that are examined when building a proof of who
+	// signed an image.
 	maxUntrustedEntries = 4096
 	// maxEntriesPerLog limits the entries that are examined in each untrusted log.
 	maxEntriesPerLog = 16
-	// maxRoles limits the signatures per key in a proof, one for each role.
+	// maxRoles limits the signatures by one key that are included in a proof of who signed an image. The proof has one
+	// for each role in which the key signed.
 	maxRoles = 8
 )
 
@@ -82,8 +84,8 @@ func (p *entrySet) add(at store.EntryAt) {
 	}
 }
 
-// addKeyEntries adds one signature by k per role to found: a valid one, or else the last invalid one, so that readers
-// can see why it fails.
+// addKeyEntries adds the log entries with key k's signatures on image u to found, one for each role in which k signed.
+// It picks a valid signature, or else the last invalid one, so that whoever checks the proof can see why it fails.
 func (ap *Approver) addKeyEntries(ctx context.Context, k people.Key, u Use, found *entrySet) error {
 	if k.Cosign != nil {
 		return nil // cosign signatures are not in logs

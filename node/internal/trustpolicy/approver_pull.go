@@ -15,8 +15,9 @@ import (
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
-// CheckPull returns the check for a pull of target, which the source runs before it downloads any layer. ok is false
-// if no rule applies, or if target is invalid, which the source reports.
+// CheckPull returns an Approver that applies the user's signature rules to a pull of target. The downloader calls it
+// before fetching any layer. ok is false if no rule applies. It is also false if target is invalid; the downloader
+// reports that error.
 func (ap *Approver) CheckPull(target string) (check transfers.Approver, ok bool) {
 	u, own, err := ap.repositories(target)
 	if err != nil || own || !ap.hasRuleFor(u) {
@@ -32,7 +33,7 @@ type pullApprover struct {
 	use      Use
 }
 
-// Approve implements transfers.Approver.
+// Approve returns an error if the user's signature rules refuse the image with manifest or index root.
 func (p *pullApprover) Approve(ctx context.Context, root image.Descriptor) error {
 	return p.approver.checkPull(ctx, p.target, p.use, root)
 }
@@ -110,8 +111,9 @@ func (ap *Approver) document(u Use, d digest.Digest) (root image.Descriptor, ok 
 	return image.Descriptor{MediaType: doc.MediaType, Digest: d, Size: int64(len(b))}, true
 }
 
-// CheckRelease returns the check for the release that target resolves to. Verify runs it, and so does a fetch before
-// the download. An image of another registry has no author, whoever shares it: its repository's rules apply.
+// CheckRelease returns a function that applies the user's signature rules to the release that target resolves to. It
+// is called during verification, and before a fetch starts downloading. For an image of another registry, the rules
+// for that registry's repository apply, not those for the author who shares it.
 func (ap *Approver) CheckRelease(target string) images.Approve {
 	return func(ctx context.Context, author ledger.AuthorID, repo string, d digest.Digest, inside ...digest.Digest) (*ledger.Reason, error) {
 		if author == ap.deps.Me.ID {
@@ -146,7 +148,8 @@ func decide(ctx context.Context, x *Approver, target string, u Use) (*ledger.Rea
 	return &reason, nil
 }
 
-// parentIndexes caches approved indexes by their manifests, which clients request next.
+// parentIndexes maps a platform manifest's digest to the approved multi-platform indexes that list it. Clients request
+// the manifest after the index, and signatures on the index count for it.
 type parentIndexes struct {
 	mu         sync.Mutex
 	byManifest *cache.LRU[digest.Digest, []digest.Digest] // at most 8 indexes each

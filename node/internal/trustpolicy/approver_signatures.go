@@ -147,7 +147,8 @@ func (ap *Approver) hasRevoked(p people.Person, at store.EntryAt, u Use) *people
 	return nil
 }
 
-// verifyOpenPGP checks an OpenPGP signature on an image. Whose log it is in matters only for its date.
+// verifyOpenPGP verifies an image's OpenPGP signature with key k, and returns the reason if it is invalid. at is the
+// log entry that holds the signature. It is used only to establish the signature's date, so it may be in anyone's log.
 func (ap *Approver) verifyOpenPGP(k people.Key, signed ledger.ImageSignature, at store.EntryAt) (_ *people.Fault, outlived bool) {
 	found, err := openpgp.ReadSignatures(signed.OpenPGP)
 	if err != nil || len(found) != 1 {

@@ -11,7 +11,8 @@ import (
 	"github.com/dockchains/dockchain/node/people"
 )
 
-// SignerOf returns the values of Signer and SignerName in [authorlog.Found] for author.
+// SignerOf classifies author for search results. signer is authorlog.SignerMe, SignerTrusted, SignerNamed or
+// SignerStranger. name is the user's name for the author, or "" for a stranger. Both are empty if author is.
 func (ap *Approver) SignerOf(author ledger.AuthorID) (signer, name string) {
 	if author == "" {
 		return "", ""
@@ -33,8 +34,8 @@ func (ap *Approver) TrustedSigners() []ledger.AuthorID {
 	return append([]ledger.AuthorID{ap.deps.Me.ID}, ap.People().Authors()...)
 }
 
-// SignedBy returns the trusted people whose signatures on image d count under the name ref; "me" is the user. Every
-// view that names signers asks here. It never waits for the network.
+// SignedBy returns the names of the trusted people who have validly signed image d for the repository of ref; "me" is
+// the user. All output that lists signers uses this method. It never waits for the network.
 func (ap *Approver) SignedBy(ctx context.Context, ref string, d digest.Digest) (names []string) {
 	trust := ap.People()
 	if len(trust.People) == 0 && !ap.deps.IsThirdParty(ref) {
@@ -54,7 +55,8 @@ func (ap *Approver) SignedBy(ctx context.Context, ref string, d digest.Digest) (
 	return names
 }
 
-// knownSigners counts the signatures on an image that this node has, whatever the rules require.
+// knownSigners returns which trusted people have signed image u, whether or not a rule requires it. It uses only the
+// signatures already stored on this node.
 func (ap *Approver) knownSigners(ctx context.Context, trust *people.Trust, u Use) people.Answer {
 	said, _ := ap.cosignSignatures(ctx, trust.People, u, Signatures.CachedSignatures) // best effort
 	said = append(said, ap.localSignatures(ctx, trust, people.Rule{}, u)...)

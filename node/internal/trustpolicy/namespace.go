@@ -18,12 +18,13 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// RuleRegistry is the rule name under which a verdict reports whether an upstream image matches the release by its
-// namespace's owner.
+// RuleRegistry is the name of a check in a verification result. The check compares an image in another registry with
+// the release signed by the author who owns that registry namespace.
 const RuleRegistry = "registry"
 
-// namespaceSignature treats a release by k's author as a signature on the same upstream image, if that author owns the
-// image's registry namespace.
+// namespaceSignature returns the signatures by key k that are implied for u, an image of another registry. If k's
+// author has proved to own the image's registry namespace, that author's release of the same digest counts as a
+// signature.
 func (ap *Approver) namespaceSignature(ctx context.Context, k people.Key, u Use) (all []people.Said) {
 	if k.Author == "" || u.Outside == "" {
 		return nil
@@ -47,8 +48,9 @@ func (ap *Approver) namespaceSignature(ctx context.Context, k people.Key, u Use)
 	return all
 }
 
-// checkNamespace verifies the claims to an upstream image's namespace, if one of the given people has released the
-// image.
+// checkNamespace looks up and verifies which author owns the registry namespace of image u. It does so only if u is
+// from another registry and someone in all has released the same digest, because an owner's release counts as a
+// signature.
 func (ap *Approver) checkNamespace(ctx context.Context, all []people.Person, u Use) {
 	if u.Outside == "" {
 		return
@@ -87,8 +89,9 @@ func (ap *Approver) releasesBy(ctx context.Context, author ledger.AuthorID, repo
 	return all, nil
 }
 
-// withNamespace extends the result v, err of verifying an upstream image: it compares the registry's image with the
-// release by the namespace's owner. img is the hashed local image, or nil.
+// withNamespace adds a check to (v, err), the result of verifying target, an image of another registry. It compares
+// the registry's image with the release signed by the author who owns that registry namespace. img is the hashed local
+// copy, or nil.
 func (vf *Verifier) withNamespace(ctx context.Context, target string, img *Image, v Verified, err error) (Verified, error) {
 	ref, ok, _ := vf.deps.Catalog.Shares.ParseUpstreamRef(strings.TrimPrefix(target, "docker://"))
 	if !ok || err != nil && !errdefs.IsNoRelease(err) || vf.deps.Upstream == nil {
@@ -122,8 +125,8 @@ type comparison struct {
 	reason  ledger.Reason
 }
 
-// compare compares ref in its registry with author's release. docker push and publish give one image two digests, so
-// it compares the configs too.
+// compare compares the image that ref names in its registry with author's release in repo. It compares config digests
+// too, because docker push and dockchain publish give the same image different manifest digests.
 func (vf *Verifier) compare(ctx context.Context, ref upstream.Ref, author ledger.AuthorID, repo string) (c comparison, err error) {
 	if c.root, err = vf.deps.Puller.DigestOf(ctx, ref); err != nil {
 		return c, fmt.Errorf("asking for %s: %w", ref, err)
@@ -175,7 +178,9 @@ func (vf *Verifier) namespaceRelease(ctx context.Context, ref upstream.Ref, auth
 	return all[0], nil
 }
 
-// namespaceVerdict combines the verdict on the release, the comparison c and the user's rules for the upstream name.
+// namespaceVerdict builds the verification result for ref, an image in a registry namespace that an author owns. It
+// combines three checks: whether that author's release is valid, whether the registry's image matches it (c), and the
+// user's rules for ref.
 func (vf *Verifier) namespaceVerdict(ctx context.Context, ref upstream.Ref, c comparison, local bool) (Verified, error) {
 	t, err := vf.deps.Catalog.MovedTarget(c.release.Ref())
 	if err != nil {

@@ -22,7 +22,7 @@ type FullName struct {
 	// Name is the image as search lists it, or the author's id.
 	Name     string         `json:"name"`
 	Author   string         `json:"author"`             // "" for an image of Docker Hub
-	Known    bool           `json:"known"`              // the author is you, has an alias, or is trusted
+	Known    bool           `json:"known"`              // the author is you, someone you gave an alias, or someone you trust
 	Standing *runs.Standing `json:"standing,omitempty"` // the image's score
 }
 

@@ -114,13 +114,14 @@ func (rt *Rater) tieBreakSecret() (secret []byte, err error) {
 const (
 	// trustPollInterval is how often Run checks whether the trusted people have changed.
 	trustPollInterval = 5 * time.Second
-	// rescoreInterval is how often all scores are recomputed, because reports and judgements expire.
+	// rescoreInterval is how often all image scores are recomputed even without new log entries, because the
+	// statements on which they are based expire.
 	rescoreInterval = time.Hour
 	// rescoreDebounce delays rescoring, so that a burst of entries causes only one run.
 	rescoreDebounce = 200 * time.Millisecond
 )
 
-// Run keeps the standings in the search index up to date until ctx is done.
+// Run keeps the images' reputation scores in the search index up to date until ctx is done.
 func (rt *Rater) Run(ctx context.Context) {
 	ticker := time.NewTicker(trustPollInterval)
 	defer ticker.Stop()
@@ -156,18 +157,19 @@ func (rt *Rater) Run(ctx context.Context) {
 	}
 }
 
-// watchedAuthors tracks the authors whose log entries can change a standing.
+// watchedAuthors tracks the authors whose new log entries can change an image's reputation score.
 type watchedAuthors struct {
 	mu    sync.Mutex
 	dirty map[ledger.AuthorID]bool // true if the author's statements must be reloaded
 	stale bool                     // the scores must be recomputed
 	// remote holds entries from the DHT, for authors whose logs are not stored.
 	remote map[ledger.AuthorID][]*ledger.Entry
-	// awaited are images that ran here and that nobody shares yet, as HOST/REPO@DIGEST.
+	// awaited holds the images of other registries that ran here but that no author shares yet, as HOST/REPO@DIGEST.
+	// Scores are recomputed when someone shares one.
 	awaited map[string]bool
 }
 
-// OnEntries schedules rescoring if the new log entries can change a standing.
+// OnEntries schedules a recomputation of the images' reputation scores if the new log entries can change any.
 func (rt *Rater) OnEntries(entries []*ledger.Entry) {
 	rt.followed.mu.Lock()
 	defer rt.followed.mu.Unlock()
@@ -194,7 +196,8 @@ func signal(c chan struct{}) {
 	}
 }
 
-// begin watches author and clears its dirty flag. It reports whether the author's statements must be reloaded.
+// begin reports whether author's ratings must be read from the log again: on the first call for author, and after new
+// entries. It then marks them as up to date, and watches for further entries.
 func (h *watchedAuthors) begin(author ledger.AuthorID) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -225,8 +228,8 @@ func (h *watchedAuthors) setStale(stale bool) {
 	h.stale = stale
 }
 
-// Of returns the last computed standing of a repository, and that of all its author's images. Either is nil if nobody
-// in the trust circle has rated it.
+// Of returns the last computed reputation score of author's repository repo, and that of all the author's images.
+// Either is nil if nobody whom the user trusts, directly or indirectly, has rated it.
 func (rt *Rater) Of(author ledger.AuthorID, repo string) (image, all *runs.Standing) {
 	t := rt.scores.Load()
 	return t.repos[index.Repo{Author: author, Name: repo}], t.authors[author]
@@ -240,12 +243,13 @@ func (rt *Rater) RescoreIfStale() error {
 	return rt.Rescore()
 }
 
-// Circle returns the trust circle, sorted by id: the authors of the user, of trusted people, and of those whose
-// judgement they vouch for.
+// Circle returns the sorted IDs of the authors whose ratings count: the user, the people whom the user trusts, and
+// anyone whose judgement those people vouch for.
 func (rt *Rater) Circle() []ledger.AuthorID {
 	_ = rt.RescoreIfStale() // on error, use the previous circle; Run logs it
 	return rt.scores.Load().circle
 }
 
-// SetJournal replaces the journal. It exists for the released Exchange.CountRuns, and must be called before Run.
+// SetJournal replaces the source of container run history. It exists only to support Exchange.CountRuns, which is part
+// of the published API. Call it before Run.
 func (rt *Rater) SetJournal(j Journal) { rt.deps.Journal = j }

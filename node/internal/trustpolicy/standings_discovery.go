@@ -23,18 +23,22 @@ import (
 // offline, however many others have rated the image.
 
 const (
-	// logSyncInterval is how often the missing logs of the trust circle are requested.
+	// logSyncInterval is how often the node asks peers for the missing logs of authors whose image ratings the user
+	// trusts.
 	logSyncInterval = time.Minute
-	// maxQueriedAuthors limits the authors whose opinions of one image are looked up, highest weight first.
+	// maxQueriedAuthors limits the authors whose ratings of one image are looked up in the DHT. The most trusted
+	// authors are chosen.
 	maxQueriedAuthors = 64
-	// maxAnnounced limits the opinions that this node puts in the DHT. The newest are chosen.
+	// maxAnnounced limits the user's image ratings (endorsements and run reports) that this node stores in the DHT.
+	// The newest are chosen.
 	maxAnnounced       = 200
 	maxParallelQueries = 8
 	// maxRecentQueries bounds the images whose last query time is cached.
 	maxRecentQueries = 1000
 )
 
-// RequestOpinions starts a background DHT lookup of the trust circle's opinions of an image.
+// RequestOpinions starts a background DHT lookup of ratings of image ih by people whom the user trusts, directly or
+// indirectly.
 func (rt *Rater) RequestOpinions(ih metainfo.Infohash) {
 	select {
 	case rt.events.requested <- ih:
@@ -42,7 +46,8 @@ func (rt *Rater) RequestOpinions(ih metainfo.Infohash) {
 	}
 }
 
-// runDiscovery announces this author's opinions and fetches those of the trust circle, until ctx is done.
+// runDiscovery publishes the user's image ratings in the DHT, and fetches those of people whom the user trusts, until
+// ctx is done.
 func (rt *Rater) runDiscovery(ctx context.Context) {
 	ticker := time.NewTicker(logSyncInterval)
 	defer ticker.Stop()
@@ -83,7 +88,7 @@ func (rt *Rater) unsyncedAuthors() (all []ledger.AuthorID) {
 	return all[:min(len(all), maxQueriedAuthors)]
 }
 
-// syncLogs fetches the missing logs of the trust circle.
+// syncLogs downloads the logs that this node lacks of authors whose image ratings the user trusts.
 func (rt *Rater) syncLogs(ctx context.Context) {
 	forEachParallel(rt.unsyncedAuthors(), func(author ledger.AuthorID) { rt.deps.Syncer.FetchLog(ctx, author) })
 }
@@ -124,7 +129,7 @@ func forEachParallel(authors []ledger.AuthorID, f func(ledger.AuthorID)) {
 // maxRemoteEntries limits the DHT entries that are cached for an author whose log is not stored.
 const maxRemoteEntries = 64
 
-// addRemote caches an entry from the DHT whose log is not stored.
+// addRemote caches log entry e, which was found in the DHT, for an author whose log this node does not store.
 func (h *watchedAuthors) addRemote(e *ledger.Entry) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -179,7 +184,8 @@ func (rt *Rater) announce(ctx context.Context) bool {
 	return all
 }
 
-// announceOnce calls f unless it has already succeeded for the key what, and reports whether it has now.
+// announceOnce calls f, unless an earlier call with the same key (what) succeeded. It reports whether this call or an
+// earlier one succeeded.
 func (rt *Rater) announceOnce(what string, f func() error) bool {
 	if !rt.announced[what] {
 		err := f()
@@ -217,11 +223,12 @@ func (rt *Rater) opinionKeys(e *ledger.Entry) (keys []string) {
 	return keys
 }
 
-// maxTorrents limits the torrents of a shared image (all platforms, single platforms) under which an opinion is
-// announced.
+// maxTorrents limits the infohashes under which one rating is stored in the DHT. A shared image can have several
+// torrents: one for all platforms, and one for each single platform.
 const maxTorrents = 4
 
-// torrents returns the infohashes of image in repo. A release has just one.
+// torrents returns the infohashes of image in repo. An author's release has one. A shared image of another registry
+// may have several, for different platforms.
 func (rt *Rater) torrents(repo index.Repo, image digest.Digest) ([]string, error) {
 	if repo.Author == "" {
 		return rt.deps.Catalog.Shares.Torrents(repo.Name, image, maxTorrents)

@@ -48,8 +48,8 @@ func (rt *Rater) TrustJudgement(ctx context.Context, req JudgementRequest) (auth
 	return rt.deps.Signer.AppendStatement(ctx, st, req.Way, func() (uint64, bool, error) { return rt.isLatestJudgement(st) })
 }
 
-// isLatestJudgement reports whether st equals this author's latest judgement entry about the same author, and returns
-// that entry's index.
+// isLatestJudgement reports whether st, a statement of trust in another author's image ratings, repeats the user's
+// latest statement about that author. If so, entry is that statement's index in the user's log.
 func (rt *Rater) isLatestJudgement(st *ledger.Attest) (entry uint64, is bool, err error) {
 	err = rt.eachOwnStatement(func(at uint64, a *ledger.Attest) bool {
 		if a.PredicateType != st.PredicateType || a.Subject != st.Subject {
@@ -83,8 +83,8 @@ func (rt *Rater) eachOwnStatement(f func(at uint64, a *ledger.Attest) bool) erro
 	return nil
 }
 
-// Standings are the people whose judgement counts for you, and the standing of an author's images, or
-// of a repository in another registry.
+// Standings lists the people whose image ratings count for you. If you asked about an author, or a repository in
+// another registry, it also has their reputation scores.
 type Standings struct {
 	People []Counted      `json:"people"`           // highest weight first
 	Author *runs.Standing `json:"author,omitempty"` // standing of everything by the requested author
@@ -108,8 +108,8 @@ type RepositoryStanding struct {
 	runs.Standing
 }
 
-// Standings lists the trust circle. If of is an author or HOST/REPO, it adds the standings of that author's images or
-// of that repository.
+// Standings lists the people whose image ratings count for the user. If the argument of names an author or a
+// HOST/REPO, the result also has the reputation scores of that author's images or of that repository.
 func (rt *Rater) Standings(_ context.Context, of string) (Standings, error) {
 	if err := rt.RescoreIfStale(); err != nil {
 		return Standings{}, err
@@ -143,7 +143,7 @@ func (rt *Rater) Standings(_ context.Context, of string) (Standings, error) {
 	return s, nil
 }
 
-// countedPeople lists the trust circle, highest weight first.
+// countedPeople lists the people whose image ratings count for the user, those whose ratings weigh the most first.
 func (w *scoring) countedPeople() []Counted {
 	all := []Counted{}
 	for who, weight := range w.circle.weightsFor("") {

@@ -20,13 +20,14 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// selfName is the user's name in the trust circle.
+// selfName is the name under which the user is listed among the people whose image ratings count.
 const selfName = authorlog.SelfAuthor
 
 // reportTTL is how long a run report contributes to standings.
 const reportTTL = 13 * ledger.ReportDays * 24 * time.Hour
 
-// scoreTable is a snapshot of the standings of all images that the trust circle has rated.
+// scoreTable is a snapshot of the reputation scores of all images rated by the user or by people whom the user trusts,
+// directly or indirectly.
 type scoreTable struct {
 	fingerprint string // trustFingerprint at the time of scoring
 	people      []Counted
@@ -179,8 +180,9 @@ func (w *scoring) read(who string, author ledger.AuthorID, s *statements) error 
 	return nil
 }
 
-// ownershipFor is ownershipOf for one person's rating of image. For an upstream image the result is valid unless it is
-// a self-rating.
+// ownershipFor decides whether a rating of image by the person who counts for repo. For an author's repository, it
+// returns whether and since when the author owns it. For another registry's repository, the result is valid unless the
+// person is rating their own image.
 func (w *scoring) ownershipFor(who string, repo index.Repo, image digest.Digest) (ownership, error) {
 	if repo.Author == "" {
 		own, err := w.isOwn(who, image)
@@ -222,10 +224,12 @@ func (w *scoring) readJournal() error {
 	return nil
 }
 
-// ranAs returns the repository that local runs of image are credited to, and the index of its last release there. If
-// the image ran under an upstream name and is shared under that name, that name wins. Otherwise, since anyone can
-// release the same bytes, a trusted author wins, or else the author who was the sole publisher when first checked.
-// repo is zero if it is ambiguous.
+// ranAs returns the repository whose score gets the credit for local runs of image, and the log index of the image's
+// last release there. Anyone can release the same bytes, so several repositories may qualify.
+//
+// It prefers the repository of another registry under whose name the image ran, if someone shares the image under that
+// name. Next comes a trusted author's repository, and last the repository that was the only one with the image when
+// first checked. repo is zero if none of these exists.
 func (rt *Rater) ranAs(image digest.Digest) (repo index.Repo, release uint64, err error) {
 	if repo, err = rt.ranAsThirdParty(image); err != nil || repo.Name != "" {
 		return repo, 0, err
@@ -323,7 +327,7 @@ func (w *scoring) table() *scoreTable {
 	return t
 }
 
-// sum computes a standing from people's ratings of images that author published.
+// sum combines voices, each person's ratings of images that author published, into one reputation score.
 func (w *scoring) sum(author ledger.AuthorID, voices map[string]*runs.Voice) *runs.Standing {
 	publisher := w.circle.owner[author]
 	weights := w.circle.weightsFor(publisher)
@@ -346,8 +350,8 @@ func (w *scoring) sum(author ledger.AuthorID, voices map[string]*runs.Voice) *ru
 	return s
 }
 
-// weightsFor returns each person's weight for rating publisher's images. The publisher's own vouches are ignored,
-// since they would allow self-rating by proxy.
+// weightsFor returns how much each person's rating of publisher's images counts. Trust that comes from the publisher
+// vouching for someone is ignored. Otherwise publishers could rate their own images through other people.
 func (c *trustCircle) weightsFor(publisher string) map[string]float64 {
 	if !slices.Contains(c.named, publisher) {
 		publisher = ""

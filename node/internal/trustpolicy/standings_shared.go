@@ -16,8 +16,9 @@ import (
 
 // Upstream images have no author. They are scored by their canonical HOST/REPO, and sharing one is not a rating.
 
-// ranAsThirdParty returns the upstream repository under whose name image d ran, if someone shares d there. Only the
-// first such name counts, so a lookalike that later serves the same bytes inherits nothing.
+// ranAsThirdParty returns the repository of another registry under whose name containers ran image d, provided that
+// someone shares d under that name. Only the first name used counts, so a similarly named repository that later serves
+// the same bytes gets no credit for the runs.
 func (rt *Rater) ranAsThirdParty(d digest.Digest) (repo index.Repo, err error) {
 	key := "named/" + string(d)
 	name, err := rt.loadAttribution(key)
@@ -53,7 +54,8 @@ func (rt *Rater) thirdPartyName(d digest.Digest) string {
 	return ""
 }
 
-// await sets whether a new share of image d in repo triggers rescoring.
+// await sets whether scores are recomputed when an author starts sharing image d of repo, a repository in another
+// registry.
 func (h *watchedAuthors) await(repo string, d digest.Digest, wanted bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -70,8 +72,8 @@ func (h *watchedAuthors) isAwaited(s *ledger.Share) bool {
 	return h.awaited[at+string(s.Root().Digest)] || h.awaited[at+string(s.Image.Digest)]
 }
 
-// isOwn reports whether a person's rating of upstream image d is a self-rating: the person also released d, or is in
-// the trust circle only through someone who did.
+// isOwn reports whether the person who would be rating their own image by rating d, an image of another registry. That
+// is so if they also released d, or if the user trusts them only through someone who did.
 func (w *scoring) isOwn(who string, d digest.Digest) (bool, error) {
 	publishers, err := w.standings.releasers(d)
 	return slices.ContainsFunc(publishers, func(author ledger.AuthorID) bool {

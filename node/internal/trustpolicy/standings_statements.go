@@ -21,11 +21,13 @@ import (
 const (
 	// maxStatements limits the statements that are read per author. The newest are used.
 	maxStatements = 4096
-	// maxVouched limits how many authors one author can add to the trust circle. The newest vouches are used.
+	// maxVouched limits how many people's ratings can count because one author vouches for them. The author's newest
+	// vouches are used.
 	maxVouched = 100
 )
 
-// statements holds an author's valid run reports, endorsements and judgements.
+// statements holds the valid log entries of one author that affect image scores: reports of running an image,
+// endorsements, and statements of trust in other people's ratings.
 type statements struct {
 	ran      []*ledger.Report
 	endorsed []endorsement

@@ -57,7 +57,8 @@ type VerifierDeps struct {
 	Pulls      *pull.Service
 }
 
-// A Verifier checks releases and local images against their verdicts and the user's rules.
+// A Verifier checks that published releases and local images are authentic, are not revoked, and meet the user's
+// signature rules.
 type Verifier struct {
 	deps VerifierDeps
 	log  *slog.Logger

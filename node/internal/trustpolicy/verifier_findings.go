@@ -18,7 +18,8 @@ import (
 const (
 	// Unknown means that no trusted author has released or signed the image.
 	Unknown = "unknown"
-	// Trusted means that the image is accepted, and meets a rule or is signed by a trusted person.
+	// Trusted means that the image passed verification, and either meets one of the user's signature rules or is
+	// signed by a trusted person.
 	Trusted = "trusted"
 	// Unread means that the image could not be read.
 	Unread = "unread"
@@ -121,7 +122,8 @@ func (vf *Verifier) checkName(ctx context.Context, img Image, name string, same 
 	return vf.checkAuthorName(ctx, img, name, p, same)
 }
 
-// checkRegistryName applies the user's rules to img under the upstream name full.
+// checkRegistryName applies the user's signature rules for full, a HOST/REPO:TAG in another registry, to img. same
+// lists the digests that identify img.
 func (vf *Verifier) checkRegistryName(ctx context.Context, img Image, name, full string, same []digest.Digest) (finding, error) {
 	f := finding{state: Unknown, reason: reasonUnknown}
 	why, ok, err := vf.deps.Approver.CheckLocal(ctx, full, same)

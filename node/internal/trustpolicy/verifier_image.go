@@ -45,7 +45,8 @@ func (vf *Verifier) VerifyImage(ctx context.Context, req VerifyRequest, report f
 	return vf.withSharers(ctx, req.Target, same, v, err)
 }
 
-// copyName returns the [Verified.Copy] of an image that was read from source.
+// copyName says which copy of the image was hashed, for [Verified.Copy]: "docker", "node", or source itself if that
+// names a file or registry. Otherwise it returns "".
 func (img Image) copyName(source string) string {
 	switch {
 	case img.ID != "":

@@ -24,8 +24,8 @@ type Verified struct {
 	Names  []authorlog.Name `json:"names,omitempty"` // the author's verified domains and accounts
 	Magnet string           `json:"magnet,omitempty"`
 	Local  bool             `json:"local"` // the bytes are on this node, and were hashed again
-	// Copy says whose bytes were checked: "node", "docker", or the file or registry that the request named. It is
-	// left out if only signatures were checked.
+	// Copy says which copy of the image was hashed: "node", "docker", or the file or registry that the request named.
+	// It is left out if only signatures were checked.
 	Copy string `json:"copy,omitempty"`
 	// Foreign is the number of non-distributable layers, which no node stores or checks. It is 0 if the image is not
 	// on this node.

@@ -13,8 +13,8 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// withSharers adds the image's sharers to the result v, err. A share is neither a signature nor a release, so shares
-// alone never make an unknown image pass.
+// withSharers adds the authors who share target, an image of another registry, to the verification result (v, err).
+// Sharing an image does not count as signing or releasing it, so it never makes an unknown image pass.
 func (vf *Verifier) withSharers(ctx context.Context, target string, same []digest.Digest, v Verified, err error) (Verified, error) {
 	if err != nil && !errdefs.IsNoRelease(err) {
 		return v, err
@@ -55,7 +55,8 @@ func (vf *Verifier) checkSignatures(ctx context.Context, name string, k *authorl
 	return f.Verified, true
 }
 
-// countSharers describes how many people share an image, and how many of them report one of the digests in same.
+// countSharers returns text that says how many people share an image, and how many of them recorded a digest in same,
+// the digests of the copy being verified.
 func countSharers(s *authorlog.Shared, same []digest.Digest) string {
 	text := fmt.Sprintf("%d people share it", s.People)
 	if s.People == 1 {

@@ -139,7 +139,8 @@ func (x Images) releaseResult(ctx context.Context, r index.Record) authorlog.Fou
 	return f
 }
 
-// sharedAmong returns the share information for the upstream images among hits, by name.
+// sharedAmong looks up who shares each search hit that is an image of another registry. The result is keyed by image
+// name.
 func (x Images) sharedAmong(ctx context.Context, hits []index.Hit) (map[string]*authorlog.KnownImage, error) {
 	var names []string
 	for _, h := range hits {

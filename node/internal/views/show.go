@@ -14,8 +14,8 @@ import (
 // maxShown limits the number of holders, and of tags, that Show lists for an image.
 const maxShown = 100
 
-// siblingTags returns the tags of rec's repository, following transfers. It returns none if the new owner has no such
-// repository.
+// siblingTags returns all tags of the repository that release rec belongs to. If the repository was transferred, it
+// returns the new owner's tags, or none if the new owner has no such repository.
 func (x Images) siblingTags(rec index.Record) ([]string, error) {
 	t, err := x.deps.Catalog.MovedTarget(rec.Ref())
 	if err != nil {

@@ -65,7 +65,8 @@ type Status struct {
 	ChangedNames []claims.ChangedName `json:"changed_names,omitempty"`
 	// Talk counts your unread questions and answers; absent if there are none.
 	Talk *talk.Counts `json:"talk,omitempty"`
-	// MissingKeys describes the encryption keys of readers and trustees that the node lacks.
+	// MissingKeys describes missing encryption keys: yours, and those of the people who hold shares of your journal's
+	// key.
 	MissingKeys []string `json:"missing_keys,omitempty"`
 	// Timestamps lists the services that timestamp the node's log and journal.
 	Timestamps []TimestampService `json:"timestamps,omitempty"`

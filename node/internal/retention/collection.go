@@ -191,9 +191,9 @@ func (c *collection) cutoff(d time.Duration) time.Time {
 	return c.began.Add(-d)
 }
 
-// uploadCutoff returns the time before which an unfinished upload must have been last active to be deleted. It starts
-// from before, the cutoff for unused files. Unless the request sets a grace period, it also spares very recent
-// uploads, which may only be pausing between chunks.
+// uploadCutoff returns the time since which an unfinished upload must have been idle to be deleted. before is that
+// time for unused files. Unless the request sets a grace period, uploads get StorageConfig.Settle in addition, because
+// an active upload is idle between chunks.
 func (c *collection) uploadCutoff(before time.Time) time.Time {
 	if c.req.Grace != nil {
 		return before

@@ -154,8 +154,9 @@ func (p *evictionPlan) choose(units []*storedImage, keep int, now, settled time.
 	return out
 }
 
-// evictionClass returns u's primary sort key for eviction, which ignores age. Images that fail validation or fill
-// donated space are evicted first. Images with too few copies in the network, as set by keep, are evicted last.
+// evictionClass returns u's primary sort key for eviction; lower values are evicted first. It is 0 for images that
+// fail validation or fill donated space. It is 2 for images that fewer than keep other nodes have, unless they came
+// from a registry. Otherwise it is 1.
 func (u *storedImage) evictionClass(keep int) int {
 	switch {
 	case u.refused, u.reason == donatedImage:

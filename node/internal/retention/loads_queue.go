@@ -151,7 +151,7 @@ func (l *Loads) nextJob(ctx context.Context, by Loader) (job LoadJob, waits bool
 }
 
 // due returns the followed repositories and tags whose newest release may be loaded into Docker now, longest waiting
-// first. waits reports whether others may become due later.
+// first. waits reports whether any release has yet to be loaded, now or later.
 func (l *Loads) due() (keys []string, waits bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

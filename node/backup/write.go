@@ -141,7 +141,7 @@ func (a *archiveWriter) files() (map[string][]byte, error) {
 }
 
 // plainFiles are the top-level files of the data directory that are backed up verbatim.
-var plainFiles = []string{"network", "trust.toml", "api.token", "invitation", "called", "left"}
+var plainFiles = []string{"network", "trust.toml", "api.token", "invitation", "invitation.staged", "called", "left"}
 
 // attachmentDirs hold small documents, named by their hex SHA-256 digests.
 var attachmentDirs = []string{"sealed/", "talk/", "talk-private/"}

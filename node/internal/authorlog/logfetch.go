@@ -330,6 +330,9 @@ func (p *LogFetch) fetchParts(ctx context.Context, a *ledger.Approach, target *l
 			return p.blamePeer(size)
 		}
 		if err := p.ensureSpace(ctx, target.Inception, reached, size, part.Leaves); err != nil {
+			if p.Head.Size > 0 && errors.Is(err, errdefs.ErrOverQuota) {
+				p.Syncer.deps.Validator.recordRejectedHead(target)
+			}
 			return errors.Join(err, p.Syncer.deps.Ledger.Unstage(ctx, p.Author))
 		}
 		done, err := a.Add(ctx, part.Leaves, part.Growth)

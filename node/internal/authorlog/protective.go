@@ -37,7 +37,7 @@ func isProtective(e *ledger.Entry, granted map[grant]time.Time) bool {
 	}
 	switch s := e.Statement.(type) {
 	case *ledger.Revoke:
-		return true
+		return s.Digest != ledger.MembersSubject // that would cancel all removals of members too
 	case *ledger.Attest:
 		if m, ok := ledger.MemberIn(e); ok {
 			return m.Removed
@@ -54,4 +54,15 @@ func isProtective(e *ledger.Entry, granted map[grant]time.Time) bool {
 		}
 	}
 	return false
+}
+
+// protectivePart returns the statement of e without anything that it grants. A member's removal also lists the logs
+// that stay valid. These are dropped unless the member's key is in invited, because a thief may have invited it.
+func protectivePart(e *ledger.Entry, invited map[string]bool) (ledger.Statement, error) {
+	m, ok := ledger.MemberIn(e)
+	if !ok || invited[string(m.Key)] {
+		return e.Statement, nil
+	}
+	m.Logs = nil
+	return m.Attest(e.Author)
 }

@@ -29,6 +29,7 @@ func TestIsProtective(t *testing.T) {
 		{"release", &ledger.Release{}, false},
 		{"transfer", &ledger.Transfer{Repo: "app", To: bob}, false},
 		{"revocation", &ledger.Revoke{Repo: "app", Tag: "1"}, true},
+		{"revocation of the member list", &ledger.Revoke{Digest: ledger.MembersSubject}, false},
 		{"invitation", must(ledger.Member{Name: "eve", Key: key}.Attest(me)), false},
 		{"removal", must(ledger.Member{Name: "eve", Key: key, Removed: true}.Attest(me)), true},
 		{"closed thread", talk(ledger.TalkClose), true},
@@ -45,6 +46,26 @@ func TestIsProtective(t *testing.T) {
 	} {
 		if got := isProtective(&ledger.Entry{Author: me, Statement: tt.st}, granted); got != tt.want {
 			t.Errorf("%s: got %t, want %t", tt.name, got, tt.want)
+		}
+	}
+}
+
+// A thief who invites and removes himself must not keep his images through the recovery.
+func TestProtectivePartOfRemoval(t *testing.T) {
+	t.Parallel()
+	me, key := ledger.AuthorIDOf([]byte("me")), make([]byte, 32)
+	logs := map[ledger.AuthorID]uint64{ledger.AuthorIDOf([]byte("eve")): 9}
+	removal, err := ledger.Member{Name: "eve", Key: key, Removed: true, Logs: logs}.Attest(me)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for invited, want := range map[bool]int{true: 1, false: 0} {
+		st, err := protectivePart(&ledger.Entry{Author: me, Statement: removal}, map[string]bool{string(key): invited})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if m, _ := ledger.MemberIn(&ledger.Entry{Author: me, Statement: st}); !m.Removed || len(m.Logs) != want {
+			t.Errorf("invited before the theft: %t; got %+v", invited, m)
 		}
 	}
 }

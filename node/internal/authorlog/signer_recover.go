@@ -89,8 +89,12 @@ func (signer *Signer) planRecovery(ctx context.Context, req RecoverRequest) (Rec
 	}
 	out, plan := Recovered{VoidFrom: from, Dropped: []LogEntry{}}, rekeyPlan{voidFrom: &from}
 	granted := map[grant]time.Time{}
+	invited := map[string]bool{} // member keys listed before the first voided entry
 	err = signer.deps.Ledger.EntriesOf(ctx, signer.deps.Me.ID, 0, func(e *ledger.Entry) error {
 		if e.Index < from {
+			if m, ok := ledger.MemberIn(e); ok {
+				invited[string(m.Key)] = true
+			}
 			return signer.recordGrant(granted, e)
 		}
 		entry, err := EntryOf(e)
@@ -105,9 +109,14 @@ func (signer *Signer) planRecovery(ctx context.Context, req RecoverRequest) (Rec
 			out.Protective = append(out.Protective, entry)
 			again = req.SignAgain == nil || slices.Contains(*req.SignAgain, e.Index)
 		}
-		if again {
-			out.SignedAgain, plan.signAgain = append(out.SignedAgain, e.Index), append(plan.signAgain, e.Statement)
+		if !again {
+			return nil
 		}
+		st, err := protectivePart(e, invited)
+		if err != nil {
+			return err
+		}
+		out.SignedAgain, plan.signAgain = append(out.SignedAgain, e.Index), append(plan.signAgain, st)
 		return nil
 	})
 	if err != nil || req.SignAgain == nil {

@@ -37,7 +37,8 @@ func talkers(t *testing.T, names ...string) []shellUser {
 // says writes a text, and gives its thread.
 func (u shellUser) says(to, text string) string {
 	u.t.Helper()
-	return strings.TrimSpace(u.types(fmt.Sprintf("dockchain talk %s '%s' --yes -o name", to, text), 0))
+	out := strings.Fields(u.types(fmt.Sprintf("dockchain talk %s '%s' --yes -o name", to, text), 0))
+	return out[len(out)-1] // after the audience, which goes to stderr
 }
 
 // sees waits until a user sees these texts about alice's image, and no other; then nothing else is on his shelf either.

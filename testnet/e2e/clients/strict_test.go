@@ -166,7 +166,7 @@ func (g *guarded) docker() taker {
 }
 
 // A client cannot get an image that the trust policy rejects, by any name, even though its registry is public.
-func TestThreatClientBypassesNode(t *testing.T) {
+func TestThreatBypass(t *testing.T) {
 	t.Parallel()
 	if !fixture.EnterSandbox(t) {
 		return

@@ -13,8 +13,8 @@ import (
 // Descriptor names content by digest, as in the OCI image specification.
 type Descriptor struct {
 	MediaType string
-	Digest    digest.Digest // sha256 or sha512
-	Size      int64         // bytes
+	Digest    digest.Digest // hash of the content; the algorithm is sha256 or sha512
+	Size      int64         // length of the content in bytes
 }
 
 // Release binds author/repo:tag to an image and to its magnet link.
@@ -27,10 +27,10 @@ type Release struct {
 	Infohash    string            // infohash of the image torrent, 40 lower-case hex characters
 	Torrents    Descriptor        // the torrent map, which lists the torrents of the image's blobs
 	Layers      int               // number of distinct layers
-	Title       string            // at most MaxTitle bytes on one line
-	Description string            // at most MaxDescription bytes on one line
-	Labels      map[string]string // at most MaxLabels
-	Platforms   []string          // os/arch[/variant], distinct, at most MaxPlatforms
+	Title       string            // the image's display title; one line of at most MaxTitle bytes
+	Description string            // summary of the image; one line of at most MaxDescription bytes
+	Labels      map[string]string // the image's key-value labels; at most MaxLabels of them
+	Platforms   []string          // the image's distinct platforms, as os/arch[/variant]; at most MaxPlatforms
 	Created     time.Time         // when it was released, to the second, in UTC
 }
 
@@ -91,7 +91,7 @@ func (d Descriptor) check(what string) error {
 	return nil
 }
 
-// Name is author/repo:tag.
+// Name returns the release's full image name, in the form AUTHOR-ID/REPO:TAG.
 func (r *Release) Name(author AuthorID) string {
 	return string(author) + "/" + r.Repo + ":" + r.Tag
 }

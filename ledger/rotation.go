@@ -8,7 +8,7 @@ import (
 
 // KeySet is the content of a key event: the author's new signing keys, and a commitment to their successors.
 type KeySet struct {
-	Keys          []PublicKey // 1 to MaxKeys, distinct
+	Keys          []PublicKey // the author's new signing keys; 1 to MaxKeys, without duplicates
 	Threshold     int         // how many of Keys must sign
 	Next          []string    // fingerprints of the next keys; if empty, Keys can never change
 	NextThreshold int         // how many of the next keys must sign; 0 without Next

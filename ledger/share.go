@@ -33,7 +33,7 @@ func (s *Share) Root() Descriptor {
 	return s.Image
 }
 
-// Name is HOST/REPO:TAG.
+// Name returns the image's name in its upstream registry, in the form HOST/REPO:TAG.
 func (s *Share) Name() string { return s.Registry + "/" + s.Repo + ":" + s.Tag }
 
 // Attest encodes the share as a log statement.

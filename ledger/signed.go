@@ -34,7 +34,7 @@ type SignedLog struct {
 
 // SignedEntry is a log entry that signs an image, with the state proofs that show whether it is revoked.
 type SignedEntry struct {
-	Tag, Repo, TagRevoked StateProof // set only for a release
+	Tag, Repo, TagRevoked StateProof // for a release: proofs of its tag's value, repo ownership and tag revocation
 	Signers               []StateProof
 	KeyEvent              // the entry and its inclusion proof; zero if it is the log's last entry
 }
@@ -51,7 +51,7 @@ type Signature struct {
 
 // Limits on the size and the number of signatures of a Signed proof.
 const (
-	MaxSigned           = 8 << 20 // bytes
+	MaxSigned           = 8 << 20 // maximum size in bytes of an encoded proof of an image's signatures
 	MaxSignedSignatures = 256
 )
 

@@ -209,7 +209,8 @@ func (l *Ledger) Reached(ctx context.Context, author AuthorID) (size uint64, roo
 	return size, root, err
 }
 
-// Staged describes the author's staged, uncommitted entries, or returns ErrNotFound.
+// Staged describes the entries of the author's log that an unfinished sync has stored but not yet committed. It
+// returns ErrNotFound if there are none.
 func (l *Ledger) Staged(author AuthorID) (Stage, error) { return l.store.Staged(author) }
 
 // Unstage discards the author's staged, uncommitted entries.
@@ -233,7 +234,8 @@ func (s stagingStore) Hashes(author AuthorID, indexes []int64) ([]tlog.Hash, err
 	return s.StagedHashes(author, indexes)
 }
 
-// staging returns a read-only Ledger that also sees staged entries.
+// staging returns a read-only view of l that also includes the log entries that an unfinished sync has stored but not
+// yet committed.
 func (l *Ledger) staging() *Ledger { return &Ledger{store: stagingStore{l.store}, network: l.network} }
 
 // stagedState returns the state of s with its staged entries applied, rebuilding it from the store if it is not

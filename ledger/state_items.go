@@ -36,8 +36,8 @@ func (k *KeySet) cost() int { return 3000 + 420*len(k.Keys) + 100*len(k.Next) }
 // keyLog is the value of the state item "keys": the author's current keys and the history of key events.
 type keyLog struct {
 	KeyState
-	events []uint64   // indexes of the key events, starting with the inception
-	void   []interval // entries voided by a Recover
+	events []uint64   // log indexes of the entries that set the keys, from the log's first entry on
+	void   []interval // ranges of log entries that the author invalidated with a Recover entry
 	spent  int        // upper bound on the bytes that all key changes add to an entry's proof
 }
 
@@ -183,9 +183,9 @@ func decodeTagValue(value []byte) (tagValue, error) {
 
 // ownership is the state item that records who owns a repository.
 type ownership struct {
-	status   string // isOwned, isTransferred or isAccepted
+	status   string // whether the author owns, has transferred or has accepted the repository
 	other    AuthorID
-	transfer uint64 // for isAccepted: index of the Transfer in other's log
+	transfer uint64 // if accepted: index of the Transfer entry in the previous owner's log
 	index    uint64
 }
 

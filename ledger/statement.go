@@ -29,7 +29,7 @@ const (
 // Statement is the content of a log entry: *Release, *Rotate, *Recover, *Retire, *Revoke, *Endorse, *Attest,
 // *Transfer, *Accept or *Vouch.
 type Statement interface {
-	// Type is one of the Type constants.
+	// Type returns the name of this kind of log entry, which is one of the Type constants.
 	Type() string
 	// Check returns an error if a field is invalid or exceeds its limit.
 	Check() error
@@ -39,7 +39,7 @@ type Statement interface {
 	readFields(r *jsonReader)
 }
 
-// newStatement returns an empty statement of a type, or nil.
+// newStatement returns an empty Statement for the log entry type named kind, or nil if the type is unknown.
 func newStatement(kind string) Statement {
 	switch kind {
 	case TypeRelease:
@@ -136,7 +136,7 @@ func (id AuthorID) inceptionHash() string {
 
 // statementHead holds the fields of an in-toto statement that precede the predicate.
 type statementHead struct {
-	subject       []byte // raw JSON
+	subject       []byte // the statement's "subject" array, as raw JSON
 	predicateType string
 }
 

@@ -21,9 +21,9 @@ import (
 type Revoke struct {
 	Digest    digest.Digest
 	Repo, Tag string
-	Key       string // fingerprint
+	Key       string // fingerprint of the key to revoke
 	LastValid uint64 // index of the last entry that is still good
-	Reason    string // at most MaxReason bytes on one line
+	Reason    string // the author's explanation; one line of at most MaxReason bytes
 }
 
 // Endorse declares the signer's approval of an image that Author released.
@@ -32,14 +32,14 @@ type Endorse struct {
 	Repo    string
 	Digest  digest.Digest
 	Role    string // optional signer role; a repository-style word of at most MaxRole bytes
-	Comment string // optional, at most MaxReason bytes on one line
+	Comment string // the signer's optional remark; one line of at most MaxReason bytes
 }
 
 // Attest carries an arbitrary in-toto predicate about some content, either inline or by digest.
 type Attest struct {
 	Name          string        // display name of the subject; at most MaxTitle bytes
 	Subject       digest.Digest // digest of the attested content
-	PredicateType string        // a URI
+	PredicateType string        // URI that identifies the format and meaning of the predicate
 	Predicate     []byte        // compact JSON object, at most MaxPredicate bytes when quoted
 	Content       *Descriptor   // refers to the predicate if Predicate is empty
 }
@@ -61,14 +61,14 @@ type Accept struct {
 // Vouch raises another author's log quota on the nodes that trust the signer, until Expires.
 type Vouch struct {
 	For     AuthorID
-	Expires time.Time // to the second, in UTC
+	Expires time.Time // when the raised quota ends, in UTC and whole seconds
 }
 
-// Limits in bytes.
+// Maximum sizes of the fields of a log entry, in bytes.
 const (
 	MaxReason    = 200
 	MaxRole      = 32
-	MaxPredicate = 44 << 10 // measured after JSON string escaping
+	MaxPredicate = 44 << 10 // maximum bytes in an inline predicate, after JSON string escaping
 )
 
 // Type implements Statement.

@@ -128,7 +128,7 @@ type TalkText struct {
 	Repo  string        `json:"repo"`
 	Reply string        `json:"reply,omitempty"`
 	At    time.Time     `json:"at,omitzero"` // set only for private messages, which have no log entry
-	Text  string        `json:"text"`        // Markdown
+	Text  string        `json:"text"`        // the comment's text, in Markdown
 	// Salt prevents guessing a deleted text from its digest.
 	Salt []byte `json:"salt"`
 }

@@ -9,19 +9,18 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// Limits of the fields of a release and of an inception, in bytes unless said
-// otherwise.
+// Limits on the fields of a release and of a log's first entry. They are in bytes unless stated otherwise.
 const (
-	MaxRepo        = 180 // so that author/repo fits the 255 that Docker allows
+	MaxRepo        = 180 // longest repository name, so that author/repo fits Docker's 255-byte limit
 	MaxTag         = 128
 	MaxTitle       = 200
 	MaxDescription = 2000
-	MaxLabels      = 64 // number of labels
+	MaxLabels      = 64 // maximum number of labels in a release
 	MaxLabelKey    = 128
 	MaxLabelValue  = 1024
-	MaxLabelBytes  = 16 << 10 // keys and values of all labels
-	MaxPlatforms   = 64       // number of platforms
-	MaxLayers      = 20_000   // number of layers
+	MaxLabelBytes  = 16 << 10 // maximum total bytes in a release's label keys and values
+	MaxPlatforms   = 64       // maximum number of platforms in a release
+	MaxLayers      = 20_000   // maximum number of layers in a released image
 	maxPlatform    = 64
 	maxMediaType   = 127
 	maxNetwork     = 63

@@ -35,13 +35,13 @@ type Verdict struct {
 // Content describes the downloaded data that a verdict compares with the release.
 type Content struct {
 	Digest   digest.Digest // digest of the root manifest or index
-	Infohash string        // computed from the data; "" if not computed
+	Infohash string        // BitTorrent infohash of the downloaded data; "" if not computed
 	Err      error         // error found while verifying the data, if any
 }
 
 // Claim is the input to [Ledger.Verdict]: a requested image and the release or share that is supposed to authorize it.
 type Claim struct {
-	Proved   *Proved       // nil if no release is known
+	Proved   *Proved       // the release's log entry with its proof; nil if no release is known
 	Infohash string        // requested infohash, or ""
 	Digest   digest.Digest // requested digest, or ""
 	Tagged   bool          // requested by tag, so only the latest release is acceptable

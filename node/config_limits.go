@@ -13,5 +13,5 @@ type (
 	QuotaTotal = quota.Total
 )
 
-// Storage is the type of [Config.Storage].
+// Storage configures the node's disk usage and the retention of images. It is the type of [Config.Storage].
 type Storage = retention.StorageConfig

@@ -8,7 +8,7 @@ import (
 
 // total is the count and hash sum of a set of log heads. The zero value represents the empty set.
 type total struct {
-	sum   [8]uint64 // mod 2^512, least significant first
+	sum   [8]uint64 // sum of the heads' hashes mod 2^512, least significant word first
 	count uint64
 }
 

@@ -30,13 +30,13 @@ const maxSize = 1 << 40
 // Head is the current size and Merkle root of an author's log.
 type Head struct {
 	Author ledger.AuthorID
-	Size   uint64 // entries, at least 1
+	Size   uint64 // number of entries in the log, at least 1
 	Root   tlog.Hash
 }
 
 // item is the compact form of a Head, used in the index and on the wire.
 type item struct {
-	id   [32]byte // the hash in the author's id
+	id   [32]byte // the SHA-256 hash that the author's ID encodes
 	size uint64
 	root tlog.Hash
 }

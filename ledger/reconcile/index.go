@@ -65,7 +65,7 @@ func (index *Index) Get(author ledger.AuthorID) (Head, bool) {
 	return it.head(), true
 }
 
-// Len is the number of logs.
+// Len returns the number of logs whose heads are in the index.
 func (index *Index) Len() int {
 	index.mu.RLock()
 	defer index.mu.RUnlock()
@@ -92,7 +92,7 @@ func (index *Index) totals(s span, width uint8) []total {
 	return out
 }
 
-// count returns the number of items in a range.
+// count returns the number of log heads in the author ID range s.
 func (index *Index) count(s span) uint64 {
 	index.mu.RLock()
 	defer index.mu.RUnlock()
@@ -115,8 +115,8 @@ func (index *Index) items(s span, limit uint64) ([]item, uint64) {
 // hold up to maxBucket sorted items.
 type node struct {
 	total
-	children *[16]*node // nil in a leaf
-	bucket   []item     // a leaf's items
+	children *[16]*node // subtrees, indexed by the next 4 bits of the author ID; nil in a leaf
+	bucket   []item     // the log heads in a leaf node, sorted by author ID
 }
 
 const (
@@ -145,7 +145,8 @@ func (n *node) search(id *[32]byte) (int, bool) {
 	})
 }
 
-// insert adds an item. Its ID must not be present yet.
+// insert adds a log head to the subtree n, which is depth bits below the trie's root. The head's author ID must not be
+// present yet.
 func (n *node) insert(it *item, depth uint8) {
 	n.add(it)
 	if n.children == nil {

@@ -6,9 +6,9 @@ import "encoding/binary"
 // share that many bits.
 const maxDepth = 60
 
-// span is a range: all ids whose first depth bits are prefix.
+// span is a range of author IDs: all IDs whose first depth bits equal prefix.
 type span struct {
-	depth  uint8 // at most maxDepth
+	depth  uint8 // length of the ID prefix in bits, at most maxDepth
 	prefix uint64
 }
 

@@ -59,7 +59,7 @@ func (r *request) encode() []byte {
 // encoder writes a request, group by group in ascending order.
 type encoder struct {
 	frame []byte
-	depth uint8 // depth of the previous group; initially 0
+	depth uint8 // prefix length in bits of the last ID range written; initially 0
 	last  *span
 }
 

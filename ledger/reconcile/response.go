@@ -10,22 +10,23 @@ import (
 type outcome uint8
 
 const (
-	differing   outcome = iota // mismatch mask for one or four fingerprints
-	differing16                // mismatch mask for sixteen fingerprints
+	differing   outcome = iota // the result is a bit mask of which of 1 or 4 range hashes differ
+	differing16                // the result is a bit mask of which of 16 range hashes differ
 	listed                     // carries the log heads that the peer lacks, or all in a small range
 	tooMany                    // the missing heads do not fit into the response
 )
 
-// result is the responder's reply to one request group.
+// result is the reply for one author ID range of a reconciliation request. It says which subranges differ, lists log
+// heads, or says that there are too many to list.
 type result struct {
 	outcome outcome
-	mask    uint16 // one bit per mismatched fingerprint
-	heads   []item // set for the outcome listed
+	mask    uint16 // bit i is set if the two nodes' hashes of subrange i differ
+	heads   []item // log heads sent to the peer; set only if the outcome is "listed"
 	count   uint64 // for tooMany: number of items in the range, at least 1
 }
 
 const (
-	maxHead       = 32 + 6 + 32 // sizes up to maxSize take 6 bytes
+	maxHead       = 32 + 6 + 32 // maximum bytes in an encoded log head: author ID, log size, root hash
 	maxResultHead = 1 + binary.MaxVarintLen64
 )
 

@@ -72,8 +72,8 @@ type Map struct {
 // node is a subtree that is not empty. Nodes never change.
 type node struct {
 	hash     Hash
-	children [2]*node // set in an interior node
-	leaf     *leaf    // set in a subtree with one key, which has no children
+	children [2]*node // the left and right subtrees; set only in an interior node
+	leaf     *leaf    // hashes of the key and value; set only if the subtree has exactly one key
 }
 
 type leaf struct{ key, value Hash }

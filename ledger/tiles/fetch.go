@@ -20,7 +20,7 @@ type Fetcher interface {
 // HTTP is a Fetcher for a log that is served under the URL Prefix.
 type HTTP struct {
 	Prefix *url.URL
-	Client *http.Client // http.DefaultClient, if nil
+	Client *http.Client // sends the requests; nil means http.DefaultClient
 }
 
 // Fetch implements Fetcher.

@@ -26,7 +26,7 @@ type Log struct {
 // Of returns the log of an author.
 func Of(s Source, author ledger.AuthorID) Log { return Log{s, author} }
 
-// Checkpoint returns the newest signed note.
+// Checkpoint returns the log's latest checkpoint (its size and Merkle root), encoded as a signed note.
 func (l Log) Checkpoint() ([]byte, error) {
 	head, err := l.source.Head(l.author)
 	if err != nil {

@@ -14,8 +14,8 @@ const (
 // Path names a tile or an entry bundle.
 type Path struct {
 	Entries bool   // names an entry bundle; Level is then 0
-	Level   int    // level 0 holds the leaf hashes
-	N       uint64 // index in the level
+	Level   int    // the tile's level in the Merkle tree; level 0 holds the entries' hashes
+	N       uint64 // the tile's position within its level, counted from 0
 	Width   int    // number of hashes or entries; 256 in a full tile
 }
 

@@ -27,10 +27,10 @@ var strictBase64 = base64.StdEncoding.Strict()
 
 // Proof is an inclusion proof in the C2SP tlog-proof format.
 type Proof struct {
-	Extra      []byte // not authenticated; nil: none
+	Extra      []byte // optional application data, which the proof does not authenticate
 	Index      uint64 // index of the proven entry
 	Hashes     []tlog.Hash
-	Checkpoint []byte // signed note
+	Checkpoint []byte // the log's size and Merkle root, encoded as a signed note
 }
 
 // Encode returns the proof as text.

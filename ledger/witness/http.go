@@ -56,7 +56,7 @@ func (w *Witness) Handler(report func(error)) http.Handler {
 // HTTP is a Transport that posts to the witness whose submission URL is Prefix.
 type HTTP struct {
 	Prefix *url.URL
-	Client *http.Client // http.DefaultClient, if nil
+	Client *http.Client // sends the requests; nil means http.DefaultClient
 }
 
 // AddCheckpoint implements Transport.

@@ -27,7 +27,7 @@ var strictBase64 = base64.StdEncoding.Strict()
 type Request struct {
 	Old        uint64      // log size that the witness last cosigned
 	Proof      []tlog.Hash // consistency proof from Old to the checkpoint
-	Checkpoint []byte      // signed note
+	Checkpoint []byte      // the checkpoint to cosign, as a note signed by the log
 }
 
 // Encode returns r as a tlog-witness request body.

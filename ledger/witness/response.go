@@ -20,8 +20,8 @@ type Answer struct {
 
 const (
 	textType    = "text/plain; charset=utf-8"
-	maxType     = 100                                      // bytes of a media type
-	maxResponse = note.MaxSize + len("200 ") + maxType + 1 // bytes of an encoded answer
+	maxType     = 100                                      // maximum length of a response's media type, in bytes
+	maxResponse = note.MaxSize + len("200 ") + maxType + 1 // maximum size of an encoded witness response, in bytes
 )
 
 func errorResponse(err error) Answer {

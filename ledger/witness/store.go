@@ -14,7 +14,7 @@ type Record struct {
 	Size       uint64 // number of entries
 	Root       tlog.Hash
 	Time       int64  // Unix time of the latest cosignature
-	Checkpoint []byte // the note as its log signed it
+	Checkpoint []byte // the encoded checkpoint, with the log's own signatures
 }
 
 func (r Record) isZero() bool {

@@ -18,7 +18,7 @@ type Config struct {
 	Key   ledger.Key       // cosigning key; must not be used for anything else
 	Logs  Logs             // selects and authenticates the logs to cosign
 	Store Store            // records the cosigned checkpoints
-	Now   func() time.Time // time.Now, if nil
+	Now   func() time.Time // returns the current time; nil means time.Now
 
 	// Fork, if not nil, is called with two checkpoints of one log that have the same size but different roots, before
 	// the request is refused.

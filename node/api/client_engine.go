@@ -41,7 +41,7 @@ type clientEngines struct {
 }
 
 type clientEngine struct {
-	refs     int // guarded by clientEngines.mu
+	refs     int // reference count of this record; guarded by clientEngines.mu
 	requests chan connRequest
 }
 

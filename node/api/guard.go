@@ -92,10 +92,10 @@ func hostAllowed(r *http.Request, knows func(host string) bool) bool {
 var hostGatewayNames = []string{
 	"host.docker.internal", "gateway.docker.internal", "host.containers.internal", "host.lima.internal",
 	"host.rancher-desktop.internal", "host.orb.internal", "host.minikube.internal", "host.k3d.internal",
-	"10.0.2.2",        // slirp4netns, QEMU
-	"192.168.5.2",     // Lima, Colima
-	"192.168.65.254",  // Docker Desktop
-	"192.168.127.254", // gvisor-tap-vsock
+	"10.0.2.2",        // the host's address under slirp4netns and QEMU
+	"192.168.5.2",     // the host's address under Lima and Colima
+	"192.168.65.254",  // the host's address under Docker Desktop
+	"192.168.127.254", // the host's address under gvisor-tap-vsock
 }
 
 // isFromContainer reports whether host is one of hostGatewayNames and the client is not a browser. Browsers are

@@ -26,7 +26,7 @@ const MaxBody = 1 << 20
 type Options struct {
 	Version string
 	Metrics http.Handler // serves /metrics; if nil, that route returns 404
-	Checks  []Check      // run by /readyz
+	Checks  []Check      // readiness checks that the /readyz route runs
 	Logs    tiles.Source // the logs served below /ledger/; if nil, those routes return 404
 	Witness http.Handler // serves add-checkpoint; nil: /witness/ is not found
 	WebSeed WebSeed      // serves /webseed/; if nil, those routes return 404
@@ -36,7 +36,7 @@ type Options struct {
 	// names. It may be nil.
 	IsRegistry func(host string) bool
 	Limits     Limits       // reads and sets bandwidth limits; nil if the node is offline
-	Log        *slog.Logger // nil: silent
+	Log        *slog.Logger // receives the handler's log messages; nil discards them
 
 	Networks Networks // serves /api/v1/networks; if nil, that route returns 404
 	Locator  Locator  // finds an image's or author's network, to route signing requests; may be nil
@@ -46,14 +46,14 @@ type Options struct {
 	// Further returns the API handler of the named secondary network, or nil, nil for the primary network.
 	Further func(network string) (http.Handler, error)
 
-	Page   *Page  // nil: no web page is served
+	Page   *Page  // the node's web interface; if nil, it is not served
 	Looker Looker // asks peers about unknown images; if nil, only local logs are used
 
 	Images     Images       // verifies images in archives or Docker; if nil, only releases are verified
 	Trust      Trust        // serves /api/v1/trust; if nil, that route returns 404
-	Judgements Judgements   // serves /api/v1/standing; if nil, that route returns 404
+	Judgements Judgements   // scores images for /api/v1/standing; if nil, that route returns 404
 	Claims     Claims       // serves /api/v1/author/claims; if nil, that route returns 404
-	Talk       Talk         // serves /api/v1/talk; if nil, that route returns 404
+	Talk       Talk         // serves discussions at /api/v1/talk; if nil, that route returns 404
 	Sealer     Sealer       // serves /api/v1/seal, open and disclose; if nil, they return 404
 	Blocks     Blocks       // serves /api/v1/blocks; if nil, that route returns 404
 	Comparer   Comparer     // serves /api/v1/diff and /api/v1/rebuild; if nil, they return 404
@@ -61,7 +61,7 @@ type Options struct {
 	Statistics Statistics   // serves /api/v1/stats/; if nil, those routes return 404
 	Savings    Savings      // serves /api/v1/stats/registries; if nil, that route returns 404
 	Site       SiteView     // serves requests with site=true; if nil, they fail
-	Stock      Stock        // serves /api/v1/images; if nil, that route returns 404
+	Stock      Stock        // lists local images for /api/v1/images; if nil, that route returns 404
 	Remover    Remover      // serves DELETE /api/v1/images; if nil, that route is not served
 	FullNames  FullNames    // serves /api/v1/names; if nil, that route returns 404
 	Fetches    Fetches      // serves /api/v1/fetches; if nil, that route returns 404

@@ -50,11 +50,11 @@ const (
 
 // JournalRequest selects a page of journal entries: the latest, those before Before, or those starting at From.
 type JournalRequest struct {
-	Image     string        // a name with a tag or without, a digest, or an id
-	Container string        // a name, or the beginning of an id
-	Since     time.Time     // zero: from the beginning
-	Until     time.Time     // zero: up to now
-	Limit     int           // default 100, at most 1,000
+	Image     string        // selects entries by image: a name with optional tag, a digest, or an ID
+	Container string        // selects entries by container name or container ID prefix
+	Since     time.Time     // earliest entry time to include; zero means no lower bound
+	Until     time.Time     // latest entry time to include; zero means up to now
+	Limit     int           // maximum number of entries to return; default 100, at most 1,000
 	Before    uint64        // only entries before this index; 0: no limit
 	From      *uint64       // index of the first entry; nil: the latest entries
 	Wait      time.Duration // with From or Ends, how long to wait for a new entry; at most a minute

@@ -28,7 +28,7 @@ var (
 // Activity is a snapshot of a node's transfers and bandwidth use.
 type Activity struct {
 	Time      time.Time    `json:"time"`
-	Peers     int          `json:"peers"` // connected over libp2p
+	Peers     int          `json:"peers"` // number of peers connected over libp2p
 	Transfers []Transfer   `json:"transfers"`
 	Limits    LimitsStatus `json:"limits"`
 }

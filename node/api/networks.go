@@ -53,7 +53,7 @@ type NetworkRequest struct {
 	Member     string `json:"member,omitempty"`     // the founder's own name; default: "founder"
 }
 
-// Joined is a network that was founded or joined.
+// Joined is the result of creating or joining a private network.
 type Joined struct {
 	Network
 	Met     bool `json:"met"`               // a member has accepted the invitation

@@ -64,7 +64,7 @@ type PageLink struct {
 	Expires time.Time `json:"expires"`
 }
 
-// Request and response bodies of the login routes.
+// Request and response bodies of the routes that log a user in to the node's web page.
 type (
 	pageCode struct {
 		Code string `json:"code"`

@@ -7,13 +7,14 @@ import (
 	"github.com/dockchains/dockchain/node/internal/retention"
 )
 
-// Types for preheating: prefetching images on the members of a site.
+// Types for preheating, which prefetches images on the nodes of a site (a group of nodes that share cached images).
 type (
 	PreheatRequest = retention.PreheatRequest
 	Preheated      = retention.Preheated
 )
 
-// Preheating makes the site's members prefetch images, and waits until they finish. [Client] implements it.
+// Preheating prefetches images on the nodes of the site (a group of nodes that share cached images), and waits until
+// they finish. [Client] implements it.
 type Preheating interface {
 	Preheat(context.Context, PreheatRequest, func(Progress)) ([]Preheated, error)
 }
@@ -36,7 +37,8 @@ func (s *server) preheatRoutes(mux *router) {
 	})
 }
 
-// Preheat makes the site's members prefetch images, and returns their results.
+// Preheat prefetches images on the nodes of the site (a group of nodes that share cached images), and returns their
+// results.
 func (c *Client) Preheat(ctx context.Context, req PreheatRequest, progress func(Progress)) ([]Preheated, error) {
 	var res preheatResponse
 	err := c.stream(ctx, "preheat", req, progress, &res)

@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/mirror"
 )
 
-// Types that describe the members of a site.
+// Types that describe the members of a site, a group of nodes that share cached images.
 type (
 	SiteMember   = mirror.Member
 	MemberStatus = mirror.MemberStatus
@@ -27,7 +27,8 @@ type SiteView interface {
 
 var _ SiteView = (*Client)(nil)
 
-// isSiteRequest reports whether a request is about the whole site.
+// isSiteRequest reports whether the query q asks for data from the whole site (the group of nodes that share cached
+// images), rather than from this node alone.
 func (s *server) isSiteRequest(q url.Values) (bool, error) {
 	if !q.Has("site") {
 		return false, nil
@@ -61,7 +62,8 @@ func (c *Client) SiteFigures(ctx context.Context, req FiguresRequest) ([]Registr
 	return res.Registries, res.Silent, err
 }
 
-// SiteMembers describes all members of the site, the node itself first.
+// SiteMembers returns the status of each node in the site, the group of nodes that share cached images. The queried
+// node comes first.
 func (c *Client) SiteMembers(ctx context.Context) ([]MemberStatus, error) {
 	var res Status
 	err := c.call(ctx, http.MethodGet, "status?site=true", nil, &res)

@@ -41,8 +41,8 @@ type progressWriter struct {
 	begun bool // a line was written; used only by the writing goroutine
 
 	mu        sync.Mutex
-	queued    []Progress          // guarded by mu
-	positions map[progressKey]int // guarded by mu; indexes into queued
+	queued    []Progress          // progress updates not yet written to the client; guarded by mu
+	positions map[progressKey]int // index in queued of the update for each step and item; guarded by mu
 
 	active  map[progressKey]bool // items that have reported nonzero progress; guarded by mu
 	started chan struct{}        // signals an item's first nonzero progress
@@ -119,7 +119,7 @@ func (l *progressWriter) flush() error {
 	return l.rc.Flush()
 }
 
-// finish writes what is queued and the last line.
+// finish writes the pending progress updates, then ends the response with the operation's result res or its error err.
 func (l *progressWriter) finish(res any, err error) {
 	if l.flush() != nil {
 		return

@@ -27,7 +27,7 @@ var ErrBadUsers = errors.New("cannot use the file of users")
 const (
 	maxUsersFile = 1 << 20
 	maxUsers     = 4096
-	maxCost      = 14 // bcrypt cost; about a second per uncached login
+	maxCost      = 14 // highest accepted bcrypt cost; one password check then takes about a second
 )
 
 // A successful login is cached for authCacheTTL, to avoid running bcrypt again. The cache holds up to maxAuthCache
@@ -46,7 +46,7 @@ const (
 type Users struct {
 	file  string
 	slots chan struct{} // semaphore that limits concurrent bcrypt comparisons
-	key   []byte        // for the HMAC in authCache
+	key   []byte        // HMAC key with which verified credentials are hashed for the login cache
 
 	// authCache maps the HMAC of a verified name, hash and password to its expiry.
 	authCache *cache.LRU[[sha256.Size]byte, time.Time]

@@ -8,7 +8,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/trustpolicy"
 )
 
-// The wire types of verify.
+// Request and response types for verifying images.
 type (
 	VerifyRequest = trustpolicy.VerifyRequest
 	Checked       = trustpolicy.Checked

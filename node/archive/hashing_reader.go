@@ -18,7 +18,7 @@ type hashingReader struct {
 	free    chan *chunk
 	full    chan *chunk
 	done    chan struct{}
-	current *chunk // being read
+	current *chunk // the buffer from which Read is currently returning data
 	at      int
 	err     error
 	ended   bool

@@ -25,7 +25,7 @@ type Loading struct {
 	Exactly int // required signatures, overriding the trust rules; 0: unset
 	AtLeast int // required signatures, unless a trust rule requires more; 0: unset
 
-	Progress transport.Progress // may be nil
+	Progress transport.Progress // receives progress updates while the archive is read; may be nil
 }
 
 // TrustKeyring adds the keys in a gpg export or keyring file to l.Keyring.
@@ -73,7 +73,7 @@ type source struct {
 	io.Reader
 	signatures
 	name  string
-	size  int64 // -1: not known
+	size  int64 // size of the archive in bytes, or -1 if unknown
 	close func()
 }
 

@@ -78,7 +78,7 @@ func shortID(fingerprint string) string { return fingerprint[max(0, len(fingerpr
 // requirement is the number of signatures that an archive needs, and from whom.
 type requirement struct {
 	signatures int
-	signers    []string // empty: any trusted signer
+	signers    []string // the people whose signatures count; empty means any trusted signer
 }
 
 // requirements returns how many signatures, and whose, an archive with the given image names needs. signatures is the

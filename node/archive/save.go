@@ -20,7 +20,7 @@ import (
 
 // Saving specifies an image to save to a file, and the keys to sign it with.
 type Saving struct {
-	Image string // as docker save takes it: a name, or an id
+	Image string // name or ID of the image to save, as passed to docker save
 	File  string
 	Keys  []string // the user's gpg keys to sign with; may be empty
 

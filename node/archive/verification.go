@@ -22,7 +22,7 @@ const maxUnknownShown = 5
 
 // verification is the result of checking an archive's signatures.
 type verification struct {
-	good        map[string]bool          // by signer name
+	good        map[string]bool          // names of the trusted people who have a valid signature
 	fault       map[string]openpgp.Fault // failed checks, by signer name
 	unknownKeys []string                 // untrusted signing keys
 	trusted     []trustedSigner

@@ -9,7 +9,7 @@ import (
 // format is the backup format version that this program writes. It also reads older versions.
 const format = 1
 
-// Names in the archive.
+// Names of the files and directories inside a backup archive.
 const (
 	aboutName  = "backup.json"
 	endName    = "end.json"

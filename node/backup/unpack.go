@@ -49,7 +49,7 @@ type dirSink struct {
 	dir    string
 	log    *slog.Logger
 	filled bool
-	blobs  *blobs.Store // opened for the first blob
+	blobs  *blobs.Store // store for the restored blobs; nil until the first blob is read
 	small  errgroup.Group
 }
 

@@ -25,7 +25,7 @@ import (
 
 // Source is the open data directory to back up.
 type Source struct {
-	About  About  // Write fills in Format, Data and Made
+	About  About  // the backup's metadata; Write fills in its Format, Data and Made fields
 	Home   string // the data directory
 	Config string // the configuration file; empty: none
 	Store  *store.Store

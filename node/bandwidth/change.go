@@ -18,7 +18,7 @@ var ErrBadLimit = errors.New("bad limit")
 type Change struct {
 	Upload   *int64                 `json:"upload,omitempty"`
 	Download *int64                 `json:"download,omitempty"`
-	Classes  map[string]swarm.Rates `json:"classes,omitempty"` // by name: lan, node, client, relay, guests
+	Classes  map[string]swarm.Rates `json:"classes,omitempty"` // new rate limits for each class of peers: lan, node, client, relay, guests
 	LimitLAN *bool                  `json:"limit_lan,omitempty"`
 }
 
@@ -116,10 +116,10 @@ type Config struct {
 
 // Budget holds a node's limits on peer connections and upload buffers.
 type Budget struct {
-	Connections           int   `json:"connections"`             // BitTorrent connections, including those inside libp2p
-	ConnectionsPerTorrent int   `json:"connections_per_torrent"` // BitTorrent connections of one torrent
-	Peers                 int   `json:"peers"`                   // peers connected over libp2p
-	RequestMemory         int64 `json:"request_memory"`          // bytes read for peers and not sent yet
+	Connections           int   `json:"connections"`             // maximum number of BitTorrent connections, including those inside libp2p
+	ConnectionsPerTorrent int   `json:"connections_per_torrent"` // maximum number of BitTorrent connections for one torrent
+	Peers                 int   `json:"peers"`                   // maximum number of peers connected over libp2p
+	RequestMemory         int64 `json:"request_memory"`          // maximum bytes buffered in memory for upload to peers
 }
 
 // maxWindows limits the number of windows in a schedule.

@@ -29,9 +29,9 @@ type Governor struct {
 	override   override
 	applied    *state // the state last passed to the swarm
 	meters     [swarm.NumClasses]meter
-	measuredAt time.Time // of the last measurement
+	measuredAt time.Time // when the traffic rates were last measured
 
-	guests     func() (bytes int64, connections int) // set by CountGuests; nil without a guest listener
+	guests     func() (bytes int64, connections int) // returns the traffic to clients that run no node; nil if none are served
 	guestMeter meter
 }
 
@@ -176,7 +176,7 @@ func (g *Governor) apply() error {
 
 // A meter keeps moving averages of the upload and download rates.
 type meter struct {
-	up, down       float64 // bytes a second
+	up, down       float64 // average upload and download rates, in bytes per second
 	sumUp, sumDown int64
 }
 
@@ -210,9 +210,9 @@ func (m *meter) add(up, down int64, elapsed float64) {
 type Class struct {
 	Name string `json:"class"`
 	swarm.Rates
-	UploadRate   float64 `json:"upload_rate"` // recent bytes per second
+	UploadRate   float64 `json:"upload_rate"` // recent upload rate to these peers, in bytes per second
 	DownloadRate float64 `json:"download_rate"`
-	Uploaded     int64   `json:"uploaded"` // bytes since the start
+	Uploaded     int64   `json:"uploaded"` // bytes sent to these peers since the node started
 	Downloaded   int64   `json:"downloaded"`
 	Connections  int     `json:"connections"`
 }
@@ -225,11 +225,11 @@ type Status struct {
 	DownloadRate float64   `json:"download_rate"`
 	Classes      []Class   `json:"classes"`
 	Paused       bool      `json:"paused"`
-	PausedBy     string    `json:"paused_by,omitempty"` // "command" or "schedule"
+	PausedBy     string    `json:"paused_by,omitempty"` // what paused the traffic: "command" (the user) or "schedule"
 	PausedUntil  time.Time `json:"paused_until,omitzero"`
 	Changed      bool      `json:"changed,omitempty"` // some of the rates differ from the configuration
 	Window       string    `json:"window,omitempty"`  // the window of the schedule that applies now
-	Next         time.Time `json:"next,omitzero"`     // when another window begins
+	Next         time.Time `json:"next,omitzero"`     // when the bandwidth schedule next switches to another time window
 
 	Connections int    `json:"connections"`
 	Budget      Budget `json:"budget"`

@@ -23,7 +23,7 @@ type override struct {
 // A pauseOverride is a pause or resume by the user, which takes precedence over the schedule.
 type pauseOverride struct {
 	Paused bool      `json:"paused"`
-	Until  time.Time `json:"until,omitzero"` // zero means indefinitely
+	Until  time.Time `json:"until,omitzero"` // when the user's pause or resume expires; zero means never
 }
 
 // overrideKey is the key of the override in Config.Kept.

@@ -72,7 +72,7 @@ type Ahead struct {
 	path string
 
 	mu     sync.Mutex
-	file   *os.File // nil until slowSyncStep bytes are written
+	file   *os.File // the partial download; opened only once enough is written to need a sync
 	ended  bool
 	syncer syncer
 }

@@ -39,11 +39,11 @@ var (
 	ErrBadDigest      = errors.New("bad digest")
 	ErrDigestMismatch = errors.New("content does not match its digest")
 	ErrSizeMismatch   = errors.New("content does not have its size")
-	ErrNoSpace        = errors.New("no space left for blobs")      // wraps the system's error too, if there is one
-	ErrQuota          = errors.New("the storage quota is used up") // a QuotaError says by how much
+	ErrNoSpace        = errors.New("no space left for blobs")      // the disk is too full; also wraps the system's error, if any
+	ErrQuota          = errors.New("the storage quota is used up") // a write would exceed the quota; a QuotaError has the amounts
 
 	ErrNoUpload       = errors.New("no such upload")
-	ErrOffset         = errors.New("upload continues at another offset") // an OffsetError says where
+	ErrOffset         = errors.New("upload continues at another offset") // data does not start where the upload left off; see OffsetError
 	ErrUploadBusy     = errors.New("upload is being written to")
 	ErrTooManyUploads = errors.New("too many uploads under way")
 )

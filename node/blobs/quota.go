@@ -48,7 +48,7 @@ type Usage struct {
 	// Staged is the size of incomplete downloads and uploads, including the space reserved for them.
 	Staged int64
 	Limits
-	Free, Disk int64 // of the file system; 0 where that is not known
+	Free, Disk int64 // free and total bytes of the file system; 0 if unknown
 }
 
 // Used returns the bytes that count against the quota.
@@ -92,8 +92,8 @@ type Want struct {
 
 // reservation is the space reserved for one download.
 type reservation struct {
-	size int64 // 0 once the blob is complete
-	refs int   // unreleased Reserve calls
+	size int64 // bytes reserved for the blob; 0 once its download is complete
+	refs int   // number of Reserve calls that still hold this reservation
 }
 
 // Reserve reserves space for the missing blobs among wants, and must precede their download. It evicts content if
@@ -189,7 +189,7 @@ func (s *Store) reserve(wants []Want) error {
 	return nil
 }
 
-// unreserve undoes reserve. The caller holds mu.
+// unreserve drops one reference to the disk space reserved for each blob in wants. The caller holds mu.
 func (s *Store) unreserve(wants []Want) {
 	for _, w := range wants {
 		r := s.reserved[w.Digest]
@@ -240,13 +240,15 @@ func (s *Store) Fits(ctx context.Context, n int64) error {
 	})
 }
 
-// acquireSpace is like Fits, but atomically reserves the bytes, so that concurrent writers cannot overcommit. Call
-// releaseSpace once the bytes are counted elsewhere or discarded.
+// acquireSpace atomically reserves n bytes of disk space, evicting content if needed, so that concurrent writers
+// cannot overcommit. It returns ErrQuota or ErrNoSpace if they do not fit. Call releaseSpace once the bytes are
+// counted elsewhere or discarded.
 func (s *Store) acquireSpace(ctx context.Context, n int64) error {
 	return s.withReclaim(ctx, func() error { return s.tryAcquireSpace(n) })
 }
 
-// tryAcquireSpace is acquireSpace without eviction. Its error is a fullError.
+// tryAcquireSpace reserves n bytes of disk space without evicting anything. It returns a *fullError if they do not
+// fit.
 func (s *Store) tryAcquireSpace(n int64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

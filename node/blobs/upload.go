@@ -56,10 +56,10 @@ func (l UploadLimits) withDefaults() UploadLimits {
 type Uploads struct {
 	store  *Store
 	limits UploadLimits
-	tail   chan struct{} // semaphore: only one upload may buffer in appendWhenFull
+	tail   chan struct{} // lets only one upload at a time buffer in memory while the store is full
 
 	mu    sync.Mutex
-	open  map[string]*upload // by file name
+	open  map[string]*upload // the unfinished uploads, keyed by file name
 	bytes atomic.Int64       // total size of open uploads
 }
 
@@ -69,10 +69,10 @@ type upload struct {
 	lock chan struct{} // mutex that can be awaited with a context
 
 	size      atomic.Int64
-	lastWrite atomic.Int64 // Unix time in nanoseconds
-	gone      atomic.Bool  // cancelled or committed
+	lastWrite atomic.Int64 // when the upload last received data, in Unix nanoseconds
+	gone      atomic.Bool  // set once the upload has been cancelled or committed
 
-	// alg and sum are guarded by lock.
+	// alg is the digest algorithm with which the upload is hashed as it arrives. The lock field guards alg and sum.
 	alg digest.Algorithm
 	sum stdhash.Hash // running hash of the content; nil after a restart
 }

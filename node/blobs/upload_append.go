@@ -117,8 +117,8 @@ func (u *Uploads) write(up *upload, f file, b []byte) error {
 	return err
 }
 
-// account replaces a reservation of taken bytes with the written bytes, or with nothing if the upload was dropped
-// meanwhile.
+// account updates the store's disk usage after a write to up. taken is the number of bytes reserved for the write,
+// which it frees. written is the number actually written, which it counts unless the upload was dropped meanwhile.
 func (u *Uploads) account(up *upload, written, taken int64) {
 	u.mu.Lock()
 	defer u.mu.Unlock()

@@ -21,12 +21,12 @@ import (
 //
 // The zero value is ready to use.
 type usage struct {
-	mu       sync.Mutex // held too while a blob is renamed into place or removed
+	mu       sync.Mutex // guards these fields; also held while a blob is moved into place or removed
 	lastUsed map[digest.Digest]time.Time
 	leases   map[*time.Time]struct{}
 
 	blobs, bytes int64 // number and size of complete blobs
-	putting      int64 // bytes reserved by acquireSpace for Put, Ingest and uploads
+	putting      int64 // bytes of disk space reserved for blob writes and uploads in progress
 	partialSizes map[digest.Digest]int64
 	reserved     map[digest.Digest]*reservation
 	limits       Limits
@@ -79,7 +79,8 @@ func (s *Store) cutoff(before time.Time) time.Time {
 	return before
 }
 
-// Use is like Stat, but also marks the blob as used, which delays its garbage collection.
+// Use returns the size of the blob d, or [ErrNotFound]. It also marks the blob as used, which delays its garbage
+// collection.
 func (s *Store) Use(d digest.Digest) (int64, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -51,7 +51,7 @@ func Cut(r io.Reader) (List, error) {
 	return list, err
 }
 
-// Sum is the hash of a chunk.
+// Sum returns the XXH64 hash that identifies the chunk with the content b.
 func Sum(b []byte) uint64 { return xxhash.Sum64(b) }
 
 // cut calls each with the data of every chunk. buf must hold at least MaxChunk+tarBlock bytes.

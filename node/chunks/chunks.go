@@ -43,7 +43,7 @@ var (
 // A Chunk is the hash and length of a byte range of a layer.
 type Chunk struct {
 	Hash uint64 // XXH64 of the data
-	Len  uint32 // 1 to MaxChunk
+	Len  uint32 // length of the chunk in bytes, from 1 to MaxChunk
 }
 
 // A List has the chunks of a layer in order.

@@ -65,7 +65,7 @@ func NewWanted(list List) *Wanted {
 
 func compare(a, b Chunk) int { return cmp.Or(cmp.Compare(a.Hash, b.Hash), cmp.Compare(a.Len, b.Len)) }
 
-// Left is how many bytes were not found yet.
+// Left returns how many bytes of the layer being downloaded have not yet been found locally.
 func (w *Wanted) Left() int64 { return w.left }
 
 // Find marks the missing chunks that old contains as found and returns the copies to make, in old's order.
@@ -105,10 +105,10 @@ func (w *Wanted) Lacks(c Copy) {
 	}
 }
 
-// A Run is the byte range [From, To) of the wanted layer.
+// A Run is the byte range [From, To) of a layer that is being downloaded.
 type Run struct{ From, To int64 }
 
-// Missing returns the byte ranges that were not found, in order.
+// Missing returns the layer's byte ranges that were not found locally and must be downloaded, in order.
 func (w *Wanted) Missing() (runs []Run) {
 	for i, c := range w.list {
 		if w.found[i] {

@@ -12,7 +12,7 @@ const (
 // next valid one.
 type tarScanner struct {
 	header     int64 // offset of the next header
-	begin, end int64 // byte range of the latest large file
+	begin, end int64 // byte range in the tar of the latest file of 4 KiB or more
 }
 
 // nextBoundary returns the distance from offset at to the next start or end of a large file, or noBoundary. b holds

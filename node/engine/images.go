@@ -19,13 +19,13 @@ import (
 // Image describes an image in the Engine.
 type Image struct {
 	ID      digest.Digest
-	Names   []string // as docker images shows them; none: it is dangling
-	Origins []string // REPO@DIGEST: where it was pulled from, or pushed to
-	Size    int64    // without compression
+	Names   []string // the image's names, as docker images lists them; empty if it is untagged
+	Origins []string // registry references (REPO@DIGEST) the image was pulled from or pushed to
+	Size    int64    // uncompressed size of the image, in bytes
 
-	pulled bool // the containerd image store records a pull
+	pulled bool // whether Docker's containerd image store recorded the image as pulled
 
-	layers []digest.Digest // diff ids, base layer first
+	layers []digest.Digest // digests of the uncompressed layers (diff IDs), base layer first
 	sizes  []int64         // sizes of the non-empty layers, base layer first
 }
 

@@ -21,7 +21,7 @@ import (
 
 const (
 	maxLoadOutput  = 1 << 20
-	maxLoadMessage = 500 // bytes of an Engine's message that are passed on
+	maxLoadMessage = 500 // maximum bytes of a Docker Engine message to pass on to the user
 )
 
 // Loading holds the options for loading an image into the Engine.
@@ -34,7 +34,7 @@ type Loading struct {
 	// the new image. digests are the other image's ID and repository digests. If Yields is nil, the name is always
 	// moved.
 	Yields func(digests []digest.Digest) bool
-	// Progress may be nil.
+	// Progress receives updates while the image is sent to the Docker Engine. It may be nil.
 	Progress transport.Progress
 }
 
@@ -158,7 +158,8 @@ func (e *Engine) selectManifest(
 	return manifest, config, err
 }
 
-// send streams the archive while it is being written.
+// send uploads the image with the given manifest to the Docker Engine under name. It streams the tar archive while
+// building it from the blobs in src.
 func (e *Engine) send(ctx context.Context, manifest image.Descriptor, name string, src transport.Source, p transport.Progress) error {
 	pr, pw := io.Pipe()
 	written := make(chan error, 1)

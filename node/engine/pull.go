@@ -27,11 +27,11 @@ const pullIdleTimeout = 30 * time.Minute
 
 // Machine describes the host that an Engine runs on.
 type Machine struct {
-	Here    bool   // the local machine, not a VM or a remote host
+	Here    bool   // whether the Engine runs on this machine, not in a VM or on a remote host
 	Podman  bool   // the Engine is podman's service
-	System  string // "Debian GNU/Linux 12 (bookworm)"
-	Release string // "12"
-	Arch    string // "x86_64"
+	System  string // operating system name, such as "Debian GNU/Linux 12 (bookworm)"
+	Release string // operating system version, such as "12"
+	Arch    string // CPU architecture, such as "x86_64"
 	Root    string // the Engine's data directory
 }
 

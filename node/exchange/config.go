@@ -29,7 +29,7 @@ type Config struct {
 	// Importers and Exporters by transport name: "docker-daemon", "oci", ….
 	Importers map[string]Importer
 	Exporters map[string]Exporter
-	Engine    Engine // nil: no Docker Engine here
+	Engine    Engine // client for the local Docker Engine; nil if there is none
 	// Images computes the digests of images outside the store, for verification. If it is nil, only releases can be
 	// verified.
 	Images ImageReader
@@ -81,11 +81,11 @@ type Config struct {
 
 // Outside holds the network components that Config.Join opened.
 type Outside struct {
-	Net     Network // nil offline
+	Net     Network // the connection to the peer network; nil if the node is offline
 	Swarm   Swarm
 	Witness *witness.Witness
 	Copies  Copies // detects nodes with the same keys; may be nil
-	Around  Around // reaches the peers of this site; may be nil
+	Around  Around // reaches the nodes that share cached images with this one; may be nil
 	Paused  func() bool
 }
 
@@ -125,7 +125,7 @@ func (c *Config) split() (services.Config, services.Deps) {
 	}
 }
 
-// mergeConfig is the inverse of split.
+// mergeConfig builds a Config from the settings and dependencies that services.New takes.
 func mergeConfig(cfg services.Config, deps services.Deps) Config {
 	return Config{
 		Rule:           cfg.WitnessRule,

@@ -21,7 +21,7 @@ import (
 type Exchange struct {
 	Config
 	current atomic.Pointer[services.Services]
-	runs    trustpolicy.Journal // set by CountRuns
+	runs    trustpolicy.Journal // journal of container runs, used to score images; set by CountRuns
 }
 
 // New opens the services without a node. It loads the list of local images, and updates the index from the ledger.

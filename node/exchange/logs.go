@@ -7,7 +7,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 )
 
-// Logs and their proofs.
+// Types for reading authors' logs and for proving their entries.
 type (
 	CheckedProof = authorlog.CheckedProof
 	ExportedLog  = authorlog.ExportedLog
@@ -18,7 +18,7 @@ type (
 	Records      = authorlog.Records
 )
 
-// The size limit and the kinds of proofs.
+// The maximum size of a proof of a log entry, and the names of the kinds of proof.
 const (
 	MaxProofFile = authorlog.MaxProofFile
 	ProofEntry   = authorlog.ProofEntry

@@ -11,20 +11,20 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm"
 )
 
-// Sharing between the nodes of a site.
+// Types for sharing cached registry images within a group of nodes, called a site.
 type (
 	Around     = mirror.SiteNetwork
 	SiteConfig = mirror.Config
 	SiteStatus = mirror.Status
 )
 
-// Requests between peers.
+// Types for the requests that nodes send to each other.
 type (
 	ClockStatus = peers.ClockStatus
 	Operation   = peers.Operation
 )
 
-// Wire operations, and the size limit of OpBlob.
+// Names of the requests that nodes send to each other, and the size limit of a blob fetched with OpBlob.
 const (
 	MaxDirectBlob = peers.MaxDirectBlob
 	OpBlob        = peers.OpBlob

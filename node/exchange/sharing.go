@@ -18,12 +18,12 @@ func (x *Exchange) Share(ctx context.Context, req ShareRequest, report func(Prog
 	return x.services().Sharer.Share(ctx, req, report)
 }
 
-// Shares lists what this node shares.
+// Shares lists the images from other registries that this node seeds to peers.
 func (x *Exchange) Shares(ctx context.Context) ([]SharedImage, error) {
 	return x.services().Sharer.Shares(ctx)
 }
 
-// Unshare stops sharing an image. Signed entries remain.
+// Unshare stops seeding the named image from another registry. The log entries that announced the image remain.
 func (x *Exchange) Unshare(ctx context.Context, name string) error {
 	return x.services().Sharer.Unshare(ctx, name)
 }

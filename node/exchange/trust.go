@@ -6,7 +6,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/trustpolicy"
 )
 
-// The trust policy.
+// Types for the user's trust policy: who is trusted, and which signatures images need.
 type (
 	TrustStatus   = trustpolicy.TrustStatus
 	TrustedPerson = trustpolicy.TrustedPerson

@@ -6,7 +6,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/trustpolicy"
 )
 
-// Image verification.
+// Request and result types for verifying images.
 type (
 	Verified      = trustpolicy.Verified
 	VerifyRequest = trustpolicy.VerifyRequest

@@ -6,7 +6,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/authorlog"
 )
 
-// Witnesses and their responses.
+// Types that describe witnesses, which cosign authors' logs, and their responses.
 type (
 	Cosigned        = authorlog.Cosigned
 	CosignedRequest = authorlog.CosignedRequest

@@ -132,9 +132,9 @@ func lastMessage(stderr string, err error) string {
 
 // status holds the relevant values from gpg's status lines.
 type status struct {
-	signer  string // fingerprint
+	signer  string // fingerprint of the key that made the signature
 	noKey   bool
-	failure int // the code of libgpg-error
+	failure int // the libgpg-error code with which gpg failed, or 0
 }
 
 // Codes of libgpg-error (src/err-codes.h.in).

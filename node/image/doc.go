@@ -72,20 +72,20 @@ var (
 	ErrAmbiguous    = errors.New("ambiguous manifest") // parsers could disagree; always wrapped with ErrBadManifest
 	ErrTooLarge     = errors.New("image exceeds limits")
 	ErrNoPlatform   = errors.New("no such platform")
-	ErrNotFound     = errors.New("document not found") // for Getters
+	ErrNotFound     = errors.New("document not found") // returned by a Getter that does not have the requested document
 	ErrSchema1      = errors.New("the manifest has Docker's old schema 1, which Docker no longer pulls")
 	ErrLayers       = errors.New("image cannot be unpacked")
 )
 
 // Limits on untrusted input.
 const (
-	MaxManifest  = 4 << 20  // bytes of one index, manifest, config or torrent map
-	MaxChildren  = 10_000   // descriptors in one index
-	MaxLayers    = 20_000   // layers of one manifest, which may name a blob several times
-	MaxDepth     = 8        // documents on a path from the root
-	MaxBlobs     = 20_000   // distinct blobs of an image
-	MaxDocuments = 64 << 20 // bytes of all documents read in one walk
-	MaxSize      = 1 << 50  // bytes of an image
+	MaxManifest  = 4 << 20  // maximum bytes in one index, manifest, config or torrent map
+	MaxChildren  = 10_000   // maximum number of descriptors in one image index
+	MaxLayers    = 20_000   // maximum number of layers in one manifest, counting repeats
+	MaxDepth     = 8        // maximum nesting depth of an image's indexes and manifests
+	MaxBlobs     = 20_000   // maximum number of distinct blobs in an image
+	MaxDocuments = 64 << 20 // maximum total bytes of the indexes, manifests and configs of one image
+	MaxSize      = 1 << 50  // maximum total size of an image, in bytes
 )
 
 // Descriptor names a blob by media type, digest and size in bytes.

@@ -14,8 +14,8 @@ const LayoutJSON = `{"imageLayoutVersion":"1.0.0"}`
 type File struct {
 	Path   []string
 	Size   int64
-	Data   []byte        // when Digest is empty
-	Digest digest.Digest // the blob that is the content
+	Data   []byte        // the file's content, if Digest is empty
+	Digest digest.Digest // digest of the blob that holds the file's content; empty for inline data
 }
 
 // LayoutFiles lists the files of the image torrent, in its order.

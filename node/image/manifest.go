@@ -32,9 +32,9 @@ func (k Kind) String() string {
 type Document struct {
 	Kind         Kind
 	MediaType    string
-	Config       *Descriptor  // manifests only, where it is never nil
-	Layers       []Descriptor // of a manifest
-	Manifests    []Descriptor // of an index
+	Config       *Descriptor  // the image's config blob; always set in a manifest, nil in an index
+	Layers       []Descriptor // the layers that a manifest lists; empty in an index
+	Manifests    []Descriptor // the manifests that an index lists; empty in a manifest
 	Subject      *Descriptor  // the manifest that this document is attached to
 	ArtifactType string
 	Annotations  map[string]string

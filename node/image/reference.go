@@ -13,8 +13,8 @@ import (
 const DefaultTag = "latest"
 
 const (
-	maxName      = 255                         // author/repo, as registries limit it
-	maxReference = maxName + 1 + 128 + 1 + 135 // with tag and sha512 digest
+	maxName      = 255                         // maximum length of author/repo in bytes, which is the registries' limit
+	maxReference = maxName + 1 + 128 + 1 + 135 // maximum length of a reference with a tag and a sha512 digest
 )
 
 // Patterns for the parts of a reference. RE2 matches any input in linear time.
@@ -26,8 +26,8 @@ var (
 
 // Ref is a parsed reference. Tag is empty only when Digest is set.
 type Ref struct {
-	Author string // me, an alias, or an author id
-	Repo   string // may contain slashes
+	Author string // the image's publisher: "me", a local alias, or an author ID
+	Repo   string // repository name without the author; may contain slashes
 	Tag    string
 	Digest digest.Digest // sha256 or sha512; if set, the image must have this digest
 }

@@ -16,9 +16,9 @@ const MediaTypeTorrents = "application/vnd.dockchain.torrents.v1+json"
 type TorrentMap struct {
 	MediaType string        `json:"mediaType"`
 	Image     TorrentImage  `json:"image"`
-	Infohash  string        `json:"infohash"` // of the image torrent: 40 lower-case hex digits
-	Size      int64         `json:"size"`     // bytes of the image torrent
-	Blobs     []TorrentBlob `json:"blobs"`    // in walk order
+	Infohash  string        `json:"infohash"` // infohash of the whole image's torrent, as 40 lower-case hex digits
+	Size      int64         `json:"size"`     // total size of the files in the image's torrent, in bytes
+	Blobs     []TorrentBlob `json:"blobs"`    // the image's blobs and their torrents, depth first from the root
 }
 
 // TorrentImage identifies the top-level manifest or index of the image that a [TorrentMap] describes.
@@ -32,7 +32,7 @@ type TorrentImage struct {
 type TorrentBlob struct {
 	Digest   digest.Digest `json:"digest"`
 	Size     int64         `json:"size"`
-	Infohash string        `json:"infohash,omitempty"` // none when Size is 0
+	Infohash string        `json:"infohash,omitempty"` // infohash of the blob's torrent; omitted for an empty blob
 }
 
 // NewTorrentMap returns the TorrentMap of img. infohash identifies the torrent of the whole image, and blobs maps each

@@ -30,12 +30,12 @@ type Blob struct {
 
 // Image lists an image's blobs, platforms and metadata, as found by [Walk].
 type Image struct {
-	Root        Descriptor         // media type (without parameters), digest and size only
-	Blobs       []Blob             // distinct, in walk order, the root first
-	Platforms   []ocispec.Platform // distinct, in walk order; without attestations
-	Labels      map[string]string  // of the first image's config
-	Annotations map[string]string  // of the first image's manifest, overridden by the root's
-	Created     *time.Time         // of the first image's config
+	Root        Descriptor         // top-level manifest or index: only its bare media type, digest and size
+	Blobs       []Blob             // the image's distinct blobs, depth first, starting with the root
+	Platforms   []ocispec.Platform // distinct platforms of the manifests, in order, ignoring attestations
+	Labels      map[string]string  // labels from the config of the first manifest that is no attestation
+	Annotations map[string]string  // the first image manifest's annotations, overridden by the root's
+	Created     *time.Time         // creation time from the config of the first image manifest
 	Foreign     []Descriptor       // distinct layers that are not in Blobs, since they may not be distributed
 }
 
@@ -87,7 +87,7 @@ type visit struct {
 type walker struct {
 	reader
 	img       Image
-	total     int64 // bytes of blobs so far
+	total     int64 // total size in bytes of the blobs found so far
 	sizes     map[digest.Digest]int64
 	done      map[visit]bool
 	platforms map[string]bool

@@ -22,7 +22,7 @@ var errGone = errors.New("the Engine does not have it")
 type engineClient struct {
 	http   *http.Client
 	seed   maphash.Seed
-	podman bool // the Engine is podman; set by clock
+	podman bool // whether the server is podman, not Docker; detected when its time is read
 }
 
 func newEngineClient(dial func(context.Context) (net.Conn, error), seed maphash.Seed) *engineClient {

@@ -6,14 +6,14 @@ import (
 )
 
 const (
-	maxContainers = 16 << 10 // cached container states
+	maxContainers = 16 << 10 // maximum number of containers whose state is cached
 	maxImageInfos = 1 << 10
-	maxExecs      = 1 << 10 // running execs that are tracked
+	maxExecs      = 1 << 10 // maximum number of running "docker exec" commands that are tracked
 )
 
 // container is a container's cached state, built from recorded events and inspections.
 type container struct {
-	lastSeen  int64  // containerCache.count at the last access
+	lastSeen  int64  // value of the cache's lookup counter when this container was last accessed
 	name      string // current name
 	imageName string // image that the container was created from
 	status    string
@@ -22,7 +22,7 @@ type container struct {
 	healthAt int64
 
 	killed, signalled, oom bool // whether each has happened since the container last started
-	starting               bool // has joined a network, which precedes a start
+	starting               bool // the container has joined a network, so it is about to start
 
 	// Docker mixes a container's labels into its events, so a label such as "exitCode" overwrites the real attribute.
 	// labels is the set of attributes that are overwritten for this container. knownLabels is the set for which that

@@ -17,7 +17,7 @@ const maxLine = 64 << 20
 // engineEvent is a decoded Engine event, without labels and command arguments. Attributes that a label could override
 // are in attrs, and are trusted only if the container has no such label.
 type engineEvent struct {
-	at          int64 // nanoseconds since 1970, on the Engine's clock
+	at          int64 // time of the event in Unix nanoseconds, by the Docker Engine's clock
 	kind        string
 	action      string // the event's action up to the first colon, such as "exec_start"
 	id          string
@@ -26,7 +26,7 @@ type engineEvent struct {
 	program     string // base name of an exec's program
 	command     uint64 // hash of an exec's action, including its command line
 	health      string
-	containerID string // set for network events
+	containerID string // for a network event, the ID of the container that joined or left
 
 	attrs    untrustedAttrs
 	replayed bool // comes from the Engine's history, not live

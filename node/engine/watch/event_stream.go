@@ -154,7 +154,7 @@ func isRelevant(s *engineEvent) bool {
 	return false
 }
 
-// hintFor says what to do about an Engine that cannot be watched.
+// hintFor returns advice for the user on how to fix err, an error from watching the Docker Engine's events.
 func hintFor(err error) string {
 	if errors.Is(err, fs.ErrPermission) {
 		return "add this node's user to the group docker, or set DOCKER_HOST to a proxy that allows GET requests"

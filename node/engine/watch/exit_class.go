@@ -13,7 +13,7 @@ type exitInfo struct {
 	// stopped means that a stop signal preceded the exit. unclear means that this is unknown.
 	stopped, unclear bool
 	oom              bool // one of its processes was OOM-killed
-	signalled        bool // another signal was sent through the Engine
+	signalled        bool // Docker sent the container a signal other than a stop signal
 	interactive      bool // it had a TTY and an open stdin
 }
 

@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	maxInspection = 64 << 20 // bytes per response; environment and labels are skipped
-	maxProbe      = 64 << 10 // bytes of a health check's command
+	maxInspection = 64 << 20 // maximum bytes read from one Docker inspect response
+	maxProbe      = 64 << 10 // maximum bytes kept of a container's health check command
 	maxDigests    = 32       // repository digests kept per image
 )
 
@@ -21,7 +21,7 @@ type inspection struct {
 	status              string
 	running, restarting bool
 	exit                int
-	startFailed         bool // it could not be started
+	startFailed         bool // the container could not be started
 	started             time.Time
 
 	image      string // the Engine's id of the image
@@ -168,8 +168,8 @@ func probeSum(test, shell []string, seed maphash.Seed) uint64 {
 // imageInfo holds the relevant fields of GET /images/NAME/json.
 type imageInfo struct {
 	id           string
-	inContainerd bool     // containerd image store: id is a manifest or index digest
-	digests      []string // NAME@DIGEST
+	inContainerd bool     // Docker uses the containerd image store, so id is a manifest or index digest
+	digests      []string // the image's repository digests, each as NAME@DIGEST
 }
 
 func readImageInfo(s *scanner) (*imageInfo, error) {

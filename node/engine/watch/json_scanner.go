@@ -13,8 +13,8 @@ import (
 
 const (
 	scanBuffer = 32 << 10
-	maxDepth   = 64 // nesting of objects and arrays
-	maxNumber  = 32 // bytes of a number or literal
+	maxDepth   = 64 // maximum nesting depth of JSON objects and arrays
+	maxNumber  = 32 // maximum length in bytes of a JSON number or literal
 )
 
 var (
@@ -327,7 +327,7 @@ func plainPrefixLen(b []byte) int {
 	return len(b)
 }
 
-// escape reads what follows a backslash.
+// escape decodes the JSON escape sequence after a backslash, and appends the result to dst.
 func (s *scanner) escape(dst []byte) ([]byte, error) {
 	c, err := s.peek()
 	if err != nil {

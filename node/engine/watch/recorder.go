@@ -30,7 +30,7 @@ const (
 // recorder converts queued Engine events to journal events and writes them.
 type recorder struct {
 	*Watcher
-	engine     *engineClient // nil: none yet
+	engine     *engineClient // client for the Docker Engine; nil before the first connection
 	containers containerCache
 	imageInfos *cache.LRU[string, *imageInfo]
 	execs      *cache.LRU[uint64, string] // program names of running execs, by hash of the exec ID
@@ -140,7 +140,8 @@ func (k *recorder) record(ctx context.Context, items []item) {
 	k.write(ctx)
 }
 
-// mark adds an event that records the current read position.
+// mark adds a journal event that records how far the Docker Engine's event stream has been read, so that a restart can
+// resume there.
 func (k *recorder) mark() {
 	k.out = append(k.out, runs.Event{At: time.Unix(0, k.lastRead).UTC(), Kind: runs.Watch, Action: runs.Seen})
 }

@@ -7,13 +7,13 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-const maxList = 1 << 30 // bytes of a container list; labels are skipped
+const maxList = 1 << 30 // maximum bytes read of Docker's container list; labels are not kept
 
 // listing is a snapshot of the Engine's containers.
 type listing struct {
 	containers []listedContainer
 	at         time.Time
-	count      int64 // containerCache.count before the request; later changes may be missing
+	count      int64 // cache lookup counter at request time; containers seen later may be stale
 	late       bool  // was requeued once, to let the Engine finish replaying events
 }
 

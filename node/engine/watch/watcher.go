@@ -82,7 +82,7 @@ type Watcher struct {
 	cfg       Config
 	journal   Journal
 	log       *slog.Logger
-	seed      maphash.Seed // for hashing command lines and exec IDs, which are not stored
+	seed      maphash.Seed // seed for hashing command lines and exec IDs, whose text is not stored
 	queue     *queue
 	listening atomic.Bool
 	expected  atomic.Int64 // time of the event that the Engine should replay; 0: none pending

@@ -18,10 +18,10 @@ import (
 )
 
 const (
-	lookupTimeout  = 3 * time.Second // for one DHT operation
-	requestTimeout = 3 * time.Second // for one peer's response
-	maxHolders     = 16              // DHT providers to ask
-	maxConnected   = 16              // connected peers to ask
+	lookupTimeout  = 3 * time.Second // timeout for one DHT operation
+	requestTimeout = 3 * time.Second // how long to wait for one peer's response
+	maxHolders     = 16              // maximum number of peers found in the DHT to ask for an attachment
+	maxConnected   = 16              // maximum number of connected peers to ask for an attachment
 )
 
 // ErrNoHolder means that no peer sent the attachment.

@@ -37,7 +37,7 @@ const maxOwnServes = 3
 // Config configures a [Store].
 type Config struct {
 	Home string
-	Kind string // names the directory, and the operation of the direct protocol
+	Kind string // attachment type; also the name of its directory and of its peer request
 	Max  int    // largest attachment, in bytes
 	// MayServe reports whether peers may have a stored attachment, and whether this node wrote it.
 	// If it is nil, all attachments are served without limit.
@@ -46,7 +46,7 @@ type Config struct {
 
 // Deps are the dependencies of [Store].
 type Deps struct {
-	Net   peers.Network // nil offline
+	Net   peers.Network // the connection to the peer network; nil if the node is offline
 	Pause peers.Pause
 	Peers *peers.Peers
 }
@@ -59,7 +59,7 @@ type Store struct {
 	mu     sync.Mutex
 	sizes  map[digest.Digest]int64
 	bytes  int64
-	served map[digest.Digest]int // requests for this node's own attachments
+	served map[digest.Digest]int // how often peers have requested each attachment that this node wrote
 }
 
 // Open returns a Store with the attachments on disk. It removes partly written files.

@@ -14,9 +14,9 @@ import (
 
 // MadeHolder describes the new keys of one key holder of a multisig author.
 type MadeHolder struct {
-	Key    string `json:"key"`    // fingerprint
-	Next   string `json:"next"`   // fingerprint
-	Public string `json:"public"` // path of NAME.pub
+	Key    string `json:"key"`    // fingerprint of the new signing key
+	Next   string `json:"next"`   // fingerprint of the key that takes over at the next key rotation
+	Public string `json:"public"` // path of the public key file, NAME.pub, to give to the other signers
 }
 
 // MakeHolder creates a key in NAME.key, its successor in NAME.next.key, and NAME.pub for the other holders. If after

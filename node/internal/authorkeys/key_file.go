@@ -71,7 +71,7 @@ func createKey(path string) (ledger.Key, error) {
 	return key, durable.Write(path, b, 0o600)
 }
 
-// loadExistingKey is like loadKey, but a missing file is an error.
+// loadExistingKey reads the private key at path. It fails if the file is missing or other users can access it.
 func loadExistingKey(path string) (ledger.Key, error) {
 	key, found, err := loadKey(path)
 	if err == nil && !found {

@@ -14,7 +14,8 @@ import (
 // ErrProposed means that the author's first entry still needs the signatures of other key holders.
 var ErrProposed = errors.New("this author waits for the signatures of others")
 
-// The first entry of a multisig author, before and after it has enough signatures.
+// Names of the files that hold the first log entry of an author with several signers, before and after the entry has
+// enough signatures.
 const (
 	proposedFile  = "proposed"
 	inceptionFile = "inception"
@@ -24,7 +25,7 @@ const (
 type Multisig struct {
 	Holders   []string // the other holders, each an encoded ledger.Holder
 	Threshold int      // signatures that an entry needs
-	WorkBits  int      // 0 for no proof of work
+	WorkBits  int      // difficulty in bits of the first log entry's proof of work; 0 for none
 	// Network returns the name of the network. Propose calls it once the holders are parsed and the Dir exists.
 	Network func() (string, error)
 }

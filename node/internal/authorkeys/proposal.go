@@ -11,12 +11,12 @@ import (
 
 // SignedProposal describes a proposed log entry and its signatures so far.
 type SignedProposal struct {
-	Author    string   `json:"author,omitempty"` // empty until a first entry is signed
+	Author    string   `json:"author,omitempty"` // ID of the log's author; empty until the log's first entry is signed
 	Entry     uint64   `json:"entry"`
 	Type      string   `json:"type"`
 	What      string   `json:"what"`
 	Keys      []string `json:"keys"`      // keys that may sign
-	Must      int      `json:"must"`      // signatures needed
+	Must      int      `json:"must"`      // number of signatures that the entry needs
 	Signed    []string `json:"signed"`    // keys that signed the entry
 	Confirmed []string `json:"confirmed"` // keys that signed the checkpoint
 	Complete  bool     `json:"complete"`

@@ -27,7 +27,7 @@ const blockKey = "block/"
 // maxBlocks limits the size of the blocklist.
 const maxBlocks = 10_000
 
-// Values of Block.Kind.
+// Values of Block.Kind, which says whether a blocklist entry blocks an image, a repository or an author.
 const (
 	BlockedImage      = "image"
 	BlockedRepository = "repository"
@@ -36,11 +36,12 @@ const (
 
 // Block is a blocklist entry: an image, repository or author that this node neither serves nor fetches.
 type Block struct {
-	Kind string `json:"kind"` // image, repository or author
-	// ID is a digest, the infohash of an unknown link, AUTHOR-ID/REPO, HOST/REPO or an author's id.
+	Kind string `json:"kind"` // what is blocked: "image", "repository" or "author"
+	// ID identifies what is blocked. For an image, it is the digest, or the infohash if only a magnet link is known.
+	// For a repository, it is AUTHOR-ID/REPO or HOST/REPO. For an author, it is the author's id.
 	ID     string    `json:"id"`
 	Name   string    `json:"name"`   // the name you gave when blocking
-	Reason string    `json:"reason"` // shown to clients whose request is refused
+	Reason string    `json:"reason"` // why it is blocked; shown to clients whose request is refused
 	Since  time.Time `json:"since"`
 }
 

@@ -26,9 +26,10 @@ type CatalogDeps struct {
 	Clock     clock.Source
 	Validator *Validator
 	Dates     *Dates
-	// Claims is nil if claimed names are not used.
+	// Claims resolves the domains and accounts that authors claim as their names. It is nil if such names are not
+	// used.
 	Claims Claims
-	// Members is nil in an open network.
+	// Members lists the authors who belong to a private network. It is nil if the network is open to everyone.
 	Members MemberList
 	// IsRegistry reports whether a host or host:port names this node's registry. It may be nil.
 	IsRegistry func(host string) bool
@@ -43,7 +44,7 @@ type Catalog struct {
 	log             *slog.Logger
 	Heads           *reconcile.Index // heads of the local logs, as advertised to peers
 	named           namedAuthors
-	reindexLock     transfers.KeyedMutex // by author; serializes reindexing of a log
+	reindexLock     transfers.KeyedMutex // one lock per author, held while that author's log is reindexed
 	subscribers     []func([]*ledger.Entry) error
 	lateSubscribers atomic.Pointer[[]func([]*ledger.Entry)]
 	pass            indexPass

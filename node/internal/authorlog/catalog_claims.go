@@ -10,7 +10,7 @@ import (
 // Name is a domain or account that an author claims and has proved to control. It does not mean that the author can be
 // trusted.
 type Name struct {
-	Name    string    `json:"name"`    // a domain, github.com/ACCOUNT or REGISTRY/NAMESPACE
+	Name    string    `json:"name"`    // the claimed name: a domain, github.com/ACCOUNT or REGISTRY/NAMESPACE
 	Checked time.Time `json:"checked"` // when the proof was last verified
 	// Registry is set if the domain runs its own registry. Image names with that domain then refer to the registry,
 	// not to the author.

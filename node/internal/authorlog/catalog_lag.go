@@ -25,7 +25,7 @@ type unindexedRange struct {
 
 // indexPass is the state of a run that brings the index up to date with the ledger. Only one runs at a time.
 type indexPass struct {
-	runMu sync.Mutex // held for the whole run
+	runMu sync.Mutex // held while the index catches up, so that only one pass runs at a time
 
 	mu   sync.Mutex
 	logs []unindexedRange
@@ -138,7 +138,7 @@ type indexBatch struct {
 	catalog *Catalog
 	entries []*ledger.Entry
 	unlocks []func()
-	lag     uint64 // added to Lag.Done at the next flush
+	lag     uint64 // number of batched entries not yet counted in the indexing progress
 	read    int
 }
 

@@ -16,9 +16,9 @@ func (t Target) IsAnyAuthor() bool { return t.Magnet != nil && t.Author == "" }
 // Move is the transfer of a repository from one author to another.
 type Move struct {
 	Repo     string `json:"repo"`
-	From     string `json:"from"`     // author
-	To       string `json:"to"`       // author
-	Transfer uint64 `json:"transfer"` // entry in the log of From
+	From     string `json:"from"`     // the author who gave up the repository
+	To       string `json:"to"`       // the author who receives the repository
+	Transfer uint64 `json:"transfer"` // index of the transfer entry in the previous owner's log
 	// Accept is the index of the entry in which the new owner accepted the transfer. It is 0 if this node knows of no
 	// acceptance; the repository's name then still refers to the previous owner's images.
 	Accept uint64 `json:"accept,omitempty"`

@@ -81,11 +81,11 @@ func (c *Catalog) LoadAliases() error {
 // Owner classifies an image name by the author that its first component refers to.
 type Owner int
 
-// Values of Owner.
+// Values of Owner, which says whose image a name refers to, judging by its first component.
 const (
-	OwnerNone   Owner = iota // not an author
-	OwnerMe                  // this node's author
-	OwnerAuthor              // another author, by alias, domain or id
+	OwnerNone   Owner = iota // the image name does not start with an author
+	OwnerMe                  // the image name starts with this node's author
+	OwnerAuthor              // the image name starts with another author's alias, domain or ID
 )
 
 // OwnerOf classifies the first component of an image name. An alias takes precedence over member names and domains.

@@ -39,8 +39,8 @@ type Opinions struct {
 type Endorsement struct {
 	Author  string `json:"author"`
 	Name    string `json:"name"`    // your name for the author
-	Trusted bool   `json:"trusted"` // you gave the author a name
-	Entry   uint64 `json:"entry"`   // entry in the author's log
+	Trusted bool   `json:"trusted"` // whether you have a local name for the endorsing author
+	Entry   uint64 `json:"entry"`   // index of the endorsement in its author's log
 	Role    string `json:"role,omitempty"`
 	Comment string `json:"comment,omitempty"`
 	// Person is the person you trust who signs with that author or key, as listed by dockchain trust.
@@ -65,10 +65,10 @@ type Attestation struct {
 
 // Voucher says that an author vouches for another one until a given time.
 type Voucher struct {
-	Author  string    `json:"author"` // who vouches, or for whom
+	Author  string    `json:"author"` // the other party: the author who vouches, or the one vouched for
 	Name    string    `json:"name"`
 	Trusted bool      `json:"trusted"`
-	Entry   uint64    `json:"entry"` // entry in the log of the author who vouches
+	Entry   uint64    `json:"entry"` // index of the vouch entry in the log of the author who vouches
 	Until   time.Time `json:"until"`
 }
 

@@ -137,8 +137,8 @@ func (c *Catalog) Aliases(context.Context) ([]Alias, error) {
 type SearchRequest struct {
 	Query    string `json:"query"`
 	Platform string `json:"platform,omitempty"`
-	Author   string `json:"author,omitempty"` // alias, "me" or author id
-	Limit    int    `json:"limit,omitempty"`  // default 25, at most 100
+	Author   string `json:"author,omitempty"` // only find images by this author: an alias, "me" or an author id
+	Limit    int    `json:"limit,omitempty"`  // maximum number of results; default 25, at most 100
 	Offset   int    `json:"offset,omitempty"`
 	// Signer, if "trusted", limits the results to images signed by you or by someone you trust.
 	Signer string `json:"signer,omitempty"`
@@ -146,7 +146,7 @@ type SearchRequest struct {
 	Local bool `json:"local,omitempty"`
 }
 
-// Values of Found.Signer.
+// Values of Found.Signer, which says how the signer of a search result relates to the user.
 const (
 	SignerMe       = "me"
 	SignerTrusted  = "trusted"
@@ -157,13 +157,13 @@ const (
 // Found is one search result: a release of an author or an image of another registry, which has no
 // author and is Shared.
 type Found struct {
-	Ref    string `json:"ref"` // with your name for the author or the author's domain, if there is one
+	Ref    string `json:"ref"` // the image's name, with your alias for the author or their domain, if any
 	Digest string `json:"digest"`
 	Magnet string `json:"magnet"`
 	Author string `json:"author"`
 	Names  []Name `json:"names,omitempty"` // the author's verified domains and accounts
-	// Signer is "me", "trusted" (a person you trust), "named" (you only gave the author a name) or
-	// "stranger"; left out for images of other registries.
+	// Signer says how the image's signer relates to you: "me", "trusted" (a person you trust), "named" (you only gave
+	// the author a name) or "stranger". It is left out for images of other registries.
 	Signer string `json:"signer,omitempty"`
 	// SignedBy lists the people you trust who have a valid signature on the image; "me" is you.
 	SignedBy []string `json:"signed_by,omitempty"`
@@ -195,8 +195,8 @@ type Shown struct {
 	Found
 	MediaType string           `json:"media_type"`
 	Entry     uint64           `json:"entry"`             // index of the release in the author's log
-	LogSize   uint64           `json:"log_size"`          // entries of that log on this node
-	Revoked   string           `json:"revoked,omitempty"` // why its author revoked it
+	LogSize   uint64           `json:"log_size"`          // number of entries in this node's copy of the author's log
+	Revoked   string           `json:"revoked,omitempty"` // why the author revoked the image; empty if it is not revoked
 	Blobs     []ShownBlob      `json:"blobs,omitempty"`
 	Holders   []string         `json:"holders,omitempty"`    // peers known to have the image
 	Tags      []string         `json:"tags,omitempty"`       // the first 100 tags of its repository

@@ -17,16 +17,16 @@ type Sealed struct {
 	Dated    *Date       `json:"dated,omitempty"` // timestamp by a third party
 	For      []string    `json:"for,omitempty"`
 	Trustees []string    `json:"trustees,omitempty"`
-	Need     int         `json:"need,omitempty"` // how many trustees can disclose it together
+	Need     int         `json:"need,omitempty"` // number of key-share holders (trustees) needed to disclose the document
 	Opened   []Disclosed `json:"opened,omitempty"`
 }
 
 // Disclosed records who disclosed the key of a sealed document, and to whom.
 type Disclosed struct {
 	By     string   `json:"by"`
-	Entry  uint64   `json:"entry"`          // entry in the log of By
-	To     []string `json:"to,omitempty"`   // empty: everybody
-	IsPart bool     `json:"part,omitempty"` // a trustee's key share, not the whole key
+	Entry  uint64   `json:"entry"`          // index of the disclosure in the log of the author who made it
+	To     []string `json:"to,omitempty"`   // who received the key; empty if it was disclosed to everyone
+	IsPart bool     `json:"part,omitempty"` // whether only one share of the key was disclosed, not the whole key
 }
 
 // Disclosure is a disclosure of a sealed document's key, with its position in a log.

@@ -124,8 +124,8 @@ func (c *Catalog) NotFoundError(t Target) error {
 }
 
 const (
-	maxSuggestionCandidates = 1000 // names compared with a name that was not found
-	maxSuggestions          = 3    // names suggested in the error
+	maxSuggestionCandidates = 1000 // maximum number of known names compared with a name that was not found
+	maxSuggestions          = 3    // maximum number of similar names that a not-found error suggests
 )
 
 // similarNames returns up to maxSuggestions of names, by ascending edit distance to name.

@@ -22,7 +22,8 @@ import (
 )
 
 const (
-	// MaxCopyResponse is the maximum size in bytes of a response to peers.OpCopy.
+	// MaxCopyResponse is the maximum size in bytes of a peer's response when asked whether it holds this node's
+	// signing key (peers.OpCopy).
 	MaxCopyResponse = 256
 	// copyQueryTimeout limits one round of asking peers whether they hold this node's signing key. maxCopyQueryPeers
 	// limits how many connected peers SeekCopies asks.
@@ -35,8 +36,8 @@ const (
 // CopyFinderDeps are the dependencies of [CopyFinder].
 type CopyFinderDeps struct {
 	Me     *identity.Author
-	Net    peers.Network   // nil offline
-	Copies identity.Copies // nil offline
+	Net    peers.Network   // the connection to the peer network; nil if the node is offline
+	Copies identity.Copies // detects other nodes with this node's peer ID; nil if the node is offline
 }
 
 // CopyFinder detects other nodes that run with this node's keys. It implements identity.Copies.
@@ -47,7 +48,7 @@ type CopyFinder struct {
 	grew       chan struct{}
 
 	mu   sync.Mutex
-	seen map[peer.ID]identity.Copy // copies that have their own peer id
+	seen map[peer.ID]identity.Copy // other nodes found to hold this node's signing key, by their peer ID
 }
 
 // copyCredential holds the secret, derived from the signing key, with which copies of a node recognize each other.

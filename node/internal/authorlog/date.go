@@ -19,7 +19,8 @@ import (
 	"github.com/dockchains/dockchain/typed"
 )
 
-// Values of Date.Kind.
+// Values of Date.Kind, which says what type of source proves a timestamp: a timestamp authority, a Bitcoin block, or
+// witnesses that cosigned the log.
 const (
 	ByAuthority = "authority"
 	ByBitcoin   = "bitcoin"
@@ -29,8 +30,8 @@ const (
 // Date is a verified timestamp: a log entry existed by the time Before. The entry may be much older.
 type Date struct {
 	Before time.Time `json:"before"`
-	Kind   string    `json:"kind"` // authority, bitcoin or witnesses
-	By     string    `json:"by"`   // the authority, the block, or the witnesses
+	Kind   string    `json:"kind"` // type of source that proves the time: "authority", "bitcoin" or "witnesses"
+	By     string    `json:"by"`   // names the timestamp authority, Bitcoin block or witnesses proving the time
 }
 
 // String returns a human-readable description of the timestamp.

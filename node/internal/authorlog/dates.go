@@ -55,7 +55,7 @@ type Dates struct {
 	log  *slog.Logger
 	cfg  DatesConfig
 
-	mu   sync.Mutex // held while adding to logs
+	mu   sync.Mutex // held while a log is added to the timestamp cache
 	logs *cache.LRU[ledger.AuthorID, *logStamps]
 }
 
@@ -67,12 +67,12 @@ type logStamps struct {
 
 	mu   sync.Mutex
 	head ledger.Head
-	all  []*stamp // sorted by covered log size, then entry index
+	all  []*stamp // the log's timestamps, sorted by the log size they cover, then entry index
 }
 
 type stamp struct {
 	index, size uint64
-	authority   uint64 // index of the entry with the certificates; 0 for Bitcoin
+	authority   uint64 // log index of the timestamp authority's certificates; 0 for Bitcoin
 	kind        dated.Kind
 
 	checked time.Time // time of the last verification, or zero
@@ -321,7 +321,7 @@ const witnessedKey = "seen/"
 type witnessedRecord struct {
 	Size uint64    `json:"size"`
 	Root tlog.Hash `json:"root"`
-	Date *Date     `json:"date"` // nil without a quorum
+	Date *Date     `json:"date"` // when the witnesses cosigned; nil if too few did to form a quorum
 }
 
 func (d *Dates) currentWitnessed(author ledger.AuthorID) witnessedRecord {

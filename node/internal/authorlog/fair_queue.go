@@ -11,12 +11,12 @@ import (
 // fairQueue schedules sync jobs round-robin by peer. It limits the active jobs per peer, so that a busy or slow peer
 // cannot delay the others.
 type fairQueue struct {
-	maxQueued int // queued jobs per peer
-	maxActive int // running jobs per peer
-	maxPeers  int // peers with queued jobs
+	maxQueued int // maximum number of queued jobs per peer
+	maxActive int // maximum number of running jobs per peer
+	maxPeers  int // maximum number of peers with queued jobs
 
 	mu      sync.Mutex
-	waiting map[peer.ID][]syncJob // has no empty slices
+	waiting map[peer.ID][]syncJob // each peer's queued jobs; peers without any have no entry
 	order   []peer.ID             // peers with queued jobs, in round-robin order
 	busy    map[peer.ID]int
 	changed chan struct{} // closed and replaced when there may be something to do

@@ -22,7 +22,7 @@ type ForksDeps struct {
 	Store      *store.Store
 	Ledger     *ledger.Ledger
 	Reputation *reputation.Book
-	Net        peers.Network // nil offline
+	Net        peers.Network // the connection to the peer network; nil if the node is offline
 	Peers      *peers.Peers
 	Validator  *Validator
 	Catalog    *Catalog

@@ -20,7 +20,7 @@ const maxSuspects = 64
 // suspect is a DHT record that may conflict with the local log or with another record.
 type suspect struct {
 	record *ledger.Proved
-	other  *ledger.Proved // nil if record conflicts with the local log
+	other  *ledger.Proved // the second conflicting record; nil if the conflict is with the local log
 }
 
 // CheckRecord verifies a DHT record and checks it against the author's local log. A record that is ahead of the local

@@ -19,7 +19,7 @@ import (
 // Sources are the places to look up images that have no release in any log.
 type Sources struct {
 	Registries Registries
-	Local      LocalRegistry // nil if the node accepts no pushes
+	Local      LocalRegistry // looks up images pushed to this node; nil if the node accepts no pushes
 }
 
 // SourcesOf returns a Sources that looks up upstream images in r and locally pushed images in pushed. pushed is
@@ -47,10 +47,10 @@ type LocalRegistry interface {
 
 // signTarget identifies an image to sign: a digest in one repository.
 type signTarget struct {
-	root      string // an author id, or a registry
+	root      string // first component of the repository's name: an author ID or a registry host
 	name      string
 	digest    digest.Digest
-	publisher ledger.AuthorID // "" if the image has no release
+	publisher ledger.AuthorID // the author who released the image; "" if it has no release
 }
 
 func (i signTarget) repository() string { return i.root + "/" + i.name }

@@ -11,7 +11,7 @@ import (
 // An ExportedStamp is a timestamp in the file format of another tool.
 type ExportedStamp struct {
 	Ref        string `json:"ref"`
-	Checkpoint string `json:"checkpoint"` // the text that the stamp dates
+	Checkpoint string `json:"checkpoint"` // the log checkpoint text that was timestamped
 	Stamp      []byte `json:"stamp"`
 }
 

@@ -35,11 +35,11 @@ type Checking struct {
 
 // CheckedSignatures is the result of verifying a proof: who signed the image, and whether your rules accept it.
 type CheckedSignatures struct {
-	Kind       string             `json:"kind"`       // "signatures", or the kind of a plain release proof
-	Repository string             `json:"repository"` // AUTHOR-ID/REPO, or HOST/REPO
+	Kind       string             `json:"kind"`       // type of proof: "signatures", or "latest" or "entry" for a release proof
+	Repository string             `json:"repository"` // the image's repository, as AUTHOR-ID/REPO or HOST/REPO
 	Digest     string             `json:"digest"`
 	Release    *CheckedProof      `json:"release,omitempty"`
-	Signatures []CheckedSignature `json:"signatures"`     // trusted signers first
+	Signatures []CheckedSignature `json:"signatures"`     // the result for each signature in the proof, trusted signers first
 	Rule       *CheckedRule       `json:"rule,omitempty"` // the result of the rules for this image
 }
 
@@ -47,19 +47,19 @@ type CheckedSignatures struct {
 type CheckedSignature struct {
 	Name    string `json:"name"`    // the signer's name in the trust file, or else the key
 	Trusted bool   `json:"trusted"` // the signer is in the trust file
-	Key     string `json:"key"`     // an author id, or openpgp: and a fingerprint
-	// State is good, revoked, expired, weak, altered, unfit or unknown. Unknown means an OpenPGP key that is not in
-	// the trust file.
+	Key     string `json:"key"`     // identifies the signer: an author id, or "openpgp:" and a key fingerprint
+	// State is the outcome of verifying the signature: good, revoked, expired, weak, altered, unfit or unknown.
+	// Unknown means that it was made with an OpenPGP key that is not in the trust file.
 	State  string `json:"state"`
 	Why    string `json:"why,omitempty"`
 	Role   string `json:"role,omitempty"` // the role in which the signer signed
-	Author string `json:"author"`         // owner of the log that Entry, Type and Size refer to
+	Author string `json:"author"`         // the author whose log contains the signature
 	Entry  uint64 `json:"entry"`
 	Type   string `json:"type"`
 	Size   uint64 `json:"size"` // log size at the proof's checkpoint
 	// Witnesses are the witnesses in your policy who cosigned the checkpoint.
 	Witnesses []CheckedWitness `json:"witnesses,omitempty"`
-	Dates     []Date           `json:"dates,omitempty"`     // the earliest first
+	Dates     []Date           `json:"dates,omitempty"`     // verified timestamps of the signature, earliest first
 	NotDated  []string         `json:"not_dated,omitempty"` // why timestamps in the proof were rejected
 }
 

@@ -14,7 +14,7 @@ import (
 
 // Formats of a proof.
 const (
-	formatOwn  = "dockchain" // the JSON of package ledger
+	formatOwn  = "dockchain" // dockchain's own JSON proof format, as package ledger encodes it
 	formatTlog = "tlog"      // a C2SP tlog-proof (https://c2sp.org/tlog-proof)
 )
 

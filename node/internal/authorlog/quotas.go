@@ -28,7 +28,7 @@ type Quotas struct {
 	deps    QuotasDeps
 	log     *slog.Logger
 	State   *QuotaState
-	LogLock transfers.KeyedMutex // one catch-up of an author at a time
+	LogLock transfers.KeyedMutex // one lock per author, so that only one sync of a log runs at a time
 	own     ownUsage
 }
 

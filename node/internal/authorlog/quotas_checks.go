@@ -37,7 +37,7 @@ type QuotaState struct {
 	refused   *cache.LRU[ledger.AuthorID, refusedLog]
 
 	mu      sync.Mutex
-	vouches map[ledger.AuthorID]map[ledger.AuthorID]time.Time // vouched author -> voucher -> expiry
+	vouches map[ledger.AuthorID]map[ledger.AuthorID]time.Time // expiry of each vouch, by the author vouched for, then by who vouched
 	awaited map[ledger.AuthorID]int                           // local operations waiting for each log
 	dirty   map[ledger.AuthorID]bool                          // logs whose usage is not stored yet
 }
@@ -59,7 +59,7 @@ func newQuotaState(cfg quota.Config) (*QuotaState, error) {
 // OverQuotaError reports which quota was exceeded.
 type OverQuotaError struct {
 	quota.Decision
-	Again bool // the refusal comes from the cache
+	Again bool // whether this repeats a cached refusal, without a new quota check
 }
 
 func (e *OverQuotaError) Error() string { return errdefs.ErrOverQuota.Error() + ": " + e.Reason }

@@ -25,9 +25,9 @@ const (
 
 // LogRequest asks for some entries of a log.
 type LogRequest struct {
-	Author string  `json:"author"`          // alias, "me" or author id
+	Author string  `json:"author"`          // whose log to read: an alias, "me" or an author id
 	From   *uint64 `json:"from,omitempty"`  // index of the first entry; if nil, the last Limit entries
-	Limit  int     `json:"limit,omitempty"` // default 25, at most 100
+	Limit  int     `json:"limit,omitempty"` // maximum number of entries to return; default 25, at most 100
 }
 
 // Log is an author's log, as far as this node has it.
@@ -36,7 +36,7 @@ type Log struct {
 	Size    uint64     `json:"size"` // number of entries
 	Root    string     `json:"root"` // root hash of the log's Merkle tree
 	Frozen  string     `json:"frozen,omitempty"`
-	Entries []LogEntry `json:"entries"` // the requested range
+	Entries []LogEntry `json:"entries"` // the log entries that were requested
 }
 
 // LogEntry is one entry of a log.
@@ -45,10 +45,10 @@ type LogEntry struct {
 	Index       uint64          `json:"index"`
 	Type        string          `json:"type"`
 	About       string          `json:"about"`                  // one-line summary
-	SignedBy    []string        `json:"signed_by"`              // fingerprints of keys
-	Statement   json.RawMessage `json:"statement,omitempty"`    // the signed in-toto statement; not in lists
+	SignedBy    []string        `json:"signed_by"`              // fingerprints of the keys that signed the entry
+	Statement   json.RawMessage `json:"statement,omitempty"`    // the signed in-toto statement; omitted when entries are listed
 	Dated       *Date           `json:"dated,omitempty"`        // the entry's earliest timestamp
-	DatePending bool            `json:"date_pending,omitempty"` // this node will request a timestamp
+	DatePending bool            `json:"date_pending,omitempty"` // whether this node has yet to request a timestamp for the entry
 }
 
 // Kinds of proofs.
@@ -63,23 +63,23 @@ type LedgerProof struct {
 	Author string `json:"author"`
 	Entry  uint64 `json:"entry"`
 	Kind   string `json:"kind"`
-	Proof  string `json:"proof"`           // a ledger.Latest or ledger.Proved, encoded; or a C2SP tlog-proof
+	Proof  string `json:"proof"`           // the encoded proof, in dockchain's JSON format or as a C2SP tlog-proof
 	Dates  string `json:"dates,omitempty"` // timestamp lines; in a file they follow the proof
 }
 
 // CheckedProof holds the facts that a verified proof establishes.
 type CheckedProof struct {
 	Kind     string   `json:"kind"`
-	Ref      string   `json:"ref,omitempty"` // Ref, Digest and Infohash are set for releases
+	Ref      string   `json:"ref,omitempty"` // name of the released image; set only if the entry is a release
 	Digest   string   `json:"digest,omitempty"`
 	Infohash string   `json:"infohash,omitempty"`
 	Entry    LogEntry `json:"entry"`
-	Origin   string   `json:"origin"` // Origin, Size and Root come from the checkpoint
+	Origin   string   `json:"origin"` // the log's identifier, taken from the proof's checkpoint
 	Size     uint64   `json:"size"`
 	Root     string   `json:"root"`
 	// Witnesses are the witnesses in your policy who cosigned the checkpoint.
 	Witnesses []CheckedWitness `json:"witnesses,omitempty"`
-	Dates     []Date           `json:"dates,omitempty"`     // the earliest first
+	Dates     []Date           `json:"dates,omitempty"`     // verified timestamps of the proven entry, earliest first
 	NotDated  []string         `json:"not_dated,omitempty"` // why timestamps in the proof were rejected
 }
 
@@ -274,7 +274,8 @@ func (r *Reader) LogOf(name string) (ledger.AuthorID, ledger.Head, error) {
 	return author, head, errdefs.WrapNotFound(err)
 }
 
-// FrozenReason says why a log is frozen, or "".
+// FrozenReason returns why this node has stopped accepting entries for the author's log, such as a proven fork. It
+// returns "" if the log is not frozen.
 func (r *Reader) FrozenReason(author ledger.AuthorID) (string, error) {
 	fault, err := r.deps.Ledger.Fault(author)
 	if errors.Is(err, ledger.ErrNotFound) {

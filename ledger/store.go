@@ -106,7 +106,8 @@ type Stager interface {
 	// Staged describes the author's staged entries, or returns ErrNotFound.
 	Staged(author AuthorID) (Stage, error)
 
-	// StagedLeaves and StagedHashes are like Leaves and Hashes, but include staged entries.
+	// StagedLeaves returns the log entries in the index range [from, to), and StagedHashes returns Merkle tree hashes.
+	// Both include the entries that an unfinished sync has stored but not committed.
 	StagedLeaves(author AuthorID, from, to uint64) ([][]byte, error)
 	StagedHashes(author AuthorID, indexes []int64) ([]tlog.Hash, error)
 

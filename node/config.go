@@ -181,7 +181,8 @@ type Config struct {
 	Storage Storage
 	// Early configures lazy pulls, in which podman starts a container before its layers are downloaded.
 	Early EarlyConfig
-	// NoLoader leaves it to another program to load followed images into Docker. Default false.
+	// NoLoader stops the node from loading new images of the repositories that it follows into Docker, so that another
+	// program can do it. Default false.
 	NoLoader bool
 	// FindDocker locates the Docker Engine that followed images are loaded into, and whose images are checked for
 	// updates and revocations. Default: the engine that the docker command uses, or else podman's service.

@@ -7,7 +7,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// maxBundle bounds an entry bundle in bytes.
+// maxBundle is the maximum size in bytes of an entry bundle, a file that holds up to 256 consecutive log entries.
 const maxBundle = fullWidth * (2 + ledger.MaxLeaf)
 
 // EncodeBundle concatenates leaves, each with a two-byte length prefix.

@@ -44,7 +44,7 @@ func formatIndex(n uint64) string {
 	return out
 }
 
-// ParsePath reads what String wrote.
+// ParsePath parses the path of a tile or entry bundle, in the form that [Path.String] returns.
 func ParsePath(s string) (Path, error) {
 	p, ok := parsePath(s)
 	if !ok || p.String() != s {

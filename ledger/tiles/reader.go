@@ -20,7 +20,7 @@ type Reader struct {
 	checkpoint ledger.Checkpoint
 	signed     []byte
 
-	tiles *cache.LRU[tlog.Tile, []byte] // verified tiles
+	tiles *cache.LRU[tlog.Tile, []byte] // cache of the Merkle tree tiles that have already been verified
 }
 
 // maxTiles bounds the tiles that a reader keeps, 8 KiB each.
@@ -35,7 +35,7 @@ func Open(ctx context.Context, f Fetcher, verify Verify) (*Reader, error) {
 	return OpenAt(f, signed, verify)
 }
 
-// OpenAt is like Open, but uses the given checkpoint instead of fetching one.
+// OpenAt verifies the encoded checkpoint signed, and returns a Reader that reads the log at that checkpoint through f.
 func OpenAt(f Fetcher, signed []byte, verify Verify) (*Reader, error) {
 	c, err := verify(signed)
 	if err != nil {
@@ -84,7 +84,7 @@ func (r *Reader) Entries(ctx context.Context, from, to uint64, fn func(index uin
 	return nil
 }
 
-// bundle fetches the entries of bundle n without verifying them.
+// bundle fetches the n-th group of up to 256 consecutive log entries, without verifying them.
 func (r *Reader) bundle(ctx context.Context, n uint64) ([][]byte, error) {
 	width := widthAt(0, n, r.checkpoint.Size)
 	p := Path{Entries: true, N: n, Width: width}

@@ -26,7 +26,7 @@ type Client struct {
 	transport Transport
 	key       note.Key
 
-	sizes *cache.LRU[string, uint64] // the size that the witness last cosigned, by origin
+	sizes *cache.LRU[string, uint64] // the size of each log that the witness last cosigned, by log name (origin)
 }
 
 // maxSizes bounds the number of log sizes that a Client caches. A miss costs a round trip.

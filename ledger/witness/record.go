@@ -25,7 +25,7 @@ func (r Record) Encode() []byte {
 	return append(b, r.Checkpoint...)
 }
 
-// DecodeRecord reads what Encode wrote.
+// DecodeRecord parses a witness's stored record of a log, as written by [Record.Encode].
 func DecodeRecord(b []byte) (Record, error) {
 	if len(b) < recordHead || b[0] != recordVersion || len(b) > recordHead+note.MaxSize {
 		return Record{}, fmt.Errorf("decoding: %w: %d bytes", errBadRecord, len(b))

@@ -13,12 +13,12 @@ import (
 )
 
 const (
-	// MaxProof bounds the lines of a consistency proof.
+	// MaxProof is the maximum number of hashes, one per line, in the consistency proof of a request to a witness.
 	MaxProof = 63
 	// MaxRequest bounds the body of a request in bytes.
 	MaxRequest = note.MaxSize + (MaxProof+1)*64
 
-	maxDigits = 19 // decimal digits in a log size
+	maxDigits = 19 // maximum number of decimal digits in a log size
 )
 
 var strictBase64 = base64.StdEncoding.Strict()

@@ -63,7 +63,7 @@ func (a Answer) Encode() []byte {
 	return append(b, a.Body...)
 }
 
-// ParseAnswer reads what Encode wrote.
+// ParseAnswer parses a witness's response, as written by [Answer.Encode].
 func ParseAnswer(b []byte) (Answer, error) {
 	line, body, ok := bytes.Cut(b, []byte("\n"))
 	if !ok || len(b) > maxResponse {

@@ -11,7 +11,7 @@ import (
 
 // Record is the latest checkpoint of a log that this witness has cosigned. The zero Record means none.
 type Record struct {
-	Size       uint64 // number of entries
+	Size       uint64 // number of log entries that the cosigned checkpoint covers
 	Root       tlog.Hash
 	Time       int64  // Unix time of the latest cosignature
 	Checkpoint []byte // the encoded checkpoint, with the log's own signatures
@@ -26,7 +26,7 @@ func (r Record) same(s Record) bool {
 	return r.Size == s.Size && r.Root == s.Root && r.Time == s.Time && string(r.Checkpoint) == string(s.Checkpoint)
 }
 
-// Latest pairs a log's origin with its Record.
+// Latest pairs a log's name (its checkpoint origin) with the latest checkpoint that the witness cosigned for it.
 type Latest struct {
 	Origin string
 	Record Record

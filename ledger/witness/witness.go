@@ -14,7 +14,7 @@ import (
 
 // Config configures a Witness.
 type Config struct {
-	Name  string           // key name in signature lines: a URL without scheme
+	Name  string           // the witness's name in its signatures: a URL without the scheme
 	Key   ledger.Key       // cosigning key; must not be used for anything else
 	Logs  Logs             // selects and authenticates the logs to cosign
 	Store Store            // records the cosigned checkpoints

@@ -81,7 +81,7 @@ func (c *Client) Publish(ctx context.Context, req PublishRequest, progress func(
 	return res, err
 }
 
-// Fetch fetches, verifies and, where asked, loads or exports an image.
+// Fetch downloads and verifies an image. If req asks for it, Fetch also loads the image into Docker or exports it.
 func (c *Client) Fetch(ctx context.Context, req FetchRequest, progress func(Progress)) (Fetched, error) {
 	var res Fetched
 	err := c.stream(ctx, "fetch", req, progress, &res)

@@ -76,7 +76,7 @@ func (l *clientEngines) acquire(id string) (e *clientEngine, done func()) {
 	}
 }
 
-// dial asks the client for a connection.
+// dial asks the API client to open a connection to its Docker Engine or files, and waits for that connection.
 func (e *clientEngine) dial(ctx context.Context) (net.Conn, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, clientConnTimeout, errNoClientConn)
 	defer cancel()

@@ -35,7 +35,7 @@ func LentFiles(ctx context.Context) (dial func(context.Context) (net.Conn, error
 // FilesConn is the client's end of a connection that passes file descriptors to the node.
 type FilesConn struct {
 	*net.UnixConn
-	read *bufio.Reader // may hold bytes buffered after the HTTP headers
+	read *bufio.Reader // reads from the connection; may hold bytes read past the HTTP headers
 }
 
 // Read reads the node's requests, including any bytes already buffered.

@@ -77,7 +77,7 @@ var (
 	ErrBadPolicy = policy.ErrMalformed
 )
 
-// Sentinels of the API itself.
+// Sentinel errors about connecting to the API and about requests that it rejects.
 var (
 	// ErrNotRunning: nothing listens on the node's socket or address.
 	ErrNotRunning = errdefs.ErrNotRunning
@@ -91,7 +91,7 @@ var (
 	ErrNotYourNode = errdefs.ErrNotYourNode
 	// ErrKeysAsked means that the caller may not take a backup, because backups contain private keys.
 	ErrKeysAsked = errdefs.ErrKeysAsked
-	// ErrTooLarge: the body was over 1 MiB.
+	// ErrTooLarge means that the request body exceeded 1 MiB.
 	ErrTooLarge = errdefs.ErrTooLarge
 	// ErrBroken means that the connection to the node broke during a response.
 	ErrBroken = errdefs.ErrBroken

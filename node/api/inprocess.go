@@ -44,7 +44,7 @@ type pipeWriter struct {
 	header http.Header
 	pipe   *io.PipeWriter
 	once   sync.Once
-	begun  chan struct{} // closed once status and sent are set
+	begun  chan struct{} // closed once the handler's response status and headers are available
 	status int
 	sent   http.Header
 }

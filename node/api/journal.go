@@ -35,7 +35,7 @@ const (
 // ErrBadJournalProof means that a journal proof is invalid.
 var ErrBadJournalProof = journal.ErrBadProof
 
-// MaxJournalProof bounds a proof in bytes.
+// MaxJournalProof is the maximum size in bytes of a proof that an entry is in a node's event journal.
 const MaxJournalProof = journal.MaxProof
 
 // CheckJournalProof verifies a proof from ProveJournal offline, and returns the proven entry.

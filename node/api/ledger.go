@@ -21,13 +21,13 @@ const (
 	webSeedPrefix = "/webseed"
 )
 
-// Kinds of proofs.
+// Kinds of proof about an author's log: that an entry is in the log, or that a release is the latest of its tag.
 const (
 	ProofLatest = authorlog.ProofLatest
 	ProofEntry  = authorlog.ProofEntry
 )
 
-// MaxProof bounds a proof in bytes.
+// MaxProof is the maximum size in bytes of an encoded proof that a release is in its author's log.
 const MaxProof = ledger.MaxLatest
 
 // MaxProofFile is the maximum size of a proof file in bytes, allowing for UTF-16.

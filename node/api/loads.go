@@ -18,7 +18,7 @@ type (
 	Loaded      = retention.Loaded
 )
 
-// States of an InDocker, and of a LoadReport.
+// States of loading an image into Docker, as used in [InDocker] and [LoadReport].
 const (
 	LoadWaiting   = retention.LoadWaiting
 	LoadUnpacking = retention.LoadUnpacking

@@ -22,7 +22,7 @@ type (
 	PieceRequest = lazypull.PieceRequest
 )
 
-// States of a mount.
+// States of an image layer that is mounted for podman.
 const (
 	MountEarly    = lazypull.Early
 	MountWhole    = lazypull.Whole

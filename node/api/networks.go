@@ -56,7 +56,7 @@ type NetworkRequest struct {
 // Joined is the result of creating or joining a private network.
 type Joined struct {
 	Network
-	Met     bool `json:"met"`               // a member has accepted the invitation
+	Met     bool `json:"met"`               // whether an existing member has accepted this node's invitation
 	Existed bool `json:"existed,omitempty"` // the node was in that network already, and uses this invitation now
 }
 

@@ -19,7 +19,7 @@ type (
 	NewsCounts  = news.Counts
 )
 
-// Kinds of news.
+// Kinds of news items, which report events such as the revocation or update of a local image.
 const (
 	NewsRevoked = news.Revoked
 	NewsFrozen  = news.Frozen

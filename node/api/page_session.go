@@ -60,7 +60,7 @@ func (expiredCodeError) Error() string {
 // PageLink is a one-time login link for the web page.
 type PageLink struct {
 	URL     string    `json:"url"`
-	Code    string    `json:"code"` // the secret part of the link
+	Code    string    `json:"code"` // the one-time login code contained in the link
 	Expires time.Time `json:"expires"`
 }
 
@@ -80,7 +80,7 @@ type (
 
 // pageCodes holds the most recent one-time login codes of the page.
 type pageCodes struct {
-	mu     sync.Mutex // serializes redeem, so that a code works once
+	mu     sync.Mutex // held while a login code is checked and used up, so that it works only once
 	byCode *cache.LRU[string, *pageCodeState]
 }
 

@@ -27,13 +27,13 @@ func (r *router) HandleFunc(pattern string, h func(http.ResponseWriter, *http.Re
 // Route documents one route for the API reference.
 type Route struct {
 	Pattern string // http.ServeMux pattern: "GET /api/v1/search"
-	Does    string // description for users
+	Does    string // what the route does, as shown in the API reference
 	Query   string // query parameters, with optional notes in parentheses: "ref=REF author=ID"
 	Body    any    // a value of the request type; nil: no body
 	Answer  any    // a value of the response type; nil: 204 No Content
 	Or      any    // a value of an alternative response type, or nil
 	Plain   string // description of a non-JSON response
-	Stream  bool   // progress lines precede the result
+	Stream  bool   // whether the response streams progress lines before its result
 }
 
 // RouteGroup is a section of related routes in the API reference.
@@ -46,7 +46,7 @@ type RouteGroup struct {
 type ErrorCode struct {
 	Code   string
 	Status int    // HTTP status
-	Means  string // one-line description
+	Means  string // one-line explanation of what the error code means
 }
 
 // ErrorCodes returns all error codes, for the API reference.

@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/mirror"
 )
 
-// Images of other registries that the node shares.
+// Types for the images from other registries that the node seeds to peers.
 type (
 	ShareRequest = mirror.ShareRequest
 	SharedImage  = mirror.Shared

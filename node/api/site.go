@@ -43,7 +43,8 @@ func (s *server) isSiteRequest(q url.Values) (bool, error) {
 	return is, nil
 }
 
-// SitePulls lists what clients pulled through all members of the site, the newest first.
+// SitePulls lists the image pulls served by all nodes of the site (the group of nodes that share cached images),
+// newest first. It also returns the nodes that did not respond.
 func (c *Client) SitePulls(ctx context.Context, req PullsRequest) ([]PullRecord, []SiteMember, error) {
 	q := pullsQuery(req)
 	q.Set("site", "true")

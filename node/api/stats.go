@@ -14,7 +14,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/views"
 )
 
-// Wire types of the statistics.
+// Request and response types for repository statistics.
 type (
 	StatsRequest     = views.StatsRequest
 	StatsPage        = views.StatsPage

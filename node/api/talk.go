@@ -94,7 +94,8 @@ func (c *Client) Threads(ctx context.Context, req TalkRequest) (res Threads, err
 	return res, err
 }
 
-// Say starts a thread, sends a private message, or changes which messages are accepted.
+// Say starts a discussion thread about a repository, sends a private message, or changes which messages the user
+// accepts.
 func (c *Client) Say(ctx context.Context, req SayRequest) (res TalkDone, err error) {
 	err = c.call(ctx, http.MethodPost, "talk", req, &res)
 	return res, err

@@ -36,7 +36,8 @@ type WebSeed interface {
 type Turn func(ctx context.Context, to netip.Addr, bytes int) error
 
 const (
-	// maxWebSeedTransfers bounds the files sent at once.
+	// maxWebSeedTransfers is the maximum number of files that the node sends at once as an HTTP web seed for
+	// BitTorrent clients.
 	maxWebSeedTransfers = 64
 	// webSeedStallTimeout is how long a client may take for the next piece of a file.
 	webSeedStallTimeout = 30 * time.Second
@@ -141,7 +142,7 @@ type throttledWriter struct {
 	wait func(bytes int) error
 }
 
-// Unwrap is for http.ResponseController.
+// Unwrap returns the underlying ResponseWriter, so that http.ResponseController can reach its methods.
 func (s *throttledWriter) Unwrap() http.ResponseWriter { return s.ResponseWriter }
 
 func (s *throttledWriter) Write(b []byte) (int, error) {

@@ -27,7 +27,7 @@ type hashingReader struct {
 type chunk struct {
 	b    []byte
 	n    int
-	refs atomic.Int32 // 2 while both the reader and the hasher need the chunk
+	refs atomic.Int32 // reference count; 2 while both the reader and the hasher need this buffer
 }
 
 func newHashingReader(r io.Reader, data *openpgp.Data) *hashingReader {

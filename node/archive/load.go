@@ -22,8 +22,8 @@ type Loading struct {
 	Trust   *people.Trust
 	Keyring []*openpgp.Key // extra keys to trust for this load
 
-	Exactly int // required signatures, overriding the trust rules; 0: unset
-	AtLeast int // required signatures, unless a trust rule requires more; 0: unset
+	Exactly int // number of signatures to require, overriding the trust rules; 0 if unset
+	AtLeast int // minimum number of signatures; trust rules may require more; 0 if unset
 
 	Progress transport.Progress // receives progress updates while the archive is read; may be nil
 }

@@ -72,7 +72,7 @@ func firstName(k *openpgp.Key) string {
 	return shortID(k.Fingerprint())
 }
 
-// shortID is how people write the id of a key: its last 16 digits.
+// shortID returns the ID by which users refer to an OpenPGP key: the last 16 hex digits of its fingerprint.
 func shortID(fingerprint string) string { return fingerprint[max(0, len(fingerprint)-16):] }
 
 // requirement is the number of signatures that an archive needs, and from whom.

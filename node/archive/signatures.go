@@ -29,7 +29,7 @@ type signatures struct {
 	unreadable []string
 }
 
-// add reads a file of signatures.
+// add parses b, the content of the signature file called name, and adds its signatures to s.
 func (s *signatures) add(name string, b []byte) error {
 	all, err := openpgp.ReadSignatures(b)
 	if err != nil {

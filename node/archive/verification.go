@@ -23,7 +23,7 @@ const maxUnknownShown = 5
 // verification is the result of checking an archive's signatures.
 type verification struct {
 	good        map[string]bool          // names of the trusted people who have a valid signature
-	fault       map[string]openpgp.Fault // failed checks, by signer name
+	fault       map[string]openpgp.Fault // why each signer's signature failed verification, by signer name
 	unknownKeys []string                 // untrusted signing keys
 	trusted     []trustedSigner
 	noValidKey  []string // people who have no valid signing key left

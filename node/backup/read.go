@@ -74,8 +74,8 @@ type sink interface {
 // reader parses a backup archive.
 type reader struct {
 	tar   *tar.Reader
-	head  *tar.Header   // pushed-back header for next to return, or nil
-	part  *bufio.Reader // current file of records, or nil
+	head  *tar.Header   // tar header that was read ahead and is to be returned next, or nil
+	part  *bufio.Reader // reads the current file of database records; nil if none is open
 	total Total
 }
 

@@ -27,7 +27,7 @@ import (
 type Source struct {
 	About  About  // the backup's metadata; Write fills in its Format, Data and Made fields
 	Home   string // the data directory
-	Config string // the configuration file; empty: none
+	Config string // path of the configuration file to back up; empty if there is none
 	Store  *store.Store
 	Blobs  *blobs.Store
 }

@@ -27,7 +27,7 @@ type Governor struct {
 
 	mu         sync.Mutex
 	override   override
-	applied    *state // the state last passed to the swarm
+	applied    *state // the rate limits and pause state last applied to peer transfers
 	meters     [swarm.NumClasses]meter
 	measuredAt time.Time // when the traffic rates were last measured
 
@@ -47,7 +47,7 @@ type state struct {
 	schedule time.Time // time of the next schedule change
 }
 
-// Values of Status.PausedBy.
+// Values of Status.PausedBy, which says whether the user or the schedule paused peer traffic.
 const (
 	ByCommand  = "command"
 	BySchedule = "schedule"
@@ -228,7 +228,7 @@ type Status struct {
 	PausedBy     string    `json:"paused_by,omitempty"` // what paused the traffic: "command" (the user) or "schedule"
 	PausedUntil  time.Time `json:"paused_until,omitzero"`
 	Changed      bool      `json:"changed,omitempty"` // some of the rates differ from the configuration
-	Window       string    `json:"window,omitempty"`  // the window of the schedule that applies now
+	Window       string    `json:"window,omitempty"`  // the time window of the bandwidth schedule that applies now
 	Next         time.Time `json:"next,omitzero"`     // when the bandwidth schedule next switches to another time window
 
 	Connections int    `json:"connections"`
@@ -237,7 +237,7 @@ type Status struct {
 	Active      int    `json:"torrents_active"` // loaded torrents with a connected peer
 	Unreachable int64  `json:"unreachable"`     // connections that failed
 	Banned      int64  `json:"banned"`          // peers banned for corrupt data
-	Refused     int64  `json:"refused"`         // connections refused because of the budget
+	Refused     int64  `json:"refused"`         // number of connections refused because of the connection limits
 }
 
 // Status returns the current limits and traffic.

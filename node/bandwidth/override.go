@@ -26,7 +26,7 @@ type pauseOverride struct {
 	Until  time.Time `json:"until,omitzero"` // when the user's pause or resume expires; zero means never
 }
 
-// overrideKey is the key of the override in Config.Kept.
+// overrideKey is the database key under which the user's runtime changes to the bandwidth limits are saved.
 const overrideKey = "said"
 
 func parseOverride(b []byte) (s override, err error) {
@@ -39,7 +39,7 @@ func parseOverride(b []byte) (s override, err error) {
 	return s, nil
 }
 
-// load restores the saved override.
+// load reads the user's saved changes to the bandwidth limits from the database.
 func (g *Governor) load() error {
 	if g.cfg.Kept == nil {
 		return nil

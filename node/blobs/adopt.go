@@ -34,8 +34,8 @@ func (s *Store) Adopt(ctx context.Context, d digest.Digest, size int64) error {
 	})
 }
 
-// AdoptHashed is [Store.Adopt] for a caller that has hashed every byte of the
-// file while it wrote it, with the result got.
+// AdoptHashed commits the finished download of d as a blob without reading it again. got is the digest that the caller
+// computed over every byte while writing the file. See [Store.Adopt] for the errors.
 func (s *Store) AdoptHashed(d digest.Digest, size int64, got digest.Digest) error {
 	return s.adopt(context.Background(), d, size, func(string) (digest.Digest, error) { return got, nil })
 }

@@ -15,7 +15,8 @@ import (
 )
 
 const (
-	// verifiedTTL is how long [Store.CheckCached] relies on an earlier result.
+	// verifiedTTL is how long [Store.CheckCached] trusts an earlier check of a blob's digest, instead of hashing the
+	// blob again.
 	verifiedTTL = time.Hour
 	// minCachedSize is the size below which hashing is too cheap to cache its result.
 	minCachedSize = 1 << 20
@@ -62,8 +63,8 @@ func (s *Store) Check(ctx context.Context, d digest.Digest) error {
 	return s.CheckPaced(ctx, d, nil)
 }
 
-// CheckCached is [Store.CheckPaced], but accepts a large blob that was hashed in the last hour and has been neither
-// modified nor served since.
+// CheckCached verifies a stored blob against its digest, as [Store.CheckPaced] does. It skips the check for a large
+// blob that was hashed in the last hour and has been neither modified nor served since.
 func (s *Store) CheckCached(ctx context.Context, d digest.Digest, pace func(n int)) error {
 	if v, ok := s.verified.Get(d); ok && time.Since(v.at) < verifiedTTL {
 		if ctime, ok := changeTime(s.Path(d)); ok && ctime.Equal(v.ctime) {

@@ -138,7 +138,7 @@ func (u *Uploads) Begin(scope string, alg digest.Algorithm) (id string, err erro
 	return id, nil
 }
 
-// admit registers up, evicting idle uploads if the session limit is reached.
+// admit adds up to the open uploads under the file name name. If too many uploads are open, it first evicts idle ones.
 func (u *Uploads) admit(name string, up *upload) error {
 	full := func() bool {
 		u.mu.Lock()

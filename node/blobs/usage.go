@@ -241,7 +241,7 @@ func (s *Store) collect(d digest.Digest, before time.Time, dry bool) (bool, erro
 // lastUsedTTL is the minimum time for which a blob's last use is remembered.
 const lastUsedTTL = 7 * 24 * time.Hour
 
-// pruneLastUsed deletes expired entries from lastUsed.
+// pruneLastUsed deletes expired entries from the in-memory table of when each blob was last used.
 func (s *Store) pruneLastUsed(before time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

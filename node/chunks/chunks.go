@@ -24,7 +24,7 @@ import (
 )
 
 const (
-	// MaxList bounds an encoded list, in bytes: it is enough for most layers of 4 GB.
+	// MaxList is the maximum size in bytes of a layer's encoded list of chunks. It is enough for most layers of 4 GB.
 	MaxList = 4 << 20
 	// MaxChunk is the length of the longest chunk.
 	MaxChunk = 128 << 10
@@ -36,7 +36,7 @@ const (
 var (
 	// ErrBadList means that a chunk list is malformed or does not match the layer's size.
 	ErrBadList = errors.New("invalid chunk list")
-	// ErrTooMany: a layer has more chunks than a list holds.
+	// ErrTooMany means that a layer has so many chunks that their encoded list would exceed [MaxList] bytes.
 	ErrTooMany = errors.New("the layer has too many chunks")
 )
 

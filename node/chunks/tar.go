@@ -4,14 +4,14 @@ import "strconv"
 
 const (
 	tarBlock = 512
-	// largeFile is the minimum size of a file that gets its own chunks.
+	// largeFile is the size in bytes from which a file in a layer's tar gets chunk boundaries at its start and end.
 	largeFile = 4 << 10
 )
 
 // tarScanner follows the headers of a streamed tar to find file boundaries. After an invalid header it scans for the
 // next valid one.
 type tarScanner struct {
-	header     int64 // offset of the next header
+	header     int64 // byte offset in the layer of the next tar header
 	begin, end int64 // byte range in the tar of the latest file of 4 KiB or more
 }
 

@@ -84,7 +84,7 @@ func firstExisting(paths ...string) string {
 // podmanSocket is podman's system-wide API socket, which an administrator must enable.
 const podmanSocket = "/run/podman/podman.sock"
 
-// configDir is where the docker command has its settings.
+// configDir returns the directory that holds the docker command's configuration.
 func configDir() string {
 	if dir := os.Getenv("DOCKER_CONFIG"); dir != "" {
 		return dir

@@ -137,7 +137,7 @@ func (img Image) sharedBytes(other Image) (n int64) {
 // sending it.
 const maxBatchBytes = 4 << 30
 
-// maxBatchImages limits the number of images in one export.
+// maxBatchImages is the maximum number of images requested from the Docker Engine in one archive (docker save).
 const maxBatchImages = 200
 
 // batches groups images with shared layers into exports, so that the Engine sends those layers once.

@@ -6,7 +6,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/images"
 )
 
-// The contents of an image.
+// Request and result types for describing an image's layers and configuration.
 type (
 	Contents        = images.Contents
 	ContentsRequest = images.ContentsRequest

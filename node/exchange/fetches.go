@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/retention"
 )
 
-// Fetching and exporting images.
+// Types for downloading images and exporting them.
 type (
 	Engine       = images.Engine
 	Exporter     = images.Exporter

@@ -31,7 +31,7 @@ func (x *Exchange) JournalsCopied(size uint64) (to []JournalCopiedTo, here []Jou
 	return x.services().StatusReader.JournalCopies(size)
 }
 
-// Entries of the journals of several machines.
+// Types for reading the event journals of several machines as one list.
 type (
 	HostEntry   = journalcopies.HostEntry
 	HostEntries = journalcopies.HostEntries

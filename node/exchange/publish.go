@@ -8,7 +8,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/images"
 )
 
-// Importing and publishing images.
+// Types for importing images and publishing them as signed releases.
 type (
 	Attached       = images.Attached
 	Importer       = images.Importer

@@ -12,7 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/transfers"
 )
 
-// Pulls and their progress.
+// Types that describe image pulls through the node's registry, and their progress.
 type (
 	Content      = transfers.Content
 	Progress     = transfers.Progress
@@ -34,7 +34,7 @@ const (
 // ErrBusy means that too many transfers are running.
 var ErrBusy = transfers.ErrBusy
 
-// The pull-through cache.
+// Types for the pull-through cache, which serves images from upstream registries.
 type (
 	ReferrersRequest = mirror.ReferrersRequest
 	Upstream         = mirror.Upstream

@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/peers"
 )
 
-// Quotas on other authors' logs.
+// Types for the quotas that limit how much of other authors' logs this node stores.
 type (
 	LimitStatus    = authorlog.LimitStatus
 	OverQuotaError = authorlog.OverQuotaError

@@ -6,7 +6,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/mirror"
 )
 
-// Images of other registries that this node shares.
+// Types for the images from other registries that this node seeds to peers.
 type (
 	ShareRequest = mirror.ShareRequest
 	SharedImage  = mirror.Shared

@@ -6,7 +6,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/retention"
 )
 
-// Pins and storage limits.
+// Types for storage limits and for pins, which protect images from garbage collection.
 type (
 	Followed      = retention.Followed
 	Pin           = retention.Pin

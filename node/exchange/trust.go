@@ -40,7 +40,7 @@ func (x *Exchange) Require(ctx context.Context, r TrustRule) (TrustStatus, error
 	return x.services().Approver.Require(ctx, r)
 }
 
-// Unrequire removes the signature rule for images.
+// Unrequire removes the rule that requires signatures on the images that match the pattern images.
 func (x *Exchange) Unrequire(ctx context.Context, images string) (TrustStatus, error) {
 	return x.services().Approver.Unrequire(ctx, images)
 }

@@ -2,7 +2,7 @@ package exchange
 
 import "github.com/dockchains/dockchain/node/internal/views"
 
-// Status, statistics and registry events.
+// Types for the node's status, repository statistics and registry notifications.
 type (
 	JournalEndpoint    = views.JournalEndpoint
 	KeptEventsRequest  = views.KeptEventsRequest

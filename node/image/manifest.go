@@ -14,7 +14,7 @@ import (
 // Kind distinguishes indexes from manifests.
 type Kind int
 
-// Kinds of documents.
+// Values of Kind, which says whether a document is an image manifest or an index.
 const (
 	KindManifest Kind = iota + 1
 	KindIndex

@@ -20,8 +20,8 @@ const (
 // maxMediaType bounds a media type with its parameters.
 const maxMediaType = 512
 
-// RFC 6838, section 4.2: type "/" subtype of at most 127 characters each; then
-// parameters as RFC 9110 writes them, such as ";version=0.2" in attestations.
+// mediaTypeRegexp matches a media type. As in RFC 6838, section 4.2, that is type "/" subtype, of at most 127
+// characters each. Parameters may follow as in RFC 9110, such as ";version=0.2" in attestations.
 var mediaTypeRegexp = lazyregexp.New(`^[A-Za-z0-9][A-Za-z0-9!#$&^_.+-]{0,126}/[A-Za-z0-9][A-Za-z0-9!#$&^_.+-]{0,126}` +
 	"( ?; ?([A-Za-z0-9!#$%&'*+.^_`|~-]+=([A-Za-z0-9!#$%&'*+.^_`|~:/-]+|\"[ !#-\\[\\]-~]*\"))?)*$")
 

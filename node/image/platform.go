@@ -91,7 +91,7 @@ func isPlatform(p ocispec.Platform) bool {
 		(p.Variant == "" || platformRegexp().MatchString(p.Variant))
 }
 
-// exactScore is the matchScore of an exact match.
+// exactScore is the compatibility score of an image whose platform is exactly the requested one.
 const exactScore = 100
 
 // matchScore rates how well an image for have runs on want: 0 is incompatible, and higher is better. A machine can run

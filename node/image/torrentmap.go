@@ -8,7 +8,8 @@ import (
 	"github.com/opencontainers/go-digest"
 )
 
-// MediaTypeTorrents is the media type of a torrent map.
+// MediaTypeTorrents is the media type of a [TorrentMap], the JSON document that lists the torrents of an image and its
+// blobs.
 const MediaTypeTorrents = "application/vnd.dockchain.torrents.v1+json"
 
 // TorrentMap lists the BitTorrent infohashes of an image: one for the whole image, and one for each blob. The package

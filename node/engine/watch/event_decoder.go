@@ -29,7 +29,7 @@ type engineEvent struct {
 	containerID string // for a network event, the ID of the container that joined or left
 
 	attrs    untrustedAttrs
-	replayed bool // comes from the Engine's history, not live
+	replayed bool // the event was replayed from Docker's history, not received live
 }
 
 // untrustedAttrs are attributes that the Engine sets for some actions. A container label of the same name overrides

@@ -12,9 +12,9 @@ type exitInfo struct {
 	exit *int // exit code; nil if unknown
 	// stopped means that a stop signal preceded the exit. unclear means that this is unknown.
 	stopped, unclear bool
-	oom              bool // one of its processes was OOM-killed
+	oom              bool // the kernel killed a process of the container for lack of memory
 	signalled        bool // Docker sent the container a signal other than a stop signal
-	interactive      bool // it had a TTY and an open stdin
+	interactive      bool // the container had a TTY and an open stdin
 }
 
 // class classifies the exit. A deliberate stop is neither success nor failure, whatever the exit code.

@@ -27,7 +27,7 @@ type inspection struct {
 	image      string // the Engine's id of the image
 	privileged bool
 	tty, stdin bool
-	stop       int        // stop signal; 0: SIGTERM
+	stop       int        // number of the signal that stops the container; 0 means SIGTERM
 	labels     attributes // event attributes that the container's labels override
 	probe      uint64     // hash of the health check's command, to recognize its exec events
 }

@@ -28,7 +28,7 @@ type scanner struct {
 	r        io.Reader
 	buf      []byte
 	pos, end int
-	left     int64 // bytes until the document's size limit
+	left     int64 // bytes that may still be read before the JSON document is too long
 	depth    int
 	lines    bool // documents are newline-delimited
 }

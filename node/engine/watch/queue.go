@@ -14,7 +14,7 @@ type item struct {
 	listed *listing      // container list, queued behind earlier events
 }
 
-// gap is a period whose events may have been lost.
+// gap is a period during which the watcher may have missed Docker events.
 type gap struct {
 	since, until int64
 	reason       string

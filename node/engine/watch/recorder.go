@@ -157,7 +157,7 @@ func (k *recorder) recordGap(g *gap) {
 	k.out = append(k.out, e)
 }
 
-// emit adds e to the current batch, unless it is a duplicate.
+// emit adds e to the events waiting to be written to the journal, unless it was already recorded.
 func (k *recorder) emit(e runs.Event) {
 	if !k.seen.add(keyOf(&e)) {
 		return

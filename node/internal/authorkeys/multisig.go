@@ -23,7 +23,7 @@ const (
 
 // Multisig describes a new author with several key holders.
 type Multisig struct {
-	Holders   []string // the other holders, each an encoded ledger.Holder
+	Holders   []string // the other signers' public keys, each encoded as a ledger.Holder
 	Threshold int      // signatures that an entry needs
 	WorkBits  int      // difficulty in bits of the first log entry's proof of work; 0 for none
 	// Network returns the name of the network. Propose calls it once the holders are parsed and the Dir exists.

@@ -192,7 +192,7 @@ func TrueFirst(a, b bool) int {
 // statementAuthor describes the author of a log entry from the user's point of view.
 type statementAuthor struct {
 	name   string // display name
-	named  bool   // name is an alias or member name
+	named  bool   // whether name is the user's alias for the author or a network member's name
 	person string // the trusted person who owns the author, or ""
 }
 

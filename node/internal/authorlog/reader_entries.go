@@ -51,7 +51,7 @@ type LogEntry struct {
 	DatePending bool            `json:"date_pending,omitempty"` // whether this node has yet to request a timestamp for the entry
 }
 
-// Kinds of proofs.
+// Kinds of proof about an author's log, named after the fact that each establishes.
 const (
 	ProofLatest = "latest" // the release is the latest of its tag, and not revoked
 	ProofEntry  = "entry"  // the entry is in its author's log

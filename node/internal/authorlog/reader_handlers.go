@@ -17,7 +17,8 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// maxShares limits the share entries in a response about one image.
+// maxShares limits how many share entries (log entries saying that an author seeds an image from another registry) a
+// peer gets in one response.
 const maxShares = 8
 
 // HandleReleases answers a peer's request for the log entries about a torrent's infohash. It returns all known

@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	// maxUntrustedSharers limits how many untrusted sharers of an image are returned.
+	// maxUntrustedSharers limits how many untrusted authors are listed as sharing one image.
 	maxUntrustedSharers = 100
 	// maxShareLookback is how many of an author's shares of an image are searched for one that is not revoked.
 	maxShareLookback = 4
@@ -30,8 +30,8 @@ const (
 type Sharer struct {
 	Author  ledger.AuthorID
 	Called  string // the author's display name
-	Trusted bool   // own author, aliased, or owned by a trusted person
-	Entry   uint64 // index in the author's log
+	Trusted bool   // the author is this node's, has an alias, or belongs to a trusted person
+	Entry   uint64 // index of the share entry in the author's log
 	// Share has the tag's digest (Root), the seeded image (Image), and when the author first stated this (Created).
 	// The entry is not repeated while the tag is unchanged.
 	*ledger.Share
@@ -99,8 +99,8 @@ func (shares Shares) trusted() map[ledger.AuthorID]bool {
 	return all
 }
 
-// sharers returns the first valid share of each author in places, for up to maxUntrustedSharers authors. more is the
-// number of remaining authors.
+// sharers reads the log entries at places, and returns each author's first valid entry that shares image, for up to
+// maxUntrustedSharers authors. more is the number of remaining authors.
 func (shares Shares) sharers(places []store.EntryAt, image string, names map[ledger.AuthorID]string) (all []Sharer, more int) {
 	var heard ledger.AuthorID
 	for _, at := range places {

@@ -20,7 +20,7 @@ import (
 
 // KnownImage is what the search index knows about a shared upstream image.
 type KnownImage struct {
-	Shared                    // without magnet links
+	Shared                    // who shares the image, and its digests; magnet links are left empty
 	Said        []index.Claim // the seeded image for each of Shared.Digests
 	Title       string        // Title and Description come only from trusted sharers
 	Description string

@@ -37,7 +37,7 @@ func (shares Shares) Names(image string, limit int) ([]Sharer, error) {
 	return all[:min(len(all), limit)], nil
 }
 
-// shareKey identifies a share regardless of its date.
+// shareKey returns a string that is equal for two statements that share an image if they differ only in their date.
 func shareKey(s *ledger.Share) string {
 	return s.Name() + " " + s.Infohash + " " + string(s.Root().Digest)
 }

@@ -38,7 +38,7 @@ type SaidDigest struct {
 
 // Likeness is a better known repository with a name that looks the same.
 type Likeness struct {
-	Ref     string   `json:"ref"` // HOST/REPO
+	Ref     string   `json:"ref"` // the better known repository, as HOST/REPO
 	People  int      `json:"people"`
 	Trusted []string `json:"trusted,omitempty"`
 }

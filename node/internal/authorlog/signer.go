@@ -23,7 +23,7 @@ type SignerDeps struct {
 	Ledger     *ledger.Ledger
 	Reputation *reputation.Book
 	Clock      clock.Source
-	Net        peers.Network // nil offline
+	Net        peers.Network // the peer-to-peer network; nil if the node is offline
 	Validator  *Validator
 	Catalog    *Catalog
 	Quotas     *Quotas
@@ -35,7 +35,7 @@ type SignerDeps struct {
 	// is needed. It returns an error if the private network's other members would reject the log. The field is nil in
 	// an open network.
 	Membership func(context.Context) (ledger.Statement, error)
-	FounderKey FounderKey // nil in an open network
+	FounderKey FounderKey // replaces a private network founder's key; nil in an open network
 }
 
 // Signer appends entries to this node's own log, and manages the author's keys.
@@ -45,7 +45,7 @@ type Signer struct {
 	log         *slog.Logger
 	AppendMu    sync.Mutex // serializes appends to this node's log
 	identity    atomic.Pointer[currentIdentity]
-	onKeyChange []func(ledger.Key) // guarded by AppendMu
+	onKeyChange []func(ledger.Key) // callbacks that get each new signing key; guarded by AppendMu
 	quickChecks quickChecks
 }
 

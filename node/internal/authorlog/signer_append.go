@@ -14,7 +14,7 @@ type Appended struct {
 	Author   string `json:"author"`
 	Entry    uint64 `json:"entry"`
 	Existed  bool   `json:"existed,omitempty"`  // the log already had an equivalent entry
-	Proposal string `json:"proposal,omitempty"` // made for others to sign, instead of an entry
+	Proposal string `json:"proposal,omitempty"` // the proposed entry for other key holders to sign, if none was added
 	Image    string `json:"image,omitempty"`    // the endorsed image, as REPOSITORY@DIGEST
 	Text     string `json:"text,omitempty"`     // the text to sign with an OpenPGP key, if requested
 }
@@ -37,8 +37,8 @@ func (signer *Signer) AppendStatement(ctx context.Context, st ledger.Statement, 
 	return out, err
 }
 
-// appendLocked is AppendStatement without the gossip. It acquires AppendMu. Once the entry is in the log it is
-// returned, even with an error.
+// appendLocked appends a statement to this node's log without announcing it to peers. It acquires AppendMu. Once the
+// entry is in the log it is returned, even with an error.
 func (signer *Signer) appendLocked(
 	ctx context.Context, st ledger.Statement, opts SignOptions, findExisting func() (uint64, bool, error),
 ) (Appended, *ledger.Proved, error) {

@@ -16,7 +16,7 @@ import (
 
 // AttestRequest asks to attach a signed statement to an image, as an in-toto predicate.
 type AttestRequest struct {
-	Target        string `json:"target"` // as in an EndorseRequest
+	Target        string `json:"target"` // the image: a name, a magnet link or a digest
 	PredicateType string `json:"predicate_type,omitempty"`
 	// Predicate is a JSON object, or a complete in-toto statement about this image, which has its own
 	// type.

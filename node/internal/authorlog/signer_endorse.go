@@ -17,7 +17,7 @@ type EndorseRequest struct {
 	// which the image was pushed here.
 	Target  string `json:"target"`
 	Role    string `json:"role,omitempty"`    // the role in which somebody approves it
-	Comment string `json:"comment,omitempty"` // one line
+	Comment string `json:"comment,omitempty"` // the approver's comment, on one line
 	Ask     bool   `json:"ask,omitempty"`     // only return the text to sign with an OpenPGP key
 	// OpenPGP is the approver's detached signature, in base64, of the text that Ask returns.
 	OpenPGP string `json:"openpgp,omitempty"`

@@ -18,7 +18,7 @@ import (
 type AuthorStatus struct {
 	Author string   `json:"author"`
 	Names  []Name   `json:"names,omitempty"` // the author's verified domains and accounts
-	Keys   []string `json:"keys"`            // fingerprints
+	Keys   []string `json:"keys"`            // fingerprints of the author's signing keys
 	// VerifierKeys are the signing keys as C2SP vkeys, with which other tools can verify the log's checkpoints.
 	VerifierKeys  []string `json:"verifier_keys"`
 	Threshold     int      `json:"threshold"`
@@ -45,7 +45,7 @@ type AuthorStatus struct {
 // RevokedKey is a revoked signing key of an author. Its signatures are valid only up to a given entry of the author's
 // log.
 type RevokedKey struct {
-	Key       string `json:"key"`        // fingerprint
+	Key       string `json:"key"`        // fingerprint of the revoked key
 	Entry     uint64 `json:"entry"`      // the entry that revokes it
 	LastValid uint64 `json:"last_valid"` // the last entry for which the key is valid
 }
@@ -53,7 +53,7 @@ type RevokedKey struct {
 // Keys in a log's state (see package ledger) that record retirement and revoked keys.
 const (
 	stateRetired    = "retired"
-	stateRevokedKey = "revoked/key/" // + fingerprint
+	stateRevokedKey = "revoked/key/" // prefix; the revoked key's fingerprint follows
 )
 
 // Author returns the keys, quota and vouches of the named author.

@@ -16,23 +16,27 @@ import (
 // peers quickly, so the first few responses are enough.
 
 const (
-	// quickCheckTTL is how long the result of quickCheck is reused, since one append runs the check several times.
+	// quickCheckTTL is how long the signer reuses peers' answers on whether they have newer entries of this node's
+	// log. One append asks several times.
 	quickCheckTTL = 500 * time.Millisecond
 	// quickCheck waits for quickCheckResponses responses, but no longer than quickCheckTimeout.
 	quickCheckTimeout   = 500 * time.Millisecond
 	quickCheckResponses = 3
-	// slowPeerCooldown is how long quickCheck skips a peer that answered late or falsely.
+	// slowPeerCooldown is how long a peer that answered late or falsely is no longer asked, before an append, for
+	// newer entries of this node's log.
 	slowPeerCooldown = 10 * time.Minute
 )
 
-// quickChecks is the state kept between calls to quickCheck.
+// quickChecks records when peers were last asked for newer entries of this node's log, and which peers to skip next
+// time.
 type quickChecks struct {
 	mu   sync.Mutex
 	at   time.Time             // time of the last check
 	slow map[peer.ID]time.Time // when each peer was marked slow
 }
 
-// begin reports whether a new check is due, and if so records its start.
+// begin reports whether it is time to ask peers again for newer entries of this node's log. If so, it records the
+// current time.
 func (g *quickChecks) begin() bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()

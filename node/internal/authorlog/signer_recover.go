@@ -40,7 +40,7 @@ type Recovered struct {
 	SignedAgain []uint64 `json:"signed_again,omitempty"`
 }
 
-// maxDropped bounds the list in Recovered.
+// maxDropped limits how many invalidated log entries the result of a key recovery lists.
 const maxDropped = 1000
 
 // RecoverKeys replaces the author's keys, like RotateKeys, and invalidates the log entries that req selects.

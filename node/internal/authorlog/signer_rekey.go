@@ -24,7 +24,7 @@ type FounderKey interface {
 
 // A rekeyPlan says what a change of keys adds to the log, besides the new keys.
 type rekeyPlan struct {
-	voidFrom  *uint64 // nil in a plain rotation
+	voidFrom  *uint64 // index of the first log entry to invalidate; nil to keep all
 	signAgain []ledger.Statement
 }
 
@@ -75,7 +75,8 @@ func (signer *Signer) rekey(ctx context.Context, makePlan func() (rekeyPlan, err
 	})
 }
 
-// rekeyInSteps is rekey with two commits, for programs whose own AuthorFiles can save only one new key at a time.
+// rekeyInSteps replaces the author's keys with keys that no copy of the data directory has. It uses two commits, for
+// programs whose own key storage (AuthorFiles) can save only one new key at a time.
 func (signer *Signer) rekeyInSteps(ctx context.Context, makePlan func() (rekeyPlan, error)) (AuthorStatus, error) {
 	step := func(next ledger.Key, plan rekeyPlan) ([]ledger.Draft, error) {
 		upcoming, err := signer.deps.Me.Files.Upcoming()

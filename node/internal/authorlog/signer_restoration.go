@@ -44,7 +44,7 @@ type Restoration struct {
 
 	// holders and witnesses have reported the log's size since the node started. Witnesses.Own.Mu guards both.
 	holders   map[peer.ID]bool
-	witnesses map[string]bool // by their names in the policy
+	witnesses map[string]bool // names of the witnesses that have reported the log's size
 }
 
 // Run confirms the log's size in the background, so that the next append need not wait. It returns on success or when
@@ -262,7 +262,8 @@ func (r *Restoration) known() []peer.ID {
 	return ids
 }
 
-// missingResponses describes the confirmations that are still missing, or returns "" if there are enough.
+// missingResponses describes which peers or witnesses must still confirm the size of this node's log after a restore
+// from backup. It returns "" if enough have.
 func (r *Restoration) missingResponses() string {
 	for _, c := range r.copies.Copies() {
 		if p, err := peer.Decode(c.Peer); err == nil && c.Signs && r.holders[p] {

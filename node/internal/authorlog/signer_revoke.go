@@ -18,7 +18,7 @@ import (
 
 // RevokeRequest asks to revoke a release or a key of this author.
 type RevokeRequest struct {
-	Target string `json:"target,omitempty"` // a digest, me/REPO:TAG, or a name with the digest
+	Target string `json:"target,omitempty"` // the release to revoke: a digest, me/REPO:TAG, or a name with the digest
 	// Key is the fingerprint of a key of this author, or at least its first 8 digits, instead of
 	// Target.
 	Key       string `json:"key,omitempty"`
@@ -29,7 +29,7 @@ type RevokeRequest struct {
 
 // Revoked is the result of a revocation.
 type Revoked struct {
-	What    string `json:"what"` // the digest, REPO:TAG or "key" and a fingerprint
+	What    string `json:"what"` // what was revoked: a digest, REPO:TAG, or "key" and a fingerprint
 	Author  string `json:"author"`
 	Entry   uint64 `json:"entry"`             // index of the revocation in the log
 	Existed bool   `json:"existed,omitempty"` // the log already had this revocation

@@ -53,8 +53,9 @@ func (signer *Signer) EnsureReady(ctx context.Context) error {
 	return signer.signMembership(ctx)
 }
 
-// ensureLogComplete checks that this node has all of its own log and that no other node signs with its key. It runs
-// the full check after a start or InvalidateOwnLog, and otherwise only quickCheck.
+// ensureLogComplete checks that this node has all of its own log and that no other node signs with its key. After a
+// start or InvalidateOwnLog, it asks both peers and witnesses. Otherwise it only waits briefly for the first few
+// peers.
 func (signer *Signer) ensureLogComplete(ctx context.Context) (err error) {
 	signer.deps.Witnesses.Own.Mu.Lock()
 	defer signer.deps.Witnesses.Own.Mu.Unlock()

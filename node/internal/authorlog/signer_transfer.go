@@ -11,14 +11,14 @@ import (
 
 // TransferRequest asks to give a repository of this author to another one.
 type TransferRequest struct {
-	Name string `json:"name"` // me/REPO
-	To   string `json:"to"`   // alias or author id
+	Name string `json:"name"` // the repository to transfer, as me/REPO
+	To   string `json:"to"`   // the new owner's alias or author id
 	Way
 }
 
 // AcceptRequest asks to accept a repository that another author has transferred to you.
 type AcceptRequest struct {
-	Name string `json:"name"` // AUTHOR/REPO
+	Name string `json:"name"` // the repository to accept, as AUTHOR/REPO
 	Way
 }
 

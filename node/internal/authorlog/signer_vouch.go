@@ -13,8 +13,8 @@ import (
 
 // VouchRequest asks to vouch for another author.
 type VouchRequest struct {
-	Author string    `json:"author"` // alias or author id
-	Until  time.Time `json:"until"`  // a time in the past ends a vouch
+	Author string    `json:"author"` // alias or id of the author to vouch for
+	Until  time.Time `json:"until"`  // when the vouch expires; a time in the past ends an earlier vouch
 	Way
 }
 

@@ -21,7 +21,7 @@ type SyncerDeps struct {
 	Store      *store.Store
 	Ledger     *ledger.Ledger
 	Reputation *reputation.Book
-	Net        peers.Network // nil offline
+	Net        peers.Network // the peer-to-peer network; nil if the node is offline
 	Peers      *peers.Peers
 	Transfers  *transfers.Transfers
 	Validator  *Validator
@@ -37,7 +37,7 @@ type Syncer struct {
 	log       *slog.Logger
 	catchUps  *fairQueue   // jobs that fetch one log
 	compares  *fairQueue   // jobs that reconcile all logs with a peer
-	delayed   atomic.Int64 // catch-ups that wait to be tried again
+	delayed   atomic.Int64 // number of log fetches that wait for a retry
 	compared  comparedHeads
 	refreshes *cache.LRU[ledger.AuthorID, refreshState]
 }

@@ -34,7 +34,7 @@ const (
 	recompareDelay = 3 * time.Second
 )
 
-// catchUpBackoff spaces the attempts to catch up with one log.
+// catchUpBackoff sets the delay between attempts to fetch the missing entries of an author's log.
 var catchUpBackoff = retry.Backoff{Min: 50 * time.Millisecond, Max: 5 * time.Second}
 
 // syncJob is a job to fetch author's log from a peer or, if author is empty, to reconcile all logs with the peer.

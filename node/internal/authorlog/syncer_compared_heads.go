@@ -14,7 +14,8 @@ type comparedHeads struct {
 	roots *cache.LRU[ledger.AuthorID, tlog.Hash]
 }
 
-// maxComparedHeads bounds the number of cached heads. A miss costs one more read of the log.
+// maxComparedHeads limits how many conflicting versions of logs are remembered as already rejected. Forgetting one
+// costs one more download of that log.
 const maxComparedHeads = 4096
 
 func newComparedHeads() comparedHeads {

@@ -23,14 +23,15 @@ import (
 // author's node being unreachable.
 
 const (
-	// refreshTTL is how long the result of a refresh is reused.
+	// refreshTTL is how long the node waits before it asks peers again for the newest entries of the same log.
 	refreshTTL = 500 * time.Millisecond
 	// refreshTimeout limits a refresh with a DHT lookup, and connectedPeerTimeout a refresh from known peers only.
 	refreshTimeout       = 3 * time.Second
 	connectedPeerTimeout = time.Second
 	// unreachableTTL is how long the DHT lookup is skipped after none of an author's nodes answered.
 	unreachableTTL = 30 * time.Second
-	// maxRefreshStates limits the cached refresh states. A miss costs one more refresh.
+	// maxRefreshStates limits for how many logs the node remembers its last request for new entries. Forgetting one
+	// costs an extra request.
 	maxRefreshStates = 4096
 )
 

@@ -18,9 +18,9 @@ func RepoName(t Target) string { return string(t.Author) + "/" + t.Ref.Repo }
 // Target is a parsed image reference, either a magnet link or a name, as passed to fetch, verify or show.
 type Target struct {
 	Text   string
-	Magnet *metainfo.Magnet // nil for a name
-	Ref    image.Ref        // zero for a plain magnet link
-	Author ledger.AuthorID  // empty for a magnet link without an author
+	Magnet *metainfo.Magnet // the parsed magnet link; nil if the user gave a name
+	Ref    image.Ref        // the image's parsed name; zero for a plain magnet link
+	Author ledger.AuthorID  // the image's author; empty for a magnet link that names none
 	// Shared is the upstream name that was resolved to Magnet, if any. Only shares in that repository match then, and
 	// Ref.Digest is the digest of the tag.
 	Shared upstream.Ref

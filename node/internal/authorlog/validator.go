@@ -26,7 +26,7 @@ type Validator struct {
 	// configured with the same rule.
 	Rule     policy.Rule
 	Verdicts *VerdictCache
-	Blocks   *Blocks // nil blocks nothing
+	Blocks   *Blocks // the blocklist; nil blocks nothing
 	rejected *rejectedHeads
 }
 

@@ -20,7 +20,8 @@ func (j *Validator) IsFrozen(author ledger.AuthorID) bool {
 	return err == nil
 }
 
-// Verdict checks the release in c against the local ledger, the witness rule and the blocklist.
+// Verdict checks the release in c against the local copy of its author's log, the requirement for witnesses'
+// cosignatures, and the blocklist.
 func (j *Validator) Verdict(ctx context.Context, c ledger.Claim) ledger.Verdict {
 	if c.Proved != nil {
 		c.Cosigned = j.cosigned(c.Proved.Author())

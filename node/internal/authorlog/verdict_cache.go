@@ -14,14 +14,16 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// cachedVerdict records whether an image may be served, and the authors whose entries were checked.
+// cachedVerdict records whether an image may be served to others, and the authors whose log entries that decision
+// depends on.
 type cachedVerdict struct {
 	ok      bool
 	authors []ledger.AuthorID
 	at      time.Time // when the verdict was computed
 }
 
-// verdictTTL is how long a verdict is cached if the policy sets a maximum age for cosignatures.
+// verdictTTL is how long the decision whether an image may be served is cached, if the policy sets a maximum age for
+// witnesses' cosignatures.
 const verdictTTL = time.Second
 
 // VerdictCache caches whether images may be served, until an event invalidates the results.
@@ -38,7 +40,8 @@ func NewVerdictCache() *VerdictCache {
 	return &VerdictCache{Changed: make(chan struct{}, 1), known: map[metainfo.Infohash]cachedVerdict{}}
 }
 
-// get returns the cached verdict for ih, if any, and the epoch to pass to set.
+// get returns the cached decision whether image ih may be served, if any. epoch counts the cache's invalidations; pass
+// it to set, so that an outdated result is not stored.
 func (v *VerdictCache) get(ih metainfo.Infohash) (is cachedVerdict, known bool, epoch int) {
 	v.mu.RLock()
 	defer v.mu.RUnlock()
@@ -53,7 +56,8 @@ func (v *VerdictCache) Epoch() int {
 	return v.epoch
 }
 
-// set caches a verdict, unless the cache has been invalidated since epoch.
+// set caches the decision whether image ih may be served. It does nothing if the cache was invalidated after the
+// caller read the counter epoch.
 func (v *VerdictCache) set(ih metainfo.Infohash, is cachedVerdict, epoch int) {
 	v.mu.Lock()
 	defer v.mu.Unlock()

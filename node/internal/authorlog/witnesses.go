@@ -31,8 +31,8 @@ type WitnessesDeps struct {
 	Ledger     *ledger.Ledger
 	Reputation *reputation.Book
 	Clock      clock.Source
-	Net        peers.Network    // nil offline
-	Witness    *witness.Witness // nil if this node is no witness
+	Net        peers.Network    // the peer-to-peer network; nil if the node is offline
+	Witness    *witness.Witness // cosigns other authors' logs; nil if this node is not a witness
 	Validator  *Validator
 	Catalog    *Catalog
 	Forks      *Forks
@@ -74,13 +74,14 @@ func (witnesses *Witnesses) Run(ctx context.Context) { witnesses.cosignLoop(ctx)
 const PeerScheme = "libp2p:"
 
 const (
-	// cosignTimeout bounds one round of asking all witnesses.
+	// cosignTimeout limits one attempt to get a log cosigned by all witnesses.
 	cosignTimeout = 10 * time.Second
 	// Cosigning rounds that miss the quorum are retried with exponential backoff. It starts low because a witness that
 	// does not know the log yet soon will, and is capped because offline witnesses come back.
 	cosignMinBackoff = 100 * time.Millisecond
 	cosignMaxBackoff = 5 * time.Minute
-	// cosignWarnAfter is the number of failed rounds after which a warning is logged.
+	// cosignWarnAfter is how many attempts to get this node's log cosigned by witnesses may fail before a warning is
+	// logged.
 	cosignWarnAfter = 10
 	// cosignRefreshInterval is how often an unchanged log is cosigned again, because readers may require recent
 	// cosignatures.
@@ -94,7 +95,7 @@ type WitnessSet struct {
 	grown       chan struct{} // signalled when this node's log grows
 	reconnected chan struct{} // signalled when a p2p witness connects
 	after       func(time.Duration) <-chan time.Time
-	round       *cosignRound // the round in progress, or nil
+	round       *cosignRound // the current attempt to collect cosignatures, or nil
 }
 
 func newWitnessSet() *WitnessSet {
@@ -140,7 +141,8 @@ type peerWitness struct {
 	peer peer.ID
 }
 
-// AddCheckpoint implements witness.Transport.
+// AddCheckpoint sends a request to cosign a log checkpoint to the witness, over the peer-to-peer network. It
+// implements witness.Transport.
 func (w peerWitness) AddCheckpoint(ctx context.Context, body []byte) (witness.Answer, error) {
 	b, err := w.net.Request(ctx, w.peer, peers.OpCosign, body)
 	if err != nil {
@@ -174,7 +176,7 @@ func (witnesses *Witnesses) OnContradiction(ctx context.Context, origin string, 
 	})
 }
 
-// OnEntries starts a cosigning round if any of the entries belong to this node's log.
+// OnEntries asks the witnesses to cosign this node's log if any of the new entries belong to it.
 func (witnesses *Witnesses) OnEntries(entries []*ledger.Entry) {
 	if !slices.ContainsFunc(entries, func(e *ledger.Entry) bool { return e.Author == witnesses.deps.Me.ID }) {
 		return

@@ -74,7 +74,7 @@ type journalWitness struct {
 	cosigned  uint64 // journal size at the last cosignature
 	failures  int    // consecutive failed attempts
 	warned    bool   // the current failure has been logged
-	listed    bool   // queryKnown has run
+	listed    bool   // the witness has been asked which journals it has cosigned
 }
 
 func (w *journalWitness) run(ctx context.Context) {

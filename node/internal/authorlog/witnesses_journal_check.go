@@ -29,7 +29,7 @@ const (
 	JournalNoAnswer  = "no answer"
 )
 
-// IsBad reports whether entries are missing or different here.
+// IsBad reports whether the local journal lacks entries that the witness has cosigned, or has different ones.
 func (s JournalSeen) IsBad() bool { return s.State == JournalAhead || s.State == JournalDifferent }
 
 // SignedJournal is a journal that can sign a checkpoint for any of its past sizes.

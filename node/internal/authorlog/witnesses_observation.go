@@ -19,20 +19,20 @@ type Sighted struct {
 	LogSize   uint64            `json:"log_size"`        // number of entries on this node
 	Size      uint64            `json:"size"`            // number of cosigned entries
 	Time      *time.Time        `json:"time,omitempty"`  // median time of the cosignatures
-	Policy    bool              `json:"policy"`          // this node has a policy
+	Policy    bool              `json:"policy"`          // this node has a witness policy
 	Required  bool              `json:"required"`        // content without these cosignatures is refused
 	Asked     int               `json:"asked"`           // number of the quorum's witnesses that have cosigned
 	Of        int               `json:"of"`              // number of witnesses in the quorum
 	Unknown   int               `json:"unknown"`         // cosignatures by other witnesses, which do not count
 	Quorum    bool              `json:"quorum"`          // there are enough recent cosignatures
-	Why       string            `json:"why"`             // explanation, in one sentence
+	Why       string            `json:"why"`             // why the cosignatures suffice or not, in one sentence
 	Witnesses []SightingWitness `json:"witnesses"`       // all witnesses of the policy, in its order
 }
 
 // SightingWitness is the cosigning status of one witness of the policy.
 type SightingWitness struct {
 	Name string     `json:"name"`           // the witness's name in the policy
-	Key  string     `json:"key"`            // C2SP vkey
+	Key  string     `json:"key"`            // the witness's public key, as a C2SP verifier key
 	Time *time.Time `json:"time,omitempty"` // time of the cosignature, if there is one
 }
 

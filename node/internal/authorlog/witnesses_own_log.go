@@ -7,13 +7,14 @@ import (
 // OwnLog records whether this node is known to have all entries of its own log.
 type OwnLog struct {
 	Mu       sync.Mutex
-	Complete bool // the full check with peers and witnesses has passed
+	Complete bool // peers and witnesses were asked, and no entries are missing here
 }
 
-// Wake starts a cosigning round for this node's log now.
+// Wake makes the background loop ask the witnesses to cosign this node's log now.
 func (witnesses *Witnesses) Wake() { wake(witnesses.Set.grown) }
 
-// InvalidateOwnLog forces a full check with peers and witnesses before the next append.
+// InvalidateOwnLog makes the next append to this node's log first ask peers and witnesses whether the local copy lacks
+// entries.
 func (witnesses *Witnesses) InvalidateOwnLog() {
 	witnesses.Own.Mu.Lock()
 	defer witnesses.Own.Mu.Unlock()

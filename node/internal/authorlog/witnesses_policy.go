@@ -13,7 +13,7 @@ import (
 
 // PolicyRequest asks to explain a policy of witnesses.
 type PolicyRequest struct {
-	Text string `json:"text,omitempty"` // the policy; empty: this node's own
+	Text string `json:"text,omitempty"` // text of the witness policy; empty means this node's own
 	Ask  bool   `json:"ask,omitempty"`  // also test whether the witnesses cosign
 }
 
@@ -22,13 +22,13 @@ type PolicyStatus struct {
 	Witnesses []PolicyWitness `json:"witnesses"`
 	Groups    []PolicyGroup   `json:"groups"`
 	Logs      []string        `json:"logs"`   // C2SP vkeys of the covered logs; empty for all logs
-	Quorum    string          `json:"quorum"` // name of a witness or group, or "none"
+	Quorum    string          `json:"quorum"` // the witness or group that must cosign, or "none"
 }
 
 // PolicyWitness is a witness of a policy.
 type PolicyWitness struct {
 	Name   string `json:"name"`
-	Key    string `json:"key"` // C2SP vkey
+	Key    string `json:"key"` // the witness's public key, as a C2SP verifier key
 	URL    string `json:"url,omitempty"`
 	Answer string `json:"answer,omitempty"` // cosigned, refused or none; absent if not asked
 	Why    string `json:"why,omitempty"`    // why the witness did not cosign
@@ -44,7 +44,7 @@ type PolicyGroup struct {
 // Values of PolicyWitness.Answer: the outcome of a request to cosign this node's log.
 const (
 	AnswerCosigned = "cosigned"
-	AnswerRefused  = "refused" // reachable, but declined
+	AnswerRefused  = "refused" // the witness responded, but declined to cosign
 	AnswerNone     = "none"
 )
 

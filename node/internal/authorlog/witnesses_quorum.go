@@ -23,7 +23,7 @@ const (
 	cosignSearchTimeout = 10 * time.Second
 	// cosignSearchCooldown is the minimum time between two searches for cosignatures on the same log.
 	cosignSearchCooldown = time.Second
-	// maxRecentSearches limits the logs for which the time of the last search is remembered.
+	// maxRecentSearches limits for how many logs the node remembers when it last searched for witnesses' cosignatures.
 	maxRecentSearches = 1024
 )
 
@@ -166,7 +166,8 @@ func newRecentSearches() *recentSearches {
 	return &recentSearches{last: cache.New[ledger.AuthorID, time.Time](maxRecentSearches)}
 }
 
-// begin reports whether a search may start now, and if so records it.
+// begin reports whether enough time has passed to search again for cosignatures on author's log. If so, it records the
+// current time.
 func (s *recentSearches) begin(author ledger.AuthorID) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -19,16 +19,16 @@ const (
 
 // CosignedRequest selects a page of the logs that this node has cosigned.
 type CosignedRequest struct {
-	After string // list origins after this one; "" for the first page
-	Limit int    // default 100, at most 1,000
+	After string // list logs whose name sorts after this one; "" for the first page
+	Limit int    // maximum number of logs to list; default 100, at most 1,000
 }
 
 // WitnessStatus describes this node's role as a witness, and its own witness policy.
 type WitnessStatus struct {
-	Key      string     `json:"key"`              // C2SP vkey, as in a policy
+	Key      string     `json:"key"`              // this node's public witness key, as a C2SP verifier key for policies
 	Address  string     `json:"address"`          // URL to use in a policy; empty when offline
 	Policy   string     `json:"policy,omitempty"` // this node's own policy
-	Cosigned []Cosigned `json:"cosigned"`         // sorted by origin
+	Cosigned []Cosigned `json:"cosigned"`         // the logs that this node has cosigned, sorted by origin
 }
 
 // Cosigned is the newest checkpoint of a log that this node cosigned.
@@ -36,7 +36,7 @@ type Cosigned struct {
 	Origin string    `json:"origin"`
 	Author string    `json:"author,omitempty"` // your name for the author of the log
 	Size   uint64    `json:"size"`
-	Root   string    `json:"root"` // base64, as in checkpoints
+	Root   string    `json:"root"` // the log's Merkle root hash, in base64
 	Time   time.Time `json:"time"`
 }
 

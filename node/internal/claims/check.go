@@ -13,11 +13,12 @@ const (
 	// siteCooldown is how long a base domain is not queried after a failed check. So bogus claims under one domain put
 	// little load on its host and do not delay other names.
 	siteCooldown = time.Minute
-	// resultTTL is how long the result of a check is reused, so that concurrent lookups share one request.
+	// resultTTL is how long the result of checking who owns a name is reused, so that concurrent lookups share one
+	// request.
 	resultTTL = 2 * time.Second
 )
 
-// Results of checks.
+// Outcomes of checking who owns a claimed name, such as a domain.
 const (
 	resultNamed       = "named"
 	resultNobody      = "nobody"
@@ -35,7 +36,7 @@ func (r *Resolver) Results() map[string]uint64 {
 	return all
 }
 
-// Run checks the names that are due, until ctx ends.
+// Run verifies the ownership of claimed names, such as domains, whenever a check is due, until ctx ends.
 func (r *Resolver) Run(ctx context.Context) {
 	if err := r.reloadAll(ctx); err != nil {
 		r.log.Warn("cannot read the names that authors claim", "err", err)

@@ -19,7 +19,7 @@ import (
 	"github.com/dockchains/dockchain/p2p/reach"
 )
 
-// requestTimeout limits one request for a proof, including redirects.
+// requestTimeout limits one HTTP request for the proof that an author owns a name, including redirects.
 const requestTimeout = 5 * time.Second
 
 var errPrivateAddress = errors.New("it is on this machine or in a private network, where nodes ask only with --local-links")

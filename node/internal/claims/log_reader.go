@@ -11,7 +11,8 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// maxRead limits the entries per author that are searched for claims. The newest are read.
+// maxRead limits how many of an author's log entries are searched for claims to names, such as domains. The newest are
+// read.
 const maxRead = 256
 
 // claim is an active name claim in an author's log.
@@ -60,7 +61,7 @@ func (r *Resolver) claimsOf(author ledger.AuthorID) []claim {
 	return r.claims[author]
 }
 
-// reload updates the cached claims of author from the log.
+// reload reads from author's log which names, such as domains, the author claims, and updates the cache.
 func (r *Resolver) reload(author ledger.AuthorID) {
 	r.readMu.Lock()
 	defer r.readMu.Unlock()
@@ -137,7 +138,7 @@ func (r *Resolver) replace(author ledger.AuthorID, all []claim) {
 	r.dirty[claimsKey+string(author)], r.knownCache = true, nil
 }
 
-// getOrAdd finds a name, or adds it. The caller holds mu.
+// getOrAdd returns the state of the claimed name text, such as a domain, creating it if needed. The caller holds mu.
 func (r *Resolver) getOrAdd(text string) *nameState {
 	if r.names[text] == nil {
 		r.names[text] = &nameState{text: text, claimants: map[ledger.AuthorID]bool{}}

@@ -174,7 +174,8 @@ func (r *Resolver) suppressLookups(text string, d time.Duration) {
 	r.negative.Set(text, r.deps.Clock.Now().Add(d))
 }
 
-// CheckSoon makes author's claimed names due now if they have never been checked.
+// CheckSoon schedules an immediate ownership check of the names that author claims, unless they have been checked
+// before.
 func (r *Resolver) CheckSoon(author ledger.AuthorID) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -48,7 +48,7 @@ func (n *nameState) ownerChanged() bool {
 	return n.Owner != "" && n.HostAuthor != "" && n.HostAuthor != n.Owner
 }
 
-// isValid reports whether the host has confirmed the pinned owner's claim within confirmationTTL.
+// isValid reports whether the name's ownership proof has confirmed its recorded owner within the last confirmationTTL.
 func (n *nameState) isValid(now time.Time) bool {
 	return n.isConfirmed() && n.HostAuthor == n.Owner && now.Sub(n.Answered) < confirmationTTL
 }
@@ -77,7 +77,7 @@ func (n *nameState) assignOwner() {
 	}
 }
 
-// applyResult records the outcome of a check.
+// applyResult records a, the outcome of fetching the name's ownership proof.
 func (n *nameState) applyResult(a checkResult, now time.Time) {
 	n.Checked, n.Problem = now, a.problem
 	if !a.unreachable {

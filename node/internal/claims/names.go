@@ -18,7 +18,7 @@ type Deps struct {
 	Store    *store.Store
 	Ledger   *ledger.Ledger
 	Clock    clock.Source
-	Net      peers.Network // nil offline
+	Net      peers.Network // the peer-to-peer network; nil if the node is offline
 	Resolver *Resolver
 	Catalog  *authorlog.Catalog
 	Syncer   *authorlog.Syncer

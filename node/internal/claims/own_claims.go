@@ -14,15 +14,15 @@ import (
 
 // ClaimRequest asks to claim a name for this node's author.
 type ClaimRequest struct {
-	Name string `json:"name"` // a domain, github.com/ACCOUNT or REGISTRY/NAMESPACE
+	Name string `json:"name"` // the name to claim: a domain, github.com/ACCOUNT or REGISTRY/NAMESPACE
 	authorlog.Way
 }
 
 // OwnClaim is a name that this node's author claims.
 type OwnClaim struct {
 	Name  string `json:"name"`
-	Kind  string `json:"kind"`  // "domain", "github" or "namespace"
-	Entry uint64 `json:"entry"` // the claim in the author's log
+	Kind  string `json:"kind"`  // type of the name: "domain", "github" or "namespace"
+	Entry uint64 `json:"entry"` // index of the claim in the author's log
 	Proof string `json:"proof"` // where to publish the proof
 	// Holds is set if the host confirms the claim, or did so within 30 days and has been unreachable since.
 	Holds    bool      `json:"holds"`
@@ -34,7 +34,7 @@ type OwnClaim struct {
 // Claimed is the result of claiming a name: the log entry and the claim's status.
 type Claimed struct {
 	authorlog.Appended
-	Claim *OwnClaim `json:"claim,omitempty"` // left out for a proposal
+	Claim *OwnClaim `json:"claim,omitempty"` // the claim's status; absent if the claim was only proposed
 	// Unchecked is set if name checks are disabled, so this node will never confirm the claim.
 	Unchecked bool `json:"unchecked,omitempty"`
 }

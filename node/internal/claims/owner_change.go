@@ -13,7 +13,7 @@ const (
 	// ownerChangeTTL is how long an owner change is reported if the user neither uses the name nor knows its previous
 	// owner.
 	ownerChangeTTL = 7 * day
-	// maxChanged bounds the names that are reported.
+	// maxChanged limits how many claimed names are reported as having a new owner.
 	maxChanged = 10
 )
 
@@ -70,7 +70,8 @@ func (r *Resolver) SetOwner(text string, author ledger.AuthorID) {
 	})
 }
 
-// Forget unpins the owner of a name that is no longer valid, and reports whether it did.
+// Forget clears the recorded owner of the claimed name text if its ownership is no longer verified, and reports
+// whether it did.
 func (r *Resolver) Forget(text string) (was bool) {
 	r.update(text, func(name *nameState) {
 		if was = name.Owner != "" && !name.isValid(r.deps.Clock.SafeNow()); was {

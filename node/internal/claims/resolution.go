@@ -116,7 +116,7 @@ func (r *Resolver) resolve(text string) (author ledger.AuthorID, claimed bool) {
 // knownNames is an immutable snapshot of the authors and names that the user knows.
 type knownNames struct {
 	authors   map[ledger.AuthorID]bool   // own, aliased and trusted authors
-	aliases   map[string]ledger.AuthorID // by alias or trusted person's name
+	aliases   map[string]ledger.AuthorID // author ids, keyed by alias or by a trusted person's name
 	claimed   map[string]bool            // names that the known authors claim
 	skeletons map[string]string          // known names by typed.Shape, to detect lookalikes
 }

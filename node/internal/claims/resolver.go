@@ -71,11 +71,11 @@ type Resolver struct {
 	checkLocks transfers.KeyedMutex // one check of a name at a time
 
 	mu           sync.Mutex
-	claims       map[ledger.AuthorID][]claim // the oldest first
+	claims       map[ledger.AuthorID][]claim // the names that each author claims, oldest first
 	names        map[string]*nameState
 	dirty        map[string]bool // keys of unsaved records
-	knownCache   *knownNames     // nil if it must be rebuilt
-	trustVersion int             // incremented by OnTrustChanged
+	knownCache   *knownNames     // authors and names that the user knows; nil if out of date
+	trustVersion int             // incremented whenever the user changes whom they trust
 	next         time.Time       // earliest time at which a check is due
 	cooldown     map[string]time.Time
 	negative     *cache.LRU[string, time.Time] // when a pull may query each host again
@@ -107,7 +107,7 @@ func OpenResolver(cfg Config, env Environment, deps ResolverDeps, log *slog.Logg
 	return r, nil
 }
 
-// Close saves what has changed.
+// Close writes the unsaved records of claimed names to the database.
 func (r *Resolver) Close() error {
 	r.save()
 	return r.hosts.registries.Close()

@@ -14,9 +14,10 @@ import (
 
 const (
 	claimsKey, nameKey = "claims/", "claimed/"
-	// unusedNameTTL is how long an unclaimed, unused name keeps its pinned owner.
+	// unusedNameTTL is how long the node remembers the owner of a name, such as a domain, that is no longer claimed or
+	// used.
 	unusedNameTTL = 365 * day
-	// saveBatchSize bounds the records of a transaction.
+	// saveBatchSize is the maximum number of records written in one database transaction.
 	saveBatchSize = 500
 )
 
@@ -51,7 +52,7 @@ func (r *Resolver) load() error {
 	return nil
 }
 
-// save writes the records that have changed. What fails is tried again the next time.
+// save writes the changed records of claimed names to the database. The next call retries any failed writes.
 func (r *Resolver) save() {
 	r.saveMu.Lock()
 	defer r.saveMu.Unlock()

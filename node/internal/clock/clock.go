@@ -38,7 +38,7 @@ const (
 	minLoggedSkew = 24 * time.Hour
 
 	recordKey = "clock"
-	maxRecord = 1 << 10 // bytes
+	maxRecord = 1 << 10 // maximum size of the saved clock state, in bytes
 )
 
 // Clock detects jumps by comparing the wall clock with monotonic time. It is safe for concurrent use.

@@ -8,14 +8,14 @@ type SkewTracker interface {
 	Doubt() time.Duration
 	// IsOff reports whether the clock shows an unexpected time.
 	IsOff() bool
-	// Heard records the time on another machine's clock.
+	// Heard takes another machine's current time as evidence of whether the local clock is right.
 	Heard(theirs time.Time)
 }
 
 // Source is the clock that services read. The zero value is the system clock, assumed to be right.
 type Source struct {
-	Time    func() time.Time // nil means time.Now
-	Tracker SkewTracker      // nil means no skew
+	Time    func() time.Time // returns the current time; nil means time.Now
+	Tracker SkewTracker      // estimates the clock's error; nil assumes that there is none
 }
 
 // Now returns the current time.
@@ -40,7 +40,7 @@ func (s Source) Skew() time.Duration {
 // IsOff reports whether the clock shows an unexpected time.
 func (s Source) IsOff() bool { return s.Tracker != nil && s.Tracker.IsOff() }
 
-// Observe records the time on another machine's clock.
+// Observe passes another machine's current time to s.Tracker, as evidence of whether the local clock is right.
 func (s Source) Observe(theirs time.Time) {
 	if s.Tracker != nil {
 		s.Tracker.Heard(theirs)

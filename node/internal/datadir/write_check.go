@@ -14,7 +14,8 @@ type WriteCheck struct {
 	problem string
 }
 
-// writeCheckTTL is how long a result is cached, because the web page polls the status.
+// writeCheckTTL is how long the result of testing whether a directory is writable is cached, because the web page
+// polls the status.
 const writeCheckTTL = 5 * time.Second
 
 // Fault returns why no file can be created in dir, such as a lack of inodes, or "" if one can.

@@ -34,18 +34,18 @@ type Peers interface {
 
 // A Request describes a document and how to ask a peer for it.
 type Request struct {
-	Op   string // wire operation
-	Body []byte // its encoded argument
+	Op   string // name of the peer request that returns the document
+	Body []byte // encoded body of the request
 
 	Digest digest.Digest
-	Size   *int64 // in bytes; nil if unknown
+	Size   *int64 // the document's expected size in bytes; nil if unknown
 
-	Timeout time.Duration    // for each peer; zero means none
-	Penalty reputation.Event // recorded for a peer that sends other bytes
+	Timeout time.Duration    // how long to wait for each peer; zero means no limit
+	Penalty reputation.Event // reputation penalty for a peer that sends the wrong content
 	Reward  bool             // whether the right bytes improve a peer's reputation
 }
 
-// matches reports whether b is the document. Nothing matches an invalid digest.
+// matches reports whether b is the content that r asks for. It returns false if r's digest is invalid.
 func (r Request) matches(b []byte) bool {
 	if r.Size != nil && int64(len(b)) != *r.Size {
 		return false

@@ -51,7 +51,7 @@ func hashScripts(to io.Writer, content io.Reader) error {
 	return err
 }
 
-// emptySum is the entry.sum of an empty file.
+// emptySum is the content hash that a layer's tar entry gets if it is an empty file.
 var emptySum = sha256.Sum256([]byte{0})
 
 // isMountPoint reports whether n is an empty file or directory that container engines mount over, such as /proc. Some

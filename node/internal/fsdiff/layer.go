@@ -22,8 +22,8 @@ var ErrLayer = errors.New("cannot compare the layer")
 // Limits for each image in a comparison.
 const (
 	MaxFiles     = 1_000_000
-	MaxBytes     = 100 << 30 // unpacked
-	maxNameBytes = 256 << 20 // bytes of all paths and links
+	MaxBytes     = 100 << 30 // maximum uncompressed size of an image's layers
+	maxNameBytes = 256 << 20 // maximum total length of an image's paths and link targets
 	maxPath      = 4096
 )
 
@@ -43,7 +43,7 @@ const (
 
 // entry holds the metadata and content hash of one tar entry in a layer.
 type entry struct {
-	path     string // without a slash at either end
+	path     string // the file's path, without a slash at either end
 	link     string // link target, or major:minor of a device
 	xattrs   string // hash of the extended attributes; "" if there are none
 	sum      [sha256.Size]byte
@@ -58,7 +58,7 @@ type reader struct {
 	files, nameBytes int
 	bytes            int64
 	verify           bool                   // check each layer against its diff ID
-	shouldHash       func(path string) bool // nil means hash all files
+	shouldHash       func(path string) bool // selects the files whose content is hashed; nil means all
 	hash             hash.Hash
 	buffer           []byte
 }

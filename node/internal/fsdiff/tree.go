@@ -156,7 +156,7 @@ func (n *node) applyOpaque(layer int) {
 	}
 }
 
-// countLinks sets nlink and firstName for every file below n.
+// countLinks records, for every file below n, its number of hard links and its lexically smallest path.
 func (n *node) countLinks(path string) {
 	for name, child := range n.children {
 		if f := child.file; f.kind == tar.TypeDir {

@@ -29,7 +29,7 @@ type catalogue struct {
 
 // repoReleases indexes the releases of one repository. It is append-only, and guarded by catalogue.mu.
 type repoReleases struct {
-	all        []*release // in the order of the log
+	all        []*release // the repository's releases, in log order
 	about      string     // title and description of the newest release, in lower case
 	tags       map[string]*release
 	byInfohash map[metainfo.Infohash][]*release
@@ -45,10 +45,10 @@ type release struct {
 	created    time.Time
 
 	mu       sync.Mutex
-	verdicts map[bool]cachedVerdict // keyed by whether the request was by tag
+	verdicts map[bool]cachedVerdict // cached validity: key true for pulls by tag, false by digest
 }
 
-// catalogueOf returns an author's catalogue, updated with any new log entries.
+// catalogueOf returns the index of author's releases by repository, updated with any new log entries.
 func (s *VisibleImages) catalogueOf(ctx context.Context, author ledger.AuthorID) (*catalogue, error) {
 	head, err := s.deps.Ledger.Head(author)
 	if errdefs.IsNotFound(err) {

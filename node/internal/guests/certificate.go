@@ -71,7 +71,7 @@ type acmeCerts struct {
 	cancel  context.CancelFunc
 
 	mu                    sync.Mutex
-	lastErr               error  // nil: there is a certificate
+	lastErr               error  // why there is no certificate; nil if there is one
 	orderURL, finalizeURL string // the URLs of the last order
 }
 

@@ -63,11 +63,11 @@ var (
 // settings is a validated Config with defaults applied.
 type settings struct {
 	Config
-	host      string // Name without its port
+	host      string // the server's public host name, without the port
 	plainHTTP bool
 	proxies   []netip.Prefix
 	show      []pattern
-	contact   string // a URL
+	contact   string // URL for abuse reports
 }
 
 // Validate checks the configuration and returns all problems in one error.

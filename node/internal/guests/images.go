@@ -38,13 +38,13 @@ type Repository interface {
 	Newest(ctx context.Context, n int) ([]Image, error)
 }
 
-// Image is an image that is visible to guests.
+// Image is an image that this node's public, read-only registry offers.
 type Image struct {
 	Name, Tag string
 	Root      image.Descriptor
 	About     string          // one-line description
 	Created   time.Time       // from the release; for an upstream image, when its tag was last resolved
-	Author    ledger.AuthorID // "" for an upstream image
+	Author    ledger.AuthorID // who released the image; "" if it is from another registry
 	IsOwn     bool
 	Magnet    string // magnet link without peer addresses
 	Repo      string // the repository's name in the author's log
@@ -54,7 +54,7 @@ type Image struct {
 // About holds the README and signers shown on an image's page.
 type About struct {
 	Readme  string
-	Signers []Signer // its author first
+	Signers []Signer // who signed the image, starting with its author
 }
 
 // Signer is an author who signed an image. Names has only publicly verifiable names, never the node owner's private
@@ -71,7 +71,8 @@ type blockedError struct{ reason string }
 
 func (e *blockedError) Error() string { return "the owner of this node has blocked it: " + e.reason }
 
-// mostSpecificError returns a, unless it is nil or the generic errHidden, in which case it returns b.
+// mostSpecificError returns a, unless a is nil or only says that the image was not found (errHidden). It then returns
+// b.
 func mostSpecificError(a, b error) error {
 	if a == nil || errors.Is(a, errHidden) {
 		return b

@@ -82,7 +82,7 @@ func (d *Server) Run(ctx context.Context) {
 	}
 }
 
-// limitListener bounds the connections.
+// limitListener is a net.Listener that limits the number of open connections.
 type limitListener struct {
 	net.Listener
 	server *Server
@@ -108,14 +108,14 @@ func (l *limitListener) Accept() (net.Conn, error) {
 // send a request cannot lock others out.
 type connTracker struct {
 	mu   sync.Mutex
-	open map[*trackedConn]bool // whether a request on it is being answered
+	open map[*trackedConn]bool // open connections; true while one is serving a request
 }
 
 type trackedConn struct {
 	*net.TCPConn
 	tracker   *connTracker
 	from      netip.Prefix
-	idleSince time.Time // guarded by tracker.mu
+	idleSince time.Time // when the connection became idle; guarded by tracker.mu
 }
 
 func (c *trackedConn) Close() error {

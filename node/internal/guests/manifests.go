@@ -62,7 +62,7 @@ func childDescriptors(doc *image.Document) []image.Descriptor {
 	return all
 }
 
-// maxPlatforms bounds the manifests of an index that are looked at.
+// maxPlatforms limits how many manifests of a multi-platform image are examined.
 const maxPlatforms = 64
 
 // completeManifests returns up to n manifests of an image whose blobs are all stored. It skips attestations.

@@ -49,7 +49,7 @@ type page struct {
 	Readme                   template.HTML
 }
 
-// row is an image in a list.
+// row holds the template data for one image in a web page's list of images.
 type row struct{ Name, Tag, About, Age, Link string }
 
 func (d *Server) rowOf(img Image, link string) row {

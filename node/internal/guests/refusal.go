@@ -49,8 +49,8 @@ func alternativeHint(img Image) string {
 	return ""
 }
 
-// alternativeHintFor returns the alternativeHint for a request that is not yet authenticated. It returns "" if the
-// server requires a password.
+// alternativeHintFor returns a suffix for error messages that suggests another way to get the image that q requests. q
+// is not yet authenticated, so the result is "" if the server requires a password.
 func (d *Server) alternativeHintFor(q *request) string {
 	if d.IsUser != nil || q.lastSegment == "" {
 		return ""

@@ -168,7 +168,7 @@ func (d *Server) handleReferrers(q *request) error {
 	})
 }
 
-// maxList bounds the entries of one answer, whatever a client asks for.
+// maxList limits the entries in one page of a list response, even if the client asks for more.
 const maxList = 200
 
 func (q *request) pageSize(defaultSize int) int {

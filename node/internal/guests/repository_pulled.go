@@ -26,7 +26,7 @@ type pulledCache struct {
 type pulledRepo struct {
 	*VisibleImages
 	name   string
-	images []mirror.PublicImage // the newest first
+	images []mirror.PublicImage // the repository's cached public images, newest first
 	files  func() map[digest.Digest][]mirror.PublicImage
 }
 

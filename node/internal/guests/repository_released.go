@@ -39,7 +39,8 @@ func (s *VisibleImages) releasedRepository(ctx context.Context, author ledger.Au
 	return &releasedRepo{s, c, c.repos[repo], author, repo, name}, nil
 }
 
-// listReleased implements List for one author. Guests see that author's repository names with prefix prepended.
+// listReleased returns the newest image of each of one author's repositories, for the public registry's list. Visitors
+// see the repository names with prefix prepended.
 func (s *VisibleImages) listReleased(
 	ctx context.Context, author ledger.AuthorID, prefix string, p pattern, words []string, after string, n int,
 ) (found []Image, err error) {

@@ -14,7 +14,7 @@ const (
 	chunkSize = 512 << 10
 	// headerBytes is the estimated size of a response header, charged to the daily traffic limit.
 	headerBytes = 512
-	// recheckInterval is how often a long download checks that its image is still visible.
+	// recheckInterval is how often a long download checks that its image may still be served to the public.
 	recheckInterval = time.Second
 )
 
@@ -26,7 +26,7 @@ type meteredWriter struct {
 	ctx    context.Context //nolint:containedctx // the request's context
 	server *Server
 	rc     *http.ResponseController
-	status int // 0 until the header is sent
+	status int // HTTP status of the response; 0 until the header is sent
 	sent   int64
 
 	// For blobs, mayStart reports whether a response of the given size may begin, and mayContinue whether it may go

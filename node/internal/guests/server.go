@@ -47,12 +47,12 @@ type Server struct {
 
 	visitors *visitors
 	traffic  *trafficLimiter
-	slots    chan struct{} // a token for each request that is being answered
-	tls      certSource    // nil: plain HTTP
+	slots    chan struct{} // semaphore that limits concurrent requests
+	tls      certSource    // provides the TLS certificate; nil for plain HTTP
 	conns    connTracker
 
 	mu        sync.Mutex
-	listener  net.Listener // nil while it cannot be opened
+	listener  net.Listener // the listening socket; nil while it cannot be opened
 	listenErr error        // why the listener could not be opened
 
 	requests [600]atomic.Int64 // request counts by HTTP status

@@ -22,7 +22,7 @@ const dayKey = "guests/day"
 
 // dailyUsage counts the bytes and pulls of all guests on one day.
 type dailyUsage struct {
-	Began time.Time `json:"began"` // 00:00 UTC
+	Began time.Time `json:"began"` // start of the counted day, at 00:00 UTC
 	Bytes int64     `json:"bytes"`
 	Pulls int64     `json:"pulls"`
 }
@@ -48,7 +48,7 @@ type trafficLimiter struct {
 
 	limiter       *rate.Limiter
 	ownerRequests atomic.Int64              // requests in progress at the node's own registry
-	ownerUntil    atomic.Pointer[time.Time] // when throttling ends after the last such request
+	ownerUntil    atomic.Pointer[time.Time] // guests stay throttled until then, after a request by the owner
 }
 
 func newTraffic(limit int64, bucket kv.Bucket, now func() time.Time, log *slog.Logger) *trafficLimiter {

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// visitorTTL is how long an address stays in memory after its last request.
+	// visitorTTL is how long a client's IP address and rate limits stay in memory after its last request.
 	visitorTTL = time.Hour
 	// maxVisitors limits the tracked addresses. All further addresses share a single set of limits.
 	maxVisitors = 65_536
@@ -45,10 +45,10 @@ func newVisitors(pulls int) *visitors {
 
 type visitor struct {
 	alias    string        // random id that replaces the IP address in statistics
-	slots    chan struct{} // a token for each request that is being answered
+	slots    chan struct{} // semaphore that limits this address's concurrent requests
 	limiter  *rate.Limiter
 	limit    int
-	lastSeen time.Time // guarded by the mutex of visitors
+	lastSeen time.Time // time of the last request; guarded by the mutex of visitors
 
 	mu     sync.Mutex
 	pulls  []time.Time // times of the last hour's pulls, oldest first

@@ -6,7 +6,7 @@ import "github.com/dockchains/dockchain/ledger"
 // Author is the author that this node signs as. Users know it as "me".
 type Author struct {
 	ID    ledger.AuthorID
-	Key   ledger.Key // guarded by authorlog.Signer.AppendMu
+	Key   ledger.Key // the current signing key; guarded by authorlog.Signer.AppendMu
 	Files AuthorFiles
 	// Again is set if the local log was lost and recreated from the first keys. Later entries must come from peers.
 	Again bool

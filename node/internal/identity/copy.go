@@ -15,7 +15,7 @@ type Copies interface {
 
 // Copy is another node that runs with this node's keys.
 type Copy struct {
-	Addr string `json:"addr"` // multiaddr, as seen by SeenBy
+	Addr string `json:"addr"` // the other node's multiaddr, as seen by the peer that reported it
 	// SeenBy is the peer that is connected to both nodes. It is empty if the copy was found on the local network.
 	SeenBy string `json:"seen_by,omitempty"`
 	Signs  bool   `json:"signs"` // the copy signs as this node's author, with the same key

@@ -32,7 +32,7 @@ import (
 type Deps struct {
 	Blobs     *blobs.Store
 	Ledger    *ledger.Ledger
-	Net       peers.Network // nil offline
+	Net       peers.Network // the peer-to-peer network; nil if the node is offline
 	Catalog   *authorlog.Catalog
 	Seeder    *images.Seeder
 	Publisher *images.Publisher

@@ -49,7 +49,7 @@ type predicate struct {
 		ExternalParameters struct {
 			ConfigSource                      resource
 			Request                           struct{ Args map[string]string }
-			Source, Repository, Revision, Ref any // common in handwritten provenance
+			Source, Repository, Revision, Ref any // git source, in handwritten provenance
 		}
 		ResolvedDependencies []resource
 	}

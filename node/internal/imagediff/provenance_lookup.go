@@ -189,7 +189,7 @@ func (c *Comparer) Describe(ctx context.Context, s *authorlog.Shown) {
 	}
 }
 
-// maxLookBack bounds the entries that are searched for an earlier release.
+// maxLookBack limits how many entries of an author's log are searched for the release that precedes a given one.
 const maxLookBack = 100
 
 // previousTag returns the reference of the latest image released before r that still has a tag in the same repository,

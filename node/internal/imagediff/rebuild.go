@@ -18,8 +18,8 @@ import (
 
 // RebuildRequest asks for a script that rebuilds an image from source.
 type RebuildRequest struct {
-	Target   string `json:"target"`             // the image, named as in a DiffRequest
-	Platform string `json:"platform,omitempty"` // "" means all platforms that the builder can build in one run
+	Target   string `json:"target"`             // the image: a release, a name in another registry, or a source to publish
+	Platform string `json:"platform,omitempty"` // the platform to rebuild; "" means all that the builder can in one run
 	Insecure bool   `json:"insecure,omitempty"` // allows plain HTTP and unverified TLS for registries
 	With     string `json:"with,omitempty"`     // the builder: docker (default), buildx or buildah
 	Source   string `json:"source,omitempty"`   // URL of a git repository; overrides the image's provenance
@@ -29,9 +29,9 @@ type RebuildRequest struct {
 // Rebuild describes how to rebuild an image from source and compare the result with the original.
 type Rebuild struct {
 	Source   string `json:"source"`   // URL of a git repository
-	Revision string `json:"revision"` // a commit, or a branch or tag
+	Revision string `json:"revision"` // the git commit, branch or tag to build
 	Says     string `json:"says"`     // where the source and revision were found
-	Script   string `json:"script"`   // POSIX shell script
+	Script   string `json:"script"`   // POSIX shell script that rebuilds and compares the image
 }
 
 // Rebuild generates a script that rebuilds an image from source. It does not run the script.

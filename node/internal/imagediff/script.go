@@ -90,7 +90,7 @@ func shellQuote(word string) string {
 type build struct {
 	recipe
 	builder         string
-	image           string // as the user named it
+	image           string // the image to rebuild, as the user named it
 	name            string // repository name, or the same as image
 	platforms       []string
 	defaultPlatform string // used if the builder supports only one platform at a time

@@ -19,7 +19,7 @@ const maxChunkListBytes = 64 << 20
 // A chunkListStore caches encoded chunk lists on disk, in one file per layer. A lost list, for example after a crash,
 // is computed again.
 type chunkListStore struct {
-	dir      string // "" disables the cache
+	dir      string // directory of the cache files; "" disables the cache
 	maxBytes int64
 	mu       sync.Mutex
 }

@@ -14,7 +14,7 @@ import (
 
 // Run holds the runtime settings and labels from an image's config.
 type Run struct {
-	User       string            `json:"user,omitempty"` // empty: root
+	User       string            `json:"user,omitempty"` // the user that the container runs as; empty means root
 	Ports      []string          `json:"ports,omitempty"`
 	Volumes    []string          `json:"volumes,omitempty"`
 	Entrypoint []string          `json:"entrypoint,omitempty"`

@@ -17,9 +17,9 @@ import (
 
 // Timeouts for fetching a manifest or config. Both grow by the document's transfer time at minDocumentRate.
 const (
-	documentTimeout     = 5 * time.Second         // for one document, from any holder
-	documentPeerTimeout = 1500 * time.Millisecond // per peer; short, since another peer can be asked
-	minDocumentRate     = 256 << 10               // bytes a second
+	documentTimeout     = 5 * time.Second         // total wait for one manifest or config, across all peers
+	documentPeerTimeout = 1500 * time.Millisecond // wait for one peer; short, since another can be asked
+	minDocumentRate     = 256 << 10               // slowest expected download rate, in bytes per second
 )
 
 // A documentGetter reads the manifests and configs of one image from disk or from peers. It keeps fetched ones only in
@@ -27,7 +27,7 @@ const (
 type documentGetter struct {
 	seeder   *Seeder
 	peers    *peers.Peers
-	net      peers.Network // nil offline
+	net      peers.Network // the peer-to-peer network; nil if the node is offline
 	ih       metainfo.Infohash
 	budget   int64 // bytes that may still be fetched
 	fetched  image.Documents
@@ -58,7 +58,8 @@ func (d *documentGetter) get(ctx context.Context, want image.Descriptor) ([]byte
 	return b, nil
 }
 
-// request asks the image's holders for a document, starting with the previous sender.
+// request downloads the manifest or config want from peers that have the image. It first asks the peer that sent the
+// previous one.
 func (d *documentGetter) request(ctx context.Context, want image.Descriptor) ([]byte, error) {
 	if d.net == nil {
 		return nil, fmt.Errorf("reading %s: %w", want.Digest, image.ErrNotFound)

@@ -33,7 +33,7 @@ const (
 type ContentsReaderDeps struct {
 	Blobs   *blobs.Store
 	Ledger  *ledger.Ledger
-	Net     peers.Network // nil offline
+	Net     peers.Network // the peer-to-peer network; nil if the node is offline
 	Peers   *peers.Peers
 	Catalog *authorlog.Catalog
 	Syncer  *authorlog.Syncer

@@ -32,7 +32,7 @@ type delivery struct {
 	manifest        digest.Digest // the platform to download; "" for all
 	blobs           map[digest.Digest]image.TorrentBlob
 	size            int64
-	requestsAtStart int // preview.requestCount() when the delivery was created
+	requestsAtStart int // clients' requests for the image before this download was created
 
 	start chan struct{} // closed on a client's first read
 	once  sync.Once
@@ -40,7 +40,8 @@ type delivery struct {
 	deliveryClients
 }
 
-// deliveryClients tracks the pulls that wait for a delivery, and the statistics to record for them.
+// deliveryClients tracks the registry pulls that wait for one shared image download, and the statistics to record for
+// them.
 type deliveryClients struct {
 	mu         sync.Mutex
 	byteCounts func() (fromPeers, fromDisk int64) // running totals; nil before the download starts
@@ -109,7 +110,7 @@ func (d *delivery) addPull(o *transfers.TrackedPull) {
 	})
 }
 
-// finishPulls records the delivery's byte counts and error in the attached pulls.
+// finishPulls records the download's byte counts and err in the statistics of the registry pulls that waited for it.
 func (d *delivery) finishPulls(err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -192,7 +193,7 @@ func (d *delivery) hooks() *downloadHooks {
 	}}
 }
 
-// prioritize starts the delivery if needed, and moves a blob to the front of its download queue.
+// prioritize starts the image download if needed, and moves the blob with the given digest to the front of its queue.
 func (d *delivery) prioritize(of digest.Digest) {
 	for _, o := range d.preview.takePulls() {
 		d.addPull(o)

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// documentFetchTimeout is how long peers are asked for a document.
+	// documentFetchTimeout is how long peers are asked for a document attached to an image, such as a README.
 	documentFetchTimeout = 5 * time.Second
 	// readmeGracePeriod is how long a finished image download waits for an attached document, such as the README.
 	readmeGracePeriod = time.Second
@@ -26,7 +26,7 @@ type DocumentsDeps struct {
 	Me        *identity.Author
 	Store     *store.Store
 	Blobs     *blobs.Store
-	Net       peers.Network // nil offline
+	Net       peers.Network // the peer-to-peer network; nil if the node is offline
 	Pause     peers.Pause
 	Peers     *peers.Peers
 	Validator *authorlog.Validator

@@ -25,8 +25,8 @@ type Readme struct {
 	Digest string `json:"digest"` // digest of the text
 	Author string `json:"author"`
 	Entry  uint64 `json:"entry"` // entry of the author's log that signs the digest
-	Size   int64  `json:"size"`  // in bytes
-	Text   string `json:"text"`  // Markdown
+	Size   int64  `json:"size"`  // length of the text, in bytes
+	Text   string `json:"text"`  // the README's content, in Markdown
 }
 
 // Readme returns the README of a release, from disk or from peers.
@@ -75,7 +75,8 @@ func (r *Documents) ReadmeRef(rec index.Record) (*authorlog.AttestedContent, err
 	}, nil
 }
 
-// Get returns a document from disk, or else from the holders of the torrent infohash.
+// Get returns the attached document s, such as a README, from disk or else from peers that have the image with the
+// given infohash.
 func (r *Documents) Get(ctx context.Context, s SignedDocument, infohash string) ([]byte, error) {
 	b, err := r.load(s.Kind, s.Author, s.Image, s.Document.Digest)
 	if b != nil || err != nil {
@@ -94,7 +95,8 @@ func (r *Documents) Get(ctx context.Context, s SignedDocument, infohash string) 
 	}
 }
 
-// documentResult holds a fetched document. It may be read once its task is done.
+// documentResult holds the content of a downloaded attachment, such as a README. Read it only after the download has
+// ended.
 type documentResult struct{ document []byte }
 
 type documentTask = transfers.Task[*documentResult]

@@ -17,7 +17,7 @@ type DocumentKind struct {
 	op        string // the wire operation that requests such a document
 }
 
-// MaxDocument bounds the documents of all kinds, in bytes.
+// MaxDocument is the maximum size, in bytes, of any document that an author attaches to an image, such as a README.
 const MaxDocument = 1 << 20
 
 // The kinds of documents that authors can attach to an image.

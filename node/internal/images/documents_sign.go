@@ -19,7 +19,7 @@ type SignedDocument struct {
 	Kind     *DocumentKind
 	Author   ledger.AuthorID
 	Image    digest.Digest
-	Entry    uint64 // index in the author's log
+	Entry    uint64 // index of the author's log entry that attaches the document
 	Document ledger.Descriptor
 }
 

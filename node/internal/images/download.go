@@ -45,7 +45,7 @@ type download struct {
 	report   func(transfers.Progress)
 	holders  *peers.Holders
 	external externalSource
-	hashing  *ImageHashing   // set before fetchBlobs
+	hashing  *ImageHashing   // computes the image torrent's piece hashes; set before fetchBlobs
 	ctx      context.Context // for background lookups; canceled by close
 	stop     context.CancelFunc
 	lookups  sync.WaitGroup
@@ -73,7 +73,7 @@ func (d *download) close() {
 	d.lookups.Wait()
 }
 
-// findHolders looks up holders in the DHT at growing intervals until ctx is done.
+// findHolders searches the DHT for peers that have the image, at growing intervals, until ctx is done.
 func (d *download) findHolders(ctx context.Context) {
 	backoff := retry.Backoff{Min: peers.LookupInterval, Max: 15 * time.Second}
 	for n := 0; ctx.Err() == nil; n++ {

@@ -73,7 +73,7 @@ func (d *download) flatKey() digest.Digest {
 	return digest.FromString("image torrent " + d.ih.String())
 }
 
-// partialPath returns the path of the file that the image torrent is downloaded into.
+// partialPath returns the path of the file into which the torrent of the whole image is downloaded.
 func (d *download) partialPath() string { return d.fetcher.deps.Blobs.Partial(d.flatKey()) }
 
 // fetchExternal waits until dockchain nodes stop sending, then downloads the image torrent from ordinary clients. It
@@ -120,7 +120,8 @@ func (d *download) fetchExternal(
 	}
 }
 
-// awaitIdle waits until nodes have been idle long enough to try ordinary clients. It returns false if ctx ends first.
+// awaitIdle waits until dockchain nodes have sent no data for long enough to try ordinary BitTorrent clients. It
+// returns false if ctx ends first.
 func (d *download) awaitIdle(ctx context.Context) bool {
 	for retry.Sleep(ctx, peers.LookupInterval) {
 		limit := externalFallbackDelay

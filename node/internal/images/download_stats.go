@@ -10,7 +10,7 @@ import (
 // downloadStats counts a download's bytes by source.
 type downloadStats struct {
 	mu       sync.Mutex
-	from     map[string]int64 // bytes by peer
+	from     map[string]int64 // bytes received from each peer
 	fromDisk int64
 	saved    int64                  // bytes saved by compression on the wire
 	seen     map[digest.Digest]bool // blobs that are already counted

@@ -21,11 +21,11 @@ type FetcherDeps struct {
 	Blobs      *blobs.Store
 	Ledger     *ledger.Ledger
 	Reputation *reputation.Book
-	Net        peers.Network // nil offline
-	Swarm      Swarm         // nil offline
+	Net        peers.Network // the peer-to-peer network; nil if the node is offline
+	Swarm      Swarm         // the BitTorrent client; nil if the node is offline
 	Pause      peers.Pause
-	Engine     Engine              // nil without a Docker Engine
-	Exporters  map[string]Exporter // by transport name
+	Engine     Engine              // loads images into Docker; nil without a Docker Engine
+	Exporters  map[string]Exporter // write images to files; keyed by transport name, such as "oci"
 	Peers      *peers.Peers
 	Transfers  *transfers.Transfers
 	Validator  *authorlog.Validator

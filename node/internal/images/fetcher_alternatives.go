@@ -77,7 +77,8 @@ func (f *Fetcher) findAndObtain(
 	}
 }
 
-// findAlternative calls Find, limited to alternativeTimeout if an earlier release has been skipped.
+// findAlternative returns a valid release of t. If an earlier release of t has been skipped, it searches for at most
+// alternativeTimeout.
 func (f *Fetcher) findAlternative(ctx context.Context, t authorlog.Target) (*Candidate, error) {
 	if len(t.SkipAuthors) > 0 {
 		var cancel context.CancelFunc

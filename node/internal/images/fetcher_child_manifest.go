@@ -21,7 +21,7 @@ import (
 const (
 	// maxParentReleases bounds the releases of a repository that are searched for a manifest, the newest first.
 	maxParentReleases = 256
-	// torrentMapTimeout limits the download of one release's torrent map.
+	// torrentMapTimeout limits the download of the document that lists a release's blobs and their torrents.
 	torrentMapTimeout = 5 * time.Second
 )
 

@@ -45,7 +45,8 @@ func (f *Fetcher) FetchReleased(
 	return got, err
 }
 
-// FetchTarget is FetchReleased for a target that the caller has resolved.
+// FetchTarget downloads, verifies and seeds a released image, like [Fetcher.FetchReleased], but takes a reference that
+// the caller has already resolved.
 func (f *Fetcher) FetchTarget(
 	ctx context.Context, t authorlog.Target, req FetchRequest, approve Approve, report func(transfers.Progress),
 ) (Fetched, error) {
@@ -119,7 +120,7 @@ type fetchResult struct {
 	local     *LocalImage
 	infohash  metainfo.Infohash
 	fromPeers int64
-	onWire    int64 // compressed size of fromPeers; 0 if uncompressed
+	onWire    int64 // compressed size of the data from peers; 0 if uncompressed
 	fromDisk  int64
 	sources   map[string]int64
 	export    *StreamingExport // nil unless the image is exported while it downloads

@@ -27,7 +27,7 @@ type Candidate struct {
 	size    uint64 // log entries that must be synced before the content is accepted
 	trusted []ledger.Reason
 	refused bool      // the trust rules reject this shared image, whoever shares it
-	holders []peer.ID // peers found while fetching the manifests for a preview
+	holders []peer.ID // peers found to have the image while its manifests were fetched
 }
 
 // root returns the descriptor of the released manifest or index.

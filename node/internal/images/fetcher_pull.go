@@ -56,7 +56,8 @@ func (f *Fetcher) PullReleased(ctx context.Context, req transfers.PullRequest) (
 	return got, err
 }
 
-// pullLatest calls pullCurrent, and retries if a newer release replaces the one being pulled.
+// pullLatest resolves an image name to its current release and fetches the manifests. It retries if a newer release
+// replaces the one being pulled.
 func (f *Fetcher) pullLatest(
 	ctx context.Context, req transfers.PullRequest, t authorlog.Target, o *transfers.TrackedPull,
 ) (image.Descriptor, error) {

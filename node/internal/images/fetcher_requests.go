@@ -43,13 +43,15 @@ func ApproveAll(context.Context, ledger.AuthorID, string, digest.Digest, ...dige
 	return nil, nil
 }
 
-// An approvalRequest is a FetchRequest with its trust check.
+// An approvalRequest is a FetchRequest together with the function that checks the image against the user's trust
+// rules.
 type approvalRequest struct {
 	FetchRequest
 	approve Approve
 }
 
-// checkApproved runs the trust check on c and records the result there. It is called before the download.
+// checkApproved checks the release c against the user's trust rules, and records the result in c. It is called before
+// the download.
 func (a approvalRequest) checkApproved(ctx context.Context, c *Candidate) error {
 	repo, inside := c.Release.Repo, []digest.Digest(nil)
 	if c.Share != nil {
@@ -67,7 +69,7 @@ func (a approvalRequest) checkApproved(ctx context.Context, c *Candidate) error 
 type Fetched struct {
 	Ref            string         `json:"ref"`
 	Digest         string         `json:"digest"`
-	Author         string         `json:"author"` // "" for an image of another registry
+	Author         string         `json:"author"` // the image's author; "" for an image of another registry
 	Magnet         string         `json:"magnet"`
 	Verdict        ledger.Verdict `json:"verdict"`
 	Size           int64          `json:"size"`

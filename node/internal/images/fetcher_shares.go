@@ -12,7 +12,7 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// maxSharers limits how many share entries are considered for one magnet link.
+// maxSharers limits how many log entries that share an image from another registry are considered for one magnet link.
 const maxSharers = 16
 
 // localShares returns the positions of the local log entries that share t, trusted authors first. A shared image is

@@ -18,7 +18,7 @@ type hashCache struct {
 	maxBytes int
 	mu       sync.Mutex
 	states   map[digest.Digest]*metainfo.States
-	order    []digest.Digest // oldest first
+	order    []digest.Digest // digests of the cached blobs, oldest first
 	bytes    int
 }
 

@@ -41,8 +41,8 @@ func SameBlobs(img *image.Image, m image.TorrentMap) bool {
 // LocalImage is a verified image that this node stores and seeds, for all or some of its platforms.
 type LocalImage struct {
 	Record store.Held
-	Map    image.TorrentMap // lists only the stored blobs
-	Subset *PlatformSubset  // nil if all platforms are stored
+	Map    image.TorrentMap // the image's blobs and their torrents; only those stored here
+	Subset *PlatformSubset  // which platforms are stored; nil if all are
 }
 
 // lastUseTimes holds the time of each local image's last use.
@@ -133,7 +133,7 @@ func (h *Inventory) Remove(ih metainfo.Infohash) {
 	h.removeLocked(ih)
 }
 
-// removeLocked is Remove for callers that hold mu.
+// removeLocked removes image ih from the inventory, without deleting files. The caller holds mu.
 func (h *Inventory) removeLocked(ih metainfo.Infohash) {
 	hold, ok := h.getLocked(ih)
 	if !ok {
@@ -201,7 +201,7 @@ func (h *Inventory) LastUse(ih metainfo.Infohash) time.Time {
 	return h.lastUseLocked(ih)
 }
 
-// lastUseLocked is LastUse for callers that hold mu.
+// lastUseLocked returns when image ih was last used, or when it was added if it was never used. The caller holds mu.
 func (h *Inventory) lastUseLocked(ih metainfo.Infohash) time.Time {
 	if at, ok := h.Used[ih]; ok {
 		return at
@@ -227,7 +227,7 @@ func (h *Inventory) Get(ih metainfo.Infohash) (*LocalImage, bool) {
 	return h.getLocked(ih)
 }
 
-// getLocked is Get for callers that hold mu.
+// getLocked returns image ih if all or some of its platforms are stored. The caller holds mu.
 func (h *Inventory) getLocked(ih metainfo.Infohash) (*LocalImage, bool) {
 	if hold, ok := h.Images[ih]; ok {
 		return hold, true
@@ -256,7 +256,7 @@ func (h *Inventory) setWithdrawn(ih metainfo.Infohash, withdrawn bool) bool {
 	return true
 }
 
-// LayerBlob finds the blob of a layer torrent.
+// LayerBlob returns the digest of the local layer whose torrent has the infohash ih, and whether there is one.
 func (h *Inventory) LayerBlob(ih metainfo.Infohash) (digest.Digest, bool) {
 	h.mu.RLock()
 	defer h.mu.RUnlock()
@@ -393,7 +393,7 @@ func (s *Seeder) checkBlobsExist(blobs []image.TorrentBlob) error {
 	return nil
 }
 
-// ReadMap reads and parses a torrent map from the blob store.
+// ReadMap reads blob d and parses it as a torrent map, the list of an image's blobs and their torrents.
 func (s *Seeder) ReadMap(d digest.Digest) (image.TorrentMap, error) {
 	b, err := s.ReadBlob(d, image.MaxManifest)
 	if err != nil {

@@ -43,8 +43,8 @@ type PingableEngine interface {
 
 // Loading says how an image is put into the Docker Engine.
 type Loading struct {
-	Name     string // REPO:TAG; empty to load the image untagged
-	Platform string // empty for the Engine's native platform
+	Name     string // the REPO:TAG to give the image; empty to load it untagged
+	Platform string // the platform to load; empty for the Engine's native one
 	// Yields reports whether the tag Name may be moved away from the Docker image that currently has it. digests
 	// identify that image. If Yields is nil, the tag may always be moved.
 	Yields   func(digests []digest.Digest) bool
@@ -78,7 +78,7 @@ func (r Repo) String() string { return string(r.Author) + "/" + r.Name }
 // LoaderDeps are the dependencies of [Loader].
 type LoaderDeps struct {
 	Store   *store.Store
-	Engine  Engine // nil without a Docker Engine
+	Engine  Engine // loads images into Docker; nil without a Docker Engine
 	Catalog *authorlog.Catalog
 	Seeder  *Seeder
 }

@@ -19,7 +19,7 @@ import (
 // PlatformSubset describes an image that is stored for only some platforms. All manifests and configs are stored, so
 // that clients can see every platform, but only the layers of the listed ones.
 type PlatformSubset struct {
-	FullMap           image.TorrentMap // the signed map; LocalImage.Map lists only the stored blobs
+	FullMap           image.TorrentMap // the signed list of all the image's blobs, stored here or not
 	Platforms         []string
 	platformManifests []platformManifest
 	manifests         []digest.Digest

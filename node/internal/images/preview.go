@@ -40,7 +40,7 @@ type preview struct {
 	pulls     []pendingPull
 }
 
-// pendingPull is a tracked pull that has read the manifest and may request layers next.
+// pendingPull is a registry client's pull that has read the manifest and may request layers next.
 type pendingPull struct {
 	pull *transfers.TrackedPull
 	at   time.Time
@@ -94,7 +94,8 @@ func (s *preview) addPull(o *transfers.TrackedPull) {
 	}
 }
 
-// takePulls clears the pending pulls, and returns the ones added within samePullWindow, newest first.
+// takePulls empties the list of registry pulls that have read the image's manifest. It returns those added within the
+// last samePullWindow, newest first.
 func (s *preview) takePulls() (all []*transfers.TrackedPull) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -134,9 +135,9 @@ func (s *preview) manifestWith(layer digest.Digest) (manifest digest.Digest) {
 	return manifest
 }
 
-// previews caches the images whose documents clients have requested.
+// previews caches the images whose manifests and configs were fetched for registry clients.
 type previews struct {
-	mu    sync.Mutex // makes add atomic
+	mu    sync.Mutex // makes looking up and inserting an image one atomic step
 	byKey *cache.LRU[string, *preview]
 }
 
@@ -172,11 +173,11 @@ func (s *preview) has(name string, d digest.Digest) bool {
 	return named && slices.ContainsFunc(s.torrents.Blobs, func(b image.TorrentBlob) bool { return b.Digest == d })
 }
 
-// previewTask fetches the documents of one image for all clients that wait for them.
+// previewTask downloads the manifests and configs of one image, once for all registry clients that wait for them.
 type previewTask struct{ result *preview }
 
-// preview returns the preview of release c, downloading its manifests and configs if they are missing. Concurrent
-// callers share one download.
+// preview returns a description of release c's manifests and configs, downloading them if they are missing. It
+// downloads no layers. Concurrent callers share one download.
 func (f *Fetcher) preview(ctx context.Context, t authorlog.Target, c *Candidate) (*preview, error) {
 	if s, err := f.readPreview(ctx, t, c); err == nil {
 		return f.previews.add(s), nil
@@ -202,7 +203,8 @@ func (f *Fetcher) preview(ctx context.Context, t authorlog.Target, c *Candidate)
 	}
 }
 
-// fetchDocuments downloads the torrent map, manifests and configs of a release, and returns its preview.
+// fetchDocuments downloads the blob list, manifests and configs of release c, but no layers, and returns a description
+// of them.
 func (f *Fetcher) fetchDocuments(ctx context.Context, t authorlog.Target, c *Candidate) (s *preview, err error) {
 	defer f.deps.Blobs.Lease()()
 	stall, ctx := transfers.NewStall(ctx, f.deps.Transfers.PullConfig.Patience, errdefs.ErrTimeout)
@@ -231,8 +233,8 @@ func (f *Fetcher) fetchDocuments(ctx context.Context, t authorlog.Target, c *Can
 	return s, nil
 }
 
-// readPreview builds a preview from local data. It fails if a manifest or config is missing, or if the author's log is
-// not synced up to the release.
+// readPreview describes the manifests and configs of release c, using only local data. It fails if one is missing, or
+// if the author's log is not synced up to the release.
 func (f *Fetcher) readPreview(ctx context.Context, t authorlog.Target, c *Candidate) (*preview, error) {
 	if head, err := f.deps.Ledger.Head(c.Author); err != nil || head.Size < c.size {
 		return nil, errors.Join(err, errdefs.ErrNotFound)

@@ -22,8 +22,8 @@ type PublisherDeps struct {
 	Blobs     *blobs.Store
 	Ledger    *ledger.Ledger
 	Clock     clock.Source
-	Pushed    Pushed              // nil without a local registry
-	Importers map[string]Importer // by transport name
+	Pushed    Pushed              // finds pushed signatures and SBOMs; nil without a local registry
+	Importers map[string]Importer // read images to publish; keyed by transport name, such as "oci"
 	Blocks    *authorlog.Blocks
 	Catalog   *authorlog.Catalog
 	Signer    *authorlog.Signer

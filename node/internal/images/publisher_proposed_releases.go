@@ -21,7 +21,8 @@ type ProposedRelease struct {
 	At   time.Time     `json:"at"`
 }
 
-// proposalTTL is how long the content of an unsigned proposal is protected from garbage collection.
+// proposalTTL is how long the image of a release that awaits other key holders' signatures is protected from garbage
+// collection.
 const proposalTTL = 30 * 24 * time.Hour
 
 // DecodeProposed parses and validates a stored ProposedRelease.

@@ -12,8 +12,8 @@ import (
 // referrerSources are the places to look for an image's referrers, such as signatures, apart from the target
 // repository.
 type referrerSources struct {
-	pushed   string             // another local repository, "me/NAME", or ""
-	imported *importedReferrers // may be nil
+	pushed   string             // another local repository to search, as "me/NAME"; may be ""
+	imported *importedReferrers // referrers that were imported with the image; may be nil
 }
 
 // importedReferrers holds the referrers that were imported with an image from a registry or an OCI layout.

@@ -62,7 +62,7 @@ type attachment struct {
 	Tagged
 	img       *image.Image
 	referrers int  // number of referrers in the attachment
-	existed   bool // already released
+	existed   bool // the author's log already has a release of this attachment
 }
 
 // PublishReferrers releases the referrers of subject that were pushed to name, such as "me/app". If subject is not yet
@@ -261,7 +261,8 @@ func (p *Publisher) lastReferrersIndex(ctx context.Context, repo, tag string) (i
 	return image.Descriptor{MediaType: rec.MediaType, Digest: rec.Digest, Size: int64(len(b))}, doc.Manifests
 }
 
-// newestOf returns the longest suffix of all that fits into one referrers index.
+// newestOf returns as many descriptors from the end of all as fit into one OCI index of an image's referrers, such as
+// signatures.
 func newestOf(all []image.Descriptor) []image.Descriptor {
 	budget := int64(maxReferrerBytes)
 	for i, d := range slices.Backward(all) {

@@ -43,11 +43,11 @@ type PublishRequest struct {
 
 // Published is the result of a publish.
 type Published struct {
-	Ref    string `json:"ref"`    // me/repo:tag
+	Ref    string `json:"ref"`    // the published name, as me/repo:tag
 	Digest string `json:"digest"` // digest of the image's manifest or index
 	Author string `json:"author"`
 	Magnet string `json:"magnet"`
-	Size   int64  `json:"size"`   // bytes of the OCI layout, the magnet link's xl
+	Size   int64  `json:"size"`   // size of the image as an OCI layout, in bytes; "xl" in the magnet link
 	Layers int    `json:"layers"` // number of distinct layers
 	Beside
 	Update

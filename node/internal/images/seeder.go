@@ -33,8 +33,8 @@ type SeederDeps struct {
 	Blobs     *blobs.Store
 	Ledger    *ledger.Ledger
 	Clock     clock.Source
-	Net       peers.Network // nil offline
-	Swarm     Swarm         // nil offline
+	Net       peers.Network // the peer-to-peer network; nil if the node is offline
+	Swarm     Swarm         // the BitTorrent client; nil if the node is offline
 	Pause     peers.Pause
 	Validator *authorlog.Validator
 	Catalog   *authorlog.Catalog
@@ -46,7 +46,7 @@ type SeederDeps struct {
 type Seeder struct {
 	deps          SeederDeps
 	log           *slog.Logger
-	Links         Links // for magnet links
+	Links         Links // the addresses to put in magnet links
 	Inventory     *Inventory
 	AnnounceQueue chan *LocalImage // fetched images to be announced
 	hashes        hashCache

@@ -16,7 +16,7 @@ const (
 	// MinProvidedBlobSize is the minimum size of a blob that gets its own DHT provider record. Smaller blobs are found
 	// through their image.
 	MinProvidedBlobSize = 1 << 20
-	// announceParallel bounds the announcements under way at once.
+	// announceParallel limits how many announcements of local images to the network run concurrently.
 	announceParallel = 8
 )
 
@@ -54,7 +54,8 @@ func (s *Seeder) Announce(ctx context.Context, ih metainfo.Infohash, m image.Tor
 	_ = g.Wait() // each goroutine logs its own error
 }
 
-// isRelease reports whether p is a release rather than a share. Only releases get DHT records.
+// isRelease reports whether the log entry p publishes an author's own image, rather than sharing one from another
+// registry. Only such entries get DHT records.
 func isRelease(p *ledger.Proved) bool {
 	e, err := ledger.DecodeEntry(p.Author(), p.Index, p.Entry)
 	return err == nil && e.Release != nil
@@ -182,7 +183,8 @@ func (s *Seeder) announceLoop(ctx context.Context) {
 	}
 }
 
-// OwnRelease returns the proof of this author's release or else share of image ih, or nil if there is neither.
+// OwnRelease returns the entry in this node's log that releases image ih, with its proof. It falls back to an entry
+// that shares the image from another registry, and returns nil if there is neither.
 func (s *Seeder) OwnRelease(ctx context.Context, ih metainfo.Infohash) *ledger.Proved {
 	places, err := s.deps.Store.ReleasesOf(ih.String())
 	if err != nil {

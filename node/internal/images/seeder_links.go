@@ -25,9 +25,9 @@ type Swarm interface {
 
 // Limits on the nodes named in a magnet link, which must stay short enough to paste.
 const (
-	maxLinkNodes  = 3 // multiaddrs, this node's included
+	maxLinkNodes  = 3 // most node addresses in a magnet link, including this node's
 	maxLinkOthers = 2
-	// findHoldersTimeout limits the DHT lookup in FindHolders.
+	// findHoldersTimeout limits the DHT search for nodes that have an image, whose addresses go into its magnet link.
 	findHoldersTimeout = 500 * time.Millisecond
 )
 

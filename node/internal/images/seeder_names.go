@@ -12,7 +12,7 @@ import (
 // logs. Like a Docker tag, a name points to the latest such image.
 const nameKey = "name/"
 
-// recordKey returns the image's key below nameKey: AUTHOR-ID/REPO:TAG or HOST/REPO:TAG.
+// recordKey returns the name under which the image is recorded in the database: AUTHOR-ID/REPO:TAG or HOST/REPO:TAG.
 func (c NamedImage) recordKey() string { return c.Repo().String() + ":" + c.Release.Tag }
 
 // RecordName saves c's name as a local name of its image. A failure only loses that name, and is logged.

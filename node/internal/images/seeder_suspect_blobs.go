@@ -19,7 +19,7 @@ type suspectBlobs struct {
 	all []digest.Digest
 }
 
-// maxSuspectBlobs is the capacity of suspectBlobs. The oldest entries are dropped.
+// maxSuspectBlobs limits how many blobs are remembered as possibly damaged. The oldest entries are dropped.
 const maxSuspectBlobs = 4096
 
 // MarkSuspect notes blobs that may be damaged on the disk.

@@ -50,7 +50,7 @@ func (s *Seeder) IsRemoved(infohash string) bool {
 	return err == nil
 }
 
-// clearRemoved deletes the tombstone of an image that is stored again.
+// clearRemoved deletes the record that the user removed an image, once the image is stored again.
 func (s *Seeder) clearRemoved(infohash string) {
 	if !s.IsRemoved(infohash) {
 		return

@@ -216,7 +216,8 @@ func (s *Seeder) Register(ctx context.Context, m image.TorrentMap, mapDigest dig
 	return hold, nil
 }
 
-// RegisterSigned is Register for a newly signed release. It only logs errors, because the release cannot be undone.
+// RegisterSigned records the image of a newly signed release as stored, and seeds it. It only logs errors, because the
+// release cannot be undone.
 func (s *Seeder) RegisterSigned(ctx context.Context, m image.TorrentMap, mapDigest digest.Digest) {
 	if _, err := s.Register(ctx, m, mapDigest); err != nil {
 		s.log.Warn("your release will be recorded only at the next start", "infohash", m.Infohash, "err", err)

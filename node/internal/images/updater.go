@@ -22,7 +22,7 @@ type UpdaterDeps struct {
 	Blobs      *blobs.Store
 	Ledger     *ledger.Ledger
 	Reputation *reputation.Book
-	Net        peers.Network // nil offline
+	Net        peers.Network // the peer-to-peer network; nil if the node is offline
 	Pause      peers.Pause
 	Seeder     *Seeder
 }
@@ -42,7 +42,7 @@ type Updater struct {
 	ReusedBytes atomic.Int64
 
 	mu       sync.Mutex
-	sketches map[digest.Digest]chunks.Sketch // similarity sketches of the chunked layers
+	sketches map[digest.Digest]chunks.Sketch // a sample of each layer's chunk hashes, to find similar layers
 }
 
 // NewUpdater returns an Updater that caches chunk lists in dir, which it creates on first use. If dir is empty,

@@ -104,7 +104,8 @@ func (u *Updater) cachedList(d digest.Digest, size int64) (chunks.List, bool) {
 	return l, true
 }
 
-// maxSketches limits the number of layer sketches kept in memory for finding similar layers.
+// maxSketches limits for how many layers a sample of chunk hashes is kept in memory. The samples are used to find
+// similar layers.
 const maxSketches = 4096
 
 func (u *Updater) addSketch(d digest.Digest, s chunks.Sketch) {

@@ -80,7 +80,7 @@ func (u *Updater) previousImage(
 	return last
 }
 
-// maxChunkQueue is the capacity of the background chunking queue.
+// maxChunkQueue limits the layers that wait to be split into chunks in the background, for delta updates.
 const maxChunkQueue = 64
 
 // enqueueChunking queues layer d for background chunking, so that its chunk list is ready for the next request.

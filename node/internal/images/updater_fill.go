@@ -19,7 +19,8 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// fillTimeout limits the time that Fill spends finding and copying local chunks.
+// fillTimeout limits the time spent finding the parts of a new layer that local layers already contain, and copying
+// them.
 const fillTimeout = 45 * time.Second
 
 // errNoCommonChunks cancels the chunking of a local layer that shares nothing with the wanted layer.
@@ -81,7 +82,7 @@ func (u *Updater) Fill(ctx context.Context, l WantedLayer) (n int64, missing []c
 	return f.copied, f.wanted.Missing()
 }
 
-// hasLists reports whether any local layer has a chunk list.
+// hasLists reports whether any local layer has been split into chunks that a download could reuse.
 func (u *Updater) hasLists() bool {
 	u.loadSketches()
 	u.mu.Lock()
@@ -107,7 +108,7 @@ type layerFiller struct {
 	path    string
 	size    int64
 	wanted  *chunks.Wanted
-	dst     *os.File // nil until there is something to copy
+	dst     *os.File // the new layer's partial file; nil until there is something to copy
 	copied  int64
 	buf     []byte
 }

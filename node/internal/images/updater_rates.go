@@ -25,7 +25,7 @@ type rates struct {
 	byPeer *cache.LRU[string, float64] // bytes per second of the last layer that the peer helped to send
 
 	mu       sync.Mutex
-	copyRate float64 // bytes per second
+	copyRate float64 // speed of finding and copying local chunks, in bytes per second
 }
 
 // RecordRate records the speed of a layer download, given the bytes that each peer sent.
@@ -52,7 +52,8 @@ func (r *rates) recordCopy(n int64, took time.Duration) {
 	r.copyRate = float64(n) / took.Seconds()
 }
 
-// hasFasterPeer reports whether any holder sends faster than this node copies chunks.
+// hasFasterPeer reports whether downloading from any of holders is faster than copying the same data from local
+// layers.
 func (r *rates) hasFasterPeer(holders []peer.ID) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()

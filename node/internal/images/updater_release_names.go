@@ -27,7 +27,8 @@ type releaseNames struct {
 
 type releaseName struct{ repo, tag string }
 
-// maxNewEntries is the most new log entries that are read to update releaseNames. With more, the cache is reset.
+// maxNewEntries limits the new log entries that are read to update the cache of local images' repositories and tags.
+// With more, the cache is reset.
 const maxNewEntries = 1000
 
 // releasedIn returns the local images that author released in repo, most recently stored first.

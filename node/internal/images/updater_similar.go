@@ -68,7 +68,8 @@ func (u *Updater) similarLayers(wanted chunks.Sketch) (layers []digest.Digest) {
 	return layers
 }
 
-// loadSketches computes the sketches of the chunk lists cached on disk. Only the first call has an effect.
+// loadSketches reads the layers' chunk lists cached on disk, and keeps a sample of each for finding similar layers.
+// Only the first call has an effect.
 func (u *Updater) loadSketches() {
 	u.sketchesOnce.Do(func() {
 		for _, d := range u.lists.layers() {

@@ -35,7 +35,7 @@ import (
 const (
 	// Op is the name of the peer request that pushes journal entries.
 	Op = "journal-copy"
-	// MaxResponse is the maximum size of a response, in bytes.
+	// MaxResponse is the maximum size, in bytes, of a peer's response to the journal entries pushed to it.
 	MaxResponse = 256
 )
 
@@ -51,7 +51,7 @@ type request struct {
 	First      uint64             `json:"first"`
 	Gone       [][]byte           `json:"gone,omitempty"`
 	Entries    [][]byte           `json:"entries,omitempty"`
-	Sealed     *journal.LockedDay `json:"sealed,omitempty"` // only with OpSealed
+	Sealed     *journal.LockedDay `json:"sealed,omitempty"` // the entries' day and encrypted key; only for encrypted entries
 }
 
 type response struct {
@@ -64,7 +64,7 @@ type Deps struct {
 	Me      *identity.Author
 	Ledger  *ledger.Ledger
 	Clock   clock.Source
-	Net     peers.Network // nil offline
+	Net     peers.Network // the peer-to-peer network; nil if the node is offline
 	Catalog *authorlog.Catalog
 	Syncer  *authorlog.Syncer
 }

@@ -19,7 +19,7 @@ import (
 type StretchRequest struct {
 	Host  string // a machine whose journal this node has a copy of; default: this machine
 	Since time.Time
-	Until time.Time // default: now
+	Until time.Time // end of the time range; default: now
 }
 
 // Stretch is a proof of all journal entries in a time range.

@@ -22,7 +22,7 @@ const (
 	maxBatchBytes = 40 << 10
 	// heartbeatInterval is how often an empty request is sent to each replica while the journal is idle.
 	heartbeatInterval = time.Minute
-	// batchDelay is how long to wait for more entries before sending a batch.
+	// batchDelay is how long to wait for more journal entries before sending a batch to a node that keeps a copy.
 	batchDelay = 200 * time.Millisecond
 	// Bounds of the exponential backoff after a failed request.
 	minBackoff, maxBackoff = 250 * time.Millisecond, heartbeatInterval
@@ -41,12 +41,12 @@ var (
 
 // target is a node that this machine's journal is replicated to.
 type target struct {
-	name string // as the user wrote it
+	name string // the node's peer id or multiaddr, as the user wrote it
 	id   peer.ID
 	addr string // multiaddr; "" to look the peer up by id
 
 	// The following fields belong to the target's sendLoop goroutine.
-	journal  uint64 // number of the journal that copied refers to
+	journal  uint64 // number of the journal that is being sent to this node
 	copied   uint64
 	failures int
 	warned   bool

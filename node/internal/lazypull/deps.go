@@ -27,7 +27,7 @@ type Deps struct {
 	Store        kv.Bucket
 	Blobs        *blobs.Store
 	Clock        clock.Source
-	Swarm        Swarm // nil offline
+	Swarm        Swarm // the BitTorrent client; nil if the node is offline
 	Pause        peers.Pause
 	Peers        peerSet
 	ReadPriority *transfers.ReadPriority

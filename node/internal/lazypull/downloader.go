@@ -24,7 +24,7 @@ const (
 	streamIdleTimeout = 10 * time.Second
 	// A peer is avoided for stalledCooldown after it fails to respond, and for corruptCooldown after a corrupt piece.
 	stalledCooldown, corruptCooldown = 2 * time.Second, time.Hour
-	// maxWants limits the pieces queued for prefetching.
+	// maxWants limits the layer pieces that are queued for download before any container has read them.
 	maxWants = 2 * maxOrderPieces
 )
 
@@ -33,14 +33,14 @@ type wantedPiece struct {
 	layer *pendingLayer
 	piece int
 	done  chan struct{}
-	err   error // valid once done is closed
+	err   error // why the download failed; valid once done is closed
 
 	// The downloader's mu guards these.
 	readers       int // number of reads waiting for the piece
 	requestedFrom []peer.ID
 	requestedAt   time.Time
-	via           peer.ID // the downloading peer that a holder redirected the request to
-	noReferral    bool    // the redirect failed or was not followed
+	via           peer.ID // the peer to which the request for this piece was redirected
+	noReferral    bool    // a redirect of this request to another peer failed or was ignored
 }
 
 func (w *wantedPiece) clearRequest(p peer.ID) {
@@ -65,7 +65,8 @@ func (w *wantedPiece) opFor(p peer.ID) (kind byte) {
 	return 0
 }
 
-// A downloader requests pieces from holders in queue order, starting with those that a container waits for.
+// A downloader requests queued pieces of layers from the peers that have them. Pieces that a container is waiting for
+// come first.
 type downloader struct {
 	s *Starter
 

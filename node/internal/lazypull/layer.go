@@ -27,8 +27,8 @@ type layer struct {
 	Mount
 	Info     digest.Digest   `json:"info,omitempty"` // blob with the info dictionary, until the layer is complete
 	Infohash string          `json:"infohash"`       // infohash of the image that the layer was pulled with
-	Manifest digest.Digest   `json:"manifest"`       // manifest of that image
-	Author   ledger.AuthorID `json:"author"`         // author of that image
+	Manifest digest.Digest   `json:"manifest"`       // manifest of the image that the layer was pulled with
+	Author   ledger.AuthorID `json:"author"`         // author of the image that the layer was pulled with
 	Repo     string          `json:"repo"`
 	Image    string          `json:"image"` // the image's display name
 	Dir      string          `json:"dir"`   // the mount service's directory
@@ -41,11 +41,11 @@ type Mount struct {
 	ID     string `json:"id"`               // podman's layer ID
 	Parent string `json:"parent,omitempty"` // the ID of the layer below
 	Digest string `json:"digest"`
-	Size   int64  `json:"size"`  // bytes
+	Size   int64  `json:"size"`  // size of the layer's uncompressed tar, in bytes
 	Index  string `json:"index"` // digest of the layer's file index
 	// Packed is the digest of the gzip-compressed layer, if the image uses one. The other fields describe the tar.
 	Packed     string `json:"packed,omitempty"`
-	PackedSize int64  `json:"packed_size,omitempty"` // bytes
+	PackedSize int64  `json:"packed_size,omitempty"` // size of the gzip-compressed layer, in bytes
 	// Whole is true once the layer is fully downloaded and matches its digest and file index.
 	Whole  bool   `json:"whole,omitempty"`
 	Broken string `json:"broken,omitempty"` // why the layer may no longer be read

@@ -24,13 +24,14 @@ const (
 	headStart = time.Second
 	// minBackoff and maxBackoff bound the delay before a failed fetch is retried.
 	minBackoff, maxBackoff = 2 * time.Second, 30 * time.Second
-	// maxHistory limits the finished lazy pulls that Fetches lists.
+	// maxHistory limits how many finished lazy pulls (those that let a container start during the download) are kept
+	// for display.
 	maxHistory = 20
 )
 
 // lazyFetch is one platform of an image that containers may read while it is fetched.
 type lazyFetch struct {
-	target  string          // AUTHOR-ID/REPO@MANIFEST
+	target  string          // the image to fetch, as AUTHOR-ID/REPO@MANIFEST
 	digests []digest.Digest // all layers, base layer first; nil after a restart
 	pending []*pendingLayer
 	order   []byte // a peer's record of the pieces that a container reads at startup
@@ -47,7 +48,7 @@ type lazyFetch struct {
 type Fetch struct {
 	Image          string
 	Manifest       digest.Digest
-	Done, Total    int64 // bytes
+	Done, Total    int64 // bytes downloaded so far, and bytes in all
 	Rate           float64
 	Peers          int
 	Started, Ended time.Time

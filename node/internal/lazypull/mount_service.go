@@ -34,7 +34,7 @@ const (
 type MountsReport struct {
 	Dir     string         `json:"dir"`            // the service's directory; removing it removes the mounts
 	Version uint64         `json:"version"`        // version of the last plan applied; 0: none
-	Mounts  []MountState   `json:"mounts"`         // the state of each layer in that plan
+	Mounts  []MountState   `json:"mounts"`         // the state of each layer that the service was told to mount
 	Read    []PieceRequest `json:"read,omitempty"` // pieces that containers read for the first time since the last report
 }
 
@@ -42,7 +42,7 @@ type MountsReport struct {
 type MountState struct {
 	ID      string `json:"id"`
 	Offered uint64 `json:"offered"` // the layer's "offered" value from the plan
-	State   string `json:"state"`   // early, whole, failed or released
+	State   string `json:"state"`   // early (still downloading), whole (complete), failed or released (unused)
 	Why     string `json:"why,omitempty"`
 }
 
@@ -147,8 +147,8 @@ type MountsStatus struct {
 type MountStatus struct {
 	Image  string `json:"image"` // the image that the layer was pulled with
 	Digest string `json:"digest"`
-	Size   int64  `json:"size"`          // bytes
-	State  string `json:"state"`         // early, whole or failed
+	Size   int64  `json:"size"`          // size of the layer, in bytes
+	State  string `json:"state"`         // early (still downloading), whole (complete) or failed
 	Why    string `json:"why,omitempty"` // why mounting or reading the layer failed
 }
 

@@ -33,8 +33,8 @@ type pendingLayer struct {
 	digest, manifest digest.Digest
 	infohash, image  string
 	signedInfohash   string           // identifies the piece hashes in layout
-	layout           *metainfo.Layout // nil if the info dictionary was lost
-	end              func()           // undoes ReadPriority.MarkMounted
+	layout           *metainfo.Layout // the layer's piece sizes and hashes; nil if they were lost
+	end              func()           // tells the download scheduler that the layer is no longer mounted
 
 	received atomic.Int64 // bytes received as single pieces, outside the swarm
 
@@ -137,7 +137,7 @@ func (s *Starter) awaitPiece(ctx context.Context, w *wantedPiece, timeout time.D
 	}
 }
 
-// refreshHolders looks for holders in the background, at most once in two seconds.
+// refreshHolders searches in the background for peers that have layer c, at most once in two seconds.
 func (s *Starter) refreshHolders(c *pendingLayer) {
 	c.mu.Lock()
 	due := time.Since(c.lastLookup) > 2*time.Second

@@ -26,14 +26,15 @@ const (
 	maxServedStreams = 64
 )
 
-// A pieceServer holds the state that all incoming streams share.
+// A pieceServer serves layer pieces to peers that run an image while downloading it. It holds the state that their
+// streams share.
 type pieceServer struct {
 	indexer    indexer
 	buildLocks transfers.KeyedMutex
 
 	mu       sync.Mutex
 	streams  []peer.ID       // the remote peer of each open stream
-	metadata []layerMetadata // oldest first; bounded in bytes, not in entries
+	metadata []layerMetadata // cached layer indexes, oldest first; limited by total bytes
 	served   *cache.LRU[request, servedPiece]
 }
 
@@ -87,7 +88,7 @@ func (s *Starter) ServeStream(to peer.ID, c net.Conn) {
 	}
 }
 
-// A serverStream is the holder's end of one stream.
+// A serverStream is the serving end of a stream on which a peer requests pieces of layers.
 type serverStream struct {
 	starter *Starter
 	to      peer.ID
@@ -95,7 +96,8 @@ type serverStream struct {
 	tar     tarPieceReader
 }
 
-// reply returns the response to q. It serves only data that an accepted release covers.
+// reply returns the response to a peer's request q. It serves only data of images whose signed release is valid on
+// this node.
 func (ss *serverStream) reply(q request) ([]byte, error) {
 	s := ss.starter
 	isPiece := q.kind == opPiece || q.kind == opPieceDirect

@@ -33,7 +33,7 @@ type mountPlan struct {
 	name     string // the requested AUTHOR-ID/REPO
 	ref      string // the image's display name
 	manifest digest.Digest
-	layers   []*layer // base layer first
+	layers   []*layer // the image's layers, base layer first
 }
 
 // Prepare mounts the layers of a released image while podman waits for its manifest, so that containers can start

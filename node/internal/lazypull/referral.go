@@ -38,7 +38,8 @@ type referral struct{ to peer.ID }
 
 func (r referral) Error() string { return "redirected to " + r.to.String() }
 
-// refer records a request for a piece. It returns the peer to refer the request to, or "" to serve it here.
+// refer records that requester asked for the layer piece in q. It returns a peer that recently received that piece, to
+// which the request should be redirected, or "" to serve it here.
 func (ps *pieceServer) refer(requester peer.ID, q request) peer.ID {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
@@ -86,8 +87,8 @@ func (d *downloader) await(ctx context.Context, c *pendingLayer, piece int) {
 	}
 }
 
-// followReferral redirects the request for w to the peer that holder named. It returns false if w was referred
-// before.
+// followReferral redirects the request for piece w to the peer to, as the peer holder suggested. It returns false if
+// the request was redirected before.
 func (d *downloader) followReferral(holder peer.ID, w *wantedPiece, to peer.ID) bool {
 	d.mu.Lock()
 	if w.via != "" {
@@ -107,7 +108,8 @@ func (d *downloader) followReferral(holder peer.ID, w *wantedPiece, to peer.ID) 
 	return true
 }
 
-// failReferral records that the peer to which w was referred did not send it. The caller holds mu.
+// failReferral records that the request for piece w was redirected to a peer that then did not send it. The caller
+// holds mu.
 func (d *downloader) failReferral(w *wantedPiece) {
 	if w.via != "" && !w.noReferral {
 		maps.DeleteFunc(d.failedReferrals, func(_ peer.ID, at time.Time) bool {

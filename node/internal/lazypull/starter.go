@@ -29,17 +29,17 @@ type Starter struct {
 	ctx          context.Context // cancels all background work
 	stop         context.CancelFunc
 	wg           sync.WaitGroup
-	prepareLocks transfers.KeyedMutex // keyed by manifest digest, or by tar digest
+	prepareLocks transfers.KeyedMutex // one lock per image being mounted and per layer being unpacked
 	writeMu      sync.RWMutex         // read-locked by piece writes, so that none follows a layer's final hash
 	downloader   *downloader
 	server       *pieceServer
 
 	mu      sync.Mutex
-	layers  map[string]*layer               // by podman's ID
+	layers  map[string]*layer               // the mounted layers, keyed by podman's layer ID
 	pending map[digest.Digest]*pendingLayer // mounted layers that are still downloading
 	active  map[digest.Digest]*lazyFetch    // images that are still being fetched, by manifest
 	history []Fetch                         // recent lazy pulls that finished or were declined
-	version uint64                          // version of the mount plan
+	version uint64                          // version of the list of layers to mount
 	changed chan struct{}                   // closed when the plan or the service's report changes
 	service mountService
 }
@@ -88,7 +88,8 @@ func (s *Starter) spawn(f func()) {
 	}
 }
 
-// wake makes the callers of await check their conditions again. The caller holds mu.
+// wake makes the goroutines that wait for a change of the Starter's state check their conditions again. The caller
+// holds mu.
 func (s *Starter) wake() {
 	close(s.changed)
 	s.changed = make(chan struct{})

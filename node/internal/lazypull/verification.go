@@ -65,7 +65,7 @@ func (s *Starter) verifyLayer(ctx context.Context, m Mount) (err error) {
 	return err
 }
 
-// watch polls until c is complete, whatever its source, or is no longer mounted.
+// watch polls until layer c is completely downloaded, from any source, or is no longer mounted.
 func (s *Starter) watch(ctx context.Context, c *pendingLayer) {
 	for !s.finishIfComplete(ctx, c) && s.isPending(c) && retry.Sleep(ctx, 200*time.Millisecond) {
 	}

@@ -39,7 +39,7 @@ const (
 	opInfo  = 'i' // the layer's info dict
 	opIndex = 'x' // the layer's file index
 	opPiece = 'p'
-	// opPieceDirect requests a piece like opPiece, but forbids a redirect to another peer.
+	// opPieceDirect requests a piece of a layer, and forbids a redirect to another peer.
 	opPieceDirect = 'P'
 	opOrder       = 'o' // the order in which a manifest's container read pieces at startup
 )
@@ -54,7 +54,7 @@ const (
 // responseTimeout is how long a peer may be silent while a response is outstanding.
 const responseTimeout = 5 * time.Second
 
-const maxPeerID = 64 // bytes
+const maxPeerID = 64 // maximum length of a peer ID in a response, in bytes
 
 var errNotAvailable = errors.New("no reachable node serves it")
 

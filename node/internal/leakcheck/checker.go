@@ -29,10 +29,10 @@ type ImageWalker func(context.Context, func(retention.ImageHere)) error
 
 // A Network is one of the node's networks.
 type Network struct {
-	Name       string // as passed to [Track]; "" for an open network
+	Name       string // the private network's name; "" for an open network
 	Private    bool
 	Blobs      *blobs.Store
-	EachImage  ImageWalker // releases, and images of other registries
+	EachImage  ImageWalker // iterates over the network's releases and other registries' images
 	EachPushed ImageWalker
 }
 
@@ -49,7 +49,7 @@ type Checker struct {
 // A leak is a layer of a private network that publishing an image would expose.
 type leak struct {
 	members.Layer
-	number   int // its position in the image, from 1
+	number   int // the layer's position in the image, from 1
 	networks []string
 }
 

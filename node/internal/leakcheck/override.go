@@ -9,7 +9,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/members"
 )
 
-// minDigits is the length of the shortest digest that names a layer, as Docker prints it.
+// minDigits is the fewest hex digits with which a user may abbreviate a layer's digest. Docker prints that many.
 const minDigits = 12
 
 // withoutAllowed returns leaks without the layers in allowed, a comma-separated list of digests or diff IDs. Items

@@ -13,7 +13,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/retention"
 )
 
-// maxImageNames bounds the images that a refusal lists for a layer. A base layer may be in thousands.
+// maxImageNames limits how many private images an error message names for a layer that may not be published. A base
+// layer may be in thousands.
 const maxImageNames = 10
 
 // refusal returns an ErrFromPrivate error that names each leaked layer and the private images that contain it.

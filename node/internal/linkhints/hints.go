@@ -16,7 +16,8 @@ import (
 	"github.com/dockchains/dockchain/internal/retry"
 )
 
-// Max limits the addresses of each kind, so that a link stays short enough to paste.
+// Max limits the node addresses, and separately the BitTorrent addresses, in a magnet link, so that it stays short
+// enough to paste.
 const Max = 2
 
 // Hints are the addresses in a magnet link.

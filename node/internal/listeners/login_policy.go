@@ -13,8 +13,8 @@ import (
 
 // LoginPolicy decides which registry clients may use this node's logins to other registries. The rest are guests.
 type LoginPolicy struct {
-	denyAll bool     // nobody may use the logins
-	allowed []string // the users who may
+	denyAll bool     // no client may use this node's logins to other registries
+	allowed []string // users who may use this node's logins to other registries
 }
 
 // ParseLoginPolicy parses the value of --logins-for. It returns nil if every client may use the logins. hasUsers is
@@ -45,7 +45,8 @@ func (p *LoginPolicy) IsGuest(req *http.Request) bool {
 // An AdmitFunc checks that an image needs no login, and returns the context in which a guest pulls it.
 type AdmitFunc func(ctx context.Context, name, reference string) (context.Context, error)
 
-// Guests implements registry.Guests for the clients that a LoginPolicy excludes.
+// Guests restricts the registry clients that may not use this node's logins to images that need no login. It
+// implements registry.Guests.
 type Guests struct {
 	*LoginPolicy
 	Admit AdmitFunc

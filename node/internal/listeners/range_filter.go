@@ -12,7 +12,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// maxRefused limits how many refused addresses are logged.
+// maxRefused limits how many distinct IP addresses of rejected registry clients are logged.
 const maxRefused = 1000
 
 // RangeFilter restricts registry access to clients in the configured IP ranges, on this machine, or in its containers.

@@ -313,7 +313,8 @@ func (s Secret) basic() string {
 	return "Basic " + base64.StdEncoding.EncodeToString([]byte(s.User+":"+s.Password))
 }
 
-// authorizeUnlessRefused is like authorize, but fails at once if the secret was refused within refusalTTL.
+// authorizeUnlessRefused returns the Authorization header that answers a registry's challenges with secret. It fails
+// at once if the token server rejected secret within the last refusalTTL.
 func (k *Authorizer) authorizeUnlessRefused(req *http.Request, u tokenKey, offered []challenge, secret Secret, send Send) (token, error) {
 	l := loginKey{u.origin, secret}
 	if before, ok := k.refused.Get(l); ok && k.cfg.Now().Before(before.until) {

@@ -9,8 +9,8 @@ const maxChallenge = 16 << 10
 
 // challenge is one authentication scheme offered in a WWW-Authenticate header.
 type challenge struct {
-	scheme string            // in lower case
-	params map[string]string // keys are in lower case
+	scheme string            // the scheme's name in lower case, such as "bearer"
+	params map[string]string // the scheme's parameters, such as realm; keys are in lower case
 }
 
 // parseChallenges parses WWW-Authenticate headers (RFC 9110, section 11.6.1). Each header may hold several challenges.

@@ -22,10 +22,10 @@ const identityUser = "<token>"
 
 // Reader reads registry credentials from auth files and credential helpers. The zero value is ready to use.
 type Reader struct {
-	run func(name, server string) (Secret, error) // nil: runHelper
+	run func(name, server string) (Secret, error) // queries a credential helper; nil runs the real program
 
 	mu          sync.Mutex
-	slowResults *cache.LRU[[2]string, cachedSecret] // by helper and server
+	slowResults *cache.LRU[[2]string, cachedSecret] // cached answers of slow credential helpers, by helper and server
 }
 
 type cachedSecret struct {

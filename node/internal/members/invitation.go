@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	// Scheme begins every invitation.
+	// Scheme is the prefix of every invitation to a private network.
 	Scheme = "dockchain:"
 	// MaxText is the maximum size of the text, such as a whole email, that Parse searches for an invitation.
 	MaxText = 64 << 10

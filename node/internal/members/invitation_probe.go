@@ -17,7 +17,7 @@ import (
 	"github.com/dockchains/dockchain/p2p"
 )
 
-// probeTimeout is how long ProbeInvitation waits for a member to respond.
+// probeTimeout is how long a test of an invitation waits for a node of the private network to respond.
 const probeTimeout = 5 * time.Second
 
 // ProbeInvitation tests whether members accept an invitation, by connecting to its addresses and those in more. It

@@ -19,7 +19,7 @@ const maxDocument = 8 << 20
 // document holds the fields of an index, manifest or config that are needed to find layers.
 type document struct {
 	Manifests, Layers []descriptor
-	Config            json.RawMessage // a descriptor in a manifest, settings in a config
+	Config            json.RawMessage // in a manifest, the config's descriptor; in a config, its settings
 	RootFS            struct {
 		DiffIDs []digest.Digest `json:"diff_ids"`
 	}
@@ -92,7 +92,7 @@ type LayerFile struct {
 	known map[digest.Digest]bool
 }
 
-// OpenLayerFile reads the file, if there is one.
+// OpenLayerFile loads the list of a private network's layer digests from path. A missing file gives an empty list.
 func OpenLayerFile(path string) (*LayerFile, error) {
 	l := &LayerFile{path: path, known: map[digest.Digest]bool{}}
 	f, err := os.Open(path)

@@ -98,7 +98,7 @@ func (l *List) Subscribe(f func()) {
 	l.subscribers = append(l.subscribers, f)
 }
 
-// publish calls the subscribers in order, without holding mu.
+// publish calls the functions that subscribed to changes of the member list, in order, without holding mu.
 func (l *List) publish() {
 	l.mu.Lock()
 	subscribers := l.subscribers
@@ -184,7 +184,8 @@ func (l *List) OnEntries(entries []*ledger.Entry) {
 	}
 }
 
-// namesTimeout is how long after its start a node waits for the logs that resolve a name.
+// namesTimeout is how long after startup a lookup of a private network member's name may wait for the necessary logs
+// to arrive from peers.
 const namesTimeout = 15 * time.Second
 
 // AuthorOf returns the author with the given name, or "". A CI runner pulls as soon as its node starts, so until

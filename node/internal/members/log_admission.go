@@ -9,7 +9,8 @@ import (
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 )
 
-// maxOffered limits the partly downloaded logs whose memberships are cached.
+// maxOffered limits for how many partly downloaded logs the node caches the author's proof of belonging to the private
+// network.
 const maxOffered = 4096
 
 // CheckAppend returns an error unless the member list allows appending leaves to author's log at index from. An

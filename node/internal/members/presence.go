@@ -19,7 +19,7 @@ const (
 )
 
 type presence struct {
-	Nodes []string  `json:"nodes"` // newest first
+	Nodes []string  `json:"nodes"` // peer ids of the member's nodes, newest first
 	Seen  time.Time `json:"seen"`
 }
 
@@ -28,7 +28,7 @@ type presenceTable struct {
 	bucket kv.Bucket
 
 	mu    sync.Mutex
-	byKey map[string]presence // by the member's key in base64
+	byKey map[string]presence // each member's last connections, keyed by its public key in base64
 }
 
 // loadPresence returns the table saved in bucket. If the record is missing or corrupt, the table is empty.

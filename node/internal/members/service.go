@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	pollInterval = 5 * time.Second // a node that connects for less may go unrecorded
-	saveInterval = 5 * time.Minute // a crash loses at most this much presence data
+	pollInterval = 5 * time.Second // how often connected nodes are noted; shorter visits may be missed
+	saveInterval = 5 * time.Minute // how often last-seen times are saved; a crash loses newer ones
 )
 
 // A Host reports the member key of each connected peer.
@@ -30,7 +30,7 @@ type signer interface {
 
 // ServiceDeps are the services that a [Service] uses.
 type ServiceDeps struct {
-	Host   Host // nil offline
+	Host   Host // reports connected peers' member keys; nil if the node is offline
 	Signer signer
 	// NameOf returns the user's name for an author.
 	NameOf func(ledger.AuthorID) string

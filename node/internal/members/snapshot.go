@@ -11,10 +11,10 @@ import (
 	"github.com/dockchains/dockchain/node/store"
 )
 
-// keyID is a member's key, for maps.
+// keyID is the public key of a private network's member, as a string so that it can be a map key.
 type keyID string
 
-// member is a key that the founder listed.
+// member is one entry in a private network's member list: a key that the network's founder invited.
 type member struct {
 	ledger.Member        // from the invitation; Removed and Logs come from the removal
 	entry         uint64 // index of the invitation in the founder's log
@@ -31,12 +31,12 @@ type author struct {
 
 // A snapshot is the member list at one moment. It is immutable.
 type snapshot struct {
-	members []*member // in the order of their invitations
+	members []*member // everyone invited to the network, in the order of their invitations
 	byKey   map[keyID]*member
 	keysOf  map[ledger.AuthorID][]keyID // each author's member keys, including unlisted ones
 	names   map[ledger.AuthorID]string
 	authors map[string]ledger.AuthorID
-	size    uint64 // of the founder's log
+	size    uint64 // number of entries in the network founder's log
 	// withdrawals holds the founder's valid revocations of former members' releases, by author. If all revocations for
 	// an author were invalidated, the author maps to an empty slice.
 	withdrawals map[ledger.AuthorID][]withdrawal
@@ -139,7 +139,8 @@ func (s *snapshot) add(led *ledger.Ledger, e *ledger.Entry, m ledger.Member) err
 	return nil
 }
 
-// suffixSize is the length of the ID suffix that distinguishes a member's additional authors.
+// suffixSize is how many characters of an author id are appended to a network member's name, if that member publishes
+// as several authors.
 const suffixSize = 8
 
 // assignNames builds the maps between member names and author ids. A name refers to its member's first author; further
@@ -188,7 +189,7 @@ func (s *snapshot) mayResolveLater(name string) bool {
 
 func (s *snapshot) member(key ed25519.PublicKey) *member { return s.byKey[keyID(key)] }
 
-// equal reports whether two snapshots have the same members and names.
+// equal reports whether s and other list the same members of the private network, under the same names.
 func (s *snapshot) equal(other *snapshot) bool {
 	return maps.Equal(s.names, other.names) && slices.EqualFunc(s.members, other.members, func(a, b *member) bool {
 		return a.Key.Equal(b.Key) && a.Removed == b.Removed

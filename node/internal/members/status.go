@@ -24,11 +24,11 @@ type Network struct {
 	State    string    `json:"state"`
 	Reason   string    `json:"reason,omitempty"`  // why this node is not a member
 	Member   string    `json:"member,omitempty"`  // the name in this node's invitation
-	May      string    `json:"may,omitempty"`     // "invite", "publish" or "read"
+	May      string    `json:"may,omitempty"`     // this node's permission: "invite", "publish" or "read"
 	Until    time.Time `json:"until,omitzero"`    // when this node's membership ends
-	Founder  string    `json:"founder,omitempty"` // author id
+	Founder  string    `json:"founder,omitempty"` // author id of the network's founder
 	Members  int       `json:"members,omitempty"` // number of current members
-	Peers    int       `json:"peers"`             // connected now
+	Peers    int       `json:"peers"`             // number of peers connected now
 	Listens  []string  `json:"listens,omitempty"` // this node's addresses for peers
 	Location string    `json:"location"`          // the network's data directory
 }
@@ -36,10 +36,10 @@ type Network struct {
 // Member is somebody whom the founder invited.
 type Member struct {
 	Name    string    `json:"name"`
-	May     string    `json:"may"`   // "invite", "publish" or "read"
-	State   string    `json:"state"` // "member", "removed" or "expired"
+	May     string    `json:"may"`   // the member's permission: "invite", "publish" or "read"
+	State   string    `json:"state"` // state of the membership: "member", "removed" or "expired"
 	Until   time.Time `json:"until,omitzero"`
-	Entry   uint64    `json:"entry"`         // the invitation in the founder's log
+	Entry   uint64    `json:"entry"`         // index of the member's invitation in the founder's log
 	Me      bool      `json:"me,omitempty"`  // this node has the member's invitation
 	Authors []string  `json:"authors"`       // names of the member's authors, as used in image names
 	Nodes   []string  `json:"nodes"`         // peer ids of the member's nodes, newest first

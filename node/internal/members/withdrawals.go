@@ -10,7 +10,7 @@ import (
 
 type withdrawal struct {
 	ledger.Withdrawal
-	entry uint64 // in the founder's log
+	entry uint64 // index of the revocation in the network founder's log
 }
 
 // addWithdrawal records w, the founder's revocation of a former member's releases in log entry e, unless e was

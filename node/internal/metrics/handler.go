@@ -50,10 +50,10 @@ type Sources struct {
 	StorageFull   func() bool
 	Limits        func() authorlog.LimitStatus
 	Quota         func() quota.Stats
-	NameChecks    func() map[string]uint64 // by result
+	NameChecks    func() map[string]uint64 // counts checks of who owns a claimed name, by result
 	Timestamps    func() map[timestamps.Result]int64
 	Pulls         func() transfers.PullOutcomes
-	Savings       func() map[string]transfers.PullFigures // by registry
+	Savings       func() map[string]transfers.PullFigures // returns the pull statistics for each registry
 	Mirror        func() mirror.UpstreamStats
 	RateLimits    func() []mirror.RateLimit
 	Unreachable   func() []mirror.UnreachableRegistry

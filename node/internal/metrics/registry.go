@@ -15,9 +15,9 @@ func registrySavedTable(read func() int64) prometheus.Collector {
 	)
 }
 
-// GuestStats counts what the node has served to guests.
+// GuestStats counts what the node's public, read-only registry has served.
 type GuestStats struct {
-	Requests map[int]int64 // by HTTP status
+	Requests map[int]int64 // number of requests, by HTTP status
 	Bytes    int64
 }
 

@@ -17,12 +17,14 @@ func newTable[S any](read func() S, metrics ...metric[S]) prometheus.Collector {
 	return newFallibleTable(func() (S, error) { return read(), nil }, metrics...)
 }
 
-// newFallibleTable is like newTable, but an error from read fails the scrape.
+// newFallibleTable returns a collector that calls read once per scrape and derives metrics from the result. An error
+// from read fails the scrape.
 func newFallibleTable[S any](read func() (S, error), metrics ...metric[S]) prometheus.Collector {
 	return table[S]{read: read, metrics: metrics}
 }
 
-// newOptionalTable is like newTable, but collects nothing while read fails.
+// newOptionalTable returns a collector that calls read once per scrape and derives metrics from the result. If read
+// fails, the scrape omits these metrics.
 func newOptionalTable[S any](read func() (S, error), metrics ...metric[S]) prometheus.Collector {
 	return table[S]{read: read, metrics: metrics, optional: true}
 }
@@ -52,7 +54,8 @@ func (t table[S]) Collect(out chan<- prometheus.Metric) {
 	}
 }
 
-// A metric is a row of a table. Its constructors prefix the name with "dockchain_".
+// A metric defines one Prometheus metric, and how to derive its samples from a snapshot of type S. Its constructors
+// prefix the name with "dockchain_".
 type metric[S any] struct {
 	desc    *prometheus.Desc
 	collect func(snapshot S, out chan<- prometheus.Metric)

@@ -42,7 +42,8 @@ type grant struct {
 	direct bool // the blob was pulled itself, or a pulled manifest or index lists it
 }
 
-// NewGrants returns a Grants. It loads the images of a name when they are first needed.
+// NewGrants returns a Grants, which controls access to blobs cached from other registries. It loads a repository's
+// list of pulled images on first use.
 func NewGrants(deps GrantsDeps, log *slog.Logger) *Grants { return &Grants{deps: deps, log: log} }
 
 // Granted returns the descriptor of a blob, if an image that was pulled as name (HOST/REPO) contains it.
@@ -60,10 +61,12 @@ func (g *Grants) isDirect(name string, d digest.Digest) bool {
 	return g.forName(name)[d].direct
 }
 
-// maxGrants limits the number of cached grants. Above it, the cache is cleared and rebuilt from stored manifests.
+// maxGrants limits the cached records of which blob clients may read through which repository. Above it, the cache is
+// cleared and rebuilt from stored manifests.
 const maxGrants = 200_000
 
-// Invalidate clears the cache, so that grants are reloaded from the store.
+// Invalidate clears the cache of which blobs clients may read through each repository, so that it is reloaded from the
+// store.
 func (g *Grants) Invalidate() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -81,7 +84,8 @@ func (g *Grants) add(name string, root image.Descriptor) error {
 	return g.walk(g.forName(name), root, 0)
 }
 
-// forName returns the grants for name, loading them if necessary. The caller holds mu.
+// forName returns the blobs that clients may read through the repository name, loading the list if necessary. The
+// caller holds mu.
 func (g *Grants) forName(name string) map[digest.Digest]grant {
 	if g.names == nil || g.size > maxGrants {
 		g.names, g.size = map[string]map[digest.Digest]grant{}, 0

@@ -69,7 +69,7 @@ func (g *Grants) isOnlyInBlocked(d digest.Digest) bool {
 	return true
 }
 
-// checkBlocked returns an error if BlockOf finds a block.
+// checkBlocked returns an error if the blocklist forbids serving blob d from the repository name (HOST/REPO).
 func (g *Grants) checkBlocked(name string, d digest.Digest) error {
 	if b := g.BlockOf(name, d); b != nil {
 		return b.Refusal(name)

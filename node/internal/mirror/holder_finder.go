@@ -14,7 +14,7 @@ import (
 // HolderFinderDeps are the dependencies of [HolderFinder].
 type HolderFinderDeps struct {
 	Index     *index.Index
-	Net       peers.Network // nil offline
+	Net       peers.Network // the peer-to-peer network; nil if the node is offline
 	Pause     peers.Pause
 	Peers     *peers.Peers
 	Transfers *transfers.Transfers

@@ -21,8 +21,8 @@ const (
 	holderResponseTimeout = 5 * time.Second
 )
 
-// Images returns up to maxImages infohashes of released or shared images with the given manifest or index digests.
-// Among shares, those of trusted authors come first.
+// Images returns the infohashes of up to maxImages published or shared images whose manifest or index digest is in
+// roots. Among images shared from other registries, those of trusted authors come first.
 func (h *HolderFinder) Images(roots ...digest.Digest) (images []metainfo.Infohash) {
 	add := func(infohash string) {
 		if ih, err := metainfo.ParseInfohash(infohash); err == nil && len(images) < maxImages && !slices.Contains(images, ih) {

@@ -52,7 +52,7 @@ func (p *Puller) UpstreamStats() UpstreamStats {
 // from neighbours or the registry.
 type layerDownload struct {
 	puller       *Puller
-	ref          upstream.Ref // includes the blob's digest
+	ref          upstream.Ref // the blob's registry, repository and digest
 	desc         image.Descriptor
 	pull         *transfers.TrackedPull // the pull that started the download; nil if untracked
 	partial      *transfers.PartialBlob
@@ -67,12 +67,12 @@ type layerDownload struct {
 	sourceReason
 }
 
-// neighbourState tracks what neighbours contributed to a layer download.
+// neighbourState tracks what nearby nodes contributed to a layer download.
 type neighbourState struct {
 	want       *Want
 	sources    []peer.ID        // neighbours that sent part of the layer
 	unverified bool             // the partial file has unverified bytes from neighbours
-	slow       *NeighbourReader // a slow neighbour to race against the registry
+	slow       *NeighbourReader // a slow nearby node whose speed is to be compared with the registry's
 }
 
 // sourceReason collects the user-facing explanation of why a download used the sources it did.

@@ -191,7 +191,8 @@ func (l *layerDownload) fill(ctx context.Context, f *os.File, gap swarm.Extent, 
 	}
 }
 
-// attemptCost returns how many tries a failure counts as. Timeouts count extra because they take long.
+// attemptCost returns how much of a download's retry limit the failure err uses up. Timeouts count extra because they
+// take long.
 func attemptCost(err error) int {
 	var late net.Error
 	if errors.Is(err, errRegistryStalled) || errors.As(err, &late) && late.Timeout() {

@@ -12,7 +12,8 @@ import (
 )
 
 const (
-	// slowRate is the rate, in bytes per second, below which a neighbour is raced against the registry.
+	// slowRate is the download rate from a nearby node, in bytes per second, below which this node tests whether the
+	// registry is faster.
 	slowRate = 512 << 10
 	// raceSize is the number of bytes requested to measure the registry's speed. They count towards the download.
 	raceSize = 512 << 10
@@ -24,8 +25,8 @@ const (
 // errNeighbourSlow means that a neighbour is so slow that the registry may be faster.
 var errNeighbourSlow = errors.New("a neighbour is slow")
 
-// isTooSlow reports whether body comes from a slow neighbour and enough bytes are missing to justify trying the
-// registry. If so, it remembers the neighbour for race.
+// isTooSlow reports whether body comes from a slow nearby node and enough bytes are missing to justify trying the
+// registry. If so, it remembers that node, to compare its speed with the registry's later.
 func (l *layerDownload) isTooSlow(body io.Reader, missing int64) bool {
 	part, ok := body.(*NeighbourReader)
 	if !ok || part.Rate() == 0 || part.Rate() >= slowRate || missing < 2*raceSize || l.puller.slowHosts.Active(l.ref.Host, time.Now()) {

@@ -13,14 +13,17 @@ import (
 	"github.com/dockchains/dockchain/node/internal/peers"
 )
 
-// memberProofTimeout limits a site membership handshake with a peer.
+// memberProofTimeout limits the handshake in which this node and a peer prove that they belong to the same site, a
+// group of nodes with a shared secret.
 const memberProofTimeout = 10 * time.Second
 
-// errNotMember means that a peer did not prove that it knows the site's secret.
+// errNotMember means that a peer did not prove that it belongs to this node's site, a group of nodes with a shared
+// secret.
 var errNotMember = errors.New("it is not a member of the site")
 
-// Connected queues a membership handshake with a newly connected peer, if the peer is on the local network, configured
-// by the user, or a former member. Other peers learn nothing about the site.
+// Connected queues a handshake that checks whether the newly connected peer p belongs to this node's site, a group of
+// nodes with a shared secret. It does so only if p is on the local network, was configured by the user, or has passed
+// the check before. Other peers learn nothing about the site.
 func (s *Site) Connected(p peer.ID) {
 	if s.members.site == "" || s.deps.SiteNetwork == nil || !s.mayLearnSiteName(p) && !s.members.isKnown(p) {
 		return
@@ -31,7 +34,8 @@ func (s *Site) Connected(p peer.ID) {
 	}
 }
 
-// Run discovers site members and performs handshakes with them until ctx ends.
+// Run finds and authenticates the other nodes of this node's site, a group of nodes with a shared secret, until ctx
+// ends.
 func (s *Site) Run(ctx context.Context) {
 	if s.members.site == "" || s.deps.SiteNetwork == nil {
 		return
@@ -49,7 +53,8 @@ func (s *Site) Run(ctx context.Context) {
 	}
 }
 
-// handshakeWithRetry performs the membership handshake with a new peer, retrying a few times on errors.
+// handshakeWithRetry checks whether the new peer p knows the same site secret as this node, retrying a few times on
+// errors.
 func (s *Site) handshakeWithRetry(ctx context.Context, p peer.ID) {
 	for pause := time.Second; pause < time.Minute; pause *= 4 {
 		err := s.handshake(ctx, p)
@@ -63,7 +68,7 @@ func (s *Site) handshakeWithRetry(ctx context.Context, p peer.ID) {
 	}
 }
 
-// Disconnected ends the membership of a peer, until it proves it again.
+// Disconnected stops treating p as a node of this site, until p proves again that it knows the site's shared secret.
 func (s *Site) Disconnected(p peer.ID) {
 	if s.deps.SiteNetwork != nil {
 		s.members.remove(p, s.deps.SiteNetwork.Card)
@@ -76,7 +81,8 @@ func (s *Site) mayLearnSiteName(p peer.ID) bool {
 	return s.deps.SiteNetwork.IsNear(p) || s.deps.SiteNetwork.IsNamed(p)
 }
 
-// handshake exchanges proofs of site membership with p, and adds p to the members if its proof is valid.
+// handshake has this node and p prove to each other that they know the site's shared secret. If p's proof is valid, p
+// is recorded as a node of the site.
 func (s *Site) handshake(ctx context.Context, p peer.ID) error {
 	ctx, cancel := context.WithTimeout(ctx, memberProofTimeout)
 	defer cancel()

@@ -13,21 +13,23 @@ import (
 	"github.com/dockchains/dockchain/internal/retry"
 )
 
-// Members find each other through DHT provider records, under a key derived from the site's secret.
+// The nodes of a site, a group with a shared secret, find each other through DHT provider records. The DHT key is
+// derived from the secret.
 const (
-	// minDiscoveryInterval is the initial pause between searches for members. The pause grows to maxDiscoveryInterval,
-	// and is reset when the last member leaves.
+	// minDiscoveryInterval is the initial pause between searches for other nodes of this node's site, a group with a
+	// shared secret. The pause grows to maxDiscoveryInterval, and is reset when the last such node disconnects.
 	minDiscoveryInterval = 2 * time.Second
 	maxDiscoveryInterval = 5 * time.Minute
-	// discoveryTimeout limits one search for members, including the handshakes.
+	// discoveryTimeout limits one search for other nodes of this node's site, a group with a shared secret. It
+	// includes the time to authenticate them.
 	discoveryTimeout = time.Minute
-	// targetMembers is the number of connected members at which discovery stops. In a large site, each node knows a
-	// random subset.
+	// targetMembers is how many nodes of its site (a group with a shared secret) this node connects to before it stops
+	// searching for more. In a large site, each node knows a random subset.
 	targetMembers = 64
 	// maxDiscovered limits the results of one DHT search. maxParallelHandshakes limits concurrent handshakes.
 	maxDiscovered, maxParallelHandshakes = 512, 16
-	// maxRedials is how many disconnected members are redialled per discovery round. After a network partition, one
-	// successful redial reconnects the halves.
+	// maxRedials is how many disconnected nodes of this node's site (a group with a shared secret) are redialled in
+	// each search. After a network partition, one successful redial reconnects the halves.
 	maxRedials    = 8
 	lostMemberTTL = 24 * time.Hour
 	// minPeerBackoff is the first delay before retrying an unreachable peer. The delay doubles up to maxPeerBackoff,
@@ -53,8 +55,8 @@ func (v peerBackoff) next(err error, wasMember bool) peerBackoff {
 	return peerBackoff{v.attempts + 1, time.Now().Add(retry.Jitter(pause, 0.75, 1))}
 }
 
-// runDiscovery searches for site members until ctx ends. It searches most often after startup and after the last
-// member disconnects.
+// runDiscovery searches for other nodes that know this site's shared secret, until ctx ends. It searches most often
+// after startup and after the last such node disconnects.
 func (s *Site) runDiscovery(ctx context.Context) {
 	go func() {
 		if err := s.deps.Net.Provide(ctx, s.members.key.dhtKey[:]); err != nil {
@@ -81,7 +83,9 @@ func (s *Site) runDiscovery(ctx context.Context) {
 	}
 }
 
-// discoverOnce attempts a handshake with lost members and, while there are few members, with peers from the DHT.
+// discoverOnce makes one attempt to connect to other nodes that know this site's shared secret. It redials those that
+// disconnected. While few are connected, it also tries peers found in the DHT. failed records when to retry each peer
+// whose handshake failed.
 func (s *Site) discoverOnce(ctx context.Context, failed *cache.LRU[peer.ID, peerBackoff]) {
 	ctx, cancel := context.WithTimeout(ctx, discoveryTimeout)
 	defer cancel()
@@ -122,7 +126,8 @@ func (s *Site) discoverOnce(ctx context.Context, failed *cache.LRU[peer.ID, peer
 	}
 }
 
-// lostMembers returns up to maxRedials disconnected members, and restores their addresses so that they can be dialled.
+// lostMembers returns up to maxRedials peers that proved knowledge of this site's shared secret and have since
+// disconnected. It restores their addresses so that they can be dialled.
 func (s *Site) lostMembers() (out []peer.ID) {
 	for p, card := range s.members.lostSince(time.Now().Add(-lostMemberTTL)) {
 		if len(out) == maxRedials {

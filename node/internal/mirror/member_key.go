@@ -14,11 +14,12 @@ import (
 // These scrypt parameters make each guess at a site's secret cost tens of milliseconds.
 const scryptN, scryptR, scryptP = 1 << 14, 8, 1
 
-// siteKey holds the keys derived from the site's secret. A membership proof names both peers and connections are
-// authenticated, so no third party can replay it and it needs no nonce.
+// siteKey holds the keys derived from the secret that a group of nodes (a site) shares. Nodes use it to prove to each
+// other that they know the secret. A proof names both peers and connections are authenticated, so no third party can
+// replay it and it needs no nonce.
 type siteKey struct {
-	proofKey [32]byte // HMAC key for membership proofs
-	dhtKey   [32]byte // DHT key under which members announce themselves
+	proofKey [32]byte // HMAC key for proving knowledge of the site's shared secret
+	dhtKey   [32]byte // DHT key under which nodes with the same secret announce themselves
 }
 
 // newSiteKey derives a siteKey from the secret, the site's name and the network's name.
@@ -32,7 +33,8 @@ func newSiteKey(secret []byte, site, network string) (k siteKey, err error) {
 	return k, nil
 }
 
-// dummySiteKey returns a random key, so that nodes without a secret process proofs the same way as members.
+// dummySiteKey returns a random key for a node that has no site secret. That node then processes peers' handshakes the
+// same way as a node that has one.
 func dummySiteKey() (k siteKey, err error) {
 	_, err = rand.Read(k.proofKey[:])
 	return k, err

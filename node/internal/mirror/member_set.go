@@ -11,33 +11,36 @@ import (
 	"github.com/dockchains/dockchain/node/internal/peers"
 )
 
-// memberSet tracks the peers that proved knowledge of the site's secret. Only members are trusted to resolve tags, and
-// they count as neighbours even outside the local network.
+// memberSet tracks the peers that proved that they belong to this node's site, a group of nodes with a shared secret.
+// Only these peers are trusted to resolve tags. They exchange blobs with this node even from outside the local
+// network.
 type memberSet struct {
 	site    string // the site's name; "" if this node has no secret
 	since   time.Time
 	key     siteKey
-	pending chan peer.ID // peers waiting for a handshake
-	// emptied is signalled when the last member disconnects.
+	pending chan peer.ID // peers yet to be asked to prove that they know the site's secret
+	// emptied is signalled when the last peer that knows the site's shared secret disconnects.
 	emptied chan struct{}
 
 	mu        sync.Mutex
-	connected map[peer.ID]bool // currently connected members
-	// known holds the peers that have proved membership since this node started. They are redialled while
-	// disconnected, and get a new handshake when they reconnect.
+	connected map[peer.ID]bool // connected peers that proved that they know the site's secret
+	// known holds the peers that have proved, since this node started, that they know the site's shared secret. They
+	// are redialled while disconnected, and must prove it again when they reconnect.
 	known *cache.LRU[peer.ID, memberHistory]
 	// mismatched holds connected peers that use the same site name with a different secret.
 	mismatched map[peer.ID]bool
 	names      *cache.LRU[peer.ID, string] // the peers' host names
 }
 
-// memberHistory records when a member disconnected, and its last known addresses.
+// memberHistory records when a peer of this node's site (a group with a shared secret) disconnected, and its last
+// known addresses.
 type memberHistory struct {
 	peerRecord []byte
-	left       time.Time // zero while the member is connected
+	left       time.Time // when the peer disconnected; zero while it is connected
 }
 
-// maxKnownPeers limits the size of each of the site's peer tables.
+// maxKnownPeers limits the entries in each table that tracks peers of this node's site, a group of nodes with a shared
+// secret.
 const maxKnownPeers = 4096
 
 // newMemberSet returns an empty set with the key derived from the site's secret.
@@ -105,7 +108,8 @@ func (m *memberSet) count() int {
 	return len(m.connected)
 }
 
-// lostSince returns the peer records of members that disconnected after t. It forgets members that left earlier.
+// lostSince returns the address records of the peers in the set that disconnected after t. It forgets peers that left
+// earlier.
 func (m *memberSet) lostSince(t time.Time) map[peer.ID][]byte {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -140,7 +144,8 @@ func (s *Site) IsMember(p peer.ID) bool {
 	return s.members.connected[p]
 }
 
-// Members returns the connected site members that can currently be queried.
+// Members returns the connected peers that have proved that they know this site's shared secret, and that can
+// currently be queried.
 func (s *Site) Members() (out []peer.ID) {
 	for _, p := range s.neighbours() {
 		if s.IsMember(p) {
@@ -150,8 +155,8 @@ func (s *Site) Members() (out []peer.ID) {
 	return out
 }
 
-// HandleProof verifies a peer's proof of site membership and, if it is valid, responds with this node's proof. A peer
-// without a valid proof learns nothing.
+// HandleProof verifies a peer's proof that it knows this site's shared secret and, if it is valid, responds with this
+// node's proof. A peer without a valid proof learns nothing.
 func (s *Site) HandleProof(_ context.Context, from peer.ID, req []byte) ([]byte, error) {
 	q, err := decodeProofRequest(req)
 	if err != nil {

@@ -29,7 +29,7 @@ func isLocalError(err error) bool {
 type fallbackReader struct {
 	transfers.Content
 	ctx             context.Context
-	openPassthrough func(off int64) *passthroughReader // nil once the reader has switched to pass-through
+	openPassthrough func(off int64) *passthroughReader // opens the blob at the registry; nil once it has been used
 }
 
 // Await waits until something can be read.
@@ -80,13 +80,13 @@ func (k *fallbackReader) Read(b []byte) (int, error) {
 type passthroughReader struct {
 	ctx    context.Context
 	puller *Puller
-	ref    upstream.Ref // includes the blob's digest
+	ref    upstream.Ref // the blob's registry, repository and digest
 	desc   image.Descriptor
 	off    int64
-	pull   *transfers.TrackedPull // nil if the pull is untracked
+	pull   *transfers.TrackedPull // entry in the list of recent pulls; nil if there is none
 
 	body       io.ReadCloser
-	onBodyDone func()        // ends the pull's registry phase
+	onBodyDone func()        // stops timing the pull's download from the registry
 	r          *bufio.Reader // buffers body
 	bodyOffset int64         // blob offset of the next byte in r
 

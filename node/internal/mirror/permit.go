@@ -34,7 +34,8 @@ const (
 	byteProbeTimeout = 2 * time.Second
 	// maxPermitRequests limits how many of the manifests that contain a layer are checked with the registry.
 	maxPermitRequests = 3
-	// maxPermits limits the cached layer access checks, and the permits deleted in one pruning pass.
+	// maxPermits limits the cached results of checking that this node's registry login can read a layer. It also
+	// limits how many stored records of registry access one pruning pass deletes.
 	maxPermits = 10_000
 	// visibilityWait is how long a pull waits to learn whether an image is public.
 	visibilityWait = time.Second
@@ -48,7 +49,7 @@ type permit struct {
 
 // loginVisibility returns the Visibility that decides whether nearby nodes may be asked for blobs of ref, a repository
 // for which this node has a login. Unless the image turns out to be public, the node first confirms its access with
-// the registry and reports that to the members of its site.
+// the registry. It reports that to the other nodes of its site, a group with a shared secret.
 func (p *Puller) loginVisibility(ref upstream.Ref) *Visibility {
 	o := NewVisibility()
 	o.host = hostOf(ref)
@@ -69,15 +70,17 @@ func (p *Puller) loginVisibility(ref upstream.Ref) *Visibility {
 	return o
 }
 
-// needsLogin reports whether this node must confirm its registry access before it asks site members for ref's blobs.
-// That is so if it has both a login for the registry and a site secret.
+// needsLogin reports whether this node must confirm its registry access before it requests ref's blobs from other
+// nodes of its site, a group with a shared secret. That is so if it has both a login for the registry and a site
+// secret.
 func (p *Puller) needsLogin(ref upstream.Ref) bool {
 	u, ok := p.deps.Upstream.(visibilityUpstream)
 	return ok && p.deps.Site.HasSecret() && u.HasLogin(ref)
 }
 
-// presentPermit checks that the registry lets this node read the blob in q, and sends a record of that (a permit) to
-// members, so that they serve the blob. It reports whether it obtained a permit.
+// presentPermit checks that the registry lets this node read the blob in q, and reports whether it does. It sends a
+// record of that access to the peers in members, so that they serve the blob. Those peers belong to this node's site,
+// a group of nodes with a shared secret.
 func (p *Puller) presentPermit(ctx context.Context, ref upstream.Ref, q blobAccess, members []peer.ID) bool {
 	if q.isDocument && !q.upstreamDown {
 		return false // checking access costs as much as downloading the manifest
@@ -165,8 +168,8 @@ func (p *Puller) candidatePermits(ref upstream.Ref, q blobAccess) (all []permit)
 	return all
 }
 
-// permitAge returns the age of a permit. A permit dated in the future counts as expired, because the clock was set
-// back.
+// permitAge returns how long ago the registry granted the access recorded in a. A record dated in the future counts as
+// expired, because the clock was set back.
 func (p *Puller) permitAge(a permit) time.Duration {
 	age := p.deps.Clock.Now().Sub(a.at)
 	if age < -time.Minute {
@@ -186,7 +189,8 @@ func (p *Puller) checkDocumentAccess(ctx context.Context, ref upstream.Ref) erro
 	return err
 }
 
-// checkLayerAccess requests one byte to check that the registry serves a layer. Success is cached per permit.
+// checkLayerAccess requests one byte to check that the registry serves the layer blob to this node. A success is
+// cached for a, the record of access to the layer's manifest.
 func (p *Puller) checkLayerAccess(ctx context.Context, ref upstream.Ref, blob image.Descriptor, a permit) error {
 	key := ref.Name() + "@" + a.root.String() + " " + blob.Digest.String() + " " + a.at.String()
 	if _, known := p.probedLayers.Get(key); known && !p.isWithdrawn(ref, blob.Digest) || blob.Size == 0 {

@@ -112,20 +112,20 @@ const (
 // Sentinel errors. Those with a code cross the direct request protocol: if a handler returns one, wrapped or not, the
 // requester gets a [*RemoteError] that matches it with errors.Is.
 var (
-	ErrNotFound    = errors.New("not found")               // code "not-found"; also: no such DHT record
+	ErrNotFound    = errors.New("not found")               // no such item or DHT record; code "not-found"
 	ErrBusy        = errors.New("peer is busy")            // code "busy": over the peer's limit of concurrent requests
-	ErrBadRequest  = errors.New("bad request")             // code "bad-request"
-	ErrTooLarge    = errors.New("too large")               // code "too-large"; also: over a limit on this side
-	ErrDenied      = errors.New("denied")                  // code "denied"
-	ErrUnknownOp   = errors.New("unknown operation")       // code "unknown-op"
-	ErrInternal    = errors.New("internal error")          // code "internal"
+	ErrBadRequest  = errors.New("bad request")             // the request is invalid; code "bad-request"
+	ErrTooLarge    = errors.New("too large")               // a local or remote size limit is exceeded; code "too-large"
+	ErrDenied      = errors.New("denied")                  // the peer refuses the request; code "denied"
+	ErrUnknownOp   = errors.New("unknown operation")       // the peer has no handler for the request; code "unknown-op"
+	ErrInternal    = errors.New("internal error")          // the peer's handler failed; code "internal"
 	ErrBadFrame    = errors.New("malformed frame")         // the peer does not speak the direct protocol
 	ErrNoPeers     = errors.New("no peers to ask")         // the routing table is empty
-	ErrBlocked     = errors.New("peer is blocked")         // see Host.Block
+	ErrBlocked     = errors.New("peer is blocked")         // the peer was banned with Host.Block
 	ErrBadAddress  = errors.New("bad peer address")        // not a multiaddr that ends in /p2p/ID
 	ErrAddrInUse   = fmt.Errorf("%w", syscall.EADDRINUSE)  // another program listens there
 	ErrBadRecord   = errors.New("bad record")              // key or value of a DHT record out of bounds
-	ErrStale       = errors.New("a newer record is known") // returned by PutValue
+	ErrStale       = errors.New("a newer record is known") // PutValue was given an outdated DHT record
 	ErrRelayBudget = errors.New("the peer is reachable only through a relay, whose limit is used up for now")
 	ErrKeyMode     = errors.New("key file is readable by others")
 	ErrBadKey      = errors.New("key file is damaged")

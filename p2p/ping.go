@@ -13,7 +13,7 @@ import (
 const (
 	pingInterval = time.Minute
 	pingTimeout  = 10 * time.Second
-	maxPings     = 8 // concurrent pings
+	maxPings     = 8 // most peers that are pinged at the same time
 )
 
 // pingPeers measures the latency of connected peers, which libp2p keeps as a

@@ -33,7 +33,7 @@ var errPlainProtocol = errors.New("peer broke the protocol of plain streams")
 // connection to save CPU time. Each direction switches once that connection exists and the receiver trusts the sender.
 type switchingStream struct {
 	stream network.Stream
-	in     *bufio.Reader // buffers stream
+	in     *bufio.Reader // buffered reader of the encrypted stream
 	left   int           // unread bytes of the current data message
 
 	// onOffer is called in a new goroutine when the peer offers an unencrypted TCP connection. It is nil on the side
@@ -46,11 +46,11 @@ type switchingStream struct {
 
 	// mu guards the fields below. It may be acquired while writeMu is held.
 	mu                          sync.Mutex
-	plain                       net.Conn // nil until attach is called
+	plain                       net.Conn // the unencrypted TCP connection; nil until it is established
 	closed                      bool
 	trusts, switchRequested     bool // this end trusts the peer; msgSwitch was sent
-	trusted                     bool // the peer sent msgSwitch
-	readsPlain, writesPlain     bool // which directions have switched
+	trusted                     bool // the peer has asked this end to send unencrypted
+	readsPlain, writesPlain     bool // whether reads and writes use the unencrypted connection
 	readDeadline, writeDeadline time.Time
 }
 
@@ -58,7 +58,7 @@ func newSwitchingStream(s network.Stream) *switchingStream {
 	return &switchingStream{stream: s, in: bufio.NewReader(s)}
 }
 
-// attach sets the plain connection that the stream can switch to.
+// attach gives the stream c, the unencrypted TCP connection that it can switch to.
 func (m *switchingStream) attach(c net.Conn) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -78,7 +78,8 @@ func (m *switchingStream) trust() {
 	m.requestSwitch()
 }
 
-// requestSwitch sends msgSwitch once, when the peer is trusted and a plain connection exists. The caller holds mu.
+// requestSwitch asks the peer to send further data unencrypted. It asks only once, and only if the peer is trusted and
+// the unencrypted TCP connection exists. The caller holds mu.
 func (m *switchingStream) requestSwitch() {
 	if m.trusts && m.plain != nil && !m.switchRequested {
 		m.switchRequested = true
@@ -164,7 +165,8 @@ func (m *switchingStream) handleControl(kind byte, b []byte) error {
 	return nil
 }
 
-// watch handles control messages after reads have switched, until the encrypted stream ends.
+// watch keeps reading control messages from the encrypted stream after incoming data has moved to the unencrypted
+// connection. It returns when the encrypted stream ends.
 func (m *switchingStream) watch() {
 	for m.readControl() == nil {
 	}
@@ -270,7 +272,8 @@ func (m *switchingStream) SetWriteDeadline(t time.Time) error {
 	return m.stream.SetWriteDeadline(t)
 }
 
-// closePlain closes the plain connection, or makes a later attach close it.
+// closePlain closes the stream's unencrypted TCP connection. If there is none yet, one that arrives later is closed
+// immediately.
 func (m *switchingStream) closePlain() error {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -43,11 +43,12 @@ var errWrongPeer = errors.New("the plain connection returned a wrong reply token
 // A plainToken is a single-use secret, shared over the encrypted stream, that authenticates a plain connection.
 type plainToken [16]byte
 
-// A plainOffer tells a LAN peer how to open a plain connection.
+// A plainOffer invites a LAN peer to open an unencrypted TCP connection. It holds the port and the single-use secrets
+// by which both ends recognize each other.
 type plainOffer struct {
 	port       uint16
-	dialToken  plainToken // sent by the dialler
-	replyToken plainToken // sent back by the listener
+	dialToken  plainToken // secret that the dialler sends to identify itself
+	replyToken plainToken // secret that the listener returns to identify itself
 }
 
 func (o plainOffer) encode() []byte {
@@ -111,7 +112,7 @@ func (p *plainTransport) isEligible(c network.Conn) bool {
 	return addr.IsLoopback() || p.lan.Has(addr)
 }
 
-// acceptOffer dials the offered plain connection and attaches it to m.
+// acceptOffer opens the unencrypted TCP connection that a peer offered in o, so that stream m can switch to it.
 func (h *Host) acceptOffer(o plainOffer, m *switchingStream) {
 	c, err := h.dialPlain(m.stream.Conn(), o)
 	if err != nil {

@@ -18,7 +18,7 @@ type portMapper struct {
 	changed *signal              // signals a change of the listening ports
 
 	mu        sync.Mutex
-	extra     ma.Multiaddr // nil: no other port
+	extra     ma.Multiaddr // the additional address to map on the router, or nil
 	notifiees []network.Notifiee
 	listen    network.Network
 }

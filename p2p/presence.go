@@ -16,8 +16,8 @@ import (
 // Changes that happen faster than the callbacks run are coalesced, so the queue holds each peer at most once.
 type presence struct {
 	mu           sync.Mutex
-	current      map[peer.ID]role // connected and identified now
-	notified     map[peer.ID]role // the state last dispatched
+	current      map[peer.ID]role // state of each peer that is connected and identified now
+	notified     map[peer.ID]role // state of each peer as last reported to the callbacks
 	queue        []peer.ID
 	queued       map[peer.ID]bool
 	onConnect    []func(peer.ID)

@@ -21,21 +21,21 @@ import (
 
 // Limits of the relay service, and settings for using other nodes as relays.
 const (
-	circuitBytes    = 32 << 20 // each way, until the circuit is reset
+	circuitBytes    = 32 << 20 // bytes in each direction before a relayed connection is reset
 	circuitTime     = 10 * time.Minute
 	circuitsPerPeer = 64  // concurrent; a whole site may pull the same image
-	maxReservations = 128 // open at once
+	maxReservations = 128 // most peers that may hold a slot at this relay
 	// reservationTTL exceeds typical clock skew, because a peer whose clock is ahead would consider its reservation
 	// expired. A slot is freed as soon as the peer disconnects.
 	reservationTTL     = 3 * time.Hour
-	maxConnectsPerPeer = 32 // within connectWindow
+	maxConnectsPerPeer = 32 // relayed connections that a peer may open per connectWindow
 	maxConnects        = 1024
 	connectWindow      = 10 * time.Minute
 
 	wantRelays          = 2
 	relayCandidates     = 16
 	relayRetry          = time.Minute
-	relaySearchInterval = 5 * time.Second // between two searches for candidates
+	relaySearchInterval = 5 * time.Second // time between searches for peers that can relay
 
 	// punchTimeout limits each hole punching attempt and the direct dial before it.
 	punchTimeout = 5 * time.Second

@@ -11,14 +11,14 @@ import (
 
 const (
 	codeOK       = "ok"
-	maxErrorText = 512 // bytes
+	maxErrorText = 512 // maximum bytes of text in an error response
 )
 
 // RemoteError is an error response from a peer. errors.Is matches the sentinel error of its code.
 type RemoteError struct {
 	Peer peer.ID
 	Code string // "not-found", "busy", "bad-request", "too-large", "denied", "unknown-op" or "internal"
-	Text string // written by the peer; printable ASCII, at most 512 bytes
+	Text string // the peer's error message: printable ASCII, at most 512 bytes
 }
 
 func (e *RemoteError) Error() string {

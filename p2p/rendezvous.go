@@ -32,7 +32,7 @@ const (
 	maxLookupInterval     = time.Hour
 	backoffResetInterval  = 10 * time.Minute // minimum time between backoff resets
 
-	rendezvousInterval   = 15 * time.Minute // mainline DHT forgets after half an hour
+	rendezvousInterval   = 15 * time.Minute // time between announcements; the DHT drops them after 30 minutes
 	rendezvousLeadTime   = 6 * time.Hour
 	rendezvousRetryDelay = time.Minute
 )

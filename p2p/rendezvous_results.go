@@ -23,7 +23,7 @@ type lookupResults struct {
 
 	mu    sync.Mutex
 	sites map[netip.Prefix]bool
-	queue []netip.AddrPort // not taken yet
+	queue []netip.AddrPort // addresses that were found but not yet handed out
 	done  bool
 	more  *signal
 }
@@ -72,7 +72,8 @@ func (f *lookupResults) next(ctx context.Context) (netip.AddrPort, bool) {
 	}
 }
 
-// tryNext is a non-blocking next. If more is not nil, the caller should wait on it and retry.
+// tryNext takes one address from the lookup's results without blocking. If more is not nil, no address is ready yet:
+// wait on that channel and call again.
 func (f *lookupResults) tryNext() (at netip.AddrPort, more <-chan struct{}, ok bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

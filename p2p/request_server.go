@@ -29,7 +29,7 @@ type requestServer struct {
 
 	mu       sync.Mutex
 	ops      map[string]operation
-	inFlight map[peer.ID]int // requests being answered
+	inFlight map[peer.ID]int // number of requests being answered, for each peer
 	total    int
 }
 

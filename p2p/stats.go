@@ -4,7 +4,7 @@ import "sync/atomic"
 
 // Stats holds a host's current gauges and its counters since New.
 type Stats struct {
-	Peers   int // connected now
+	Peers   int // number of connected peers
 	Members int // connected peers that belong to this network
 	Table   int // peers in the DHT routing table now
 	// Listeners is the number of connected peers subscribed to gossip. While it is 0, published messages reach nobody.
@@ -19,11 +19,11 @@ type Stats struct {
 	// Message counts of the evidence topic.
 	EvidencePublished, EvidenceAccepted, EvidenceIgnored, EvidenceRejected uint64
 
-	RequestsServed  uint64 // answered, with a result or an error of the application
+	RequestsServed  uint64 // requests answered with a result or an application error
 	RequestsRefused uint64 // requests rejected because they exceeded a limit
-	RequestsBroken  uint64 // malformed, too slow or cut off
+	RequestsBroken  uint64 // incoming requests that were malformed, too slow or cut off
 	RequestsSent    uint64
-	RequestsFailed  uint64 // sent, and not answered with a result
+	RequestsFailed  uint64 // outgoing requests that returned no result
 
 	StreamsAccepted, StreamsDialled uint64
 	// DeadConns counts connections with raw streams that were closed after a failed ping.
@@ -33,7 +33,7 @@ type Stats struct {
 	// Punched is the number of peers currently connected by NAT hole punching.
 	Punched int
 
-	Announced, AnnounceFailed uint64 // DHT records
+	Announced, AnnounceFailed uint64 // successful and failed announcements of DHT records
 	RecordsRefused            uint64 // DHT records that failed validation
 	StrangersRefused          uint64 // connections refused for lack of membership
 }
@@ -41,7 +41,7 @@ type Stats struct {
 // RoadStats holds the statistics of one transport.
 type RoadStats struct {
 	Peers   int    // peers whose best connection uses this transport
-	In, Out uint64 // bytes of raw streams
+	In, Out uint64 // bytes received and sent on raw (BitTorrent) streams
 }
 
 // transportCounters count the bytes of raw streams.

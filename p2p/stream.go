@@ -144,7 +144,7 @@ type streamConn struct {
 	plain   *plainTransport
 	tracked *trackedConn
 	count   *transportCounters
-	budget  *relayBudget // nil unless the connection is relayed
+	budget  *relayBudget // limits relayed traffic; nil on a direct connection
 	done    func()       // may be nil
 	once    sync.Once
 	closed  context.Context

@@ -47,7 +47,7 @@ type recordConn struct {
 
 	// mu guards out and n.
 	mu  sync.Mutex
-	out *[recordBufferSize]byte // nil unless corked
+	out *[recordBufferSize]byte // TLS records collected for one write; nil while not batching
 	n   int
 
 	// Read state. It needs no lock, because TLS serializes reads.
@@ -56,7 +56,7 @@ type recordConn struct {
 	more       bool // the last read filled the caller's buffer, so expect more
 }
 
-// Write buffers b while the connection is corked, and writes it directly otherwise.
+// Write buffers b while TLS records are being collected for a single write. At other times it writes b directly.
 func (c *recordConn) Write(b []byte) (int, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

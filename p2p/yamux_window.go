@@ -20,7 +20,7 @@ import (
 // halves, the sender then stalls before every update, for a round trip plus queueing delay. So yamux's growth is
 // disabled, and this file grows the window between grants by setting an unexported field.
 const (
-	maxWindow = 16 << 20 // bytes
+	maxWindow = 16 << 20 // largest receive window of a stream, in bytes
 	// A window grows if half of it is read within growRoundTrips round trips. The round-trip time is clamped to
 	// [minRoundTrip, maxRoundTrip], because at a LAN's 0.1 ms no window would grow.
 	growRoundTrips = 4
@@ -67,7 +67,7 @@ func (m muxer) NewConn(nc net.Conn, isServer bool, scope network.PeerScope) (net
 type muxedConn struct {
 	network.MuxedConn
 	session *yamux.Session
-	scope   network.PeerScope // may be nil
+	scope   network.PeerScope // accounts for the memory of receive windows; may be nil
 }
 
 // OpenStream implements network.MuxedConn.

@@ -49,7 +49,7 @@ type history struct {
 	sums      [numEvents]decayingSum
 	delays    decayingSum  // sum of response times in seconds
 	responses decayingSum  // number of responses in delays
-	hours     []hourBucket // event counts of the last 24 hours, oldest first, for reasons
+	hours     []hourBucket // hourly event counts of the last day, oldest first; explain the score
 }
 
 // hourBucket counts the events in one hour, numbered from the Unix epoch.
@@ -58,7 +58,7 @@ type hourBucket struct {
 	counts [numEvents]int64
 }
 
-const hoursKept = 24 // hours kept in history.hours
+const hoursKept = 24 // number of hours for which hourly event counts are kept
 
 func (h *history) record(e Event, n, now int64) {
 	n = min(n, maxSum)

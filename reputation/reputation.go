@@ -67,8 +67,8 @@ type Book struct {
 	cfg Config
 
 	mu       sync.Mutex
-	byKind   map[Kind]map[string]*history // each at most cfg.MaxSubjects
-	dirty    map[Subject]struct{}         // changed or forgotten since the last Changed
+	byKind   map[Kind]map[string]*history // histories by kind and ID; at most cfg.MaxSubjects per kind
+	dirty    map[Subject]struct{}         // peers and authors whose records must be saved or deleted
 	lastTime int64                        // latest clock reading in Unix seconds; keeps now monotonic
 }
 
@@ -132,8 +132,8 @@ func (b *Book) Score(s Subject) float64 {
 type Standing struct {
 	Subject
 	Score   float64       `json:"score"`
-	Latency time.Duration `json:"latency,omitempty"` // average; 0 when never measured
-	Reasons []string      `json:"reasons"`           // worst first; empty when nothing is known
+	Latency time.Duration `json:"latency,omitempty"` // average response time; 0 if never measured
+	Reasons []string      `json:"reasons"`           // explanations of the score, worst first; empty if nothing is known
 	LastDay int64         `json:"last_day"`          // bytes that passed verification in the last day
 }
 

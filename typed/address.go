@@ -279,7 +279,8 @@ func URLs(s string) (all []string) {
 	return all
 }
 
-// Folder is like [URL], but adds a trailing slash unless the URL has a query or fragment.
+// Folder cleans up a user-entered URL of a directory, as [URL] does. It adds a trailing slash unless the URL has a
+// query or fragment.
 func Folder(s string) (string, error) {
 	u, err := URL(s)
 	if err == nil && !strings.HasSuffix(u, "/") && !strings.ContainsAny(u, "?#") {

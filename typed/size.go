@@ -110,7 +110,8 @@ func parseNumber(s string, measured bool) (n float64, why string) {
 	return n, ""
 }
 
-// Size is like [Amount], but requires a whole number. "none" and "off" mean 0.
+// Size parses a byte size or count with an optional unit, such as "5 MB"; see [Amount]. The result must be a whole
+// number. "none" and "off" mean 0.
 func Size(s string) (int64, error) {
 	if isNone(s) {
 		return 0, nil
@@ -130,7 +131,7 @@ func isNone(s string) bool {
 	return false
 }
 
-// Limit is like [Size], but also accepts words such as "unlimited", which yield 0.
+// Limit parses a size limit such as "5 MB"; see [Size]. Words such as "unlimited" yield 0.
 func Limit(s string) (int64, error) {
 	switch strings.ToLower(Word(s)) {
 	case "unlimited", "no limit", "infinity", "infinite", "inf", "∞":

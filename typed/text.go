@@ -30,7 +30,8 @@ func ReadFile(name string, limit int64) ([]byte, error) {
 	return text, nil
 }
 
-// Read is like [ReadFile], but reads from r.
+// Read reads text from r and normalizes its encoding and white space with [Saved]. It fails if r has more than limit
+// bytes.
 func Read(r io.Reader, limit int64) ([]byte, error) {
 	b, err := ReadRaw(r, limit)
 	if err != nil {
@@ -74,7 +75,8 @@ func isBlank(r rune) bool {
 // UTF-8 is tolerated only in # comments, which no program interprets.
 func Decode(b []byte) (string, error) { return decode(b, commentStart) }
 
-// Document is like [Decode], but does not treat # as a comment. Use it for formats such as Markdown.
+// Document converts UTF-8 or UTF-16 text to UTF-8 with \n line endings. Unlike [Decode], it rejects invalid UTF-8 even
+// after a #. Use it for formats such as Markdown, where # starts no comment.
 func Document(b []byte) (string, error) {
 	return decode(b, func(line string) int { return len(line) })
 }

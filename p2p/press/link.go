@@ -29,7 +29,7 @@ type Link struct {
 	blocks        int       // blocks in the current sample
 	sent          int64     // bytes on the wire
 	compressTime  time.Duration
-	compressedRun int // blocks to compress before the next probe
+	compressedRun int // blocks to compress before the link's speed is measured again
 }
 
 // Wrote records a sent block and, after enough blocks, decides again whether the link is too fast for compression

@@ -88,7 +88,7 @@ func (t *announceQueue) remove(ih Infohash) {
 	t.notify()
 }
 
-// prefer sets whether a torrent is scarce and so has priority.
+// prefer records whether too few nodes have the torrent. Such scarce torrents are announced before well-seeded ones.
 func (t *announceQueue) prefer(ih Infohash, scarce bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -42,7 +42,7 @@ type batchHasher struct {
 // A hashJob is a piece that arrived as a single block and waits to be verified.
 type hashJob struct {
 	metainfo.Whole
-	buf    *[]byte       // backs Data; from pieceBuffers
+	buf    *[]byte       // pooled buffer that holds the piece's data
 	urgent func() bool   // reports whether a reader is waiting for the piece
 	hashed chan struct{} // closed when the result is set
 }

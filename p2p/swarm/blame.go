@@ -22,21 +22,21 @@ type blame struct {
 	isolate    func(on bool)                // turns downloading from one peer at a time on or off
 
 	mu            sync.Mutex
-	contributions map[int][]contribution // by piece: chunks of the attempt under way
+	contributions map[int][]contribution // who sent which chunks in the current attempt, by piece index
 	reused        map[int]int64          // by piece: bytes reused from local data
-	evidence      map[int][]suspectChunk // by piece: chunks of failed attempts
-	banned        map[string]bool        // by banKey
+	evidence      map[int][]suspectChunk // hashes and senders of the chunks of corrupt pieces, by piece index
+	banned        map[string]bool        // set of banned peers, by peer ID or network address
 	credit        map[string]int64
 	pieceLen      int64
 	size          int64        // total size of the torrent
 	complete      map[int]bool // fully received pieces that await verification
-	hasEvidence   bool         // evidence is not empty
+	hasEvidence   bool         // chunk hashes of at least one corrupt piece are stored
 }
 
 // A contribution is a byte range of a piece and the peer that sent it.
 type contribution struct {
 	peer   string
-	conn   tamperable // may be nil
+	conn   tamperable // the connection that delivered the bytes; may be nil
 	off, n int64      // byte range within the piece
 }
 

@@ -27,7 +27,7 @@ type clientConn struct {
 	out      frameScanner
 	throttle requestThrottle
 
-	ih atomic.Pointer[Infohash] // nil before the handshake
+	ih atomic.Pointer[Infohash] // infohash of the connection's torrent; nil before the handshake
 
 	mu            sync.Mutex
 	opaque        bool

@@ -19,10 +19,10 @@ const extShares pp.ExtensionName = "dc_share"
 // whose pieces they divide among themselves.
 type coDownloaders struct {
 	mu      sync.Mutex
-	share   *superseed.Share // nil before begin and after end
+	share   *superseed.Share // divides pieces among downloaders; nil unless downloading
 	ended   bool
 	others  map[*torrent.PeerConn]*coDownloader
-	byID    map[string]*coDownloader // by BitTorrent peer ID
+	byID    map[string]*coDownloader // the other downloading nodes, by BitTorrent peer ID
 	sources map[*clientConn]hiddenSeed
 }
 
@@ -220,7 +220,8 @@ func (c *coDownloaders) closed(in *clientConn) {
 	delete(c.sources, in)
 }
 
-// withShare calls f under the lock, unless c.share is nil.
+// withShare calls f, under the lock, with the scheduler that divides pieces among the downloaders. It does nothing
+// before the download starts or after it ends.
 func (c *coDownloaders) withShare(f func(s *superseed.Share, now time.Time)) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -8,7 +8,7 @@ import (
 // A connTable indexes open connections by remote endpoint.
 type connTable[K comparable, C any] struct {
 	mu    sync.Mutex
-	byKey map[K][]*C // oldest first
+	byKey map[K][]*C // open connections to each endpoint, oldest first
 }
 
 func (r *connTable[K, C]) add(end K, c *C) {

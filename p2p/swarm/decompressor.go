@@ -20,11 +20,11 @@ type decompressor struct {
 	onCorrupt func()
 
 	skip  uint64       // remaining handshake or message bytes to pass through
-	buf   *[]byte      // backs raw; from blockBuffers
+	buf   *[]byte      // pooled buffer that holds the unprocessed input
 	raw   []byte       // input not yet processed
 	due   blockRequest // the block in the next zstd frame; n is 0 if it is unwanted
 	frame int          // length of the next zstd frame, or 0 if none is pending
-	block *[]byte      // backs out; from blockBuffers
+	block *[]byte      // pooled buffer that holds the unread output
 	out   []byte       // output not yet read
 	err   error
 }

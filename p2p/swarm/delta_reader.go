@@ -28,7 +28,7 @@ type deltaReader struct {
 	part         *deltaBlock
 	fill         []byte // destination for the rest of the incoming range
 	out          []byte // output not yet read
-	buf          []byte // backs out
+	buf          []byte // storage for the output that is not yet read
 	err          error
 	lastNotified time.Time
 }

@@ -48,8 +48,8 @@ func isSafeDHTPacket(b []byte) (ok bool) {
 
 // Limits of dhtPeerStore.
 const (
-	maxAnnounced      = 2000 // torrents
-	maxAnnouncedPeers = 50   // peers per torrent
+	maxAnnounced      = 2000 // most torrents for which peers are stored
+	maxAnnouncedPeers = 50   // most peers stored for one torrent
 	announcementTTL   = 30 * time.Minute
 )
 
@@ -58,7 +58,7 @@ const (
 type dhtPeerStore struct {
 	mu        sync.Mutex
 	byHash    map[metainfo.Hash]map[string]announcement
-	lastPrune time.Time // last call of expire
+	lastPrune time.Time // when expired announcements were last removed
 }
 
 type announcement struct {

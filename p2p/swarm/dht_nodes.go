@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	maxSavedNodes = 100 // nodes of mainline DHT
+	maxSavedNodes = 100 // most mainline DHT nodes saved for the next start
 	// maxNodesFile limits the bytes read from the nodes file. It fits maxSavedNodes and a long router list.
 	maxNodesFile      = 64 << 10
 	saveNodesInterval = 15 * time.Minute
@@ -33,7 +33,7 @@ const (
 //
 // If the configured routers have changed, the saved nodes are ignored, because they may belong to another DHT.
 type mainlineBootstrap struct {
-	file    string // empty disables saving
+	file    string // path of the file of saved DHT nodes; "" disables saving
 	routers []string
 	nodes   []netip.AddrPort
 	opened  time.Time

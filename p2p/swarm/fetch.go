@@ -42,8 +42,8 @@ type fetch struct {
 	wake           chan struct{}
 
 	mu            sync.Mutex
-	meta          *metadata       // nil once the info dict is known
-	partial       *partialStorage // nil until the info dict is known
+	meta          *metadata       // tracks the download of the info dict; nil once that is known
+	partial       *partialStorage // the file being downloaded; nil until the info dict is known
 	arrived       int64           // bytes received
 	lastVerified  time.Time       // time of the last verified piece; initially the start
 	lastProgress  time.Time       // when Job.LeastRate was last met; zero if never

@@ -308,7 +308,7 @@ func (f *fetch) peerHasMissing(pc *torrent.PeerConn) bool {
 
 // A rateMeter keeps a moving average of the download rate.
 type rateMeter struct {
-	rate  float64 // bytes a second
+	rate  float64 // average download rate in bytes per second
 	at    time.Time
 	bytes int64
 }

@@ -49,14 +49,14 @@ type flow struct {
 	peak        int64     // maximum of outstanding+throttled since the last refill
 	lastActive  time.Time // last data received, or first request after idling
 	failed      bool      // a request was rejected or had to be reassigned
-	reported    bool      // takeUnresponsive has returned true
+	reported    bool      // the peer was already reported as unresponsive
 
 	minDelay   time.Duration // recent minimum of the time from request to first byte
 	minDelayAt time.Time     // when minDelay was measured
 	windowSize int64         // request window in bytes
 	meter      rateMeter     // download rate
 	bytes      int64
-	counted    int64 // value of bytes at the last takeNewBytes
+	counted    int64 // received bytes already reported as download progress
 }
 
 // A pendingRequest is the time and size of an unanswered request.

@@ -33,7 +33,7 @@ var (
 // ContentError reports a digest mismatch and the peers that sent the content. It matches ErrWrongContent.
 type ContentError struct {
 	Want, Got digest.Digest
-	From      map[string]int64 // bytes by peer
+	From      map[string]int64 // number of bytes that each peer sent
 }
 
 func (e *ContentError) Error() string {
@@ -71,7 +71,7 @@ type Job struct {
 	// provided that only valid data was written since.
 	Verified []Extent
 
-	// Peers are ids for Config.Dial, best first.
+	// Peers lists the IDs of the dockchain peers to download from, best first. They are dialled with Config.Dial.
 	Peers []string
 	// Addrs lists standard BitTorrent clients to download from, as host:port. If it is not empty, the fetch requests
 	// 16 KiB blocks, as those clients require.
@@ -111,9 +111,9 @@ type Job struct {
 // Progress is a snapshot of a running fetch.
 type Progress struct {
 	Done  int64   // bytes that verified, those found on disk included
-	Total int64   // bytes; 0 while not known
+	Total int64   // size of the torrent in bytes; 0 while unknown
 	Rate  float64 // recent download rate in bytes per second
-	Peers int     // connected now
+	Peers int     // number of connected peers
 	// Moved is when the download last met Job.LeastRate, or zero if it has not.
 	Moved time.Time
 }

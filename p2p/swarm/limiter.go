@@ -147,7 +147,8 @@ type meteredConn struct {
 	once   sync.Once
 }
 
-// meter wraps c in a meteredConn. ours is true for dockchain peers.
+// meter wraps c so that its traffic is counted and rate-limited. ours is true if the peer is a dockchain node and not
+// a standard BitTorrent client.
 func (s *Swarm) meter(c net.Conn, ours bool) net.Conn {
 	l := s.limiter
 	m := &meteredConn{Conn: c, l: l, class: s.classOf(c, ours), closed: make(chan struct{})}

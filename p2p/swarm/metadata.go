@@ -10,14 +10,14 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-const metadataPiece = 16 << 10 // BEP 9
+const metadataPiece = 16 << 10 // bytes per part in which an info dict is transferred (BEP 9)
 
 // infoIdleTimeout is how long the download of an info dict may stall before peers are tried one at a time.
 // Config.Stall applies if it is shorter.
 const infoIdleTimeout = 3 * time.Second
 
-// clientInfoIdleTimeout replaces infoIdleTimeout for standard clients, because Transmission batches responses for up
-// to ten seconds.
+// clientInfoIdleTimeout is how long the download of an info dict from standard BitTorrent clients may stall. It is
+// long because Transmission batches responses for up to ten seconds.
 const clientInfoIdleTimeout = 12 * time.Second
 
 // A metadata mirrors the library's download of an info dict, to know who sent each part. The library blames the last
@@ -28,10 +28,10 @@ const clientInfoIdleTimeout = 12 * time.Second
 // is corrupt, peers are tried one at a time with any length, which shows whether the peer or the job is wrong.
 type metadata struct {
 	ih           Infohash
-	want         int64           // length derived from the job, or 0 if unknown
-	size         int64           // length in use, or 0 before the first claim
+	want         int64           // expected length of the info dict, or 0 if unknown
+	size         int64           // length of the info dict being fetched; 0 until a peer states it
 	isolating    bool            // peers are tried one at a time
-	claimants    map[string]bool // whether each peer's claim matched size
+	claimants    map[string]bool // for each peer, whether it advertised the length in size
 	parts        map[int]metadataPart
 	lastProgress time.Time // arrival of the last new part
 }

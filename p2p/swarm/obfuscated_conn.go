@@ -41,9 +41,9 @@ type fallbackConn struct {
 	dial func() (net.Conn, error)
 
 	mu            sync.Mutex
-	written       *sync.Cond // signalled when handshake grows or on close
+	written       *sync.Cond // signalled when handshake bytes are written, and on close
 	c             net.Conn
-	handshake     []byte // saved for the redial; nil after the first response
+	handshake     []byte // handshake bytes to resend on a redial; nil once the peer responds
 	closed        bool
 	readDeadline  time.Time
 	writeDeadline time.Time

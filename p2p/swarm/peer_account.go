@@ -29,13 +29,13 @@ func creditRatio(delay time.Duration) float64 {
 
 // A peerAccount limits a peer's unverified data in proportion to the valid data that it has sent.
 type peerAccount struct {
-	hasher *batchHasher // flushed when requests wait for verification; may be nil
+	hasher *batchHasher // verifies pieces; flushed when requests wait for it; may be nil
 
 	mu         sync.Mutex
-	verified   int64       // bytes that verified
+	verified   int64       // bytes from the peer that passed the hash check
 	unverified int64       // bytes requested or awaiting verification
 	waiting    []requester // connections with held-back requests
-	flows      []*flow     // one per open connection
+	flows      []*flow     // pending requests and latency of each open connection
 }
 
 // available returns how many more bytes may be requested from the peer. piece is the piece length. share is the

@@ -27,7 +27,8 @@ const (
 
 	minRedialDelay = time.Second
 	maxRedialDelay = 30 * time.Second
-	// maxDiscoveredRedialDelay replaces maxRedialDelay for discovered peers that have never connected.
+	// maxDiscoveredRedialDelay is the longest wait before redialling a peer that was discovered, for example through a
+	// tracker, but has never connected.
 	maxDiscoveredRedialDelay = 2 * time.Minute
 	// While peers are tried one at a time, a silent peer is replaced after isolationTimeout (at most Config.Stall, and
 	// doubled on each retry), and any peer after maxIsolationTimeout.
@@ -40,7 +41,7 @@ type peerSet struct {
 	f *fetch
 
 	mu         sync.Mutex
-	peers      []*peerState // best first
+	peers      []*peerState // all known peers, the most preferred first
 	byName     map[string]*peerState
 	isolating  bool // use one peer at a time, to find who sends corrupt data
 	switched   time.Time
@@ -50,7 +51,7 @@ type peerSet struct {
 // A peerState is what a fetch knows about one peer.
 type peerState struct {
 	name             string
-	addr             torrent.PeerRemoteAddr // nil for inbound peers
+	addr             torrent.PeerRemoteAddr // address to dial; nil if the peer dialled this node
 	isNode           bool
 	discovered       bool // named by a tracker or the DHT, and never connected
 	conns            map[*torrent.PeerConn]bool
@@ -63,7 +64,7 @@ type peerState struct {
 	failedIsolations int           // times tried as the only peer without result
 	pexCount         int           // peer exchange messages received
 	reqq             int           // a standard client's request limit (BEP 10)
-	slowTimeout      time.Duration // this peer's increased slowPeerTimeout
+	slowTimeout      time.Duration // how long requests may go unanswered; doubled after each timeout
 }
 
 func newPeerSet(f *fetch) *peerSet {
@@ -79,7 +80,7 @@ func newPeerSet(f *fetch) *peerSet {
 	return c
 }
 
-// add registers a peer to dial.
+// add registers a peer to dial at addr. ours is true for a dockchain node and false for a standard BitTorrent client.
 func (c *peerSet) add(name string, addr torrent.PeerRemoteAddr, ours bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

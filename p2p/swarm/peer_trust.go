@@ -74,8 +74,8 @@ type peerTrust struct {
 
 	mu         sync.Mutex
 	proven     *cache.LRU[string, struct{}]  // peers that sent valid data
-	accounts   map[string]*peerAccount       // by peer
-	banned     *cache.LRU[string, time.Time] // expiry; read with Peek, so that the oldest ban is evicted first
+	accounts   map[string]*peerAccount       // verified and unverified byte counts of each peer
+	banned     *cache.LRU[string, time.Time] // when each ban ends; use Peek, so that the oldest is evicted first
 	probations map[string]*probation
 }
 

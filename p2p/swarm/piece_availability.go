@@ -16,9 +16,9 @@ const maxPieces = MaxInfo / 20
 // availability records which pieces at least one peer has.
 type availability struct {
 	mu    sync.Mutex
-	had   []bool // by piece; grows on demand
+	had   []bool // had[i] is true if some peer has piece i; extended as needed
 	all   bool   // treat all pieces as available
-	begun bool   // begin was called
+	begun bool   // the download has started, so pieces can be requested
 }
 
 // add marks a piece as available and reports whether the caller should now mark it as wanted.

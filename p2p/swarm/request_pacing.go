@@ -19,7 +19,7 @@ const maxThrottledBytes = 4 << 20
 // peakRequests locates the unexported field of that name in torrent.PeerConn.
 type peakRequests struct {
 	offset uintptr
-	known  bool // the field exists
+	known  bool // this version of the torrent library has the field
 }
 
 func findPeakRequests() peakRequests {

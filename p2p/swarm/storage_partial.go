@@ -28,10 +28,10 @@ const (
 // pieces are valid, and tracks their senders and the verified prefix.
 type partialStorage struct {
 	f      *os.File
-	writer *writeBehind // writes to f
+	writer *writeBehind // writes blocks to the file in the background
 	layout *metainfo.Layout
 	blame  *blame
-	gaps   *gaps // nil unless this is a delta download
+	gaps   *gaps // missing ranges of a file prefilled with local data; otherwise nil
 	// onVerified is called for each verified piece, with the total of verified bytes.
 	onVerified func(piece int, done int64)
 	// onWritten is called after each write to a piece.
@@ -43,13 +43,13 @@ type partialStorage struct {
 	bytes       int64                 // verified bytes
 	resumed     int64                 // verified bytes that were already on disk
 	prefix      int                   // pieces verified from the start without a gap
-	readAhead   []bool                // pieces asked for before others; nil until there are some
+	readAhead   []bool                // whether each piece has priority for a reader; nil if none has
 	webClaimed  map[int]bool          // pieces that a web seed is asked for
 	hashJobs    map[int]*hashJob      // single-block pieces whose result the library has not read yet
-	buffers     map[int]*[]byte       // buffers taken by swapBuffer, until written
-	hashWaiters map[int]chan struct{} // by piece; closed when the piece has been hashed
-	advanced    chan struct{}         // closed when prefix grows, then replaced
-	complete    chan struct{}         // closed when left is 0
+	buffers     map[int]*[]byte       // data of complete pieces that await writing, by piece index
+	hashWaiters map[int]chan struct{} // for each awaited piece, a channel closed once it is hashed
+	advanced    chan struct{}         // closed and replaced when the verified start of the file grows
+	complete    chan struct{}         // closed when all pieces are verified
 	digest      digest.Digest         // a layer's digest, once its last piece is hashed
 }
 
@@ -263,7 +263,7 @@ func (p *partialStorage) hashDone(piece int) <-chan struct{} {
 	return p.hashWaiters[piece]
 }
 
-// notifyHashed closes the piece's hashDone channel. The caller holds mu.
+// notifyHashed wakes the goroutines that wait for the piece to be hashed. The caller holds mu.
 func (p *partialStorage) notifyHashed(piece int) {
 	if c := p.hashWaiters[piece]; c != nil {
 		delete(p.hashWaiters, piece)

@@ -29,7 +29,7 @@ type seedStorage struct {
 
 	mu       sync.Mutex
 	lost     map[int]bool // pieces that turned out to be wrong or not readable
-	verified []bool       // by piece; nil for a layer
+	verified []bool       // whether each piece passed its hash check; nil for a layer
 }
 
 func newSeedStorage(l *metainfo.Layout, files []Source, log *slog.Logger) *seedStorage {

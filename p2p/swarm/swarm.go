@@ -33,11 +33,11 @@ type Swarm struct {
 	log         *slog.Logger
 	cl          *torrent.Client
 	listener    *chanListener
-	tcp         net.Listener // nil when off
-	mainline    *mainline    // nil when off
-	dht         *mainline    // same as mainline if Config.DHT is set, else nil
-	lsd         *lsd         // nil when off
-	announcers  []*announcer // one per tracker
+	tcp         net.Listener // accepts standard BitTorrent clients; nil if disabled
+	mainline    *mainline    // node in BitTorrent's mainline DHT; nil if disabled
+	dht         *mainline    // DHT node that announces torrents; nil unless Config.DHT is set
+	lsd         *lsd         // finds BitTorrent peers on the LAN (BEP 14); nil if disabled
+	announcers  []*announcer // each announces the seeded torrents to one tracker
 	gate        *connGate
 	lan         lan.Neighbours
 	limiter     *limiter
@@ -51,7 +51,7 @@ type Swarm struct {
 	// pexQueue holds new connections that await their first peer exchange message.
 	pexQueue chan *torrent.PeerConn
 	paused   atomic.Bool
-	web      *http.Client // for URLs from magnet links
+	web      *http.Client // HTTP client for untrusted URLs from magnet links
 	links    *linkTransport
 
 	unreachable, bans, refused atomic.Int64
@@ -59,7 +59,7 @@ type Swarm struct {
 	savedUp, savedDown         atomic.Int64 // bytes saved by compression
 	reusedBytes                atomic.Int64 // local bytes that delta downloads fed to the library
 
-	ctx  context.Context // ends with Close
+	ctx  context.Context // cancelled when the swarm is closed
 	stop context.CancelFunc
 
 	// mu guards open, seeds and closed. It is acquired before the client's lock, so client callbacks must not take it.
@@ -83,7 +83,7 @@ type seed struct {
 // A loadedTorrent is a torrent loaded in the client.
 type loadedTorrent struct {
 	t               *torrent.Torrent
-	storage         *seedStorage // nil if the torrent was loaded by Fetch
+	storage         *seedStorage // reads the seeded files; nil if Fetch loaded the torrent
 	lastUsed        time.Time    // time of the last request or peer activity
 	fetching        bool
 	unseeded        bool // Unseed was called during the fetch

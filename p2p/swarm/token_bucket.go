@@ -33,7 +33,7 @@ const (
 // A tokenBucket is a rate limiter with a FIFO queue. Each connection waits for one quantum at a time, so all get equal
 // shares. The zero value is unlimited and costs one atomic load per call.
 type tokenBucket struct {
-	rate atomic.Int64 // bytes a second; 0: no limit
+	rate atomic.Int64 // rate limit in bytes per second; 0 means unlimited
 
 	mu     sync.Mutex
 	tokens float64 // available bytes; negative means debt
@@ -46,7 +46,7 @@ type tokenBucket struct {
 // A bucketWaiter is a queued request for n tokens.
 type bucketWaiter struct {
 	n       int
-	granted chan struct{} // closed when it is granted
+	granted chan struct{} // closed when the waiter receives its tokens
 }
 
 // quantum returns the most bytes that a caller should take from the bucket at once, or 0 if the bucket is unlimited.

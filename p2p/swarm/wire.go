@@ -48,8 +48,8 @@ type wireConn struct {
 
 	requests     requestQueue
 	wan          bool          // the peer is outside loopback and the LAN
-	compressedID atomic.Uint32 // the peer's ID for extCompressed, or 0 if unsupported
-	link         press.Link    // used only by the serve goroutine
+	compressedID atomic.Uint32 // the peer's message ID for compressed blocks; 0 if unsupported
+	link         press.Link    // measures whether compression pays; serve goroutine only
 	delta        *deltaReader
 	// wmu serializes writes and guards out, haveAll, decided and throttle. It is acquired before superseedGroup.mu.
 	wmu      sync.Mutex
@@ -60,13 +60,13 @@ type wireConn struct {
 
 	// mu guards what follows.
 	mu          sync.Mutex
-	group       *superseedGroup // nil unless the peer is being super-seeded
+	group       *superseedGroup // chooses which pieces to offer the peer; nil unless super-seeding
 	visitor     *superseed.Visitor
 	peerReadPos int    // the piece that the peer's reader waits for, or -1
 	haves       []byte // queued "have" and other short messages
 	closed      bool
 
-	wake chan struct{} // signals new data in haves
+	wake chan struct{} // signals that short messages are queued for writing
 	done chan struct{} // closed by Close
 }
 

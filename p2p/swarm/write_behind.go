@@ -30,10 +30,10 @@ type writeBehind struct {
 
 // A writeOp is a queued write or, if written is set, a barrier for sync.
 type writeOp struct {
-	buf     *[]byte // from pieceBuffers if piece is set, else from blockBuffers
+	buf     *[]byte // pooled buffer; from pieceBuffers if piece is set, else blockBuffers
 	n       int
 	off     int64
-	piece   *hashJob // set if the block is a complete piece
+	piece   *hashJob // the hash job if the block is a complete piece, else nil
 	written chan struct{}
 }
 

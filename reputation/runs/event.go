@@ -7,15 +7,15 @@ import "time"
 // Event is a Docker event as recorded in a machine's journal. It never contains labels, environment or arguments.
 // Strings come from the Engine and are valid UTF-8 of at most 512 bytes.
 type Event struct {
-	At     time.Time `json:"at"`           // on the Engine's clock, UTC, to the nanosecond
+	At     time.Time `json:"at"`           // time of the event on Docker's clock, in UTC, to the nanosecond
 	Kind   Kind      `json:"kind"`         //
-	Action string    `json:"action"`       // "start", "die", "pull" and so on; the Engine may have others
+	Action string    `json:"action"`       // Docker's name for what happened, such as "start", "die" or "pull"
 	ID     string    `json:"id,omitempty"` // id of the container or image
 	// Name is the name of the container, or the reference that was pulled, tagged or pushed.
 	Name       string `json:"name,omitempty"`
 	Image      string `json:"image,omitempty"`      // the reference from which a container was made
-	Config     string `json:"config,omitempty"`     // digest of that image's configuration
-	Digest     string `json:"digest,omitempty"`     // digest of its manifest or index, if the Engine knows it
+	Config     string `json:"config,omitempty"`     // digest of the image's configuration
+	Digest     string `json:"digest,omitempty"`     // digest of the image's manifest or index, if Docker knows it
 	Exit       *int   `json:"exit,omitempty"`       // exit code of a container, if it is known, or of a program in it
 	Class      Class  `json:"class,omitempty"`      // how a container ended
 	Privileged bool   `json:"privileged,omitempty"` // the container runs in privileged mode

@@ -16,8 +16,8 @@ type Voice struct {
 
 const (
 	fullMonth     = 30 // days of use at which a report has full weight
-	endorsedDays  = 15 // clean days that an endorsement is worth
-	badDayWeight  = 3  // weight of a bad day relative to a clean day
+	endorsedDays  = 15 // an endorsement counts as this many days without failures
+	badDayWeight  = 3  // a day with failures weighs as much as this many days without
 	sharedWeight  = 0.5
 	largestWeight = 0.25
 )

@@ -4,7 +4,7 @@ import "fmt"
 
 // Standing is the reputation of an image or author among the people you trust, directly or through a vouch.
 type Standing struct {
-	Score  int `json:"score"`  // 0 to 100
+	Score  int `json:"score"`  // reputation score, from 0 (worst) to 100 (best)
 	People int `json:"people"` // number of people behind the score
 	// Said lists each person's report, highest weight first. It is omitted in listings.
 	Said []Said `json:"said,omitempty"`

@@ -10,9 +10,9 @@ import (
 // A countingProxy is a TCP proxy that counts the bytes it forwards in both directions.
 type countingProxy struct {
 	listener net.Listener
-	target   string // host:port
+	target   string // host:port to which connections are forwarded
 	multi    string // multiaddr of the target
-	port     string // of the target
+	port     string // TCP port to which connections are forwarded
 	bytes    atomic.Int64
 }
 

@@ -17,8 +17,8 @@ type fakeTB struct {
 	ctx context.Context
 
 	mu       sync.Mutex
-	failures []error  // guarded by mu
-	cleanups []func() // guarded by mu
+	failures []error  // failures reported so far; guarded by mu
+	cleanups []func() // functions registered with Cleanup; guarded by mu
 }
 
 // withFakeTB calls run with a fakeTB, runs the registered cleanups, and returns the reported failures.

@@ -22,7 +22,7 @@ import (
 
 const (
 	cosigners  = 5
-	quorum     = 3 // of the cosigners
+	quorum     = 3 // number of witnesses that must cosign a checkpoint
 	cosignRuns = 3
 	cosignEach = 100 // sequential appends in each run
 )

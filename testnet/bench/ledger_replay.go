@@ -26,7 +26,7 @@ const (
 type chain struct {
 	author     ledger.AuthorID
 	leaves     [][]byte
-	checkpoint []byte // covers all leaves
+	checkpoint []byte // signed checkpoint that covers all entries of the log
 	shorter    []byte // checkpoint that covers all but the last leaf
 }
 

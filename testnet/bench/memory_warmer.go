@@ -30,8 +30,9 @@ const (
 // settle flushes pending disk writes and warms the memory for one image. Call it just before starting a timer.
 func (w *memoryWarmer) settle() error { return w.settleFor(0) }
 
-// settleFor is like settle, but warms enough memory for a transfer that writes the given number of bytes. With too
-// little, the host's page faults would account for a third of the CPU time of eight nodes.
+// settleFor prepares a timed transfer that will write the given number of bytes. It flushes pending disk writes and
+// touches enough free memory that the VM's host backs it. Otherwise the host's page faults would account for a third
+// of the CPU time of eight nodes.
 func (w *memoryWarmer) settleFor(written int64) error {
 	syscall.Sync()
 	if err := w.end(); err != nil {

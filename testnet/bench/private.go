@@ -37,7 +37,7 @@ func privateRows() []plannedRow {
 // A networkLab starts the nodes of one benchmark network, which is either open or private.
 type networkLab struct {
 	r     *rig
-	name  string // "open", or "ours" for the private network
+	name  string // label in the results: "open", or "ours" for the private network
 	first *nodeProcess
 	count int
 }

@@ -92,8 +92,8 @@ func (r *rig) startDebianRegistry(ctx context.Context, cacheOf string) (*registr
 	return r.startDebianRegistryAt(ctx, loopback, addr, cacheOf, nethttp.DefaultClient)
 }
 
-// startDebianRegistryAt is like startDebianRegistry, but listens on addr at the given endpoint, and polls with client
-// until the registry is ready.
+// startDebianRegistryAt starts an empty docker-registry on addr, in the network namespace of at, and polls it with
+// client until it is ready. If cacheOf is not empty, the registry is a pull-through cache of that URL.
 func (r *rig) startDebianRegistryAt(ctx context.Context, at endpoint, addr, cacheOf string, client *nethttp.Client) (*registryServer, error) {
 	binary, err := exec.LookPath(debianRegistry)
 	if err != nil {

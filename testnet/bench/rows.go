@@ -18,7 +18,7 @@ type Row struct {
 	Max   float64  `json:"ours_max"`
 	Who   string   `json:"peer_name,omitempty"`
 	Peer  *float64 `json:"peer"`  // null if there is no baseline, or it could not be measured
-	Ratio *float64 `json:"ratio"` // ours / peer
+	Ratio *float64 `json:"ratio"` // dockchain's value divided by the baseline's
 	Aim   string   `json:"aim"`   // the target; "" if there is none
 	Holds *bool    `json:"holds"` // whether the target is met; null without a target
 	Runs  int      `json:"runs"`

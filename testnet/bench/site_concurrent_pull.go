@@ -12,7 +12,7 @@ import (
 
 // A concurrentPullResult holds the measurements of all LAN hosts pulling an uncached image at once.
 type concurrentPullResult struct {
-	seconds   float64 // until the last pull finished
+	seconds   float64 // seconds until the last pull finished
 	copies    float64 // bytes served by the registry, in multiples of the image size
 	manifests int     // manifests served by the registry
 	failed    int     // failed pulls

@@ -30,7 +30,7 @@ type siteLab struct {
 	hosts      []*siteHost
 	extraHosts []*siteHost // hosts added by addNode
 
-	store  *registryServer // the registry behind gate, used directly for setup
+	store  *registryServer // the registry itself; setup uses it to bypass the counting proxy
 	gate   *testnet.Gate
 	server *nethttp.Server
 	host   string // the registry's host in image names

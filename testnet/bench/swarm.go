@@ -18,7 +18,7 @@ const swarmRounds = 3
 type swarmScenario struct {
 	name    string
 	nodes   int
-	size    int64   // bytes
+	size    int64   // size of the image in bytes
 	source  int64   // the seeder's upload limit in bytes per second; 0 is unlimited
 	uplinks []int64 // the nodes' upload limits, assigned round-robin; empty is unlimited
 	// roundTrip is the network round-trip time between any two processes.
@@ -102,7 +102,7 @@ func (h swarmScenario) steady() int {
 
 // A swarmResult holds the measurements of one run of a swarmScenario.
 type swarmResult struct {
-	seconds   float64 // until the last surviving node finished
+	seconds   float64 // seconds until the last surviving node finished
 	first     float64 // seconds until the first node finished
 	sent      int64   // piece bytes sent by the seeder
 	wasted    int64   // bytes that all nodes received and discarded

@@ -22,7 +22,7 @@ var loopback = endpoint{ip: "127.0.0.1"}
 type topology struct {
 	swarmScenario
 	lab       *netns.Lab
-	endpoints []endpoint // the seeder's, then the nodes'; empty means loopback
+	endpoints []endpoint // where the seeder and then each node runs; empty means loopback
 }
 
 // jumbo is the MTU of links with latency, about that of loopback. With smaller packets, the in-process switch would

@@ -17,12 +17,12 @@ type tracker struct {
 	server   *nethttp.Server
 
 	mu    sync.Mutex
-	peers map[netip.AddrPort]trackedPeer // guarded by mu
+	peers map[netip.AddrPort]trackedPeer // clients that have announced, by address; guarded by mu
 }
 
 type trackedPeer struct {
 	gone, whole bool
-	uploaded    int64 // bytes, as reported by the client
+	uploaded    int64 // bytes that the client says it has uploaded
 }
 
 func newTracker() (*tracker, error) {

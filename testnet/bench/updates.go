@@ -125,7 +125,7 @@ type updateLab struct {
 	r       *rig
 	lab     *netns.Lab
 	holder  *nodeProcess
-	place   *netns.Place // network namespace of holder
+	place   *netns.Place // network namespace of the publishing node
 	fetcher []*nodeProcess
 }
 

@@ -21,7 +21,7 @@ type Cutter struct {
 	cuts         atomic.Int64
 
 	mu     sync.Mutex
-	target string // host:port
+	target string // host:port to which connections are forwarded
 }
 
 // NewCutter starts a TCP proxy that closes every connection after it has carried the given number of bytes.

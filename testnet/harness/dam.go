@@ -11,7 +11,7 @@ import (
 // Dam stalls a seeder's file reads after a fixed number of bytes, until Open is called. It counts bytes rather than
 // comparing offsets, because a seeder serves requests one at a time and offers its pieces in random order.
 type Dam struct {
-	remaining atomic.Int64 // bytes
+	remaining atomic.Int64 // bytes that may still be read before reads block
 	open      chan struct{}
 	once      sync.Once
 }

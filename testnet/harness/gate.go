@@ -19,13 +19,13 @@ type Gate struct {
 	mu      sync.Mutex
 	failing http.Handler
 	counted Counted
-	limit   *rate.Limiter // nil means unlimited
+	limit   *rate.Limiter // limits the download rate of blobs; nil means unlimited
 }
 
 // Counted holds the download counters of a [Gate].
 type Counted struct {
 	Manifests int   // successful GET requests for manifests
-	Blobs     int64 // bytes
+	Blobs     int64 // bytes of blobs downloaded
 }
 
 // chunkSize is the buffer and burst size for rate limiting, in bytes.

@@ -28,7 +28,7 @@ type Hostile struct {
 
 	mu       sync.Mutex
 	torrents map[swarm.Infohash]Torrent
-	requests map[string]int // by operation
+	requests map[string]int // number of requests received, by operation name
 }
 
 // Torrent is a torrent's info dict together with the data to serve for it.

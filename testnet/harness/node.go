@@ -175,7 +175,7 @@ func (n *Node) Fetch(target string) exchange.Fetched {
 	return n.FetchTo(target, "")
 }
 
-// FetchTo is like Fetch, and also exports the image to a destination such as "oci:DIR".
+// FetchTo fetches the image target and exports it to a destination such as "oci:DIR". It fails the test on an error.
 func (n *Node) FetchTo(target, export string) exchange.Fetched {
 	n.t.Helper()
 	got, err := n.TryFetch(target, export)
@@ -188,7 +188,8 @@ func (n *Node) FetchTo(target, export string) exchange.Fetched {
 	return got
 }
 
-// TryFetch is like FetchTo, but returns errors instead of failing the test.
+// TryFetch fetches the image target and, unless export is empty, exports it to that destination, such as "oci:DIR". It
+// returns errors instead of failing the test.
 func (n *Node) TryFetch(target, export string) (exchange.Fetched, error) {
 	ctx, cancel := Deadline(n.t)
 	defer cancel()

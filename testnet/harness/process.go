@@ -65,7 +65,8 @@ func Run(t testing.TB, binary, home string, args ...string) *Process {
 	return p
 }
 
-// Launch is like Run, but does not wait for the node to be ready.
+// Launch starts a node process with the data directory home on free loopback ports. It does not wait for the node to
+// be ready.
 func Launch(t testing.TB, binary, home string, args ...string) *Process {
 	t.Helper()
 	return launch(t, nil, binary, home, append([]string{"--peer", "/ip4/127.0.0.1/tcp/0"}, args...))
@@ -80,7 +81,8 @@ func RunWithin(t testing.TB, within []string, binary, home string, args ...strin
 	return p
 }
 
-// LaunchWithin is like RunWithin, but does not wait for the node to be ready.
+// LaunchWithin starts a node process behind the command prefix within, for example to enter a network namespace.
+// Unlike RunWithin, it does not wait for the node to be ready.
 func LaunchWithin(t testing.TB, within []string, binary, home string, args ...string) *Process {
 	t.Helper()
 	return launch(t, within, binary, home, append([]string{"--find-peers=false"}, args...))

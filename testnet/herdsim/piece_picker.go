@@ -9,7 +9,7 @@ import (
 // candidate is a piece that could be requested on a link.
 type candidate struct {
 	piece   int32
-	whole   int32 // 0 if partly downloaded, else 1
+	whole   int32 // sort key: 0 if the piece is partly downloaded, else 1
 	avail   int32
 	missing int32 // chunks neither received nor requested
 }

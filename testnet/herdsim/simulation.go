@@ -75,14 +75,14 @@ type node struct {
 	have   []uint64 // bitset of verified pieces
 	shown  []uint64 // bitset of pieces announced to peers
 	full   []uint64 // bitset of pieces whose chunks are all received or requested
-	avail  []int16  // by piece: number of peers that announced it
+	avail  []int16  // for each piece, the number of peers that announced it
 	perm   []uint16 // random tie-breaker between equally rare pieces
-	got    []uint64 // by piece: bitset of received chunks
-	asked  []uint64 // by piece: bitset of requested chunks
+	got    []uint64 // for each piece, a bitset of the chunks received
+	asked  []uint64 // for each piece, a bitset of the chunks requested
 	bad    map[int32][]int32
 	count  int
-	in     []int32 // download links
-	out    []int32 // upload links
+	in     []int32 // indexes of the links on which the node downloads
+	out    []int32 // indexes of the links on which the node uploads
 	ready  []int32 // round-robin queue of upload links with pending requests
 	busy   bool
 	joined time.Duration

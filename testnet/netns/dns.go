@@ -81,7 +81,8 @@ func (d *DNS) handle(question []byte) ([]byte, error) {
 	return m.Pack()
 }
 
-// WithinResolving is like Within, but also mounts file over /etc/resolv.conf for the command.
+// WithinResolving returns a command prefix that runs a program in p's network namespace, with file mounted over
+// /etc/resolv.conf.
 func (p *Place) WithinResolving(file string) []string {
 	return append(p.Within(), "sh", "-c", `mount --bind "$0" /etc/resolv.conf && exec "$@"`, file)
 }

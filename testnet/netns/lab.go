@@ -32,7 +32,7 @@ const (
 
 // A Lab is an isolated, simulated internet.
 type Lab struct {
-	name string // unique among the labs of this process
+	name string // the lab's name, unique within this process
 	done chan struct{}
 	wg   sync.WaitGroup
 

@@ -20,14 +20,14 @@ type Place struct {
 
 	lab          *Lab
 	outer, inner string // namespaces of the router and the host; equal without NAT
-	lan          *lan   // nil without NAT
+	lan          *lan   // the local network behind the host's router; nil without NAT
 	tun          *os.File
 	up, down     *pipe
 }
 
 // A lan is the local network behind a router: a kernel bridge with a veth pair for each host.
 type lan struct {
-	net    string       // first three octets; the router is .1
+	net    string       // first three octets of the LAN's addresses; the router is .1
 	places atomic.Int32 // number of hosts
 }
 
@@ -120,7 +120,8 @@ func (p *Place) Neighbour() (*Place, error) {
 // Within returns the command prefix that runs a program in p's network namespace.
 func (p *Place) Within() []string { return []string{"ip", "netns", "exec", p.inner} }
 
-// WithinNet is like Within, but does not remount /sys. Container engines need the machine's own /sys.
+// WithinNet returns a command prefix that runs a program in p's network namespace without remounting /sys. Container
+// engines need the machine's own /sys.
 func (p *Place) WithinNet() []string { return []string{"nsenter", "--net=/run/netns/" + p.inner} }
 
 // Command returns a command that runs in p's network namespace.
@@ -146,7 +147,7 @@ func (p *Place) Cut() {
 	p.down.setCut(true)
 }
 
-// Heal undoes Cut.
+// Heal restores p's internet traffic after Cut has blocked it.
 func (p *Place) Heal() {
 	p.up.setCut(false)
 	p.down.setCut(false)

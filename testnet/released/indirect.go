@@ -26,8 +26,9 @@ var existenceOnly = []string{"node/exchange.Exchange.Rooms"}
 // routeKinds lists the kinds of exported declarations whose types can expose an internal type to other modules.
 var routeKinds = []string{"const", "var", "func", "field", "promoted", "method", "valuemethod", "type", "alias"}
 
-// addIndirect records every type that other modules can use but cannot name. Each is recorded under one of the
-// shortest references of the form NAME#N, which means the Nth defined type in the type of NAME.
+// addIndirect records every type that other modules can use but cannot name, such as an internal type that an exported
+// function returns. Each is identified by where it appears: Open#2 is the second named type in the signature of Open.
+// If there are several such references, a shortest one is used.
 func (n *Names) addIndirect() {
 	for found := true; found; {
 		found = false
@@ -48,9 +49,9 @@ func (n *Names) addIndirect() {
 	}
 }
 
-// follow resolves a route of the form NAME#N to the Nth defined type in the type of NAME, or nil. It also registers
-// that type's fields and methods under the route, because an earlier release may have recorded the type under a
-// different route than addIndirect chooses now.
+// follow returns the type that route refers to, or nil. A route identifies a type by position: Open#2 is the second
+// named type in the signature of Open. follow also records the type's fields and methods under this route, because an
+// earlier release may have listed the type under a different route than the current code does.
 func (n *Names) follow(route string) *types.TypeName {
 	if t := n.routes[route]; t != nil {
 		return t
@@ -72,7 +73,8 @@ func (n *Names) follow(route string) *types.TypeName {
 }
 
 // lookup returns the type and details recorded for key, which is a name and its kind, such as "node/api.Status.Peers
-// field". The name may start with NAME#N, the Nth defined type in the type of NAME.
+// field". The name may start with a reference such as Open#2, which means the second named type in the signature of
+// Open.
 func (n *Names) lookup(key string) (promise, bool) {
 	if route := routePattern.FindString(key); route != "" {
 		n.follow(route)

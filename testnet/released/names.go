@@ -22,17 +22,18 @@ const module = "github.com/dockchains/dockchain"
 // defined type in the signature of Open.
 type Names struct {
 	imports types.Importer
-	public  map[*types.TypeName]string // what other modules call a type
+	public  map[*types.TypeName]string // the name under which the API listing shows each type
 	routes  map[string]*types.TypeName // types without a public name, by reference such as Open#2
-	of      map[string]promise         // by name and kind, such as "node/api.Status.Peers field"
+	of      map[string]promise         // the API, keyed by name and kind: "node/api.Status.Peers field"
 	reader  *types.Package             // scope in which recorded type expressions are evaluated
 }
 
-// promise is the part of a line in names.txt that follows the name and its kind.
+// A promise holds what must not change about an exported name after a release: its type, and details such as a
+// constant's value. In the API listing names.txt, it follows the name and its kind.
 type promise struct {
-	typ     types.Type // nil for kinds that need no type
-	more    string     // such as the value of a constant, or the tag of a field
-	implied bool       // follows from other lines, so Text omits it
+	typ     types.Type // type of the exported name; nil if none is recorded
+	more    string     // other details, such as a constant's value or a field's tag
+	implied bool       // left out of the API listing, because other lines imply it
 }
 
 // LoadNames reads the exported names of the module in dir from the compiler's export data.
@@ -187,8 +188,12 @@ var (
 	notName      = regexp.MustCompile(`\W`)
 )
 
-// text formats t for the API listing. An internal type appears as its public alias or, if it has none, as NAME#N: the
-// Nth defined type in the type of NAME.
+// text returns t as it is written in names.txt, the list of this module's exported API, or "" if t is nil. The
+// notation is Go syntax, but avoids the names of internal types, because those may be renamed.
+//
+// An internal type is written as its exported alias, if it has one. Otherwise it is identified by where it appears.
+// For example, given func Open(context.Context) *inner.File, the type inner.File is written Open#2, because it is the
+// second named type in the signature of Open. A type that cannot be written in either way becomes "?".
 func (n *Names) text(t types.Type) string {
 	if t == nil {
 		return ""
@@ -221,9 +226,9 @@ func (n *Names) is(t types.Type, text string) bool {
 	return err == nil && v.IsType() && types.Identical(v.Type, t)
 }
 
-// declare turns a name from the API listing into a Go expression that can be evaluated in the package n.reader, and
-// adds the needed import or type there. The name is either package-qualified or NAME#N, the Nth defined type in the
-// type of NAME.
+// declare turns a type name from the API listing into a Go expression that can be evaluated in the package n.reader,
+// and adds the needed import or type there. The name is either package-qualified or a reference such as Open#2, which
+// means the second named type in the signature of Open.
 func (n *Names) declare(name string) string {
 	scope := n.reader.Scope()
 	if routePattern.MatchString(name) {

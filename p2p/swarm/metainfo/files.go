@@ -25,7 +25,7 @@ type Files struct {
 
 type openFile struct {
 	r io.ReaderAt
-	c io.Closer // nil: nothing to close
+	c io.Closer // closes the file; nil if it needs no closing
 }
 
 // NewFiles returns a Files that opens each file on first use.

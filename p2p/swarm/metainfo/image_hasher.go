@@ -20,7 +20,7 @@ type ImageHasher struct {
 	size  int64
 	piece int64
 
-	trustedInfo atomic.Pointer[[]byte] // the info dict passed to Believe
+	trustedInfo atomic.Pointer[[]byte] // info dict adopted from another node, or nil
 
 	mu     sync.Mutex
 	hashes []byte // concatenated piece hashes; guarded by mu

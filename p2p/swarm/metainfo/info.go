@@ -219,8 +219,8 @@ func validPath(elems []string) bool {
 // A Layout is a parsed info dict: a torrent's files, pieces and hashes.
 type Layout struct {
 	Name        string
-	Size        int64 // of all files, in bytes
-	PieceLength int64 // of each piece but the last, in bytes
+	Size        int64 // total size of all files, in bytes
+	PieceLength int64 // size of each piece but the last, in bytes
 	Files       []Span
 
 	hashes []byte // SHA-1 of each piece, one after the other

@@ -20,9 +20,9 @@ var (
 )
 
 const (
-	maxMagnet      = 16 << 10 // bytes of a link
-	maxMagnetPeers = 64       // limit for each of x.pe and x.dc
-	maxMagnetURLs  = 16       // limit for each of tr and ws; further URLs are ignored
+	maxMagnet      = 16 << 10 // maximum length of a magnet link, in bytes
+	maxMagnetPeers = 64       // most client (x.pe) and most node (x.dc) addresses in a link
+	maxMagnetURLs  = 16       // most trackers and most web seeds used from a link
 )
 
 // A Magnet is a magnet link (BEP 9) with dockchain's extensions:
@@ -74,7 +74,7 @@ func ParseMagnet(s string) (Magnet, error) {
 	return Magnet{}, failed
 }
 
-// readLink parses one link found by findLinks.
+// readLink parses a single magnet link that has already been cut out of the surrounding text.
 func readLink(link string) (Magnet, error) {
 	link = joinLines(link)
 	if hasScheme(link) {
@@ -103,8 +103,8 @@ func badMagnet(format string, args ...any) error {
 
 type magnetParser struct {
 	Magnet
-	found bool   // an xt with urn:btih was seen
-	other string // an xt of another kind
+	found bool   // the link has a BitTorrent v1 infohash (xt=urn:btih:)
+	other string // an xt parameter that is not a BitTorrent v1 infohash
 }
 
 func (p *magnetParser) set(key, value string) error {

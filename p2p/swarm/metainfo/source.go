@@ -33,7 +33,7 @@ func (f Source) Reader() (io.ReaderAt, io.Closer, error) {
 
 // A Span is a file's byte range within a torrent.
 type Span struct {
-	Path   []string // empty for the one file of a layer
+	Path   []string // path inside the torrent; empty for the single file of a layer
 	Offset int64
 	Size   int64
 }

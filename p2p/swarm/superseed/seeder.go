@@ -49,8 +49,8 @@ const TickEvery = 200 * time.Millisecond
 // A Shape is a torrent's piece count and sizes.
 type Shape struct {
 	Pieces      int
-	PieceLength int64 // bytes
-	Size        int64 // bytes, of all pieces
+	PieceLength int64 // size of each piece but the last, in bytes
+	Size        int64 // total size of the torrent, in bytes
 }
 
 func (s Shape) length(piece int) int64 {
@@ -64,10 +64,10 @@ type Seeder struct {
 	// that say so after this seeder sent it to them. assigned counts those that were offered the piece and do not have
 	// it yet.
 	proven, claimed, assigned []int32
-	soleHolder                []*Visitor // by piece: its only holder, or nil if none or several
+	soleHolder                []*Visitor // the only downloader with each piece; nil if none or several
 	cursor                    int        // where the search for the next piece begins
 	visitors                  []*Visitor
-	nextVisitor               int // round-robin start for fillAll
+	nextVisitor               int // rotates which downloader is offered pieces first
 	rate                      rateMeter
 	peakRate                  float64 // recent peak upload rate in bytes per second
 	peakAt                    time.Time

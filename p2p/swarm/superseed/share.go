@@ -37,10 +37,10 @@ type Share struct {
 	me        uint64
 	rangeLen  int // pieces in a row that belong to the same downloader
 	have      bitset
-	claims    []int32 // by piece: number of other downloaders that have it
-	requested []int32 // by piece: number of sources at which it is pending
+	claims    []int32 // for each piece, how many other downloaders have it
+	requested []int32 // for each piece, how many seeders it is requested from
 	mine      bitset
-	stale     bool // mine must be recomputed
+	stale     bool // the pieces assigned to this node must be recomputed
 	cursor    int
 	rng       uint64
 	readPos   int // the local reader's next piece, or -1
@@ -330,8 +330,8 @@ type Source struct {
 	pending   map[int]*inFlightPiece
 	unsent    int64 // bytes of pending pieces not yet received
 	rate      rateMeter
-	received  int64         // bytes in all
-	newBytes  int64         // bytes received since the last fill
+	received  int64         // total bytes received from this seeder
+	newBytes  int64         // bytes received since pieces were last chosen for requests
 	roundTrip time.Duration // minimum time from revealing a piece to its first byte
 	left      bool
 }

@@ -12,16 +12,16 @@ type Visitor struct {
 	has      bitset // pieces that the downloader claims to have
 	revealed bitset // pieces revealed to the downloader
 	pending  map[int]*pendingPiece
-	unsent   int64 // bytes of pending that were not sent yet
-	sent     int64 // bytes
+	unsent   int64 // bytes offered to the downloader but not yet sent
+	sent     int64 // total bytes sent to the downloader
 	served   int   // announced pieces that this seeder sent
 
-	progress        time.Time     // last byte sent or piece announced
+	progress        time.Time     // when the downloader last got data or announced a piece
 	roundTrip       time.Duration // minimum time from revealing a piece to its request
 	stalled         bool          // ignored its revealed pieces for stallTimeout
 	readPos         int           // the piece that the remote reader waits for, or -1
-	waitingSince    time.Time     // when readPos was set
-	revealedAll     bool          // all pieces were revealed after starveTimeout
+	waitingSince    time.Time     // when the downloader began to wait for its next piece
+	revealedAll     bool          // all pieces were offered, as the downloader was receiving nothing
 	left            bool
 	exclusive       int // pieces that only this downloader claims to have
 	exclusiveAtJoin int // value of exclusive when the latest downloader joined

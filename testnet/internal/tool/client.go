@@ -48,7 +48,7 @@ func (c Client) Try(args ...string) (string, error) {
 	return c.Run(ctx, args...)
 }
 
-// Run is like Try, but kills the client when ctx is done.
+// Run runs the program with args and returns its stdout and stderr. It kills the program when ctx is done.
 func (c Client) Run(ctx context.Context, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, c.Path, append(append([]string{}, c.Args...), args...)...)
 	cmd.Env = append(os.Environ(), c.Env...)
@@ -56,7 +56,7 @@ func (c Client) Run(ctx context.Context, args ...string) (string, error) {
 	return string(out), err
 }
 
-// Must is like Try, but fails the test if the client fails.
+// Must runs the program with args and returns its output. It fails the test if the program fails.
 func (c Client) Must(args ...string) string {
 	c.T.Helper()
 	out, err := c.Try(args...)

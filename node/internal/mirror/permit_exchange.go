@@ -18,14 +18,17 @@ import (
 )
 
 const (
-	// MaxPermitResponse is the maximum size of the response to a permit message, in bytes.
+	// MaxPermitResponse is the maximum size, in bytes, of a peer's response to a permit. A permit is a node's claim
+	// that a registry lets it read a private image.
 	MaxPermitResponse = 64
-	// maxPermitDocument is the size of the largest manifest that fits in a permit message, in bytes.
+	// maxPermitDocument is the size, in bytes, of the largest manifest that is sent to peers along with a permit. A
+	// permit is a node's claim that a registry lets it read a private image.
 	maxPermitDocument = 45_000
 	// peerPermitTTL is how long this node honours a site member's permit, its claim that a registry lets it read a
 	// private image. After that the member must send the permit again.
 	peerPermitTTL = 10 * time.Minute
-	// permitResendInterval is the minimum time before the same permit is sent to a member again.
+	// permitResendInterval is the minimum time before the same permit is sent to the same peer again. A permit is a
+	// node's claim that a registry lets it read a private image.
 	permitResendInterval = time.Minute
 	// maxPermitsPerPeer limits the permits (claims of access to a private image) that are remembered for each site
 	// member.
@@ -35,7 +38,7 @@ const (
 // permitMessage tells a site member that the registry lets the sender read an image. Unknown fields are ignored, for
 // compatibility between versions.
 type permitMessage struct {
-	Name     string        `json:"name"`               // HOST/REPO
+	Name     string        `json:"name"`               // the image's repository, as HOST/REPO
 	Digest   digest.Digest `json:"digest"`             // digest of the manifest or index
 	Document []byte        `json:"document,omitempty"` // the manifest or index, if it is small enough
 	Age      int64         `json:"age"`                // milliseconds since the registry granted access
@@ -84,8 +87,8 @@ func blobsIn(b []byte) (all []digest.Digest, err error) {
 	return all, nil
 }
 
-// sendPermit tells members that the registry lets this node read the image in a, and waits for their responses. It
-// skips members that were told recently.
+// sendPermit tells the peers in members that the registry lets this node read the private image in a, and waits for
+// their responses. It skips peers that were told recently.
 func (s *Site) sendPermit(ctx context.Context, a permitMessage, members []peer.ID) {
 	question := peers.Encode(a)
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.AnswerWithin)
@@ -106,7 +109,9 @@ func (s *Site) sendPermit(ctx context.Context, a permitMessage, members []peer.I
 	wg.Wait()
 }
 
-// HandlePermit receives a site member's permit, which lets the member download the blobs of a private image.
+// HandlePermit receives a permit from a node of this node's site. A site is a group of nodes that share a secret. A
+// permit is a node's claim that a registry lets it read a private image. The sender may then download that image's
+// blobs from this node.
 func (s *Site) HandlePermit(_ context.Context, from peer.ID, req []byte) ([]byte, error) {
 	q, ref, named, err := decodePermitMessage(req)
 	if err != nil {
@@ -129,7 +134,8 @@ func (s *Site) HandlePermit(_ context.Context, from peer.ID, req []byte) ([]byte
 	return peers.Encode(struct{}{}), nil
 }
 
-// addPermit records a member's permit, replacing any older permit for the same manifest and registry.
+// addPermit records a, peer p's claim that a registry lets it read a private image. It replaces p's older claim for
+// the same manifest and registry.
 func (b *privateBlobs) addPermit(p peer.ID, a peerPermit) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -144,7 +150,8 @@ func (b *privateBlobs) addPermit(p peer.ID, a peerPermit) {
 	b.peerPermits[p] = append(all, a)
 }
 
-// removePeer forgets the permits exchanged with a disconnected member.
+// removePeer forgets the permits sent to and received from peer p, which has disconnected. A permit is a node's claim
+// that a registry lets it read a private image.
 func (b *privateBlobs) removePeer(p peer.ID) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -27,10 +27,10 @@ type PullerDeps struct {
 	Ledger       *ledger.Ledger
 	Index        *index.Index
 	Clock        clock.Source
-	Net          peers.Network // nil offline
-	Swarm        images.Swarm  // nil offline
+	Net          peers.Network // the peer-to-peer network; nil if the node is offline
+	Swarm        images.Swarm  // transfers images between peers; nil if the node is offline
 	Pause        peers.Pause
-	Upstream     Upstream // nil if other registries are not used
+	Upstream     Upstream // client for third-party registries; nil if they are not used
 	Peers        *peers.Peers
 	Transfers    *transfers.Transfers
 	Catalog      *authorlog.Catalog
@@ -55,7 +55,7 @@ type Puller struct {
 	probes           visibilityProbes
 	upstreamStats    upstreamStats
 	visibilityChecks *transfers.Tasks[*Visibility] // running checks of whether an image is public
-	probedLayers     *cache.LRU[string, struct{}]  // layers that passed checkLayerAccess, per permit
+	probedLayers     *cache.LRU[string, struct{}]  // private layers that the registry let this node read
 }
 
 // NewPuller returns a Puller. Call [Puller.Stop] to end its background downloads.

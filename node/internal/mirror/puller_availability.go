@@ -28,7 +28,7 @@ const (
 	// index by tag, and then a platform's manifest by digest.
 	availabilityTTL    = time.Minute
 	maxAvailableImages = 1000
-	maxProbes          = 6 // concurrent layer probes
+	maxProbes          = 6 // maximum number of layers checked for availability at once
 )
 
 // availabilityCache records the images whose blobs were recently found to be available.
@@ -125,7 +125,7 @@ func (p *Puller) readUpstream(ctx context.Context, name string, d image.Descript
 	return io.ReadAll(c)
 }
 
-// neighboursHave reports whether neighbours may be queried for blob d and one of them has it.
+// neighboursHave reports whether nearby nodes may be asked for blob d of image ref, and one of them has it.
 func (p *Puller) neighboursHave(ctx context.Context, ref upstream.Ref, d image.Descriptor) bool {
 	isDocument := image.IsManifest(d.MediaType) || image.IsIndex(d.MediaType)
 	return p.checkVisibility(ref).mayQueryBlob(ctx, blobAccess{d, isDocument, false}) && p.deps.Site.NeighbourHas(ctx, d.Digest)

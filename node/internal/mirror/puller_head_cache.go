@@ -19,7 +19,7 @@ const (
 // or by the returned digest.
 type headCache struct {
 	mu  sync.Mutex
-	all []headEntry // oldest first
+	all []headEntry // the cached HEAD results, oldest first
 }
 
 type headEntry struct {

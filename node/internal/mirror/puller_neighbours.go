@@ -18,7 +18,8 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// maxCorruptAttempts is how often neighbours may send a corrupt blob before only the registry is used.
+// maxCorruptAttempts is how many times nearby nodes may send a corrupt copy of a blob. After that, the blob is
+// downloaded only from the registry.
 const maxCorruptAttempts = 3
 
 // documentFromNeighbours downloads and verifies the manifest or index d. It returns nil if no neighbour delivers it.
@@ -145,7 +146,8 @@ func (l *layerDownload) recordNeighbour(p peer.ID) error {
 	return l.puller.setUnverified(l.desc.Digest, true)
 }
 
-// clearUnverified clears the unverified mark and the list of senders, after the data was verified or discarded.
+// clearUnverified forgets that the layer contains unverified data from nearby nodes, and which nodes sent it. Call it
+// after the data was verified or discarded.
 func (l *layerDownload) clearUnverified() {
 	if !l.lan.unverified {
 		return

@@ -15,9 +15,9 @@ import (
 
 // PublicImage is a pulled image that its registry serves without a login.
 type PublicImage struct {
-	Repository string // normalized HOST/REPO
-	Name       string // HOST/REPO as it was pulled
-	Tag        string // "" for the entry without a tag
+	Repository string // the image's repository, as normalized HOST/REPO
+	Name       string // the repository (HOST/REPO) as spelled in the pull
+	Tag        string // the image's tag; "" if it is listed without one
 	Root       image.Descriptor
 	Checked    time.Time // when the registry last confirmed the tag
 }

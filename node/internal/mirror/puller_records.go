@@ -14,7 +14,8 @@ import (
 const (
 	ImageKey = "image/"
 
-	// maxImagesPerName bounds the images remembered for each name, the oldest go first.
+	// maxImagesPerName limits the pulled images that are recorded for each repository. The oldest records are deleted
+	// first.
 	maxImagesPerName = 64
 )
 

@@ -17,10 +17,10 @@ import (
 
 // ReferrersRequest is a query for the OCI referrers of a digest, such as signatures, SBOMs and attestations.
 type ReferrersRequest struct {
-	Name         string // AUTHOR/REPO or HOST/REPO
+	Name         string // the repository, as AUTHOR/REPO or HOST/REPO
 	Subject      digest.Digest
-	ArtifactType string // filter; empty matches any type
-	Client       string // User-Agent
+	ArtifactType string // list only referrers of this type; empty matches any type
+	Client       string // the User-Agent header of the requesting client
 	Peek         bool   // only list the referrers; the client is not pulling them yet
 }
 

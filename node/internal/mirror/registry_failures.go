@@ -8,11 +8,11 @@ import (
 
 // failingHosts tracks registries that respond, but only with errors. They fail fast, so every pull still tries them
 // before falling back to a stale tag. Access requires unreachableHosts.mu.
-type failingHosts map[string]*hostFailure // by host
+type failingHosts map[string]*hostFailure // the key is the registry's host
 
 type hostFailure struct {
 	since, last time.Time
-	staleServed int // number of stale tags served
+	staleServed int // pulls answered with a tag's last known digest
 }
 
 // recordFailure notes that a registry answered a pull with an error.

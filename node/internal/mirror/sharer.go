@@ -23,8 +23,8 @@ type SharerDeps struct {
 	Blobs     *blobs.Store
 	Ledger    *ledger.Ledger
 	Clock     clock.Source
-	Net       peers.Network // nil offline
-	Upstream  Upstream      // nil if other registries are not used
+	Net       peers.Network // the peer-to-peer network; nil if the node is offline
+	Upstream  Upstream      // client for third-party registries; nil if they are not used
 	Transfers *transfers.Transfers
 	Catalog   *authorlog.Catalog
 	Signer    *authorlog.Signer
@@ -40,7 +40,7 @@ type SharerDeps struct {
 type Sharer struct {
 	deps      SharerDeps
 	log       *slog.Logger
-	nameLocks transfers.KeyedMutex // by name
+	nameLocks transfers.KeyedMutex // serializes changes to each shared image name
 }
 
 // NewSharer returns a Sharer.

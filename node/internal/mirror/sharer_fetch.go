@@ -28,7 +28,8 @@ import (
 // the authors who share the image.
 const sharedTagTimeout = 8 * time.Second
 
-// maxTagStatements limits the share statements examined for one image.
+// maxTagStatements limits the log entries examined for one image. In each such entry, an author states that they share
+// the image.
 const maxTagStatements = 1000
 
 // An image may be shared in several variants, such as one platform or all. At most maxSharersTried variants are tried.

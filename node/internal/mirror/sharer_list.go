@@ -30,8 +30,8 @@ func (s *Sharer) Shares(context.Context) ([]Shared, error) {
 	return out, nil
 }
 
-// describe builds a Shared from e and its entry in the author's log. It returns errdefs.ErrNotFound if there is no
-// entry.
+// describe returns the user-facing description of shared tag e, built from its stored state and its signed entry in
+// the author's log. It returns errdefs.ErrNotFound if the log has no such entry.
 func (s *Sharer) describe(e shareEntry) (Shared, error) {
 	places, err := s.deps.Store.Shares(e.Current.Infohash, s.deps.Me.ID, 16)
 	if err != nil {

@@ -59,7 +59,7 @@ type shareEntry struct {
 
 func (e shareEntry) key() string { return e.name + " " + e.platform }
 
-// records returns the share records for name, or all records if name is "".
+// records returns the stored state of the shared tag name, or of all tags that this node shares if name is "".
 func (s *Sharer) records(name string) (all []shareEntry, err error) {
 	prefix := ""
 	if name != "" {

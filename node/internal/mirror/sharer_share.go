@@ -20,7 +20,7 @@ import (
 
 // ShareRequest asks to share an image of another registry.
 type ShareRequest struct {
-	Name   string `json:"name"`             // HOST/REPO[:TAG], or a name as in Docker: postgres:17
+	Name   string `json:"name"`             // the image to share: HOST/REPO[:TAG], or a short name such as postgres:17
 	Follow bool   `json:"follow,omitempty"` // also shares later images of the tag
 	// Platform is the only platform to share, as os/arch[/variant]. The default is the node's platform.
 	Platform     string `json:"platform,omitempty"`
@@ -34,7 +34,7 @@ type ShareRequest struct {
 
 // Shared is an image of another registry that this node shares.
 type Shared struct {
-	Name     string    `json:"name"`               // HOST/REPO:TAG
+	Name     string    `json:"name"`               // the shared image's name, as HOST/REPO:TAG
 	Digest   string    `json:"digest"`             // the digest that the tag pointed to
 	Platform string    `json:"platform,omitempty"` // the shared platform; empty for all platforms
 	Since    time.Time `json:"since"`              // the day on which you shared this image
@@ -79,7 +79,8 @@ func (s *Sharer) Share(ctx context.Context, req ShareRequest, report func(transf
 	return s.share(ctx, ref, req, transfers.Reporter(report))
 }
 
-// share implements Share. The caller holds the lock for ref's name.
+// share downloads image ref from its registry, records the tag's digest in the author's log, and seeds the image. The
+// caller holds the lock for ref's name.
 func (s *Sharer) share(ctx context.Context, ref upstream.Ref, req ShareRequest, report func(transfers.Progress)) (Shared, error) {
 	defer s.deps.Blobs.Lease()() // protects downloaded blobs from eviction until they are seeded
 	report(transfers.Progress{Step: "find", Item: ref.String()})

@@ -27,12 +27,12 @@ const (
 	signatureKey = "signed/"
 	// maxSignatureRecords bounds the images whose signatures are remembered.
 	maxSignatureRecords    = 2000
-	maxSignatureRecordSize = 1 << 20 // in bytes; two records fit in a transaction
+	maxSignatureRecordSize = 1 << 20 // bytes of cached signatures per image; two fit in a transaction
 )
 
 // signatureRecord holds an image's signatures, keyed by the manifest that contains them.
 type signatureRecord struct {
-	Checked    time.Time                            `json:"checked"` // zero if the registry's response was incomplete
+	Checked    time.Time                            `json:"checked"` // when the registry was queried; zero if its response was incomplete
 	ByManifest map[digest.Digest][]cosign.Signature `json:"from"`
 	// Public is set if the image needs no login, so that its signatures may be sent to neighbours.
 	Public bool `json:"open,omitempty"`

@@ -23,7 +23,7 @@ type Neighbours interface {
 type SignatureFinderDeps struct {
 	Store     *store.Store
 	Clock     clock.Source
-	Registry  Registry // nil if other registries are not used
+	Registry  Registry // client for third-party registries; nil if they are not used
 	Transfers *transfers.Transfers
 	Site      Neighbours
 }

@@ -57,7 +57,8 @@ func (s *ReleasedSignatures) CosignSignatures(
 	return s.find(ctx, repository, d, true)
 }
 
-// CachedSignatures is CosignSignatures without the network.
+// CachedSignatures returns the unverified cosign signatures of an image that are already stored on this node. It
+// downloads nothing.
 func (s *ReleasedSignatures) CachedSignatures(
 	ctx context.Context, repository string, d digest.Digest,
 ) ([]cosign.Signature, error) {

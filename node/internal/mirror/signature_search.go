@@ -41,7 +41,7 @@ var errSignaturesTooLarge = fmt.Errorf("%w: the signatures of an image have more
 type signatureSearch struct {
 	finder   *SignatureFinder
 	registry Registry
-	ref      upstream.Ref // includes the image's digest
+	ref      upstream.Ref // the repository and digest of the signed image
 	last     signatureRecord
 
 	lastResponse atomic.Int64 // time of the registry's last response, in Unix nanoseconds

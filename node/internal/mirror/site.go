@@ -42,17 +42,19 @@ type SiteDeps struct {
 	Store       *store.Store
 	Blobs       *blobs.Store
 	Ledger      *ledger.Ledger
-	Net         peers.Network // nil offline
-	SiteNetwork SiteNetwork   // nil offline
+	Net         peers.Network // the peer-to-peer network; nil if the node is offline
+	SiteNetwork SiteNetwork   // identifies and reaches nearby nodes; nil if the node is offline
 	Pause       peers.Pause
 	Transfers   *transfers.Transfers
 	Seeder      *images.Seeder
 	Grants      *Grants
-	// LocalStatus describes this node to other members. It may be nil.
+	// LocalStatus returns the status that this node reports to the other nodes of its site. A site is a group of nodes
+	// that share a secret. It may be nil.
 	LocalStatus func(context.Context) MemberStatus
 }
 
-// A Site exchanges blobs with neighbours: nodes on the local network, and members that share the site secret.
+// A Site exchanges cached blobs with this node's neighbours. Neighbours are nodes on the local network, or nodes
+// configured with the same site secret.
 type Site struct {
 	deps SiteDeps
 	cfg  Config
@@ -116,7 +118,8 @@ func (s *Site) neighbours() (out []peer.ID) {
 	return out
 }
 
-// HasNeighbours reports whether any neighbour can currently be queried.
+// HasNeighbours reports whether any neighbour can currently be asked for blobs. Neighbours are nodes on the local
+// network, or nodes configured with the same site secret.
 func (s *Site) HasNeighbours() bool { return len(s.neighbours()) > 0 }
 
 // maxNeighboursQueried bounds the neighbours asked for one blob.

@@ -7,7 +7,8 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 )
 
-// Broadcast sends a request to all neighbours and returns the responses that arrive in time.
+// Broadcast sends the request question, of type op, to all neighbours and returns the responses that arrive in time.
+// Neighbours are nodes on the local network, or nodes configured with the same site secret.
 func (s *Site) Broadcast(ctx context.Context, op string, question []byte) (answers [][]byte) {
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.AnswerWithin)
 	defer cancel()

@@ -15,17 +15,19 @@ import (
 
 // Config controls with which nodes a node exchanges cached blobs. The zero value means the local network.
 type Config struct {
-	// Off disables the exchange with neighbours.
+	// Off stops this node from exchanging cached blobs with nearby nodes.
 	Off bool
-	// Name is the site's name: 1-64 characters, case-insensitive. A site's members are neighbours on any network.
-	// "off", "no" and "false" mean Off. Default: no site.
+	// Name is the name of this node's site, a group of nodes that share a secret and exchange cached blobs even across
+	// networks. It has 1-64 characters and is case-insensitive. "off", "no" and "false" are the same as setting Off.
+	// Default: no site.
 	Name string
 	// SecretFile is the file with the secret that the site's members share: text of 16 characters to 4 KiB. It is
 	// required with Name, except in a private network.
 	SecretFile string
 	// NetworkSecret is the private network's secret, used if SecretFile is empty. The node sets it.
 	NetworkSecret string
-	// Machine is the name under which site members see this machine. Default: its peer ID.
+	// Machine is the name under which the other nodes of the site see this machine. A site is a group of nodes that
+	// share a secret. Default: this node's peer ID.
 	Machine string
 	// AnswerWithin is the timeout for neighbours' responses. A stalled download times out after three times as long,
 	// and at least 3 s. Default 1 s: with less, busy machines would each go to the registry.
@@ -34,7 +36,8 @@ type Config struct {
 	// exchanging such an image for this long after the registry last granted access. Default 24 h, at most a year. A
 	// negative value disables this.
 	LoginValid time.Duration
-	// NoPreheat rejects members' requests to prefetch images.
+	// NoPreheat rejects requests to prefetch images from the other nodes of this node's site. A site is a group of
+	// nodes that share a secret.
 	NoPreheat bool
 }
 
@@ -45,8 +48,8 @@ const (
 )
 
 const (
-	maxName   = 64 // characters
-	minSecret = 16 // characters
+	maxName   = 64 // maximum length of a site's name, in characters
+	minSecret = 16 // minimum length of a site's secret, in characters
 	maxSecret = 4 << 10
 )
 

@@ -19,13 +19,14 @@ import (
 //	login/HOST sha256:…
 const loginKey = "login/"
 
-// privateBlobs tracks the blobs that were downloaded with a login, and the permits that give members access to them.
+// privateBlobs tracks the blobs that were downloaded with a registry login, and the permits that let peers download
+// them from this node. A permit is a node's claim that a registry lets it read a private image.
 type privateBlobs struct {
 	mu          sync.Mutex
 	hosts       map[digest.Digest][]string // the registries that served each blob
 	dirty       map[privateBlob]bool       // unsaved changes: true if added, false if removed
 	peerPermits map[peer.ID][]peerPermit
-	sentPermits map[peer.ID]map[string]time.Time // when each of this node's permits was sent to each member
+	sentPermits map[peer.ID]map[string]time.Time // when each claim of registry access was last sent to each peer
 }
 
 // lazyInit makes the maps. The caller holds mu.

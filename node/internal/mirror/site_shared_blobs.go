@@ -27,7 +27,7 @@ const maxShared = 200_000
 // sharedBlobs tracks the blobs that need no login, and so may be served to neighbours.
 type sharedBlobs struct {
 	mu     sync.Mutex
-	all    map[digest.Digest]Audience // AudiencePublic or AudienceIntranet
+	all    map[digest.Digest]Audience // who may download each blob: AudiencePublic or AudienceIntranet
 	dirty  map[digest.Digest]Audience // unsaved changes; AudienceUnknown means removed
 	served map[digest.Digest]struct{} // blobs served to neighbours since the last DrainServed
 }
@@ -43,7 +43,8 @@ func (sh *sharedBlobs) lock() {
 // Share allows all neighbours to download the given blobs once they are stored.
 func (s *Site) Share(blobs ...digest.Digest) { s.shareAs(AudiencePublic, blobs...) }
 
-// ShareWithMembers allows site members, and peers on this machine, to download the given blobs.
+// ShareWithMembers allows the nodes of this node's site, and peers on this machine, to download the given blobs. A
+// site is a group of nodes that share a secret.
 func (s *Site) ShareWithMembers(blobs ...digest.Digest) { s.shareAs(AudienceIntranet, blobs...) }
 
 // Unshare withdraws neighbours' access to the given blobs.

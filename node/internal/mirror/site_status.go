@@ -16,11 +16,12 @@ type Status struct {
 	// Members is the number of neighbours, on any network, that proved that they know the site's secret.
 	Members int      `json:"members"`
 	Differ  []string `json:"differ,omitempty"` // connected peers with the same site name and another secret
-	// Since is when the node began to look for members.
+	// Since is when the node began to look for other nodes that share its site secret.
 	Since *time.Time `json:"since,omitempty"`
 }
 
-// Status returns the site's name and the current numbers of neighbours and members.
+// Status returns the name of this node's site, the number of nodes with which it exchanges cached blobs, and how many
+// of those belong to the site. A site is a group of nodes that share a secret.
 func (s *Site) Status() Status {
 	out := Status{Off: s.cfg.Off, Name: s.members.site}
 	if s.cfg.Off || s.deps.Net == nil || s.deps.SiteNetwork == nil {

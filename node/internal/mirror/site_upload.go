@@ -181,7 +181,7 @@ type uploadSource struct {
 	s          *Site
 	digest     digest.Digest
 	size       int64
-	want       *Want // nil if the blob is complete
+	want       *Want // the blob's running download; nil if the blob is complete
 	generation int   // the partial blob's generation when f was opened
 	f          *os.File
 	lastSend   time.Time // when data was last sent

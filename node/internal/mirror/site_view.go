@@ -18,31 +18,34 @@ import (
 )
 
 const (
-	// viewTimeout is how long to wait for members' status, pulls or statistics.
+	// viewTimeout is how long to wait for the other nodes of this node's site to report their status, pulls or
+	// statistics. A site is a group of nodes that share a secret.
 	viewTimeout = 2 * time.Second
-	// absentMemberTTL is how long a disconnected member is still listed as not responding.
+	// absentMemberTTL is how long a disconnected node of this node's site is still listed as not responding. A site is
+	// a group of nodes that share a secret.
 	absentMemberTTL = time.Hour
-	// maxViewMembers limits the members queried for a site-wide report.
+	// maxViewMembers limits the nodes queried for a report on the whole site. A site is a group of nodes that share a
+	// secret.
 	maxViewMembers = 512
 )
 
-// Member is a node of the site.
+// Member identifies one node of a site. A site is a group of nodes that share a secret.
 type Member struct {
 	Peer string `json:"peer"`           // the node's peer ID
 	Name string `json:"name,omitempty"` // the machine name that the node reports
 }
 
-// MemberStatus describes a member of the site.
+// MemberStatus is the status of one node of a site. A site is a group of nodes that share a secret.
 type MemberStatus struct {
 	Member
-	Silent  bool                   `json:"silent,omitempty"` // the member did not respond within two seconds
+	Silent  bool                   `json:"silent,omitempty"` // the node did not respond within two seconds
 	Version string                 `json:"version,omitempty"`
 	Started time.Time              `json:"started,omitzero"`
 	Peers   int                    `json:"peers"`           // number of connected peers
 	Images  int                    `json:"images"`          // number of images held and seeded
 	Bytes   int64                  `json:"bytes"`           // total size of stored blobs
 	Today   *transfers.PullFigures `json:"today,omitempty"` // pull statistics since midnight UTC
-	// RateLimits are the member's remaining pull quotas at registries.
+	// RateLimits are the node's remaining pull quotas at registries.
 	RateLimits []RateLimit `json:"rate_limits,omitempty"`
 }
 
@@ -55,10 +58,12 @@ type RateLimit struct {
 	Checked   time.Time `json:"checked"` // when the registry reported these numbers
 }
 
-// errNoSite means that members cannot be queried, because the node is offline or has no site secret.
+// errNoSite means that the other nodes of a site cannot be queried, because this node is offline or has no site
+// secret. A site is a group of nodes that share a secret.
 var errNoSite = fmt.Errorf("%w: this node is not running, or is in no site with a secret: dockchain run --site NAME --site-secret FILE", errdefs.ErrBadRequest)
 
-// SitePulls returns the pulls of all site members, newest first, and the members that did not respond.
+// SitePulls returns the image pulls of all nodes in this node's site, newest first, and the nodes that did not
+// respond. A site is a group of nodes that share a secret.
 func (s *Site) SitePulls(ctx context.Context, req transfers.PullsRequest) (all []transfers.PullRecord, silent []Member, err error) {
 	if !s.HasSecret() {
 		return nil, nil, errNoSite
@@ -81,7 +86,8 @@ func (s *Site) SitePulls(ctx context.Context, req transfers.PullsRequest) (all [
 	return all[:min(len(all), req.Limit)], silent, err
 }
 
-// SiteFigures returns the pull statistics summed over all site members, and the members that did not respond.
+// SiteFigures returns the pull statistics summed over all nodes in this node's site, and the nodes that did not
+// respond. A site is a group of nodes that share a secret.
 func (s *Site) SiteFigures(ctx context.Context, req transfers.FiguresRequest) (all []transfers.RegistryFigures, silent []Member, err error) {
 	if all, err = s.deps.Transfers.Savings.Savings(ctx, req); err != nil {
 		return nil, nil, err
@@ -93,7 +99,8 @@ func (s *Site) SiteFigures(ctx context.Context, req transfers.FiguresRequest) (a
 	return transfers.MergeRows(all), silent, err
 }
 
-// SiteMembers describes all members of the site, this node first.
+// SiteMembers returns the status of each node in this node's site, this node first. A site is a group of nodes that
+// share a secret.
 func (s *Site) SiteMembers(ctx context.Context) ([]MemberStatus, error) {
 	responses, silent, err := s.queryMembers(ctx, viewRequest{Kind: viewStatus})
 	if err != nil {
@@ -111,8 +118,8 @@ func (s *Site) SiteMembers(ctx context.Context) ([]MemberStatus, error) {
 	return append([]MemberStatus{s.myStatus(ctx)}, all...), nil
 }
 
-// shortNames maps the members' peer IDs to display names. A display name is the machine name, followed by the end of
-// the peer ID if the name is not unique.
+// shortNames maps the peer ID of each node in responses to a display name. That is the machine name, followed by the
+// end of the peer ID if the name is not unique.
 func shortNames(responses []viewResponse) map[string]string {
 	named, short := map[string]int{}, map[string]string{}
 	for _, a := range responses {
@@ -149,8 +156,8 @@ func (s *Site) HasSecret() bool {
 	return !s.cfg.Off && s.deps.Net != nil && s.deps.SiteNetwork != nil && s.members.site != ""
 }
 
-// queryMembers sends q to all members concurrently. It returns the valid responses, and the members that timed out or
-// sent an invalid response.
+// queryMembers sends q to all nodes of this node's site concurrently. A site is a group of nodes that share a secret.
+// It returns the valid responses, and the nodes that timed out or sent an invalid response.
 func (s *Site) queryMembers(ctx context.Context, q viewRequest) (responses []viewResponse, silent []Member, err error) {
 	if !s.HasSecret() {
 		return nil, nil, errNoSite
@@ -179,7 +186,8 @@ func (s *Site) queryMembers(ctx context.Context, q viewRequest) (responses []vie
 
 var errAbsent = errors.New("it is not connected")
 
-// QueryMember sends a request to p. It fails if p is not a connected site member.
+// QueryMember sends the request question, of type op, to peer p and returns the response. It fails unless p is
+// connected and has proved that it knows this node's site secret.
 func (s *Site) QueryMember(ctx context.Context, p peer.ID, op string, question []byte) ([]byte, error) {
 	if !s.IsMember(p) {
 		return nil, errAbsent
@@ -187,7 +195,8 @@ func (s *Site) QueryMember(ctx context.Context, p peer.ID, op string, question [
 	return s.deps.Net.Request(ctx, p, op, question)
 }
 
-// AcceptsPreheats reports whether members may ask this node to prefetch images.
+// AcceptsPreheats reports whether the other nodes of this node's site may ask it to prefetch images. A site is a group
+// of nodes that share a secret.
 func (s *Site) AcceptsPreheats() bool { return !s.cfg.NoPreheat }
 
 func (s *Site) queryView(ctx context.Context, p peer.ID, q viewRequest) (a viewResponse, err error) {
@@ -203,7 +212,8 @@ func (s *Site) queryView(ctx context.Context, p peer.ID, q viewRequest) (a viewR
 	return a, nil
 }
 
-// HandleView responds to a site member with this node's pulls, statistics or status.
+// HandleView answers a request for this node's pulls, statistics or status from another node of its site. A site is a
+// group of nodes that share a secret.
 func (s *Site) HandleView(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
 	q, err := decodeViewRequest(req)
 	if err != nil {
@@ -234,7 +244,8 @@ func (s *Site) HandleView(ctx context.Context, from peer.ID, req []byte) ([]byte
 	return b, nil
 }
 
-// expected returns the members that should respond: those connected, and those that disconnected after the given time.
+// expected returns the nodes of this node's site that should answer a status query: those connected, and those that
+// disconnected after the given time. A site is a group of nodes that share a secret.
 func (m *memberSet) expected(after time.Time) []peer.ID {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -247,7 +258,7 @@ func (m *memberSet) expected(after time.Time) []peer.ID {
 	return out[:min(len(out), maxViewMembers)]
 }
 
-// setName caches a member's host name, to be shown when the member does not respond.
+// setName caches the host name of peer p, to be shown when p does not respond.
 func (m *memberSet) setName(p peer.ID, name string) { m.names.Set(p, name) }
 
 func (m *memberSet) nameOf(p peer.ID) string {

@@ -23,19 +23,19 @@ const (
 )
 
 const (
-	// MaxViewResponse is the maximum size of a member's report of its pulls, statistics or status, in bytes.
+	// MaxViewResponse is the maximum size of a peer's report of its pulls, statistics or status, in bytes.
 	MaxViewResponse = 512 << 10
 	// maxStatsRows limits the rows of registry statistics in one response.
 	maxStatsRows = 1500
-	maxLimits    = 16 // rate limits per response
-	maxHostname  = 64 // bytes of a machine's name
+	maxLimits    = 16 // maximum number of registry pull quotas in one response
+	maxHostname  = 64 // maximum length of a machine's name, in bytes
 	maxText      = 1000
 	// defaultPullLimit is the number of pulls listed if the request sets no limit.
 	defaultPullLimit = 20
 )
 
-// viewRequest asks a site member for its pulls, statistics or status. Unknown fields are ignored, for compatibility
-// between versions.
+// viewRequest asks another node of the same site for its pulls, statistics or status. A site is a group of nodes that
+// share a secret. Unknown fields are ignored, for compatibility between versions.
 type viewRequest struct {
 	Kind  string `json:"of"`
 	Limit int    `json:"limit,omitempty"` // maximum number of pulls
@@ -62,8 +62,9 @@ func decodeViewRequest(b []byte) (q viewRequest, err error) {
 	return q, nil
 }
 
-// decodeViewResponse decodes and validates a member's response to q. It truncates strings, removes control characters,
-// and rejects numbers that are negative or could overflow when summed.
+// decodeViewResponse decodes and validates b, a peer's response to the request q for its pulls, statistics or status.
+// It truncates strings, removes control characters, and rejects numbers that are negative or could overflow when
+// summed.
 func decodeViewResponse(b []byte, q viewRequest) (a viewResponse, err error) {
 	bad := func(what string) (viewResponse, error) {
 		return viewResponse{}, fmt.Errorf("%w: a member sent %s", errdefs.ErrMalformed, what)

@@ -16,9 +16,9 @@ import (
 
 // Values of seekResponse.State: the state of a blob on the responding node.
 const (
-	blobComplete    = "whole"  // stored
-	blobDownloading = "coming" // being downloaded from the registry
-	blobSeeking     = "asking" // the node is querying its own neighbours for it
+	blobComplete    = "whole"  // the node has stored the whole blob
+	blobDownloading = "coming" // the node is downloading the blob from the registry
+	blobSeeking     = "asking" // the node is asking nearby nodes for the blob
 	blobAbsent      = "no"
 )
 
@@ -85,7 +85,7 @@ type downloadHeader struct {
 const MaxSiteResponse = 64 << 10
 
 const (
-	maxLine = 4096 // bytes
+	maxLine = 4096 // maximum bytes in a download stream's request or response line
 	// maxDownloaders is how many peers may download a blob from one node at a time.
 	maxDownloaders = 4
 )

@@ -36,12 +36,13 @@ type Documents interface {
 // each sharing author signed, and is "" if nobody shares the tag.
 type TrustedTagLookup func(tag string) (agreed *TagRecord, said string)
 
-// Members is the part of [Site] that Tags uses. Site members are trusted to resolve tags.
+// Members gives [Tags] access to the other nodes of this node's site, which are trusted to resolve tags to digests. A
+// site is a group of nodes that share a secret. [Site] implements it.
 type Members interface {
 	HasNeighbours() bool
 	IsMember(p peer.ID) bool
-	Members() []peer.ID                    // returns the members that can be queried now
-	ShareWithMembers(all ...digest.Digest) // lets members download these blobs
+	Members() []peer.ID                    // returns the reachable nodes that share the site secret
+	ShareWithMembers(all ...digest.Digest) // lets nodes that share the site secret download these blobs
 }
 
 // TagsDeps are the dependencies of [Tags].
@@ -49,22 +50,22 @@ type TagsDeps struct {
 	Records    kv.Bucket
 	Blobs      *blobs.Store
 	Clock      clock.Source
-	Net        peers.Network // nil offline
-	Registries Registries    // nil if other registries are not used
+	Net        peers.Network // the peer-to-peer network; nil if the node is offline
+	Registries Registries    // client for third-party registries; nil if they are not used
 	Transfers  *transfers.Transfers
 	Catalog    *authorlog.Catalog
 	Documents  Documents
 	Site       Members
 }
 
-// Tags resolves the tags of other registries to digests. It falls back to cached results and to site members when a
-// registry is slow or unreachable.
+// Tags resolves the tags of other registries to digests. When a registry is slow or unreachable, it falls back to the
+// results cached by this node or by other nodes of its site. A site is a group of nodes that share a secret.
 type Tags struct {
 	deps TagsDeps
-	// Trusted resolves a tag from the share statements of trusted authors.
+	// Trusted resolves a tag without its registry, from the digests that trusted authors signed when they shared it.
 	Trusted TrustedTagLookup
 
-	pullConfig  transfers.PullConfig // with defaults applied
+	pullConfig  transfers.PullConfig // the settings for pulls, with defaults applied
 	log         *slog.Logger
 	queries     *transfers.Tasks[*tagQuery]
 	queue       queryQueue
@@ -98,7 +99,7 @@ type refusals struct {
 	at *cache.LRU[string, time.Time]
 }
 
-// set records a refusal of ref. The zero time clears it.
+// set records that the registry denied access to tag ref at the given time. The zero time clears the record.
 func (r *refusals) set(ref upstream.Ref, at time.Time) {
 	if at.IsZero() {
 		r.at.Delete(canonicalTag(ref))
@@ -107,7 +108,7 @@ func (r *refusals) set(ref upstream.Ref, at time.Time) {
 	r.at.Set(canonicalTag(ref), at)
 }
 
-// find returns when ref was last refused, or the zero time.
+// find returns when the registry last denied access to tag ref, or the zero time.
 func (r *refusals) find(ref upstream.Ref) time.Time {
 	at, _ := r.at.Get(canonicalTag(ref))
 	return at

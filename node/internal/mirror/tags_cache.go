@@ -25,7 +25,7 @@ const maxCachedTags = 10_000
 type TagRecord struct {
 	Root    image.Descriptor `json:"root"`
 	Checked time.Time        `json:"checked"`
-	// FromMember is the peer ID of the site member that supplied the record, or "" if this node queried the registry.
+	// FromMember is the ID of the peer that resolved the tag for this node, or "" if this node queried the registry.
 	FromMember string `json:"whose,omitempty"`
 	// By lists the trusted authors who supplied the record, if it is not from the registry. Such records are never
 	// stored, because the authors may revoke their statements.

@@ -18,16 +18,16 @@ import (
 )
 
 const (
-	// memberTimeout is how long to wait for members to resolve a tag. memberShortTimeout applies if the tag is cached
-	// locally.
+	// memberTimeout is how long to wait for the other nodes of this node's site to resolve a tag. A site is a group of
+	// nodes that share a secret. memberShortTimeout applies instead if the tag is cached locally.
 	memberTimeout      = time.Second
 	memberShortTimeout = 300 * time.Millisecond
-	// delegatedQueryTimeout is how long this node waits for the registry when it refreshes a tag for a member.
+	// delegatedQueryTimeout is how long this node waits for the registry when it resolves a tag at a peer's request.
 	delegatedQueryTimeout = 200 * time.Millisecond
 	// cachedVisibilityTimeout is the timeout for checking whether a repository is public. It is deliberately so short
 	// that only a cached answer arrives in time.
 	cachedVisibilityTimeout = 100 * time.Millisecond
-	// memberCooldown is how long a member is skipped after a tag request to it timed out.
+	// memberCooldown is how long a peer is not asked to resolve tags after such a request to it timed out.
 	memberCooldown = 30 * time.Second
 )
 
@@ -37,7 +37,8 @@ type visibilityRegistry interface {
 	IsOpen(ctx context.Context, ref upstream.Ref) (bool, error)
 }
 
-// isPublic reports whether ref's repository needs no login, so that its tags may be revealed to members.
+// isPublic reports whether ref's repository needs no login. Only then may its tags be revealed to the nodes that share
+// this node's site secret.
 func (ts *Tags) isPublic(ctx context.Context, ref upstream.Ref) bool {
 	r, ok := ts.deps.Registries.(visibilityRegistry)
 	if !ok {
@@ -50,8 +51,9 @@ func (ts *Tags) isPublic(ctx context.Context, ref upstream.Ref) bool {
 	return open && err == nil
 }
 
-// mayQueryMembers reports whether members may be asked about ref: its repository must not be known to be private.
-// Unknown visibility, as during an outage, is acceptable because members reveal only public tags.
+// mayQueryMembers reports whether the other nodes of this node's site may be asked to resolve tag ref. A site is a
+// group of nodes that share a secret. It is false if the repository is known to be private. If that is unknown, as
+// during a registry outage, asking is safe because nodes reveal only public tags.
 func (ts *Tags) mayQueryMembers(ctx context.Context, ref upstream.Ref) bool {
 	r, ok := ts.deps.Registries.(visibilityRegistry)
 	if !ok || !r.HasLogin(ref) {
@@ -63,8 +65,9 @@ func (ts *Tags) mayQueryMembers(ctx context.Context, ref upstream.Ref) bool {
 	return open || err != nil && !errors.Is(err, upstream.ErrNotFound)
 }
 
-// rankedMembers returns the responsive members and this node, in a hash order on which all members agree. The first is
-// responsible for querying host.
+// rankedMembers returns this node and the responsive nodes of its site, sorted by a hash so that every node computes
+// the same order. A site is a group of nodes that share a secret. The first node queries the registry host for all of
+// them.
 func (ts *Tags) rankedMembers(host string) []peer.ID {
 	if ts.deps.Net == nil {
 		return nil
@@ -79,9 +82,9 @@ func (ts *Tags) rankedMembers(host string) []peer.ID {
 	return all
 }
 
-// queryMembers returns the digests that site members have cached for tag ref. The member that queries the registry for
-// the whole site is asked to refresh its record first. known means that this node has a cached record too, which
-// shortens the timeout.
+// queryMembers returns the digests that the other nodes of this node's site have cached for tag ref. A site is a group
+// of nodes that share a secret. The node that queries the registry for the whole site is asked to refresh its record
+// first. known means that this node has a cached record too, which shortens the timeout.
 func (ts *Tags) queryMembers(ctx context.Context, ref upstream.Ref, known bool) (all []TagRecord) {
 	timeout := memberTimeout
 	if known {
@@ -111,8 +114,8 @@ func (ts *Tags) queryMembers(ctx context.Context, ref upstream.Ref, known bool) 
 	return all
 }
 
-// queryMember returns member p's record for a tag; its Root is empty if p has none. A member that times out is skipped
-// for memberCooldown.
+// queryMember asks peer p which digest it has cached for tag ref. With refresh, p first tries the registry. The
+// result's Root is empty if p has none. A peer that times out is skipped for memberCooldown.
 func (ts *Tags) queryMember(ctx context.Context, p peer.ID, ref upstream.Ref, refresh bool) (TagRecord, error) {
 	b, err := ts.deps.Net.Request(ctx, p, peers.OpTag, peers.Encode(tagRequest{Ref: canonicalTag(ref), Refresh: refresh}))
 	if errors.Is(err, context.DeadlineExceeded) {
@@ -125,9 +128,9 @@ func (ts *Tags) queryMember(ctx context.Context, p peer.ID, ref upstream.Ref, re
 	return TagRecord{Root: root, Checked: ts.deps.Clock.Now().Add(-age).UTC(), FromMember: p.String()}, err
 }
 
-// shouldProbe reports whether this node should test if the registry of outage a is back. Site members normally leave
-// that to the first responsive member in an agreed order. It is true if that is this node, or if that member has
-// reached the registry since the outage began.
+// shouldProbe reports whether this node should test if the unreachable registry in a is back. Nodes that share a site
+// secret normally leave the test to one of them, the first responsive node in an agreed order. The result is true if
+// this node is that node, or if that node has reached the registry since the outage began.
 func (ts *Tags) shouldProbe(ctx context.Context, a *outage) bool {
 	for _, p := range ts.rankedMembers(hostOf(a.ref)) {
 		if p == ts.deps.Net.ID() {
@@ -148,7 +151,8 @@ func (ts *Tags) isSinceOutage(checked time.Time, a *outage) bool {
 	return ts.deps.Clock.Now().Sub(checked) < time.Since(a.since)
 }
 
-// HandleTag responds to a site member with this node's cached record for a tag.
+// HandleTag answers another node of this node's site with the digest that this node has cached for a tag. A site is a
+// group of nodes that share a secret.
 func (ts *Tags) HandleTag(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
 	ref, refresh, err := decodeTagRequest(req)
 	if err != nil {
@@ -172,8 +176,8 @@ func (ts *Tags) HandleTag(ctx context.Context, from peer.ID, req []byte) ([]byte
 	return peers.Encode(tagResponse{Root: &root, Age: age.Milliseconds()}), nil
 }
 
-// queryForMember refreshes a tag on behalf of a member. It skips unreachable registries, which are already being
-// probed.
+// queryForMember queries the registry for tag ref at a peer's request, to refresh the cached digest. It skips
+// unreachable registries, which are already being retried in the background.
 func (ts *Tags) queryForMember(ctx context.Context, ref upstream.Ref) {
 	if _, isAway := ts.unreachable.touch(ref); isAway {
 		return

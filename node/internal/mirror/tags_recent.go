@@ -18,25 +18,26 @@ import (
 const (
 	// recentTimeout is how long a registry may take to answer for a followed tag.
 	recentTimeout = 20 * time.Second
-	// maxRetryAfter caps the rate limit delay that a member can report to this node.
+	// maxRetryAfter caps the wait that this node accepts when a peer reports that a registry is rate limiting.
 	maxRetryAfter = 24 * time.Hour
 )
 
-// recentRequest asks for a tag's recently confirmed digest. It goes to the member that queries the registry for the
-// whole site. Unknown fields are ignored.
+// recentRequest asks a peer for a tag's digest, as recently confirmed by the registry. It goes to the node that
+// queries the registry for the whole site. A site is a group of nodes that share a secret. Unknown fields are ignored.
 type recentRequest struct {
 	Ref string `json:"ref"`
 	Age int64  `json:"age"` // maximum age of the result, in milliseconds
 }
 
 type recentResponse struct {
-	Root       *image.Descriptor `json:"root"`              // null if the registry is rate limiting
-	Age        int64             `json:"age"`               // milliseconds
+	Root       *image.Descriptor `json:"root"`              // the tag's manifest or index; null if the registry is rate limiting
+	Age        int64             `json:"age"`               // milliseconds since the registry confirmed the tag
 	RetryAfter int64             `json:"limited,omitempty"` // milliseconds until the rate limit ends
 }
 
 // Recent returns the digest of tag ref as the registry confirmed it less than age ago, and ensures that its manifest
-// is stored. In a site, one member queries the registry for all. A rate limit results in an [upstream.RateError].
+// is stored. Among nodes that share a site secret, one queries the registry for all. A rate limit results in an
+// [upstream.RateError].
 func (ts *Tags) Recent(ctx context.Context, ref upstream.Ref, age time.Duration) (TagRecord, error) {
 	if last, ok := ts.cachedWithin(ref, age); ok {
 		return last, nil
@@ -124,7 +125,8 @@ func decodeRecentRequest(b []byte) (ref upstream.Ref, age time.Duration, err err
 	return ref, time.Duration(q.Age) * time.Millisecond, nil
 }
 
-// HandleRecent resolves a tag for a site member. It queries the registry if the cached record is too old.
+// HandleRecent resolves a tag to a digest for another node of this node's site. A site is a group of nodes that share
+// a secret. It queries the registry if the cached result is too old.
 func (ts *Tags) HandleRecent(ctx context.Context, from peer.ID, req []byte) ([]byte, error) {
 	ref, age, err := decodeRecentRequest(req)
 	if err != nil {

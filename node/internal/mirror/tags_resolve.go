@@ -111,8 +111,9 @@ func (ts *Tags) hasDocument(d image.Descriptor) bool {
 	return err == nil && size == d.Size
 }
 
-// resolveStale returns the newest record for a tag from the local cache, site members and, if enabled, trusted
-// authors. It ignores records from before the registry last refused the tag.
+// resolveStale returns the last known digest of tag ref, for use when its registry is unavailable. It takes the newest
+// result from the local cache, nodes that share this node's site secret and, if enabled, trusted authors. It ignores
+// results from before the registry last denied access to the tag.
 func (ts *Tags) resolveStale(ctx context.Context, ref upstream.Ref) (transfers.Pulled, bool) {
 	last, known := ts.Cached(ref)
 	all := ts.queryMembers(ctx, ref, known && ts.hasDocument(last.Root))

@@ -28,7 +28,9 @@ func (ts *Tags) hasTrustedRecord(ref upstream.Ref) bool {
 	return agreed != nil
 }
 
-// trustedRecord resolves a tag from the share statements of trusted authors. It is the default TrustedTagLookup.
+// trustedRecord resolves tag from the digests that trusted authors signed when they shared it. The record is nil if
+// there are none or they disagree. The string describes what each sharing author signed. It is the default
+// TrustedTagLookup.
 func (ts *Tags) trustedRecord(tag string) (*TagRecord, string) {
 	ref, err := upstream.ParseRef(tag)
 	if err != nil {

@@ -10,21 +10,22 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// MaxTagResponse is the maximum size of a member's response to a tag request, in bytes.
+// MaxTagResponse is the maximum size, in bytes, of a peer's response to a request to resolve a tag.
 const MaxTagResponse = 4 << 10
 
-// maxAge is the largest age that is accepted in tag requests and responses.
+// maxAge is the largest value that peers may send as the time since a registry confirmed a tag.
 const maxAge = 10 * 365 * 24 * time.Hour
 
-// tagRequest asks a member for its cached record of a tag. With Refresh, the member first tries the registry briefly.
+// tagRequest asks a peer which digest it has cached for a tag. With Refresh, the peer first tries the registry
+// briefly.
 type tagRequest struct {
-	Ref     string `json:"ref"` // HOST/REPO:TAG
+	Ref     string `json:"ref"` // the tag to resolve, as HOST/REPO:TAG
 	Refresh bool   `json:"ask,omitempty"`
 }
 
 type tagResponse struct {
-	Root *image.Descriptor `json:"root"` // null if the tag is not cached
-	Age  int64             `json:"age"`  // in milliseconds
+	Root *image.Descriptor `json:"root"` // the tag's manifest or index; null if the tag is not cached
+	Age  int64             `json:"age"`  // milliseconds since the registry confirmed the tag
 }
 
 func decodeTagRequest(b []byte) (ref upstream.Ref, refresh bool, err error) {
@@ -39,7 +40,8 @@ func decodeTagRequest(b []byte) (ref upstream.Ref, refresh bool, err error) {
 	return ref, q.Refresh, nil
 }
 
-// decodeTagResponse decodes a tagResponse. root is empty if the member has no record of the tag.
+// decodeTagResponse decodes a peer's answer about a tag. root is the manifest or index that the tag points to, and is
+// empty if the peer does not know the tag. age is the time since the registry confirmed it.
 func decodeTagResponse(b []byte) (root image.Descriptor, age time.Duration, err error) {
 	var a tagResponse
 	if err := peers.DecodeStrict(b, &a); err != nil {

@@ -17,8 +17,8 @@ const (
 	// unreachableIdleTTL is how long an unreachable registry is probed after the last pull from it. Then the outage is
 	// forgotten, and the next pull tests the registry again.
 	unreachableIdleTTL = 10 * time.Minute
-	// roundsPerOwnProbe is how often, in retry rounds, a node tests an unreachable registry itself. It otherwise
-	// leaves that to one site member, whose own route to the registry may be broken.
+	// roundsPerOwnProbe is how often, in retry rounds, a node tests an unreachable registry itself. In the other
+	// rounds it relies on one chosen peer, whose own route to the registry may be broken.
 	roundsPerOwnProbe = 4
 	// maxUnreachable limits the registries tracked as unreachable.
 	maxUnreachable = 128
@@ -36,21 +36,21 @@ type unreachableHosts struct {
 
 	mu          sync.Mutex
 	byHost      map[string]*outage
-	lastSuccess *cache.LRU[string, time.Time] // by host
+	lastSuccess *cache.LRU[string, time.Time] // when each registry host last responded
 	failing     failingHosts
 	running     sync.WaitGroup
 
-	memberCooldown transfers.Cooldown // site members that timed out recently
+	memberCooldown transfers.Cooldown // peers skipped because a tag request to them timed out
 }
 
 // outage is the state of one unreachable registry.
 type outage struct {
-	ref         upstream.Ref // the tag used for probes
+	ref         upstream.Ref // the tag requested to test whether the registry is back
 	since       time.Time
 	err         error     // the last error; nil if the registry has only been slow
 	lastFailure time.Time // when err occurred
 	lastWanted  time.Time // when a client last needed the registry
-	staleServed int       // number of stale tags served during the outage
+	staleServed int       // pulls answered with a tag's last known digest during the outage
 	stop        context.CancelFunc
 }
 

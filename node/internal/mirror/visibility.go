@@ -13,7 +13,7 @@ type Audience int
 
 // Values of Audience.
 const (
-	AudienceUnknown Audience = iota // not determined
+	AudienceUnknown Audience = iota // it is not known whether the image needs a login
 	AudiencePublic
 	AudienceIntranet      // no login needed, but the registry is on an intranet
 	AudienceAuthenticated // a login is required
@@ -46,17 +46,19 @@ type blobAccess struct {
 	upstreamDown bool // the registry is known to be unreachable
 }
 
-// NewVisibility returns a Visibility that is not yet resolved.
+// NewVisibility returns a pending result for a check of who can download a repository. [Visibility.Resolve] completes
+// it.
 func NewVisibility() *Visibility { return &Visibility{resolved: make(chan struct{})} }
 
-// KnownVisibility returns a Visibility that is already resolved to g.
+// KnownVisibility returns a completed Visibility, for a repository that is already known to be downloadable by g.
 func KnownVisibility(g Audience) *Visibility {
 	o := NewVisibility()
 	o.Resolve(g)
 	return o
 }
 
-// Resolve sets the audience and runs the waiting callbacks. It must be called only once.
+// Resolve records g as the answer to who can download the repository, and runs the callbacks that wait for it. It must
+// be called only once.
 func (o *Visibility) Resolve(g Audience) {
 	o.mu.Lock()
 	o.audience = g
@@ -69,7 +71,8 @@ func (o *Visibility) Resolve(g Audience) {
 	}
 }
 
-// current returns the audience without waiting. It is AudienceUnknown before Resolve.
+// current returns who can download the repository, without waiting for the background check. It is AudienceUnknown
+// until the check ends.
 func (o *Visibility) current() Audience {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -94,7 +97,7 @@ func (o *Visibility) MayQuery() bool {
 }
 
 // mayQueryBlob reports whether nearby nodes may be asked for the blob in q. If the blob needs a login, it first tells
-// site members that the registry grants this node access.
+// the nodes that share this node's site secret that the registry grants this node access.
 func (o *Visibility) mayQueryBlob(ctx context.Context, q blobAccess) bool {
 	if o.authorize == nil || o.isPrivateNetwork() {
 		return o.MayQuery()
@@ -121,7 +124,8 @@ func (o *Visibility) allows(ctx context.Context, timeout time.Duration, inside b
 	return given == AudiencePublic || given == AudienceIntranet && inside
 }
 
-// whenKnown calls f with the audience once it is resolved, or immediately if it already is.
+// whenKnown calls f with the result of the check of who can download the repository. It does so when the check ends,
+// or immediately if it has ended.
 func (o *Visibility) whenKnown(f func(Audience)) {
 	o.mu.Lock()
 	known := false

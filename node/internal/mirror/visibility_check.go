@@ -26,9 +26,11 @@ const (
 	maxVisibilityChecks = 32
 	// visibilityCheckTimeout limits one check of whether an image is public.
 	visibilityCheckTimeout = 30 * time.Second
-	// visibilityScanInterval is how often Run checks the pulled images whose visibility is unknown.
+	// visibilityScanInterval is how often Run checks the pulled images for which it is not yet known whether they need
+	// a login.
 	visibilityScanInterval = time.Minute
-	// visibilityCheckInterval is the pause between background visibility checks, to avoid bursts of registry requests.
+	// visibilityCheckInterval is the pause between background checks of whether an image needs a login. It avoids
+	// bursts of registry requests.
 	visibilityCheckInterval = time.Second
 	// renewAfter is the age at which an image's record is refreshed when neighbours download the image.
 	renewAfter = time.Hour

@@ -19,7 +19,8 @@ import (
 const (
 	// probeBytes is the number of bytes requested to confirm that a registry has a layer.
 	probeBytes = 32 << 10
-	// visibilityProbeTTL is the minimum time between probes for the same blob.
+	// visibilityProbeTTL is the minimum time between two tests of whether a registry serves the same blob without a
+	// login.
 	visibilityProbeTTL  = time.Hour
 	maxVisibilityProbes = 10_000
 )
@@ -29,8 +30,8 @@ const (
 // blob only after it passes. Otherwise an attacker could list a private blob in a public manifest to obtain it from
 // this node.
 type visibilityProbes struct {
-	mu        sync.Mutex                    // makes tryBegin atomic
-	lastProbe *cache.LRU[string, time.Time] // by name and digest
+	mu        sync.Mutex                    // makes checking and updating lastProbe atomic
+	lastProbe *cache.LRU[string, time.Time] // when each blob was last tested, by repository and digest
 }
 
 func (e *visibilityProbes) tryBegin(ref string, now time.Time) bool {

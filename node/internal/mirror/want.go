@@ -19,9 +19,9 @@ import (
 // same blob, so that only one of them uses the registry.
 type Want struct {
 	site       *Site
-	blob       image.Descriptor       // Size is 0 if unknown
+	blob       image.Descriptor       // the blob to download; its Size is 0 if unknown
 	visibility *Visibility            // decides to whom the blob may be served
-	partial    *transfers.PartialBlob // nil for manifests, which are buffered in memory
+	partial    *transfers.PartialBlob // the data so far; nil for manifests, which are buffered in memory
 
 	failures     int                      // peers that stalled in a row; only the downloader uses these fields
 	upstreamDown bool                     // the registry is unreachable
@@ -36,7 +36,7 @@ type Want struct {
 	changed     chan struct{}    // closed and replaced on each status change
 }
 
-// wantStatus is the state of a Want, as reported to neighbours.
+// wantStatus is the state of one blob download, as reported to nearby nodes.
 type wantStatus struct {
 	state        string  // blobSeeking, blobDownloading, or blobAbsent while a neighbour sends it
 	from         peer.ID // the neighbour that is sending the blob
@@ -92,7 +92,7 @@ func (w *Want) succeeded() bool {
 	return came && err == nil
 }
 
-// onStored records the audience of the newly stored blob, which decides who may download it.
+// onStored records who may download the newly stored blob from this node. to says who can get it from its registry.
 func (w *Want) onStored(to Audience) {
 	w.site.shareAs(to, w.blob.Digest)
 	if to == AudienceAuthenticated {
@@ -105,8 +105,8 @@ func (w *Want) mayServe(ctx context.Context, p peer.ID) bool {
 	return w.site.hasPermit(p, w.blob.Digest, w.visibility.host) || w.visibility.allows(ctx, w.site.cfg.AnswerWithin/2, w.site.isOnIntranet(p))
 }
 
-// isServable reports whether the download has succeeded, and if so records the blob's audience so that it can be
-// served.
+// isServable reports whether the download has succeeded. If so, it records which peers may download the blob from this
+// node.
 func (w *Want) isServable() bool {
 	if !w.succeeded() {
 		return false

@@ -9,7 +9,7 @@ import (
 
 // contribution describes how a neighbour sent part of a blob, for assigning blame if the blob is corrupt.
 type contribution struct {
-	origin peer.ID  // the neighbour's claimed source; "" if it vouches for the data
+	origin peer.ID  // the peer whose data the sender relays; "" if it vouches for the data
 	conn   net.Conn // the most recent connection
 }
 

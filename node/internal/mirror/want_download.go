@@ -25,7 +25,8 @@ const (
 	relayGrace = time.Second
 	// minProgressBytes is how much a neighbour must send per idle timeout to not count as stalled.
 	minProgressBytes = 64 << 10
-	// maxTried limits the neighbours tried in one round, including redirects.
+	// maxTried limits the nearby nodes tried in one attempt to start a blob download, including those reached by
+	// redirects.
 	maxTried = 16
 )
 
@@ -52,7 +53,7 @@ type NeighbourReader struct {
 
 // rateMeter measures the download rate from a neighbour.
 type rateMeter struct {
-	received int64         // total bytes
+	received int64         // total bytes received from the peer
 	waited   time.Duration // time spent waiting for the next minProgressBytes
 	due      int64         // value of received at which waited is reset
 
@@ -73,7 +74,7 @@ func (p *rateMeter) measure(now time.Time, over time.Duration) {
 // Rate returns the download rate in bytes per second, or 0 if it is not known yet.
 func (p *NeighbourReader) Rate() int64 { return p.rate }
 
-// MarkSlow puts the neighbour in a cooldown, because the registry is faster.
+// MarkSlow makes this node skip the sending peer for a while, because the registry is faster.
 func (p *NeighbourReader) MarkSlow() { p.want.site.health.skipFor(p.Peer, neighbourCooldown) }
 
 // openFirst tries the given neighbours, following redirects, until one serves the blob from offset at. It returns nil
@@ -119,7 +120,8 @@ func isTimeout(err error) bool {
 	return errors.Is(err, errNeighbourStalled) || errors.As(err, &late) && late.Timeout()
 }
 
-// markStalled puts a neighbour that sent no data in a cooldown, and counts the failure.
+// markStalled records that peer p sent no data. The peer is skipped for a while, and the download's failure count
+// rises.
 func (w *Want) markStalled(p peer.ID) {
 	w.site.health.skipFor(p, neighbourCooldown)
 	w.failures++

@@ -23,20 +23,20 @@ const (
 	ToSign   Purpose = "sign"
 	ToRevoke Purpose = "revoke"
 	ToRemove Purpose = "remove"
-	ToTalk   Purpose = "talk" // the target may also be the id of a thread
+	ToTalk   Purpose = "talk" // to discuss the target, which may also be a discussion thread's ID
 )
 
 // LocateRequest asks to which network a digest or an id belongs.
 type LocateRequest struct {
 	Target  string
-	Purpose Purpose // "": ToRead
+	Purpose Purpose // what the caller will do with the target; "" means ToRead
 	// Default is the network that the caller would use otherwise. It wins a tie. "" means the primary network.
 	Default string
 }
 
 // Location is the network that a digest or an id belongs to.
 type Location struct {
-	Network string   `json:"network,omitempty"` // "": the target is a name, or no network knows it
+	Network string   `json:"network,omitempty"` // the network's name; "" if the target is a name or no network knows it
 	Target  string   `json:"target"`            // what to call the target in that network
 	Also    []string `json:"also,omitempty"`    // other networks that have the same image
 }
@@ -111,7 +111,7 @@ func (l locator) locatePushed(ctx context.Context, name string) (Location, error
 	return loc, err
 }
 
-// A rank says how well a network matches. Higher is better.
+// A rank says how well a network matches the image or ID being looked up. Higher is better.
 type rank int
 
 const (

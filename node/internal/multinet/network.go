@@ -32,9 +32,9 @@ type Index interface {
 
 // Presence is what a network knows about an image.
 type Presence struct {
-	Stored   bool // its manifest is on the disk
-	Listed   bool // dockchain images lists it
-	Released bool // a log releases or shares it
+	Stored   bool // the image's manifest is stored on this node
+	Listed   bool // the command "dockchain images" lists the image
+	Released bool // an author's log has an entry that publishes or shares the image
 	Signed   bool // this node's author has released, shared, endorsed or attested it
 }
 

@@ -61,7 +61,7 @@ func (n *News) hasImage(h *localImage) bool {
 // imageStatus says whether a local image has been revoked or its tag has moved.
 type imageStatus struct {
 	image         *localImage
-	revokedReason string        // "" if the image is not revoked
+	revokedReason string        // why the author revoked the image; "" if it is not revoked
 	current       *index.Record // the tag's valid release, if it is now another image
 }
 

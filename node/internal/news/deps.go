@@ -27,8 +27,8 @@ type Deps struct {
 	Index     *index.Index
 	Clock     clock.Source
 	Pause     peers.Pause
-	Net       requester   // nil offline
-	Upstream  tagResolver // nil if other registries are not used
+	Net       requester   // the peer-to-peer network; nil if the node is offline
+	Upstream  tagResolver // looks up tags in other registries; nil if they are not used
 	Site      site
 	Catalog   catalog
 	Names     namer
@@ -60,7 +60,7 @@ type Deps struct {
 // A Pin identifies a pinned image. Only Digest is always set.
 type Pin struct {
 	Author   ledger.AuthorID
-	Name     string // REPO:TAG, or HOST/REPO:TAG if there is no author
+	Name     string // the image's name: REPO:TAG, or HOST/REPO:TAG if it has no author
 	Digest   digest.Digest
 	Infohash string
 }
@@ -75,7 +75,8 @@ type tagResolver interface {
 	Head(context.Context, upstream.Ref) (digest.Digest, error)
 }
 
-// A site decides which of its members queries a registry for a tag, and who may learn the result.
+// A site is a group of nodes that share a secret. It decides which of them queries a registry for a tag, and who may
+// learn the result.
 type site interface {
 	Leader(context.Context, upstream.Ref) peer.ID
 	MayDisclose(context.Context, peer.ID, upstream.Ref) bool

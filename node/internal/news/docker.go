@@ -12,7 +12,7 @@ import (
 // DockerImage is an image in the local Docker Engine.
 type DockerImage struct {
 	ID             digest.Digest // digest of the config or of the manifest
-	Names, Origins []string      // NAME:TAG, and REPO@DIGEST
+	Names, Origins []string      // the image's tags (NAME:TAG) and registry digests (REPO@DIGEST)
 	Pulled         bool          // it came from a registry
 }
 
@@ -24,7 +24,7 @@ const (
 
 // dockerCache caches the image list of the local Docker Engine.
 type dockerCache struct {
-	list func(context.Context) ([]DockerImage, error) // nil without Docker
+	list func(context.Context) ([]DockerImage, error) // lists Docker's images; nil without Docker
 	log  *slog.Logger
 
 	mu      sync.Mutex

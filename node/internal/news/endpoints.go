@@ -22,7 +22,7 @@ type sender interface {
 type endpoint struct {
 	sender sender
 	name   string
-	next   uint64 // number of the next item to send
+	next   uint64 // sequence number of the next notification to send
 }
 
 // openEndpoints loads, for each webhook, the number of the next notification to send. It deletes the saved numbers of

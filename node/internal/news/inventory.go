@@ -22,7 +22,7 @@ import (
 type localImage struct {
 	tag        string
 	roots      []digest.Digest // manifest and index digests; empty if only the name is known
-	containers []string        // names of containers
+	containers []string        // names of the containers that run the image
 }
 
 // inventory holds the local images by repository, either an author's or an upstream one.

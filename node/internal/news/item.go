@@ -34,7 +34,7 @@ type Item struct {
 	Read    bool      `json:"read,omitempty"`
 
 	number   uint64 // sequence number, in reporting order
-	subject  string // AUTHOR-ID/REPO, HOST/REPO or AUTHOR-ID
+	subject  string // what the item is about: AUTHOR-ID/REPO, HOST/REPO or AUTHOR-ID
 	dedupKey string // changes when there is something new to report
 }
 

@@ -89,7 +89,7 @@ type News struct {
 
 // A finding caches the news of a repository until its author's log or its local images change.
 type finding struct {
-	fingerprint string // of the repository's local images
+	fingerprint string // changes when the repository's local images or containers change
 	item        *Item
 }
 

@@ -59,7 +59,7 @@ type stateStore struct {
 	log    *slog.Logger
 
 	mu      sync.Mutex
-	records map[string]record // by subject
+	records map[string]record // the last notification about each repository or author
 	muted   map[string]bool
 	last    uint64 // highest record number
 }

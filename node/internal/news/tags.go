@@ -20,7 +20,8 @@ import (
 const (
 	// maxDailyQueries limits the tag lookups per registry and day.
 	maxDailyQueries = 100
-	// maxCachedTags limits the tag cache. A limit is needed because site members can request any tag.
+	// maxCachedTags limits the entries in the cache of tag digests. A limit is needed because peers that share this
+	// node's site secret can request any tag.
 	maxCachedTags = 10_000
 	// queryTimeout limits one tag lookup in a registry.
 	queryTimeout = 20 * time.Second
@@ -29,7 +30,7 @@ const (
 // tagCache caches the digests of upstream tags, and tracks the daily request budget.
 type tagCache struct {
 	mu      sync.Mutex
-	results *cache.LRU[string, tagResult] // by HOST/REPO:TAG
+	results *cache.LRU[string, tagResult] // the last lookup of each tag, keyed by HOST/REPO:TAG
 	budget  queryBudget
 	queryMu sync.Mutex // serializes registry lookups
 }

@@ -15,7 +15,7 @@ type version struct {
 	kind         string
 	numbers      []uint64
 	stage        int      // prerelease rank from stages, or finalStage
-	stageNumbers []uint64 // the 1 in rc1
+	stageNumbers []uint64 // the numbers after the prerelease label, such as the 1 in rc1
 	revisions    []uint64 // image revisions and distribution versions
 }
 

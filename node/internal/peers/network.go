@@ -52,6 +52,6 @@ type PeerStatus struct {
 	LatencyMS float64  `json:"latency_ms,omitempty"`
 	BytesFrom int64    `json:"bytes_from,omitempty"` // verified bytes received from the peer in the last day
 	Agent     string   `json:"agent,omitempty"`
-	Score     float64  `json:"score"` // -1 worst, 0 unknown, 1 best
+	Score     float64  `json:"score"` // the peer's reputation: -1 worst, 0 unknown, 1 best
 	Reasons   []string `json:"reasons,omitempty"`
 }

@@ -14,7 +14,7 @@ import (
 type Deps struct {
 	Reputation *reputation.Book
 	Clock      clock.Source
-	Net        Network // nil offline
+	Net        Network // the peer-to-peer network; nil if the node is offline
 }
 
 // Peers sends requests to other nodes, and records their behaviour in the reputation book.

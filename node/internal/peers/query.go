@@ -23,7 +23,7 @@ const (
 	// LookupInterval is the pause between two look-ups of providers while nobody has
 	// answered, or more are wanted.
 	LookupInterval = 500 * time.Millisecond
-	// MaxProviders bounds the providers taken from one look-up.
+	// MaxProviders limits the peers taken from one DHT lookup of who has some content.
 	MaxProviders = 32
 )
 

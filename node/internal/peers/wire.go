@@ -220,14 +220,14 @@ func DecodeFrozen(b []byte, after string) ([]ledger.AuthorID, error) {
 	return out, nil
 }
 
-// InfohashKey is the DHT key of an image's holders.
+// InfohashKey returns the DHT key under which the nodes that have image ih announce themselves.
 func InfohashKey(ih metainfo.Infohash) []byte { return []byte("/image/" + ih.String()) }
 
 // FetchersKey returns the DHT key under which nodes that download an image torrent from ordinary clients find each
 // other, to exchange pieces.
 func FetchersKey(ih metainfo.Infohash) []byte { return []byte("/fetchers/" + ih.String()) }
 
-// BlobKey is the DHT key of a blob's holders.
+// BlobKey returns the DHT key under which the nodes that have blob d announce themselves.
 func BlobKey(d digest.Digest) []byte { return []byte("/blob/" + d.String()) }
 
 // LogKey returns the DHT key of the nodes that store an author's log.

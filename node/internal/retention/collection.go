@@ -47,7 +47,7 @@ type Collected struct {
 	Items   []CollectedItem `json:"items"`
 	Freed   int64           `json:"freed"`   // bytes freed
 	Used    int64           `json:"used"`    // bytes used afterwards
-	Quota   int64           `json:"quota"`   // in bytes; 0 if there is no quota
+	Quota   int64           `json:"quota"`   // the disk quota in bytes; 0 if there is none
 	Images  int             `json:"images"`  // number of evicted images
 	Files   int             `json:"files"`   // number of removed files
 	Recent  int64           `json:"recent"`  // unused bytes that are still within the grace period

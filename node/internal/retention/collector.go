@@ -28,8 +28,8 @@ type CollectorDeps struct {
 	Upstream      kv.Bucket // tags and images of other registries
 	Blobs         *blobs.Store
 	Clock         clock.Source
-	Net           peers.Network // nil offline
-	Swarm         images.Swarm  // nil offline
+	Net           peers.Network // the peer-to-peer network; nil if the node is offline
+	Swarm         images.Swarm  // transfers images between peers; nil if the node is offline
 	LocalRegistry Shelf         // nil without a local registry
 	Clients       activePulls
 	Validator     validator

@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	maxReason = 500 // characters
+	maxReason = 500 // maximum length of a blocklist entry's reason, in characters
 	// maxParts limits the files listed in one blocklist entry, so that the entry fits in one database transaction.
 	maxParts = 16_000
 )

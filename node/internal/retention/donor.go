@@ -20,7 +20,7 @@ type DonorDeps struct {
 	Records   kv.Bucket
 	Blobs     *blobs.Store
 	Clock     clock.Source
-	Net       peers.Network // nil offline
+	Net       peers.Network // the peer-to-peer network; nil if the node is offline
 	Pause     peers.Pause
 	Transfers interface{ IsBusy(fetches int) bool }
 	Validator validator

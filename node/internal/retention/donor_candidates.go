@@ -32,7 +32,7 @@ type candidate struct {
 	trusted   []ledger.AuthorID // trusted authors who share the image
 	untrusted []ledger.AuthorID
 	holders   int
-	subnets   []string // the holders' subnets
+	subnets   []string // the subnets of the nodes that have the image
 	orderKey  []byte   // tie-breaker that differs between nodes
 }
 

@@ -30,7 +30,7 @@ const (
 type FetchesDeps struct {
 	Records kv.Bucket
 	Clock   clock.Source
-	Net     peers.Network // nil offline
+	Net     peers.Network // the peer-to-peer network; nil if the node is offline
 	Pause   peers.Pause
 	Catalog nameResolver
 	Pulls   pullService
@@ -44,8 +44,8 @@ type Fetches struct {
 	wg   sync.WaitGroup
 
 	mu     sync.Mutex
-	runCtx context.Context // nil unless Run is running
-	list   []*fetchEntry   // in request order
+	runCtx context.Context // the context passed to Run; nil unless Run is running
+	list   []*fetchEntry   // all background fetches, in the order requested
 	next   uint64          // sequence number of the next entry
 }
 

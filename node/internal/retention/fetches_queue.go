@@ -55,7 +55,7 @@ type Outcome struct {
 // Amount is the download progress of a background fetch.
 type Amount struct {
 	Done  int64   `json:"done"`  // bytes on this node
-	Total int64   `json:"total"` // bytes; 0 until the size is known
+	Total int64   `json:"total"` // total bytes to fetch; 0 until the size is known
 	Rate  float64 `json:"rate"`  // bytes per second
 	Peers int     `json:"peers"` // number of peers sending
 }

@@ -46,7 +46,7 @@ const (
 
 // ImagesRequest selects a page of the local images.
 type ImagesRequest struct {
-	Kind          string // "" for all kinds
+	Kind          string // list only images of this kind, such as "pinned"; "" for all
 	Limit, Offset int    // Limit defaults to 100 and is at most 1000
 }
 

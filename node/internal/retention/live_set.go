@@ -33,7 +33,7 @@ const (
 // storedImage is a local image and its files, as seen by the garbage collector.
 type storedImage struct {
 	root     digest.Digest
-	infohash string   // "" for an upstream image without a release
+	infohash string   // the image's torrent; "" for an upstream image without a release
 	names    []string // upstream names under which it was pulled
 	name     string   // display name
 	size     int64
@@ -41,7 +41,7 @@ type storedImage struct {
 	reason   string
 	lastUsed time.Time
 	refused  bool                   // none of its releases is accepted any more
-	part     *images.PlatformSubset // nil if all platforms are stored
+	part     *images.PlatformSubset // the platforms stored on this node; nil if all are
 	holderInfo
 }
 

@@ -66,7 +66,7 @@ type LoadProblem struct {
 
 // Loaded is an image that a loader put into Docker.
 type Loaded struct {
-	Name string `json:"name"` // localhost:5000/alice/app:1.0
+	Name string `json:"name"` // the image's name in Docker, such as localhost:5000/alice/app:1.0
 	ID   string `json:"id"`   // Docker's image ID
 }
 
@@ -125,7 +125,7 @@ type LoadsDeps struct {
 	Records  kv.Bucket
 	Blobs    *blobs.Store
 	Clock    clock.Source
-	Net      peers.Network // nil offline
+	Net      peers.Network // the peer-to-peer network; nil if the node is offline
 	Clients  activePulls
 	Catalog  releaseCatalog
 	Seeder   blobReader
@@ -143,14 +143,14 @@ type Loads struct {
 	dispatchMu sync.Mutex // serializes nextJob
 
 	mu             sync.Mutex
-	records        map[string]loadRecord // by follow key
+	records        map[string]loadRecord // Docker load state of each followed repository or tag
 	changed        chan struct{}         // closed and replaced when the state changes
 	job            *runningJob           // nil if no job is running
 	waitingLoaders int                   // loaders that wait for a job
 	loaderSeen     time.Time             // time of the last contact with a loader
 	probeWanted    bool                  // a check of Docker's availability was requested
 	lastProbe      time.Time             // start time of the last finished job
-	problem        *LoadProblem          // nil if Docker responded
+	problem        *LoadProblem          // why nothing can be loaded into Docker; nil if Docker responded
 }
 
 // NewLoads returns a Loads with the state saved in deps.Records.
@@ -220,7 +220,8 @@ func (l *Loads) notify() {
 	l.notifyLocked()
 }
 
-// notifyLocked is notify for callers that hold mu.
+// notifyLocked wakes the goroutines that wait for a change in the queue of images to load into Docker. The caller
+// holds mu.
 func (l *Loads) notifyLocked() {
 	close(l.changed)
 	l.changed = make(chan struct{})

@@ -46,7 +46,7 @@ type LoadJob struct {
 	Name     string      `json:"name,omitempty"`     // the image to pull: localhost:5000/alice/app:1.0
 	Digest   string      `json:"digest,omitempty"`   // the digest that the name currently resolves to
 	Password string      `json:"password,omitempty"` // for the node's registry, if it requires a login
-	Layers   []LoadLayer `json:"layers,omitempty"`   // base layer first; empty if the sizes are unknown
+	Layers   []LoadLayer `json:"layers,omitempty"`   // the image's layers, base first; empty if their sizes are unknown
 	Remove   []Loaded    `json:"remove,omitempty"`   // old releases to remove afterwards, unless something uses them
 	Check    []Loaded    `json:"check,omitempty"`    // images that Docker should still have
 }
@@ -66,7 +66,7 @@ type LoadReport struct {
 
 type runningJob struct {
 	LoadJob
-	key                  string // follow key; "" for a job that only checks Docker
+	key                  string // the followed repository or tag; "" if the job only checks Docker
 	assigned, lastReport time.Time
 	began                bool // Docker has started the pull
 }

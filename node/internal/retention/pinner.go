@@ -33,8 +33,8 @@ type PinnerDeps struct {
 	Ledger     *ledger.Ledger
 	Reputation *reputation.Book
 	Clock      clock.Source
-	Net        peers.Network // nil offline
-	Swarm      images.Swarm  // nil offline
+	Net        peers.Network // the peer-to-peer network; nil if the node is offline
+	Swarm      images.Swarm  // transfers images between peers; nil if the node is offline
 	Pause      peers.Pause
 	Peers      peerScorer
 	Catalog    catalog

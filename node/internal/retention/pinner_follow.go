@@ -30,7 +30,7 @@ type followRecord struct {
 	RetryAfter time.Duration `json:"limited,omitempty"` // rate limit delay, counted from Asked
 	Failed     string        `json:"failed,omitempty"`  // why the newest image is not pinned
 
-	failed    string // like Failed, for an author's repository; not saved
+	failed    string // why an author's newest release is not pinned; not saved
 	platforms platforms
 }
 

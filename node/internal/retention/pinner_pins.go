@@ -47,7 +47,7 @@ type PinRequest struct {
 type Pin struct {
 	Digest   string    `json:"digest"` // digest of the manifest or index
 	Ref      string    `json:"ref,omitempty"`
-	Infohash string    `json:"infohash,omitempty"` // "" if nobody released it
+	Infohash string    `json:"infohash,omitempty"` // the image's torrent infohash; "" if nobody released the image
 	Magnet   string    `json:"magnet,omitempty"`
 	Size     int64     `json:"size"`
 	Added    time.Time `json:"added"`

@@ -25,10 +25,10 @@ type pinRecord struct {
 	Digest   digest.Digest   `json:"digest"`
 	Infohash string          `json:"infohash,omitempty"`
 	Author   ledger.AuthorID `json:"author,omitempty"`
-	Name     string          `json:"name,omitempty"` // REPO:TAG
+	Name     string          `json:"name,omitempty"` // the pinned image's name, as REPO:TAG
 	Size     int64           `json:"size"`
 	Added    time.Time       `json:"added"`
-	Follows  string          `json:"follows,omitempty"` // key of a followRecord
+	Follows  string          `json:"follows,omitempty"` // the followed repository or tag that created this pin
 
 	platforms platforms
 }
@@ -62,7 +62,7 @@ type pinList struct {
 
 	mu      sync.Mutex
 	byRoot  map[digest.Digest]pinRecord
-	follows map[string]followRecord // by AUTHOR-ID/REPO[:TAG] or HOST/REPO:TAG
+	follows map[string]followRecord // followed names, keyed by AUTHOR-ID/REPO[:TAG] or HOST/REPO:TAG
 	Changed chan struct{}           // wakes the replication loop
 }
 

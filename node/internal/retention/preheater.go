@@ -28,7 +28,7 @@ const (
 
 // PreheaterDeps are the dependencies of [Preheater].
 type PreheaterDeps struct {
-	Net   peers.Network // nil offline
+	Net   peers.Network // the peer-to-peer network; nil if the node is offline
 	Site  site
 	Pulls pullService
 }
@@ -42,7 +42,8 @@ type site interface {
 	QueryMember(ctx context.Context, p peer.ID, op string, req []byte) ([]byte, error)
 }
 
-// Preheater asks the members of a site to fetch images before a rollout, and serves their requests to do so.
+// Preheater asks the nodes of this node's site to fetch images before a rollout, and serves their requests to do so. A
+// site is a group of nodes that share a secret.
 type Preheater struct {
 	deps  PreheaterDeps
 	log   *slog.Logger
@@ -50,7 +51,7 @@ type Preheater struct {
 	slots chan struct{}
 
 	mu      sync.Mutex
-	waiters map[string]*preheatWaiter // by requester, command ID and image
+	waiters map[string]*preheatWaiter // requests awaiting a prefetch, by requester, command ID and image
 }
 
 // NewPreheater returns an idle Preheater. Call [Preheater.Stop] to end its fetches.
@@ -88,7 +89,8 @@ type preheatWaiter struct {
 	idle  *time.Timer
 }
 
-// HandlePreheat starts or polls a fetch for a member of the site.
+// HandlePreheat starts prefetching an image for another node of this node's site, or reports the progress. A site is a
+// group of nodes that share a secret.
 func (h *Preheater) HandlePreheat(_ context.Context, from peer.ID, req []byte) ([]byte, error) {
 	q, err := decodePreheatQuery(req)
 	if err != nil {

@@ -21,16 +21,19 @@ import (
 )
 
 const (
-	// preheatPollInterval is how often members are polled for progress. preheatTimeout limits each poll.
+	// preheatPollInterval is how often the nodes that were asked to prefetch an image are polled for progress.
+	// preheatTimeout limits each poll.
 	preheatPollInterval = 500 * time.Millisecond
 	preheatTimeout      = 5 * time.Second
-	// memberIdleTimeout is how long a member may fail to respond before its preheat counts as failed.
+	// memberIdleTimeout is how long a node that was asked to prefetch an image may fail to respond before its prefetch
+	// counts as failed.
 	memberIdleTimeout = 15 * time.Second
 	// maxPreheated bounds the images of one request.
 	maxPreheated = 100
 )
 
-// PreheatRequest asks site members to fetch images before clients pull them.
+// PreheatRequest asks the nodes of a site to fetch images before clients pull them. A site is a group of nodes that
+// share a secret.
 type PreheatRequest struct {
 	// Images are references or magnet links, as for a fetch.
 	Images []string `json:"images"`
@@ -44,7 +47,7 @@ type PreheatRequest struct {
 	Load bool `json:"load,omitempty"`
 }
 
-// Preheated is the result of prefetching one image on one member.
+// Preheated is the result of prefetching one image on one node.
 type Preheated struct {
 	mirror.Member
 	Image   string  `json:"image"`
@@ -56,7 +59,8 @@ type Preheated struct {
 	Why     string  `json:"why,omitempty"`
 }
 
-// Preheat asks site members to fetch images, and waits until each has succeeded or failed.
+// Preheat asks nodes of this node's site to fetch images, and waits until each has succeeded or failed. A site is a
+// group of nodes that share a secret.
 func (h *Preheater) Preheat(
 	ctx context.Context, req PreheatRequest, report func(transfers.Progress),
 ) ([]Preheated, error) {

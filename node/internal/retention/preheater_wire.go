@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// MaxPreheatResponse is the maximum size of a member's response to a preheat query, in bytes.
+	// MaxPreheatResponse is the maximum size, in bytes, of a peer's response to a request to prefetch an image.
 	MaxPreheatResponse = 16 << 10
 	// maxPreheatText limits each string in a preheat response, in bytes.
 	maxPreheatText = 1000
@@ -24,7 +24,7 @@ const (
 // fetch. Unknown fields are ignored, for compatibility between versions.
 type preheatQuery struct {
 	ID       string `json:"id"`    // identifies the preheat command
-	Image    string `json:"image"` // as FetchRequest.Target
+	Image    string `json:"image"` // the image to fetch, as a reference or magnet link
 	Platform string `json:"platform,omitempty"`
 	Load     bool   `json:"load,omitempty"`
 	Stop     bool   `json:"stop,omitempty"` // the command was stopped
@@ -32,7 +32,7 @@ type preheatQuery struct {
 
 type preheatResponse struct {
 	State  string  `json:"state"` // waiting, running, done or failed
-	Done   int64   `json:"done"`  // bytes
+	Done   int64   `json:"done"`  // bytes fetched so far
 	Total  int64   `json:"total"`
 	Digest string  `json:"digest,omitempty"`
 	Took   float64 `json:"seconds,omitempty"`

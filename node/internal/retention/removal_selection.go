@@ -45,7 +45,7 @@ func (c selection) root() digest.Digest {
 
 // pulledImage is an image that was pulled from a repository of another registry, with its tags there.
 type pulledImage struct {
-	name      string // HOST/REPO
+	name      string // the image's repository, as HOST/REPO
 	root      digest.Digest
 	tags      []string // the image's selected tags, as HOST/REPO:TAG
 	otherTags []string // the image's unselected tags

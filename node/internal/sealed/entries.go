@@ -144,7 +144,7 @@ func validAuthors(all []ledger.AuthorID) bool {
 type Disclosure struct {
 	Author ledger.AuthorID   `json:"author"` // Author and Entry locate the seal
 	Entry  uint64            `json:"entry"`
-	To     []ledger.AuthorID `json:"to,omitempty"` // empty for a public disclosure
+	To     []ledger.AuthorID `json:"to,omitempty"` // the authors who receive the key; empty if it is revealed to everyone
 	IsPart bool              `json:"part,omitempty"`
 	// Day is the first disclosed journal day, counted from 1970, and Days the number of days.
 	Day  uint32 `json:"day,omitempty"`

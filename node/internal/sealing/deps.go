@@ -21,7 +21,7 @@ type Deps struct {
 	Store   kv.Bucket
 	Ledger  *ledger.Ledger
 	Clock   clock.Source
-	Net     peers.Network // nil offline
+	Net     peers.Network // the peer-to-peer network; nil if the node is offline
 	Pause   peers.Pause
 	Peers   *peers.Peers
 	Catalog catalog

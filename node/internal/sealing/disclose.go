@@ -21,15 +21,15 @@ type DiscloseRequest struct {
 	// Since begins a time range of the author's journal, instead of Entry. Every day (UTC) that the range
 	// touches is disclosed.
 	Since  time.Time `json:"since,omitzero"`
-	Until  time.Time `json:"until,omitzero"`    // default: now
-	To     []string  `json:"to"`                // names or author ids, or "all"
+	Until  time.Time `json:"until,omitzero"`    // end of the journal time range to disclose; default: now
+	To     []string  `json:"to"`                // who gets the key: names or author ids, or "all"
 	DryRun bool      `json:"dry_run,omitempty"` // only report what would be disclosed
 	authorlog.Way
 }
 
 // Disclosed describes a disclosure or, in a dry run, what would be disclosed.
 type Disclosed struct {
-	To    []string  `json:"to,omitempty"`   // empty: everybody
+	To    []string  `json:"to,omitempty"`   // the people who get the key; empty means everybody
 	Need  int       `json:"need,omitempty"` // key shares needed to decrypt, if you disclose as a trustee
 	Since time.Time `json:"since,omitzero"` // for a journal, the range rounded to whole days
 	Until time.Time `json:"until,omitzero"`

@@ -16,7 +16,7 @@ type secrets struct {
 	sealer    *Sealer
 	seal      seal
 	own       []byte                 // this author's key share or seed, if it is a trustee
-	disclosed []authorlog.Disclosure // with Secret decrypted
+	disclosed []authorlog.Disclosure // keys and key shares revealed to this author, decrypted
 }
 
 // secretsOf collects the key material available for an encrypted document or journal: this author's own key share, and

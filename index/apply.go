@@ -85,7 +85,7 @@ func (index *Index) applyBatch(l Ledger, entries []*ledger.Entry) error {
 type changeSet struct {
 	newest           map[string]Record
 	shares           map[string]*Word
-	names            map[string]*sharedName // a nil value deletes the document
+	names            map[string]*sharedName // changed documents of external image names; nil deletes one
 	deleted          []string
 	cursors          map[ledger.AuthorID]logCursor
 	preferredChanged bool // the set of preferred authors changed

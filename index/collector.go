@@ -16,7 +16,7 @@ import (
 // disk, which costs more than the search.
 type topCollector struct {
 	size     int
-	sortMask uint16 // the bits of sortBits to sort by
+	sortMask uint16 // selects the sort criteria: trusted author, reputation, name length
 	scored   bool   // break ties by match score
 	ranks    *rankCache
 	snapshot *scorch.IndexSnapshot
@@ -38,7 +38,7 @@ type candidate struct {
 	sortBits uint16
 	tie      uint64
 	score    float64
-	id       []byte // loaded lazily; points into a mapped file, valid during the search
+	id       []byte // document ID, loaded lazily from a mapped file; valid during the search
 }
 
 // topResults returns a query's top results in order, and the highest score of all matches.

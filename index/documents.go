@@ -75,7 +75,7 @@ const (
 	fieldWords    = "words"    // whole-phrase terms for the repository name and its last component
 	fieldOrder    = "order"    // sort key and name length; see sortKey.put
 	fieldDigest   = "digest"   // digest of the root manifest or index
-	fieldInfohash = "infohash" // of the image torrent
+	fieldInfohash = "infohash" // infohash of the image's torrent
 	fieldPlatform = "platform" // os/arch, and os/arch/variant
 	fieldLabel    = "label"    // key, and key=value
 	fieldPrefixes = "begins"   // prefixes of the name and of its words

@@ -70,7 +70,7 @@ var (
 
 // Index is an open index. Its methods may be called concurrently.
 type Index struct {
-	dir string // "" for an in-memory index
+	dir string // directory of the index files; "" for an in-memory index
 	log *slog.Logger
 
 	mu     sync.RWMutex // held for writing while idx is replaced or closed
@@ -81,7 +81,7 @@ type Index struct {
 	standings    atomic.Pointer[map[Repo]int]             // reputation scores; written under applyMu
 
 	applyMu sync.Mutex                    // serializes updates; acquired before mu
-	logs    map[ledger.AuthorID]logCursor // guarded by applyMu
+	logs    map[ledger.AuthorID]logCursor // how much of each author's log is indexed; guarded by applyMu
 	ranks   atomic.Pointer[rankCache]     // cached sort keys
 }
 

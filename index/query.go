@@ -30,9 +30,9 @@ type Query struct {
 	Repo     string            // the exact repository
 	Tag      string            // the exact tag
 	Platform string            // os/arch[/variant]; without variant it finds every variant
-	Labels   map[string]string // exact; an empty value asks only that the key is there
+	Labels   map[string]string // labels that must match exactly; an empty value matches any value
 	Digest   string            // digest of the root manifest or index
-	Infohash string            // of the image torrent, 40 lower-case hex characters
+	Infohash string            // infohash of the image's torrent, as 40 lower-case hex digits
 	Authors  []ledger.AuthorID // if not nil, only releases by these authors
 	Among    *Among            // if not nil, only these images
 	Limit    int               // maximum number of results; 0 means 25

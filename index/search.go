@@ -87,7 +87,7 @@ type searchResult struct {
 // tier is one ranking level of search results; see Index.Search.
 type tier struct {
 	q        query
-	sortMask uint16  // the bits of sortBits to sort by
+	sortMask uint16  // selects the sort criteria: trusted author, reputation, name length
 	scored   bool    // break ties by match score
 	lo, hi   float64 // range of Hit.Score in this tier
 }

@@ -31,7 +31,7 @@ type Said struct {
 	Claim               // Since is the day of the earliest claim
 	Last      time.Time // day of the latest claim
 	People    int
-	Preferred int // how many of People are preferred authors
+	Preferred int // how many of these authors the user trusts
 }
 
 // Known returns, for each image name (HOST/REPO:TAG), who shares it and which digests they report. The most argument
@@ -57,7 +57,7 @@ func (index *Index) Known(ctx context.Context, most int, names ...string) (map[s
 // report for it.
 type shareCounts struct {
 	authors   int
-	groups    map[string]*digestGroup // keyed by shortHash of the digest
+	groups    map[string]*digestGroup // author counts per reported digest, keyed by the digest's shortHash
 	preferred []*Word
 	sorted    []*digestGroup
 }

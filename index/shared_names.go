@@ -16,8 +16,8 @@ import (
 // sharedName is the single search document of a shared image from another registry, however many authors share it.
 // Untrusted authors control nothing in it but the name.
 type sharedName struct {
-	full        string            // HOST/REPO:TAG
-	preferredBy []ledger.AuthorID // preferred authors who share it
+	full        string            // the full image name, as HOST/REPO:TAG
+	preferredBy []ledger.AuthorID // authors whom the user trusts and who share the image
 }
 
 func nameID(full string) string { return "s/" + full }

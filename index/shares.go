@@ -48,7 +48,7 @@ func (c *Claim) term(name string) string {
 // currently gives for its name.
 type Word struct {
 	Author ledger.AuthorID `json:"author"`
-	Name   string          `json:"name"` // HOST/REPO:TAG
+	Name   string          `json:"name"` // name of the shared image, as HOST/REPO:TAG
 	// Said holds the log indexes of the author's latest share entries for the name, newest first. If one is revoked,
 	// the previous one applies again.
 	Said  []uint64 `json:"said"`

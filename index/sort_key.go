@@ -14,7 +14,7 @@ import (
 // then those with a higher reputation score. A tiebreaker orders the rest.
 type sortKey struct {
 	preferred bool
-	standing  int // 0 to 100
+	standing  int // the repository's reputation score, 0 to 100
 }
 
 // put stores p and the length of the name in the document's fieldOrder.

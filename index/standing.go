@@ -72,8 +72,8 @@ func releaseAt(l Ledger, author ledger.AuthorID, index uint64) (*ledger.Entry, e
 
 // entryScope is the set of an author's releases that an entry may revoke or restore.
 type entryScope struct {
-	ref    string        // one tag
-	digest digest.Digest // one image
+	ref    string        // if set, selects the releases of this tag
+	digest digest.Digest // if set, selects the releases of the image with this digest
 	all    bool
 }
 

@@ -34,7 +34,7 @@ var (
 // A ForkError holds two contradictory checkpoints, both signed by the author. It matches ErrFork.
 type ForkError struct {
 	Author       AuthorID
-	Ours, Theirs []byte // signed notes
+	Ours, Theirs []byte // the local and the received checkpoint, as signed notes
 }
 
 func (e *ForkError) Error() string { return fmt.Sprintf("log of %s: %v", e.Author, ErrFork) }

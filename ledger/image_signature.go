@@ -35,7 +35,7 @@ type ImageSignature struct {
 	Digest     digest.Digest
 	Role       string // same meaning as in [Endorse]
 	Comment    string
-	OpenPGP    []byte // optional
+	OpenPGP    []byte // optional detached OpenPGP signature of the document that Text returns
 }
 
 // signaturePredicate is the JSON form of an ImageSignature. The field order is part of the format.

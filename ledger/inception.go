@@ -13,12 +13,12 @@ import (
 // Inception is the first entry of an author's log. It declares the author's network and signing keys. It also lists
 // the fingerprints of the successor keys, which alone can authorize the next change of keys.
 type Inception struct {
-	Network       string      // lower-case letters, digits, ". _ -", at most 63
-	Keys          []PublicKey // 1 to MaxKeys, distinct
+	Network       string      // network name: up to 63 lower-case letters, digits and ". _ -"
+	Keys          []PublicKey // the author's initial signing keys: 1 to MaxKeys, all distinct
 	Threshold     int         // how many of Keys must sign
 	Next          []string    // fingerprints of the next keys; if empty, Keys can never change
 	NextThreshold int         // how many of the next keys must sign; 0 without Next
-	Work          Work        // optional
+	Work          Work        // optional proof of work, which earns the author storage quota
 }
 
 // Work is a proof of work: SHA-256(challenge || Nonce in 8 bytes, big-endian)
@@ -29,7 +29,7 @@ type Work struct {
 	Nonce uint64
 }
 
-const maxWork = 64 // bits
+const maxWork = 64 // highest proof-of-work difficulty, in bits
 
 func (in *Inception) keySet() *KeySet {
 	return &KeySet{Keys: in.Keys, Threshold: in.Threshold, Next: in.Next, NextThreshold: in.NextThreshold}

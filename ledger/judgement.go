@@ -19,7 +19,7 @@ const JudgementPredicate = "https://github.com/dockchains/dockchain/judgement/v1
 // Judgement declares that the signer trusts the author Of to assess images, until the time Until.
 type Judgement struct {
 	Of    AuthorID
-	Until time.Time // to the second, in UTC
+	Until time.Time // when the trust expires, in UTC and whole seconds
 }
 
 // Attest encodes j as a log statement. Its subject is the first entry of the trusted author.

@@ -64,20 +64,20 @@ func (l *Ledger) Network() string { return l.network }
 // guards the fields from loaded to staged.
 type logState struct {
 	author   AuthorID
-	refs     int       // guarded by Ledger.mu
+	refs     int       // number of callers using this state; guarded by Ledger.mu
 	items    int       // size of authorState at last use; guarded by Ledger.mu
-	lastUsed time.Time // guarded by Ledger.mu
+	lastUsed time.Time // when the log was last used, for cache eviction; guarded by Ledger.mu
 
 	lock        chan struct{}
 	loaded      bool
-	inception   []byte       // leaf 0; nil: unknown author
+	inception   []byte       // the log's encoded first entry; nil if the author is unknown
 	events      []KeyEvent   // key events after the inception
-	authorState *authorState // nil if the author is unknown
+	authorState *authorState // key-value state built from the entries; nil for an unknown author
 	frozen      bool         // only the first validSize entries are valid
 	validSize   uint64       // entries applied to authorState; head.Size unless frozen
 	common      uint64       // entries still valid after the fault that froze the log
 	final       bool         // frozen permanently
-	head        Head         // Size 0: unknown author
+	head        Head         // the log's size and latest checkpoint; Size is 0 for an unknown author
 	frontier    frontier
 	staged      *logState // state including downloaded but uncommitted entries; nil if not loaded
 

@@ -12,7 +12,7 @@ const MaxNote = c2sp.MaxSize
 
 // note is a parsed C2SP signed note that holds a checkpoint.
 type note struct {
-	text string // ends in a newline
+	text string // the signed text, including its final newline
 	sigs []c2sp.Sig
 }
 

@@ -16,11 +16,11 @@ const maxProof = 64 // hashes; a log of maxLogSize needs 40
 
 // Proved is an entry with everything needed to verify, without the log, that its author logged it.
 type Proved struct {
-	Inception  []byte      // leaf 0
+	Inception  []byte      // the log's encoded first entry, which identifies the author
 	KeyEvents  []KeyEvent  // all key events under Checkpoint, in order, except Entry itself
 	Entry      []byte      // the leaf; equal to Inception when Index is 0
 	Index      uint64      // index of Entry in the log
-	Checkpoint []byte      // signed note
+	Checkpoint []byte      // the log's size and Merkle root, as a note signed by the author
 	Proof      []tlog.Hash // inclusion proof of Entry under Checkpoint
 }
 

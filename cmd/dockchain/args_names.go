@@ -40,8 +40,8 @@ const (
 	plainName   nameKind = iota // no abbreviations
 	shortAuthor                 // a short author id, alone or as part of a name
 	shortImage                  // an image name with a short author id
-	bareImage                   // like shortImage, but the author may be omitted
-	bareFetched                 // like bareImage, but fetching from an unknown author needs confirmation
+	bareImage                   // an image name whose author id may be short or omitted
+	bareFetched                 // an image to fetch, author optional; unknown authors need confirmation
 	shortEither                 // an image name with a tag (author optional), or a short author id
 )
 

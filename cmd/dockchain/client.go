@@ -107,8 +107,8 @@ func (g *global) withData(ctx context.Context, do func(*api.Client) error) error
 	return g.withDataOf(ctx, "", 0, do)
 }
 
-// withDataOf is like withData, but sets the network and the author's proof-of-work bits in case the data directory is
-// not initialized yet.
+// withDataOf calls do with a client of the running node, or else of the data directory opened offline. If that
+// directory is not initialized yet, network names its network and work sets the new author's proof-of-work bits.
 func (g *global) withDataOf(ctx context.Context, network string, work int, do func(*api.Client) error) error {
 	for deadline := time.Now().Add(lockTimeout); ; {
 		err := g.withNode(ctx, do)

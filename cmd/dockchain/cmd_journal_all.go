@@ -58,7 +58,7 @@ func noteSealed(u *ui, page api.HostEntries) {
 	}
 }
 
-// allJournalsView is journalView with an additional HOST column.
+// allJournalsView returns a table of container events from the journals of several hosts, with a HOST column.
 func allJournalsView(u *ui, list []api.HostEntry) view {
 	entries := make([]api.JournalEntry, len(list))
 	for i, e := range list {

@@ -83,7 +83,7 @@ type librarySearch struct {
 	machine elf.Machine
 	class   elf.Class
 	dirs    []string
-	found   map[string]string // path by name
+	found   map[string]string // path of each shared library found so far, by library name
 }
 
 func (s *librarySearch) addNeeded(f *elf.File) error {

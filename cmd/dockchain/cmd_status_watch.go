@@ -71,7 +71,7 @@ func activityView(u *ui, a api.Activity) view {
 // A screen shows a sequence of views. It redraws in place on a terminal, and appends otherwise.
 type screen struct {
 	u        *ui
-	terminal *cwriter.Writer // nil if not redrawing in place
+	terminal *cwriter.Writer // redraws the terminal in place; nil if frames are appended
 	shown    int             // height of the previous frame, in lines
 }
 

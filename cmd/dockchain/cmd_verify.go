@@ -203,7 +203,8 @@ func foreignLines(n int) []string {
 	return []string{"not whole: without " + plural(n, "layer") + " that only its maker may distribute; clients need the maker's server for it"}
 }
 
-// reasonsForTTY is like reasonLines, but lists failed checks first.
+// reasonsForTTY formats an image's verification result for a terminal: a heading, then one line per check, failed
+// checks first.
 func reasonsForTTY(v api.Verdict) []string {
 	lines := reasonLines(v)
 	if !v.Accepted {

@@ -89,9 +89,9 @@ func (k flagKey) valueSyntax() string {
 // default), example (if there is no default) and about (the description).
 type fileKey struct {
 	name        string
-	kind        string // "text", "number", "time", "true or false", "list", "table"
+	kind        string // value type: "text", "number", "time", "true or false", "list" or "table"
 	value       string // the default in TOML, "" where there is none
-	example     string // in TOML; "" if the default serves as the example
+	example     string // a sample value in TOML; "" if the default serves as the example
 	description string
 }
 

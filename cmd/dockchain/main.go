@@ -72,7 +72,7 @@ var (
 // usageError reports an invalid command line. It maps to exit code 2.
 type usageError struct {
 	err     error
-	command string // "dockchain publish", for the hint
+	command string // the misused command, such as "dockchain publish", for the hint
 }
 
 func (e *usageError) Error() string { return e.err.Error() }

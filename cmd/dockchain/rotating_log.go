@@ -14,7 +14,7 @@ const maxLogSize = 10 << 20
 // reports. That file cannot be swapped, so rotation copies and truncates it.
 type rotatingLog struct {
 	mu   sync.Mutex
-	file *os.File // open for appending and reading
+	file *os.File // the current log file, open for appending and reading
 	old  string   // path of the rotated copy
 	max  int64
 	size int64

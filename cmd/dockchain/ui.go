@@ -56,8 +56,8 @@ func newUI(out, err io.Writer) *ui {
 
 // view is a command's result, prepared for every output format.
 type view struct {
-	value     any      // for -o json, and for -o jsonl if list is nil
-	list      []any    // for -o jsonl, one per line
+	value     any      // the result printed by -o json, and by -o jsonl if list is nil
+	list      []any    // the items that -o jsonl prints, one per line
 	names     []string // for -o name, one per line
 	header    []string // column titles of the table
 	noHeader  bool     // the header was printed with earlier rows

@@ -31,7 +31,8 @@ func noPeersHint(u *ui, s api.Status) []string {
 	}
 }
 
-// noteNoPeers prints noPeersHint on stderr, if the output format is a table.
+// noteNoPeers tells the user on stderr how to find peers if the node has none. It does so only if the output format is
+// a table.
 func (g *global) noteNoPeers(ctx context.Context, c *api.Client) error {
 	if !g.ui.isTable() {
 		return nil
@@ -46,8 +47,8 @@ func (g *global) noteNoPeers(ctx context.Context, c *api.Client) error {
 	return nil
 }
 
-// warnNoPeers prints noPeersHint before a fetch by name that would wait for peers. It reports whether it printed
-// anything.
+// warnNoPeers warns that the node has no peers, before a fetch by name that would wait for them. It reports whether it
+// printed anything.
 func (g *global) warnNoPeers(ctx context.Context, c *api.Client, target string) (warned bool) {
 	if strings.HasPrefix(strings.ToLower(target), "magnet:") { // a magnet link can carry peer addresses
 		return false
@@ -77,7 +78,7 @@ type noPeersError struct {
 
 func (e *noPeersError) Unwrap() error { return e.error }
 
-// wrapNoPeers adds noPeersHint to a not-found or timeout error if the node has no peers.
+// wrapNoPeers adds advice on finding peers to a not-found or timeout error if the node has no peers.
 func (g *global) wrapNoPeers(ctx context.Context, c *api.Client, target string, err error) error {
 	if !errors.Is(err, api.ErrNotFound) && !errors.Is(err, api.ErrTimeout) || isOwnName(target) {
 		return err

@@ -49,14 +49,14 @@ type progressBars struct {
 	image     imageBar
 
 	mu      sync.Mutex
-	bars    map[string]*progressBar // guarded by mu
+	bars    map[string]*progressBar // the progress bar of each item; guarded by mu
 	waitBar *mpb.Bar                // guarded by mu; spinner for a step of unknown size, or nil
 }
 
 type progressBar struct {
 	*mpb.Bar
 	mu   sync.Mutex
-	last api.Progress // guarded by mu
+	last api.Progress // the latest progress report for this bar; guarded by mu
 }
 
 // newProgressBars returns bars that start drawing only after the given delay, so that fast operations print nothing.
@@ -160,7 +160,7 @@ type plainProgress struct {
 	now func() time.Time
 
 	mu    sync.Mutex
-	steps map[string]*stepTotal // guarded by mu
+	steps map[string]*stepTotal // progress of each step, by step name; guarded by mu
 }
 
 type stepTotal struct {

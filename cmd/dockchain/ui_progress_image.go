@@ -25,11 +25,11 @@ type imageBar struct {
 	now func() time.Time
 
 	mu         sync.Mutex
-	line       *mpb.Bar              // guarded by mu; nil while hidden
-	steps      map[string]*stepTotal // guarded by mu
+	line       *mpb.Bar              // the bar on screen, or nil while hidden; guarded by mu
+	steps      map[string]*stepTotal // progress of each step, by step name; guarded by mu
 	last       api.Progress          // guarded by mu; total progress of the current step
 	started    time.Time             // guarded by mu; start of the current step
-	startBytes int64                 // guarded by mu; bytes already done at that time
+	startBytes int64                 // bytes already done when the current step began; guarded by mu
 }
 
 // showImage adds a layer's progress to the combined image bar.

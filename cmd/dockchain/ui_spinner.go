@@ -25,7 +25,8 @@ type spinner struct {
 const spinnerCommands = "accept alias attest author doctor events gc images ledger limits peers repo revoke search show standing stats" +
 	" status top transfer trust unpin unshare vouch witness"
 
-// spinnerForCommand starts the default spinner if cmd belongs to one of the spinnerCommands.
+// spinnerForCommand starts a terminal spinner if cmd only makes a request and prints the result. spinnerCommands lists
+// those commands.
 func (u *ui) spinnerForCommand(cmd *cobra.Command) {
 	for cmd.HasParent() && cmd.Parent().HasParent() {
 		cmd = cmd.Parent()

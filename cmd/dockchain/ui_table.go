@@ -41,7 +41,7 @@ type table struct {
 	width      int
 	titles     []string
 	rows       [][]string
-	noHeader   bool // without titles
+	noHeader   bool // true to omit the row of column titles
 	name       int  // index of the name column, or -1
 	widths     []int
 	alignRight []bool // true for numeric columns

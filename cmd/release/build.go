@@ -36,7 +36,7 @@ func (p platform) environ() []string {
 
 // release holds the version and timestamp shared by all artifacts.
 type release struct {
-	version string    // v1.2.3
+	version string    // the release version, such as v1.2.3
 	time    time.Time // modification time of all packed files
 }
 

@@ -30,8 +30,8 @@ func main() {
 // options select the artifacts to build.
 type options struct {
 	out     string   // output directory
-	kinds   []string // tar, deb, rpm
-	arches  []string // amd64, arm64, arm
+	kinds   []string // package formats to build: tar, deb, rpm
+	arches  []string // CPU architectures to build for: amd64, arm64, arm
 	program string   // prebuilt binary; "" builds from source
 	release
 }

@@ -32,7 +32,7 @@ const (
 // Tree is the directory tree that extracting a layer's tar would produce.
 type Tree struct {
 	root *file
-	size int64 // of the tar
+	size int64 // size of the layer's tar archive in bytes
 
 	files, paths, xattrs, xattrBytes int // running totals, for the limits
 }
@@ -40,7 +40,7 @@ type Tree struct {
 type file struct {
 	*entry
 	base     string
-	children map[string]*file // of a directory
+	children map[string]*file // a directory's entries, by name
 	opaque   bool             // a directory that hides its counterparts in lower layers
 	deleted  bool             // a whiteout
 }

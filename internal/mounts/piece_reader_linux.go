@@ -36,7 +36,7 @@ type readState struct {
 	unreachable atomic.Bool // a read has timed out waiting for the node
 
 	mu         sync.Mutex
-	cached     []cachedPiece // oldest first
+	cached     []cachedPiece // verified torrent pieces held in memory, oldest first
 	firstReads []api.PieceRequest
 }
 

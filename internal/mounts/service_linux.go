@@ -27,7 +27,7 @@ type service struct {
 	Config
 	log            *slog.Logger
 	reads          *readState
-	layers         map[string]*layer // by ID
+	layers         map[string]*layer // layers that are mounted or about to be, by layer ID
 	released       map[string]uint64 // Mount.Offered by ID, for removed layers that the node still lists
 	version        uint64            // version of the last api.MountsPlan applied
 	lastUsageCheck time.Time         // when prune last checked which layers podman uses

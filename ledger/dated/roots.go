@@ -26,7 +26,7 @@ type trustAnchor struct {
 	NotAfter  time.Time `json:"not_after"`
 	// DistrustAfter rejects authorities whose certificate was issued later. Zero means never.
 	DistrustAfter time.Time `json:"distrust_after,omitzero"`
-	Subject       []byte    `json:"subject"` // DER
+	Subject       []byte    `json:"subject"` // the root's distinguished name, in DER
 	Key           []byte    `json:"key"`     // SubjectPublicKeyInfo in DER
 }
 

@@ -12,7 +12,7 @@ import (
 type Proof struct {
 	Proved     *ledger.Proved
 	Other      *ledger.Proved
-	Checkpoint []byte // signed note
+	Checkpoint []byte // the conflicting history's checkpoint, as a signed note
 
 	// Growth is a consistency proof that the longer log had the root Prefix at the shorter log's size. Both are set
 	// only if they are needed to show the fork.

@@ -273,7 +273,7 @@ type remoteLog struct {
 	last        *ledger.Proved // last entry written by newRemoteLog
 	author      ledger.AuthorID
 	leaves      [][]byte
-	checkpoints map[int][]byte // keyed by log size
+	checkpoints map[int][]byte // signed checkpoints, by log size
 	key         ledger.Key
 }
 

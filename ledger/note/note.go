@@ -32,7 +32,7 @@ type Sig struct {
 
 // Note is a text with signatures, none of them verified.
 type Note struct {
-	Text string // ends in a newline
+	Text string // the signed text, including its final newline
 	Sigs []Sig
 }
 

@@ -12,7 +12,7 @@ import (
 type componentKey struct {
 	public  *packet.PublicKey
 	revoked bool
-	expires time.Time // zero: never
+	expires time.Time // when the key expires; zero if it never does
 	fault   *Fault    // a time-independent reason to reject the key
 	canSign bool      // may sign data, not only certify keys
 }

@@ -21,9 +21,9 @@ const MaxKeys = 64 << 20
 
 // Key is an OpenPGP public key with its user IDs and subkeys. It is safe for concurrent use.
 type Key struct {
-	components []componentKey // the primary key is the first
+	components []componentKey // the primary key, followed by its subkeys
 	names      []string
-	packets    []byte // without third-party certifications
+	packets    []byte // the key in binary form, without third-party certifications
 }
 
 // Packet tags (RFC 9580, section 5).

@@ -11,7 +11,7 @@ import (
 // limit is a Rate converted for token bucket arithmetic.
 type limit struct {
 	burst    int64
-	perToken float64 // nanoseconds
+	perToken float64 // nanoseconds needed to refill one token
 }
 
 func (r Rate) limit() limit { return limit{r.Burst, float64(time.Second) / r.PerSecond} }

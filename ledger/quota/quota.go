@@ -230,7 +230,7 @@ func (q *Quota) checkAllowance(a Author, cost Cost) Decision {
 // rateRule is a rate limit with the message to report when it is exceeded.
 type rateRule struct {
 	rule Rule
-	text string // with %s for the rate's numbers
+	text string // the refusal message, with %s for the rate's numbers
 	rate Rate
 }
 

@@ -47,7 +47,7 @@ type Engine interface {
 // Client is a container runtime that is configured to use a node as its mirror.
 type Client struct {
 	Name string
-	Node string // host:port
+	Node string // host:port of the node that the runtime pulls from
 	Undo string // command that reverts the setup
 	// Only is the command line that configures this runtime to pull from the node alone. It is empty if the runtime is
 	// already configured that way, or is already reported in Patient.Bypasses.
@@ -70,7 +70,8 @@ type Patient struct {
 	// ConfigSkipped is why the default configuration file could not be read, or nil.
 	ConfigSkipped error
 
-	// Node is nil if the data directory does not exist, or cannot be opened (see OpenErr).
+	// Node is the API of the node being checked. It is nil if the data directory does not exist, or cannot be opened
+	// (see OpenErr).
 	Node    Node
 	Running bool
 	OpenErr error

@@ -19,7 +19,7 @@ const hostsTOML = "hosts.toml"
 // hostDirs are the directories that containerd searches for HOST/hosts.toml and certificates. It uses only the first
 // HOST or _default subdirectory that it finds, so a new hosts.toml must repeat the settings that it shadows.
 type hostDirs struct {
-	read  []string // searched by containerd, in this order
+	read  []string // directories that containerd searches, in order
 	extra []string // also searched by other clients: nerdctl uses Docker's certificates
 	// skipDefault disables the fallback to the _default directory. It is set when configuring the node's own registry
 	// address, because the mirrors listed in _default do not have the node's images.
@@ -32,7 +32,7 @@ type hostDirs struct {
 // hostsConfig is the parsed content of one registry's hosts.toml.
 type hostsConfig struct {
 	topLevel map[string]any // settings outside the [host] tables
-	hosts    []hostEntry    // in the order in which they are tried
+	hosts    []hostEntry    // the [host] tables, in the order in which containerd tries them
 }
 
 type hostEntry struct {

@@ -18,7 +18,7 @@ type jsonContainer struct {
 
 type jsonElement struct {
 	span
-	key   string // set for object members
+	key   string // name of an object member; empty for an array element
 	value span
 }
 

@@ -12,12 +12,12 @@ import (
 type tomlOutline struct {
 	text     []byte
 	headings []tomlEntry
-	values   []tomlEntry // members of an inline table follow the table
+	values   []tomlEntry // all key/value pairs; an inline table's members follow the table
 }
 
 // tomlEntry is a heading, or a key with its value.
 type tomlEntry struct {
-	path []string // from the root of the document
+	path []string // components of the full key, from the root of the document
 	keys []span   // positions of the last len(keys) elements of path
 	tomlValue
 }
@@ -25,7 +25,7 @@ type tomlEntry struct {
 type tomlValue struct {
 	span
 	inline bool // the value is an inline table
-	empty  bool // {}, "" or ''
+	empty  bool // true if the value is {}, "" or ''
 }
 
 func parseOutline(text []byte) (tomlOutline, error) {

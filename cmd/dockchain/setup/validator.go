@@ -19,7 +19,7 @@ const validateTimeout = 20 * time.Second
 // validator is a client command that checks a configuration file without applying it.
 type validator struct {
 	program      string
-	args         []string // before the path of the file
+	args         []string // command-line arguments that precede the path of the file to check
 	trailingArgs []string
 	// requiredHelp must appear in the program's --help. A version without that option might start the daemon instead.
 	requiredHelp string

@@ -161,8 +161,8 @@ func (r record) withLeftovers(client, dir string, o Options) (record, error) {
 	return r, nil
 }
 
-// editCRI is like edit, for a file that containerd reads only at startup. If a Watcher cannot write the file, as in a
-// container, editCRI adds a note instead.
+// editCRI adds to p the change that k makes to path, a file that containerd reads only at startup. If "setup --watch"
+// cannot write the file, as in a container, editCRI adds instructions for the user instead.
 func (p *Plan) editCRI(path string, k configPathEditor, o Options, old record) error {
 	if err := p.edit(path, k, old); err != nil || o.watch == notWatched || p.Files[len(p.Files)-1].Action == Keep {
 		return err

@@ -5,7 +5,7 @@ package sandbox
 // An expectedFailure is a test that fails with one release because of a known fault in the product. The test still
 // runs. It counts as failed if it passes, or if it fails with another message.
 type expectedFailure struct {
-	pkg     string // relative to the module
+	pkg     string // the test's package path, relative to the module
 	test    string // as inside the sandbox, without the release
 	release Release
 	message string // part of the test's output

@@ -11,7 +11,7 @@ import (
 // Flag is an option that a program is started with. dockerd does not start when
 // daemon.json has the same setting.
 type Flag struct {
-	Name  string // without dashes, in its long form
+	Name  string // the option's long name, without dashes
 	Value string
 	From  string // the file or process that has it
 	// Sure is true if the daemon definitely gets the flag, and false if it comes from a file that may be unused.

@@ -37,11 +37,12 @@ const (
 type PreheatRequest struct {
 	// Images are references or magnet links, as for a fetch.
 	Images []string `json:"images"`
-	// Site asks all members of the site, this node included.
+	// Site asks all nodes that share this node's site secret to fetch the images, this node included.
 	Site bool `json:"site,omitempty"`
-	// Members selects individual members instead, by machine name or peer ID.
+	// Members lists the individual nodes that should fetch the images, by machine name or peer ID. Use it instead of
+	// asking the whole site.
 	Members []string `json:"members,omitempty"`
-	// Platform is the only platform to fetch, os/arch[/variant]. Default: that of each member.
+	// Platform is the only platform to fetch, as os/arch[/variant]. By default, each node fetches its own platform.
 	Platform string `json:"platform,omitempty"`
 	// Load also loads the images into Docker.
 	Load bool `json:"load,omitempty"`
@@ -52,7 +53,7 @@ type Preheated struct {
 	mirror.Member
 	Image   string  `json:"image"`
 	State   string  `json:"state"`            // done, failed
-	Digest  string  `json:"digest,omitempty"` // digest of the image for the member's platform
+	Digest  string  `json:"digest,omitempty"` // digest of the image for the fetching node's platform
 	Size    int64   `json:"size"`             // bytes
 	Seconds float64 `json:"seconds"`
 	Code    string  `json:"code,omitempty"` // error code
@@ -111,7 +112,8 @@ func (h *Preheater) Preheat(
 	return out, context.Cause(ctx)
 }
 
-// chooseMembers selects members by machine name or peer ID. It returns all members if names is empty.
+// chooseMembers returns the nodes in all whose machine name or peer ID is in names. It returns all nodes if names is
+// empty.
 func chooseMembers(all []mirror.MemberStatus, names []string) (chosen []mirror.MemberStatus, err error) {
 	if len(names) == 0 {
 		return all, nil
@@ -135,7 +137,7 @@ func chooseMembers(all []mirror.MemberStatus, names []string) (chosen []mirror.M
 	return chosen, nil
 }
 
-// preheatMember asks a member to fetch an image, and polls until the fetch ends.
+// preheatMember asks the node in p to prefetch the image in q, and polls until the fetch ends.
 func (h *Preheater) preheatMember(ctx context.Context, p *Preheated, q preheatQuery, report func(preheatResponse)) {
 	heard := time.Now()
 	for {
@@ -165,7 +167,7 @@ func (h *Preheater) preheatMember(ctx context.Context, p *Preheated, q preheatQu
 	}
 }
 
-// query sends q to a member, or handles it locally if the member is this node.
+// query sends the prefetch request q to the node identified by member, or handles it locally if that is this node.
 func (h *Preheater) query(ctx context.Context, member string, q preheatQuery) (preheatResponse, error) {
 	if member == h.deps.Net.ID().String() {
 		return h.startOrPoll(member, q), nil

@@ -20,7 +20,7 @@ const (
 	maxPreheatText = 1000
 )
 
-// preheatQuery asks a member to fetch an image and report its progress. The first query with a given ID starts the
+// preheatQuery asks a peer to prefetch an image and report its progress. The first query with a given ID starts the
 // fetch. Unknown fields are ignored, for compatibility between versions.
 type preheatQuery struct {
 	ID       string `json:"id"`    // identifies the preheat command

@@ -90,7 +90,8 @@ type Deps struct {
 	LeakCheck func(ctx context.Context, root digest.Digest, allowed string) error
 	// EngineNames returns the id and all names of an image in the Docker Engine.
 	EngineNames func(ctx context.Context, ref string) (id string, names []string, err error)
-	// LocalStatus describes this node to the other members of its site.
+	// LocalStatus returns the status that this node reports to the other nodes of its site. A site is a group of nodes
+	// that share a secret.
 	LocalStatus func(context.Context) mirror.MemberStatus
 }
 
@@ -106,11 +107,11 @@ type Features struct {
 	ClaimsEnv claims.Environment
 
 	LazyPull  lazypull.Config
-	LazySwarm lazypull.Swarm // nil offline
+	LazySwarm lazypull.Swarm // downloads from peers for lazy pulls; nil if the node is offline
 
 	News        news.Config
 	NewsSources news.Sources
 
 	Guests    guests.Config
-	GuestsEnv *guests.Environment // nil turns guests off
+	GuestsEnv *guests.Environment // for serving users who run no node; nil turns that off
 }

@@ -41,7 +41,7 @@ type Services struct {
 	Transfers *transfers.Transfers
 
 	PolicyFile   *trustpolicy.PolicyFile
-	NameResolver *claims.Resolver // nil without Config.Features
+	NameResolver *claims.Resolver // resolves names that authors claim; nil without Config.Features
 
 	Validator  *authorlog.Validator
 	Dates      *authorlog.Dates
@@ -53,7 +53,7 @@ type Services struct {
 	Syncer     *authorlog.Syncer
 	Witnesses  *authorlog.Witnesses
 	Signer     *authorlog.Signer
-	Members    *members.Service // nil in an open network
+	Members    *members.Service // manages a private network's members; nil in an open network
 
 	Seeder         *images.Seeder
 	Updater        *images.Updater
@@ -98,7 +98,7 @@ type Services struct {
 	Starter  *lazypull.Starter
 	Comparer *imagediff.Comparer
 	News     *news.News
-	Guests   *guests.Server // also nil if guests are off
+	Guests   *guests.Server // serves users who run no node; nil if off or without Config.Features
 }
 
 // New constructs the services. It starts no goroutines, and the network does not call them yet. Call

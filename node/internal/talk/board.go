@@ -55,7 +55,7 @@ type thread struct {
 type board struct {
 	repo     string
 	byAuthor map[ledger.AuthorID][]*message // cached entries of the authors read so far
-	threads  []*thread                      // the newest first
+	threads  []*thread                      // the visible discussion threads, newest first
 	off      bool
 	redirect string
 	isStale  bool

@@ -22,7 +22,7 @@ type Deps struct {
 	Entries entryIndex
 	Ledger  *ledger.Ledger
 	Clock   clock.Source
-	Net     peers.Network // nil offline
+	Net     peers.Network // the peer-to-peer network; nil if the node is offline
 	Pause   peers.Pause
 	Peers   *peers.Peers
 	Catalog catalog

@@ -16,7 +16,7 @@ const aboutKey, readKey, mutedKey, ownKey, sentKey = "about/", "read/", "muted/"
 type flagStore struct {
 	bucket kv.Bucket
 	mu     sync.Mutex
-	keys   map[string]map[string]bool // by key prefix
+	keys   map[string]map[string]bool // the stored keys, grouped by key prefix
 }
 
 func (s *flagStore) load(b kv.Bucket) error {

@@ -64,7 +64,7 @@ func isSigned(signed []byte, want ledger.Checkpoint, keys ledger.KeyState) bool 
 	return err == nil && got.Root == want.Root
 }
 
-// deliver sends queued private texts, with retries, until ctx ends.
+// deliver sends queued private messages to the repositories' owners, with retries, until ctx ends.
 func (t *Talk) deliver(ctx context.Context) {
 	backoff := retry.Backoff{Min: minRetryDelay, Max: maxRetryDelay}
 	for pause := backoff.Min; ; pause = backoff.Next(pause) {

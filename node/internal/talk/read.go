@@ -20,7 +20,7 @@ const fetchTimeout = 4 * time.Second
 
 // Request selects the threads of a repository, or one thread. With neither, it selects the inbox.
 type Request struct {
-	Repo   string // AUTHOR/REPO; a tag may follow
+	Repo   string // the repository, as AUTHOR/REPO; a tag may follow
 	Thread string // id of the thread or of a message in it; at least 4 characters
 	After  uint64 // Version of an earlier result; blocks up to Wait for a change
 	Wait   time.Duration
@@ -61,13 +61,13 @@ type Text struct {
 	At        time.Time `json:"at"`                  // time claimed by the writer
 	Published bool      `json:"published"`
 	Unread    bool      `json:"unread,omitempty"`
-	Text      string    `json:"text"` // Markdown; empty if not downloaded yet
+	Text      string    `json:"text"` // the message in Markdown; empty if not downloaded yet
 }
 
 // Counts holds the numbers of threads with unread messages.
 type Counts struct {
-	Questions int `json:"questions"` // about your images
-	Answers   int `json:"answers"`   // in threads that you wrote in
+	Questions int `json:"questions"` // number of unread threads about your images
+	Answers   int `json:"answers"`   // number of unread threads that you wrote in
 }
 
 // String returns a human-readable summary, or "" if both counts are zero.
@@ -230,7 +230,7 @@ func (t *Talk) inboxThreads(ctx context.Context) (out Threads, err error) {
 type threadMatch struct {
 	boardView
 	thread  threadView
-	named   *message      // nil if the id is the thread's
+	named   *message      // the message with the id; nil if the id is the thread's
 	private digest.Digest // a private message; the other fields are then unset
 }
 

@@ -56,7 +56,7 @@ func (t *Talk) check(x *message, b []byte) (ledger.TalkText, bool) {
 	return doc, h.matches(x)
 }
 
-// document returns the text of x, if it is stored and valid.
+// document returns the body of discussion message x, and whether it is stored and valid.
 func (t *Talk) document(x *message) (ledger.TalkText, bool) {
 	b, err := t.public.Get(x.Text)
 	if errors.Is(err, attachments.ErrCorrupt) {
@@ -127,7 +127,7 @@ func (t *Talk) missing(all []boardView) []*message {
 	return slices.DeleteFunc(withinQuota(all), func(x *message) bool { return t.public.Has(x.Text) })
 }
 
-// fetch downloads the missing texts from peers, best effort.
+// fetch downloads the bodies of the discussion messages in missing from peers, best effort.
 func (t *Talk) fetch(ctx context.Context, missing []*message) {
 	if t.deps.Net == nil {
 		return

@@ -52,15 +52,15 @@ type Talk struct {
 	writeMu                sync.Mutex // held from checking a text's limits until it is in the log
 
 	eventsMu sync.Mutex
-	events   []logEvent // pending for applyEvents
+	events   []logEvent // log changes not yet applied to the cached threads
 	changed  chan struct{}
 	version  uint64
 
 	mu       sync.Mutex
 	boards   *boardCache
 	circle   []ledger.AuthorID
-	inbox    *inbox                   // nil if it must be rebuilt
-	headers  map[digest.Digest]header // of the texts decoded so far
+	inbox    *inbox                   // cached questions from untrusted authors; nil if stale
+	headers  map[digest.Digest]header // cached headers of the message bodies decoded so far
 	workBits map[ledger.AuthorID]int  // cached proof-of-work bits
 }
 

@@ -20,7 +20,7 @@ import (
 // unmute.
 type SayRequest struct {
 	Repo    string `json:"repo,omitempty"` // AUTHOR/REPO; a tag or digest says which release the text is for
-	Text    string `json:"text,omitempty"` // Markdown, at most 16 KiB
+	Text    string `json:"text,omitempty"` // the message in Markdown, at most 16 KiB
 	Private bool   `json:"private,omitempty"`
 
 	Off       bool   `json:"off,omitempty"`       // stop accepting questions about your repository
@@ -135,7 +135,7 @@ func (t *Talk) startThread(ctx context.Context, repo, version string, req SayReq
 	return t.write(ctx, doc, ledger.Talk{}, req.Way)
 }
 
-// write stores a text and appends its entry to the log.
+// write stores the message body doc, and appends said, the entry that refers to it, to this node's log.
 func (t *Talk) write(ctx context.Context, doc ledger.TalkText, said ledger.Talk, way authorlog.Way) (Done, error) {
 	t.writeMu.Lock()
 	defer t.writeMu.Unlock()

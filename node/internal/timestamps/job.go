@@ -30,7 +30,7 @@ type jobState struct {
 	Failed  bool              `json:"failed,omitempty"`  // the last request failed
 	Looked  time.Time         `json:"looked,omitzero"`   // when Pending was last polled
 	Dated   time.Time         `json:"dated,omitzero"`    // when the last timestamp was stored
-	Pending []pendingStamp    `json:"pending,omitempty"` // the oldest first
+	Pending []pendingStamp    `json:"pending,omitempty"` // timestamps requested but not yet stored, oldest first
 	// Certificates is the index of the log entry that holds the authority's certificates.
 	Certificates uint64    `json:"certificates,omitempty"`
 	FailingSince time.Time `json:"failing_since,omitzero"`
@@ -41,7 +41,7 @@ type jobState struct {
 type pendingStamp struct {
 	Of       ledger.Checkpoint `json:"of"`
 	Since    time.Time         `json:"since"`
-	Stamp    []byte            `json:"stamp,omitempty"`    // encoded; nil until a Bitcoin block confirms it
+	Stamp    []byte            `json:"stamp,omitempty"`    // the encoded timestamp; nil until a Bitcoin block confirms it
 	Promises map[string][]byte `json:"promises,omitempty"` // incomplete timestamps, by calendar URL
 }
 

@@ -26,7 +26,7 @@ type stampable interface {
 
 type ownLog struct {
 	deps              Deps
-	size, contentSize uint64 // cached by latest
+	size, contentSize uint64 // cached log size, with and without trailing timestamp entries
 }
 
 func (*ownLog) name() string { return "log" }

@@ -61,7 +61,7 @@ var ErrBusy = errors.New("too many transfers at once")
 
 // PullRequest asks for an image on behalf of a client of the registry.
 type PullRequest struct {
-	Target string // "alice/app:1.0", "bafk…/app@sha256:…", "quay.io/org/app:1.0"
+	Target string // image name: "alice/app:1.0", "bafk…/app@sha256:…", "quay.io/org/app:1.0"
 	Client string // user agent, for the list of pulls
 	From   string // the client's host:port; "" if there is no connection
 	// Peek requests only the root manifest, as for HEAD. Layers are fetched when a client pulls the image or opens a
@@ -96,7 +96,8 @@ type Pulled struct {
 	// Stale, if not zero, means that the upstream registry was unreachable and Root is its cached response from that
 	// time.
 	Stale time.Time
-	// Whose is the peer ID of the site member that cached the stale response, or "" for this node.
+	// Whose is the ID of the peer whose cached digest was used because the registry was unreachable. It is "" if this
+	// node's own cache was used.
 	Whose string
 	// People names the trusted people whose signed statements supplied the tag's digest in place of the registry. If
 	// it is not empty, Stale is the day on which they signed.

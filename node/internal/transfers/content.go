@@ -69,7 +69,7 @@ type partialReader struct {
 
 // readState is the open file and the position of a partialReader.
 type readState struct {
-	f       *os.File // nil until the first bytes arrive
+	f       *os.File // the blob's open file; nil until the first bytes arrive
 	attempt int      // the download attempt that f belongs to
 	off     int64
 	read    bool // something was read from f

@@ -16,7 +16,7 @@ const withheldTail = 64 << 10
 type PartialBlob struct {
 	digest digest.Digest
 	size   int64
-	refs   int // guarded by mu of PartialBlobs
+	refs   int // reference count; guarded by PartialBlobs.mu
 
 	mu       sync.Mutex
 	readable int64 // bytes from the start that may be read

@@ -45,8 +45,8 @@ type Progress struct {
 	// "export", "index", "announce".
 	Step  string  `json:"step"`
 	Item  string  `json:"item,omitempty"` // digest of the blob, or what the node is looking for
-	Done  int64   `json:"done"`           // bytes
-	Total int64   `json:"total"`          // bytes; 0: unknown
+	Done  int64   `json:"done"`           // bytes processed so far
+	Total int64   `json:"total"`          // total bytes to process; 0 if unknown
 	Rate  float64 `json:"rate,omitempty"` // bytes per second
 	Peers int     `json:"peers,omitempty"`
 	// Moved is when bytes last arrived, even unverified ones. It is not sent to API clients.

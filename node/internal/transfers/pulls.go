@@ -22,7 +22,7 @@ const (
 	// samePullWindow is the longest gap between two requests of one pull. A client requests the tag, manifests and
 	// layers in sequence.
 	samePullWindow = 30 * time.Second
-	maxReasonLen   = 400 // bytes
+	maxReasonLen   = 400 // maximum length of a pull's explanation, in bytes
 )
 
 // States of a PullRecord.
@@ -53,14 +53,14 @@ type PullRecord struct {
 
 // PullsRequest selects entries from the list of pulls.
 type PullsRequest struct {
-	Limit int    `json:"limit,omitempty"` // 0: 20, at most 1000
+	Limit int    `json:"limit,omitempty"` // maximum number of pulls to list; 0 means 20, at most 1000
 	After uint64 `json:"after,omitempty"` // only pulls with a higher ID
 }
 
 // TrackedPull is an entry of a PullList: a PullRecord and the pull's live state.
 type TrackedPull struct {
 	PullRecord
-	repo   string // HOST/REPO or AUTHOR-ID/REPO
+	repo   string // the pulled repository, as HOST/REPO or AUTHOR-ID/REPO
 	Active int    // downloads in progress
 	last   time.Time
 	Failed bool
@@ -89,8 +89,8 @@ type PullList struct {
 	list         []*TrackedPull
 	nextID       uint64
 	dirty        map[uint64]bool
-	unattributed *cache.LRU[string, unattributedBytes] // by repository
-	tagLookups   []tagLookup                           // the newest last
+	unattributed *cache.LRU[string, unattributedBytes] // bytes downloaded for each repository while it had no open pull
+	tagLookups   []tagLookup                           // tags that clients resolved recently, newest last
 	savings      *Savings
 	recent       *recentImages
 	outcomes     PullOutcomes

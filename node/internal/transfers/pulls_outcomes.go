@@ -14,7 +14,7 @@ func PullDurationBuckets() []float64 {
 // PullOutcomes counts the pulls that have ended since the node started. A pull ends after 30 seconds without a
 // request.
 type PullOutcomes struct {
-	ByState map[string]uint64  // by state, PullDone or PullFailed
+	ByState map[string]uint64  // number of ended pulls in each state, PullDone or PullFailed
 	Seconds float64            // total duration of the successful pulls
 	Buckets map[float64]uint64 // cumulative histogram of their durations, by upper bound in seconds
 }

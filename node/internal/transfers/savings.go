@@ -24,11 +24,11 @@ const (
 type PullFigures struct {
 	Pulls          int64 `json:"pulls"`                 // images pulled by clients, however many requests each one took
 	Asked          int64 `json:"asked"`                 // pulls that downloaded from the upstream registry
-	FromPeers      int64 `json:"bytes_from_peers"`      // sent by peers to this node for these pulls
+	FromPeers      int64 `json:"bytes_from_peers"`      // bytes that peers sent to this node for these pulls
 	FromNeighbours int64 `json:"bytes_from_neighbours"` // bytes from peers that came from the local network or the same site
-	FromUpstream   int64 `json:"bytes_from_upstream"`   // sent by registries to this node
-	FromDisk       int64 `json:"bytes_from_disk"`       // sent to clients from this node's disk
-	Saved          int64 `json:"bytes_saved"`           // sent to clients without a registry having to send them
+	FromUpstream   int64 `json:"bytes_from_upstream"`   // bytes that registries sent to this node
+	FromDisk       int64 `json:"bytes_from_disk"`       // bytes sent to clients from this node's disk
+	Saved          int64 `json:"bytes_saved"`           // bytes sent to clients without a registry having to send them
 }
 
 // Add adds the counters of o to f.
@@ -45,7 +45,7 @@ func (f *PullFigures) Add(o PullFigures) {
 // Sources counts downloaded bytes by their source.
 type Sources struct {
 	Peers, Upstream int64
-	Neighbours      int64 // not included in Peers
+	Neighbours      int64 // bytes from nearby nodes; not included in Peers
 }
 
 // Savings keeps pull statistics per registry and day, including the upstream traffic avoided. It is safe for
@@ -59,8 +59,8 @@ type Savings struct {
 	flushMu sync.Mutex // held while statistics move from pending to the bucket
 
 	mu      sync.Mutex
-	totals  map[string]*registryAccount // by registry, since the start
-	pending map[statsKey]PullFigures    // not in the bucket yet
+	totals  map[string]*registryAccount // each registry's pull statistics since the node started
+	pending map[statsKey]PullFigures    // statistics not yet saved to the database
 }
 
 type registryAccount struct {

@@ -28,11 +28,11 @@ type Task[T any] struct {
 	key   string
 	stop  context.CancelCauseFunc
 	Done  chan struct{}
-	Err   error // set before Done is closed
+	Err   error // the task's error; set before Done is closed
 
 	abandoned bool        // guarded by group.mu; canceled for lack of waiters
-	waiters   int         // guarded by group.mu
-	timer     *time.Timer // guarded by group.mu; runs while waiters is 0
+	waiters   int         // number of callers waiting for the task; guarded by group.mu
+	timer     *time.Timer // cancels the task; runs while waiters is 0; guarded by group.mu
 }
 
 // Tasks runs shared background tasks, at most one per key, like singleflight.

@@ -24,7 +24,7 @@ type ProgressSum struct {
 	Done  int64
 	Rate  float64
 	Peers int
-	items map[string]Progress // by blob
+	items map[string]Progress // the latest progress of each blob
 }
 
 // Add records the latest progress of one blob, and recomputes the totals.

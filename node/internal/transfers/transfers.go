@@ -21,7 +21,7 @@ type Deps struct {
 type Transfers struct {
 	deps         Deps
 	log          *slog.Logger
-	PullConfig   PullConfig // with defaults applied
+	PullConfig   PullConfig // the settings for pulls, with defaults applied
 	BlobLock     KeyedMutex // one download of a digest at a time
 	Fetches      TransferList
 	Priority     Priority

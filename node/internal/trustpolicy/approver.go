@@ -38,7 +38,8 @@ type Signatures interface {
 	// CosignSignatures returns the signatures of image d in the repository name. An error means that the result is
 	// unknown.
 	CosignSignatures(ctx context.Context, name string, d digest.Digest) ([]cosign.Signature, error)
-	// CachedSignatures is like CosignSignatures but does not use the network.
+	// CachedSignatures returns the locally stored cosign signatures of image d in the repository name. It does not use
+	// the network.
 	CachedSignatures(ctx context.Context, name string, d digest.Digest) ([]cosign.Signature, error)
 }
 
@@ -49,7 +50,7 @@ type ApproverDeps struct {
 	Blobs      *blobs.Store
 	Ledger     *ledger.Ledger
 	Clock      clock.Source
-	Net        peers.Network // nil offline
+	Net        peers.Network // the peer-to-peer network; nil if the node is offline
 	Dates      *authorlog.Dates
 	Catalog    *authorlog.Catalog
 	Syncer     *authorlog.Syncer

@@ -152,7 +152,7 @@ func decide(ctx context.Context, x *Approver, target string, u Use) (*ledger.Rea
 // the manifest after the index, and signatures on the index count for it.
 type parentIndexes struct {
 	mu         sync.Mutex
-	byManifest *cache.LRU[digest.Digest, []digest.Digest] // at most 8 indexes each
+	byManifest *cache.LRU[digest.Digest, []digest.Digest] // the indexes that list each manifest, at most 8 each
 }
 
 const maxIndexedManifests = 50_000

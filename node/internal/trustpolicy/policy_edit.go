@@ -42,7 +42,7 @@ type TrustedKey struct {
 // TrustRule says how many signatures images need.
 type TrustRule struct {
 	Images     string   `json:"images"`       // a repository name, or a prefix followed by /*
-	Signatures int      `json:"signatures"`   // 0: none are needed
+	Signatures int      `json:"signatures"`   // number of signatures required; 0 means none
 	Of         []string `json:"of,omitempty"` // people whose signatures count; empty: everybody in the file
 	As         string   `json:"as,omitempty"` // only signatures with this role count, and not the publisher's
 }

@@ -36,7 +36,7 @@ type PolicyFile struct {
 
 	mu      sync.Mutex
 	stamp   fileStamp
-	trust   *people.Trust // nil until the first successful load
+	trust   *people.Trust // the last valid policy; nil until the first successful load
 	text    []byte
 	loadErr error // why the current file could not be loaded
 	version int

@@ -21,7 +21,7 @@ import (
 type FullName struct {
 	// Name is the image as search lists it, or the author's id.
 	Name     string         `json:"name"`
-	Author   string         `json:"author"`             // "" for an image of Docker Hub
+	Author   string         `json:"author"`             // the matching author; "" for an image of Docker Hub
 	Known    bool           `json:"known"`              // the author is you, someone you gave an alias, or someone you trust
 	Standing *runs.Standing `json:"standing,omitempty"` // the image's score
 }

@@ -42,8 +42,8 @@ type RaterDeps struct {
 	Ledger    *ledger.Ledger
 	Index     *index.Index
 	Clock     clock.Source
-	Net       peers.Network // nil offline
-	Journal   Journal       // nil if no runs are recorded
+	Net       peers.Network // the peer-to-peer network; nil if the node is offline
+	Journal   Journal       // history of the user's container runs; nil if none is recorded
 	Validator *authorlog.Validator
 	Catalog   *authorlog.Catalog
 	Syncer    *authorlog.Syncer
@@ -53,7 +53,8 @@ type RaterDeps struct {
 	People func() *people.Trust
 }
 
-// A Rater computes the standing of images, from 0 to 100, from the user's own runs and trusted people's reports.
+// A Rater computes reputation scores for images, from 0 to 100. It uses the user's own container runs and the reports
+// of people whom the user trusts.
 type Rater struct {
 	deps      RaterDeps
 	log       *slog.Logger

@@ -76,7 +76,7 @@ func (rt *Rater) runDiscovery(ctx context.Context) {
 	}
 }
 
-// unsyncedAuthors returns the authors in the trust circle whose logs are not stored.
+// unsyncedAuthors returns the authors whose image ratings count for the user, but whose logs this node does not store.
 func (rt *Rater) unsyncedAuthors() (all []ledger.AuthorID) {
 	for _, p := range rt.scores.Load().people {
 		for _, id := range p.Authors {
@@ -93,7 +93,8 @@ func (rt *Rater) syncLogs(ctx context.Context) {
 	forEachParallel(rt.unsyncedAuthors(), func(author ledger.AuthorID) { rt.deps.Syncer.FetchLog(ctx, author) })
 }
 
-// queryOpinions looks up opinions of an image in the DHT, for authors in the trust circle whose logs are not stored.
+// queryOpinions looks up ratings of image ih in the DHT. It does so for authors whose ratings count for the user, but
+// whose logs this node does not store.
 func (rt *Rater) queryOpinions(ctx context.Context, ih metainfo.Infohash) {
 	ctx, cancel := context.WithTimeout(ctx, peers.AnnounceWait)
 	defer cancel()

@@ -86,7 +86,7 @@ func (rt *Rater) eachOwnStatement(f func(at uint64, a *ledger.Attest) bool) erro
 // Standings lists the people whose image ratings count for you. If you asked about an author, or a repository in
 // another registry, it also has their reputation scores.
 type Standings struct {
-	People []Counted      `json:"people"`           // highest weight first
+	People []Counted      `json:"people"`           // the people whose image ratings count, highest weight first
 	Author *runs.Standing `json:"author,omitempty"` // standing of everything by the requested author
 	// Repositories are the author's repositories, best first, or the requested one in another
 	// registry.
@@ -96,7 +96,7 @@ type Standings struct {
 // Counted is a person whose reports and endorsements contribute to your standings.
 type Counted struct {
 	Who       string   `json:"who"`    // your name for them
-	Weight    float64  `json:"weight"` // from 0 to 1
+	Weight    float64  `json:"weight"` // how much the person's ratings count, from 0 to 1
 	VouchedBy []string `json:"vouched_by,omitempty"`
 	Authors   []string `json:"authors"`          // the person's author ids, if any
 	Unread    bool     `json:"unread,omitempty"` // none of the person's logs is on this node yet
@@ -104,7 +104,7 @@ type Counted struct {
 
 // RepositoryStanding is the standing of a repository: an author's, or HOST/REPO.
 type RepositoryStanding struct {
-	Ref string `json:"ref"` // without a tag
+	Ref string `json:"ref"` // the repository's name, without a tag
 	runs.Standing
 }
 

@@ -19,7 +19,8 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// MaxReports limits the run reports per four-week period. The images that ran on the most days are chosen.
+// MaxReports limits the run reports published per four-week period. A run report is a signed statement of how many
+// days an image ran and failed. The images that ran on the most days are chosen.
 const MaxReports = 50
 
 // reportCheckInterval is how often the node checks whether a reporting period has ended.
@@ -28,7 +29,7 @@ const reportCheckInterval = time.Hour
 // RanReport is a run report: everything that is published about the use of one image.
 type RanReport struct {
 	Author  string    `json:"author"`  // author of the release; "" for a shared image of another registry
-	Repo    string    `json:"repo"`    // HOST/REPO if there is no author
+	Repo    string    `json:"repo"`    // the image's repository; HOST/REPO if it has no author
 	Release uint64    `json:"release"` // index of the release in its author's log
 	Digest  string    `json:"digest"`
 	From    time.Time `json:"from"`            // first day of the four-week period
@@ -74,7 +75,8 @@ func (rt *Rater) saveReportState(s reportState) error {
 	return rt.deps.Store.Standing().Update(func(txn kv.Txn) error { return txn.Set("share", b) })
 }
 
-// Reports previews the run reports for the last completed period, without signing them.
+// Reports previews the run reports for the last completed four-week period, without signing them. A run report is a
+// signed statement of how many days an image ran and failed.
 func (rt *Rater) Reports(context.Context) (Reports, error) {
 	s, err := rt.loadReportState()
 	if err != nil {

@@ -23,15 +23,16 @@ import (
 // selfName is the name under which the user is listed among the people whose image ratings count.
 const selfName = authorlog.SelfAuthor
 
-// reportTTL is how long a run report contributes to standings.
+// reportTTL is how long a run report counts towards an image's reputation score. A run report is a signed statement of
+// how many days an image ran and failed.
 const reportTTL = 13 * ledger.ReportDays * 24 * time.Hour
 
 // scoreTable is a snapshot of the reputation scores of all images rated by the user or by people whom the user trusts,
 // directly or indirectly.
 type scoreTable struct {
-	fingerprint string // trustFingerprint at the time of scoring
+	fingerprint string // identifies the trusted people for whom the scores were computed
 	people      []Counted
-	circle      []ledger.AuthorID // the trust circle's authors, sorted
+	circle      []ledger.AuthorID // the authors whose ratings count, sorted
 	repos       map[index.Repo]*runs.Standing
 	authors     map[ledger.AuthorID]*runs.Standing
 }
@@ -49,7 +50,7 @@ func trustFingerprint(trusted *people.Trust) string {
 	return b.String() + "."
 }
 
-// Rescore recomputes all standings and updates the ranking in the search index.
+// Rescore recomputes the reputation scores of all images, and updates the ranking in the search index.
 func (rt *Rater) Rescore() (err error) {
 	rt.scoreMu.Lock()
 	defer rt.scoreMu.Unlock()

@@ -151,7 +151,7 @@ type trustCircle struct {
 	authors map[string][]ledger.AuthorID // each person's author ids
 	owner   map[ledger.AuthorID]string
 	vouches map[string][]string
-	weights map[string]map[string]float64 // cache for weightsFor, by publisher
+	weights map[string]map[string]float64 // cached weight of each person's ratings, by the image's publisher
 }
 
 func (rt *Rater) buildCircle(trusted *people.Trust) (*trustCircle, error) {

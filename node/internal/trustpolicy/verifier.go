@@ -19,7 +19,7 @@ import (
 // Image is the result of hashing an image in the Docker Engine, an archive or a registry.
 type Image struct {
 	ID      digest.Digest   // Docker Engine image id; "" for other sources
-	Names   []string        // as docker images shows them
+	Names   []string        // the image's names, as "docker images" shows them
 	Origins []string        // REPO@DIGEST that Docker pulled from or pushed to
 	Root    digest.Digest   // manifest or index digest; "" if unreadable
 	Configs []digest.Digest // config digest of each platform
@@ -44,8 +44,8 @@ type VerifierDeps struct {
 	Store       *store.Store
 	Blobs       *blobs.Store
 	Ledger      *ledger.Ledger
-	Upstream    mirror.Upstream // nil if other registries are not used
-	ImageReader Reader          // if nil, only releases can be verified
+	Upstream    mirror.Upstream // client for third-party registries; nil if they are not used
+	ImageReader Reader          // hashes images in place; if nil, only releases can be verified
 	Catalog     *authorlog.Catalog
 	Quotas      *authorlog.Quotas
 	Witnesses   *authorlog.Witnesses

@@ -121,7 +121,7 @@ func (vf *Verifier) releaseConfigs(ctx context.Context, rec index.Record) ([]dig
 
 // imageLocation is the repository and tag that a Docker image name resolves to.
 type imageLocation struct {
-	author         ledger.AuthorID // "" for an upstream image
+	author         ledger.AuthorID // the repository's author; "" for an image of another registry
 	repo           string
 	tag            string
 	full           string // HOST/REPO:TAG in another registry

@@ -24,7 +24,7 @@ type RegistryEvent struct {
 	Tag            string // the requested or deleted tag; empty for a request by digest
 	FromRepository string // the source of a cross-repository blob mount
 	MediaType      string
-	Digest         digest.Digest // empty if a tag was deleted
+	Digest         digest.Digest // digest of the manifest or blob; empty if a tag was deleted
 	Size           int64         // bytes of the manifest or the blob
 	// References are the descriptors in a pushed manifest.
 	References []image.Descriptor

@@ -16,9 +16,9 @@ const (
 
 // StatsRequest asks for a page of the statistics of repositories.
 type StatsRequest struct {
-	Sort   string // default SortPulls
+	Sort   string // what to sort the repositories by; default SortPulls
 	Order  string // "asc" or "desc"; default: names ascending, all else descending
-	Limit  int    // default 100, at most 1000
+	Limit  int    // repositories per page; default 100, at most 1000
 	Last   string // the name after which the page begins
 	Query  string // a substring that names must contain
 	Actors bool   // fill in ActorNames

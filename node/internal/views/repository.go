@@ -13,7 +13,7 @@ type Repository struct {
 	PublishOnPush bool            `json:"publish_on_push"`
 	TagCount      int             `json:"tag_count"`
 	Waiting       int             `json:"waiting"`        // number of pushes that are not published yet
-	Tags          []RepositoryTag `json:"tags,omitempty"` // only in answers about a single repository
+	Tags          []RepositoryTag `json:"tags,omitempty"` // the repository's tags; only in answers about a single repository
 }
 
 // RepositoryTag is a tag of the local registry.

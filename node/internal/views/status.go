@@ -49,7 +49,8 @@ type Status struct {
 	RegistriesAway []mirror.UnreachableRegistry `json:"registries_away,omitempty"`
 	// RateLimits lists the remaining pull allowance at each registry that reports one.
 	RateLimits []mirror.RateLimit `json:"rate_limits,omitempty"`
-	// Members are all members of the site, this node first, if the request was about the site.
+	// Members lists all nodes of this node's site, this node first, if the request was about the site. A site is a
+	// group of nodes that share a secret.
 	Members []mirror.MemberStatus  `json:"members,omitempty"`
 	Limits  *authorlog.LimitStatus `json:"limits,omitempty"` // a running node's quotas for other authors' data
 	// Saved is the number of bytes saved by compression between nodes since the start, in both directions.
@@ -92,25 +93,25 @@ type Status struct {
 
 // Addresses holds the addresses that a node listens on. dockchain run --ready-file writes them as JSON.
 type Addresses struct {
-	Registry    string   `json:"registry,omitempty"`     // host:port
+	Registry    string   `json:"registry,omitempty"`     // host:port of the node's image registry
 	Mirror      string   `json:"mirror,omitempty"`       // host:port
 	Events      string   `json:"events,omitempty"`       // host:port
-	API         string   `json:"api"`                    // host:port
+	API         string   `json:"api"`                    // host:port of the node's HTTP API
 	Metrics     string   `json:"metrics,omitempty"`      // host:port of the metrics-only listener
 	Socket      string   `json:"socket"`                 // unix socket path
 	GroupSocket string   `json:"group_socket,omitempty"` // path of the additional unix socket for a group
 	Peer        []string `json:"peer"`                   // libp2p multiaddrs with /p2p/
-	BitTorrent  string   `json:"bittorrent,omitempty"`   // host:port
+	BitTorrent  string   `json:"bittorrent,omitempty"`   // host:port for BitTorrent connections
 }
 
 // Guests is the status of the listener for users who pull without running a node.
 type Guests struct {
 	Name             string    `json:"name"`                       // the host name that guests use
-	Listen           string    `json:"listen,omitempty"`           // host:port
+	Listen           string    `json:"listen,omitempty"`           // the host:port on which the node listens for these users
 	BehindProxy      bool      `json:"behind_proxy,omitempty"`     // the listener speaks plain HTTP
 	Pulls            int64     `json:"pulls"`                      // pulls since midnight UTC
 	Bytes            int64     `json:"bytes"`                      // bytes served since midnight UTC
-	Limit            int64     `json:"limit"`                      // bytes a day; 0: no limit
+	Limit            int64     `json:"limit"`                      // maximum bytes served per day; 0 means no limit
 	CertificateUntil time.Time `json:"certificate_until,omitzero"` // when the certificate expires
 	Problem          string    `json:"problem,omitempty"`          // why guests cannot pull, and what to do
 }

@@ -23,7 +23,7 @@ type StatusReaderDeps struct {
 	Blobs      *blobs.Store
 	Ledger     *ledger.Ledger
 	Index      *index.Index
-	Net        peers.Network // nil offline
+	Net        peers.Network // the peer-to-peer network; nil if the node is offline
 	Peers      *peers.Peers
 	Transfers  *transfers.Transfers
 	Catalog    *authorlog.Catalog
@@ -36,7 +36,7 @@ type StatusReaderDeps struct {
 	Tags       *mirror.Tags
 	Collector  *retention.Collector
 	Copier     *journalcopies.Copier
-	Keeper     *copies.Keeper // nil if no journals are copied here
+	Keeper     *copies.Keeper // stores copies of other machines' journals; nil if none are kept
 }
 
 // A StatusReader collects a node's status from its services.

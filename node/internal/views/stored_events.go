@@ -17,7 +17,7 @@ const (
 type KeptEventsRequest struct {
 	Kind  string // OddEvents or DeadEvents
 	After string // the last ID of the previous page; empty to start at the oldest
-	Limit int    // default and maximum 100
+	Limit int    // notifications per page; the default and maximum is 100
 }
 
 // KeptEvent is a notification that the node did not understand, or could not deliver.

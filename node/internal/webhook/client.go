@@ -57,13 +57,13 @@ type Request struct {
 
 // A Response is an endpoint's answer to a Request.
 type Response struct {
-	StatusCode int    // 0 if the endpoint did not answer
-	Body       []byte // at most the first 64 KiB
+	StatusCode int    // the HTTP status code; 0 if the endpoint did not answer
+	Body       []byte // the response body, truncated to 64 KiB
 }
 
 // A statusError reports a status other than 2xx.
 type statusError struct {
-	status     string // such as "503 Service Unavailable"
+	status     string // the HTTP status, such as "503 Service Unavailable"
 	retryAfter string // the Retry-After header
 }
 

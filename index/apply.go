@@ -88,14 +88,14 @@ type changeSet struct {
 	names            map[string]*sharedName // changed documents of external image names; nil deletes one
 	deleted          []string
 	cursors          map[ledger.AuthorID]logCursor
-	preferredChanged bool // the set of preferred authors changed
+	preferredChanged bool // true if the set of authors whom the user trusts changed
 }
 
 func newChangeSet() *changeSet {
 	return &changeSet{newest: map[string]Record{}, shares: map[string]*Word{}, names: map[string]*sharedName{}, cursors: map[ledger.AuthorID]logCursor{}}
 }
 
-// after returns the cursor after applying the entry at index.
+// after returns m, which tracks how much of a log is indexed, updated to include the entry at index.
 func (m logCursor) after(index uint64) logCursor {
 	if index == m.Next {
 		m.Next++

@@ -76,8 +76,8 @@ const (
 	fieldOrder    = "order"    // sort key and name length; see sortKey.put
 	fieldDigest   = "digest"   // digest of the root manifest or index
 	fieldInfohash = "infohash" // infohash of the image's torrent
-	fieldPlatform = "platform" // os/arch, and os/arch/variant
-	fieldLabel    = "label"    // key, and key=value
+	fieldPlatform = "platform" // the image's platforms, as os/arch and os/arch/variant
+	fieldLabel    = "label"    // the image's labels, each as key and as key=value
 	fieldPrefixes = "begins"   // prefixes of the name and of its words
 	fieldName     = "name"     // words of the repository
 	fieldTitle    = "title"    // words of the title

@@ -48,7 +48,8 @@ func (index *Index) Alike(ctx context.Context, repo string) ([]Sharers, error) {
 	return all, nil
 }
 
-// maxLookalikes limits the results of Alike, not counting repositories that preferred authors share.
+// maxLookalikes limits how many similarly named repositories [Index.Alike] returns. Those shared by authors whom the
+// user trusts do not count.
 const maxLookalikes = 3
 
 func (index *Index) lookalikes(ctx context.Context, repo string) ([]string, error) {

@@ -25,7 +25,7 @@ func (index *Index) Resolve(author ledger.AuthorID, repo, tag string) (Record, e
 	return r, nil
 }
 
-// record reads one record by ref. The caller holds mu.
+// record reads the indexed release named ref (author/repo:tag). The caller holds index.mu.
 func (index *Index) record(ref string) (Record, error) {
 	var r Record
 	err := catchCorruption(func() error {

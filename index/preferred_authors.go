@@ -39,7 +39,8 @@ func (index *Index) Prefer(authors []ledger.AuthorID) error {
 	return nil
 }
 
-// reindexPreferred rewrites the documents of authors that were added to or removed from the preferred set.
+// reindexPreferred rewrites the search documents of authors whom the user has started or stopped trusting. was and now
+// are the old and new sets of trusted authors.
 func (index *Index) reindexPreferred(was, now map[ledger.AuthorID]bool) error {
 	c := newChangeSet()
 	c.preferredChanged = true

@@ -14,22 +14,22 @@ import (
 
 // Bounds of a query.
 const (
-	MaxText   = 512  // bytes of query text
-	MaxWords  = 16   // words searched for
-	MaxLabels = 16   // labels asked for
+	MaxText   = 512  // maximum length of the query text, in bytes
+	MaxWords  = 16   // maximum number of search words
+	MaxLabels = 16   // maximum number of label filters
 	MaxWindow = 1000 // upper bound of Offset + Limit
 
 	defaultLimit = 25
-	maxLabel     = ledger.MaxLabelKey + ledger.MaxLabelValue // bytes of key and value
+	maxLabel     = ledger.MaxLabelKey + ledger.MaxLabelValue // maximum bytes in a label filter's key and value
 )
 
 // Query describes a search. Results must match all fields that are set. Text may contain further filters; see [Parse].
 type Query struct {
 	Text     string
-	Author   string            // an author id; petnames are resolved by the caller
+	Author   string            // id of the author to match; the caller resolves aliases
 	Repo     string            // the exact repository
 	Tag      string            // the exact tag
-	Platform string            // os/arch[/variant]; without variant it finds every variant
+	Platform string            // os/arch[/variant] to match; without a variant, all variants match
 	Labels   map[string]string // labels that must match exactly; an empty value matches any value
 	Digest   string            // digest of the root manifest or index
 	Infohash string            // infohash of the image's torrent, as 40 lower-case hex digits
@@ -42,7 +42,7 @@ type Query struct {
 // Among restricts a search to a set of images.
 type Among struct {
 	Infohashes []string // infohashes of releases
-	Names      []string // HOST/REPO:TAG, of images of other registries
+	Names      []string // names of images from other registries, as HOST/REPO:TAG
 }
 
 // Parse parses a search string of space-separated words. These forms are filters:

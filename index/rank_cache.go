@@ -10,10 +10,10 @@ import (
 // rankCache caches the sort key of each document, by segment and document number. Reading the keys from disk for every
 // match would cost more than the search.
 type rankCache struct {
-	cipher cipher.Block // for tie-breaking; nil until Index.Shuffle is called
+	cipher cipher.Block // computes the order of tied results; nil until Index.Shuffle is called
 
 	mu       sync.Mutex
-	segments map[uint64]*segmentRanks // by segment ID; filled on first use, as segments are immutable
+	segments map[uint64]*segmentRanks // sort keys by segment ID; loaded on first use, as segments never change
 }
 
 type segmentRanks struct {

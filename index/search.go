@@ -75,7 +75,7 @@ type search struct {
 	filters []query
 	want    int             // results needed: offset plus limit
 	found   []searchResult  // results so far, in order
-	seen    map[string]bool // IDs in found
+	seen    map[string]bool // document IDs of the results found so far
 }
 
 type searchResult struct {
@@ -118,7 +118,7 @@ func tiers(text string, ws []string) []tier {
 	}
 }
 
-// tier appends the results of t that no earlier tier found.
+// tier runs the query of the ranking level t, and appends to s.found the results that no higher level found.
 func (s *search) tier(ctx context.Context, t tier) error {
 	clauses := []query{unscored{allOf(s.filters...)}}
 	if t.q != nil {
@@ -262,9 +262,9 @@ func literalIn(fields []textField) func(w string) query {
 // minFuzzyLen is the minimum word length, in characters, for typo-tolerant matching.
 const minFuzzyLen = 4
 
-// fuzzyIn is like literalIn, but also matches prefixes of name words, and name or title words within edit distance 1
-// (including transposition). Longer fields are not fuzzy-matched, because filling them with misspellings would slow
-// down every search.
+// fuzzyIn returns a function that builds a typo-tolerant query for one word in any of the fields. The query matches
+// the exact word, prefixes of name words, and name or title words within edit distance 1 (including transposition).
+// Longer fields are not fuzzy-matched, because filling them with misspellings would slow down every search.
 func fuzzyIn(fields []textField) func(w string) query {
 	return func(w string) query {
 		qs := []query{literalIn(fields)(w), exact(fieldPrefixes, wordPrefixMark+w)}

@@ -22,7 +22,7 @@ type Known struct {
 	// omitted.
 	Said      []Said
 	More      int
-	Preferred []*Word // the shares of preferred authors, sorted by author ID
+	Preferred []*Word // records of the sharers whom the user trusts, sorted by author ID
 }
 
 // Said groups the authors who report the same digest for a tag in another registry. They may offer different torrents

@@ -66,11 +66,11 @@ func shareID(author ledger.AuthorID, name string) string { return "w/" + string(
 
 // Additional fields of share (Word) and sharedName documents. Revoked shares have only fieldSharer.
 const (
-	fieldSharer      = "sharer" // a share's author
+	fieldSharer      = "sharer" // the author who shares an external image
 	fieldShareKeys   = "of"     // a share's name, lookalikeTerm, and hashed digest and infohash
-	fieldShareRepo   = "from"   // a share's HOST/REPO
-	fieldClaim       = "said"   // a share's Claim.term
-	fieldPreferredBy = "by"     // the preferred authors who share a name
+	fieldShareRepo   = "from"   // the shared image's repository, as HOST/REPO
+	fieldClaim       = "said"   // the digest and torrent that the author reports; see Claim.term
+	fieldPreferredBy = "by"     // the authors who share an image name and whom the user trusts
 
 	kindShared = "shared"
 )
@@ -183,7 +183,8 @@ func (index *Index) refreshShares(c *changeSet, l Ledger, author ledger.AuthorID
 	})
 }
 
-// eachShare calls f for each share document that matches q. The caller holds mu.
+// eachShare calls f for each record matching q that says an author shares an image from another registry. The caller
+// holds index.mu.
 func (index *Index) eachShare(q query, f func(*Word) error) error {
 	return eachOf(index, q, f)
 }

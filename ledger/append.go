@@ -165,7 +165,7 @@ func (s *logState) dequeue(limit int) []*appendJob {
 	return jobs
 }
 
-// appendQueue writes up to maxBatch queued jobs. The caller holds s.lock.
+// appendQueue writes the entries of up to maxBatch waiting Append calls to the log s. The caller holds s.lock.
 func (l *Ledger) appendQueue(ctx context.Context, s *logState) {
 	jobs := s.dequeue(maxBatch)
 	err := l.appendJobs(ctx, s, jobs)
@@ -269,11 +269,11 @@ type batch struct {
 	frontier    frontier
 	authorState *authorState
 	jobs        []*appendJob
-	roots       []statemap.Hash // state root after each job
+	roots       []statemap.Hash // Merkle root of the author's key-value state after each new entry
 	leaves      [][]byte        // encoded entries of the jobs signed so far
 	events      []KeyEvent
 	hashes      []tlog.Hash
-	broken      error // the batch cannot be used any more
+	broken      error // the error that made the batch unusable, or nil
 }
 
 // history returns an iterator over the stored entries followed by the entries in b.

@@ -12,9 +12,9 @@ import (
 // bytes of leaf 0 of its log.
 type AuthorID string
 
-const authorIDLen = 59 // "b" and 58 characters for 36 bytes
+const authorIDLen = 59 // length of an ID: "b" plus 36 bytes as 58 base32 characters
 
-// AuthorIDOf returns the id of the author whose leaf 0 is inception.
+// AuthorIDOf returns the ID of the author whose log starts with the encoded entry inception.
 func AuthorIDOf(inception []byte) AuthorID {
 	sum := sha256.Sum256(inception)
 	mh, err := multihash.Encode(sum[:], multihash.SHA2_256)

@@ -13,7 +13,7 @@ import (
 // Item is a key-value pair in an author's state. The package comment lists the keys.
 type Item struct {
 	Key   string
-	Value []byte // in a list of changes, nil deletes the key
+	Value []byte // the key's value; in a list of changes, nil deletes the key
 }
 
 // authorState is the key-value state that results from applying a log's entries in order.

@@ -26,7 +26,7 @@ const (
 // NameClaim claims Name for the author By, or withdraws the claim if End is set.
 type NameClaim struct {
 	By   AuthorID
-	Name string // must pass CheckClaimedName
+	Name string // the claimed domain or account; must pass CheckClaimedName
 	End  bool
 }
 

@@ -31,10 +31,10 @@ type Entry struct {
 	Leaf      []byte // the exact bytes that are logged
 	Type      string
 	State     statemap.Hash // claimed root of the author's state after this entry
-	Inception *Inception    // set for entry 0 only
+	Inception *Inception    // the author's network and initial keys; set for entry 0 only
 	Release   *Release      // set if Statement is a release
 	Share     *Share        // set if Statement shares an upstream registry's image
-	Statement Statement     // nil for entry 0 and for unknown types
+	Statement Statement     // the decoded content; nil for entry 0 and for unknown types
 
 	envelope envelope
 }
@@ -156,7 +156,7 @@ func (e *Entry) signers() []string {
 	return out
 }
 
-// keySet returns the keys that e establishes, or nil if e is neither an inception nor a key event.
+// keySet returns the author's keys that e establishes, or nil if e neither starts the log nor changes the keys.
 func (e *Entry) keySet() *KeySet {
 	if e.Inception != nil {
 		return e.Inception.keySet()

@@ -45,7 +45,7 @@ func (e *ForkError) Is(target error) bool { return target == ErrFork }
 // until the entries from Have to Want are added with Extend.
 type Behind struct {
 	Author     AuthorID
-	Have, Want uint64 // log sizes, in entries
+	Have, Want uint64 // entry counts of the local log and of the proof's log
 
 	// Keys is true if the proof contains a change of the author's keys that the local log lacks. The proof's version
 	// of the log then takes precedence, even if it contradicts the local copy.

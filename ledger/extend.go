@@ -84,7 +84,8 @@ func (l *Ledger) extend(ctx context.Context, s *logState, first uint64, leaves [
 	return entries, nil
 }
 
-// checkInception checks that leaves begin with the author's inception for the ledger's network.
+// checkInception checks that leaves begin with the first entry of the author's log, and that this entry names the
+// ledger's network.
 func (l *Ledger) checkInception(author AuthorID, leaves [][]byte) error {
 	if len(leaves) == 0 {
 		return fmt.Errorf("%w: no log of this author is known, and no entries came", ErrGap)

@@ -31,7 +31,7 @@ func (f Fault) overcome(events []uint64) bool {
 	return !f.Final() && events[len(events)-1] >= f.Common
 }
 
-// Fault returns why a log is frozen, or ErrNotFound.
+// Fault returns the rule violation, such as a fork, for which the author's log is frozen, or ErrNotFound.
 func (l *Ledger) Fault(author AuthorID) (Fault, error) {
 	f, err := l.store.Fault(author)
 	if err != nil {

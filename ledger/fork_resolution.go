@@ -66,7 +66,8 @@ func (l *Ledger) resolveDivergence(ctx context.Context, s *logState, at uint64, 
 	return entries, l.rewrite(ctx, s, at, b, signed)
 }
 
-// firstKeyEvent returns the first key event in leaves, which start at index at, or nil.
+// firstKeyEvent returns the first entry in leaves that changes the author's keys, or nil. leaves start at the log
+// index at.
 func firstKeyEvent(author AuthorID, at uint64, leaves [][]byte) *Entry {
 	for i, leaf := range leaves {
 		if len(leaf) > MaxLeaf {

@@ -33,7 +33,7 @@ const maxSignature = MaxRepository + MaxRole + 6*MaxReason + (MaxOpenPGP+2)/3*4 
 type ImageSignature struct {
 	Repository string // AUTHOR-ID/REPO, or HOST/REPO with docker.io for Docker Hub
 	Digest     digest.Digest
-	Role       string // same meaning as in [Endorse]
+	Role       string // the signer's role, such as "qa"; see [Endorse]
 	Comment    string
 	OpenPGP    []byte // optional detached OpenPGP signature of the document that Text returns
 }

@@ -38,7 +38,7 @@ func (in *Inception) keySet() *KeySet {
 // KeyState returns the author's initial keys and thresholds.
 func (in *Inception) KeyState() KeyState { return in.keySet().State() }
 
-// EncodeInception returns leaf 0, signed by keys.
+// EncodeInception encodes in as the first entry of a new author's log, signed by keys.
 func EncodeInception(in Inception, keys ...Key) ([]byte, error) {
 	if err := in.check(); err != nil {
 		return nil, err

@@ -33,7 +33,8 @@ func (l *Ledger) Hashes(author AuthorID, indexes []int64) ([]tlog.Hash, error) {
 	return l.store.Hashes(author, indexes)
 }
 
-// KeysAt returns the author's keys at the given log size, according to the key events in p. p must have been verified.
+// KeysAt returns the author's keys at the given log size, according to the key changes recorded in p. p must have been
+// verified.
 func (p *Proved) KeysAt(size uint64) (KeyState, error) {
 	in, err := DecodeEntry(p.Author(), 0, p.Inception)
 	if err != nil {

@@ -57,7 +57,7 @@ func New(s Store, network string) *Ledger {
 	return &Ledger{store: s, network: network, states: map[AuthorID]*logState{}}
 }
 
-// Network returns the name of the ledger's network, which each author's inception must contain.
+// Network returns the name of the ledger's network, which the first entry of each author's log must contain.
 func (l *Ledger) Network() string { return l.network }
 
 // logState is the in-memory state needed to write to one log. Sending on the lock channel acquires the lock, which
@@ -71,7 +71,7 @@ type logState struct {
 	lock        chan struct{}
 	loaded      bool
 	inception   []byte       // the log's encoded first entry; nil if the author is unknown
-	events      []KeyEvent   // key events after the inception
+	events      []KeyEvent   // the entries after the first that change the author's keys
 	authorState *authorState // key-value state built from the entries; nil for an unknown author
 	frozen      bool         // only the first validSize entries are valid
 	validSize   uint64       // entries applied to authorState; head.Size unless frozen
@@ -224,7 +224,7 @@ func (l *Ledger) keyEvents(author AuthorID, indexes []uint64, size uint64) ([]Ke
 	return out, nil
 }
 
-// keysAt returns the keys established by the last key event among the log's first size entries.
+// keysAt returns the keys set by the last change of keys among the log's first size entries.
 func (l *Ledger) keysAt(s *logState, size uint64) (KeyState, error) {
 	leaf, index := s.inception, uint64(0)
 	for _, event := range s.events {

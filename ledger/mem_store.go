@@ -14,7 +14,7 @@ import (
 type Mem struct {
 	mu      sync.RWMutex
 	logs    map[AuthorID]*memLog
-	authors []AuthorID // sorted keys of logs
+	authors []AuthorID // IDs of all stored authors, sorted
 	faults  map[AuthorID]Fault
 	stages  map[AuthorID]*memStage
 }

@@ -25,8 +25,8 @@ var ErrUnsigned = errors.New("not enough of the author's keys have signed")
 type Proposal struct {
 	Last       *Proved
 	Edge       []tlog.Hash
-	Entry      []byte // a leaf, signed by one key at least
-	Checkpoint []byte // nil until the first key signs it
+	Entry      []byte // the encoded log entry, signed by at least one key
+	Checkpoint []byte // the signed checkpoint that covers Entry; nil until a key signs it
 }
 
 // MaxProposal bounds an encoded proposal in bytes.

@@ -12,13 +12,13 @@ import (
 // 1,900 per key change.
 const MaxProved = 1104 << 10
 
-const maxProof = 64 // hashes; a log of maxLogSize needs 40
+const maxProof = 64 // maximum hashes in an inclusion proof; the largest log needs 40
 
 // Proved is an entry with everything needed to verify, without the log, that its author logged it.
 type Proved struct {
 	Inception  []byte      // the log's encoded first entry, which identifies the author
-	KeyEvents  []KeyEvent  // all key events under Checkpoint, in order, except Entry itself
-	Entry      []byte      // the leaf; equal to Inception when Index is 0
+	KeyEvents  []KeyEvent  // all key changes that Checkpoint covers, in order, except Entry itself
+	Entry      []byte      // the encoded entry being proved; equal to Inception when Index is 0
 	Index      uint64      // index of Entry in the log
 	Checkpoint []byte      // the log's size and Merkle root, as a note signed by the author
 	Proof      []tlog.Hash // inclusion proof of Entry under Checkpoint
@@ -31,7 +31,7 @@ type KeyEvent struct {
 	Proof []tlog.Hash
 }
 
-const maxKeyEvents = 320 // per proof; the size budget maxKeyLog is always reached first
+const maxKeyEvents = 320 // maximum key changes per proof; the size limit maxKeyLog is hit first
 
 // Encode returns the JSON described in the package comment.
 func (p *Proved) Encode() []byte {
@@ -251,7 +251,8 @@ func (v *verifiedProof) readEvent(author AuthorID, event KeyEvent) error {
 	return v.applyKeyEvent(e)
 }
 
-// applyKeyEvent updates v's keys if the verified entry e is a key event. It rejects any entry after a Retire.
+// applyKeyEvent updates v's keys if the verified entry e changes the author's keys. It rejects any entry after a
+// Retire, which closes the log.
 func (v *verifiedProof) applyKeyEvent(e *Entry) error {
 	if v.retired > 0 {
 		return fmt.Errorf("%w: entry %d comes after its end", ErrRetired, e.Index)

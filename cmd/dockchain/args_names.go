@@ -66,7 +66,8 @@ func nameArgs() map[string][]nameKind {
 	}
 }
 
-// acceptShortNames wraps the commands in nameArgs so that they expand short names in arguments and flags.
+// acceptShortNames wraps the subcommands of root that take image or author names, so that they expand abbreviated
+// names in arguments and flags.
 func (g *global) acceptShortNames(root *cobra.Command) {
 	for path, kinds := range nameArgs() {
 		cmd, _, err := root.Find(strings.Fields(path))
@@ -126,7 +127,8 @@ func isBare(name string) bool {
 	return isInEngine(name) && !strings.HasPrefix(name, "docker-daemon:") && !strings.HasPrefix(name, "magnet:") && !strings.HasSuffix(name, ".torrent")
 }
 
-// expandName returns the full form of a short name. Other names are returned unchanged.
+// expandName asks the node to complete a name whose author id is abbreviated or omitted. Other names are returned
+// unchanged.
 func (g *global) expandName(ctx context.Context, c *api.Client, kind nameKind, name string) (string, error) {
 	if !kind.mayBeShort(name) {
 		return name, nil

@@ -25,7 +25,7 @@ func (g *global) expandShortIDs(ctx context.Context, name string) (_ string, err
 	return strings.Join(parts, "/"), nil
 }
 
-// expandArg returns the full name for an argument of the given kind.
+// expandArg expands an abbreviated image name or author id in arg. kind says which abbreviations the argument accepts.
 func (g *global) expandArg(ctx context.Context, kind nameKind, arg string) (string, error) {
 	if kind == plainName {
 		return arg, nil

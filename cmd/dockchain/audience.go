@@ -43,7 +43,7 @@ func newAudience(networks []api.Network, name string) (audience, error) {
 	return a, nil
 }
 
-// String returns the audience as a noun phrase.
+// String returns a noun phrase that says who can read the published data.
 func (a audience) String() string {
 	switch {
 	case a.private:
@@ -54,7 +54,7 @@ func (a audience) String() string {
 	return "anybody who joins the open network " + a.network
 }
 
-// subject returns the audience as the start of a sentence.
+// subject says who can read the published data, worded as the start of a sentence.
 func (a audience) subject() string {
 	s := a.String()
 	return strings.ToUpper(s[:1]) + s[1:]
@@ -145,8 +145,8 @@ func logWriters() []string {
 	}
 }
 
-// addYesFlags adds a --yes flag, which skips the confirmation before publishing, to each command listed by logWriters
-// that does not already define one.
+// addYesFlags adds a --yes flag, which skips the confirmation before publishing, to each command that can append to a
+// publicly readable log and lacks that flag.
 func addYesFlags(root *cobra.Command) {
 	for _, path := range logWriters() {
 		cmd, rest, err := root.Find(strings.Fields(path))

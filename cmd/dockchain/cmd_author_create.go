@@ -138,7 +138,8 @@ func runAuthorCreate(ctx context.Context, g *global, network string, work workOp
 	})
 }
 
-// proposeAuthor writes a proposal to create a multi-signature author.
+// proposeAuthor writes the first log entry of a multi-signature author to the --propose file, for the other key
+// holders to sign. If err is not nil, it returns that error and writes nothing.
 func (g *global) proposeAuthor(ctx context.Context, s multisigFlags, network string, work workOptions, err error) error {
 	if err := errors.Join(err, g.useUserHome()); err != nil {
 		return err

@@ -43,7 +43,7 @@ func (g *global) appendOrPropose(ctx context.Context, p proposeFlag, what string
 	})
 }
 
-// write saves the proposal to the --propose file, which must not exist yet.
+// write saves a log entry that still needs other people's signatures to the --propose file, which must not exist yet.
 func (p proposeFlag) write(s api.Said) error {
 	f, err := os.OpenFile(p.file, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if err == nil {
@@ -56,7 +56,7 @@ func (p proposeFlag) write(s api.Said) error {
 	return nil
 }
 
-// saveProposal writes the proposal file and prints how to get it signed.
+// saveProposal writes a partly signed log entry to the --propose file, and prints how to get the remaining signatures.
 func (g *global) saveProposal(p proposeFlag, s api.Said) error {
 	if err := p.write(s); err != nil {
 		return err

@@ -133,7 +133,8 @@ func peerPort(listen []string) string {
 	return ""
 }
 
-// withDoctorNode calls examine with a client of the running node, else of the offline data directory, else with nil.
+// withDoctorNode calls examine with a client of the running node. If no node runs, the client reads the data directory
+// offline. If that directory cannot be opened either, the client is nil.
 func withDoctorNode(ctx context.Context, g *global, p *doctor.Patient, examine func(*api.Client) error) error {
 	err := g.withNode(ctx, func(c *api.Client) error {
 		p.Running = true

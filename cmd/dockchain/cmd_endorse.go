@@ -11,7 +11,7 @@ import (
 
 type endorseOptions struct {
 	req                  api.EndorseRequest
-	key, text, signature string // --openpgp, --openpgp-text and --openpgp-signature
+	key, text, signature string // values of --openpgp, --openpgp-text and --openpgp-signature
 	rebuilt              string
 	proposeFlag
 }

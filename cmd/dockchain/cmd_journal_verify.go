@@ -226,7 +226,7 @@ takes them from the copy of another machine's journal. The command says which ho
 	return cmd
 }
 
-// runJournalCheck checks a proof without a node.
+// runJournalCheck verifies the proof of journal entries in the file called name. It needs no running node.
 func runJournalCheck(ctx context.Context, g *global, stdin io.Reader, name string) error {
 	b, err := loadFile(stdin, name, api.MaxStretch)
 	if err != nil {

@@ -208,7 +208,8 @@ func stateLines(u *ui, s api.LimitsStatus) (out []string) {
 
 func formatTime(t time.Time) string { return t.Format("2006-01-02 15:04 MST") }
 
-// trafficRow returns the table row with the limits and traffic of one peer class.
+// trafficRow returns the table row with the bandwidth limits and traffic of one class of peers, such as those on the
+// LAN.
 func trafficRow(c api.LimitsClass) []string {
 	limit := func(n int64) string {
 		if n == 0 {

@@ -65,7 +65,7 @@ func manChildren(c *cobra.Command) (subs []*cobra.Command) {
 	return subs
 }
 
-// manSection is 1 for a command, and 7 for a topic of the help.
+// manSection returns the man page section for c: "1" for a command, and "7" for a help topic.
 func manSection(c *cobra.Command) string {
 	if c.HasParent() && c.IsAdditionalHelpTopicCommand() {
 		return "7"

@@ -100,9 +100,9 @@ type quickstart struct {
 	base    string
 	network string
 	nodes   localNodes
-	dir     string // the image's OCI layout
+	dir     string // directory with the demo image's OCI layout
 	pub     api.Published
-	link    string // the magnet link without the addresses in it
+	link    string // the demo image's magnet link, without peer addresses
 	res     quickstartResult
 }
 

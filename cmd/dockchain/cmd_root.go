@@ -21,7 +21,7 @@ type global struct {
 	network string // network to act on; "" means the node's first
 	yes     bool   // --yes was given
 	homeErr error  // set if the data directory cannot be determined
-	homeSet bool   // home was set explicitly
+	homeSet bool   // true if the user chose the data directory explicitly
 	// service is the system service installed by the OS package. If useService is set, commands talk to the service,
 	// home is the service's data directory, and own holds the user's.
 	service    systemService
@@ -30,7 +30,8 @@ type global struct {
 		home string
 		err  error
 	}
-	// configErr is the configuration error, kept for commands annotated with allowBadConfig.
+	// configErr is the error from reading the configuration. It is kept for commands, such as doctor, that run even if
+	// the configuration is invalid.
 	configErr error
 	// configSkipped is why the default configuration file could not be read, or nil.
 	configSkipped error

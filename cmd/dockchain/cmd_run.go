@@ -367,7 +367,8 @@ func writeReadyFile(path string, a api.Addresses) (err error) {
 	return nil
 }
 
-// removeReadyFile deletes the ready file, if any. It is called before startup, for stale files, and after shutdown.
+// removeReadyFile deletes the file, if any, in which the node lists its addresses once it is ready. It is called
+// before startup, for stale files, and after shutdown.
 func removeReadyFile(path string) error {
 	if path == "" {
 		return nil

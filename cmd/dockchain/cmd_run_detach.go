@@ -178,8 +178,8 @@ func exitErrorFromLog(log *os.File, from int64, cause error) error {
 
 func logPath(home string) string { return filepath.Join(home, "node.log") }
 
-// initDetached sets up log rotation in a child started by startProcess, and returns its ready pipe. In any other
-// process it returns nil.
+// initDetached sets up log rotation in the background process of "run --detach", and returns the pipe on which that
+// process tells its parent that it is ready. In any other process it returns nil.
 func (g *global) initDetached() (*os.File, error) {
 	if os.Getenv(readyPipeEnv) != strconv.Itoa(readyFD) {
 		return nil, nil

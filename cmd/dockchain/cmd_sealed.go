@@ -198,7 +198,8 @@ func recipientsText(names []string) string {
 	return strings.Join(names, ", ")
 }
 
-// sealedLines formats the public metadata of an encrypted attestation: its author, readers, trustees and disclosures.
+// sealedLines formats the public metadata of an encrypted attestation: who wrote it, who can read it, who can jointly
+// disclose it, and to whom it was disclosed.
 func sealedLines(by string, entry uint64, s *api.Sealed) []string {
 	line := fmt.Sprintf("  a sealed document  by %s, entry %d, since %s", by, entry, s.Since.UTC().Format("2006-01-02"))
 	if len(s.For) > 0 {

@@ -192,7 +192,8 @@ func searchTTYLines(u *ui, found []api.Found) []ttyLine {
 	return lines
 }
 
-// searchResultDetails formats a result's size, local availability, witnesses, thread count and standing.
+// searchResultDetails formats a search result's size, local availability, witnesses, number of discussion threads and
+// reputation score.
 func searchResultDetails(f api.Found) string {
 	text := "  " + units.Bytes(f.Size)
 	switch {

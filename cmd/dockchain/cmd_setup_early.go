@@ -111,7 +111,8 @@ func systemctl(ctx context.Context, commands ...string) error {
 	return nil
 }
 
-// undoEarly reverts setupEarly and returns the changed files. It fails if podman still uses mounted layers.
+// undoEarly turns off podman's lazy pulls, which start containers before the download ends, and returns the changed
+// files. It fails if podman still uses mounted layers.
 func undoEarly(ctx context.Context, o *setupOptions) ([]setup.File, error) {
 	p, err := setup.Undo(setup.EarlyClient, o.Root)
 	if errors.Is(err, setup.ErrNothing) || err == nil && o.print {

@@ -46,7 +46,8 @@ func membersView(u *ui, all []api.MemberStatus) view {
 	return v
 }
 
-// noteUnresponsive prints on stderr which site members did not respond to a site-wide query.
+// noteUnresponsive prints on stderr the nodes in silent. They did not answer a query sent to this node's site, the
+// group of nodes that share upstream images.
 func (u *ui) noteUnresponsive(silent []api.SiteMember) {
 	if len(silent) == 0 {
 		return

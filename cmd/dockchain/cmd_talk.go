@@ -62,7 +62,8 @@ else's text too, the author answers it by its own id. Times are as claimed by th
 	return cmd
 }
 
-// check returns an error if the positional arguments do not fit the flags.
+// check returns an error if the positional arguments of "dockchain talk" do not fit its flags. isRepo is true if the
+// first argument names a repository rather than a thread.
 func (o talkOptions) check(args []string, isRepo bool) error {
 	ofThread, ofRepo := o.takeBack || o.reply.Close || o.reply.Hide, o.say.Off || o.say.On || o.say.Elsewhere != ""
 	switch {

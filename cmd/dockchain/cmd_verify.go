@@ -216,7 +216,7 @@ func reasonsForTTY(v api.Verdict) []string {
 	return lines
 }
 
-// reasonLines formats a verdict as a heading followed by one line per check.
+// reasonLines formats an image's verification result as a heading followed by one line per check.
 func reasonLines(v api.Verdict) []string {
 	verdict := "accepted"
 	if !v.Accepted {

@@ -31,7 +31,7 @@ func versionView() view {
 // stamped is the release version. cmd/release sets it with the linker's -X flag.
 var stamped string
 
-// version returns the stamped release version, else the module version from the build info, else "devel".
+// version returns the release version set at link time, else the module version from the build info, else "devel".
 func version() string {
 	if stamped != "" {
 		return stamped

@@ -21,7 +21,7 @@ import (
 // expected type where that is unambiguous.
 type configDecoder struct {
 	lines tomlfile.Lines
-	root  map[string]any // the normalized document
+	root  map[string]any // the parsed TOML file, with normalized keys and values
 	errs  []error
 	notes []string // messages about converted values
 }

@@ -90,7 +90,7 @@ func (k flagKey) valueSyntax() string {
 type fileKey struct {
 	name        string
 	kind        string // value type: "text", "number", "time", "true or false", "list" or "table"
-	value       string // the default in TOML, "" where there is none
+	value       string // the key's default value in TOML; "" if it has none
 	example     string // a sample value in TOML; "" if the default serves as the example
 	description string
 }

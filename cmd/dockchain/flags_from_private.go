@@ -24,7 +24,7 @@ func (v *fromPrivateFlag) addTo(f *pflag.FlagSet) {
 // Type makes the help show the flag without a value.
 func (*fromPrivateFlag) Type() string { return "bool" }
 
-// selfNormalizing keeps normalizeFlags from parsing the value as a boolean.
+// selfNormalizing marks the flag as parsing its own input, so that its value is not converted to a boolean.
 func (*fromPrivateFlag) selfNormalizing() {}
 
 func (v *fromPrivateFlag) String() string { return strings.Join(v.layers, ",") }

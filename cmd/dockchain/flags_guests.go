@@ -54,7 +54,7 @@ func (v countOrOff) Set(s string) error {
 	return err
 }
 
-// addGuests adds the status rows for the guest registry, if it is enabled.
+// addGuests adds the status rows for the guest registry, which serves people who run no node, if it is enabled.
 func addGuests(add func(name, value string), s api.Status) {
 	if s.Guests == nil {
 		return

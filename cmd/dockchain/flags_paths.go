@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// expandPaths applies expandPath to the command's file and directory flags. Shells expand ~ only at the start of a
-// word, so not in --home=~/x, DOCKCHAIN_HOME="~/x" or the configuration file.
+// expandPaths trims spaces and expands a leading ~ in the command's file and directory flags. Shells expand ~ only at
+// the start of a word, so not in --home=~/x, DOCKCHAIN_HOME="~/x" or the configuration file.
 func (g *global) expandPaths(cmd *cobra.Command) error {
 	var err error
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {

@@ -35,14 +35,14 @@ type ui struct {
 	out, err io.Writer
 	format   string
 	colour   string // value of --color
-	terminal bool   // err is a terminal
-	layers   bool   // value of --layers
+	terminal bool   // true if stderr is a terminal
+	layers   bool   // --layers: show one progress bar per layer
 	forceTTY bool   // treat out as a terminal
 	now      func() time.Time
 
 	progressDelay time.Duration // delay before progress bars appear
 	spinnerMu     sync.Mutex
-	spinner       *spinner // guarded by spinnerMu; nil if none is running
+	spinner       *spinner // the running spinner, or nil; guarded by spinnerMu
 }
 
 func newUI(out, err io.Writer) *ui {
@@ -58,14 +58,14 @@ func newUI(out, err io.Writer) *ui {
 type view struct {
 	value     any      // the result printed by -o json, and by -o jsonl if list is nil
 	list      []any    // the items that -o jsonl prints, one per line
-	names     []string // for -o name, one per line
+	names     []string // the names that -o name prints, one per line
 	header    []string // column titles of the table
 	noHeader  bool     // the header was printed with earlier rows
 	rows      [][]string
-	lines     []string  // printed after the rows, unaligned
+	lines     []string  // free-form lines printed after the table rows, unaligned
 	text      string    // a document printed instead of a table, keeping newlines and tabs
 	emptyHint string    // printed on stderr if there are no rows
-	tty       []ttyLine // replaces the table on a terminal
+	tty       []ttyLine // lines that replace the table on a terminal
 	ttyHeader []ttyLine // summary printed first on a terminal
 	ttyFooter []ttyLine // next step printed last on a terminal
 	shortIDs  bool      // abbreviate ids on a terminal even without a header

@@ -44,7 +44,7 @@ type table struct {
 	noHeader   bool // true to omit the row of column titles
 	name       int  // index of the name column, or -1
 	widths     []int
-	alignRight []bool // true for numeric columns
+	alignRight []bool // per column, true if it is numeric and so aligned right
 }
 
 func (u *ui) newTable(v view, width int) *table {

@@ -3,6 +3,6 @@ package diskspace
 
 // Space describes the capacity of a file system.
 type Space struct {
-	Free, Size uint64 // bytes; Free is what ordinary users can still write
+	Free, Size uint64 // bytes that ordinary users can still write, and total bytes
 	Files      uint64 // free inodes
 }

@@ -80,7 +80,7 @@ type Reader struct {
 	Checkpoints   []Checkpoint
 
 	z   io.Reader
-	out int64 // uncompressed offset of z
+	out int64 // the decompressor's current offset in the uncompressed data
 }
 
 // ReadAt implements io.ReaderAt.

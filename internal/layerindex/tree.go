@@ -42,7 +42,7 @@ type file struct {
 	base     string
 	children map[string]*file // a directory's entries, by name
 	opaque   bool             // a directory that hides its counterparts in lower layers
-	deleted  bool             // a whiteout
+	deleted  bool             // true for a whiteout, which deletes the file from lower layers
 }
 
 // implicitDir stands in for the header of a parent directory that has no tar entry.

@@ -161,8 +161,8 @@ func (s *service) sorted() []*layer {
 	})
 }
 
-// reconcile updates the mounts to match the node's plan. Layers missing from the plan stay for as long as podman uses
-// them.
+// reconcile updates the mounts to match plan, the list of layers that the node wants mounted. Layers missing from it
+// stay for as long as podman uses them.
 func (s *service) reconcile(ctx context.Context, plan api.MountsPlan) {
 	if plan.Version == s.version {
 		return

@@ -30,10 +30,10 @@ type layer struct {
 
 	mounted        bool
 	failed         string       // error of the last attempt to mount
-	pieces         *pieceReader // nil unless the layer is served through FUSE
+	pieces         *pieceReader // reads the downloading layer for FUSE; nil if FUSE is not in use
 	cancelTarSplit func()       // stops writing the tar-split file; nil if not started
 	lastUsed       time.Time    // when a pull last needed the layer, or the service started
-	hiddenAt       time.Time    // when prune hid the layer from podman
+	hiddenAt       time.Time    // when the unused layer was hidden from podman, ahead of its removal
 }
 
 // checkMount verifies that the ID and digests of m are safe to use in paths, and that the ID is the one podman derives

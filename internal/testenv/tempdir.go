@@ -10,7 +10,7 @@ import (
 
 const (
 	sharedMemory  = "/dev/shm"
-	minFreeMemory = 4 << 30 // bytes
+	minFreeMemory = 4 << 30 // free bytes that /dev/shm needs to hold temporary files
 )
 
 // TempInMemory puts temporary files into /dev/shm, if that is large enough and allows running programs. Call it from

@@ -22,7 +22,7 @@ const (
 	MaxPayload = 16 << 10
 	// MaxBundle bounds a bundle, in bytes.
 	MaxBundle    = 256 << 10
-	maxSignature = 4 << 10 // base64 characters
+	maxSignature = 4 << 10 // maximum length of a signature, in base64 characters
 )
 
 // IsBundle reports whether mediaType denotes a Sigstore bundle.

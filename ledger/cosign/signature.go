@@ -87,7 +87,7 @@ func (s Signature) names(repository string, d digest.Digest) error {
 	return nil
 }
 
-// anyRepository is returned by subject for payloads that do not name a repository.
+// anyRepository stands in for the repository name of a signed payload that names none.
 const anyRepository = "*"
 
 // subject returns the repository that the payload names, or "" if the payload is not about digest d.

@@ -18,8 +18,8 @@ const (
 	opAppend, opPrepend = 0xf0, 0xf1
 	opSHA256, opRIPEMD  = 0x08, 0x03
 
-	bitcoinTag = "\x05\x88\x96\x0d\x73\xd7\x19\x01" // its payload is the height of a block
-	pendingTag = "\x83\xdf\xe3\x0d\x2e\xf9\x0c\x8e" // its payload is a calendar URL, which is ignored
+	bitcoinTag = "\x05\x88\x96\x0d\x73\xd7\x19\x01" // marks a Bitcoin attestation, whose payload is a block height
+	pendingTag = "\x83\xdf\xe3\x0d\x2e\xf9\x0c\x8e" // marks a pending attestation; its payload, a calendar URL, is ignored
 
 	maxOperations = 256
 	maxValue      = 4096
@@ -27,7 +27,7 @@ const (
 
 // Path is the sequence of operations that leads from a message to one attestation in an OpenTimestamps proof.
 type Path struct {
-	Operations []byte // encoded, without forks
+	Operations []byte // the encoded operations along this one branch of the proof
 	Message    []byte // result of the operations
 	IsPending  bool   // not yet in a block; if false, Message is a block's Merkle root
 	Height     uint64 // block height according to the calendar; unverified

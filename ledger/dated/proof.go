@@ -20,7 +20,7 @@ import (
 type Proof struct {
 	Checkpoint ledger.Checkpoint // the timestamped checkpoint
 	Growth     []tlog.Hash       // consistency proof to the later checkpoint
-	Stamp      Stamp             // includes its certificates
+	Stamp      Stamp             // the checkpoint's timestamp, including its certificates
 }
 
 const proofPrefix = "dated:"

@@ -21,7 +21,7 @@ var rootList string
 
 // A trustAnchor is the name and key of a root (RFC 5280, section 6.1.1).
 type trustAnchor struct {
-	Name      string    `json:"name"` // for readers of the list
+	Name      string    `json:"name"` // a label for people who read the list of roots
 	NotBefore time.Time `json:"not_before"`
 	NotAfter  time.Time `json:"not_after"`
 	// DistrustAfter rejects authorities whose certificate was issued later. Zero means never.

@@ -11,7 +11,7 @@ import (
 // MaxStamp bounds an encoded stamp, in bytes.
 const MaxStamp = 16 << 10
 
-// ErrNotDated says that a stamp proves nothing. The rest of the message says why.
+// ErrNotDated means that a timestamp failed verification. The rest of the message says why.
 var ErrNotDated = errors.New("not dated")
 
 func notDated(format string, args ...any) error {

@@ -14,7 +14,7 @@ const (
 	// MaxSize bounds an encoded proof in bytes.
 	MaxSize = ledger.MaxEvidence
 
-	maxGrowth = 64 // hashes; a log of 2^40 entries needs 41
+	maxGrowth = 64 // maximum hashes in a consistency proof; a log of 2^40 entries needs 41
 )
 
 // wireProof is the JSON form of a Proof. The field order is part of the format.

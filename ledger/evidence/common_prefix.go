@@ -103,7 +103,8 @@ func succession(a, b *ledger.Proved) (superseded, final bool) {
 	return len(ours) != len(theirs), false
 }
 
-// keyEvents returns the key events in p in log order, including p's own entry if it is a key event.
+// keyEvents returns the entries in p that change the author's keys, in log order. That includes p's own entry if it
+// changes them.
 func keyEvents(p *ledger.Proved) []ledger.KeyEvent {
 	out := []ledger.KeyEvent{}
 	isEvent := false

@@ -39,7 +39,8 @@ type Fork struct {
 	// advance. That version is the valid one, and the author is not blamed for the fork.
 	Superseded bool
 
-	// Final is set if the histories have conflicting key events, so that the fork can never be resolved.
+	// Final is true if the two versions of the log change the author's keys in conflicting ways, so that the fork can
+	// never be resolved.
 	Final bool
 }
 

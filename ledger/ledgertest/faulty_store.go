@@ -16,10 +16,11 @@ type Faulty struct {
 	// error for the caller. (true, err) simulates a crash after the write.
 	OnCommit func(author ledger.AuthorID, first uint64, n int) (apply bool, err error)
 
-	// OnFault is like OnCommit, for calls of SetFault.
+	// OnFault is called before each SetFault. It returns whether to apply the write, and the error for the caller.
 	OnFault func(author ledger.AuthorID) (apply bool, err error)
 
-	// OnStage is like OnCommit, for calls of Stage.
+	// OnStage is called before Stage stores n uncommitted leaves at index first. It returns whether to apply the
+	// write, and the error for the caller.
 	OnStage func(author ledger.AuthorID, first uint64, n int) (apply bool, err error)
 
 	// OnRead is called before each read of committed data. Its error fails the read.

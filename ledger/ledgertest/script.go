@@ -24,9 +24,9 @@ type Script struct {
 	t        testing.TB
 	l        *ledger.Ledger
 	author   ledger.AuthorID
-	remote   *remoteLog // synced in two steps, then frozen for a fork
-	badState *remoteLog // commits to a wrong state in its last entry
-	staged   *remoteLog // synced in several staged parts
+	remote   *remoteLog // a log that is synced in two steps, then frozen for a fork
+	badState *remoteLog // a log whose last entry has a wrong state root
+	staged   *remoteLog // a log that is downloaded in several parts before it is committed
 
 	expected map[ledger.AuthorID]expectation
 }

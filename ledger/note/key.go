@@ -25,13 +25,13 @@ const (
 	MLDSA44       Alg = 0x06 // post-quantum witness cosignature
 )
 
-const maxKeyLine = 4096 // bytes of a verifier key
+const maxKeyLine = 4096 // maximum length of an encoded verifier key, in bytes
 
 // Key is a C2SP verifier key: a public key and the name under which it signs.
 type Key struct {
 	Name   string
 	Alg    Alg
-	Public [ed25519.PublicKeySize]byte // set for Ed25519 and CosignatureV1
+	Public [ed25519.PublicKeySize]byte // the Ed25519 public key; set for the types Ed25519 and CosignatureV1
 	MLDSA  string                      // set for MLDSA44: the public key in FIPS 204 encoding
 }
 

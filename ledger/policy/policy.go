@@ -11,9 +11,9 @@ import (
 
 // Limits on a policy. The specification requires support for at least 32 logs, witnesses and groups.
 const (
-	MaxSize    = 1 << 20 // file size in bytes
+	MaxSize    = 1 << 20 // maximum size of a policy file, in bytes
 	maxLogs    = 1024
-	maxMembers = 1024 // witnesses and groups
+	maxMembers = 1024 // maximum number of witnesses and groups
 )
 
 const none = "none" // quorum name that requires no witnesses
@@ -22,14 +22,14 @@ const none = "none" // quorum name that requires no witnesses
 type Policy struct {
 	Logs      []Log
 	Witnesses []Witness
-	Groups    []Group // a group may refer only to witnesses and earlier groups
-	Quorum    string  // name of a witness or group, or "none"
+	Groups    []Group // witness groups; each may refer only to witnesses and earlier groups
+	Quorum    string  // name of the witness or group that must cosign, or "none"
 }
 
 // Log is a log whose checkpoints are accepted.
 type Log struct {
-	Key note.Key // the key's name is the log's origin
-	URL string   // may be empty
+	Key note.Key // the log's public key, whose name is the log's origin line
+	URL string   // the log's address; may be empty
 }
 
 // Witness is a witness that the policy trusts.

@@ -14,10 +14,10 @@ import (
 
 // Rule is a node's witness policy together with how strictly it is enforced. The zero Rule accepts everything.
 type Rule struct {
-	Policy   *Policy          // nil: no witness is known
+	Policy   *Policy          // the trusted witnesses and their quorum; nil if none is known
 	Required bool             // reject checkpoints without a quorum
 	MaxAge   time.Duration    // maximum age of the cosignatures; 0 means no limit
-	Now      func() time.Time // time.Now, if nil
+	Now      func() time.Time // returns the current time; nil means time.Now
 }
 
 var _ ledger.WitnessRule = Rule{}
@@ -172,7 +172,8 @@ func (s Sighting) describe(r Rule) string {
 	return b.String()
 }
 
-// reason returns the closing clause of describe's sentence, which says why r is or is not satisfied.
+// reason returns a clause that says why the cosignatures in s do or do not satisfy r. It ends the summary shown to
+// users.
 func (s Sighting) reason(r Rule) string {
 	at := s.Time.Format(time.RFC3339)
 	switch {

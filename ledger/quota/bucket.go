@@ -60,7 +60,8 @@ type bucketTable struct {
 	replaced uint64 // peers or authors evicted before their buckets had refilled
 }
 
-// newBucketTable returns a table for up to max subjects. rates holds one rate per bucket index.
+// newBucketTable returns a table of token buckets for up to max peers or authors. rates holds one rate per bucket
+// index.
 func newBucketTable(max int, rates ...Rate) *bucketTable {
 	c := &bucketTable{max: max, byID: map[string]*subject{}}
 	for i, r := range rates {
@@ -129,7 +130,7 @@ func (c *bucketTable) admit(id string, now int64) *subject {
 	return s
 }
 
-// subjectHeap is a min-heap of subjects, ordered by when their buckets are full again.
+// subjectHeap is a min-heap of rate-limited peers or authors, ordered by when their token buckets are full again.
 type subjectHeap []*subject
 
 func (f subjectHeap) Len() int           { return len(f) }

@@ -22,7 +22,7 @@ type Log struct {
 type Regard struct {
 	Kept    bool // never evict, because the user named the author
 	Asked   bool // a local request is waiting for the log
-	Vouches int  // number of vouches by trusted authors
+	Vouches int  // number of trusted authors who vouch for this author
 }
 
 // Stock is the inventory of other authors' stored logs. It enforces [Config.Total] by choosing logs to evict, as the

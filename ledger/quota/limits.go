@@ -2,7 +2,7 @@ package quota
 
 // Limit is one named value of a Config, for metrics and status output.
 type Limit struct {
-	Name  string // usable as a metric label: "peer_entries_per_second"
+	Name  string // the limit's name, usable as a metric label: "peer_entries_per_second"
 	Value float64
 }
 

@@ -15,7 +15,7 @@ type Cost struct {
 // Author holds the facts about an author that quota decisions depend on. The caller must have verified them.
 type Author struct {
 	ID       string
-	WorkBits int  // verified proof of work in the inception
+	WorkBits int  // bits of verified proof of work in the author's first log entry
 	Vouches  int  // number of trusted authors with an active vouch
 	Held     Room // current storage use; zero for a new log
 	Exempt   bool // no limits apply: this node's own author, or a followed one
@@ -58,7 +58,7 @@ type Decision struct {
 
 // Stats holds a Quota's metrics. Counters are cumulative since New.
 type Stats struct {
-	Peers, Authors int             // number currently tracked
+	Peers, Authors int             // numbers of peers and authors whose rates are currently tracked
 	Displaced      uint64          // peers and authors evicted before their token buckets refilled
 	Heard          Cost            // entries and bytes that passed the per-peer rate limit
 	Published      Cost            // new entries and bytes that passed the per-author limits
@@ -78,7 +78,7 @@ type Quota struct {
 	peers            *bucketTable
 	authors          *bucketTable
 	newAuthors       limit
-	newAuthorsFullAt int64 // when the bucket of new authors is full
+	newAuthorsFullAt int64 // when the token bucket that limits new authors is full again
 	stats            Stats
 }
 
@@ -139,7 +139,8 @@ func (q *Quota) Accuse(peer string) Decision {
 	return q.count(d, Cost{}, &Cost{})
 }
 
-// Proven refunds the charge made by Accuse, after the peer's evidence proved valid.
+// Proven refunds the rate-limit token that [Quota.Accuse] took from peer. Call it once the peer's evidence of an
+// author's misbehaviour proves valid.
 func (q *Quota) Proven(peer string) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

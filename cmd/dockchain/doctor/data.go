@@ -21,7 +21,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// Free-space thresholds for checkDisk.
+// Thresholds of free disk space below which the doctor reports a problem.
 const (
 	lowDiskBytes = 1 << 30
 	minDiskBytes = 64 << 20

@@ -13,7 +13,7 @@ import (
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// renewBefore is the remaining certificate lifetime below which checkGuests warns.
+// renewBefore is how long before the guest registry's TLS certificate expires the doctor starts to warn.
 const renewBefore = 7 * 24 * time.Hour
 
 // checkGuests checks the listener, DNS name and certificate of the public guest registry (--guests).

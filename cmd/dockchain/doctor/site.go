@@ -6,10 +6,12 @@ import (
 	"time"
 )
 
-// discoveryGrace is how long checkSite lets site members discover each other before it warns.
+// discoveryGrace is how long the nodes of a site, a group that shares upstream images, get to find each other before
+// the doctor warns.
 const discoveryGrace = 2 * time.Minute
 
-// checkSite checks that the node has found other members of its site, and that they use the same secret.
+// checkSite checks that the node has found the other nodes of its site, the group with which it shares upstream
+// images, and that they use the same secret.
 func checkSite(ctx context.Context, p *Patient) []Line {
 	if !p.Running {
 		return nil

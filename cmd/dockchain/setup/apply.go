@@ -50,7 +50,7 @@ func (p Plan) apply() error {
 	return nil
 }
 
-// record returns the undo record for the files that this plan changes.
+// record returns the data needed to undo p: the files that it changes and the directories that it creates.
 func (p Plan) record() record {
 	r := record{Version: recordVersion, Made: slices.Clone(p.old.Made), dir: p.dir}
 	for _, f := range p.Files {

@@ -125,7 +125,8 @@ func (s Standing) Command() string {
 	return "sudo dockchain setup " + s.Client
 }
 
-// strictCommand returns the command that repeats the setup with --strict.
+// strictCommand returns the "dockchain setup" command line with --strict, which makes the node this container
+// runtime's only image source.
 func (s Standing) strictCommand() string {
 	command := s.Command() + " --strict"
 	if s.Plain {

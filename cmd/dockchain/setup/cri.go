@@ -123,7 +123,8 @@ func (c criConfig) disabled() bool {
 	return false
 }
 
-// configPath returns config_path from the last file that sets it, or "".
+// configPath returns containerd's config_path setting, the location of its hosts.toml files, from the last
+// configuration file that sets it. It returns "" if none does.
 func (c criConfig) configPath() string {
 	for _, f := range slices.Backward(c.files) {
 		if dirs, _ := f.registry(configPathKey).(string); dirs != "" {

@@ -21,7 +21,7 @@ type engineInfo struct {
 	DriverStatus  [][2]string
 }
 
-// engineTimeout limits the request in queryEngine.
+// engineTimeout limits the GET /info request to the Docker Engine.
 const engineTimeout = 5 * time.Second
 
 // queryEngine gets /info from the Docker Engine at address, which has DOCKER_HOST syntax. It returns nil if the Engine

@@ -106,7 +106,7 @@ func (s Surroundings) rootless(host, from, root string) (bool, error) {
 
 // desktop describes a product, such as Docker Desktop, that runs the Engine in a virtual machine.
 type desktop struct {
-	socketPattern string // substring of its socket path
+	socketPattern string // text in the Engine's socket path that identifies the product
 	program       string
 	// settings describes where to set registry-mirrors. machine is the host's DNS name inside the VM.
 	settings, machine string

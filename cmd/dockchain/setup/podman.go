@@ -55,7 +55,8 @@ func planPodman(p *Plan, o Options, old record) error {
 	return p.editDropIns(lines.String(), o, old)
 }
 
-// editDropIns plans a drop-in with lines in the registries.conf.d of each of the podmanDirs.
+// editDropIns adds to p a drop-in file containing lines, in the registries.conf.d of each podman configuration
+// directory. old is the undo record of the previous setup.
 func (p *Plan) editDropIns(lines string, o Options, old record) error {
 	for _, dir := range podmanDirs(o) {
 		if err := p.edit(filepath.Join(dir, "registries.conf.d", podmanFile), tomlBlock{lines: lines}, old); err != nil {

@@ -29,7 +29,7 @@ var ErrOtherDriver = errors.New("podman must use the storage driver overlay to s
 // mounts.
 type Early struct {
 	Root  string // file system root, as in Options
-	Store string // the additional image store
+	Store string // directory to list in podman's additionalimagestores
 	// Command is the command line of the mount service. ForEarly appends --graphroot.
 	Command []string
 	// Storage is the result of "podman info". Empty fields fall back to storage.conf, then to podman's defaults.

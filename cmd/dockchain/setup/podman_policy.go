@@ -15,7 +15,7 @@ import (
 //
 // The allowed registries keep their previous signature requirements.
 type policyEditor struct {
-	mirrored []string // scopes that are pulled through the node
+	mirrored []string // registries or repositories that are pulled through the node
 	bypassed []string // scopes within mirrored that would bypass the node
 	// system is the system-wide policy, used as the starting point for a new file.
 	system []byte
@@ -98,7 +98,8 @@ func (p policyEditor) add(text []byte) ([]byte, error) {
 	return text, nil
 }
 
-// isMirrored reports whether scope lies within a mirrored scope and outside all bypassed ones.
+// isMirrored reports whether images in scope, a registry or repository named in policy.json, are pulled through the
+// node. The scope must lie within p.mirrored and outside p.bypassed.
 func (p policyEditor) isMirrored(scope string) bool {
 	below := func(of string) bool { return scope == of || strings.HasPrefix(scope, of+"/") }
 	return slices.ContainsFunc(p.mirrored, below) && !slices.ContainsFunc(p.bypassed, below)
@@ -129,7 +130,8 @@ func insertNested(text []byte, member string, path ...string) ([]byte, error) {
 
 func (p policyEditor) added() []string { return slices.Concat([]string{""}, p.mirrored, p.bypassed) }
 
-// remove deletes the scopes that add inserted, and any objects that become empty.
+// remove returns the policy.json in text without the registry rules that setup inserted, and without any objects that
+// become empty. It keeps rules that the original content, before, already had.
 func (p policyEditor) remove(text, before []byte) ([]byte, error) {
 	old, _, err := p.scopes(orEmpty(before))
 	if err != nil {

@@ -32,7 +32,7 @@ type recordedFile struct {
 	Path string `json:"path"`
 	// Before is the name of the backup copy in the record's directory, or empty if the file did not exist.
 	Before string `json:"before,omitempty"`
-	// After is the SHA-256 of what was written.
+	// After is the SHA-256 of the file's content as the setup wrote it.
 	After string `json:"after"`
 	// Added lists the values that the editor inserted, such as mirror URLs, so that undo can remove them.
 	Added []string `json:"added,omitempty"`

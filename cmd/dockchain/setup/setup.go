@@ -85,7 +85,7 @@ func DefaultHosts() []string {
 	return []string{"docker.io", "quay.io", "ghcr.io", "registry.k8s.io", "gcr.io", "public.ecr.aws", "mcr.microsoft.com"}
 }
 
-// Clients returns the client names that For accepts.
+// Clients returns the names of the container runtimes that [For] can configure.
 func Clients() []string { return []string{"docker", "containerd", "podman", "buildkit"} }
 
 // Plan lists the file changes that set up one client, or undo its setup.
@@ -127,7 +127,8 @@ type editor interface {
 	remove(text, before []byte) ([]byte, error)
 }
 
-// For plans the setup of a client. The plan replaces the changes of any earlier setup.
+// For returns the file changes that make client, a container runtime such as docker, pull through the node. The plan
+// replaces the changes of any earlier setup.
 func For(client string, o Options) (Plan, error) {
 	for _, addr := range []string{o.Registry, o.Mirror} {
 		if err := checkAddress(addr); err != nil {

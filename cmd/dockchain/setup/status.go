@@ -7,7 +7,7 @@ import (
 	"github.com/dockchains/dockchain/internal/lazyregexp"
 )
 
-// Standing describes a client setup that is currently in effect.
+// Standing describes how a container runtime is currently configured to pull through a node.
 type Standing struct {
 	Client string
 	Node   string // host:port that the client asks first
@@ -24,7 +24,8 @@ type Standing struct {
 // nodeAddressRegexp extracts the node's host:port from a marked dockchain block.
 var nodeAddressRegexp = lazyregexp.New(`# dockchain setup: begin\n(?s:.*?)"(?:https?://)?([^"/\s]+:[0-9]+)`)
 
-// Stands returns the setups in effect for o.Root and o.User, according to their undo records.
+// Stands returns the container runtimes that are currently configured to pull through a node. It reads the undo
+// records that setup left for o.Root and o.User.
 func Stands(o Options) []Standing {
 	var all []Standing
 	for _, client := range Clients() {

@@ -45,7 +45,7 @@ func (overrideEditor) remove(text, before []byte) ([]byte, error) {
 	return tomlBlock{}.remove(text, before)
 }
 
-// uncommentDisabled restores the lines that were commented out with disabledPrefix.
+// uncommentDisabled restores the user's own lines in text, which setup had commented out.
 func uncommentDisabled(text []byte) []byte {
 	lines := splitLines(text)
 	for i, l := range lines {

@@ -27,7 +27,7 @@ const nobodyUID = 65534
 
 // release holds the inputs for building the image.
 type release struct {
-	version  string // if empty, read from the first binary
+	version  string // the release version; if empty, it is read from the first binary
 	created  time.Time
 	programs []program
 }

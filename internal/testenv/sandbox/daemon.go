@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	startTimeout = 3 * time.Minute // generous, for a busy machine
+	startTimeout = 3 * time.Minute // how long a daemon may take to start; generous, for a busy machine
 	stopTimeout  = 30 * time.Second
 )
 

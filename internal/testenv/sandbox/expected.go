@@ -6,9 +6,9 @@ package sandbox
 // runs. It counts as failed if it passes, or if it fails with another message.
 type expectedFailure struct {
 	pkg     string // the test's package path, relative to the module
-	test    string // as inside the sandbox, without the release
+	test    string // the test's name inside the sandbox, without the Debian release
 	release Release
-	message string // part of the test's output
+	message string // text that the failing test's output must contain
 }
 
 var expectedFailures = []expectedFailure{

@@ -17,7 +17,7 @@ import (
 
 // Authority is an RFC 3161 timestamp authority for tests.
 type Authority struct {
-	Dir   string // has ca.pem, tsa.pem and tsa.key
+	Dir   string // directory that holds ca.pem, tsa.pem and tsa.key
 	Asked atomic.Int64
 	mu    sync.Mutex
 }

@@ -16,11 +16,11 @@ import (
 // GPG runs the gpg command with a temporary keyring.
 type GPG struct {
 	t    testing.TB
-	Home string   // for $GNUPGHOME
+	Home string   // the temporary keyring directory, for $GNUPGHOME
 	when []string // arguments that fake gpg's clock
 }
 
-// New is like [For], for a *testing.T.
+// New returns a GPG with an empty keyring. It is [For] with a *testing.T.
 func New(t *testing.T) GPG {
 	t.Helper()
 	return For(t)

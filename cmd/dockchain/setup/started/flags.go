@@ -13,7 +13,7 @@ import (
 type Flag struct {
 	Name  string // the option's long name, without dashes
 	Value string
-	From  string // the file or process that has it
+	From  string // the file or process in which the flag was found
 	// Sure is true if the daemon definitely gets the flag, and false if it comes from a file that may be unused.
 	Sure bool
 }
@@ -39,7 +39,8 @@ func (f Flag) Sets(key string) bool {
 	return strings.HasSuffix(f.Name, "y") && strings.TrimSuffix(f.Name, "y")+"ies" == key
 }
 
-// Find returns the first flag with the given name and Sure set.
+// Find returns the first flag with the given name that the daemon definitely gets. It skips flags from files that may
+// be unused.
 func (all Flags) Find(name string) (Flag, bool) {
 	for _, f := range all {
 		if f.Name == name && f.Sure {

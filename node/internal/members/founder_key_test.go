@@ -104,3 +104,17 @@ func TestProofAcrossKeyChanges(t *testing.T) {
 		}
 	}
 }
+
+// A list whose entries were all revoked is not a missing list, for which the network's secret would be enough.
+func TestRevokedListAdmitsNoRemovedMember(t *testing.T) {
+	run(t, "revoked", func(t *testing.T, w *world) {
+		alice := w.found()
+		bob, eve := alice.invite(InviteRequest{Name: "bob"}), alice.invite(InviteRequest{Name: "eve"})
+		w.check(alice.remove("eve"))
+		_, err := w.Append(alice.me, &ledger.Revoke{Digest: ledger.MembersSubject})
+		w.check(err)
+		if bob.list.Admit(eve.key(), nil) == nil {
+			t.Error("bob admits eve again")
+		}
+	})
+}

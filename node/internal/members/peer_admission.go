@@ -45,7 +45,7 @@ func (l *List) Admit(key ed25519.PublicKey, proof []byte) error {
 	if entry, ok := l.readNewerEntry(proof, snap); ok && entry.Key.Equal(key) {
 		return l.checkActive(entry)
 	}
-	if len(snap.members) == 0 && l.cfg.Me != i.Founder {
+	if !snap.synced && l.cfg.Me != i.Founder {
 		return nil // a new node has no list yet, and relies on the network secret
 	}
 	return errUnlisted

@@ -37,6 +37,7 @@ type snapshot struct {
 	names   map[ledger.AuthorID]string
 	authors map[string]ledger.AuthorID
 	size    uint64 // number of entries in the network founder's log
+	synced  bool   // the founder's stored log has an invitation or removal, valid or not
 	// withdrawals holds the founder's valid revocations of former members' releases, by author. If all revocations for
 	// an author were invalidated, the author maps to an empty slice.
 	withdrawals map[ledger.AuthorID][]withdrawal
@@ -115,6 +116,7 @@ func entryAt(l *ledger.Ledger, at store.EntryAt) (*ledger.Entry, error) {
 // the founder invalidated after a key theft. If the log is frozen because of a fork, removals still apply, so that a
 // fork cannot readmit anyone.
 func (s *snapshot) add(led *ledger.Ledger, e *ledger.Entry, m ledger.Member) error {
+	s.synced = true
 	why, err := led.Stands(e)
 	if err != nil {
 		return err

@@ -1,0 +1,240 @@
+package api
+
+func networkRouteDocs() []Route {
+	return []Route{
+		{
+			Pattern: "GET /api/v1/networks",
+			Does: "Lists the node's networks, starting with the primary one. All other routes apply to the " +
+				"primary network, unless the header `Dockchain-Network` names another. Without the header, a " +
+				"statement about a digest or an author's id goes to the network that has it. Blocks apply to " +
+				"all networks.",
+			Answer: networksResponse{},
+		},
+		{
+			Pattern: "GET /api/v1/networks/locate",
+			Does: "Finds the network of a digest, a link or an id. " +
+				"The purpose is `read`, `sign`, `revoke`, `remove` or `talk`.",
+			Query:  "target=TARGET purpose=PURPOSE default=NETWORK",
+			Answer: Location{},
+		},
+		{
+			Pattern: "POST /api/v1/networks",
+			Does:    "Joins a private network with an invitation, or creates one.",
+			Body:    NetworkRequest{},
+			Answer:  Joined{},
+		},
+		{
+			Pattern: "DELETE /api/v1/networks/{name}",
+			Does:    "Leaves a private network. remove also deletes its images, and force lets the founder leave.",
+			Query:   "remove=true force=true",
+			Answer:  Left{},
+		},
+		{
+			Pattern: "GET /api/v1/networks/{name}/members",
+			Does:    "Lists everyone who was invited to the network.",
+			Answer:  networkMembersResponse{},
+		},
+		{
+			Pattern: "POST /api/v1/networks/{name}/members",
+			Does:    "Invites a member. Only the founder's node can do this.",
+			Body:    InviteRequest{},
+			Answer:  Invited{},
+		},
+		{
+			Pattern: missingImagesRoute,
+			Does:    "Lists a member's images that the founder's node lacks. Pin them before you remove the member.",
+			Answer:  missingImagesResponse{},
+		},
+		{
+			Pattern: "DELETE /api/v1/networks/{name}/members/{member}",
+			Does:    "Removes a member. Only the founder's node can do this.",
+			Query:   "propose=true",
+			Answer:  Said{},
+		},
+	}
+}
+
+func journalRouteDocs() []Route {
+	return []Route{
+		{
+			Pattern: "GET /api/v1/journal",
+			Does: "Lists what happened on the node's machine: the last entries, or those before a number. With " +
+				"`from`, the first entries from that number on. With `wait`, the request waits for a new " +
+				"entry. `next` is the `from` of the next request.",
+			Query:  "image=IMAGE container=CONTAINER since=TIME until=TIME limit=100 before=ENTRY from=ENTRY wait=20s",
+			Answer: JournalPage{},
+		},
+		{
+			Pattern: "GET /api/v1/journal/all",
+			Does: "Lists recent events on this machine, and on machines whose journals the node copies, by " +
+				"time. To get only later events, set `from` to the `next` of an earlier response. With " +
+				"`wait`, the request waits for a new event.",
+			Query:  "image=IMAGE container=CONTAINER since=TIME until=TIME limit=100 from=NEXT wait=20s",
+			Answer: HostEntries{},
+		},
+		{
+			Pattern: "GET /api/v1/journal/stretch",
+			Does: "Returns a proof of all entries in a time range, from this machine's journal or a copy of " +
+				"another's, and lists any gaps.",
+			Query:  "since=TIME&until=TIME&host=AUTHOR",
+			Answer: Stretch{},
+		},
+		{
+			Pattern: "GET /api/v1/journal/proof",
+			Does: "Returns a proof of one entry (a C2SP tlog-proof). It can be checked without a node, and " +
+				"reveals no other entry.",
+			Query:  "entry=ENTRY",
+			Answer: JournalProof{},
+		},
+		{
+			Pattern: "GET /api/v1/journal/verify",
+			Does: "Checks the whole journal, and asks the witnesses what they saw. Tampering is reported in " +
+				"the result, not as an error.",
+			Answer: JournalCheck{},
+		},
+	}
+}
+
+func nodeRouteDocs() []Route {
+	return []Route{
+		{
+			Pattern: "GET /api/v1/status",
+			Does: "Returns the node's status. With `site=true`, it also describes all members of its site; " +
+				"those that do not answer within two seconds are `silent`.",
+			Query:  "site=true",
+			Answer: Status{},
+		},
+		{
+			Pattern: "GET /api/v1/journal/reports",
+			Does: "Shows exactly what would become public about the images that ran on the node's machine in " +
+				"the last four complete weeks. It signs nothing.",
+			Answer: Reports{},
+		},
+		{
+			Pattern: "POST /api/v1/journal/reports",
+			Does:    "Publishes reports about the images that ran, now and every four weeks, or stops doing so.",
+			Body:    ReportsRequest{},
+			Answer:  Reports{},
+		},
+		{
+			Pattern: "GET /api/v1/top",
+			Does: "Shows how images ran on the node's machine in the last 400 days, according to its journal: " +
+				"clean and bad days, how containers ended, and how many are running. `image` is part of a " +
+				"name, or a digest.",
+			Query:  "order=worst image=IMAGE limit=20",
+			Answer: TopImages{},
+		},
+		{Pattern: "GET /api/v1/version", Does: "Returns the version of the program.", Answer: versionResponse{}},
+		{Pattern: "GET /api/v1/activity", Does: "Shows what the node is doing now.", Answer: Activity{}},
+		{
+			Pattern: "GET /api/v1/clock",
+			Does:    "Compares the node's clock with those of its peers.",
+			Answer:  ClockStatus{},
+		},
+		{
+			Pattern: "GET /api/v1/peers",
+			Does:    "Lists the peers that the node knows, and their reputation.",
+			Answer:  peersResponse{},
+		},
+		{
+			Pattern: "POST /api/v1/connect",
+			Does:    "Connects to a node by its multiaddr, which ends in `/p2p/ID`.",
+			Body:    connectRequest{},
+		},
+		{
+			Pattern: "GET /api/v1/limits",
+			Does:    "Returns the current limits for the traffic with peers, and the current traffic.",
+			Answer:  LimitsStatus{},
+		},
+		{
+			Pattern: "POST /api/v1/limits",
+			Does:    "Changes the limits at once, or pauses the traffic.",
+			Body:    LimitsRequest{},
+			Answer:  LimitsStatus{},
+		},
+		{
+			Pattern: "GET /api/v1/backup",
+			Does: "Returns the node's data, with its author's keys and, on request, its images. Only the unix " +
+				"socket has this route, for root and the user that runs the node. `dockchain backup` " +
+				"encrypts the answer.",
+			Query: "images=true",
+			Plain: "a tar archive",
+		},
+		{
+			Pattern: "POST /api/v1/stop",
+			Does: "Stops the node. The answer ends when its process has ended. Only the unix socket has this " +
+				"route, for root and the user that runs the node.",
+			Plain: "nothing",
+		},
+		{
+			Pattern: "POST /api/v1/index/rebuild",
+			Does:    "Rebuilds the search index from the logs.",
+			Body:    rebuildRequest{},
+			Answer:  rebuildResponse{},
+			Stream:  true,
+		},
+	}
+}
+
+func pageRouteDocs() []Route {
+	return []Route{
+		{Pattern: "GET /{$}", Does: "The node's web page, which `dockchain web` opens.", Plain: "HTML"},
+		{Pattern: "GET /page.js", Does: "The page's script.", Plain: "JavaScript"},
+		{Pattern: "GET /page.css", Does: "The page's style sheet.", Plain: "CSS"},
+		{Pattern: "GET /favicon.ico", Does: "An empty response: the page has no icon.", Plain: "nothing"},
+		{
+			Pattern: "POST /api/v1/page/link",
+			Does: "Returns a login link for the page. It works once, within a minute. Only the unix socket has " +
+				"this route.",
+			Answer: PageLink{},
+		},
+		{
+			Pattern: "POST /api/v1/page/opened",
+			Does:    "Waits until a login link was opened or has expired. Only the unix socket has this route.",
+			Body:    pageCode{},
+			Answer:  pageOpened{},
+		},
+		{
+			Pattern: "POST " + sessionPath,
+			Does: "Exchanges the code of a login link for a token that is valid for 30 days. This route needs " +
+				"no token.",
+			Body:   pageCode{},
+			Answer: pageSession{},
+		},
+	}
+}
+
+func monitoringRouteDocs() []Route {
+	return []Route{
+		{Pattern: "GET /healthz", Does: "Shows whether the process answers.", Plain: "text"},
+		{
+			Pattern: "GET /readyz",
+			Does: "Shows whether the node is ready; if not, the status is 503. With `verbose`, it lists each " +
+				"condition.",
+			Query: "verbose",
+			Plain: "text",
+		},
+		{Pattern: "GET /metrics", Does: "Metrics for Prometheus.", Plain: "text"},
+		{
+			Pattern: "/ledger/",
+			Does: "Logs of authors as C2SP tlog-tiles: `/ledger/AUTHOR-ID/checkpoint` and " +
+				"`/ledger/AUTHOR-ID/tile/…`.",
+			Plain: "tiles",
+		},
+		{
+			Pattern: "POST /witness/add-checkpoint",
+			Does:    "Asks this node to cosign a checkpoint (C2SP tlog-witness).",
+			Plain:   "cosignatures",
+		},
+		{
+			Pattern: "GET /webseed/{name}/{path...}",
+			Does:    "A file of an image that the node seeds, for BitTorrent clients (BEP 19).",
+			Plain:   "the file",
+		},
+		{
+			Pattern: "GET /webseed/{file}",
+			Does:    "The `.torrent` file of an image that the node seeds, as `sha256-….torrent`.",
+			Plain:   "the file",
+		},
+	}
+}

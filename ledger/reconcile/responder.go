@@ -74,10 +74,10 @@ func resultOf(all headSource, s salt, g *group, space int) (result, bool) {
 const maxInlineHeads = 2
 
 // listOf returns the local log heads in g's author ID range that the peer lacks, judging by the per-head hashes in g.
-// If there are more than room, the result is tooMany instead. It returns false if the heads do not fit now but might
+// If there are more than limit, the result is tooMany instead. It returns false if the heads do not fit now but might
 // fit into a later response.
-func listOf(all headSource, s salt, g *group, room int) (result, bool) {
-	items, n := all.items(g.span, uint64(room+len(g.hashes)))
+func listOf(all headSource, s salt, g *group, limit int) (result, bool) {
+	items, n := all.items(g.span, uint64(limit+len(g.hashes)))
 	if items == nil {
 		return result{outcome: tooMany, count: n}, n > uint64(headsPerResponse+len(g.hashes))
 	}
@@ -87,7 +87,7 @@ func listOf(all headSource, s salt, g *group, room int) (result, bool) {
 			fresh = append(fresh, items[i])
 		}
 	}
-	if len(fresh) > room {
+	if len(fresh) > limit {
 		return result{outcome: tooMany, count: n}, false
 	}
 	return result{outcome: listed, heads: fresh}, true

@@ -69,7 +69,7 @@ func (r *rig) registry(ctx context.Context, plan []plannedRow, s series) error {
 	return nil
 }
 
-// startRegistry starts an empty registry: a dockchain node if who is ours, otherwise Debian's docker-registry.
+// startRegistry starts an empty registry. who selects the program: dockchain or Debian's docker-registry.
 func (r *rig) startRegistry(ctx context.Context, who string) (*registryServer, *nodeProcess, error) {
 	if who == ours {
 		n, err := r.startNode(ctx, "registry-node")

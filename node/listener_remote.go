@@ -6,6 +6,7 @@ import (
 	"net"
 	"strings"
 
+	"github.com/dockchains/dockchain/internal/congestion"
 	"github.com/dockchains/dockchain/node/internal/listeners"
 	"github.com/dockchains/dockchain/node/internal/services"
 )
@@ -44,7 +45,7 @@ func (n *Node) listenShared(addr, host string) (net.Listener, error) {
 	if len(n.cfg.Serve) == 0 || where == "" {
 		return n.listen(n.cfg.forContainer(addr), d)
 	}
-	l, err := net.Listen("tcp", where)
+	l, err := congestion.Listen(where)
 	if err != nil {
 		return nil, err
 	}

@@ -11,6 +11,7 @@ import (
 	"net/url"
 	"slices"
 
+	"github.com/dockchains/dockchain/internal/congestion"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/internal/listeners"
 	"github.com/dockchains/dockchain/node/registry"
@@ -138,7 +139,7 @@ func (n *Node) listen(addr string, d api.Door) (net.Listener, error) {
 	if addr == "" {
 		return nil, nil
 	}
-	l, err := net.Listen("tcp", addr)
+	l, err := congestion.Listen(addr)
 	if err != nil {
 		return nil, err
 	}

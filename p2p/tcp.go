@@ -15,6 +15,8 @@ import (
 	"github.com/libp2p/go-libp2p/p2p/transport/tcp"
 	ma "github.com/multiformats/go-multiaddr"
 	manet "github.com/multiformats/go-multiaddr/net"
+
+	"github.com/dockchains/dockchain/internal/congestion"
 )
 
 // keepAlive is the TCP keep-alive setting. It detects a dead peer after 12 seconds.
@@ -81,7 +83,7 @@ func (t *tcpTransport) DialContext(ctx context.Context, network, address string)
 			return t.dialled(ctx, c, err)
 		}
 	}
-	d := net.Dialer{KeepAliveConfig: keepAlive}
+	d := net.Dialer{Control: congestion.Control, KeepAliveConfig: keepAlive}
 	c, err := d.DialContext(ctx, network, address)
 	return t.dialled(ctx, c, err)
 }
@@ -120,7 +122,7 @@ func (t *tcpTransport) Listen(addr ma.Multiaddr) (transport.Listener, error) {
 	if err != nil {
 		return nil, err
 	}
-	var lc net.ListenConfig
+	lc := net.ListenConfig{Control: congestion.Control}
 	lc.SetMultipathTCP(false) // MPTCP sockets support fewer options
 	l, err := lc.Listen(context.Background(), netw, at)
 	if err != nil {
@@ -169,7 +171,8 @@ func tune(c net.Conn) {
 	}
 	_ = tc.SetLinger(0) // skip TIME_WAIT, so that the address pair can be reused
 	_ = tc.SetKeepAliveConfig(keepAlive)
-	_ = onSocket(tc, setSocketOptions)
+	_ = onSocket(tc, setAckTimeout)
+	congestion.Adapt(tc)
 }
 
 // onSocket runs a function on the socket of a connection or listener.

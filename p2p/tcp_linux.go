@@ -6,7 +6,6 @@ import (
 	"net"
 	"os"
 	"syscall"
-	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -18,23 +17,9 @@ func setSharePort(fd uintptr) error {
 		unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_REUSEPORT, 1))
 }
 
-// farRoundTrip is the round-trip time from which a connection uses BBR.
-const farRoundTrip = 5 * time.Millisecond
-
-// setSocketOptions sets TCP_USER_TIMEOUT and, if the kernel allows, the congestion control. Distant peers get BBR,
-// because 1% packet loss leaves CUBIC a few per cent of the link. Nearby peers get CUBIC, because BBR's pacing costs a
-// quarter of the throughput and more CPU there.
-func setSocketOptions(fd uintptr) error {
-	err := unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(ackTimeout.Milliseconds()))
-	info, ierr := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO)
-	if ierr != nil {
-		return errors.Join(err, ierr)
-	}
-	control := "cubic"
-	if time.Duration(info.Rtt)*time.Microsecond >= farRoundTrip {
-		control = "bbr"
-	}
-	return errors.Join(err, unix.SetsockoptString(int(fd), unix.IPPROTO_TCP, unix.TCP_CONGESTION, control))
+// setAckTimeout sets TCP_USER_TIMEOUT, which closes a connection whose data stays unacknowledged.
+func setAckTimeout(fd uintptr) error {
+	return unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(ackTimeout.Milliseconds()))
 }
 
 // sendFile writes head with MSG_MORE, then n bytes of f from offset off with sendfile(2). It returns the bytes

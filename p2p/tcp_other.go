@@ -10,7 +10,7 @@ import (
 
 func setSharePort(uintptr) error { return errors.ErrUnsupported }
 
-func setSocketOptions(uintptr) error { return nil }
+func setAckTimeout(uintptr) error { return nil }
 
 func sendFile(*net.TCPConn, []byte, *os.File, int64, int64) (int64, error) {
 	return 0, errors.ErrUnsupported

@@ -212,6 +212,7 @@ var groups = []struct {
 			node/kv`},
 		{"internal/cache", 0, "a bounded LRU cache", ""},
 		{"internal/retry", 0, "exponential backoff, and a sleep that a context can cancel", ""},
+		{"internal/congestion", 0, "chooses TCP's congestion control by the distance of the peer", ""},
 		{"internal/durable", 0, "replaces whole files so that they survive a power cut", ""},
 		{"internal/diskspace", 0, "the size and free space of a file system", ""},
 		{"internal/units", 0, "formats sizes and durations", ""},

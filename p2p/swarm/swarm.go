@@ -14,6 +14,7 @@ import (
 	"github.com/anacrolix/torrent"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/dockchains/dockchain/internal/congestion"
 	"github.com/dockchains/dockchain/p2p/lan"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -122,7 +123,7 @@ func New(cfg Config, log *slog.Logger) (_ *Swarm, err error) {
 	}()
 	var addr net.Addr = peerAddr{}
 	if cfg.Listen != "" {
-		if s.tcp, err = net.Listen("tcp", cfg.Listen); err != nil {
+		if s.tcp, err = congestion.Listen(cfg.Listen); err != nil {
 			return nil, fmt.Errorf("listening for BitTorrent clients: %w", err)
 		}
 		addr = s.tcp.Addr()

@@ -14,6 +14,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/dockchains/dockchain/internal/congestion"
 )
 
 const (
@@ -31,7 +33,7 @@ func (d *Server) listen() net.Listener {
 	if d.listener != nil {
 		return d.listener
 	}
-	ln, err := net.Listen("tcp", d.Listen)
+	ln, err := congestion.Listen(d.Listen)
 	if err = d.explainListenError(err); err != nil && d.listenErr == nil {
 		d.log.Error("cannot listen for guests; will retry", "err", err)
 	}

@@ -45,7 +45,7 @@ func Enter(t *testing.T, releases ...Release) bool {
 	return false
 }
 
-// rerun runs a test of this binary in a sandbox, and fails t if the result is not the expected one.
+// rerun runs a test of this binary in a sandbox, and fails t unless it passes.
 func rerun(t *testing.T, release Release, test string) {
 	env, err := readGoEnv()
 	if err != nil {
@@ -72,8 +72,7 @@ func rerun(t *testing.T, release Release, test string) {
 	}
 	out, err := cmd.CombinedOutput()
 
-	pkg := strings.TrimPrefix(dir, module+"/")
-	problems := parseResult(string(out), err).check(test, expectedFailuresOf(pkg, release))
+	problems := parseResult(string(out), err).check(test)
 	if len(problems) > 0 || testing.Verbose() {
 		t.Logf("output of the sandbox:\n%s", out)
 	}

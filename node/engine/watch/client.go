@@ -125,3 +125,25 @@ func (a *engineClient) list(ctx context.Context) ([]listedContainer, time.Time, 
 	all, err := readList(newScanner(resp.Body, maxList), maxContainers)
 	return all, dateOf(resp), err
 }
+
+// listImages returns up to maxStoredNames images, and the Engine's time of the response.
+func (a *engineClient) listImages(ctx context.Context) (all []*imageInfo, at time.Time, err error) {
+	resp, err := a.get(ctx, "/images/json", nil)
+	if err != nil {
+		return nil, at, err
+	}
+	defer drainBody(resp)
+	// The Date header has whole seconds. The local clock is more precise, if it agrees.
+	if at = time.Now(); !at.Truncate(time.Second).Equal(dateOf(resp)) {
+		at = dateOf(resp).Add(time.Second)
+	}
+	s := newScanner(resp.Body, maxInspection)
+	err = s.list(func() error {
+		p, err := readImageInfo(s)
+		if len(all) < maxStoredNames {
+			all = append(all, p)
+		}
+		return err
+	})
+	return all, at, err
+}

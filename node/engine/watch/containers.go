@@ -24,6 +24,9 @@ type container struct {
 	killed, signalled, oom bool // whether each has happened since the container last started
 	starting               bool // the container has joined a network, so it is about to start
 
+	failedAt      int64  // time of the last failed start; 0 if the container has started since
+	failedNetwork string // the network whose event revealed that failure
+
 	// Docker mixes a container's labels into its events, so a label such as "exitCode" overwrites the real attribute.
 	// labels is the set of attributes that are overwritten for this container. knownLabels is the set for which that
 	// has been determined, one way or the other.
@@ -94,7 +97,7 @@ func (cs *containerCache) apply(e *runs.Event) {
 	case runs.Create:
 		c.status = created
 	case runs.Start:
-		c.status, c.health = running, ""
+		c.status, c.health, c.failedAt = running, "", 0
 		c.killed, c.signalled, c.oom, c.starting = false, false, false, false
 	case runs.Die:
 		c.status = exited

@@ -136,6 +136,7 @@ func await(t testing.TB, what string, cond func() bool) {
 type mock struct {
 	*httptest.Server
 	memory int
+	server string        // its Server header
 	stall  chan struct{} // inspections wait for it; nil: they do not
 
 	mu         sync.Mutex
@@ -145,6 +146,7 @@ type mock struct {
 	more       chan struct{}
 	containers map[string]string // what inspections say
 	images     map[string]string // by name
+	imageList  string
 	list       string
 	hung       chan struct{} // closed when it hangs up
 	asked      []string
@@ -187,6 +189,7 @@ func (m *mock) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	m.asked = append(m.asked, r.Method+" "+r.URL.Path)
 	now, list := m.now, m.list
 	m.mu.Unlock()
+	w.Header().Set("Server", m.server)
 	if !now.IsZero() {
 		w.Header().Set("Date", now.UTC().Format(http.TimeFormat))
 	}
@@ -197,6 +200,8 @@ func (m *mock) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprint(w, "OK")
 	case path == "/events":
 		m.stream(w, r)
+	case path == "/images/json":
+		fmt.Fprint(w, m.imageList)
 	case path == "/containers/json":
 		fmt.Fprint(w, list)
 	case strings.HasPrefix(path, "/containers/"):

@@ -14,6 +14,7 @@ const (
 	maxInspection = 64 << 20 // maximum bytes read from one Docker inspect response
 	maxProbe      = 64 << 10 // maximum bytes kept of a container's health check command
 	maxDigests    = 32       // repository digests kept per image
+	maxNames      = 256      // tags kept per image, and networks per container
 )
 
 // inspection holds the relevant fields of GET /containers/ID/json.
@@ -23,6 +24,7 @@ type inspection struct {
 	exit                int
 	startFailed         bool // the container could not be started
 	started             time.Time
+	networks            []string // names of the networks that the container is configured for
 
 	image      string // the Engine's id of the image
 	privileged bool
@@ -53,6 +55,8 @@ func readInspection(s *scanner, seed maphash.Seed) (*inspection, error) {
 				i.privileged, err = s.boolean()
 				return err
 			})
+		case "NetworkSettings":
+			err = s.object(func(key []byte) error { return i.networkSetting(s, string(key)) })
 		case "Config":
 			err = i.config(s, seed)
 		default:
@@ -86,6 +90,18 @@ func (i *inspection) state(s *scanner, key string) (err error) {
 		err = s.skipValue()
 	}
 	return err
+}
+
+func (i *inspection) networkSetting(s *scanner, key string) error {
+	if key != "Networks" {
+		return s.skipValue()
+	}
+	return s.object(func(name []byte) error {
+		if len(i.networks) < maxNames {
+			i.networks = append(i.networks, string(name))
+		}
+		return s.skipValue()
+	})
 }
 
 func (i *inspection) config(s *scanner, seed maphash.Seed) error {
@@ -170,6 +186,7 @@ type imageInfo struct {
 	id           string
 	inContainerd bool     // Docker uses the containerd image store, so id is a manifest or index digest
 	digests      []string // the image's repository digests, each as NAME@DIGEST
+	tags         []string // the image's names, each as NAME:TAG
 }
 
 func readImageInfo(s *scanner) (*imageInfo, error) {
@@ -178,6 +195,8 @@ func readImageInfo(s *scanner) (*imageInfo, error) {
 		switch string(key) {
 		case "Id":
 			p.id, err = s.stringValue(runs.MaxText)
+		case "RepoTags":
+			p.tags, err = readStrings(s, maxNames*runs.MaxText)
 		case "RepoDigests":
 			err = s.list(func() error {
 				name, err := s.stringValue(runs.MaxText)

@@ -7,12 +7,15 @@ import (
 	"encoding/json"
 	"fmt"
 	"net"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"slices"
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/google/go-containerregistry/pkg/registry"
 
 	"github.com/dockchains/dockchain/internal/testenv/sandbox"
 	"github.com/dockchains/dockchain/reputation/runs"
@@ -92,5 +95,39 @@ func TestPodman(t *testing.T) {
 	}
 	if gaps := j.all(t, action(runs.Gap)); len(gaps) != 0 {
 		t.Errorf("%+v", gaps)
+	}
+}
+
+// The journal has podman's pulls by name, and none for containers whose image was there.
+func TestPodmanPulls(t *testing.T) {
+	t.Parallel()
+	if !sandbox.Enter(t) {
+		return
+	}
+	d, j := openPodman(t), newFile(t)
+	server := httptest.NewServer(registry.New())
+	defer server.Close()
+	local, name := d.image("1"), server.Listener.Addr().String()+"/org/app:1"
+	w, _ := startWith(t, d.config(), j)
+	await(t, "a connection", w.listening.Load)
+	podman := func(args ...string) {
+		t.Helper()
+		if out, err := exec.Command("podman", args...).CombinedOutput(); err != nil {
+			t.Fatalf("podman %s: %v\n%s", args, err, out)
+		}
+	}
+	podman("push", "--tls-verify=false", local, name)
+	for round := range 2 {
+		podman("pull", "--tls-verify=false", name)
+		for _, image := range []string{name, "app:1", local} {
+			podman("create", "--network=none", image, "0")
+		}
+		j.await(t, 3*(round+1), action(runs.Create))
+		podman("rm", "--all")
+		podman("rmi", name)
+	}
+	got := j.all(t, action(runs.Push, runs.Pull))
+	if len(got) != 3 || slices.ContainsFunc(got, func(e runs.Event) bool { return e.Name != name || e.Config == "" }) {
+		t.Errorf("want one push and two pulls of %s: %+v", name, got)
 	}
 }

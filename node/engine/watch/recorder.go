@@ -35,8 +35,11 @@ type recorder struct {
 	imageInfos *cache.LRU[string, *imageInfo]
 	execs      *cache.LRU[uint64, string] // program names of running execs, by hash of the exec ID
 	seen       dedupWindow
+	stored     storedImages // podman's images
 
 	lastRead, lastRecorded, gapAt int64 // Engine times: last event read, last recorded, end of the last gap
+	// resumedAt is the time of the last event before this connection. Events up to it arrive for the second time.
+	resumedAt int64
 
 	inspections map[string]*inspection // container details fetched for the current batch of events, by ID
 	slow        bool                   // an image inspection failed; skip the rest in this batch
@@ -51,6 +54,7 @@ func newRecorder(w *Watcher) *recorder {
 		imageInfos: cache.New[string, *imageInfo](maxImageInfos),
 		execs:      cache.New[uint64, string](maxExecs),
 		seen:       newDedupWindow(),
+		stored:     newStoredImages(),
 	}
 }
 
@@ -63,6 +67,7 @@ func (k *recorder) replay(ctx context.Context) (last int64, ok bool) {
 		from -= min(from, maxReplayed)
 		err := k.journal.Read(ctx, from, func(_ uint64, e runs.Event) error {
 			k.containers.apply(&e)
+			k.stored.apply(&e)
 			k.seen.add(keyOf(&e))
 			if isResumePoint(&e) {
 				last = e.At.UnixNano()
@@ -118,13 +123,15 @@ func (k *recorder) record(ctx context.Context, items []item) {
 	for _, i := range k.inspectBatch(ctx, items) {
 		switch {
 		case i.client != nil:
-			k.engine = i.client
+			k.engine, k.resumedAt = i.client, k.lastRead
+			k.listPodmanImages(ctx)
 			k.listLater(ctx)
 		case i.listed != nil:
 			k.reconcile(ctx, i.listed)
 		case i.gap != nil:
 			k.recordGap(i.gap)
 			if i.gap.reason == reasonFull {
+				k.listPodmanImages(ctx)
 				k.listLater(ctx)
 			}
 		case i.event.kind == "":
@@ -149,6 +156,7 @@ func (k *recorder) mark() {
 func (k *recorder) recordGap(g *gap) {
 	k.stats.gaps.Add(1)
 	k.gapAt = g.until
+	k.resumedAt = min(k.resumedAt, g.until) // the clock may have been set back
 	e := runs.Event{At: time.Unix(0, g.until).UTC(), Kind: runs.Watch, Action: runs.Gap, Why: g.reason}
 	if g.since <= g.until {
 		since := time.Unix(0, g.since).UTC()
@@ -163,6 +171,7 @@ func (k *recorder) emit(e runs.Event) {
 		return
 	}
 	k.containers.apply(&e)
+	k.stored.apply(&e)
 	k.out = append(k.out, e)
 }
 

@@ -128,6 +128,10 @@ func (k *recorder) describe(ctx context.Context, c *container, e *runs.Event) {
 func (k *recorder) image(ctx context.Context, s *engineEvent) {
 	k.imageInfos.Clear() // names and digests may have changed
 	e := runs.Event{At: s.time(), Kind: runs.Image, Action: imageActions[s.action], ID: s.id, Name: s.name}
+	if k.engine != nil && k.engine.podman {
+		k.podmanImage(ctx, s, e)
+		return
+	}
 	switch e.Action {
 	case runs.Pull, runs.Push:
 		if s.id != "" { // Docker puts the full reference in the ID, and only part of it in the name
@@ -144,41 +148,5 @@ func (k *recorder) image(ctx context.Context, s *engineEvent) {
 			e.Name = ""
 		}
 	}
-	k.emit(e)
-}
-
-// network detects failed container starts, for which the Engine has no event: the container joins a network and leaves
-// it without starting.
-func (k *recorder) network(ctx context.Context, s *engineEvent) {
-	c := k.containers.get(s.containerID)
-	joined := c.starting
-	c.starting = s.action == "connect" && c.status != running && c.status != paused
-	if s.action != "disconnect" || !joined {
-		return
-	}
-	ctx, cancel := context.WithTimeout(ctx, k.cfg.Patience)
-	defer cancel()
-	delete(k.inspections, s.containerID)
-	k.inspect(ctx, []string{s.containerID})
-	e := runs.Event{
-		At:         s.time(),
-		Kind:       runs.Container,
-		Action:     runs.StartFailed,
-		ID:         s.containerID,
-		Name:       c.name,
-		Image:      c.imageName,
-		Privileged: c.privileged,
-		Class:      runs.Unknown,
-	}
-	if i := k.inspections[s.containerID]; i != nil {
-		if !i.startFailed || i.running {
-			return
-		}
-		if i.exit == 126 || i.exit == 127 {
-			e.Class = runs.NotStarted
-		}
-		e.Exit = &i.exit
-	}
-	k.describe(ctx, c, &e)
 	k.emit(e)
 }

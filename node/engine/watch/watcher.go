@@ -2,7 +2,7 @@
 //
 // It sends only GET requests, so it works through a read-only socket proxy: /_ping, /events, /containers/json,
 // /containers/ID/json and /images/NAME/json (https://docs.docker.com/reference/api/engine/, Docker 20.10 and later,
-// and podman's service).
+// and podman's service). It also asks podman for /images/json.
 //
 // An Engine event includes all of its container's labels, and a label can override the Engine's own attributes, such
 // as the exit code:

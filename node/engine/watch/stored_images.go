@@ -1,0 +1,105 @@
+package watch
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/dockchains/dockchain/internal/cache"
+	"github.com/dockchains/dockchain/reputation/runs"
+)
+
+const maxStoredNames = 16 << 10
+
+// storedImages tracks which images an Engine had at the time of the event that is being recorded.
+type storedImages struct {
+	ids *cache.LRU[string, string] // by name; "" if the ID is unknown
+
+	listed   []*imageInfo // a listing that takes effect when the events reach listedAt
+	listedAt int64        // 0 if no listing is pending
+}
+
+func newStoredImages() storedImages {
+	return storedImages{ids: cache.New[string, string](maxStoredNames)}
+}
+
+// advance replaces all names with those of the pending listing, if that was made before the given time.
+func (si *storedImages) advance(at int64) {
+	if si.listedAt == 0 || at <= si.listedAt {
+		return
+	}
+	si.ids.Clear()
+	for _, p := range si.listed {
+		si.addImage(p)
+	}
+	si.listed, si.listedAt = nil, 0
+}
+
+func (si *storedImages) add(name, id string) { si.ids.Set(canonicalName(name), digestOf(id)) }
+
+func (si *storedImages) addImage(p *imageInfo) {
+	for _, name := range slices.Concat(p.tags, p.digests) {
+		si.add(name, p.id)
+	}
+}
+
+// apply updates the names from a journal event.
+func (si *storedImages) apply(e *runs.Event) {
+	if e.Kind != runs.Image {
+		return
+	}
+	switch e.Action {
+	case runs.Pull, runs.Tag:
+		si.add(e.Name, e.ID)
+	case runs.Untag:
+		si.ids.Delete(canonicalName(e.Name))
+	case runs.Delete:
+		deleted := digestOf(e.ID)
+		for name, id := range si.ids.All() {
+			if id == deleted || id == "" {
+				si.ids.Delete(name)
+			}
+		}
+	}
+}
+
+// has reports whether the name that a user typed meant the image id already. An empty id matches any image.
+func (si *storedImages) has(typed, id string) bool {
+	byDigest := id != "" && strings.Contains(typed, "@")
+	typed = canonicalName(typed)
+	for name, stored := range si.ids.All() {
+		if (id == "" || id == stored) && (byDigest || abbreviates(typed, name)) {
+			return true
+		}
+	}
+	return false
+}
+
+// fullName returns the one of an image's names that typed stands for, or typed if there is none.
+func fullName(typed string, names []string) string {
+	for _, name := range names {
+		if abbreviates(canonicalName(typed), canonicalName(name)) {
+			return name
+		}
+	}
+	return typed
+}
+
+// abbreviates reports whether the canonical name short equals name, or is name without its registry or namespace.
+func abbreviates(short, name string) bool {
+	first, _, several := strings.Cut(short, "/")
+	hasRegistry := several && strings.ContainsAny(first, ".:")
+	return short == name || !hasRegistry && strings.HasSuffix(name, "/"+short)
+}
+
+// canonicalName adds the default tag to name, and drops Docker Hub's optional "library". It adds no registry, because
+// podman has no fixed default.
+func canonicalName(name string) string {
+	if repo, ok := strings.CutPrefix(name, "docker.io/library/"); ok {
+		name = "docker.io/" + repo
+	}
+	if !strings.Contains(path.Base(name), ":") {
+		name += ":latest"
+	}
+	return strings.TrimPrefix(name, "library/")
+}

@@ -37,8 +37,5 @@ func (n *Node) runLoader(ctx context.Context) {
 	if front := cmp.Or(n.primary, n).registryListener; front != nil {
 		cfg.Registry = loader.RegistryName(front.Addr().String(), n.cfg.RegistryHosts)
 	}
-	if n.primary != nil && cfg.Registry != "" {
-		cfg.Registry += "/" + n.prefix()
-	}
 	loader.Run(ctx, n.loads(), cfg, n.log.With("component", "loader"))
 }

@@ -102,6 +102,9 @@ func (n *Node) servicesDeps() services.Deps {
 		IsRegistry:      n.isRegistry,
 		LeakCheck:       n.checkPrivateLayers,
 	}
+	if n.primary != nil {
+		deps.RegistryPrefix = n.prefix()
+	}
 	if n.clock != nil {
 		deps.Clock.Tracker = n.clock
 	}

@@ -56,6 +56,6 @@ func runLoader(ctx context.Context, g *global, o loaderOptions) error {
 	defer c.Close()
 	log := slog.New(slog.NewTextHandler(g.ui.err, nil))
 	log.Info("loading followed images into Docker", "registry", cfg.Registry)
-	loader.Run(ctx, c, cfg, log)
+	loader.RunAll(ctx, c, cfg, log)
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"math"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -136,7 +137,7 @@ func (d *docker) spaceShortfall(ctx context.Context, layers []api.LoadLayer, ima
 	if !d.machine.Here {
 		return 0
 	}
-	space, err := diskspace.Of(d.machine.Root)
+	space, err := diskspace.Of(imageDir(os.DirFS("/"), d.machine))
 	if err != nil {
 		d.log.Debug("cannot determine Docker's free disk space", "err", err)
 		return 0

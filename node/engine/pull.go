@@ -33,6 +33,8 @@ type Machine struct {
 	Release string // operating system version, such as "12"
 	Arch    string // CPU architecture, such as "x86_64"
 	Root    string // the Engine's data directory
+	// Containerd is the socket of the containerd that stores the Engine's images, or "" if the Engine stores them.
+	Containerd string
 }
 
 // Machine asks the Engine where it runs.
@@ -48,13 +50,27 @@ func (e *Engine) Machine(ctx context.Context) (Machine, error) {
 	info := got.Info
 	host, _ := os.Hostname() // on error, Here is false
 	return Machine{
-		Here:    host != "" && info.Name == host,
-		Podman:  podman,
-		System:  info.OperatingSystem,
-		Release: info.OSVersion,
-		Arch:    info.Architecture,
-		Root:    info.DockerRootDir,
+		Here:       host != "" && info.Name == host,
+		Podman:     podman,
+		System:     info.OperatingSystem,
+		Release:    info.OSVersion,
+		Arch:       info.Architecture,
+		Root:       info.DockerRootDir,
+		Containerd: imageStoreSocket(info),
 	}, nil
+}
+
+// imageStoreSocket returns the socket of the containerd that stores an Engine's images, or "".
+func imageStoreSocket(info system.Info) string {
+	switch {
+	case !slices.Contains(info.DriverStatus, [2]string{"driver-type", "io.containerd.snapshotter.v1"}):
+		return ""
+	case info.Containerd != nil:
+		return info.Containerd.Address
+	case slices.Contains(info.SecurityOptions, "name=rootless"):
+		return "" // its containerd keeps the images in the Engine's data directory
+	}
+	return "/run/containerd/containerd.sock" // Docker before 27 does not report the socket, and prefers this one
 }
 
 func (e *Engine) isPodman(ctx context.Context) (bool, error) {

@@ -133,6 +133,8 @@ type LoadsDeps struct {
 	PinState *PinState
 	// IsRegistry reports whether a host or host:port names this node's registry. It may be nil.
 	IsRegistry func(host string) bool
+	// RegistryPrefix is the path below which the registry serves this network. It is "" for the primary network.
+	RegistryPrefix string
 }
 
 // Loads decides which followed images Docker gets, and when. A loader does the work: it has access to Docker,

@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -199,7 +200,7 @@ func (l *Loads) prepare(ctx context.Context, by Loader, key string) (job LoadJob
 	if _, err := l.deps.Approver.CheckRelease(name)(ctx, author, repo, f.Digest); err != nil {
 		return job, err
 	}
-	job.Name = by.Registry + "/" + name
+	job.Name = path.Join(by.Registry, l.deps.RegistryPrefix, name)
 	if job.Layers, err = l.layersOf(ctx, f.Digest); err != nil {
 		l.log.Debug("the unpacked size of an image is not known", "name", name, "err", err)
 	}

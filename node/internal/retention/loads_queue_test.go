@@ -140,3 +140,13 @@ func TestLoadRemovesPreviousRelease(t *testing.T) {
 		})
 	}
 }
+
+func TestLoadInSecondaryNetwork(t *testing.T) {
+	t.Parallel()
+	runNode(t, "acme", StorageConfig{}, func(t *testing.T, n *testNode) {
+		n.loads.deps.RegistryPrefix = "acme"
+		n.followAndLoad(n.release("alice/app:1").name)
+		job, _ := n.load(LoadReport{State: LoadDone})
+		expect(t, "name", job.Name, ownRegistry+"/acme/alice/app:1")
+	})
+}

@@ -20,16 +20,17 @@ func (s *Services) buildRetention(cfg Config, deps Deps) (err error) {
 		return err
 	}
 	s.Loads, err = retention.NewLoads(retention.LoadsDeps{
-		Records:    deps.Store.Storage(),
-		Blobs:      deps.Blobs,
-		Clock:      deps.Clock,
-		Net:        deps.Net,
-		Clients:    s.Transfers.PullList,
-		Catalog:    s.Catalog,
-		Seeder:     s.Seeder,
-		Approver:   s.Approver,
-		PinState:   s.PinState,
-		IsRegistry: deps.IsRegistry,
+		Records:        deps.Store.Storage(),
+		Blobs:          deps.Blobs,
+		Clock:          deps.Clock,
+		Net:            deps.Net,
+		Clients:        s.Transfers.PullList,
+		Catalog:        s.Catalog,
+		Seeder:         s.Seeder,
+		Approver:       s.Approver,
+		PinState:       s.PinState,
+		IsRegistry:     deps.IsRegistry,
+		RegistryPrefix: deps.RegistryPrefix,
 	}, s.Log)
 	if err != nil {
 		return err

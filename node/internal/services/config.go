@@ -86,6 +86,8 @@ type Deps struct {
 
 	// IsRegistry reports whether a host or host:port names this node's registry.
 	IsRegistry func(host string) bool
+	// RegistryPrefix is the path below which the registry serves this network. It is "" for the primary network.
+	RegistryPrefix string
 	// LeakCheck refuses to publish an image with a layer from a private network.
 	LeakCheck func(ctx context.Context, root digest.Digest, allowed string) error
 	// EngineNames returns the id and all names of an image in the Docker Engine.

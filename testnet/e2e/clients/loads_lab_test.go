@@ -194,6 +194,7 @@ func (w *engineWay) moveRoot(res *http.Response) error {
 		return err
 	}
 	info["DockerRootDir"] = root
+	delete(info, "DriverStatus") // which would say that containerd has the images
 	b, err := json.Marshal(info)
 	res.Header.Del("Content-Length")
 	res.Body, res.ContentLength = io.NopCloser(bytes.NewReader(b)), int64(len(b))

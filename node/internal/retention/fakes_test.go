@@ -169,6 +169,9 @@ func (c fakeCatalog) Of(key string) ([]authorlog.Sharer, int, error) {
 }
 
 func (fakeCatalog) ParseUpstreamRef(text string) (upstream.Ref, bool, error) {
+	if strings.HasPrefix(text, "postgres") {
+		text = registryHost + "/library/" + text
+	}
 	ref, err := upstream.ParseRef(text)
 	return ref, err == nil && isThirdPartyKey(text), nil
 }

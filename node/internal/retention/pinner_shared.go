@@ -3,6 +3,7 @@ package retention
 import (
 	"cmp"
 	"context"
+	"strings"
 
 	"github.com/opencontainers/go-digest"
 
@@ -12,23 +13,24 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// normalizeName returns the canonical form of a typed name. For example, postgres:17 becomes
-// docker.io/library/postgres:17 if anyone shares that.
+// normalizeName returns the canonical form of a typed name. A name without a slash, such as postgres:17, means Docker
+// Hub's image. A name such as grafana/loki:3 may have a mistyped author, so it does only if anyone shares it.
 func (pn *Pinner) normalizeName(target string) string {
 	name := pn.deps.Catalog.Normalize(target)
-	if !pn.deps.Puller.IsThirdParty(name) {
-		if ref, sharers := pn.sharedAs(target); len(sharers) > 0 {
-			return ref.String()
-		}
+	if pn.deps.Puller.IsThirdParty(name) {
+		return name
+	}
+	if ref, sharers := pn.sharedAs(target); len(sharers) > 0 || ref.Host != "" && !strings.Contains(name, "/") {
+		return ref.String()
 	}
 	return name
 }
 
-// sharedAs parses name as an image of another registry and returns its sharers, if any.
+// sharedAs parses name as an image of another registry and returns its sharers, if any. ref is zero for other names.
 func (pn *Pinner) sharedAs(name string) (ref upstream.Ref, sharers []authorlog.Sharer) {
 	ref, ok, err := pn.deps.Shares.ParseUpstreamRef(name)
 	if err != nil || !ok {
-		return ref, nil
+		return upstream.Ref{}, nil
 	}
 	sharers, _, err = pn.deps.Shares.Of(cmp.Or(string(ref.Digest), ref.String()))
 	if err != nil {

@@ -153,3 +153,15 @@ func TestLend(t *testing.T) {
 		})
 	}
 }
+
+// storage.md, "Pins": a name without an author means the default registry's image, even if nobody shares it.
+func TestFollowBareName(t *testing.T) {
+	t.Parallel()
+	runNode(t, "postgres", StorageConfig{}, func(t *testing.T, n *testNode) {
+		img := n.release(registryHost + "/library/postgres:17")
+		n.pin(PinRequest{Target: "postgres:17", Follow: true})
+		expect(t, "followed name", n.pins().Follows[0].Name, img.name)
+		n.check(n.pinner.Unpin(t.Context(), "postgres:17"))
+		expect(t, "pinned after unpin", n.isPinned(img), false)
+	})
+}

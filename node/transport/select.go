@@ -29,6 +29,12 @@ func sameName(a, b string) bool {
 // localName reports whether a is b with the prefix localhost/, which Podman gives to local images.
 func localName(a, b string) bool { return sameName(a, "localhost/"+b) }
 
+// listsName reports whether name is in a comma-separated list. BuildKit writes all names of an image into one
+// annotation in that form.
+func listsName(list, name string) bool {
+	return slices.ContainsFunc(strings.Split(list, ","), func(n string) bool { return sameName(n, name) })
+}
+
 // fullName expands the image name s to include its registry and tag. It returns "" if s is not a valid Docker name.
 func fullName(s string) string {
 	n, err := reference.ParseDockerRef(s)
@@ -53,7 +59,7 @@ type entry struct {
 // choose returns the index of the only image that matches ref: a name, a position, or "" for any. If that image has
 // several entries, the first is used.
 func choose(all []entry, ref string) (int, error) {
-	for _, same := range []func(a, b string) bool{sameName, localName} {
+	for _, same := range []func(a, b string) bool{sameName, listsName, localName} {
 		var found []int
 		for i, e := range all {
 			means := ref == "" || ref == positionName(e.position) || slices.ContainsFunc(e.names, func(n string) bool { return same(n, ref) })
@@ -85,7 +91,7 @@ func choices(all []entry, found []int) []string {
 	for _, i := range found {
 		name := positionName(all[i].position)
 		if len(all[i].names) > 0 {
-			name = all[i].names[0]
+			name, _, _ = strings.Cut(all[i].names[0], ",")
 		}
 		if j := slices.Index(names, name); j >= 0 && all[found[j]].id != all[i].id {
 			names[j], name = positionName(all[found[j]].position), positionName(all[i].position)

@@ -54,7 +54,7 @@ func toOCIArchive(
 		}
 		refName, write = chosen, transport.WriteNamedArchive
 	}
-	return transport.DiskOf(ctx).Write(ctx, file, func(w io.Writer) error {
+	return writeArchive(ctx, file, func(w io.Writer) error {
 		return write(ctx, w, root, refName, nil, src, report)
 	})
 }
@@ -72,9 +72,18 @@ func toDockerArchive(
 			return fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
 		}
 	}
-	return transport.DiskOf(ctx).Write(ctx, file, func(w io.Writer) error {
+	return writeArchive(ctx, file, func(w io.Writer) error {
 		return transport.WriteDockerArchive(ctx, w, root, refName, nil, src, report)
 	})
+}
+
+// writeArchive stores the output of write in file, compressed as the file's extension says.
+func writeArchive(ctx context.Context, file string, write func(io.Writer) error) error {
+	write, err := transport.CompressFor(file, write)
+	if err != nil {
+		return fmt.Errorf("%w: %w", errdefs.ErrBadRequest, err)
+	}
+	return transport.DiskOf(ctx).Write(ctx, file, write)
 }
 
 // selectManifest returns the manifest for platform, or root if platform is empty.

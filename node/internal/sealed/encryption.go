@@ -2,7 +2,12 @@ package sealed
 
 import (
 	"bytes"
+	"crypto/hkdf"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/base64"
 	"errors"
+	"fmt"
 	"io"
 
 	"filippo.io/age"
@@ -52,4 +57,27 @@ func FileKey(box []byte, with age.Identity) ([]byte, error) {
 // DecryptWithKey decrypts an age file with its file key.
 func DecryptWithKey(box, key []byte) ([]byte, error) {
 	return Decrypt(box, age.NewInjectedFileKeyIdentity(key))
+}
+
+// AddRecipient returns a copy of the age file box that one more recipient can decrypt. key is its file key. The other
+// recipients and the payload stay. The age package cannot edit a header, so this follows https://c2sp.org/age#header.
+func AddRecipient(box, key []byte, to *age.X25519Recipient) ([]byte, error) {
+	stanzas, rest, _ := bytes.Cut(box, []byte("\n--- "))
+	_, payload, ok := bytes.Cut(rest, []byte("\n"))
+	if !ok {
+		return nil, errors.New("not an age file")
+	}
+	added, err := to.Wrap(key)
+	if err != nil {
+		return nil, err
+	}
+	macKey, err := hkdf.Key(sha256.New, key, nil, "header", sha256.Size)
+	if err != nil {
+		return nil, err
+	}
+	encode, s := base64.RawStdEncoding.EncodeToString, added[0] // X25519 has one stanza, whose body fits on one line
+	header := fmt.Appendf(nil, "%s\n-> %s %s\n%s\n---", stanzas, s.Type, s.Args[0], encode(s.Body))
+	mac := hmac.New(sha256.New, macKey)
+	mac.Write(header)
+	return fmt.Appendf(header, " %s\n%s", encode(mac.Sum(nil)), payload), nil
 }

@@ -150,12 +150,32 @@ func (s *Sealer) Open(ctx context.Context, req OpenRequest) (Opened, error) {
 	}
 	out := Opened{Image: of.attest.Subject.String(), Name: of.attest.Name}
 	if req.Sealed {
-		out.File, err = s.ensureFile(ctx, of)
+		out.File, err = s.exportFile(ctx, of)
 		return out, err
 	}
 	_, st, err := s.unseal(ctx, of)
 	out.PredicateType, out.Predicate = st.PredicateType, st.Predicate
 	return out, err
+}
+
+// exportFile returns a document's encrypted file. If the document was disclosed to this node's author, it adds their
+// reader key as a recipient, because the age command cannot use a disclosed file key.
+func (s *Sealer) exportFile(ctx context.Context, of seal) ([]byte, error) {
+	box, err := s.ensureFile(ctx, of)
+	if err != nil {
+		return nil, err
+	}
+	id, err := s.identity()
+	if err != nil {
+		return box, nil //nolint:nilerr // saving the file needs no key
+	}
+	if _, err := sealed.FileKey(box, id); err == nil {
+		return box, nil
+	}
+	if key, _, err := s.unseal(ctx, of); err == nil {
+		return sealed.AddRecipient(box, key, id.Recipient())
+	}
+	return box, nil
 }
 
 func (s *Sealer) documentAt(ctx context.Context, at store.EntryAt) (seal, error) {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/node/internal/errdefs"
+	"github.com/dockchains/dockchain/node/internal/sealed"
 )
 
 const audit = `{"finding":"none"}`
@@ -171,6 +172,30 @@ func TestLostKey(t *testing.T) {
 			w.disclose(entry, "dave", "alice")
 			if got := w.readers(entry); got != tt.readers {
 				t.Errorf("readers = %#v, want %#v", got, tt.readers)
+			}
+		})
+	}
+}
+
+// docs/authors.md, "Sealed documents": age opens a saved file with the reader's key, also after a disclosure.
+func TestSavedFileOpensWithAge(t *testing.T) {
+	t.Parallel()
+	for saver, want := range map[string]string{"alice": "alice", "bob": "alice", "carol": "alice carol"} {
+		run(t, saver, func(t *testing.T, w *world) {
+			entry := w.sealAudit(2)
+			w.disclose(entry, "alice", "carol")
+			out, err := w.node(saver).Open(t.Context(), OpenRequest{Author: "dave", Entry: entry, Sealed: true})
+			w.check(err)
+			var readers []string
+			for _, name := range []string{"alice", "bob", "carol"} {
+				id, err := w.node(name).identity()
+				w.check(err)
+				if plain, err := sealed.Decrypt(out.File, id); err == nil && strings.Contains(string(plain), audit) {
+					readers = append(readers, name)
+				}
+			}
+			if got := strings.Join(readers, " "); got != want {
+				t.Errorf("the file opens for %q, want %q", got, want)
 			}
 		})
 	}

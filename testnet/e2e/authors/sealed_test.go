@@ -110,6 +110,9 @@ func TestSealedDocuments(t *testing.T) {
 	bob.awaits("dockchain open dave 3", 0, "a hole in")
 
 	testenv.Program(t, "age")
+	for _, u := range []shellUser{carol, bob} { // by disclosure
+		u.types("dockchain open dave 3 --sealed f && age -d -i $DOCKCHAIN_HOME/author/reader.key f", 0, "a hole in")
+	}
 	dave.types("dockchain open me 3 --sealed audit.age && age -d -i $DOCKCHAIN_HOME/author/reader.key audit.age", 0, `"predicate":{"finding":"a hole in <app>"}`, "in-toto.io/Statement/v1")
 }
 

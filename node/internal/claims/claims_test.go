@@ -224,7 +224,7 @@ func TestWhatHostsAnswer(t *testing.T) {
 	}{
 		"missing.example":    {"https://missing.example/.well-known/dockchain answers 404 Not Found; put the file there", false},
 		"page.example":       {"answers 200 OK, but it is a web page", false},
-		"pages.example":      {".nojekyll", false},
+		"pages.example":      {".nojekyll at its top; with Actions, set include-hidden-files: true", false},
 		"down.example":       {"answers 502", true},
 		"expired.example":    {"its certificate has expired", true},
 		"elsewhere.example":  {"answers 302 Found, and redirects to another host", false},

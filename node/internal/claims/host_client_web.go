@@ -106,7 +106,8 @@ func (h *hostClient) queryGitHub(ctx context.Context, name string) checkResult {
 func (h *hostClient) queryDomain(ctx context.Context, domain string) checkResult {
 	a, _ := h.queryFile(ctx, nameproof.FileURLs(domain)[0], func(p webResponse) string {
 		if strings.EqualFold(p.Header.Get("Server"), "github.com") {
-			return "GitHub Pages hides .well-known, unless the site has an empty file .nojekyll at its top"
+			return "GitHub Pages hides .well-known; if you deploy from a branch, add an empty .nojekyll at its top; " +
+				"with Actions, set include-hidden-files: true for upload-pages-artifact@v5"
 		}
 		return "put the file there"
 	})

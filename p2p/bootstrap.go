@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	minMembers    = 4 // with fewer connected members, the node dials known peers
+	minMembers    = 4 // with fewer peers of its own network connected, the node looks for more
 	maxCandidates = 64
 	maxDials      = 8 // concurrent dials
 	minBackoff    = time.Second
@@ -35,7 +35,8 @@ func (b *backoff) failed(now time.Time) {
 	b.next = now.Add(retry.Jitter(b.delay, 0.75, 1))
 }
 
-// bootstrap dials configured and previously known peers whenever fewer than minMembers are connected.
+// bootstrap dials configured and previously known peers whenever fewer than minMembers peers of this network are
+// connected.
 func (h *Host) bootstrap(ctx context.Context) error {
 	history := map[peer.ID]*backoff{}
 	for {

@@ -86,7 +86,7 @@ type Config struct {
 	// LowWater and HighWater bound the connections: above HighWater the least
 	// useful are closed until LowWater are left. Default 64 and 192.
 	LowWater, HighWater int
-	// Streams limits the total number of raw streams (see DialStream). Default 768.
+	// Streams limits the total number of raw streams, which carry BitTorrent (see DialStream). Default 768.
 	Streams int
 	// RequestTimeout limits each phase of a direct request: reading it, handling it and writing the response. Default
 	// 30 s.

@@ -15,8 +15,8 @@ import (
 	"github.com/multiformats/go-multistream"
 )
 
-// Liveness checks of connections that carry raw streams. An idle connection is pinged, less often the longer it has
-// been idle.
+// Timing of the liveness checks on connections that carry raw (BitTorrent) streams. An idle connection is pinged, less
+// often the longer it has been idle.
 const (
 	connCheckInterval   = time.Second
 	minIdleBeforePing   = 3 * time.Second
@@ -27,20 +27,20 @@ const (
 	relayLinger = 10 * time.Second
 )
 
-// connTracker tracks the libp2p connections that carry raw streams.
+// connTracker tracks the libp2p connections that carry raw (BitTorrent) streams, so that dead ones can be closed.
 type connTracker struct {
 	mu sync.Mutex
 	m  map[network.Conn]*trackedConn
 }
 
-// A trackedConn is a connection with raw streams.
+// A trackedConn is a libp2p connection that carries raw (BitTorrent) streams and is checked for liveness.
 type trackedConn struct {
 	tracker    *connTracker
 	conn       network.Conn
 	lastActive atomic.Int64 // time of the last received data, in Unix nanoseconds
 	pinging    atomic.Bool
-	lastPing   atomic.Int64         // Unix nanoseconds
-	streams    map[*streamConn]bool // guarded by tracker.mu
+	lastPing   atomic.Int64         // time of the last ping, in Unix nanoseconds
+	streams    map[*streamConn]bool // the connection's open streams; guarded by tracker.mu
 }
 
 func newConnTracker() *connTracker { return &connTracker{m: map[network.Conn]*trackedConn{}} }

@@ -45,11 +45,11 @@ const (
 // Copy is another node that runs with this node's key: one of the two has a copy of the
 // other's data directory.
 type Copy struct {
-	Addr   string    // the copy's multiaddr, as seen by peer By
-	By     peer.ID   // the reporting peer; if Near, the copy's per-process alias
-	Near   bool      // this node found the copy on the LAN
-	Speaks bool      // it signs as this node's identity, with equal or higher Claim rank
-	Above  bool      // it signs as this node's identity, with a higher Claim rank
+	Addr   string    // multiaddr of the duplicate node, as seen by the peer that reported it
+	By     peer.ID   // the peer that reported the duplicate node; if Near, the duplicate's per-process ID
+	Near   bool      // this node found the duplicate node itself, on the LAN
+	Speaks bool      // the duplicate node signs as the same identity, with equal or higher priority (see Claim)
+	Above  bool      // the duplicate node signs as the same identity, with higher priority (see Claim)
 	Seen   time.Time // time of the last report
 }
 
@@ -57,12 +57,12 @@ type Copy struct {
 type copyTracker struct {
 	instance instanceID
 	claims   atomic.Pointer[func() Claim]
-	toQuery  chan peer.ID // peers to query for copies
+	toQuery  chan peer.ID // peers to ask whether another node runs with this node's key
 
 	mu      sync.Mutex
 	pending map[challenge]*copyQuery // queries in flight
 	seen    map[instanceID]Copy
-	lan     map[peer.ID]peer.AddrInfo // copies on the LAN, by alias
+	lan     map[peer.ID]peer.AddrInfo // LAN nodes that run with this node's key, by per-process ID
 }
 
 // alias returns a substitute peer ID, derived from the random ID that this process picked at startup. It distinguishes

@@ -29,7 +29,8 @@ type (
 	instanceID [instanceIDSize]byte
 	// A challenge is a nonce chosen by the requester to prevent replayed responses.
 	challenge [challengeSize]byte
-	// A claim is the HMAC of Claim.Who. Only nodes with the same key can compare it.
+	// A claim is the HMAC of the identity that a node signs as (Claim.Who). Only nodes with the same key can compare
+	// it.
 	claim [instanceIDSize]byte
 )
 
@@ -103,7 +104,8 @@ type observation struct {
 }
 
 const (
-	// maxObservations limits how many connections with the same peer ID are checked for copies.
+	// maxObservations limits how many connections with the same peer ID are checked to see whether they lead to
+	// different processes.
 	maxObservations    = 4
 	maxObservationAddr = 256
 	maxObservationSize = maxObservations * (maxObservationAddr + instanceResponseSize + maxSignature + 8)

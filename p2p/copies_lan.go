@@ -18,7 +18,7 @@ import (
 // shared peer ID, under a per-process alias. Because libp2p cannot dial its own ID, a temporary host sends the
 // "instance" request.
 
-// maxLANCopies limits how many copies of this node on the LAN are tracked and polled.
+// maxLANCopies limits how many LAN nodes that run with this node's key are tracked and polled.
 const maxLANCopies = 8
 
 // copyService returns the mDNS service through which nodes with the same peer ID find each other.
@@ -40,7 +40,8 @@ type lanCopyFinder struct {
 	host *Host
 }
 
-// HandlePeerFound checks whether a newly discovered node is a copy of this node. It is called for every mDNS response.
+// HandlePeerFound checks whether a newly discovered LAN node runs with this node's key. It is called for every mDNS
+// response.
 func (n lanCopyFinder) HandlePeerFound(info peer.AddrInfo) {
 	c := n.host.copies
 	c.mu.Lock()

@@ -31,7 +31,8 @@ type copyQuery struct {
 
 func (c challenge) isReverse() bool { return bytes.HasPrefix(c[:], []byte(reverseQueryPrefix)) }
 
-// begin registers a query to a peer, which is pending until end is called.
+// begin registers a request that asks a peer for other nodes running with this node's key. The request is pending
+// until end is called.
 func (c *copyTracker) begin(to peer.ID) *copyQuery {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -28,8 +28,8 @@ const staleValue = "can't replace a newer value with an older value"
 // announcement is one record that this node keeps in the DHT.
 type announcement struct {
 	key       string
-	value     []byte // nil for a provider record
-	kadID     kadID  // set for provider records only
+	value     []byte // the DHT value to publish; nil for a provider record
+	kadID     kadID  // the key's position in the Kademlia keyspace; provider records only
 	next      time.Time
 	tableSize int // size of the routing table when last announced
 	fails     int
@@ -40,7 +40,7 @@ type announcement struct {
 type announcements struct {
 	wake  chan struct{} // signals newly scheduled provider records
 	mu    sync.Mutex
-	items map[string]*announcement // keyed by announcementID
+	items map[string]*announcement // DHT records to republish, keyed by announcementID
 }
 
 func newAnnouncements() *announcements {

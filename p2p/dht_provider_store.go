@@ -46,10 +46,10 @@ type providerRecord struct {
 
 // A provider is a peer with records in the store.
 type provider struct {
-	id             string // in base32
+	id             string // peer ID in base32
 	count          int
 	oldest, newest int32
-	heapIndex      int // in providerHeap
+	heapIndex      int // position in the heap that orders peers by record count
 }
 
 var _ ds.Batching = (*providerStore)(nil)

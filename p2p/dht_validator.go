@@ -71,7 +71,7 @@ const validRecordTTL = time.Second
 // recentRecords caches the hashes of recently validated records.
 type recentRecords struct {
 	mu   sync.Mutex
-	last [32]recentRecord // ring buffer
+	last [32]recentRecord // ring buffer of the most recently validated DHT records
 	next int
 }
 

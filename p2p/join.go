@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	maxJoinDials = 32 // dials per round
+	maxJoinDials = 32 // most bootstrap addresses dialled in one attempt to join the network
 	maxNamed     = 1024
 	maxDNSDepth  = 4 // levels of nested DNS names
 )
@@ -86,7 +86,8 @@ func (j *joinState) setNamed(id peer.ID, is bool) {
 	}
 }
 
-// joinLoop dials the bootstrap addresses without peer IDs while fewer than minMembers are connected.
+// joinLoop dials the bootstrap addresses that have no peer ID, while fewer than minMembers peers of this network are
+// connected.
 func (h *Host) joinLoop(ctx context.Context) error {
 	if len(h.joinState.addrs) == 0 {
 		return nil
@@ -117,8 +118,8 @@ func (h *Host) joinLoop(ctx context.Context) error {
 	}
 }
 
-// dialJoinAddrs resolves the bootstrap addresses without peer IDs, dials a random subset and returns the number of
-// members reached.
+// dialJoinAddrs resolves the bootstrap addresses that have no peer ID, dials a random subset, and returns how many
+// peers of this network it reached.
 func (h *Host) dialJoinAddrs(ctx context.Context) (met int) {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
@@ -188,8 +189,8 @@ func resolve(ctx context.Context, a ma.Multiaddr) ([]ma.Multiaddr, error) {
 	return slices.DeleteFunc(all, madns.Matches), nil
 }
 
-// isKnownJoinAddr reports whether a belongs to this node or to a connected member. It marks such a member as a
-// bootstrap peer.
+// isKnownJoinAddr reports whether a is the address of this node or of a connected peer of this network. It marks such
+// a peer as a bootstrap peer.
 func (h *Host) isKnownJoinAddr(a ma.Multiaddr) bool {
 	if own, err := h.base.Network().InterfaceListenAddresses(); err == nil && ma.Contains(own, a) {
 		return true

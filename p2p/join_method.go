@@ -29,12 +29,13 @@ const maxExpected = 1024
 type joinTracker struct {
 	mu       sync.Mutex
 	expected map[peer.ID]Way // discovery method of each peer being dialled
-	way      Way             // empty while there are no members
+	way      Way             // how the first peer of this network was found; "" while none is connected
 }
 
 func newJoinTracker() *joinTracker { return &joinTracker{expected: map[peer.ID]Way{}} }
 
-// CameBy returns how the node joined the network, or "" while no member is connected.
+// CameBy returns how the node found its first peer of this network, such as by mDNS or a bootstrap address. It returns
+// "" while no such peer is connected.
 func (h *Host) CameBy() Way {
 	h.joinTracker.mu.Lock()
 	defer h.joinTracker.mu.Unlock()

@@ -51,7 +51,7 @@ type addrObserver struct {
 	auth    *authenticator         // nil unless the network is private
 
 	mu       sync.Mutex
-	addr     ma.Multiaddr // nil: not known
+	addr     ma.Multiaddr // public address of this node's QUIC socket; nil if unknown
 	at       time.Time
 	inFlight chan struct{} // closed when the pending query ends; nil if there is none
 }

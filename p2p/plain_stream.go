@@ -48,7 +48,7 @@ type switchingStream struct {
 	mu                          sync.Mutex
 	plain                       net.Conn // the unencrypted TCP connection; nil until it is established
 	closed                      bool
-	trusts, switchRequested     bool // this end trusts the peer; msgSwitch was sent
+	trusts, switchRequested     bool // the peer may send unencrypted; it has been asked to
 	trusted                     bool // the peer has asked this end to send unencrypted
 	readsPlain, writesPlain     bool // whether reads and writes use the unencrypted connection
 	readDeadline, writeDeadline time.Time
@@ -173,8 +173,8 @@ func (m *switchingStream) watch() {
 	m.onBroken()
 }
 
-// plainWriter switches writes to the plain connection if allowed, and returns that connection. It returns nil while
-// writes must stay encrypted. The caller holds writeMu.
+// plainWriter switches writes to the unencrypted TCP connection if allowed, and returns that connection. It returns
+// nil while writes must stay encrypted. The caller holds writeMu.
 func (m *switchingStream) plainWriter() (net.Conn, error) {
 	m.mu.Lock()
 	plain, goes, may := m.plain, m.writesPlain, m.trusted && m.plain != nil

@@ -30,17 +30,18 @@ const (
 	// offerSize is the encoded size of a plainOffer: a port and two tokens.
 	offerSize = 2 + 2*len(plainToken{})
 
-	// plainDialTimeout limits the dial and the handshake of a plain connection.
+	// plainDialTimeout limits the dial and the handshake of an unencrypted TCP connection to a LAN peer.
 	plainDialTimeout = 3 * time.Second
 	// plainCooldown is how long streams with a peer stay encrypted after a plain dial failed, as behind a firewall, or
 	// after corrupt unencrypted data.
 	plainCooldown = 10 * time.Minute
 )
 
-// errWrongPeer means that a plain connection returned the wrong reply token.
+// errWrongPeer means that the other end of an unencrypted TCP connection did not return the expected secret.
 var errWrongPeer = errors.New("the plain connection returned a wrong reply token")
 
-// A plainToken is a single-use secret, shared over the encrypted stream, that authenticates a plain connection.
+// A plainToken is a single-use secret, shared over the encrypted stream, that authenticates a separate, unencrypted
+// TCP connection.
 type plainToken [16]byte
 
 // A plainOffer invites a LAN peer to open an unencrypted TCP connection. It holds the port and the single-use secrets
@@ -70,9 +71,9 @@ type plainTransport struct {
 	lan lan.Neighbours
 
 	mu     sync.Mutex
-	offers map[plainToken]chan net.Conn // pending offers, by dial token
+	offers map[plainToken]chan net.Conn // awaited unencrypted connections, by the secret that the peer will send
 
-	unreachable cooldownSet // peers to which a plain dial failed
+	unreachable cooldownSet // peers to which an unencrypted TCP dial failed recently
 	suspect     cooldownSet // peers whose data may have been altered in transit
 }
 
@@ -189,7 +190,8 @@ func (h *Host) acceptSwitching(s network.Stream) {
 	h.dispatchStream(s, m)
 }
 
-// await waits for the peer to dial in, sends the reply token and attaches the connection to m.
+// await waits for the peer to open the unencrypted TCP connection offered in o. It then sends the secret that
+// identifies this node, and attaches the connection to stream m.
 func (p *plainTransport) await(o plainOffer, called <-chan net.Conn, m *switchingStream) {
 	late := time.NewTimer(2 * plainDialTimeout)
 	defer late.Stop()

@@ -23,7 +23,7 @@ type presence struct {
 	onConnect    []func(peer.ID)
 	onDisconnect []func(peer.ID)
 	wake         chan struct{}
-	joined       *signal // a member of the network arrived
+	joined       *signal // signalled when a peer of this network connects
 	lost         *signal // a peer disconnected
 }
 

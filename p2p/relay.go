@@ -23,7 +23,7 @@ import (
 const (
 	circuitBytes    = 32 << 20 // bytes in each direction before a relayed connection is reset
 	circuitTime     = 10 * time.Minute
-	circuitsPerPeer = 64  // concurrent; a whole site may pull the same image
+	circuitsPerPeer = 64  // most relayed connections per peer at once; a whole office may pull the same image
 	maxReservations = 128 // most peers that may hold a slot at this relay
 	// reservationTTL exceeds typical clock skew, because a peer whose clock is ahead would consider its reservation
 	// expired. A slot is freed as soon as the peer disconnects.

@@ -15,20 +15,20 @@ import (
 	"github.com/dockchains/dockchain/internal/retry"
 )
 
-// Limits of member discovery in the BitTorrent DHT. Addresses found there are untrusted and may point to uninvolved
-// machines.
+// Limits of the search for this network's nodes in the BitTorrent DHT. Addresses found there are untrusted and may
+// point to uninvolved machines.
 const (
 	discoveryDelay        = 5 * time.Second // head start for known peers and mDNS
 	discoveryDelayNoPeers = time.Second     // head start for mDNS if no peer is known
-	maxFound              = 32              // addresses that are dialled after one lookup
+	maxFound              = 32              // most addresses dialled after one BitTorrent DHT lookup
 	maxConcurrentProbes   = 8
 	probeTimeout          = 5 * time.Second
-	maxProbes             = 64 // dials per probeWindow
+	maxProbes             = 64 // most dials per probeWindow to addresses from the BitTorrent DHT
 	probeWindow           = time.Hour
 	probeCooldown         = 24 * time.Hour // wait before redialling an address where no node was found
 	maxMisses             = 4              // failed dials of an identified peer before probeCooldown applies
 	lookupTimeout         = 90 * time.Second
-	minLookupInterval     = time.Second // between the first two lookups; twice as long each time
+	minLookupInterval     = time.Second // first pause between BitTorrent DHT lookups; it doubles each time
 	maxLookupInterval     = time.Hour
 	backoffResetInterval  = 10 * time.Minute // minimum time between backoff resets
 
@@ -41,7 +41,8 @@ const (
 // it also announces this node under the key, with that port and the node's external IP.
 type FindFunc func(ctx context.Context, at Rendezvous, port uint16, heard func(netip.AddrPort)) error
 
-// A memberFinder discovers members in the BitTorrent DHT while few are connected, and announces this node there.
+// A memberFinder finds other nodes of this network in the BitTorrent DHT while few are connected, and announces this
+// node there.
 type memberFinder struct {
 	network string
 	find    FindFunc
@@ -56,11 +57,11 @@ type memberFinder struct {
 
 	mu     sync.Mutex
 	probes []time.Time                     // recent dial times, oldest first; guarded by mu
-	failed map[netip.AddrPort]time.Time    // addresses in probeCooldown; guarded by mu
+	failed map[netip.AddrPort]time.Time    // when each address failed, to delay redialling; guarded by mu
 	missed *cache.LRU[netip.AddrPort, int] // number of failed dials per address; guarded by mu
 }
 
-// findMembers uses Config.Find to discover members and announce this node.
+// findMembers uses Config.Find to discover other nodes of this network and to announce this node.
 func (h *Host) findMembers(ctx context.Context) error {
 	if h.cfg.Find == nil || OnlyLoopback(h.cfg.Listen) {
 		return nil
@@ -78,7 +79,7 @@ func (h *Host) findMembers(ctx context.Context) error {
 	return g.Wait()
 }
 
-// A lookupBackoff is the exponential backoff between rendezvous lookups.
+// A lookupBackoff is the exponential backoff between searches for this network's nodes in the BitTorrent DHT.
 type lookupBackoff struct {
 	delay     time.Duration
 	next      time.Time
@@ -148,7 +149,7 @@ func (h *Host) knowsPeers() bool {
 	return len(h.cfg.Bootstrap) > 0 || h.cfg.Known != nil && len(h.cfg.Known()) > 0
 }
 
-// lookup runs one rendezvous lookup and dials some of the results as they arrive.
+// lookup searches the BitTorrent DHT once for nodes of this network, and dials some of the results as they arrive.
 func (s *memberFinder) lookup(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()

@@ -140,12 +140,12 @@ type byteStream interface {
 // never fails, because anacrolix/torrent panics on such errors.
 type streamConn struct {
 	stream  network.Stream
-	bytes   byteStream // stream itself, or a switchingStream around it
+	bytes   byteStream // carries the data: the libp2p stream, or a wrapper that can switch to unencrypted TCP
 	plain   *plainTransport
 	tracked *trackedConn
 	count   *transportCounters
 	budget  *relayBudget // limits relayed traffic; nil on a direct connection
-	done    func()       // may be nil
+	done    func()       // called when the stream closes; may be nil
 	once    sync.Once
 	closed  context.Context
 	stop    context.CancelFunc

@@ -16,7 +16,7 @@ import (
 type batch struct {
 	records []record
 	done    chan struct{}
-	err     error // valid once done is closed
+	err     error // result of the write; valid once done is closed
 }
 
 // Append durably appends events in order. Concurrent calls are batched into one write. After an error, such as a full

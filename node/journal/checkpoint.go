@@ -28,7 +28,7 @@ const (
 	saveInterval = 10 * time.Second
 
 	cosignedFile = "cosigned"
-	maxCosigned  = 4 << 20 // bytes
+	maxCosigned  = 4 << 20 // size limit of the file of saved witness signatures, in bytes
 	// maxWitnesses is the maximum number of witnesses whose cosignatures are stored.
 	maxWitnesses = note.MaxSigs
 )
@@ -87,7 +87,8 @@ func (j *Journal) loadCosigned() {
 	}
 }
 
-// Origin returns the journal's checkpoint origin, or "" if the journal has not been created yet.
+// Origin returns the log name that appears in the journal's signed checkpoints, or "" if the journal has not been
+// created yet.
 func (j *Journal) Origin() string {
 	if n := j.Number(); n != 0 {
 		return witness.JournalOrigin(j.cfg.Origin, n)

@@ -15,7 +15,7 @@ import (
 // its names. It is updated on demand.
 type renameIndex struct {
 	mu     sync.Mutex
-	next   uint64 // next entry to index
+	next   uint64 // number of the first journal entry that is not indexed yet
 	byName map[string][]renamed
 }
 

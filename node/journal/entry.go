@@ -78,7 +78,7 @@ type record struct {
 	hash        tlog.Hash
 	at          int64 // event time in Unix milliseconds; not set by nextRecord
 	startsBatch bool  // first record of a synced write
-	gap         bool  // the event reports missed events; not set by nextRecord
+	gap         bool  // the entry says that container events were missed; not set by nextRecord
 }
 
 func (r record) size() int { return headSize + len(r.leaf) + tlog.HashSize }

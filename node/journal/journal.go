@@ -25,7 +25,7 @@ import (
 type Config struct {
 	// Dir holds one subdirectory per journal. It is created with the first entry.
 	Dir string
-	// Origin is the checkpoint origin of the author's log.
+	// Origin is the name that the author's main log has in signed checkpoints. The journal's name is derived from it.
 	Origin string
 	// MaySign is called before each write. It returns ErrSeveralKeys if the author requires more than one signature.
 	MaySign func() error
@@ -86,11 +86,11 @@ type Journal struct {
 	ciphers      ciphers        // in a replica: the cipher of each day whose key is known
 	locks        map[Day][]byte // in a replica: each day's encrypted key; changes need writer
 	gaps         int64          // gap events appended since Open
-	closed       bool           // guarded by writer
+	closed       bool           // Close was called; guarded by writer
 
 	subtrees     *subtreeCache
 	names        renameIndex
-	predecessors predecessorState // guarded by mu
+	predecessors predecessorState // this node's earlier journals; guarded by mu
 	cosigned     cosignState      // witness cosignatures
 }
 

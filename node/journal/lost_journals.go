@@ -19,7 +19,7 @@ import (
 // LostJournal is a journal of this author that is missing here, and that this node only knows of
 // because witnesses cosigned it.
 type LostJournal struct {
-	Journal  uint64    `json:"journal,string"`   // journal number
+	Journal  uint64    `json:"journal,string"`   // random ID of the missing journal
 	Cosigned uint64    `json:"cosigned"`         // number of entries that witnesses had cosigned
 	Last     time.Time `json:"last"`             // time of the last cosignature
 	Noticed  time.Time `json:"noticed,omitzero"` // when this journal recorded the loss; absent: not yet

@@ -20,7 +20,8 @@ const markerKey = "journal"
 type marker struct {
 	Number   uint64 `json:"number"`
 	Cosigned uint64 `json:"cosigned"` // largest cosigned size at the last save
-	// Restored is the value of Config.Restored when the journal was created.
+	// Restored is when the data directory was restored from a backup, as known when the journal was created
+	// (Config.Restored).
 	Restored time.Time `json:"restored,omitzero"`
 	// Former lists earlier journals, which witnesses may still remember.
 	Former []Predecessor `json:"former,omitempty"`

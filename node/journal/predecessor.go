@@ -13,10 +13,10 @@ import (
 
 // Predecessor describes an earlier journal of this node, which a new one replaced.
 type Predecessor struct {
-	Journal  uint64 `json:"journal,string"` // journal number
+	Journal  uint64 `json:"journal,string"` // random ID of the earlier journal
 	Cosigned uint64 `json:"cosigned"`       // number of its entries that witnesses had cosigned
-	// The node's data came from a backup, which contains no journal. Otherwise the journal
-	// disappeared.
+	// Restored is true if the journal is gone because the node was restored from a backup, which contains no journal.
+	// Otherwise the journal disappeared.
 	Restored bool      `json:"restored"`
 	Time     time.Time `json:"time"` // when the node noticed that the journal was gone
 }

@@ -22,7 +22,7 @@ const MaxProof = tiles.MaxProof
 
 // proofExtra is the "extra" data that makes a journal entry's C2SP tlog-proof self-contained.
 type proofExtra struct {
-	Entry     []byte   `json:"entry"`     // the leaf
+	Entry     []byte   `json:"entry"`     // the raw journal entry (Merkle leaf) that is proved
 	Author    []byte   `json:"author"`    // encoded ledger.Proved that establishes the author's keys
 	Witnesses []string `json:"witnesses"` // C2SP verifier keys of the cosigning witnesses
 }
@@ -32,7 +32,7 @@ type Proved struct {
 	Entry
 
 	Author  ledger.AuthorID `json:"author"`
-	Journal uint64          `json:"journal"` // journal number
+	Journal uint64          `json:"journal"` // random ID of the journal that has the entry
 	Size    uint64          `json:"size"`    // number of entries under the signed checkpoint
 	// Witnesses lists the keys that cosigned the checkpoint. The proof does not show who owns them.
 	Witnesses []ProvedWitness `json:"witnesses"`

@@ -11,7 +11,7 @@ import (
 	"github.com/dockchains/dockchain/reputation/runs"
 )
 
-// Entry is an event with its number.
+// Entry is an event with its sequence number in the journal.
 type Entry struct {
 	Number uint64 `json:"number"`
 	runs.Event

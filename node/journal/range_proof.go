@@ -210,7 +210,7 @@ func (s *rangeProof) verify() (author *ledger.Proved, c ledger.Checkpoint, err e
 // ProvedStretch is a verified range of consecutive entries in one journal.
 type ProvedStretch struct {
 	Author    ledger.AuthorID `json:"author"`
-	Journal   uint64          `json:"journal,string"` // journal number
+	Journal   uint64          `json:"journal,string"` // random ID of the journal that has the entries
 	First     uint64          `json:"first"`
 	Last      uint64          `json:"last"`
 	Entries   []Entry         `json:"entries"`            // the readable entries

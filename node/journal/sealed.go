@@ -36,7 +36,7 @@ const (
 
 // Day identifies the key that encrypts one day's journal entries.
 type Day struct {
-	Seal uint64 `json:"seal"` // index of the entry in the author's log that names the trustees
+	Seal uint64 `json:"seal"` // index of the entry in the author's log that names who can recover the key
 	Day  uint32 `json:"day"`  // days since 1970, in UTC
 }
 
@@ -209,7 +209,8 @@ func (c *Copy) saveLock(d LockedDay) error {
 	return nil
 }
 
-// dropLocks deletes the wrapped keys of days whose entries were pruned. The caller holds the write lock.
+// dropLocks deletes the stored encryption keys of days whose journal entries were pruned. The caller holds the write
+// lock.
 func (c *Copy) dropLocks() {
 	oldest := int64(math.MaxInt64)
 	for _, s := range c.j.segments {

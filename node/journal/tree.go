@@ -35,7 +35,7 @@ type removal struct {
 
 const (
 	removedFile = "removed"
-	maxRemoval  = 1 << 20 // bytes
+	maxRemoval  = 1 << 20 // size limit of the file that records pruned entries, in bytes
 	maxLevel    = 62
 )
 

@@ -38,7 +38,7 @@ const maxFaults = 100
 type verifier struct {
 	v       *view
 	faults  []Fault
-	removed uint64 // end of the pruned prefix, according to the "removed" entries
+	removed uint64 // entries below this number were pruned, according to the journal's own "removed" events
 }
 
 // Verify compares all entries with the stored Merkle tree, and returns the changed and missing ranges. It cannot

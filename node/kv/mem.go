@@ -12,7 +12,7 @@ import (
 // Mem is a bucket in memory. The zero value is empty and ready.
 type Mem struct {
 	mu   sync.RWMutex
-	vals map[string][]byte // values are never changed in place
+	vals map[string][]byte // the bucket's contents; values are never changed in place
 }
 
 var errReadOnly = errors.New("transaction is read-only")

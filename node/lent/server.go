@@ -18,7 +18,7 @@ import (
 
 // Place is a file or directory that the user named, and that the node may access.
 type Place struct {
-	Path  string // absolute
+	Path  string // absolute path of the file or directory
 	Name  string // name of an image inside Path; may be empty
 	Write bool   // the node may write to Path
 }

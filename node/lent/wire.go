@@ -13,7 +13,7 @@ type request struct {
 	Do     string `json:"do"`
 	Path   string `json:"path,omitempty"`
 	Write  bool   `json:"write,omitempty"`
-	Failed bool   `json:"failed,omitempty"` // with "end": discard the file
+	Failed bool   `json:"failed,omitempty"` // in an "end" request: writing failed, so discard the file
 }
 
 // response is the command's reply to a request.

@@ -111,7 +111,7 @@ func inlineParsers() []util.PrioritizedValue {
 // boundedParser treats inline delimiters as plain text once maxMarks or maxScanned is exceeded.
 type boundedParser struct {
 	parser.InlineParser
-	counts bool // calls count toward maxMarks
+	counts bool // each call counts toward the document's limit of inline delimiters (maxMarks)
 }
 
 func (b boundedParser) Parse(parent ast.Node, block text.Reader, pc parser.Context) ast.Node {

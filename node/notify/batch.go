@@ -45,9 +45,9 @@ type batch struct {
 	tags     changedRecords[tagRecord]
 	actors   changedRecords[actorRecord]
 	windows  changedRecords[pullWindow]
-	queued   map[string]time.Time // each changed window's time in the eviction queue; zero if not queued
+	queued   map[string]time.Time // each updated client's timestamp in the eviction queue; zero if not queued
 	outboxes changedRecords[outbox]
-	full     map[string]bool // repositories that may exceed a day, tag or actor limit
+	full     map[string]bool // repositories that may have too many per-day, per-tag or per-user records
 	size     int             // approximate bytes written
 
 	fresh, duplicates, odds int // numbers of new, duplicate and quarantined events
@@ -290,7 +290,7 @@ func trim[T any](b *batch, prefix string, have, limit int, when func(T) time.Tim
 	return len(all) - gone, nil
 }
 
-// evictWindows deletes the request windows of the least recently seen clients beyond the limit.
+// evictWindows forgets the recent requests of the least recently seen clients, if too many clients are tracked.
 func (b *batch) evictWindows() error {
 	if !needsTrim(b.meta.Windows, b.s.cfg.Windows) {
 		return nil

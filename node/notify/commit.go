@@ -7,7 +7,7 @@ import (
 	"github.com/dockchains/dockchain/node/kv"
 )
 
-// job holds the events of one commit call.
+// job holds the registry events that one caller of commit is waiting to have written to the database.
 type job struct {
 	items []item
 	odds  []Odd

@@ -35,7 +35,7 @@ type Target struct {
 	Length         int64       `json:"length,omitempty"` // the same as Size
 	Repository     string      `json:"repository,omitempty"`
 	FromRepository string      `json:"fromRepository,omitempty"` // source of a blob mount
-	URL            string      `json:"url,omitempty"`            // never fetched
+	URL            string      `json:"url,omitempty"`            // location of the content; this node never requests it
 	Tag            string      `json:"tag,omitempty"`
 	References     []Reference `json:"references,omitempty"`
 }

@@ -24,7 +24,7 @@ const (
 // pullBuffer holds local registry events that are not written yet.
 type pullBuffer struct {
 	items     []item
-	count     uint64 // last sequence number assigned
+	count     uint64 // sequence number of the most recently buffered event
 	wait      time.Duration
 	threshold int
 	nonEmpty  chan struct{} // signalled when an event is added

@@ -36,18 +36,18 @@ type manifestRequest struct {
 	Head   bool      `json:"h,omitempty"`
 	Digest string    `json:"d,omitempty"`
 	Tag    string    `json:"tag,omitempty"`
-	Kids   []string  `json:"kids,omitempty"` // childKey of each manifest in an index, if the event lists them
+	Kids   []string  `json:"kids,omitempty"` // short hashes of an index's manifests, if the event lists them
 	Actor  string    `json:"a,omitempty"`
 
 	Counted bool   `json:"c,omitempty"` // counted as a pull
 	As      string `json:"as,omitempty"`
-	Fixed   bool   `json:"f,omitempty"` // never reclassified, because related requests may be evicted
+	Fixed   bool   `json:"f,omitempty"` // Counted is final, because related requests may be evicted
 }
 
 // pullWindow holds one client's recent manifest requests in a repository, sorted by time.
 type pullWindow struct {
 	Asks   []manifestRequest `json:"asks"`
-	Queued time.Time         `json:"q,omitzero"` // time in the eviction queue; zero means that of the newest request
+	Queued time.Time         `json:"q,omitzero"` // client's time in the eviction queue; zero: its newest request's
 }
 
 // queueTime returns the timestamp under which w is listed in the queue that evicts the least recently seen clients, or

@@ -41,8 +41,8 @@ type meta struct {
 	OddLow  uint64 `json:"odd_low"` // lower bound on the quarantined events' sequence numbers
 	Dropped int64  `json:"dropped"` // number of events evicted from quarantine
 
-	Instance string `json:"instance,omitempty"` // the Service instance that last wrote local pulls
-	Pulls    uint64 `json:"pulls,omitempty"`    // sequence number of the last pull that Instance wrote
+	Instance string `json:"instance,omitempty"` // random ID of the process that last stored local pulls
+	Pulls    uint64 `json:"pulls,omitempty"`    // sequence number of the last pull stored, for deduplication
 }
 
 func seqKey(n uint64) string { return fmt.Sprintf("%020d", n) }

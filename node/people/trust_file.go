@@ -34,7 +34,7 @@ type Trust struct {
 	People []Person
 	Rules  []Rule
 
-	owners map[string]owner // by key and subkey ID
+	owners map[string]owner // the person who owns each key, by key or subkey ID
 }
 
 // owner is a key and the name of the person it belongs to.

@@ -124,7 +124,7 @@ func endGzip(b []byte, sum uint32, n int64) []byte {
 type encoder struct {
 	codings []*coding
 	saved   atomic.Int64 // bytes saved by compression
-	active  atomic.Int32 // responses that want compression buffers
+	active  atomic.Int32 // number of responses that hold or asked for a compression buffer
 
 	links *cache.LRU[netip.Addr, linkSpeed]
 }
@@ -289,7 +289,7 @@ type encodedResponse struct {
 	*coding
 	link    press.Link
 	density press.Density
-	isPlain bool // no compression buffer was available
+	isPlain bool // send uncompressed, because no compression buffer was available
 }
 
 // step returns the size of the next block.

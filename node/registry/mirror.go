@@ -111,8 +111,8 @@ type idleTimer struct {
 	timer *time.Timer
 
 	mu       sync.Mutex
-	content  unverifiedBlob // nil if the blob does not report unverified data
-	received int64          // content.Unseen at the last check
+	content  unverifiedBlob // the blob being sent; nil if it does not report unverified data
+	received int64          // bytes of unverified data that had arrived at the last check
 }
 
 // unverifiedBlob is a downloading blob that may hold data back from clients until it is verified.

@@ -17,7 +17,7 @@ const failedHeadTTL = 5 * time.Second
 // which can then fail at once. A user's retry starts with a new HEAD, and so searches again.
 type failedHeads struct {
 	mu   sync.Mutex
-	last *cache.LRU[string, failedHead] // by user agent and URI
+	last *cache.LRU[string, failedHead] // the latest failed HEAD request, by user agent and URI
 }
 
 func newFailedHeads() *failedHeads {

@@ -134,14 +134,14 @@ type Registry struct {
 	Config
 	log          *slog.Logger
 	repositories *repoStore
-	lists        Lists // nil: only what was pushed is listed
+	lists        Lists // lists published and upstream images; if nil, only pushed ones are listed
 	counter      Counter
 	uploads      *blobs.Uploads
 	requests     chan struct{}       // semaphore for concurrent requests
 	documents    *semaphore.Weighted // bytes of manifests in memory
 	queued       chan struct{}       // wakes the publish queue
 	rangeReaders *rangeReaders
-	intact       *cache.LRU[repoManifest, time.Time] // when needsPush last found a manifest complete
+	intact       *cache.LRU[repoManifest, time.Time] // when each manifest was last found complete on disk
 	slowHosts    *slowHosts
 	failedHeads  *failedHeads
 	encoder      *encoder

@@ -122,8 +122,8 @@ func (s *repoStore) manifest(name string, ref reference) (m manifestInfo, ok, go
 	return m, ok, gone, err
 }
 
-// linked reports whether blob d is linked to the repository, and returns its size. gone reports whether a tombstone
-// marks it as deleted.
+// linked reports whether blob d belongs to the named repository, and returns its size. gone reports whether a deletion
+// marker exists for it.
 func (s *repoStore) linked(name string, d digest.Digest) (size int64, ok, gone bool, err error) {
 	err = s.bucket.View(func(tx kv.Txn) error {
 		if size, ok, err = linkOf(tx, name, d); ok || err != nil {

@@ -22,8 +22,8 @@ type Searcher interface {
 
 // Bounds of a search.
 const (
-	maxTerm        = 256 // bytes
-	maxDescription = 160 // characters
+	maxTerm        = 256 // maximum length of a search term, in bytes
+	maxDescription = 160 // maximum length of a result's description, in characters
 	defaultResults = 25
 	maxResults     = 100
 )

@@ -13,7 +13,7 @@ import (
 
 // Badger's size limits for keys and values.
 const (
-	MaxKey   = 65_000 // bytes
+	MaxKey   = 65_000 // maximum length of a database key, in bytes
 	MaxValue = valueLogSize
 )
 
@@ -42,7 +42,7 @@ func hasAnyPrefix(key string, prefixes ...string) bool {
 type Contents struct {
 	Logs    int `json:"logs"`
 	Entries int `json:"entries"` // entries in all logs
-	Names   int `json:"names"`   // author aliases
+	Names   int `json:"names"`   // number of aliases (the user's names for authors)
 	Pins    int `json:"pins"`
 	Records int `json:"records"` // total number of records
 }

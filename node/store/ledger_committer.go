@@ -150,9 +150,9 @@ type groupWrite struct {
 	count        int
 	heads        map[ledger.AuthorID]ledger.Head // new heads
 	changes      map[ledger.AuthorID]map[string][]byte
-	adoptsStaged map[ledger.AuthorID]bool // authors whose staged entries this group commits
-	spilled      map[ledger.AuthorID]bool // authors whose state changes went to redoPrefix
-	sizes        *sizeCache               // may be nil
+	adoptsStaged map[ledger.AuthorID]bool // logs whose stored but uncommitted entries are now committed
+	spilled      map[ledger.AuthorID]bool // logs whose large state changes went to temporary keys
+	sizes        *sizeCache               // cached entry counts of logs; may be nil
 }
 
 func newGroupWrite(db *badger.DB) *groupWrite {

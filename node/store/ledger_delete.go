@@ -39,7 +39,8 @@ func (l Ledgers) Forget(ctx context.Context, author ledger.AuthorID) error {
 	return nil
 }
 
-// forgetHead deletes a log's head and metadata, and marks its other records for deletion.
+// forgetHead starts deleting author's log. It deletes the head record (size, Merkle root and checkpoint) and the
+// metadata, and marks the other records for deletion.
 func (s *Store) forgetHead(author ledger.AuthorID) error {
 	return s.delete(func(txn *badger.Txn) error {
 		there, err := exists(txn, headPrefix+string(author))

@@ -8,8 +8,8 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-// Frozen returns up to limit authors with a recorded fault, in ascending order, starting after the given author (""
-// for the first).
+// Frozen returns up to limit authors for whom evidence of an invalid log is stored. They are in ascending order,
+// starting after the given author ("" for the first).
 func (s *Store) Frozen(after ledger.AuthorID, limit int) ([]ledger.AuthorID, error) {
 	var authors []ledger.AuthorID
 	err := s.view(func(txn *badger.Txn) error {

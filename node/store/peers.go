@@ -16,7 +16,7 @@ const peerPrefix = "peer/" // + peer id -> peerRecord
 const (
 	maxPeers     = 1000
 	maxPeerAddrs = 16
-	maxAddr      = 256 // bytes
+	maxAddr      = 256 // maximum length of a peer's multiaddr, in bytes
 
 	// lastSeenGranularity is how stale a peer's last-seen time may get. It saves writes for peers that reconnect
 	// often.

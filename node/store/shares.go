@@ -19,7 +19,8 @@ const sharePrefix = "share-of/"
 // maxSharers limits the number of authors that Shares returns.
 const maxSharers = 1000
 
-// shareKeys returns the index keys of a share entry, or nil for other entries.
+// shareKeys returns the database keys that index e, if it is a log entry that shares an image from another registry.
+// It returns nil for other entries.
 func shareKeys(e *ledger.Entry) (keys [][]byte) {
 	s := e.Share
 	if s == nil {
@@ -103,4 +104,4 @@ func (s *Store) SharedImages(ofEach int, tell func(infohash string, by []ledger.
 	})
 }
 
-const infohashLen = 40 // hex digits
+const infohashLen = 40 // length of a BitTorrent infohash in hex digits

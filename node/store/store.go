@@ -74,8 +74,8 @@ type Store struct {
 	witnessed *groupCommitter[swap] // batches updates of witness state
 
 	useMu   sync.RWMutex // read-locked by acquire, so that db is not closed while in use
-	closed  bool         // guarded by useMu
-	closing chan error   // guarded by useMu; non-nil while closeDB's close is pending
+	closed  bool         // the store is closed; guarded by useMu
+	closing chan error   // result of closing Badger, non-nil while that is pending; guarded by useMu
 
 	compactedSize int64 // database size in bytes after the last compaction; used only by reclaim
 

@@ -15,7 +15,7 @@ const usagePrefix = "usage/"
 
 // Usage records the measured size of an author's log, and when the log was last used.
 type Usage struct {
-	Entries  int64     `json:"entries"` // number of leading entries measured
+	Entries  int64     `json:"entries"` // how many entries, from the start of the log, were measured
 	Bytes    int64     `json:"bytes"`   // total size of the measured entries
 	WorkBits int       `json:"work_bits"`
 	Since    time.Time `json:"since"` // when the log was first stored

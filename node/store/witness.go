@@ -14,7 +14,7 @@ import (
 const (
 	witnessPrefix = "witness/" // + origin -> witness.Record, as it encodes itself
 
-	maxOrigin = 1024 // bytes
+	maxOrigin = 1024 // maximum length of a log's name, in bytes
 )
 
 // Witness stores the latest checkpoint that this node cosigned for each log.
@@ -29,7 +29,7 @@ func (s *Store) Witness() Witness { return Witness{s} }
 type swap struct {
 	ctx       context.Context
 	key       string
-	old, next []byte // nil: no record
+	old, next []byte // the expected and the new encoded record; nil means no record
 	err       error
 }
 

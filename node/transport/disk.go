@@ -105,7 +105,7 @@ func (OwnDisk) Write(_ context.Context, path string, write func(io.Writer) error
 // localDir implements Dir with os.Root, which keeps symlinks from escaping.
 type localDir struct {
 	*os.Root
-	unlock func() error // nil: it is not locked
+	unlock func() error // releases the directory's write lock; nil if it is not held
 }
 
 // maxNames limits the result of Names. It is enough to recognize a directory's format.

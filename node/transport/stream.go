@@ -58,7 +58,7 @@ type streamSink struct {
 	dst      Blobs
 	m        *meter
 	buffered int64
-	holes    int64 // bytes of sparse files
+	holes    int64 // total size of the sparse files read so far, in bytes
 }
 
 func (s *streamSink) add(ctx context.Context, name string, tr io.Reader, size int64) (tarEntry, error) {

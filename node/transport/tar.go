@@ -19,7 +19,7 @@ import (
 const (
 	maxTarEntries = 100_000
 	maxTarName    = 1024
-	maxTarLinks   = 8       // hops from a link to its file
+	maxTarLinks   = 8       // longest chain of links that is followed inside a tar
 	maxTarPadding = 1 << 20 // bytes inspected after the tar trailer
 	tarBlock      = 512
 )

@@ -51,7 +51,7 @@ type rateLimits struct {
 
 type rateLimit struct {
 	RateError
-	logins []login.Secret // logins at the time; new logins may have a higher limit
+	logins []login.Secret // credentials in use when the limit was hit; others may have a higher limit
 }
 
 // maxLimits is the number of rate limits remembered per registry.

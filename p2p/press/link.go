@@ -22,7 +22,7 @@ const (
 // just drained its buffers in the meantime, so Link probes it with uncompressed blocks.
 type Link struct {
 	Quick bool // the link is fast, so send uncompressed
-	Known bool // Quick is a measurement, not the initial value
+	Known bool // the link's speed was measured, so Quick is not just its initial value
 
 	fast          bool      // use the fast compression level
 	since         time.Time // start of the current sample

@@ -23,7 +23,7 @@ type blame struct {
 
 	mu            sync.Mutex
 	contributions map[int][]contribution // who sent which chunks in the current attempt, by piece index
-	reused        map[int]int64          // by piece: bytes reused from local data
+	reused        map[int]int64          // bytes taken from local data instead of peers, by piece index
 	evidence      map[int][]suspectChunk // hashes and senders of the chunks of corrupt pieces, by piece index
 	banned        map[string]bool        // set of banned peers, by peer ID or network address
 	credit        map[string]int64

@@ -33,7 +33,7 @@ type clientConn struct {
 	opaque        bool
 	haves         []byte         // "have" messages to inject at the next message boundary
 	deadline      time.Time      // the read deadline set by the library
-	coDownloaders *coDownloaders // set while the client's pieces are hidden
+	coDownloaders *coDownloaders // decides when the torrent library learns of the client's pieces; may be nil
 	closed        bool
 }
 

@@ -47,7 +47,7 @@ type fetch struct {
 	arrived       int64           // bytes received
 	lastVerified  time.Time       // time of the last verified piece; initially the start
 	lastProgress  time.Time       // when Job.LeastRate was last met; zero if never
-	progressBytes int64           // bytes received since progressTime
+	progressBytes int64           // bytes received since the download last counted as progressing
 	begun         bool            // at least one piece is verified
 }
 

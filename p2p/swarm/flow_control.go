@@ -46,7 +46,7 @@ type flow struct {
 	closed      bool
 	outstanding int64     // bytes requested whose responses have not started
 	throttled   int64     // bytes of requests held back by requestThrottle
-	peak        int64     // maximum of outstanding+throttled since the last refill
+	peak        int64     // most bytes requested or held back since the request window was last refilled
 	lastActive  time.Time // last data received, or first request after idling
 	failed      bool      // a request was rejected or had to be reassigned
 	reported    bool      // the peer was already reported as unresponsive

@@ -31,7 +31,7 @@ type metadata struct {
 	want         int64           // expected length of the info dict, or 0 if unknown
 	size         int64           // length of the info dict being fetched; 0 until a peer states it
 	isolating    bool            // peers are tried one at a time
-	claimants    map[string]bool // for each peer, whether it advertised the length in size
+	claimants    map[string]bool // whether each peer advertised the info dict length that is being fetched
 	parts        map[int]metadataPart
 	lastProgress time.Time // arrival of the last new part
 }

@@ -45,7 +45,7 @@ type peerSet struct {
 	byName     map[string]*peerState
 	isolating  bool // use one peer at a time, to find who sends corrupt data
 	switched   time.Time
-	limitDirty bool // isolating changed, so the connection limit needs updating
+	limitDirty bool // the connection limit needs updating, because one-peer-at-a-time mode was toggled
 }
 
 // A peerState is what a fetch knows about one peer.

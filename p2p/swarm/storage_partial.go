@@ -45,7 +45,7 @@ type partialStorage struct {
 	prefix      int                   // pieces verified from the start without a gap
 	readAhead   []bool                // whether each piece has priority for a reader; nil if none has
 	webClaimed  map[int]bool          // pieces that a web seed is asked for
-	hashJobs    map[int]*hashJob      // single-block pieces whose result the library has not read yet
+	hashJobs    map[int]*hashJob      // hash checks of single-block pieces, by index, until the result is read
 	buffers     map[int]*[]byte       // data of complete pieces that await writing, by piece index
 	hashWaiters map[int]chan struct{} // for each awaited piece, a channel closed once it is hashed
 	advanced    chan struct{}         // closed and replaced when the verified start of the file grows

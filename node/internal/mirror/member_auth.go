@@ -76,7 +76,8 @@ func (s *Site) Disconnected(p peer.ID) {
 	}
 }
 
-// mayLearnSiteName reports whether p may be sent the site's name, which lets it warn about mismatched secrets.
+// mayLearnSiteName reports whether p may be sent the name of this node's site, a group of nodes with a shared secret.
+// With the name, p can warn that its own secret differs.
 func (s *Site) mayLearnSiteName(p peer.ID) bool {
 	return s.deps.SiteNetwork.IsNear(p) || s.deps.SiteNetwork.IsNamed(p)
 }

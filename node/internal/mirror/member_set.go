@@ -15,7 +15,7 @@ import (
 // Only these peers are trusted to resolve tags. They exchange blobs with this node even from outside the local
 // network.
 type memberSet struct {
-	site    string // the site's name; "" if this node has no secret
+	site    string // name of the group of nodes that share this node's secret; "" if it has no secret
 	since   time.Time
 	key     siteKey
 	pending chan peer.ID // peers yet to be asked to prove that they know the site's secret
@@ -137,7 +137,8 @@ func (m *memberSet) recordMismatch(p peer.ID) (first bool) {
 	return first
 }
 
-// IsMember reports whether p is connected and has proved that it belongs to this node's site.
+// IsMember reports whether p is connected and has proved that it belongs to this node's site, a group of nodes with a
+// shared secret.
 func (s *Site) IsMember(p peer.ID) bool {
 	s.members.mu.Lock()
 	defer s.members.mu.Unlock()

@@ -13,7 +13,9 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
-// permitKey is the key prefix of permits, which let site members exchange images that require a login.
+// permitKey is the database key prefix of permits. A permit records that a registry served a manifest to a login.
+// Permits let members exchange images that require a login. A member is a node of the same site, a group of nodes
+// with a shared secret.
 //
 // A member that wants a layer uses its own login to request the layer's manifest and one byte of the layer. If the
 // registry serves both, the member has a permit. It sends the permit and the manifest to all members. They then serve

@@ -43,7 +43,7 @@ type Config struct {
 
 const (
 	defaultSilenceTimeout = 5 * time.Minute
-	// maxCopies is the maximum number of copies per author.
+	// maxCopies is the maximum number of journal replicas that are stored for one source machine.
 	maxCopies = 32
 	// saveInterval is how often a copy's latest checkpoint is saved to disk.
 	saveInterval   = 10 * time.Second
@@ -72,7 +72,7 @@ type author struct {
 	mu     sync.Mutex
 	copies []*storedCopy // least recently updated first
 
-	status Status // guarded by Keeper.mu
+	status Status // replication status of the machine's journal; guarded by Keeper.mu
 }
 
 // storedCopy is a journal copy with its latest signed checkpoint.
@@ -172,7 +172,7 @@ func (a *author) find(number uint64) *storedCopy {
 // Signed is a parsed journal checkpoint. The caller must have verified the author's signature.
 type Signed struct {
 	Author     ledger.AuthorID
-	Journal    uint64 // journal number
+	Journal    uint64 // random number that identifies the journal
 	Size       uint64
 	Root       tlog.Hash
 	Checkpoint []byte

@@ -91,7 +91,7 @@ func gapOf(at time.Time, why string) runs.Event {
 // id returns the event ID of entry n, which stays the same across retries.
 func (p cursor) id(n uint64) string { return fmt.Sprintf("%d/%d%s", p.Journal, n, p.cutSuffix()) }
 
-// gapID returns the event ID of a gap notice for the entries [from, to).
+// gapID returns the ID of the event that tells an endpoint that the journal entries [from, to) are missing.
 func (p cursor) gapID(from, to uint64) string {
 	return fmt.Sprintf("%d/%d-%d%s", p.Journal, from, to-1, p.cutSuffix())
 }

@@ -18,7 +18,7 @@ import (
 type Config struct {
 	Journal   Journal
 	Endpoints []Endpoint
-	// Source is the origin of the author's log, which names this machine to endpoints.
+	// Source identifies this machine to endpoints. It is the name (checkpoint origin) of the node's author log.
 	Source string
 	// Host is the host name to include in events. If empty, it is omitted.
 	Host string

@@ -47,8 +47,8 @@ type Tally struct {
 	log     *slog.Logger
 
 	mu      sync.RWMutex
-	number  uint64 // journal number
-	next    uint64 // next entry to count
+	number  uint64 // ID of the journal whose events are counted
+	next    uint64 // number of the first journal entry that is not counted yet
 	today   day
 	last    day // day of the last event with a plausible time
 	images  map[string]*image
@@ -61,9 +61,9 @@ type Tally struct {
 
 // running is the state of a running container.
 type running struct {
-	imageKey string // key in Tally.images
-	seen     day    // last day already counted
-	name     string // "" if saved by an older release
+	imageKey string // key of the container's image in Tally.images
+	seen     day    // last day on which the container was counted as running
+	name     string // the container's name; "" if an older version saved this record
 }
 
 // Open loads the statistics saved in file. If they are unreadable or belong to another journal, Run recomputes them.

@@ -65,7 +65,7 @@ type Seeder struct {
 	// it yet.
 	proven, claimed, assigned []int32
 	soleHolder                []*Visitor // the only downloader with each piece; nil if none or several
-	cursor                    int        // where the search for the next piece begins
+	cursor                    int        // piece index at which the search for the next piece to offer begins
 	visitors                  []*Visitor
 	nextVisitor               int // rotates which downloader is offered pieces first
 	rate                      rateMeter

@@ -254,7 +254,7 @@ func (s *Share) rankDelay(now time.Time) time.Duration {
 	return max(minRankDelay, min(2*piece, maxWantDelay))
 }
 
-// Tick requests overdue pieces and refills the sources. Call it periodically.
+// Tick requests overdue pieces and tops up the requests queued at each seeder. Call it periodically.
 func (s *Share) Tick(now time.Time) {
 	s.grant(now)
 	for _, src := range s.sources {
@@ -301,7 +301,7 @@ func (f *Fellow) HasAll() {
 	}
 }
 
-// Leave removes f and reassigns its share.
+// Leave removes the downloader f, so that its pieces are assigned to the remaining downloaders.
 func (f *Fellow) Leave(now time.Time) {
 	s := f.s
 	i := slices.Index(s.fellows, f)

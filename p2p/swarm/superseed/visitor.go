@@ -14,7 +14,7 @@ type Visitor struct {
 	pending  map[int]*pendingPiece
 	unsent   int64 // bytes offered to the downloader but not yet sent
 	sent     int64 // total bytes sent to the downloader
-	served   int   // announced pieces that this seeder sent
+	served   int   // number of the downloader's announced pieces that came from this seeder
 
 	progress        time.Time     // when the downloader last got data or announced a piece
 	roundTrip       time.Duration // minimum time from revealing a piece to its request
@@ -24,7 +24,7 @@ type Visitor struct {
 	revealedAll     bool          // all pieces were offered, as the downloader was receiving nothing
 	left            bool
 	exclusive       int // pieces that only this downloader claims to have
-	exclusiveAtJoin int // value of exclusive when the latest downloader joined
+	exclusiveAtJoin int // pieces that only this downloader had when the latest downloader joined
 }
 
 // A pendingPiece is a revealed piece that the downloader has not announced yet.

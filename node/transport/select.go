@@ -52,8 +52,8 @@ func isPosition(ref string) bool { return strings.HasPrefix(ref, "@") }
 // entry is a selectable image in a source.
 type entry struct {
 	position int      // index in the source, counting skipped entries too
-	id       string   // equal for entries of the same image
-	names    []string // errors show the first name, or else the position
+	id       string   // identifies the image; entries of the same image have the same id
+	names    []string // the image's names; errors show the first, or else the position
 }
 
 // choose returns the index of the only image that matches ref: a name, a position, or "" for any. If that image has

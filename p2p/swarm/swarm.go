@@ -58,7 +58,7 @@ type Swarm struct {
 	unreachable, bans, refused atomic.Int64
 	sent                       atomic.Int64 // piece bytes sent to dockchain peers
 	savedUp, savedDown         atomic.Int64 // bytes saved by compression
-	reusedBytes                atomic.Int64 // local bytes that delta downloads fed to the library
+	reusedBytes                atomic.Int64 // bytes reused from disk that the torrent library counts as received
 
 	ctx  context.Context // cancelled when the swarm is closed
 	stop context.CancelFunc

@@ -122,7 +122,7 @@ func TestRefusedHeadHasReason(t *testing.T) {
 	}
 }
 
-// Guests that stop reading lose their slots after a timeout. Other requests from their address wait meanwhile.
+// Guests that stop reading lose their slots after a timeout. Other requests from their address are only delayed.
 func TestSlowGuests(t *testing.T) {
 	t.Parallel()
 	d := openDoor(t, Config{Patience: time.Second}, 32<<20, &kv.Mem{})
@@ -138,7 +138,7 @@ func TestSlowGuests(t *testing.T) {
 	}
 	running := func(n int) func() bool { return func() bool { _, now := d.Sent(); return now == n } }
 	await(t, "all to begin", running(maxRequestsPerAddress))
-	d.wants(429, "8 downloads running; try again when one has ended. Any dockchain node", "192.0.2.1", manifestPath)
+	d.wants(200, "", "192.0.2.1", manifestPath)
 	d.wants(200, "", "192.0.2.2", manifestPath)
 	await(t, "all to be cut off", running(0))
 	d.wants(200, "", "192.0.2.1", manifestPath)
@@ -150,7 +150,7 @@ func TestAllRequestSlotsBusy(t *testing.T) {
 	for range maxRequests {
 		d.slots <- struct{}{}
 	}
-	d.wants(429, "256 downloads already", "192.0.2.1", manifestPath)
+	d.wants(429, "256 downloads already; try again in a minute. Any dockchain node", "192.0.2.1", manifestPath)
 	<-d.slots
 	d.wants(200, "", "192.0.2.1", manifestPath)
 }

@@ -12,6 +12,8 @@ import (
 const (
 	// chunkSize is the maximum size of one write. A guest must read it within three times Config.Patience.
 	chunkSize = 512 << 10
+	// trickleSize is what a download gets between two waits for a slot, so that clients and proxies do not time out.
+	trickleSize = 1 << 10
 	// headerBytes is the estimated size of a response header, charged to the daily traffic limit.
 	headerBytes = 512
 	// recheckInterval is how often a long download checks that its image may still be served to the public.
@@ -25,6 +27,7 @@ type meteredWriter struct {
 	http.ResponseWriter
 	ctx    context.Context //nolint:containedctx // the request's context
 	server *Server
+	slot   slot
 	rc     *http.ResponseController
 	status int // HTTP status of the response; 0 until the header is sent
 	sent   int64
@@ -35,8 +38,14 @@ type meteredWriter struct {
 	mayContinue func() bool
 }
 
-func newMeteredWriter(ctx context.Context, w http.ResponseWriter, d *Server) *meteredWriter {
-	return &meteredWriter{ResponseWriter: w, ctx: ctx, server: d, rc: http.NewResponseController(w)}
+func newMeteredWriter(ctx context.Context, w http.ResponseWriter, d *Server, from *visitor) *meteredWriter {
+	return &meteredWriter{
+		ResponseWriter: w,
+		ctx:            ctx,
+		server:         d,
+		slot:           slot{server: d, from: from},
+		rc:             http.NewResponseController(w),
+	}
 }
 
 // WriteHeader sends the header. If mayStart rejects the response, it sends nothing, so that an error can be sent
@@ -79,7 +88,7 @@ func (w *meteredWriter) ReadFrom(src io.Reader) (total int64, err error) {
 	}
 	for asked := time.Now(); file.N > 0; {
 		rate, paused := w.server.Rate()
-		size, err := w.server.traffic.await(w.ctx, rate, min(file.N, chunkSize))
+		size, err := w.server.traffic.await(w.ctx, rate, min(file.N, w.slot.nextChunk()))
 		if err != nil {
 			return total, err
 		}
@@ -97,6 +106,12 @@ func (w *meteredWriter) ReadFrom(src io.Reader) (total int64, err error) {
 		total, file.N = total+n, file.N-n
 		if err != nil || n < size {
 			return total, err
+		}
+		if file.N > 0 && !w.slot.isHeld() {
+			if err := w.rc.Flush(); err != nil {
+				return total, err
+			}
+			w.slot.await(w.ctx)
 		}
 	}
 	return total, nil

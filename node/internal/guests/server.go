@@ -141,7 +141,8 @@ const contentSecurityPolicy = "default-src 'none'; style-src 'self'; form-action
 
 // ServeHTTP implements http.Handler.
 func (d *Server) ServeHTTP(w http.ResponseWriter, req *http.Request) {
-	q := &request{Request: req, w: newMeteredWriter(req.Context(), w, d), from: d.visitors.get(d.clientAddr(req))}
+	from := d.visitors.get(d.clientAddr(req))
+	q := &request{Request: req, w: newMeteredWriter(req.Context(), w, d, from), from: from}
 	defer func() { // net/http's panic log would include the guest's address
 		if fault := recover(); fault != nil {
 			d.log.Error("panic while serving a guest", "panic", fault, "stack", string(debug.Stack()))
@@ -187,11 +188,10 @@ func (d *Server) handle(q *request) error {
 	case len(q.RequestURI) > maxURI || strings.Contains(strings.ToLower(q.URL.RawPath), "%2f"):
 		return errHidden
 	}
-	leave, err := d.acquireSlot(q)
-	if err != nil {
+	defer q.w.slot.release()
+	if err := d.admit(q); err != nil {
 		return err
 	}
-	defer leave()
 	if d.IsUser != nil && !r.noAuth {
 		if name, password, _ := q.BasicAuth(); name == "" || !d.IsUser(q.Context(), name, password) {
 			if name != "" {
@@ -209,27 +209,6 @@ func (d *Server) handle(q *request) error {
 
 // maxURI limits the request URI, in bytes. It fits the longest name with a digest, or a search query.
 const maxURI = 1024
-
-// acquireSlot waits for a per-address and a global request slot. It queues instead of rejecting, because clients
-// request all layers at once and abort the pull if any request fails.
-func (d *Server) acquireSlot(q *request) (leave func(), err error) {
-	ctx, cancel := context.WithTimeout(q.Context(), d.Patience)
-	defer cancel()
-	select {
-	case q.from.slots <- struct{}{}:
-	case <-ctx.Done():
-		return nil, tooManyRequests(d.Patience, "your address has %d downloads running; try again when one has ended%s",
-			maxRequestsPerAddress, d.alternativeHintFor(q))
-	}
-	select {
-	case d.slots <- struct{}{}:
-	case <-ctx.Done():
-		<-q.from.slots
-		return nil, tooManyRequests(time.Minute, "this node serves %d downloads already; try again in a minute%s", maxRequests, d.alternativeHintFor(q))
-	}
-	markIdle := d.conns.markActive(q.Context())
-	return func() { markIdle(); <-d.slots; <-q.from.slots }, nil
-}
 
 // clientAddr returns the guest's IP address. Behind a trusted proxy, it uses the last X-Forwarded-For entry, which the
 // proxy added itself.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/opencontainers/go-digest"
@@ -46,6 +47,7 @@ func newVisitors(pulls int) *visitors {
 type visitor struct {
 	alias    string        // random id that replaces the IP address in statistics
 	slots    chan struct{} // semaphore that limits this address's concurrent requests
+	running  atomic.Int64  // requests that also have one of the server's slots
 	limiter  *rate.Limiter
 	limit    int
 	lastSeen time.Time // time of the last request; guarded by the mutex of visitors

@@ -1,10 +1,14 @@
 package services
 
 import (
+	"context"
 	"fmt"
+
+	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/mirror"
+	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/internal/trustpolicy"
 )
 
@@ -200,6 +204,10 @@ func (s *Services) buildTrustPolicy(cfg Config, deps Deps) error {
 		ThirdParty:   s.Grants,
 		Signatures:   s.SignatureFinder,
 		IsThirdParty: s.Puller.IsThirdParty,
+		OpenUpstream: s.Puller.OpenUpstream,
+		OpenReleased: func(ctx context.Context, name string, d digest.Digest) (transfers.Content, error) {
+			return s.Fetcher.OpenReleased(ctx, name, d, false)
+		},
 		ReleasedSignatures: mirror.NewReleasedSignatures(mirror.ReleasedSignaturesDeps{
 			Catalog: s.Catalog,
 			Blobs:   s.Seeder,

@@ -16,6 +16,7 @@ import (
 	"github.com/dockchains/dockchain/node/internal/identity"
 	"github.com/dockchains/dockchain/node/internal/images"
 	"github.com/dockchains/dockchain/node/internal/peers"
+	"github.com/dockchains/dockchain/node/internal/transfers"
 	"github.com/dockchains/dockchain/node/store"
 )
 
@@ -61,6 +62,9 @@ type ApproverDeps struct {
 	ReleasedSignatures Signatures
 	// IsThirdParty reports whether a name belongs to another registry.
 	IsThirdParty func(name string) bool
+	// OpenUpstream and OpenReleased open blob d of an image in the repository name, HOST/REPO or AUTHOR-ID/REPO,
+	// without applying the rules.
+	OpenUpstream, OpenReleased func(ctx context.Context, name string, d digest.Digest) (transfers.Content, error)
 }
 
 // An Approver decides whether the user's rules allow an image. Without a policy file it allows every image.
@@ -76,6 +80,10 @@ type Approver struct {
 	// approved caches the configs and layers of images that passed the rules, because clients request them next. An
 	// entry is valid only while its policyState equals the current one.
 	approved *cache.LRU[repoBlob, policyState]
+	// subjects maps attachments to their subjects. Some name it only in their tag, and clients go on by digest.
+	subjects *cache.LRU[repoBlob, digest.Digest]
+	// runnable caches whether the blobs of attachments could run.
+	runnable *cache.LRU[digest.Digest, bool]
 }
 
 // NewApprover returns an Approver that applies the rules in file. An invalid file is not an error here; see
@@ -90,6 +98,8 @@ func NewApprover(file *PolicyFile, deps ApproverDeps, log *slog.Logger) *Approve
 		forged:    cache.New[forgery, struct{}](maxForgeries),
 		parents:   parentIndexes{byManifest: cache.New[digest.Digest, []digest.Digest](maxIndexedManifests)},
 		approved:  cache.New[repoBlob, policyState](maxApprovedBlobs),
+		subjects:  cache.New[repoBlob, digest.Digest](maxAttachments),
+		runnable:  cache.New[digest.Digest, bool](maxAttachments),
 	}
 }
 

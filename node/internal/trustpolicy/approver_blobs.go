@@ -10,7 +10,7 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// repoBlob identifies a config or layer within a repository.
+// repoBlob identifies a blob within a repository.
 type repoBlob struct {
 	repository string
 	digest     digest.Digest
@@ -33,19 +33,10 @@ func (ap *Approver) state() policyState {
 // recordApproved caches that the config and layers of image root have passed the rules. The caller must read state
 // before it evaluates the rules, so that a concurrent policy change invalidates the cache entries.
 func (ap *Approver) recordApproved(u Use, root image.Descriptor, state policyState) {
-	b, err := ap.deps.Seeder.ReadBlob(root.Digest, image.MaxManifest)
-	if err != nil {
-		return
-	}
-	doc, err := image.Parse(root.MediaType, b)
-	if err != nil {
-		return
-	}
-	for _, l := range doc.Layers {
-		ap.approved.Set(repoBlob{u.Repositories[0], l.Digest}, state)
-	}
-	if doc.Config != nil {
-		ap.approved.Set(repoBlob{u.Repositories[0], doc.Config.Digest}, state)
+	if doc, ok := ap.storedDocument(root); ok {
+		for _, blob := range blobsOf(doc) {
+			ap.approved.Set(repoBlob{u.Repositories[0], blob.Digest}, state)
+		}
 	}
 }
 
@@ -66,7 +57,7 @@ func (ap *Approver) checkBlob(ctx context.Context, name string, u Use, d digest.
 	}
 	var refused error
 	for _, root := range roots {
-		err := ap.checkPull(ctx, name+"@"+root.Digest.String(), u, root)
+		err := ap.checkBlobIn(ctx, name, u, root, d)
 		if err == nil {
 			return nil
 		}
@@ -81,4 +72,24 @@ func (ap *Approver) checkBlob(ctx context.Context, name string, u Use, d digest.
 		})
 	}
 	return refused
+}
+
+// checkBlobIn returns an error unless the rules allow blob d as a part of image root. An index that is merely attached
+// to an allowed image does not vouch for its manifests, so the one that contains d must pass by itself.
+func (ap *Approver) checkBlobIn(ctx context.Context, name string, u Use, root image.Descriptor, d digest.Digest) error {
+	target := name + "@" + root.Digest.String()
+	if !image.IsIndex(root.MediaType) {
+		return ap.checkPull(ctx, target, u, root)
+	}
+	err := ap.checkSigned(ctx, target, u, root.Digest)
+	if err == nil {
+		return nil
+	}
+	for _, m := range ap.childrenOf(root) {
+		doc, ok := ap.storedDocument(m)
+		if ok && containsDigest(blobsOf(doc), d) && ap.checkPull(ctx, target, u, m) == nil {
+			return nil
+		}
+	}
+	return err
 }

@@ -9,7 +9,6 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/internal/errdefs"
 	"github.com/dockchains/dockchain/node/people"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -136,17 +135,3 @@ func (ap *Approver) resolvePublisher(ctx context.Context, u *Use) error {
 }
 
 func (u Use) digests() []digest.Digest { return append([]digest.Digest{u.Digest}, u.Inside...) }
-
-// isAttachment reports whether root is a signature, an SBOM or a referrers list. These are exempt from the rules:
-// clients need them to verify an image, and they contain nothing to run.
-func (ap *Approver) isAttachment(root image.Descriptor, tag string) bool {
-	b, err := ap.deps.Seeder.ReadBlob(root.Digest, image.MaxManifest)
-	if err != nil {
-		return false
-	}
-	doc, err := image.Parse(root.MediaType, b)
-	if err != nil || doc.Subject == nil && !image.IsBesideTag(tag) {
-		return false
-	}
-	return !slices.ContainsFunc(doc.Layers, func(l image.Descriptor) bool { return image.IsLayer(l.MediaType) })
-}

@@ -1,6 +1,7 @@
 package trustpolicy
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -44,16 +45,31 @@ func (ap *Approver) hasRuleFor(u Use) bool {
 	return trust == nil || len(matchingRules(trust, u)) > 0
 }
 
-// checkPull returns an error if the rules refuse the image root.
+// checkPull returns an error if the rules refuse root, which is an image or is attached to one.
 func (ap *Approver) checkPull(ctx context.Context, target string, u Use, root image.Descriptor) error {
-	state := ap.state()
+	state, children := ap.state(), ap.childrenOf(root)
 	_, tag, _ := strings.Cut(target[strings.LastIndexByte(target, '/')+1:], ":")
-	if ap.isAttachment(root, tag) {
-		ap.recordApproved(u, root, state)
-		return nil
+	attached, attachmentErr := ap.checkAttachment(ctx, u, root, tag)
+	if !attached {
+		if err := ap.checkSigned(ctx, target, u, root.Digest); err != nil {
+			return cmp.Or(attachmentErr, err)
+		}
+		// A client that remembers a platform's manifest requests its layers next. For other registries, the mirror
+		// finds that manifest.
+		if u.Outside == "" {
+			for _, m := range children {
+				ap.recordApproved(u, m, state)
+			}
+		}
 	}
-	u.Digest = root.Digest
-	u.Inside = ap.indexesWith(u, root.Digest)
+	ap.recordApproved(u, root, state)
+	ap.parents.add(root.Digest, children)
+	return nil
+}
+
+// checkSigned returns an error unless image d, or an index that lists it, has the signatures that the rules require.
+func (ap *Approver) checkSigned(ctx context.Context, target string, u Use, d digest.Digest) error {
+	u.Digest, u.Inside = d, ap.indexesWith(u, d)
 	if err := ap.resolvePublisher(ctx, &u); err != nil {
 		return err
 	}
@@ -63,10 +79,6 @@ func (ap *Approver) checkPull(ctx context.Context, target string, u Use, root im
 	}
 	if !reason.OK {
 		return Refusal(target, reason)
-	}
-	ap.recordApproved(u, root, state)
-	if image.IsIndex(root.MediaType) {
-		ap.parents.add(ap, root)
 	}
 	return nil
 }
@@ -157,21 +169,13 @@ type parentIndexes struct {
 
 const maxIndexedManifests = 50_000
 
-// add records the manifests of the index root.
-func (i *parentIndexes) add(x *Approver, root image.Descriptor) {
-	b, err := x.deps.Seeder.ReadBlob(root.Digest, image.MaxManifest)
-	if err != nil {
-		return
-	}
-	doc, err := image.Parse(root.MediaType, b)
-	if err != nil {
-		return
-	}
+// add records that index lists manifests.
+func (i *parentIndexes) add(index digest.Digest, manifests []image.Descriptor) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	for _, m := range doc.Manifests {
-		if in, _ := i.byManifest.Get(m.Digest); !slices.Contains(in, root.Digest) {
-			i.byManifest.Set(m.Digest, append(in[max(0, len(in)-7):], root.Digest))
+	for _, m := range manifests {
+		if in, _ := i.byManifest.Get(m.Digest); !slices.Contains(in, index) {
+			i.byManifest.Set(m.Digest, append(in[max(0, len(in)-7):], index))
 		}
 	}
 }
@@ -208,10 +212,30 @@ func (ap *Approver) indexesWith(u Use, d digest.Digest) []digest.Digest {
 // indexContains reports whether index lists d as a manifest. Containing the blob is not enough: a layer can hold a
 // manifest's bytes, and signing the image does not approve that manifest.
 func (ap *Approver) indexContains(index, d digest.Digest) bool {
-	b, err := ap.deps.Seeder.ReadBlob(index, image.MaxManifest)
-	if err != nil {
-		return false
+	doc, ok := ap.storedDocument(image.Descriptor{Digest: index})
+	return ok && containsDigest(doc.Manifests, d)
+}
+
+// childrenOf returns the manifests that root lists, if it is a stored index.
+func (ap *Approver) childrenOf(root image.Descriptor) []image.Descriptor {
+	if image.IsIndex(root.MediaType) {
+		if doc, ok := ap.storedDocument(root); ok {
+			return doc.Manifests
+		}
 	}
-	doc, err := image.Parse("", b)
-	return err == nil && slices.ContainsFunc(doc.Manifests, func(m image.Descriptor) bool { return m.Digest == d })
+	return nil
+}
+
+// storedDocument returns a manifest or an index, if it is stored and valid. d needs no media type.
+func (ap *Approver) storedDocument(d image.Descriptor) (*image.Document, bool) {
+	b, err := ap.deps.Seeder.ReadBlob(d.Digest, image.MaxManifest)
+	if err != nil {
+		return nil, false
+	}
+	doc, err := image.Parse(d.MediaType, b)
+	return doc, err == nil
+}
+
+func containsDigest(all []image.Descriptor, d digest.Digest) bool {
+	return slices.ContainsFunc(all, func(one image.Descriptor) bool { return one.Digest == d })
 }
